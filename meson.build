@@ -11,10 +11,8 @@ add_project_arguments(cc.get_supported_arguments('-Wshadow', '-Wstrict-prototype
 
 public = include_directories('include')
 source = include_directories('src')
-headers = files('include/hearsay/types.h', 'include/hearsay/options.h', 'include/hearsay/store.h', 'include/hearsay/hearsay.h',
-  'include/hearsay/inspect.h', 'include/hearsay/services.h')
 
-subdir('src')       # the core: base, wire, spread, swim, serf, node
+subdir('src')       # the core
 archive = [find_program('driver/archive.sh'), '@OUTPUT@', '@INPUT@']
 if meson.is_subproject() # then there is only the library: dependency('hearsay'), and dependency('hearsay-core') without the driver
   core_archive = custom_target('core archive', output : 'libhearsay-core.a', input : core_lib, command : archive)

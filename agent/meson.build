@@ -14,8 +14,6 @@ agent_sources = files(
   'reload.c',
   'base/disk.c',
   'base/disk_queue.c',
-  'base/expression.c',
-  'base/expression_parse.c',
   'base/lists.c',
   'base/pattern.c',
   'base/places.c',

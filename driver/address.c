@@ -205,35 +205,11 @@ bool address_from_host(const char *host, struct hearsay_address *address)
     return address->size > 0;
 }
 
-bool hearsay_address_parse(const char *text, uint16_t default_port, struct hearsay_address *address)
-{
-    char host[ADDRESS_HOST_MAX];
-    uint16_t port;
-    struct hearsay_address parsed;
-    if (text == NULL || !address_split(text, default_port, host, &port) || !address_from_host(host, &parsed)) {
-        return false;
-    }
-    parsed.port = port;
-    *address = parsed;
-    return true;
-}
-
 void address_host_text(const struct hearsay_address *address, char host[46])
 {
     int family = address_family(address);
     host[0] = '\0';
     if (family != AF_UNSPEC) {
         (void)inet_ntop(family, family == AF_INET ? v4_bytes(address) : address->bytes, host, 46);
-    }
-}
-
-void hearsay_address_text(const struct hearsay_address *address, char *text, size_t size)
-{
-    char host[46];
-    address_host_text(address, host);
-    if (host[0] == '\0') {
-        snprintf(text, size, "none");
-    } else {
-        snprintf(text, size, strchr(host, ':') == NULL ? "%s:%u" : "[%s]:%u", host, address->port);
     }
 }

@@ -7,6 +7,7 @@
 #include "inside.h"
 
 #include "address.h"
+#include "expression.h"
 #include "sockets.h"
 
 #include <errno.h>
@@ -248,25 +249,6 @@ static void choose_advertise(struct hearsay_uv *uv, struct hearsay_options *node
     uv->advertised = node->advertise;
 }
 
-static void explain_option(const struct hearsay_options *node, const char *what, hearsay_err err, char *error, size_t size)
-{
-    for (size_t i = 0; i < hearsay_number_count(); i++) {
-        const struct hearsay_number *number = hearsay_number_at(i);
-        if (strcmp(number->name, what) == 0) {
-            snprintf(error, size, "option %s is %u; choose %u to %u %s", what, hearsay_options_get(node, what), number->least,
-                     number->most, number->unit);
-            return;
-        }
-    }
-    if (err == HEARSAY_ERR_TOO_LARGE) {
-        bool is_keys = strcmp(what, "keys") == 0;
-        int limit = is_keys ? HEARSAY_KEYS_MAX : strcmp(what, "label") == 0 ? HEARSAY_LABEL_MAX : HEARSAY_META_MAX;
-        snprintf(error, size, "option %s is too large: the limit is %d %s", what, limit, is_keys ? "keys" : "bytes, as encoded");
-        return;
-    }
-    snprintf(error, size, "option %s does not fit: %s", what, hearsay_err_text(err));
-}
-
 static bool create_node(struct hearsay_uv *uv, struct hearsay_options *node, char *error, size_t size)
 {
     const char *what = NULL;
@@ -281,6 +263,9 @@ static bool create_node(struct hearsay_uv *uv, struct hearsay_options *node, cha
     if (node->cipher.seal == NULL && hearsay_cipher_nettle(&uv->cipher)) {
         node->cipher = uv->cipher;
     }
+    if (node->matcher.match == NULL) {
+        node->matcher.match = expression_match;
+    }
     if (uv->door.tape != NULL) {
         tape_watch(uv->door.tape, &node->matcher);
     }
@@ -289,7 +274,7 @@ static bool create_node(struct hearsay_uv *uv, struct hearsay_options *node, cha
     }
     err = hearsay_options_check(node, &what);
     if (err != HEARSAY_OK) {
-        explain_option(node, what == NULL ? "?" : what, err, error, size);
+        hearsay_options_error(node, error, size);
         return false;
     }
     if (uv->door.tape != NULL) {

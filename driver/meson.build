@@ -11,6 +11,7 @@ dl_dep = dependency('dl')
 math_dep = cc.find_library('m', required : false)
 
 driver_sources = files('address.c', 'bindings.c', 'boundary.c', 'cipher_nettle.c', 'connections.c', 'dial.c', 'door.c', 'driver.c', 'calls.c', 'event_copy.c',
+  'expression.c', 'expression_parse.c',
   'inputs.c', 'joins.c', 'lookup.c', 'machine.c', 'names.c', 'packets.c', 'postbox.c', 'released.c', 'replay.c', 'roaming.c', 'run.c', 'sockets.c', 'tape.c')
 
 driver_lib = static_library('hearsay-driver', driver_sources, include_directories : [public, source], c_args : driver_arguments,
@@ -36,7 +37,7 @@ if meson.is_subproject()
   subdir_done()
 endif
 
-install_headers(headers + files('../include/hearsay/bindings.h', '../include/hearsay/hearsay_uv.h'), subdir : 'hearsay')
+install_subdir('../include/hearsay', install_dir : get_option('includedir'))
 
 # Debian's archive of libuv is called libuv_a.a, so the flag -luv finds none when a program is linked with -static. `pkg-config --static` adds a
 # folder that has it under both names.

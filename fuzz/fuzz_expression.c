@@ -5,7 +5,7 @@
  */
 #include "fuzz.h"
 
-#include "agent/base/expression.h"
+#include "driver/expression.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
  */
 #include "fuzz.h"
 
-#include "agent/base/expression.h"
+#include "driver/expression.h"
 #include "agent/rpc/catalog.h"
 #include "agent/rpc/kv.h"
 #include "agent/rpc/records.h"

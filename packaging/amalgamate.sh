@@ -20,7 +20,8 @@ public() {
         while ((getline line < file) > 0) {
             if (line ~ /^#include <hearsay\//) {
                 name = line; sub(/^#include </, "", name); sub(/>.*/, "", name)
-                if (known != "") { if (!("known" in seen)) print "#include \"" known "\""; seen["known"] = 1 } else emit("include/" name)
+                if (name == "hearsay/compat.h") continue # it comes once, after all that ask for a section of it
+                if (known != "" && index(" " list " ", " " substr(name, 9) " ") == 0) { if (!("known" in seen)) print "#include \"" known "\""; seen["known"] = 1 } else emit("include/" name)
             } else print line
         }
         close(file)
@@ -29,6 +30,7 @@ public() {
         print "/* " title " Made by ./dev amalgamate; do not edit. */"
         count = split(list, files, " ")
         for (i = 1; i <= count; i++) emit("include/hearsay/" files[i])
+        emit("include/hearsay/compat.h")
     }' >"$1"
 }
 
@@ -115,10 +117,24 @@ join() {
 core=$(cd src && ls ./*/*.c | sed 's/^..//' | grep -vx 'abi/released.c')
 driver=$(cd driver && ls ./*.c | sed 's/^..//' | grep -vx 'released.c')
 
-public "$out/hearsay.h" 'hearsay, the core in one header.' 'hearsay.h inspect.h services.h' ''
+# Programs may also write #include <hearsay/NAME.h>, as with the installed library.
+core_headers='' driver_headers=''
+mkdir -p "$out/hearsay"
+for header in include/hearsay/*.h; do
+    name=${header##*/}
+    [ "$name" != compat.h ] || continue
+    if grep -q '^#include <.*uv\.h>' "$header"; then
+        driver_headers="$driver_headers $name" whole=hearsay_uv.h
+    else
+        core_headers="$core_headers $name" whole=hearsay.h
+    fi
+    printf '#include "../%s"\n' "$whole" >"$out/hearsay/$name"
+done
+
+public "$out/hearsay.h" 'hearsay, the core in one header.' "$core_headers" ''
 # shellcheck disable=SC2086 # a list
 join "$out/hearsay.c" src 'hearsay, the core in one file.' '#include "hearsay.h"\n' $core
-public "$out/hearsay_uv.h" 'hearsay on libuv, in one header.' hearsay_uv.h hearsay.h
+public "$out/hearsay_uv.h" 'hearsay on libuv, in one header.' "hearsay_uv.h$driver_headers" hearsay.h
 # shellcheck disable=SC2086
 join "$out/hearsay_uv.c" driver 'hearsay on libuv, in one file. Link it with -luv -lnettle -lm.' \
     '#ifndef _GNU_SOURCE\n#define _GNU_SOURCE\n#endif\n#include "hearsay_uv.h"\n' $driver

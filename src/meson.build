@@ -1,7 +1,7 @@
 # The core, floor by floor; a file includes only from its own floor or below (tests/house/floors.sh).
 
 core_sources = files(
-  'base/base64.c', 'base/memory.c', 'base/rng.c', 'base/siphash.c', 'base/table.c', 'base/timers.c',
+  'base/base64.c', 'base/memory.c', 'base/print.c', 'base/rng.c', 'base/siphash.c', 'base/table.c', 'base/timers.c',
 
   'wire/crc.c', 'wire/envelope.c', 'wire/frames.c', 'wire/lzw.c', 'wire/message.c', 'wire/msgpack.c', 'wire/packet.c', 'wire/serf_inner.c',
   'wire/serf_message.c', 'wire/store_message.c', 'wire/stream.c',
@@ -28,10 +28,10 @@ core_sources = files(
   'streams/answers.c', 'streams/cluster_check.c', 'streams/conversations.c', 'streams/list_digests.c', 'streams/refusals.c',
   'streams/stream_slots.c', 'streams/streams.c', 'streams/watch_streams.c',
 
-  'inspect/dissect.c', 'inspect/inspect.c',
+  'inspect/address_text.c', 'inspect/dissect.c', 'inspect/inspect.c',
 
   'node/commands.c', 'node/kv.c', 'node/leave.c', 'node/node.c', 'node/options.c', 'node/queries.c', 'node/receive.c', 'node/views.c',
-  'node/words.c',
+  'node/errors.c', 'node/words.c',
 
   'abi/boundary.c', 'abi/released.c',
 )

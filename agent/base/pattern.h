@@ -6,7 +6,7 @@
 #ifndef HEARSAY_AGENT_PATTERN_H
 #define HEARSAY_AGENT_PATTERN_H
 
-#include "agent/base/expression.h"
+#include "driver/expression.h"
 
 struct pattern {
     struct expression *expression; /* NULL: everything matches */

@@ -4,7 +4,6 @@
  */
 #include "agent/config/setup.h"
 
-#include "agent/base/expression.h"
 #include "agent/config/secret.h"
 #include "driver/address.h"
 #include "input/document.h"
@@ -295,7 +294,6 @@ bool setup_options(const struct config *config, const struct taglist *tags, stru
     }
     node->name = config->node_name;
     node->label = config->label;
-    node->matcher.match = expression_match;
     node->tags = tags->at;
     node->tag_count = tags->count;
     node->compression = config->is_compressing != 0;

@@ -39,21 +39,10 @@ HEARSAY_API bool hearsay_event_number(const struct hearsay_event *event, const c
  * one is read. */
 HEARSAY_API const void *hearsay_event_bytes(const struct hearsay_event *event, const char *field, size_t *size);
 
-/* ---- inline calls: see the end of types.h -------------------------------------------------------------------------------------- */
-
-HEARSAY_API struct hearsay_uv *hearsay_settings_start_as(uv_loop_t *loop, const struct hearsay_settings *settings,
-                                                         void (*on_event)(struct hearsay_uv *uv, const struct hearsay_event *event,
-                                                                          void *user),
-                                                         void *user, char *error, size_t size, const struct hearsay_layout *event_layout);
-HEARSAY_INLINE struct hearsay_uv *hearsay_settings_start(uv_loop_t *loop, const struct hearsay_settings *settings,
-                                                         void (*on_event)(struct hearsay_uv *uv, const struct hearsay_event *event,
-                                                                          void *user),
-                                                         void *user, char *error, size_t size)
-{
-    return hearsay_settings_start_as(loop, settings, on_event, user, error, size, hearsay_event_layout());
-}
-
 #ifdef __cplusplus
 }
 #endif
+
+#define HEARSAY_COMPAT_BINDINGS
+#include <hearsay/compat.h>
 #endif

@@ -31,12 +31,12 @@ enum hearsay_inspect_status {
     HEARSAY_INSPECT_BAD = 5        /* not memberlist, or cut short */
 };
 
-/* NULL when memory or a cipher is missing or a key is malformed. */
+/* Returns NULL if memory is out, a key is malformed, or keys come without a cipher. */
 HEARSAY_INLINE struct hearsay_inspection *hearsay_inspect_create(const struct hearsay_inspect_options *options);
 HEARSAY_API void hearsay_inspect_destroy(struct hearsay_inspection *inspection);
-/* The bytes to send right after connecting; they live until the next call on this inspection. */
+/* Returns the bytes to send right after connecting. */
 HEARSAY_API struct hearsay_bytes hearsay_inspect_request(struct hearsay_inspection *inspection);
-/* Bytes from the stream. size 0 = the other side closed. */
+/* Hands in bytes from the stream. Size 0 reports that the peer closed it. */
 HEARSAY_API enum hearsay_inspect_status hearsay_inspect_feed(struct hearsay_inspection *inspection, const void *data, size_t size);
 /* The text of a refusal, or "". Lives as long as the inspection. */
 HEARSAY_API const char *hearsay_inspect_text(const struct hearsay_inspection *inspection);
@@ -47,19 +47,19 @@ struct hearsay_inspect_facts {
     uint32_t members;
 };
 HEARSAY_INLINE void hearsay_inspect_get_facts(const struct hearsay_inspection *inspection, struct hearsay_inspect_facts *facts);
-/* The members it told, in its order; borrowed from the inspection. The status is memberlist's (alive, suspect, failed, left);
- * leaving is Serf's own and comes from its user state. */
+/* Iterates over the peer's members, in its order. The status is memberlist's (alive, suspect, failed, left), or leaving if Serf's user
+ * state says so. */
 HEARSAY_INLINE bool hearsay_inspect_next_member(const struct hearsay_inspection *inspection, size_t *position,
                                              struct hearsay_member *member);
-/* What the application added to its answer: Serf's own state, Alertmanager's silences, … Borrowed from the inspection; empty = nothing. */
+/* Returns the user state of the answer, such as Serf's state or Alertmanager's silences. It may be empty. */
 HEARSAY_API struct hearsay_bytes hearsay_inspect_user_state(const struct hearsay_inspection *inspection);
-/* A ping datagram for the node called name (NULL or "" = whoever is there). Bytes live until the next call. */
+/* Returns a ping datagram for the node with this name, or for any node if name is NULL or "". */
 HEARSAY_API struct hearsay_bytes hearsay_inspect_ping(struct hearsay_inspection *inspection, const char *name, uint32_t sequence);
-/* Is this datagram the ack to that ping? *abilities gets the answerer's abilities (0 = not hearsay); may be NULL. */
+/* Returns true if the datagram answers that ping. *abilities (may be NULL) gets the sender's abilities; 0 = not hearsay. */
 HEARSAY_API bool hearsay_inspect_is_ack(struct hearsay_inspection *inspection, const void *data, size_t size, uint32_t sequence,
                                         uint32_t *abilities);
 
-/* What the wall clock of who sent the last ack showed then: Unix time in ms. 0 = it did not say; only hearsay nodes do. */
+/* Returns the sender's wall clock in the last ack, in ms since 1970. Only hearsay nodes send it; others give 0. */
 HEARSAY_API uint64_t hearsay_inspect_clock_ms(const struct hearsay_inspection *inspection);
 
 /* ---- datagrams taken apart, for people ---------------------------------------------------------------------------------------- */
@@ -87,44 +87,15 @@ struct hearsay_datagram_facts {
     const char *fault;          /* why it could not be opened, static; NULL = it was */
 };
 
-/* Takes one datagram apart, whatever its label, with the keys of this inspection, and shows each message in it. facts and what is shown live
- * until the next call on this inspection. */
+/* Decodes a datagram of any label with the keys of this inspection, and calls show for each message in it. */
 HEARSAY_INLINE void hearsay_inspect_datagram(struct hearsay_inspection *inspection, const void *data, size_t size,
                                           struct hearsay_datagram_facts *facts,
                                           void (*show)(void *context, const struct hearsay_dissection *message), void *context);
 
-/* ---- inline calls: see the end of types.h -------------------------------------------------------------------------------------- */
-
-HEARSAY_API struct hearsay_inspection *hearsay_inspect_create_as(const struct hearsay_inspect_options *options, size_t struct_size);
-HEARSAY_INLINE struct hearsay_inspection *hearsay_inspect_create(const struct hearsay_inspect_options *options)
-{
-    return hearsay_inspect_create_as(options, sizeof *options);
-}
-HEARSAY_API void hearsay_inspect_get_facts_as(const struct hearsay_inspection *inspection, struct hearsay_inspect_facts *facts,
-                                              size_t struct_size);
-HEARSAY_INLINE void hearsay_inspect_get_facts(const struct hearsay_inspection *inspection, struct hearsay_inspect_facts *facts)
-{
-    hearsay_inspect_get_facts_as(inspection, facts, sizeof *facts);
-}
-HEARSAY_API bool hearsay_inspect_next_member_as(const struct hearsay_inspection *inspection, size_t *position,
-                                                struct hearsay_member *member, size_t struct_size);
-HEARSAY_INLINE bool hearsay_inspect_next_member(const struct hearsay_inspection *inspection, size_t *position,
-                                                struct hearsay_member *member)
-{
-    return hearsay_inspect_next_member_as(inspection, position, member, sizeof *member);
-}
-HEARSAY_API void hearsay_inspect_datagram_as(struct hearsay_inspection *inspection, const void *data, size_t size,
-                                             struct hearsay_datagram_facts *facts,
-                                             void (*show)(void *context, const struct hearsay_dissection *message), void *context,
-                                             size_t struct_size);
-HEARSAY_INLINE void hearsay_inspect_datagram(struct hearsay_inspection *inspection, const void *data, size_t size,
-                                             struct hearsay_datagram_facts *facts,
-                                             void (*show)(void *context, const struct hearsay_dissection *message), void *context)
-{
-    hearsay_inspect_datagram_as(inspection, data, size, facts, show, context, sizeof *facts);
-}
-
 #ifdef __cplusplus
 }
 #endif
+
+#define HEARSAY_COMPAT_INSPECT
+#include <hearsay/compat.h>
 #endif

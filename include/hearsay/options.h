@@ -101,34 +101,34 @@ extern "C" {
 struct hearsay_pool;
 
 struct hearsay_options {
-    size_t size; /* sizeof(struct hearsay_options), set by the profiles; lets the struct grow */
+    size_t size; /* set by the profiles; do not change it */
 
     const char *name;                /* required; 1..255 bytes; copied */
-    struct hearsay_address advertise;/* required; what others are told */
+    struct hearsay_address advertise;/* required; the address at which others reach this node */
     struct hearsay_bytes meta;       /* plain personality; at most 512 bytes; copied */
     const struct hearsay_tag *tags;  /* Serf personality; encoded at most 512 bytes; copied */
     size_t tag_count;
     const char *label;               /* NULL or "" = none; copied */
     struct hearsay_key keys[HEARSAY_KEYS_MAX]; /* keys[0] encrypts, all decrypt */
     size_t key_count;
-    uint64_t key_sealed;             /* messages that keys[0] sealed before, in a former life of this node (hearsay_stats) */
+    uint64_t key_sealed;             /* hearsay_stats.sealed before the last restart */
     enum hearsay_personality personality;
     uint8_t delegate_versions[3];    /* min, max, current: 2,5,5 for Serf, 0,0,0 plain */
-    uint64_t seed;                   /* of every random choice */
+    uint64_t seed;                   /* seeds all random choices; give each node another one */
     struct hearsay_cipher cipher;    /* needed when keys are set */
-    struct hearsay_matcher matcher;  /* needed for queries filtered by tags */
+    struct hearsay_matcher matcher;  /* needed to receive queries that filter by tag; the driver has a default */
     struct hearsay_allocator allocator; /* resize NULL = realloc and free */
     struct hearsay_pool *pool;       /* identities shared with other nodes of one thread, or NULL */
-    uint8_t store_secret[16];        /* of the cluster: keys the hashes of the store and of large events; must be the same everywhere */
-    uint64_t store_hlc_mark, store_purge_hlc; /* of a former life, from HEARSAY_PERSIST; 0 = none */
-    uint64_t clock, event_clock, query_clock; /* Serf: last seen Lamport times of a former life, 0 = none */
+    uint8_t store_secret[16];        /* the key for hashes of entries and large events; the same on all nodes */
+    uint64_t store_hlc_mark, store_purge_hlc; /* from the last HEARSAY_PERSIST before a restart; 0 = none */
+    uint64_t clock, event_clock, query_clock; /* Serf: the Lamport times before a restart; 0 = none */
 
 #define HEARSAY_NUMBER_FIELD(field, lan, least, most, unit, sentence) uint32_t field;
     HEARSAY_NUMBERS(HEARSAY_NUMBER_FIELD)
 #undef HEARSAY_NUMBER_FIELD
 };
 
-/* Profiles. LAN is the default of the field; WAN tolerates long distances; local is for tests and one machine. */
+/* Profiles fill in all options; call one first. LAN is the usual one. WAN tolerates long distances. Local is for one machine. */
 HEARSAY_INLINE void hearsay_options_lan(struct hearsay_options *options);
 HEARSAY_INLINE void hearsay_options_wan(struct hearsay_options *options);
 HEARSAY_INLINE void hearsay_options_local(struct hearsay_options *options);
@@ -148,74 +148,23 @@ HEARSAY_INLINE size_t hearsay_number_count(void);
 HEARSAY_API const struct hearsay_number *hearsay_number_at(size_t index);
 /* Sets a number by name. HEARSAY_ERR_OPTION if there is none of that name or the value is out of range. */
 HEARSAY_MUST_CHECK HEARSAY_INLINE hearsay_err hearsay_options_set(struct hearsay_options *options, const char *name, uint64_t value);
+/* Returns a number by name, or 0 if there is none. */
 HEARSAY_INLINE uint32_t hearsay_options_get(const struct hearsay_options *options, const char *name);
 /* Checks everything. On failure *what names the offending field (static memory). */
 HEARSAY_MUST_CHECK HEARSAY_INLINE hearsay_err hearsay_options_check(const struct hearsay_options *options, const char **what);
 
-/* ---- inline calls: see the end of types.h -------------------------------------------------------------------------------------- */
-
-#define HEARSAY_NUMBER_ONE(field, lan, least, most, unit, sentence) +1
-/* type has the options in `at`: what stands before the numbers, and the numbers. */
-#define HEARSAY_OPTIONS_PARTS(type, at, numbers)                                                                                           \
-    HEARSAY_UP_TO(type, at probe_interval_ms),                                                                                             \
-    {                                                                                                                                      \
-        offsetof(type, at probe_interval_ms), sizeof(uint32_t) * (numbers)                                                                 \
-    }
-
-static inline const struct hearsay_layout *hearsay_options_layout(void)
-{
-    static const struct hearsay_layout layout = {
-        sizeof(struct hearsay_options), 0, 0, 2, {HEARSAY_OPTIONS_PARTS(struct hearsay_options, , HEARSAY_NUMBERS(HEARSAY_NUMBER_ONE))}};
-    return &layout;
-}
-HEARSAY_INLINE size_t hearsay_number_count(void)
-{
-    return 0 HEARSAY_NUMBERS(HEARSAY_NUMBER_ONE); /* those that hearsay_options has a place for */
-}
-HEARSAY_API void hearsay_options_lan_as(struct hearsay_options *options, const struct hearsay_layout *layout);
-HEARSAY_INLINE void hearsay_options_lan(struct hearsay_options *options)
-{
-    hearsay_options_lan_as(options, hearsay_options_layout());
-}
-HEARSAY_API void hearsay_options_wan_as(struct hearsay_options *options, const struct hearsay_layout *layout);
-HEARSAY_INLINE void hearsay_options_wan(struct hearsay_options *options)
-{
-    hearsay_options_wan_as(options, hearsay_options_layout());
-}
-HEARSAY_API void hearsay_options_local_as(struct hearsay_options *options, const struct hearsay_layout *layout);
-HEARSAY_INLINE void hearsay_options_local(struct hearsay_options *options)
-{
-    hearsay_options_local_as(options, hearsay_options_layout());
-}
-HEARSAY_API void hearsay_options_memberlist_as(struct hearsay_options *options, const struct hearsay_layout *layout);
-HEARSAY_INLINE void hearsay_options_memberlist(struct hearsay_options *options)
-{
-    hearsay_options_memberlist_as(options, hearsay_options_layout());
-}
-HEARSAY_API void hearsay_options_cassandra_as(struct hearsay_options *options, const struct hearsay_layout *layout);
-HEARSAY_INLINE void hearsay_options_cassandra(struct hearsay_options *options)
-{
-    hearsay_options_cassandra_as(options, hearsay_options_layout());
-}
-HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_options_set_as(struct hearsay_options *options, const char *name, uint64_t value,
-                                                                  const struct hearsay_layout *layout);
-HEARSAY_INLINE hearsay_err hearsay_options_set(struct hearsay_options *options, const char *name, uint64_t value)
-{
-    return hearsay_options_set_as(options, name, value, hearsay_options_layout());
-}
-HEARSAY_API uint32_t hearsay_options_get_as(const struct hearsay_options *options, const char *name, const struct hearsay_layout *layout);
-HEARSAY_INLINE uint32_t hearsay_options_get(const struct hearsay_options *options, const char *name)
-{
-    return hearsay_options_get_as(options, name, hearsay_options_layout());
-}
-HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_options_check_as(const struct hearsay_options *options, const char **what,
-                                                                    const struct hearsay_layout *layout);
-HEARSAY_INLINE hearsay_err hearsay_options_check(const struct hearsay_options *options, const char **what)
-{
-    return hearsay_options_check_as(options, what, hearsay_options_layout());
-}
+/* These calls explain errors while there is no node for hearsay_last_error. Each writes one line with the option and its limits, or ""
+ * if nothing is wrong, and returns text. */
+#define HEARSAY_ERROR_MAX 200 /* enough for every line */
+/* Says why hearsay_create or hearsay_options_check refuses these options. */
+HEARSAY_INLINE const char *hearsay_options_error(const struct hearsay_options *options, char *text, size_t size);
+/* Says why hearsay_options_set refuses this name or value. */
+HEARSAY_API const char *hearsay_options_set_error(const char *name, uint64_t value, char *text, size_t size);
 
 #ifdef __cplusplus
 }
 #endif
+
+#define HEARSAY_COMPAT_OPTIONS
+#include <hearsay/compat.h>
 #endif

@@ -47,16 +47,16 @@ struct hearsay_service_definition {
     struct hearsay_bytes output; /* what the check said; cut at 512 bytes, so that an entry mostly fits into a packet */
 };
 
-/* NULL when it is fine, else a sentence that says what is wrong (static memory). */
+/* Returns NULL if the definition is valid, or else a sentence in static memory that says what is wrong. */
 HEARSAY_INLINE const char *hearsay_service_problem(const struct hearsay_service_definition *definition);
-/* The bytes of the key; 0 when node or id make no key. */
+/* Writes the key and returns its size, or 0 if node or id is invalid. */
 HEARSAY_API size_t hearsay_service_key(const char *node, const char *id, uint8_t key[HEARSAY_KEY_MAX]);
-/* The bytes of the value; 0 when there is a problem, or it has more than HEARSAY_SERVICE_VALUE_MAX. */
+/* Writes the value and returns its size, or 0 if the definition is invalid or too large. */
 HEARSAY_INLINE size_t hearsay_service_value(const struct hearsay_service_definition *definition, uint8_t value[HEARSAY_SERVICE_VALUE_MAX]);
 
 /* ---- the reader's side ------------------------------------------------------------------------------------------------------- */
 
-/* One instance of a service. Everything is borrowed until the catalog is called again. */
+/* One instance of a service. */
 struct hearsay_service {
     struct hearsay_bytes name, id;
     const char *node;
@@ -74,7 +74,7 @@ struct hearsay_service {
 HEARSAY_API bool hearsay_service_next_tag(const struct hearsay_service *service, size_t *position, struct hearsay_bytes *tag);
 HEARSAY_API bool hearsay_service_next_meta(const struct hearsay_service *service, size_t *position, struct hearsay_bytes *key,
                                            struct hearsay_bytes *value);
-/* Has it this tag? Letters are compared without case, as DNS does. */
+/* Returns true if the service has this tag. It ignores letter case, as DNS does. */
 HEARSAY_API bool hearsay_service_has_tag(const struct hearsay_service *service, struct hearsay_bytes tag);
 /* Reads a value of the store: name, address, state, output, tags, meta; the rest is zero. False when it is none. */
 HEARSAY_INLINE bool hearsay_service_decode(struct hearsay_bytes value, struct hearsay_service *service);
@@ -83,25 +83,25 @@ HEARSAY_API const char *hearsay_service_state_text(enum hearsay_service_state st
 
 struct hearsay_services;
 
-/* allocator may be NULL. NULL when memory is out. Destroy it before the node. */
+/* Creates a catalog; allocator may be NULL. Returns NULL if memory is out. Destroy it before the node. */
 HEARSAY_API struct hearsay_services *hearsay_services_create(const struct hearsay_node *node, const struct hearsay_allocator *allocator);
 HEARSAY_API void hearsay_services_destroy(struct hearsay_services *services);
 /* Hand in every event, HEARSAY_ENTRY_CHANGED too. It only takes note and does not call the node. */
 HEARSAY_API void hearsay_services_on_event(struct hearsay_services *services, const struct hearsay_event *event);
-/* Catches up with the node; answers the number of the newest change. Numbers grow, also from one life to the next. Looking does this
- * itself: it is for those who watch, after an event. */
+/* Reads the node's changes and returns the number of the newest. Numbers keep growing across restarts. Lookups do this themselves; a
+ * watcher calls it after each event. */
 HEARSAY_API uint64_t hearsay_services_update(struct hearsay_services *services);
-/* Number of the newest change of one service (or, when it is unknown, of the last to vanish). An instance came, went, changed, or its node
- * did. */
+/* Returns the number of the newest change of a service's instances or of their nodes. For an unknown name it is that of the last service
+ * that vanished. */
 HEARSAY_API uint64_t hearsay_services_change(struct hearsay_services *services, struct hearsay_bytes name);
 
 struct hearsay_services_query {
     struct hearsay_bytes name; /* of the service, in lower case */
     struct hearsay_bytes tag;  /* size 0 = any */
     bool is_healthy_only;
-    uint32_t turn; /* any number: instances that are about equally near (a factor of two) are shown beginning at a place it chooses */
+    uint32_t turn; /* any number; it rotates instances that are about equally near (within a factor of two) */
 };
-/* Shows the instances, nearest first, until visit answers false. Answers how many were shown. now is the node's. */
+/* Calls visit for each instance, nearest first, until it returns false. Returns the number of calls. now is the node's time. */
 typedef bool (*hearsay_services_visit)(void *context, const struct hearsay_service *service);
 HEARSAY_INLINE size_t hearsay_services_find(struct hearsay_services *services, uint64_t now, const struct hearsay_services_query *query,
                                          hearsay_services_visit visit, void *context);
@@ -111,7 +111,7 @@ struct hearsay_services_name {
     uint32_t instances, healthy;
     uint64_t change;
 };
-/* Walks the names in no order; start with *position = 0; no other call in between. */
+/* Iterates over the names in no order. Start with *position = 0, and make no other call in between. */
 HEARSAY_INLINE bool hearsay_services_next_name(struct hearsay_services *services, size_t *position, struct hearsay_services_name *name);
 
 struct hearsay_services_stats {
@@ -121,45 +121,10 @@ struct hearsay_services_stats {
 };
 HEARSAY_INLINE void hearsay_services_get_stats(const struct hearsay_services *services, struct hearsay_services_stats *stats);
 
-/* ---- inline calls: see the end of types.h -------------------------------------------------------------------------------------- */
-
-HEARSAY_API const char *hearsay_service_problem_as(const struct hearsay_service_definition *definition, size_t struct_size);
-HEARSAY_INLINE const char *hearsay_service_problem(const struct hearsay_service_definition *definition)
-{
-    return hearsay_service_problem_as(definition, sizeof *definition);
-}
-HEARSAY_API size_t hearsay_service_value_as(const struct hearsay_service_definition *definition, uint8_t value[HEARSAY_SERVICE_VALUE_MAX],
-                                            size_t struct_size);
-HEARSAY_INLINE size_t hearsay_service_value(const struct hearsay_service_definition *definition, uint8_t value[HEARSAY_SERVICE_VALUE_MAX])
-{
-    return hearsay_service_value_as(definition, value, sizeof *definition);
-}
-HEARSAY_API bool hearsay_service_decode_as(struct hearsay_bytes value, struct hearsay_service *service, size_t struct_size);
-HEARSAY_INLINE bool hearsay_service_decode(struct hearsay_bytes value, struct hearsay_service *service)
-{
-    return hearsay_service_decode_as(value, service, sizeof *service);
-}
-HEARSAY_API size_t hearsay_services_find_as(struct hearsay_services *services, uint64_t now, const struct hearsay_services_query *query,
-                                            hearsay_services_visit visit, void *context, size_t struct_size);
-HEARSAY_INLINE size_t hearsay_services_find(struct hearsay_services *services, uint64_t now, const struct hearsay_services_query *query,
-                                            hearsay_services_visit visit, void *context)
-{
-    return hearsay_services_find_as(services, now, query, visit, context, sizeof *query);
-}
-HEARSAY_API bool hearsay_services_next_name_as(struct hearsay_services *services, size_t *position, struct hearsay_services_name *name,
-                                               size_t struct_size);
-HEARSAY_INLINE bool hearsay_services_next_name(struct hearsay_services *services, size_t *position, struct hearsay_services_name *name)
-{
-    return hearsay_services_next_name_as(services, position, name, sizeof *name);
-}
-HEARSAY_API void hearsay_services_get_stats_as(const struct hearsay_services *services, struct hearsay_services_stats *stats,
-                                               size_t struct_size);
-HEARSAY_INLINE void hearsay_services_get_stats(const struct hearsay_services *services, struct hearsay_services_stats *stats)
-{
-    hearsay_services_get_stats_as(services, stats, sizeof *stats);
-}
-
 #ifdef __cplusplus
 }
 #endif
+
+#define HEARSAY_COMPAT_SERVICES
+#include <hearsay/compat.h>
 #endif

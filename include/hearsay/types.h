@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The vocabulary: plain types that every floor of hearsay and every program using it share.
- * It knows no behaviour; hearsay.h has the verbs.
+ * Types and limits that all parts of the API share. hearsay.h has the calls, and the rules for pointers and errors.
  *
  * Units: an instant or a span named `_us` is in microseconds, `_ms` in milliseconds. `now` is always
  * microseconds of one monotonic clock of the host; its zero is arbitrary.
@@ -17,14 +16,17 @@
 extern "C" {
 #endif
 
-/* Bytes that somebody else owns. Valid as long as the call or output that handed them out says. */
+/* The version of these headers: major * 10000 + minor * 100 + patch. hearsay_version() returns that of the library. */
+#define HEARSAY_VERSION_NUMBER 200
+
+/* Bytes that this struct does not own. They need not end with a NUL. */
 struct hearsay_bytes {
     const uint8_t *data;
     size_t size;
 };
 
-/* An address as the wire carries it. `size` is 4 (IPv4), 16 (IPv6, or IPv4 mapped into IPv6) or 0 (none).
- * Peers compare addresses byte by byte, so a v4-mapped address is kept and told as it was received. */
+/* An IP address with a port. `size` is 4 (IPv4), 16 (IPv6, or IPv4 mapped into IPv6) or 0 (none). Peers compare addresses byte by byte, so
+ * the node passes a v4-mapped address on unchanged. */
 struct hearsay_address {
     uint8_t bytes[16];
     uint16_t port; /* host byte order */
@@ -37,16 +39,17 @@ struct hearsay_address {
 #define HEARSAY_META_MAX 512
 /* Longest label; the limit is the wire's. */
 #define HEARSAY_LABEL_MAX 255
-/* Most keys in a keyring. */
-#define HEARSAY_KEYS_MAX 16
+/* Most encryption keys in a keyring. */
+#define HEARSAY_KEYRING_MAX 16
+#define HEARSAY_KEYS_MAX HEARSAY_KEYRING_MAX /* its older name */
 /* Longest name and payload of a user event together that is ever accepted; the limit is Serf's. */
 #define HEARSAY_EVENT_HARD_MAX 9216
 
-/* What a call made by the user can answer. Every value but HEARSAY_OK means that nothing was changed. */
+/* The result of a request. After an error, nothing has changed. hearsay_last_error has the details. */
 typedef enum hearsay_err {
     HEARSAY_OK = 0,
     HEARSAY_ERR_NO_MEMORY = 1,
-    HEARSAY_ERR_OPTION = 2,     /* an option is out of its range: see hearsay_options_check */
+    HEARSAY_ERR_OPTION = 2,     /* an option is unknown or out of its range */
     HEARSAY_ERR_NAME = 3,       /* empty, longer than HEARSAY_NAME_MAX, or containing NUL */
     HEARSAY_ERR_ADDRESS = 4,    /* neither IPv4 nor IPv6, or without a port */
     HEARSAY_ERR_TOO_LARGE = 5,  /* longer than its limit: tags, event, message */
@@ -58,16 +61,17 @@ typedef enum hearsay_err {
     HEARSAY_ERR_BUSY = 11,       /* too many exchanges under way: try again */
     HEARSAY_ERR_PERSONALITY = 12,/* the cluster's personality has no such thing */
     HEARSAY_ERR_UNKNOWN_MEMBER = 13,
-    HEARSAY_ERR_RESERVED = 14,   /* names of queries that begin with "_serf_" are Serf's own; keys under "_service/" are their nodes' */
+    HEARSAY_ERR_RESERVED = 14,   /* Serf owns queries named "_serf_…"; each node owns its keys under "_service/" */
     HEARSAY_ERR_UNKNOWN_QUERY = 15, /* no such query waits for an answer: it never came, or its time is over */
     HEARSAY_ERR_ANSWERED = 16,   /* a query is answered once */
     HEARSAY_ERR_STORE_OFF = 17,   /* the option `store` is not set */
-    HEARSAY_ERR_ENTRY_KEY = 18,   /* a key of the store is empty or longer than HEARSAY_KEY_MAX, or an entry from the disk makes no sense */
+    HEARSAY_ERR_ENTRY_KEY = 18,   /* a key of the store is empty or too long, or a loaded entry is invalid */
     HEARSAY_ERR_STORE_FULL = 19,  /* store_entries_max or store_bytes_max_mib is reached */
     HEARSAY_ERR_NO_CLOCK = 20,    /* hearsay_set_wall_clock was never called */
     HEARSAY_ERR_CLOCK_ASTRAY = 21,/* our wall clock is further from the peers' than store_drift_max_ms */
-    HEARSAY_ERR_UNANNOUNCED = 22, /* the option `announce_abilities` is 0: nobody knows what this node can */
+    HEARSAY_ERR_UNANNOUNCED = 22, /* `announce_abilities` is 0, so other nodes cannot learn this node's features */
     HEARSAY_ERR_TAG = 23,         /* a tag has no key or no value */
+    HEARSAY_ERR_NULL = 24,        /* a pointer is NULL although its size or count is above 0 */
     HEARSAY_ERR_COUNT
 } hearsay_err;
 
@@ -78,9 +82,9 @@ typedef enum hearsay_err {
 #define HEARSAY_MUST_CHECK
 #define HEARSAY_API
 #endif
-#define HEARSAY_INLINE static inline /* defined at the end of the header */
+#define HEARSAY_INLINE static inline /* call it like any other function; compat.h defines it */
 
-/* Whose conventions the cluster follows on top of memberlist. */
+/* The protocol that the cluster speaks on top of memberlist. */
 enum hearsay_personality {
     HEARSAY_SERF = 0,      /* tags, intents, user events: delegate versions 2..5 */
     HEARSAY_MEMBERLIST = 1 /* plain memberlist, as in Alertmanager: delegate versions 0,0,0, empty user state */
@@ -96,11 +100,11 @@ enum hearsay_status {
     HEARSAY_FAILED = 5
 };
 
-/* One member as this node sees it. All pointers are borrowed until the next call into the node that handed it out. */
+/* One member as this node sees it. */
 struct hearsay_member {
     const char *name; /* NUL-terminated */
     struct hearsay_address address;
-    struct hearsay_bytes meta; /* raw; with Serf's personality see hearsay_next_tag */
+    struct hearsay_bytes meta; /* with Serf's personality these are the tags: see hearsay_find_tag */
     uint8_t versions[6];       /* protocol min, max, current; delegate min, max, current */
     enum hearsay_status status;
     uint32_t incarnation;
@@ -114,9 +118,9 @@ struct hearsay_member {
 #define HEARSAY_WIRE_VERSION 1u
 #define HEARSAY_CAN_STORE 0x100u /* holds the shared store and takes its messages */
 #define HEARSAY_CAN_FETCH 0x400u /* hears of large events and fetches them */
-#define HEARSAY_ASKS_CLOCK 0x200u /* in a ping: tell me in the ack what your wall clock shows */
+#define HEARSAY_ASKS_CLOCK 0x200u /* in a ping: asks for the receiver's wall clock in the ack */
 
-/* Why this node changed its mind about a member. */
+/* Why this node changed a member's status. */
 enum hearsay_reason {
     HEARSAY_BECAUSE_UNKNOWN = 0,
     HEARSAY_BECAUSE_SELF = 1,           /* it is this node, and the user asked */
@@ -152,7 +156,7 @@ enum hearsay_path {
 /* The evidence behind an event. Fields that do not apply are zero. */
 struct hearsay_cause {
     enum hearsay_reason reason;
-    const char *accuser;        /* name of the member whose word it was, or NULL */
+    const char *accuser;        /* the member that made the claim, or NULL */
     uint32_t incarnation;       /* the incarnation the claim was about */
     struct {
         enum hearsay_path direct, indirect, stream;
@@ -165,11 +169,11 @@ struct hearsay_cause {
     uint32_t own_pause_ms;      /* how long this node was not running just before */
 };
 
-/* What a node tells its host. */
+/* Types of events. Each comment names the fields of struct hearsay_event that the type sets. */
 enum hearsay_event_type {
     HEARSAY_MEMBER_JOIN = 0,
     HEARSAY_MEMBER_SUSPECT = 1,
-    HEARSAY_MEMBER_ALIVE = 2,  /* a suspected member refuted: nothing happened after all */
+    HEARSAY_MEMBER_ALIVE = 2,  /* a suspected member refuted the suspicion */
     HEARSAY_MEMBER_FAILED = 3,
     HEARSAY_MEMBER_LEAVE = 4,
     HEARSAY_MEMBER_UPDATE = 5, /* address, tags or meta changed */
@@ -183,22 +187,25 @@ enum hearsay_event_type {
     HEARSAY_LARGE_EVENT = 13,   /* an event of up to 1 MiB, among hearsay nodes: name, payload; change names it for hearsay_judge_event */
     HEARSAY_REPAIR_DONE = 14,   /* a hearsay_repair is over: ticket, member (name only), is_ok, text, found, moved, bytes */
     HEARSAY_PUT_DONE = 15,      /* a hearsay_put or _delete is over: ticket, is_ok, copies, text */
-    HEARSAY_LEAVE_DONE = 16,    /* our leaving is told (or its time ran out): the host may stop */
-    HEARSAY_QUERY = 17,         /* somebody asks: query (for hearsay_respond), from, name, payload, ltime, until_us */
-    HEARSAY_QUERY_ACK = 18,     /* from has got our question: ticket, from */
-    HEARSAY_QUERY_RESPONSE = 19,/* from answers our question: ticket, from, payload */
-    HEARSAY_QUERY_DONE = 20,    /* a question of ours is over: ticket, members, acks, answers, errors (of keys) */
-    HEARSAY_KEY_RESULT = 21,    /* from did, or did not do, what hearsay_query_keys asked: ticket, from, is_ok, text; see hearsay_next_key */
-    HEARSAY_KEYRING_CHANGED = 22, /* by a query: see hearsay_key_at; who keeps the keyring in a file writes it now. With option keyring_durable:
-                              * query, for hearsay_keyring_kept */
-    HEARSAY_KEY_WORN = 23,      /* the key has sealed so many messages that it should be replaced: messages, members */
-    HEARSAY_CONFLICT_RESOLVED = 24, /* our name was disputed: is_ok = it stays ours; else the host should stop. answers, acks (who agree) */
-    HEARSAY_EVENT_COUNT = 25, /* no event: a note of the flight recorder. New events follow it. */
+    HEARSAY_LEAVE_DONE = 16,    /* the leave has spread, or its time is over: the host may stop */
+    HEARSAY_QUERY = 17,         /* a query arrived: query (for hearsay_respond), from, name, payload, ltime, until_us */
+    HEARSAY_QUERY_ACK = 18,     /* a member received our query: ticket, from */
+    HEARSAY_QUERY_RESPONSE = 19,/* a member answered our query: ticket, from, payload */
+    HEARSAY_QUERY_DONE = 20,    /* our query has ended: ticket, members, acks, answers, errors (of keys) */
+    HEARSAY_KEY_RESULT = 21,    /* one member's result of hearsay_query_keys: ticket, from, is_ok, text */
+    HEARSAY_KEYRING_CHANGED = 22, /* a member changed our keyring. Read it with hearsay_key_at and save it. With the option keyring_durable,
+                                   * then pass query to hearsay_keyring_kept */
+    HEARSAY_KEY_WORN = 23,      /* the key has encrypted so many messages that it needs replacing: messages, members */
+    HEARSAY_CONFLICT_RESOLVED = 24, /* the members voted on our name: answers, acks (votes for us). Stop unless is_ok */
+    HEARSAY_EVENT_COUNT = 25, /* the older name of HEARSAY_RECORDER_NOTE; it is not the number of event types */
     HEARSAY_ISOLATED = 26,    /* almost nobody answers this node, so it declares nobody dead for now: members (asked), answers */
     HEARSAY_ISOLATION_OVER = 27, /* enough others answer again: members, answers */
     HEARSAY_REFUSED = 28,       /* what came from other_address was refused: text says why. At most once a minute for each host */
     HEARSAY_EVENT_END          /* one more than the newest type that this header knows */
 };
+
+/* The type of a hearsay_record that was no event. */
+#define HEARSAY_RECORDER_NOTE HEARSAY_EVENT_COUNT
 
 struct hearsay_event {
     enum hearsay_event_type type;
@@ -209,24 +216,23 @@ struct hearsay_event {
     struct hearsay_bytes payload; /* USER_EVENT, MESSAGE */
     uint64_t ltime;
     bool coalesce;
-    uint32_t ticket;              /* JOIN_RESULT, PUT_DONE, REPAIR_DONE: what hearsay_join, _put or _repair answered */
+    uint32_t ticket;              /* the ticket of the request that this event belongs to */
     bool contacted;               /* JOIN_RESULT: the exchange with this address succeeded */
     bool is_last;                 /* JOIN_RESULT: no address of this ticket is left */
     const char *text;             /* JOIN_RESULT, KEY_RESULT, PUT_DONE: what went wrong, in words; NULL if nothing did */
-    const char *from;             /* QUERY: who asks; QUERY_ACK, QUERY_RESPONSE, KEY_RESULT: who answers */
+    const char *from;             /* the name of the member that sent the query, the ack or the answer */
     uint64_t query;               /* QUERY: what hearsay_respond takes */
     uint64_t until_us;            /* QUERY: when an answer comes too late, on the host's clock */
     uint64_t messages;            /* KEY_WORN: sealed by the cluster, as far as this node can tell */
     uint32_t members, acks, answers, errors; /* QUERY_DONE: how many were there at its start, and what came from them */
-    bool is_ok;                   /* KEY_RESULT, CONFLICT_RESOLVED; PUT_DONE: as many have it as were asked for; REPAIR_DONE: compared to the end */
+    bool is_ok;                   /* the request succeeded; PUT_DONE: the write has as many copies as were asked for */
     uint64_t found, moved, bytes; /* REPAIR_DONE: entries that differed, that were moved either way, and what it took */
-    uint64_t change;              /* ENTRY_CHANGED */
+    uint64_t change;              /* ENTRY_CHANGED: the newest change; LARGE_EVENT: the id for hearsay_judge_event */
     uint32_t copies;              /* PUT_DONE: nodes that have it durably, as far as is known here */
     uint64_t hlc, origin;         /* PUT_DONE: the version that was written, see struct hearsay_entry_version */
 };
 
-/* Allocator hooks. All memory of a node comes from these. resize(ctx, NULL, n) allocates, resize(ctx, p, 0) frees and
- * answers NULL; otherwise as realloc. */
+/* A node gets all its memory here. resize works like realloc; with size 0 it frees and returns NULL. */
 struct hearsay_allocator {
     void *context;
     void *(*resize)(void *context, void *old, size_t size);
@@ -242,14 +248,14 @@ struct hearsay_cipher {
     /* sealed includes the tag (size >= 16); out has room for size - 16. False when the tag does not fit. */
     bool (*open)(void *context, struct hearsay_bytes key, const uint8_t nonce[12], struct hearsay_bytes aad,
                  struct hearsay_bytes sealed, uint8_t *out);
-    /* Twelve bytes that were never used with this key. */
+    /* Writes twelve bytes that were never used with this key. Random bytes will do. */
     void (*nonce)(void *context, uint8_t out[12]);
 };
 
-/* Regular expressions, handed in so that the core links without a library of them: queries are filtered by tags with it. */
+/* Matches the tag filters of queries. The libuv driver has a default. A node without a matcher ignores every query that filters by tag. */
 struct hearsay_matcher {
     void *context;
-    /* Is there a match of expression (RE2's syntax) anywhere in text? False for what is no expression. */
+    /* Returns true if expression (RE2's syntax) matches anywhere in text. An invalid expression matches nothing. */
     bool (*match)(void *context, struct hearsay_bytes expression, struct hearsay_bytes text);
 };
 
@@ -272,7 +278,7 @@ struct hearsay_tag {
     const char *value;
 };
 
-/* Counters: each is a thing that happened, mostly a thing refused. One X-line per counter: field, sentence. */
+/* Counters since the node's start: X(field, description). */
 #define HEARSAY_COUNTERS(X) \
     X(packets_in, "datagrams received") \
     X(packets_out, "datagrams sent") \
@@ -350,60 +356,10 @@ struct hearsay_counters {
 #undef HEARSAY_COUNTER_FIELD
 };
 
-/* ---- how programs stay compatible with newer libraries ----------------------------------------------------------------------
- *
- * Only options and events grow, each at its end:
- * - A new number is a row at the end of HEARSAY_NUMBERS. Any other option stands right before HEARSAY_NUMBERS in hearsay_options, or at the
- *   end of hearsay_uv_options.
- * - A new field of an event stands at the end of hearsay_event.
- * Except for numbers, each new field is 8 bytes wide, so that it never lies where an older program has padding.
- *
- * The table of counters gets rows at its end, and enums get values after their last. New events do not replace old ones, since older programs
- * are not told them.
- *
- * All other structs are frozen, also hearsay_member, hearsay_cause and its probe. What is new about them gets a call of its own.
- *
- * A call that takes options or events is inline: it calls a variant whose name ends in _as and which also takes the layout of the caller's
- * struct. So a program sees the fields and the events that its headers know, whatever the library knows. The inline functions stand at the end
- * of each header. Programs of 0.1.0 call the names without _as. */
-
-/* A struct that contains others: each part may grow at its end. */
-struct hearsay_layout {
-    uint32_t size;                 /* of the whole struct */
-    uint32_t event_types, reasons; /* one more than the newest that the caller knows */
-    uint32_t count;
-    struct {
-        uint32_t at, size;
-    } parts[7];
-};
-
-#define HEARSAY_FIELD(type, field)                                                                                                         \
-    {                                                                                                                                      \
-        offsetof(type, field), sizeof(((type *)0)->field)                                                                                  \
-    }
-#define HEARSAY_UP_TO(type, field)                                                                                                         \
-    {                                                                                                                                      \
-        0, offsetof(type, field)                                                                                                           \
-    }
-#define HEARSAY_FROM(type, field)                                                                                                          \
-    {                                                                                                                                      \
-        offsetof(type, field), sizeof(type) - offsetof(type, field)                                                                        \
-    }
-#define HEARSAY_EVENT_LAYOUT(type, event_types, reasons)                                                                                   \
-    {                                                                                                                                      \
-        sizeof(type), event_types, reasons, 4,                                                                                             \
-        {                                                                                                                                  \
-            HEARSAY_UP_TO(type, member), HEARSAY_FIELD(type, member), HEARSAY_FIELD(type, cause), HEARSAY_FROM(type, other_address)        \
-        }                                                                                                                                  \
-    }
-
-static inline const struct hearsay_layout *hearsay_event_layout(void)
-{
-    static const struct hearsay_layout layout = HEARSAY_EVENT_LAYOUT(struct hearsay_event, HEARSAY_EVENT_END, HEARSAY_BECAUSE_COUNT);
-    return &layout;
-}
-
 #ifdef __cplusplus
 }
 #endif
+
+#define HEARSAY_COMPAT_TYPES
+#include <hearsay/compat.h>
 #endif

@@ -276,6 +276,13 @@ hearsay_err hearsay_options_check_as(const struct hearsay_options *options, cons
     return hearsay_inside_options_check(&ours, what);
 }
 
+const char *hearsay_options_error_as(const struct hearsay_options *options, char *text, size_t size, const struct hearsay_layout *layout)
+{
+    struct hearsay_options ours;
+    take_options(&ours, options, layout);
+    return hearsay_inside_options_error(&ours, text, size);
+}
+
 struct hearsay_node *hearsay_create_as(const struct hearsay_options *options, uint64_t now, hearsay_err *err,
                                        const struct hearsay_layout *layout)
 {

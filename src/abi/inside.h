@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The insides of the calls whose structs may grow: hearsay_inside_x does what hearsay_x promises and knows today's structs only. boundary.c
- * calls them for programs of every age; see the end of <hearsay/types.h>.
+ * calls them for programs of every age; see <hearsay/compat.h>.
  */
 #ifndef HEARSAY_ABI_INSIDE_H
 #define HEARSAY_ABI_INSIDE_H
@@ -18,6 +18,7 @@ void hearsay_inside_options_cassandra(struct hearsay_options *options);
 hearsay_err hearsay_inside_options_set(struct hearsay_options *options, const char *name, uint64_t value);
 uint32_t hearsay_inside_options_get(const struct hearsay_options *options, const char *name);
 hearsay_err hearsay_inside_options_check(const struct hearsay_options *options, const char **what);
+const char *hearsay_inside_options_error(const struct hearsay_options *options, char *text, size_t size);
 void hearsay_inside_get_store_stats(const struct hearsay_node *node, struct hearsay_store_stats *stats);
 bool hearsay_inside_next_store_peer(const struct hearsay_node *node, size_t *position, struct hearsay_store_peer *peer);
 struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options, uint64_t now, hearsay_err *err);

@@ -18,6 +18,12 @@ static inline struct hearsay_bytes bytes_of_string(const char *string)
     return (struct hearsay_bytes){(const uint8_t *)string, string == NULL ? 0 : strlen(string)};
 }
 
+/* True for a NULL pointer with a size above 0. Public calls refuse it. */
+static inline bool bytes_are_missing(struct hearsay_bytes b)
+{
+    return b.data == NULL && b.size > 0;
+}
+
 /* Most of what is compared is a short name: by words, which may overlap, and without a call. */
 static inline bool bytes_same(const uint8_t *a, const uint8_t *b, size_t size)
 {

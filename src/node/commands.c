@@ -48,6 +48,11 @@ void hearsay_stream_closed(struct hearsay_node *node, uint64_t now, uint32_t str
 hearsay_err hearsay_join(struct hearsay_node *node, uint64_t now, const struct hearsay_target *targets, size_t count, bool replay,
                          uint32_t *ticket)
 {
+    uint32_t unwanted;
+    ticket = ticket == NULL ? &unwanted : ticket;
+    if (targets == NULL && count > 0) {
+        return HEARSAY_ERR_NULL;
+    }
     for (size_t i = 0; i < count; i++) {
         if (!is_address(&targets[i].address)) {
             return HEARSAY_ERR_ADDRESS;
@@ -181,9 +186,12 @@ hearsay_err hearsay_send_event(struct hearsay_node *node, uint64_t now, const ch
         return HEARSAY_ERR_NAME;
     }
     struct hearsay_bytes bytes = size == 0 ? bytes_of(NULL, 0) : bytes_of(payload, size);
+    if (bytes_are_missing(bytes)) {
+        return HEARSAY_ERR_NULL;
+    }
     hearsay_err err = events_send(&node->serf.events, node_begin(node, now), bytes_of_string(name), bytes, coalesce);
     node_end(node);
-    return err;
+    return err != HEARSAY_ERR_TOO_LARGE ? err : turn_too_large(&node->turn, "the encoded event", "event_bytes_max", node->options.event_bytes_max, "bytes");
 }
 
 hearsay_err hearsay_broadcast(struct hearsay_node *node, uint64_t now, const void *data, size_t size)
@@ -191,8 +199,13 @@ hearsay_err hearsay_broadcast(struct hearsay_node *node, uint64_t now, const voi
     if (node->options.personality != HEARSAY_MEMBERLIST) {
         return HEARSAY_ERR_PERSONALITY;
     }
-    if (size == 0 || size + 3 + envelope_overhead(&node->envelope) + 2 > node->options.packet_bytes_max) {
-        return HEARSAY_ERR_TOO_LARGE;
+    if (data == NULL && size > 0) {
+        return HEARSAY_ERR_NULL;
+    }
+    size_t overhead = 3 + envelope_overhead(&node->envelope) + 2;
+    size_t room = node->options.packet_bytes_max > overhead ? node->options.packet_bytes_max - overhead : 0;
+    if (size == 0 || size > room) {
+        return turn_too_large(&node->turn, "the message is empty or", "packet_bytes_max", room, "bytes");
     }
     receive_user(node, node_begin(node, now), bytes_of(data, size), NULL);
     node_end(node);
@@ -231,7 +244,10 @@ hearsay_err hearsay_set_tags(struct hearsay_node *node, uint64_t now, const stru
         return HEARSAY_ERR_TAG;
     }
     serf_tags_encode(&w, tags, count);
-    return w.is_full ? HEARSAY_ERR_TOO_LARGE : change_meta(node, now, writer_bytes(&w));
+    if (w.is_full) {
+        return turn_too_large(&node->turn, "the encoded list of tags", "HEARSAY_META_MAX", HEARSAY_META_MAX, "bytes");
+    }
+    return change_meta(node, now, writer_bytes(&w));
 }
 
 hearsay_err hearsay_set_meta(struct hearsay_node *node, uint64_t now, struct hearsay_bytes meta)
@@ -239,14 +255,18 @@ hearsay_err hearsay_set_meta(struct hearsay_node *node, uint64_t now, struct hea
     if (node->options.personality != HEARSAY_MEMBERLIST) {
         return HEARSAY_ERR_PERSONALITY;
     }
-    return meta.size > HEARSAY_META_MAX ? HEARSAY_ERR_TOO_LARGE : change_meta(node, now, meta);
+    if (meta.size > HEARSAY_META_MAX) {
+        return turn_too_large(&node->turn, "the meta", "HEARSAY_META_MAX", HEARSAY_META_MAX, "bytes");
+    }
+    return bytes_are_missing(meta) ? HEARSAY_ERR_NULL : change_meta(node, now, meta);
 }
 
 /* ---- keys ---------------------------------------------------------------------------------------------------------------------------- */
 
 hearsay_err hearsay_key_install(struct hearsay_node *node, const struct hearsay_key *key)
 {
-    return keyring_install(&node->keyring, key);
+    hearsay_err err = keyring_install(&node->keyring, key);
+    return err != HEARSAY_ERR_TOO_LARGE ? err : turn_too_large(&node->turn, "the keyring", "HEARSAY_KEYRING_MAX", HEARSAY_KEYRING_MAX, "keys");
 }
 
 hearsay_err hearsay_key_use(struct hearsay_node *node, const struct hearsay_key *key)

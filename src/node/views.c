@@ -29,6 +29,24 @@ bool hearsay_inside_find_member(const struct hearsay_node *node, const char *nam
     return slot != MEMBERS_NONE && presence_view(&node->membership, slot, member);
 }
 
+struct hearsay_bytes hearsay_string(const char *text)
+{
+    return bytes_of_string(text);
+}
+
+bool hearsay_find_tag(const struct hearsay_member *member, const char *key, struct hearsay_bytes *value)
+{
+    struct hearsay_bytes next_key, next_value;
+    bool is_found = false;
+    for (size_t position = 0; hearsay_next_tag(member, &position, &next_key, &next_value);) {
+        if (bytes_equal(next_key, bytes_of_string(key))) { /* the last one counts, as in Go's maps */
+            *value = next_value;
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
 bool hearsay_next_tag(const struct hearsay_member *member, size_t *position, struct hearsay_bytes *key, struct hearsay_bytes *value)
 {
     struct reader r;

@@ -33,6 +33,7 @@ const char *hearsay_err_text(hearsay_err err)
         [HEARSAY_ERR_CLOCK_ASTRAY] = "this node's clock is too far from the others': set it right",
         [HEARSAY_ERR_UNANNOUNCED] = "this needs the option announce_abilities",
         [HEARSAY_ERR_TAG] = "a tag needs a key and a value",
+        [HEARSAY_ERR_NULL] = "a pointer is NULL although its size is above 0",
     };
     return WORD(words, err);
 }

@@ -6,6 +6,7 @@
 #ifndef HEARSAY_SPREAD_TURN_H
 #define HEARSAY_SPREAD_TURN_H
 
+#include "base/print.h"
 #include "base/rng.h"
 #include "base/timers.h"
 #include "wire/envelope.h"
@@ -33,6 +34,8 @@ struct turn {
     void *rider;
     uint32_t population;       /* members in the list, ourselves included: the n of all formulas */
     uint32_t pause_ms;         /* how long this node was away just before this turn */
+    hearsay_err refused;       /* the last error that has details, for hearsay_last_error */
+    char refusal[128];
 };
 
 enum timer_kind {
@@ -66,6 +69,14 @@ enum timer_kind {
 static inline uint64_t turn_ms(uint64_t ms)
 {
     return ms * 1000;
+}
+
+/* Refuses a request of the application, and notes which limit it exceeds. */
+static inline hearsay_err turn_too_large(struct turn *turn, const char *what, const char *limit_name, uint64_t limit, const char *unit)
+{
+    struct printer p = print_begin(turn->refusal, sizeof turn->refusal);
+    print_limit(&p, what, limit_name, limit, unit);
+    return turn->refused = HEARSAY_ERR_TOO_LARGE;
 }
 
 #endif

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Builds the library that a next version could be: one thing more in every table, struct and enum that may grow (the end of types.h says which).
+# Builds the library that a next version could be: one thing more in every table, struct and enum that may grow (compat.h says which).
 # Arguments: this tree, the folder to write to, which then has include/ and libhearsay.so.0.
 set -eu
 root=$1

@@ -32,6 +32,6 @@ command -v abidiff >/dev/null || {
     exit 0
 }
 abidiff --no-added-syms --leaf-changes-only --suppressions "$root/tests/abi/may_grow.ini" "$root/tests/abi/released.abi" "$work/grown/libhearsay.so.0" || {
-    echo 'A frozen struct has changed: the end of include/hearsay/types.h says what may grow.'
+    echo 'A frozen struct has changed: include/hearsay/compat.h says what may grow.'
     exit 1
 }

@@ -4,7 +4,7 @@
  */
 #include "small_world.h"
 
-#include "agent/base/expression.h"
+#include "driver/expression.h"
 #include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
 

@@ -9,18 +9,17 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 "$root/dev" amalgamate "$work"
 cp "$root/tests/house/amalgam_example.c" "$work/example.c"
-sed 's|<hearsay/hearsay_uv.h>|"hearsay_uv.h"|' "$root/tests/embed/use.c" >"$work/use.c"
 cd "$work"
 for compiler in gcc clang musl-gcc; do
     command -v "$compiler" >/dev/null || continue
-    "$compiler" -std=c17 -Wall -Wextra -Werror -O1 -c hearsay.c -o hearsay.o
+    "$compiler" -std=c17 -Wall -Wextra -Werror -c hearsay.c -o hearsay.o
     foreign=$(nm -g --defined-only hearsay.o | awk '$3 !~ /^hearsay_/ { print $3 }')
     [ -z "$foreign" ] || { echo "names without hearsay_:" "$foreign"; exit 1; }
     "$compiler" -std=c17 -Wall -Wextra -Werror example.c hearsay.o -o example
     ./example
     [ "$compiler" != musl-gcc ] || continue # libuv is glibc's here
     # shellcheck disable=SC2046 # a list of flags
-    "$compiler" -std=c17 -Wall -Wextra -Werror use.c hearsay_uv.c hearsay.o $(pkg-config --cflags --libs libuv nettle) -o use
+    "$compiler" -std=c17 -Wall -Wextra -Werror -I. "$root/tests/embed/use.c" hearsay_uv.c hearsay.o $(pkg-config --cflags --libs libuv nettle) -o use
     ./use
     echo "$compiler: fine"
 done

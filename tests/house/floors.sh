@@ -25,19 +25,19 @@ sim            sim base hearsay system
 input          input base hearsay system
 rpc            rpc base wire/msgpack.h hearsay input driver/address.h system
 dns            dns base hearsay system
-agent          agent driver/seek.h driver/dial.h driver/lookup.h rpc dns http/http.h base wire/msgpack.h hearsay uv.h input driver/address.h system
-agent/base     agent/base base hearsay uv.h input driver/address.h system
-agent/log      agent/log driver/dial.h driver/lookup.h agent/base rpc base hearsay uv.h input driver/address.h system
-agent/config   agent/config agent/log agent/base rpc base hearsay input driver/address.h system
-agent/storage  agent/storage agent/config agent/log agent/base base hearsay uv.h input driver/address.h system
-agent/handlers agent/handlers agent/log agent/base base hearsay uv.h input driver/address.h system
-agent/services agent/services driver/dial.h agent/agent.h agent/handlers agent/config agent/log agent/base base hearsay uv.h input driver/address.h system
-agent/peers    agent/peers agent/agent.h agent/log agent/base rpc base wire/msgpack.h hearsay uv.h input driver/address.h system
-agent/dns      agent/dns agent/agent.h agent/log agent/base dns base hearsay uv.h input driver/address.h system
-agent/rpc      agent/rpc agent/agent.h agent/services agent/peers agent/handlers agent/config agent/log agent/base rpc base wire/msgpack.h hearsay uv.h input driver/address.h system
-agent/web      agent/web agent/agent.h agent/rpc agent/peers agent/dns agent/config agent/log agent/base http/http.h rpc base wire/msgpack.h hearsay uv.h input driver/address.h system
+agent          agent driver/seek.h driver/dial.h driver/lookup.h rpc dns http/http.h base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h system
+agent/base     agent/base base hearsay uv.h input driver/address.h driver/expression.h system
+agent/log      agent/log driver/dial.h driver/lookup.h agent/base rpc base hearsay uv.h input driver/address.h driver/expression.h system
+agent/config   agent/config agent/log agent/base rpc base hearsay input driver/address.h driver/expression.h system
+agent/storage  agent/storage agent/config agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h system
+agent/handlers agent/handlers agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h system
+agent/services agent/services driver/dial.h agent/agent.h agent/handlers agent/config agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h system
+agent/peers    agent/peers agent/agent.h agent/log agent/base rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h system
+agent/dns      agent/dns agent/agent.h agent/log agent/base dns base hearsay uv.h input driver/address.h driver/expression.h system
+agent/rpc      agent/rpc agent/agent.h agent/services agent/peers agent/handlers agent/config agent/log agent/base rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h system
+agent/web      agent/web agent/agent.h agent/rpc agent/peers agent/dns agent/config agent/log agent/base http/http.h rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h system
 http           http input/lines.h files_table.h hearsay uv.h system
-cli            cli sim rpc base wire/msgpack.h agent/agent.h agent/config/setup.h hearsay input driver/address.h system
+cli            cli sim rpc base wire/msgpack.h agent/agent.h agent/config/setup.h hearsay input driver/address.h driver/expression.h system
 examples       examples hearsay uv.h system
 END
 }

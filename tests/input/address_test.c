@@ -21,6 +21,28 @@ static struct hearsay_address make(struct rng *rng, uint8_t size)
     return a;
 }
 
+/* The core has its own reader and writer. The system's are the reference. */
+static void the_core_agrees_with_the_system(struct rng *rng)
+{
+    static const char *const pieces[] = {":",       "::", "0",   "1:", "a:B:", "0:0:", "ffff:", "00ff",
+                                         "1.2.3.4", ".",  "256", "[",  "]",    "]:80", "g",     " "};
+    char text[128] = "", host[ADDRESS_HOST_MAX], ours[HEARSAY_ADDRESS_TEXT_MAX];
+    struct hearsay_address read, expected;
+    uint16_t port;
+    for (uint64_t left = rng_below(rng, 9); left > 0; left--) {
+        strcat(text, PICK(rng, pieces));
+    }
+    bool is_address = address_split(text, 7, host, &port) && address_from_host(host, &expected);
+    HOLDS(hearsay_address_parse(text, 7, &read) == is_address, "\"%s\" is %s address", text, is_address ? "an" : "no");
+    HOLDS(!is_address || (read.size == expected.size && read.port == port && memcmp(read.bytes, expected.bytes, 16) == 0), "%s was misread",
+          text);
+    read = is_address ? read : make(rng, 16);
+    address_host_text(&read, host);
+    snprintf(text, sizeof text, strchr(host, ':') == NULL ? "%.46s:%u" : "[%.46s]:%u", host, read.port);
+    hearsay_address_text(&read, ours, sizeof ours);
+    HOLDS(strcmp(ours, text) == 0, "%s was written as %s", text, ours);
+}
+
 static void every_spelling_is_read(struct rng *rng)
 {
     struct hearsay_address meant = make(rng, rng_below(rng, 2) == 0 ? 4 : 16), read;
@@ -76,6 +98,7 @@ int main(int argc, char **argv)
 {
     static const struct property properties[] = {
         {"every spelling is read", every_spelling_is_read},
+        {"the core agrees with the system", the_core_agrees_with_the_system},
         {"what the system takes for another is refused", what_the_system_takes_for_another_is_refused},
         {"names stay names", names_stay_names}};
     return property_main(argc, argv, properties, sizeof properties / sizeof properties[0]);

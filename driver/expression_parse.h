@@ -3,8 +3,8 @@
  * The tree of a regular expression, and how its text is read: RE2's syntax (golang.org/s/re2syntax), with the errors that Go makes of it.
  * Only expression.c uses it.
  */
-#ifndef HEARSAY_AGENT_EXPRESSION_PARSE_H
-#define HEARSAY_AGENT_EXPRESSION_PARSE_H
+#ifndef HEARSAY_DRIVER_EXPRESSION_PARSE_H
+#define HEARSAY_DRIVER_EXPRESSION_PARSE_H
 
 #include <hearsay/types.h>
 

@@ -5,8 +5,8 @@
  *
  * Not as RE2: \p{…} and \C are refused; case is folded for ASCII letters only; a group's name may be used twice.
  */
-#ifndef HEARSAY_AGENT_EXPRESSION_H
-#define HEARSAY_AGENT_EXPRESSION_H
+#ifndef HEARSAY_DRIVER_EXPRESSION_H
+#define HEARSAY_DRIVER_EXPRESSION_H
 
 #include <hearsay/types.h>
 

@@ -2,7 +2,7 @@
  *
  * See expression_parse.h. Recursive descent; depth and size of the tree are bounded.
  */
-#include "agent/base/expression_parse.h"
+#include "expression_parse.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,9 +3,9 @@
  * See expression.h. The text becomes a tree, the tree a program, and all threads of the program walk over the subject together.
  * What may repeat, nest and grow is bounded by the constants below; RE2 itself bounds repetitions at 1000.
  */
-#include "agent/base/expression.h"
+#include "expression.h"
 
-#include "agent/base/expression_parse.h"
+#include "expression_parse.h"
 
 #include <stdlib.h>
 #include <string.h>
