@@ -8,25 +8,30 @@
 
 uint32_t abilities_own(const struct hearsay_options *options)
 {
-    return options->announce_abilities ? HEARSAY_WIRE_VERSION | HEARSAY_CAN_FETCH | HEARSAY_CAN_WATCH | (options->store ? HEARSAY_CAN_STORE : 0) : 0;
+    uint32_t own = HEARSAY_WIRE_VERSION | HEARSAY_CAN_FETCH | HEARSAY_CAN_WATCH;
+    if (options->store) {
+        own |= HEARSAY_CAN_STORE;
+    }
+    return options->announce_abilities ? own : 0;
 }
 
 uint32_t abilities_of(const struct member *member)
 {
     return member->abilities | (member->can_store ? HEARSAY_CAN_STORE : 0) | (member->can_fetch ? HEARSAY_CAN_FETCH : 0) |
-           (member->can_watch ? HEARSAY_CAN_WATCH : 0);
+           (member->can_watch ? HEARSAY_CAN_WATCH : 0) | (uint32_t)member->can_more << ABILITIES_MORE_FROM;
 }
 
 uint32_t abilities_learn(struct members *m, uint32_t slot, uint32_t abilities)
 {
     struct member *member = members_at(m, slot);
     uint32_t before = abilities_of(member);
-    member->abilities = abilities & 0x7f;
+    member->abilities = ((abilities & 0xff) < 3 ? abilities : 3) & 3;
+    member->can_more = abilities >> ABILITIES_MORE_FROM & 0x1f;
     member->can_store = (abilities & HEARSAY_CAN_STORE) != 0;
     member->can_fetch = (abilities & HEARSAY_CAN_FETCH) != 0;
     member->can_watch = (abilities & HEARSAY_CAN_WATCH) != 0;
     member->is_asked = true;
-    return abilities & (HEARSAY_CAN_STORE | HEARSAY_CAN_FETCH | HEARSAY_CAN_WATCH) & ~before;
+    return abilities & (HEARSAY_CAN_STORE | HEARSAY_CAN_FETCH | HEARSAY_CAN_WATCH | ABILITIES_MORE) & ~before;
 }
 
 void abilities_forget(struct members *m, uint32_t slot)
@@ -35,6 +40,7 @@ void abilities_forget(struct members *m, uint32_t slot)
     member->can_store = false;
     member->can_fetch = false;
     member->can_watch = false;
+    member->can_more = 0;
     member->is_asked = false;
 }
 

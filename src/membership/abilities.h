@@ -10,6 +10,9 @@
 
 #define HEARSAY_CAN_WATCH 0x800u /* keeps monitoring connections open, and checks connections for others */
 
+#define ABILITIES_MORE_FROM 19 /* bits 19 to 23 are kept for each member, whatever they mean */
+#define ABILITIES_MORE (0x1fu << ABILITIES_MORE_FROM)
+
 #define ABILITIES_ASKED 32
 
 /* Pings that only ask: the latest of them. */

@@ -24,7 +24,8 @@ struct member {
     uint32_t place;        /* in the list; MEMBERS_NONE = not listed. Free slots: the next free one */
     /* The rest shares one word, so that a cluster of 10,000 nodes that all know each other fits into memory. */
     uint64_t changed_ms : 43;   /* host time of the last change of state */
-    uint64_t abilities : 7;     /* wire version of hearsay, 0 = none or unknown */
+    uint64_t abilities : 2;     /* wire version of hearsay, or 3 for any later one; 0 = none or unknown */
+    uint64_t can_more : 5;      /* ABILITIES_MORE: read them with abilities_of */
     uint64_t status : 3;        /* MEMBERS_STATUS_ */
     uint64_t state : 2;         /* enum message_state: memberlist's belief */
     uint64_t is_remembered : 1; /* from a former life's address book: looked for, never seen */
