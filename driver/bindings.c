@@ -158,7 +158,7 @@ const char *hearsay_settings_add_tag(struct hearsay_settings *s, const char *key
 const char *hearsay_settings_add_key(struct hearsay_settings *s, const void *key, size_t size)
 {
     struct hearsay_options *node = &s->options.node;
-    if (size != 16 && size != 24 && size != 32) {
+    if (key == NULL || (size != 16 && size != 24 && size != 32)) {
         return hearsay_err_text(HEARSAY_ERR_KEY);
     }
     if (node->key_count == HEARSAY_KEYS_MAX) {
@@ -181,6 +181,7 @@ struct hearsay_uv *hearsay_settings_start_as(uv_loop_t *loop, const struct hears
         snprintf(error, size, "the node has no name: set the option name");
         return NULL;
     }
+    event_layout = event_layout == NULL ? hearsay_event_layout() : event_layout;
     struct hearsay_uv *uv = hearsay_uv_start_as(loop, &options, error, size, hearsay_uv_options_layout(), event_layout);
     explicit_bzero(options.node.keys, sizeof options.node.keys);
     return uv;

@@ -56,7 +56,7 @@ def _compile(folder: pathlib.Path) -> Optional[pathlib.Path]:
 
     def compile_one(source: pathlib.Path) -> str:
         out = folder / (source.parent.name + "_" + source.stem + ".o")
-        subprocess.run([*compiler, *FLAGS, "-c", str(source), "-o", str(out)], check=True, cwd=NATIVE)
+        subprocess.run([*compiler, *FLAGS, *shlex.split(os.environ.get("CFLAGS", "")), "-c", str(source), "-o", str(out)], check=True, cwd=NATIVE)
         return str(out)
 
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:

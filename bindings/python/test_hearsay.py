@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 import unittest
 from typing import Callable
@@ -60,11 +61,64 @@ class TwoNodes(unittest.TestCase):
         with self.assertRaises(KeyError):
             self.a.store["greeting"]
 
+    def test_a_query_by_tag_is_answered(self) -> None:
+        until(lambda: len(self.a.members()) == 2)
+        answers = self.b.query("load", b"?", tags={"role": "^w.b$"}, timeout=PATIENCE)
+        query = next_event(self.a, EventType.QUERY)
+        self.assertEqual((query.name, query.payload, query.sender), ("load", b"?", "b"))
+        self.a.respond(query, b"0.3")
+        answer = next(iter(answers))
+        self.assertEqual((answer.sender, answer.payload), ("a", b"0.3"))
+        self.assertEqual(list(self.b.query("load", nodes=["nobody"], timeout=0.05)), [])
+
+    def test_a_write_waits_for_its_copies(self) -> None:
+        self.a.store.put("mode", b"fast", copies=2)
+        self.assertEqual(self.b.store["mode"], b"fast")
+        self.a.store.delete("mode", copies=2)
+        self.assertNotIn("mode", self.b.store)
+
     def test_iteration_ends_with_the_node(self) -> None:
         self.a.close()
         self.assertIn(EventType.MEMBER_JOIN, [event.type for event in self.a])
         with self.assertRaisesRegex(hearsay.Error, "closed"):
             self.a.send_event("late")
+
+
+class OneNode(unittest.TestCase):
+    def setUp(self) -> None:
+        self.node = hearsay.Node("a", bind="127.0.0.1:0", store=True, copies_timeout_ms=100, leave_propagate_ms=0)
+        self.addCleanup(self.node.close)
+
+    def test_a_timeout_differs_from_a_closed_node(self) -> None:
+        with self.assertRaises(TimeoutError):
+            while True:
+                self.node.wait(0.01, strict=True)
+        self.assertFalse(self.node.closed)
+        self.node.close()
+        with self.assertRaises(hearsay.Closed):
+            while True:
+                self.node.wait(PATIENCE, strict=True)
+        self.assertEqual((self.node.wait(), self.node.closed), (None, True))
+
+    def test_a_cancelled_task_loses_no_event(self) -> None:
+        async def names() -> list[object]:
+            return [event.name async for event in self.node if event.type == EventType.USER_EVENT]
+
+        async def run() -> list[object]:
+            async with self.node:
+                with self.assertRaises(asyncio.TimeoutError):
+                    await asyncio.wait_for(names(), 0.05)
+                reader = asyncio.create_task(names())
+                self.node.send_event("deploy")
+            return await reader
+
+        self.assertEqual(asyncio.run(run()), ["deploy"])
+
+    def test_errors_name_the_limit(self) -> None:
+        with self.assertRaisesRegex(hearsay.Error, "event_bytes_max allows 512 bytes"):
+            self.node.send_event("deploy", bytes(600))
+        with self.assertRaisesRegex(hearsay.Error, "confirmed copies: 1"):
+            self.node.store.put("mode", b"fast", copies=2)
 
 
 class Mistakes(unittest.TestCase):

@@ -25,7 +25,8 @@ HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_add_tag(struct hears
 /* 16, 24 or 32 bytes. The first key encrypts, all decrypt. */
 HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_add_key(struct hearsay_settings *settings, const void *key, size_t size);
 
-/* hearsay_uv_start with settings, which may be destroyed afterwards. */
+/* hearsay_uv_start with settings, which may be destroyed afterwards. A binding cannot call inline functions: it calls
+ * hearsay_settings_start_as with NULL as one more argument, and receives all events that the library knows. */
 HEARSAY_INLINE struct hearsay_uv *hearsay_settings_start(uv_loop_t *loop, const struct hearsay_settings *settings,
                                                          void (*on_event)(struct hearsay_uv *uv, const struct hearsay_event *event,
                                                                           void *user),

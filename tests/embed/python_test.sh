@@ -16,9 +16,10 @@ git add -A
 git -c user.name=test -c user.email=test@localhost commit -qm test
 cd "$work"
 export PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_INDEX=1 PIP_ROOT_USER_ACTION=ignore
-python3 -m pip install -q --target "$work/installed" "git+file://$work/hearsay#subdirectory=bindings/python"
+/usr/bin/python3 -m venv venv # as the README says
+CFLAGS=-O0 venv/bin/pip install -q "git+file://$work/hearsay#subdirectory=bindings/python"
 cp "$root/bindings/python/test_hearsay.py" "$work/"
-PYTHONPATH=$work/installed python3 -B "$work/test_hearsay.py"
+venv/bin/python3 -B "$work/test_hearsay.py"
 
 (cd "$root/bindings/python" && mypy --strict --cache-dir=/dev/null hearsay test_hearsay.py build_backend.py)
 

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: MIT
 """Cluster membership by gossip, compatible with memberlist and Serf. Start with `Node`."""
 
+from .errors import Closed, Error
 from .events import Event, EventType, Reason, Status
-from .node import Error, Member, Node
+from .node import Member, Node
 from .store import Store
 
-__all__ = ["Error", "Event", "EventType", "Member", "Node", "Reason", "Status", "Store"]
+__all__ = ["Closed", "Error", "Event", "EventType", "Member", "Node", "Reason", "Status", "Store"]

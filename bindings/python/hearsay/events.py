@@ -84,6 +84,7 @@ class Reason(_Number):
     PAUSED = 16
     ISOLATED = 17
     ANSWERED = 18
+    GONE = 19
 
 
 @dataclasses.dataclass(frozen=True)
@@ -102,6 +103,10 @@ class Event:
     sender: Optional[str]
     ltime: int
     change: int
+    ticket: int = 0
+    query: int = 0
+    is_ok: bool = False
+    copies: int = 0
 
 
 def _number(event: int, field: bytes) -> int:
@@ -135,4 +140,8 @@ def read_event(event: int) -> Event:
         sender=_text(event, b"from"),
         ltime=_number(event, b"ltime"),
         change=_number(event, b"change"),
+        ticket=_number(event, b"ticket"),
+        query=_number(event, b"query"),
+        is_ok=bool(_number(event, b"is_ok")),
+        copies=_number(event, b"copies"),
     )

@@ -6,6 +6,7 @@ from __future__ import annotations
 import ctypes as c
 import os
 import pathlib
+from collections.abc import Mapping
 
 
 class Bytes(c.Structure):
@@ -56,6 +57,24 @@ class Tag(c.Structure):
     _fields_ = [("key", c.c_char_p), ("value", c.c_char_p)]
 
 
+def tags_of(tags: Mapping[str, str]) -> c.Array[Tag]:
+    return (Tag * len(tags))(*(Tag(key.encode(), value.encode()) for key, value in tags.items()))
+
+
+class Question(c.Structure):
+    _fields_ = [
+        ("name", c.c_char_p),
+        ("payload", Bytes),
+        ("nodes", c.POINTER(c.c_char_p)),
+        ("node_count", c.c_size_t),
+        ("tags", c.POINTER(Tag)),
+        ("tag_count", c.c_size_t),
+        ("wants_acks", c.c_bool),
+        ("relay_factor", c.c_uint8),
+        ("timeout_us", c.c_uint64),
+    ]
+
+
 ON_EVENT = c.CFUNCTYPE(None, c.c_void_p, c.c_void_p, c.c_void_p)
 ON_POST = c.CFUNCTYPE(None, c.c_void_p, c.c_void_p)
 ON_JOINED = c.CFUNCTYPE(None, c.c_void_p, c.c_size_t, c.c_char_p, c.c_void_p)
@@ -67,13 +86,14 @@ _SIGNATURES = {
     "uv_run": (c.c_int, c.c_void_p, c.c_int),
     "hearsay_version": (c.c_char_p,),
     "hearsay_err_text": (c.c_char_p, c.c_int),
+    "hearsay_last_error": (c.c_char_p, c.c_void_p, c.c_int),
     "hearsay_address_text": (None, c.POINTER(Address), c.c_char_p, c.c_size_t),
     "hearsay_settings_create": (c.c_void_p,),
     "hearsay_settings_destroy": (None, c.c_void_p),
     "hearsay_settings_set": (c.c_char_p, c.c_void_p, c.c_char_p, c.c_char_p),
     "hearsay_settings_add_tag": (c.c_char_p, c.c_void_p, c.c_char_p, c.c_char_p),
     "hearsay_settings_add_key": (c.c_char_p, c.c_void_p, c.c_char_p, c.c_size_t),
-    "hearsay_settings_start": (c.c_void_p, c.c_void_p, c.c_void_p, ON_EVENT, c.c_void_p, c.c_char_p, c.c_size_t),
+    "hearsay_settings_start_as": (c.c_void_p, c.c_void_p, c.c_void_p, ON_EVENT, c.c_void_p, c.c_char_p, c.c_size_t, c.c_void_p),
     "hearsay_event_number": (c.c_bool, c.c_void_p, c.c_char_p, c.POINTER(c.c_uint64)),
     "hearsay_event_bytes": (c.c_void_p, c.c_void_p, c.c_char_p, c.POINTER(c.c_size_t)),
     "hearsay_uv_post": (c.c_bool, c.c_void_p, ON_POST, c.c_void_p),
@@ -84,10 +104,12 @@ _SIGNATURES = {
     "hearsay_uv_leave": (c.c_int, c.c_void_p),
     "hearsay_uv_send_event": (c.c_int, c.c_void_p, c.c_char_p, c.c_char_p, c.c_size_t, c.c_bool),
     "hearsay_uv_set_tags": (c.c_int, c.c_void_p, c.POINTER(Tag), c.c_size_t),
+    "hearsay_uv_query_as": (c.c_int, c.c_void_p, c.POINTER(Question), c.POINTER(c.c_uint32), c.c_size_t),
+    "hearsay_uv_respond": (c.c_int, c.c_void_p, c.c_uint64, c.c_char_p, c.c_size_t),
     "hearsay_next_member_as": (c.c_bool, c.c_void_p, c.POINTER(c.c_size_t), c.POINTER(Member), c.c_size_t),
     "hearsay_next_tag": (c.c_bool, c.POINTER(Member), c.POINTER(c.c_size_t), c.POINTER(Bytes), c.POINTER(Bytes)),
-    "hearsay_uv_put": (c.c_int, c.c_void_p, Bytes, Bytes, c.c_uint64, c.c_uint32, c.c_void_p),
-    "hearsay_uv_delete": (c.c_int, c.c_void_p, Bytes, c.c_uint32, c.c_void_p),
+    "hearsay_uv_put": (c.c_int, c.c_void_p, Bytes, Bytes, c.c_uint64, c.c_uint32, c.POINTER(c.c_uint32)),
+    "hearsay_uv_delete": (c.c_int, c.c_void_p, Bytes, c.c_uint32, c.POINTER(c.c_uint32)),
     "hearsay_get": (c.c_bool, c.c_void_p, Bytes, c.POINTER(Entry)),
     "hearsay_next_entry": (c.c_bool, c.c_void_p, Bytes, c.POINTER(Bytes), c.POINTER(Entry)),
 }

@@ -3,27 +3,24 @@
 
 from __future__ import annotations
 
-import collections
+import asyncio
 import concurrent.futures
 import contextlib
 import ctypes as c
 import dataclasses
 import threading
-import time
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import AsyncIterator, Iterable, Iterator, Mapping
 from typing import Any, Callable, Optional, TypeVar, Union
 
 from . import native
+from .errors import Closed, Error
 from .events import Event, EventType, Status, read_event
+from .inbox import Inbox
 from .native import library
 from .store import Store
 
 _Result = TypeVar("_Result")
-_EVENTS_KEPT = 65536
-
-
-class Error(Exception):
-    """What the library refused, in its words."""
+_ENDED_BY = {EventType.QUERY_RESPONSE: EventType.QUERY_DONE}  # queries and writes count their tickets separately
 
 
 @dataclasses.dataclass(frozen=True)
@@ -61,8 +58,8 @@ class Node:
         self.missed = 0  # events that were dropped because nobody took them
         self.store = Store(self)
         self._lock = threading.Lock()
-        self._arrived = threading.Condition(self._lock)
-        self._events: collections.deque[Event] = collections.deque()
+        self._events = Inbox()
+        self._requests: dict[tuple[EventType, int], Inbox] = {}  # by last event and ticket; only the node's thread uses it
         self._posted: dict[int, Callable[[int], Any]] = {}
         self._post_number = 0
         self._is_open = False
@@ -98,7 +95,7 @@ class Node:
         loop = c.create_string_buffer(library.uv_loop_size())
         problem = c.create_string_buffer(256)
         library.uv_loop_init(loop)
-        uv = library.hearsay_settings_start(loop, settings, self._on_event, None, problem, len(problem))
+        uv = library.hearsay_settings_start_as(loop, settings, self._on_event, None, problem, len(problem), None)
         if uv is None:
             started.set_exception(Error(problem.value.decode()))
         else:
@@ -108,16 +105,18 @@ class Node:
         library.uv_loop_close(loop)
         with self._lock:
             self._is_open = False
-            self._arrived.notify_all()
+        for inbox in (self._events, *self._requests.values()):
+            inbox.end()
 
     def _take_event(self, _uv: int, event: int, _user: int) -> None:
         taken = read_event(event)
-        with self._lock:
-            if len(self._events) == _EVENTS_KEPT:
-                self._events.popleft()
-                self.missed += 1
-            self._events.append(taken)
-            self._arrived.notify()
+        self.missed += not self._events.put(taken)
+        last = _ENDED_BY.get(taken.type, taken.type)
+        request = self._requests.get((last, taken.ticket))
+        if request is not None and taken.type != EventType.QUERY_DONE:
+            request.put(taken)
+        if request is not None and taken.type == last:
+            self._requests.pop((last, taken.ticket)).end()
         if taken.type == EventType.LEAVE_DONE:
             self._left.set()
 
@@ -129,7 +128,7 @@ class Node:
     def _post(self, function: Callable[[int], Any], *, is_last: bool = False) -> None:
         with self._lock:
             if not self._is_open:
-                raise Error("the node is closed")
+                raise Closed
             self._post_number += 1
             self._posted[self._post_number] = function
             if not library.hearsay_uv_post(self._uv, self._on_post, self._post_number):
@@ -153,14 +152,27 @@ class Node:
     def check(self, function: Callable[[int], Any]) -> None:
         """The same for functions that answer a hearsay_err; carries out what they began."""
 
-        def run(uv: int) -> int:
+        def run(uv: int) -> None:
             err = int(function(uv))
+            if err != 0:
+                raise Error(library.hearsay_last_error(library.hearsay_uv_node(uv), err).decode())
             library.hearsay_uv_flush(uv)
+
+        self.call(run)
+
+    def request(self, function: Callable[[int, c.c_uint32], Any], last: EventType) -> Inbox:
+        """The same for function(uv, ticket). Returns the results of that ticket, which end with an event of the type `last`."""
+        results = Inbox()
+
+        def run(uv: int) -> int:
+            ticket = c.c_uint32()
+            err = int(function(uv, ticket))
+            if err == 0:
+                self._requests[last, ticket.value] = results
             return err
 
-        err = self.call(run)
-        if err != 0:
-            raise Error(library.hearsay_err_text(err).decode())
+        self.check(run)
+        return results
 
     def join(self, *peers: str) -> int:
         """Meets a cluster through these addresses ("host" or "host:port"); answers how many answered."""
@@ -193,21 +205,56 @@ class Node:
 
     def set_tags(self, tags: Mapping[str, str]) -> None:
         """Replaces all tags."""
-        array = (native.Tag * len(tags))(*(native.Tag(key.encode(), value.encode()) for key, value in tags.items()))
+        array = native.tags_of(tags)
         self.check(lambda uv: library.hearsay_uv_set_tags(uv, array, len(tags)))
 
-    def wait(self, timeout: Optional[float] = None) -> Optional[Event]:
-        """The next event; None when there was none in these seconds, or the node is closed."""
-        deadline = None if timeout is None else time.monotonic() + timeout
-        with self._lock:
-            while not self._events and self._is_open:
-                if not self._arrived.wait(None if deadline is None else max(0.0, deadline - time.monotonic())):
-                    return None
-            return self._events.popleft() if self._events else None
+    def query(
+        self,
+        name: str,
+        payload: bytes = b"",
+        *,
+        nodes: Iterable[str] = (),
+        tags: Optional[Mapping[str, str]] = None,
+        timeout: Optional[float] = None,
+    ) -> Inbox:
+        """Asks all members, or those with these names and with tags that match these regular expressions.
+
+        Returns at once. Iterate over the result to get each answer, with `sender` and `payload`, until the query ends.
+        """
+        names = [node.encode("utf-8", "surrogateescape") for node in ([nodes] if isinstance(nodes, str) else nodes)]
+        question = native.Question(
+            name=name.encode(),
+            payload=native.bytes_of(payload),
+            nodes=(c.c_char_p * len(names))(*names),
+            node_count=len(names),
+            tags=native.tags_of(tags or {}),
+            tag_count=len(tags or {}),
+            timeout_us=0 if timeout is None else max(1, int(timeout * 1e6)),
+        )
+        return self.request(lambda uv, ticket: library.hearsay_uv_query_as(uv, question, ticket, c.sizeof(question)), EventType.QUERY_DONE)
+
+    def respond(self, query: Event, payload: bytes = b"") -> None:
+        """Answers an event of the type QUERY. Raises Error if the query has ended or has our answer already."""
+        self.check(lambda uv: library.hearsay_uv_respond(uv, query.query, payload, len(payload)))
+
+    @property
+    def closed(self) -> bool:
+        return not self._is_open
+
+    def wait(self, timeout: Optional[float] = None, *, strict: bool = False) -> Optional[Event]:
+        """Returns the next event. Without one it returns None; with strict it raises TimeoutError or Closed instead."""
+        try:
+            return self._events.take(timeout)
+        except (TimeoutError, Closed):
+            if strict:
+                raise
+            return None
 
     def __iter__(self) -> Iterator[Event]:
-        while (event := self.wait()) is not None:
-            yield event
+        return iter(self._events)
+
+    def __aiter__(self) -> AsyncIterator[Event]:
+        return self._events
 
     def close(self, *, timeout: float = 10) -> None:
         """Tells the cluster that this node leaves, waits until that is told, and stops. Once closed, it does nothing."""
@@ -224,3 +271,9 @@ class Node:
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    async def __aenter__(self) -> Node:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await asyncio.to_thread(self.close)

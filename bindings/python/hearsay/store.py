@@ -5,8 +5,10 @@ from __future__ import annotations
 
 import ctypes as c
 from collections.abc import Iterator, MutableMapping
-from typing import TYPE_CHECKING, Optional
+from typing import TYPE_CHECKING, Any, Callable, Optional
 
+from .errors import Error
+from .events import EventType
 from .native import Entry, bytes_of, library
 
 if TYPE_CHECKING:
@@ -19,14 +21,19 @@ class Store(MutableMapping[str, bytes]):
     def __init__(self, node: Node) -> None:
         self._node = node
 
-    def put(self, key: str, value: bytes, *, ttl: Optional[float] = None) -> None:
-        """Writes a value that vanishes after ttl seconds, everywhere."""
+    def _write(self, function: Callable[[int, c.c_uint32], Any]) -> None:
+        done = self._node.request(function, EventType.PUT_DONE).take()
+        if not done.is_ok:
+            raise Error(f"{done.text} (confirmed copies: {done.copies})")
+
+    def put(self, key: str, value: bytes, *, ttl: Optional[float] = None, copies: int = 1) -> None:
+        """Writes a value that vanishes after ttl seconds. Returns when `copies` nodes have it, and raises Error if fewer confirm it."""
         name = key.encode("utf-8", "surrogateescape")
         milliseconds = 0 if ttl is None else max(1, int(ttl * 1000))
         if not isinstance(value, (bytes, bytearray, memoryview)):
             raise TypeError(f"a value is bytes, not {type(value).__name__}")
         data = bytes(value)
-        self._node.check(lambda uv: library.hearsay_uv_put(uv, bytes_of(name), bytes_of(data), milliseconds, 0, None))
+        self._write(lambda uv, ticket: library.hearsay_uv_put(uv, bytes_of(name), bytes_of(data), milliseconds, copies, ticket))
 
     def __setitem__(self, key: str, value: bytes) -> None:
         self.put(key, value)
@@ -52,8 +59,12 @@ class Store(MutableMapping[str, bytes]):
     def __delitem__(self, key: str) -> None:
         if key not in self:
             raise KeyError(key)
+        self.delete(key)
+
+    def delete(self, key: str, *, copies: int = 1) -> None:
+        """Deletes a key, whether it exists or not. It waits for copies as put does."""
         name = key.encode("utf-8", "surrogateescape")
-        self._node.check(lambda uv: library.hearsay_uv_delete(uv, bytes_of(name), 0, None))
+        self._write(lambda uv, ticket: library.hearsay_uv_delete(uv, bytes_of(name), copies, ticket))
 
     def keys_from(self, prefix: str) -> Iterator[str]:
         """The keys that begin with prefix, in their order."""
