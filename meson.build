@@ -23,6 +23,11 @@ if meson.is_subproject() # then there is only the library: dependency('hearsay')
   subdir_done()
 endif
 subdir('driver')    # a host of the core: libuv, real sockets
+subdir('packaging/cmake')
+meson.add_install_script('packaging/find_library.sh', get_option('libdir'), skip_if_destdir : true)
+if not get_option('agent')
+  subdir_done()
+endif
 subdir('sim')       # a host of the core: a virtual network
 subdir('input')     # what people write: durations, files, JSON, secrets
 subdir('rpc')       # Serf's RPC, shared by agent and command line

@@ -2,7 +2,7 @@
 
 uv_dep = dependency('libuv')
 nettle_dep = dependency('nettle')
-program_nettle_dep = get_option('bundle') and not meson.is_subproject() ? dependency('nettle', static : true) : nettle_dep
+program_nettle_dep = get_option('bundle') and get_option('agent') and not meson.is_subproject() ? dependency('nettle', static : true) : nettle_dep
 # c-ares' header only: the library is looked for when somebody asks for SRV records (srv.c).
 cares_dep = dependency('libcares', required : get_option('srv'))
 srv_arguments = cares_dep.found() ? ['-DHEARSAY_HAS_ARES'] : []

@@ -16,7 +16,7 @@ if [ ! -e "$policy" ] || grep -qsxF "$mark" "$policy"; then # ours may be left o
 fi
 apt-get update -qq || echo 'dev: apt-get update failed; trying with the lists at hand' >&2
 status=0
-DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >/dev/null || status=1
+DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$@" >&2 || status=1
 for package in $daemons; do # whether all went well or not
     case " $* " in *" $package "*) ;; *) continue ;; esac
     daemon=$package

@@ -1,4 +1,4 @@
-# What `meson install` puts beside program, libraries and headers: the systemd unit with its configuration, and the CMake package.
+# What `meson install` puts beside program, libraries and headers: the systemd unit with its configuration.
 
 fs = import('fs')
 prefix = get_option('prefix')
@@ -14,17 +14,6 @@ install_data('join.json', install_dir : sysconfdir / 'hearsay')
 install_data('local.json', 'prometheus/alerts.yml', 'grafana/hearsay.json', install_dir : get_option('datadir') / 'hearsay',
   rename : ['local.json', 'alerts.yml', 'dashboard.json'])
 
-# From the folder of the libraries to that of the headers, so that the CMake package may be moved together with them.
-up = ''
-foreach part : get_option('libdir').split('/')
-  up += '../'
-endforeach
-foreach name : ['hearsay-config', 'hearsay-config-version']
-  configure_file(input : 'cmake' / name + '.cmake.in', output : name + '.cmake', install : true,
-    install_dir : get_option('libdir') / 'cmake/hearsay',
-    configuration : {'version' : meson.project_version(), 'include_from_lib' : up + get_option('includedir')})
-endforeach
-
 # Completions come from the program's own tables; a program that does not run here (cross builds) brings none.
 if not meson.is_cross_build()
   foreach shell, place : {'bash' : ['bash-completion/completions', 'hearsay'], 'zsh' : ['zsh/site-functions', '_hearsay'],
@@ -35,5 +24,3 @@ if not meson.is_cross_build()
       get_option('datadir') / place[0], meson.current_build_dir() / 'completion.' + shell, place[1]))
   endforeach
 endif
-
-meson.add_install_script('find_library.sh', get_option('libdir'), skip_if_destdir : true)

@@ -1,25 +1,14 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Builds the Debian packages hearsay, libhearsay0 and libhearsay-dev from this tree into build-deb/: package.sh. It installs what
-# building packages needs beyond ./dev setup; git is not needed, so a tree unpacked from an archive will do.
+# Builds the Debian packages hearsay, libhearsay0 and libhearsay-dev from this tree into build-deb/: package.sh. ./dev package
+# installs what it needs. Git is not needed, so a tree unpacked from an archive will do.
 set -eu
 
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd)
 out=${HEARSAY_DEB_BUILD:-$root/build-deb}
 
-missing=''
-for package in build-essential debhelper fakeroot; do
-    dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing="$missing $package"
-done
-if [ -n "$missing" ]; then
-    as=''
-    [ "$(id -u)" -eq 0 ] || as=sudo
-    echo "installing:$missing" >&2
-    # shellcheck disable=SC2086 # a list
-    $as env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >/dev/null
-fi
-
+echo "building the packages; the log is $out/build.log" >&2
 rm -rf "$out"
 mkdir -p "$out/hearsay"
 tar -cf "$out/tree.tar" -C "$root" --exclude=./.git --exclude='./build*' .

@@ -16,9 +16,7 @@ test('embed examples', find_program('examples_test.sh'), suite : 'embed', timeou
 
 if get_option('b_sanitize') == 'none'
   foreach tool : ['meson', 'cmake']
-    if find_program(tool, required : false).found()
-      test('embed ' + tool, find_program('subproject_test.sh'), suite : 'embed', timeout : 600, args : [meson.project_source_root(), tool])
-    endif
+    test('embed ' + tool, find_program('subproject_test.sh'), suite : 'embed', timeout : 600, args : [meson.project_source_root(), tool])
   endforeach
   test('embed python', find_program('python_test.sh'), suite : 'embed', timeout : 600, args : meson.project_source_root())
 endif

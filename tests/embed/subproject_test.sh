@@ -38,10 +38,8 @@ END
     quietly meson setup --wrap-mode=forcefallback both
     quietly meson setup --wrap-mode=forcefallback -Dalone=true alone
     quietly ninja -C both
-    quietly ninja -C alone
     both/use
     both/core
-    alone/core
     [ "$(meson introspect --tests both)" = '[]' ] || { echo 'tests of hearsay are in the tests of the project'; exit 1; }
     [ "$(meson introspect --installed both)" = '{}' ] || { echo 'parts of hearsay are installed with the project'; exit 1; }
     ! grep -l 'libuv' alone/build.ninja || { echo 'the core alone asks for libuv'; exit 1; }

@@ -10,7 +10,7 @@ fix=${3:-}
 released=a11a1c6b2b071db227e1475f800661ece618910f
 
 if ! git cat-file -e "$released^{commit}" 2>/dev/null; then
-    echo 'lint: the history is not here (a tarball or a shallow clone), so nobody can tell which files are new'
+    echo 'skipped: needs the whole git history to tell which files are new'
     [ -z "${CI:-}" ] || exit 1
     exit 77
 fi

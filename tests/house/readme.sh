@@ -1,9 +1,10 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# The program in the README compiles without a warning and runs: readme.sh ROOT DRIVER_AND_CORE_ARCHIVE. It meets a copy of itself.
+# The program in the README compiles without a warning and runs: readme.sh ROOT [ARCHIVE]. It meets a copy of itself.
+# Without an archive it uses the installed library.
 set -eu
-root=$1 archive=$2
+root=$1 archive=${2:-}
 work=$(mktemp -d)
 first='' second=''
 trap 'kill $first $second 2>/dev/null || true; rm -rf "$work"' EXIT
@@ -14,8 +15,12 @@ if [ "$lines" -lt 10 ] || [ "$lines" -gt 22 ]; then
     exit 1
 fi
 # shellcheck disable=SC2046 # lists of flags
-${CC:-cc} -std=gnu17 -Wall -Wextra -Werror -I "$root/include" "$work/member.c" "$archive" \
-    $(pkg-config --cflags --libs libuv nettle) -lm -o "$work/member"
+if [ -n "$archive" ]; then
+    set -- -I "$root/include" "$archive" $(pkg-config --cflags --libs libuv nettle) -lm
+else
+    set -- $(pkg-config --cflags --libs hearsay)
+fi
+${CC:-cc} -Wall -Wextra -Werror "$work/member.c" "$@" -o "$work/member"
 net=127.$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))
 "$work/member" n1 "$net.1:7946" 2>"$work/n1" &
 first=$!

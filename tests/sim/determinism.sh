@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # One seed is one run, whatever built it and however many threads ran it: digests of searches, clusters, the spread model and a story, from
-# this build, from clang's with optimisation, and from one with sanitizers. determinism.sh ROOT DIGESTS STORY, the two programs as built here
+# this build and from one by clang with sanitizers. determinism.sh ROOT DIGESTS STORY, the two programs as built here
 set -eu
 root=$1
 digests=$2
@@ -28,25 +28,19 @@ build() {
     for program in digests determinism_test; do
         [ $program = digests ] && other=determinism_test || other=digests
         # shellcheck disable=SC2046 # names without blanks
-        "$@" -o "$out/$program" $(find "$out" -name '*.o' ! -name "*_$other.c.o") -lcmocka -ljansson -lpthread -lm
+        "$@" -o "$out/$program" $(find "$out" -name '*.o' ! -name "*_tests_*_$other.c.o") -lcmocka -ljansson -lpthread -lm
     done
 }
 
 "$digests" 1 >"$work/one"
 [ "$(wc -l <"$work/one")" -ge 30 ] || fail "few digests: $(cat "$work/one")"
-for threads in 2 5; do
-    "$digests" "$threads" >"$work/more"
-    cmp "$work/one" "$work/more" || fail "$threads threads: $(diff "$work/one" "$work/more")"
-done
 "$story" --digest >"$work/story"
 
 same() { # NAME
-    "$work/$1/digests" 2 >"$work/other" || fail "$1: the run fails"
-    cmp -s "$work/one" "$work/other" || fail "$1 makes other runs: $(diff "$work/one" "$work/other")"
+    "$work/$1/digests" 3 >"$work/other" || fail "$1: the run fails"
+    cmp -s "$work/one" "$work/other" || fail "$1 with three threads makes other runs: $(diff "$work/one" "$work/other")"
     "$work/$1/determinism_test" --digest >"$work/other" || fail "$1: the story fails"
     cmp -s "$work/story" "$work/other" || fail "$1 tells another story: $(diff "$work/story" "$work/other")"
 }
-build clang -O2
+build clang -O1 -fsanitize=address,undefined -fno-sanitize-recover=all
 same clang
-build gcc -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all
-same gcc

@@ -1,0 +1,10 @@
+# From the folder of the libraries to that of the headers, so that the CMake package may be moved together with them.
+up = ''
+foreach part : get_option('libdir').split('/')
+  up += '../'
+endforeach
+foreach name : ['hearsay-config', 'hearsay-config-version']
+  configure_file(input : name + '.cmake.in', output : name + '.cmake', install : true,
+    install_dir : get_option('libdir') / 'cmake/hearsay',
+    configuration : {'version' : meson.project_version(), 'include_from_lib' : up + get_option('includedir')})
+endforeach

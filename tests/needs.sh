@@ -1,0 +1,74 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# Prints what tests need beyond the packages of ./dev build: needs.sh BUILD. Each line has a test's name, a tab, and a Debian package,
+# `peers` (packaging/peers.sh) or `privileges`. A test needs a thing if its script, or one that it includes or runs, names the thing's commands.
+set -eu
+
+commands() {
+    cat <<'END'
+abigail-tools abidiff
+bind9-dnsutils dig
+chromium chromium
+clang clang
+clang-format clang-format
+clang-tidy clang-tidy
+cmake cmake
+curl curl
+dnsmasq-base dnsmasq
+faketime faketime
+fish fish
+g++ g\+\+|c\+\+
+git git
+haproxy haproxy
+iproute2 ip|ss
+libclang-rt-14-dev clang
+make cmake
+mandoc mandoc
+mypy mypy
+nftables nft
+openssh-server systemd-nspawn
+openssl openssl
+patch patch
+procps ps|pgrep|sysctl
+prometheus prometheus|promtool
+prometheus-alertmanager prometheus-alertmanager|amtool
+python3-venv venv
+serf serf
+shellcheck shellcheck
+systemd-container systemd-nspawn
+valgrind valgrind
+zsh zsh
+build-essential package.sh|dpkg-buildpackage
+debhelper package.sh|dpkg-buildpackage
+fakeroot package.sh|dpkg-buildpackage
+peers peers.sh
+privileges unshare|mount|setpriv|chroot|systemd-nspawn
+END
+}
+
+{
+    commands
+    sed 's/{"cmd": /\n/g' "$1/meson-info/intro-tests.json"
+} | awk '
+    function read(file, line, text, folder, other) {
+        if (file in seen) return ""
+        seen[file] = 1
+        folder = file; sub(/[^\/]*$/, "", folder)
+        while ((getline line < file) > 0) {
+            if (line ~ /^ *#/) continue
+            text = text " " line
+            if (line !~ /dirname|^\. / || !match(line, /\/[a-z_.\/]*\.sh/)) continue
+            other = substr(line, RSTART + 1, RLENGTH - 1)
+            text = text read(folder other)
+        }
+        close(file)
+        return text
+    }
+    /^[a-z]/ { pattern[$1] = "[^a-z_-](" $2 ")[^a-z_-]"; next }
+    match($0, /"[^"]*\.sh"/) {
+        split("", seen)
+        text = read(substr($0, RSTART + 1, RLENGTH - 2)) " "
+        name = $0; sub(/.*"name": "/, "", name); sub(/".*/, "", name)
+        for (need in pattern) if (text ~ pattern[need]) print name "\t" need
+    }'

@@ -1,0 +1,21 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# Sums up the last run of tests: summary.sh BUILD. It lists the tests that failed, and those that were skipped with what they need.
+set -eu
+awk '
+    function field(key, text) {
+        text = substr($0, index($0, "\"" key "\": \"") + length(key) + 5)
+        return substr(text, 1, index(text, "\"") - 1)
+    }
+    { result = field("result"); name = field("name"); sub(/.* \/ /, "", name) }
+    result == "OK" { passed++; next }
+    result != "SKIP" { failed++; printf "failed: ./dev test \"%s\"\n", name; next }
+    {
+        skipped++
+        printf "skipped: %s: %s\n", name, match($0, /skipped: [^\\]*/) ? substr($0, RSTART + 9, RLENGTH - 9) : "see meson-logs/testlog.txt"
+    }
+    END {
+        if (skipped) print "Namespaces, mounts and containers need root with all capabilities, as in `docker run --privileged`."
+        printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
+    }' "$1/meson-logs/testlog.json"
