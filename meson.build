@@ -37,11 +37,11 @@ subdir('agent')
 subdir('cli')
 bundled = []
 if get_option('bundle') # the whole of libuv, and for the HTTP module too: there must not be two of it
-  cli_sources += files('cli/libm.c')
   bundled = ['-Wl,--push-state,--whole-archive', '-l:libuv_a.a', '-Wl,--pop-state', '-Wl,--export-dynamic-symbol=uv_*']
 endif
 guarded = agent_guard.length() > 0 ? ['-Wl,--export-dynamic-symbol=fsync', '-Wl,--export-dynamic-symbol=fdatasync'] : [] # for SQLite, too
-program = executable('hearsay', cli_sources, link_args : bundled + guarded, include_directories : [public, source],
+program = executable('hearsay', get_option('bundle') ? 'cli/libm.c' : [], link_whole : cli_lib,
+  link_args : bundled + guarded, include_directories : [public, source],
   override_options : ['c_std=gnu17'], c_args : '-D_GNU_SOURCE', dependencies : [agent_dep, sim, zlib_dep], install : true)
 if get_option('tests')
   subdir('examples')

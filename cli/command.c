@@ -5,6 +5,7 @@
 #include "cli/command.h"
 
 #include "base/memory.h"
+#include "cli/suggest.h"
 #include "input/secret.h"
 #include "rpc/switch.h"
 
@@ -70,7 +71,8 @@ static void help(const struct command *command, FILE *out)
     for (const struct flag *flag = command->flags; flag->name != NULL; flag++) {
         int length = fprintf(out, "  --%s%s%s", flag->name, flag->argument == NULL ? "" : " ", flag->argument == NULL ? "" : flag->argument);
         length -= flag->argument != NULL && strstr(flag->argument, "…") != NULL ? 2 : 0; /* three bytes, one column */
-        fprintf(out, "%*s%s\n", length < 28 ? 28 - length : 2, "", flag->help);
+        fprintf(out, "%*s%s", length < 28 ? 28 - length : 2, "", flag->help);
+        fputs(flag->argument != NULL && strcmp(flag->argument, "SPAN") == 0 ? "; a bare number is seconds\n" : "\n", out);
     }
     fprintf(out, "  --help%*sshow this help\n", 20, "");
 }
@@ -179,9 +181,28 @@ static int read_flag(const struct command *command, const struct flag *flag, cha
         return wrong_usage(command, "this flag needs a value:", argv[*at - 1]);
     }
     if (!take(flag, value)) {
-        return was_misused ? EXIT_USAGE : wrong_usage(command, "cannot use the value of", flag->name);
+        (void)command_misused("--%s %s: %s", flag->name, value, flag->kind == FLAG_SWITCH ? "give true or false" : "give it at most 64 times");
+        return EXIT_USAGE;
     }
     return EXIT_DONE;
+}
+
+/* A word such as -x behind the first argument of one of Serf's commands, unless it is a flag with a typing error. */
+static bool may_be_payload(const struct command *command, const char *token, int position)
+{
+    bool has_place = position > 0 && (command->most < 0 || position < command->most);
+    return has_place && !command->flags_anywhere && suggest_flag(command, token, strcspn(token, "=") > 7 ? 2 : 1) == NULL;
+}
+
+static int unknown_flag(const struct command *command, char *token)
+{
+    const char *nearest = suggest_flag(command, token, 4);
+    token[strcspn(token, "=")] = '\0'; /* the value may be a secret */
+    if (nearest == NULL) {
+        return wrong_usage(command, "there is no flag", token);
+    }
+    (void)command_misused("there is no flag %s; did you mean --%s?", token, nearest);
+    return EXIT_USAGE;
 }
 
 /* Reads the whole line; its arguments then stand at argv[1..*count]. Flags may follow arguments, and "--" ends them. Serf's commands take
@@ -201,8 +222,8 @@ static int read_line(const struct command *command, int argc, char **argv, int *
             result = read_flag(command, flag, value, argv, &at);
         } else if (is_candidate && command_is_help(token)) {
             *wants_help = true;
-        } else if (is_candidate && (*count == 0 || command->flags_anywhere)) {
-            result = wrong_usage(command, "there is no flag", token);
+        } else if (is_candidate && !may_be_payload(command, token, *count)) {
+            result = unknown_flag(command, token);
         } else {
             argv[++*count] = token;
         }
@@ -255,7 +276,9 @@ int command_run_group(const struct command *const *commands, const char *about, 
     if (argv[1][0] == '-') {
         fprintf(stderr, "hearsay %s: flags follow the command, not '%s'; see hearsay %s --help\n", argv[0], argv[0], argv[0]);
     } else {
-        fprintf(stderr, "hearsay %s: there is no command '%s'; see hearsay %s --help\n", argv[0], argv[1], argv[0]);
+        fprintf(stderr, "hearsay %s: there is no command '%s'; ", argv[0], argv[1]);
+        const char *nearest = suggest_command(argv[0], commands, argv[1]);
+        fprintf(stderr, nearest != NULL ? "did you mean %s?\n" : "see hearsay %s --help\n", nearest != NULL ? nearest : argv[0]);
     }
     return EXIT_USAGE;
 }

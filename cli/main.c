@@ -7,6 +7,7 @@
 #include "cli/kv/kv.h"
 #include "cli/service/service.h"
 #include "cli/sim/sim.h"
+#include "cli/suggest.h"
 
 #include <stdint.h>
 #include <stdio.h>
@@ -59,48 +60,18 @@ static void usage(FILE *out)
     fputs("\n`hearsay COMMAND --help` explains one, with an example.\n", out);
 }
 
-/* Letters to change, insert or leave out on the way from a to b (Levenshtein). */
-static size_t distance(const char *a, const char *b)
-{
-    size_t row[32], length = strlen(b);
-    if (length >= sizeof row / sizeof row[0]) {
-        return SIZE_MAX;
-    }
-    for (size_t j = 0; j <= length; j++) {
-        row[j] = j;
-    }
-    for (size_t i = 0; a[i] != 0; i++) {
-        size_t corner = row[0];
-        row[0] = i + 1;
-        for (size_t j = 1; j <= length; j++) {
-            size_t change = corner + (a[i] != b[j - 1]), other = row[j] < row[j - 1] ? row[j] + 1 : row[j - 1] + 1;
-            corner = row[j];
-            row[j] = change < other ? change : other;
-        }
-    }
-    return row[length];
-}
-
 static int unknown(const char *name)
 {
     if (name[0] == '-') {
         fprintf(stderr, "hearsay: flags follow the command: hearsay COMMAND %s … See hearsay --help\n", name);
         return EXIT_USAGE;
     }
-    const char *nearest = "agent";
-    size_t least = distance(name, nearest);
-    for (size_t i = 0; i < COMMAND_COUNT; i++) {
-        size_t far = distance(name, command_all[i]->name);
-        if (far < least) {
-            least = far;
-            nearest = command_all[i]->name;
-        }
-    }
+    const char *nearest = suggest_command("", command_all, name);
     fprintf(stderr, "hearsay: there is no command '%s'", name);
-    if (least <= 1 + strlen(name) / 3) {
+    if (nearest != NULL) {
         fprintf(stderr, "; did you mean %s?", nearest);
     }
-    fputs(" See hearsay --help\n", stderr);
+    fputs(nearest == NULL ? "; see hearsay --help\n" : " See hearsay --help\n", stderr);
     return EXIT_USAGE;
 }
 

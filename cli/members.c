@@ -16,11 +16,22 @@ static bool is_detailed;
 static const char *format = "text", *name = "", *status = "", *role;
 static struct flag_list tags;
 
+/* A word that is no status would give an empty list, which looks like good news. */
+static bool check_status(void)
+{
+    static const char *const known[] = {"", "alive", "leaving", "left", "failed", "none"};
+    bool is_known = strpbrk(status, ".*+?|()[]{}^$\\") != NULL;
+    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
+        is_known |= strcmp(status, known[i]) == 0;
+    }
+    return is_known ? query_check_expression("status", status) : command_misused("--status %s: give alive, leaving, left or failed", status);
+}
+
 static bool put_request(struct writer *w)
 {
     uint8_t room[ROOM];
     struct writer filters = writer_of(room, sizeof room);
-    if (!query_put_tags(&filters, &tags, role)) {
+    if (!check_status() || !query_check_expression("name", name) || !query_put_tags(&filters, &tags, role)) {
         return false;
     }
     fields_write(w, FIELDS(field_str("Name", name), field_str("Status", status), field_encoded("Tags", writer_bytes(&filters))));

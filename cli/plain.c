@@ -63,6 +63,9 @@ static void tame(char *text, const char *allowed)
         if (strchr(allowed, *p) != NULL) {
             continue;
         }
+        if (p[0] == 0xe2 && ((p[1] == 0x80 && p[2] >= 0xaa && p[2] <= 0xae) || (p[1] == 0x81 && p[2] >= 0xa6 && p[2] <= 0xa9))) {
+            memcpy(p, replacement, 3); /* it would change the direction of the rest of the line */
+        }
         if (*p < 0x20 || *p == 0x7f || is_c1) {
             *p = '?';
             p[1] = is_c1 ? '?' : p[1];

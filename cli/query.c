@@ -6,6 +6,7 @@
 
 #include "cli/plain.h"
 #include "cli/value.h"
+#include "driver/expression.h"
 #include "rpc/fields.h"
 #include "wire/msgpack.h"
 
@@ -18,6 +19,17 @@
 
 /* ---- any query ---- */
 
+bool query_check_expression(const char *flag, const char *text)
+{
+    struct expression *expression = expression_create(bytes_of_string(text));
+    bool is_valid = expression != NULL || strcasestr(text, "\\p") != NULL; /* only Serf's agents know Unicode classes */
+    expression_destroy(expression);
+    if (!is_valid) {
+        command_fail("--%s: '%s' is not a regular expression; write \\ before special characters, and .* for any text", flag, text);
+    }
+    return is_valid;
+}
+
 bool query_put_tags(struct writer *w, const struct flag_list *tags, const char *role)
 {
     msgpack_put_map(w, (uint32_t)tags->count + (role != NULL));
@@ -25,6 +37,9 @@ bool query_put_tags(struct writer *w, const struct flag_list *tags, const char *
         const char *equals = strchr(tags->at[i], '=');
         if (equals == NULL) {
             return command_misused("--tag %s: give it as key=regexp", tags->at[i]);
+        }
+        if (!query_check_expression("tag", equals + 1)) {
+            return false;
         }
         msgpack_put_str(w, bytes_of(tags->at[i], (size_t)(equals - tags->at[i])));
         msgpack_put_str(w, bytes_of_string(equals + 1));

@@ -4,6 +4,7 @@
  */
 #include "cli/roster.h"
 
+#include "cli/columns.h"
 #include "cli/command.h"
 #include "cli/plain.h"
 #include "rpc/fields.h"
@@ -14,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static void insert_tag(struct roster_member *m, char *key, char *value)
 {
@@ -132,36 +134,18 @@ void roster_free(struct roster *roster)
     *roster = (struct roster){0};
 }
 
-static int widest(int width, const char *text)
-{
-    int length = (int)strlen(text);
-    return length > width ? length : width;
-}
-
 void roster_print_text(const struct roster *roster, bool is_detailed)
 {
-    int name = 0, address = 0, status = 0, tags = 0;
+    struct columns table = {.what = "members", .is_headless = true};
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *m = &roster->at[i];
-        plain_tame(m->name);
-        plain_tame(m->status);
-        plain_tame(m->tags);
-        name = widest(name, m->name);
-        address = widest(address, m->address);
-        status = widest(status, m->status);
-        tags = widest(tags, m->tags);
+        char versions[96];
+        snprintf(versions, sizeof versions, "Protocol Version: %u  Available Protocol Range: [%u, %u]", m->protocol[2], m->protocol[0],
+                 m->protocol[1]);
+        columns_add(&table, (const char *[]){m->name, m->address, m->status, m->tags, versions}, is_detailed ? 5 : 4);
     }
-    for (size_t i = 0; i < roster->count; i++) {
-        const struct roster_member *m = &roster->at[i];
-        printf("%-*s  %-*s  %-*s  ", name, m->name, address, m->address, status, m->status);
-        if (is_detailed) {
-            printf("%-*s  Protocol Version: %u  Available Protocol Range: [%u, %u]\n", tags, m->tags, m->protocol[2], m->protocol[0],
-                   m->protocol[1]);
-        } else {
-            printf("%s\n", m->tags);
-        }
-    }
-    if (roster->count == 0) {
+    columns_print(&table);
+    if (roster->count == 0 && !isatty(STDOUT_FILENO)) {
         putchar('\n'); /* as serf does */
     }
 }

@@ -25,6 +25,11 @@ bool value_number(const char *flag, const char *text, uint64_t least, uint64_t m
     return true;
 }
 
+bool value_is_bare(const char *text)
+{
+    return text[strspn(text, "0123456789.")] == '\0';
+}
+
 bool value_span(const char *flag, const char *text, uint64_t *ms)
 {
     int64_t span;
@@ -33,6 +38,9 @@ bool value_span(const char *flag, const char *text, uint64_t *ms)
     }
     if (span <= 0) {
         return command_misused("--%s %s: it must be longer than 0", flag, text);
+    }
+    if (span >= 500 * 1000 && value_is_bare(text) && (strcmp(flag, "timeout") == 0 || strcmp(flag, "interval") == 0)) {
+        command_fail("--%s %s means %s seconds; write %sms for milliseconds", flag, text, text, text);
     }
     *ms = (uint64_t)span;
     return true;

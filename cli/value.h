@@ -13,7 +13,9 @@
 bool value_number(const char *flag, const char *text, uint64_t least, uint64_t most, uint64_t *value);
 /* "30s", "5m", "1h30m", or seconds. */
 bool value_span(const char *flag, const char *text, uint64_t *ms);
-/* The same, from least to most seconds. */
+/* Is it a number without a unit? */
+bool value_is_bare(const char *text);
+/* As value_span, from least to most seconds. */
 bool value_span_within(const char *flag, const char *text, uint64_t least_s, uint64_t most_s, uint64_t *ms);
 /* Up to 1 MiB of a file, or of standard input if it is "-", to be freed. */
 bool value_file(const char *path, struct hearsay_bytes *value);

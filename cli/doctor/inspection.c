@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "cli/clock.h"
+#include "cli/columns.h"
 #include "cli/doctor/product.h"
 #include "cli/doctor/versions.h"
 #include "cli/plain.h"
@@ -145,25 +146,20 @@ static void name_text(const struct hearsay_member *m, char out[NAME_BYTES])
 static void print_members(const struct inspection *i, bool is_serf)
 {
     struct hearsay_member m;
-    int name = 4, address = 7;
-    char place[64], who[NAME_BYTES], tags[2 * TAG_BYTES];
+    struct columns table = {.what = "members", .right = 1 << 3};
+    COLUMNS_ADD(&table, "NAME", "ADDRESS", "STATUS", "INCARNATION", "VERSIONS", "TAGS");
     for (size_t position = 0; hearsay_inspect_next_member(i->look, &position, &m);) {
-        hearsay_address_text(&m.address, place, sizeof place);
-        name_text(&m, who);
-        name = (int)strlen(who) > name ? (int)strlen(who) : name;
-        address = (int)strlen(place) > address ? (int)strlen(place) : address;
-    }
-    printf("\n%-*s  %-*s  %-8s  %11s  %-11s  %s\n", name, "NAME", address, "ADDRESS", "STATUS", "INCARNATION", "VERSIONS", "TAGS");
-    for (size_t position = 0; hearsay_inspect_next_member(i->look, &position, &m);) {
-        char versions[40];
+        char place[64], who[NAME_BYTES], tags[2 * TAG_BYTES], versions[40], incarnation[16];
         hearsay_address_text(&m.address, place, sizeof place);
         snprintf(versions, sizeof versions, "%u-%u/%u %u-%u/%u", m.versions[0], m.versions[1], m.versions[2], m.versions[3], m.versions[4],
                  m.versions[5]);
         tags_text(&m, is_serf, tags, sizeof tags);
         name_text(&m, who);
-        printf("%-*s  %-*s  %-8s  %11u  %-11s  %s\n", name, who, address, place, hearsay_status_text(m.status), m.incarnation, versions,
-               tags);
+        snprintf(incarnation, sizeof incarnation, "%u", m.incarnation);
+        COLUMNS_ADD(&table, who, place, hearsay_status_text(m.status), incarnation, versions, tags);
     }
+    putchar('\n');
+    columns_print(&table);
 }
 
 void inspection_print_text(const struct inspection *i)

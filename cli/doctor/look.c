@@ -6,6 +6,7 @@
 
 #include "cli/clock.h"
 #include "cli/command.h"
+#include "cli/value.h"
 #include "input/span.h"
 
 #include <errno.h>
@@ -41,6 +42,9 @@ bool look_read_flags(struct hearsay_inspect_options *options, int *timeout_ms)
             return command_misused("--timeout %s: give it as 500ms or 5s, up to 1h; without a unit it is in milliseconds", look_timeout);
         }
         *timeout_ms = (int)value;
+        if (value < 100 && value_is_bare(look_timeout)) {
+            command_fail("--timeout %s means %s ms; write %ss for seconds", look_timeout, look_timeout, look_timeout);
+        }
     }
     if (look_label != NULL && strlen(look_label) > HEARSAY_LABEL_MAX) {
         command_fail("--label has %zu bytes; at most %d are possible", strlen(look_label), HEARSAY_LABEL_MAX);

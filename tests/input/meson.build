@@ -3,8 +3,7 @@
 property = declare_dependency(sources : files('property.c', '../../src/base/rng.c'),
   include_directories : [public, source, include_directories('.', '../..')], dependencies : [agent_dep])
 
-foreach name, sources : {'address' : [], 'command' : files('../../cli/command.c'), 'document' : [],
-    'dump' : files('../../cli/decode/dump.c', '../../cli/decode/frame.c', '../../cli/decode/source.c'), 'lines' : [], 'secret' : [], 'span' : []}
-  test('input ' + name, executable(name + '_test', name + '_test.c', sources, dependencies : [property, zlib_dep],
+foreach name : ['address', 'command', 'document', 'dump', 'lines', 'secret', 'span']
+  test('input ' + name, executable(name + '_test', name + '_test.c', dependencies : [property, cli_dep],
     c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'input', timeout : 120)
 endforeach

@@ -20,29 +20,10 @@ foreach name : ['store_epoch', 'store_purge'] # the store's time: when what coun
     c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit', timeout : 120)
 endforeach
 
-test('unit cli plain', executable('cli_plain_unit_test', 'cli_plain_test.c', files('../../cli/plain.c', '../../cli/doctor/inspection.c', '../../cli/doctor/product.c', '../../cli/doctor/versions.c'),
-  include_directories : [source, include_directories('../..')], dependencies : [agent_dep, dependency('cmocka')],
-  c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit')
-
-test('unit cli diagnosis', executable('cli_diagnosis_unit_test', 'cli_diagnosis_test.c',
-  files('../../cli/doctor/census.c', '../../cli/command.c', '../../cli/doctor/diagnosis_cluster.c', '../../cli/doctor/diagnosis_products.c', '../../cli/doctor/diagnosis_reach.c',
-    '../../cli/doctor/diagnosis_views.c', '../../cli/doctor/findings.c', '../../cli/doctor/inspection.c', '../../cli/doctor/look.c', '../../cli/place.c',
-    '../../cli/plain.c', '../../cli/doctor/product.c', '../../cli/doctor/versions.c'),
-  include_directories : [source, include_directories('../..')], dependencies : [agent_dep, dependency('cmocka')],
-  c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit')
-
-test('unit cli verdict', executable('cli_verdict_unit_test', 'cli_verdict_test.c', files('../../cli/why/recall_verdict.c'),
-  include_directories : [source, include_directories('../..')], dependencies : [hearsay_dep, rpc_dep, dependency('cmocka')],
-  c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit')
-
-test('unit cli product', executable('cli_product_unit_test', 'cli_product_test.c',
-  files('../../cli/plain.c', '../../cli/doctor/product.c', '../../cli/doctor/versions.c'),
-  include_directories : [source, include_directories('../..')], dependencies : [agent_dep, dependency('cmocka')],
-  c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit')
-
-test('unit cli overview', executable('cli_overview_unit_test', 'cli_overview_test.c', files('../../cli/overview.c', '../../cli/plain.c'),
-  include_directories : [source, include_directories('../..')], dependencies : [agent_dep, dependency('cmocka'), dependency('jansson')],
-  c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit')
+foreach name : ['columns', 'diagnosis', 'overview', 'plain', 'product', 'verdict']
+  test('unit cli ' + name, executable('cli_' + name + '_unit_test', 'cli_' + name + '_test.c', dependencies : [cli_dep, dependency('cmocka')],
+    c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit')
+endforeach
 
 test('unit rpc fields', executable('rpc_fields_unit_test', 'rpc_fields_test.c', dependencies : [rpc_dep, core_inside, math, dependency('cmocka')],
   c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit')
