@@ -231,6 +231,13 @@ static int read_line(const struct command *command, int argc, char **argv, int *
     return result;
 }
 
+int command_read_flags(const struct command *command, int argc, char **argv)
+{
+    bool wants_help = false;
+    int count;
+    return read_line(command, argc, argv, &count, &wants_help) == EXIT_DONE ? count : -1;
+}
+
 int command_run(const struct command *command, int argc, char **argv)
 {
     bool wants_help = false;

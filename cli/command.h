@@ -79,7 +79,9 @@ extern const struct command *const command_all[];
 
 /* Reads flags and arguments, then runs. Answers the exit code. */
 int command_run(const struct command *command, int argc, char **argv);
-/* The same for a group such as "kv", which is argv[0]: runs the one of its commands that argv[1] names. about and example are for its help. */
+/* Only reads the flags. Returns the number of arguments, or -1 if the line is wrong. */
+int command_read_flags(const struct command *command, int argc, char **argv);
+/* As command_run, for a group such as "kv", which is argv[0]: runs the one of its commands that argv[1] names. about and example are for its help. */
 int command_run_group(const struct command *const *commands, const char *about, const char *example, int argc, char **argv);
 /* Is it --help, -help, -h or help? */
 bool command_is_help(const char *word);

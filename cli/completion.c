@@ -4,6 +4,7 @@
  * it is never behind them.
  */
 #include "agent/config/setup.h"
+#include "cli/candidates.h"
 #include "cli/command.h"
 #include "cli/kv/kv.h"
 #include "cli/service/service.h"
@@ -161,6 +162,15 @@ static void bash(void)
           "_hearsay() {\n"
           "  local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD-1]} command=${COMP_WORDS[1]} flags= values= files=\n"
           "  COMPREPLY=()\n"
+          "  local line=${COMP_LINE:0:COMP_POINT} words names name\n" /* COMP_WORDS is split at : and = too */
+          "  read -a words <<<\"${line:-${COMP_WORDS[*]}}.\"\n"
+          "  words[-1]=${words[-1]%.}\n"
+          "  if names=$(\"${words[0]}\" completion --names -- \"${words[@]:1}\" 2>/dev/null); then\n"
+          "    line=${words[-1]%\"${words[-1]##*[:=]}\"}\n"
+          "    while IFS= read -r name; do [ -z \"$name\" ] || COMPREPLY+=(\"$(printf %q \"${name#\"$line\"}\")\"); done <<<\"$names\"\n"
+          "    compopt +o filenames 2>/dev/null\n"
+          "    return 0\n"
+          "  fi\n"
           "  if [ \"$COMP_CWORD\" -eq 1 ]; then\n"
           "    COMPREPLY=($(compgen -W '",
           stdout);
@@ -232,6 +242,8 @@ static void zsh_flags(const struct entry *entry)
 static void zsh(void)
 {
     puts("#compdef hearsay\n# Completion of hearsay for zsh, made by `hearsay completion zsh`.\n_hearsay() {\n  local command=${words[2]}\n"
+         "  local names\n  if names=$(${words[1]} completion --names -- \"${(@Q)words[2,CURRENT]}\" 2>/dev/null); then\n"
+         "    compadd -- ${(f)names}\n    return\n  fi\n"
          "  local -a commands kv service sim\n  commands=(");
     visit_words(zsh_word);
     puts("  )\n  kv=(");
@@ -278,7 +290,7 @@ static void fish_flag(void *context, const char *name, const char *argument, con
         put_choices(argument);
         putchar('\'');
     } else if (argument != NULL) {
-        fputs(is_file(argument) ? " -r -F" : " -x", stdout);
+        fputs(is_file(argument) ? " -r -F" : " -x -a '(__hearsay_names; and string join -- \\n $__hearsay_found)'", stdout);
     }
     fputs(" -d '", stdout);
     put_quoted(help, "");
@@ -292,7 +304,10 @@ static void fish_flags(const struct entry *entry)
 
 static void fish(void)
 {
-    puts("# Completion of hearsay for fish, made by `hearsay completion fish`.");
+    puts("# Completion of hearsay for fish, made by `hearsay completion fish`.\n"
+         "function __hearsay_names\n  set -l words (commandline -opc)\n  set -l last (commandline -ct | string unescape)\n"
+         "  set -g __hearsay_found ($words[1] completion --names -- $words[2..] \"$last\" 2>/dev/null)\nend\n"
+         "complete -c hearsay -n __hearsay_names -f -a '$__hearsay_found'");
     visit_words(fish_word);
     visit_table(kv_commands, fish_word);
     visit_table(service_commands, fish_word);
@@ -300,33 +315,40 @@ static void fish(void)
     visit_takers(fish_flags);
 }
 
+static bool wants_names;
+
 static int run(int count, char **arguments)
 {
     static const struct {
         const char *name;
         void (*print)(void);
     } shells[] = {{"bash", bash}, {"zsh", zsh}, {"fish", fish}};
-    (void)count;
+    if (wants_names) {
+        return candidates_print(count, arguments) ? EXIT_DONE : EXIT_FAILED;
+    }
     for (size_t i = 0; i < sizeof shells / sizeof shells[0]; i++) {
-        if (strcmp(arguments[0], shells[i].name) == 0) {
+        if (count == 1 && strcmp(arguments[0], shells[i].name) == 0) {
             shells[i].print();
             return EXIT_DONE;
         }
     }
-    (void)command_misused("%s: there are completions for bash, zsh and fish", arguments[0]);
+    (void)command_misused("%s: there are completions for bash, zsh and fish", arguments[count - 1]);
     return EXIT_USAGE;
 }
 
-static const struct flag flags[] = {{.name = NULL}};
+static const struct flag flags[] = {
+    {"names", FLAG_SWITCH, &wants_names, NULL, "for the shell: print the names that complete the words behind --"},
+    {.name = NULL},
+};
 
 const struct command command_completion = {
     .name = "completion",
     .summary = "print the completion for a shell",
     .usage = "completion bash|zsh|fish",
-    .text = "  Prints what the shell needs to complete commands and flags. Packages install it; by hand:\n\n"
+    .text = "  Prints what the shell needs to complete commands, flags, members, services and keys. Packages install it; by hand:\n\n"
             "    hearsay completion bash > /etc/bash_completion.d/hearsay\n",
     .flags = flags,
     .least = 1,
-    .most = 1,
+    .most = -1,
     .run = run,
 };

@@ -2,6 +2,7 @@
 
 cli_sources = files(
   'client.c',
+  'candidates.c',
   'columns.c',
   'command.c',
   'suggest.c',

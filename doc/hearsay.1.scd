@@ -403,7 +403,8 @@ who confirmed, what refuted it, health scores, pauses) and a diagnosis. Serf age
 
 ## hearsay completion bash|zsh|fish
 
-Prints the shell's completion of commands and flags. Packages install it.
+Prints the shell's completion of commands and flags. Packages install it. The completion asks the agent for members, services and keys, by
+running this command with *--names*.
 
 	hearsay completion bash > /etc/bash_completion.d/hearsay
 

@@ -60,3 +60,4 @@ if mhd_dep.found()
 endif
 
 test('agent decode', files('decode.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
+test('agent typing', files('typing.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
