@@ -1,61 +1,230 @@
 /* SPDX-License-Identifier: MIT
  *
- * See agent.h. Flags in, exit code out; life.c does the rest.
+ * See agent.h.
  */
 #include "agent/agent.h"
 
-#include "agent/config/flags.h"
-#include "agent/life.h"
-#include "agent/log/log.h"
-#include "agent/log/syslog.h"
-
 #include <malloc.h>
-#include <signal.h>
 
-/* An agent lives long and needs little: memory that is freed goes back to the system soon (life.c: once it has started, in small pieces). */
-static void keep_memory_small(void)
-{
-    mallopt(M_ARENA_MAX, 2); /* or the loop and who writes to the disk would wait for each other */
-    mallopt(M_TRIM_THRESHOLD, 32 << 10);
-    mallopt(M_MMAP_THRESHOLD, 32 << 10);
-    mallopt(M_MXFAST, 0); /* or small pieces are put aside when freed, and some day one call tidies up a million of them */
-}
+#define RESPONSE_HEAD_BYTES 64 /* of Serf's message around an answer, without our name */
 
-static bool asks_for_numbers(int argc, char **argv)
-{
-    return argc == 3 && (strcmp(argv[1], "--set") == 0 || strcmp(argv[1], "-set") == 0) && strcmp(argv[2], "help") == 0;
-}
+/* Has one of hear, run and respond. */
+struct listener {
+    struct listener *next;
+    void *part;
+    uint64_t events;
+    agent_listener hear;
+    enum agent_notice notice;
+    agent_task run;
+    const char *query;
+    agent_responder respond;
+};
 
-int agent_main(int argc, char **argv)
+/* ---- events and notices ---- */
+
+static void add_listener(struct agent *agent, struct listener listener)
 {
-    char error[512];
-    struct config flags;
-    if (asks_for_numbers(argc, argv)) {
-        flags_help_numbers(stdout);
-        return 0;
+    struct listener **end = &agent->listeners;
+    while (*end != NULL) {
+        end = &(*end)->next;
     }
-    keep_memory_small();
-    signal(SIGPIPE, SIG_IGN);
-    config_init(&flags);
-    enum flags_result result = flags_parse(&flags, argc, argv, error, sizeof error);
-    int code = result == FLAGS_WRONG ? 2 : 0;
-    if (result == FLAGS_WRONG) {
-        fprintf(stderr, "agent: %s (see `hearsay agent --help`)\n", error);
-    } else if (result == FLAGS_HELP) {
-        flags_help(stdout);
-    } else {
-        struct life *life = must(calloc(1, sizeof *life));
-        if (life_start(life, &flags, error, sizeof error)) {
-            code = life_run(life);
-        } else {
-            log_failure(error);
-            config_deinit(&life->config);
-            code = 1;
+    *end = must(malloc(sizeof listener));
+    **end = listener;
+}
+
+void agent_listen(struct agent *agent, uint64_t events, agent_listener hear, void *part)
+{
+    _Static_assert(HEARSAY_EVENT_END <= 64, "each type of event needs a bit");
+    add_listener(agent, (struct listener){.events = events, .hear = hear, .part = part});
+}
+
+void agent_on(struct agent *agent, enum agent_notice notice, agent_task run, void *part)
+{
+    add_listener(agent, (struct listener){.notice = notice, .run = run, .part = part});
+}
+
+void agent_serve(struct agent *agent, const char *query, agent_responder respond)
+{
+    add_listener(agent, (struct listener){.query = query, .respond = respond});
+}
+
+static bool serve_query(struct agent *agent, const struct hearsay_event *query)
+{
+    const struct listener *l = agent->listeners;
+    while (l != NULL && (l->query == NULL || strcmp(l->query, query->name) != 0)) {
+        l = l->next;
+    }
+    if (l == NULL) {
+        return false;
+    }
+    uint8_t room[4096];
+    size_t most = agent->response_bytes_max < sizeof room ? agent->response_bytes_max : sizeof room;
+    size_t head = RESPONSE_HEAD_BYTES + strlen(agent->name), size = most > head ? l->respond(agent, query->payload, room, most - head) : 0;
+    if (size > 0 && hearsay_uv_respond(agent->uv, query->query, room, size) == HEARSAY_OK) {
+        agent_flush(agent);
+    }
+    return true;
+}
+
+void agent_hear(struct agent *agent, const struct hearsay_event *event)
+{
+    if (event->type == HEARSAY_QUERY && serve_query(agent, event)) {
+        return;
+    }
+    for (const struct listener *l = agent->listeners; l != NULL; l = l->next) {
+        if (l->events & EVENT(event->type)) {
+            l->hear(l->part, event);
+        } else if (event->type == HEARSAY_LARGE_EVENT && (l->events & EVENT(HEARSAY_USER_EVENT))) {
+            struct hearsay_event plain = *event;
+            plain.type = HEARSAY_USER_EVENT;
+            plain.ltime = 0;
+            plain.coalesce = false;
+            l->hear(l->part, &plain);
         }
-        free(life);
-        syslog_close();
-        log_stop();
     }
-    config_deinit(&flags);
-    return code;
+}
+
+void agent_notify(struct agent *agent, enum agent_notice notice)
+{
+    for (const struct listener *l = agent->listeners; l != NULL; l = l->next) {
+        if (l->run != NULL && l->notice == notice) {
+            l->run(l->part);
+        }
+    }
+}
+
+static void notify_changed(void *agent)
+{
+    agent_notify(agent, AGENT_CHANGED);
+}
+
+void agent_changed(struct agent *agent)
+{
+    agent_later(agent, 0, notify_changed, agent);
+}
+
+void agent_note(struct agent *agent, const char *line)
+{
+    agent->note = line;
+    agent_notify(agent, AGENT_NOTED);
+    agent->note = NULL;
+}
+
+/* ---- deferred tasks ---- */
+
+static bool has_timer(const struct agent *agent)
+{
+    return agent->loop != NULL && !uv_is_closing((const uv_handle_t *)&agent->timer);
+}
+
+static void run_tasks(uv_timer_t *timer);
+
+static void arm_timer(struct agent *agent, uint64_t least_ms)
+{
+    if (has_timer(agent) && agent->tasks != NULL) {
+        uint64_t due = agent->tasks->due_ms, now = uv_now(agent->loop);
+        uv_timer_start(&agent->timer, run_tasks, due > now ? due - now : least_ms, 0);
+    }
+}
+
+/* Runs a limited number, so that a task which defers itself again cannot keep the loop from its sockets. */
+static void run_tasks(uv_timer_t *timer)
+{
+    struct agent *agent = timer->data;
+    for (int left = 16; left > 0 && has_timer(agent) && agent->tasks != NULL && agent->tasks->due_ms <= uv_now(agent->loop); left--) {
+        struct task task = *agent->tasks;
+        free(agent->tasks);
+        agent->tasks = task.next;
+        task.run(task.part);
+    }
+    arm_timer(agent, 1);
+}
+
+void agent_later(struct agent *agent, uint64_t ms, agent_task run, void *part)
+{
+    uint64_t due_ms = ms + (agent->loop == NULL ? 0 : uv_now(agent->loop));
+    struct task **at = &agent->tasks;
+    while (*at != NULL && ((*at)->run != run || (*at)->part != part)) {
+        at = &(*at)->next;
+    }
+    if (*at != NULL && (*at)->due_ms <= due_ms) {
+        return;
+    }
+    struct task *task = *at != NULL ? *at : must(calloc(1, sizeof *task));
+    *at = task->next;
+    at = &agent->tasks;
+    while (*at != NULL && (*at)->due_ms <= due_ms) {
+        at = &(*at)->next;
+    }
+    *task = (struct task){.next = *at, .due_ms = due_ms, .run = run, .part = part};
+    *at = task;
+    arm_timer(agent, 0);
+}
+
+static void trim_memory(void *unused)
+{
+    (void)unused;
+    mallopt(M_TOP_PAD, 4 << 10); /* from now on in small pieces */
+    malloc_trim(0);
+}
+
+void agent_trim(struct agent *agent, uint64_t ms)
+{
+    agent_later(agent, ms, trim_memory, NULL);
+}
+
+/* ---- start and end ---- */
+
+void agent_open(struct agent *agent, uv_loop_t *loop)
+{
+    agent->loop = loop;
+    uv_timer_init(loop, &agent->timer);
+    agent->timer.data = agent;
+}
+
+void agent_leave(struct agent *agent)
+{
+    if (agent->state == AGENT_IS_RUNNING) {
+        agent->state = AGENT_IS_LEAVING;
+        agent->has_left = true;
+        agent_notify(agent, AGENT_LEAVING);
+    }
+}
+
+void agent_stop(struct agent *agent, int exit_code)
+{
+    if (agent->state != AGENT_IS_STOPPING) {
+        agent->state = AGENT_IS_STOPPING;
+        agent->exit_code = exit_code;
+        agent_notify(agent, AGENT_STOPPING);
+    }
+}
+
+static void stop_with_failure(void *agent)
+{
+    agent_stop(agent, 1);
+}
+
+void agent_fail(struct agent *agent)
+{
+    agent_later(agent, 0, stop_with_failure, agent);
+}
+
+void agent_close(struct agent *agent)
+{
+    if (has_timer(agent)) {
+        uv_close((uv_handle_t *)&agent->timer, NULL);
+    }
+}
+
+void agent_deinit(struct agent *agent)
+{
+    for (struct listener *next; agent->listeners != NULL; agent->listeners = next) {
+        next = agent->listeners->next;
+        free(agent->listeners);
+    }
+    for (struct task *next; agent->tasks != NULL; agent->tasks = next) {
+        next = agent->tasks->next;
+        free(agent->tasks);
+    }
 }

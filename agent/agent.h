@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The agent: one hearsay node as a process, with Serf's flags, configuration, snapshot and RPC. struct agent is what requests over RPC, HTTP and
- * DNS share: the node, what needs more than the node (tests put in their own), and what waits for the node's events.
+ * The context that all parts of the agent share: the node, the loop, the configuration, and who listens to what. It knows no part. A part
+ * registers for the node's events and the agent's notices when it opens, and defers work with agent_later.
  */
 #ifndef HEARSAY_AGENT_H
 #define HEARSAY_AGENT_H
@@ -10,6 +10,7 @@
 
 #include <hearsay/hearsay_uv.h>
 
+struct config;
 struct disk_queue;
 struct dns;
 struct handlers;
@@ -18,6 +19,7 @@ struct registry;
 struct session;
 struct query;
 struct spreads;
+struct store;
 struct vitals;
 
 /* error is NULL when somebody was contacted. */
@@ -29,43 +31,58 @@ typedef void (*agent_kept)(void *user, const char *error);
 /* How the shared store is run. */
 struct agent_store {
     uint32_t mode, fanout, interval_ms;
-    const char *path;                 /* NULL = in memory */
-    size_t (*waiting)(void *context); /* bytes that wait for the disk; NULL = none ever */
+    const char *path; /* NULL = in memory */
+    const struct store *disk;
+};
+
+enum agent_state { AGENT_IS_RUNNING, AGENT_IS_LEAVING, AGENT_IS_STOPPING };
+
+/* What happens to the agent itself. */
+enum agent_notice {
+    AGENT_STARTED,  /* all parts are open */
+    AGENT_CHECK,    /* once a second: look for problems */
+    AGENT_CHANGED,  /* something changed that a client may be waiting for */
+    AGENT_NOTED,    /* agent->note is a line for the event log and the timeline */
+    AGENT_HANGUP,   /* SIGHUP, before the configuration is read */
+    AGENT_RELOADED, /* agent->reloaded is what the files say now */
+    AGENT_LEAVING,  /* the node is about to say goodbye */
+    AGENT_STOPPING, /* the node is about to stop */
 };
 
 struct agent {
+    uv_loop_t *loop;       /* NULL in tests without sockets */
+    struct config *config; /* in use */
+    enum agent_state state;
+    bool has_left;
+    int exit_code;
+    struct listener *listeners;
+    struct task *tasks; /* the earliest first */
+    uv_timer_t timer;   /* one for all tasks, so that an idle agent sleeps */
+    const struct config *reloaded;
+    const char *note;
+    uint64_t event_lines_dropped;
     struct hearsay_node *node;
-    struct hearsay_uv *uv; /* inputs go through it, so that they stand on its tape; it has the time */
+    struct hearsay_uv *uv;           /* inputs go through it, so that they stand on its tape; it has the time */
     const struct handlers *handlers; /* for stats; NULL = none */
-    const char *rpc_auth; /* NULL = no token is asked for */
-    bool is_open;         /* nor is one needed beyond loopback */
+    const char *rpc_auth;            /* NULL = no token is asked for */
+    bool is_open;                    /* nor is one needed beyond loopback */
     uint32_t event_bytes_max, query_bytes_max, response_bytes_max;
     const char *name;
-    void *context;
-    uint64_t (*unix_ms)(void *context);
-    void (*flush)(void *context); /* after a wish made on the node */
-    void (*join)(void *context, const char *const *peers, size_t count, bool replay, agent_joined done, void *user);
-    void (*leave)(void *context); /* requests_left follows */
-    /* The tags changed by RPC. kept is called when they are on disk, or at once when there is no file for them. */
-    void (*save_tags)(void *context, const struct taglist *tags, agent_kept kept, void *user);
-    uint64_t (*lines_dropped)(void *context); /* of log and event log */
     /* Member events of the same type that wait to be told together: encoded members. */
     struct text members;
     uint32_t member_count;
     enum hearsay_event_type member_type;
     struct session *sessions;
     struct agent_store store;
-    struct disk_queue *disk; /* whatever is written there besides the store */
-    void (*want_watchers)(void *context);            /* kv_tell_watchers is to be called soon */
-    void (*want_expiry)(void *context, uint64_t ms); /* and kv_expire after so long */
-    struct kv_wish *wishes, *last_wish;   /* of kv.c */
-    uint64_t accepted, commands; /* connections and requests so far */
-    struct query *queries;        /* of ours, under way (peers/query.h) */
-    struct spreads *spreads;      /* NULL until somebody asks */
-    struct vitals *vitals;        /* the same */
-    struct hearsay_services *catalog; /* of the services of all nodes */
-    const struct dns *dns; /* for figures; NULL = none */
-    struct registry *registry;        /* of the services of this one; NULL = it has none */
+    struct disk_queue *disk;            /* whatever is written there besides the store */
+    struct kv_wish *wishes, *last_wish; /* of kv.c */
+    uint64_t accepted, commands;        /* connections and requests so far */
+    struct query *queries;              /* of ours, under way (peers/query.h) */
+    struct spreads *spreads;            /* NULL until somebody asks */
+    struct vitals *vitals;              /* the same */
+    struct hearsay_services *catalog;   /* of the services of all nodes */
+    const struct dns *dns;              /* for figures; NULL = none */
+    struct registry *registry;          /* of the services of this one; NULL = it has none */
 };
 
 /* How long ago the node's clock showed at_us. */
@@ -75,8 +92,70 @@ static inline uint64_t agent_ago_ms(const struct agent *agent, uint64_t at_us)
     return now > at_us ? (now - at_us) / 1000 : 0;
 }
 
-/* `hearsay agent …`: argv[0] is the command's name. Secrets in argv are wiped. Answers the exit code: 0 fine, 1 failure,
- * 2 wrong usage. */
-int agent_main(int argc, char **argv);
+void agent_open(struct agent *agent, uv_loop_t *loop);
+/* No task runs after this: the node is gone soon. */
+void agent_close(struct agent *agent);
+void agent_deinit(struct agent *agent);
+
+/* ---- events and notices: parts hear them in the order in which they registered ---- */
+
+#define EVENT(type) ((uint64_t)1 << (type))
+#define EVENTS_ALL UINT64_MAX
+#define EVENTS_MEMBER (EVENT(HEARSAY_MEMBER_REAP + 1) - 1)
+#define EVENTS_STORE (EVENT(HEARSAY_ENTRY_CHANGED) | EVENT(HEARSAY_PUT_DONE) | EVENT(HEARSAY_REPAIR_DONE))
+#define EVENTS_ANSWER (EVENT(HEARSAY_QUERY_ACK) | EVENT(HEARSAY_QUERY_RESPONSE) | EVENT(HEARSAY_QUERY_DONE) | EVENT(HEARSAY_KEY_RESULT))
+/* What users see in logs, streams and handlers. */
+#define EVENTS_NEWS                                                                                                                        \
+    (~(EVENTS_STORE | EVENTS_ANSWER | EVENT(HEARSAY_LARGE_EVENT) | EVENT(HEARSAY_LEAVE_DONE) | EVENT(HEARSAY_KEYRING_CHANGED) |            \
+       EVENT(HEARSAY_CONFLICT_RESOLVED)))
+
+typedef void (*agent_listener)(void *part, const struct hearsay_event *event);
+typedef void (*agent_task)(void *part);
+/* Writes the answer to another agent's query. Returns its size, or 0 for no answer. */
+typedef size_t (*agent_responder)(const struct agent *agent, struct hearsay_bytes question, uint8_t *out, size_t size);
+
+/* A part that wants user events but no large events hears a large event as a user event. */
+void agent_listen(struct agent *agent, uint64_t events, agent_listener hear, void *part);
+void agent_on(struct agent *agent, enum agent_notice notice, agent_task run, void *part);
+/* The agent answers queries of this name itself. They reach no listener, so they leave no trace in logs. */
+void agent_serve(struct agent *agent, const char *query, agent_responder respond);
+void agent_hear(struct agent *agent, const struct hearsay_event *event);
+void agent_notify(struct agent *agent, enum agent_notice notice);
+/* AGENT_CHANGED follows on the loop's next turn, once for any number of calls. */
+void agent_changed(struct agent *agent);
+/* line is a JSON object and a newline. */
+void agent_note(struct agent *agent, const char *line);
+
+/* ---- deferred tasks ---- */
+
+struct task {
+    struct task *next;
+    uint64_t due_ms; /* on the loop's clock */
+    agent_task run;
+    void *part;
+};
+
+/* Calls run(part) once after ms, unless that call is due earlier already. */
+void agent_later(struct agent *agent, uint64_t ms, agent_task run, void *part);
+/* Returns free memory to the system after ms. */
+void agent_trim(struct agent *agent, uint64_t ms);
+
+/* ---- the end ---- */
+
+/* Leaves the cluster, then stops. */
+void agent_leave(struct agent *agent);
+/* Stops without leaving. */
+void agent_stop(struct agent *agent, int exit_code);
+/* Stops with exit code 1 on the loop's next turn. */
+void agent_fail(struct agent *agent);
+
+/* ---- system.c: clock, network and disk. Tests without sockets link their own. ---- */
+
+uint64_t agent_unix_ms(const struct agent *agent);
+/* Carries out what follows from a request to the node. */
+void agent_flush(struct agent *agent);
+void agent_join(struct agent *agent, const char *const *peers, size_t count, bool replay, agent_joined done, void *user);
+/* Calls kept when the tags are on disk, or at once if there is no file for them. */
+void agent_save_tags(struct agent *agent, const struct taglist *tags, agent_kept kept, void *user);
 
 #endif

@@ -77,7 +77,7 @@ static void join_found(struct discovery *d)
     d->count = 0;
     d->join_ms = 0;
     d->is_joining = true;
-    d->agent->join(d->agent->context, peers, count, d->is_replaying, on_joined, d);
+    agent_join(d->agent, peers, count, d->is_replaying, on_joined, d);
 }
 
 static void hear_answer(struct discovery *d, struct hearsay_bytes message)

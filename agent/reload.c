@@ -3,13 +3,14 @@
  * SIGHUP: tags, event handlers, services, log level and which signals leave come from the files again, and the event log is opened anew for those who
  * rotate it. A file that is wrong now changes nothing. What else was changed waits for a restart, and the log says so.
  */
+#include "agent/reload.h"
+
 #include "agent/config/setup.h"
-#include "agent/life.h"
 #include "agent/log/log.h"
 #include "agent/log/notify.h"
 #include "agent/log/syslog.h"
 
-static void apply(struct life *life, const struct config *fresh, const struct taglist *tags)
+static void apply(struct agent *agent, const struct config *fresh, const struct taglist *tags)
 {
     enum log_level level;
     if (log_parse_level(fresh->log_level, &level)) {
@@ -18,17 +19,17 @@ static void apply(struct life *life, const struct config *fresh, const struct ta
     } else {
         log_put(LOG_ERR, "agent: invalid log level: %s; it stays as it was", fresh->log_level);
     }
-    life->config.leaves_on_term = fresh->leaves_on_term;
-    life->config.stays_on_int = fresh->stays_on_int;
-    if (strcmp(life->config.personality, "serf") != 0) {
+    agent->config->leaves_on_term = fresh->leaves_on_term;
+    agent->config->stays_on_int = fresh->stays_on_int;
+    if (strcmp(agent->config->personality, "serf") != 0) {
         return;
     }
-    hearsay_err err = hearsay_uv_set_tags(life->uv, tags->at, tags->count);
+    hearsay_err err = hearsay_uv_set_tags(agent->uv, tags->at, tags->count);
     if (err != HEARSAY_OK) {
         log_put(LOG_ERR, "agent: tags stay as they were: %s%s", hearsay_err_text(err),
                 err == HEARSAY_ERR_TOO_LARGE ? ", which is 512 bytes, as encoded" : "");
     }
-    hearsay_uv_flush(life->uv);
+    hearsay_uv_flush(agent->uv);
 }
 
 static bool is_same_text(const char *a, const char *b)
@@ -108,7 +109,7 @@ static void say_waiting(const struct config *now, struct config *fresh)
     text_deinit(&names);
 }
 
-void reload_now(struct life *life)
+void reload_now(struct agent *agent, const struct config *flags)
 {
     char error[512], state[64];
     struct config fresh;
@@ -116,18 +117,15 @@ void reload_now(struct life *life)
     snprintf(state, sizeof state, "RELOADING=1\nMONOTONIC_USEC=%llu", (unsigned long long)(uv_hrtime() / 1000));
     notify_send(state);
     log_put(LOG_INFO, "agent: Reloading configuration...");
-    if (!eventlog_reopen(&life->events, error, sizeof error)) {
-        log_put(LOG_ERR, "agent: %s; events still go to the old file", error);
-    }
-    if (!setup_gather(life->flags, &fresh, error, sizeof error) || !setup_tags(&fresh, &tags, error, sizeof error)) {
+    agent_notify(agent, AGENT_HANGUP);
+    if (!setup_gather(flags, &fresh, error, sizeof error) || !setup_tags(&fresh, &tags, error, sizeof error)) {
         log_put(LOG_ERR, "agent: Failed to reload: %s", error);
     } else {
-        apply(life, &fresh, &tags);
-        dispatch_reload(life, &fresh);
-        if (!registry_configure(&life->registry, &fresh.services, error, sizeof error)) {
-            log_put(LOG_ERR, "agent: services stay as they were: %s", error);
-        }
-        say_waiting(&life->config, &fresh);
+        apply(agent, &fresh, &tags);
+        agent->reloaded = &fresh;
+        agent_notify(agent, AGENT_RELOADED);
+        agent->reloaded = NULL;
+        say_waiting(agent->config, &fresh);
     }
     config_deinit(&fresh);
     lists_free_tags(&tags);

@@ -42,12 +42,6 @@ static uint64_t now(void *context)
     return clock_us();
 }
 
-static uint64_t unix_ms(void *context)
-{
-    (void)context;
-    return (uint64_t)time(NULL) * 1000;
-}
-
 static void drain(struct hearsay_node *node)
 {
     struct hearsay_output output;
@@ -139,7 +133,7 @@ static _Noreturn void serve(int ready)
     struct sockaddr_in place;
     char address[32], error[400];
     struct hearsay_uv uv = {.door.now = now}; /* only its clock is used */
-    struct agent agent = {.node = make_node(), .uv = &uv, .name = "n0", .unix_ms = unix_ms};
+    struct agent agent = {.node = make_node(), .uv = &uv, .name = "n0"};
     agent.catalog = hearsay_services_create(agent.node, NULL);
     snprintf(address, sizeof address, "%s:8600", host);
     struct dns_settings settings = {.address = address, .domain = "hearsay."};

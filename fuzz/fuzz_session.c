@@ -41,17 +41,6 @@ static void finish_join(void)
     }
 }
 
-static void leave(void *context)
-{
-    (void)context;
-}
-
-static void save_tags(void *context, const struct taglist *tags, agent_kept kept, void *user)
-{
-    (void)context;
-    kept(user, tags->count % 2 == 0 ? NULL : "no disk");
-}
-
 static struct agent *start(uint8_t settings)
 {
     struct hearsay_options options;
@@ -68,9 +57,8 @@ static struct agent *start(uint8_t settings)
     struct small_node *node = small_world_add_node(&world, &options);
     node->bad_every = 4;
     node->agent.rpc_auth = settings & SESSION_TOKEN ? "secret" : NULL;
-    node->agent.join = join;
-    node->agent.leave = leave;
-    node->agent.save_tags = save_tags;
+    node->join = join;
+    node->is_leave_slow = true;
     node->agent.catalog = hearsay_services_create(node->node, NULL);
     return &node->agent;
 }

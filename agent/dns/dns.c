@@ -16,7 +16,7 @@ struct hearsay_bytes dns_answer(struct dns *dns, struct hearsay_bytes question, 
     address_from_system(from, &asker.address);
     asker.is_local = address_is_loopback(&asker.address);
     uint64_t begun = turn_clock();
-    struct hearsay_bytes answer = responder_answer(dns->responder, question, &asker, (uint32_t)(agent->unix_ms(agent->context) / 1000),
+    struct hearsay_bytes answer = responder_answer(dns->responder, question, &asker, (uint32_t)(agent_unix_ms(agent) / 1000),
                                                    dns->room + DNS_QUESTION_BYTES, UINT16_MAX);
     turn_clock_check(begun);
     return answer;

@@ -21,12 +21,10 @@ void query_drop(struct agent *agent, struct query *query)
     }
 }
 
-bool query_event(struct agent *agent, const struct hearsay_event *event)
+void query_event(void *part, const struct hearsay_event *event)
 {
     bool is_end = event->type == HEARSAY_QUERY_DONE;
-    if (!is_end && event->type != HEARSAY_QUERY_ACK && event->type != HEARSAY_QUERY_RESPONSE && event->type != HEARSAY_KEY_RESULT) {
-        return false;
-    }
+    struct agent *agent = part;
     struct query *query = agent->queries;
     while (query != NULL && query->ticket != event->ticket) {
         query = query->next;
@@ -37,7 +35,6 @@ bool query_event(struct agent *agent, const struct hearsay_event *event)
         }
         query->hear(agent, query, event);
     }
-    return true;
 }
 
 bool query_is_asked_by(const struct agent *agent, const struct session *session)
@@ -104,6 +101,6 @@ hearsay_err poll_begin(struct agent *agent, struct poll *poll, const struct hear
         query_drop(agent, &poll->query);
         return err;
     }
-    agent->flush(agent->context);
+    agent_flush(agent);
     return HEARSAY_OK;
 }

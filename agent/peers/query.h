@@ -22,8 +22,8 @@ struct query {
 /* On the list, so that it hears its answers; some may come while it is being asked. */
 void query_add(struct agent *agent, struct query *query);
 void query_drop(struct agent *agent, struct query *query);
-/* True if the event is an ack, an answer or an end: nobody but who asked hears of it. */
-bool query_event(struct agent *agent, const struct hearsay_event *event);
+/* Listens to EVENTS_ANSWER, and gives each to the query that it belongs to. part is the agent. */
+void query_event(void *part, const struct hearsay_event *event);
 bool query_is_asked_by(const struct agent *agent, const struct session *session);
 /* The client is gone. */
 void query_forget(struct agent *agent, const struct session *session);

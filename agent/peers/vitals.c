@@ -75,6 +75,13 @@ struct vital vitals_own(const struct agent *agent)
                           .probes_failed = c->probes_failed};
 }
 
+size_t vitals_answer(const struct agent *agent, struct hearsay_bytes question, uint8_t *out, size_t size)
+{
+    struct vital own = vitals_own(agent);
+    (void)question;
+    return vitals_put(&own, out, size);
+}
+
 /* Where this name is, or would be. */
 static size_t place_of(const struct vitals *v, const char *name, bool *is_there)
 {
@@ -166,7 +173,7 @@ static void on_done(struct agent *agent, struct poll *poll)
             heard->silences += heard->at_us < v->began_us;
         }
     }
-    agent->want_watchers(agent->context);
+    agent_changed(agent);
 }
 
 static bool is_stranger(const struct vitals *v, const struct hearsay_member *m)

@@ -21,6 +21,7 @@ struct vital {
 
 /* Our own. */
 struct vital vitals_own(const struct agent *agent);
+size_t vitals_answer(const struct agent *agent, struct hearsay_bytes question, uint8_t *out, size_t size);
 /* What this member last said, less than some minutes ago; ourselves, always. *age_ms since then. */
 bool vitals_of(const struct agent *agent, const struct hearsay_member *member, struct vital *vital, uint64_t *age_ms);
 /* Somebody looks: the cluster is asked if it is time. */

@@ -204,7 +204,7 @@ bool catalog_watch(struct session *session, uint64_t seq, struct hearsay_bytes b
         text_put(&watch->tag, query.tag.data, query.tag.size);
         watch->next = session->catalog_watches;
         session->catalog_watches = watch;
-        session->agent->want_watchers(session->agent->context);
+        agent_changed(session->agent);
     }
     return true;
 }
@@ -251,7 +251,7 @@ void catalog_event(struct agent *agent, const struct hearsay_event *event)
     }
     hearsay_services_on_event(agent->catalog, event);
     if (event->type <= HEARSAY_MEMBER_REAP && catalog_is_watched(agent)) {
-        agent->want_watchers(agent->context);
+        agent_changed(agent);
     }
 }
 

@@ -203,7 +203,7 @@ static void ask(struct session *session, uint64_t seq, enum hearsay_key_wish wis
         finish(round);
         return;
     }
-    agent->flush(agent->context);
+    agent_flush(agent);
 }
 
 static bool run(struct session *session, uint64_t seq, struct hearsay_bytes body, enum hearsay_key_wish wish, const char *what)

@@ -32,7 +32,7 @@ static void expect(struct session *session, uint64_t seq, uint32_t ticket, uint6
     *wish = (struct kv_wish){.session = session, .seq = seq, .ticket = ticket, .deadline_us = UINT64_MAX};
     if (timeout_ms > 0 && timeout_ms < TIMEOUT_MS) {
         wish->deadline_us = hearsay_uv_now(agent->uv) + timeout_ms * 1000;
-        agent->want_expiry(agent->context, timeout_ms);
+        agent_later(agent, timeout_ms, kv_expire, agent);
     }
     if (agent->wishes == NULL) {
         agent->wishes = wish;
@@ -102,8 +102,9 @@ void kv_event(struct agent *agent, const struct hearsay_event *event)
     free(wish);
 }
 
-void kv_expire(struct agent *agent)
+void kv_expire(void *part)
 {
+    struct agent *agent = part;
     uint64_t now = hearsay_uv_now(agent->uv), next = UINT64_MAX;
     for (struct kv_wish *wish = agent->wishes; wish != NULL; wish = wish->next) {
         struct session *session = wish->session;
@@ -116,7 +117,7 @@ void kv_expire(struct agent *agent)
         }
     }
     if (next != UINT64_MAX) {
-        agent->want_expiry(agent->context, (next - now) / 1000 + 1);
+        agent_later(agent, (next - now) / 1000 + 1, kv_expire, agent);
     }
 }
 
@@ -192,7 +193,7 @@ static bool write_one(struct session *session, uint64_t seq, struct hearsay_byte
         return true;
     }
     expect(session, seq, ticket, w.timeout_ms);
-    s->flush(s->context); /* only now, so that an answer finds who waits for it */
+    agent_flush(s); /* only now, so that an answer finds who waits for it */
     return true;
 }
 
@@ -241,7 +242,7 @@ bool kv_get(struct session *session, uint64_t seq, struct hearsay_bytes body)
     }
     session_reply(session, seq, "");
     if (is_found) {
-        kv_write_entry(&session->output, &entry, session->agent->unix_ms(session->agent->context), true);
+        kv_write_entry(&session->output, &entry, agent_unix_ms(session->agent), true);
     } else {
         put_empty(session);
     }
@@ -262,7 +263,7 @@ bool kv_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
     if (is_off(session, seq)) {
         return true;
     }
-    uint64_t unix_ms = agent->unix_ms(agent->context);
+    uint64_t unix_ms = agent_unix_ms(agent);
     while ((is_more = hearsay_next_entry(agent->node, prefix, &after, &entry)) && count < PAGE_ENTRIES &&
            entries.size < PAGE_BYTES) {
         kv_write_entry(&entries, &entry, unix_ms, has_values);
@@ -305,7 +306,7 @@ bool kv_repair(struct session *session, uint64_t seq, struct hearsay_bytes body)
         session_reply(session, seq, store_error(s, err));
     } else {
         expect(session, seq, ticket, timeout_ms);
-        s->flush(s->context);
+        agent_flush(s);
     }
     return true;
 }
@@ -363,6 +364,6 @@ bool kv_event_large(struct session *session, uint64_t seq, struct hearsay_bytes 
     if (err == HEARSAY_OK) {
         put_audience(session);
     }
-    s->flush(s->context);
+    agent_flush(s);
     return true;
 }

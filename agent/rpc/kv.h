@@ -25,7 +25,7 @@ bool kv_event_large(struct session *session, uint64_t seq, struct hearsay_bytes 
 /* The node told how a put or a repair ended. */
 void kv_event(struct agent *agent, const struct hearsay_event *event);
 /* Tells those whose time is up. */
-void kv_expire(struct agent *agent);
+void kv_expire(void *part); /* the agent */
 /* Something in the store changed, or some session can take output again: tells those who watch. */
 void kv_tell_watchers(struct agent *agent);
 /* Does it have all that others have? Else a key that is not here may be elsewhere. */

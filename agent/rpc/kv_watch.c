@@ -60,7 +60,7 @@ static bool tell_one(struct session *session, struct watch *watch, uint64_t unix
 /* As much as is written at once; the rest when that is on its way. */
 static void tell(struct agent *agent, struct session *session)
 {
-    uint64_t unix_ms = agent->unix_ms(agent->context);
+    uint64_t unix_ms = agent_unix_ms(agent);
     bool is_any = false;
     for (struct watch *watch = session->watches; watch != NULL; watch = watch->next) {
         while (session->output.size < OUTPUT_BYTES && tell_one(session, watch, unix_ms)) {
@@ -133,7 +133,7 @@ bool kv_watch(struct session *session, uint64_t seq, struct hearsay_bytes body)
         watch->number = stats.change;
         begin_listing(session, watch);
     }
-    session->agent->want_watchers(session->agent->context);
+    agent_changed(session->agent);
     return true;
 }
 

@@ -5,6 +5,7 @@
 #include "agent/rpc/kv_write.h"
 
 #include "agent/rpc/fields.h"
+#include "agent/storage/store.h"
 
 /* ---- entries ---- */
 
@@ -123,7 +124,7 @@ void kv_write_status(struct text *out, const struct agent *agent)
     const char *name = "";
     char root[33];
     uint32_t count = 0;
-    uint64_t unix_ms = agent->unix_ms(agent->context);
+    uint64_t unix_ms = agent_unix_ms(agent);
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &member);) {
         if (member.is_self) {
             name = member.name;
@@ -142,7 +143,7 @@ void kv_write_status(struct text *out, const struct agent *agent)
                field_bool("clock_astray", s.is_clock_astray), field_str("mode", mode_word(agent->store.mode)),
                field_uint("fanout", agent->store.fanout), field_uint("interval_ms", agent->store.interval_ms),
                field_str("kept_in", agent->store.path == NULL ? "memory" : agent->store.path),
-               field_uint("waiting_for_disk_bytes", agent->store.waiting == NULL ? 0 : agent->store.waiting(agent->context)));
+               field_uint("waiting_for_disk_bytes", agent->store.disk == NULL ? 0 : store_waiting(agent->store.disk)));
     fields_put(out, FIELDS(field_map("store", store), field_array("members", count, text_bytes(&members))));
     text_deinit(&members);
     free(peers);

@@ -98,7 +98,7 @@ static void put_spread(struct text *out, const struct agent *agent, const struct
 {
     const struct spread *spread = &s->spread;
     fields_put(out, FIELDS(field_text("Name", bytes_of(s->name, s->name_size)),
-                           field_uint("Ago", agent->unix_ms(agent->context) - s->began_ms), field_uint("Members", s->members),
+                           field_uint("Ago", agent_unix_ms(agent) - s->began_ms), field_uint("Members", s->members),
                            field_uint("Answered", spread->answered), field_uint("Heard", spread->count), field_uint("Hops", spread->hops),
                            field_uint("HalfUs", spread->half_us < 0 ? 0 : (uint64_t)spread->half_us),
                            field_uint("LastUs", spread->count == 0 ? 0 : (uint64_t)spread->nodes[spread->count - 1].after_us),

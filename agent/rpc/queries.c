@@ -117,7 +117,7 @@ static void ask(struct session *session, uint64_t seq, const struct hearsay_ques
     text_put(&session->output, q->held.data, q->held.size);
     text_deinit(&q->held);
     q->is_held = false;
-    agent->flush(agent->context);
+    agent_flush(agent);
 }
 
 bool session_query(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -197,7 +197,7 @@ bool session_respond(struct session *session, uint64_t seq, struct hearsay_bytes
         return false;
     }
     session_reply(session, seq, respond(session, number, payload, room));
-    session->agent->flush(session->agent->context);
+    agent_flush(session->agent);
     return true;
 }
 

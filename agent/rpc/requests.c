@@ -68,7 +68,7 @@ static bool event(struct session *session, uint64_t seq, struct hearsay_bytes bo
     }
     free(text);
     session_reply(session, seq, error);
-    agent->flush(agent->context);
+    agent_flush(agent);
     return true;
 }
 
@@ -89,7 +89,7 @@ static bool force_leave(struct session *session, uint64_t seq, struct hearsay_by
     }
     free(text);
     session_reply(session, seq, err == HEARSAY_OK ? "" : hearsay_err_text(err));
-    agent->flush(agent->context);
+    agent_flush(agent);
     return true;
 }
 
@@ -115,7 +115,7 @@ static bool join(struct session *session, uint64_t seq, struct hearsay_bytes bod
         struct agent *agent = session->agent;
         log_put(LOG_INFO, "agent: joining: %zu addresses, the first is %s, replay: %s", peers.count,
                 peers.count == 0 ? "missing" : peers.at[0], is_replaying ? "true" : "false");
-        agent->join(agent->context, (const char *const *)peers.at, peers.count, is_replaying, on_joined, pending_begin(session, seq));
+        agent_join(agent, (const char *const *)peers.at, peers.count, is_replaying, on_joined, pending_begin(session, seq));
     }
     lists_free_words(&peers);
     return is_read;
@@ -130,20 +130,28 @@ void requests_forget(struct session *session)
     catalog_forget(session);
 }
 
-bool requests_event(struct agent *agent, const struct hearsay_event *event)
+static void on_event(void *part, const struct hearsay_event *event)
 {
+    struct agent *agent = part;
     catalog_event(agent, event);
     if (event->type == HEARSAY_PUT_DONE || event->type == HEARSAY_REPAIR_DONE) {
         kv_event(agent, event);
-        return true;
+    } else if (event->type == HEARSAY_ENTRY_CHANGED && (kv_is_watched(agent) || catalog_is_watched(agent))) {
+        agent_changed(agent);
     }
-    if (event->type == HEARSAY_ENTRY_CHANGED) {
-        if (kv_is_watched(agent) || catalog_is_watched(agent)) {
-            agent->want_watchers(agent->context);
-        }
-        return true;
-    }
-    return query_event(agent, event);
+}
+
+static void tell_watchers(void *agent)
+{
+    kv_tell_watchers(agent);
+    catalog_tell_watchers(agent);
+}
+
+void requests_open(struct agent *agent)
+{
+    agent_listen(agent, EVENTS_ALL, on_event, agent);
+    agent_listen(agent, EVENTS_ANSWER, query_event, agent);
+    agent_on(agent, AGENT_CHANGED, tell_watchers, agent);
 }
 
 void requests_left(struct agent *agent)
@@ -173,7 +181,7 @@ static bool leave(struct session *session, uint64_t seq, struct hearsay_bytes bo
     session->is_busy = true;
     session->is_leaving = true;
     session->busy_seq = seq;
-    session->agent->leave(session->agent->context);
+    agent_leave(session->agent);
     return true;
 }
 
@@ -205,8 +213,8 @@ static void change_tags(struct session *session, uint64_t seq, const struct tagl
         return;
     }
     struct pending *pending = pending_begin(session, seq);
-    agent->flush(agent->context);
-    agent->save_tags(agent->context, tags, on_tags_kept, pending);
+    agent_flush(agent);
+    agent_save_tags(agent, tags, on_tags_kept, pending);
 }
 
 static bool tags(struct session *session, uint64_t seq, struct hearsay_bytes body)

@@ -19,8 +19,8 @@ const struct request_kind *requests_find(const char *name);
 bool requests_follows(const struct request_kind *kind);
 /* The session ends: what it waits for will find nobody. */
 void requests_forget(struct session *session);
-/* The node's event, for clients that wait for it or watch. True if it concerns nobody else. */
-bool requests_event(struct agent *agent, const struct hearsay_event *event);
+/* Registers for the events that clients wait for or watch. */
+void requests_open(struct agent *agent);
 /* The leaving that some client may have asked for is done. */
 void requests_left(struct agent *agent);
 /* The agent ends. */

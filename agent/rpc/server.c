@@ -166,7 +166,7 @@ static void plan_turn(struct connection *c)
     }
     if (session->has_untold) {
         session->has_untold = false;
-        session->agent->want_watchers(session->agent->context);
+        agent_changed(session->agent);
     }
     if ((session->has_more && !session->is_busy) || (session->is_monitoring && session->monitor.next < log_count())) {
         wake(c);

@@ -56,7 +56,7 @@ static void on_done(struct agent *agent, struct poll *poll)
     struct spreading *s = (struct spreading *)poll;
     spread_finish(&s->spread);
     s->over_us = hearsay_uv_now(agent->uv);
-    s->began_ms = agent->unix_ms(agent->context) - (uint64_t)(((int64_t)s->over_us - s->spread.began_at_us) / 1000);
+    s->began_ms = agent_unix_ms(agent) - (uint64_t)(((int64_t)s->over_us - s->spread.began_at_us) / 1000);
     s->is_over = true;
     for (struct session *session = agent->sessions; session != NULL; session = session->next) {
         if (session->spreading == s) {
@@ -65,7 +65,7 @@ static void on_done(struct agent *agent, struct poll *poll)
             session_ready(session);
         }
     }
-    agent->want_watchers(agent->context);
+    agent_changed(agent);
 }
 
 static void forget(struct spreading *s)

@@ -244,7 +244,7 @@ bool views_why(struct session *session, uint64_t seq, struct hearsay_bytes body)
     struct text items = {0};
     struct hearsay_record record;
     uint32_t count = 0;
-    uint64_t unix_ms = agent->unix_ms(agent->context);
+    uint64_t unix_ms = agent_unix_ms(agent);
     for (size_t position = 0; hearsay_next_record(agent->node, &position, &record);) {
         const char *name = record.name == NULL ? "" : record.name;
         record.name = name;
@@ -300,7 +300,7 @@ bool views_health(struct session *session, uint64_t seq, struct hearsay_bytes bo
 #define COUNTER(field, sentence) field_uint(#field, counters->field),
 #define STAT(field) field_uint(#field, s.field)
     fields_put(&session->output,
-               FIELDS(field_map("Counters", FIELDS(HEARSAY_COUNTERS(COUNTER) field_uint("lines_dropped", agent->lines_dropped(agent->context)))),
+               FIELDS(field_map("Counters", FIELDS(HEARSAY_COUNTERS(COUNTER) field_uint("lines_dropped", log_dropped() + agent->event_lines_dropped))),
                       field_map("Stats", FIELDS(STAT(members), STAT(alive), STAT(suspect), STAT(failed), STAT(left), STAT(health_score),
                                                 STAT(member_time), STAT(event_time), STAT(query_time), STAT(intent_queue), STAT(event_queue),
                                                 STAT(query_queue), STAT(member_queue), STAT(streams), STAT(is_encrypted), STAT(sealed),

@@ -101,7 +101,7 @@ void registry_publish(struct registry *r, struct own *own)
     own->value = must(malloc(size));
     memcpy(own->value, value, size);
     own->value_size = size;
-    r->agent->flush(r->agent->context);
+    agent_flush(r->agent);
 }
 
 void registry_withdraw(struct registry *r, const char *id)
@@ -110,7 +110,7 @@ void registry_withdraw(struct registry *r, const char *id)
     size_t size = hearsay_service_key(r->agent->name, id, key);
     hearsay_err err = registry_delete(r, (struct hearsay_bytes){key, size});
     if (err == HEARSAY_OK) {
-        r->agent->flush(r->agent->context);
+        agent_flush(r->agent);
     } else if (err != HEARSAY_ERR_LEFT) {
         r->has_listed = false; /* what should not be there is found again */
         r->want(r->context, REGISTRY_RETRY_MS);

@@ -71,7 +71,7 @@ static void bury(struct registry *r, const char *name)
         text_put(&key, entry.key.data, entry.key.size);
         after = (struct hearsay_bytes){(const uint8_t *)key.data, key.size};
         if (memchr(after.data + prefix.size, '/', after.size - prefix.size) == NULL && registry_delete(r, after) == HEARSAY_OK) {
-            r->agent->flush(r->agent->context);
+            agent_flush(r->agent);
         }
     }
     text_deinit(&key);

@@ -382,7 +382,7 @@ bool web_open(struct web *web, uv_loop_t *loop, struct agent *agent, const struc
 {
     struct hearsay_address address;
     char ip[46];
-    *web = (struct web){.settings = *settings, .agent = agent, .epoch = agent->unix_ms(agent->context)};
+    *web = (struct web){.settings = *settings, .agent = agent, .epoch = agent_unix_ms(agent)};
     if (settings->address == NULL) {
         return true;
     }
@@ -401,25 +401,10 @@ bool web_open(struct web *web, uv_loop_t *loop, struct agent *agent, const struc
                              .next_event = next_event,
                              .forget = forget};
     web->http = web->module->open(&host, &web->port, error, size);
+    if (web->http != NULL) {
+        web_listen(web);
+    }
     return web->http != NULL;
-}
-
-void web_event(struct web *web, const struct hearsay_event *event)
-{
-    struct text line = {0};
-    if (web->http == NULL || !eventlog_line(&line, event, web->agent->unix_ms(web->agent->context))) {
-        return;
-    }
-    backlog_put(&web->backlog, line.data, line.size);
-    text_deinit(&line);
-    web->module->wake(web->http);
-}
-
-void web_wake(struct web *web)
-{
-    if (web->http != NULL && web->talks != NULL) {
-        web->module->wake(web->http);
-    }
 }
 
 void web_close(struct web *web)

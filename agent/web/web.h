@@ -48,12 +48,10 @@ struct web {
 
 /* Loads the module and listens, if an address is set. What settings point to must outlive web. */
 bool web_open(struct web *web, uv_loop_t *loop, struct agent *agent, const struct web_settings *settings, char *error, size_t size);
-/* One line of the event log, for /v1/events. */
-void web_event(struct web *web, const struct hearsay_event *event);
+/* web_news.c: registers for the events that streams and waiting requests need. */
+void web_listen(struct web *web);
 /* Does a request wait for what the event says: that its write is done, or that an entry changed? */
 bool web_waits_for(struct web *web, const struct hearsay_event *event);
-/* The store changed, or a write is done: whoever waits is to look again. */
-void web_wake(struct web *web);
 void web_close(struct web *web);
 void web_deinit(struct web *web);
 

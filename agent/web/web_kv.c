@@ -166,7 +166,7 @@ static void answer_one(struct web *web, const struct wish *wish, struct http_ans
         answer->type = "application/octet-stream";
         web_give(answer, 200, &body);
     } else {
-        put_entry(&body, &entry, agent->unix_ms(agent->context), true);
+        put_entry(&body, &entry, agent_unix_ms(agent), true);
         text_puts(&body, "\n");
         web_give(answer, 200, &body);
     }
@@ -180,7 +180,7 @@ static void answer_list(struct web *web, const struct wish *wish, struct http_an
     struct hearsay_bytes after = bytes_of_string(wish->after == NULL ? "" : wish->after);
     struct hearsay_entry entry;
     struct text body = {0};
-    uint64_t unix_ms = agent->unix_ms(agent->context), count = 0;
+    uint64_t unix_ms = agent_unix_ms(agent), count = 0;
     bool is_more;
     answer->has_index = true;
     answer->index = newest_change(web);
@@ -264,7 +264,7 @@ static void answer_write(struct web *web, const struct http_request *request, co
         }
         talk = web_talk(web, request, TALK_WISH, answer);
         talk->ticket = ticket;
-        s->flush(s->context); /* only now, so that the report finds who waits for it */
+        agent_flush(s); /* only now, so that the report finds who waits for it */
     }
     if (talk->is_done) {
         answer_written(talk, wish, answer);
@@ -337,7 +337,7 @@ bool web_kv_next(struct web *web, struct web_talk *talk)
 {
     struct hearsay_entry entry;
     struct hearsay_bytes prefix = bytes_of_text(&talk->prefix), after = bytes_of_text(&talk->after);
-    uint64_t unix_ms = web->agent->unix_ms(web->agent->context);
+    uint64_t unix_ms = agent_unix_ms(web->agent);
     if (!talk->is_listing) {
         enum hearsay_change found = hearsay_next_change(web->agent->node, prefix, &talk->number, &entry);
         if (found == HEARSAY_CHANGE_FOUND) {

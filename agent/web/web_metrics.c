@@ -4,6 +4,7 @@
  * request, for dashboards that know them, where we count the same thing.
  */
 #include "agent/dns/dns.h"
+#include "agent/log/log.h"
 #include "agent/web/web.h"
 
 #include <hearsay/services.h>
@@ -90,7 +91,7 @@ static void put_own(const struct agent *agent, const struct hearsay_stats *s, bo
     labelled(out, "hearsay_queue", "of", "events", s->event_queue);
     labelled(out, "hearsay_queue", "of", "queries", s->query_queue);
     counter(out, "hearsay_lines_dropped_total", "lines of log and event log that nobody read in time",
-            agent->lines_dropped(agent->context));
+            log_dropped() + agent->event_lines_dropped);
 #define PUT_ONE(field, sentence) put_counter(out, #field, sentence, c->field, is_scraper);
     HEARSAY_COUNTERS(PUT_ONE)
 #undef PUT_ONE

@@ -23,7 +23,7 @@ static void answer_list(struct web *web, struct http_answer *answer)
     const struct agent *agent = web->agent;
     struct hearsay_hearing h, last[LISTED_MOST];
     size_t count = 0;
-    uint64_t unix_ms = agent->unix_ms(agent->context);
+    uint64_t unix_ms = agent_unix_ms(agent);
     for (uint64_t position = 0; hearsay_next_hearing(agent->node, &position, &h);) {
         last[count++ % LISTED_MOST] = h;
     }

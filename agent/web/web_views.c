@@ -11,7 +11,7 @@
 
 static uint64_t unix_of(const struct agent *agent, uint64_t at_us)
 {
-    return agent->unix_ms(agent->context) - agent_ago_ms(agent, at_us);
+    return agent_unix_ms(agent) - agent_ago_ms(agent, at_us);
 }
 
 /* Where it is in the network, and the round trip from us that this makes likely. */
@@ -103,7 +103,7 @@ void web_status(const struct agent *agent, struct text *out)
                 "\"members\":{\"all\":%u,\"alive\":%u,\"suspect\":%u,\"failed\":%u,\"left\":%u},\n"
                 "\"clocks\":{\"members\":%llu,\"events\":%llu,\"queries\":%llu},\n"
                 "\"queues\":{\"members\":%u,\"intents\":%u,\"events\":%u,\"queries\":%u},\"streams\":%u,\n\"counters\":{",
-                hearsay_version(), (unsigned long long)agent->unix_ms(agent->context), s.is_encrypted ? "true" : "false",
+                hearsay_version(), (unsigned long long)agent_unix_ms(agent), s.is_encrypted ? "true" : "false",
                 s.is_leaving ? "true" : "false", s.health_score, s.members, s.alive, s.suspect, s.failed, s.left,
                 (unsigned long long)s.member_time, (unsigned long long)s.event_time, (unsigned long long)s.query_time, s.member_queue,
                 s.intent_queue, s.event_queue, s.query_queue, s.streams);

@@ -2,7 +2,7 @@
  *
  * `hearsay agent` without the rest of the command line, for tests.
  */
-#include "agent/agent.h"
+#include "agent/process.h"
 
 int main(int argc, char **argv)
 {

@@ -66,7 +66,8 @@ static void notify(struct small_node *n, const struct hearsay_event *event)
         requests_left(&n->agent);
         return;
     }
-    if (!requests_event(&n->agent, event)) {
+    agent_hear(&n->agent, event);
+    if (EVENT(event->type) & EVENTS_NEWS) {
         records_event(&n->agent, event);
     }
     if (event->type == HEARSAY_QUERY && n->script != NULL && strcmp(event->name, "uptime") == 0) {
@@ -165,9 +166,9 @@ static uint64_t now_us(void *context)
     return n->world->now;
 }
 
-static uint64_t unix_ms(void *context)
+uint64_t agent_unix_ms(const struct agent *agent)
 {
-    return 1700000000000 + now_us(context) / 1000;
+    return 1700000000000 + hearsay_uv_now(agent->uv) / 1000;
 }
 
 /* What a call brings about is carried out when the agent flushes. */
@@ -176,16 +177,20 @@ static void settle_later(void *context)
     (void)context;
 }
 
-static void flush(void *context)
+void agent_flush(struct agent *agent)
 {
-    struct small_node *n = context;
+    struct small_node *n = agent->uv->door.owner;
     small_world_settle(n->world);
 }
 
-static void join(void *context, const char *const *peers, size_t count, bool replay, agent_joined done, void *user)
+void agent_join(struct agent *agent, const char *const *peers, size_t count, bool replay, agent_joined done, void *user)
 {
-    struct small_node *n = context;
+    struct small_node *n = agent->uv->door.owner;
     struct hearsay_target targets[8];
+    if (n->join != NULL) {
+        n->join(n, peers, count, replay, done, user);
+        return;
+    }
     assert(count <= 8);
     for (size_t i = 0; i < count; i++) {
         targets[i].name = NULL;
@@ -203,33 +208,19 @@ static void join(void *context, const char *const *peers, size_t count, bool rep
 static void leave(void *context)
 {
     struct small_node *n = context;
-    n->has_asked_to_leave = true;
+    if (n->is_leave_slow) {
+        return;
+    }
     (void)!hearsay_leave(n->node, n->world->now);
     small_world_settle(n->world);
 }
 
-static void save_tags(void *context, const struct taglist *tags, agent_kept kept, void *user)
+void agent_save_tags(struct agent *agent, const struct taglist *tags, agent_kept kept, void *user)
 {
-    struct small_node *n = context;
+    struct small_node *n = agent->uv->door.owner;
     lists_free_tags(&n->saved);
     lists_copy_tags(&n->saved, tags);
-    kept(user, NULL);
-}
-
-static void want_watchers(void *context)
-{
-    ((struct small_node *)context)->are_watchers_wanted = true;
-}
-
-static void want_expiry(void *context, uint64_t ms)
-{
-    ((struct small_node *)context)->expiry_ms = ms;
-}
-
-static uint64_t lines_dropped(void *context)
-{
-    (void)context;
-    return 0;
+    kept(user, n->bad_every > 0 && tags->count % 2 == 1 ? "no disk" : NULL);
 }
 
 /* ---- life --------------------------------------------------------------------------------------------------------------------------- */
@@ -260,14 +251,14 @@ struct small_node *small_world_add_node(struct small_world *w, const struct hear
     n->node = hearsay_create(options, w->now, NULL);
     assert(n->node != NULL);
     n->uv.door = (struct door){.node = n->node, .clock_due = UINT64_MAX, .owner = n, .now = now_us, .settle = settle_later};
-    n->agent = (struct agent){.node = n->node, .uv = &n->uv, .name = n->name, .context = n, .event_bytes_max = 512, .query_bytes_max = 1024,
-                                  .response_bytes_max = 1024, .unix_ms = unix_ms, .flush = flush, .join = join,
-                                  .leave = leave, .save_tags = save_tags, .lines_dropped = lines_dropped, .want_watchers = want_watchers,
-                                  .want_expiry = want_expiry};
+    n->agent = (struct agent){.node = n->node, .uv = &n->uv, .name = n->name, .event_bytes_max = 512, .query_bytes_max = 1024,
+                                  .response_bytes_max = 1024};
+    requests_open(&n->agent);
+    agent_on(&n->agent, AGENT_LEAVING, leave, n);
     session_init(&n->sessions[0], &n->agent);
     session_init(&n->sessions[1], &n->agent);
     w->count++;
-    hearsay_set_wall_clock(n->node, w->now, unix_ms(n));
+    hearsay_set_wall_clock(n->node, w->now, agent_unix_ms(&n->agent));
     small_world_settle(w);
     return n;
 }
@@ -309,6 +300,7 @@ void small_world_close(struct small_world *w)
         session_deinit(&w->nodes[i].sessions[1]);
         hearsay_destroy(w->nodes[i].node);
         requests_deinit(&w->nodes[i].agent);
+        agent_deinit(&w->nodes[i].agent);
         lists_free_tags(&w->nodes[i].saved);
     }
     hearsay_cipher_nettle_free(&w->cipher);

@@ -30,8 +30,8 @@ struct small_node {
     size_t contacted;
     uint64_t batch;           /* that the disk has not answered yet */
     uint64_t bad_every;       /* every so many batches one fails; 0 = none */
-    uint64_t expiry_ms;       /* the last that was wanted */
-    bool is_disk_slow, are_watchers_wanted, has_asked_to_leave;
+    bool is_disk_slow, is_leave_slow;
+    void (*join)(void *node, const char *const *peers, size_t count, bool replay, agent_joined done, void *user); /* NULL = a real one */
     struct taglist saved;
 };
 

@@ -168,7 +168,7 @@ static void a_put_is_answered_when_it_is_on_disk(void **state)
     assert_int_equal(header(&r, ""), 2);
     assert_true(is_text(r, "Key", "k") && is_text(r, "Value", "v"));
     assert_int_equal(number(r, "Size"), 1);
-    assert_int_equal(number(r, "Hlc") >> 16, agent->unix_ms(node));
+    assert_int_equal(number(r, "Hlc") >> 16, agent_unix_ms(agent));
 }
 
 static void a_put_that_the_disk_refused_is_an_error(void **state)
@@ -219,11 +219,11 @@ static void who_does_not_want_to_wait_longer_is_told(void **state)
     msgpack_put_text(&request, "Timeout");
     msgpack_put_uint(&request, 50);
     send_it();
-    assert_int_equal(node->expiry_ms, 50);
+    assert_int_equal(agent->tasks->due_ms, 50);
     world.now += 49000;
     kv_expire(agent);
     expect_nothing();
-    assert_int_equal(node->expiry_ms, 2);
+    assert_int_equal(agent->tasks->due_ms, 2);
     world.now += 1000;
     kv_expire(agent);
     expect_error(1, "not confirmed in time; the write stays and may still spread");
@@ -383,7 +383,7 @@ static void watchers_hear_what_they_asked_for(void **state)
     field("Key", "a/1");
     send_it();
     text_clear(&session.output); /* the answers */
-    assert_true(node->are_watchers_wanted);
+    assert_non_null(agent->tasks);
     kv_tell_watchers(agent);
     assert_string_equal(told(), "11:put=a/2 11:put=b/1 11:delete=a/1 10:put=a/2 10:delete=a/1 ");
     begin("stop", 5, 1);

@@ -22,7 +22,6 @@ static struct agent *agent;
 static struct session session;
 static agent_joined joined;
 static void *joined_user;
-static bool has_asked_to_leave;
 
 static void join(void *context, const char *const *peers, size_t count, bool replay, agent_joined done, void *user)
 {
@@ -34,20 +33,14 @@ static void join(void *context, const char *const *peers, size_t count, bool rep
     joined_user = user;
 }
 
-static void leave(void *context)
-{
-    (void)context;
-    has_asked_to_leave = true;
-}
-
 static int start(void **state)
 {
     (void)state;
     small_world_open(&world);
     node = small_world_add(&world, "n1", 1, "role=web", NULL, false);
     agent = &node->agent;
-    agent->join = join;
-    agent->leave = leave;
+    node->join = join;
+    node->is_leave_slow = true;
     session_init(&session, agent);
     return 0;
 }
@@ -476,7 +469,7 @@ static void a_leave_is_answered_when_it_is_done(void **state)
     ready();
     begin("leave", 2);
     send_request();
-    assert_true(has_asked_to_leave);
+    assert_int_equal(agent->state, AGENT_IS_LEAVING);
     assert_int_equal(session.output.size, 0);
     requests_left(agent);
     expect_only(2, "");
@@ -728,7 +721,7 @@ static void why_tells_what_the_recorder_knows(void **state)
         if (i == 0) {
             struct reader name = field(records, "Name"), at = field(records, "AtMs"), cause = field(records, "Cause");
             assert_true(msgpack_is(msgpack_get_raw(&name), "n1"));
-            assert_int_equal(msgpack_get_uint(&at, UINT64_MAX), agent->unix_ms(node));
+            assert_int_equal(msgpack_get_uint(&at, UINT64_MAX), agent_unix_ms(agent));
             assert_true(msgpack_get_map(&cause) > 0);
         }
         text_clear(&session.output);

@@ -427,17 +427,12 @@ static void without_a_token_others_are_served_only_if_that_is_wished(void **stat
     uv_run(&loop, UV_RUN_NOWAIT);
 }
 
-static void leave(void *context)
-{
-    (void)context;
-}
-
 static void who_asked_for_the_leave_is_answered_and_closes_itself(void **state)
 {
     uint8_t room[256];
     char answer[256];
     (void)state;
-    agent->leave = leave;
+    world.nodes[0].is_leave_slow = true;
     int asker = call_and_shake_hands(), other = call_and_shake_hands();
     say(asker, request("leave", NULL, NULL, room));
     UNTIL(PATIENCE_MS, agent->commands == 3);

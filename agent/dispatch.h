@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Gives events to event handlers and to streams of RPC, after gathering them for a short while (handlers/coalesce.h).
+ */
+#ifndef HEARSAY_AGENT_DISPATCH_H
+#define HEARSAY_AGENT_DISPATCH_H
+
+#include "agent/agent.h"
+#include "agent/handlers/coalesce.h"
+#include "agent/handlers/handlers.h"
+#include "agent/log/metrics.h"
+
+struct dispatch {
+    struct agent *agent;
+    struct metrics *metrics; /* gets the times of scripts */
+    struct coalesce coalesce;
+    struct handlers handlers;
+};
+
+bool dispatch_open(struct dispatch *d, struct agent *agent, struct metrics *metrics, char *error, size_t size);
+void dispatch_close(struct dispatch *d);
+
+#endif

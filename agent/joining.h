@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Meets the cluster in all the ways that were configured, and stops the agent if the cluster gives its name to another node.
+ */
+#ifndef HEARSAY_AGENT_JOINING_H
+#define HEARSAY_AGENT_JOINING_H
+
+#include "agent/agent.h"
+
+struct joining {
+    struct agent *agent;
+    int64_t attempts;  /* of retry_join */
+    char refusal[256]; /* the last seed's address that another cluster has, as it was logged */
+    bool has_met;      /* retry_join has worked at least once */
+};
+
+/* former: "name/addr:port" of the members before the restart. The list is freed. */
+void joining_start(struct joining *joining, struct agent *agent, struct words *former);
+
+#endif

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Writes the node's events to the log, the event log and statsd.
+ */
+#ifndef HEARSAY_AGENT_LOGGING_H
+#define HEARSAY_AGENT_LOGGING_H
+
+#include "agent/agent.h"
+#include "agent/log/eventlog.h"
+#include "agent/log/metrics.h"
+
+struct logging {
+    struct agent *agent;
+    struct eventlog events;
+    struct metrics metrics;
+    uint64_t lines_reported; /* dropped lines of the event log that the log has mentioned */
+};
+
+bool logging_open(struct logging *logging, struct agent *agent, char *error, size_t size);
+/* Writes the first line of the event log. */
+void logging_ready(struct logging *logging, const struct hearsay_address *advertised, const char *rpc);
+
+#endif

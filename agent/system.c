@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What parts of the agent ask of the clock, the network and the disk. See agent.h.
+ */
+#include "agent/agent.h"
+#include "agent/base/disk_queue.h"
+#include "agent/config/config.h"
+
+#include <time.h>
+
+uint64_t agent_unix_ms(const struct agent *agent)
+{
+    struct timespec now;
+    (void)agent;
+    clock_gettime(CLOCK_REALTIME, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+void agent_flush(struct agent *agent)
+{
+    hearsay_uv_flush(agent->uv);
+}
+
+void agent_save_tags(struct agent *agent, const struct taglist *tags, agent_kept kept, void *user)
+{
+    if (agent->config->tags_file == NULL) {
+        kept(user, NULL);
+        return;
+    }
+    struct disk_file file = {.path = agent->config->tags_file, .mode = 0600, .is_durable = true};
+    lists_tags_json(tags, &file.content);
+    disk_queue_replace(agent->disk, &file, kept, user);
+}
+
+struct errand {
+    agent_joined done;
+    void *user;
+};
+
+static void on_joined(struct hearsay_uv *uv, size_t contacted, const char *error, void *user)
+{
+    struct errand errand = *(struct errand *)user;
+    (void)uv;
+    free(user);
+    errand.done(errand.user, contacted, error);
+}
+
+void agent_join(struct agent *agent, const char *const *peers, size_t count, bool replay, agent_joined done, void *user)
+{
+    if (count == 0 || agent->state != AGENT_IS_RUNNING) {
+        done(user, 0, count == 0 ? "no address was given" : "this agent is leaving");
+        return;
+    }
+    struct errand *errand = must(malloc(sizeof *errand));
+    *errand = (struct errand){done, user};
+    hearsay_uv_join(agent->uv, peers, count, replay, on_joined, errand);
+}
