@@ -22,7 +22,7 @@
 #define ACCEPTS_AT_ONCE 1024
 #define READS_AT_ONCE 8              /* of up to 64 KiB each: then others get their turn, a few milliseconds later */
 #define POLLED_AT_ONCE 64
-#define QUEUE_MAX (64u << 20)        /* more than the largest exchange */
+#define QUEUE_MAX (128u << 20)       /* of all connections together; more than the largest exchange */
 #define GOODBYE_US 1000000           /* how long the other side may take to close after us */
 #define ACCEPT_PAUSE_US 100000       /* after running out of descriptors */
 #define NEVER UINT64_MAX
@@ -77,7 +77,6 @@ static void on_released(uv_handle_t *handle)
 {
     struct connection *c = handle->data;
     struct door *door = c->owner->door;
-    free(c->queue);
     free(c);
     door_release(door);
 }
@@ -103,6 +102,10 @@ static void drop(struct connection *c)
         c->next->previous = c->previous;
     }
     s->count--;
+    s->queued -= c->queue_size;
+    free(c->queue);
+    c->queue = NULL;
+    c->queue_size = 0;
     if (c->linger_until == s->deadline && s->deadline != NEVER) {
         find_deadline(s);
     }
@@ -211,9 +214,16 @@ static size_t write_some(struct connection *c, const uint8_t *data, size_t size)
     return 0;
 }
 
+static void report_unsent(struct connection *c)
+{
+    if (c->id != 0) {
+        door_receive(c->owner->door, &(struct input){.kind = INPUT_UNSENT, .stream = c->id, .number = c->queue_size});
+    }
+}
+
 static void write_queue(struct connection *c)
 {
-    size_t taken = 1;
+    size_t taken = 1, before = c->queue_size;
     while (c->queue_size > 0 && taken > 0) {
         taken = write_some(c, c->queue + c->queue_from, c->queue_size);
         c->queue_from += taken;
@@ -223,6 +233,10 @@ static void write_queue(struct connection *c)
         free(c->queue);
         c->queue = NULL;
         c->queue_from = c->queue_capacity = 0;
+    }
+    if (c->queue_size < before) {
+        c->owner->queued -= before - c->queue_size;
+        report_unsent(c);
     }
 }
 
@@ -507,9 +521,6 @@ void connections_open(struct connections *s, uint32_t id, const struct hearsay_a
 
 static bool enqueue(struct connection *c, const uint8_t *data, size_t size)
 {
-    if (QUEUE_MAX - c->queue_size < size) {
-        return false;
-    }
     if (c->queue_from > 0) {
         memmove(c->queue, c->queue + c->queue_from, c->queue_size);
         c->queue_from = 0;
@@ -524,7 +535,20 @@ static bool enqueue(struct connection *c, const uint8_t *data, size_t size)
     }
     memcpy(c->queue + c->queue_size, data, size);
     c->queue_size += size;
+    c->owner->queued += size;
     return true;
+}
+
+/* Peers that do not read must not fill our memory: the connection with the longest queue ends. */
+static void trim_queues(struct connections *s)
+{
+    while (s->queued > QUEUE_MAX) {
+        struct connection *longest = s->first;
+        for (struct connection *c = s->first; c != NULL; c = c->next) {
+            longest = c->queue_size > longest->queue_size ? c : longest;
+        }
+        fail(longest, ENOBUFS);
+    }
 }
 
 void connections_send(struct connections *s, uint32_t id, struct hearsay_bytes bytes)
@@ -540,6 +564,10 @@ void connections_send(struct connections *s, uint32_t id, struct hearsay_bytes b
     if (done < bytes.size && !enqueue(c, bytes.data + done, bytes.size - done)) {
         fail(c, ENOBUFS);
         return;
+    }
+    if (done < bytes.size) {
+        trim_queues(s);
+        report_unsent(c);
     }
     watch(c);
 }

@@ -21,6 +21,7 @@ struct connections {
     struct connection *first;
     struct connection *buckets[CONNECTIONS_BUCKETS];
     uint32_t count, count_max;
+    size_t queued;           /* bytes in the queues of all connections */
     uint64_t linger_us;      /* for handing over last bytes */
     uint64_t accept_again_at;/* UINT64_MAX = we are accepting */
     uint64_t deadline;       /* earliest end of a lingering stream, or accept_again_at, or UINT64_MAX */

@@ -17,6 +17,7 @@
     X(CONNECTED, 4, DONE(hearsay_stream_connected(node, now, in->stream)), FIELD(stream)) \
     X(STREAM, 5, DONE(hearsay_receive_stream(node, now, in->stream, in->bytes.data, in->bytes.size)), FIELD(stream), FIELD(bytes)) \
     X(CLOSED, 6, DONE(hearsay_stream_closed(node, now, in->stream, in->how)), FIELD(stream), FIELD(how)) \
+    X(UNSENT, 33, DONE(hearsay_stream_unsent(node, now, in->stream, in->number)), FIELD(stream), FIELD(number)) \
     X(TICK, 7, DONE(hearsay_tick(node, now)), NO_FIELD) \
     X(JOIN, 8, hearsay_join(node, now, in->targets, in->target_count, in->flag, answer), FIELD(flag), FIELD(targets)) \
     X(LEAVE, 9, hearsay_leave(node, now), NO_FIELD) \

@@ -14,7 +14,7 @@ core_sources = files(
   'membership/watch.c', 'membership/watch_ring.c',
 
   'serf/digest.c', 'serf/event_flow.c', 'serf/events.c', 'serf/filters.c', 'serf/keyring.c', 'serf/presence.c', 'serf/queries.c',
-  'serf/user_state.c',
+  'serf/leave.c', 'serf/query_routes.c', 'serf/user_messages.c', 'serf/user_state.c',
 
   'store/batches.c', 'store/changes.c', 'store/clock_repair.c', 'store/entry.c', 'store/expiry.c', 'store/hlc.c', 'store/index.c',
   'store/merkle.c', 'store/order.c', 'store/owned.c', 'store/purge.c', 'store/purged_keys.c', 'store/replica.c', 'store/store.c',
@@ -26,11 +26,12 @@ core_sources = files(
   'services/catalog.c', 'services/value.c',
 
   'streams/answers.c', 'streams/cluster_check.c', 'streams/conversations.c', 'streams/list_digests.c', 'streams/refusals.c',
-  'streams/stream_slots.c', 'streams/streams.c', 'streams/watch_streams.c',
+  'streams/join.c', 'streams/link_streams.c', 'streams/stream_slots.c', 'streams/streams.c', 'streams/watch_streams.c',
 
   'inspect/address_text.c', 'inspect/dissect.c', 'inspect/inspect.c',
 
-  'node/commands.c', 'node/kv.c', 'node/leave.c', 'node/node.c', 'node/options.c', 'node/queries.c', 'node/receive.c', 'node/views.c',
+  'node/commands.c', 'node/kv.c', 'node/node.c', 'node/options.c', 'node/query_calls.c', 'node/receive.c', 'node/views.c',
+  'node/replication_calls.c',
   'node/errors.c', 'node/words.c',
 
   'abi/boundary.c', 'abi/released.c',

@@ -71,6 +71,9 @@ enum hearsay_close {
 };
 /* Reports the end of a stream. The node ignores unknown ids, so a host may report every end. */
 HEARSAY_API void hearsay_stream_closed(struct hearsay_node *node, uint64_t now, uint32_t stream, enum hearsay_close how);
+/* Reports how many bytes of this stream's outputs the host has taken but not yet sent. Call it whenever that number changes. While 1 MiB
+ * waits, the node handles no further requests from the stream. Without this call, bytes count as sent when the host takes them. */
+HEARSAY_API void hearsay_stream_unsent(struct hearsay_node *node, uint64_t now, uint32_t stream, uint64_t size);
 /* Runs the timers that are due. Call it at hearsay_next_deadline; earlier or later does no harm. */
 HEARSAY_API void hearsay_tick(struct hearsay_node *node, uint64_t now);
 /* When to call hearsay_tick: an instant of the host's clock, or UINT64_MAX when there is nothing to wait for. */

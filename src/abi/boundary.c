@@ -97,7 +97,7 @@ bool hearsay_inspect_next_member_as(const struct hearsay_inspection *inspection,
     return hand_out(hearsay_inside_inspect_next_member(inspection, position, view), member, struct_size, view, sizeof ours);
 }
 
-struct showing {
+struct sized_visitor {
     void *facts;
     size_t size;
     const struct hearsay_datagram_facts *view;
@@ -107,7 +107,7 @@ struct showing {
 
 static void show_message(void *context, const struct hearsay_dissection *message)
 {
-    struct showing *s = context;
+    struct sized_visitor *s = context;
     (void)hand_out(true, s->facts, s->size, s->view, sizeof *s->view); /* who is shown a message may look at the facts */
     s->show(s->context, message);
 }
@@ -116,7 +116,7 @@ void hearsay_inspect_datagram_as(struct hearsay_inspection *inspection, const vo
                                  void (*show)(void *context, const struct hearsay_dissection *message), void *context, size_t struct_size)
 {
     struct hearsay_datagram_facts ours, *view = struct_size < sizeof ours ? &ours : facts;
-    struct showing s = {.facts = facts, .size = struct_size, .view = view, .show = show, .context = context};
+    struct sized_visitor s = {.facts = facts, .size = struct_size, .view = view, .show = show, .context = context};
     hearsay_inside_inspect_datagram(inspection, data, size, view, show_message, &s);
     (void)hand_out(true, facts, struct_size, view, sizeof ours);
 }

@@ -145,7 +145,7 @@ static void look(struct connection_checks *s, struct turn *turn, struct connecti
     c->timer.number = ++m->next_sequence;
     timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->probe_timeout_ms));
     probe_send_ping(s->membership, turn, pool_name(target), &target->address, c->timer.number, false);
-    c->stream = s->links.connect(s->links.context, turn, c->slot, false); /* 0: then the time runs out */
+    c->stream = links_open(turn, LINK_CHECK, members_at(&s->membership->members, c->slot)->identity); /* 0: then the time runs out */
 }
 
 static void tell(struct turn *turn, const struct hearsay_address *to, uint32_t sequence, uint32_t what)

@@ -12,18 +12,10 @@
 #define HEARSAY_MEMBERSHIP_CONNECTION_CHECK_H
 
 #include "membership/claims.h"
+#include "spread/links.h"
 
 #define CHECKS_MAX 64 /* at once; more are left to the suspicion timers */
 #define CHECK_ASKERS_MAX 8
-
-/* How to reach others: streams/watch_streams.c has it. */
-struct watch_links {
-    void *context;
-    /* Connects to the member and pings it there; answers the stream, or 0 when too many are open. holds: it is to stay open. */
-    uint32_t (*connect)(void *context, struct turn *turn, uint32_t slot, bool holds);
-    /* Ends what is held open, so that the other side does not take it for a crash. */
-    void (*hang_up)(void *context, struct turn *turn, uint32_t stream);
-};
 
 /* How many watch each member: those who must be refused, and one more, since one may be gone too. */
 static inline uint32_t connection_check_watchers(const struct turn *turn)
@@ -35,7 +27,6 @@ struct connection_check;
 
 struct connection_checks {
     struct membership *membership;
-    struct watch_links links;
     struct connection_check *first;
     uint32_t count;
     bool has_verdict;

@@ -25,15 +25,14 @@ static bool is_held(void *context, uint32_t slot)
     return false;
 }
 
-void watch_init(struct watch *w, struct membership *b, struct abilities *abilities, const struct hearsay_options *options,
-                const struct watch_links *links)
+void watch_init(struct watch *w, struct membership *b, struct abilities *abilities, const struct hearsay_options *options)
 {
     *w = (struct watch){.membership = b,
                         .abilities = abilities,
                         .timer.kind = TIMER_WATCH,
                         .reach = UINT64_MAX,
                         .is_on = options->announce_abilities && options->watch_connections > 0};
-    w->checks = (struct connection_checks){.membership = b, .links = *links, .is_held = is_held, .context = w};
+    w->checks = (struct connection_checks){.membership = b, .is_held = is_held, .context = w};
 }
 
 void watch_deinit(struct watch *w, struct turn *turn)
@@ -88,10 +87,10 @@ static struct held *find_free(struct watch *w)
     return NULL;
 }
 
-static void let_go(struct watch *w, struct turn *turn, struct held *h)
+static void let_go(struct turn *turn, struct held *h)
 {
     if (h->is_open) {
-        w->checks.links.hang_up(w->checks.links.context, turn, h->stream);
+        links_close(turn, h->stream);
     }
     *h = (struct held){0};
 }
@@ -114,14 +113,14 @@ static uint64_t hold_nearest(struct watch *w, struct turn *turn, const uint32_t 
     for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
         struct held *h = &w->held[i];
         if (h->stream != 0 && !h->is_inbound && (!is_among(slots, count, h->slot) || (!h->is_open && h->until <= turn->now))) {
-            let_go(w, turn, h);
+            let_go(turn, h);
         }
     }
     for (uint32_t i = 0; i < count; i++) {
         struct held *h = find_own(w, slots[i]);
         if (h == NULL && (h = find_free(w)) != NULL) {
             *h = (struct held){.slot = slots[i], .until = turn->now + AGAIN_US};
-            h->stream = w->checks.links.connect(w->checks.links.context, turn, h->slot, true);
+            h->stream = links_open(turn, LINK_HELD, members_at(&w->membership->members, h->slot)->identity);
         }
         again = h != NULL && !h->is_open ? AGAIN_US : again;
     }
@@ -168,7 +167,7 @@ static void forget(struct watch *w, struct turn *turn, uint32_t slot)
 {
     for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
         if (w->held[i].stream != 0 && w->held[i].slot == slot) {
-            let_go(w, turn, &w->held[i]);
+            let_go(turn, &w->held[i]);
         }
     }
     connection_check_end(&w->checks, turn, slot);

@@ -4,7 +4,7 @@
  * ends, so both sides hear of it within milliseconds. That, and any suspicion about somebody whom we watch, begins a check (check.h). Go
  * members take no idle connections, but are checked too.
  *
- * It knows no sockets: streams/watch_streams.c opens and closes streams for it.
+ * It knows no sockets: it opens and closes links (spread/links.h).
  */
 #ifndef HEARSAY_MEMBERSHIP_WATCH_H
 #define HEARSAY_MEMBERSHIP_WATCH_H
@@ -31,8 +31,7 @@ struct watch {
     bool is_on;
 };
 
-void watch_init(struct watch *w, struct membership *b, struct abilities *abilities, const struct hearsay_options *options,
-                const struct watch_links *links);
+void watch_init(struct watch *w, struct membership *b, struct abilities *abilities, const struct hearsay_options *options);
 void watch_deinit(struct watch *w, struct turn *turn);
 
 /* A member changed, or showed that it can watch. */

@@ -4,6 +4,10 @@
  */
 #include "node/node.h"
 
+#include "serf/user_messages.h"
+#include "streams/join.h"
+#include "streams/link_streams.h"
+
 static bool is_name(const char *name)
 {
     size_t size = name == NULL ? 0 : strlen(name);
@@ -20,26 +24,32 @@ static bool is_address(const struct hearsay_address *a)
 uint32_t hearsay_stream_accepted(struct hearsay_node *node, uint64_t now, const struct hearsay_address *from)
 {
     struct turn *turn = node_begin(node, now);
-    uint32_t id = streams_accept(node, turn, from);
+    uint32_t id = streams_accept(&node->streams, turn, from);
     node_end(node);
     return id;
 }
 
 void hearsay_stream_connected(struct hearsay_node *node, uint64_t now, uint32_t stream)
 {
-    streams_on_connected(node, node_begin(node, now), stream);
+    streams_on_connected(&node->streams, node_begin(node, now), stream);
     node_end(node);
 }
 
 void hearsay_receive_stream(struct hearsay_node *node, uint64_t now, uint32_t stream, const void *data, size_t size)
 {
-    streams_on_bytes(node, node_begin(node, now), stream, bytes_of(data, size));
+    streams_on_bytes(&node->streams, node_begin(node, now), stream, bytes_of(data, size));
+    node_end(node);
+}
+
+void hearsay_stream_unsent(struct hearsay_node *node, uint64_t now, uint32_t stream, uint64_t size)
+{
+    link_streams_on_unsent(&node->streams, node_begin(node, now), stream, size);
     node_end(node);
 }
 
 void hearsay_stream_closed(struct hearsay_node *node, uint64_t now, uint32_t stream, enum hearsay_close how)
 {
-    streams_on_closed(node, node_begin(node, now), stream, how);
+    streams_on_closed(&node->streams, node_begin(node, now), stream, how);
     node_end(node);
 }
 
@@ -61,7 +71,7 @@ hearsay_err hearsay_join(struct hearsay_node *node, uint64_t now, const struct h
     if (node->leave.stage != LEAVE_NOT) {
         return HEARSAY_ERR_LEFT;
     }
-    hearsay_err err = streams_join(node, node_begin(node, now), targets, count, replay, ticket);
+    hearsay_err err = join_start(&node->streams, node_begin(node, now), targets, count, replay, ticket);
     node_end(node);
     return err;
 }
@@ -71,7 +81,7 @@ hearsay_err hearsay_leave(struct hearsay_node *node, uint64_t now)
     if (node->leave.stage != LEAVE_NOT) {
         return HEARSAY_ERR_LEFT;
     }
-    leave_start(node, node_begin(node, now));
+    leave_start(&node->leave, node_begin(node, now));
     node_end(node);
     return HEARSAY_OK;
 }
@@ -126,7 +136,7 @@ static hearsay_err arrive(struct hearsay_node *node, struct turn *turn, const st
     for (uint32_t i = 0; i < count; i++) {
         targets[i].address = *members_address(m, slots[i]);
     }
-    return count == 0 ? HEARSAY_OK : streams_join(node, turn, targets, count, false, &ticket);
+    return count == 0 ? HEARSAY_OK : join_start(&node->streams, turn, targets, count, false, &ticket);
 }
 
 /* Nobody but who has left may have another address, in memberlist and Serf too. So we say goodbye, and come back when it has spread. */
@@ -207,7 +217,7 @@ hearsay_err hearsay_broadcast(struct hearsay_node *node, uint64_t now, const voi
     if (size == 0 || size > room) {
         return turn_too_large(&node->turn, "the message is empty or", "packet_bytes_max", room, "bytes");
     }
-    receive_user(node, node_begin(node, now), bytes_of(data, size), NULL);
+    user_messages_receive(&node->serf, &node->membership, node_begin(node, now), bytes_of(data, size), NULL);
     node_end(node);
     return HEARSAY_OK;
 }

@@ -181,14 +181,14 @@ void hearsay_inside_get_store_stats(const struct hearsay_node *node, struct hear
     stats->change = s->store.changes.newest;
     stats->clock_ahead_ms = s->hlc.median_ms;
     stats->is_clock_astray = hlc_is_astray(&s->hlc);
-    stats->is_synchronised = exchange_is_synchronised(node->exchange, &node->turn);
+    stats->is_synchronised = exchange_is_synchronised(node->replication.exchange, &node->turn);
     stats->is_disk_failing = s->is_disk_failing;
     stats->refused = s->refused;
 }
 
 bool hearsay_inside_next_store_peer(const struct hearsay_node *node, size_t *position, struct hearsay_store_peer *peer)
 {
-    const struct exchange *x = node->exchange;
+    const struct exchange *x = node->replication.exchange;
     if (x == NULL || *position >= x->peers.count) {
         return false;
     }

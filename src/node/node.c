@@ -6,7 +6,8 @@
 #include "abi/inside.h"
 #include "streams/answers.h"
 #include "replication/replication.h"
-#include "node/queries.h"
+#include "serf/query_routes.h"
+#include "streams/link_streams.h"
 #include "node/node.h"
 
 #include "replication/copies.h"
@@ -19,32 +20,24 @@
 #define PAUSE_ANNOUNCED_TO 3 /* members, by random choice */
 #define PAUSE_MENTIONED_US 30000000u
 
-/* Somebody else claims the name of a member that just died: soon it may have it, and must be heard again then. */
-static bool is_inherited_soon(const struct turn *turn, const struct member *member, enum member_change change, const struct hearsay_cause *cause)
-{
-    bool is_claimed = change == MEMBERS_CONFLICT || (change == MEMBERS_DIED && cause->reason == HEARSAY_BECAUSE_NAME_RECLAIMED);
-    return is_claimed && member->state == MESSAGE_STATE_DEAD && turn->options->dead_reclaim_ms > 0;
-}
-
 static void on_change(void *context, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause,
                       const struct hearsay_address *other_address)
 {
     struct hearsay_node *node = context;
     presence_on_change(&node->serf.presence, &node->membership, turn, slot, change, cause, other_address);
-    replication_on_change(node, turn, slot, change);
-    watch_on_change(&node->watch, turn, slot, change, cause);
-    if (change == MEMBERS_JOINED) {
-        streams_on_joined(node, turn);
+    bool is_disputed = change == MEMBERS_CONFLICT && slot == node->membership.members.self;
+    if (is_disputed) {
+        streams_on_rival(&node->streams, turn, &node->serf.presence.rival);
     }
+    replication_on_change(&node->replication, turn, slot, change);
+    watch_on_change(&node->watch, turn, slot, change, cause);
     if (change == MEMBERS_DIED) {
         rejoin_on_failure(&node->rejoin, &node->membership, turn);
     }
-    if (change == MEMBERS_CONFLICT && slot == node->membership.members.self) {
-        queries_on_conflict(node, turn);
+    if (is_disputed) {
+        query_routes_on_conflict(&node->serf, &node->membership, turn);
     }
-    if (is_inherited_soon(turn, members_at(&node->membership.members, slot), change, cause)) {
-        streams_push_pull_soon(node, turn, turn_ms(turn->options->dead_reclaim_ms));
-    }
+    streams_on_change(&node->streams, turn, slot, change, cause);
 }
 
 /* ---- turns and attended time --------------------------------------------------------------------------------------------- */
@@ -59,7 +52,7 @@ static void announce_after_pause(struct hearsay_node *node, struct turn *turn)
     node->has_announced = true;
     node->announced_at = turn->host_now;
     for (int i = 0; i < PAUSE_ANNOUNCED_TO; i++) {
-        streams_push_pull(node, turn);
+        streams_push_pull(&node->streams, turn);
     }
 }
 
@@ -118,10 +111,10 @@ void node_end(struct hearsay_node *node)
     gossip_flush(&node->membership, &node->turn);
     events_flush(&node->serf.events, &node->membership, &node->turn);
     if (node->leave.stage != LEAVE_NOT) {
-        leave_advance(node, &node->turn);
+        leave_advance(&node->leave, &node->turn);
     }
     keyring_look(&node->keyring, &node->turn);
-    answers_forget_list(node, &node->turn);
+    answers_forget_list(&node->streams, &node->turn);
 }
 
 uint64_t hearsay_next_deadline(const struct hearsay_node *node)
@@ -130,16 +123,10 @@ uint64_t hearsay_next_deadline(const struct hearsay_node *node)
     return next == UINT64_MAX ? next : next + node->skipped_us;
 }
 
-static void on_push_pull(struct hearsay_node *node, struct turn *turn)
-{
-    timers_set(turn->timers, &node->push_pull, turn->now + push_pull_delay_us(turn));
-    streams_push_pull(node, turn);
-}
-
 static void on_probe_timeout(struct hearsay_node *node, struct turn *turn)
 {
     if (probe_on_timeout(&node->probe, &node->membership, turn)) {
-        streams_ping(node, turn, node->probe.target, node->probe.sequence, node->probe.end.at);
+        streams_ping(&node->streams, turn, node->probe.target, node->probe.sequence, node->probe.end.at);
     }
 }
 
@@ -150,16 +137,16 @@ static void on_store_timer(struct hearsay_node *node, struct turn *turn, const s
         replica_on_timer(node->replica, turn);
         break;
     case TIMER_EXCHANGE:
-        exchange_on_round(node->exchange, turn);
+        exchange_on_round(node->replication.exchange, turn);
         break;
     case TIMER_EXCHANGE_EAGER:
-        exchange_on_eager(node->exchange, turn);
+        exchange_on_eager(node->replication.exchange, turn);
         break;
     case TIMER_RECONCILE:
-        reconcile_on_timer(node->exchange, turn, timer->number);
+        reconcile_on_timer(node->replication.exchange, turn, timer->number);
         break;
     case TIMER_COPIES:
-        copies_on_timer(node->exchange, turn);
+        copies_on_timer(node->replication.exchange, turn);
         break;
     default:
         break;
@@ -192,10 +179,13 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
         gossip_on_eager(b, turn);
         break;
     case TIMER_PUSH_PULL:
-        on_push_pull(node, turn);
+        streams_on_round(&node->streams, turn);
         break;
     case TIMER_STREAM:
-        streams_on_timer(node, turn, timer->number);
+        streams_on_timer(&node->streams, turn, timer->number);
+        break;
+    case TIMER_LINKS:
+        link_streams_on_timer(&node->streams, turn);
         break;
     case TIMER_HEAL:
         rejoin_on_next(&node->rejoin, b, turn);
@@ -208,7 +198,7 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
         coordinates_sweep(&node->coordinates, &b->members);
         break;
     case TIMER_LEAVE:
-        leave_on_timer(node, turn);
+        leave_on_timer(&node->leave, turn);
         break;
     case TIMER_QUERY:
         queries_on_timer(&node->serf.queries, turn, timer->number);
@@ -221,10 +211,10 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
         on_store_timer(node, turn, timer);
         break;
     case TIMER_ITEMS:
-        items_on_timer(&node->items, turn);
+        items_on_timer(&node->replication.items, turn);
         break;
     case TIMER_LARGE_EVENTS:
-        large_events_on_round(&node->items, turn);
+        large_events_on_round(&node->replication.items, turn);
         break;
     case TIMER_EVENTS:
     case TIMER_EVENTS_REPEAT:
@@ -252,6 +242,8 @@ bool hearsay_inside_next_output(struct hearsay_node *node, struct hearsay_output
         if (output->type == HEARSAY_NOTIFY && output->event.type == HEARSAY_ENTRY_CHANGED) {
             output->event.change = node->replica->store.changes.newest;
             node->replica->has_told = false;
+        } else if (output->type == HEARSAY_SEND_STREAM) {
+            link_streams_on_taken(&node->streams, &node->turn, output->stream, output->bytes.size);
         }
         return true;
     }
@@ -350,12 +342,13 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
     rejoin_init(&node->rejoin);
     presence_init(&node->serf.presence, turn);
     events_init(&node->serf.events, turn);
-    watch_streams_init(node, o);
+    watch_init(&node->watch, &node->membership, &node->abilities, o);
     queries_init(&node->serf.queries, turn);
-    node->push_pull.kind = TIMER_PUSH_PULL;
-    if (o->push_pull_interval_ms > 0) {
-        timers_set(turn->timers, &node->push_pull, turn->now + rng_below(turn->rng, turn_ms(o->push_pull_interval_ms)));
-    }
+    node->serf.keyring = &node->keyring;
+    node->leave = (struct leave){.membership = &node->membership, .presence = &node->serf.presence};
+    node->streams = (struct streams){.pool = node->pool, .membership = &node->membership, .abilities = &node->abilities, .probe = &node->probe,
+                                     .watch = &node->watch, .serf = &node->serf, .on_seed = replication_on_seed, .context = &node->replication};
+    streams_start(&node->streams, turn);
 }
 
 struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options, uint64_t now, hearsay_err *err)
@@ -386,7 +379,8 @@ struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options
     init_turn(node, now);
     init_parts(node, options);
     node->replica = options->store ? replica_create(&node->turn, options) : NULL;
-    if ((options->store && node->replica == NULL) || !replication_init(node, &node->turn, options) || !enter_self(node, options)) {
+    node->replication = (struct replication){.membership = &node->membership, .abilities = &node->abilities, .replica = node->replica};
+    if ((options->store && node->replica == NULL) || !replication_init(&node->replication, &node->turn, options) || !enter_self(node, options)) {
         hearsay_destroy(node);
         return NULL;
     }
@@ -400,10 +394,10 @@ void hearsay_destroy(struct hearsay_node *node)
         return;
     }
     struct hearsay_allocator memory = node->memory;
-    replication_deinit(node);
+    replication_deinit(&node->replication, &memory);
     watch_deinit(&node->watch, &node->turn);
     replica_destroy(node->replica, &memory);
-    streams_deinit(&node->streams, node->pool, &memory);
+    streams_deinit(&node->streams, &memory);
     presence_deinit(&node->serf.presence, &memory);
     events_deinit(&node->serf.events, &memory);
     queries_deinit(&node->serf.queries, &memory);
@@ -423,7 +417,7 @@ void hearsay_destroy(struct hearsay_node *node)
     if (node->owns_pool) {
         pool_destroy(node->pool);
     }
-    memory_free(&memory, node->seen_messages);
+    memory_free(&memory, node->serf.seen_messages);
     memory_wipe(&node->envelope, sizeof node->envelope);
     memory_free(&memory, node);
 }

@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
  * The node: the only place that knows all parts. It begins and ends turns, keeps attended time, and routes: timers in node.c, datagrams in
- * receive.c, conversations in streams.c, wishes in commands.c. It decides nothing that a part could decide.
+ * receive.c, streams and requests in commands.c. It decides nothing that a part could decide.
  */
 #ifndef HEARSAY_NODE_NODE_H
 #define HEARSAY_NODE_NODE_H
 
-#include "node/leave.h"
+#include "serf/leave.h"
 #include "streams/streams.h"
 #include "streams/watch_streams.h"
 #include "serf/keyring.h"
 #include "serf/user_state.h"
-#include "replication/exchange.h"
-#include "replication/items.h"
+#include "replication/replication.h"
 #include "spread/outbox.h"
 #include "spread/recorder.h"
 #include "spread/rumors.h"
@@ -21,8 +20,6 @@
 #include "membership/rejoin.h"
 #include "membership/relay.h"
 #include "wire/envelope.h"
-
-#define NODE_MESSAGES_REMEMBERED 256
 
 struct hearsay_node {
     struct hearsay_options options; /* pointers in it are not kept */
@@ -49,12 +46,10 @@ struct hearsay_node {
     struct serf serf;
     struct streams streams;
     struct leave leave;
-    struct timer push_pull;
     struct abilities abilities;
     struct watch watch;
-    struct items items;          /* what is larger than a packet, with or without the store */
-    struct exchange *exchange;   /* of the store with others; NULL as sync */
-    struct replica *replica;           /* NULL: the store is off */
+    struct replication replication;
+    struct replica *replica;     /* NULL: the store is off */
 
     uint64_t wall_ms, wall_at;   /* the wall clock showed wall_ms (0 = never told) at this host time */
 
@@ -65,8 +60,6 @@ struct hearsay_node {
     uint64_t announced_at;       /* host time of the last announcement after a pause */
     uint32_t last_pause_ms;
     bool has_announced;
-    uint64_t *seen_messages;     /* plain personality: hashes of the last raw messages */
-    uint32_t seen_next;
 };
 
 /* Begins a turn at the host's now; every input and wish does. */
@@ -75,8 +68,5 @@ struct turn *node_begin(struct hearsay_node *node, uint64_t now);
 uint64_t node_wall_ms(const struct hearsay_node *node);
 /* Ends it: whatever waited for rumours to be told goes on. */
 void node_end(struct hearsay_node *node);
-
-/* receive.c: a user message, whatever carried it (bytes after the type byte 8). */
-void receive_user(struct hearsay_node *node, struct turn *turn, struct hearsay_bytes payload, const struct hearsay_address *from);
 
 #endif

@@ -8,7 +8,7 @@
 #include "streams/answers.h"
 #include "streams/list_digests.h"
 #include "replication/replication.h"
-#include "node/queries.h"
+#include "serf/user_messages.h"
 #include "node/node.h"
 
 #include "spread/packing.h"
@@ -54,7 +54,7 @@ static void learn_abilities(struct arrival *a, uint32_t slot, uint32_t abilities
     struct members *m = &a->node->membership.members;
     if (slot != MEMBERS_NONE && address_same_place(members_address(m, slot), a->from)) {
         uint32_t fresh = abilities_learn(m, slot, abilities);
-        replication_on_able(a->node, a->turn, slot, fresh);
+        replication_on_able(&a->node->replication, a->turn, slot, fresh);
         if ((fresh & HEARSAY_CAN_WATCH) != 0) {
             watch_on_able(&a->node->watch, a->turn, slot);
         }
@@ -109,7 +109,7 @@ static void on_recipient(struct arrival *a, struct hearsay_bytes mark)
         return;
     }
     if (speaker == RECIPIENT_UNKNOWN) {
-        streams_push_pull_soon(a->node, a->turn, push_pull_delay_us(a->turn) / RECEIVE_SOONER);
+        streams_push_pull_soon(&a->node->streams, a->turn, push_pull_delay_us(a->turn) / RECEIVE_SOONER);
     }
     a->turn->counters->drop_not_for_us++;
     a->is_doubtful = true;
@@ -138,7 +138,7 @@ static void on_ping(struct arrival *a, const struct message_ping *ping)
     ack.ack.abilities = a->turn->options->announce_abilities && ping->abilities != 0 ? abilities_own(a->turn->options) : 0;
     ack.ack.clock_ms = ack.ack.abilities != 0 && (ping->abilities & HEARSAY_ASKS_CLOCK) ? node_wall_ms(a->node) : 0;
     if (ping->events_from != 0 && ack.ack.abilities != 0 && speaker == RECIPIENT_OURS) {
-        list_digests_answer(a->node, ping, &ack.ack);
+        list_digests_answer(&a->node->streams, a->turn, ping, &ack.ack);
     }
     message_encode(&w, &ack);
     struct hearsay_address to = answer_address(a, &ping->source, source);
@@ -168,7 +168,7 @@ static void on_ack(struct arrival *a, const struct message_ack *ack)
         asked = asked != MEMBERS_NONE ? asked : connection_check_pinged(&node->watch.checks, ack->sequence);
         learn_abilities(a, asked, ack->abilities);
         is_expected = asked != MEMBERS_NONE;
-        list_digests_on_ack(node, a->turn, ack);
+        list_digests_on_ack(&node->streams, a->turn, ack);
     }
     if (probe_is_direct(&node->probe, ack->sequence)) {
         coordinates_on_ack(&node->coordinates, a->turn, pool_name(node->probe.target), a->turn->now - node->probe.started_at, ack->payload);
@@ -186,7 +186,7 @@ static void on_ack(struct arrival *a, const struct message_ack *ack)
     a->is_doubtful = a->is_doubtful || (!is_expected && a->turn->options->healing); /* else it was asked for before this address was ours, perhaps */
     const struct identity *found = rejoin_on_ack(&node->rejoin, a->turn, ack->sequence);
     if (found != NULL) {
-        streams_heal(node, a->turn, found);
+        streams_heal(&node->streams, a->turn, found);
         rejoin_release(&node->rejoin, &node->membership);
     }
 }
@@ -199,7 +199,7 @@ static void on_indirect_ping(struct arrival *a, const struct message_indirect_pi
     }
     enum recipient_speaker speaker = speaker_of(a, request->source_node, &request->source);
     a->is_doubtful = a->is_doubtful || (a->turn->options->healing && recipient_is_alone(&a->node->membership));
-    if (speaker != RECIPIENT_SOMEBODY && !watch_streams_on_request(a->node, a->turn, request, a->from)) {
+    if (speaker != RECIPIENT_SOMEBODY && !watch_streams_on_request(&a->node->streams, a->turn, request, a->from)) {
         uint32_t source = members_find(&a->node->membership.members, request->source_node);
         struct hearsay_address to = answer_address(a, &request->source, source);
         relay_on_request(&a->node->relays, &a->node->membership, a->turn, request, &to, !a->is_doubtful);
@@ -233,7 +233,7 @@ static void on_message(struct arrival *a, const struct message *m)
         claims_dead(&node->membership, a->turn, &m->accusation, &source);
         break;
     case MESSAGE_USER:
-        receive_user(node, a->turn, m->user, a->from);
+        user_messages_receive(&node->serf, &node->membership, a->turn, m->user, a->from);
         break;
     default:
         a->turn->counters->drop_unknown_type++;
@@ -263,7 +263,7 @@ void hearsay_receive_packet(struct hearsay_node *node, uint64_t now, const struc
     for (unsigned i = 0; fault == ENVELOPE_OK && !a.is_doubtful && i < packet.count; i++) {
         struct message message;
         if (packet.parts[i].data[0] == MESSAGE_STORE) {
-            replication_on_packet(node, a.turn, packet.parts[i], from);
+            replication_on_packet(&node->replication, a.turn, packet.parts[i], from);
         } else if (recipient_is(packet.parts[i])) {
             on_recipient(&a, packet.parts[i]);
         } else if (rumors_hear(a.turn, packet.parts[i])) {
@@ -277,83 +277,4 @@ void hearsay_receive_packet(struct hearsay_node *node, uint64_t now, const struc
         }
     }
     node_end(node);
-}
-
-/* ---- user messages --------------------------------------------------------------------------------------------------------- */
-
-static void tell_on(struct turn *turn, enum rumor_class class, struct hearsay_bytes payload, const struct hearsay_address *from)
-{
-    struct buffer message;
-    static const uint8_t type = MESSAGE_USER;
-    struct rumor_source source = {.from = from};
-    buffer_init(&message, turn->memory);
-    if (buffer_append(&message, &type, 1) && buffer_append(&message, payload.data, payload.size)) {
-        rumors_add(turn, class, buffer_bytes(&message), source);
-    } else {
-        turn->counters->drop_no_memory++;
-    }
-    buffer_deinit(&message);
-}
-
-/* Plain personality: delivered and told on unless it was among the last seen. */
-static void receive_raw(struct hearsay_node *node, struct turn *turn, struct hearsay_bytes payload, const struct hearsay_address *from)
-{
-    if (node->seen_messages == NULL) {
-        node->seen_messages = memory_zeros(&node->memory, NODE_MESSAGES_REMEMBERED * sizeof *node->seen_messages);
-        if (node->seen_messages == NULL) {
-            turn->counters->drop_no_memory++;
-            return;
-        }
-    }
-    uint64_t hash = bytes_hash(payload, 3) | 1;
-    for (uint32_t i = 0; i < NODE_MESSAGES_REMEMBERED; i++) {
-        if (node->seen_messages[i] == hash) {
-            turn->counters->drop_event_duplicate++;
-            return;
-        }
-    }
-    node->seen_messages[node->seen_next++ % NODE_MESSAGES_REMEMBERED] = hash;
-    if (from != NULL) {
-        struct hearsay_event event = {.type = HEARSAY_MESSAGE, .payload = payload};
-        outbox_notify(turn->outbox, &event);
-    }
-    tell_on(turn, RUMOR_EVENT, payload, from);
-}
-
-void receive_user(struct hearsay_node *node, struct turn *turn, struct hearsay_bytes payload, const struct hearsay_address *from)
-{
-    struct serf_message m;
-    if (turn->options->personality != HEARSAY_SERF) {
-        receive_raw(node, turn, payload, from);
-        return;
-    }
-    if (!serf_message_decode(payload, &m)) {
-        bool is_known = payload.size > 0 && payload.data[0] <= SERF_RELAY;
-        *(is_known ? &turn->counters->drop_malformed : &turn->counters->drop_unknown_type) += 1;
-        return;
-    }
-    switch (m.type) {
-    case SERF_LEAVE:
-    case SERF_JOIN:
-        if (presence_on_intent(&node->serf.presence, &node->membership, turn, m.type == SERF_LEAVE, &m.intent)) {
-            tell_on(turn, RUMOR_INTENT, payload, from);
-        }
-        break;
-    case SERF_USER_EVENT:
-        events_hear(&node->serf.events, turn, &m.user_event, payload, from);
-        break;
-    case SERF_QUERY:
-        if (queries_on_query(node, turn, &m.query)) {
-            tell_on(turn, RUMOR_QUERY, payload, from);
-        }
-        break;
-    case SERF_QUERY_RESPONSE:
-        queries_on_response(&node->serf.queries, turn, members_address(&node->membership.members, node->membership.members.self), &m.response);
-        break;
-    case SERF_RELAY:
-        queries_relay(&node->membership, turn, &m.relay);
-        break;
-    default: /* has no place in a datagram */
-        break;
-    }
 }

@@ -16,7 +16,7 @@
 #define HEARSAY_REPLICATION_EXCHANGE_H
 
 #include "replication/hot.h"
-#include "replication/links.h"
+#include "spread/links.h"
 #include "replication/peers.h"
 #include "store/replica.h"
 #include "wire/store_message.h"
@@ -33,7 +33,6 @@ struct exchange {
     struct replica *replica;
     struct membership *membership;
     struct abilities *abilities;
-    struct links links;
     struct peers peers;
     struct hot hot;
     struct timer round, eager;

@@ -155,7 +155,7 @@ static void ask(struct items *s, struct turn *turn, uint32_t number, struct item
     l->due = turn->now + turn_ms(turn->options->stream_timeout_ms);
     store_message_put_head(&w, &head);
     store_message_put_numbers(&w, wanted->is_event ? STORE_MESSAGE_IDS : STORE_MESSAGE_WANTED_KEYS, &wanted->id, 1);
-    s->links.send(s->links.context, turn, l->stream, writer_bytes(&w));
+    links_send(turn, l->stream, writer_bytes(&w));
 }
 
 /* This holder will not do (for now): the next one, or later, or never. */
@@ -185,7 +185,7 @@ static void hang_up(struct items *s, struct turn *turn, uint32_t number, bool te
         pass_over(s, turn, w, l->slot, false);
     }
     if (tells_node) {
-        s->links.close(s->links.context, turn, l->stream);
+        links_close(turn, l->stream);
     }
     *l = (struct items_line){.stream = 0};
 }
@@ -204,7 +204,7 @@ static void dial(struct items *s, struct turn *turn, struct items_line *l)
                 continue;
             }
             *l = (struct items_line){.slot = w->holders[h], .due = turn->now + turn_ms(turn->options->stream_timeout_ms)};
-            l->stream = s->links.open(s->links.context, turn, member->identity);
+            l->stream = links_open(turn, MESSAGE_STORE, member->identity);
             return;
         }
     }
@@ -390,7 +390,7 @@ static void refuse(struct items *s, struct turn *turn, uint32_t stream, enum sto
     struct store_message_head head = items_head(s, turn, STORE_MESSAGE_ITEM);
     store_message_put_head(&w, &head);
     store_message_put_status(&w, status, status == STORE_MESSAGE_BUSY ? BUSY_US / 1000 : 0);
-    s->links.send(s->links.context, turn, stream, writer_bytes(&w));
+    links_send(turn, stream, writer_bytes(&w));
 }
 
 static void upload_event(struct items *s, struct turn *turn, uint32_t stream, uint64_t id, struct hearsay_bytes event)
@@ -406,7 +406,7 @@ static void upload_event(struct items *s, struct turn *turn, uint32_t stream, ui
         writer_u8(&w, ITEMS_KIND_EVENT);
         writer_put(&w, event.data, event.size);
         store_message_end(&w, begun);
-        s->links.send(s->links.context, turn, stream, writer_bytes(&w));
+        links_send(turn, stream, writer_bytes(&w));
     } else {
         turn->counters->drop_no_memory++;
     }

@@ -11,7 +11,7 @@
 #include "base/siphash.h"
 #include "membership/abilities.h"
 #include "replication/large_events.h"
-#include "replication/links.h"
+#include "spread/links.h"
 #include "wire/store_message.h"
 
 #define ITEMS_LINES 4
@@ -31,7 +31,6 @@ struct items_line {
 struct items {
     struct membership *membership;
     struct abilities *abilities;
-    struct links links;
     struct exchange *exchange; /* of the store; NULL: we hold none */
     struct siphash_key key;    /* of the numbers of large events */
     struct items_want *wants;

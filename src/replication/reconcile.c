@@ -132,7 +132,7 @@ static void finish(struct session *s, struct turn *turn, const char *text)
     x->session_count--;
     timers_cancel(turn->timers, &s->timer);
     if (s->stream != 0) {
-        x->links.close(x->links.context, turn, s->stream);
+        links_close(turn, s->stream);
     }
     if (x->session_count == 0) {
         replica_hold(x->replica, turn, 0);
@@ -217,7 +217,7 @@ static void transmit(struct session *s, struct turn *turn, struct question *a)
     struct hearsay_bytes message = bytes_of(a->data, a->size);
     a->attempts++;
     if (s->is_connected) {
-        x->links.send(x->links.context, turn, s->stream, message);
+        links_send(turn, s->stream, message);
         a->due = turn->now + PATIENCE_FRAME_US;
     } else {
         packing_send_parts(turn, &x->peers.list[s->peer].address, &message, 1, !envelope_encrypts(turn->envelope));
@@ -236,7 +236,7 @@ static void dial(struct session *s, struct turn *turn)
     if (s->stream != 0 || s->is_over_packets_only || slot == MEMBERS_NONE) {
         return;
     }
-    s->stream = s->dials++ < DIALS_MAX ? x->links.open(x->links.context, turn, members_at(&x->membership->members, slot)->identity) : 0;
+    s->stream = s->dials++ < DIALS_MAX ? links_open(turn, MESSAGE_STORE, members_at(&x->membership->members, slot)->identity) : 0;
     s->is_over_packets_only = s->stream == 0;
 }
 

@@ -1,80 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * See replication.h; also the user's wishes and views that are about others' stores.
+ * See replication.h.
  */
 #include "replication/replication.h"
-
-#include "node/node.h"
 
 #include "replication/copies.h"
 #include "replication/items.h"
 #include "store/purge.h"
 #include "replication/reconcile.h"
-
-/* ---- life ------------------------------------------------------------------------------------------------------------------ */
-
-static bool on_durable(void *context, struct turn *turn, const struct pending *write, enum store_verdict verdict)
-{
-    return exchange_on_durable(context, turn, write, verdict);
-}
-
-static uint32_t open_stream(void *context, struct turn *turn, const struct identity *target)
-{
-    return streams_open_store(context, turn, target);
-}
-
-static void send_frame(void *context, struct turn *turn, uint32_t stream, struct hearsay_bytes message)
-{
-    streams_send_frame(context, turn, stream, message);
-}
-
-static void close_stream(void *context, struct turn *turn, uint32_t stream)
-{
-    streams_close_store(context, turn, stream);
-}
-
-static size_t write_rider(void *context, const struct turn *turn, uint8_t *bytes, size_t capacity)
-{
-    struct hearsay_node *node = context;
-    return node->exchange->hot.count > 0 ? 0 : exchange_write_beacon(node->exchange, turn, bytes, capacity);
-}
-
-bool replication_init(struct hearsay_node *node, struct turn *turn, const struct hearsay_options *options)
-{
-    const struct links links = {node, open_stream, send_frame, close_stream};
-    items_init(&node->items, options, &node->membership, &node->abilities);
-    node->items.links = links;
-    if (node->replica == NULL) {
-        return true;
-    }
-    node->exchange = memory_zeros(&node->memory, sizeof *node->exchange);
-    if (node->exchange == NULL) {
-        return false;
-    }
-    exchange_init(node->exchange, turn, node->replica, &node->items);
-    node->exchange->links = links;
-    node->items.exchange = node->exchange;
-    node->replica->listener.context = node->exchange;
-    node->replica->listener.on_durable = on_durable;
-    turn->write_rider = write_rider;
-    turn->rider = node;
-    return true;
-}
-
-void replication_deinit(struct hearsay_node *node)
-{
-    items_deinit(&node->items, &node->memory);
-    if (node->exchange != NULL) {
-        exchange_deinit(node->exchange, &node->memory);
-        memory_free(&node->memory, node->exchange);
-        node->exchange = NULL;
-    }
-}
-
-bool replication_is_on(const struct hearsay_node *node)
-{
-    return node->exchange != NULL || node->options.announce_abilities;
-}
 
 /* ---- who speaks ------------------------------------------------------------------------------------------------------------- */
 
@@ -84,10 +17,10 @@ static bool is_alive(const struct members *m, uint32_t slot)
 }
 
 /* The living member at this address. */
-static uint32_t who_is_at(const struct hearsay_node *node, const struct hearsay_address *from)
+static uint32_t who_is_at(const struct replication *r, const struct hearsay_address *from)
 {
-    const struct members *m = &node->membership.members;
-    const struct exchange *x = node->exchange;
+    const struct members *m = &r->membership->members;
+    const struct exchange *x = r->exchange;
     uint32_t peer = x == NULL ? PEERS_NONE : peers_find(&x->peers, from);
     if (peer != PEERS_NONE && peers_is_up(&x->peers, m, peer)) {
         return x->peers.list[peer].slot;
@@ -101,9 +34,9 @@ static uint32_t who_is_at(const struct hearsay_node *node, const struct hearsay_
 }
 
 /* Of a stream: who says this name, from the machine where that member is. */
-static uint32_t who_is_named(const struct hearsay_node *node, const struct store_message *hello, const struct hearsay_address *from)
+static uint32_t who_is_named(const struct replication *r, const struct store_message *hello, const struct hearsay_address *from)
 {
-    const struct members *m = &node->membership.members;
+    const struct members *m = &r->membership->members;
     struct reader sections = hello->sections, body;
     enum store_message_section_type type;
     while (store_message_next_section(&sections, &type, &body)) {
@@ -121,24 +54,24 @@ static uint32_t who_is_named(const struct hearsay_node *node, const struct store
 }
 
 /* The message is its sender's word for what it can. */
-static void learn(struct hearsay_node *node, struct turn *turn, uint32_t slot, uint32_t ability)
+static void learn(struct replication *r, struct turn *turn, uint32_t slot, uint32_t ability)
 {
-    struct members *m = &node->membership.members;
+    struct members *m = &r->membership->members;
     uint32_t fresh = abilities_learn(m, slot, abilities_of(members_at(m, slot)) | HEARSAY_WIRE_VERSION | ability);
-    replication_on_able(node, turn, slot, fresh);
+    replication_on_able(r, turn, slot, fresh);
 }
 
 /* The member as one who holds the store; PEERS_NONE when it does not, or we do not. is_word: only who holds it says such things. */
-static uint32_t peer_of(struct hearsay_node *node, struct turn *turn, uint32_t slot, bool is_word)
+static uint32_t peer_of(struct replication *r, struct turn *turn, uint32_t slot, bool is_word)
 {
-    const struct members *m = &node->membership.members;
-    if (node->exchange == NULL) {
+    const struct members *m = &r->membership->members;
+    if (r->exchange == NULL) {
         return PEERS_NONE;
     }
     if (is_word && !members_at(m, slot)->can_store) {
-        learn(node, turn, slot, HEARSAY_CAN_STORE | HEARSAY_CAN_FETCH); /* who holds the store fetches, too */
+        learn(r, turn, slot, HEARSAY_CAN_STORE | HEARSAY_CAN_FETCH); /* who holds the store fetches, too */
     }
-    return members_at(m, slot)->can_store ? peers_find(&node->exchange->peers, members_address(m, slot)) : PEERS_NONE;
+    return members_at(m, slot)->can_store ? peers_find(&r->exchange->peers, members_address(m, slot)) : PEERS_NONE;
 }
 
 /* ---- messages --------------------------------------------------------------------------------------------------------------- */
@@ -168,25 +101,25 @@ static bool hear_head(struct exchange *x, struct turn *turn, uint32_t peer, cons
     return true;
 }
 
-static void hear_announcement(struct hearsay_node *node, struct turn *turn, uint32_t slot, const struct store_message *m)
+static void hear_announcement(struct replication *r, struct turn *turn, uint32_t slot, const struct store_message *m)
 {
     struct reader sections = m->sections, body;
     enum store_message_section_type type;
-    if (!members_at(&node->membership.members, slot)->can_fetch) {
-        learn(node, turn, slot, HEARSAY_CAN_FETCH);
+    if (!members_at(&r->membership->members, slot)->can_fetch) {
+        learn(r, turn, slot, HEARSAY_CAN_FETCH);
     }
     while (store_message_next_section(&sections, &type, &body)) {
         if (type == STORE_MESSAGE_ITEMS) {
-            large_events_on_ids(&node->items, turn, slot, body);
+            large_events_on_ids(&r->items, turn, slot, body);
         }
     }
 }
 
-static void dispatch(struct hearsay_node *node, struct turn *turn, uint32_t slot, uint32_t stream, const struct store_message *m, size_t size)
+static void dispatch(struct replication *r, struct turn *turn, uint32_t slot, uint32_t stream, const struct store_message *m, size_t size)
 {
-    struct exchange *x = node->exchange;
+    struct exchange *x = r->exchange;
     bool is_word = is_of_store(m);
-    uint32_t peer = peer_of(node, turn, slot, is_word);
+    uint32_t peer = peer_of(r, turn, slot, is_word);
     if (is_word && peer == PEERS_NONE) {
         turn->counters->drop_store_stranger++;
         return;
@@ -212,13 +145,13 @@ static void dispatch(struct hearsay_node *node, struct turn *turn, uint32_t slot
         copies_on_receipt(x, turn, peer, m);
         break;
     case STORE_MESSAGE_FETCH:
-        items_on_fetch(&node->items, turn, peer, stream, m);
+        items_on_fetch(&r->items, turn, peer, stream, m);
         break;
     case STORE_MESSAGE_ITEM:
-        items_on_item(&node->items, turn, stream, m);
+        items_on_item(&r->items, turn, stream, m);
         break;
     case STORE_MESSAGE_ANNOUNCE:
-        hear_announcement(node, turn, slot, m);
+        hear_announcement(r, turn, slot, m);
         break;
     default:
         break;
@@ -235,188 +168,170 @@ static bool decode(struct turn *turn, struct hearsay_bytes message, struct store
     return false;
 }
 
-void replication_on_packet(struct hearsay_node *node, struct turn *turn, struct hearsay_bytes message, const struct hearsay_address *from)
+void replication_on_packet(struct replication *r, struct turn *turn, struct hearsay_bytes message, const struct hearsay_address *from)
 {
     struct store_message m;
-    uint32_t slot = replication_is_on(node) ? who_is_at(node, from) : MEMBERS_NONE;
+    uint32_t slot = r->is_on ? who_is_at(r, from) : MEMBERS_NONE;
     if (slot == MEMBERS_NONE) {
         turn->counters->drop_store_stranger++;
     } else if (decode(turn, message, &m)) {
-        dispatch(node, turn, slot, 0, &m, message.size);
+        dispatch(r, turn, slot, 0, &m, message.size);
     }
 }
 
-bool replication_on_frame(struct hearsay_node *node, struct turn *turn, uint32_t stream, const struct identity **who,
+static bool on_frame(void *context, struct turn *turn, uint32_t stream, const struct identity **who,
                         const struct hearsay_address *from, struct hearsay_bytes message)
 {
-    const struct members *members = &node->membership.members;
+    struct replication *r = context;
+    const struct members *members = &r->membership->members;
     struct store_message m;
     if (!decode(turn, message, &m)) {
         return false;
     }
     bool is_hello = m.head.kind == STORE_MESSAGE_HELLO;
-    uint32_t slot = is_hello ? who_is_named(node, &m, from) : *who == NULL ? MEMBERS_NONE : members_find(members, pool_name(*who));
+    uint32_t slot = is_hello ? who_is_named(r, &m, from) : *who == NULL ? MEMBERS_NONE : members_find(members, pool_name(*who));
     if (slot == MEMBERS_NONE) {
         turn->counters->drop_store_stranger++;
         return false;
     }
     if (is_hello) {
-        pool_release(node->pool, *who);
+        pool_release(members->pool, *who);
         *who = pool_hold(members_at(members, slot)->identity);
     } else {
-        dispatch(node, turn, slot, stream, &m, message.size);
+        dispatch(r, turn, slot, stream, &m, message.size);
     }
     return true;
 }
 
 /* ---- streams and members ------------------------------------------------------------------------------------------------------ */
 
-void replication_on_connected(struct hearsay_node *node, struct turn *turn, uint32_t stream)
+static void on_connected(void *context, struct turn *turn, uint32_t stream)
 {
+    struct replication *r = context;
     uint8_t bytes[64 + HEARSAY_NAME_MAX];
     struct writer w = writer_of(bytes, sizeof bytes);
-    struct store_message_head head = items_head(&node->items, turn, STORE_MESSAGE_HELLO);
-    struct hearsay_bytes name = pool_name(members_at(&node->membership.members, node->membership.members.self)->identity);
+    struct store_message_head head = items_head(&r->items, turn, STORE_MESSAGE_HELLO);
+    struct hearsay_bytes name = pool_name(members_at(&r->membership->members, r->membership->members.self)->identity);
     store_message_put_head(&w, &head);
     size_t begun = store_message_begin(&w, STORE_MESSAGE_NAME);
     writer_put(&w, name.data, name.size);
     store_message_end(&w, begun);
-    streams_send_frame(node, turn, stream, writer_bytes(&w));
-    bool is_repair = node->exchange != NULL && reconcile_on_connected(node->exchange, turn, stream);
-    if (!is_repair && !items_on_connected(&node->items, turn, stream)) {
-        streams_close_store(node, turn, stream);
+    links_send(turn, stream, writer_bytes(&w));
+    bool is_repair = r->exchange != NULL && reconcile_on_connected(r->exchange, turn, stream);
+    if (!is_repair && !items_on_connected(&r->items, turn, stream)) {
+        links_close(turn, stream);
     }
 }
 
-void replication_on_closed(struct hearsay_node *node, struct turn *turn, uint32_t stream)
+static void on_closed(void *context, struct turn *turn, uint32_t stream)
 {
-    bool is_repair = node->exchange != NULL && reconcile_on_closed(node->exchange, turn, stream);
-    (void)(is_repair || items_on_closed(&node->items, turn, stream));
+    struct replication *r = context;
+    bool is_repair = r->exchange != NULL && reconcile_on_closed(r->exchange, turn, stream);
+    (void)(is_repair || items_on_closed(&r->items, turn, stream));
 }
 
-void replication_on_able(struct hearsay_node *node, struct turn *turn, uint32_t slot, uint32_t abilities)
+void replication_on_able(struct replication *r, struct turn *turn, uint32_t slot, uint32_t abilities)
 {
-    if (slot == node->membership.members.self || abilities == 0) {
+    if (slot == r->membership->members.self || abilities == 0) {
         return;
     }
-    if (node->exchange != NULL && (abilities & HEARSAY_CAN_STORE) != 0) {
-        (void)exchange_on_able(node->exchange, turn, slot);
+    if (r->exchange != NULL && (abilities & HEARSAY_CAN_STORE) != 0) {
+        (void)exchange_on_able(r->exchange, turn, slot);
     }
-    large_events_on_able(&node->items, turn, slot);
+    large_events_on_able(&r->items, turn, slot);
 }
 
 /* Whoever is gone may come back with nothing, and may ask us before we hear that it lives. */
-static void expect_birth(struct hearsay_node *node, uint32_t slot)
+static void expect_birth(struct replication *r, uint32_t slot)
 {
-    uint32_t peer = node->exchange == NULL ? PEERS_NONE : peers_find_slot(&node->exchange->peers, slot);
+    uint32_t peer = r->exchange == NULL ? PEERS_NONE : peers_find_slot(&r->exchange->peers, slot);
     if (peer != PEERS_NONE) {
-        purge_on_absence(node->replica, node->exchange->peers.list[peer].digest);
+        purge_on_absence(r->replica, r->exchange->peers.list[peer].digest);
     }
 }
 
 /* Who came is asked at once whether it holds the store, if it did so far, or in a small cluster; in a crowd of newcomers the rounds ask, a few
  * at a time. Without the store it is enough to know when there is something to tell. */
-static void meet(struct hearsay_node *node, struct turn *turn, uint32_t slot)
+static void meet(struct replication *r, struct turn *turn, uint32_t slot)
 {
-    bool is_back = node->exchange != NULL && peers_find_slot(&node->exchange->peers, slot) != PEERS_NONE;
-    expect_birth(node, slot);
-    abilities_forget(&node->membership.members, slot);
-    if (node->exchange != NULL && (is_back || turn->population <= ABILITIES_FEW + 1)) {
-        abilities_ask(&node->abilities, &node->membership, turn, slot);
+    bool is_back = r->exchange != NULL && peers_find_slot(&r->exchange->peers, slot) != PEERS_NONE;
+    expect_birth(r, slot);
+    abilities_forget(&r->membership->members, slot);
+    if (r->exchange != NULL && (is_back || turn->population <= ABILITIES_FEW + 1)) {
+        abilities_ask(r->abilities, r->membership, turn, slot);
     }
 }
 
-void replication_on_met(struct hearsay_node *node, const struct hearsay_address *address)
+void replication_on_seed(void *context, const struct hearsay_address *address)
 {
-    if (node->exchange != NULL) {
-        exchange_note_seed(node->exchange, address);
+    struct replication *r = context;
+    if (r->exchange != NULL) {
+        exchange_note_seed(r->exchange, address);
     }
 }
 
-void replication_on_change(struct hearsay_node *node, struct turn *turn, uint32_t slot, enum member_change change)
+void replication_on_change(struct replication *r, struct turn *turn, uint32_t slot, enum member_change change)
 {
-    struct exchange *x = node->exchange;
-    if (slot == node->membership.members.self) {
-        if (change == MEMBERS_CONFLICT) {
-            streams_on_rival(node, turn, &node->serf.presence.rival);
-        }
+    struct exchange *x = r->exchange;
+    if (slot == r->membership->members.self) {
         return;
     }
     if (change == MEMBERS_JOINED) {
-        meet(node, turn, slot);
-    } else if (change == MEMBERS_UPDATED && x != NULL && members_at(&node->membership.members, slot)->can_store) {
-        (void)peers_enter(&x->peers, turn, &node->membership.members, slot);
+        meet(r, turn, slot);
+    } else if (change == MEMBERS_UPDATED && x != NULL && members_at(&r->membership->members, slot)->can_store) {
+        (void)peers_enter(&x->peers, turn, &r->membership->members, slot);
     } else if (change == MEMBERS_DIED) {
-        expect_birth(node, slot);
+        expect_birth(r, slot);
     } else if (change == MEMBERS_PURGED) {
-        items_forget_slot(&node->items, turn, slot);
+        items_forget_slot(&r->items, turn, slot);
         if (x != NULL) {
             peers_forget_slot(&x->peers, slot);
         }
     }
 }
 
-/* ---- wishes and views ----------------------------------------------------------------------------------------------------------- */
+/* ---- life ------------------------------------------------------------------------------------------------------------------ */
 
-hearsay_err hearsay_store_tune(struct hearsay_node *node, uint64_t now, enum hearsay_store_mode mode, uint32_t fanout, uint32_t interval_ms)
+static bool on_durable(void *context, struct turn *turn, const struct pending *write, enum store_verdict verdict)
 {
-    struct hearsay_options wanted = node->options;
-    if (node->exchange == NULL) {
-        return HEARSAY_ERR_STORE_OFF;
-    }
-    if (hearsay_options_set(&wanted, "store_mode", (uint64_t)mode) != HEARSAY_OK ||
-        hearsay_options_set(&wanted, "store_fanout", fanout) != HEARSAY_OK ||
-        hearsay_options_set(&wanted, "store_interval_ms", interval_ms) != HEARSAY_OK) {
-        return HEARSAY_ERR_OPTION;
-    }
-    struct turn *turn = node_begin(node, now);
-    node->options = wanted;
-    node->replica->delay_for = 0; /* how soon epochs are sealed depends on it */
-    exchange_tune(node->exchange, turn);
-    node_end(node);
-    return HEARSAY_OK;
+    return exchange_on_durable(context, turn, write, verdict);
 }
 
-hearsay_err hearsay_send_large_event(struct hearsay_node *node, uint64_t now, const char *name, const void *payload, size_t size)
+static size_t write_rider(void *context, const struct turn *turn, uint8_t *bytes, size_t capacity)
 {
-    if (!node->options.announce_abilities) {
-        return HEARSAY_ERR_UNANNOUNCED;
-    }
-    struct hearsay_bytes bytes = size == 0 ? bytes_of(NULL, 0) : bytes_of(payload, size);
-    hearsay_err err = large_events_send(&node->items, node_begin(node, now), bytes_of_string(name), bytes);
-    node_end(node);
-    return err;
+    struct replication *r = context;
+    return r->exchange->hot.count > 0 ? 0 : exchange_write_beacon(r->exchange, turn, bytes, capacity);
 }
 
-bool hearsay_judge_event(struct hearsay_node *node, uint64_t now, uint64_t id, bool relay)
+bool replication_init(struct replication *r, struct turn *turn, const struct hearsay_options *options)
 {
-    bool is_known = large_events_judge(&node->items, node_begin(node, now), id, relay);
-    node_end(node);
-    return is_known;
+    items_init(&r->items, options, r->membership, r->abilities);
+    r->is_on = r->replica != NULL || options->announce_abilities;
+    if (r->is_on) {
+        links_listen(turn, &(struct link_listener){MESSAGE_STORE, r, on_connected, on_frame, NULL, on_closed});
+    }
+    if (r->replica == NULL) {
+        return true;
+    }
+    r->exchange = memory_zeros(turn->memory, sizeof *r->exchange);
+    if (r->exchange == NULL) {
+        return false;
+    }
+    exchange_init(r->exchange, turn, r->replica, &r->items);
+    r->items.exchange = r->exchange;
+    r->replica->listener.context = r->exchange;
+    r->replica->listener.on_durable = on_durable;
+    turn->write_rider = write_rider;
+    turn->rider = r;
+    return true;
 }
 
-hearsay_err hearsay_repair(struct hearsay_node *node, uint64_t now, const char *member, uint32_t *ticket)
+void replication_deinit(struct replication *r, const struct hearsay_allocator *memory)
 {
-    struct exchange *x = node->exchange;
-    if (x == NULL) {
-        return HEARSAY_ERR_STORE_OFF;
+    items_deinit(&r->items, memory);
+    if (r->exchange != NULL) {
+        exchange_deinit(r->exchange, memory);
+        memory_free(memory, r->exchange);
+        r->exchange = NULL;
     }
-    struct turn *turn = node_begin(node, now);
-    uint32_t peer = PEERS_NONE;
-    if (member == NULL) {
-        (void)peers_choose(&x->peers, &node->membership.members, turn->rng, 1, &peer);
-    } else {
-        uint32_t slot = members_find(&node->membership.members, bytes_of_string(member));
-        peer = slot == MEMBERS_NONE ? PEERS_NONE : peers_find_slot(&x->peers, slot);
-    }
-    hearsay_err err = HEARSAY_ERR_UNKNOWN_MEMBER;
-    if (peer != PEERS_NONE && peers_is_up(&x->peers, &node->membership.members, peer)) {
-        uint32_t number = replica_next_ticket(node->replica);
-        err = reconcile_start(x, turn, peer, number);
-        if (ticket != NULL) {
-            *ticket = number;
-        }
-    }
-    node_end(node);
-    return err;
 }

@@ -6,26 +6,28 @@
 #ifndef HEARSAY_REPLICATION_REPLICATION_H
 #define HEARSAY_REPLICATION_REPLICATION_H
 
-#include "membership/members.h"
+#include "replication/exchange.h"
+#include "replication/items.h"
 
-struct hearsay_node;
+struct replication {
+    struct membership *membership;
+    struct abilities *abilities;
+    struct replica *replica; /* NULL: the store is off */
 
-/* False when memory is out. */
-bool replication_init(struct hearsay_node *node, struct turn *turn, const struct hearsay_options *options);
-void replication_deinit(struct hearsay_node *node);
+    struct exchange *exchange; /* NULL as replica */
+    struct items items;        /* what is larger than a packet, with or without the store */
+    bool is_on;                /* we take such messages at all */
+};
 
-void replication_on_packet(struct hearsay_node *node, struct turn *turn, struct hearsay_bytes message, const struct hearsay_address *from);
-/* Do we take such messages at all? */
-bool replication_is_on(const struct hearsay_node *node);
-/* *who: whose stream it is, held, as far as that is known; it is found by the hello. False: end the stream. */
-bool replication_on_frame(struct hearsay_node *node, struct turn *turn, uint32_t stream, const struct identity **who,
-                      const struct hearsay_address *from, struct hearsay_bytes message);
-void replication_on_connected(struct hearsay_node *node, struct turn *turn, uint32_t stream);
-void replication_on_closed(struct hearsay_node *node, struct turn *turn, uint32_t stream);
+/* The caller has set the pointers at the top of the struct. False when memory is out. */
+bool replication_init(struct replication *r, struct turn *turn, const struct hearsay_options *options);
+void replication_deinit(struct replication *r, const struct hearsay_allocator *memory);
+
+void replication_on_packet(struct replication *r, struct turn *turn, struct hearsay_bytes message, const struct hearsay_address *from);
 /* The member showed abilities that we did not know of. */
-void replication_on_able(struct hearsay_node *node, struct turn *turn, uint32_t slot, uint32_t abilities);
-/* We joined through whoever is at this address. */
-void replication_on_met(struct hearsay_node *node, const struct hearsay_address *address);
-void replication_on_change(struct hearsay_node *node, struct turn *turn, uint32_t slot, enum member_change change);
+void replication_on_able(struct replication *r, struct turn *turn, uint32_t slot, uint32_t abilities);
+/* We joined through this address. context: the replication. */
+void replication_on_seed(void *context, const struct hearsay_address *address);
+void replication_on_change(struct replication *r, struct turn *turn, uint32_t slot, enum member_change change);
 
 #endif

@@ -86,7 +86,7 @@ static void send_message(struct talk *t, bool is_last)
         if (t->asks != NULL) {
             reconcile_queue(t->asks, t->turn, message, t->empty);
         } else if (t->stream != 0) {
-            t->x->links.send(t->x->links.context, t->turn, t->stream, message);
+            links_send(t->turn, t->stream, message);
         } else {
             packing_send_parts(t->turn, &t->x->peers.list[t->peer].address, &message, 1, !envelope_encrypts(t->turn->envelope));
         }

@@ -14,6 +14,9 @@ struct serf {
     struct presence presence;
     struct events events;
     struct queries queries;
+    struct keyring *keyring;
+    uint64_t *seen_messages; /* plain personality: hashes of the last raw messages */
+    uint32_t seen_next;
 };
 
 /* Appends our state. False when memory is out. */

@@ -12,6 +12,7 @@
 #include "wire/envelope.h"
 #include <hearsay/options.h>
 
+struct links;
 struct outbox;
 struct recorder;
 struct rumors;
@@ -28,6 +29,7 @@ struct turn {
     struct outbox *outbox;
     struct recorder *recorder;
     struct rumors *rumors;
+    const struct links *links;
     struct buffer *scratch;    /* two buffers, free between calls */
     /* What rides with a ping to a member that holds the store: answers its size, 0 = nothing now. NULL = we hold none. */
     size_t (*write_rider)(void *context, const struct turn *turn, uint8_t *bytes, size_t capacity);
@@ -48,6 +50,7 @@ enum timer_kind {
     TIMER_EAGER,
     TIMER_PUSH_PULL,
     TIMER_STREAM,    /* number: which conversation */
+    TIMER_LINKS,
     TIMER_HEAL,
     TIMER_HEAL_PING,
     TIMER_REAP,

@@ -4,19 +4,21 @@
  */
 #include "streams/answers.h"
 
-#include "node/node.h"
+#include "serf/user_messages.h"
+#include "spread/outbox.h"
+#include "spread/rumors.h"
 #include "wire/stream.h"
 
 #define HANDOUT_US 100000u /* how old the list may be that a newcomer gets; it hears soon of those who came since */
 #define ANSWERS_TOLD_BY_NEWCOMERS 256 /* entries of a list that whoever was alone tells on */
 
-static void send(struct hearsay_node *node, struct turn *turn, uint32_t stream, bool is_outbound, struct hearsay_bytes message)
+static void send(struct turn *turn, uint32_t stream, bool is_outbound, struct hearsay_bytes message)
 {
     struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
     if (out == NULL) {
         return;
     }
-    if (stream_seal(&node->envelope, is_outbound, message, out)) {
+    if (stream_seal(turn->envelope, is_outbound, message, out)) {
         outbox_end(turn->outbox);
     } else {
         outbox_abort(turn->outbox);
@@ -24,13 +26,13 @@ static void send(struct hearsay_node *node, struct turn *turn, uint32_t stream, 
 }
 
 /* What is packed already, or better goes out as it is. */
-static void send_packed(struct hearsay_node *node, struct turn *turn, uint32_t stream, bool is_outbound, struct hearsay_bytes packed)
+static void send_packed(struct turn *turn, uint32_t stream, bool is_outbound, struct hearsay_bytes packed)
 {
     struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
     if (out == NULL) {
         return;
     }
-    if (stream_seal_packed(&node->envelope, is_outbound, packed, out)) {
+    if (stream_seal_packed(turn->envelope, is_outbound, packed, out)) {
         outbox_end(turn->outbox);
     } else {
         outbox_abort(turn->outbox);
@@ -38,152 +40,150 @@ static void send_packed(struct hearsay_node *node, struct turn *turn, uint32_t s
 }
 
 /* Only who asks may get less than a whole list. */
-static bool wants_news(const struct hearsay_node *node, bool is_outbound)
+static bool wants_news(const struct turn *turn, bool is_outbound)
 {
-    return is_outbound && node->options.announce_abilities;
+    return is_outbound && turn->options->announce_abilities;
 }
 
-static void send_list(struct hearsay_node *node, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look,
+static void send_list(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look,
                       struct hearsay_bytes user_state)
 {
     struct buffer body = {.memory = turn->memory};
-    if (!push_pull_write(&node->membership, is_join, is_look, wants_news(node, is_outbound), user_state, &body)) {
+    if (!push_pull_write(s->membership, is_join, is_look, wants_news(turn, is_outbound), user_state, &body)) {
         turn->counters->drop_no_memory++;
     } else if (is_outbound && !is_join && rumors_are_of_a_crowd(turn)) { /* to pack it would take longer than to send it */
-        send_packed(node, turn, stream, is_outbound, buffer_bytes(&body));
+        send_packed(turn, stream, is_outbound, buffer_bytes(&body));
     } else {
-        send(node, turn, stream, is_outbound, buffer_bytes(&body));
+        send(turn, stream, is_outbound, buffer_bytes(&body));
     }
     buffer_deinit(&body);
 }
 
 /* The same without a copy: straight into the outbox. */
-static void send_list_plainly(struct hearsay_node *node, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look,
+static void send_list_plainly(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look,
                               struct hearsay_bytes user_state)
 {
     struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
     if (out == NULL) {
         return;
     }
-    if (stream_begin(&node->envelope, is_outbound, out) &&
-        push_pull_write(&node->membership, is_join, is_look, wants_news(node, is_outbound), user_state, out)) {
+    if (stream_begin(turn->envelope, is_outbound, out) &&
+        push_pull_write(s->membership, is_join, is_look, wants_news(turn, is_outbound), user_state, out)) {
         outbox_end(turn->outbox);
     } else {
         outbox_abort(turn->outbox);
     }
 }
 
-void answers_send_push_pull(struct hearsay_node *node, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look)
+void answers_send_push_pull(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look)
 {
     struct buffer user = {.memory = turn->memory};
     bool ok = true;
     if (turn->options->personality == HEARSAY_SERF && !is_look) {
-        ok = user_state_write(&node->serf, &node->membership, &user);
+        ok = user_state_write(s->serf, s->membership, &user);
     }
     if (!ok) {
         turn->counters->drop_no_memory++;
-    } else if (stream_is_plain(&node->envelope)) {
-        send_list_plainly(node, turn, stream, is_outbound, is_join, is_look, buffer_bytes(&user));
+    } else if (stream_is_plain(turn->envelope)) {
+        send_list_plainly(s, turn, stream, is_outbound, is_join, is_look, buffer_bytes(&user));
     } else {
-        send_list(node, turn, stream, is_outbound, is_join, is_look, buffer_bytes(&user));
+        send_list(s, turn, stream, is_outbound, is_join, is_look, buffer_bytes(&user));
     }
     buffer_deinit(&user);
 }
 
-void answers_ask_for_list(struct hearsay_node *node, struct turn *turn, uint32_t stream)
+void answers_ask_for_list(struct streams *s, struct turn *turn, uint32_t stream)
 {
     struct buffer body = {.memory = turn->memory};
-    push_pull_mark_others(&node->membership);
-    if (push_pull_write(&node->membership, true, false, false, bytes_of(NULL, 0), &body)) {
-        send(node, turn, stream, true, buffer_bytes(&body));
+    push_pull_mark_others(s->membership);
+    if (push_pull_write(s->membership, true, false, false, bytes_of(NULL, 0), &body)) {
+        send(turn, stream, true, buffer_bytes(&body));
     } else {
         turn->counters->drop_no_memory++;
     }
-    push_pull_unmark(&node->membership);
+    push_pull_unmark(s->membership);
     buffer_deinit(&body);
 }
 
 /* Those who join a large cluster at the same time get the same list, which is made ten times a second at most. To make and pack one for each
  * would cost most of the time of the member through which all join. */
-static void hand_out_list(struct hearsay_node *node, struct turn *turn, uint32_t stream)
+static void hand_out_list(struct streams *s, struct turn *turn, uint32_t stream)
 {
-    struct streams *s = &node->streams;
-    if (turn->now >= s->handout_until || s->handout_event_time != node->serf.events.clock.time) {
+    if (turn->now >= s->handout_until || s->handout_event_time != s->serf->events.clock.time) {
         struct buffer user = {.memory = turn->memory}, body = {.memory = turn->memory};
         buffer_deinit(&s->handout);
         s->handout = (struct buffer){.memory = turn->memory};
-        bool is_made = (turn->options->personality != HEARSAY_SERF || user_state_write(&node->serf, &node->membership, &user)) &&
-                       push_pull_write(&node->membership, true, false, false, buffer_bytes(&user), &body) &&
-                       stream_pack(&node->envelope, buffer_bytes(&body), &s->handout);
+        bool is_made = (turn->options->personality != HEARSAY_SERF || user_state_write(s->serf, s->membership, &user)) &&
+                       push_pull_write(s->membership, true, false, false, buffer_bytes(&user), &body) &&
+                       stream_pack(turn->envelope, buffer_bytes(&body), &s->handout);
         s->handout_until = is_made ? turn->now + HANDOUT_US : 0;
-        s->handout_event_time = node->serf.events.clock.time;
+        s->handout_event_time = s->serf->events.clock.time;
         buffer_deinit(&user);
         buffer_deinit(&body);
     }
     if (s->handout_until == 0) {
         turn->counters->drop_no_memory++;
     } else {
-        send_packed(node, turn, stream, false, buffer_bytes(&s->handout));
+        send_packed(turn, stream, false, buffer_bytes(&s->handout));
     }
 }
 
-void answers_forget_list(struct hearsay_node *node, const struct turn *turn)
+void answers_forget_list(struct streams *s, const struct turn *turn)
 {
-    struct streams *s = &node->streams;
     if (s->handout.data != NULL && turn->now >= s->handout_until) {
         buffer_deinit(&s->handout);
     }
 }
 
-void answers_send_ping(struct hearsay_node *node, struct turn *turn, uint32_t stream, const struct identity *target, uint32_t sequence,
+void answers_send_ping(struct streams *s, struct turn *turn, uint32_t stream, const struct identity *target, uint32_t sequence,
                        uint32_t abilities)
 {
     uint8_t bytes[1024];
-    const struct identity *self = members_at(&node->membership.members, node->membership.members.self)->identity;
+    const struct identity *self = members_at(&s->membership->members, s->membership->members.self)->identity;
     struct writer w = writer_of(bytes, sizeof bytes);
     struct message ping = {.type = MESSAGE_PING, .ping = {.node = pool_name(target), .sequence = sequence, .source = self->address,
                                                           .source_node = pool_name(self), .abilities = abilities}};
     message_encode(&w, &ping);
-    send(node, turn, stream, true, writer_bytes(&w));
+    send(turn, stream, true, writer_bytes(&w));
 }
 
-void answers_send_ack(struct hearsay_node *node, struct turn *turn, uint32_t stream, uint32_t sequence, uint32_t abilities)
+void answers_send_ack(struct turn *turn, uint32_t stream, uint32_t sequence, uint32_t abilities)
 {
     uint8_t bytes[64];
     struct writer w = writer_of(bytes, sizeof bytes);
     struct message ack = {.type = MESSAGE_ACK, .ack = {.sequence = sequence, .abilities = abilities}};
     message_encode(&w, &ack);
-    send(node, turn, stream, false, writer_bytes(&w));
+    send(turn, stream, false, writer_bytes(&w));
 }
 
 /* Differs: who comes alone into a large cluster does not tell the cluster about itself, nor ask it again before its turn. In memberlist each
  * newcomer among 10,000 tells what all others told it: 200,000 copies of what everybody knows. In a small cluster these copies cost
  * little, and help those who come at the same time. */
-static bool is_newcomer(const struct hearsay_node *node, const struct turn *turn, const struct push_pull *theirs)
+static bool is_newcomer(const struct streams *s, const struct turn *turn, const struct push_pull *theirs)
 {
-    return turn->options->healing && node->membership.members.listed == 1 && theirs->header.nodes > ANSWERS_TOLD_BY_NEWCOMERS;
+    return turn->options->healing && s->membership->members.listed == 1 && theirs->header.nodes > ANSWERS_TOLD_BY_NEWCOMERS;
 }
 
-bool answers_merge(struct hearsay_node *node, struct turn *turn, const struct push_pull *theirs,
+bool answers_merge(struct streams *s, struct turn *turn, const struct push_pull *theirs,
                    const struct claim_source *given, bool ignore_old)
 {
     struct claim_source source = *given;
-    if (!push_pull_versions_fit(&node->membership, theirs)) {
+    if (!push_pull_versions_fit(s->membership, theirs)) {
         turn->counters->drop_versions++;
         return false;
     }
-    source.is_silent = is_newcomer(node, turn, theirs);
-    push_pull_merge(&node->membership, turn, theirs, &source);
-    if (source.is_silent && node->push_pull.is_armed) {
-        timers_set(turn->timers, &node->push_pull, turn->now + 1 + rng_below(turn->rng, push_pull_delay_us(turn)));
+    source.is_silent = is_newcomer(s, turn, theirs);
+    push_pull_merge(s->membership, turn, theirs, &source);
+    if (source.is_silent && s->push_pull.is_armed) {
+        timers_set(turn->timers, &s->push_pull, turn->now + 1 + rng_below(turn->rng, push_pull_delay_us(turn)));
     }
     if (theirs->user_state.size > 0 && turn->options->personality == HEARSAY_SERF) {
-        (void)user_state_merge(&node->serf, &node->membership, turn, theirs->user_state, given->from, ignore_old);
+        (void)user_state_merge(s->serf, s->membership, turn, theirs->user_state, given->from, ignore_old);
     }
     return true;
 }
 
-static void answer_push_pull(struct hearsay_node *node, struct turn *turn, uint32_t stream, struct hearsay_bytes body,
+static void answer_push_pull(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes body,
                              const struct hearsay_address *from)
 {
     struct push_pull theirs;
@@ -192,54 +192,54 @@ static void answer_push_pull(struct hearsay_node *node, struct turn *turn, uint3
         return;
     }
     bool is_alone = theirs.header.is_join && theirs.header.nodes == 1;
-    if (turn->options->healing && is_alone && node->membership.members.listed > RUMORS_SMALL_CLUSTER) {
-        hand_out_list(node, turn, stream);
+    if (turn->options->healing && is_alone && s->membership->members.listed > RUMORS_SMALL_CLUSTER) {
+        hand_out_list(s, turn, stream);
     } else {
         if (theirs.header.wants_news) {
-            push_pull_mark_known(&node->membership, &theirs);
+            push_pull_mark_known(s->membership, &theirs);
         }
-        answers_send_push_pull(node, turn, stream, false, theirs.header.is_join, false); /* before merging, as memberlist does */
+        answers_send_push_pull(s, turn, stream, false, theirs.header.is_join, false); /* before merging, as memberlist does */
         if (theirs.header.wants_news) {
-            push_pull_unmark(&node->membership);
+            push_pull_unmark(s->membership);
         }
     }
     if (theirs.header.nodes > 0) {
         struct claim_source source = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .from = from};
-        if (!answers_merge(node, turn, &theirs, &source, false)) {
-            refusals_note_text(&node->streams.refusals, turn, from, "its protocol versions do not fit ours");
+        if (!answers_merge(s, turn, &theirs, &source, false)) {
+            refusals_note_text(&s->refusals, turn, from, "its protocol versions do not fit ours");
         }
     }
 }
 
-static void answer_ping(struct hearsay_node *node, struct turn *turn, uint32_t stream, struct hearsay_bytes body)
+static void answer_ping(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes body)
 {
     struct message m;
     if (!message_decode(body, &m)) {
         turn->counters->drop_malformed++;
         return;
     }
-    const struct identity *self = members_at(&node->membership.members, node->membership.members.self)->identity;
+    const struct identity *self = members_at(&s->membership->members, s->membership->members.self)->identity;
     if (m.ping.node.size > 0 && !bytes_equal(m.ping.node, pool_name(self))) {
         turn->counters->drop_not_for_us++;
         return;
     }
-    answers_send_ack(node, turn, stream, m.ping.sequence, 0);
+    answers_send_ack(turn, stream, m.ping.sequence, 0);
 }
 
-void answers_to(struct hearsay_node *node, struct turn *turn, uint32_t stream, struct hearsay_bytes body, const struct hearsay_address *from)
+void answers_to(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes body, const struct hearsay_address *from)
 {
     struct reader r = reader_of(body);
     struct hearsay_bytes payload;
     switch (reader_u8(&r)) {
     case MESSAGE_PUSH_PULL:
-        answer_push_pull(node, turn, stream, body, from);
+        answer_push_pull(s, turn, stream, body, from);
         break;
     case MESSAGE_PING:
-        answer_ping(node, turn, stream, body);
+        answer_ping(s, turn, stream, body);
         break;
     case MESSAGE_USER:
         if (message_decode_user_stream(&r, &payload)) {
-            receive_user(node, turn, payload, from);
+            user_messages_receive(s->serf, s->membership, turn, payload, from);
         } else {
             turn->counters->drop_malformed++;
         }
@@ -267,18 +267,18 @@ const char *answers_fault_text(enum envelope_fault fault)
     }
 }
 
-void answers_refuse(struct hearsay_node *node, struct turn *turn, uint32_t stream, enum envelope_fault fault, bool was_encrypted)
+void answers_refuse(struct turn *turn, uint32_t stream, enum envelope_fault fault, bool was_encrypted)
 {
     uint8_t bytes[160];
     struct writer w = writer_of(bytes, sizeof bytes);
     if (fault != ENVELOPE_PLAINTEXT && fault != ENVELOPE_CIPHER && fault != ENVELOPE_LZW) {
         return;
     }
-    bool has_no_key = fault == ENVELOPE_CIPHER && was_encrypted && node->envelope.key_count == 0;
+    bool has_no_key = fault == ENVELOPE_CIPHER && was_encrypted && turn->envelope->key_count == 0;
     const char *text = has_no_key ? "remote state is encrypted and encryption is not configured" : answers_fault_text(fault);
     struct message m = {.type = MESSAGE_ERROR, .error = bytes_of_string(text)};
     message_encode(&w, &m);
-    send(node, turn, stream, false, writer_bytes(&w));
+    send(turn, stream, false, writer_bytes(&w));
 }
 
 bool answers_is_member_host(const struct members *m, const struct hearsay_address *from)

@@ -8,23 +8,22 @@
 
 #include "membership/claims.h"
 #include "membership/push_pull.h"
+#include "streams/streams.h"
 
-struct hearsay_node;
-
-void answers_send_push_pull(struct hearsay_node *node, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look);
+void answers_send_push_pull(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look);
 /* Asks for a list without telling ours. */
-void answers_ask_for_list(struct hearsay_node *node, struct turn *turn, uint32_t stream);
+void answers_ask_for_list(struct streams *s, struct turn *turn, uint32_t stream);
 /* At the end of each turn: a list for several newcomers is kept no longer than it serves. */
-void answers_forget_list(struct hearsay_node *node, const struct turn *turn);
-void answers_send_ping(struct hearsay_node *node, struct turn *turn, uint32_t stream, const struct identity *target, uint32_t sequence,
+void answers_forget_list(struct streams *s, const struct turn *turn);
+void answers_send_ping(struct streams *s, struct turn *turn, uint32_t stream, const struct identity *target, uint32_t sequence,
                        uint32_t abilities);
-void answers_send_ack(struct hearsay_node *node, struct turn *turn, uint32_t stream, uint32_t sequence, uint32_t abilities);
+void answers_send_ack(struct turn *turn, uint32_t stream, uint32_t sequence, uint32_t abilities);
 /* Answers a whole request that somebody sent us. */
-void answers_to(struct hearsay_node *node, struct turn *turn, uint32_t stream, struct hearsay_bytes body, const struct hearsay_address *from);
+void answers_to(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes body, const struct hearsay_address *from);
 /* Tells the other side why its bytes were refused, where memberlist does so too. */
-void answers_refuse(struct hearsay_node *node, struct turn *turn, uint32_t stream, enum envelope_fault fault, bool was_encrypted);
+void answers_refuse(struct turn *turn, uint32_t stream, enum envelope_fault fault, bool was_encrypted);
 /* Merges their list and user state. False when versions do not fit (counted). */
-bool answers_merge(struct hearsay_node *node, struct turn *turn, const struct push_pull *theirs,
+bool answers_merge(struct streams *s, struct turn *turn, const struct push_pull *theirs,
                    const struct claim_source *source, bool ignore_old);
 /* Is this the IP of a listed member, whatever the port? */
 bool answers_is_member_host(const struct members *m, const struct hearsay_address *from);

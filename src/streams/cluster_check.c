@@ -1,47 +1,46 @@
 /* SPDX-License-Identifier: MIT
  *
- * See kinship.h.
+ * See cluster_check.h.
  */
 #include "streams/cluster_check.h"
 
-#include "node/node.h"
 #include "spread/outbox.h"
 #include "membership/recipient.h"
 #include "wire/stream.h"
 
-bool cluster_check_is_family(const struct hearsay_node *node, const struct push_pull *theirs, struct hearsay_bytes name)
+bool cluster_check_is_family(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes name)
 {
-    return push_pull_names(theirs, name) && push_pull_is_kin(&node->membership, theirs, name);
+    return push_pull_names(theirs, name) && push_pull_is_kin(s->membership, theirs, name);
 }
 
-static void refuse(struct hearsay_node *node, struct turn *turn, uint32_t stream)
+static void refuse(struct turn *turn, uint32_t stream)
 {
     uint8_t bytes[64];
     struct writer w = writer_of(bytes, sizeof bytes);
     struct message m = {.type = MESSAGE_ERROR, .error = bytes_of_string("this is another cluster")};
     struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
     message_encode(&w, &m);
-    if (out != NULL && stream_seal(&node->envelope, false, writer_bytes(&w), out)) {
+    if (out != NULL && stream_seal(turn->envelope, false, writer_bytes(&w), out)) {
         outbox_end(turn->outbox);
     } else if (out != NULL) {
         outbox_abort(turn->outbox);
     }
 }
 
-bool cluster_check_is_welcome(struct hearsay_node *node, struct turn *turn, uint32_t stream, struct hearsay_bytes request)
+bool cluster_check_is_welcome(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes request)
 {
-    const struct members *m = &node->membership.members;
+    const struct members *m = &s->membership->members;
     struct push_pull theirs;
     if (!turn->options->healing || request.data[0] != MESSAGE_PUSH_PULL || !push_pull_read(request, &theirs) || theirs.header.is_join ||
         theirs.header.nodes == 0) { /* who only looks sends no list */
         return true;
     }
-    bool is_joining = node->streams.joins != NULL && recipient_is_alone(&node->membership); /* and listens to nobody else */
-    if (!is_joining && cluster_check_is_family(node, &theirs, pool_name(members_at(m, m->self)->identity))) {
+    bool is_joining = s->joins != NULL && recipient_is_alone(s->membership); /* and listens to nobody else */
+    if (!is_joining && cluster_check_is_family(s, &theirs, pool_name(members_at(m, m->self)->identity))) {
         return true;
     }
     turn->counters->drop_foreign++;
-    refuse(node, turn, stream);
+    refuse(turn, stream);
     return false;
 }
 
@@ -87,19 +86,19 @@ static bool has_known_name(const struct members *m, const struct push_pull *thei
     return false;
 }
 
-bool cluster_check_is_heir(const struct hearsay_node *node, const struct push_pull *theirs, struct hearsay_bytes former)
+bool cluster_check_is_heir(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former)
 {
-    const struct members *m = &node->membership.members;
-    if (recipient_is_alone(&node->membership)) { /* a stranger who is alone, too, may find its own cluster a moment later */
+    const struct members *m = &s->membership->members;
+    if (recipient_is_alone(s->membership)) { /* a stranger who is alone, too, may find its own cluster a moment later */
         bool remembers_nobody = m->used <= 1;
         return (theirs->header.nodes <= 1 && remembers_nobody) || push_pull_names(theirs, former) || has_known_name(m, theirs);
     }
-    return push_pull_is_kin(&node->membership, theirs, former);
+    return push_pull_is_kin(s->membership, theirs, former);
 }
 
-void cluster_check_note_foreign(struct hearsay_node *node, struct turn *turn, const struct identity *member)
+void cluster_check_note_foreign(struct streams *s, struct turn *turn, const struct identity *member)
 {
-    struct members *m = &node->membership.members;
+    struct members *m = &s->membership->members;
     struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_PUSH_PULL};
     uint32_t slot = members_find(m, pool_name(member));
     turn->counters->drop_foreign++;
@@ -107,10 +106,10 @@ void cluster_check_note_foreign(struct hearsay_node *node, struct turn *turn, co
         return;
     }
     if (!is_inherited(m, slot)) {
-        presence_notify(&node->membership, turn, slot, HEARSAY_FOREIGN_CLUSTER, &cause, &member->address);
+        presence_notify(s->membership, turn, slot, HEARSAY_FOREIGN_CLUSTER, &cause, &member->address);
     }
     struct claim_source source = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .is_proven = true}; /* who answers there is somebody else */
     struct message_accusation claim = {
         .incarnation = members_at(m, slot)->incarnation, .node = pool_name(member), .from = pool_name(members_at(m, m->self)->identity)};
-    claims_dead(&node->membership, turn, &claim, &source);
+    claims_dead(s->membership, turn, &claim, &source);
 }

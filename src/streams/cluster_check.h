@@ -8,20 +8,19 @@
 #define HEARSAY_STREAMS_CLUSTER_CHECK_H
 
 #include "membership/push_pull.h"
-
-struct hearsay_node;
+#include "streams/streams.h"
 
 /* Their list must name us, or the member that we asked, and have one more member in common with ours unless one side has just started. */
-bool cluster_check_is_family(const struct hearsay_node *node, const struct push_pull *theirs, struct hearsay_bytes name);
+bool cluster_check_is_family(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes name);
 /* May this request be answered, and believed? If not, the other side is told so. */
-bool cluster_check_is_welcome(struct hearsay_node *node, struct turn *turn, uint32_t stream, struct hearsay_bytes request);
+bool cluster_check_is_welcome(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes request);
 /* Who of ours was at this address, if nobody is there any more; or NULL. */
 const struct identity *cluster_check_former(const struct members *m, const struct hearsay_address *address);
 /* Is this list, from the address of a member that is not there any more, one of our cluster? Who is alone knows nobody else to recognise it
  * by. */
-bool cluster_check_is_heir(const struct hearsay_node *node, const struct push_pull *theirs, struct hearsay_bytes former);
+bool cluster_check_is_heir(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former);
 /* Another cluster answers at this member's address, so the member is gone, although pings are answered: it is declared dead, counted and
  * reported. A member of ours that inherited the address is no other cluster: then only the death is reported. */
-void cluster_check_note_foreign(struct hearsay_node *node, struct turn *turn, const struct identity *member);
+void cluster_check_note_foreign(struct streams *s, struct turn *turn, const struct identity *member);
 
 #endif

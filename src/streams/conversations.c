@@ -5,7 +5,6 @@
  */
 #include "streams/conversations.h"
 
-#include "node/node.h"
 #include "spread/outbox.h"
 
 #define CROWDED_US 100000u /* too many streams are open: a join waits and tries again */
@@ -16,7 +15,7 @@ void conversations_deinit(struct streams *s, struct hearsay_pool *pool, const st
         struct conversation *c = s->first;
         s->first = c->next;
         stream_reader_deinit(&c->reader);
-        if (c->is_store) {
+        if (c->has_frames) {
             frames_deinit(&c->frames);
         }
         pool_release(pool, c->target);
@@ -33,10 +32,8 @@ struct conversation *conversation_find(struct streams *s, uint32_t id)
     return c;
 }
 
-struct conversation *conversation_add(struct hearsay_node *node, struct turn *turn, enum purpose purpose,
-                                      const struct hearsay_address *address)
+struct conversation *conversation_add(struct streams *s, struct turn *turn, enum purpose purpose, const struct hearsay_address *address)
 {
-    struct streams *s = &node->streams;
     struct conversation *c = memory_zeros(turn->memory, sizeof *c);
     if (c == NULL) {
         turn->counters->drop_no_memory++;
@@ -47,16 +44,15 @@ struct conversation *conversation_add(struct hearsay_node *node, struct turn *tu
     c->address = *address;
     c->timer.kind = TIMER_STREAM;
     c->timer.number = s->last_id;
-    stream_reader_init(&c->reader, &node->envelope, purpose == PURPOSE_ANSWER);
+    stream_reader_init(&c->reader, turn->envelope, purpose == PURPOSE_ANSWER);
     c->next = s->first;
     s->first = c;
     return c;
 }
 
 /* The stream is done with: by us (has_stream: tell the host to close it) or by the host. */
-static void hang_up(struct hearsay_node *node, struct turn *turn, struct conversation *c, bool has_stream)
+static void hang_up(struct streams *s, struct turn *turn, struct conversation *c, bool has_stream)
 {
-    struct streams *s = &node->streams;
     if (c->is_open) {
         *(c->purpose == PURPOSE_ANSWER ? &s->open_in : &s->open_out) -= !c->is_held;
         if (has_stream) {
@@ -66,42 +62,41 @@ static void hang_up(struct hearsay_node *node, struct turn *turn, struct convers
     c->is_open = false;
     timers_cancel(turn->timers, &c->timer);
     stream_reader_deinit(&c->reader);
-    if (c->is_store) {
+    if (c->has_frames) {
         frames_deinit(&c->frames);
     }
 }
 
-void conversation_drop(struct hearsay_node *node, struct turn *turn, struct conversation *c, bool has_stream)
+void conversation_drop(struct streams *s, struct turn *turn, struct conversation *c, bool has_stream)
 {
-    hang_up(node, turn, c, has_stream);
-    struct conversation **at = &node->streams.first;
+    hang_up(s, turn, c, has_stream);
+    struct conversation **at = &s->first;
     while (*at != c) {
         at = &(*at)->next;
     }
     *at = c->next;
-    pool_release(node->pool, c->target);
+    pool_release(s->pool, c->target);
     memory_free(turn->memory, c);
 }
 
-void conversation_again(struct hearsay_node *node, struct turn *turn, struct conversation *c, uint64_t delay, bool has_stream)
+void conversation_again(struct streams *s, struct turn *turn, struct conversation *c, uint64_t delay, bool has_stream)
 {
-    hang_up(node, turn, c, has_stream);
-    node->streams.last_id += 1 + (node->streams.last_id == UINT32_MAX);
-    c->timer.number = node->streams.last_id;
+    hang_up(s, turn, c, has_stream);
+    s->last_id += 1 + (s->last_id == UINT32_MAX);
+    c->timer.number = s->last_id;
     c->stage = STAGE_WAITING;
-    stream_reader_init(&c->reader, &node->envelope, false);
+    stream_reader_init(&c->reader, turn->envelope, false);
     timers_set(turn->timers, &c->timer, turn->now + delay);
 }
 
-void conversation_begin(struct hearsay_node *node, struct turn *turn, struct conversation *c)
+void conversation_begin(struct streams *s, struct turn *turn, struct conversation *c)
 {
-    struct streams *s = &node->streams;
     if (s->open_in + s->open_out >= turn->options->streams_max) {
         turn->counters->drop_stream_limit++;
         if (c->purpose == PURPOSE_JOIN) {
-            conversation_again(node, turn, c, CROWDED_US, false);
+            conversation_again(s, turn, c, CROWDED_US, false);
         } else {
-            conversation_drop(node, turn, c, false);
+            conversation_drop(s, turn, c, false);
         }
         return;
     }

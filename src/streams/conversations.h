@@ -9,7 +9,6 @@
 #include "streams/streams.h"
 #include "wire/frames.h"
 
-struct hearsay_node;
 struct hearsay_pool;
 
 enum purpose {
@@ -20,7 +19,7 @@ enum purpose {
     PURPOSE_MEET,
     PURPOSE_PING,
     PURPOSE_RIVAL,
-    PURPOSE_STORE,
+    PURPOSE_LINK,
     PURPOSE_WATCH
 };
 enum stage { STAGE_WAITING, STAGE_CONNECTING, STAGE_TALKING };
@@ -37,11 +36,14 @@ struct conversation {
     uint32_t ticket; /* JOIN */
     bool only_asks;  /* EXCHANGE: for a list, without telling ours */
     uint32_t attempts;
-    size_t place;         /* JOIN: in the list of addresses */
-    uint32_t sequence;    /* PING */
-    uint32_t rounds_left; /* MEET */
-    struct frames frames; /* STORE, and answers that turned out to be of the store */
-    bool is_store, has_spoken;
+    size_t place;                         /* JOIN: in the list of addresses */
+    uint32_t sequence;                    /* PING */
+    uint32_t rounds_left;                 /* MEET */
+    struct frames frames;                 /* LINK, and answers that turned out to be links */
+    const struct link_listener *listener; /* of the frames; NULL until the first one arrived on an inbound link */
+    uint64_t queued, unsent;              /* bytes of frames in the outbox, and at the host */
+    bool was_full;                        /* it continues when it has room */
+    bool has_frames, has_spoken;
     bool holds, is_held; /* WATCH: it is to stay open; WATCH and ANSWER: it does, without a word */
     bool is_open;        /* has a stream, so it is counted and must be closed */
     bool is_member;      /* ANSWER: a member's host, known since places were short */
@@ -50,13 +52,12 @@ struct conversation {
 void conversations_deinit(struct streams *s, struct hearsay_pool *pool, const struct hearsay_allocator *memory);
 struct conversation *conversation_find(struct streams *s, uint32_t id);
 /* NULL without memory (counted). */
-struct conversation *conversation_add(struct hearsay_node *node, struct turn *turn, enum purpose purpose,
-                                      const struct hearsay_address *address);
+struct conversation *conversation_add(struct streams *s, struct turn *turn, enum purpose purpose, const struct hearsay_address *address);
 /* Asks for its stream. When too many are open, some purposes wait, the others are dropped: look with conversation_find. */
-void conversation_begin(struct hearsay_node *node, struct turn *turn, struct conversation *c);
+void conversation_begin(struct streams *s, struct turn *turn, struct conversation *c);
 /* Lets the conversation wait, then begin anew under a new id (the old stream's reports must not reach it). */
-void conversation_again(struct hearsay_node *node, struct turn *turn, struct conversation *c, uint64_t delay, bool has_stream);
+void conversation_again(struct streams *s, struct turn *turn, struct conversation *c, uint64_t delay, bool has_stream);
 /* has_stream: the host is told to close it. */
-void conversation_drop(struct hearsay_node *node, struct turn *turn, struct conversation *c, bool has_stream);
+void conversation_drop(struct streams *s, struct turn *turn, struct conversation *c, bool has_stream);
 
 #endif

@@ -1,60 +1,60 @@
 /* SPDX-License-Identifier: MIT
  *
- * See comparisons.h. The exchange that may follow is a conversation that waits: without an answer its timer begins it.
+ * See list_digests.h. The exchange that may follow is a conversation that waits: without an answer its timer begins it.
  */
 #include "streams/list_digests.h"
 
 #include "streams/conversations.h"
-#include "node/node.h"
 #include "serf/digest.h"
+#include "spread/rumors.h"
 
 #define AGAIN_US 500000u /* after lists that were not equal we compare again after once to twice this, then twice as long, … */
 #define AGAIN_TIMES 5
 #define CROWDED_US 300000u /* … and after that time if the other is busy with newcomers */
 
-static uint64_t events_from(const struct hearsay_node *node)
+static uint64_t events_from(const struct streams *s)
 {
-    return node->serf.events.least + 1; /* the wire leaves out 0 */
+    return s->serf->events.least + 1; /* the wire leaves out 0 */
 }
 
-bool list_digests_begin(struct hearsay_node *node, struct turn *turn, uint32_t slot, bool only_asks)
+bool list_digests_begin(struct streams *s, struct turn *turn, uint32_t slot, bool only_asks)
 {
-    struct membership *b = &node->membership;
+    struct membership *b = s->membership;
     const struct member *member = members_at(&b->members, slot);
     if (!turn->options->announce_abilities || abilities_is_go(member)) {
         return false;
     }
-    struct conversation *c = conversation_add(node, turn, PURPOSE_EXCHANGE, &member->identity->address);
+    struct conversation *c = conversation_add(s, turn, PURPOSE_EXCHANGE, &member->identity->address);
     if (c == NULL) {
         return true; /* without memory nothing can be exchanged either */
     }
     c->target = pool_hold(member->identity);
     c->only_asks = only_asks;
-    c->sequence = abilities_expect(&node->abilities, b, slot);
+    c->sequence = abilities_expect(s->abilities, b, slot);
     timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->probe_timeout_ms));
-    probe_send_question(b, turn, member, c->sequence, events_from(node));
+    probe_send_question(b, turn, member, c->sequence, events_from(s));
     return true;
 }
 
-void list_digests_answer(const struct hearsay_node *node, const struct message_ping *ping, struct message_ack *ack)
+void list_digests_answer(const struct streams *s, const struct turn *turn, const struct message_ping *ping, struct message_ack *ack)
 {
-    uint64_t ours = events_from(node);
+    uint64_t ours = events_from(s);
     ack->events_from = ping->events_from > ours ? ping->events_from : ours;
-    ack->digest = rumors_are_of_a_crowd(&node->turn) ? 0 : digest_of(&node->serf, &node->membership, ack->events_from - 1);
+    ack->digest = rumors_are_of_a_crowd(turn) ? 0 : digest_of(s->serf, s->membership, ack->events_from - 1);
 }
 
 /* Some news did not reach everybody yet, perhaps not even with this exchange. */
-static void look_again(struct hearsay_node *node, struct turn *turn)
+static void look_again(struct streams *s, struct turn *turn)
 {
-    uint32_t times = node->streams.unequal++;
+    uint32_t times = s->unequal++;
     if (times < AGAIN_TIMES) {
-        streams_push_pull_soon(node, turn, AGAIN_US << times);
+        streams_push_pull_soon(s, turn, AGAIN_US << times);
     }
 }
 
-void list_digests_on_ack(struct hearsay_node *node, struct turn *turn, const struct message_ack *ack)
+void list_digests_on_ack(struct streams *s, struct turn *turn, const struct message_ack *ack)
 {
-    struct conversation *c = node->streams.first;
+    struct conversation *c = s->first;
     while (c != NULL && (c->purpose != PURPOSE_EXCHANGE || c->stage != STAGE_WAITING || c->sequence != ack->sequence)) {
         c = c->next;
     }
@@ -63,17 +63,17 @@ void list_digests_on_ack(struct hearsay_node *node, struct turn *turn, const str
     }
     if (ack->digest == 0 && ack->events_from != 0) { /* many join there: later one exchange tells us of all of them */
         if (c->only_asks) {
-            node->streams.door = c->address;
+            s->door = c->address;
         }
-        conversation_drop(node, turn, c, false);
-        streams_push_pull_soon(node, turn, CROWDED_US);
-    } else if (ack->digest != 0 && ack->digest == digest_of(&node->serf, &node->membership, ack->events_from - 1)) {
+        conversation_drop(s, turn, c, false);
+        streams_push_pull_soon(s, turn, CROWDED_US);
+    } else if (ack->digest != 0 && ack->digest == digest_of(s->serf, s->membership, ack->events_from - 1)) {
         turn->counters->lists_equal++;
-        node->streams.unequal = 0;
+        s->unequal = 0;
         rumors_on_equal(turn);
-        conversation_drop(node, turn, c, false);
+        conversation_drop(s, turn, c, false);
     } else {
-        look_again(node, turn);
-        conversation_begin(node, turn, c);
+        look_again(s, turn);
+        conversation_begin(s, turn, c);
     }
 }

@@ -6,19 +6,14 @@
 #ifndef HEARSAY_STREAMS_LIST_DIGESTS_H
 #define HEARSAY_STREAMS_LIST_DIGESTS_H
 
-#include "wire/message.h"
-
-#include <stdint.h>
-
-struct hearsay_node;
-struct turn;
+#include "streams/streams.h"
 
 /* Asks this member; the exchange waits for the answer, but not for long. False: it is no hearsay node, so exchange at once. only_asks: we
  * need its list, and it does not need ours. */
-bool list_digests_begin(struct hearsay_node *node, struct turn *turn, uint32_t slot, bool only_asks);
+bool list_digests_begin(struct streams *s, struct turn *turn, uint32_t slot, bool only_asks);
 /* Somebody asks us. */
-void list_digests_answer(const struct hearsay_node *node, const struct message_ping *ping, struct message_ack *ack);
+void list_digests_answer(const struct streams *s, const struct turn *turn, const struct message_ping *ping, struct message_ack *ack);
 /* It may be the answer. */
-void list_digests_on_ack(struct hearsay_node *node, struct turn *turn, const struct message_ack *ack);
+void list_digests_on_ack(struct streams *s, struct turn *turn, const struct message_ack *ack);
 
 #endif

@@ -1,24 +1,23 @@
 /* SPDX-License-Identifier: MIT
  *
- * See places.h.
+ * See stream_slots.h.
  */
 #include "streams/stream_slots.h"
 
 #include "streams/answers.h"
 #include "streams/conversations.h"
-#include "node/node.h"
 
 #define ASKS_US 1000000u /* who connected so long ago had time to ask */
 
 static bool is_of_stranger(const struct conversation *c)
 {
-    return c->purpose == PURPOSE_ANSWER && !c->is_held && !c->is_store && !c->is_member;
+    return c->purpose == PURPOSE_ANSWER && !c->is_held && !c->has_frames && !c->is_member;
 }
 
-static struct conversation *find_oldest(const struct hearsay_node *node)
+static struct conversation *find_oldest(const struct streams *s)
 {
     struct conversation *oldest = NULL;
-    for (struct conversation *c = node->streams.first; c != NULL; c = c->next) {
+    for (struct conversation *c = s->first; c != NULL; c = c->next) {
         if (is_of_stranger(c) && (oldest == NULL || c->timer.at < oldest->timer.at)) {
             oldest = c;
         }
@@ -26,39 +25,55 @@ static struct conversation *find_oldest(const struct hearsay_node *node)
     return oldest;
 }
 
-static uint32_t count_from(const struct hearsay_node *node, const struct hearsay_address *host)
+static uint32_t count_from(const struct streams *s, const struct hearsay_address *host)
 {
     uint32_t count = 0;
-    for (const struct conversation *c = node->streams.first; c != NULL; c = c->next) {
+    for (const struct conversation *c = s->first; c != NULL; c = c->next) {
         count += is_of_stranger(c) && address_same_host(&c->address, host);
     }
     return count;
 }
 
-static bool make_room(struct hearsay_node *node, struct turn *turn, const struct hearsay_address *from)
+static bool make_room(struct streams *s, struct turn *turn, const struct hearsay_address *from)
 {
-    struct conversation *oldest = find_oldest(node);
-    while (oldest != NULL && answers_is_member_host(&node->membership.members, &oldest->address)) {
+    struct conversation *oldest = find_oldest(s);
+    while (oldest != NULL && answers_is_member_host(&s->membership->members, &oldest->address)) {
         oldest->is_member = true; /* looked up once */
-        oldest = find_oldest(node);
+        oldest = find_oldest(s);
     }
     if (oldest == NULL) {
         return false;
     }
     bool had_time = oldest->timer.at + ASKS_US <= turn->now + turn_ms(turn->options->stream_timeout_ms);
-    if (!had_time && count_from(node, &oldest->address) <= count_from(node, from) + 1) {
+    if (!had_time && count_from(s, &oldest->address) <= count_from(s, from) + 1) {
         return false;
     }
     turn->counters->drop_stream_limit++;
-    conversation_drop(node, turn, oldest, true);
+    conversation_drop(s, turn, oldest, true);
     return true;
 }
 
-bool stream_slots_have_room(struct hearsay_node *node, struct turn *turn, const struct hearsay_address *from)
+bool stream_slots_have_room(struct streams *s, struct turn *turn, const struct hearsay_address *from)
 {
-    uint32_t most = turn->options->push_pulls_max, taken = node->streams.open_in;
+    uint32_t most = turn->options->push_pulls_max, taken = s->open_in;
     if (taken < most - most / 8) {
         return true;
     }
-    return answers_is_member_host(&node->membership.members, from) ? taken < most : make_room(node, turn, from);
+    return answers_is_member_host(&s->membership->members, from) ? taken < most : make_room(s, turn, from);
+}
+
+static size_t bytes_held(const struct conversation *c)
+{
+    return c->reader.raw.size + c->frames.raw.size;
+}
+
+struct conversation *stream_slots_over_budget(const struct streams *s)
+{
+    struct conversation *largest = s->first;
+    size_t all = 0;
+    for (struct conversation *c = s->first; c != NULL; c = c->next) {
+        all += bytes_held(c);
+        largest = bytes_held(c) > bytes_held(largest) ? c : largest;
+    }
+    return all > STREAM_SLOTS_BYTES_MAX ? largest : NULL;
 }

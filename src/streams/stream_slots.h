@@ -8,9 +8,11 @@
 
 #include "streams/streams.h"
 
-struct hearsay_node;
+#define STREAM_SLOTS_BYTES_MAX (64u << 20) /* received on all streams together, and not yet handled */
 
 /* Is there a place for somebody from this address? May end the conversation with somebody else. */
-bool stream_slots_have_room(struct hearsay_node *node, struct turn *turn, const struct hearsay_address *from);
+bool stream_slots_have_room(struct streams *s, struct turn *turn, const struct hearsay_address *from);
+/* The conversation that holds most, if all together hold too much; else NULL. */
+struct conversation *stream_slots_over_budget(const struct streams *s);
 
 #endif

@@ -1,24 +1,40 @@
 /* SPDX-License-Identifier: MIT
  *
  * Conversations over streams: joins, periodic exchanges, healing, stream pings, and answering all of these. Each carries one message each
- * way and has one deadline per phase; those of the store carry frames both ways for as long as somebody says something. Bytes are
+ * way and has one deadline per phase; links (link_streams.h) carry frames both ways for as long as somebody says something. Bytes are
  * stream.h's, meaning is push_pull.h's; here is who says what when.
  */
 #ifndef HEARSAY_STREAMS_STREAMS_H
 #define HEARSAY_STREAMS_STREAMS_H
 
 #include "streams/refusals.h"
-#include "spread/turn.h"
-#include "wire/stream.h"
+#include "membership/probe.h"
+#include "membership/watch.h"
+#include "serf/user_state.h"
+#include "spread/links.h"
+#include "wire/frames.h"
 #include <hearsay/hearsay.h>
 
-struct hearsay_target;
-struct identity;
+#define STREAMS_LISTENERS (FRAMES_TYPE_LAST - MESSAGE_STORE + 1)
 
 struct conversation;
 struct join;
 
 struct streams {
+    struct hearsay_pool *pool;
+    struct membership *membership;
+    struct abilities *abilities;
+    struct probe *probe;
+    struct watch *watch;
+    struct serf *serf;
+    void (*on_seed)(void *context, const struct hearsay_address *address); /* we joined through this address */
+    void *context;
+
+    struct links links;
+    struct link_listener listeners[STREAMS_LISTENERS];
+    uint32_t listener_count;
+    struct timer resume;    /* a full link has room again */
+    struct timer push_pull; /* the next periodic exchange */
     struct conversation *first;
     uint32_t open_in, open_out; /* conversations with a stream */
     uint32_t last_id;
@@ -32,33 +48,28 @@ struct streams {
     const struct hearsay_address *teller; /* whose list is being merged, while we merge one that we asked for */
 };
 
-struct hearsay_node;
+/* The caller has set the pointers at the top of the struct. */
+void streams_start(struct streams *s, struct turn *turn);
+void streams_deinit(struct streams *s, const struct hearsay_allocator *memory);
 
-void streams_deinit(struct streams *s, struct hearsay_pool *pool, const struct hearsay_allocator *memory);
-
-uint32_t streams_accept(struct hearsay_node *node, struct turn *turn, const struct hearsay_address *from);
-void streams_on_connected(struct hearsay_node *node, struct turn *turn, uint32_t id);
-void streams_on_bytes(struct hearsay_node *node, struct turn *turn, uint32_t id, struct hearsay_bytes bytes);
-void streams_on_closed(struct hearsay_node *node, struct turn *turn, uint32_t id, enum hearsay_close how);
-void streams_on_timer(struct hearsay_node *node, struct turn *turn, uint32_t id);
+uint32_t streams_accept(struct streams *s, struct turn *turn, const struct hearsay_address *from);
+void streams_on_connected(struct streams *s, struct turn *turn, uint32_t id);
+void streams_on_bytes(struct streams *s, struct turn *turn, uint32_t id, struct hearsay_bytes bytes);
+void streams_on_closed(struct streams *s, struct turn *turn, uint32_t id, enum hearsay_close how);
+void streams_on_timer(struct streams *s, struct turn *turn, uint32_t id);
+void streams_on_round(struct streams *s, struct turn *turn);
 
 /* The periodic exchange with a random member. */
-void streams_push_pull(struct hearsay_node *node, struct turn *turn);
+void streams_push_pull(struct streams *s, struct turn *turn);
 /* The next one comes after once to twice this, unless it comes earlier anyway. */
-void streams_push_pull_soon(struct hearsay_node *node, struct turn *turn, uint64_t after_us);
-/* Somebody joined. When many do, lists are exchanged soon. */
-void streams_on_joined(struct hearsay_node *node, struct turn *turn);
+void streams_push_pull_soon(struct streams *s, struct turn *turn, uint64_t after_us);
+/* Lists are exchanged soon when many members join, or a name is about to change hands. */
+void streams_on_change(struct streams *s, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause);
 /* The probe's last resort: a ping over a stream, until the instant `until`. */
-void streams_ping(struct hearsay_node *node, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until);
+void streams_ping(struct streams *s, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until);
 /* Healing found that this name answers: look whether it is kin, then exchange twice. */
-void streams_heal(struct hearsay_node *node, struct turn *turn, const struct identity *target);
+void streams_heal(struct streams *s, struct turn *turn, const struct identity *target);
 /* Somebody else has our name, at this address: is it there? */
-void streams_on_rival(struct hearsay_node *node, struct turn *turn, const struct hearsay_address *rival);
-/* A stream for messages of the store; replication.c hears of it. Its id, 0 = not now. */
-uint32_t streams_open_store(struct hearsay_node *node, struct turn *turn, const struct identity *target);
-void streams_send_frame(struct hearsay_node *node, struct turn *turn, uint32_t id, struct hearsay_bytes message);
-void streams_close_store(struct hearsay_node *node, struct turn *turn, uint32_t id);
-hearsay_err streams_join(struct hearsay_node *node, struct turn *turn, const struct hearsay_target *targets, size_t count, bool replay,
-                         uint32_t *ticket);
+void streams_on_rival(struct streams *s, struct turn *turn, const struct hearsay_address *rival);
 
 #endif

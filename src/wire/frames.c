@@ -29,6 +29,7 @@ void frames_inherit(struct frames *f, struct stream_reader *from)
     struct buffer empty = f->raw;
     f->raw = from->raw;
     from->raw = empty;
+    stream_reader_deinit(from);
 }
 
 bool frames_feed(struct frames *f, struct hearsay_bytes bytes)
@@ -78,7 +79,7 @@ static enum stream_status next_sealed(struct frames *f, struct hearsay_bytes in,
     }
     f->taken += SEALED_HEAD + size;
     *message = buffer_bytes(&f->opened);
-    return message->size > 0 && message->data[0] == MESSAGE_STORE ? STREAM_WHOLE : bad(f, ENVELOPE_UNKNOWN_TYPE);
+    return message->size > 0 && frames_carry(message->data[0]) ? STREAM_WHOLE : bad(f, ENVELOPE_UNKNOWN_TYPE);
 }
 
 static enum stream_status next_plain(struct frames *f, struct hearsay_bytes in, struct hearsay_bytes *message)
@@ -133,6 +134,11 @@ enum stream_status frames_next(struct frames *f, struct hearsay_bytes *message)
 void frames_return(struct frames *f)
 {
     f->is_lent = false;
+    buffer_deinit(&f->opened);
+    if (f->taken == f->raw.size) { /* an idle stream holds no memory */
+        buffer_deinit(&f->raw);
+        f->taken = 0;
+    }
 }
 
 /* ---- sending ------------------------------------------------------------------------------------------------------ */

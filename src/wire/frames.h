@@ -9,10 +9,18 @@
 #ifndef HEARSAY_WIRE_FRAMES_H
 #define HEARSAY_WIRE_FRAMES_H
 
+#include "wire/message.h"
 #include "wire/stream.h"
 #include "wire/store_message.h"
 
 #define FRAMES_MAX (STORE_MESSAGE_MAX + 64)
+#define FRAMES_TYPE_LAST 76
+
+/* Do messages of this type travel in frames? */
+static inline bool frames_carry(uint8_t type)
+{
+    return type >= MESSAGE_STORE && type <= FRAMES_TYPE_LAST;
+}
 
 struct frames {
     const struct envelope *envelope;

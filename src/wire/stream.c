@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/cursor.h"
-#include "wire/message.h"
+#include "wire/frames.h"
 
 enum { ENCRYPT_HEAD = 5, BLOCK_LEAST = 29 };
 
@@ -218,7 +218,7 @@ static enum stream_status unwrap(struct stream_reader *s)
     } else if (e->key_count > 0 && e->verify_incoming) {
         return bad(s, ENVELOPE_PLAINTEXT);
     }
-    if (body.data[0] == MESSAGE_STORE) {
+    if (frames_carry(body.data[0])) {
         return STREAM_FRAMES;
     }
     enum stream_status status = STREAM_WHOLE;

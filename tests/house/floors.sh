@@ -13,8 +13,8 @@ src/spread     spread wire base hearsay
 src/membership membership spread wire base hearsay
 src/serf       serf membership spread wire base hearsay
 src/store      store membership spread wire base hearsay
-src/replication replication node/node.h streams store membership spread wire base hearsay
-src/streams    streams node/node.h replication serf store membership spread wire base hearsay
+src/replication replication store membership spread wire base hearsay
+src/streams    streams serf membership spread wire base hearsay
 src/abi        abi base hearsay
 src/services   abi wire base hearsay
 src/inspect    inspect abi wire base hearsay

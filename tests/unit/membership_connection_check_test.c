@@ -21,24 +21,20 @@ enum { MEMBERS = 8, GRACE_MS = 1000 };
 
 struct world {
     struct parts parts;
+    struct links links;
     struct connection_checks checks;
     uint32_t victim;            /* slot */
     uint32_t streams;           /* connections so far; the newest has this number */
     struct hearsay_cause cause; /* of the last death */
 };
 
-static uint32_t connect_stream(void *context, struct turn *turn, uint32_t slot, bool holds)
+static uint32_t connect_stream(void *context, struct turn *turn, uint8_t kind, const struct identity *target)
 {
     struct world *w = context;
     (void)turn;
-    assert_int_equal(slot, w->victim);
-    assert_false(holds);
+    assert_string_equal(target->name, "m1");
+    assert_int_equal(kind, LINK_CHECK);
     return ++w->streams;
-}
-
-static void hang_up(void *context, struct turn *turn, uint32_t stream)
-{
-    (void)context, (void)turn, (void)stream;
 }
 
 static bool is_never_held(void *context, uint32_t slot)
@@ -75,8 +71,9 @@ static int setup(void **state)
     m->on_change = on_change;
     m->context = w;
     w->victim = members_find(m, bytes_of_string("m1"));
-    w->checks =
-        (struct connection_checks){.membership = &w->parts.membership, .links = {w, connect_stream, hang_up}, .is_held = is_never_held};
+    w->links = (struct links){.context = w, .open = connect_stream};
+    w->parts.turn.links = &w->links;
+    w->checks = (struct connection_checks){.membership = &w->parts.membership, .is_held = is_never_held};
     connection_check_note(&w->checks, &w->parts.turn, w->victim, CHECK_TRIED | CHECK_REACHED);
     *state = w;
     return 0;

@@ -2,14 +2,14 @@
  *
  * See leave.h.
  */
-#include "node/leave.h"
+#include "serf/leave.h"
 
-#include "node/node.h"
+#include "spread/outbox.h"
+#include "spread/rumors.h"
 
-static void enter(struct hearsay_node *node, struct turn *turn, enum leave_stage stage)
+static void enter(struct leave *l, struct turn *turn, enum leave_stage stage)
 {
-    struct leave *l = &node->leave;
-    struct membership *b = &node->membership;
+    struct membership *b = l->membership;
     struct hearsay_bytes self = pool_name(members_at(&b->members, b->members.self)->identity);
     l->stage = stage;
     l->timer.kind = TIMER_LEAVE;
@@ -17,8 +17,8 @@ static void enter(struct hearsay_node *node, struct turn *turn, enum leave_stage
     switch (stage) {
     case LEAVE_TELLING_INTENT:
         members_at(&b->members, b->members.self)->status = MEMBERS_STATUS_LEAVING;
-        members_at(&b->members, b->members.self)->status_ltime = node->serf.presence.clock.time;
-        presence_tell_intent(&node->serf.presence, turn, true, self, false, RUMOR_NOTICE_INTENT);
+        members_at(&b->members, b->members.self)->status_ltime = l->presence->clock.time;
+        presence_tell_intent(l->presence, turn, true, self, false, RUMOR_NOTICE_INTENT);
         timers_set(turn->timers, &l->timer, turn->now + turn_ms(turn->options->broadcast_timeout_ms));
         break;
     case LEAVE_SPREADING_INTENT: {
@@ -57,9 +57,9 @@ static bool has_strangers(const struct members *m)
 }
 
 /* Differs: Serf says goodbye as soon as the intent has left; our goodbye travels faster than others relay the intent, so it waits for them. */
-static enum leave_stage after(const struct hearsay_node *node, enum leave_stage stage)
+static enum leave_stage after(const struct leave *l, enum leave_stage stage)
 {
-    const struct members *m = &node->membership.members;
+    const struct members *m = &l->membership->members;
     bool is_alone = members_count_others(m, true) == 0;
     if (stage == LEAVE_TELLING_INTENT && (is_alone || !has_strangers(m))) {
         return LEAVE_TELLING_GOODBYE;
@@ -67,31 +67,31 @@ static enum leave_stage after(const struct hearsay_node *node, enum leave_stage 
     return stage == LEAVE_TELLING_GOODBYE && is_alone ? LEAVE_DONE : (enum leave_stage)(stage + 1);
 }
 
-void leave_start(struct hearsay_node *node, struct turn *turn)
+void leave_start(struct leave *l, struct turn *turn)
 {
     bool has_intents = turn->options->personality == HEARSAY_SERF;
-    node->membership.members.is_leaving = true;
-    enter(node, turn, has_intents ? LEAVE_TELLING_INTENT : LEAVE_TELLING_GOODBYE);
-    leave_advance(node, turn);
+    l->membership->members.is_leaving = true;
+    enter(l, turn, has_intents ? LEAVE_TELLING_INTENT : LEAVE_TELLING_GOODBYE);
+    leave_advance(l, turn);
 }
 
-void leave_advance(struct hearsay_node *node, struct turn *turn)
+void leave_advance(struct leave *l, struct turn *turn)
 {
     for (;;) {
-        enum leave_stage stage = node->leave.stage;
-        uint8_t told = node->rumors.told;
-        bool is_alone = members_count_others(&node->membership.members, true) == 0;
+        enum leave_stage stage = l->stage;
+        uint8_t told = turn->rumors->told;
+        bool is_alone = members_count_others(&l->membership->members, true) == 0;
         bool goes_on = (stage == LEAVE_TELLING_INTENT && (is_alone || (told & RUMOR_NOTICE_INTENT))) ||
                        (stage == LEAVE_TELLING_GOODBYE && (is_alone || (told & RUMOR_NOTICE_DEAD)));
         if (!goes_on) {
             return;
         }
-        enter(node, turn, after(node, stage));
+        enter(l, turn, after(l, stage));
     }
 }
 
-void leave_on_timer(struct hearsay_node *node, struct turn *turn)
+void leave_on_timer(struct leave *l, struct turn *turn)
 {
-    enter(node, turn, after(node, node->leave.stage));
-    leave_advance(node, turn);
+    enter(l, turn, after(l, l->stage));
+    leave_advance(l, turn);
 }
