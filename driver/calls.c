@@ -7,10 +7,10 @@
 
 void hearsay_uv_join(struct hearsay_uv *uv, const char *const *peers, size_t count, bool replay, hearsay_uv_joined done, void *user)
 {
-    if (!uv->door.is_stopping) {
+    if (!uv->door.is_stopping && (peers != NULL || count == 0)) {
         joins_begin(&uv->joins, peers, count, replay, JOINS_WISH, done, user);
     } else if (done != NULL) {
-        done(uv, 0, "cannot join: the node was stopped", user);
+        done(uv, 0, uv->door.is_stopping ? "cannot join: the node was stopped" : "cannot join: peers is NULL", user);
     }
 }
 

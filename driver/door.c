@@ -48,7 +48,7 @@ void door_release(struct door *door)
 hearsay_err door_apply(struct door *door, const struct input *input, uint32_t *answer)
 {
     uint64_t now = door->now(door->owner);
-    if (door->tape != NULL) {
+    if (door->tape != NULL && !input_has_null(input)) {
         tape_input(door->tape, now, input);
     }
     return input_apply(door->node, now, input, answer);

@@ -48,6 +48,17 @@ const struct input_field *input_fields(uint8_t kind)
     return is_input ? fields_of[kind] : NULL;
 }
 
+bool input_has_null(const struct input *in)
+{
+    for (const struct input_field *field = fields_of[in->kind]; field->type != TAPE_END; field++) {
+        const struct hearsay_bytes *sized = (const void *)((const char *)in + field->at);
+        if ((field->type == TAPE_BYTES || field->type >= TAPE_TEXTS) && sized->data == NULL && sized->size > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 hearsay_err input_apply(struct hearsay_node *node, uint64_t now, const struct input *in, uint32_t *answer)
 {
 #define INPUT_EFFECT(name, number, effect, ...)                                                                                            \

@@ -120,6 +120,8 @@ extern const struct input_list list_types[];
 
 /* End with TAPE_END; NULL = there is no such input. */
 const struct input_field *input_fields(uint8_t kind);
+/* True if bytes or a list of the input are NULL although their size is above 0. The node refuses such an input, and no tape has it. */
+bool input_has_null(const struct input *in);
 /* Those of struct hearsay_options that are no numbers of HEARSAY_NUMBERS. */
 extern const struct input_field option_fields[];
 

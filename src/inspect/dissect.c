@@ -236,7 +236,7 @@ void hearsay_inside_inspect_datagram(struct hearsay_inspection *s, const void *d
     struct packet packet;
     const uint8_t *p = data;
     *facts = (struct hearsay_datagram_facts){.fault = "empty"};
-    if (size == 0) {
+    if (size == 0 || data == NULL) {
         return;
     }
     if (p[0] == MESSAGE_LABEL && size > 2 && size >= 2u + p[1]) {

@@ -216,7 +216,7 @@ enum hearsay_inspect_status hearsay_inspect_feed(struct hearsay_inspection *s, c
     if (s->status != HEARSAY_INSPECT_MORE) {
         return s->status;
     }
-    if (size == 0) {
+    if (size == 0 || data == NULL) {
         s->status = HEARSAY_INSPECT_BAD;
         return s->status;
     }
@@ -301,7 +301,7 @@ bool hearsay_inspect_is_ack(struct hearsay_inspection *s, const void *data, size
 {
     struct packet packet;
     struct message m;
-    if (packet_open(&s->envelope, bytes_of(data, size), s->scratch, &packet) != ENVELOPE_OK) {
+    if (data == NULL || packet_open(&s->envelope, bytes_of(data, size), s->scratch, &packet) != ENVELOPE_OK) {
         return false;
     }
     for (unsigned i = 0; i < packet.count; i++) {

@@ -37,6 +37,10 @@ void hearsay_stream_connected(struct hearsay_node *node, uint64_t now, uint32_t 
 
 void hearsay_receive_stream(struct hearsay_node *node, uint64_t now, uint32_t stream, const void *data, size_t size)
 {
+    if (data == NULL && size > 0) {
+        node->counters.drop_malformed++;
+        return;
+    }
     streams_on_bytes(&node->streams, node_begin(node, now), stream, bytes_of(data, size));
     node_end(node);
 }
@@ -201,7 +205,10 @@ hearsay_err hearsay_send_event(struct hearsay_node *node, uint64_t now, const ch
     }
     hearsay_err err = events_send(&node->serf.events, node_begin(node, now), bytes_of_string(name), bytes, coalesce);
     node_end(node);
-    return err != HEARSAY_ERR_TOO_LARGE ? err : turn_too_large(&node->turn, "the encoded event", "event_bytes_max", node->options.event_bytes_max, "bytes");
+    if (err == HEARSAY_ERR_TOO_LARGE) {
+        return turn_too_large(&node->turn, "the encoded event", "event_bytes_max", node->options.event_bytes_max, "bytes");
+    }
+    return err;
 }
 
 hearsay_err hearsay_broadcast(struct hearsay_node *node, uint64_t now, const void *data, size_t size)

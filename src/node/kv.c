@@ -49,6 +49,9 @@ void hearsay_persisted(struct hearsay_node *node, uint64_t now, uint64_t batch, 
 static hearsay_err write(struct hearsay_node *node, uint64_t now, struct hearsay_entry *entry, uint64_t ttl_ms, uint32_t copies,
                          uint32_t *ticket)
 {
+    if (bytes_are_missing(entry->key) || bytes_are_missing(entry->value)) {
+        return HEARSAY_ERR_NULL;
+    }
     if (node->replica == NULL) {
         return HEARSAY_ERR_STORE_OFF;
     }
@@ -87,7 +90,7 @@ static bool is_shown(const struct hearsay_node *node, const struct entry *entry)
 
 bool hearsay_get(const struct hearsay_node *node, struct hearsay_bytes key, struct hearsay_entry *entry)
 {
-    if (node->replica == NULL) {
+    if (node->replica == NULL || bytes_are_missing(key)) {
         return false;
     }
     const struct store *s = &node->replica->store;
@@ -107,7 +110,7 @@ static bool begins_with(struct hearsay_bytes key, struct hearsay_bytes prefix)
 bool hearsay_next_entry(const struct hearsay_node *node, struct hearsay_bytes prefix, struct hearsay_bytes *after,
                         struct hearsay_entry *entry)
 {
-    if (node->replica == NULL) {
+    if (node->replica == NULL || bytes_are_missing(prefix) || bytes_are_missing(*after)) {
         return false;
     }
     bool is_start = after->size == 0;
@@ -128,7 +131,7 @@ bool hearsay_next_entry(const struct hearsay_node *node, struct hearsay_bytes pr
 enum hearsay_change hearsay_next_change(const struct hearsay_node *node, struct hearsay_bytes prefix, uint64_t *number,
                                         struct hearsay_entry *entry)
 {
-    if (node->replica == NULL) {
+    if (node->replica == NULL || bytes_are_missing(prefix)) {
         return HEARSAY_CHANGE_NONE;
     }
     const struct store *s = &node->replica->store;

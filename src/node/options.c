@@ -155,6 +155,10 @@ static hearsay_err check_keys(const struct hearsay_options *o, const char **what
 
 static hearsay_err check_meta(const struct hearsay_options *o, const char **what)
 {
+    if (bytes_are_missing(o->meta)) {
+        *what = "meta";
+        return HEARSAY_ERR_NULL;
+    }
     uint8_t bytes[HEARSAY_META_MAX];
     struct writer w = writer_of(bytes, sizeof bytes);
     *what = o->personality == HEARSAY_SERF ? "tags" : "meta";

@@ -33,8 +33,23 @@ hearsay_err hearsay_keyring_kept(struct hearsay_node *node, uint64_t now, uint64
     return err;
 }
 
+static hearsay_err ask(struct hearsay_node *node, uint64_t now, enum query_kind kind, const struct hearsay_question *question, uint32_t *ticket)
+{
+    uint32_t unwanted;
+    struct turn *turn = node_begin(node, now);
+    hearsay_err err = query_routes_ask(&node->serf, &node->membership, turn, kind, question, ticket == NULL ? &unwanted : ticket);
+    node_end(node);
+    if (err == HEARSAY_ERR_TOO_LARGE) {
+        return turn_too_large(turn, "the encoded query", "query_bytes_max", node->options.query_bytes_max, "bytes");
+    }
+    return err;
+}
+
 hearsay_err hearsay_inside_query(struct hearsay_node *node, uint64_t now, const struct hearsay_question *question, uint32_t *ticket)
 {
+    if (bytes_are_missing(question->payload)) {
+        return HEARSAY_ERR_NULL;
+    }
     struct hearsay_bytes name = bytes_of_string(question->name);
     if (node->options.personality != HEARSAY_SERF) {
         return HEARSAY_ERR_PERSONALITY;
@@ -45,13 +60,14 @@ hearsay_err hearsay_inside_query(struct hearsay_node *node, uint64_t now, const 
     if (query_routes_is_internal(name) && (!msgpack_is(name, SERF_INNER_PREFIX "ping") || question->payload.size > 0)) {
         return HEARSAY_ERR_RESERVED;
     }
-    hearsay_err err = query_routes_ask(&node->serf, &node->membership, node_begin(node, now), QUERY_USER, question, ticket);
-    node_end(node);
-    return err;
+    return ask(node, now, QUERY_USER, question, ticket);
 }
 
 hearsay_err hearsay_respond(struct hearsay_node *node, uint64_t now, uint64_t query, const void *payload, size_t size)
 {
+    if (payload == NULL && size > 0) {
+        return HEARSAY_ERR_NULL;
+    }
     struct queries *q = &node->serf.queries;
     struct hearsay_bytes bytes = size == 0 ? bytes_of(NULL, 0) : bytes_of(payload, size);
     hearsay_err err = queries_respond(q, &node->membership, node_begin(node, now), query, bytes);
@@ -79,9 +95,8 @@ hearsay_err hearsay_query_keys(struct hearsay_node *node, uint64_t now, enum hea
     }
     serf_inner_put_key_request(&w, wish == HEARSAY_KEYS_LIST ? bytes_of("", 0) : bytes_of(key->bytes, key->size));
     struct hearsay_question question = {.name = names[wish], .payload = writer_bytes(&w), .relay_factor = relay_factor};
-    hearsay_err err = query_routes_ask(&node->serf, &node->membership, node_begin(node, now), QUERY_KEYS, &question, ticket);
+    hearsay_err err = ask(node, now, QUERY_KEYS, &question, ticket);
     memory_wipe(bytes, sizeof bytes);
-    node_end(node);
     return err;
 }
 

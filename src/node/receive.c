@@ -247,6 +247,10 @@ static bool is_known_type(uint8_t type)
 
 void hearsay_receive_packet(struct hearsay_node *node, uint64_t now, const struct hearsay_address *from, const void *data, size_t size)
 {
+    if (data == NULL && size > 0) {
+        node->counters.drop_malformed++;
+        return;
+    }
     struct arrival a = {.node = node, .turn = node_begin(node, now), .from = from};
     struct packet packet;
     node->counters.packets_in++;

@@ -12,10 +12,13 @@ hearsay_err hearsay_store_tune(struct hearsay_node *node, uint64_t now, enum hea
     if (node->replication.exchange == NULL) {
         return HEARSAY_ERR_STORE_OFF;
     }
-    if (hearsay_options_set(&wanted, "store_mode", (uint64_t)mode) != HEARSAY_OK ||
-        hearsay_options_set(&wanted, "store_fanout", fanout) != HEARSAY_OK ||
-        hearsay_options_set(&wanted, "store_interval_ms", interval_ms) != HEARSAY_OK) {
-        return HEARSAY_ERR_OPTION;
+    const char *const names[] = {"store_mode", "store_fanout", "store_interval_ms"};
+    const uint64_t values[] = {mode, fanout, interval_ms};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (hearsay_options_set(&wanted, names[i], values[i]) != HEARSAY_OK) {
+            hearsay_options_set_error(names[i], values[i], node->turn.refusal, sizeof node->turn.refusal);
+            return node->turn.refused = HEARSAY_ERR_OPTION;
+        }
     }
     struct turn *turn = node_begin(node, now);
     node->options = wanted;
@@ -27,6 +30,9 @@ hearsay_err hearsay_store_tune(struct hearsay_node *node, uint64_t now, enum hea
 
 hearsay_err hearsay_send_large_event(struct hearsay_node *node, uint64_t now, const char *name, const void *payload, size_t size)
 {
+    if (payload == NULL && size > 0) {
+        return HEARSAY_ERR_NULL;
+    }
     if (!node->options.announce_abilities) {
         return HEARSAY_ERR_UNANNOUNCED;
     }

@@ -236,7 +236,7 @@ hearsay_err large_events_send(struct items *s, struct turn *turn, struct hearsay
         return HEARSAY_ERR_NAME;
     }
     if (payload.size > LARGE_EVENTS_MAX_BYTES) {
-        return HEARSAY_ERR_TOO_LARGE;
+        return turn_too_large(turn, "the payload", "a large event", LARGE_EVENTS_MAX_BYTES, "bytes");
     }
     uint32_t size = (uint32_t)(HEAD_BYTES + name.size + payload.size);
     uint8_t *data = reserve(&s->large_events, turn) ? memory_resize(turn->memory, NULL, size) : NULL;

@@ -315,7 +315,7 @@ hearsay_err queries_respond(struct queries *q, const struct membership *b, struc
     struct serf_query query = {.ltime = kept->ltime, .id = kept->id, .address = kept->address, .relay_factor = kept->relay_factor,
                                .source_node = bytes_of(kept->name, kept->name_size)};
     if (!queries_answer(q, b, turn, &query, 0, payload)) {
-        return HEARSAY_ERR_TOO_LARGE;
+        return turn_too_large(turn, "the encoded answer", "response_bytes_max", turn->options->response_bytes_max, "bytes");
     }
     kept->is_sent = true;
     return HEARSAY_OK;

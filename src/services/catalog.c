@@ -114,6 +114,9 @@ static void roll_add(struct roll *roll, void *thing)
 
 static void *roll_find(const struct roll *roll, struct hearsay_bytes name)
 {
+    if (bytes_are_missing(name)) {
+        return NULL;
+    }
     uint32_t number = table_find(&roll->names, name);
     return number == TABLE_NONE ? NULL : roll->at[number];
 }

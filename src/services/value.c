@@ -53,6 +53,9 @@ static bool is_tag(struct hearsay_bytes b)
 
 const char *hearsay_inside_service_problem(const struct hearsay_service_definition *d)
 {
+    if ((d->tags == NULL && d->tag_count > 0) || (d->meta == NULL && d->meta_count > 0) || bytes_are_missing(d->output)) {
+        return "the tags, meta or output of the service are NULL although their size is above 0";
+    }
     if (!is_label(bytes_of_string(d->name))) {
         return "the name of a service must be a DNS label: 1 to 63 of a-z, 0-9 and '-', which stands neither first nor last";
     }
@@ -160,6 +163,9 @@ static void read_field(struct reader *r, struct hearsay_bytes key, struct hearsa
 
 bool hearsay_inside_service_decode(struct hearsay_bytes value, struct hearsay_service *service)
 {
+    if (bytes_are_missing(value)) {
+        return false;
+    }
     struct reader r = reader_of(value);
     *service = (struct hearsay_service){.rtt = -1};
     if (value.size > HEARSAY_SERVICE_VALUE_MAX) {
@@ -224,7 +230,7 @@ bool hearsay_service_has_tag(const struct hearsay_service *service, struct hears
 {
     struct reader r = reader_of(service->tags);
     for (uint32_t left = service->tags.size == 0 ? 0 : msgpack_get_array(&r); left > 0 && !r.is_bad; left--) {
-        if (is_same_word(msgpack_get_raw(&r), tag)) {
+        if (tag.data != NULL && is_same_word(msgpack_get_raw(&r), tag)) {
             return true;
         }
     }

@@ -336,12 +336,16 @@ static bool has_room(const struct replica *s, const struct turn *turn, const str
            st->bytes + s->batches.bytes - before + entry->key.size + entry->value.size <= most;
 }
 
-static hearsay_err check_size(const struct turn *turn, const struct hearsay_entry *entry)
+static hearsay_err check_size(struct turn *turn, const struct hearsay_entry *entry)
 {
+    if (bytes_are_missing(entry->key) || bytes_are_missing(entry->value)) {
+        return HEARSAY_ERR_NULL;
+    }
     if (entry->key.size == 0 || entry->key.size > HEARSAY_KEY_MAX) {
         return HEARSAY_ERR_ENTRY_KEY;
     }
-    return entry->value.size > turn->options->store_value_max ? HEARSAY_ERR_TOO_LARGE : HEARSAY_OK;
+    uint32_t most = turn->options->store_value_max;
+    return entry->value.size > most ? turn_too_large(turn, "the value", "store_value_max", most, "bytes") : HEARSAY_OK;
 }
 
 uint32_t replica_next_ticket(struct replica *s)

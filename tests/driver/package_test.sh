@@ -40,9 +40,9 @@ ${CC:-cc} ${SANITIZE:-} -std=c11 -pedantic-errors -Wall -Werror -I "$include" "$
     "$folder/core" >/dev/null || complain "the core does not link alone"
 ldd "$folder/core" | grep -q -e libuv -e libnettle && complain "the core alone needs more than the C library"
 if command -v "${CXX:-c++}" >/dev/null 2>&1; then
-    for header in hearsay hearsay_uv inspect; do
-        echo "#include <hearsay/$header.h>" | ${CXX:-c++} -fsyntax-only -Wall -Werror -I "$include" -x c++ - ||
-            complain "$header.h is not C++"
+    for header in "$include"/hearsay/*.h; do
+        echo "#include <hearsay/${header##*/}>" | ${CXX:-c++} -fsyntax-only -Wall -Werror -I "$include" -x c++ - ||
+            complain "$header is not C++"
     done
 fi
 exit $status

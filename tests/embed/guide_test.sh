@@ -20,6 +20,8 @@ done
 {
     echo '#include <hearsay/hearsay_uv.h>'
     echo '#include <string.h>'
+    echo 'void apply(struct hearsay_entry *), forget_all(void), carry_out(struct hearsay_output *), set_timer(uint64_t);'
+    echo 'uint64_t now_us(void); pthread_mutex_t lock;'
     echo 'int run(uv_loop_t *loop, void (*on_event)(struct hearsay_uv *, const struct hearsay_event *, void *), const char *const *peers, size_t peer_count, const void *secret);'
     echo 'int run(uv_loop_t *loop, void (*on_event)(struct hearsay_uv *, const struct hearsay_event *, void *), const char *const *peers, size_t peer_count, const void *secret) {'
     awk '/^```c$/ { on = 1; next } /^```/ { on = 0 } on' "$guide"

@@ -1,6 +1,6 @@
 # The library as programs of others meet it: what its calls promise, and how it is built into other projects.
 
-foreach name : ['tags']
+foreach name : ['errors', 'tags']
   exe = executable('embed_' + name + '_test', name + '_test.c', dependencies : [hearsay_dep, dependency('cmocka')], c_args : '-D_GNU_SOURCE',
     override_options : ['c_std=gnu17'])
   test('embed ' + name, exe, suite : 'embed', timeout : 120)
