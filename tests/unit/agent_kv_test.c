@@ -10,6 +10,7 @@
 
 #include "agent/rpc/kv.h"
 #include "base/cursor.h"
+#include "rpc/fields.h"
 #include "tests/agent/small_world.h"
 #include "wire/msgpack.h"
 
@@ -59,11 +60,7 @@ static struct writer request;
 static void begin(const char *command, uint64_t seq, uint32_t fields)
 {
     request = writer_of(room, sizeof room);
-    msgpack_put_map(&request, 2);
-    msgpack_put_text(&request, "Command");
-    msgpack_put_text(&request, command);
-    msgpack_put_text(&request, "Seq");
-    msgpack_put_uint(&request, seq);
+    fields_write(&request, FIELDS(field_str("Command", command), field_uint("Seq", seq)));
     msgpack_put_map(&request, fields);
 }
 

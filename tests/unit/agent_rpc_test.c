@@ -11,6 +11,7 @@
 
 #include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
+#include "rpc/fields.h"
 #include "tests/agent/small_world.h"
 #include "base/cursor.h"
 #include "base/rng.h"
@@ -61,11 +62,7 @@ static uint8_t request_room[70000];
 static struct writer *begin(const char *command, uint64_t seq)
 {
     request = writer_of(request_room, sizeof request_room);
-    msgpack_put_map(&request, 2);
-    msgpack_put_text(&request, "Command");
-    msgpack_put_text(&request, command);
-    msgpack_put_text(&request, "Seq");
-    msgpack_put_uint(&request, seq);
+    fields_write(&request, FIELDS(field_str("Command", command), field_uint("Seq", seq)));
     return &request;
 }
 
@@ -84,9 +81,7 @@ static void put_pair(const char *key, const char *value)
 static void shake_hands(void)
 {
     begin("handshake", 0);
-    msgpack_put_map(&request, 1);
-    msgpack_put_text(&request, "Version");
-    msgpack_put_int(&request, 1);
+    fields_write(&request, FIELDS(field_int("Version", 1)));
     send_request();
 }
 
@@ -143,19 +138,14 @@ static void bytes_may_come_one_by_one(void **state)
     uint8_t all[400];
     size_t size = 0;
     begin("handshake", 1);
-    msgpack_put_map(&request, 1);
-    msgpack_put_text(&request, "Version");
-    msgpack_put_int(&request, 1);
+    fields_write(&request, FIELDS(field_int("Version", 1)));
     memcpy(all, request.data, request.size);
     size += request.size;
     begin("members", 2);
     memcpy(all + size, request.data, request.size);
     size += request.size;
     begin("force-leave", 3);
-    msgpack_put_map(&request, 2);
-    put_pair("Node", "nobody");
-    msgpack_put_text(&request, "Prune");
-    msgpack_put_bool(&request, false);
+    fields_write(&request, FIELDS(field_str("Node", "nobody"), field_bool("Prune", false)));
     memcpy(all + size, request.data, request.size);
     size += request.size;
     for (size_t i = 0; i < size; i++) {
@@ -191,9 +181,7 @@ static void a_handshake_has_version_one_and_comes_once(void **state)
 {
     (void)state;
     begin("handshake", 1);
-    msgpack_put_map(&request, 1);
-    msgpack_put_text(&request, "Version");
-    msgpack_put_int(&request, 2);
+    fields_write(&request, FIELDS(field_int("Version", 2)));
     send_request();
     expect_only(1, "Unsupported IPC version");
     ready();
@@ -219,8 +207,7 @@ static void a_token_is_asked_for(void **state)
     session.is_trusted = false;
     ready();
     begin("event", 2);
-    msgpack_put_map(&request, 1);
-    put_pair("Name", "x");
+    fields_write(&request, FIELDS(field_str("Name", "x")));
     send_request();
     struct reader twice = answers(); /* the body was read as a header, which repeats the request, as in Serf */
     expect_header(&twice, 2, "Authentication required");
@@ -230,14 +217,12 @@ static void a_token_is_asked_for(void **state)
     for (int i = 0; i < 3; i++) {
         static const char *const wrong[] = {"s3cre", "s3cret!", ""};
         begin("auth", 3);
-        msgpack_put_map(&request, 1);
-        put_pair("AuthKey", wrong[i]);
+        fields_write(&request, FIELDS(field_str("AuthKey", wrong[i])));
         send_request();
         expect_only(3, "Invalid authentication token");
     }
     begin("auth", 4);
-    msgpack_put_map(&request, 1);
-    put_pair("AuthKey", "s3cret");
+    fields_write(&request, FIELDS(field_str("AuthKey", "s3cret")));
     send_request();
     expect_only(4, "");
     begin("members", 5);
@@ -286,8 +271,7 @@ static void bad_and_costly_patterns_close_without_an_answer(void **state)
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         ready();
         begin("members-filtered", 9);
-        msgpack_put_map(&request, 1);
-        put_pair("Name", bad[i]);
+        fields_write(&request, FIELDS(field_str("Name", bad[i])));
         send_request();
         assert_true(session.is_closing);
         assert_int_equal(session.output.size, 0);
@@ -301,28 +285,22 @@ static void user_events_are_sent_and_streamed(void **state)
     (void)state;
     ready();
     begin("stream", 2);
-    msgpack_put_map(&request, 1);
-    put_pair("Type", "user:deploy,member-join");
+    fields_write(&request, FIELDS(field_str("Type", "user:deploy,member-join")));
     send_request();
     expect_only(2, "");
     begin("stream", 2);
-    msgpack_put_map(&request, 1);
-    put_pair("Type", "*");
+    fields_write(&request, FIELDS(field_str("Type", "*")));
     send_request();
     expect_only(2, "Stream with given sequence exists");
     begin("stream", 3);
-    msgpack_put_map(&request, 1);
-    put_pair("Type", "bogus");
+    fields_write(&request, FIELDS(field_str("Type", "bogus")));
     send_request();
     expect_only(3, "Invalid event filter");
     for (int i = 0; i < 2; i++) {
         begin("event", 4);
-        msgpack_put_map(&request, 3);
-        put_pair("Name", i == 0 ? "other" : "deploy");
-        msgpack_put_text(&request, "Payload");
-        msgpack_put_bin(&request, (struct hearsay_bytes){(const uint8_t *)"v1", 2});
-        msgpack_put_text(&request, "Coalesce");
-        msgpack_put_bool(&request, true);
+        fields_write(&request, FIELDS(field_str("Name", i == 0 ? "other" : "deploy"),
+                                      field_bin("Payload", (struct hearsay_bytes){(const uint8_t *)"v1", 2}),
+                                      field_bool("Coalesce", true)));
         send_request();
     }
     struct reader r = answers();
@@ -337,9 +315,7 @@ static void user_events_are_sent_and_streamed(void **state)
     assert_int_equal(reader_left(&r), 0);
     text_clear(&session.output);
     begin("stop", 5);
-    msgpack_put_map(&request, 1);
-    msgpack_put_text(&request, "Stop");
-    msgpack_put_uint(&request, 2);
+    fields_write(&request, FIELDS(field_uint("Stop", 2)));
     send_request();
     expect_only(5, "");
     assert_null(session.subscriptions);
@@ -352,10 +328,8 @@ static void large_user_events_are_refused_in_serfs_words(void **state)
     memset(payload, 'x', sizeof payload);
     ready();
     begin("event", 4);
-    msgpack_put_map(&request, 2);
-    put_pair("Name", "deploy");
-    msgpack_put_text(&request, "Payload");
-    msgpack_put_bin(&request, (struct hearsay_bytes){(const uint8_t *)payload, sizeof payload});
+    fields_write(&request, FIELDS(field_str("Name", "deploy"),
+                                  field_bin("Payload", (struct hearsay_bytes){(const uint8_t *)payload, sizeof payload})));
     send_request();
     expect_only(4, "user event exceeds configured limit of 512 bytes before encoding");
 }
@@ -366,8 +340,7 @@ static void members_of_one_turn_are_told_together(void **state)
     (void)state;
     ready();
     begin("stream", 2);
-    msgpack_put_map(&request, 1);
-    put_pair("Type", "");
+    fields_write(&request, FIELDS(field_str("Type", "")));
     send_request();
     expect_only(2, "");
     event.member.name = "a";
@@ -399,8 +372,7 @@ static void tags_are_deleted_then_set_and_kept(void **state)
     begin("tags", 2);
     msgpack_put_map(&request, 2);
     msgpack_put_text(&request, "Tags");
-    msgpack_put_map(&request, 1);
-    put_pair("build", "77");
+    fields_write(&request, FIELDS(field_str("build", "77")));
     msgpack_put_text(&request, "DeleteTags");
     msgpack_put_array(&request, 2);
     msgpack_put_text(&request, "role");
@@ -482,13 +454,11 @@ static void log_lines_are_monitored(void **state)
     log_put(LOG_INFO, "agent: before");
     ready();
     begin("monitor", 2);
-    msgpack_put_map(&request, 1);
-    put_pair("LogLevel", "nope");
+    fields_write(&request, FIELDS(field_str("LogLevel", "nope")));
     send_request();
     expect_only(2, "Unknown log level: NOPE");
     begin("monitor", 3);
-    msgpack_put_map(&request, 1);
-    put_pair("LogLevel", "warn");
+    fields_write(&request, FIELDS(field_str("LogLevel", "warn")));
     send_request();
     expect_only(3, "");
     log_put(LOG_INFO, "agent: not told");
@@ -504,8 +474,7 @@ static void log_lines_are_monitored(void **state)
     assert_int_equal(reader_left(&r), 0);
     text_clear(&session.output);
     begin("monitor", 4);
-    msgpack_put_map(&request, 1);
-    put_pair("LogLevel", "debug");
+    fields_write(&request, FIELDS(field_str("LogLevel", "debug")));
     send_request();
     expect_only(4, "Monitor already exists");
     log_stop();
@@ -518,8 +487,7 @@ static void put_question(const char *name, const char *payload)
     msgpack_put_array(&request, 1);
     msgpack_put_text(&request, "n1");
     msgpack_put_text(&request, "FilterTags");
-    msgpack_put_map(&request, 1);
-    put_pair("role", "^w.b$");
+    fields_write(&request, FIELDS(field_str("role", "^w.b$")));
     msgpack_put_text(&request, "RequestAck");
     msgpack_put_bool(&request, true);
     msgpack_put_text(&request, "RelayFactor");
@@ -545,11 +513,7 @@ static void pass(unsigned ms)
 static void respond(uint64_t id, const char *payload)
 {
     begin("respond", 9);
-    msgpack_put_map(&request, 2);
-    msgpack_put_text(&request, "ID");
-    msgpack_put_uint(&request, id);
-    msgpack_put_text(&request, "Payload");
-    msgpack_put_bin(&request, bytes_of_string(payload));
+    fields_write(&request, FIELDS(field_uint("ID", id), field_bin("Payload", bytes_of_string(payload))));
     send_request();
 }
 
@@ -571,8 +535,7 @@ static void a_query_is_asked_shown_answered_and_over(void **state)
     (void)state;
     ready();
     begin("stream", 4);
-    msgpack_put_map(&request, 1);
-    put_pair("Type", "user,query:ask");
+    fields_write(&request, FIELDS(field_str("Type", "user,query:ask")));
     send_request();
     expect_only(4, "");
     begin("query", 5);
@@ -642,8 +605,7 @@ static void keys_without_a_keyring_are_refused_in_serfs_words(void **state)
     assert_int_equal(msgpack_get_uint(&count, 9), 1);
     text_clear(&session.output);
     begin("install-key", 4);
-    msgpack_put_map(&request, 1);
-    put_pair("Key", "AAECAwQFBgcICQoLDA0ODw==");
+    fields_write(&request, FIELDS(field_str("Key", "AAECAwQFBgcICQoLDA0ODw==")));
     send_request();
     r = answers();
     expect_header(&r, 4, "1/1 nodes reported failure");
@@ -653,8 +615,7 @@ static void keys_without_a_keyring_are_refused_in_serfs_words(void **state)
     static const char *const wrong[] = {"AAEC", "no base64!"};
     for (int i = 0; i < 2; i++) {
         begin("use-key", 5);
-        msgpack_put_map(&request, 1);
-        put_pair("Key", wrong[i]);
+        fields_write(&request, FIELDS(field_str("Key", wrong[i])));
         send_request();
         assert_non_null(memmem(session.output.data, session.output.size, i == 0 ? "key size must be" : "illegal base64", 14));
         text_clear(&session.output);
@@ -669,8 +630,7 @@ static void coordinates_are_told_and_unknown_ones_are_not(void **state)
     ready();
     for (int i = 0; i < 2; i++) {
         begin("get-coordinate", 8);
-        msgpack_put_map(&request, 1);
-        put_pair("Node", i == 0 ? "n1" : "zzz");
+        fields_write(&request, FIELDS(field_str("Node", i == 0 ? "n1" : "zzz")));
         send_request();
         struct reader r = answers();
         expect_header(&r, 8, "");
@@ -702,16 +662,12 @@ static void why_tells_what_the_recorder_knows(void **state)
     (void)state;
     ready();
     begin("tags", 1);
-    msgpack_put_map(&request, 1);
-    msgpack_put_text(&request, "Tags");
-    msgpack_put_map(&request, 1);
-    put_pair("a", "b");
+    fields_write(&request, FIELDS(field_map("Tags", FIELDS(field_str("a", "b")))));
     send_request();
     text_clear(&session.output);
     for (int i = 0; i < 2; i++) {
         begin("why", 2);
-        msgpack_put_map(&request, 1);
-        put_pair("Node", i == 0 ? "" : "nobody");
+        fields_write(&request, FIELDS(field_str("Node", i == 0 ? "" : "nobody")));
         send_request();
         struct reader r = answers();
         expect_header(&r, 2, "");
@@ -799,25 +755,20 @@ static void damaged_requests_do_no_harm(void **state)
         shake_hands();
         if (round % 3 == 0) {
             begin("members-filtered", 2);
-            msgpack_put_map(&request, 3);
-            put_pair("Name", "n.*");
-            put_pair("Status", "");
-            msgpack_put_text(&request, "Tags");
-            msgpack_put_map(&request, 1);
-            put_pair("role", "web");
+            fields_write(&request, FIELDS(field_str("Name", "n.*"),
+                                          field_str("Status", ""),
+                                          field_map("Tags", FIELDS(field_str("role", "web")))));
         } else if (round % 3 == 1) {
             begin("tags", 2);
             msgpack_put_map(&request, 2);
             msgpack_put_text(&request, "Tags");
-            msgpack_put_map(&request, 1);
-            put_pair("role", "web");
+            fields_write(&request, FIELDS(field_str("role", "web")));
             msgpack_put_text(&request, "DeleteTags");
             msgpack_put_array(&request, 1);
             msgpack_put_text(&request, "x");
         } else {
             begin("stream", 2);
-            msgpack_put_map(&request, 1);
-            put_pair("Type", "user:deploy,*");
+            fields_write(&request, FIELDS(field_str("Type", "user:deploy,*")));
         }
         memcpy(copy, request.data, request.size);
         copy[rng_below(&rng, request.size)] = (uint8_t)rng_next(&rng);

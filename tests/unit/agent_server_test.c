@@ -15,6 +15,7 @@
 #include "base/rng.h"
 #include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
+#include "rpc/fields.h"
 #include "tests/agent/small_world.h"
 #include "wire/msgpack.h"
 
@@ -117,11 +118,7 @@ static size_t count_over(const int *fds, size_t count)
 static struct hearsay_bytes request(const char *command, const char *key, const char *value, uint8_t room[256])
 {
     struct writer w = writer_of(room, 256);
-    msgpack_put_map(&w, 2);
-    msgpack_put_text(&w, "Command");
-    msgpack_put_text(&w, command);
-    msgpack_put_text(&w, "Seq");
-    msgpack_put_uint(&w, 1);
+    fields_write(&w, FIELDS(field_str("Command", command), field_uint("Seq", 1)));
     if (key != NULL) {
         msgpack_put_map(&w, 1);
         msgpack_put_text(&w, key);

@@ -41,19 +41,22 @@ static int teardown(void **state)
 
 static void receive(struct hearsay_node *node, const struct hearsay_address *from, const struct message *m, unsigned times)
 {
-    uint8_t one[512], all[8192];
-    struct writer w = writer_of(one, sizeof one), c = writer_of(all, sizeof all);
+    uint8_t one[512];
+    struct hearsay_bytes parts[PACKET_PARTS_MAX];
+    struct buffer buffers[3]; /* the packet, and two for scratch */
+    struct writer w = writer_of(one, sizeof one);
     message_encode(&w, m);
-    writer_u8(&c, MESSAGE_COMPOUND);
-    writer_u8(&c, (uint8_t)times);
     for (unsigned i = 0; i < times; i++) {
-        writer_u16(&c, (uint16_t)w.size);
+        parts[i] = writer_bytes(&w);
     }
-    for (unsigned i = 0; i < times; i++) {
-        writer_put(&c, one, w.size);
+    for (unsigned i = 0; i < 3; i++) {
+        buffer_init(&buffers[i], &memory_system);
     }
-    assert_false(c.is_full);
-    hearsay_receive_packet(node, 1000000, from, all, c.size);
+    assert_true(packet_seal(&(struct envelope){.memory = &memory_system}, parts, times, false, buffers + 1, buffers));
+    hearsay_receive_packet(node, 1000000, from, buffers[0].data, buffers[0].size);
+    for (unsigned i = 0; i < 3; i++) {
+        buffer_deinit(&buffers[i]);
+    }
 }
 
 /* Datagrams that leave for this place; all others are counted in *elsewhere. */
@@ -346,7 +349,7 @@ static void refuse_plaintext(uint8_t key_size, uint32_t version, const char *lab
     }
     struct writer w = writer_of(bytes, sizeof bytes);
     if (label != NULL) {
-        writer_u8(&w, 244);
+        writer_u8(&w, MESSAGE_LABEL);
         writer_u8(&w, (uint8_t)strlen(label));
         writer_put(&w, label, strlen(label));
     }

@@ -236,10 +236,11 @@ static uint32_t call_in(struct alone *alone)
 static void what_a_stream_promises_is_not_reserved(void **state)
 {
     struct alone *alone = *state;
-    static const uint8_t header[] = {6, 0x83, 0xa5, 'N', 'o', 'd', 'e', 's', 0xce, 0, 0x10, 0, 0, 0xac, 'U', 's', 'e', 'r', 'S', 't', 'a', 't',
-                                     'e', 'L', 'e', 'n', 0xce, 1, 0x40, 0, 0, 0xa4, 'J', 'o', 'i', 'n', 0xc3};
+    uint8_t header[64];
+    struct writer w = writer_of(header, sizeof header);
+    message_encode_push_pull_header(&w, &(struct message_push_pull_header){.is_join = true, .nodes = 1 << 20, .user_state_size = 20 << 20});
     for (unsigned i = 0; i < 64; i++) {
-        hearsay_receive_stream(alone->node, 1000000, call_in(alone), header, sizeof header);
+        hearsay_receive_stream(alone->node, 1000000, call_in(alone), header, w.size);
     }
     assert_in_range(alone->counting.bytes_most, 0, alone->at_rest + (size_t)64 * 2048);
 }
@@ -276,32 +277,14 @@ static void send_versions(struct alone *alone, unsigned count, bool by_stream)
     char name[8] = {'v', (char)('0' + count), by_stream ? 's' : 'p', '\0'};
     struct hearsay_address from = place(7);
     struct writer w = writer_of(bytes, sizeof bytes);
+    struct message_alive alive = {.incarnation = 1, .node = bytes_of_string(name), .address = from,
+                                  .versions = bytes_of((const uint8_t[]){1, 5, 2, 2, 5, 5, 9}, count)};
     if (by_stream) {
         message_encode_push_pull_header(&w, &(struct message_push_pull_header){.nodes = 1});
-    } else {
-        writer_u8(&w, MESSAGE_ALIVE);
-    }
-    msgpack_put_map(&w, by_stream ? 7 : 6);
-    msgpack_put_text(&w, by_stream ? "Name" : "Node");
-    msgpack_put_text(&w, name);
-    msgpack_put_text(&w, "Addr");
-    msgpack_put_raw(&w, bytes_of(from.bytes, 4));
-    msgpack_put_text(&w, "Port");
-    msgpack_put_uint(&w, 7946);
-    msgpack_put_text(&w, "Meta");
-    msgpack_put_raw(&w, bytes_of(NULL, 0));
-    msgpack_put_text(&w, "Incarnation");
-    msgpack_put_uint(&w, 1);
-    if (by_stream) {
-        msgpack_put_text(&w, "State");
-        msgpack_put_uint(&w, 0);
-    }
-    msgpack_put_text(&w, "Vsn");
-    msgpack_put_raw(&w, bytes_of((const uint8_t[]){1, 5, 2, 2, 5, 5, 9}, count));
-    assert_false(w.is_full);
-    if (by_stream) {
+        message_encode_push_pull_entry(&w, &alive, MESSAGE_STATE_ALIVE);
         hearsay_receive_stream(alone->node, 1000000, call_in(alone), bytes, w.size);
     } else {
+        message_encode(&w, &(struct message){.type = MESSAGE_ALIVE, .alive = alive});
         hearsay_receive_packet(alone->node, 1000000, &from, bytes, w.size);
     }
 }
