@@ -36,6 +36,7 @@ static const char **find_text(struct hearsay_settings *s, const char *name)
     } texts[] = {
         {"name", &s->options.node.name},      {"bind", &s->options.bind}, {"advertise", &s->options.advertise},
         {"interface", &s->options.interface}, {"tape", &s->options.tape}, {"label", &s->options.node.label},
+        {"items_dir", &s->options.items_dir},
     };
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         if (strcmp(texts[i].name, name) == 0) {
@@ -47,7 +48,7 @@ static const char **find_text(struct hearsay_settings *s, const char *name)
 
 void hearsay_settings_destroy(struct hearsay_settings *s)
 {
-    static const char *const texts[] = {"name", "bind", "advertise", "interface", "tape", "label"};
+    static const char *const texts[] = {"name", "bind", "advertise", "interface", "tape", "label", "items_dir"};
     if (s == NULL) {
         return;
     }
@@ -245,6 +246,7 @@ static const struct place others[] = {
     OTHER(member.name, TEXT),   OTHER(member.meta, BYTES), OTHER(member.address, ADDRESS),
     OTHER(cause.accuser, TEXT), OTHER(name, TEXT),         OTHER(payload, BYTES),
     OTHER(text, TEXT),          OTHER(from, TEXT),         OTHER(other_address, ADDRESS),
+    OTHER(item, TEXT),          OTHER(path, TEXT),
 };
 
 static const struct place *find(const struct place *places, size_t count, const char *name)

@@ -45,6 +45,9 @@ struct hearsay_uv_options {
      * loop's thread, also inside calls such as hearsay_uv_flush, so it must not take a lock that you hold around them. Without a storage,
      * every durable write fails. */
     void (*on_persist)(struct hearsay_uv *uv, const struct hearsay_persist *persist, void *user);
+    const char *items_dir; /* NULL, or the folder in which this node keeps items: see items_uv.h */
+    /* Returns true if an item of this name must wait for hearsay_uv_judge_item. NULL = node.judge_events decides for all names. */
+    bool (*judges_item)(struct hearsay_uv *uv, const char *name, void *user);
 };
 
 /* Fills in the LAN profile and no callbacks. */

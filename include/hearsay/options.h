@@ -78,7 +78,7 @@ extern "C" {
     X(store_interval_ms, 1000, 10, 3600000, "ms", "time between rounds of store gossip") \
     X(store_cassandra, 0, 0, 1, "switch", "rounds sometimes also contact an unreachable member and a seed, as Cassandra's do") \
     X(store_eager_per_second, 2000, 1, 1000000, "packets", "eager copies of fresh entries; above this rate, rounds only") \
-    X(judge_events, 0, 0, 1, "switch", "pass a large event on only if hearsay_judge_event accepts it") \
+    X(judge_events, 0, 0, 1, "switch", "pass a large event or an item on only after the application has accepted it") \
     X(copies_timeout_ms, 10000, 100, 3600000, "ms", "how long a write waits for the copies it asked for") \
     X(repair_bytes_per_second, 1073741824, 1024, 4000000000, "bytes", "largest traffic of repair") \
     X(repair_cpu_permille, 500, 1, 1000, "per mille", "largest share of a processor that repair uses") \
@@ -96,7 +96,10 @@ extern "C" {
     X(restart_grace_ms, 1000, 0, 3600000, "ms", "a process that is back within this is not reported as failed") \
     X(final_probe, 1, 0, 1, "switch", "ping a suspect once more before it is declared dead, also when another member says so") \
     X(isolation_percent, 30, 0, 100, "percent", "if fewer of the members asked answer, the node is isolated and blames nobody for silence; 0 = off") \
-    X(isolation_hold_ms, 2000, 0, 600000, "ms", "a node that nobody answers waits this long per member before it declares them dead")
+    X(isolation_hold_ms, 2000, 0, 600000, "ms", "a node that nobody answers waits this long per member before it declares them dead") \
+    X(items, 0, 0, 1, "switch", "the host keeps items; the driver and the agent set this from items_dir") \
+    X(items_max_mib, 4096, 1, 1048576, "MiB", "size of all items in items_dir; the oldest make room") \
+    X(items_max_age_s, 604800, 0, 2000000000, "s", "items are removed this long after they were sent; 0 = never")
 
 struct hearsay_pool;
 

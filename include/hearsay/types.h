@@ -72,6 +72,9 @@ typedef enum hearsay_err {
     HEARSAY_ERR_UNANNOUNCED = 22, /* `announce_abilities` is 0, so other nodes cannot learn this node's features */
     HEARSAY_ERR_TAG = 23,         /* a tag has no key or no value */
     HEARSAY_ERR_NULL = 24,        /* a pointer is NULL although its size or count is above 0 */
+    HEARSAY_ERR_ITEMS_OFF = 25,   /* this node has no items_dir, or not the option `items` */
+    HEARSAY_ERR_UNKNOWN_ITEM = 26,
+    HEARSAY_ERR_ITEM_NAME = 27,   /* see hearsay_item_name_is_valid */
     HEARSAY_ERR_COUNT
 } hearsay_err;
 
@@ -118,6 +121,7 @@ struct hearsay_member {
 #define HEARSAY_WIRE_VERSION 1u
 #define HEARSAY_CAN_STORE 0x100u /* holds the shared store and takes its messages */
 #define HEARSAY_CAN_FETCH 0x400u /* hears of large events and fetches them */
+#define HEARSAY_CAN_ITEMS 0x100000u /* keeps items, and fetches them in pieces */
 #define HEARSAY_ASKS_CLOCK 0x200u /* in a ping: asks for the receiver's wall clock in the ack */
 
 /* Why this node changed a member's status. */
@@ -201,6 +205,12 @@ enum hearsay_event_type {
     HEARSAY_ISOLATED = 26,    /* almost nobody answers this node, so it declares nobody dead for now: members (asked), answers */
     HEARSAY_ISOLATION_OVER = 27, /* enough others answer again: members, answers */
     HEARSAY_REFUSED = 28,       /* what came from other_address was refused: text says why. At most once a minute for each host */
+    HEARSAY_ITEM = 29,          /* items_uv.h describes these three */
+    HEARSAY_ITEM_CHECK = 30,
+    HEARSAY_ITEM_FAILED = 31,
+    HEARSAY_PIECE_WRITE = 32,   /* only hosts of the core get these three: see items.h */
+    HEARSAY_PIECE_READ = 33,
+    HEARSAY_PIECES_WHOLE = 34,
     HEARSAY_EVENT_END          /* one more than the newest type that this header knows */
 };
 
@@ -230,6 +240,7 @@ struct hearsay_event {
     uint64_t change;              /* ENTRY_CHANGED: the newest change; LARGE_EVENT: the id for hearsay_judge_event */
     uint32_t copies;              /* PUT_DONE: nodes that have it durably, as far as is known here */
     uint64_t hlc, origin;         /* PUT_DONE: the version that was written, see struct hearsay_entry_version */
+    const char *item, *path;      /* ITEM, ITEM_CHECK, ITEM_FAILED: the id and the file. Only the driver sets them */
 };
 
 /* A node gets all its memory here. resize works like realloc; with size 0 it frees and returns NULL. */
@@ -348,7 +359,11 @@ struct hearsay_tag {
     X(isolations, "times that almost nobody answered this node") \
     X(deaths_averted, "suspects that answered the final probe") \
     X(drop_leap, "claims about an incarnation too far beyond the known one") \
-    X(lists_equal, "exchanges with members that were not needed, since both sides had the same digest")
+    X(lists_equal, "exchanges with members that were not needed, since both sides had the same digest") \
+    X(item_bytes_in, "bytes received in messages about items") \
+    X(item_bytes_out, "bytes sent in messages about items") \
+    X(items_rejected, "items and large events that this node judged invalid") \
+    X(drop_piece_bad, "pieces of items that had the wrong hash or size, or were not requested")
 
 struct hearsay_counters {
 #define HEARSAY_COUNTER_FIELD(field, sentence) uint64_t field;

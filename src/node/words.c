@@ -33,6 +33,9 @@ const char *hearsay_err_text(hearsay_err err)
         [HEARSAY_ERR_CLOCK_ASTRAY] = "this node's clock is too far from the others': set it right",
         [HEARSAY_ERR_UNANNOUNCED] = "this needs the option announce_abilities",
         [HEARSAY_ERR_TAG] = "a tag needs a key and a value",
+        [HEARSAY_ERR_ITEMS_OFF] = "this node keeps no items: give it a folder with items_dir",
+        [HEARSAY_ERR_UNKNOWN_ITEM] = "this node knows no such item",
+        [HEARSAY_ERR_ITEM_NAME] = "an item's name must have 1 to 255 bytes, no slash, no control character and no dot at its start",
         [HEARSAY_ERR_NULL] = "a pointer is NULL although its size is above 0",
     };
     return WORD(words, err);
@@ -70,6 +73,12 @@ const char *hearsay_event_text(enum hearsay_event_type type)
         [HEARSAY_ISOLATED] = "isolated",
         [HEARSAY_ISOLATION_OVER] = "isolation-over",
         [HEARSAY_REFUSED] = "refused",
+        [HEARSAY_ITEM] = "item",
+        [HEARSAY_ITEM_CHECK] = "item-check",
+        [HEARSAY_ITEM_FAILED] = "item-failed",
+        [HEARSAY_PIECE_WRITE] = "piece-write",
+        [HEARSAY_PIECE_READ] = "piece-read",
+        [HEARSAY_PIECES_WHOLE] = "pieces-whole",
     };
     return WORD(words, type);
 }

@@ -53,6 +53,9 @@ class EventType(_Number):
     ISOLATED = 26
     ISOLATION_OVER = 27
     REFUSED = 28
+    ITEM = 29
+    ITEM_CHECK = 30
+    ITEM_FAILED = 31
 
 
 class Status(_Number):
@@ -107,6 +110,8 @@ class Event:
     query: int = 0
     is_ok: bool = False
     copies: int = 0
+    item: Optional[str] = None
+    path: Optional[str] = None
 
 
 def _number(event: int, field: bytes) -> int:
@@ -144,4 +149,6 @@ def read_event(event: int) -> Event:
         query=_number(event, b"query"),
         is_ok=bool(_number(event, b"is_ok")),
         copies=_number(event, b"copies"),
+        item=_text(event, b"item"),
+        path=_text(event, b"path"),
     )
