@@ -54,6 +54,7 @@ struct agent {
     struct config *config; /* in use */
     enum agent_state state;
     bool has_left;
+    bool is_seeking; /* it was told to join, has met nobody yet, and is not the first of its cluster */
     int exit_code;
     struct listener *listeners;
     struct task *tasks; /* the earliest first */
@@ -79,6 +80,8 @@ struct agent {
     uint64_t accepted, commands;        /* connections and requests so far */
     struct query *queries;              /* of ours, under way (peers/query.h) */
     struct spreads *spreads;            /* NULL until somebody asks */
+    struct documents *documents;
+    struct survey *survey; /* NULL until somebody asks */
     struct vitals *vitals;              /* the same */
     struct hearsay_services *catalog;   /* of the services of all nodes */
     const struct dns *dns;              /* for figures; NULL = none */
@@ -89,7 +92,7 @@ struct agent {
 static inline uint64_t agent_ago_ms(const struct agent *agent, uint64_t at_us)
 {
     uint64_t now = hearsay_uv_now(agent->uv);
-    return now > at_us ? (now - at_us) / 1000 : 0;
+    return (int64_t)(now - at_us) > 0 ? (now - at_us) / 1000 : 0; /* at_us may lie before the zero of the clock */
 }
 
 void agent_open(struct agent *agent, uv_loop_t *loop);

@@ -8,7 +8,16 @@
 
 #include "agent/config/config.h"
 #include "agent/log/log.h"
+#include "agent/log/problems.h"
 #include "driver/seek.h"
+
+#define ALONE_ATTEMPTS 3 /* a second apart, since a name server may learn of the others a little later */
+#define JOIN_PATIENCE_MS 5000
+
+static const struct hearsay_problem_kind alone = {
+    "alone", HEARSAY_WARNING, false, "This is normal for the first or only agent. Otherwise check the addresses to join."};
+static const struct hearsay_problem_kind not_joined = {
+    "not-joined", HEARSAY_CRITICAL, true, "Check the addresses to join, the firewall, the key and the label."};
 
 static const char *const *peers_of(const struct words *words)
 {
@@ -27,6 +36,47 @@ static bool has_company(const struct agent *agent)
     return false;
 }
 
+static void stop_seeking(struct agent *agent)
+{
+    agent->is_seeking = false;
+    problem_end(&not_joined, "");
+    agent_changed(agent);
+}
+
+static void become_first(struct agent *agent)
+{
+    stop_seeking(agent);
+    problem_begin(&alone, "", "This agent is alone: it found nobody but itself at the addresses to join.");
+}
+
+/* Names of pods that do not exist yet cannot be resolved. A host that refuses runs no agent, but may have entries of the store on its disk. A
+ * host that is silent or has another key may well be in a cluster. */
+static bool found_only_self(const struct agent *agent, const char *error)
+{
+    struct hearsay_store_stats store;
+    hearsay_get_store_stats(agent->node, &store);
+    return seek_found_self(agent->uv) &&
+           (error == NULL || strstr(error, "cannot resolve") != NULL || (!store.is_on && strstr(error, "connection refused") != NULL));
+}
+
+static void report_not_joined(void *part)
+{
+    struct joining *joining = part;
+    if (joining->agent->is_seeking) {
+        problem_begin(&not_joined, "", "This agent has not joined, with no other member found yet: %s.",
+                      joining->failure[0] == '\0' ? "nobody has answered" : joining->failure);
+        agent_later(joining->agent, JOIN_PATIENCE_MS, report_not_joined, joining);
+    }
+}
+
+static void on_member(void *agent, const struct hearsay_event *event)
+{
+    if (!event->member.is_self) {
+        stop_seeking(agent);
+        problem_end(&alone, "");
+    }
+}
+
 static void on_start_joined(struct hearsay_uv *uv, size_t contacted, const char *error, void *user)
 {
     struct agent *agent = user;
@@ -41,7 +91,10 @@ static void on_start_joined(struct hearsay_uv *uv, size_t contacted, const char 
     }
     const char *reason = error == NULL ? "every address is this agent's own" : error;
     if (has_company(agent) || seek_found_self(uv)) { /* somebody must be the first */
-        log_put(LOG_WARN, "agent: nobody else to join yet: %s", reason);
+        log_put(error == NULL ? LOG_INFO : LOG_WARN, "agent: nobody else to join yet: %s", reason);
+        if (agent->is_seeking && agent->config->retry_join.count == 0 && found_only_self(agent, error)) {
+            become_first(agent);
+        }
         return;
     }
     fprintf(stderr, "agent: failed to join: %s (use --retry-join to keep trying)\n", reason);
@@ -73,8 +126,19 @@ static void on_retry_joined(struct hearsay_uv *uv, size_t contacted, const char 
         log_put(is_news ? LOG_WARN : LOG_DEBUG, "agent: nobody new to join%s%s", error == NULL ? "" : ": ", error == NULL ? "" : error);
         return;
     }
-    joining->attempts++;
     const char *reason = error == NULL ? "every address is this agent's own" : error;
+    if (found_only_self(agent, error)) {
+        log_put(joining->times_alone == 0 ? LOG_INFO : LOG_DEBUG, "agent: nobody else to join yet: %s", reason);
+        if (++joining->times_alone < ALONE_ATTEMPTS) {
+            agent_later(agent, 1000, retry_join, joining);
+        } else {
+            become_first(agent);
+        }
+        return;
+    }
+    joining->times_alone = 0;
+    joining->attempts++;
+    snprintf(joining->failure, sizeof joining->failure, "%s", reason);
     if (!seek_found_self(uv) && agent->config->retry_max > 0 && !joining->has_met && joining->attempts > agent->config->retry_max) {
         log_put(LOG_ERR, "agent: maximum retry join attempts made, exiting: %s", reason);
         fprintf(stderr, "agent: failed to join after %lld attempts: %s\n", (long long)joining->attempts, reason);
@@ -92,7 +156,7 @@ static void retry_join(void *part)
     if (agent->state != AGENT_IS_RUNNING) {
         return;
     }
-    log_put(has_company(agent) ? LOG_DEBUG : LOG_INFO, "agent: Joining cluster...(replay: %s)", agent->config->is_replaying ? "true" : "false");
+    log_put(has_company(agent) || joining->times_alone > 0 ? LOG_DEBUG : LOG_INFO, "agent: Joining cluster...(replay: %s)", agent->config->is_replaying ? "true" : "false");
     seek_company(agent->uv, peers_of(peers), peers->count, agent->config->is_replaying != 0, on_retry_joined, joining);
 }
 
@@ -157,7 +221,10 @@ void joining_start(struct joining *joining, struct agent *agent, struct words *f
 {
     *joining = (struct joining){.agent = agent};
     agent_listen(agent, EVENT(HEARSAY_CONFLICT_RESOLVED), on_conflict, agent);
+    agent_listen(agent, EVENT(HEARSAY_MEMBER_JOIN), on_member, agent);
+    agent_later(agent, JOIN_PATIENCE_MS, report_not_joined, joining);
     const struct words *start = &agent->config->start_join;
+    agent->is_seeking = start->count + agent->config->retry_join.count > 0 || agent->config->discover != NULL;
     if (start->count > 0) {
         log_banner("==> Joining cluster...(replay: %s)", agent->config->is_replaying ? "true" : "false");
         seek_company(agent->uv, peers_of(start), start->count, agent->config->is_replaying != 0, on_start_joined, agent);

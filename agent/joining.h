@@ -9,9 +9,11 @@
 
 struct joining {
     struct agent *agent;
-    int64_t attempts;  /* of retry_join */
-    char refusal[256]; /* the last seed's address that another cluster has, as it was logged */
-    bool has_met;      /* retry_join has worked at least once */
+    int64_t attempts;     /* of retry_join */
+    char refusal[256];    /* the last seed's address that another cluster has, as it was logged */
+    char failure[256];    /* of the last attempt */
+    unsigned times_alone; /* attempts in a row that found only this agent */
+    bool has_met;         /* retry_join has worked at least once */
 };
 
 /* former: "name/addr:port" of the members before the restart. The list is freed. */

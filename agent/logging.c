@@ -6,6 +6,7 @@
 
 #include "agent/config/config.h"
 #include "agent/log/log.h"
+#include "agent/log/problems.h"
 #include "driver/address.h"
 
 #include <unistd.h>
@@ -16,16 +17,17 @@
 static void say_member(const struct hearsay_event *event, const char *word)
 {
     char ip[46];
+    enum log_level level = problem_exists("member-unstable", event->member.name) ? LOG_DEBUG : LOG_INFO;
     address_host_text(&event->member.address, ip);
     const struct hearsay_cause *cause = &event->cause;
     if (event->type == HEARSAY_MEMBER_JOIN || cause->reason == HEARSAY_BECAUSE_UNKNOWN) {
-        log_put(LOG_INFO, "serf: %s: %s %s", word, event->member.name, ip);
+        log_put(level, "serf: %s: %s %s", word, event->member.name, ip);
     } else if (cause->reason == HEARSAY_BECAUSE_GONE) {
-        log_put(LOG_INFO, "serf: %s: %s %s (%s: connection refused to %u node%s after %u ms)", word, event->member.name, ip,
+        log_put(level, "serf: %s: %s %s (%s: connection refused to %u node%s after %u ms)", word, event->member.name, ip,
                 hearsay_reason_text(cause->reason), cause->probe.nacks + 1u, cause->probe.nacks == 0 ? "" : "s",
                 (unsigned)cause->probe.waited_ms);
     } else {
-        log_put(LOG_INFO, "serf: %s: %s %s (%s%s%s)", word, event->member.name, ip, hearsay_reason_text(cause->reason),
+        log_put(level, "serf: %s: %s %s (%s%s%s)", word, event->member.name, ip, hearsay_reason_text(cause->reason),
                 cause->accuser == NULL ? "" : ", says ", cause->accuser == NULL ? "" : cause->accuser);
     }
 }
@@ -49,31 +51,16 @@ static void say_event(const struct hearsay_event *event)
     case HEARSAY_QUERY:
         log_put(LOG_INFO, "agent: Received event: query: %s", event->name);
         break;
-    case HEARSAY_KEY_WORN:
-        log_put(LOG_WARN,
-                "agent: the current key has encrypted about %llu messages; replace it with `hearsay keys rotate` well before 2^32"
-                " (4294967296)",
-                (unsigned long long)event->messages);
-        break;
     case HEARSAY_CONFLICT:
         hearsay_address_text(&event->other_address, place, sizeof place);
-        log_put(LOG_ERR, "serf: Name conflict: %s is also claimed by %s: give every node its own name", event->member.name, place);
+        log_put(LOG_INFO, "agent: %s is also announced at %s; this is normal if it has moved", event->member.name, place);
         break;
     case HEARSAY_REFUSED:
         hearsay_address_text(&event->other_address, place, sizeof place);
-        log_put(LOG_WARN, "agent: refused traffic from %s: %s", place, event->text);
-        break;
-    case HEARSAY_ISOLATED:
-        log_put(LOG_WARN,
-                "agent: isolated: %u of %u other members answer, so this node declares nobody dead for now: check its network and firewall",
-                event->answers, event->members);
+        log_put(LOG_INFO, "agent: refused traffic from %s: %s", place, event->text);
         break;
     case HEARSAY_ISOLATION_OVER:
         log_put(LOG_INFO, "agent: no longer isolated: %u of %u other members answer", event->answers, event->members);
-        break;
-    case HEARSAY_FOREIGN_CLUSTER:
-        hearsay_address_text(&event->other_address, place, sizeof place);
-        log_put(LOG_WARN, "hearsay: %s is a member of another cluster now, at %s; it is ignored", event->member.name, place);
         break;
     default:
         break;

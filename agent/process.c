@@ -25,6 +25,9 @@
 #include "agent/rpc/server.h"
 #include "agent/services/registry.h"
 #include "agent/storage/store.h"
+#include "agent/log/problems.h"
+#include "agent/support.h"
+#include "agent/views/health.h"
 #include "agent/web/web.h"
 #include "rpc/recall.h"
 
@@ -175,8 +178,7 @@ static void on_stopping(void *part)
     notify_send("STOPPING=1");
     log_put(LOG_INFO, "agent: requesting shutdown");
     if (!p->agent.has_left) {
-        log_put(LOG_WARN, "serf: Shutdown without a Leave");
-        log_put(LOG_INFO, "agent: others will show this agent as failed; to say goodbye, use `hearsay leave` or set leave_on_terminate");
+        log_put(LOG_INFO, "agent: this agent stays a member, and the others expect it back; `hearsay leave` removes one for good");
     }
     close_parts(p);
 }
@@ -279,6 +281,8 @@ static void init_agent(struct process *p, const struct hearsay_options *node)
     agent_serve(agent, RECALL_QUERY, recall_answer);
     agent_serve(agent, VITALS_QUERY, vitals_answer);
     requests_open(agent);
+    health_open(agent);
+    support_offer(agent);
 }
 
 /* The node and RPC. Options hold keys, so they are wiped here and nowhere kept. */
@@ -314,8 +318,7 @@ static bool open_web(struct process *p, char *error, size_t size)
                                     .token = c->http_token,
                                     .certificate = c->http_tls_cert,
                                     .key = c->http_tls_key,
-                                    .metrics = c->http_metrics,
-                                    .wants_peers = c->start_join.count + c->retry_join.count > 0 || c->discover != NULL};
+                                    .metrics = c->http_metrics};
     return web_open(&p->web, &p->loop, &p->agent, &settings, error, size);
 }
 
@@ -502,6 +505,7 @@ int agent_main(int argc, char **argv)
         code = run_process(p);
         config_deinit(&p->config);
         free(p);
+        problems_free();
         syslog_close();
         log_stop();
     }

@@ -8,7 +8,13 @@
 #include "agent/config/setup.h"
 #include "agent/log/log.h"
 #include "agent/log/notify.h"
+#include "agent/log/problems.h"
 #include "agent/log/syslog.h"
+#include "agent/storage/persist_keyring.h"
+
+static const struct hearsay_problem_kind restart_needed = {"restart-needed", HEARSAY_WARNING, false, "Restart the agent."};
+static const struct hearsay_problem_kind config_invalid = {
+    "config-invalid", HEARSAY_WARNING, false, "Correct it and reload; until then the agent cannot start again."};
 
 static void apply(struct agent *agent, const struct config *fresh, const struct taglist *tags)
 {
@@ -92,7 +98,12 @@ static void say_waiting(const struct config *now, struct config *fresh)
     char error[512];
     bool has_secrets = setup_resolve(fresh, error, sizeof error);
     if (!has_secrets) {
-        log_put(LOG_WARN, "agent: the next start will fail: %s", error);
+        problem_begin(&config_invalid, "", "With this configuration the next start will fail: %s.", error);
+    } else {
+        problem_end(&config_invalid, "");
+    }
+    if (fresh->keyring_file == NULL && now->encrypt_key != NULL && now->data_dir != NULL) { /* the agent chose it at its start */
+        fresh->keyring_file = persist_keyring_path(now->data_dir);
     }
     for (size_t i = 0; i < config_field_count; i++) {
         const struct config_field *field = &config_fields[i];
@@ -105,6 +116,9 @@ static void say_waiting(const struct config *now, struct config *fresh)
     compare_numbers(now, fresh, true, &names);
     if (names.size > 0) {
         log_put(LOG_WARN, "agent: changed, but not in use before a restart: %s", names.data);
+        problem_begin(&restart_needed, "", "The agent still uses the old values of %s.", names.data);
+    } else {
+        problem_end(&restart_needed, "");
     }
     text_deinit(&names);
 }
@@ -120,6 +134,7 @@ void reload_now(struct agent *agent, const struct config *flags)
     agent_notify(agent, AGENT_HANGUP);
     if (!setup_gather(flags, &fresh, error, sizeof error) || !setup_tags(&fresh, &tags, error, sizeof error)) {
         log_put(LOG_ERR, "agent: Failed to reload: %s", error);
+        problem_begin(&config_invalid, "", "The configuration cannot be read: %s.", error);
     } else {
         apply(agent, &fresh, &tags);
         agent->reloaded = &fresh;

@@ -5,6 +5,7 @@
 #include "agent/agent.h"
 #include "agent/base/disk_queue.h"
 #include "agent/config/config.h"
+#include "driver/seek.h"
 
 #include <time.h>
 
@@ -40,8 +41,11 @@ struct errand {
 static void on_joined(struct hearsay_uv *uv, size_t contacted, const char *error, void *user)
 {
     struct errand errand = *(struct errand *)user;
-    (void)uv;
     free(user);
+    if (seek_found_self(uv)) { /* as in Serf, an agent may join itself */
+        contacted++;
+        error = NULL;
+    }
     errand.done(errand.user, contacted, error);
 }
 

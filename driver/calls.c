@@ -62,6 +62,11 @@ hearsay_err hearsay_uv_set_meta(struct hearsay_uv *uv, struct hearsay_bytes meta
     return door_call(&uv->door, &(struct input){.kind = INPUT_META, .bytes = meta}, NULL);
 }
 
+hearsay_err hearsay_uv_set_report(struct hearsay_uv *uv, struct hearsay_bytes report)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_REPORT, .bytes = report}, NULL);
+}
+
 hearsay_err hearsay_uv_remember(struct hearsay_uv *uv, const char *name, const struct hearsay_address *address)
 {
     return door_call(&uv->door, &(struct input){.kind = INPUT_REMEMBER, .text = name, .address = *address}, NULL);

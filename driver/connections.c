@@ -171,6 +171,24 @@ static void report_closed(struct door *door, uint32_t id, enum hearsay_close how
     door_receive(door, &(struct input){.kind = INPUT_CLOSED, .stream = id, .how = how});
 }
 
+static enum hearsay_close close_reason(int error)
+{
+    switch (error) {
+    case ECONNREFUSED:
+        return HEARSAY_CLOSE_REFUSED;
+    case ENETUNREACH:
+    case EHOSTUNREACH:
+    case ENETDOWN:
+    case EADDRNOTAVAIL:
+    case EACCES:
+    case EPERM:
+    case EINVAL: /* a blackhole route, or a source address on loopback */
+        return HEARSAY_CLOSE_UNREACHABLE;
+    default:
+        return HEARSAY_CLOSE_RESET;
+    }
+}
+
 /* The connection is over, or never was. */
 static void fail(struct connection *c, int error)
 {
@@ -178,7 +196,7 @@ static void fail(struct connection *c, int error)
     struct door *door = c->owner->door;
     drop(c);
     if (id != 0) {
-        report_closed(door, id, error == ECONNREFUSED ? HEARSAY_CLOSE_REFUSED : HEARSAY_CLOSE_RESET);
+        report_closed(door, id, close_reason(error));
     }
 }
 
@@ -507,7 +525,7 @@ void connections_open(struct connections *s, uint32_t id, const struct hearsay_a
     }
     struct connection *c = fd < 0 ? NULL : add(s, fd);
     if (c == NULL) {
-        report_closed(s->door, id, HEARSAY_CLOSE_RESET);
+        report_closed(s->door, id, size > 0 && errno == EAFNOSUPPORT ? HEARSAY_CLOSE_UNREACHABLE : HEARSAY_CLOSE_RESET);
         return;
     }
     learn_id(c, id);

@@ -26,6 +26,7 @@
     X(BROADCAST, 12, hearsay_broadcast(node, now, in->bytes.data, in->bytes.size), FIELD(bytes)) \
     X(TAGS, 13, hearsay_set_tags(node, now, in->tags, in->tag_count), FIELD(tags)) \
     X(META, 14, hearsay_set_meta(node, now, in->bytes), FIELD(bytes)) \
+    X(REPORT, 39, hearsay_set_report(node, now, in->bytes), FIELD(bytes)) \
     X(REMEMBER, 15, hearsay_remember(node, now, in->text, &in->address), FIELD(text), FIELD(address)) \
     X(QUERY, 18, hearsay_query(node, now, &in->question, answer), FIELD(question.name), FIELD(question.payload), \
       FIELD(question.wants_acks), FIELD(question.relay_factor), FIELD(question.timeout_us), FIELD(question.tags), FIELD(question.nodes)) \

@@ -15,6 +15,7 @@ core_sources = files(
 
   'serf/digest.c', 'serf/event_flow.c', 'serf/events.c', 'serf/filters.c', 'serf/keyring.c', 'serf/presence.c', 'serf/queries.c',
   'serf/leave.c', 'serf/query_routes.c', 'serf/user_messages.c', 'serf/user_state.c',
+  'serf/report.c',
 
   'store/batches.c', 'store/changes.c', 'store/clock_repair.c', 'store/entry.c', 'store/expiry.c', 'store/hlc.c', 'store/index.c',
   'store/merkle.c', 'store/order.c', 'store/owned.c', 'store/purge.c', 'store/purged_keys.c', 'store/replica.c', 'store/store.c',
@@ -27,6 +28,8 @@ core_sources = files(
 
   'streams/answers.c', 'streams/cluster_check.c', 'streams/conversations.c', 'streams/list_digests.c', 'streams/refusals.c',
   'streams/join.c', 'streams/link_streams.c', 'streams/stream_slots.c', 'streams/streams.c', 'streams/watch_streams.c',
+
+  'problems/problem_list.c', 'problems/problem_rules.c',
 
   'inspect/address_text.c', 'inspect/dissect.c', 'inspect/inspect.c',
 

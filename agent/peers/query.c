@@ -71,7 +71,7 @@ uint32_t poll_population(const struct agent *agent)
     struct hearsay_member m;
     uint32_t count = 0;
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
-        count += m.status == HEARSAY_ALIVE || m.status == HEARSAY_SUSPECT || m.status == HEARSAY_LEAVING;
+        count += poll_is_living(&m);
     }
     return count;
 }

@@ -40,6 +40,10 @@ struct poll {
 
 /* Asks; the poll must live until on_done. So many answers are expected, or as many as are alive (0). */
 hearsay_err poll_begin(struct agent *agent, struct poll *poll, const struct hearsay_question *question);
+static inline bool poll_is_living(const struct hearsay_member *m)
+{
+    return m->status == HEARSAY_ALIVE || m->status == HEARSAY_SUSPECT || m->status == HEARSAY_LEAVING;
+}
 /* How many members are there to answer, ourselves included. */
 uint32_t poll_population(const struct agent *agent);
 

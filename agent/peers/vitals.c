@@ -176,10 +176,11 @@ static void on_done(struct agent *agent, struct poll *poll)
     agent_changed(agent);
 }
 
-static bool is_stranger(const struct vitals *v, const struct hearsay_member *m)
+bool vitals_is_stranger(const struct agent *agent, const struct hearsay_member *m)
 {
-    bool is_there;
-    size_t place = place_of(v, m->name, &is_there);
+    const struct vitals *v = agent->vitals;
+    bool is_there = false;
+    size_t place = v == NULL ? 0 : place_of(v, m->name, &is_there);
     return is_there && v->at[place].silences >= STRANGE_SILENCES && m->abilities == 0;
 }
 
@@ -193,7 +194,7 @@ static size_t choose_names(const struct agent *agent, struct vitals *v, char *na
         if (m.status != HEARSAY_ALIVE || m.is_self) {
             continue;
         }
-        if (is_stranger(v, &m)) {
+        if (vitals_is_stranger(agent, &m)) {
             is_mixed = true;
             continue;
         }

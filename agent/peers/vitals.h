@@ -26,6 +26,8 @@ size_t vitals_answer(const struct agent *agent, struct hearsay_bytes question, u
 bool vitals_of(const struct agent *agent, const struct hearsay_member *member, struct vital *vital, uint64_t *age_ms);
 /* Somebody looks: the cluster is asked if it is time. */
 void vitals_want(struct agent *agent);
+/* It never answers, so it is most likely a Serf agent. */
+bool vitals_is_stranger(const struct agent *agent, const struct hearsay_member *member);
 bool vitals_is_asking(const struct agent *agent);
 
 /* An array: the version, then the figures in this order. Answers the size. */

@@ -30,5 +30,9 @@ bool fields_read_tags(struct reader r, struct taglist *tags, size_t most);
 
 /* Appends a map. */
 void fields_put(struct text *out, const struct field *fields);
+/* Appends the same map as a JSON object. Binary values become base64. */
+void fields_json(struct text *out, const struct field *fields);
+/* Appends one value that this agent has encoded, as JSON. */
+void fields_to_json(struct text *out, struct hearsay_bytes encoded);
 
 #endif

@@ -5,6 +5,8 @@
 #include "agent/rpc/requests.h"
 
 #include "agent/config/secret.h"
+#include "agent/peers/documents.h"
+#include "agent/peers/survey.h"
 #include "agent/peers/vitals.h"
 #include "agent/rpc/catalog.h"
 #include "agent/rpc/fields.h"
@@ -13,6 +15,7 @@
 #include "agent/rpc/pending.h"
 #include "agent/rpc/queries.h"
 #include "agent/rpc/records.h"
+#include "agent/rpc/reports.h"
 #include "agent/rpc/spreads.h"
 
 #define JOIN_PEERS 1024
@@ -173,6 +176,8 @@ void requests_deinit(struct agent *agent)
     query_deinit(agent);
     spreads_deinit(agent);
     vitals_deinit(agent);
+    survey_deinit(agent);
+    documents_deinit(agent);
 }
 
 static bool leave(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -258,6 +263,9 @@ static const struct request_kind kinds[] = {
     {"remove-key", true, keys_remove},
     {"list-keys", false, keys_list},
     {"top", false, overview_answer},
+    {"document", true, reports_document},
+    {"documents", true, reports_documents},
+    {"problems", true, reports_problems},
     {"why", true, views_why},
     {"spread", true, spreads_answer},
     {"health", false, views_health},

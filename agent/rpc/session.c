@@ -49,22 +49,6 @@ static bool may_follow(const struct session *session)
     return count < SESSION_FOLLOWERS;
 }
 
-void session_put_reply(struct text *out, uint64_t seq, const char *error)
-{
-    fields_put(out, FIELDS(field_text("Error", bytes_of(error, strnlen(error, 900))), field_uint("Seq", seq)));
-}
-
-void session_reply(struct session *session, uint64_t seq, const char *error)
-{
-    session_put_reply(&session->output, seq, error);
-}
-
-void session_answer(struct session *session, uint64_t seq, const struct field *fields)
-{
-    session_reply(session, seq, "");
-    fields_put(&session->output, fields);
-}
-
 static size_t request_limit(const struct session *session)
 {
     return session->is_shaken && session->is_trusted ? SESSION_REQUEST_BYTES : SESSION_STRANGER_BYTES;
@@ -189,21 +173,4 @@ void session_feed(struct session *session, const void *data, size_t size)
     }
     text_put(&session->input, data, size);
     session_resume(session);
-}
-
-void session_ready(struct session *session)
-{
-    session->is_busy = false;
-    if (session->wake == NULL) {
-        session_resume(session);
-    } else {
-        session->wake(session);
-    }
-}
-
-void session_wake(struct session *session)
-{
-    if (session->wake != NULL) {
-        session->wake(session);
-    }
 }

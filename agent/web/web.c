@@ -21,7 +21,6 @@
 #include <unistd.h>
 
 #define MODULE "hearsay-http.so"
-#define WAITING_MOST 192u /* streams and blocking reads: the rest of the connections stays for short requests */
 
 /* ---- who may ask ---------------------------------------------------------------------------------------------------------------- */
 
@@ -46,152 +45,7 @@ static bool is_own_origin(const struct http_request *request)
     return origin[0] == '\0' || (slashes != NULL && strcmp(slashes + 3, request->host) == 0);
 }
 
-/* ---- answers -------------------------------------------------------------------------------------------------------------------- */
-
-void web_give(struct http_answer *answer, int status, struct text *body)
-{
-    answer->status = status;
-    answer->body = body->data;
-    answer->size = body->size;
-}
-
-void web_complain(struct http_answer *answer, int status, const char *what)
-{
-    struct text body = {0};
-    text_puts(&body, "{\"error\":");
-    text_json_c(&body, what);
-    text_puts(&body, "}\n");
-    web_give(answer, status, &body);
-}
-
-static void answer_health(struct web *web, const struct http_request *request, struct http_answer *answer)
-{
-    struct hearsay_stats stats;
-    struct text body = {0};
-    (void)request;
-    hearsay_get_stats(web->agent->node, &stats);
-    text_printf(&body, "{\"status\":\"alive\",\"health_score\":%u}\n", stats.health_score);
-    web_give(answer, 200, &body);
-}
-
-/* What keeps us from being ready, or NULL. doc/store.md has the definition. */
-static const char *obstacle(const struct web *web)
-{
-    struct hearsay_stats stats;
-    struct hearsay_store_stats store;
-    hearsay_get_stats(web->agent->node, &stats);
-    hearsay_get_store_stats(web->agent->node, &store);
-    return stats.is_leaving                              ? "leaving the cluster"
-           : web->settings.wants_peers && stats.members < 2 ? "no other member found yet"
-           : stats.isolated_ms > 0                       ? "isolated: almost no other member answers: check this host's network and firewall"
-           : !store.is_on                                ? NULL
-           : store.is_disk_failing                       ? "the store cannot be written: look at the disk and the log"
-           : !store.is_synchronised                      ? "the store lacks entries that others have"
-                                                         : NULL;
-}
-
-static void answer_ready(struct web *web, const struct http_request *request, struct http_answer *answer)
-{
-    const char *why = obstacle(web);
-    struct text body = {0};
-    (void)request;
-    text_printf(&body, "{\"ready\":%s,\"why\":\"%s\"}\n", why == NULL ? "true" : "false", why == NULL ? "" : why);
-    web_give(answer, why == NULL ? 200 : 503, &body);
-}
-
-static void answer_metrics(struct web *web, const struct http_request *request, struct http_answer *answer)
-{
-    struct text body = {0};
-    web_metrics(web->agent, web->settings.metrics, request->accept, &body);
-    answer->type = "text/plain; version=0.0.4; charset=utf-8";
-    web_give(answer, 200, &body);
-}
-
-static void answer_members(struct web *web, const struct http_request *request, struct http_answer *answer)
-{
-    struct text body = {0};
-    if (request->arguments[0] != NULL && strcmp(request->arguments[0], "health=ask") == 0) {
-        vitals_want(web->agent);
-    }
-    web_members(web->agent, &body);
-    web_give(answer, 200, &body);
-}
-
-static void answer_status(struct web *web, const struct http_request *request, struct http_answer *answer)
-{
-    struct text body = {0};
-    (void)request;
-    web_status(web->agent, &body);
-    web_give(answer, 200, &body);
-}
-
-static void answer_store(struct web *web, const struct http_request *request, struct http_answer *answer)
-{
-    struct text body = {0};
-    (void)request;
-    web_store(web->agent, &body);
-    web_give(answer, 200, &body);
-}
-
-static void answer_why(struct web *web, const struct http_request *request, struct http_answer *answer)
-{
-    struct text body = {0};
-    const char *name = request->path + strlen("/v1/why/");
-    struct hearsay_member member;
-    if (!hearsay_find_member(web->agent->node, name, &member)) {
-        web_complain(answer, 404, "no member has this name");
-        return;
-    }
-    web_why(web->agent, name, &body);
-    web_give(answer, 200, &body);
-}
-
 /* ---- streams, and those who wait ------------------------------------------------------------------------------------------------ */
-
-struct web_talk *web_talk(struct web *web, const struct http_request *request, int kind, struct http_answer *answer)
-{
-    if (kind != TALK_WISH && web->waiting >= WAITING_MOST) {
-        web_complain(answer, 503, "too many requests are waiting: try again later, or ask another agent");
-        return NULL;
-    }
-    struct web_talk *talk = must(calloc(1, sizeof *talk));
-    talk->kind = kind;
-    talk->next = web->talks;
-    talk->here = &web->talks;
-    if (talk->next != NULL) {
-        talk->next->here = &talk->next;
-    }
-    web->talks = talk;
-    web->waiting += kind != TALK_WISH;
-    *request->memory = talk;
-    return talk;
-}
-
-static void forget(void *context, void *memory)
-{
-    struct web *web = context;
-    struct web_talk *talk = memory;
-    *talk->here = talk->next;
-    if (talk->next != NULL) {
-        talk->next->here = talk->here;
-    }
-    web->waiting -= talk->kind != TALK_WISH;
-    text_deinit(&talk->prefix);
-    text_deinit(&talk->after);
-    free(talk);
-}
-
-void web_follow(struct web *web, const struct http_request *request, int kind, struct http_answer *answer)
-{
-    struct web_talk *talk = web_talk(web, request, kind, answer);
-    if (talk == NULL) {
-        return;
-    }
-    answer->status = 200;
-    answer->type = "text/event-stream";
-    answer->is_stream = true;
-    talk->is_resumed = kind == TALK_CHANGES && sscanf(request->last_event_id, "%" SCNu64, &talk->number) == 1;
-}
 
 /* ids are EPOCH-NUMBER; of another life's epoch everything that is kept is told. */
 static void answer_events(struct web *web, const struct http_request *request, struct http_answer *answer)
@@ -242,13 +96,14 @@ static const struct route {
     bool is_writable; /* by PUT and DELETE */
     void (*answer)(struct web *web, const struct http_request *request, struct http_answer *answer);
 } routes[] = {
-    {"/healthz", true, false, answer_health},
-    {"/readyz", true, false, answer_ready},
-    {"/metrics", false, false, answer_metrics},
-    {"/v1/members", false, false, answer_members},
-    {"/v1/status", false, false, answer_status},
-    {"/v1/store", false, false, answer_store},
-    {"/v1/why/", false, false, answer_why},
+    {"/healthz", true, false, web_answer_health},
+    {"/readyz", true, false, web_answer_ready},
+    {"/metrics", false, false, web_answer_metrics},
+    {"/v1/members", false, false, web_answer_members},
+    {"/v1/problems", false, false, web_answer_problems},
+    {"/v1/status", false, false, web_answer_status},
+    {"/v1/store", false, false, web_answer_store},
+    {"/v1/why/", false, false, web_answer_why},
     {"/v1/spread", false, false, web_spread},
     {"/v1/spread/", false, false, web_spread},
     {"/v1/kv/", false, true, web_kv},
@@ -399,7 +254,7 @@ bool web_open(struct web *web, uv_loop_t *loop, struct agent *agent, const struc
                              .answer = answer_request,
                              .refuse = refuse_request,
                              .next_event = next_event,
-                             .forget = forget};
+                             .forget = web_forget};
     web->http = web->module->open(&host, &web->port, error, size);
     if (web->http != NULL) {
         web_listen(web);

@@ -17,7 +17,6 @@ struct web_settings {
     const char *token;              /* NULL = none is asked for */
     const char *certificate, *key;  /* PEM files, or NULL */
     const char *metrics;            /* whose names: "hearsay", or a list such as "hearsay,serf,memberlist" */
-    bool wants_peers;               /* ready only when somebody else is known */
 };
 
 /* What a request keeps from one try to the next, and a stream from one chunk to the next. */
@@ -60,6 +59,8 @@ void web_give(struct http_answer *answer, int status, struct text *body);
 void web_complain(struct http_answer *answer, int status, const char *what);
 /* Memory for this request. NULL, and an answer that says so, when too many wait already. */
 struct web_talk *web_talk(struct web *web, const struct http_request *request, int kind, struct http_answer *answer);
+/* The request or stream with this memory is over. context is the struct web. */
+void web_forget(void *context, void *memory);
 /* Begins a stream, unless too many are open; is_resumed when the reader says where it was. */
 void web_follow(struct web *web, const struct http_request *request, int kind, struct http_answer *answer);
 
@@ -86,7 +87,10 @@ bool web_services_next(struct web *web, struct web_talk *talk);
 /* web_spread.c: /v1/spread. */
 void web_spread(struct web *web, const struct http_request *request, struct http_answer *answer);
 
-/* web_views.c: the JSON of one view each. */
+/* web_views.c: routes that only look, and the JSON of one view each. */
+typedef void web_route(struct web *web, const struct http_request *request, struct http_answer *answer);
+web_route web_answer_health, web_answer_ready, web_answer_problems, web_answer_metrics, web_answer_members, web_answer_status,
+    web_answer_store, web_answer_why;
 void web_members(const struct agent *agent, struct text *out);
 void web_status(const struct agent *agent, struct text *out);
 void web_store(const struct agent *agent, struct text *out);

@@ -5,6 +5,7 @@
  */
 #include "agent/dns/dns.h"
 #include "agent/log/log.h"
+#include "agent/log/problems.h"
 #include "agent/web/web.h"
 
 #include <hearsay/services.h>
@@ -66,11 +67,27 @@ static void put_counter(struct text *out, const char *field, const char *help, u
     }
 }
 
+/* One series for each kind, so that names of members and strangers make no series. */
+static void put_problems(struct text *out)
+{
+    head(out, "hearsay_problem", "gauge", "1 while this agent has a problem of this kind; see `hearsay status`");
+    for (const struct hearsay_problem *p = problems_next(NULL); p != NULL; p = problems_next(p)) {
+        const struct hearsay_problem *first = problems_next(NULL);
+        while (strcmp(first->kind->id, p->kind->id) != 0) {
+            first = problems_next(first);
+        }
+        if (first == p) {
+            text_printf(out, "hearsay_problem{id=\"%s\",severity=\"%s\"} 1\n", p->kind->id, problem_severity(p));
+        }
+    }
+}
+
 static void put_own(const struct agent *agent, const struct hearsay_stats *s, bool is_scraper, struct text *out)
 {
     const struct hearsay_counters *c = hearsay_counters(agent->node);
     head(out, "hearsay_info", "gauge", "version of this agent");
     text_printf(out, "hearsay_info{version=\"%s\"} 1\n", hearsay_version());
+    put_problems(out);
     head(out, "hearsay_members", "gauge", "members by status as this node sees them");
     labelled(out, "hearsay_members", "status", "alive", s->alive);
     labelled(out, "hearsay_members", "status", "suspect", s->suspect);

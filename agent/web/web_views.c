@@ -3,7 +3,10 @@
  * What HTTP shows of the node, as JSON. Names and tags are strangers' bytes: they are written by text_json, which escapes them.
  */
 #include "agent/log/eventlog.h"
+#include "agent/peers/survey.h"
 #include "agent/peers/vitals.h"
+#include "agent/rpc/fields.h"
+#include "agent/views/health.h"
 #include "agent/web/web.h"
 #include "driver/address.h"
 
@@ -180,4 +183,97 @@ void web_why(const struct agent *agent, const char *name, struct text *out)
         comma = ",";
     }
     text_puts(out, "\n]}\n");
+}
+
+/* ---- routes ---- */
+
+void web_answer_health(struct web *web, const struct http_request *request, struct http_answer *answer)
+{
+    struct hearsay_stats stats;
+    struct text body = {0};
+    (void)request;
+    hearsay_get_stats(web->agent->node, &stats);
+    text_printf(&body, "{\"status\":\"alive\",\"health_score\":%u}\n", stats.health_score);
+    web_give(answer, 200, &body);
+}
+
+void web_answer_metrics(struct web *web, const struct http_request *request, struct http_answer *answer)
+{
+    struct text body = {0};
+    health_check(web->agent);
+    web_metrics(web->agent, web->settings.metrics, request->accept, &body);
+    answer->type = "text/plain; version=0.0.4; charset=utf-8";
+    web_give(answer, 200, &body);
+}
+
+void web_answer_members(struct web *web, const struct http_request *request, struct http_answer *answer)
+{
+    struct text body = {0};
+    if (request->arguments[0] != NULL && strcmp(request->arguments[0], "health=ask") == 0) {
+        vitals_want(web->agent);
+    }
+    web_members(web->agent, &body);
+    web_give(answer, 200, &body);
+}
+
+void web_answer_status(struct web *web, const struct http_request *request, struct http_answer *answer)
+{
+    struct text body = {0};
+    (void)request;
+    web_status(web->agent, &body);
+    web_give(answer, 200, &body);
+}
+
+void web_answer_store(struct web *web, const struct http_request *request, struct http_answer *answer)
+{
+    struct text body = {0};
+    (void)request;
+    web_store(web->agent, &body);
+    web_give(answer, 200, &body);
+}
+
+void web_answer_why(struct web *web, const struct http_request *request, struct http_answer *answer)
+{
+    struct text body = {0};
+    const char *name = request->path + strlen("/v1/why/");
+    struct hearsay_member member;
+    if (!hearsay_find_member(web->agent->node, name, &member)) {
+        web_complain(answer, 404, "no member has this name");
+        return;
+    }
+    web_why(web->agent, name, &body);
+    web_give(answer, 200, &body);
+}
+
+void web_answer_ready(struct web *web, const struct http_request *request, struct http_answer *answer)
+{
+    struct text body = {0}, why = {0};
+    bool is_ready = health_is_ready(web->agent, &why);
+    (void)request;
+    fields_json(&body, FIELDS(field_bool("ready", is_ready), field_text("why", text_bytes(&why))));
+    text_puts(&body, "\n");
+    text_deinit(&why);
+    web_give(answer, is_ready ? 200 : 503, &body);
+}
+
+/* Reads the only parameter of a route: ?NAME, or ?NAME=true. */
+static bool read_switch(const struct http_request *request, const char *name, bool *is_on)
+{
+    const char *given = request->arguments[0];
+    size_t size = strlen(name);
+    *is_on = false;
+    return given == NULL || (request->arguments[1] == NULL && strncmp(given, name, size) == 0 &&
+                             (given[size] == '\0' || given[size] == '=') && web_switch(given + size + (given[size] == '='), is_on));
+}
+
+void web_answer_problems(struct web *web, const struct http_request *request, struct http_answer *answer)
+{
+    struct text body = {0};
+    bool is_all;
+    if (!read_switch(request, "all", &is_all)) {
+        web_complain(answer, 400, "the only parameter is `all`; it adds the problems of the other members");
+        return;
+    }
+    (is_all ? survey_json : health_json)(web->agent, &body);
+    web_give(answer, 200, &body);
 }

@@ -67,7 +67,8 @@ enum hearsay_close {
     HEARSAY_CLOSE_END = 0,     /* the peer closed the connection */
     HEARSAY_CLOSE_REFUSED = 1, /* the connection was refused */
     HEARSAY_CLOSE_RESET = 2,   /* reset, or any other error */
-    HEARSAY_CLOSE_TIMEOUT = 3  /* the host gave up */
+    HEARSAY_CLOSE_TIMEOUT = 3, /* the host gave up */
+    HEARSAY_CLOSE_UNREACHABLE = 4 /* no route leads to the peer */
 };
 /* Reports the end of a stream. The node ignores unknown ids, so a host may report every end. */
 HEARSAY_API void hearsay_stream_closed(struct hearsay_node *node, uint64_t now, uint32_t stream, enum hearsay_close how);
@@ -134,6 +135,10 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_broadcast(struct hearsay_node
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_set_tags(struct hearsay_node *node, uint64_t now, const struct hearsay_tag *tags,
                                                             size_t count);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_set_meta(struct hearsay_node *node, uint64_t now, struct hearsay_bytes meta);
+/* Sets what this node tells those who inspect it: `hearsay doctor` expects its problems, as doc/problems.md describes. The report is not
+ * gossiped. At most HEARSAY_REPORT_MAX bytes; size 0 removes it. Serf personality. */
+#define HEARSAY_REPORT_MAX 262144
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_set_report(struct hearsay_node *node, uint64_t now, struct hearsay_bytes report);
 /* Adds a member that this node knew before its restart, so that the node tries to reach it. Does nothing if the member is known. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_remember(struct hearsay_node *node, uint64_t now, const char *name,
                                                             const struct hearsay_address *address);

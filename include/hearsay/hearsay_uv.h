@@ -80,6 +80,7 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_send_event(struct hearsay_
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_broadcast(struct hearsay_uv *uv, const void *data, size_t size);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_tags(struct hearsay_uv *uv, const struct hearsay_tag *tags, size_t count);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_meta(struct hearsay_uv *uv, struct hearsay_bytes meta);
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_report(struct hearsay_uv *uv, struct hearsay_bytes report);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_remember(struct hearsay_uv *uv, const char *name,
                                                                const struct hearsay_address *address);
 /* *ticket is written before the first event about it. */

@@ -278,6 +278,16 @@ hearsay_err hearsay_set_meta(struct hearsay_node *node, uint64_t now, struct hea
     return bytes_are_missing(meta) ? HEARSAY_ERR_NULL : change_meta(node, now, meta);
 }
 
+hearsay_err hearsay_set_report(struct hearsay_node *node, uint64_t now, struct hearsay_bytes report)
+{
+    if (node->options.personality != HEARSAY_SERF) {
+        return HEARSAY_ERR_PERSONALITY;
+    }
+    hearsay_err err = report_set(&node->streams.report, node_begin(node, now), report);
+    node_end(node);
+    return err;
+}
+
 /* ---- keys ---------------------------------------------------------------------------------------------------------------------------- */
 
 hearsay_err hearsay_key_install(struct hearsay_node *node, const struct hearsay_key *key)

@@ -75,14 +75,15 @@ static void send_list_plainly(struct streams *s, struct turn *turn, uint32_t str
     }
 }
 
-void answers_send_push_pull(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look)
+static void send_state(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look,
+                       struct hearsay_bytes report)
 {
     struct buffer user = {.memory = turn->memory};
     bool ok = true;
     if (turn->options->personality == HEARSAY_SERF && !is_look) {
         ok = user_state_write(s->serf, s->membership, &user);
     }
-    if (!ok) {
+    if (!ok || !report_append(&user, report)) {
         turn->counters->drop_no_memory++;
     } else if (stream_is_plain(turn->envelope)) {
         send_list_plainly(s, turn, stream, is_outbound, is_join, is_look, buffer_bytes(&user));
@@ -90,6 +91,11 @@ void answers_send_push_pull(struct streams *s, struct turn *turn, uint32_t strea
         send_list(s, turn, stream, is_outbound, is_join, is_look, buffer_bytes(&user));
     }
     buffer_deinit(&user);
+}
+
+void answers_send_push_pull(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look)
+{
+    send_state(s, turn, stream, is_outbound, is_join, is_look, bytes_of(NULL, 0));
 }
 
 void answers_ask_for_list(struct streams *s, struct turn *turn, uint32_t stream)
@@ -194,6 +200,8 @@ static void answer_push_pull(struct streams *s, struct turn *turn, uint32_t stre
     bool is_alone = theirs.header.is_join && theirs.header.nodes == 1;
     if (turn->options->healing && is_alone && s->membership->members.listed > RUMORS_SMALL_CLUSTER) {
         hand_out_list(s, turn, stream);
+    } else if (theirs.header.nodes == 0) { /* somebody only looks */
+        send_state(s, turn, stream, false, theirs.header.is_join, false, buffer_bytes(&s->report));
     } else {
         if (theirs.header.wants_news) {
             push_pull_mark_known(s->membership, &theirs);

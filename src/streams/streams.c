@@ -36,6 +36,7 @@ void streams_deinit(struct streams *s, const struct hearsay_allocator *memory)
 {
     conversations_deinit(s, s->pool, memory);
     buffer_deinit(&s->handout);
+    buffer_deinit(&s->report);
     join_forget_all(s, memory);
 }
 
@@ -91,6 +92,8 @@ static const char *close_text(enum hearsay_close how, const struct conversation 
         return "connection reset: the other side is too busy, or has another label";
     case HEARSAY_CLOSE_TIMEOUT:
         return c->stage == STAGE_CONNECTING ? "no connection in time" : "no answer in time";
+    case HEARSAY_CLOSE_UNREACHABLE:
+        return "the address is unreachable: there is no route to it, its host is down, or a firewall rejects it";
     case HEARSAY_CLOSE_END:
         break;
     }

@@ -10,6 +10,7 @@
 #include "streams/refusals.h"
 #include "membership/probe.h"
 #include "membership/watch.h"
+#include "serf/report.h"
 #include "serf/user_state.h"
 #include "spread/links.h"
 #include "wire/frames.h"
@@ -42,6 +43,7 @@ struct streams {
     uint32_t last_ticket;
     struct refusals refusals;
     struct hearsay_address door; /* through which we joined; size 0: we have heard from there who came with us */
+    struct buffer report; /* for those who inspect this node */
     struct buffer handout; /* the packed list for those who join in a crowd */
     uint64_t handout_until, handout_event_time; /* … which ends with the next event: nobody else may tell them */
     uint32_t unequal; /* comparisons in a row that found a difference */

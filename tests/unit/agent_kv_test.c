@@ -23,6 +23,7 @@ static void disk_answers(bool ok)
 {
     hearsay_persisted(node->node, world.now, node->batch, ok);
     small_world_settle(&world);
+    session_resume(&session);
 }
 
 static int start(void **state)

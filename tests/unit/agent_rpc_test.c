@@ -408,6 +408,7 @@ static void a_join_blocks_its_connection_until_it_is_done(void **state)
     assert_true(session.is_busy);
     assert_int_equal(session.output.size, 0);
     joined(joined_user, 0, "nobody there");
+    session_resume(&session);
     struct reader r = answers();
     expect_header(&r, 2, "nobody there");
     struct reader num = field(r, "Num");

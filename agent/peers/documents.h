@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Named documents that agents fetch from each other, such as the list of problems or the log. A query asks for one page, of one member or
+ * of all at once, so the number of queries depends on the longest document and not on the size of the cluster.
+ *
+ * The question is the array [version, name, stamp, page]. The answer is [version, number of pages, bytes]; no pages means that there is no
+ * such document. A member keeps what it wrote for page 0 under the asker's stamp, so all pages show one moment.
+ */
+#ifndef HEARSAY_AGENT_DOCUMENTS_H
+#define HEARSAY_AGENT_DOCUMENTS_H
+
+#include "agent/agent.h"
+
+#define DOCUMENT_QUERY "hearsay-document"
+#define DOCUMENT_VERSION 1
+#define DOCUMENT_NAME_MAX 63
+#define DOCUMENT_BYTES_MAX ((size_t)1 << 20) /* a longer document is cut */
+
+typedef void (*document_writer)(void *part, struct text *out);
+/* name must outlive the agent. Every member may read the document, so it must not contain secrets. */
+void documents_offer(struct agent *agent, const char *name, document_writer write, void *part);
+/* Appends our own document. False if there is none of this name. */
+bool documents_write(const struct agent *agent, const char *name, struct text *out);
+size_t documents_answer(const struct agent *agent, struct hearsay_bytes question, uint8_t *out, size_t size);
+
+/* Gets a whole document, or error says why not. */
+typedef void (*document_reader)(void *user, struct hearsay_bytes content, const char *error);
+/* Calls done exactly once, possibly before it returns or while the agent ends. */
+void documents_fetch(struct agent *agent, const char *member, const char *name, document_reader done, void *user);
+
+/* The same for each living member, this one included. It is called with member NULL at the end. */
+typedef void (*documents_reader)(void *user, const char *member, struct hearsay_bytes content, const char *error);
+void documents_fetch_all(struct agent *agent, const char *name, documents_reader each, void *user);
+void documents_deinit(struct agent *agent);
+
+#endif

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The problems of all members. The agent fetches their lists only while somebody looks, and more seldom in a large cluster, so that at most
+ * 100 members answer in a second.
+ */
+#ifndef HEARSAY_AGENT_SURVEY_H
+#define HEARSAY_AGENT_SURVEY_H
+
+#include "agent/agent.h"
+
+#define SURVEY_EVERY_MS 5000 /* for those who keep looking */
+
+/* Begins a round unless the last one is younger than age_ms. */
+void survey_want(struct agent *agent, uint64_t age_ms);
+bool survey_is_asking(const struct agent *agent);
+/* Appends the JSON of GET /v1/problems?all: our own list as it is now, and what the others said last. */
+void survey_json(struct agent *agent, struct text *out);
+void survey_deinit(struct agent *agent);
+
+#endif

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See health.h.
+ */
+#include "agent/views/health.h"
+
+#include "agent/handlers/handlers.h"
+#include "agent/log/problems.h"
+#include "agent/peers/documents.h"
+#include "agent/rpc/fields.h"
+
+#define DROPS_SHOWN_MS 300000
+#define REPORT_EVERY_MS 30000
+
+static const struct hearsay_problem_kind events_dropped = {"events-dropped", HEARSAY_WARNING, false,
+                                                           "Make the reader faster, or send fewer events."};
+
+static void check_drops(const char *reader, uint64_t dropped, uint64_t *before)
+{
+    if (dropped > *before) {
+        problem_seen(&events_dropped, reader, DROPS_SHOWN_MS, "The %s missed %llu events since this agent started.", reader,
+                     (unsigned long long)dropped);
+    }
+    *before = dropped;
+}
+
+void health_check(struct agent *agent)
+{
+    static uint64_t by_handlers, by_event_log;
+    check_drops("event handlers", agent->handlers == NULL ? 0 : agent->handlers->dropped, &by_handlers);
+    check_drops("event log", agent->event_lines_dropped, &by_event_log);
+    hearsay_problems_check(problems_list(), hearsay_uv_now(agent->uv), agent->node, agent->catalog);
+}
+
+/* Starting and leaving are no problems, but clients should use another agent meanwhile. */
+static const char *passing_obstacle(const struct agent *agent)
+{
+    struct hearsay_store_stats store;
+    hearsay_get_store_stats(agent->node, &store);
+    if (agent->state != AGENT_IS_RUNNING) {
+        return "leaving the cluster";
+    }
+    if (agent->is_seeking) {
+        return "no other member found yet";
+    }
+    return store.is_on && !store.is_synchronised ? "the store is catching up with the others" : NULL;
+}
+
+bool health_is_ready(struct agent *agent, struct text *why)
+{
+    health_check(agent);
+    for (const struct hearsay_problem *p = problems_next(NULL); p != NULL; p = problems_next(p)) {
+        if (p->kind->blocks_readiness) {
+            text_printf(why, "%s %s", p->text, p->kind->remedy);
+            return false;
+        }
+    }
+    const char *obstacle = passing_obstacle(agent);
+    text_puts(why, obstacle == NULL ? "" : obstacle);
+    return obstacle == NULL;
+}
+
+static void put_problem(struct text *out, const struct agent *agent, const struct hearsay_problem *p)
+{
+    fields_put(out, FIELDS(field_str("id", p->kind->id), field_str("severity", problem_severity(p)),
+                           field_bool("blocks_readiness", p->kind->blocks_readiness), field_str("about", p->about),
+                           field_uint("since_ms", agent_unix_ms(agent) - agent_ago_ms(agent, p->since_us)), field_str("text", p->text),
+                           field_str("remedy", p->kind->remedy)));
+}
+
+void health_json(struct agent *agent, struct text *out)
+{
+    struct text items = {0}, why = {0};
+    size_t count = 0;
+    bool is_ready = health_is_ready(agent, &why);
+    for (const struct hearsay_problem *p = problems_next(NULL); p != NULL; p = problems_next(p)) {
+        put_problem(&items, agent, p);
+        count++;
+    }
+    fields_json(out, FIELDS(field_str("node", agent->name), field_uint("time_ms", agent_unix_ms(agent)), field_bool("ready", is_ready),
+                            field_array("problems", count, text_bytes(&items))));
+    text_puts(out, "\n");
+    text_deinit(&items);
+    text_deinit(&why);
+}
+
+/* Gives the list to the node, from which `hearsay doctor` gets it. */
+static void publish_list(void *part)
+{
+    struct agent *agent = part;
+    struct text json = {0};
+    if (problems_next(NULL) != NULL) {
+        health_json(agent, &json);
+        agent_later(agent, REPORT_EVERY_MS, publish_list, agent); /* texts change too */
+    }
+    if (hearsay_uv_set_report(agent->uv, text_bytes(&json)) == HEARSAY_OK) {
+        agent_flush(agent);
+    }
+    text_deinit(&json);
+}
+
+static void note_problem(void *context, const struct hearsay_problem *p, bool has_ended)
+{
+    struct agent *agent = context;
+    struct text problem = {0}, line = {0};
+    if (agent->state == AGENT_IS_STOPPING) {
+        return;
+    }
+    put_problem(&problem, agent, p);
+    fields_json(&line, FIELDS(field_uint("schema", 1), field_uint("time_ms", agent_unix_ms(agent)),
+                              field_str("event", has_ended ? "problem-end" : "problem-begin"),
+                              field_encoded("problem", text_bytes(&problem)), field_str("text", p->text)));
+    text_puts(&line, "\n");
+    agent_note(agent, line.data);
+    agent_later(agent, 0, publish_list, agent);
+    text_deinit(&problem);
+    text_deinit(&line);
+}
+
+static void check_now(void *agent)
+{
+    health_check(agent);
+}
+
+static void take_event(void *part, const struct hearsay_event *event)
+{
+    struct agent *agent = part;
+    hearsay_problems_on_event(problems_list(), hearsay_uv_now(agent->uv), event);
+    if (EVENT(event->type) & EVENTS_MEMBER) {
+        agent_later(agent, 100, check_now, agent);
+    }
+}
+
+static void start_noting(void *agent)
+{
+    problems_observe(note_problem, agent);
+    health_check(agent);
+}
+
+static void write_document(void *agent, struct text *out)
+{
+    health_json(agent, out);
+}
+
+void health_open(struct agent *agent)
+{
+    agent_listen(agent, EVENTS_NEWS, take_event, agent);
+    agent_on(agent, AGENT_STARTED, start_noting, agent);
+    agent_on(agent, AGENT_CHECK, check_now, agent);
+    documents_offer(agent, "problems", write_document, agent);
+}
