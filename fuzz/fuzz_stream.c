@@ -9,10 +9,9 @@
 
 static void check_memory(const struct stream_reader *s, size_t received)
 {
-    size_t plain = 65536 + 256 * received;
     FUZZ_CHECK(s->raw.capacity <= 64 + 2 * received);
     FUZZ_CHECK(s->opened[0].capacity <= 64 + 2 * received);
-    FUZZ_CHECK(s->opened[1].capacity <= 64 + 2 * plain);
+    FUZZ_CHECK(s->opened[1].capacity <= 64 + 2 * STREAM_PLAIN_MAX);
 }
 
 static void feed_pieces(const struct envelope *e, bool is_inbound, struct hearsay_bytes in, const struct stream_reader *whole,

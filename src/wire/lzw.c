@@ -167,9 +167,8 @@ static inline enum lzw_result expand(struct decoder *d, unsigned code, uint32_t 
         *to = (uint8_t)code;
     } else {
         const uint8_t *from = to - (position - start);
-        for (uint32_t i = 0; i < size; i++) { /* forward: the two may overlap by the last byte */
-            to[i] = from[i];
-        }
+        memcpy(to, from, size - 1);
+        to[size - 1] = from[size - 1]; /* this may be the first byte just written */
     }
     out->size += size;
     if (d->last != NO_CODE) {

@@ -143,7 +143,7 @@ static void insides_are_checked(void **state)
     buffer_clear(&outer);
     assert_true(envelope_compress(bytes_of(bomb, size), &outer));
     expect_bad(f, buffer_bytes(&outer), ENVELOPE_LZW);
-    assert_true(f->reader.opened[1].capacity <= 2 * (65536 + 256 * outer.size));
+    assert_true(f->reader.opened[1].capacity <= 2 * STREAM_PLAIN_MAX);
     free(bomb);
     buffer_deinit(&inner);
     buffer_deinit(&outer);
