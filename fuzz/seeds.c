@@ -4,6 +4,7 @@
  * real conversation, cut out the way the target wants it.
  */
 #include "seeds.h"
+#include "base/rng.h"
 
 #include "fuzz.h"
 
@@ -263,6 +264,20 @@ static void each(const char *file, void (*make)(const json_t *vector))
     json_decref(root);
 }
 
+/* For targets that read their input as choices, any bytes are a valid run. */
+static void seed_choices(const char *target)
+{
+    uint8_t bytes[6000];
+    struct rng rng;
+    rng_init(&rng, 1);
+    for (unsigned run = 0; run < 100; run++) {
+        for (size_t i = 0; i < sizeof bytes; i++) {
+            bytes[i] = (uint8_t)rng_next(&rng);
+        }
+        seed(target, -1, bytes_of(bytes, sizeof bytes));
+    }
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 3) {
@@ -280,6 +295,8 @@ int main(int argc, char **argv)
     each("codec.json", from_codec);
     each("rpc-sessions.json", from_rpc);
     each("receive-tests.json", from_reaction);
+    seed_choices("clients");
+    seed_choices("members");
     seeds_own();
     seeds_dns();
     seeds_store_message();

@@ -63,11 +63,12 @@ bool events_next(const struct events *e, uint64_t *position, struct hearsay_hear
     size_t offset = *position & UINT32_MAX;
     for (; e->slots != NULL && at < e->slot_count; at++, offset = 0) {
         const struct event_slot *slot = &e->slots[(e->clock.time + at) % e->slot_count];
-        const uint8_t *head = slot->events.data + offset;
+        size_t begin = offset;
         struct serf_user_event event;
         if (slot->ltime + e->slot_count < e->clock.time || !events_next_in_slot(slot, &offset, &event)) {
             continue; /* nothing, or what is too old to be told on */
         }
+        const uint8_t *head = slot->events.data + begin;
         *hearing = (struct hearsay_hearing){.name = event.name, .payload = event.payload, .ltime = event.ltime, .at_us = bytes_get_u64(head),
                                             .how = (enum hearsay_heard)head[8], .from = {.size = head[9], .port = bytes_get_u16(head + 10)}};
         bytes_copy(hearing->from.bytes, head + 12, head[9]);
