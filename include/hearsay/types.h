@@ -360,6 +360,7 @@ struct hearsay_tag {
     X(deaths_averted, "suspects that answered the final probe") \
     X(drop_leap, "claims about an incarnation too far beyond the known one") \
     X(lists_equal, "exchanges with members that were not needed, since both sides had the same digest") \
+    X(drop_answer_limit, "parts of answers left out because one input asked for too much") \
     X(item_bytes_in, "bytes received in messages about items") \
     X(item_bytes_out, "bytes sent in messages about items") \
     X(items_rejected, "items and large events that this node judged invalid") \

@@ -101,6 +101,7 @@ struct turn *node_begin(struct hearsay_node *node, uint64_t now)
     leave_out_pause(node, turn, now);
     turn->host_now = now;
     turn->now = now - node->skipped_us;
+    turn->answers = 0;
     turn->pause_ms = now < node->paused_until ? node->last_pause_ms : 0;
     return turn;
 }

@@ -118,9 +118,13 @@ static void answer_nodes(struct talk *out, uint32_t salt, struct reader body, st
 {
     uint8_t level = reader_u8(&body);
     struct store_message_nodes theirs = {0}, ours;
-    while (store_message_next_nodes(&body, level, &theirs)) {
+    while (store_message_next_nodes(&body, level, &theirs) && talk_takes_group(out)) {
         (void)children(out, salt, level, theirs.parent, &ours);
         tally->work += 16;
+        if (talk_is_long(out) && ours.bitmap != 0) { /* the peer descends instead */
+            talk_nodes(out, level, &ours);
+            continue;
+        }
         for (uint32_t i = 0; i < 16; i++) {
             bool differs = (theirs.bitmap >> i & 1) != (ours.bitmap >> i & 1) || theirs.digests[i] != ours.digests[i];
             if (differs) {
@@ -175,6 +179,10 @@ static void tell(struct talk *out, uint64_t place, const struct entry *entry, bo
     if (!purge_may_send(out->x->replica, out->turn, peer->digest, peer->purge_hlc, place, entry, is_lacking)) {
         return;
     }
+    if (is_lacking && talk_is_long(out)) {
+        talk_offer(out, place, TALK_ASK_AGAIN);
+        return;
+    }
     tally->value_bytes_out += talk_entry(out, entry, 0);
     tally->moved_out++;
     tally->work++;
@@ -218,11 +226,11 @@ static void answer_prints(struct talk *out, uint32_t salt, struct reader body, s
     struct store_message_prints theirs = {0};
     struct store_message_nodes group;
     struct prints own;
-    while (store_message_next_prints(&body, level, &theirs)) {
+    while (store_message_next_prints(&body, level, &theirs) && talk_takes_group(out)) {
         list_prints(out, salt, level, theirs.index, &own);
         tally->work += own.count;
-        if (own.is_cut && level < LEVEL_MAX && children(out, salt, (uint8_t)(level + 4), theirs.index, &group)) {
-            talk_nodes(out, (uint8_t)(level + 4), &group); /* they have few, we have many */
+        if ((own.is_cut || talk_is_long(out)) && level < LEVEL_MAX && children(out, salt, (uint8_t)(level + 4), theirs.index, &group)) {
+            talk_nodes(out, (uint8_t)(level + 4), &group); /* too much to list here */
             continue;
         }
         if (reader_left(&theirs.prints) > 4 * (size_t)THEIRS_MAX) {
@@ -257,6 +265,8 @@ static void answer_offers(struct talk *out, struct reader body, struct compare_t
         tally->work++;
         if (ours > hlc) {
             tally->newer++;
+        } else if (hlc == TALK_ASK_AGAIN) {
+            talk_number(out, STORE_MESSAGE_WANTED_KEYS, place);
         } else if (want(out, place)) {
             talk_number(out, STORE_MESSAGE_WANTED_KEYS, place);
             tally->asked++;
@@ -285,7 +295,7 @@ static void answer_wanted_prints(struct talk *out, const struct store_message *m
     uint8_t level = reader_u8(&body);
     struct store_message_prints wanted = {0};
     struct prints own;
-    while (store_message_next_prints(&body, level, &wanted)) {
+    while (store_message_next_prints(&body, level, &wanted) && talk_takes_group(out)) {
         list_prints(out, m->session.salt, level, wanted.index, &own);
         tally->work += own.count;
         for (size_t i = 0; i < own.count; i++) {
@@ -355,7 +365,7 @@ void compare_tell_range(struct talk *out, const struct store_message_range *rang
             begun = last + 1;
             index_fetch(index, begun, &last);
         }
-        if (bytes >= range->bytes && item.place != rest.first) { /* entries of one place stay together */
+        if ((bytes >= range->bytes || talk_is_long(out)) && item.place != rest.first) { /* entries of one place stay together */
             rest.first = item.place;
             talk_range(out, &rest);
             return;

@@ -454,5 +454,6 @@ void items_on_fetch(struct items *s, struct turn *turn, uint32_t peer, uint32_t 
         } else {
             upload_event(s, turn, stream, id, event);
         }
+        return; /* a peer asks for one item at a time */
     }
 }

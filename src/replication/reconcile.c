@@ -35,6 +35,7 @@
 #define WORK_US 1             /* what one node or entry is taken to cost */
 #define RANGE_CHEAPER 4       /* than that, for entries that are only read one after the other */
 #define DEBT_MAX_US 1000000u
+#define ASKED_BYTES_MAX (64u << 20) /* of the open questions of a session */
 
 struct question {
     struct question *next;
@@ -56,6 +57,7 @@ struct session {
     uint32_t epoch, salt;
     struct question *waiting, *out;
     uint32_t waiting_count, out_count;
+    size_t asked_bytes; /* of both lists */
     uint64_t began_at, paused_until;
     struct compare_tally tally;
     uint64_t moved_in, bytes;
@@ -180,6 +182,10 @@ static void hold_tree(struct exchange *x, struct turn *turn, uint64_t span_us)
 
 void reconcile_queue(struct session *s, struct turn *turn, struct hearsay_bytes message, size_t session_end)
 {
+    if (s->asked_bytes > ASKED_BYTES_MAX) { /* the next repair asks it */
+        turn->counters->drop_answer_limit++;
+        return;
+    }
     struct question *a = memory_zeros(turn->memory, sizeof *a + message.size);
     if (a == NULL) {
         turn->counters->drop_no_memory++;
@@ -188,6 +194,7 @@ void reconcile_queue(struct session *s, struct turn *turn, struct hearsay_bytes 
     a->sequence = ++s->x->repair_sequence;
     a->last = PARTS_UNKNOWN;
     a->size = (uint32_t)message.size;
+    s->asked_bytes += a->size;
     memcpy(a->data, message.data, message.size);
     bytes_put_u32(a->data + session_end - 15, a->sequence);
     a->next = s->waiting;
@@ -408,6 +415,8 @@ static void share_fill(struct session *from, struct turn *turn, uint32_t peer)
         struct question *moved = *at;
         *at = moved->next;
         from->waiting_count--;
+        from->asked_bytes -= moved->size;
+        s->asked_bytes += moved->size;
         moved->next = s->waiting;
         s->waiting = moved;
         s->waiting_count++;
@@ -505,6 +514,7 @@ static void settle(struct session *s, struct turn *turn, struct question *a)
     }
     *at = a->next;
     s->out_count--;
+    s->asked_bytes -= a->size;
     memory_free(turn->memory, a);
 }
 

@@ -8,6 +8,7 @@
 #include "replication/items.h"
 #include "store/purge.h"
 #include "replication/reconcile.h"
+#include "replication/talk.h"
 
 /* ---- who speaks ------------------------------------------------------------------------------------------------------------- */
 
@@ -127,6 +128,7 @@ static void dispatch(struct replication *r, struct turn *turn, uint32_t slot, ui
     if (peer != PEERS_NONE && !hear_head(x, turn, peer, &m->head)) {
         return;
     }
+    turn->is_answering = true;
     switch (m->head.kind) {
     case STORE_MESSAGE_PUSH:
     case STORE_MESSAGE_PULL:
@@ -156,12 +158,13 @@ static void dispatch(struct replication *r, struct turn *turn, uint32_t slot, ui
     default:
         break;
     }
+    turn->is_answering = false;
 }
 
 static bool decode(struct turn *turn, struct hearsay_bytes message, struct store_message *m)
 {
     uint8_t version = 0;
-    if (store_message_decode(message, m, &version)) {
+    if (store_message_decode(message, m, &version) && (message.size <= TALK_FRAME_MAX || m->head.kind == STORE_MESSAGE_ITEM)) {
         return true;
     }
     *(version != STORE_MESSAGE_VERSION ? &turn->counters->drop_versions : &turn->counters->drop_malformed) += 1;

@@ -12,7 +12,9 @@
 #define FRESH_ROWS_AT_ONCE 32 /* and so many more */
 #define FRESH_EPOCHS 8
 #define LISTS_MAX 32   /* groups or numbers in one question, so that its answer stays small */
-#define STREAM_BYTES (128u << 10) /* holds what is sent when fuller than SOFT, and a value */
+#define LONG_DATAGRAMS 12
+#define LONG_BYTES (512u << 10)
+#define GROUPS_MAX 1024 /* an answer has at most 16 for each of LISTS_MAX */
 #define LENGTH_BYTES 4 /* the length of a section may grow by so many bytes when it is closed */
 
 static void begin_message(struct talk *t)
@@ -35,7 +37,7 @@ static void begin_message(struct talk *t)
 bool talk_begin(struct talk *t, struct exchange *x, struct turn *turn, uint32_t peer, uint32_t stream, enum store_message_kind kind,
                 const struct store_message_session *session)
 {
-    *t = (struct talk){.x = x, .turn = turn, .peer = peer, .stream = stream, .kind = kind, .session = session, .most = UINT32_MAX};
+    *t = (struct talk){.x = x, .turn = turn, .peer = peer, .stream = stream, .kind = kind, .session = session};
     if (stream == 0) {
         size_t beside = envelope_overhead(turn->envelope) + 5, most = turn->options->packet_bytes_max;
         most = most < EXCHANGE_PACKET_MAX ? most : EXCHANGE_PACKET_MAX;
@@ -43,11 +45,11 @@ bool talk_begin(struct talk *t, struct exchange *x, struct turn *turn, uint32_t 
         t->soft = t->w.capacity;
     } else {
         x->big.size = 0;
-        if (!buffer_reserve(&x->big, STREAM_BYTES)) {
+        if (!buffer_reserve(&x->big, TALK_FRAME_MAX)) {
             turn->counters->drop_no_memory++;
             return false;
         }
-        t->w = writer_of(x->big.data, STREAM_BYTES);
+        t->w = writer_of(x->big.data, TALK_FRAME_MAX);
         t->soft = TALK_STREAM_SOFT;
     }
     begin_message(t);
@@ -75,19 +77,44 @@ static void close_section(struct talk *t)
     }
 }
 
+static bool is_in_datagrams(const struct talk *t)
+{
+    return t->stream == 0 && t->asks == NULL;
+}
+
+static bool is_over_limit(const struct talk *t)
+{
+    return is_in_datagrams(t) && t->turn->is_answering && t->turn->answers >= TALK_DATAGRAMS_MAX;
+}
+
+bool talk_is_long(const struct talk *t)
+{
+    return is_in_datagrams(t) ? t->sent >= LONG_DATAGRAMS : t->bytes >= LONG_BYTES;
+}
+
+bool talk_takes_group(struct talk *t)
+{
+    t->turn->counters->drop_answer_limit += t->groups == GROUPS_MAX;
+    return t->groups++ < GROUPS_MAX && !is_over_limit(t);
+}
+
 static void send_message(struct talk *t, bool is_last)
 {
     close_section(t);
     if (t->session != NULL) {
+        is_last = is_last || (is_in_datagrams(t) && t->turn->answers + 1 == TALK_DATAGRAMS_MAX);
         t->w.data[t->empty - 1] = is_last; /* the last byte of the session */
     }
     struct hearsay_bytes message = writer_bytes(&t->w);
-    if (t->sent < t->most && !t->w.is_full) { /* full: a key that no packet of this size can hold */
+    if (is_over_limit(t)) {
+        t->turn->counters->drop_answer_limit++;
+    } else if (!t->w.is_full) { /* full: a key that no packet of this size can hold */
         if (t->asks != NULL) {
             reconcile_queue(t->asks, t->turn, message, t->empty);
         } else if (t->stream != 0) {
             links_send(t->turn, t->stream, message);
         } else {
+            t->turn->answers += t->turn->is_answering;
             packing_send_parts(t->turn, &t->x->peers.list[t->peer].address, &message, 1, !envelope_encrypts(t->turn->envelope));
         }
         t->bytes += message.size;

@@ -35,6 +35,8 @@ struct turn {
     size_t (*write_rider)(void *context, const struct turn *turn, uint8_t *bytes, size_t capacity);
     void *rider;
     uint32_t population;       /* members in the list, ourselves included: the n of all formulas */
+    bool is_answering;         /* a message of the store is being handled */
+    uint32_t answers;          /* datagrams of the store that this input has caused */
     uint32_t pause_ms;         /* how long this node was away just before this turn */
     hearsay_err refused;       /* the last error that has details, for hearsay_last_error */
     char refusal[128];

@@ -1,8 +1,8 @@
 # Tests of the driver: real nodes on loopback.
 
-driver_tests = ['address', 'cipher', 'inputs', 'nodes', 'pause', 'store', 'streams', 'tape']
+driver_tests = ['address', 'cipher', 'inputs', 'nodes', 'pause', 'store', 'streams', 'tape', 'unread']
 foreach name : driver_tests
-  exe = executable('driver_' + name + '_test', name + '_test.c', 'world.c', dependencies : [hearsay_dep, dependency('cmocka')],
+  exe = executable('driver_' + name + '_test', name + '_test.c', 'world.c', dependencies : [hearsay_dep, name == 'unread' ? core_inside : [], dependency('cmocka')],
     c_args : ['-D_GNU_SOURCE', '-DSAMPLES="' + meson.current_source_dir() / 'samples' + '"'], override_options : ['c_std=gnu17'])
   test('driver ' + name, exe, suite : 'driver', timeout : 120)
 endforeach

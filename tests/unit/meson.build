@@ -10,7 +10,7 @@ foreach name : ['base_words', 'node_answers', 'node_memory', 'node_pause', 'serf
 endforeach
 
 neighbours = declare_dependency(sources : files('../lib/cipher_nettle.c', '../lib/neighbours.c'), dependencies : [parts, dependency('nettle')])
-foreach name : ['streams_hearing'] # one node, and the test plays all others
+foreach name : ['streams_hearing', 'streams_limits'] # one node, and the test plays all others
   test('unit ' + name.replace('_', ' '), executable(name + '_unit_test', name + '_test.c', dependencies : neighbours,
     c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit', timeout : 120)
 endforeach

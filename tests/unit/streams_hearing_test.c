@@ -85,14 +85,14 @@ static void say_last_words(const struct writer *message)
 
 static void an_announcement_is_heard_to_its_end(void **state)
 {
-    static uint8_t bytes[900000]; /* the allocator gives back to the system what is so large */
-    static uint64_t ids[100000];
+    static uint8_t bytes[130000]; /* the allocator gives back to the system what is so large */
+    static uint64_t ids[16000];
     (void)state;
-    for (unsigned i = 0; i < 100000; i++) {
+    for (unsigned i = 0; i < 16000; i++) {
         ids[i] = 1000 + i;
     }
     struct writer w = neighbours_begin(&play, bytes, sizeof bytes, STORE_MESSAGE_ANNOUNCE);
-    store_message_put_numbers(&w, STORE_MESSAGE_ITEMS, ids, 100000);
+    store_message_put_numbers(&w, STORE_MESSAGE_ITEMS, ids, 16000);
     say_last_words(&w);
 }
 
@@ -103,6 +103,16 @@ static void offers_are_heard_to_their_end(void **state)
     (void)state;
     struct writer w = neighbours_begin(&play, bytes, sizeof bytes, STORE_MESSAGE_PUSH);
     put_offers(&w, keys, 3);
+    say_last_words(&w);
+}
+
+static void an_offer_in_place_of_the_value_is_heard_to_its_end(void **state)
+{
+    static const char *const keys[] = {"k2", "k3"};
+    uint8_t bytes[512];
+    (void)state;
+    struct writer w = neighbours_begin(&play, bytes, sizeof bytes, STORE_MESSAGE_ITEM);
+    put_offers(&w, keys, 2);
     say_last_words(&w);
 }
 
@@ -123,6 +133,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(an_announcement_is_heard_to_its_end, start_fetching, stop),
         cmocka_unit_test_setup_teardown(offers_are_heard_to_their_end, start_fetching, stop),
+        cmocka_unit_test_setup_teardown(an_offer_in_place_of_the_value_is_heard_to_its_end, start_fetching, stop),
         cmocka_unit_test_setup_teardown(a_question_of_repair_is_heard_to_its_end, start_fetching, stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
