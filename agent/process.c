@@ -62,48 +62,6 @@ struct process {
     uint64_t watchdog_ms;
 };
 
-/* ---- services ---- */
-
-static void run_registry(void *part)
-{
-    struct registry *registry = part;
-    if (registry->agent->state == AGENT_IS_RUNNING) {
-        registry_run(registry);
-    }
-}
-
-static void want_registry(void *context, uint64_t ms)
-{
-    struct agent *agent = context;
-    agent_later(agent, ms, run_registry, agent->registry);
-}
-
-static void tell_services(void *part, const struct hearsay_event *event)
-{
-    struct process *p = part;
-    registry_event(&p->registry, event);
-    dns_event(&p->dns, event);
-}
-
-static void reload_services(void *part)
-{
-    struct agent *agent = part;
-    char error[512];
-    if (!registry_configure(agent->registry, &agent->reloaded->services, error, sizeof error)) {
-        log_put(LOG_ERR, "agent: services stay as they were: %s", error);
-    }
-}
-
-static bool open_services(struct process *p, char *error, size_t size)
-{
-    p->agent.registry = &p->registry;
-    p->registry.context = &p->agent;
-    p->registry.want = want_registry;
-    agent_listen(&p->agent, EVENTS_MEMBER | EVENTS_STORE, tell_services, p);
-    agent_on(&p->agent, AGENT_RELOADED, reload_services, &p->agent);
-    return registry_open(&p->registry, &p->loop, &p->agent, p->config.data_dir, &p->config.services, error, size);
-}
-
 /* ---- the end ---- */
 
 static void finish_leaving(void *agent)
@@ -272,6 +230,7 @@ static void init_agent(struct process *p, const struct hearsay_options *node)
     agent->query_bytes_max = node->query_bytes_max;
     agent->response_bytes_max = node->response_bytes_max;
     agent->catalog = must(hearsay_services_create(agent->node, NULL));
+    p->registry.leftovers.patience_ms = node->reconnect_timeout_ms;
     agent->store = (struct agent_store){.mode = node->store_mode,
                                         .fanout = node->store_fanout,
                                         .interval_ms = node->store_interval_ms,
@@ -394,7 +353,7 @@ static bool open_parts(struct process *p, char *error, size_t size)
     }
     log_banner("==> Starting hearsay agent RPC...");
     return server_open(&p->server, &p->loop, agent, p->config.rpc_addr, &p->rpc, error, size) && open_web(p, error, size) &&
-           open_dns(p, error, size) && open_services(p, error, size) && open_discovery(p, error, size);
+           open_dns(p, error, size) && registry_open(&p->registry, agent, error, size) && open_discovery(p, error, size);
 }
 
 static void feed_watchdog(void *part)

@@ -203,19 +203,24 @@ members. A full disk loses nothing: writes fail until there is space.
 ## hearsay service COMMAND [flags]
 
 Manages services and their health. Each agent checks the services beside it and publishes their state in the shared store (*--store*). Every agent answers
-from its own memory where a healthy instance runs. A service is unhealthy as soon as its node has failed or left. See *SERVICES* for the configuration.
+from its own memory where a healthy instance runs. A service is unhealthy as soon as its node has failed, and goes when its node leaves. See *SERVICES* for the configuration.
 
 *hearsay service register* [flags] _NAME_ registers a service on this agent, or replaces the one with the same id. _NAME_ is a DNS label. *--id* _ID_ (default: the name),
 *--port* _PORT_, *--address* _IP_ (default: the agent's), *--tag* _TAG_ and *--meta* _KEY=VALUE_ (repeatable). A check is *--tcp* _HOST:PORT_, *--http* _URL_ or
 *--ttl* _SPAN_, with *--interval* _SPAN_, *--timeout* _SPAN_, *--success-threshold* _COUNT_, *--failure-threshold* _COUNT_ and *--initial* _passing_|_warning_|_critical_.
+*--deregister-critical-service-after* _SPAN_ removes the service when the check has been critical for so long.
 *--file* _FILE_|_-_ reads one or more definitions, as in the configuration. With *--data-dir* the service survives a restart. *hearsay service deregister* _ID_ removes it.
 
 	hearsay service register web --port 80 --tag v1 --http http://127.0.0.1/health --interval 5s
 
 *hearsay service list* [flags] [_NAME_] shows all services, or the instances of one in the whole cluster, nearest first; *--healthy*, *--tag* _TAG_,
 *--format* _text_|_json_. *hearsay service watch* prints the same again after every change.
+*--unhealthy* shows the instances that are down, with node, time, check and output; without _NAME_ those of all services. *--node* _NODE_ shows the
+instances on one node.
 
 	hearsay service list web --healthy
+
+*hearsay service prune* [_NODE_] removes the services of a node that is not running. Without _NODE_ it removes those of all nodes that this agent does not know.
 
 *hearsay service maint* _ID_ [*--reason* _TEXT_] takes a service out of use; *--off* ends that.
 *hearsay service pass*, *warn* and *fail* _ID_ report the result of a check with a ttl. *--check* _NAME_ selects one of several, *--note* _TEXT_ adds a text.

@@ -68,6 +68,8 @@ static void try_value(struct hearsay_bytes value)
     struct hearsay_service s, again;
     struct copy c;
     uint8_t room[HEARSAY_SERVICE_VALUE_MAX];
+    struct hearsay_service_detail detail, read;
+    hearsay_service_decode_detail(value, &detail);
     if (!hearsay_service_decode(value, &s)) {
         return;
     }
@@ -75,7 +77,10 @@ static void try_value(struct hearsay_bytes value)
     FUZZ_CHECK(hearsay_service_problem(&c.d) == NULL);
     size_t size = hearsay_service_value(&c.d, room);
     if (size > 0) { /* written out in full it may be too long */
-        FUZZ_CHECK(hearsay_service_decode(bytes_of(room, size), &again));
+        size_t longer = hearsay_service_add_detail(&detail, room, size);
+        hearsay_service_decode_detail(bytes_of(room, longer), &read);
+        FUZZ_CHECK(longer == size || (read.since_ms == detail.since_ms && bytes_equal(read.check, detail.check)));
+        FUZZ_CHECK(hearsay_service_decode(bytes_of(room, longer), &again));
         FUZZ_CHECK(bytes_equal(s.name, again.name) && bytes_equal(s.output, again.output) && s.state == again.state);
         FUZZ_CHECK(address_equal(&s.address, &again.address));
     }

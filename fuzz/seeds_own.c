@@ -294,6 +294,9 @@ void seeds_own(void)
     texts("address", -1, (const char *const[]){"10.0.0.1:7946", "[::1]:1", "fe80::1", "web-7:80", ":80", "127.053.1.1", "10.0.0.0/8", NULL});
     texts("span", -1, (const char *const[]){"1h30m", " 250ms ", "1.5 s", "30", "7d", "0", "10us", NULL});
     expressions();
+    texts("http_status", -1,
+          (const char *const[]){"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok", "HTTP/1.1 103 Hints\n\nHTTP/1.0 429\n\n",
+                                "HTTP/1.1 503 No\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nfull\r\n0\r\n\r\n", NULL});
     services();
     inner();
     for (int field = 0; field < 64; field += 7) {

@@ -267,19 +267,36 @@ static bool enter(struct cursor *c, const char *key, size_t length, unsigned *li
     }
 }
 
-unsigned document_line(const char *text, const struct document_path *path)
+static unsigned seek(struct cursor *c, const struct document_path *path)
 {
-    struct cursor c = {text, 1};
     const char *step = path->text;
-    skip_blanks(&c);
-    unsigned line = c.line;
+    skip_blanks(c);
+    unsigned line = c->line;
     while (*step == DOCUMENT_STEP) {
         const char *next = strchr(step + 1, DOCUMENT_STEP);
         size_t length = next == NULL ? strlen(step + 1) : (size_t)(next - step) - 1;
-        if (!enter(&c, step + 1, length, &line)) {
+        if (!enter(c, step + 1, length, &line)) {
             break;
         }
         step += 1 + length;
     }
     return line;
+}
+
+unsigned document_line(const char *text, const struct document_path *path)
+{
+    struct cursor c = {text, 1};
+    return seek(&c, path);
+}
+
+void document_lines(const char *text, const struct document_path *path, unsigned *lines, size_t count)
+{
+    struct cursor c = {text, 1};
+    (void)seek(&c, path);
+    for (size_t i = 0; i < count; i++) {
+        c.at += *c.at == '[' || *c.at == ',';
+        skip_blanks(&c);
+        lines[i] = c.line;
+        skip_value(&c);
+    }
 }

@@ -40,5 +40,7 @@ void document_down_to(struct document_path *path, size_t index);
 void document_under(struct document_path *path, const char *key);
 /* The line where it stands, or the nearest above it that is there. */
 unsigned document_line(const char *text, const struct document_path *path);
+/* The lines of all elements of the array at path, in one pass. */
+void document_lines(const char *text, const struct document_path *path, unsigned *lines, size_t count);
 
 #endif

@@ -13,8 +13,9 @@
 #define INTERVAL_MS 10000
 #define TIMEOUT_MS 10000
 #define SPAN_MIN_MS 100
-#define SPAN_MAX_MS (24 * 3600 * 1000)
+#define HOUR_MS INT64_C(3600000)
 #define COMMAND_BYTES_MAX 4096
+#define DEREGISTER "deregister_critical_service_after"
 
 const char *definition_kind_word(enum check_kind kind)
 {
@@ -109,12 +110,12 @@ static bool read_count(const json_t *object, const char *key, uint64_t least, ui
 static bool read_span(const json_t *object, const char *key, uint64_t *out, struct complaint *c)
 {
     const json_t *value = member(object, key);
-    int64_t ms;
+    int64_t ms, hours = strcmp(key, DEREGISTER) == 0 ? 365 * 24 : 24;
     if (value == NULL) {
         return true;
     }
-    if (!json_is_string(value) || !span_read(json_string_value(value), SPAN_UNIT_NEEDED, &ms) || ms < SPAN_MIN_MS || ms > SPAN_MAX_MS) {
-        return complain(c, key, "'%s' must be a time span from 100ms to 24h, such as \"10s\"", key);
+    if (!json_is_string(value) || !span_read(json_string_value(value), SPAN_UNIT_NEEDED, &ms) || ms < SPAN_MIN_MS || ms > hours * HOUR_MS) {
+        return complain(c, key, "'%s' must be a time span from 100ms to %dh, such as \"10s\"", key, (int)hours);
     }
     *out = (uint64_t)ms;
     return true;
@@ -139,7 +140,7 @@ static bool read_state(const json_t *object, const char *key, enum hearsay_servi
 /* ---- checks ------------------------------------------------------------------------------------------------------------------- */
 
 static const char *const check_keys[] = {
-    "name", "script", "tcp", "http", "ttl", "interval", "timeout", "success_threshold", "failure_threshold", "initial", NULL};
+    "name", "script", "tcp", "http", "ttl", "interval", "timeout", "success_threshold", "failure_threshold", "initial", DEREGISTER, NULL};
 
 /* What is checked: exactly one of the four. */
 static bool read_kind(struct check_definition *check, const json_t *object, struct complaint *c)
@@ -188,7 +189,27 @@ static bool read_check(struct check_definition *check, const json_t *object, str
                    read_count(object, "failure_threshold", 1, 1000, &failures, c) && read_state(object, "initial", &check->initial, c);
     check->successes = (uint32_t)successes;
     check->failures = (uint32_t)failures;
-    return is_read;
+    return is_read && read_span(object, DEREGISTER, &check->deregister_ms, c);
+}
+
+/* FNV-1a. The digest is stored with results, so it must not change. It leaves out a name that depends on the order of the checks. */
+static void digest_check(const struct definition *d, size_t at)
+{
+    struct check_definition *check = &d->checks[at];
+    struct text all = {0};
+    text_printf(&all, "%s %llu %llu %u %u ", definition_kind_word(check->kind), (unsigned long long)check->interval_ms,
+                (unsigned long long)check->timeout_ms, check->successes, check->failures);
+    text_puts(&all, check->name == NULL ? "" : check->name);
+    text_put(&all, "", 1);
+    text_puts(&all, check->target == NULL ? "" : check->target);
+    check->digest = UINT64_C(14695981039346656037);
+    for (size_t i = 0; i < all.size; i++) {
+        check->digest = (check->digest ^ (uint8_t)all.data[i]) * UINT64_C(1099511628211);
+    }
+    for (size_t i = 0; i < at; i++) { /* equal checks are numbered */
+        check->digest += d->checks[i].digest == check->digest;
+    }
+    text_deinit(&all);
 }
 
 static bool is_check_name(const struct definition *d, size_t count, const char *name)
@@ -205,6 +226,7 @@ static bool is_check_name(const struct definition *d, size_t count, const char *
 static bool name_check(const struct definition *d, size_t at, struct complaint *c)
 {
     struct check_definition *check = &d->checks[at];
+    digest_check(d, at);
     for (unsigned number = 1; check->name == NULL; number++) {
         char name[80];
         snprintf(name, sizeof name, number == 1 ? "%s" : "%s-%u", definition_kind_word(check->kind), number);
@@ -216,6 +238,10 @@ static bool name_check(const struct definition *d, size_t at, struct complaint *
 static bool read_checks(struct definition *d, const json_t *object, struct complaint *c)
 {
     const json_t *list = member(object, "checks");
+    uint64_t deregister_ms = 0; /* of the service: for all its checks */
+    if (!read_span(object, DEREGISTER, &deregister_ms, c)) {
+        return false;
+    }
     if (list == NULL) {
         return true;
     }
@@ -232,13 +258,16 @@ static bool read_checks(struct definition *d, const json_t *object, struct compl
             document_under(&c->path, "checks");
             return false;
         }
+        if (d->checks[i].deregister_ms == 0) {
+            d->checks[i].deregister_ms = deregister_ms;
+        }
     }
     return true;
 }
 
 /* ---- the service ---------------------------------------------------------------------------------------------------------------- */
 
-static const char *const service_keys[] = {"name", "id", "address", "port", "tags", "meta", "checks", NULL};
+static const char *const service_keys[] = {"name", "id", "address", "port", "tags", "meta", "checks", DEREGISTER, NULL};
 
 static bool read_lists(struct definition *d, const json_t *object, struct complaint *c)
 {

@@ -25,6 +25,8 @@ struct check_definition {
     uint64_t timeout_ms;
     uint32_t successes, failures; /* so many in a row before the state changes */
     enum hearsay_service_state initial;
+    uint64_t deregister_ms; /* the service is removed when this check has been critical for so long; 0 = never */
+    uint64_t digest;        /* of what is checked and how: a check keeps its results while this stays. Unique in its service */
 };
 
 struct definition {

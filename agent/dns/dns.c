@@ -5,21 +5,57 @@
 #include "agent/dns/dns.h"
 
 #include "agent/base/places.h"
-#include "agent/base/turn_clock.h"
 #include "agent/log/log.h"
 #include "driver/address.h"
 
-struct hearsay_bytes dns_answer(struct dns *dns, struct hearsay_bytes question, const struct sockaddr *from, bool is_stream)
+/* ---- the first moments: an agent that restarted has the services of others, but would deny them until it knows their nodes ---- */
+
+static void on_caller(uv_stream_t *listener, int status)
 {
-    const struct agent *agent = dns->agent;
-    struct responder_asker asker = {.is_stream = is_stream};
-    address_from_system(from, &asker.address);
-    asker.is_local = address_is_loopback(&asker.address);
-    uint64_t begun = turn_clock();
-    struct hearsay_bytes answer = responder_answer(dns->responder, question, &asker, (uint32_t)(agent_unix_ms(agent) / 1000),
-                                                   dns->room + DNS_QUESTION_BYTES, UINT16_MAX);
-    turn_clock_check(begun);
-    return answer;
+    struct dns *dns = listener->data;
+    if (dns->is_held) {
+        dns->has_caller |= status == 0; /* libuv offers no other until this one is accepted */
+    } else {
+        dns_on_connection(listener, status);
+    }
+}
+
+static void on_released(uv_timer_t *timer)
+{
+    struct dns *dns = timer->data;
+    dns->is_held = false;
+    dns_udp_start(dns);
+    if (dns->has_caller) {
+        dns_on_connection((uv_stream_t *)&dns->listener, 0);
+    }
+}
+
+static void on_member(void *part, const struct hearsay_event *event)
+{
+    struct dns *dns = part;
+    dns_event(dns, event);
+    if (dns->is_held && event->type == HEARSAY_MEMBER_JOIN && !event->member.is_self) {
+        uv_timer_start(&dns->idle, on_released, 0, 0);
+    }
+}
+
+static bool has_unknown_nodes(struct hearsay_services *catalog)
+{
+    struct hearsay_services_name name;
+    struct hearsay_services_stats stats;
+    uint32_t shown = 0;
+    for (size_t position = 0; hearsay_services_next_name(catalog, &position, &name);) {
+        shown += name.instances;
+    }
+    hearsay_services_get_stats(catalog, &stats);
+    return shown < stats.instances;
+}
+
+static void hold(struct dns *dns)
+{
+    dns->is_held = true;
+    uv_update_time(dns->idle.loop); /* loading the store took time */
+    uv_timer_start(&dns->idle, on_released, dns->agent->catalog != NULL && has_unknown_nodes(dns->agent->catalog) ? DNS_REJOIN_MS : 0, 0);
 }
 
 /* ---- life ---- */
@@ -44,7 +80,7 @@ static int listen_on(struct dns *dns, uv_loop_t *loop)
     dns->listener.data = dns->idle.data = dns->again.data = dns;
     (void)address_to_system(&dns->bound, address_family(&dns->bound), &place);
     int problem = uv_tcp_bind(&dns->listener, (struct sockaddr *)&place, 0);
-    problem = problem != 0 ? problem : uv_listen((uv_stream_t *)&dns->listener, 128, dns_on_connection);
+    problem = problem != 0 ? problem : uv_listen((uv_stream_t *)&dns->listener, 128, on_caller);
     return problem != 0 ? problem : dns_udp_open(dns, loop);
 }
 
@@ -91,6 +127,8 @@ bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struc
                                           : "");
         return false; /* dns_close follows */
     }
+    agent_listen(agent, EVENTS_MEMBER, on_member, dns);
+    hold(dns);
     if (!address_is_loopback(&dns->bound)) {
         log_put(LOG_WARN, "agent: DNS at %s ANSWERS ANYBODY who can reach it about services and nodes; use a loopback address unless you want that",
                 place);

@@ -16,6 +16,7 @@
 #define DNS_PORT 8600
 #define DNS_CONNECTIONS 128           /* one more makes room for itself: who was silent for longest goes */
 #define DNS_IDLE_MS 10000             /* without a whole question */
+#define DNS_REJOIN_MS 1000            /* after a restart, questions wait at most so long for the list of members */
 #define DNS_QUESTION_BYTES 4096       /* longer ones are not read */
 #define DNS_ANSWERS_AT_ONCE 64u       /* by TCP in one millisecond; then gossip comes first */
 #define DNS_WAITING_BYTES (64u << 10) /* no further question of a connection is answered above this */
@@ -49,6 +50,7 @@ struct dns {
     uint32_t turn, answers;             /* answers by TCP since answers_ms */
     uint64_t answers_ms;
     bool is_timing;
+    bool is_held, has_caller; /* questions wait for the list of members; so does a connection */
     uint8_t *room; /* a question by UDP, then an answer */
 };
 
@@ -69,8 +71,9 @@ void dns_on_connection(uv_stream_t *listener, int status);
 void dns_end_connections(struct dns *dns);
 /* dns_udp.c: 0 or an error of libuv's. */
 int dns_udp_open(struct dns *dns, uv_loop_t *loop);
+void dns_udp_start(struct dns *dns);
 void dns_udp_close(struct dns *dns);
-/* dns.c: asks the responder; the answer stands in dns->room. */
+/* dns_zone.c: asks the responder; the answer stands in dns->room. */
 struct hearsay_bytes dns_answer(struct dns *dns, struct hearsay_bytes question, const struct sockaddr *from, bool is_stream);
 
 #endif

@@ -94,7 +94,12 @@ int dns_udp_open(struct dns *dns, uv_loop_t *loop)
         return problem;
     }
     dns->udp.data = dns;
-    return uv_poll_start(&dns->udp, UV_READABLE, on_readable);
+    return 0;
+}
+
+void dns_udp_start(struct dns *dns)
+{
+    uv_poll_start(&dns->udp, UV_READABLE, on_readable);
 }
 
 static void on_closed(uv_handle_t *handle)

@@ -4,6 +4,10 @@
  */
 #include "agent/dns/dns.h"
 
+#include "agent/base/places.h"
+#include "agent/base/turn_clock.h"
+#include "driver/address.h"
+
 struct showing {
     const struct dns *dns;
     dns_visit visit;
@@ -163,6 +167,19 @@ struct dns_zone dns_zone_of(struct dns *dns)
 {
     return (struct dns_zone){.context = dns, .self = dns->agent->name, .service = show_service, .node = find_node,
                              .has_node_below = has_node_below, .has_tag_below = has_tag_below};
+}
+
+struct hearsay_bytes dns_answer(struct dns *dns, struct hearsay_bytes question, const struct sockaddr *from, bool is_stream)
+{
+    const struct agent *agent = dns->agent;
+    struct responder_asker asker = {.is_stream = is_stream};
+    address_from_system(from, &asker.address);
+    asker.is_local = address_is_loopback(&asker.address);
+    uint64_t begun = turn_clock();
+    struct hearsay_bytes answer = responder_answer(dns->responder, question, &asker, (uint32_t)(agent_unix_ms(agent) / 1000),
+                                                   dns->room + DNS_QUESTION_BYTES, UINT16_MAX);
+    turn_clock_check(begun);
+    return answer;
 }
 
 void dns_event(struct dns *dns, const struct hearsay_event *event)

@@ -165,7 +165,8 @@ static void on_end(void *user, const struct script_result *result)
         log_put(LOG_INFO, "agent: Script '%s' judged large event '%s': exit status %d, so the event is not passed on",
                 r->script, e->name, result->exit_code);
     } else if (result->exit_code != 0) {
-        log_put(LOG_ERR, "agent: Error invoking script '%s': exit status %d", r->script, result->exit_code);
+        log_put(LOG_ERR, "agent: Error invoking script '%s': exit status %d%s%s", r->script, result->exit_code,
+                result->summary[0] == '\0' ? "" : ": ", result->summary);
     } else {
         e->approvals++;
         answer(h, e, result->output);

@@ -7,24 +7,13 @@
 
 #include "agent/handlers/script.h"
 
-#include <sys/wait.h>
 #include <unistd.h>
-
-void orphans_bury(void)
-{
-    for (siginfo_t dead = {.si_pid = 0}; getpid() == 1; dead.si_pid = 0) {
-        if (waitid(P_ALL, 0, &dead, WEXITED | WNOHANG | WNOWAIT) != 0 || dead.si_pid == 0 || script_is(dead.si_pid)) {
-            return;
-        }
-        (void)waitpid(dead.si_pid, NULL, WNOHANG);
-    }
-}
 
 static void on_signal(uv_signal_t *signal, int number)
 {
     (void)signal;
     (void)number;
-    orphans_bury();
+    script_bury_orphans();
 }
 
 void orphans_open(struct orphans *orphans, uv_loop_t *loop)

@@ -14,8 +14,6 @@ struct orphans {
 };
 
 void orphans_open(struct orphans *orphans, uv_loop_t *loop);
-/* Buries the dead, but for scripts, whose ends somebody waits for. */
-void orphans_bury(void);
 void orphans_close(struct orphans *orphans);
 
 #endif

@@ -5,11 +5,10 @@
  */
 #include "agent/handlers/script.h"
 
-#include "agent/handlers/orphans.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define SLOW_MS 1000
@@ -34,6 +33,7 @@ struct script {
     enum stage stage;
     unsigned handles; /* open ones */
     uint64_t printed;
+    char head[200]; /* the beginning of what it printed */
     char ring[SCRIPT_OUTPUT_BYTES];
     char room[16384];
 };
@@ -42,13 +42,23 @@ extern char **environ;
 
 static struct script *running;
 
-bool script_is(pid_t pid)
+static bool script_is(pid_t pid)
 {
     const struct script *s = running;
     while (s != NULL && s->process.pid != pid) {
         s = s->next;
     }
     return s != NULL;
+}
+
+void script_bury_orphans(void)
+{
+    for (siginfo_t dead = {.si_pid = 0}; getpid() == 1; dead.si_pid = 0) {
+        if (waitid(P_ALL, 0, &dead, WEXITED | WNOHANG | WNOWAIT) != 0 || dead.si_pid == 0 || script_is(dead.si_pid)) {
+            return;
+        }
+        (void)waitpid(dead.si_pid, NULL, WNOHANG);
+    }
 }
 
 static void runs_no_more(const struct script *script)
@@ -100,6 +110,9 @@ void script_forget(struct script *s)
 
 static void keep(struct script *s, const char *data, size_t size)
 {
+    for (size_t i = 0; i < size && s->printed + i < sizeof s->head - 1; i++) {
+        s->head[s->printed + i] = data[i];
+    }
     for (size_t i = size > sizeof s->ring ? size - sizeof s->ring : 0; i < size; i++) {
         s->ring[(s->printed + i) % sizeof s->ring] = data[i];
     }
@@ -157,12 +170,35 @@ static void read_rest(struct script *s)
 
 /* ---- its end ---- */
 
+/* Does it read like what programs say in a sandbox? */
+static bool is_denial(struct hearsay_bytes output)
+{
+    static const char *const signs[] = {"denied",    "not permitted",     "Read-only file system", "No such file",
+                                        "not found", "no new privileges", "connect to bus"};
+    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++) {
+        if (memmem(output.data, output.size, signs[i], strlen(signs[i])) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The unit of the packaged service describes its sandbox in HEARSAY_SANDBOX. */
+static void summarize(const struct script *s, const struct script_result *result, char summary[SCRIPT_SUMMARY_BYTES])
+{
+    const char *line = s->head + strspn(s->head, " \t\r\n"), *sandbox = getenv("HEARSAY_SANDBOX");
+    int length = snprintf(summary, SCRIPT_SUMMARY_BYTES, "%.*s", (int)strcspn(line, "\r\n"), line);
+    if (sandbox != NULL && result->exit_code != 0 && is_denial(result->output)) {
+        snprintf(summary + length, SCRIPT_SUMMARY_BYTES - (size_t)length, " (%s)", sandbox);
+    }
+}
+
 static void on_ended(uv_process_t *process, int64_t code, int signal_number)
 {
     struct script *s = process->data;
-    char output[SCRIPT_OUTPUT_BYTES];
+    char output[SCRIPT_OUTPUT_BYTES], summary[SCRIPT_SUMMARY_BYTES];
     runs_no_more(s);
-    orphans_bury(); /* whom it may have hidden */
+    script_bury_orphans(); /* whom it may have hidden */
     if (s->stage >= STAGE_ASKED) {
         kill(-process->pid, SIGKILL); /* what it started may have ignored the request */
     }
@@ -172,7 +208,8 @@ static void on_ended(uv_process_t *process, int64_t code, int signal_number)
         output[i] = s->ring[(s->printed - size + i) % sizeof s->ring];
     }
     struct script_result result = {.exit_code = (int)code, .signal = signal_number, .was_stopped = s->stage >= STAGE_ASKED,
-                                   .output = {(const uint8_t *)output, size}, .printed = s->printed};
+                                   .output = {(const uint8_t *)output, size}, .printed = s->printed, .summary = summary};
+    summarize(s, &result, summary);
     void (*on_end)(void *user, const struct script_result *) = s->on_end;
     close_all(s);
     if (on_end != NULL) {
@@ -230,6 +267,18 @@ static bool is_replaced(const char *variable, const struct words *added)
     return false;
 }
 
+/* systemd means these for the agent. A script that used them would speak in its name. */
+static bool is_for_the_agent(const char *variable)
+{
+    static const char *const names[] = {"NOTIFY_SOCKET=", "WATCHDOG_USEC=", "WATCHDOG_PID=", "LISTEN_FDS=", "LISTEN_PID=", "LISTEN_FDNAMES="};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strncmp(variable, names[i], strlen(names[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Ours with what is added; strings are borrowed. */
 static char **environment(const struct words *added)
 {
@@ -239,7 +288,7 @@ static char **environment(const struct words *added)
     }
     char **all = must(calloc(count + added->count + 1, sizeof *all));
     for (size_t i = 0; i < count; i++) {
-        if (!is_replaced(environ[i], added)) {
+        if (!is_replaced(environ[i], added) && !is_for_the_agent(environ[i])) {
             all[at++] = environ[i];
         }
     }

@@ -11,12 +11,14 @@
 #include <uv.h>
 
 #define SCRIPT_OUTPUT_BYTES 8192 /* as Serf: the last of what was printed is kept */
+#define SCRIPT_SUMMARY_BYTES 500
 
 struct script_result {
     int exit_code, signal; /* signal 0 = it ended by itself */
     bool was_stopped;      /* the time limit stopped it */
     struct hearsay_bytes output;
     uint64_t printed; /* bytes in all */
+    const char *summary; /* for logs: the first line that it printed, and what the sandbox forbids if that may be why it failed */
 };
 
 struct script_order {
@@ -38,7 +40,7 @@ struct script *script_start(uv_loop_t *loop, const struct script_order *order, c
 void script_stop(struct script *script);
 /* The agent ends: its handles are closed, it runs on by itself. on_end is not called. */
 void script_forget(struct script *script);
-/* Is this process the shell of a script that runs or has just ended? */
-bool script_is(pid_t pid);
+/* As process 1: buries the dead, but for scripts, whose ends somebody waits for. */
+void script_bury_orphans(void);
 
 #endif

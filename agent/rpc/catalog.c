@@ -6,6 +6,7 @@
 #include "agent/rpc/catalog.h"
 
 #include "agent/rpc/fields.h"
+#include "agent/rpc/pending.h"
 #include "agent/services/registry.h"
 
 #define WATCHES 32 /* of one session */
@@ -13,8 +14,8 @@
 struct catalog_watch {
     struct catalog_watch *next;
     uint64_t seq, told; /* the index */
-    struct text name, tag;
-    bool is_healthy_only, is_fresh;
+    struct text name, tag, node;
+    bool is_healthy_only, is_unhealthy_only, is_fresh;
 };
 
 /* ---- wishes ---------------------------------------------------------------------------------------------------------------------- */
@@ -22,14 +23,15 @@ struct catalog_watch {
 struct wish {
     struct hearsay_bytes definition, id, reason, check, output;
     uint64_t state;
-    bool is_off;
+    bool is_off, has_more;
 };
 
 static bool read_wish(struct hearsay_bytes body, struct wish *wish)
 {
     *wish = (struct wish){.is_off = false};
     return BODY_READ(body, INTO("Definition", &wish->definition), INTO("ID", &wish->id), INTO("Reason", &wish->reason),
-                     INTO("Check", &wish->check), INTO("Output", &wish->output), INTO("State", &wish->state), INTO("Off", &wish->is_off)) &&
+                     INTO("Check", &wish->check), INTO("Output", &wish->output), INTO("State", &wish->state), INTO("Off", &wish->is_off),
+                     INTO("More", &wish->has_more)) &&
            wish->state <= HEARSAY_SERVICE_CRITICAL;
 }
 
@@ -53,13 +55,42 @@ static bool answer(struct session *session, uint64_t seq, const char *error)
     return true;
 }
 
+struct outcome {
+    struct pending *pending;
+    char error[600];
+};
+
+static void on_kept(void *user, const char *error)
+{
+    struct outcome *outcome = user;
+    if (error != NULL && outcome->error[0] == '\0') {
+        snprintf(outcome->error, sizeof outcome->error, "done, but it will not survive a restart until the disk has space: %s", error);
+    }
+    pending_reply(outcome->pending, outcome->error, outcome->error[0] == '\0' ? FIELDS(field_none()) : NULL);
+    free(outcome);
+}
+
+/* The same, when all changes are on disk. A refusal waits too, because it ends a series of registrations. */
+static bool answer_when_kept(struct session *session, uint64_t seq, const char *error)
+{
+    struct outcome *outcome = must(malloc(sizeof *outcome));
+    outcome->pending = pending_begin(session, seq);
+    snprintf(outcome->error, sizeof outcome->error, "%s", error);
+    registry_sync(session->agent->registry, on_kept, outcome);
+    return true;
+}
+
 bool catalog_register(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     struct wish wish;
     if (!read_wish(body, &wish)) {
         return false;
     }
-    return has_none(session, seq) || answer(session, seq, registry_register(session->agent->registry, wish.definition));
+    if (has_none(session, seq)) {
+        return true;
+    }
+    const char *error = registry_register(session->agent->registry, wish.definition, wish.has_more);
+    return wish.has_more && error[0] == '\0' ? answer(session, seq, error) : answer_when_kept(session, seq, error);
 }
 
 bool catalog_deregister(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -72,7 +103,7 @@ bool catalog_deregister(struct session *session, uint64_t seq, struct hearsay_by
         return true;
     }
     char *id = fields_string(wish.id);
-    (void)answer(session, seq, registry_deregister(session->agent->registry, id));
+    (void)answer_when_kept(session, seq, registry_deregister(session->agent->registry, id));
     free(id);
     return true;
 }
@@ -87,7 +118,7 @@ bool catalog_maint(struct session *session, uint64_t seq, struct hearsay_bytes b
         return true;
     }
     char *id = fields_string(wish.id), *reason = fields_string(wish.reason);
-    (void)answer(session, seq, registry_maintain(session->agent->registry, id, wish.is_off ? NULL : reason));
+    (void)answer_when_kept(session, seq, registry_maintain(session->agent->registry, id, wish.is_off ? NULL : reason));
     free(id);
     free(reason);
     return true;
@@ -114,7 +145,8 @@ bool catalog_report(struct session *session, uint64_t seq, struct hearsay_bytes 
 static bool read_query(struct hearsay_bytes body, struct catalog_query *query)
 {
     *query = (struct catalog_query){.is_healthy_only = false};
-    return BODY_READ(body, INTO("Name", &query->name), INTO("Tag", &query->tag), INTO("Healthy", &query->is_healthy_only));
+    return BODY_READ(body, INTO("Name", &query->name), INTO("Tag", &query->tag), INTO("Healthy", &query->is_healthy_only),
+                     INTO("Node", &query->node), INTO("Unhealthy", &query->is_unhealthy_only));
 }
 
 static void put_services(struct session *session, uint64_t seq, const struct text *json)
@@ -137,7 +169,8 @@ static const char *store_off(const struct agent *agent)
 {
     struct hearsay_store_stats stats;
     hearsay_get_store_stats(agent->node, &stats);
-    return stats.is_on && agent->catalog != NULL ? "" : "the store of this agent is off, and services are kept there: start it with --store";
+    return stats.is_on && agent->catalog != NULL ? "" : "the store of this agent is off, and services are kept there: start it with --store"
+                                                        " (package: \"store\": true in /etc/hearsay/settings.json)";
 }
 
 bool catalog_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -152,6 +185,26 @@ bool catalog_list(struct session *session, uint64_t seq, struct hearsay_bytes bo
     } else {
         show(session, seq, &query);
     }
+    return true;
+}
+
+bool catalog_prune(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    struct hearsay_bytes name = {NULL, 0};
+    if (!BODY_READ(body, INTO("Node", &name))) {
+        return false;
+    }
+    char *node = fields_string(name);
+    struct pruning done = {.error = store_off(session->agent)};
+    if (done.error[0] == '\0') {
+        done = leftovers_prune(session->agent, name.size == 0 ? NULL : node);
+    }
+    if (done.error[0] == '\0') {
+        session_answer(session, seq, FIELDS(field_uint("Removed", done.removed)));
+    } else {
+        session_reply(session, seq, done.error);
+    }
+    free(node);
     return true;
 }
 
@@ -200,6 +253,8 @@ bool catalog_watch(struct session *session, uint64_t seq, struct hearsay_bytes b
         watch->seq = seq;
         watch->is_fresh = true;
         watch->is_healthy_only = query.is_healthy_only;
+        watch->is_unhealthy_only = query.is_unhealthy_only;
+        text_put(&watch->node, query.node.data, query.node.size);
         text_put(&watch->name, query.name.data, query.name.size);
         text_put(&watch->tag, query.tag.data, query.tag.size);
         watch->next = session->catalog_watches;
@@ -211,7 +266,8 @@ bool catalog_watch(struct session *session, uint64_t seq, struct hearsay_bytes b
 
 static void tell(struct agent *agent, struct session *session, struct catalog_watch *watch)
 {
-    struct catalog_query query = {.name = text_bytes(&watch->name), .tag = text_bytes(&watch->tag), .is_healthy_only = watch->is_healthy_only};
+    struct catalog_query query = {.name = text_bytes(&watch->name), .tag = text_bytes(&watch->tag), .is_healthy_only = watch->is_healthy_only,
+                                  .node = text_bytes(&watch->node), .is_unhealthy_only = watch->is_unhealthy_only};
     uint64_t index = catalog_index(agent, query.name);
     if (watch->is_fresh || index != watch->told) {
         watch->is_fresh = false;
@@ -266,6 +322,7 @@ void catalog_unwatch(struct session *session, uint64_t seq)
         *at = gone->next;
         text_deinit(&gone->name);
         text_deinit(&gone->tag);
+        text_deinit(&gone->node);
         free(gone);
     }
 }

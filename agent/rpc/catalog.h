@@ -11,15 +11,17 @@
 
 #include <hearsay/services.h>
 
-/* {Definition}: a JSON object. */
+/* {Definition, More}: a JSON object. With More the answer does not wait for the disk; that of the next request without it does. */
 bool catalog_register(struct session *session, uint64_t seq, struct hearsay_bytes body);
 /* {ID} */
 bool catalog_deregister(struct session *session, uint64_t seq, struct hearsay_bytes body);
+/* {Node} -> {Removed} */
+bool catalog_prune(struct session *session, uint64_t seq, struct hearsay_bytes body);
 /* {ID, Reason, Off} */
 bool catalog_maint(struct session *session, uint64_t seq, struct hearsay_bytes body);
 /* {ID, Check, State, Output}: a heartbeat */
 bool catalog_report(struct session *session, uint64_t seq, struct hearsay_bytes body);
-/* {Name, Tag, Healthy} -> {Services}; without a name: which names there are. */
+/* {Name, Tag, Node, Healthy, Unhealthy} -> {Services}; without Name, Node and Unhealthy: which names there are. */
 bool catalog_list(struct session *session, uint64_t seq, struct hearsay_bytes body);
 /* The same; each time anew when something of it changed, beginning with what there is. */
 bool catalog_watch(struct session *session, uint64_t seq, struct hearsay_bytes body);
@@ -36,9 +38,11 @@ void catalog_forget(struct session *session);
 
 /* catalog_json.c */
 struct catalog_query {
-    struct hearsay_bytes name, tag; /* name "": all names */
-    bool is_healthy_only;
+    struct hearsay_bytes name, tag, node; /* name "": all names */
+    bool is_healthy_only, is_unhealthy_only;
 };
+/* Does it ask for instances, and not for the names? */
+bool catalog_wants_instances(const struct catalog_query *query);
 /* {"index":…,"services":[…]}; the index grows with every change of what is asked for. */
 void catalog_json(const struct agent *agent, const struct catalog_query *query, struct text *out);
 /* The index that catalog_json would show. */

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
- * The services of all nodes as JSON: the names, or the instances of one. It asks the library's catalog and knows neither RPC nor HTTP.
+ * The services of all nodes as JSON: the names, or the instances. It asks the library's catalog and knows neither RPC nor HTTP.
  */
 #include "agent/rpc/catalog.h"
 
+#include "agent/services/instances.h"
 #include "base/bytes.h"
 #include "driver/address.h"
 
 struct writing {
+    const struct agent *agent;
+    const struct catalog_query *query;
     struct text *out;
     const char *comma;
 };
@@ -34,6 +37,11 @@ static bool put_instance(void *context, const struct hearsay_service *service)
 {
     struct writing *w = context;
     char ip[46];
+    if ((w->query->is_unhealthy_only && service->is_healthy) ||
+        (w->query->node.size > 0 && !bytes_equal(w->query->node, bytes_of_string(service->node)))) {
+        return true;
+    }
+    struct hearsay_service_detail detail = instances_detail(w->agent, service);
     address_host_text(&service->address, ip);
     text_puts(w->out, w->comma);
     text_puts(w->out, "\n {\"name\":");
@@ -51,6 +59,8 @@ static bool put_instance(void *context, const struct hearsay_service *service)
     put_tags(service, w->out);
     text_puts(w->out, ",\"output\":");
     text_json(w->out, service->output);
+    text_printf(w->out, ",\"since_ms\":%llu,\"check\":", (unsigned long long)detail.since_ms);
+    text_json(w->out, detail.check);
     text_puts(w->out, "}");
     w->comma = ",";
     return true;
@@ -64,8 +74,38 @@ static int by_name(const void *a, const void *b)
     return order != 0 ? order : (x->name.size > y->name.size) - (x->name.size < y->name.size);
 }
 
-static void put_names(const struct agent *agent, struct text *out)
+static void put_instances(struct writing *w, struct hearsay_bytes name)
 {
+    struct hearsay_services_query q = {.name = name, .tag = w->query->tag, .is_healthy_only = w->query->is_healthy_only};
+    (void)hearsay_services_find(w->agent->catalog, hearsay_uv_now(w->agent->uv), &q, put_instance, w);
+}
+
+static bool count_warning(void *count, const struct hearsay_service *service)
+{
+    *(unsigned *)count += service->state == HEARSAY_SERVICE_WARNING;
+    return true;
+}
+
+static void put_name(struct writing *w, const struct hearsay_services_name *name)
+{
+    struct hearsay_services_query q = {.name = name->name, .is_healthy_only = true};
+    unsigned warnings = 0;
+    (void)hearsay_services_find(w->agent->catalog, hearsay_uv_now(w->agent->uv), &q, count_warning, &warnings);
+    text_printf(w->out, "%s\n {\"name\":", w->comma);
+    text_json(w->out, name->name);
+    text_printf(w->out, ",\"instances\":%u,\"healthy\":%u,\"warning\":%u}", name->instances, name->healthy, warnings);
+    w->comma = ",";
+}
+
+bool catalog_wants_instances(const struct catalog_query *query)
+{
+    return query->name.size > 0 || query->node.size > 0 || query->is_unhealthy_only;
+}
+
+/* The catalog has caught up and the node gets no input meanwhile, so the names stay valid. */
+static void put_all(struct writing *w)
+{
+    const struct agent *agent = w->agent;
     struct hearsay_services_stats stats;
     struct hearsay_services_name *names;
     size_t count = 0;
@@ -76,9 +116,11 @@ static void put_names(const struct agent *agent, struct text *out)
     }
     qsort(names, count, sizeof *names, by_name);
     for (size_t i = 0; i < count; i++) {
-        text_puts(out, i == 0 ? "\n {\"name\":" : ",\n {\"name\":");
-        text_json(out, names[i].name);
-        text_printf(out, ",\"instances\":%u,\"healthy\":%u}", names[i].instances, names[i].healthy);
+        if (!catalog_wants_instances(w->query)) {
+            put_name(w, &names[i]);
+        } else if (!w->query->is_unhealthy_only || names[i].healthy < names[i].instances) {
+            put_instances(w, names[i].name);
+        }
     }
     free(names);
 }
@@ -90,13 +132,12 @@ uint64_t catalog_index(const struct agent *agent, struct hearsay_bytes name)
 
 void catalog_json(const struct agent *agent, const struct catalog_query *query, struct text *out)
 {
-    struct writing writing = {out, ""};
-    struct hearsay_services_query q = {.name = query->name, .tag = query->tag, .is_healthy_only = query->is_healthy_only};
+    struct writing writing = {agent, query, out, ""};
     text_printf(out, "{\"index\":%llu,\"services\":[", (unsigned long long)catalog_index(agent, query->name));
     if (query->name.size == 0) {
-        put_names(agent, out);
+        put_all(&writing);
     } else {
-        (void)hearsay_services_find(agent->catalog, hearsay_uv_now(agent->uv), &q, put_instance, &writing);
+        put_instances(&writing, query->name);
     }
     text_puts(out, "]}\n");
 }

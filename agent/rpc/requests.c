@@ -17,6 +17,7 @@
 #include "agent/rpc/records.h"
 #include "agent/rpc/reports.h"
 #include "agent/rpc/spreads.h"
+#include "agent/services/leftovers.h"
 
 #define JOIN_PEERS 1024
 
@@ -86,6 +87,9 @@ static bool force_leave(struct session *session, uint64_t seq, struct hearsay_by
     char *text = fields_string(name);
     log_put(LOG_INFO, "agent: Force leaving node: %s%s", text, is_pruning ? " (prune)" : "");
     hearsay_err err = hearsay_uv_force_leave(agent->uv, text, is_pruning);
+    if (err == HEARSAY_ERR_UNKNOWN_MEMBER && is_pruning) {
+        (void)leftovers_prune(agent, text);
+    }
     if (err == HEARSAY_ERR_UNKNOWN_MEMBER) {
         log_put(LOG_WARN, "agent: force leave: no member is called %s; the others were informed anyway", text);
         err = HEARSAY_OK;
@@ -281,6 +285,7 @@ static const struct request_kind kinds[] = {
     {"service-register", true, catalog_register},
     {"service-deregister", true, catalog_deregister},
     {"service-maint", true, catalog_maint},
+    {"service-prune", true, catalog_prune},
     {"service-report", true, catalog_report},
     {"service-list", true, catalog_list},
     {"service-watch", true, catalog_watch},

@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
- * See check_net.h. Of an HTTP answer the first 4 KiB are read, which is enough for the status and a glimpse of the body.
+ * See check_net.h. Of an HTTP answer the first 4 KiB are read, which is enough for the status and a glimpse of the body. The status
+ * line decides; the body only explains, so the check hardly waits for it.
  */
 #include "agent/services/check_net.h"
 
 #include "agent/config/target.h"
+#include "agent/services/http_status.h"
 #include "driver/dial.h"
 
 #include <unistd.h>
+
+#define BODY_MS 50 /* after the status line */
 
 struct check_net {
     uv_tcp_t socket;
@@ -20,6 +24,7 @@ struct check_net {
     void *user;
     uint64_t limit_ms;
     unsigned open; /* handles */
+    bool has_status;
     size_t size;
     char request[TARGET_HOST_MAX + 1300];
     char answer[4096];
@@ -77,17 +82,23 @@ static void on_clock(uv_timer_t *timer)
 /* ---- HTTP -----------------------------------------------------------------------------------------------------------------------------
  */
 
-/* "HTTP/1.1 200 OK": what it says of the service. */
 static void judge(struct check_net *n)
 {
-    unsigned status = 0;
-    n->answer[n->size] = '\0';
-    if (sscanf(n->answer, "HTTP/%*u.%*u %3u", &status) != 1 || status < 100) {
+    char output[sizeof n->answer + 1];
+    struct http_status status = http_status_read(n->answer, n->size);
+    if (status.code == 0) {
         end(n, HEARSAY_SERVICE_CRITICAL, "%s", "the answer is not HTTP");
         return;
     }
-    bool is_fine = status >= 200 && status < 300;
-    end(n, is_fine ? HEARSAY_SERVICE_PASSING : status == 429 ? HEARSAY_SERVICE_WARNING : HEARSAY_SERVICE_CRITICAL, "%s", n->answer);
+    snprintf(output, sizeof output, "%.*s\n%.*s", (int)status.line.size, (const char *)status.line.data, (int)status.body.size,
+             (const char *)status.body.data);
+    bool is_fine = status.code >= 200 && status.code < 300;
+    end(n, is_fine ? HEARSAY_SERVICE_PASSING : status.code == 429 ? HEARSAY_SERVICE_WARNING : HEARSAY_SERVICE_CRITICAL, "%s", output);
+}
+
+static void on_body_late(uv_timer_t *timer)
+{
+    judge(timer->data);
 }
 
 static void give_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
@@ -105,12 +116,14 @@ static void on_answer(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
         return;
     }
     n->size += size > 0 ? (size_t)size : 0;
-    if (size < 0 || n->size == sizeof n->answer - 1) {
-        if (size < 0 && size != UV_EOF && n->size == 0) {
-            end(n, HEARSAY_SERVICE_CRITICAL, "no answer: %s", uv_strerror((int)size));
-            return;
-        }
+    struct http_status status = http_status_read(n->answer, n->size);
+    if (size < 0 && size != UV_EOF && n->size == 0) {
+        end(n, HEARSAY_SERVICE_CRITICAL, "no answer: %s", uv_strerror((int)size));
+    } else if (size < 0 || n->size == sizeof n->answer - 1 || status.is_complete) {
         judge(n);
+    } else if (status.code != 0 && !n->has_status) {
+        n->has_status = true;
+        uv_timer_start(&n->clock, on_body_late, BODY_MS, 0);
     }
 }
 
@@ -125,9 +138,13 @@ static void on_written(uv_write_t *request, int status)
 static void ask_http(struct check_net *n)
 {
     bool is_v6 = strchr(n->target.host, ':') != NULL;
+    char port[8] = ""; /* proxies match the host as browsers send it: without the default port */
+    if (n->target.port != 80) {
+        snprintf(port, sizeof port, ":%u", n->target.port);
+    }
     int length = snprintf(n->request, sizeof n->request,
-                          "GET %s HTTP/1.0\r\nHost: %s%s%s:%u\r\nUser-Agent: hearsay\r\nAccept: */*\r\nConnection: close\r\n\r\n",
-                          n->target.path, is_v6 ? "[" : "", n->target.host, is_v6 ? "]" : "", n->target.port);
+                          "GET %s HTTP/1.1\r\nHost: %s%s%s%s\r\nUser-Agent: hearsay\r\nAccept: */*\r\nConnection: close\r\n\r\n",
+                          n->target.path, is_v6 ? "[" : "", n->target.host, is_v6 ? "]" : "", port);
     uv_buf_t buffer = uv_buf_init(n->request, (unsigned)length);
     n->writing.data = n;
     if (uv_write(&n->writing, (uv_stream_t *)&n->socket, &buffer, 1, on_written) != 0 ||

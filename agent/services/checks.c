@@ -6,8 +6,11 @@
 
 #include "agent/handlers/script.h"
 #include "agent/services/check_net.h"
+#include "base/bytes.h"
 
 #define FIRST_WITHIN_MS 1000 /* so that many checks do not begin together */
+
+#define SILENCE "no heartbeat in time"
 
 static void run_some(struct checks *checks, struct check_line *line);
 
@@ -50,20 +53,18 @@ static void conclude(struct check *check, enum hearsay_service_state state, stru
     bool is_first = !check->has_result;
     keep_output(check, output);
     check->has_result = true;
-    if (state == check->state) {
-        check->streak = 0;
-        if (is_first) { /* there is something to say about it now */
-            check->on_change(check->user, check);
-        }
-        return;
-    }
-    check->streak = check->is_streak_good == is_good ? check->streak + 1 : 1;
+    check->result_ms = (int64_t)uv_now(check->checks->loop);
+    check->streak = state == check->state ? 0 : check->is_streak_good == is_good ? check->streak + 1 : 1;
     check->is_streak_good = is_good;
     if (check->streak >= (is_good ? check->definition->successes : check->definition->failures)) {
         check->streak = 0;
         check->state = state;
-        check->since_ms = uv_now(check->checks->loop);
+        check->since_ms = check->result_ms;
         check->on_change(check->user, check);
+    } else if (is_first && state == check->state) { /* there is something to say about it now */
+        check->on_change(check->user, check);
+    } else if (check->checks->on_result != NULL) {
+        check->checks->on_result(check->user, check);
     }
 }
 
@@ -90,6 +91,21 @@ static void finish(struct check *check, enum hearsay_service_state state, struct
     run_some(checks, line);
 }
 
+/* The output begins with the script's summary, even where only its end is kept. */
+static void describe(const struct script_result *result, struct text *out)
+{
+    struct hearsay_bytes rest = result->output;
+    size_t size = strlen(result->summary), room = CHECKS_OUTPUT_BYTES - size - 1;
+    if (size == 0 && result->exit_code != 0) {
+        text_printf(out, "exit status %d\n", result->exit_code);
+    } else if (rest.size > CHECKS_OUTPUT_BYTES || rest.size < size || memcmp(rest.data, result->summary, size) != 0) {
+        text_puts(out, result->summary);
+        text_puts(out, "\n");
+        rest = rest.size > room ? bytes_of(rest.data + (rest.size - room), room) : rest;
+    }
+    text_put(out, rest.data, rest.size);
+}
+
 static void on_script(void *user, const struct script_result *result)
 {
     struct check *check = user;
@@ -101,11 +117,14 @@ static void on_script(void *user, const struct script_result *result)
         finish(check, HEARSAY_SERVICE_CRITICAL, (struct hearsay_bytes){(const uint8_t *)line, (size_t)length});
         return;
     }
+    struct text output = {0};
+    describe(result, &output);
     finish(check,
            result->exit_code == 0   ? HEARSAY_SERVICE_PASSING
            : result->exit_code == 1 ? HEARSAY_SERVICE_WARNING
                                     : HEARSAY_SERVICE_CRITICAL,
-           result->output);
+           text_bytes(&output));
+    text_deinit(&output);
 }
 
 static void on_look(void *user, enum hearsay_service_state state, struct hearsay_bytes output)
@@ -144,12 +163,19 @@ static void run_some(struct checks *checks, struct check_line *line)
     }
 }
 
+void checks_go_on(struct checks *checks)
+{
+    run_some(checks, &checks->scripts);
+    run_some(checks, &checks->looks);
+}
+
 static void on_due(uv_timer_t *timer)
 {
     struct check *check = timer->data;
     if (check->definition->kind == CHECK_TTL) {
-        static const char text[] = "no heartbeat in time";
-        conclude(check, HEARSAY_SERVICE_CRITICAL, (struct hearsay_bytes){(const uint8_t *)text, sizeof text - 1});
+        check->is_streak_good = false; /* silence does not wait for the threshold: no further result would come */
+        check->streak = check->definition->failures;
+        conclude(check, HEARSAY_SERVICE_CRITICAL, bytes_of_string(SILENCE));
         return;
     }
     struct check_line *line = line_of(check);
@@ -177,7 +203,7 @@ struct check *check_start(struct checks *checks, const struct check_definition *
                             .definition = definition,
                             .variables = variables,
                             .state = definition->initial,
-                            .since_ms = uv_now(checks->loop),
+                            .since_ms = (int64_t)uv_now(checks->loop),
                             .on_change = on_change,
                             .user = user};
     uint64_t most = definition->interval_ms < FIRST_WITHIN_MS ? definition->interval_ms : FIRST_WITHIN_MS;
@@ -185,6 +211,20 @@ struct check *check_start(struct checks *checks, const struct check_definition *
     check->timer.data = check;
     uv_timer_start(&check->timer, on_due, definition->kind == CHECK_TTL ? definition->interval_ms : rng_below(&checks->rng, most), 0);
     return check;
+}
+
+void check_resume(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output, int64_t since_ms, int64_t result_ms)
+{
+    int64_t end = result_ms + (int64_t)check->definition->interval_ms, now = (int64_t)uv_now(check->checks->loop);
+    bool is_ttl = check->definition->kind == CHECK_TTL, has_ended = is_ttl && end <= now && state != HEARSAY_SERVICE_CRITICAL;
+    check->state = has_ended ? HEARSAY_SERVICE_CRITICAL : state;
+    check->since_ms = has_ended ? end : since_ms;
+    check->result_ms = check->kept_ms = result_ms;
+    check->has_result = true;
+    keep_output(check, has_ended ? bytes_of_string(SILENCE) : output);
+    if (is_ttl && end > now) {
+        uv_timer_start(&check->timer, on_due, (uint64_t)(end - now), 0);
+    }
 }
 
 static void on_closed(uv_handle_t *handle)

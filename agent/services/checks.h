@@ -26,6 +26,7 @@ struct checks {
         uint32_t running, most;
     } scripts, looks;
     uint64_t runs;
+    void (*on_result)(void *user, struct check *check); /* of any check, when it changes nothing; may be NULL */
     bool is_over; /* the agent leaves or stops: none begins any more */
 };
 
@@ -40,7 +41,9 @@ struct check {
     uint32_t streak; /* results in a row that differ from the state, all good or all bad */
     bool is_streak_good;
     enum hearsay_service_state state;
-    uint64_t since_ms; /* when the state changed, on the loop's clock */
+    int64_t since_ms;  /* when the state changed, on the loop's clock */
+    int64_t result_ms; /* when the last result came */
+    int64_t kept_ms;   /* for its user: result_ms as it was last written down */
     char *output;      /* of the last result */
     size_t output_size;
     void (*on_change)(void *user, struct check *check);
@@ -48,10 +51,14 @@ struct check {
 };
 
 void checks_init(struct checks *checks, uv_loop_t *loop);
+/* Runs those that wait in line, after is_over was set for a while. */
+void checks_go_on(struct checks *checks);
 
 /* What is pointed to must outlive the check. The first run is soon. */
 struct check *check_start(struct checks *checks, const struct check_definition *definition, const struct words *variables,
                           void (*on_change)(void *user, struct check *check), void *user);
+/* Goes on with a result from before a restart. A heartbeat lasts for the rest of its time. on_change is not called. */
+void check_resume(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output, int64_t since_ms, int64_t result_ms);
 /* A heartbeat, or anybody's word about it. */
 void check_report(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output);
 /* Forgets it; a script that runs is stopped. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * One service of this node, and what the files of the registry share: registry.c (definitions, wishes, publishing), registry_file.c and
- * registry_journal.c (what survives the process), registry_tidy.c (the store's part under our name). Nobody else includes this.
+ * One service of this node, and what the files of the registry share: each calls only those that are declared before it here, and
+ * registry.c (configuration and requests) calls all. Nobody else includes this.
  */
 #ifndef HEARSAY_AGENT_OWN_H
 #define HEARSAY_AGENT_OWN_H
@@ -11,11 +11,11 @@
 #include <jansson.h>
 
 #define REGISTRY_RETRY_MS 1000
-#define REGISTRY_SAVE_RETRY_MS 5000
-#define REGISTRY_SAVE_IDLE_MS 2000 /* after so long without changes the journal goes into the file */
+#define REGISTRY_BATCH_MS 100 /* for what need not reach store and disk at once */
 
 struct own {
     struct own *next, *next_alike; /* of all; of those whose ids have the same hash */
+    struct own **here;             /* what points to it in the list of all */
     struct registry *registry;
     char *json; /* as it was defined */
     struct definition d;
@@ -24,41 +24,58 @@ struct own {
     char *maintenance; /* the reason, or NULL */
     bool is_configured, is_seen;
     bool is_dirty;     /* what the store has is not what it should have */
-    uint32_t ticket;   /* of a put under way */
+    uint32_t ticket;   /* of the last put */
     size_t value_size; /* of what was put last */
     uint8_t *value;
+    enum hearsay_service_state state; /* as it was put last */
+    uint64_t since_ms;                /* when that state began, since 1970; 0 = not known */
+    int64_t renewed_ms;               /* the last registration or end of a maintenance, on the loop's clock */
 };
 
-/* NULL when there is none. */
+/* registry_results.c: results of checks, for the time after a restart. */
+void registry_put_result(const struct own *own, const struct check *check, struct text *out);
+void registry_keep_result(const struct own *own, struct check *check);
+/* For a result that changes nothing. */
+void registry_refresh_result(void *own, struct check *check);
+/* own is the service that the result names; NULL = there is none. */
+void registry_resume_result(struct own *own, const json_t *result);
+/* Goes on from the service's entry in the store, if there is one. */
+void registry_resume_entry(struct own *own);
+
+/* own.c. NULL when there is none. */
 struct own *registry_find(const struct registry *r, const char *id);
-bool registry_is_on(const struct registry *r);
+enum hearsay_service_state registry_state(const struct own *own);
 /* A service made of a JSON object, not yet in use; NULL with a complaint. */
 struct own *registry_parse(struct registry *r, const char *json, struct complaint *complaint);
-/* Its checks start, and it is published. */
-void registry_begin(struct registry *r, struct own *own);
 void registry_free(struct own *own);
 /* Puts what the store should have, if that is not what was put last. */
 void registry_publish(struct registry *r, struct own *own);
-/* Deletes the entry of this id under our name; or any entry. */
+/* Puts it in any case: after so long, or with the next registry_publish_all. */
+void registry_publish_later(struct registry *r, struct own *own, uint64_t ms);
+void registry_publish_all(void *registry);
+/* Deletes the entry of this id under our name. */
 void registry_withdraw(struct registry *r, const char *id);
-hearsay_err registry_delete(struct registry *r, struct hearsay_bytes key);
 
-/* In use from now on, in the place of a predecessor. */
+/* In use from now on, in the place of a predecessor. The caller publishes it. */
 void registry_take(struct registry *r, struct own *own);
 /* Out of use, and withdrawn from the store. */
 void registry_drop(struct registry *r, struct own *own);
 
-/* registry_file.c: false with a line in error. */
-bool registry_save(struct registry *r, char *error, size_t size);
+/* registry_file.c: the content of services.json. */
+void registry_describe(void *registry, struct text *json);
+/* False with a line in error. */
 bool registry_restore(struct registry *r, char *error, size_t size);
+void registry_restore_result(struct registry *r, const json_t *result);
 /* A service as a client defined it; the configuration wins. False after a line in the log when it makes no sense. */
 bool registry_restore_service(struct registry *r, const json_t *service);
 
-/* registry_journal.c: keeps one change. False with a line in error; then it is kept as soon as that is possible. */
-bool registry_keep_service(struct registry *r, const struct own *own, char *error, size_t size);
-bool registry_keep_removal(struct registry *r, const char *id, char *error, size_t size);
-bool registry_keep_maintenance(struct registry *r, const struct own *own, char *error, size_t size);
+/* registry_journal.c: notes one change. */
+void registry_keep_service(struct registry *r, const struct own *own);
+void registry_keep_removal(struct registry *r, const char *id);
+void registry_keep_maintenance(struct registry *r, const struct own *own);
 bool registry_journal_restore(struct registry *r, char *error, size_t size);
-void registry_journal_remove(struct registry *r);
+
+/* registry_tidy.c */
+void registry_tidy_start(struct registry *r);
 
 #endif

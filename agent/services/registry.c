@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * See registry.h. An entry says the worst state of the service's checks; what they print is published only with a change of it.
+ * See registry.h. This file has the configuration and the requests of clients.
  */
 #include "agent/services/own.h"
 
+#include "agent/config/config.h"
 #include "agent/log/log.h"
 
 #include <jansson.h>
 
 #define REASON_BYTES_MAX 255
-#define BUCKETS 1024
 
 static char sentence[600];
 
@@ -22,230 +22,11 @@ static const char *__attribute__((format(printf, 1, 2))) say(const char *format,
     return sentence;
 }
 
-/* FNV-1a */
-static uint32_t bucket_of(const char *id)
-{
-    uint32_t hash = 2166136261u;
-    for (; *id != '\0'; id++) {
-        hash = (hash ^ (uint8_t)*id) * 16777619u;
-    }
-    return hash % BUCKETS;
-}
-
-struct own *registry_find(const struct registry *r, const char *id)
-{
-    struct own *own = r->by_id == NULL ? NULL : r->by_id[bucket_of(id)];
-    while (own != NULL && strcmp(own->d.id, id) != 0) {
-        own = own->next_alike;
-    }
-    return own;
-}
-
-/* ---- publishing ----------------------------------------------------------------------------------------------------------------- */
-
-static hearsay_err put(struct registry *r, struct hearsay_bytes key, struct hearsay_bytes value, uint32_t *ticket)
-{
-    struct agent *s = r->agent;
-    r->writes++;
-    return hearsay_uv_put(s->uv, key, value, 0, 1, ticket);
-}
-
-hearsay_err registry_delete(struct registry *r, struct hearsay_bytes key)
-{
-    struct agent *s = r->agent;
-    r->writes++;
-    return hearsay_uv_delete(s->uv, key, 1, NULL);
-}
-
-/* The worst of its checks, and what that one says. */
-static enum hearsay_service_state state_of(const struct own *own, struct hearsay_bytes *output)
-{
-    enum hearsay_service_state worst = HEARSAY_SERVICE_PASSING;
-    *output = (struct hearsay_bytes){(const uint8_t *)"", 0};
-    if (own->maintenance != NULL) {
-        *output = (struct hearsay_bytes){(const uint8_t *)own->maintenance, strlen(own->maintenance)};
-        return HEARSAY_SERVICE_MAINTENANCE;
-    }
-    for (size_t i = 0; i < own->d.check_count; i++) {
-        const struct check *check = own->checks[i];
-        if (i == 0 || check->state > worst) {
-            worst = check->state;
-            *output = (struct hearsay_bytes){(const uint8_t *)check->output, check->output_size};
-        }
-    }
-    return worst;
-}
-
-/* Puts what the store should have, if that is not what was put last. */
-void registry_publish(struct registry *r, struct own *own)
-{
-    uint8_t key[HEARSAY_KEY_MAX], value[HEARSAY_SERVICE_VALUE_MAX];
-    struct hearsay_service_definition d = definition_service(&own->d);
-    d.state = state_of(own, &d.output);
-    size_t key_size = hearsay_service_key(r->agent->name, own->d.id, key), size = hearsay_service_value(&d, value);
-    if (!own->is_dirty && size == own->value_size && memcmp(value, own->value, size) == 0) {
-        return;
-    }
-    hearsay_err err = put(r, (struct hearsay_bytes){key, key_size}, (struct hearsay_bytes){value, size}, &own->ticket);
-    own->is_dirty = err != HEARSAY_OK;
-    if (err != HEARSAY_OK) {
-        r->has_dirty = true;
-        own->ticket = 0;
-        if (err != HEARSAY_ERR_LEFT) {
-            log_put(LOG_WARN, "agent: service '%s' cannot be published yet: %s", own->d.id, hearsay_err_text(err));
-            r->want(r->context, REGISTRY_RETRY_MS);
-        }
-        return;
-    }
-    free(own->value);
-    own->value = must(malloc(size));
-    memcpy(own->value, value, size);
-    own->value_size = size;
-    agent_flush(r->agent);
-}
-
-void registry_withdraw(struct registry *r, const char *id)
-{
-    uint8_t key[HEARSAY_KEY_MAX];
-    size_t size = hearsay_service_key(r->agent->name, id, key);
-    hearsay_err err = registry_delete(r, (struct hearsay_bytes){key, size});
-    if (err == HEARSAY_OK) {
-        agent_flush(r->agent);
-    } else if (err != HEARSAY_ERR_LEFT) {
-        r->has_listed = false; /* what should not be there is found again */
-        r->want(r->context, REGISTRY_RETRY_MS);
-    }
-}
-
-static void on_check(void *user, struct check *check)
-{
-    struct own *own = user;
-    log_put(LOG_INFO, "agent: service '%s': check '%s' is %s", own->d.id, check->definition->name,
-            hearsay_service_state_text(check->state));
-    registry_publish(own->registry, own);
-}
-
-/* ---- services come and go ----------------------------------------------------------------------------------------------------------- */
-
-void registry_free(struct own *own)
-{
-    for (size_t i = 0; own->checks != NULL && i < own->d.check_count; i++) {
-        check_stop(own->checks[i]);
-    }
-    free(own->checks);
-    lists_free_words(&own->variables);
-    definition_free(&own->d);
-    free(own->json);
-    free(own->maintenance);
-    free(own->value);
-    free(own);
-}
-
-/* NULL with a complaint. */
-struct own *registry_parse(struct registry *r, const char *json, struct complaint *complaint)
-{
-    json_error_t problem;
-    json_t *object = json_loads(json, JSON_REJECT_DUPLICATES, &problem);
-    struct own *own = must(calloc(1, sizeof *own));
-    own->registry = r;
-    if (object == NULL) {
-        snprintf(complaint->text, sizeof complaint->text, "line %d: %s", problem.line, problem.text);
-    }
-    bool is_fine = object != NULL && definition_read(&own->d, object, complaint);
-    if (!is_fine) {
-        json_decref(object);
-        registry_free(own);
-        return NULL;
-    }
-    char *text = must(json_dumps(object, JSON_COMPACT | JSON_SORT_KEYS));
-    own->json = must(strdup(text));
-    free(text);
-    json_decref(object);
-    return own;
-}
-
-static void add_variable(struct own *own, const char *name, const char *value)
-{
-    struct text line = {0};
-    text_printf(&line, "%s=%s", name, value);
-    lists_add_word(&own->variables, line.data);
-    text_deinit(&line);
-}
-
-void registry_begin(struct registry *r, struct own *own)
-{
-    add_variable(own, "HEARSAY_SERVICE", own->d.name);
-    add_variable(own, "HEARSAY_SERVICE_ID", own->d.id);
-    add_variable(own, "HEARSAY_NODE", r->agent->name);
-    own->checks = must(calloc(own->d.check_count + 1, sizeof *own->checks));
-    for (size_t i = 0; i < own->d.check_count; i++) {
-        own->checks[i] = check_start(&r->checks, &own->d.checks[i], &own->variables, on_check, own);
-    }
-    own->is_dirty = true;
-    own->next = r->first;
-    r->first = own;
-    r->count++;
-    if (r->by_id == NULL) {
-        r->by_id = must(calloc(BUCKETS, sizeof *r->by_id));
-    }
-    struct own **bucket = &r->by_id[bucket_of(own->d.id)];
-    own->next_alike = *bucket;
-    *bucket = own;
-    registry_publish(r, own);
-}
-
-static void unlink_own(struct registry *r, struct own *own)
-{
-    struct own **at = &r->first, **alike = &r->by_id[bucket_of(own->d.id)];
-    while (*at != own) {
-        at = &(*at)->next;
-    }
-    while (*alike != own) {
-        alike = &(*alike)->next_alike;
-    }
-    *at = own->next;
-    *alike = own->next_alike;
-    r->count--;
-}
-
-/* Takes the place of its predecessor, whose maintenance it keeps. */
-static void replace(struct registry *r, struct own *old, struct own *fresh)
-{
-    fresh->maintenance = old->maintenance;
-    old->maintenance = NULL;
-    unlink_own(r, old);
-    registry_free(old);
-    registry_begin(r, fresh);
-}
-
-void registry_take(struct registry *r, struct own *own)
-{
-    struct own *old = registry_find(r, own->d.id);
-    if (old != NULL) {
-        replace(r, old, own);
-    } else {
-        registry_begin(r, own);
-    }
-}
-
-void registry_drop(struct registry *r, struct own *own)
-{
-    registry_withdraw(r, own->d.id);
-    unlink_own(r, own);
-    registry_free(own);
-}
-
-/* What a client is answered. */
-static const char *outcome(bool is_kept, const char *error)
-{
-    return is_kept ? "" : say("done, but it will not survive a restart until the disk has space: %s", error);
-}
-
 /* ---- the configuration ----------------------------------------------------------------------------------------------------------------
  */
 
 /* All of it is looked at before anything changes. */
-static bool parse_all(struct registry *r, const struct words *configured, struct own **list, char *error, size_t size)
+static bool parse_all(struct registry *r, const struct words *configured, struct own **list, json_t *ids, char *error, size_t size)
 {
     for (size_t i = 0; i < configured->count; i++) {
         struct complaint complaint;
@@ -257,12 +38,11 @@ static bool parse_all(struct registry *r, const struct words *configured, struct
         own->is_configured = true;
         own->next = *list;
         *list = own;
-        for (const struct own *other = own->next; other != NULL; other = other->next) {
-            if (strcmp(other->d.id, own->d.id) == 0) {
-                snprintf(error, size, "two services have the id '%s': give one of them an 'id' of its own", own->d.id);
-                return false;
-            }
+        if (json_object_get(ids, own->d.id) != NULL) {
+            snprintf(error, size, "two services have the id '%s': give one of them an 'id' of its own", own->d.id);
+            return false;
         }
+        json_object_set_new(ids, own->d.id, json_true());
     }
     return true;
 }
@@ -281,6 +61,7 @@ static void take_all(struct registry *r, struct own *list)
             registry_free(fresh);
         } else {
             registry_take(r, fresh);
+            registry_publish_later(r, fresh, 0);
         }
     }
     for (struct own *own = r->first, *next; own != NULL; own = next) {
@@ -291,23 +72,26 @@ static void take_all(struct registry *r, struct own *list)
     }
 }
 
-bool registry_is_on(const struct registry *r)
+static bool registry_is_on(const struct registry *r)
 {
     struct hearsay_store_stats stats;
     hearsay_get_store_stats(r->agent->node, &stats);
     return stats.is_on;
 }
 
-bool registry_configure(struct registry *r, const struct words *configured, char *error, size_t size)
+static bool registry_configure(struct registry *r, const struct words *configured, char *error, size_t size)
 {
     struct own *list = NULL;
     bool is_fine = configured->count <= REGISTRY_MOST && (configured->count == 0 || registry_is_on(r));
     if (!is_fine) {
         snprintf(error, size,
                  configured->count > 0 && !registry_is_on(r) ? "services are kept in the shared store: start the agent with --store"
+                                                               " (package: \"store\": true in /etc/hearsay/settings.json)"
                                                              : "there are more than 4096 services");
     }
-    is_fine = is_fine && parse_all(r, configured, &list, error, size);
+    json_t *ids = must(json_object());
+    is_fine = is_fine && parse_all(r, configured, &list, ids, error, size);
+    json_decref(ids);
     if (is_fine) {
         take_all(r, list);
         return true;
@@ -319,44 +103,66 @@ bool registry_configure(struct registry *r, const struct words *configured, char
     return false;
 }
 
-bool registry_open(struct registry *r, uv_loop_t *loop, struct agent *agent, const char *data_dir, const struct words *configured,
-                   char *error, size_t size)
+static void reload(void *part)
 {
+    struct registry *r = part;
+    char error[512];
+    if (!registry_configure(r, &r->agent->reloaded->services, error, sizeof error)) {
+        log_put(LOG_ERR, "agent: services stay as they were: %s", error);
+    }
+}
+
+/* Nothing is published before all is read, so nobody sees a state in between. */
+static bool restore(struct registry *r, const char *data_dir, char *error, size_t size)
+{
+    r->journal = (struct journal){.disk = r->agent->disk, .describe = registry_describe, .user = r};
+    journal_open(&r->journal, data_dir, "services");
+    if (!registry_restore(r, error, size) || !registry_journal_restore(r, error, size)) {
+        return false;
+    }
+    for (struct own *own = r->first; own != NULL; own = own->next) {
+        registry_resume_entry(own);
+        registry_publish_later(r, own, 0);
+    }
+    return true;
+}
+
+bool registry_open(struct registry *r, struct agent *agent, char *error, size_t size)
+{
+    const struct config *config = agent->config;
     r->agent = agent;
-    checks_init(&r->checks, loop);
-    if (!registry_is_on(r) && configured->count == 0) {
+    agent->registry = r;
+    uv_update_time(agent->loop); /* loading the store took time */
+    r->opened_ms = uv_now(agent->loop);
+    checks_init(&r->checks, agent->loop);
+    r->checks.on_result = registry_refresh_result;
+    agent_on(agent, AGENT_RELOADED, reload, r);
+    if (!registry_is_on(r) && config->services.count == 0) {
         return true;
     }
-    if (data_dir != NULL) {
-        struct text path = {0};
-        text_printf(&path, "%s/services.json", data_dir);
-        r->path = path.data;
+    if (!registry_configure(r, &config->services, error, size) || (config->data_dir != NULL && !restore(r, config->data_dir, error, size))) {
+        return false;
     }
-    bool is_open = registry_configure(r, configured, error, size) && registry_restore(r, error, size);
-    r->is_restored = is_open;
-    if (is_open) {
-        r->want(r->context, 0);
-    }
-    return is_open;
+    r->is_restored = true;
+    registry_tidy_start(r);
+    leftovers_open(&r->leftovers, agent);
+    instances_open(&r->instances, agent);
+    return true;
 }
 
 void registry_close(struct registry *r)
 {
-    char error[400];
     r->checks.is_over = true; /* or each check that is stopped makes room for the next */
-    if (r->is_restored && r->path != NULL && (r->journal_bytes > 0 || r->is_unsaved) && !registry_save(r, error, sizeof error)) {
-        log_put(LOG_ERR, "agent: %s", error);
-    }
+    journal_close(&r->journal, r->is_restored);
     while (r->first != NULL) {
         struct own *own = r->first;
         r->first = own->next;
         registry_free(own);
     }
-    lists_free_words(&r->buried);
+    leftovers_close(&r->leftovers);
+    instances_close(&r->instances);
     free(r->by_id);
-    free(r->path);
     r->by_id = NULL;
-    r->path = NULL;
 }
 
 /* ---- wishes ----------------------------------------------------------------------------------------------------------------------------
@@ -389,12 +195,12 @@ static const char *cannot_take(const struct registry *r, const struct own *own, 
     return old == NULL && r->count >= REGISTRY_MOST ? "this agent has 4096 services already" : NULL;
 }
 
-const char *registry_register(struct registry *r, struct hearsay_bytes json)
+const char *registry_register(struct registry *r, struct hearsay_bytes json, bool has_more)
 {
-    char error[400] = "";
     struct complaint complaint;
     if (!registry_is_on(r)) {
-        return "services are kept in the shared store, which is off: start the agent with --store";
+        return "services are kept in the shared store, which is off: start the agent with --store"
+               " (package: \"store\": true in /etc/hearsay/settings.json)";
     }
     char *text = must(strndup((const char *)json.data, json.size));
     struct own *own = registry_parse(r, text, &complaint);
@@ -409,16 +215,22 @@ const char *registry_register(struct registry *r, struct hearsay_bytes json)
         return refusal;
     }
     if (old != NULL && strcmp(old->json, own->json) == 0) { /* the same again */
+        old->renewed_ms = (int64_t)uv_now(r->agent->loop);
         registry_free(own);
         return "";
     }
     registry_take(r, own);
-    return outcome(registry_keep_service(r, own, error, sizeof error), error);
+    registry_keep_service(r, own);
+    if (has_more) {
+        registry_publish_later(r, own, REGISTRY_BATCH_MS);
+    } else {
+        registry_publish(r, own);
+    }
+    return "";
 }
 
 const char *registry_deregister(struct registry *r, const char *id)
 {
-    char error[400] = "";
     struct own *own = registry_find(r, id);
     if (own == NULL) {
         return unknown(id);
@@ -427,12 +239,12 @@ const char *registry_deregister(struct registry *r, const char *id)
         return say("the service '%s' is defined in the configuration: remove it there", id);
     }
     registry_drop(r, own);
-    return outcome(registry_keep_removal(r, id, error, sizeof error), error);
+    registry_keep_removal(r, id);
+    return "";
 }
 
 const char *registry_maintain(struct registry *r, const char *id, const char *reason)
 {
-    char error[400] = "";
     struct own *own = registry_find(r, id);
     if (own == NULL) {
         return unknown(id);
@@ -442,8 +254,16 @@ const char *registry_maintain(struct registry *r, const char *id, const char *re
     }
     free(own->maintenance);
     own->maintenance = reason == NULL ? NULL : must(strdup(reason));
+    own->renewed_ms = (int64_t)uv_now(r->agent->loop);
     registry_publish(r, own);
-    return outcome(registry_keep_maintenance(r, own, error, sizeof error), error);
+    registry_keep_maintenance(r, own);
+    return "";
+}
+
+void registry_sync(struct registry *r, agent_kept kept, void *user)
+{
+    registry_publish_all(r);
+    journal_sync(&r->journal, kept, user);
 }
 
 const char *registry_report(struct registry *r, const char *id, const char *check, enum hearsay_service_state state,
@@ -477,21 +297,20 @@ static void put_check(const struct registry *r, const struct check *check, struc
     text_puts(out, "{\"name\":");
     text_json_c(out, d->name);
     text_printf(out, ",\"kind\":\"%s\",\"state\":\"%s\",\"since_s\":%.1f,\"output\":", definition_kind_word(d->kind),
-                hearsay_service_state_text(check->state), (double)(uv_now(r->checks.loop) - check->since_ms) / 1000);
+                hearsay_service_state_text(check->state), (double)((int64_t)uv_now(r->checks.loop) - check->since_ms) / 1000);
     text_json(out, (struct hearsay_bytes){(const uint8_t *)check->output, check->output_size});
     text_puts(out, "}");
 }
 
 void registry_json(const struct registry *r, struct text *out)
 {
-    struct hearsay_bytes output;
     text_puts(out, "{\"services\":[");
     for (const struct own *own = r->first; own != NULL; own = own->next) {
         text_puts(out, own == r->first ? "{\"id\":" : ",{\"id\":");
         text_json_c(out, own->d.id);
         text_puts(out, ",\"name\":");
         text_json_c(out, own->d.name);
-        text_printf(out, ",\"state\":\"%s\",\"from\":\"%s\"", hearsay_service_state_text(state_of(own, &output)),
+        text_printf(out, ",\"state\":\"%s\",\"from\":\"%s\"", hearsay_service_state_text(registry_state(own)),
                     own->is_configured ? "configuration" : "request");
         if (own->maintenance != NULL) {
             text_puts(out, ",\"maintenance\":");

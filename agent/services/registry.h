@@ -2,14 +2,16 @@
  *
  * The services of this node: defined by the configuration or by clients, checked (checks.h), and published in the shared store under the
  * node's name, when something changed and only then. It also keeps that part of the store true: what a former life left there is taken
- * back, what others deleted is written again, and entries of a node that was reaped are deleted by whoever comes first in the order of
- * names.
+ * back, and what others deleted is written again.
  */
 #ifndef HEARSAY_AGENT_REGISTRY_H
 #define HEARSAY_AGENT_REGISTRY_H
 
 #include "agent/agent.h"
 #include "agent/services/checks.h"
+#include "agent/services/instances.h"
+#include "agent/services/journal.h"
+#include "agent/services/leftovers.h"
 
 #define REGISTRY_MOST 4096 /* services of one node */
 
@@ -20,39 +22,30 @@ struct registry {
     struct checks checks;
     struct own *first, **by_id;
     uint32_t count;
-    char *path;                       /* where those that clients registered are kept; NULL = nowhere */
-    size_t file_bytes, journal_bytes; /* there, and in the journal of what changed since */
-    struct {
-        int fd;
-        bool is_open;
-        uint64_t end, size; /* the next line begins at end; blank lines follow */
-    } journal;
-    uint64_t kept_at_ms;              /* the last line of the journal, on the loop's clock */
-    bool is_restored, is_unsaved;     /* the former life is read; a change could not be kept */
-    uint64_t number; /* of the store's changes */
-    bool has_listed, has_dirty; /* a service is_dirty */
-    struct words buried; /* names of nodes that were reaped */
-    uint64_t bury_at_ms;
-    uint64_t writes; /* entries put so far */
-    void *context;
-    void (*want)(void *context, uint64_t ms); /* registry_run is to be called after so long */
+    struct journal journal; /* what survives the process */
+    struct leftovers leftovers;
+    struct instances instances;
+    bool is_restored;           /* the former life is read */
+    bool has_listed, has_dirty; /* the store was compared with all services; a service is_dirty */
+    bool can_expire;            /* a check has had a time to deregister */
+    uint32_t ticket;            /* the newest of a put that is done */
+    uint64_t number;            /* of the store's changes */
+    uint64_t refused;           /* the counter drop_entry_foreign, as it was last seen */
+    uint64_t opened_ms, repeat_ms;
 };
 
-/* configured: each a JSON object. False with a line in error. */
-bool registry_open(struct registry *r, uv_loop_t *loop, struct agent *agent, const char *data_dir, const struct words *configured,
-                   char *error, size_t size);
-/* The configuration was read again. */
-bool registry_configure(struct registry *r, const struct words *configured, char *error, size_t size);
-void registry_run(struct registry *r);
-void registry_event(struct registry *r, const struct hearsay_event *event);
+/* False with a line in error. */
+bool registry_open(struct registry *r, struct agent *agent, char *error, size_t size);
 /* Before the node stops. */
 void registry_close(struct registry *r);
 
-/* What clients wish; "" or what is wrong, borrowed until the next call. */
-const char *registry_register(struct registry *r, struct hearsay_bytes json);
+/* What clients wish; "" or what is wrong, borrowed until the next call. has_more: others follow, so this one can wait for them. */
+const char *registry_register(struct registry *r, struct hearsay_bytes json, bool has_more);
 const char *registry_deregister(struct registry *r, const char *id);
 /* reason NULL: it is back in service. */
 const char *registry_maintain(struct registry *r, const char *id, const char *reason);
+/* Calls kept, perhaps at once, when all these changes are on disk. */
+void registry_sync(struct registry *r, agent_kept kept, void *user);
 /* check "": the only heartbeat it has. */
 const char *registry_report(struct registry *r, const char *id, const char *check, enum hearsay_service_state state,
                             struct hearsay_bytes output);

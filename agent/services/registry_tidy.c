@@ -1,12 +1,45 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps the store's part under our name true: what a former life left there is taken back, what others deleted is written again. And the
- * entries of a node that was reaped are deleted, by each holder of the store after a pause of its rank, so that mostly one of them does it.
+ * Keeps the store's part under our name true: what a former life left there is taken back, what others deleted is written again. It also
+ * removes services that have been critical for as long as their definition allows.
  */
 #include "agent/services/own.h"
 
-#define TIDY_MS 200       /* after a change of the store */
-#define BURY_STEP_MS 2000 /* between one node's turn to tidy up behind another and the next one's */
+#include "agent/log/log.h"
+#include "base/bytes.h"
+
+#define TIDY_MS 200           /* after a change of the store */
+#define REPEAT_MS 5000        /* between two times that all services are published again */
+#define TICKETS_MOST (1u << 24) /* more puts are never under way */
+
+/* Our puts are done in the order of their tickets. */
+static bool is_under_way(const struct registry *r, uint32_t ticket)
+{
+    return ticket - r->ticket - 1 < TICKETS_MOST;
+}
+
+static void publish_if_missing(struct registry *r, struct own *own)
+{
+    struct hearsay_entry entry;
+    if (!own->is_dirty && !is_under_way(r, own->ticket) &&
+        !(instances_entry(r->agent, r->agent->name, bytes_of_string(own->d.id), &entry) &&
+          bytes_equal(entry.value, bytes_of(own->value, own->value_size)))) {
+        registry_publish_later(r, own, 0);
+    }
+}
+
+/* Others deleted our entries while they took us for gone. The node refuses these deletes, but contradicts only one a second. */
+static void publish_if_denied(struct registry *r)
+{
+    uint64_t refused = hearsay_counters(r->agent->node)->drop_entry_foreign, now = uv_now(r->agent->loop);
+    if (refused != r->refused && now >= r->repeat_ms) {
+        r->refused = refused;
+        r->repeat_ms = now + REPEAT_MS;
+        for (struct own *own = r->first; own != NULL; own = own->next) {
+            registry_publish_later(r, own, 0);
+        }
+    }
+}
 
 /* An entry under our name, as the store has it now. */
 static void hold_against(struct registry *r, const struct hearsay_entry *entry, size_t prefix)
@@ -19,17 +52,20 @@ static void hold_against(struct registry *r, const struct hearsay_entry *entry, 
     memcpy(id, entry->key.data + prefix, size);
     id[size] = '\0';
     struct own *own = registry_find(r, id);
-    bool is_ours = own != NULL && !entry->is_tombstone && entry->value.size == own->value_size &&
-                   memcmp(entry->value.data, own->value, own->value_size) == 0;
     if (own == NULL && !entry->is_tombstone) {
         registry_withdraw(r, id);
-    } else if (own != NULL && !is_ours && own->ticket == 0) {
-        own->is_dirty = r->has_dirty = true;
+    } else if (own != NULL) {
+        publish_if_missing(r, own);
+        publish_if_denied(r);
     }
 }
 
-static void tidy(struct registry *r)
+static void tidy(void *part)
 {
+    struct registry *r = part;
+    if (r->agent->state != AGENT_IS_RUNNING) {
+        return;
+    }
     struct text prefix = {0};
     struct hearsay_entry entry;
     enum hearsay_change change = HEARSAY_CHANGE_NONE;
@@ -51,114 +87,67 @@ static void tidy(struct registry *r)
             hold_against(r, &entry, prefix.size);
             after = (struct hearsay_bytes){(const uint8_t *)key.data, key.size};
         }
-    }
-    text_deinit(&key);
-    text_deinit(&prefix);
-}
-
-/* Everything that this node left behind; unless it came back. */
-static void bury(struct registry *r, const char *name)
-{
-    struct hearsay_member member;
-    struct text prefix = {0};
-    struct hearsay_entry entry;
-    bool is_back = hearsay_find_member(r->agent->node, name, &member) && member.status != HEARSAY_FAILED && member.status != HEARSAY_LEFT;
-    text_printf(&prefix, "%s%s/", HEARSAY_SERVICE_PREFIX, name);
-    struct hearsay_bytes all = {(const uint8_t *)prefix.data, prefix.size}, after = {NULL, 0};
-    struct text key = {0};
-    while (!is_back && hearsay_next_entry(r->agent->node, all, &after, &entry)) {
-        text_clear(&key);
-        text_put(&key, entry.key.data, entry.key.size);
-        after = (struct hearsay_bytes){(const uint8_t *)key.data, key.size};
-        if (memchr(after.data + prefix.size, '/', after.size - prefix.size) == NULL && registry_delete(r, after) == HEARSAY_OK) {
-            agent_flush(r->agent);
+        for (struct own *service = r->first; service != NULL; service = service->next) {
+            publish_if_missing(r, service);
         }
     }
     text_deinit(&key);
     text_deinit(&prefix);
 }
 
-/* Writes services.json when changes have ceased; and as soon as it can after the disk was full, or a crash has cut off a line. */
-static void catch_up(struct registry *r)
+static void on_store_event(void *part, const struct hearsay_event *event)
 {
-    char error[400];
-    uint64_t now = uv_now(r->checks.loop), due = r->kept_at_ms + REGISTRY_SAVE_IDLE_MS;
-    if (r->path == NULL || (!r->is_unsaved && r->journal_bytes == 0)) {
-        return;
-    }
-    if (!r->is_unsaved && now < due) {
-        r->want(r->context, due - now);
-        return;
-    }
-    if (!registry_save(r, error, sizeof error)) {
-        r->is_unsaved = true;
-        r->want(r->context, REGISTRY_SAVE_RETRY_MS);
-    }
-}
-
-void registry_run(struct registry *r)
-{
-    uint64_t now = uv_now(r->checks.loop);
-    if (!registry_is_on(r)) {
-        return;
-    }
-    if (r->buried.count > 0 && now >= r->bury_at_ms) {
-        for (size_t i = 0; i < r->buried.count; i++) {
-            bury(r, r->buried.at[i]);
-        }
-        lists_free_words(&r->buried);
-    } else if (r->buried.count > 0) {
-        r->want(r->context, r->bury_at_ms - now);
-    }
-    catch_up(r);
-    tidy(r);
-    if (r->agent->catalog != NULL) {
-        (void)hearsay_services_update(r->agent->catalog); /* so that the first who looks need not wait for all of it */
-    }
-    bool has_dirty = r->has_dirty;
-    r->has_dirty = false;
-    for (struct own *own = has_dirty ? r->first : NULL; own != NULL; own = own->next) {
-        if (own->is_dirty) {
-            registry_publish(r, own);
-        }
-    }
-}
-
-/* Holders of the store whose names are before ours. */
-static uint32_t rank(const struct registry *r)
-{
-    struct hearsay_member member;
-    uint32_t before = 0;
-    for (size_t position = 0; hearsay_next_member(r->agent->node, &position, &member);) {
-        bool is_up = member.status == HEARSAY_ALIVE || member.status == HEARSAY_SUSPECT;
-        before += is_up && (member.abilities & HEARSAY_CAN_STORE) != 0 && strcmp(member.name, r->agent->name) < 0;
-    }
-    return before;
-}
-
-void registry_event(struct registry *r, const struct hearsay_event *event)
-{
-    if (r->agent == NULL) { /* not open yet */
-        return;
-    }
+    struct registry *r = part;
     if (event->type == HEARSAY_ENTRY_CHANGED) {
-        r->want(r->context, TIDY_MS);
-    } else if (event->type == HEARSAY_MEMBER_REAP) {
-        lists_add_word(&r->buried, event->member.name);
-        uint64_t wait = (uint64_t)rank(r) * BURY_STEP_MS;
-        r->bury_at_ms = uv_now(r->checks.loop) + wait;
-        r->want(r->context, wait);
-    } else if (event->type == HEARSAY_PUT_DONE) {
-        for (struct own *own = r->first; own != NULL; own = own->next) {
-            if (own->ticket == event->ticket) { /* mostly one of the newest, which come first */
-                own->ticket = 0;
-                own->is_dirty |= !event->is_ok;
-                r->has_dirty |= own->is_dirty;
-                if (own->is_dirty) {
-                    r->want(r->context, REGISTRY_RETRY_MS);
-                }
-                break;
-            }
+        agent_later(r->agent, TIDY_MS, tidy, r);
+    } else {
+        r->ticket = is_under_way(r, event->ticket) ? event->ticket : r->ticket;
+        r->has_listed &= event->is_ok;
+    }
+}
+
+/* ---- deregister_critical_service_after ---- */
+
+static bool has_expired(const struct own *own, const struct check *check)
+{
+    const struct check_definition *d = check->definition;
+    int64_t now = (int64_t)uv_now(own->registry->agent->loop), opened = (int64_t)own->registry->opened_ms, limit = (int64_t)d->deregister_ms;
+    int64_t since = check->since_ms > own->renewed_ms ? check->since_ms : own->renewed_ms;
+    /* What was true before a restart is not enough. */
+    bool is_confirmed = (check->has_result && check->result_ms >= opened) ||
+                        (d->kind == CHECK_TTL && (now - opened >= limit || now - opened >= (int64_t)d->interval_ms));
+    bool is_recovering = d->kind != CHECK_TTL && check->streak > 0;
+    return limit > 0 && check->state == HEARSAY_SERVICE_CRITICAL && now - since >= limit && is_confirmed && !is_recovering;
+}
+
+static void expire(struct registry *r, struct own *own)
+{
+    for (size_t i = 0; own->maintenance == NULL && i < own->d.check_count; i++) {
+        if (has_expired(own, own->checks[i])) {
+            log_put(LOG_WARN, "agent: service '%s' is removed: check '%s' has been critical for %g s (deregister_critical_service_after)",
+                    own->d.id, own->d.checks[i].name, (double)own->d.checks[i].deregister_ms / 1000);
+            registry_keep_removal(r, own->d.id);
+            registry_drop(r, own);
+            return;
         }
     }
+}
+
+static void every_second(void *part)
+{
+    struct registry *r = part;
+    for (struct own *own = r->can_expire ? r->first : NULL, *next; own != NULL && r->agent->state == AGENT_IS_RUNNING; own = next) {
+        next = own->next;
+        expire(r, own);
+    }
+    if (!r->has_listed) {
+        tidy(r);
+    }
+}
+
+void registry_tidy_start(struct registry *r)
+{
+    agent_listen(r->agent, EVENT(HEARSAY_ENTRY_CHANGED) | EVENT(HEARSAY_PUT_DONE), on_store_event, r);
+    agent_on(r->agent, AGENT_CHECK, every_second, r);
+    agent_later(r->agent, 0, tidy, r);
 }

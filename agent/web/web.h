@@ -25,6 +25,8 @@ struct web_talk {
     enum { TALK_EVENTS, TALK_CHANGES, TALK_SERVICES, TALK_WAIT, TALK_WISH } kind;
     uint64_t number;               /* of the last event or change that was told, or looked at */
     struct text prefix, after;     /* TALK_CHANGES: which keys; of the last one listed. TALK_SERVICES: name and tag */
+    struct text node;              /* TALK_SERVICES */
+    bool is_unhealthy_only;
     bool is_resumed, is_listing, is_reset, is_healthy_only;
     bool is_done, is_ok;           /* TALK_WISH: the node has reported */
     uint32_t ticket, copies;

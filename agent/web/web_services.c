@@ -22,12 +22,16 @@ struct asked_services {
 /* One "name=value"; what makes no sense is named. */
 static const char *read_argument(struct asked_services *asked, const char *argument)
 {
-    static const char no_switch[] = "healthy and watch are true or false";
+    static const char no_switch[] = "healthy, unhealthy and watch are true or false";
     size_t length = strcspn(argument, "=");
     const char *value = argument + length + (argument[length] == '=');
 #define IS(word) (length == sizeof(word) - 1 && memcmp(argument, word, length) == 0)
     if (IS("healthy")) {
         return web_switch(value, &asked->query.is_healthy_only) ? NULL : no_switch;
+    } else if (IS("unhealthy")) {
+        return web_switch(value, &asked->query.is_unhealthy_only) ? NULL : no_switch;
+    } else if (IS("node")) {
+        asked->query.node = bytes_of_string(value);
     } else if (IS("tag")) {
         asked->query.tag = bytes_of_string(value);
     } else if (IS("watch")) {
@@ -39,7 +43,7 @@ static const char *read_argument(struct asked_services *asked, const char *argum
         asked->index = strtoull(value, &end, 10);
         return value[0] >= '0' && value[0] <= '9' && *end == '\0' ? NULL : "index must be a number from an earlier answer";
     } else {
-        return "unknown parameter; known are healthy, tag, index, wait and watch";
+        return "unknown parameter; known are healthy, unhealthy, tag, node, index, wait and watch";
     }
 #undef IS
     return NULL;
@@ -56,8 +60,12 @@ static const char *read_request(const struct http_request *request, struct asked
     }
     asked->wait_ms = asked->wait_ms > WAIT_MOST_MS ? WAIT_MOST_MS : asked->wait_ms;
     bool is_filtered = asked->query.tag.size > 0 || asked->query.is_healthy_only;
-    return error != NULL || asked->query.name.size > 0 || !is_filtered ? error
-                                                                       : "healthy and tag need the name of a service: /v1/services/NAME";
+    if (error == NULL && asked->query.is_healthy_only && asked->query.is_unhealthy_only) {
+        return "healthy and unhealthy exclude each other: give one of them";
+    }
+    return error != NULL || catalog_wants_instances(&asked->query) || !is_filtered
+               ? error
+               : "healthy and tag need the name of a service: /v1/services/NAME";
 }
 
 static void answer_services(struct web *web, const struct asked_services *asked, struct http_answer *answer)
@@ -90,7 +98,8 @@ void web_services(struct web *web, const struct http_request *request, struct ht
     const char *error = read_request(request, &asked);
     hearsay_get_store_stats(web->agent->node, &stats);
     if (!stats.is_on) {
-        web_complain(answer, 501, "the store of this agent is off, and services are kept there: start it with --store");
+        web_complain(answer, 501, "the store of this agent is off, and services are kept there: start it with --store"
+                                  " (package: \"store\": true in /etc/hearsay/settings.json)");
     } else if (error != NULL) {
         web_complain(answer, 400, error);
     } else if (asked.is_stream) {
@@ -99,6 +108,8 @@ void web_services(struct web *web, const struct http_request *request, struct ht
             struct web_talk *talk = *request->memory;
             text_put(&talk->prefix, asked.query.name.data, asked.query.name.size);
             text_put(&talk->after, asked.query.tag.data, asked.query.tag.size);
+            text_put(&talk->node, asked.query.node.data, asked.query.node.size);
+            talk->is_unhealthy_only = asked.query.is_unhealthy_only;
             talk->is_healthy_only = asked.query.is_healthy_only;
             talk->is_listing = true;
         }
@@ -111,6 +122,8 @@ bool web_services_next(struct web *web, struct web_talk *talk)
 {
     struct catalog_query query = {.name = bytes_of(talk->prefix.data, talk->prefix.size),
                                   .tag = bytes_of(talk->after.data, talk->after.size),
+                                  .node = text_bytes(&talk->node),
+                                  .is_unhealthy_only = talk->is_unhealthy_only,
                                   .is_healthy_only = talk->is_healthy_only};
     uint64_t index = catalog_index(web->agent, query.name);
     if (!talk->is_listing && index == talk->number) {

@@ -54,6 +54,7 @@ void web_forget(void *context, void *memory)
     web->waiting -= talk->kind != TALK_WISH;
     text_deinit(&talk->prefix);
     text_deinit(&talk->after);
+    text_deinit(&talk->node);
     free(talk);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See service.h; and the short commands: deregister, maint, pass, warn, fail.
+ * See service.h; and the short commands: deregister, prune, maint, pass, warn, fail.
  */
 #include "cli/service/service.h"
 
@@ -18,6 +18,7 @@ const struct command *const service_commands[] = {
     &command_service_list,
     &command_service_maint,
     &command_service_pass,
+    &command_service_prune,
     &command_service_register,
     &command_service_warn,
     &command_service_watch,
@@ -78,6 +79,31 @@ static int run_deregister(int count, char **arguments)
     (void)count;
     fields_write(&w, FIELDS(field_raw("ID", arguments[0])));
     return service_ask("service-deregister", &w);
+}
+
+static int run_prune(int count, char **arguments)
+{
+    uint8_t room[4096];
+    struct writer w = writer_of(room, sizeof room);
+    struct client client;
+    struct hearsay_bytes answer;
+    uint64_t removed = 0;
+    fields_write(&w, FIELDS(field_raw("Node", count > 0 ? arguments[0] : "")));
+    if (w.is_full || (count > 0 && arguments[0][0] == '\0')) {
+        return command_fail("the name of the node is %s", w.is_full ? "too long" : "empty");
+    }
+    if (!client_open(&client)) {
+        return EXIT_FAILED;
+    }
+    client.unsupported = "this agent cannot prune services: ask a newer one";
+    bool is_done = client_ask(&client, "service-prune", writer_bytes(&w)) && client_next(&client, &answer, false);
+    if (is_done) {
+        struct reader r = reader_of(answer);
+        (void)FIELDS_READ(&r, INTO("Removed", &removed));
+        printf("Removed %llu service%s.\n", (unsigned long long)removed, removed == 1 ? "" : "s");
+    }
+    client_close(&client);
+    return is_done ? EXIT_DONE : EXIT_FAILED;
 }
 
 static int run_maint(int count, char **arguments)
@@ -142,6 +168,20 @@ const struct command command_service_deregister = {
     .most = 1,
     .flags_anywhere = true,
     .run = run_deregister,
+};
+
+const struct command command_service_prune = {
+    .name = "service prune",
+    .summary = "remove the services of nodes that are gone",
+    .usage = "service prune [flags] [NODE]",
+    .text = "  Removes the services of a node that is not running, in the whole cluster. Without NODE it removes those of all nodes that this\n"
+            "  agent does not know. A node that returns publishes its services again.\n\n"
+            "    hearsay service prune web-7\n",
+    .flags = deregister_flags,
+    .least = 0,
+    .most = 1,
+    .flags_anywhere = true,
+    .run = run_prune,
 };
 
 const struct command command_service_maint = {

@@ -27,6 +27,7 @@ extern const struct command command_service_fail;
 extern const struct command command_service_list;
 extern const struct command command_service_maint;
 extern const struct command command_service_pass;
+extern const struct command command_service_prune;
 extern const struct command command_service_register;
 extern const struct command command_service_warn;
 extern const struct command command_service_watch;

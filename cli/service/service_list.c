@@ -4,6 +4,7 @@
  */
 #include "cli/service/service.h"
 
+#include "cli/columns.h"
 #include "cli/kv/kv.h"
 #include "cli/plain.h"
 #include "rpc/fields.h"
@@ -11,153 +12,142 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
-#define COLUMNS 7
-#define CELL 96
+#define CELL 520
 
-static const char *format = "text", *tag = "";
-static bool is_healthy_only;
+static const char *format = "text", *tag = "", *node = "";
+static bool is_healthy_only, is_unhealthy_only;
 
 /* ---- tables ---------------------------------------------------------------------------------------------------------------------- */
 
-typedef void make_row(const json_t *item, char cells[COLUMNS][CELL]);
-
-static void put_cell(char cell[CELL], const char *text)
-{
-    snprintf(cell, CELL, "%s", text == NULL ? "" : text);
-    cell[strcspn(cell, "\r\n")] = '\0';
-    plain_tame(cell);
-}
-
-static void measure(int widths[COLUMNS], char cells[COLUMNS][CELL], int columns)
-{
-    for (int i = 0; i < columns; i++) {
-        int width = (int)strlen(cells[i]);
-        widths[i] = width > widths[i] ? width : widths[i];
-    }
-}
-
-static void print_row(const int widths[COLUMNS], char cells[COLUMNS][CELL], int columns)
-{
-    int last = columns - 1;
-    while (last > 0 && cells[last][0] == '\0') {
-        last--;
-    }
-    for (int i = 0; i <= last; i++) {
-        printf("%-*s%s", i < last ? widths[i] : 0, cells[i], i < last ? "  " : "\n");
-    }
-}
-
-static void print_table(const json_t *list, const char *const *heads, int columns, make_row *make)
-{
-    char cells[COLUMNS][CELL];
-    int widths[COLUMNS] = {0};
-    for (size_t pass = 0; pass < 2; pass++) {
-        for (int i = 0; i < columns; i++) {
-            put_cell(cells[i], heads[i]);
-        }
-        measure(widths, cells, columns);
-        if (pass == 1) {
-            print_row(widths, cells, columns);
-        }
-        for (size_t at = 0; at < json_array_size(list); at++) {
-            make(json_array_get(list, at), cells);
-            measure(widths, cells, columns);
-            if (pass == 1) {
-                print_row(widths, cells, columns);
-            }
-        }
-    }
-}
-
 static const char *text_of(const json_t *item, const char *key)
 {
-    return json_string_value(json_object_get(item, key));
+    const char *text = json_string_value(json_object_get(item, key));
+    return text == NULL ? "" : text;
 }
 
-static void make_name(const json_t *item, char cells[COLUMNS][CELL])
+static long long number_of(const json_t *item, const char *key)
 {
-    put_cell(cells[0], text_of(item, "name"));
-    snprintf(cells[1], CELL, "%lld of %lld", (long long)json_integer_value(json_object_get(item, "healthy")),
-             (long long)json_integer_value(json_object_get(item, "instances")));
+    return json_integer_value(json_object_get(item, key));
 }
 
-static void join_tags(const json_t *item, char cell[CELL])
+static const char *first_line(char cell[CELL], const char *text)
+{
+    snprintf(cell, CELL, "%.*s", (int)strcspn(text, "\r\n"), text);
+    return cell;
+}
+
+static void add_name(struct columns *table, const json_t *item)
+{
+    char cell[CELL];
+    int length = snprintf(cell, CELL, "%lld of %lld", number_of(item, "healthy"), number_of(item, "instances"));
+    if (number_of(item, "warning") > 0) {
+        snprintf(cell + length, CELL - (size_t)length, " (%lld with a warning)", number_of(item, "warning"));
+    }
+    COLUMNS_ADD(table, text_of(item, "name"), cell);
+}
+
+static const char *join_tags(char cell[CELL], const json_t *item)
 {
     const json_t *list = json_object_get(item, "tags");
-    char all[CELL] = "";
     size_t used = 0;
-    for (size_t i = 0; i < json_array_size(list) && used < sizeof all - 1; i++) {
-        int length = snprintf(all + used, sizeof all - used, "%s%s", i == 0 ? "" : ",", json_string_value(json_array_get(list, i)));
+    cell[0] = '\0';
+    for (size_t i = 0; i < json_array_size(list) && used < CELL - 1; i++) {
+        int length = snprintf(cell + used, CELL - used, "%s%s", i == 0 ? "" : ",", json_string_value(json_array_get(list, i)));
         used += length < 0 ? 0 : (size_t)length;
     }
-    put_cell(cell, all);
+    return cell;
 }
 
-static void make_instance(const json_t *item, char cells[COLUMNS][CELL])
+static void add_instance(struct columns *table, const json_t *item)
 {
     const char *address = text_of(item, "address"), *status = text_of(item, "node_status");
-    bool is_v6 = address != NULL && strchr(address, ':') != NULL, is_up = status != NULL && strcmp(status, "alive") == 0;
+    bool is_v6 = strchr(address, ':') != NULL, is_up = strcmp(status, "alive") == 0;
     const json_t *rtt = json_object_get(item, "rtt_ms");
-    put_cell(cells[0], text_of(item, "node"));
-    put_cell(cells[1], text_of(item, "id"));
-    snprintf(cells[2], CELL, "%s%s%s:%lld", is_v6 ? "[" : "", address == NULL ? "" : address, is_v6 ? "]" : "",
-             (long long)json_integer_value(json_object_get(item, "port")));
-    snprintf(cells[3], CELL, "%s%s%s", text_of(item, "state"), is_up ? "" : ", node ", is_up || status == NULL ? "" : status);
-    snprintf(cells[4], CELL, rtt == NULL ? "-" : "%.1f ms", json_number_value(rtt));
-    join_tags(item, cells[5]);
-    put_cell(cells[6], text_of(item, "output"));
+    char place[CELL], state[CELL], distance[CELL], tags[CELL], output[CELL];
+    snprintf(place, CELL, "%s%s%s:%lld", is_v6 ? "[" : "", address, is_v6 ? "]" : "", number_of(item, "port"));
+    snprintf(state, CELL, "%s%s%s", text_of(item, "state"), is_up ? "" : ", node ", is_up ? "" : status);
+    snprintf(distance, CELL, rtt == NULL ? "-" : "%.1f ms", json_number_value(rtt));
+    COLUMNS_ADD(table, text_of(item, "node"), text_of(item, "id"), place, state, distance, join_tags(tags, item),
+                first_line(output, text_of(item, "output")));
+}
+
+/* Which, where, since when, why. The last result of a check on a failed node says nothing. */
+static void add_health(struct columns *table, const json_t *item)
+{
+    char age[16], output[CELL];
+    long long ms = (long long)time(NULL) * 1000 - number_of(item, "since_ms") / 1000 * 1000;
+    bool has_failed = strcmp(text_of(item, "node_status"), "failed") == 0;
+    const char *check = text_of(item, "check");
+    COLUMNS_ADD(table, text_of(item, "name"), text_of(item, "node"), text_of(item, "id"), has_failed ? "node failed" : text_of(item, "state"),
+                columns_age(age, ms < 0 ? 0 : (uint64_t)ms), has_failed || check[0] == '\0' ? "-" : check,
+                has_failed ? "" : first_line(output, text_of(item, "output")));
+}
+
+static bool is_about_health(void)
+{
+    return is_unhealthy_only || node[0] != '\0';
 }
 
 static void print_services(const json_t *answer, bool is_of_one)
 {
-    static const char *const names[] = {"NAME", "HEALTHY"};
-    static const char *const instances[] = {"NODE", "ID", "ADDRESS", "STATE", "RTT", "TAGS", "OUTPUT"};
+    struct columns table = {.what = is_unhealthy_only ? "unhealthy services" : is_of_one ? "instances" : "services"};
     const json_t *list = json_object_get(answer, "services");
-    if (is_of_one) {
-        print_table(list, instances, 7, make_instance);
+    void (*add)(struct columns *, const json_t *);
+    if (is_about_health()) {
+        COLUMNS_ADD(&table, "NAME", "NODE", "ID", "STATE", "SINCE", "CHECK", "OUTPUT");
+        add = add_health;
+    } else if (is_of_one) {
+        COLUMNS_ADD(&table, "NODE", "ID", "ADDRESS", "STATE", "RTT", "TAGS", "OUTPUT");
+        add = add_instance;
     } else {
-        print_table(list, names, 2, make_name);
+        COLUMNS_ADD(&table, "NAME", "HEALTHY");
+        add = add_name;
     }
-}
-
-static void make_check(const json_t *item, char cells[COLUMNS][CELL])
-{
-    const json_t *service = json_object_get(item, "service"), *check = json_object_get(item, "check");
-    put_cell(cells[0], text_of(service, "id"));
-    put_cell(cells[1], text_of(service, "state"));
-    put_cell(cells[2], check == NULL ? "-" : text_of(check, "name"));
-    put_cell(cells[3], check == NULL ? "-" : text_of(check, "kind"));
-    put_cell(cells[4], check == NULL ? "-" : text_of(check, "state"));
-    snprintf(cells[5], CELL, check == NULL ? "-" : "%.0fs", json_number_value(json_object_get(check, "since_s")));
-    put_cell(cells[6], check == NULL ? text_of(service, "maintenance") : text_of(check, "output"));
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        add(&table, json_array_get(list, i));
+    }
+    columns_print(&table);
 }
 
 /* One row per check of one service; a service without checks has one, too. */
 static void print_checks(const json_t *answer)
 {
-    static const char *const heads[] = {"ID", "STATE", "CHECK", "KIND", "RESULT", "SINCE", "OUTPUT"};
-    json_t *rows = json_array(), *service;
-    size_t at;
+    struct columns table = {.what = "services"};
+    char age[16], output[CELL];
+    json_t *service, *check;
+    size_t at, i;
+    COLUMNS_ADD(&table, "ID", "STATE", "CHECK", "KIND", "RESULT", "SINCE", "OUTPUT");
     json_array_foreach (json_object_get(answer, "services"), at, service) {
-        const json_t *checks = json_object_get(service, "checks");
-        for (size_t i = 0; i == 0 || i < json_array_size(checks); i++) {
-            json_array_append_new(rows, json_pack("{s:O, s:O*}", "service", service, "check", json_array_get(checks, i)));
+        const char *id = text_of(service, "id"), *state = text_of(service, "state");
+        json_array_foreach (json_object_get(service, "checks"), i, check) {
+            COLUMNS_ADD(&table, id, state, text_of(check, "name"), text_of(check, "kind"), text_of(check, "state"),
+                        columns_age(age, (uint64_t)(json_number_value(json_object_get(check, "since_s")) * 1000)),
+                        first_line(output, text_of(check, "output")));
+        }
+        if (i == 0) {
+            COLUMNS_ADD(&table, id, state, "-", "-", "-", "-", first_line(output, text_of(service, "maintenance")));
         }
     }
-    print_table(rows, heads, COLUMNS, make_check);
-    json_decref(rows);
+    columns_print(&table);
 }
 
 /* ---- asking ------------------------------------------------------------------------------------------------------------------------ */
 
 static bool put_query(struct writer *w, int count, char **arguments)
 {
-    fields_write(w, FIELDS(field_raw("Name", count > 0 ? arguments[0] : ""), field_raw("Tag", tag), field_bool("Healthy", is_healthy_only)));
+    fields_write(w, FIELDS(field_raw("Name", count > 0 ? arguments[0] : ""), field_raw("Tag", tag), field_bool("Healthy", is_healthy_only),
+                           field_raw("Node", node), field_bool("Unhealthy", is_unhealthy_only)));
     if (w->is_full) {
-        return command_misused("the name or the tag is too long");
+        return command_misused("the name, the tag or the node is too long");
     }
-    return count > 0 || (tag[0] == '\0' && !is_healthy_only) ? true : command_misused("--tag and --healthy need the NAME of a service");
+    if (is_healthy_only && is_unhealthy_only) {
+        return command_misused("--healthy and --unhealthy exclude each other: give one of them");
+    }
+    return count > 0 || is_about_health() || (tag[0] == '\0' && !is_healthy_only)
+               ? true
+               : command_misused("--tag and --healthy need the NAME of a service");
 }
 
 static int finish(void)
@@ -178,6 +168,11 @@ static int follow(struct client *client, bool is_json, bool is_of_one, bool is_w
         json_t *answer = service_next(client);
         if (answer == NULL) {
             return EXIT_FAILED;
+        }
+        const json_t *first = json_array_get(json_object_get(answer, "services"), 0);
+        if (is_about_health() && first != NULL && json_object_get(first, "since_ms") == NULL) {
+            json_decref(answer);
+            return command_fail("this agent is too old for --unhealthy and --node: ask a newer one");
         }
         if (is_json) {
             plain_put_json(stdout, answer, is_watch ? JSON_COMPACT : JSON_INDENT(1));
@@ -244,15 +239,15 @@ static int run_checks(int count, char **arguments)
     return finish();
 }
 
-#define QUERY_FLAGS                                                                                                                        \
-    {"tag", FLAG_TEXT, &tag, "TAG", "only instances with this tag"},                                                                       \
-        {"healthy", FLAG_SWITCH, &is_healthy_only, NULL, "only healthy ones"},                                                             \
-        {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"}, COMMAND_RPC_FLAGS,                                     \
-    {                                                                                                                                      \
-        .name = NULL                                                                                                                       \
-    }
-
-static const struct flag list_flags[] = {QUERY_FLAGS};
+static const struct flag list_flags[] = {
+    {"tag", FLAG_TEXT, &tag, "TAG", "only instances with this tag"},
+    {"healthy", FLAG_SWITCH, &is_healthy_only, NULL, "only healthy ones"},
+    {"unhealthy", FLAG_SWITCH, &is_unhealthy_only, NULL, "only unhealthy ones, with where, since when and why; needs no NAME"},
+    {"node", FLAG_TEXT, &node, "NODE", "only instances on this node; needs no NAME"},
+    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
 static const struct flag checks_flags[] = {
     {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
     COMMAND_RPC_FLAGS,
@@ -265,8 +260,8 @@ const struct command command_service_list = {
     .usage = "service list [flags] [NAME]",
     .text = "  Without NAME: the names, and how many instances are healthy. With it: its instances in the whole cluster, nearest first, "
             "from the\n"
-            "  agent's own memory. A service is unhealthy as soon as its node has failed or left.\n\n"
-            "    hearsay service list web --healthy --tag v1\n",
+            "  agent's own memory. A service is unhealthy as soon as its node has failed, and goes when its node leaves.\n\n"
+            "    hearsay service list web --healthy --tag v1; hearsay service list --unhealthy\n",
     .flags = list_flags,
     .least = 0,
     .most = 1,

@@ -14,9 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FILE_BYTES_MAX ((size_t)1 << 20)
+#define FILE_BYTES_MAX ((size_t)16 << 20)
 
-static const char *id, *port, *address, *file, *tcp, *http, *ttl, *interval, *timeout, *successes, *failures, *initial;
+static const char *id, *port, *address, *file, *tcp, *http, *ttl, *interval, *timeout, *successes, *failures, *initial, *deregister;
 static struct flag_list tags, meta;
 
 static bool set_text(json_t *object, const char *key, const char *value)
@@ -36,7 +36,7 @@ static bool set_number(json_t *object, const char *key, const char *flag, const 
 }
 
 /* The agent wants a unit; behind a flag a number alone is in seconds. */
-static bool set_span(json_t *object, const char *flag, const char *value)
+static bool set_span(json_t *object, const char *key, const char *flag, const char *value)
 {
     char text[32];
     uint64_t ms;
@@ -47,7 +47,7 @@ static bool set_span(json_t *object, const char *flag, const char *value)
         return false;
     }
     snprintf(text, sizeof text, "%llums", (unsigned long long)ms);
-    return set_text(object, flag, text);
+    return set_text(object, key, text);
 }
 
 /* The check that the flags name, if any. */
@@ -55,13 +55,15 @@ static bool add_check(json_t *object)
 {
     json_t *check = json_object(), *list = json_array();
     bool is_any = tcp != NULL || http != NULL || ttl != NULL;
-    if (!is_any && (interval != NULL || timeout != NULL || successes != NULL || failures != NULL || initial != NULL)) {
+    if (!is_any && (interval != NULL || timeout != NULL || successes != NULL || failures != NULL || initial != NULL || deregister != NULL)) {
         json_decref(check);
         json_decref(list);
         return command_misused("these flags need a check: add --tcp, --http or --ttl");
     }
-    bool is_set = set_text(check, "tcp", tcp) && set_text(check, "http", http) && set_span(check, "ttl", ttl) &&
-                  set_span(check, "interval", interval) && set_span(check, "timeout", timeout) && set_text(check, "initial", initial) &&
+    bool is_set = set_text(check, "tcp", tcp) && set_text(check, "http", http) && set_span(check, "ttl", "ttl", ttl) &&
+                  set_span(check, "interval", "interval", interval) && set_span(check, "timeout", "timeout", timeout) &&
+                  set_span(check, "deregister_critical_service_after", "deregister-critical-service-after", deregister) &&
+                  set_text(check, "initial", initial) &&
                   set_number(check, "success_threshold", "success-threshold", successes, 1, 1000) &&
                   set_number(check, "failure_threshold", "failure-threshold", failures, 1, 1000);
     json_array_append_new(list, check);
@@ -93,19 +95,57 @@ static bool add_lists(json_t *object)
     return is_fine;
 }
 
-static int register_one(const json_t *object)
+/* has_more: the agent need not wait for its disk yet. False after saying why. */
+static bool send_definition(struct client *client, const json_t *object, bool has_more)
 {
     char *text = json_dumps(object, JSON_COMPACT | JSON_ENCODE_ANY);
+    struct hearsay_bytes nothing;
     struct writer w;
     if (text == NULL || !client_writer(&w, strlen(text))) {
         free(text);
-        return command_fail("out of memory");
+        command_fail("out of memory");
+        return false;
     }
-    fields_write(&w, FIELDS(field_raw("Definition", text)));
-    int result = service_ask("service-register", &w);
+    fields_write(&w, FIELDS(field_raw("Definition", text), field_bool("More", has_more)));
+    bool is_taken = kv_ask(client, "service-register", writer_bytes(&w));
     free(w.data);
     free(text);
-    return result;
+    return is_taken && client_next(client, &nothing, false);
+}
+
+static int register_one(const json_t *object)
+{
+    struct client client;
+    if (!client_open(&client)) {
+        return EXIT_FAILED;
+    }
+    bool is_done = send_definition(&client, object, false);
+    client_close(&client);
+    return is_done ? EXIT_DONE : EXIT_FAILED;
+}
+
+/* Over one connection, up to the first that is refused. */
+static int register_all(const struct document *document, const struct document_path *path, const json_t *list)
+{
+    struct client client;
+    size_t count = json_array_size(list);
+    if (!client_open(&client)) {
+        return EXIT_FAILED;
+    }
+    unsigned *lines = calloc(count, sizeof *lines);
+    if (lines == NULL) {
+        client_close(&client);
+        return command_fail("out of memory");
+    }
+    document_lines(document->text, path, lines, count);
+    bool is_done = true;
+    for (size_t i = 0; i < count && is_done; i++) {
+        command_at(file, lines[i]);
+        is_done = send_definition(&client, json_array_get(list, i), i + 1 < count);
+    }
+    free(lines);
+    client_close(&client);
+    return is_done ? EXIT_DONE : EXIT_FAILED;
 }
 
 static int register_file(void)
@@ -122,18 +162,14 @@ static int register_file(void)
         document_down(&path, "services");
     }
     list = json_is_array(document.root) ? document.root : list;
-    for (size_t i = 0; list != NULL && i < json_array_size(list) && result == EXIT_DONE; i++) {
-        struct document_path place = path;
-        document_down_to(&place, i);
-        command_at(file, document_line(document.text, &place));
-        result = register_one(json_array_get(list, i));
-    }
     if (list == NULL) {
         command_at(file, 1);
         result = register_one(document.root);
     } else if (!json_is_array(list)) {
         command_at(file, document_line(document.text, &path));
         result = command_fail("'services' must be an array of objects");
+    } else if (json_array_size(list) > 0) {
+        result = register_all(&document, &path, list);
     }
     command_at(NULL, 0);
     document_close(&document);
@@ -171,6 +207,7 @@ static const struct flag flags[] = {
     {"success-threshold", FLAG_TEXT, &successes, "COUNT", "passing results in a row until it is healthy (default 1)"},
     {"failure-threshold", FLAG_TEXT, &failures, "COUNT", "failing results in a row until it is unhealthy (default 1)"},
     {"initial", FLAG_TEXT, &initial, "passing|warning|critical", "state before the first result (default critical)"},
+    {"deregister-critical-service-after", FLAG_TEXT, &deregister, "SPAN", "remove the service when it has been critical for so long"},
     {"file", FLAG_TEXT, &file, "FILE", "instead of flags: a JSON object, an array of them, or {\"services\": […]}; - is standard input"},
     COMMAND_RPC_FLAGS,
     {.name = NULL},

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Services and their health, known to everybody: what each node offers stands in the shared store, written by that node alone, and a
- * catalog joins it with the membership, so that a service is unhealthy at once when its node has failed or left, whatever its last check
- * said.
+ * catalog joins it with the membership, so that a service is unhealthy at once when its node has failed, whatever its last check said.
+ * The services of a node that leaves are no longer shown.
  *
  * An owner writes: hearsay_service_key and _value make an entry, hearsay_put publishes it, hearsay_delete takes it back. The key is
  * "_service/NODE/ID". Nodes refuse such a key from anybody but NODE itself (counted as drop_entry_foreign; a claim about ourselves we
@@ -54,6 +54,17 @@ HEARSAY_API size_t hearsay_service_key(const char *node, const char *id, uint8_t
 /* Writes the value and returns its size, or 0 if the definition is invalid or too large. */
 HEARSAY_INLINE size_t hearsay_service_value(const struct hearsay_service_definition *definition, uint8_t value[HEARSAY_SERVICE_VALUE_MAX]);
 
+/* What an owner may say about the state in addition. */
+struct hearsay_service_detail {
+    uint64_t since_ms;          /* when the state began, in milliseconds since 1970; 0 = not said */
+    struct hearsay_bytes check; /* the name of the check that decides the state; at most 63 bytes */
+};
+/* Appends the detail to what hearsay_service_value wrote. Returns the new size, or the old one if the detail does not fit. */
+HEARSAY_API size_t hearsay_service_add_detail(const struct hearsay_service_detail *detail, uint8_t value[HEARSAY_SERVICE_VALUE_MAX],
+                                              size_t size);
+/* Reads the detail of a value, and borrows from it. All zero if the value has none. */
+HEARSAY_API void hearsay_service_decode_detail(struct hearsay_bytes value, struct hearsay_service_detail *detail);
+
 /* ---- the reader's side ------------------------------------------------------------------------------------------------------- */
 
 /* One instance of a service. */
@@ -94,6 +105,10 @@ HEARSAY_API uint64_t hearsay_services_update(struct hearsay_services *services);
 /* Returns the number of the newest change of a service's instances or of their nodes. For an unknown name it is that of the last service
  * that vanished. */
 HEARSAY_API uint64_t hearsay_services_change(struct hearsay_services *services, struct hearsay_bytes name);
+/* While the catalog catches up, it calls the observer for each instance that appears (before is NULL), changes or disappears (after is
+ * NULL). The observer may use the node's views, but not the catalog. NULL removes the observer. */
+typedef void (*hearsay_services_observer)(void *context, const struct hearsay_service *before, const struct hearsay_service *after);
+HEARSAY_API void hearsay_services_observe(struct hearsay_services *services, hearsay_services_observer observer, void *context);
 
 struct hearsay_services_query {
     struct hearsay_bytes name; /* of the service, in lower case */

@@ -5,7 +5,7 @@
  * the node through its public calls only, and catches up when it is asked itself, so an event costs it next to nothing.
  */
 #include "abi/inside.h"
-#include "base/table.h"
+#include "services/roll.h"
 #include <hearsay/services.h>
 
 #define REFRESH_US 5000000u /* estimated round trips are asked for this often, while somebody looks */
@@ -14,7 +14,7 @@
 struct place {
     struct instance *first;
     struct hearsay_address address;
-    enum hearsay_status status; /* HEARSAY_NONE: no member, its services are not shown */
+    enum hearsay_status status; /* HEARSAY_NONE: no member, or one that leaves: its services are not shown */
     double rtt;
     uint8_t band; /* of rtt: 0 = here, then each is twice the one before */
     bool is_stale;
@@ -26,6 +26,7 @@ struct instance {
     struct place *place;
     struct offer *offer;
     struct instance *next;       /* of the place */
+    struct instance **here;      /* what points to it in that list */
     struct hearsay_service view; /* points into data; node, address, status and round trip are filled in when it is shown */
     bool is_seen;                /* by a listing under way */
     uint16_t key_size, value_size;
@@ -40,13 +41,6 @@ struct offer {
     char name[];
 };
 
-/* Things by name. */
-struct roll {
-    void **at;
-    uint32_t count, capacity;
-    struct table names;
-};
-
 struct hearsay_services {
     struct hearsay_allocator memory;
     const struct hearsay_node *node;
@@ -57,6 +51,8 @@ struct hearsay_services {
     uint64_t order;    /* grows when a place changes its band */
     uint64_t refresh_at;
     uint64_t bytes, skipped;
+    hearsay_services_observer observer;
+    void *observer_context;
     bool has_listed, has_stale, wants_refresh;
 };
 
@@ -103,35 +99,6 @@ static bool roll_reserve(struct hearsay_services *s, struct roll *roll)
     bool is_ready = reserve(s, &array, roll->count, &roll->capacity) && table_reserve(&roll->names);
     roll->at = array;
     return is_ready;
-}
-
-/* Room is reserved. */
-static void roll_add(struct roll *roll, void *thing)
-{
-    roll->at[roll->count] = thing;
-    table_insert(&roll->names, roll->count++);
-}
-
-static void *roll_find(const struct roll *roll, struct hearsay_bytes name)
-{
-    if (bytes_are_missing(name)) {
-        return NULL;
-    }
-    uint32_t number = table_find(&roll->names, name);
-    return number == TABLE_NONE ? NULL : roll->at[number];
-}
-
-/* The last one takes its place. */
-static void roll_remove(struct roll *roll, struct hearsay_bytes name)
-{
-    uint32_t number = table_find(&roll->names, name), last = roll->count - 1;
-    table_remove(&roll->names, number);
-    if (number != last) {
-        table_remove(&roll->names, last);
-        roll->at[number] = roll->at[last];
-        table_insert(&roll->names, number);
-    }
-    roll->count--;
 }
 
 static void *allocate(struct hearsay_services *s, size_t size)
@@ -259,6 +226,54 @@ static void refresh_rtt(struct hearsay_services *s, uint64_t now)
     }
 }
 
+/* ---- what is shown ----------------------------------------------------------------------------------------------------------------- */
+
+static bool is_up(const struct place *place)
+{
+    return place->status == HEARSAY_ALIVE || place->status == HEARSAY_SUSPECT;
+}
+
+static bool is_healthy(const struct instance *instance, const struct place *place)
+{
+    return instance->view.state <= HEARSAY_SERVICE_WARNING && is_up(place);
+}
+
+/* Fills in *seen for the instance at a place, and returns it. NULL if it is not shown there. */
+static const struct hearsay_service *as_shown(const struct instance *instance, const struct place *place, struct hearsay_service *seen)
+{
+    if (place->status == HEARSAY_NONE) {
+        return NULL;
+    }
+    *seen = instance->view;
+    seen->node = instance->place->name;
+    seen->node_status = place->status;
+    seen->is_healthy = is_healthy(instance, place);
+    seen->rtt = place->rtt;
+    if (seen->address.size == 0) {
+        seen->address = place->address;
+        seen->address.port = instance->view.address.port;
+    }
+    return seen;
+}
+
+/* Either instance may be NULL. former: the place as it was. */
+static void tell_observer(const struct hearsay_services *s, const struct instance *old, const struct place *former,
+                          const struct instance *fresh)
+{
+    struct hearsay_service room[2];
+    const struct hearsay_service *before = old == NULL ? NULL : as_shown(old, former, &room[0]);
+    const struct hearsay_service *after = fresh == NULL ? NULL : as_shown(fresh, fresh->place, &room[1]);
+    if (s->observer != NULL && (before != NULL || after != NULL)) {
+        s->observer(s->observer_context, before, after);
+    }
+}
+
+void hearsay_services_observe(struct hearsay_services *s, hearsay_services_observer observer, void *context)
+{
+    s->observer = observer;
+    s->observer_context = context;
+}
+
 /* ---- places and offers --------------------------------------------------------------------------------------------------------------- */
 
 static uint64_t next_change(struct hearsay_services *s)
@@ -278,7 +293,7 @@ static void look_at(struct hearsay_services *s, struct place *place)
     struct hearsay_member member;
     struct hearsay_address address = {.size = 0};
     enum hearsay_status status = HEARSAY_NONE;
-    if (hearsay_find_member(s->node, place->name, &member)) {
+    if (hearsay_find_member(s->node, place->name, &member) && member.status != HEARSAY_LEAVING && member.status != HEARSAY_LEFT) {
         status = member.status;
         address = member.address;
     }
@@ -286,10 +301,12 @@ static void look_at(struct hearsay_services *s, struct place *place)
     if (status == place->status && address_equal(&address, &place->address)) {
         return;
     }
+    struct place former = *place;
     place->status = status;
     place->address = address;
     for (struct instance *i = place->first; i != NULL; i = i->next) {
         touch(s, i);
+        tell_observer(s, i, &former, i);
     }
 }
 
@@ -357,11 +374,10 @@ static size_t instance_bytes(const struct instance *instance)
 static void remove_instance(struct hearsay_services *s, struct instance *instance)
 {
     struct offer *offer = instance->offer;
-    struct instance **at = &instance->place->first;
-    while (*at != instance) {
-        at = &(*at)->next;
+    *instance->here = instance->next;
+    if (instance->next != NULL) {
+        instance->next->here = instance->here;
     }
-    *at = instance->next;
     sort(s, offer);
     uint32_t rank = rank_of(offer, instance);
     offer->count--;
@@ -404,7 +420,7 @@ static struct instance *create_instance(struct hearsay_services *s, struct hears
 }
 
 /* Puts it where it belongs. False when memory is out. */
-static bool add_instance(struct hearsay_services *s, struct instance *instance, struct hearsay_bytes node, struct hearsay_bytes id)
+static bool add_instance(struct hearsay_services *s, struct instance *instance, struct hearsay_bytes node)
 {
     struct place *place = place_of(s, node);
     struct offer *offer = place == NULL ? NULL : offer_of(s, instance->view.name);
@@ -422,10 +438,13 @@ static bool add_instance(struct hearsay_services *s, struct instance *instance, 
         }
         return false;
     }
-    instance->view.id = bytes_of(instance->data + (node.size + 1), id.size);
     instance->place = place;
     instance->offer = offer;
     instance->next = place->first;
+    instance->here = &place->first;
+    if (instance->next != NULL) {
+        instance->next->here = &instance->next;
+    }
     place->first = instance;
     sort(s, offer);
     uint32_t rank = rank_of(offer, instance);
@@ -453,14 +472,25 @@ static bool take(struct hearsay_services *s, const struct hearsay_entry *entry)
     }
     struct instance *fresh = is_sound ? create_instance(s, key, entry->value) : NULL;
     bool is_fine = !is_sound || fresh != NULL;
+    bool is_new = known == NULL;
+    if (fresh != NULL) {
+        fresh->is_seen = true;
+        fresh->view.id = bytes_of(fresh->data + (node.size + 1), id.size);
+        fresh->place = is_new ? NULL : known->place;
+    }
     if (known != NULL) {
+        if (known->place->is_stale) { /* the place may go with its only instance */
+            look_at(s, known->place);
+        }
+        tell_observer(s, known, known->place, fresh);
         remove_instance(s, known);
     }
     if (fresh != NULL) {
-        fresh->is_seen = true;
-        is_fine = add_instance(s, fresh, node, id);
+        is_fine = add_instance(s, fresh, node);
         if (!is_fine) {
             release(s, fresh, instance_bytes(fresh));
+        } else if (is_new) {
+            tell_observer(s, NULL, NULL, fresh);
         }
     }
     return is_fine;
@@ -486,6 +516,7 @@ static void list_all(struct hearsay_services *s)
         if (instance->is_seen) {
             i++;
         } else {
+            tell_observer(s, instance, instance->place, NULL);
             remove_instance(s, instance); /* another takes its number */
         }
     }
@@ -524,16 +555,6 @@ void hearsay_services_on_event(struct hearsay_services *s, const struct hearsay_
 /* ---- answers ---------------------------------------------------------------------------------------------------------------------------
  */
 
-static bool is_up(const struct place *place)
-{
-    return place->status == HEARSAY_ALIVE || place->status == HEARSAY_SUSPECT;
-}
-
-static bool is_healthy(const struct instance *instance)
-{
-    return instance->view.state <= HEARSAY_SERVICE_WARNING && is_up(instance->place);
-}
-
 struct showing {
     const struct hearsay_services_query *query;
     hearsay_services_visit visit;
@@ -546,23 +567,14 @@ static bool show(struct showing *showing, const struct instance *instance)
 {
     const struct place *place = instance->place;
     const struct hearsay_services_query *q = showing->query;
-    bool is_wanted = place->status != HEARSAY_NONE && (!q->is_healthy_only || is_healthy(instance)) &&
+    bool is_wanted = place->status != HEARSAY_NONE && (!q->is_healthy_only || is_healthy(instance, place)) &&
                      (q->tag.size == 0 || hearsay_service_has_tag(&instance->view, q->tag));
     if (!is_wanted) {
         return true;
     }
-    struct hearsay_service seen = instance->view;
-    seen.node = place->name;
-    seen.node_status = place->status;
-    seen.is_healthy = is_healthy(instance);
-    seen.rtt = place->rtt;
-    if (seen.address.size == 0) {
-        uint16_t port = seen.address.port;
-        seen.address = place->address;
-        seen.address.port = port;
-    }
+    struct hearsay_service seen;
     showing->shown++;
-    return showing->visit(showing->context, &seen);
+    return showing->visit(showing->context, as_shown(instance, place, &seen));
 }
 
 size_t hearsay_inside_services_find(struct hearsay_services *s, uint64_t now, const struct hearsay_services_query *query,
@@ -606,7 +618,7 @@ bool hearsay_inside_services_next_name(struct hearsay_services *s, size_t *posit
         *name = (struct hearsay_services_name){.name = bytes_of(offer->name, offer->name_size), .change = offer->change};
         for (uint32_t i = 0; i < offer->count; i++) {
             name->instances += offer->list[i]->place->status != HEARSAY_NONE;
-            name->healthy += is_healthy(offer->list[i]);
+            name->healthy += is_healthy(offer->list[i], offer->list[i]->place);
         }
         if (name->instances > 0) {
             return true;

@@ -123,6 +123,23 @@ size_t hearsay_inside_service_value(const struct hearsay_service_definition *d, 
     return w.is_full ? 0 : w.size;
 }
 
+size_t hearsay_service_add_detail(const struct hearsay_service_detail *detail, uint8_t value[HEARSAY_SERVICE_VALUE_MAX], size_t size)
+{
+    if (size == 0 || size > HEARSAY_SERVICE_VALUE_MAX || value[0] < 0x80 || value[0] > 0x8f - 2 || detail->check.size > LABEL_MAX) {
+        return size; /* no short map with room for two more fields */
+    }
+    struct writer w = writer_of(value + size, HEARSAY_SERVICE_VALUE_MAX - size);
+    msgpack_put_text(&w, "since");
+    msgpack_put_uint(&w, detail->since_ms);
+    msgpack_put_text(&w, "check");
+    msgpack_put_raw(&w, detail->check);
+    if (w.is_full) {
+        return size;
+    }
+    value[0] += 2;
+    return size + w.size;
+}
+
 /* ---- reading ------------------------------------------------------------------------------------------------------------------ */
 
 /* The bytes of a list of strings, which r leaves behind. */
@@ -176,6 +193,23 @@ bool hearsay_inside_service_decode(struct hearsay_bytes value, struct hearsay_se
         read_field(&r, key, service);
     }
     return !r.is_bad && reader_left(&r) == 0 && is_label(service->name) && service->output.size <= OUTPUT_MAX;
+}
+
+void hearsay_service_decode_detail(struct hearsay_bytes value, struct hearsay_service_detail *detail)
+{
+    struct reader r = reader_of(value);
+    struct hearsay_service_detail none = {.since_ms = 0}, found = none;
+    for (uint32_t left = msgpack_get_map(&r); left > 0 && !r.is_bad; left--) {
+        struct hearsay_bytes key = msgpack_get_raw(&r);
+        if (msgpack_is(key, "since")) {
+            found.since_ms = msgpack_get_uint(&r, UINT64_MAX >> 16); /* as the store's clock */
+        } else if (msgpack_is(key, "check")) {
+            found.check = msgpack_get_raw(&r);
+        } else {
+            msgpack_skip(&r);
+        }
+    }
+    *detail = r.is_bad || found.check.size > LABEL_MAX ? none : found;
 }
 
 /* ---- looking closer ------------------------------------------------------------------------------------------------------------ */

@@ -45,6 +45,7 @@ test('agent cut links', files('cut_links.sh'), args : program, depends : program
 test('agent migrate_check', files('migrate_check.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
 # These need the whole program, with the module beside it.
 if mhd_dep.found()
+  test('agent service health', files('service_health.py'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
   foreach name : ['http', 'http_kv', 'http_services', 'isolated', 'spread', 'tls', 'ui']
     test('agent ' + name + (name == 'spread' ? ' of an event' : ''), files(name + '.sh'), args : program, depends : [program, http_module], timeout : name == 'ui' ? 900 : 300, priority : name == 'ui' ? 20 : 0, suite : 'agent')
   endforeach

@@ -59,7 +59,7 @@ echo fine >"$work/answer"
 within "web recovers" is web passing
 service list | grep -Eqx 'web +1 of 1' || fail "names: $(service list)"
 service list web --tag BLUE | grep -q n1 || fail "by tag"
-[ "$(service list web --tag green | wc -l)" -eq 1 ] || fail "by a tag that it has not"
+[ -z "$(service list web --tag green)" ] || fail "by a tag that it has not"
 
 # ---- clients ------------------------------------------------------------------------------------------------------------------------------
 stores n2 2 --data-dir "$work/d2" --join "$net.1"
@@ -107,7 +107,7 @@ n2=$pid
 within "web at n2 is back" healthy web 2
 within "still in maintenance" is api maintenance
 service maint api --off || fail "maint --off"
-within "critical until a heartbeat comes" is api critical
+within "its heartbeat still counts" is api passing
 grep -q '"name":"api"' "$work/d2/services.json" || fail "the file: $(cat "$work/d2/services.json")"
 
 # ---- reload: what did not change keeps its state, what is gone is gone ---------------------------------------------------------------------------------

@@ -16,7 +16,7 @@ src/store      store membership spread wire base hearsay
 src/replication replication store membership spread wire base hearsay
 src/streams    streams serf membership spread wire base hearsay
 src/abi        abi base hearsay
-src/services   abi wire base hearsay
+src/services   services abi wire base hearsay
 src/problems   problems base hearsay
 src/inspect    inspect abi wire base hearsay
 src/node       node abi serf inspect replication streams store membership spread wire base hearsay

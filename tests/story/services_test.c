@@ -96,6 +96,7 @@ STORY(a_service_is_known_everywhere_and_unhealthy_as_soon_as_its_node_is)
     expect_count_within(c, ms(0), n1, "web", false, 3); /* it is still shown, as unhealthy */
     leave(c, n3);
     expect_count_within(c, seconds(20), n1, "web", true, 0);
+    expect_count_within(c, ms(0), n1, "web", false, 2); /* that of a node that left is not */
     restart(c, n2);
     join(c, n2, n1);
     expect_count_within(c, seconds(60), n1, "web", true, 1);

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "agent/services/checks.h"
+#include "agent/services/http_status.h"
 
 #include <unistd.h>
 
@@ -95,7 +96,7 @@ static void a_flapping_check_changes_nothing(void **state)
 static void a_heartbeat_that_ends_is_critical(void **state)
 {
     struct check_definition d = {
-        .kind = CHECK_TTL, .name = (char *)"t", .interval_ms = 100, .successes = 1, .failures = 1, .initial = HEARSAY_SERVICE_PASSING};
+        .kind = CHECK_TTL, .name = (char *)"t", .interval_ms = 100, .successes = 1, .failures = 3, .initial = HEARSAY_SERVICE_PASSING};
     (void)state;
     struct check *check = begin(&d);
     run_until(check, 0, HEARSAY_SERVICE_CRITICAL);
@@ -289,6 +290,30 @@ static void what_servers_answer(void **state)
     look("name.invalid:1", CHECK_TCP, 60000, HEARSAY_SERVICE_CRITICAL, "");
 }
 
+/* However a response is cut, its status is either not known yet or the right one. */
+static void the_final_status_line_decides(void **state)
+{
+    static const char *const interim[] = {"", "HTTP/1.1 100 Continue\r\n\r\n", "HTTP/1.1 103 Hints\nLink: HTTP/1.1 500\n\n"};
+    static const char *const rests[] = {"\r\n\r\nbody", " OK\nCONTENT-LENGTH:4\n\nbodyjunk",
+                                        " \r\nTransfer-Encoding: chunked\r\n\r\n4;x\r\nbody\r\n0\r\n\r\n"};
+    struct rng rng;
+    (void)state;
+    rng_init(&rng, 1);
+    for (int round = 0; round < 500; round++) {
+        char response[300];
+        unsigned code = 200 + (unsigned)rng_below(&rng, 400);
+        size_t known = (size_t)sprintf(response, "%sHTTP/1.1 %u", interim[rng_below(&rng, 3)], code);
+        strcat(response, rests[rng_below(&rng, 3)]);
+        for (size_t size = 0; size <= strlen(response); size++) {
+            struct http_status status = http_status_read(response, size);
+            bool has_body = status.body.size == 4 && memcmp(status.body.data, "body", 4) == 0;
+            if (status.code != (size < known ? 0 : code) || ((status.is_complete || size == strlen(response)) && !has_body)) {
+                fail_msg("%zu bytes of: %s", size, response);
+            }
+        }
+    }
+}
+
 /* ---- definitions ------------------------------------------------------------------------------------------------------------------------
  */
 
@@ -345,6 +370,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(exit_codes_are_states_and_output_is_cut, setup, teardown),
         cmocka_unit_test_setup_teardown(only_so_many_run_at_once_and_all_get_their_turn, setup, teardown),
         cmocka_unit_test_setup_teardown(what_servers_answer, setup, teardown),
+        cmocka_unit_test(the_final_status_line_decides),
         cmocka_unit_test_setup_teardown(definitions_are_read_or_refused_with_a_reason, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The health of the services of all nodes over time: since when an instance has its state, and an event for each change. The events are
+ * service-passing, -warning, -critical, -maintenance, -failed (its node has) and -removed.
+ */
+#ifndef HEARSAY_AGENT_INSTANCES_H
+#define HEARSAY_AGENT_INSTANCES_H
+
+#include "agent/agent.h"
+
+#include <hearsay/services.h>
+
+#define INSTANCES_NO_RESULT "no result yet" /* published as the output of a check until it has one */
+
+struct instances {
+    struct agent *agent;
+    uint64_t opened_ms; /* Unix time */
+    struct text lines;  /* events that wait for their turn, each with a NUL */
+    size_t told;        /* bytes of them */
+    size_t dropped;     /* events for which there was no room */
+};
+
+void instances_open(struct instances *all, struct agent *agent);
+void instances_close(struct instances *all);
+
+/* The entry of an instance in the store. */
+bool instances_entry(const struct agent *agent, const char *node, struct hearsay_bytes id, struct hearsay_entry *entry);
+/* Of an instance on a failed node, since_ms is the time of that failure. Borrows from the store. */
+struct hearsay_service_detail instances_detail(const struct agent *agent, const struct hearsay_service *service);
+
+#endif

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See journal.h. After a crash between the new file and the removal of the journal, its lines are repeated on the newer file. That ends
+ * where it should, because the journal has all changes of an item in their order.
+ */
+#include "agent/services/journal.h"
+
+#include "agent/base/disk.h"
+#include "agent/log/problems.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define LEAST_BYTES ((size_t)64 << 10) /* a smaller journal is not worth a new file */
+#define SETTLE_MS 2000
+#define RETRY_MS 5000
+
+struct journal_waiter {
+    struct journal_waiter *next;
+    disk_told told;
+    void *user;
+};
+
+struct journal_write {
+    struct disk_job job; /* first */
+    struct journal *journal;
+    struct text content;
+    struct journal_waiter *waiters;
+};
+
+/* ---- on the worker ---- */
+
+static void close_tail(struct journal_tail *tail)
+{
+    if (tail->fd >= 0) {
+        close(tail->fd);
+    }
+    *tail = (struct journal_tail){.fd = -1};
+}
+
+static bool open_tail(struct journal_tail *tail, const char *path)
+{
+    struct stat facts;
+    tail->fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (tail->fd < 0 || fstat(tail->fd, &facts) != 0) {
+        close_tail(tail);
+        return false;
+    }
+    tail->end = tail->size = (uint64_t)facts.st_size;
+    return true;
+}
+
+/* Blank lines make room for many changes: to sync a file whose size stays is half the work. */
+static bool put_lines(struct journal_tail *tail, struct text *lines)
+{
+    if (tail->end + lines->size > tail->size) {
+        memset(text_extend(lines, LEAST_BYTES), '\n', LEAST_BYTES);
+        tail->size = tail->end + lines->size;
+    }
+    return lines->size == 0 || pwrite(tail->fd, lines->data, lines->size, (off_t)tail->end) == (ssize_t)lines->size;
+}
+
+/* What does not fit on the disk leaves no half line behind. */
+static bool append(struct disk_job *job)
+{
+    struct journal_write *w = (struct journal_write *)job;
+    struct journal_tail *tail = &w->journal->tail;
+    const char *path = w->journal->path;
+    size_t size = w->content.size;
+    errno = 0;
+    if ((tail->fd < 0 && !open_tail(tail, path)) || !put_lines(tail, &w->content) || (w->waiters != NULL && fdatasync(tail->fd) != 0)) {
+        snprintf(job->error, sizeof job->error, "cannot write %s: %s", path, strerror(errno == 0 ? ENOSPC : errno));
+        if (tail->fd >= 0) {
+            (void)!ftruncate(tail->fd, (off_t)tail->end);
+        }
+        close_tail(tail);
+        return false;
+    }
+    if (w->waiters != NULL && !tail->is_listed) {
+        disk_sync_folder(path);
+        tail->is_listed = true;
+    }
+    tail->end += size;
+    return true;
+}
+
+static bool replace(struct disk_job *job)
+{
+    struct journal_write *w = (struct journal_write *)job;
+    struct journal *j = w->journal;
+    if (!disk_replace(j->file_path, w->content.data, w->content.size, 0600, true, job->error, sizeof job->error)) {
+        return false;
+    }
+    close_tail(&j->tail);
+    if (unlink(j->path) == 0) { /* the file may have changes that the journal lacks and would undo */
+        disk_sync_folder(j->path);
+    }
+    return true;
+}
+
+/* ---- on the loop ---- */
+
+static void on_written(struct disk_job *job);
+
+static void start_write(struct journal *j)
+{
+    struct journal_write *w = must(calloc(1, sizeof *w));
+    *w = (struct journal_write){
+        .job = {.run = j->is_behind ? replace : append, .done = on_written}, .journal = j, .content = j->lines, .waiters = j->waiters};
+    j->bytes += j->lines.size;
+    j->lines = (struct text){0};
+    j->waiters = NULL;
+    if (j->is_behind) {
+        text_clear(&w->content);
+        j->describe(j->user, &w->content);
+        j->file_bytes = w->content.size;
+        j->bytes = j->settled_ms = 0;
+        j->is_behind = false;
+    }
+    j->writes++;
+    disk_queue_put(j->disk, &w->job);
+}
+
+static void on_due(uv_timer_t *timer);
+
+static void run_within(struct journal *j, uint64_t ms)
+{
+    ms = j->is_failing ? RETRY_MS : ms;
+    if (!uv_is_active((uv_handle_t *)&j->timer) || uv_timer_get_due_in(&j->timer) > ms) {
+        uv_timer_start(&j->timer, on_due, ms, 0);
+    }
+}
+
+static void run(struct journal *j)
+{
+    uint64_t now = uv_now(j->disk->loop);
+    if (j->writes > 0) {
+        return;
+    }
+    j->is_behind |= j->settled_ms != 0 && now >= j->settled_ms;
+    if (j->is_behind || j->lines.size > 0 || j->waiters != NULL) {
+        start_write(j);
+    } else if (j->settled_ms != 0) {
+        run_within(j, j->settled_ms - now);
+    }
+}
+
+static void on_due(uv_timer_t *timer)
+{
+    run(timer->data);
+}
+
+static void release(struct journal *j)
+{
+    if (j->writes == 0) {
+        close_tail(&j->tail);
+        text_deinit(&j->lines);
+        free(j->file_path);
+        free(j->path);
+        j->file_path = j->path = NULL;
+    }
+}
+
+static void on_written(struct disk_job *job)
+{
+    struct journal_write *w = (struct journal_write *)job;
+    struct journal *j = w->journal;
+    problem_file(j->file_path, job->is_fine ? NULL : job->error);
+    j->is_failing = !job->is_fine;
+    j->is_behind |= j->is_failing;
+    for (struct journal_waiter *waiter = w->waiters, *next; waiter != NULL; waiter = next) {
+        next = waiter->next;
+        waiter->told(waiter->user, job->is_fine ? NULL : job->error);
+        free(waiter);
+    }
+    text_deinit(&w->content);
+    free(w);
+    j->writes--;
+    if (j->is_closed) {
+        release(j);
+    } else if (j->is_failing && j->waiters == NULL) {
+        run_within(j, RETRY_MS);
+    } else {
+        run(j);
+    }
+}
+
+static bool is_open(const struct journal *j)
+{
+    return j->path != NULL && !j->is_closed;
+}
+
+/* Does the file alone have everything? */
+static bool is_in_file(const struct journal *j)
+{
+    return !j->is_behind && j->bytes + j->lines.size + j->writes == 0;
+}
+
+static char *path_of(const char *folder, const char *name, const char *ending)
+{
+    struct text path = {0};
+    text_puts(&path, folder);
+    text_printf(&path, "/%s.%s", name, ending);
+    return path.data;
+}
+
+void journal_open(struct journal *j, const char *folder, const char *name)
+{
+    j->file_path = path_of(folder, name, "json");
+    j->path = path_of(folder, name, "journal");
+    j->tail.fd = -1;
+    uv_timer_init(j->disk->loop, &j->timer);
+    j->timer.data = j;
+}
+
+void journal_add(struct journal *j, const struct text *line, uint64_t within_ms)
+{
+    if (!is_open(j)) {
+        return;
+    }
+    j->is_behind |= j->bytes + j->lines.size + line->size > (j->file_bytes > LEAST_BYTES ? j->file_bytes : LEAST_BYTES);
+    if (!j->is_behind) { /* so a disk that hangs costs bounded memory */
+        text_put(&j->lines, line->data, line->size);
+    }
+    run_within(j, within_ms);
+}
+
+void journal_sync(struct journal *j, disk_told told, void *user)
+{
+    if (!is_open(j) || is_in_file(j)) {
+        told(user, NULL);
+        return;
+    }
+    struct journal_waiter *waiter = must(malloc(sizeof *waiter));
+    *waiter = (struct journal_waiter){j->waiters, told, user};
+    j->waiters = waiter;
+    if (j->lines.size > 0) {
+        j->settled_ms = uv_now(j->disk->loop) + SETTLE_MS;
+    }
+    run(j);
+}
+
+void journal_compact(struct journal *j)
+{
+    if (is_open(j)) {
+        j->is_behind = true;
+        run_within(j, 0);
+    }
+}
+
+void journal_close(struct journal *j, bool is_saving)
+{
+    if (!is_open(j)) {
+        return;
+    }
+    if (is_saving && !is_in_file(j)) {
+        j->is_behind = true;
+        start_write(j);
+    }
+    j->is_closed = true;
+    uv_close((uv_handle_t *)&j->timer, NULL);
+    release(j);
+}

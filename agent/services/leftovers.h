@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Deletes the entries of services whose nodes are gone: soon after a node has left or was reaped, and after a long wait if it is merely
+ * unknown, since it may still be booting. Each holder of the store adds a pause by its rank among the names, so mostly one does the work.
+ */
+#ifndef HEARSAY_AGENT_LEFTOVERS_H
+#define HEARSAY_AGENT_LEFTOVERS_H
+
+#include "agent/agent.h"
+
+#include <jansson.h>
+
+struct leftovers {
+    struct agent *agent;
+    uint64_t patience_ms; /* for unknown nodes; set it before leftovers_open */
+    json_t *due;          /* by the name of a node that is gone: when its entries go, on the loop's clock */
+};
+
+void leftovers_open(struct leftovers *l, struct agent *agent);
+void leftovers_close(struct leftovers *l);
+
+struct pruning {
+    size_t removed;
+    const char *error; /* "" = none; static */
+};
+/* Deletes the entries of a node that is not running now. NULL: of all nodes that are unknown or have left. */
+struct pruning leftovers_prune(struct agent *agent, const char *node);
+
+#endif
