@@ -25,6 +25,10 @@ executable('bench-tree', 'tree_bench.c', 'report.c', c_args : '-D_GNU_SOURCE', i
 executable('bench-core', 'core_bench.c', 'report.c', c_args : '-D_GNU_SOURCE', include_directories : bench_here,
   dependencies : [core_inside, math], override_options : ['c_std=gnu17'])
 
+# A program's own data: the comparison alone, and two SQLite tables on two nodes.
+executable('bench-repair', 'repair_bench.c', 'repair_tables.c', 'report.c', c_args : '-D_GNU_SOURCE', include_directories : bench_here,
+  dependencies : [hearsay_dep, repair_model, dependency('sqlite3')], override_options : ['c_std=gnu17'])
+
 # The agent's storage alone.
 executable('bench-storage', 'storage_bench.c', 'report.c', c_args : '-D_GNU_SOURCE', include_directories : bench_here,
   dependencies : [agent_dep], override_options : ['c_std=gnu17'])

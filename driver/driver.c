@@ -174,6 +174,7 @@ static void settle(void *owner)
         carry_out(uv, &output);
     }
     uv->is_settling = false;
+    uv_sets_settle(&uv->sets, &uv->door);
     arm(uv);
 }
 
@@ -446,6 +447,7 @@ void hearsay_uv_stop(struct hearsay_uv *uv, void (*on_stopped)(void *user), void
     uv_close((uv_handle_t *)&uv->timer, on_timer_released);
     joins_stop(&uv->joins);
     roaming_stop(&uv->roaming);
+    uv_sets_stop(&uv->sets);
 }
 
 /* ---- small questions ---- */

@@ -10,6 +10,7 @@
 #include "roaming.h"
 #include "packets.h"
 #include "postbox.h"
+#include "uv_sets.h"
 #include "connections.h"
 
 struct hearsay_uv {
@@ -20,6 +21,7 @@ struct hearsay_uv {
     struct roaming roaming;
     struct event_copy event_copy;
     struct postbox postbox;
+    struct uv_sets sets;
     unsigned events_waiting;  /* in the postbox */
     struct {
         const struct hearsay_layout *layout;

@@ -16,6 +16,7 @@
         const struct hearsay_key *: TAPE_KEY, \
         const char *const *: TAPE_TEXTS, \
         const struct hearsay_tag *: TAPE_TAGS, \
+        const struct hearsay_row *: TAPE_ROWS, \
         const struct hearsay_target *: TAPE_TARGETS, \
         default: TAPE_U32)
 #define FIELD_OF(type, field) {TYPE(((type *)0)->field), offsetof(type, field)}
@@ -34,11 +35,14 @@ const struct input_field option_fields[] = {
 const struct input_list list_types[] = {
     [TAPE_TEXTS] = {sizeof(char *), {{TAPE_TEXT, 0}}},
     [TAPE_TAGS] = {sizeof(struct hearsay_tag), {FIELD_OF(struct hearsay_tag, key), FIELD_OF(struct hearsay_tag, value)}},
+    [TAPE_ROWS] = {sizeof(struct hearsay_row),
+                   {FIELD_OF(struct hearsay_row, position), FIELD_OF(struct hearsay_row, fingerprint),
+                    FIELD_OF(struct hearsay_row, content)}},
     [TAPE_TARGETS] = {sizeof(struct hearsay_target), {FIELD_OF(struct hearsay_target, address), FIELD_OF(struct hearsay_target, name)}},
 };
 
 /* No pointers, so that all processes share it. */
-#define FIELDS_MAX 8
+#define FIELDS_MAX 10
 #define INPUT_FIELDS(name, number, effect, ...) [number] = {__VA_ARGS__, NO_FIELD},
 static const struct input_field fields_of[][FIELDS_MAX] = {INPUTS(INPUT_FIELDS)};
 

@@ -8,6 +8,7 @@
 #define HEARSAY_DRIVER_INPUTS_H
 
 #include <hearsay/hearsay.h>
+#include <hearsay/sets.h>
 
 /* 1, 16, 17 and 20 are records of the tape itself. */
 /* clang-format off */
@@ -44,6 +45,17 @@
     X(LARGE_EVENT, 28, hearsay_send_large_event(node, now, in->text, in->bytes.data, in->bytes.size), FIELD(text), FIELD(bytes)) \
     X(KEYS, 29, hearsay_query_keys(node, now, in->keys.wish, in->keys.key, in->keys.relay_factor, answer), \
       FIELD(keys.wish), FIELD(keys.relay_factor), FIELD(keys.key)) \
+    X(SET_OPEN, 41, hearsay_set_open(node, now, &in->set_options, answer), FIELD(set_options.name), FIELD(set_options.range.first), \
+      FIELD(set_options.range.last), FIELD(set_options.saved), FIELD(set_options.expected_rows), FIELD(set_options.rescan_ms), \
+      FIELD(set_options.interval_ms), FIELD(set_options.delay_ms), FIELD(set_options.replicas)) \
+    X(SET_CLOSE, 42, hearsay_set_close(node, now, (uint32_t)in->number), FIELD(number)) \
+    X(SET_CHANGE, 43, hearsay_set_change(node, now, (uint32_t)in->number, in->set_change.position, in->set_change.before, \
+                                         in->set_change.after, in->set_change.moment), \
+      FIELD(number), FIELD(set_change.position), FIELD(set_change.before), FIELD(set_change.after), FIELD(set_change.moment)) \
+    X(SET_RESCAN, 44, hearsay_set_rescan(node, now, (uint32_t)in->number, in->set_options.range), \
+      FIELD(number), FIELD(set_options.range.first), FIELD(set_options.range.last)) \
+    X(SET_ANSWER, 45, hearsay_set_answer(node, now, (uint32_t)in->number, in->rows, in->row_count, in->flag), \
+      FIELD(number), FIELD(flag), FIELD(rows)) \
     X(KEPT, 30, hearsay_keyring_kept(node, now, in->number, in->text), FIELD(number), FIELD(text)) \
     X(MEETING, 31, hearsay_store_load_meeting(node, now, &in->meeting), FIELD(meeting.member), FIELD(meeting.epoch), FIELD(meeting.seen_ms)) \
     X(JUDGE, 32, DONE(*answer = hearsay_judge_event(node, now, in->number, in->flag)), FIELD(number), FIELD(flag))
@@ -69,6 +81,14 @@ struct input {
         struct hearsay_question question;
         struct hearsay_entry entry;
         struct hearsay_meeting meeting;
+        struct hearsay_set_options set_options;
+        struct set_change {
+            uint64_t position, before, after, moment;
+        } set_change;
+        struct {
+            const struct hearsay_row *rows;
+            size_t row_count;
+        };
         struct {
             const struct hearsay_target *targets;
             size_t target_count;
@@ -104,6 +124,7 @@ enum tape_type {
     TAPE_KEY,
     TAPE_TEXTS,
     TAPE_TAGS,
+    TAPE_ROWS,
     TAPE_TARGETS
 };
 
@@ -115,7 +136,7 @@ struct input_field {
 /* What one item of a list consists of. */
 struct input_list {
     size_t size;
-    struct input_field fields[3];
+    struct input_field fields[4];
 };
 extern const struct input_list list_types[];
 

@@ -161,6 +161,7 @@ static void read_fields(struct replay *r, const struct input_field *field, void 
         case TAPE_KEY: *(const struct hearsay_key **)at = read_key(r); break;
         case TAPE_TEXTS:
         case TAPE_TAGS:
+        case TAPE_ROWS:
         case TAPE_TARGETS: read_list(r, &list_types[field->type], at); break;
         case TAPE_U32: *(uint32_t *)at = (uint32_t)read_number(r); break;
         case TAPE_U64: *(uint64_t *)at = read_number(r); break;

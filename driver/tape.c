@@ -275,6 +275,7 @@ static void write_fields(struct tape *tape, const struct input_field *field, con
         case TAPE_KEY: write_key(tape, *(const struct hearsay_key *const *)at); break;
         case TAPE_TEXTS:
         case TAPE_TAGS:
+        case TAPE_ROWS:
         case TAPE_TARGETS: write_list(tape, &list_types[field->type], at); break;
         case TAPE_U32: write_number(tape, *(const uint32_t *)at); break;
         case TAPE_U64: write_number(tape, *(const uint64_t *)at); break;

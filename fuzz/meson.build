@@ -3,7 +3,7 @@
 fuzz_common = declare_dependency(sources : files('fuzz.c', '../tests/lib/cipher_nettle.c'),
   dependencies : [core_inside, dependency('nettle')])
 
-fuzz_seeds_maker = executable('fuzz_seeds', 'seeds.c', 'seeds_dns.c', 'seeds_own.c', 'seeds_store_message.c', dependencies : [fuzz_common, dns_dep, hearsay_dep, jansson_dep],
+fuzz_seeds_maker = executable('fuzz_seeds', 'seeds.c', 'seeds_dns.c', 'seeds_own.c', 'seeds_sets.c', 'seeds_store_message.c', dependencies : [fuzz_common, dns_dep, hearsay_dep, jansson_dep],
   include_directories : include_directories('..'), override_options : ['c_std=gnu17'])
 fuzz_seeds = custom_target('fuzz_seeds_made', output : 'seeds', build_by_default : true,
   command : [fuzz_seeds_maker, meson.project_source_root() / 'tests/wire/vectors', '@OUTPUT@'],
@@ -22,6 +22,8 @@ fuzz_targets = {'address' : [fuzz_agent], 'capture' : [fuzz_capture], 'config' :
   'serf_inner' : [], 'serf_message' : [], 'serf_state' : [], 'services' : [], 'session' : [fuzz_agent, fuzz_world], 'snapshot' : [fuzz_agent], 'span' : [fuzz_agent], 'store' : [fuzz_node], 'stream' : [], 'store_message' : [],
   'clients' : [fuzz_agent, fuzz_world], 'members' : [fuzz_node, declare_dependency(sources : files('../tests/lib/neighbours.c'))],
   'tags' : [fuzz_agent], 'tape' : [fuzz_agent]}
+
+fuzz_targets += {'sets' : [fuzz_node, repair_model]}
 
 fs = import('fs')
 foreach name, needs : fuzz_targets

@@ -299,6 +299,7 @@ int main(int argc, char **argv)
     seed_choices("members");
     seeds_own();
     seeds_dns();
+    seeds_sets();
     seeds_store_message();
     printf("%u seeds in %s\n", number, output);
     return 0;

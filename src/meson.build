@@ -24,6 +24,11 @@ core_sources = files(
   'replication/compare.c', 'replication/copies.c', 'replication/exchange.c', 'replication/hot.c', 'replication/items.c',
   'replication/large_events.c', 'replication/peers.c', 'replication/reconcile.c', 'replication/replication.c', 'replication/talk.c',
 
+  'compare/comparison.c', 'compare/row_tree.c', 'compare/scan.c', 'compare/sums.c', 'compare/walk.c', 'wire/compare_message.c',
+
+  'sets/holders.c', 'sets/rebuild.c', 'sets/recent.c', 'sets/roots.c', 'sets/set_sync.c', 'sets/sets.c', 'sets/shipment.c',
+  'node/set_calls.c', 'wire/set_message.c',
+
   'services/catalog.c', 'services/value.c',
 
   'streams/answers.c', 'streams/cluster_check.c', 'streams/conversations.c', 'streams/list_digests.c', 'streams/refusals.c',

@@ -75,6 +75,12 @@ typedef enum hearsay_err {
     HEARSAY_ERR_ITEMS_OFF = 25,   /* this node has no items_dir, or not the option `items` */
     HEARSAY_ERR_UNKNOWN_ITEM = 26,
     HEARSAY_ERR_ITEM_NAME = 27,   /* see hearsay_item_name_is_valid */
+    HEARSAY_ERR_RANGE = 28,       /* a range is reversed or overlaps another of the same set, or a position lies outside its range */
+    HEARSAY_ERR_ROWS = 29,        /* rows are not in order, were not asked for, or have the fingerprint 0 */
+    HEARSAY_ERR_MALFORMED = 30,   /* saved sums or the bytes of a comparison are damaged, or of an unknown version */
+    HEARSAY_ERR_NOT_ASKED = 31,   /* no request waits for this answer */
+    HEARSAY_ERR_UNKNOWN_SET = 32, /* no open set has this id */
+    HEARSAY_ERR_CALLBACKS = 33,   /* a set lacks list, read or merge, or has settled without the option replicas */
     HEARSAY_ERR_COUNT
 } hearsay_err;
 
@@ -361,6 +367,7 @@ struct hearsay_tag {
     X(drop_leap, "claims about an incarnation too far beyond the known one") \
     X(lists_equal, "exchanges with members that were not needed, since both sides had the same digest") \
     X(drop_answer_limit, "parts of answers left out because one input asked for too much") \
+    X(drop_set_stranger, "messages of replicated sets from no living member, or to a node without sets") \
     X(item_bytes_in, "bytes received in messages about items") \
     X(item_bytes_out, "bytes sent in messages about items") \
     X(items_rejected, "items and large events that this node judged invalid") \

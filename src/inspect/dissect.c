@@ -8,6 +8,7 @@
 
 #include "wire/message.h"
 #include "wire/packet.h"
+#include "wire/set_message.h"
 #include "wire/store_message.h"
 #include "wire/serf_message.h"
 
@@ -149,6 +150,18 @@ static void take_ping(struct hearsay_dissection *d, const struct message *m)
     }
 }
 
+static bool take_set_message(struct hearsay_dissection *d, struct hearsay_bytes in)
+{
+    struct set_message m;
+    if (!set_message_decode(in, &m) || m.kind < SET_MESSAGE_OFFER || m.kind > SET_MESSAGE_NONE) {
+        return false;
+    }
+    d->type = m.kind == SET_MESSAGE_OFFER ? "set-offer" : m.kind == SET_MESSAGE_ROOT ? "set-root" : "set-none";
+    text(d, "from", m.sender);
+    bytes(d, "bytes", in);
+    return true;
+}
+
 static void take_alive(struct hearsay_dissection *d, const struct message_alive *m)
 {
     number(d, "incarnation", m->incarnation);
@@ -164,6 +177,9 @@ static bool take_message(struct hearsay_dissection *d, struct hearsay_bytes in)
     struct message m;
     if (in.data[0] == MESSAGE_STORE) {
         take_store_message(d, in);
+        return true;
+    }
+    if (take_set_message(d, in)) {
         return true;
     }
     d->type = message_type_text(in.data[0]);

@@ -43,7 +43,7 @@ static struct message ping_message(struct membership *b, struct turn *turn, stru
     const struct identity *self = members_at(&b->members, b->members.self)->identity;
     struct message m = {.type = MESSAGE_PING, .ping = {.node = name, .sequence = sequence, .source = self->address,
                                                        .source_node = pool_name(self)}};
-    m.ping.abilities = abilities_own(turn->options);
+    m.ping.abilities = abilities_own(turn->options) | turn->abilities;
     return m;
 }
 

@@ -30,6 +30,7 @@ static void on_change(void *context, struct turn *turn, uint32_t slot, enum memb
         streams_on_rival(&node->streams, turn, &node->serf.presence.rival);
     }
     replication_on_change(&node->replication, turn, slot, change);
+    sets_on_member(node->sets, turn, slot, change);
     watch_on_change(&node->watch, turn, slot, change, cause);
     if (change == MEMBERS_DIED) {
         rejoin_on_failure(&node->rejoin, &node->membership, turn);
@@ -149,6 +150,12 @@ static void on_store_timer(struct hearsay_node *node, struct turn *turn, const s
     case TIMER_COPIES:
         copies_on_timer(node->replication.exchange, turn);
         break;
+    case TIMER_ITEMS:
+        items_on_timer(&node->replication.items, turn);
+        break;
+    case TIMER_LARGE_EVENTS:
+        large_events_on_round(&node->replication.items, turn);
+        break;
     default:
         break;
     }
@@ -209,17 +216,16 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
     case TIMER_EXCHANGE_EAGER:
     case TIMER_RECONCILE:
     case TIMER_COPIES:
-        on_store_timer(node, turn, timer);
-        break;
     case TIMER_ITEMS:
-        items_on_timer(&node->replication.items, turn);
-        break;
     case TIMER_LARGE_EVENTS:
-        large_events_on_round(&node->replication.items, turn);
+        on_store_timer(node, turn, timer);
         break;
     case TIMER_EVENTS:
     case TIMER_EVENTS_REPEAT:
         events_on_timer(&node->serf.events, b, turn, timer->kind);
+        break;
+    case TIMER_SETS:
+        sets_on_timer(node->sets, turn, timer->number);
         break;
     case TIMER_WATCH:
         watch_on_timer(&node->watch, turn, timer->number);
@@ -396,6 +402,7 @@ void hearsay_destroy(struct hearsay_node *node)
     }
     struct hearsay_allocator memory = node->memory;
     replication_deinit(&node->replication, &memory);
+    sets_destroy(node->sets, &memory);
     watch_deinit(&node->watch, &node->turn);
     replica_destroy(node->replica, &memory);
     streams_deinit(&node->streams, &memory);

@@ -11,6 +11,7 @@
 #include "streams/watch_streams.h"
 #include "serf/keyring.h"
 #include "serf/user_state.h"
+#include "sets/sets.h"
 #include "replication/replication.h"
 #include "spread/outbox.h"
 #include "spread/recorder.h"
@@ -50,6 +51,7 @@ struct hearsay_node {
     struct watch watch;
     struct replication replication;
     struct replica *replica;     /* NULL: the store is off */
+    struct row_sets *sets;       /* NULL: no set was opened yet */
 
     uint64_t wall_ms, wall_at;   /* the wall clock showed wall_ms (0 = never told) at this host time */
 

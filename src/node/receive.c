@@ -55,6 +55,7 @@ static void learn_abilities(struct arrival *a, uint32_t slot, uint32_t abilities
     if (slot != MEMBERS_NONE && address_same_place(members_address(m, slot), a->from)) {
         uint32_t fresh = abilities_learn(m, slot, abilities);
         replication_on_able(&a->node->replication, a->turn, slot, fresh);
+        sets_on_able(a->node->sets, a->turn, slot, abilities);
         if ((fresh & HEARSAY_CAN_WATCH) != 0) {
             watch_on_able(&a->node->watch, a->turn, slot);
         }
@@ -135,7 +136,7 @@ static void on_ping(struct arrival *a, const struct message_ping *ping)
     struct writer w = writer_of(bytes, sizeof bytes);
     struct message ack = {.type = MESSAGE_ACK, .ack.sequence = ping->sequence};
     ack.ack.payload = coordinates_payload(&a->node->coordinates, room);
-    ack.ack.abilities = a->turn->options->announce_abilities && ping->abilities != 0 ? abilities_own(a->turn->options) : 0;
+    ack.ack.abilities = a->turn->options->announce_abilities && ping->abilities != 0 ? abilities_own(a->turn->options) | a->turn->abilities : 0;
     ack.ack.clock_ms = ack.ack.abilities != 0 && (ping->abilities & HEARSAY_ASKS_CLOCK) ? node_wall_ms(a->node) : 0;
     if (ping->events_from != 0 && ack.ack.abilities != 0 && speaker == RECIPIENT_OURS) {
         list_digests_answer(&a->node->streams, a->turn, ping, &ack.ack);
@@ -270,6 +271,8 @@ void hearsay_receive_packet(struct hearsay_node *node, uint64_t now, const struc
             replication_on_packet(&node->replication, a.turn, packet.parts[i], from);
         } else if (recipient_is(packet.parts[i])) {
             on_recipient(&a, packet.parts[i]);
+        } else if (packet.parts[i].data[0] == MESSAGE_SET) {
+            sets_on_packet(node->sets, a.turn, packet.parts[i], from);
         } else if (rumors_hear(a.turn, packet.parts[i])) {
             continue;
         } else if (message_decode(packet.parts[i], &message)) {

@@ -37,6 +37,12 @@ const char *hearsay_err_text(hearsay_err err)
         [HEARSAY_ERR_UNKNOWN_ITEM] = "this node knows no such item",
         [HEARSAY_ERR_ITEM_NAME] = "an item's name must have 1 to 255 bytes, no slash, no control character and no dot at its start",
         [HEARSAY_ERR_NULL] = "a pointer is NULL although its size is above 0",
+        [HEARSAY_ERR_RANGE] = "a range needs first <= last, must contain its positions, and must not overlap another of the same set",
+        [HEARSAY_ERR_ROWS] = "give only the rows that were asked for, in rising order of position, and list no fingerprint 0",
+        [HEARSAY_ERR_MALFORMED] = "the bytes are damaged or of an unknown version: build the sums or start the comparison again",
+        [HEARSAY_ERR_NOT_ASKED] = "no request waits for this answer: answer each request once",
+        [HEARSAY_ERR_UNKNOWN_SET] = "no open set has this id",
+        [HEARSAY_ERR_CALLBACKS] = "a set needs list, read and merge, and settled needs the option replicas",
     };
     return WORD(words, err);
 }

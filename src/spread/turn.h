@@ -37,6 +37,7 @@ struct turn {
     uint32_t population;       /* members in the list, ourselves included: the n of all formulas */
     bool is_answering;         /* a message of the store is being handled */
     uint32_t answers;          /* datagrams of the store that this input has caused */
+    uint32_t abilities;        /* that this node has gained since its start */
     uint32_t pause_ms;         /* how long this node was away just before this turn */
     hearsay_err refused;       /* the last error that has details, for hearsay_last_error */
     char refusal[128];
@@ -63,6 +64,7 @@ enum timer_kind {
     TIMER_EXCHANGE_EAGER,
     TIMER_RECONCILE, /* number: which repair */
     TIMER_COPIES,
+    TIMER_SETS,      /* number: which set, 0 = the search for holders */
     TIMER_ITEMS,
     TIMER_LARGE_EVENTS,
     TIMER_EVENTS,

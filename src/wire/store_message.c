@@ -22,7 +22,7 @@ const char *store_message_kind_text(enum store_message_kind kind)
 
 /* ---- reading --------------------------------------------------------------------------------------------------------------- */
 
-static uint64_t get_varint(struct reader *r)
+uint64_t store_message_get_varint(struct reader *r)
 {
     uint64_t v = 0;
     for (unsigned shift = 0; shift < 64; shift += 7) {
@@ -41,7 +41,7 @@ static uint64_t get_varint(struct reader *r)
 
 static uint32_t get_varint_up_to(struct reader *r, uint64_t most)
 {
-    uint64_t v = get_varint(r);
+    uint64_t v = store_message_get_varint(r);
     r->is_bad = r->is_bad || v > most;
     return (uint32_t)v;
 }
@@ -181,7 +181,7 @@ static bool get_beacon(struct reader r, struct store_message *out)
 {
     out->has_beacon = true;
     out->beacon.epoch = reader_u32(&r);
-    out->beacon.count = get_varint(&r);
+    out->beacon.count = store_message_get_varint(&r);
     out->beacon.digest = reader_u64(&r);
     return is_done(&r);
 }

@@ -21,7 +21,7 @@ CFLAGS=-O0 venv/bin/pip install -q "git+file://$work/hearsay#subdirectory=bindin
 cp "$root/bindings/python/test_hearsay.py" "$work/"
 venv/bin/python3 -B "$work/test_hearsay.py"
 
-(cd "$root/bindings/python" && mypy --strict --cache-dir=/dev/null hearsay test_hearsay.py build_backend.py)
+(cd "$root/bindings/python" && mypy --strict --cache-dir=/dev/null hearsay test_hearsay.py test_repair.py ../../examples/table.py build_backend.py)
 
 # A source archive has all that is needed.
 (cd hearsay/bindings/python && python3 -B -c "import build_backend; print(build_backend.build_sdist('$work'))")

@@ -9,17 +9,19 @@ rules() {
     cat <<'END'
 src/base       base hearsay/types.h
 src/wire       wire base hearsay/types.h
+src/compare    compare wire base hearsay
+src/sets       sets compare membership spread wire base hearsay
 src/spread     spread wire base hearsay
 src/membership membership spread wire base hearsay
 src/serf       serf membership spread wire base hearsay
 src/store      store membership spread wire base hearsay
-src/replication replication store membership spread wire base hearsay
+src/replication replication compare store membership spread wire base hearsay
 src/streams    streams serf membership spread wire base hearsay
 src/abi        abi base hearsay
 src/services   services abi wire base hearsay
 src/problems   problems base hearsay
 src/inspect    inspect abi wire base hearsay
-src/node       node abi serf inspect replication streams store membership spread wire base hearsay
+src/node       node sets abi serf inspect replication streams store membership spread wire base hearsay
 include        hearsay uv.h features.h
 driver         driver abi hearsay uv.h system
 sim            sim base hearsay system

@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: MIT
 """Cluster membership by gossip, compatible with memberlist and Serf. Start with `Node`."""
 
+from .compare import Difference, Sums, fingerprint
 from .errors import Closed, Error
 from .events import Event, EventType, Reason, Status
 from .node import Member, Node
+from .sets import Change, ReplicatedSet, SetStats, Table
 from .store import Store
 
 __all__ = ["Closed", "Error", "Event", "EventType", "Member", "Node", "Reason", "Status", "Store"]
+__all__ += ["Change", "Difference", "ReplicatedSet", "SetStats", "Sums", "Table", "fingerprint"]

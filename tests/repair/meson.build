@@ -1,0 +1,19 @@
+# Repair of a program's own data. Longer: build/tests/repair/compare_test --rounds 100000, and tests/repair/table_test.py --rows 1000000.
+
+repair_model = declare_dependency(sources : files('model.c'), include_directories : [source, include_directories('../..')])
+
+test('repair compare', executable('compare_test', 'compare_test.c', '../input/property.c', '../lib/allocator_counting.c',
+  c_args : '-DSAMPLES="@0@"'.format(meson.current_source_dir() / 'samples'), dependencies : [core_inside, repair_model]),
+  args : ['--rounds', '150'], suite : 'repair', timeout : 120)
+test('story sets', executable('story_sets_test', '../story/sets_test.c', dependencies : [stories, repair_model],
+  override_options : ['c_std=gnu17']), suite : 'story', timeout : 300)
+test('repair driver', executable('uv_sets_test', 'uv_sets_test.c', '../driver/world.c', c_args : '-D_GNU_SOURCE',
+  dependencies : [hearsay_dep, repair_model, dependency('cmocka')], override_options : ['c_std=gnu17']), suite : 'repair', timeout : 300)
+
+if get_option('b_sanitize') == 'none' # Python cannot load a library with sanitizers
+  repair_python = find_program('python3')
+  test('repair python', repair_python, args : ['-B', files('../../bindings/python/test_repair.py')],
+    env : {'HEARSAY_LIBRARY' : hearsay_shared.full_path()}, depends : hearsay_shared, suite : 'repair', timeout : 300)
+  test('repair table', repair_python, args : [files('table_test.py'), '--build', meson.project_build_root(), '--python'],
+    depends : example_table, suite : 'repair', timeout : 600)
+endif

@@ -1,0 +1,423 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Replicated sets: programs with tables of their own crash, write and delete under different clocks, and answer late. The tables become
+ * equal, no write is lost, and no deleted row comes back.
+ */
+#include "../lib/story.h"
+
+#include "compare/sums.h"
+#include "tests/repair/model.h"
+
+#define PROGRAMS 6
+#define OLD 2 /* a version from long ago */
+
+static struct program {
+    struct story *story;
+    nodes node;
+    struct model table; /* it survives crashes */
+    struct hearsay_set_options options;
+    uint32_t set; /* 0 = not open */
+    struct hearsay_set_request request;
+    bool is_asked, fails_merges;
+    size_t answer;
+    span answers_at, slowness;
+} programs[PROGRAMS];
+static unsigned program_count;
+static struct model truth; /* the newest version of each key */
+static struct rng chance;
+
+#define AT(p) host_of((p)->story, (p)->node)->node, host_now(host_of((p)->story, (p)->node))
+#define GIVES(c, call, err) expect(c, (call) == (err), "%s gives %s", #call, #err)
+
+static void report(void *user, uint64_t position, uint64_t before, uint64_t after, uint64_t moment)
+{
+    struct program *p = user;
+    GIVES(p->story, hearsay_set_change(AT(p), p->set, position, before, after, moment), HEARSAY_OK);
+}
+
+static void prepare(struct story *c, unsigned count, size_t keys, uint64_t mask)
+{
+    for (struct program *p = programs; p < programs + program_count; p++) {
+        model_deinit(&p->table);
+    }
+    model_deinit(&truth);
+    model_init(&truth, keys, story_seed(c), mask);
+    rng_init(&chance, story_seed(c) + 1);
+    program_count = count;
+    for (struct program *p = programs; p < programs + program_count; p++) {
+        *p = (struct program){c, n((unsigned)(p - programs) + 1), .options = {"orders", MODEL_EVERYWHERE, .expected_rows = keys}};
+        p->options.replicas = count;
+        model_init(&p->table, keys, story_seed(c), mask);
+        p->table.on_change = report;
+        p->table.user = p;
+    }
+}
+
+static void fill(struct program *p)
+{
+    for (size_t key = 0; key < truth.keys; key++) {
+        truth.versions[key] = OLD * (key + 1);
+        p->table.versions[key] = range_has(p->options.range, truth.positions[key]) ? truth.versions[key] : 0;
+    }
+}
+
+static void open_set(struct program *p)
+{
+    p->is_asked = false;
+    p->table.settled = 0;
+    GIVES(p->story, hearsay_set_open(AT(p), &p->options, &p->set), HEARSAY_OK);
+    host_drain(host_of(p->story, p->node));
+}
+
+static void kill_program(struct program *p)
+{
+    crash(p->story, p->node);
+    p->set = 0;
+}
+
+static void revive(struct program *p)
+{
+    restart(p->story, p->node);
+    join(p->story, p->node, from_to(1, program_count) & except(p->node));
+    open_set(p);
+}
+
+static struct hearsay_set_stats stats(struct program *p)
+{
+    struct hearsay_set_stats s;
+    GIVES(p->story, hearsay_set_stats(host_of(p->story, p->node)->node, p->set, &s), HEARSAY_OK);
+    return s;
+}
+
+/* What `settled` promises: no replica has a row that is older than a tombstone up to that moment. */
+static void check_settled(const struct program *p, uint64_t moment)
+{
+    for (size_t key = 0; key < truth.keys; key++) {
+        uint64_t own = p->table.versions[key];
+        for (unsigned i = 0; own % 2 == 1 && own / 2 <= moment && i < program_count; i++) {
+            uint64_t other = programs[i].table.versions[key];
+            expect(p->story, other == 0 || other % 2 == 1 || other > own, "program %u has the settled delete of key %zu", i + 1, key);
+        }
+    }
+}
+
+static bool fails(const struct program *p)
+{
+    return p->fails_merges && p->request.type == HEARSAY_SET_MERGE;
+}
+
+/* A slow program looks at its table at once and answers later, so its listings miss the changes in between. */
+static bool serve(struct program *asking)
+{
+    struct story *c = asking->story;
+    struct hearsay_set_request request;
+    while (hearsay_set_next_request(host_of(c, asking->node)->node, &request)) {
+        struct program *p = programs;
+        while (p->node != asking->node || p->set != request.set) {
+            p++;
+        }
+        if (request.type == HEARSAY_SET_SETTLED) {
+            check_settled(p, request.moment);
+        }
+        p->request = request;
+        p->is_asked = true;
+        p->answer = fails(p) ? 0 : model_answer(&p->table, &request);
+        p->answers_at = time_of(c) + (rng_below(&chance, 4) == 0 ? p->slowness : 0);
+    }
+    if (!asking->is_asked || time_of(c) < asking->answers_at) {
+        return false;
+    }
+    asking->is_asked = false;
+    GIVES(c, hearsay_set_answer(AT(asking), asking->set, asking->table.rows, asking->answer, !fails(asking)), HEARSAY_OK);
+    host_drain(host_of(c, asking->node));
+    return true;
+}
+
+static void live(struct story *c, span time)
+{
+    for (span end = time_of(c) + time; time_of(c) < end; advance(c, ms(10))) {
+        for (struct program *p = programs; p < programs + program_count; p++) {
+            while (p->set != 0 && serve(p)) {
+            }
+        }
+    }
+}
+
+/* A write that would lose against an earlier one, because of a slow clock, is left out. */
+static bool write_row(struct program *p, size_t key, bool deletes)
+{
+    uint64_t version = p->set == 0 ? 0 : 2 * hearsay_set_moment(AT(p)) + deletes;
+    if (version <= truth.versions[key] || !range_has(p->options.range, truth.positions[key])) {
+        return false;
+    }
+    truth.versions[key] = version;
+    model_write(&p->table, key, version);
+    return true;
+}
+
+/* Rows that are missing, outdated, or tombstones that are not forgotten yet. */
+static size_t wrong_rows(void)
+{
+    size_t count = 0;
+    for (struct program *p = programs; p < programs + program_count; p++) {
+        for (size_t key = 0; key < truth.keys; key++) {
+            bool is_there = range_has(p->options.range, truth.positions[key]) && truth.versions[key] % 2 == 0;
+            count += p->table.versions[key] != (is_there ? truth.versions[key] : 0);
+        }
+    }
+    return count;
+}
+
+static uint64_t comparisons(void)
+{
+    uint64_t count = 0;
+    for (struct program *p = programs; p < programs + program_count; p++) {
+        count += stats(p).comparisons + stats(p).comparisons_broken;
+    }
+    return count;
+}
+
+static void expect_equal_within(struct story *c, span time)
+{
+    for (span end = time_of(c) + time; wrong_rows() > 0; live(c, ms(500))) {
+        expect(c, time_of(c) < end, "all tables are right, but %zu rows are not", wrong_rows());
+    }
+    live(c, seconds(10));
+    uint64_t before = comparisons();
+    live(c, seconds(5));
+    expect(c, wrong_rows() == 0 && comparisons() == before, "equal tables stay so, and nobody compares them");
+}
+
+static void start_filled(struct story *c, unsigned count)
+{
+    start(c, count);
+    for (struct program *p = programs; p < programs + program_count; p++) {
+        fill(p);
+        open_set(p);
+    }
+    live(c, seconds(3));
+}
+
+/* Each position has three replicas. The ranges end inside buckets, and the sums have different sizes. */
+static void divide_into_shards(void)
+{
+    for (size_t i = 0; i < PROGRAMS; i += 2) {
+        uint64_t border = rng_next(&chance);
+        programs[i].options.range.last = border;
+        programs[i + 1].options.range.first = border + 1;
+        programs[i].options.expected_rows = 100;
+        programs[i].options.replicas = programs[i + 1].options.replicas = 3;
+    }
+}
+
+static void live_through_trouble(struct story *c)
+{
+    lose(c, 0.02);
+    for (unsigned step = 0; step < 1200; step++) {
+        struct program *p = &programs[rng_below(&chance, program_count)];
+        uint64_t what = rng_below(&chance, 300), key = rng_below(&chance, truth.keys);
+        p->slowness = ms(20);
+        if (p->set == 0 && what < 60) {
+            host_of(c, p->node)->wall_ahead_ms += rng_below(&chance, 8000);
+            revive(p);
+        } else if (p->set != 0 && what < 3) {
+            kill_program(p);
+        } else if (what == 3) {
+            cut(c, p->node, except(p->node));
+        } else if (what < 12) {
+            mend(c);
+        } else {
+            write_row(p, key, what % 3 == 0);
+        }
+        live(c, ms(100));
+    }
+    mend(c);
+    lose(c, 0);
+    for (struct program *p = programs; p < programs + program_count; p++) {
+        if (p->set == 0) {
+            revive(p);
+        }
+        join(c, p->node, from_to(1, program_count) & except(p->node));
+    }
+    expect_equal_within(c, seconds(180));
+}
+
+STORY(tables_become_equal_although_nodes_crash_rows_change_and_clocks_differ)
+{
+    prepare(c, 4, 2000, UINT64_MAX);
+    start_filled(c, 4);
+    live_through_trouble(c);
+}
+
+STORY(overlapping_shards_become_equal_in_the_same_trouble)
+{
+    prepare(c, PROGRAMS, 2000, UINT64_MAX);
+    divide_into_shards();
+    start_filled(c, PROGRAMS);
+    live_through_trouble(c);
+}
+
+STORY(writes_that_are_on_their_way_start_no_comparison)
+{
+    prepare(c, PROGRAMS, 2000, UINT64_MAX);
+    divide_into_shards();
+    programs[1].node = n1; /* one node with two ranges, and one without a set */
+    start_filled(c, PROGRAMS);
+    for (size_t key = 0; key < truth.keys; key += 20) {
+        expect(c, write_row(&programs[0], key, false) || write_row(&programs[1], key, false), "key %zu is written", key);
+        live(c, ms(300));
+        for (struct program *p = programs; p < programs + program_count; p++) {
+            if (p->node != n1 && range_has(p->options.range, truth.positions[key])) {
+                model_write(&p->table, key, truth.versions[key]);
+            }
+        }
+    }
+    expect(c, comparisons() == 0, "nobody has compared");
+    expect(c, stats(&programs[0]).settled > truth.versions[truth.keys / 2] / 2, "moments settle meanwhile");
+    expect(c, counters_of(c, n2)->drop_set_stranger == 0, "a member without sets gets no message about them");
+}
+
+STORY(tombstones_wait_for_a_replica_that_nobody_remembers)
+{
+    prepare(c, 3, 100, UINT64_MAX);
+    start_filled(c, 3);
+    for (struct program *p = programs; p < programs + program_count; p++) {
+        kill_program(p);
+    }
+    revive(&programs[0]);
+    revive(&programs[1]);
+    write_row(&programs[0], 7, true);
+    live(c, seconds(30));
+    expect(c, programs[1].table.versions[7] % 2 == 1, "the tombstone spreads and stays");
+    revive(&programs[2]);
+    expect_equal_within(c, seconds(30));
+}
+
+STORY(tombstones_wait_for_a_replica_whose_merges_fail)
+{
+    prepare(c, 2, 100, UINT64_MAX);
+    start_filled(c, 2);
+    programs[1].fails_merges = true;
+    write_row(&programs[0], 7, true);
+    live(c, seconds(30));
+    expect(c, programs[0].table.versions[7] % 2 == 1 && stats(&programs[1]).requests_failed > 0, "the tombstone stays");
+    programs[1].fails_merges = false;
+    expect_equal_within(c, seconds(30));
+}
+
+STORY(a_slow_program_is_waited_for_and_a_stuck_one_holds_nobody_up)
+{
+    prepare(c, 3, 20, UINT64_MAX);
+    start_filled(c, 3);
+    programs[2].slowness = seconds(40);
+    for (size_t key = 0; key < 5; key++) {
+        write_row(&programs[0], key, false);
+        live(c, seconds(30));
+    }
+    expect(c, stats(&programs[2]).comparisons > 0 && counters_of(c, n3)->drop_stream_timeout == 0, "no comparison runs out of time");
+    programs[2].slowness = seconds(9999);
+    for (size_t key = 5; key < 15; key++) {
+        write_row(&programs[0], key, false);
+        live(c, seconds(10));
+    }
+    live(c, seconds(70));
+    expect(c, model_differences(&programs[1].table, &truth, MODEL_EVERYWHERE) == 0, "the others go on");
+    programs[2].slowness = programs[2].answers_at = 0;
+    expect_equal_within(c, seconds(10));
+}
+
+STORY(an_empty_node_gets_each_row_once)
+{
+    static const struct {
+        size_t keys, padding;
+        uint64_t mask;
+    } tables[] = {{20000, 0, UINT64_MAX}, {5000, 100, 1}, {4, HEARSAY_ROW_MAX - 16, 3}};
+    start(c, 3);
+    for (size_t i = 0; i < 3; i++) {
+        prepare(c, 3, tables[i].keys, tables[i].mask);
+        fill(&programs[0]);
+        fill(&programs[1]);
+        for (struct program *p = programs; p < programs + program_count; p++) {
+            p->table.padding = tables[i].padding;
+            open_set(p);
+        }
+        expect_equal_within(c, seconds(30));
+        expect(c, stats(&programs[2]).rows_in == tables[i].keys, "%zu rows arrive", tables[i].keys);
+        for (struct program *p = programs; p < programs + program_count; p++) {
+            GIVES(c, hearsay_set_close(AT(p), p->set), HEARSAY_OK);
+        }
+    }
+}
+
+STORY(saved_sums_spare_the_listing_and_the_rescan_finds_damage)
+{
+    static uint8_t saved[8192];
+    struct program *p = &programs[1];
+    prepare(c, 2, 3000, UINT64_MAX);
+    start_filled(c, 2);
+    p->options.saved.data = saved;
+    GIVES(c, hearsay_set_save(host_of(c, n2)->node, p->set, saved, sizeof saved, &p->options.saved.size), HEARSAY_OK);
+    kill_program(p);
+    p->table.listed = p->table.versions[1234] = 0;
+    p->options.rescan_ms = 100000;
+    revive(p);
+    live(c, seconds(5));
+    expect(c, p->table.listed == 0 && stats(p).peers_equal == 1, "the saved sums are believed");
+    expect_equal_within(c, seconds(105));
+    expect(c, stats(p).buckets_corrected == 1 && stats(p).rows_in == 1, "one row is repaired");
+}
+
+STORY(sums_recover_from_wrong_reports)
+{
+    prepare(c, PROGRAMS, 2000, UINT64_MAX);
+    divide_into_shards();
+    start_filled(c, PROGRAMS);
+    for (struct program *p = programs; p < programs + program_count; p++) {
+        report(p, p->options.range.first, 0, rng_next(&chance), 0);
+        report(p, p->options.range.last, rng_next(&chance), 0, 0);
+    }
+    expect_equal_within(c, 0);
+}
+
+STORY(holders_find_each_other_in_a_large_cluster)
+{
+    prepare(c, 2, 100, UINT64_MAX);
+    programs[1].node = n(50);
+    start_filled(c, 50);
+    expect(c, stats(&programs[0]).peers_equal == 1, "they know each other");
+    GIVES(c, hearsay_set_close(AT(&programs[1]), programs[1].set), HEARSAY_OK);
+    programs[1].set = 0;
+    live(c, seconds(3));
+    expect(c, stats(&programs[0]).peers == 0, "a closed set is no replica");
+}
+
+STORY(wrong_use_of_a_set_is_refused)
+{
+    struct program *p = programs;
+    struct hearsay_set_options other = {.name = "other", .saved.size = 1};
+    uint32_t id;
+    prepare(c, 1, 10, UINT64_MAX);
+    p->options.range.first = 1;
+    start_filled(c, 1);
+    GIVES(c, hearsay_set_open(AT(p), &p->options, &id), HEARSAY_ERR_RANGE);
+    GIVES(c, hearsay_set_open(AT(p), &(struct hearsay_set_options){.name = NULL}, &id), HEARSAY_ERR_NAME);
+    GIVES(c, hearsay_set_open(AT(p), &other, &id), HEARSAY_ERR_NULL);
+    other.saved = bytes_of_string("no sums");
+    GIVES(c, hearsay_set_open(AT(p), &other, &id), HEARSAY_ERR_MALFORMED);
+    GIVES(c, hearsay_set_change(AT(p), p->set, 0, 0, 1, 0), HEARSAY_ERR_RANGE);
+    GIVES(c, hearsay_set_change(AT(p), p->set + HEARSAY_SETS_MAX, 1, 0, 1, 0), HEARSAY_ERR_UNKNOWN_SET);
+    GIVES(c, hearsay_set_answer(AT(p), p->set, NULL, 1, true), HEARSAY_ERR_NULL);
+    GIVES(c, hearsay_set_save(host_of(c, n1)->node, p->set, NULL, 1, &other.saved.size), HEARSAY_ERR_NULL);
+    for (uint64_t i = 1; i <= HEARSAY_SETS_MAX; i++) {
+        other = (struct hearsay_set_options){.name = "other", .range = {i, i}};
+        GIVES(c, hearsay_set_open(AT(p), &other, &id), i < HEARSAY_SETS_MAX ? HEARSAY_OK : HEARSAY_ERR_TOO_LARGE);
+    }
+    GIVES(c, hearsay_set_save(host_of(c, n1)->node, id, NULL, 0, &other.saved.size), HEARSAY_ERR_BUSY);
+    GIVES(c, hearsay_set_answer(AT(p), id, NULL, 0, true), HEARSAY_OK);
+    GIVES(c, hearsay_set_answer(AT(p), id, NULL, 0, true), HEARSAY_ERR_NOT_ASKED);
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
