@@ -21,6 +21,7 @@
 #define GRACE_LEAST_US 250000   /* for the other peers, once the first has answered */
 #define MET_US UINT64_C(600000000)
 #define MET_BROKEN_US UINT64_C(20000000) /* while somebody has failed: who answered may have others for alive than we */
+#define PEERS_AT_ONCE 128       /* more would only wait for a stream, in lists that each result has to search */
 #define NEXT_FORMER_US 500000u  /* so long the next one waits for the answer of the one before */
 
 struct peer {
@@ -29,7 +30,7 @@ struct peer {
     const char *name, *place;   /* name: NULL = none was given */
     struct lookup *lookup;      /* NULL = no name server is being asked */
     uint32_t ticket;
-    bool has_ticket;
+    struct peer *next_asking;   /* among those with a ticket */
 };
 
 struct join {
@@ -46,7 +47,9 @@ struct join {
     size_t contacted;
     size_t asked;               /* peers of this round so far */
     uint64_t began_at, due;     /* due: when to go on; NEVER = waiting for something else */
+    uint64_t tell_at;           /* once somebody has answered: when the caller hears of it at the latest */
     char error[256];            /* what went wrong last */
+    struct peer *asking;
     size_t peer_count;
     struct peer peers[];
 };
@@ -148,10 +151,15 @@ static size_t leave_out_known(struct joins *j, struct hearsay_target *targets, s
 
 /* ---- one peer ------------------------------------------------------------------------------------------------------------------------ */
 
+static bool has_room_for_more(const struct join *join)
+{
+    return join->kind != JOINS_FORMER && join->asked < join->peer_count && join->open < PEERS_AT_ONCE;
+}
+
 /* Nothing is under way for this peer any more. */
 static void close_peer(struct join *join)
 {
-    if (--join->open == 0) {
+    if (--join->open == 0 || has_room_for_more(join)) {
         go_on_at(join, door_now());
     }
 }
@@ -173,10 +181,12 @@ static void ask_node(struct peer *peer, const struct hearsay_address *addresses,
     if (wanted > 0) {
         struct input input = {.kind = INPUT_JOIN, .targets = targets, .target_count = wanted, .flag = join->replay};
         hearsay_err err = door_apply(j->door, &input, &peer->ticket);
-        peer->has_ticket = err == HEARSAY_OK;
         join->had_targets = true;
-        join->open += peer->has_ticket;
-        if (err != HEARSAY_OK) {
+        if (err == HEARSAY_OK) {
+            join->open++;
+            peer->next_asking = join->asking;
+            join->asking = peer;
+        } else {
             snprintf(join->error, sizeof join->error, "cannot join: %s", hearsay_err_text(err));
         }
     }
@@ -229,15 +239,15 @@ static void ask_peer(struct peer *peer)
 
 /* ---- rounds --------------------------------------------------------------------------------------------------------------------------- */
 
-/* The next peer, or all that there are. */
+/* The next peer, or as many as there is room for. */
 static void ask_more(struct join *join)
 {
     join->open++; /* ours, so that the round is not over before it has begun */
-    join->due = NEVER;
-    for (bool is_next = true; is_next && join->asked < join->peer_count; is_next = join->kind != JOINS_FORMER) {
+    join->due = join->contacted > 0 && join->done != NULL ? join->tell_at : NEVER;
+    for (bool is_next = true; is_next && join->asked < join->peer_count; is_next = has_room_for_more(join)) {
         ask_peer(&join->peers[join->asked++]);
     }
-    if (join->asked < join->peer_count) {
+    if (join->kind == JOINS_FORMER && join->asked < join->peer_count) {
         join->due = door_now() + NEXT_FORMER_US;
     }
     close_peer(join);
@@ -293,7 +303,7 @@ void joins_expire(struct joins *j, uint64_t now)
         }
         if (join->is_waiting) {
             start_round(join);
-        } else if (join->contacted == 0 && join->asked < join->peer_count) {
+        } else if (has_room_for_more(join) || (join->contacted == 0 && join->asked < join->peer_count)) {
             ask_more(join);
         } else {
             conclude(join);
@@ -302,23 +312,31 @@ void joins_expire(struct joins *j, uint64_t now)
     }
 }
 
-void joins_on_result(struct joins *j, const struct hearsay_event *event)
+static struct peer **find_asking(struct joins *j, uint32_t ticket)
 {
-    struct peer *peer = NULL;
-    for (struct join *join = j->first; join != NULL && peer == NULL; join = join->next) {
-        for (size_t i = 0; i < join->peer_count && peer == NULL; i++) {
-            peer = join->peers[i].has_ticket && join->peers[i].ticket == event->ticket ? &join->peers[i] : NULL;
+    for (struct join *join = j->first; join != NULL; join = join->next) {
+        for (struct peer **at = &join->asking; *at != NULL; at = &(*at)->next_asking) {
+            if ((*at)->ticket == ticket) {
+                return at;
+            }
         }
     }
-    if (peer == NULL) {
+    return NULL;
+}
+
+void joins_on_result(struct joins *j, const struct hearsay_event *event)
+{
+    struct peer **at = find_asking(j, event->ticket);
+    if (at == NULL) {
         return; /* the user's own hearsay_join */
     }
-    struct join *join = peer->join;
+    struct join *join = (*at)->join;
     if (event->contacted) {
         note_met(j, &event->other_address);
         if (join->contacted++ == 0 && join->done != NULL) {
             uint64_t now = door_now(), took = now - join->began_at;
-            go_on_at(join, now + (took > GRACE_LEAST_US ? took : GRACE_LEAST_US));
+            join->tell_at = now + (took > GRACE_LEAST_US ? took : GRACE_LEAST_US);
+            go_on_at(join, join->tell_at);
         }
     } else {
         char place[ADDRESS_TEXT_MAX];
@@ -326,7 +344,7 @@ void joins_on_result(struct joins *j, const struct hearsay_event *event)
         snprintf(join->error, sizeof join->error, "cannot join through %s: %s", place, event->text == NULL ? "no answer" : event->text);
     }
     if (event->is_last) {
-        peer->has_ticket = false;
+        *at = (*at)->next_asking;
         close_peer(join);
     }
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Joins: from what people write ("host", "host:port", "[v6]:port", "name/host:port", "srv:_service._tcp.domain") to addresses, then hearsay_join,
- * its results, and another try later if that is wished. All peers are tried at the same time. This node's own address is never one of them.
+ * its results, and another try later if that is wished. Up to 128 peers are tried at a time. This node's own address is never one of them.
  */
 #ifndef HEARSAY_DRIVER_JOINS_H
 #define HEARSAY_DRIVER_JOINS_H

@@ -147,7 +147,6 @@ wait_for 10 'the event' all_heard user deploy 5
 times_of '"event":"user".*"name":"deploy"'
 heard=$(times_of '"event":"user".*"name":"deploy"' | awk '{ last = $2 } END { print last }')
 
-sleep 2 # the death of a member that has only just joined is noticed more slowly
 title 'cyn is killed with kill -9'
 killed_at=$(now_ms)
 kill -9 "$(cat "$dir/cyn.pid")"

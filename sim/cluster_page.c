@@ -111,6 +111,7 @@ void report_text(const struct cluster_report *report, FILE *out)
     const struct report_sample *last = &report->samples[report->sample_count - 1];
     text_news(report, out);
     text_deaths(report, out);
+    trouble_report_text(&report->troubles, out);
     fprintf(out, "verdicts         %" PRIu64 ", wrong %" PRIu64 ", about healthy nodes %" PRIu64 ", at healthy nodes %" PRIu64 "\n",
             report->verdicts, report->wrong, report->wrong_of_healthy, report->wrong_at_healthy);
     if (report->converged_s >= 0) {
@@ -192,6 +193,7 @@ void report_json(const struct cluster_report *report, const char *scenario, uint
             report->cluster->count, scenario, seed, last->at_s, is_compressed ? "true" : "false", world_digest(report->cluster->world));
     json_news(report, out);
     json_deaths(report, out);
+    trouble_report_json(&report->troubles, out);
     fprintf(out, ",\"verdicts\":%" PRIu64 ",\"false_positives\":%" PRIu64 ",\"false_positives_about_healthy\":%" PRIu64
                  ",\"false_positives_at_healthy\":%" PRIu64,
             report->verdicts, report->wrong, report->wrong_of_healthy, report->wrong_at_healthy);

@@ -31,6 +31,7 @@ void report_destroy(struct cluster_report *report)
         free(report->samples);
         free(report->deaths);
         free(report->news);
+        free(report->troubles.list);
         free(report);
     }
 }
@@ -178,6 +179,7 @@ static void look(struct cluster_report *report)
         uint32_t queue = hearsay_rumors_waiting(seat->host->node);
         sample.queue_max = queue > sample.queue_max ? queue : sample.queue_max;
     }
+    trouble_report_look(&report->troubles, cluster, sample.at_s);
     sample.coverage = running == 0 ? 1 : (double)right / running;
     if (right < running) {
         report->converged_s = -1;

@@ -7,6 +7,7 @@
 #define HEARSAY_SIM_CLUSTER_REPORT_H
 
 #include "sim/faults.h"
+#include "sim/trouble_report.h"
 
 #include <stdio.h>
 
@@ -52,6 +53,7 @@ struct cluster_report {
     size_t death_count;
     struct report_news *news;         /* user events */
     size_t news_count;
+    struct trouble_report troubles;
     struct report_cost cost;
     double converged_s;               /* since when all have agreed, at the end; -1 = they do not */
     struct host_traffic before;

@@ -33,6 +33,7 @@ const struct fault_name fault_names[FAULT_KINDS] = {
     [FAULT_INHERIT] = {"inherit", "the machines go; each node starts at once at the address that another one had"},
     [FAULT_PARTIAL_DNS] = {"partial_dns", "DNS names only these nodes to whoever starts"},
     [FAULT_BEQUEATH] = {"bequeath", "the machines go; nodes of another cluster get their addresses within a second"},
+    [FAULT_DROP_UDP] = {"drop_udp", "datagrams are lost, connections work"},
 };
 
 static uint64_t between(struct rng *rng, uint64_t least, uint64_t most)
@@ -206,6 +207,25 @@ bool faults_draw_bequeath(uint64_t seed, uint64_t span_us, const struct link *us
     fault->for_us = between(&rng, 200000, span_us / 4);
     fault->who.count = (uint32_t)between(&rng, 1, 3);
     fault->who.salt = rng_next(&rng) | 1;
+    return true;
+}
+
+bool faults_draw_path(uint64_t seed, uint64_t span_us, const struct link *usual, struct fault *fault)
+{
+    struct rng rng;
+    rng_init(&rng, seed ^ 0x70617468u);
+    if (rng_below(&rng, 2) == 0) {
+        return false;
+    }
+    *fault = (struct fault){.kind = rng_below(&rng, 2) == 0 ? FAULT_LINK : FAULT_DROP_UDP, .link = *usual};
+    fault->link.latency_us = (uint32_t)between(&rng, 100000, 1000000);
+    fault->way = (enum way)rng_below(&rng, WAY_IN + 1);
+    fault->at_us = rng_below(&rng, span_us * 3 / 4);
+    fault->for_us = between(&rng, 200000, span_us / 3);
+    if (rng_below(&rng, 3) != 0) { /* else everybody */
+        fault->who.share = 0.01 + rng_unit(&rng) * 0.3;
+        fault->who.salt = rng_next(&rng) | 1;
+    }
     return true;
 }
 

@@ -89,6 +89,7 @@ static enum barrier barrier_of(enum fault_kind kind)
     case FAULT_REJECT: return BARRIER_REJECTION;
     case FAULT_REFUSE: return BARRIER_REFUSAL;
     case FAULT_IGNORE: return BARRIER_IGNORING;
+    case FAULT_DROP_UDP: return BARRIER_NO_UDP;
     default: return BARRIER_SILENCE;
     }
 }
@@ -223,6 +224,7 @@ static void harm(struct active *active, struct seat *seat)
     case FAULT_GARBAGE:
     case FAULT_REJECT:
     case FAULT_REFUSE:
+    case FAULT_DROP_UDP:
     case FAULT_IGNORE:
     case FAULT_MOVE:
     case FAULT_INHERIT:
@@ -290,7 +292,8 @@ static void start_again(struct active *active)
 
 static bool is_about_pairs(enum fault_kind kind)
 {
-    return kind == FAULT_CUT || kind == FAULT_CUT_ONE_WAY || kind == FAULT_REJECT || kind == FAULT_REFUSE || kind == FAULT_IGNORE;
+    return kind == FAULT_CUT || kind == FAULT_CUT_ONE_WAY || kind == FAULT_REJECT || kind == FAULT_REFUSE || kind == FAULT_IGNORE ||
+           kind == FAULT_DROP_UDP;
 }
 
 static bool is_about_each_host(enum fault_kind kind)
@@ -309,6 +312,7 @@ static void begin_whole(struct active *active)
     case FAULT_CUT_ONE_WAY:
     case FAULT_REJECT:
     case FAULT_REFUSE:
+    case FAULT_DROP_UDP:
     case FAULT_IGNORE: each_pair(active, network_bar); break;
     case FAULT_PARTITION: set_group(active, active->group); break;
     case FAULT_LINK: set_link(active, true); break;
@@ -319,8 +323,11 @@ static void begin_whole(struct active *active)
     case FAULT_PARTIAL_DNS: cluster_tell(cluster, active->who, active->who_count); return;
     default: break;
     }
-    for (uint32_t i = 0; i < active->who_count && !is_everybody(&active->fault.who) && active->fault.kind != FAULT_GARBAGE; i++) {
-        cluster->seats[active->who[i]]->is_harmed |= active->fault.kind != FAULT_JOIN;
+    /* A barrier between few and many harms the few, whichever side the scenario names first. */
+    bool is_whom = is_about_pairs(active->fault.kind) && active->whom_count < active->who_count && 2 * active->who_count > cluster->count;
+    uint32_t count = is_whom ? active->whom_count : is_everybody(&active->fault.who) ? 0 : active->who_count;
+    for (uint32_t i = 0; i < count && active->fault.kind != FAULT_GARBAGE; i++) {
+        cluster->seats[(is_whom ? active->whom : active->who)[i]]->is_harmed |= active->fault.kind != FAULT_JOIN;
     }
 }
 
@@ -332,6 +339,7 @@ static void end_whole(struct active *active)
     case FAULT_CUT_ONE_WAY:
     case FAULT_REJECT:
     case FAULT_REFUSE:
+    case FAULT_DROP_UDP:
     case FAULT_IGNORE: each_pair(active, network_unbar); break;
     case FAULT_PARTITION: set_group(active, 0); break;
     case FAULT_LINK: set_link(active, false); break;

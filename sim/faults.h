@@ -35,6 +35,7 @@ enum fault_kind {
     FAULT_PARTIAL_DNS, /* whoever starts is told of who only */
     FAULT_BEQUEATH,    /* the machines go, and within a second each address belongs to a node of another cluster. News spreads in both
                         * clusters. They start again at the end, elsewhere */
+    FAULT_DROP_UDP,    /* datagrams between who and whom are lost; connections work */
     FAULT_KINDS
 };
 
@@ -84,6 +85,8 @@ bool faults_draw_move(uint64_t seed, uint64_t span_us, const struct link *usual,
 bool faults_draw_partial_dns(uint64_t seed, uint64_t span_us, const struct link *usual, struct fault *fault);
 /* For every third seed, addresses that go to another cluster; drawn apart too. */
 bool faults_draw_bequeath(uint64_t seed, uint64_t span_us, const struct link *usual, struct fault *fault);
+/* For every second seed, far members or blocked UDP; drawn apart too. */
+bool faults_draw_path(uint64_t seed, uint64_t span_us, const struct link *usual, struct fault *fault);
 /* One line for people. */
 void fault_text(const struct fault *fault, char *text, size_t size);
 

@@ -44,6 +44,7 @@ enum barrier {
     BARRIER_REJECTION, /* a firewall rejects: datagrams are lost, new connections are refused */
     BARRIER_REFUSAL,   /* new connections are refused, datagrams get through */
     BARRIER_IGNORING,  /* new connections get no answer, datagrams get through */
+    BARRIER_NO_UDP,    /* datagrams are lost, connections work */
     BARRIERS
 };
 

@@ -3,9 +3,10 @@
 sim_sources = files('checkers.c', 'cipher.c', 'cluster.c', 'cluster_page.c', 'cluster_report.c', 'crew.c', 'disk.c', 'fault_draw.c', 'faults.c', 'heap.c',
   'host.c', 'network.c', 'paper.c', 'paper_chain.c', 'paper_crash.c', 'paper_demers.c', 'paper_lifeguard.c', 'paper_rapid.c', 'paper_rounds.c', 'paper_spread.c',
   'paper_store.c', 'paper_swim.c', 'parcel.c', 'pipe.c', 'scenario.c', 'search.c', 'spread_advice.c', 'spread_model.c', 'spread_plot.c', 'spread_report.c',
-  'spread_theory.c', 'spread_trial.c', 'store_watch.c', 'warm.c', 'world.c')
+  'spread_theory.c', 'spread_trial.c', 'store_watch.c', 'trouble_report.c', 'warm.c', 'world.c')
 scenarios = []
-foreach name : ['event-and-crash', 'firewall', 'flapping-link', 'garbage', 'growth', 'isolated-node', 'lifeguard-interval', 'mass-crash', 'one-way-loss', 'rolling-restart', 'slow-nodes',
+foreach name : ['blocked-udp', 'event-and-crash', 'far-members',
+    'firewall', 'flapping-link', 'garbage', 'growth', 'isolated-node', 'lifeguard-interval', 'mass-crash', 'one-way-loss', 'rolling-restart', 'slow-nodes',
     'split-brain', 'steady']
   scenarios += files('scenarios' / name + '.json')
 endforeach

@@ -77,7 +77,7 @@ static bool is_silent(const struct host *from, const struct host *to)
 
 bool network_is_cut(const struct host *from, const struct host *to)
 {
-    return is_silent(from, to) || has_barrier(from, to, BARRIER_REJECTION);
+    return is_silent(from, to) || has_barrier(from, to, BARRIER_REJECTION) || has_barrier(from, to, BARRIER_NO_UDP);
 }
 
 bool network_is_barred(const struct host *from, const struct host *to)

@@ -143,7 +143,7 @@ static bool read_kind(const struct reader *r, json_t *value, struct fault *fault
             return true;
         }
     }
-    char list[200] = "";
+    char list[FAULT_KINDS * 16] = "";
     for (unsigned kind = 0, at = 0; kind < FAULT_KINDS; kind++) {
         at += (unsigned)snprintf(list + at, sizeof list - at, "%s%s", kind == 0 ? "" : ", ", fault_names[kind].name);
     }
@@ -211,7 +211,7 @@ static bool read_field(const struct reader *r, const char *key, json_t *value, s
 static bool is_of(const char *key, enum fault_kind kind)
 {
     enum {
-        BARRING = 1u << FAULT_REJECT | 1u << FAULT_REFUSE | 1u << FAULT_IGNORE,
+        BARRING = 1u << FAULT_REJECT | 1u << FAULT_REFUSE | 1u << FAULT_IGNORE | 1u << FAULT_DROP_UDP,
         MOVING = 1u << FAULT_MOVE | 1u << FAULT_INHERIT,
         AT_ONCE = 1u << FAULT_CUT | 1u << FAULT_CUT_ONE_WAY | 1u << FAULT_PARTITION | 1u << FAULT_LINK | 1u << FAULT_GARBAGE |
                   1u << FAULT_PARTIAL_DNS | 1u << FAULT_BEQUEATH | BARRING | MOVING

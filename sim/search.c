@@ -104,6 +104,9 @@ static void draw(uint64_t seed, const struct search_options *options, struct dra
         faults_draw_bequeath(seed, draft->fault_span_us, &draft->cluster.world.link, &more)) {
         draft->faults[draft->fault_count++] = more;
     }
+    if (draft->fault_count < SEARCH_FAULTS_MAX && faults_draw_path(seed, draft->fault_span_us, &draft->cluster.world.link, &more)) {
+        draft->faults[draft->fault_count++] = more;
+    }
 }
 
 size_t search_faults(uint64_t seed, const struct search_options *options, struct fault list[SEARCH_FAULTS_MAX])

@@ -3,6 +3,7 @@
 core_sources = files(
   'base/base64.c', 'base/memory.c', 'base/print.c', 'base/rng.c', 'base/siphash.c', 'base/table.c', 'base/timers.c',
 
+  'wire/tunnel_message.c',
   'wire/crc.c', 'wire/envelope.c', 'wire/frames.c', 'wire/lzw.c', 'wire/message.c', 'wire/msgpack.c', 'wire/packet.c', 'wire/serf_inner.c',
   'wire/serf_message.c', 'wire/store_message.c', 'wire/stream.c',
 
@@ -12,10 +13,12 @@ core_sources = files(
   'membership/gossip.c', 'membership/isolation.c', 'membership/members.c', 'membership/pool.c', 'membership/probe.c',
   'membership/push_pull.c', 'membership/recipient.c', 'membership/rejoin.c', 'membership/relay.c', 'membership/suspicion.c',
   'membership/watch.c', 'membership/watch_ring.c',
+  'membership/paths.c', 'membership/round_trips.c', 'membership/survey.c', 'membership/troubles.c', 'membership/tunnels.c',
 
   'serf/digest.c', 'serf/event_flow.c', 'serf/events.c', 'serf/filters.c', 'serf/keyring.c', 'serf/presence.c', 'serf/queries.c',
   'serf/leave.c', 'serf/query_routes.c', 'serf/user_messages.c', 'serf/user_state.c',
   'serf/report.c',
+  'serf/failures.c', 'serf/forgotten.c',
 
   'store/batches.c', 'store/changes.c', 'store/clock_repair.c', 'store/entry.c', 'store/expiry.c', 'store/hlc.c', 'store/index.c',
   'store/merkle.c', 'store/order.c', 'store/owned.c', 'store/purge.c', 'store/purged_keys.c', 'store/replica.c', 'store/store.c',
@@ -38,6 +41,7 @@ core_sources = files(
 
   'inspect/address_text.c', 'inspect/dissect.c', 'inspect/inspect.c',
 
+  'node/corrections.c', 'node/detector.c',
   'node/commands.c', 'node/kv.c', 'node/node.c', 'node/options.c', 'node/query_calls.c', 'node/receive.c', 'node/views.c',
   'node/replication_calls.c',
   'node/errors.c', 'node/words.c',

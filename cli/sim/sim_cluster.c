@@ -193,6 +193,14 @@ static bool meet(struct cluster *cluster, uint32_t count)
     return cluster_meet(cluster, MEET_US);
 }
 
+static void warn_of_corrections(const struct hearsay_node *node)
+{
+    const struct hearsay_correction *c;
+    for (size_t i = 0; (c = hearsay_correction_at(node, i)) != NULL; i++) {
+        fprintf(stderr, "warning: %s is %u. It must be %s. The nodes use %u.\n", c->option, c->given, c->rule, c->used);
+    }
+}
+
 static int simulate(struct job *job)
 {
     int code;
@@ -208,6 +216,7 @@ static int simulate(struct job *job)
     job->options.context = job;
     struct cluster *cluster = cluster_create(&job->options);
     if (meet(cluster, job->nodes)) {
+        warn_of_corrections(cluster->seats[0]->host->node);
         job->report = report_create(cluster);
         struct faults *faults = faults_start(cluster, job->scenario.faults, job->scenario.fault_count, NULL, NULL);
         double met_s = seconds_spent();
@@ -257,6 +266,7 @@ const struct command command_sim_cluster = {
             "    flap (run, slice, way)     the link works for about run seconds of every slice\n"
             "    reject (others, way)       a firewall: datagrams are lost, new connections refused\n"
             "    refuse, ignore (the same)  only new connections are refused, or get no answer; datagrams get through\n"
+            "    drop_udp (others, way)     datagrams are lost, connections work\n"
             "    partition                  these on one side, the others on the other\n"
             "    link (way)                 loss, duplication, reordering, reorder_by, latency, jitter, burst, burst_every, burst_loss,\n"
             "                               bytes_per_second\n\n"

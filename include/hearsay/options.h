@@ -99,7 +99,9 @@ extern "C" {
     X(isolation_hold_ms, 2000, 0, 600000, "ms", "a node that nobody answers waits this long per member before it declares them dead") \
     X(items, 0, 0, 1, "switch", "the host keeps items; the driver and the agent set this from items_dir") \
     X(items_max_mib, 4096, 1, 1048576, "MiB", "size of all items in items_dir; the oldest make room") \
-    X(items_max_age_s, 604800, 0, 2000000000, "s", "items are removed this long after they were sent; 0 = never")
+    X(items_max_age_s, 604800, 0, 2000000000, "s", "items are removed this long after they were sent; 0 = never") \
+    X(round_trip_max_ms, 3000, 0, 60000, "ms", "timeouts grow with measured round trips up to this one; 0 = fixed timeouts") \
+    X(surveys, 1, 0, 1, "switch", "look for loss and blocked ports after a lost ping, and use TCP where UDP is blocked")
 
 struct hearsay_pool;
 

@@ -371,7 +371,8 @@ struct hearsay_tag {
     X(item_bytes_in, "bytes received in messages about items") \
     X(item_bytes_out, "bytes sent in messages about items") \
     X(items_rejected, "items and large events that this node judged invalid") \
-    X(drop_piece_bad, "pieces of items that had the wrong hash or size, or were not requested")
+    X(drop_piece_bad, "pieces of items that had the wrong hash or size, or were not requested") \
+    X(packets_tunnelled, "datagrams that were also sent over TCP, since UDP is blocked")
 
 struct hearsay_counters {
 #define HEARSAY_COUNTER_FIELD(field, sentence) uint64_t field;

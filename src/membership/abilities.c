@@ -9,6 +9,9 @@
 uint32_t abilities_own(const struct hearsay_options *options)
 {
     uint32_t own = HEARSAY_WIRE_VERSION | HEARSAY_CAN_FETCH | HEARSAY_CAN_WATCH;
+    if (options->stream_ping && options->surveys) {
+        own |= HEARSAY_CAN_TUNNEL;
+    }
     if (options->store) {
         own |= HEARSAY_CAN_STORE;
     }
@@ -30,8 +33,16 @@ uint32_t abilities_learn(struct members *m, uint32_t slot, uint32_t abilities)
     member->can_store = (abilities & HEARSAY_CAN_STORE) != 0;
     member->can_fetch = (abilities & HEARSAY_CAN_FETCH) != 0;
     member->can_watch = (abilities & HEARSAY_CAN_WATCH) != 0;
+    member->can_tunnel = (abilities & HEARSAY_CAN_TUNNEL) != 0;
     member->is_asked = true;
     return abilities & (HEARSAY_CAN_STORE | HEARSAY_CAN_FETCH | HEARSAY_CAN_WATCH | ABILITIES_MORE) & ~before;
+}
+
+void abilities_forget_silence(struct members *m)
+{
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        members_at(m, slot)->is_asked &= members_at(m, slot)->can_fetch;
+    }
 }
 
 void abilities_forget(struct members *m, uint32_t slot)
@@ -40,6 +51,7 @@ void abilities_forget(struct members *m, uint32_t slot)
     member->can_store = false;
     member->can_fetch = false;
     member->can_watch = false;
+    member->can_tunnel = false;
     member->can_more = 0;
     member->is_asked = false;
 }

@@ -9,6 +9,7 @@
 #include "membership/claims.h"
 
 #define HEARSAY_CAN_WATCH 0x800u /* keeps monitoring connections open, and checks connections for others */
+#define HEARSAY_CAN_TUNNEL 0x40000u /* takes datagrams over TCP */
 
 #define ABILITIES_MORE_FROM 19 /* bits 19 to 23 are kept for each member, whatever they mean */
 #define ABILITIES_MORE (0x1fu << ABILITIES_MORE_FROM)
@@ -36,6 +37,8 @@ static inline bool abilities_is_go(const struct member *member)
 }
 /* From a packet of slot's own. Answers which of the abilities we did not know of. */
 uint32_t abilities_learn(struct members *m, uint32_t slot, uint32_t abilities);
+/* Our questions may never have arrived: members that showed no ability count as not asked. */
+void abilities_forget_silence(struct members *m);
 /* It came, or came back, perhaps as another program: what it can is not known. */
 void abilities_forget(struct members *m, uint32_t slot);
 /* The sequence of a ping to this member that tells us its abilities, whatever else it is for. */

@@ -15,7 +15,6 @@
 #include "base/check.h"
 
 #define CLAIM_PMAX_CRC 5 /* protocol version from which a peer knows checksums */
-#define CLAIM_BYTES_MAX (HEARSAY_NAME_MAX * 2 + HEARSAY_META_MAX + 256)
 
 struct name_text {
     char text[HEARSAY_NAME_MAX + 1];
@@ -200,6 +199,11 @@ static uint32_t alive_admit(struct membership *b, struct turn *turn, const struc
     member->incarnation = 0;
     member->state = MESSAGE_STATE_DEAD;
     return slot;
+}
+
+bool claims_is_acceptable(struct turn *turn, const struct message_alive *entry)
+{
+    return alive_is_sound(turn, entry, false) && (!turn->options->plain_names || is_plain(entry->node));
 }
 
 static struct suspicion *accuse(struct membership *b, struct turn *turn, uint32_t slot, const struct message_accusation *claim,
@@ -457,6 +461,8 @@ static struct suspicion *accuse(struct membership *b, struct turn *turn, uint32_
         return NULL;
     }
     struct suspicion *started = b->suspicions.first;
+    started->far_us = round_trips_far_us(b, turn, slot);
+    suspicion_arm(started, turn);
     struct member *member = members_at(&b->members, slot);
     fill_timers(&cause, started, turn);
     turn->counters->suspicions++;

@@ -10,8 +10,13 @@
 #include "membership/health.h"
 #include "membership/isolation.h"
 #include "membership/members.h"
+#include "membership/round_trips.h"
+#include "membership/survey.h"
 #include "membership/suspicion.h"
+#include "membership/troubles.h"
+#include "membership/tunnels.h"
 
+#define CLAIM_BYTES_MAX (HEARSAY_NAME_MAX * 2 + HEARSAY_META_MAX + 256)
 #define CLAIMS_MOVES 4 /* so many nodes that moved lately are remembered */
 
 /* What this node believes of the cluster and of itself. */
@@ -20,6 +25,17 @@ struct membership {
     struct suspicions suspicions;
     struct health health;
     struct isolation isolation;
+    struct round_trips round_trips;
+    struct surveys surveys;
+    struct troubles troubles;
+    struct tunnels tunnels;
+    struct membership_host {
+        void *context;
+        /* Pings over a new connection. An answer goes to probe_on_tcp_ack. */
+        void (*dial)(void *context, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until);
+        /* Handles a datagram that came through a tunnel. */
+        void (*receive)(void *context, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet);
+    } host;
     struct move {
         struct hearsay_address address;
         uint32_t slot;
@@ -46,6 +62,8 @@ void claims_dead(struct membership *b, struct turn *turn, const struct message_a
 /* One entry of a push/pull: dead and suspect there are suspicions of ours at most. */
 void claims_merge(struct membership *b, struct turn *turn, const struct message_alive *entry, enum message_state state,
                   const struct claim_source *source);
+/* May a member have this name, address, meta and versions? */
+bool claims_is_acceptable(struct turn *turn, const struct message_alive *entry);
 /* The suspicion timer of slot fired: a final probe or the verdict is due. */
 void claims_on_timer(struct membership *b, struct turn *turn, uint32_t slot);
 /* True when the sequence was a final probe's: whom it asked is alive. */

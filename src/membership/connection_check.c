@@ -143,7 +143,7 @@ static void look(struct connection_checks *s, struct turn *turn, struct connecti
     const struct identity *target = members_at(m, c->slot)->identity;
     c->stage = LOOKING;
     c->timer.number = ++m->next_sequence;
-    timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->probe_timeout_ms));
+    timers_set(turn->timers, &c->timer, turn->now + round_trips_timeout_us(s->membership, turn, c->slot));
     probe_send_ping(s->membership, turn, pool_name(target), &target->address, c->timer.number, false);
     c->stream = links_open(turn, LINK_CHECK, members_at(&s->membership->members, c->slot)->identity); /* 0: then the time runs out */
 }
@@ -243,7 +243,8 @@ static void ask_witnesses(struct connection_checks *s, struct turn *turn, struct
         packing_send(turn, &members_at(m, slots[i])->identity->address, writer_bytes(&w), false);
         c->asked[c->asked_count++] = slots[i];
     }
-    timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->probe_timeout_ms));
+    timers_set(turn->timers, &c->timer,
+               turn->now + turn_ms(turn->options->probe_timeout_ms) + 2 * round_trips_far_us(s->membership, turn, MEMBERS_NONE));
 }
 
 /* Refused, and no answer to the ping. */

@@ -34,6 +34,33 @@ static inline bool detection_has_final_probe(const struct hearsay_options *o)
     return detection_final_probe_ms(o) > 0;
 }
 
+/* Measurements and their expiry run with the probe rounds. */
+static inline bool detection_has_rounds(const struct hearsay_options *o)
+{
+    return o->probe_interval_ms > 0;
+}
+
+/* Do timeouts follow measured round trips? */
+static inline bool detection_adapts(const struct hearsay_options *o)
+{
+    return detection_has_rounds(o) && detection_has_final_probe(o) && o->round_trip_max_ms > 0;
+}
+
+/* Are paths surveyed after a lost ping? */
+static inline bool detection_surveys(const struct hearsay_options *o)
+{
+    return detection_has_rounds(o) && o->announce_abilities && o->surveys;
+}
+
+static inline unsigned detection_count_bits(unsigned bits)
+{
+    unsigned count = 0;
+    for (; bits != 0; bits &= bits - 1) {
+        count++;
+    }
+    return count;
+}
+
 /* Are some members pinged along with a silent one? */
 static inline bool detection_has_controls(const struct hearsay_options *o)
 {

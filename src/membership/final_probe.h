@@ -11,6 +11,8 @@
 /* The timer of this suspicion fired. True when its time is up and the member was silent; else pings it if that is due, and sets the timer.
  */
 bool final_probe_is_silent(struct membership *b, struct turn *turn, struct suspicion *suspicion);
+/* Sends the ack for a ping that came with an accusation. */
+void final_probe_answer(const struct membership *b, struct turn *turn, const struct hearsay_address *to, struct hearsay_bytes ack);
 /* Whom this sequence asked, or NULL. */
 const struct suspicion *final_probe_find(const struct suspicions *s, uint32_t sequence);
 

@@ -21,27 +21,18 @@ static bool is_control(const struct members *m, uint32_t slot, const void *excep
     return slot != m->self && slot != *(const uint32_t *)except && (state == MESSAGE_STATE_ALIVE || state == MESSAGE_STATE_SUSPECT);
 }
 
-static unsigned count_answers(const struct isolation *i)
-{
-    unsigned count = 0;
-    for (unsigned bits = i->answered; bits != 0; bits &= bits - 1) {
-        count++;
-    }
-    return count;
-}
-
 /* Not all: half of the cluster may really be gone. But more than a few: those who share our fate may answer. */
 static bool is_enough(const struct isolation *i, const struct turn *turn)
 {
     unsigned percent = turn->options->isolation_percent + (i->since != 0 ? RECOVERY_PERCENT : 0);
-    return count_answers(i) * 100 >= i->asked * (percent < 100 ? percent : 100);
+    return detection_count_bits(i->answered) * 100 >= i->asked * (percent < 100 ? percent : 100);
 }
 
 static void report(const struct membership *b, struct turn *turn, enum hearsay_event_type type)
 {
     const struct members *m = &b->members;
     const struct isolation *i = &b->isolation;
-    struct hearsay_event event = {.type = type, .members = i->asked, .answers = count_answers(i)};
+    struct hearsay_event event = {.type = type, .members = i->asked, .answers = detection_count_bits(i->answered)};
     event.cause = (struct hearsay_cause){.reason = HEARSAY_BECAUSE_ISOLATED, .own_health = b->health.score, .own_pause_ms = turn->pause_ms};
     event.member = (struct hearsay_member){.name = members_name(m, m->self), .address = *members_address(m, m->self), .is_self = true};
     recorder_note(turn->recorder, turn->host_now, type, event.member.name, &event.cause);
@@ -84,7 +75,7 @@ void isolation_ask(struct membership *b, struct turn *turn, uint32_t except)
 {
     struct isolation *i = &b->isolation;
     uint32_t slots[DETECTION_CONTROLS];
-    uint64_t pause = is_open(i) ? turn_ms(turn->options->probe_timeout_ms) : CONTROLS_FRESH_US;
+    uint64_t pause = is_open(i) ? round_trips_timeout_us(b, turn, MEMBERS_NONE) : CONTROLS_FRESH_US;
     if (!detection_has_controls(turn->options) || (i->asked_at != 0 && turn->now - i->asked_at < pause)) {
         return;
     }
@@ -99,6 +90,9 @@ void isolation_ask(struct membership *b, struct turn *turn, uint32_t except)
     for (uint32_t k = 0; k < i->asked; k++) {
         const struct identity *to = members_at(&b->members, slots[k])->identity;
         probe_send_ping(b, turn, pool_name(to), &to->address, i->first_sequence + k, false);
+        if (!members_at(&b->members, slots[k])->can_tunnel) {
+            probe_repeat_over_tcp(b, turn, slots[k], i->first_sequence + k);
+        }
     }
     if (i->asked == 0) { /* there is nobody else: silence can only be held against the member. Who was isolated still is */
         i->heard_at = i->asked_at;
@@ -128,7 +122,7 @@ void isolation_on_round(struct membership *b, struct turn *turn)
 
 bool isolation_is_alone(const struct isolation *i)
 {
-    return i->misses > 0 && i->is_alone;
+    return i->misses > 0 ? i->is_alone : is_open(i) && i->answered == 0;
 }
 
 /* Did others answer when a member was pinged at this time? */
@@ -144,15 +138,16 @@ void isolation_on_voice(struct membership *b, const struct turn *turn)
 }
 
 /* Are most others really gone? Not while one of them speaks, and not before the controls had their time to answer. */
-static bool may_be_deserted(const struct isolation *i, const struct turn *turn)
+static bool may_be_deserted(const struct membership *b, const struct turn *turn)
 {
-    bool is_open_long = i->misses > 0 || turn->now - i->asked_at >= turn_ms(turn->options->probe_timeout_ms);
+    const struct isolation *i = &b->isolation;
+    bool is_open_long = i->misses > 0 || turn->now - i->asked_at >= round_trips_timeout_us(b, turn, MEMBERS_NONE);
     return is_open(i) && is_open_long && (i->spoken_at == 0 || turn->now - i->spoken_at >= VOICE_FRESH_US);
 }
 
 bool isolation_allows_blame(const struct membership *b, const struct turn *turn, uint64_t pinged_at)
 {
-    return is_excluded(b, turn, pinged_at) || may_be_deserted(&b->isolation, turn);
+    return is_excluded(b, turn, pinged_at) || may_be_deserted(b, turn);
 }
 
 bool isolation_allows_verdict(const struct membership *b, const struct turn *turn, uint64_t pinged_at)
@@ -163,7 +158,7 @@ bool isolation_allows_verdict(const struct membership *b, const struct turn *tur
     }
     bool is_alone = i->misses == 0 ? i->answered == 0 : i->is_alone;
     uint64_t lasts = i->since == 0 ? 0 : turn->now - i->since;
-    return may_be_deserted(i, turn) && lasts >= detection_hold_us(turn, is_alone);
+    return may_be_deserted(b, turn) && lasts >= detection_hold_us(turn, is_alone);
 }
 
 uint64_t isolation_lasts_ms(const struct isolation *i, const struct turn *turn)

@@ -19,6 +19,7 @@ void members_init(struct members *m, struct turn *turn, struct hearsay_pool *poo
     *m = (struct members){.pool = pool, .self = MEMBERS_NONE};
     uint64_t salt = rng_next(turn->rng);
     table_init(&m->names, turn->memory, salt, name_key, m);
+    m->life = bytes_hash(bytes_of_string("life"), salt) >> 32;
     m->next_sequence = (uint32_t)(bytes_hash(bytes_of_string("sequence"), salt) >> 33); /* answers to who had our address before fit none of ours */
 }
 
@@ -28,6 +29,7 @@ void members_deinit(struct members *m, struct turn *turn)
         pool_release(m->pool, m->slots[i].identity);
     }
     table_deinit(&m->names);
+    paths_deinit(&m->paths, turn->memory);
     memory_free(turn->memory, m->slots);
     memory_free(turn->memory, m->list);
 }
@@ -187,6 +189,7 @@ void members_drop(struct members *m, uint32_t slot)
 {
     CHECK(m->slots[slot].place == MEMBERS_NONE && slot != m->self);
     m->drops++;
+    paths_forget(&m->paths, slot);
     table_remove(&m->names, slot);
     pool_release(m->pool, m->slots[slot].identity);
     m->slots[slot] = (struct member){.place = m->free_first};

@@ -9,10 +9,12 @@
 #define HEARSAY_MEMBERSHIP_MEMBERS_H
 
 #include "spread/turn.h"
+#include "membership/paths.h"
 #include "membership/pool.h"
 #include "wire/message.h"
 
 #define MEMBERS_NONE UINT32_MAX
+#define MEMBERS_PAST_MS (UINT64_C(1) << 32) /* a change can lie this long before the zero of the host's clock */
 
 /* What Serf makes of a member (serf/presence.c writes it, plain personality too). */
 enum { MEMBERS_STATUS_NONE, MEMBERS_STATUS_ALIVE, MEMBERS_STATUS_LEAVING, MEMBERS_STATUS_LEFT, MEMBERS_STATUS_FAILED };
@@ -23,7 +25,7 @@ struct member {
     uint32_t incarnation;
     uint32_t place;        /* in the list; MEMBERS_NONE = not listed. Free slots: the next free one */
     /* The rest shares one word, so that a cluster of 10,000 nodes that all know each other fits into memory. */
-    uint64_t changed_ms : 43;   /* host time of the last change of state */
+    uint64_t changed_ms : 42;   /* host time of the last change of state, plus MEMBERS_PAST_MS */
     uint64_t abilities : 2;     /* wire version of hearsay, or 3 for any later one; 0 = none or unknown */
     uint64_t can_more : 5;      /* ABILITIES_MORE: read them with abilities_of */
     uint64_t status : 3;        /* MEMBERS_STATUS_ */
@@ -35,6 +37,7 @@ struct member {
     uint64_t can_store : 1;     /* HEARSAY_CAN_STORE, learned as its version is; for its last life only, see abilities_forget */
     uint64_t can_fetch : 1;     /* HEARSAY_CAN_FETCH, so too */
     uint64_t can_watch : 1;     /* HEARSAY_CAN_WATCH, so too */
+    uint64_t can_tunnel : 1;    /* HEARSAY_CAN_TUNNEL, so too */
     uint64_t is_asked : 1;      /* its ability is known, or was asked for */
     uint64_t is_marked : 1;     /* scratch of a merge; false between turns */
 };
@@ -46,6 +49,7 @@ enum member_change {
     MEMBERS_CLEARED,   /* suspicion refuted */
     MEMBERS_DIED,      /* dead or left, memberlist makes no difference to its listeners */
     MEMBERS_CONFLICT,  /* other_address claims the name */
+    MEMBERS_LEARNED,   /* it failed before we met it, and is not in the list */
     MEMBERS_PURGED     /* left the list; the listener may drop the slot */
 };
 
@@ -56,8 +60,10 @@ struct members {
     uint32_t *list;      /* slots in probe order */
     uint32_t listed, list_capacity;
     struct table names;
+    struct paths paths;
     uint32_t self;
     uint32_t next_incarnation, next_sequence; /* counters: incremented before use */
+    uint64_t life;       /* random: differs between nodes with one name and address */
     uint64_t drops;      /* members forgotten so far */
     bool is_leaving;
     /* Told of every change as it happens. */
@@ -115,16 +121,27 @@ void members_delist(struct members *m, struct turn *turn, uint32_t slot);
 void members_drop(struct members *m, uint32_t slot);
 void members_shuffle(struct members *m, struct rng *rng);
 
+static inline bool members_is_living(const struct members *m, uint32_t slot)
+{
+    const struct member *member = &m->slots[slot];
+    return member->identity != NULL && (member->state == MESSAGE_STATE_ALIVE || member->state == MESSAGE_STATE_SUSPECT);
+}
+
+static inline void members_set_state_age(struct member *member, const struct turn *turn, uint32_t age_ms)
+{
+    member->changed_ms = (turn->host_now / 1000 + MEMBERS_PAST_MS - age_ms) & ((UINT64_C(1) << 42) - 1); /* 139 years */
+}
+
 /* Its state changed just now. */
 static inline void members_touch(struct member *member, const struct turn *turn)
 {
-    member->changed_ms = (turn->host_now / 1000) & ((UINT64_C(1) << 43) - 1); /* 278 years */
+    members_set_state_age(member, turn, 0);
 }
 
 /* For how long the member has been in its state, by the host's clock. */
 static inline uint64_t members_state_age_ms(const struct member *member, const struct turn *turn)
 {
-    return turn->host_now / 1000 - member->changed_ms;
+    return turn->host_now / 1000 + MEMBERS_PAST_MS - member->changed_ms;
 }
 
 /* Reports a change to the listener. */

@@ -19,7 +19,11 @@ static uint64_t interval_us(const struct turn *turn)
 
 void probe_init(struct probe *p, struct turn *turn)
 {
-    *p = (struct probe){.round.kind = TIMER_PROBE, .timeout.kind = TIMER_PROBE_TIMEOUT, .end.kind = TIMER_PROBE_END};
+    *p = (struct probe){.round.kind = TIMER_PROBE};
+    for (uint32_t i = 0; i < PROBES_MAX; i++) {
+        p->flights[i].timeout = (struct timer){.kind = TIMER_PROBE_TIMEOUT, .number = i};
+        p->flights[i].end = (struct timer){.kind = TIMER_PROBE_END, .number = i};
+    }
     if (interval_us(turn) > 0) {
         timers_set(turn->timers, &p->round, turn->now + rng_below(turn->rng, interval_us(turn)));
     }
@@ -27,8 +31,10 @@ void probe_init(struct probe *p, struct turn *turn)
 
 void probe_deinit(struct probe *p, struct membership *b)
 {
-    pool_release(b->members.pool, p->target);
-    p->target = NULL;
+    for (uint32_t i = 0; i < PROBES_MAX; i++) {
+        pool_release(b->members.pool, p->flights[i].target);
+        p->flights[i].target = NULL;
+    }
 }
 
 static size_t encode(uint8_t *bytes, size_t capacity, const struct message *m)
@@ -75,8 +81,45 @@ void probe_send_question(struct membership *b, struct turn *turn, const struct m
     packing_send(turn, &member->identity->address, bytes_of(bytes, encode(bytes, sizeof bytes, &m)), true);
 }
 
+uint32_t probe_send_test(struct membership *b, struct turn *turn, uint32_t slot, uint32_t words)
+{
+    uint8_t bytes[1024];
+    const struct identity *to = members_at(&b->members, slot)->identity;
+    struct message m = ping_message(b, turn, pool_name(to), ++b->members.next_sequence);
+    m.ping.abilities |= words;
+    struct hearsay_bytes ping = bytes_of(bytes, encode(bytes, sizeof bytes, &m));
+    ((words & SURVEY_UDP_ONLY) != 0 ? packing_send_datagram : packing_send_parts)(turn, &to->address, &ping, 1, false);
+    return m.ping.sequence;
+}
+
+bool probe_may_dial(const struct turn *turn, const struct identity *target)
+{
+    return turn->options->stream_ping && target->versions[1] >= PROBE_PMAX_STREAM;
+}
+
+static bool dial(struct membership *b, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until)
+{
+    bool may_dial = b->host.dial != NULL && probe_may_dial(turn, target);
+    if (may_dial) {
+        b->host.dial(b->host.context, turn, target, sequence, until);
+    }
+    return may_dial;
+}
+
+void probe_dial(struct membership *b, struct turn *turn, uint32_t slot, uint64_t until)
+{
+    (void)dial(b, turn, members_at(&b->members, slot)->identity, ++b->members.next_sequence, until);
+}
+
+void probe_repeat_over_tcp(struct membership *b, struct turn *turn, uint32_t slot, uint32_t sequence)
+{
+    if (survey_needs_tunnel(b, slot)) {
+        (void)dial(b, turn, members_at(&b->members, slot)->identity, sequence, turn->now + 2 * round_trips_timeout_us(b, turn, slot));
+    }
+}
+
 /* Who holds the store too gets our beacon along with it, when there is one. */
-static void send_ping_with_rider(struct probe *p, struct membership *b, struct turn *turn, const struct member *member)
+static void send_ping_with_rider(struct probe_flight *p, struct membership *b, struct turn *turn, const struct member *member)
 {
     uint8_t ping[1024], rider[64];
     struct message m = ping_message(b, turn, pool_name(member->identity), p->sequence);
@@ -88,15 +131,16 @@ static void send_ping_with_rider(struct probe *p, struct membership *b, struct t
     }
 }
 
-static void finish(struct probe *p, struct membership *b, struct turn *turn)
+static void finish(struct probe_flight *p, struct membership *b, struct turn *turn)
 {
+    troubles_on_probe(&b->troubles, !p->timeout.is_armed);
     timers_cancel(turn->timers, &p->timeout);
     timers_cancel(turn->timers, &p->end);
     pool_release(b->members.pool, p->target);
     p->target = NULL;
 }
 
-static void start(struct probe *p, struct membership *b, struct turn *turn, uint32_t slot)
+static void start(struct probe_flight *p, struct membership *b, struct turn *turn, uint32_t slot)
 {
     const struct member *member = members_at(&b->members, slot);
     uint32_t patience = turn->options->lha_probe && b->isolation.since == 0 ? b->health.score + 1u : 1;
@@ -116,6 +160,8 @@ static void start(struct probe *p, struct membership *b, struct turn *turn, uint
     timeout += turn->options->healing ? whole - interval_us(turn) : 0;
     timers_set(turn->timers, &p->timeout, turn->now + (timeout < whole ? timeout : whole));
     timers_set(turn->timers, &p->end, turn->now + whole);
+    p->patient_until = turn->now + whole;
+    round_trips_time(b, turn, slot, p->sequence);
 }
 
 /* Members dead or gone for long leave the list; whether their slot stays is the listener's business. */
@@ -152,6 +198,24 @@ static uint32_t next_target(struct probe *p, struct membership *b, struct turn *
     return MEMBERS_NONE;
 }
 
+/* NULL while a patient probe waits, or all places are taken. */
+static struct probe_flight *free_flight(struct probe *all, struct membership *b, struct turn *turn)
+{
+    struct probe_flight *found = NULL;
+    for (uint32_t i = PROBES_MAX; i-- > 0;) {
+        struct probe_flight *p = &all->flights[i];
+        if (p->target != NULL && p->end.at <= turn->now) {
+            probe_on_end(p, b, turn);
+        }
+        if (p->target == NULL) {
+            found = p;
+        } else if (turn->now < p->patient_until) {
+            return NULL;
+        }
+    }
+    return found;
+}
+
 void probe_on_round(struct probe *p, struct membership *b, struct turn *turn)
 {
     isolation_on_round(b, turn);
@@ -160,15 +224,13 @@ void probe_on_round(struct probe *p, struct membership *b, struct turn *turn)
         next = turn->now + interval_us(turn) - (turn->now - p->round.at) % interval_us(turn);
     }
     timers_set(turn->timers, &p->round, next);
-    if (p->target != NULL && p->end.at <= turn->now) {
-        probe_on_end(p, b, turn);
-    }
-    if (p->target != NULL || members_at(&b->members, b->members.self)->state == MESSAGE_STATE_LEFT) {
+    struct probe_flight *flight = free_flight(p, b, turn);
+    if (flight == NULL || members_at(&b->members, b->members.self)->state == MESSAGE_STATE_LEFT) {
         return; /* a patient probe is still waiting; or we have left and blame nobody any more */
     }
     uint32_t slot = next_target(p, b, turn);
     if (slot != MEMBERS_NONE) {
-        start(p, b, turn, slot);
+        start(flight, b, turn, slot);
     }
 }
 
@@ -183,7 +245,7 @@ static bool may_relay(const struct members *m, uint32_t slot, const void *contex
     return slot != m->self && member->state == MESSAGE_STATE_ALIVE && !bytes_equal(pool_name(member->identity), pool_name(choice->target));
 }
 
-static void ask_relay(struct probe *p, struct membership *b, struct turn *turn, const struct identity *relay)
+static void ask_relay(struct probe_flight *p, struct membership *b, struct turn *turn, const struct identity *relay)
 {
     uint8_t bytes[1280];
     const struct identity *self = members_at(&b->members, b->members.self)->identity;
@@ -197,61 +259,104 @@ static void ask_relay(struct probe *p, struct membership *b, struct turn *turn, 
     p->evidence.probe.indirect = HEARSAY_PATH_SILENT;
 }
 
-bool probe_on_timeout(struct probe *p, struct membership *b, struct turn *turn)
+/* Moves the timer to so many timeouts of a far member after the start. False if that moment has passed. The distance is looked up when the
+ * timer fires, since it may have become known after the start. */
+static bool waits_for_distance(struct probe_flight *p, struct membership *b, struct turn *turn, struct timer *timer, uint32_t timeouts)
 {
-    if (p->target == NULL) {
-        return false;
+    uint64_t at = p->started_at + timeouts * round_trips_far_us(b, turn, members_find(&b->members, pool_name(p->target)));
+    if (at > turn->now) {
+        timers_set(turn->timers, timer, at);
     }
+    return at > turn->now;
+}
+
+void probe_on_timeout(struct probe_flight *p, struct membership *b, struct turn *turn)
+{
+    if (p->target == NULL || waits_for_distance(p, b, turn, &p->timeout, 1)) {
+        return;
+    }
+    uint32_t slot = members_find(&b->members, pool_name(p->target));
+    uint64_t until = turn->now + 2 * round_trips_far_us(b, turn, slot); /* a connection takes two round trips */
+    tunnels_reset(b, turn, slot);
     uint32_t relays[255];
     struct relay_choice choice = {p->target};
     uint32_t count = members_choose(&b->members, turn->rng, turn->options->indirect_checks, may_relay, &choice, relays);
     for (uint32_t i = 0; i < count; i++) {
         ask_relay(p, b, turn, members_at(&b->members, relays[i])->identity);
     }
-    bool tries_stream = turn->options->stream_ping && p->target->versions[1] >= PROBE_PMAX_STREAM;
-    p->evidence.probe.stream = tries_stream ? HEARSAY_PATH_SILENT : HEARSAY_PATH_NOT_TRIED;
-    isolation_ask(b, turn, members_find(&b->members, pool_name(p->target)));
-    return tries_stream;
+    if (dial(b, turn, p->target, p->sequence, until > p->end.at ? until : p->end.at)) {
+        p->evidence.probe.stream = HEARSAY_PATH_SILENT;
+    }
+    isolation_ask(b, turn, slot);
 }
 
-bool probe_on_ack(struct probe *p, struct membership *b, struct turn *turn, uint32_t sequence, const struct hearsay_address *from)
+struct probe_flight *probe_find(struct probe *all, uint32_t sequence)
+{
+    for (uint32_t i = 0; i < PROBES_MAX; i++) {
+        if (all->flights[i].target != NULL && all->flights[i].sequence == sequence) {
+            return &all->flights[i];
+        }
+    }
+    return NULL;
+}
+
+bool probe_on_ack(struct probe *all, struct membership *b, struct turn *turn, uint32_t sequence, const struct hearsay_address *from)
 {
     if (isolation_on_ack(b, turn, sequence) || claims_on_ack(b, turn, sequence)) {
         return true;
     }
-    if (p->target == NULL || sequence != p->sequence) {
+    struct probe_flight *p = probe_find(all, sequence);
+    if (p == NULL) {
         return false;
     }
-    (void)from;
+    bool is_relayed = !p->timeout.is_armed && !address_same_place(from, &p->target->address);
+    uint32_t slot = is_relayed ? members_find(&b->members, pool_name(p->target)) : MEMBERS_NONE;
+    if (slot != MEMBERS_NONE) {
+        survey_begin(b, turn, slot);
+    }
     health_change(&b->health, turn, -1);
     finish(p, b, turn);
     return true;
 }
 
-bool probe_is_direct(const struct probe *p, uint32_t sequence)
+bool probe_on_nack(struct probe *all, uint32_t sequence)
 {
-    return p->target != NULL && p->sequence == sequence && p->evidence.probe.indirect == HEARSAY_PATH_NOT_TRIED;
-}
-
-bool probe_on_nack(struct probe *p, uint32_t sequence)
-{
-    if (p->target == NULL || sequence != p->sequence) {
-        return false;
-    }
-    if (p->evidence.probe.nacks < p->evidence.probe.relays_asked) {
+    struct probe_flight *p = probe_find(all, sequence);
+    if (p != NULL && p->evidence.probe.nacks < p->evidence.probe.relays_asked) {
         p->evidence.probe.nacks++;
     }
-    return true;
+    return p != NULL;
 }
 
-void probe_on_stream(struct probe *p, uint32_t sequence, enum hearsay_path how)
+void probe_on_stream(struct probe *all, uint32_t sequence, enum hearsay_path how)
 {
-    if (p->target != NULL && sequence == p->sequence) {
+    struct probe_flight *p = probe_find(all, sequence);
+    if (p != NULL) {
         p->evidence.probe.stream = how;
     }
 }
 
-static void fail(struct probe *p, struct membership *b, struct turn *turn, uint32_t slot)
+void probe_on_tcp_ack(struct membership *b, struct turn *turn, const struct identity *target, const struct message_ack *ack)
+{
+    uint32_t slot = members_find(&b->members, pool_name(target));
+    if (slot == MEMBERS_NONE || !address_same_place(members_address(&b->members, slot), &target->address)) {
+        return;
+    }
+    members_at(&b->members, slot)->can_tunnel = (ack->abilities & HEARSAY_CAN_TUNNEL) != 0;
+    survey_on_tcp_ack(b, slot);
+    tunnels_on_tcp_ack(b, turn, slot);
+    if (!isolation_on_ack(b, turn, ack->sequence)) {
+        (void)claims_on_ack(b, turn, ack->sequence);
+    }
+}
+
+uint32_t probe_on_tcp_ping(struct membership *b, const struct turn *turn, const struct message_ping *ping)
+{
+    b->troubles.is_reached |= members_find(&b->members, ping->source_node) != MEMBERS_NONE;
+    return (ping->abilities & HEARSAY_CAN_TUNNEL) != 0 ? abilities_own(turn->options) : 0;
+}
+
+static void fail(struct probe_flight *p, struct membership *b, struct turn *turn, uint32_t slot)
 {
     uint32_t nacks = p->evidence.probe.nacks;
     if (p->nacks_expected > 0) {
@@ -272,12 +377,17 @@ static void fail(struct probe *p, struct membership *b, struct turn *turn, uint3
     struct claim_source source = {.reason = HEARSAY_BECAUSE_PROBE_FAILED, .evidence = &p->evidence};
     struct message_accusation claim = {.incarnation = member->incarnation, .node = pool_name(p->target),
                                        .from = pool_name(members_at(&b->members, b->members.self)->identity)};
+    bool is_private = member->state == MESSAGE_STATE_ALIVE && isolation_is_alone(&b->isolation);
     claims_suspect(b, turn, &claim, &source);
+    struct suspicion *suspicion = is_private ? suspicion_find(&b->suspicions, slot) : NULL;
+    if (suspicion != NULL) {
+        suspicion->sequence = p->sequence; /* nobody else hears of it, so a late ack can end it */
+    }
 }
 
-void probe_on_end(struct probe *p, struct membership *b, struct turn *turn)
+void probe_on_end(struct probe_flight *p, struct membership *b, struct turn *turn)
 {
-    if (p->target == NULL) {
+    if (p->target == NULL || waits_for_distance(p, b, turn, &p->end, 2)) {
         return;
     }
     p->evidence.probe.waited_ms = (uint32_t)((turn->now - p->started_at) / 1000);
@@ -286,6 +396,10 @@ void probe_on_end(struct probe *p, struct membership *b, struct turn *turn)
         p->evidence.reason = HEARSAY_BECAUSE_PROBE_FAILED; /* datagrams are lost, but it lives: worth a note */
         recorder_note(turn->recorder, turn->host_now, HEARSAY_EVENT_COUNT, p->target->name, &p->evidence);
         health_change(&b->health, turn, -1);
+        troubles_on_tcp_only(&b->troubles, turn);
+        if (slot != MEMBERS_NONE) {
+            survey_on_tcp_only(b, turn, slot, p->started_at);
+        }
     } else if (slot != MEMBERS_NONE) {
         fail(p, b, turn, slot);
     }

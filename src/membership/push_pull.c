@@ -29,11 +29,24 @@ static uint32_t count_unmarked(const struct members *m)
     return count;
 }
 
+static uint64_t origin_of(const struct members *m)
+{
+    const struct hearsay_address *address = members_address(m, m->self);
+    return bytes_hash(bytes_of(address->bytes, address->size), bytes_mix(m->life, address->port)) >> 1 | 1;
+}
+
+bool push_pull_is_own(const struct membership *b, struct hearsay_bytes request)
+{
+    struct reader r = reader_of(request);
+    struct message_push_pull_header header;
+    return reader_u8(&r) == MESSAGE_PUSH_PULL && message_decode_push_pull_header(&r, &header) && header.origin == origin_of(&b->members);
+}
+
 bool push_pull_write(const struct membership *b, bool is_join, bool is_look, bool wants_news, struct hearsay_bytes user_state, struct buffer *out)
 {
     const struct members *m = &b->members;
     struct message_push_pull_header header = {.is_join = is_join, .nodes = is_look ? 0 : count_unmarked(m), .wants_news = wants_news,
-                                              .user_state_size = (uint32_t)user_state.size};
+                                              .user_state_size = (uint32_t)user_state.size, .origin = is_join && wants_news ? origin_of(m) : 0};
     if (!buffer_reserve(out, ENTRY_BYTES_MAX + (size_t)header.nodes * ENTRY_BYTES_USUAL + user_state.size)) {
         return false;
     }
@@ -189,6 +202,20 @@ bool push_pull_names(const struct push_pull *theirs, struct hearsay_bytes name)
     enum message_state state;
     for (uint32_t i = 0; i < theirs->header.nodes && message_decode_push_pull_entry(&r, &e, &state); i++) {
         if (bytes_equal(e.node, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool push_pull_is_reunion(const struct membership *b, const struct push_pull *theirs)
+{
+    struct reader r = theirs->entries;
+    struct message_alive e;
+    enum message_state state;
+    for (uint32_t i = 0; i < theirs->header.nodes && message_decode_push_pull_entry(&r, &e, &state); i++) {
+        uint32_t slot = members_find(&b->members, e.node);
+        if (slot != MEMBERS_NONE && slot != b->members.self && !members_at(&b->members, slot)->is_remembered) {
             return true;
         }
     }

@@ -103,7 +103,8 @@ void rejoin_on_next(struct rejoin *r, struct membership *b, struct turn *turn)
     r->sequence = ++b->members.next_sequence;
     turn->counters->looks++;
     probe_send_ping(b, turn, pool_name(r->target), &r->target->address, r->sequence, false);
-    timers_set(turn->timers, &r->ping, turn->now + turn_ms(turn->options->probe_timeout_ms) * 2);
+    round_trips_time(b, turn, slot, r->sequence);
+    timers_set(turn->timers, &r->ping, turn->now + round_trips_timeout_us(b, turn, slot) * 2);
 }
 
 void rejoin_on_ping_timeout(struct rejoin *r, struct membership *b)

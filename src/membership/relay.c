@@ -55,7 +55,7 @@ void relay_on_request(struct relays *r, struct membership *b, struct turn *turn,
     r->first = n;
     r->count++;
     probe_send_ping(b, turn, request->node, &target, n->timer.number, !n->is_dead);
-    timers_set(turn->timers, &n->timer, turn->now + turn_ms(turn->options->probe_timeout_ms));
+    timers_set(turn->timers, &n->timer, turn->now + round_trips_timeout_us(b, turn, slot));
 }
 
 static struct relay *take(struct relays *r, struct turn *turn, uint32_t sequence)

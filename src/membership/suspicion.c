@@ -119,10 +119,22 @@ static uint64_t repeat_us(const struct turn *turn)
     return turn_ms(turn->population > 100 ? turn->population * 10 : 1000);
 }
 
+uint64_t suspicion_silence_us(const struct suspicion *n, const struct turn *turn)
+{
+    uint64_t least = turn_ms(detection_second_opinion_ms(turn->options));
+    return n->far_us > least ? n->far_us : least;
+}
+
+static uint64_t lead_us(const struct suspicion *n, const struct turn *turn)
+{
+    uint64_t least = turn_ms(detection_final_probe_ms(turn->options));
+    return n->far_us > least ? n->far_us : least;
+}
+
 /* The first final probe comes before the earliest end that confirmations can bring about, so that a late one finds its answer ready. */
 static uint64_t next_probe_at(const struct suspicion *n, const struct turn *turn)
 {
-    uint64_t lead = turn_ms(detection_final_probe_ms(turn->options)), least = turn_ms(n->min_ms), last = n->due_at > lead ? n->due_at - lead : 0;
+    uint64_t lead = lead_us(n, turn), least = turn_ms(n->min_ms), last = n->due_at > lead ? n->due_at - lead : 0;
     uint64_t next = n->pinged_at != 0 ? n->pinged_at + repeat_us(turn) : n->started_at + (least > lead ? least - lead : 0);
     return next < last ? next : last;
 }
@@ -131,8 +143,8 @@ void suspicion_arm(struct suspicion *n, struct turn *turn)
 {
     uint64_t at = n->due_at;
     if (detection_has_final_probe(turn->options) && !n->is_goodbye) {
-        uint64_t silent_at = n->pinged_at == 0 ? 0 : n->pinged_at + turn_ms(detection_second_opinion_ms(turn->options));
-        bool is_last = n->pinged_at != 0 && n->due_at <= n->pinged_at + turn_ms(detection_final_probe_ms(turn->options));
+        uint64_t silent_at = n->pinged_at == 0 ? 0 : n->pinged_at + suspicion_silence_us(n, turn);
+        bool is_last = n->pinged_at != 0 && n->due_at <= n->pinged_at + lead_us(n, turn);
         at = is_last ? n->due_at : next_probe_at(n, turn);
         at = at < silent_at ? silent_at : at;
     }

@@ -14,6 +14,7 @@ struct suspicion {
     struct timer timer;     /* number: the member's slot */
     uint64_t due_at;        /* no verdict before */
     uint64_t pinged_at;     /* the last final probe; 0 = none yet */
+    uint64_t far_us;        /* how long the answer of a far member may take; 0 = it is near */
     uint32_t sequence;      /* its */
     uint32_t declarer;      /* slot of who declared the member dead meanwhile, or SUSPICION_UNDECLARED */
     struct suspicion *next;
@@ -42,6 +43,8 @@ bool suspicion_confirm(struct suspicion *suspicion, struct turn *turn, struct he
 void suspicion_hasten(struct suspicion *suspicion, struct turn *turn);
 /* It needs no more confirmations. */
 void suspicion_settle(struct suspicion *suspicion, struct turn *turn);
+/* For how long the member must have been silent to the final probe. */
+uint64_t suspicion_silence_us(const struct suspicion *suspicion, const struct turn *turn);
 /* When to look again: at the next final probe, or at the verdict. */
 void suspicion_arm(struct suspicion *suspicion, struct turn *turn);
 void suspicion_stop(struct suspicions *s, struct turn *turn, uint32_t slot);

@@ -8,7 +8,11 @@
 #include "membership/watch_words.h"
 #include "membership/watch_ring.h"
 
-#define ROUND_US 300000u   /* after a change: others may change too, and the news of it goes first */
+#define ROUND_US 300000u /* after a change: others may change too, and the news of it goes first */
+#define PROMPT_US 5000u  /* the same while changes are rare, so that a newcomer is watched at once */
+#define PROMPT_ROUNDS 8u /* in a row */
+#define RETRY_US 20000u  /* after the first attempt, then four times as long: the other side may not know us yet */
+#define QUICK_ATTEMPTS 3
 #define AGAIN_US 30000000u /* after an attempt that failed */
 #define REACHED_AT_ONCE 8  /* members met in one round, to know that their port can be reached */
 #define CALM_US 1500000u   /* after many came at once: while they come, whom we watch changes each time */
@@ -47,6 +51,11 @@ static void look_soon(struct watch *w, struct turn *turn, uint64_t in)
     if (w->is_on && (!w->timer.is_armed || w->timer.at > turn->now + in + in)) {
         timers_set(turn->timers, &w->timer, turn->now + in + rng_below(turn->rng, in));
     }
+}
+
+static uint64_t round_us(const struct watch *w, const struct turn *turn)
+{
+    return w->busy_until < turn->now + (uint64_t)PROMPT_ROUNDS * ROUND_US ? PROMPT_US : ROUND_US;
 }
 
 /* Everybody else is watched by others. */
@@ -112,17 +121,22 @@ static uint64_t hold_nearest(struct watch *w, struct turn *turn, const uint32_t 
     count = count < turn->options->watch_connections ? count : turn->options->watch_connections;
     for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
         struct held *h = &w->held[i];
-        if (h->stream != 0 && !h->is_inbound && (!is_among(slots, count, h->slot) || (!h->is_open && h->until <= turn->now))) {
+        if (h->stream != 0 && !h->is_inbound && !is_among(slots, count, h->slot)) {
             let_go(turn, h);
         }
     }
     for (uint32_t i = 0; i < count; i++) {
         struct held *h = find_own(w, slots[i]);
         if (h == NULL && (h = find_free(w)) != NULL) {
-            *h = (struct held){.slot = slots[i], .until = turn->now + AGAIN_US};
+            *h = (struct held){.slot = slots[i]};
+        }
+        if (h != NULL && !h->is_open && h->until <= turn->now) {
+            h->until = turn->now + AGAIN_US;
             h->stream = links_open(turn, LINK_HELD, members_at(&w->membership->members, h->slot)->identity);
         }
-        again = h != NULL && !h->is_open ? AGAIN_US : again;
+        if (h != NULL && !h->is_open && (again == 0 || h->until - turn->now < again)) {
+            again = h->until - turn->now;
+        }
     }
     return again;
 }
@@ -138,6 +152,16 @@ static bool ask_nearest(struct watch *w, struct turn *turn, const uint32_t *slot
         }
     }
     return has_asked;
+}
+
+static bool are_nearest_able(const struct watch *w, const struct turn *turn, const uint32_t *slots, uint32_t count)
+{
+    for (uint32_t i = 0; i < count && i < turn->options->watch_connections; i++) {
+        if (!members_at(&w->membership->members, slots[i])->can_watch) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* Those whom we watch without holding a connection: does one to them succeed? */
@@ -190,7 +214,7 @@ void watch_on_change(struct watch *w, struct turn *turn, uint32_t slot, enum mem
     } else if (change == MEMBERS_JOINED) {
         connection_check_note(&w->checks, turn, slot, 0);
         if (is_ours) {
-            look_soon(w, turn, ROUND_US);
+            look_soon(w, turn, round_us(w, turn));
         }
     } else if (change == MEMBERS_DIED || change == MEMBERS_PURGED) {
         forget(w, turn, slot);
@@ -203,8 +227,18 @@ void watch_on_change(struct watch *w, struct turn *turn, uint32_t slot, enum mem
 void watch_on_able(struct watch *w, struct turn *turn, uint32_t slot)
 {
     if (is_ours_to_watch(w, slot)) {
-        look_soon(w, turn, ROUND_US);
+        look_soon(w, turn, round_us(w, turn));
     }
+}
+
+void watch_on_tcp_only(struct watch *w, struct turn *turn)
+{
+    for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
+        if (w->held[i].is_open) {
+            tunnels_keep_warm(w->membership, turn, w->held[i].slot);
+        }
+    }
+    look_soon(w, turn, ROUND_US);
 }
 
 void watch_on_timer(struct watch *w, struct turn *turn, uint32_t number)
@@ -220,11 +254,12 @@ void watch_on_timer(struct watch *w, struct turn *turn, uint32_t number)
         look_soon(w, turn, CALM_US);
         return;
     }
+    w->busy_until = (w->busy_until > turn->now ? w->busy_until : turn->now) + ROUND_US;
     uint32_t slots[RING_MOST];
     uint32_t count = watch_ring_watched(&w->membership->members, RING_MOST, connection_check_watchers(turn), slots, &w->reach);
     bool has_asked = ask_nearest(w, turn, slots, count);
-    uint64_t again = has_asked ? 0 : hold_nearest(w, turn, slots, count);
-    if (reach_some(w, turn) || has_asked) {
+    uint64_t again = are_nearest_able(w, turn, slots, count) ? hold_nearest(w, turn, slots, count) : 0;
+    if ((reach_some(w, turn) || has_asked) && (again == 0 || again > ROUND_US)) {
         again = ROUND_US;
     }
     if (again > 0) {
@@ -264,6 +299,15 @@ void watch_on_held(struct watch *w, uint32_t stream)
     struct held *h = find(w, stream);
     if (h != NULL) {
         h->is_open = true;
+    }
+}
+
+void watch_on_declined(struct watch *w, struct turn *turn, uint32_t stream)
+{
+    struct held *h = find(w, stream);
+    if (h != NULL && h->attempts < QUICK_ATTEMPTS) {
+        h->until = turn->now + ((uint64_t)RETRY_US << 2 * h->attempts++);
+        look_soon(w, turn, h->until - turn->now);
     }
 }
 

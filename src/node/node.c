@@ -32,6 +32,7 @@ static void on_change(void *context, struct turn *turn, uint32_t slot, enum memb
     replication_on_change(&node->replication, turn, slot, change);
     sets_on_member(node->sets, turn, slot, change);
     watch_on_change(&node->watch, turn, slot, change, cause);
+    detector_on_change(node, turn, slot, change, cause);
     if (change == MEMBERS_DIED) {
         rejoin_on_failure(&node->rejoin, &node->membership, turn);
     }
@@ -125,13 +126,6 @@ uint64_t hearsay_next_deadline(const struct hearsay_node *node)
     return next == UINT64_MAX ? next : next + node->skipped_us;
 }
 
-static void on_probe_timeout(struct hearsay_node *node, struct turn *turn)
-{
-    if (probe_on_timeout(&node->probe, &node->membership, turn)) {
-        streams_ping(&node->streams, turn, node->probe.target, node->probe.sequence, node->probe.end.at);
-    }
-}
-
 static void on_store_timer(struct hearsay_node *node, struct turn *turn, const struct timer *timer)
 {
     switch (timer->kind) {
@@ -166,13 +160,13 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
     struct membership *b = &node->membership;
     switch ((enum timer_kind)timer->kind) {
     case TIMER_PROBE:
-        probe_on_round(&node->probe, b, turn);
+        detector_on_round(node, turn);
         break;
     case TIMER_PROBE_TIMEOUT:
-        on_probe_timeout(node, turn);
+        probe_on_timeout(&node->probe.flights[timer->number], b, turn);
         break;
     case TIMER_PROBE_END:
-        probe_on_end(&node->probe, b, turn);
+        probe_on_end(&node->probe.flights[timer->number], b, turn);
         break;
     case TIMER_RELAY:
         relay_on_timer(&node->relays, turn, timer->number);
@@ -356,6 +350,7 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
     node->streams = (struct streams){.pool = node->pool, .membership = &node->membership, .abilities = &node->abilities, .probe = &node->probe,
                                      .watch = &node->watch, .serf = &node->serf, .on_seed = replication_on_seed, .context = &node->replication};
     streams_start(&node->streams, turn);
+    detector_init(node, turn);
 }
 
 struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options, uint64_t now, hearsay_err *err)
@@ -375,6 +370,7 @@ struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options
     node->memory = *memory;
     node->options = *options;
     forget_pointers(&node->options);
+    corrections_apply(&node->corrections, &node->options);
     rng_init(&node->rng, options->seed);
     node->owns_pool = options->pool == NULL;
     node->pool = node->owns_pool ? pool_create(&node->memory) : options->pool;
@@ -412,6 +408,7 @@ void hearsay_destroy(struct hearsay_node *node)
     rejoin_deinit(&node->rejoin, &node->membership);
     relays_deinit(&node->relays, &memory);
     probe_deinit(&node->probe, &node->membership);
+    tunnels_deinit(&node->membership.tunnels, &memory);
     coordinates_deinit(&node->coordinates, &memory);
     suspicions_deinit(&node->membership.suspicions, &memory);
     members_deinit(&node->membership.members, &node->turn);

@@ -20,11 +20,14 @@
 #include "membership/probe.h"
 #include "membership/rejoin.h"
 #include "membership/relay.h"
+#include "node/corrections.h"
+#include "node/detector.h"
 #include "wire/envelope.h"
 
 struct hearsay_node {
     struct hearsay_options options; /* pointers in it are not kept */
     struct hearsay_allocator memory;
+    struct corrections corrections;
     struct hearsay_counters counters;
     struct turn turn;
     struct rng rng;

@@ -110,6 +110,8 @@ void hearsay_inside_options_memberlist(struct hearsay_options *o)
     o->watch_connections = 0;
     o->final_probe = 0;
     o->isolation_percent = 0;
+    o->round_trip_max_ms = 0;
+    o->surveys = 0;
 }
 
 void hearsay_inside_options_cassandra(struct hearsay_options *o)

@@ -12,6 +12,8 @@
 #include "node/node.h"
 
 #include "spread/packing.h"
+#include "membership/detection.h"
+#include "membership/final_probe.h"
 #include "membership/recipient.h"
 #include "membership/push_pull.h"
 #include "wire/packet.h"
@@ -25,6 +27,7 @@ struct arrival {
     struct turn *turn;
     const struct hearsay_address *from;
     unsigned answers;
+    bool is_tunnelled;
     bool is_accusing; /* a ping comes with a suspicion: it is about whoever is pinged */
     bool is_doubtful; /* who sent it may belong to another cluster: what follows in it is not believed */
 };
@@ -132,6 +135,7 @@ static void on_ping(struct arrival *a, const struct message_ping *ping)
     }
     uint32_t source = members_find(&a->node->membership.members, ping->source_node);
     learn_abilities(a, source, ping->abilities);
+    troubles_on_ping(&a->node->membership, a->turn, source, ping, a->from);
     uint8_t bytes[128 + COORDINATES_WIRE_BYTES], room[COORDINATES_WIRE_BYTES];
     struct writer w = writer_of(bytes, sizeof bytes);
     struct message ack = {.type = MESSAGE_ACK, .ack.sequence = ping->sequence};
@@ -141,40 +145,55 @@ static void on_ping(struct arrival *a, const struct message_ping *ping)
     if (ping->events_from != 0 && ack.ack.abilities != 0 && speaker == RECIPIENT_OURS) {
         list_digests_answer(&a->node->streams, a->turn, ping, &ack.ack);
     }
+    ack.ack.abilities |= ack.ack.abilities != 0 && a->node->membership.troubles.complaints.count > 0 ? SURVEY_NO_TCP : 0;
     message_encode(&w, &ack);
     struct hearsay_address to = answer_address(a, &ping->source, source);
-    packing_send(a->turn, &to, writer_bytes(&w), speaker == RECIPIENT_OURS);
+    struct hearsay_bytes part = writer_bytes(&w);
+    if ((ping->abilities & SURVEY_UDP_ONLY) != 0) {
+        packing_send_datagram(a->turn, &to, &part, 1, false);
+        return;
+    }
+    if (a->is_accusing && detection_has_final_probe(a->turn->options)) {
+        final_probe_answer(&a->node->membership, a->turn, &to, part);
+    } else {
+        packing_send(a->turn, &to, part, speaker == RECIPIENT_OURS);
+    }
     tell_the_gone(a, source);
 }
 
-/* Is this the answer of a member that was declared dead while it was being probed? */
-static bool is_late_for(const struct hearsay_node *node, uint32_t sequence)
+static void on_ack_of_probe(struct arrival *a, const struct probe_flight *probe, const struct message_ack *ack)
 {
-    const struct members *m = &node->membership.members;
-    if (node->probe.target == NULL || node->probe.sequence != sequence) {
-        return false;
+    struct membership *b = &a->node->membership;
+    uint32_t slot = members_find(&b->members, pool_name(probe->target));
+    learn_abilities(a, slot, ack->abilities);
+    if (probe->evidence.probe.indirect == HEARSAY_PATH_NOT_TRIED) {
+        coordinates_on_ack(&a->node->coordinates, a->turn, pool_name(probe->target), a->turn->now - probe->started_at, ack->payload);
     }
-    uint32_t slot = members_find(m, pool_name(node->probe.target));
-    return slot != MEMBERS_NONE && members_at(m, slot)->state == MESSAGE_STATE_DEAD;
+    if (slot != MEMBERS_NONE && members_at(&b->members, slot)->state == MESSAGE_STATE_DEAD) {
+        a->is_doubtful = true; /* declared dead meanwhile, so its address may belong to another cluster */
+    } else if (slot != MEMBERS_NONE && (ack->abilities & SURVEY_NO_TCP) != 0) {
+        survey_dial(b, a->turn, slot);
+    }
 }
 
 static void on_ack(struct arrival *a, const struct message_ack *ack)
 {
     struct hearsay_node *node = a->node;
-    bool is_expected = false;
-    if (node->probe.target != NULL && node->probe.sequence == ack->sequence) {
-        learn_abilities(a, members_find(&node->membership.members, pool_name(node->probe.target)), ack->abilities);
+    const struct probe_flight *probe = probe_find(&node->probe, ack->sequence);
+    bool is_expected = round_trips_on_ack(&node->membership, a->turn, ack->sequence, a->from);
+    if (!a->is_tunnelled) {
+        survey_on_udp_ack(&node->membership, a->turn, ack->sequence);
+    }
+    if (probe != NULL) {
+        on_ack_of_probe(a, probe, ack);
     } else {
         uint32_t asked = abilities_on_ack(&node->abilities, ack->sequence);
         asked = asked != MEMBERS_NONE ? asked : connection_check_pinged(&node->watch.checks, ack->sequence);
         learn_abilities(a, asked, ack->abilities);
-        is_expected = asked != MEMBERS_NONE;
+        is_expected |= asked != MEMBERS_NONE;
         list_digests_on_ack(&node->streams, a->turn, ack);
     }
-    if (probe_is_direct(&node->probe, ack->sequence)) {
-        coordinates_on_ack(&node->coordinates, a->turn, pool_name(node->probe.target), a->turn->now - node->probe.started_at, ack->payload);
-    }
-    if (is_late_for(node, ack->sequence) || ack->sequence == node->rejoin.sequence) {
+    if (ack->sequence == node->rejoin.sequence) {
         a->is_doubtful = true; /* somebody answers at a dead member's address: healing looks first whether it is kin */
     }
     if (connection_check_on_ack(&node->watch.checks, a->turn, ack, a->from)) {
@@ -246,13 +265,10 @@ static bool is_known_type(uint8_t type)
     return type <= MESSAGE_DEAD || type == MESSAGE_USER || type == MESSAGE_NACK;
 }
 
-void hearsay_receive_packet(struct hearsay_node *node, uint64_t now, const struct hearsay_address *from, const void *data, size_t size)
+static void receive_packet(struct arrival a, const void *data, size_t size)
 {
-    if (data == NULL && size > 0) {
-        node->counters.drop_malformed++;
-        return;
-    }
-    struct arrival a = {.node = node, .turn = node_begin(node, now), .from = from};
+    struct hearsay_node *node = a.node;
+    const struct hearsay_address *from = a.from;
     struct packet packet;
     node->counters.packets_in++;
     node->counters.bytes_in += size;
@@ -283,5 +299,19 @@ void hearsay_receive_packet(struct hearsay_node *node, uint64_t now, const struc
             node->counters.drop_unknown_type++;
         }
     }
+}
+
+void hearsay_receive_packet(struct hearsay_node *node, uint64_t now, const struct hearsay_address *from, const void *data, size_t size)
+{
+    if (data == NULL && size > 0) {
+        node->counters.drop_malformed++;
+        return;
+    }
+    receive_packet((struct arrival){.node = node, .turn = node_begin(node, now), .from = from}, data, size);
     node_end(node);
+}
+
+void receive_tunnelled(void *node, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet)
+{
+    receive_packet((struct arrival){.node = node, .turn = turn, .from = from, .is_tunnelled = true}, packet.data, packet.size);
 }

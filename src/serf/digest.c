@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See digest.h. A sum of hashes, because each node has its own order. Whoever is gone does not count: nodes forget the dead at different
- * times.
+ * See digest.h. A sum of hashes, because each node has its own order. Failed members count by name (failures.h). Those that
+ * left do not count, since a newcomer never learns of them.
  */
 #include "serf/digest.h"
 
@@ -26,12 +26,14 @@ static uint64_t events_hash(const struct events *e, uint64_t from)
 uint64_t digest_of(const struct serf *s, const struct membership *b, uint64_t events_from)
 {
     const struct members *m = &b->members;
-    uint64_t sum = events_hash(&s->events, events_from);
+    uint64_t sum = events_hash(&s->events, events_from) + (s->presence.wants_list ? m->life : 0);
     for (uint32_t slot = 0; slot < m->used; slot++) {
         const struct member *member = members_at(m, slot);
         members_fetch_next(m, slot);
         if (member->identity != NULL && member->place != MEMBERS_NONE && member->state <= MESSAGE_STATE_SUSPECT) {
             sum += member_hash(member);
+        } else if (member->status == MEMBERS_STATUS_FAILED && member->identity != NULL && s->has_merged) {
+            sum += forgotten_hash(pool_name(member->identity));
         }
     }
     uint64_t digest = bytes_mix(bytes_mix(sum, s->events.clock.time), s->queries.clock.time);

@@ -214,7 +214,7 @@ void event_flow_greet(const struct membership *b, struct turn *turn)
 
 /* Somebody tells each member, whoever else is gone. While the members stay the links stay, so that each of them hears everything in order.
  */
-static void choose_links(struct event_flow *f, const struct members *m, struct turn *turn)
+void event_flow_choose_links(struct event_flow *f, const struct members *m, struct turn *turn)
 {
     bool is_stale = f->link_count == 0 || (f->population != turn->population && turn->now > f->chosen_at + CHOSEN_US);
     for (uint32_t i = 0; i < f->link_count; i++) {
@@ -319,7 +319,7 @@ static uint64_t wait_for_tokens(struct event_flow *f, const struct turn *turn, u
 
 void event_flow_on_timer(struct event_flow *f, const struct membership *b, struct turn *turn)
 {
-    choose_links(f, &b->members, turn);
+    event_flow_choose_links(f, &b->members, turn);
     while (f->unsent != NULL) {
         uint64_t later = wait_for_tokens(f, turn, f->link_count);
         if (later != 0) {

@@ -38,6 +38,8 @@ void event_flow_add(struct event_flow *f, struct turn *turn, uint64_t ltime, str
                     const struct hearsay_address *from);
 /* For who comes back: those who are to tell it first may believe it dead, and hear from it now. */
 void event_flow_greet(const struct membership *b, struct turn *turn);
+/* Brings f->links up to date. */
+void event_flow_choose_links(struct event_flow *f, const struct members *m, struct turn *turn);
 void event_flow_on_timer(struct event_flow *f, const struct membership *b, struct turn *turn);
 /* clock: events that are too old to be recognised there are not repeated any more. */
 void event_flow_on_repeat(struct event_flow *f, const struct membership *b, struct turn *turn, uint64_t clock);

@@ -11,6 +11,7 @@
 #include "membership/abilities.h"
 
 #define PENDING_MAX 1024
+#define REAP_TOGETHER_US 100000u /* members that failed within this are reaped in one pass */
 
 struct pending_intent {
     struct pending_intent *next;
@@ -31,6 +32,7 @@ void presence_init(struct presence *p, struct turn *turn)
 
 void presence_deinit(struct presence *p, const struct hearsay_allocator *memory)
 {
+    memory_free(memory, p->forgotten.list);
     while (p->pending != NULL) {
         struct pending_intent *next = p->pending->next;
         memory_free(memory, p->pending);
@@ -57,7 +59,7 @@ static void fill_view(const struct membership *b, uint32_t slot, struct hearsay_
     const struct identity *i = member->identity;
     *out = (struct hearsay_member){.name = i->name, .address = i->address, .meta = pool_meta(i), .incarnation = member->incarnation,
                                    .status = presence_status(b, slot), .status_ltime = member->status_ltime,
-                                   .status_since_us = turn_ms(member->changed_ms), .is_self = slot == b->members.self};
+                                   .status_since_us = turn_ms((uint64_t)member->changed_ms - MEMBERS_PAST_MS), .is_self = slot == b->members.self};
     out->abilities = abilities_of(member);
     memcpy(out->versions, i->versions, 6);
 }
@@ -163,13 +165,19 @@ static void on_joined(struct presence *p, struct membership *b, struct turn *tur
     presence_notify(b, turn, slot, HEARSAY_MEMBER_JOIN, cause, NULL);
 }
 
+static void note_forgotten(struct presence *p, struct turn *turn, struct hearsay_bytes name, uint64_t ltime, bool is_pruned)
+{
+    forgotten_add(&p->forgotten, turn, &(struct forgotten_member){forgotten_hash(name), ltime, turn->host_now, is_pruned});
+}
+
 /* Forgets a member that is gone; while memberlist still lists it, it only becomes invisible. */
-static void erase(struct membership *b, struct turn *turn, uint32_t slot)
+static void erase(struct presence *p, struct membership *b, struct turn *turn, uint32_t slot)
 {
     struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_REAPED};
     struct member *member = members_at(&b->members, slot);
     if (member->status != MEMBERS_STATUS_NONE && !member->is_remembered) {
         presence_notify(b, turn, slot, HEARSAY_MEMBER_REAP, &cause, NULL);
+        note_forgotten(p, turn, pool_name(member->identity), member->status_ltime, member->is_pruned);
     }
     member->status = MEMBERS_STATUS_NONE;
     member->status_ltime = 0;
@@ -178,7 +186,7 @@ static void erase(struct membership *b, struct turn *turn, uint32_t slot)
     }
 }
 
-static void on_died(struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_cause *cause)
+static void on_died(struct presence *p, struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_cause *cause)
 {
     struct member *member = members_at(&b->members, slot);
     /* Differs: Serf knows a leave by its intent only; to us a goodbye is one too, should it overtake the intent. */
@@ -190,8 +198,9 @@ static void on_died(struct membership *b, struct turn *turn, uint32_t slot, cons
     }
     member->status = has_left ? MEMBERS_STATUS_LEFT : MEMBERS_STATUS_FAILED;
     presence_notify(b, turn, slot, has_left ? HEARSAY_MEMBER_LEAVE : HEARSAY_MEMBER_FAILED, cause, NULL);
+    presence_plan_reap(p, member, turn);
     if (has_left && member->is_pruned) {
-        erase(b, turn, slot);
+        erase(p, b, turn, slot);
     }
 }
 
@@ -212,7 +221,7 @@ void presence_on_change(struct presence *p, struct membership *b, struct turn *t
         presence_notify(b, turn, slot, HEARSAY_MEMBER_ALIVE, cause, NULL);
         break;
     case MEMBERS_DIED:
-        on_died(b, turn, slot, cause);
+        on_died(p, b, turn, slot, cause);
         break;
     case MEMBERS_CONFLICT:
         if (slot == b->members.self) {
@@ -221,7 +230,11 @@ void presence_on_change(struct presence *p, struct membership *b, struct turn *t
         }
         presence_notify(b, turn, slot, HEARSAY_CONFLICT, cause, other_address);
         break;
+    case MEMBERS_LEARNED:
+        presence_plan_reap(p, members_at(&b->members, slot), turn);
+        break;
     case MEMBERS_PURGED:
+        p->wants_list = p->is_late;
         if (members_at(&b->members, slot)->status == MEMBERS_STATUS_NONE) {
             members_drop(&b->members, slot);
         }
@@ -256,7 +269,7 @@ void presence_tell_leaving(const struct membership *b, struct turn *turn, uint32
     packing_send(turn, &member->identity->address, writer_bytes(&w), false);
 }
 
-static void apply_leave(struct membership *b, struct turn *turn, uint32_t slot, bool prune)
+static void apply_leave(struct presence *p, struct membership *b, struct turn *turn, uint32_t slot, bool prune)
 {
     struct member *member = members_at(&b->members, slot);
     struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_LEAVE_INTENT, .incarnation = member->incarnation};
@@ -269,7 +282,7 @@ static void apply_leave(struct membership *b, struct turn *turn, uint32_t slot, 
         presence_notify(b, turn, slot, HEARSAY_MEMBER_LEAVE, &cause, NULL);
     }
     if (prune && member->status == MEMBERS_STATUS_LEFT) {
-        erase(b, turn, slot);
+        erase(p, b, turn, slot);
     }
 }
 
@@ -278,6 +291,9 @@ bool presence_on_intent(struct presence *p, struct membership *b, struct turn *t
     lamport_witness(&p->clock, intent->ltime);
     uint32_t slot = members_find(&b->members, intent->node);
     if (slot == MEMBERS_NONE || members_at(&b->members, slot)->status == MEMBERS_STATUS_NONE) {
+        if (is_leave && intent->prune) {
+            note_forgotten(p, turn, intent->node, intent->ltime, true);
+        }
         return keep_pending(p, turn, is_leave, intent);
     }
     struct member *member = members_at(&b->members, slot);
@@ -299,28 +315,37 @@ bool presence_on_intent(struct presence *p, struct membership *b, struct turn *t
         return false;
     }
     if (is_leave) {
-        apply_leave(b, turn, slot, intent->prune);
+        apply_leave(p, b, turn, slot, intent->prune);
     } else if (member->status == MEMBERS_STATUS_LEAVING) {
         member->status = MEMBERS_STATUS_ALIVE;
     }
     return true;
 }
 
+void presence_plan_reap(struct presence *p, const struct member *member, struct turn *turn)
+{
+    uint64_t age = members_state_age_ms(member, turn), keep = turn->options->reconnect_timeout_ms;
+    uint64_t at = turn->now + turn_ms(keep > age ? keep - age : 0) + REAP_TOGETHER_US;
+    if (member->status == MEMBERS_STATUS_FAILED && at < p->reap.at) {
+        timers_set(turn->timers, &p->reap, at);
+    }
+}
+
 void presence_on_reap(struct presence *p, struct membership *b, struct turn *turn)
 {
     timers_set(turn->timers, &p->reap, turn->now + turn_ms(turn->options->reap_interval_ms));
     forget_old_pending(p, turn);
-    if (b->members.names.count == b->members.listed) {
-        return; /* nobody is kept besides the list */
-    }
+    forgotten_expire(&p->forgotten, turn);
     for (uint32_t slot = 0; slot < b->members.used; slot++) {
         const struct member *member = members_at(&b->members, slot);
-        if (member->identity == NULL || slot == b->members.self || member->place != MEMBERS_NONE) {
+        if (member->identity == NULL || slot == b->members.self || (member->place != MEMBERS_NONE && member->status != MEMBERS_STATUS_FAILED)) {
             continue;
         }
         uint32_t keep = member->status == MEMBERS_STATUS_LEFT ? turn->options->tombstone_timeout_ms : turn->options->reconnect_timeout_ms;
         if (members_state_age_ms(member, turn) > keep) {
-            erase(b, turn, slot);
+            erase(p, b, turn, slot);
+        } else {
+            presence_plan_reap(p, member, turn);
         }
     }
 }

@@ -7,6 +7,7 @@
 #ifndef HEARSAY_SERF_PRESENCE_H
 #define HEARSAY_SERF_PRESENCE_H
 
+#include "serf/forgotten.h"
 #include "serf/lamport.h"
 #include "membership/claims.h"
 #include "wire/serf_message.h"
@@ -21,6 +22,9 @@ struct presence {
     uint32_t pending_count;
     uint64_t announced; /* time of our last join intent */
     struct timer reap;
+    struct forgotten forgotten;
+    bool is_late;    /* an exchange told of an earlier failure, whose time we cannot take over before the purge */
+    bool wants_list; /* that purge has happened */
     struct hearsay_address rival; /* where somebody else has our name, or had it */
     uint64_t disputed_until;      /* until then we ask often whether the name is free by now; 0 = never disputed */
 };
@@ -38,6 +42,8 @@ bool presence_on_intent(struct presence *p, struct membership *b, struct turn *t
 void presence_tell_intent(struct presence *p, struct turn *turn, bool is_leave, struct hearsay_bytes name, bool prune, uint8_t notice);
 /* Tells a member that we show as leaving just that, with our time of it. */
 void presence_tell_leaving(const struct membership *b, struct turn *turn, uint32_t slot);
+/* Brings the timer forward if this failed member is to be forgotten before it fires. */
+void presence_plan_reap(struct presence *p, const struct member *member, struct turn *turn);
 /* Forgets whoever is gone for too long, and arms the timer again. */
 void presence_on_reap(struct presence *p, struct membership *b, struct turn *turn);
 

@@ -4,6 +4,7 @@
  */
 #include "serf/user_state.h"
 
+#include "serf/failures.h"
 #include "wire/msgpack.h"
 
 #define STATE_FIXED_BYTES 160
@@ -32,7 +33,7 @@ struct extent {
 
 static struct extent measure(const struct serf *s, const struct membership *b)
 {
-    struct extent e = {.bytes = STATE_FIXED_BYTES};
+    struct extent e = {.bytes = STATE_FIXED_BYTES + failures_bytes(&s->presence, &b->members)};
     for (uint32_t i = 0; s->events.slots != NULL && i < s->events.slot_count; i++) {
         e.bytes += s->events.slots[i].events.size + s->events.slots[i].count * 32u + 32;
     }
@@ -67,7 +68,7 @@ static struct msgpack_map write_slots(struct writer *w, const struct events *e)
     return state;
 }
 
-bool user_state_write(const struct serf *s, const struct membership *b, struct buffer *out)
+bool user_state_write(const struct serf *s, const struct membership *b, const struct turn *turn, struct buffer *out)
 {
     const struct members *m = &b->members;
     struct extent e = measure(s, b);
@@ -91,6 +92,9 @@ bool user_state_write(const struct serf *s, const struct membership *b, struct b
             msgpack_put_raw(&w, pool_name(member->identity));
             msgpack_put_uint(&w, member->status_ltime);
         }
+    }
+    if (turn->options->announce_abilities) {
+        failures_write(&s->presence, b, turn, state);
     }
     if (w.is_full) {
         return false;
@@ -213,6 +217,8 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     witness(&s->presence.clock, state.ltime);
     witness(&s->events.clock, state.event_ltime);
     witness(&s->queries.clock, state.query_ltime);
+    s->has_merged = true;
+    failures_merge(&s->presence, b, turn, &state);
     merge_intents(s, b, turn, state);
     if (ignore_old && state.event_ltime > s->events.least) {
         s->events.least = state.event_ltime;

@@ -17,10 +17,11 @@ struct serf {
     struct keyring *keyring;
     uint64_t *seen_messages; /* plain personality: hashes of the last raw messages */
     uint32_t seen_next;
+    bool has_merged; /* the state of another node, in this life */
 };
 
 /* Appends our state. False when memory is out. */
-bool user_state_write(const struct serf *s, const struct membership *b, struct buffer *out);
+bool user_state_write(const struct serf *s, const struct membership *b, const struct turn *turn, struct buffer *out);
 /* Merges theirs, who came from there. ignore_old: events from before now are none of our business. False when malformed (nothing was merged). */
 bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, struct hearsay_bytes state,
                       const struct hearsay_address *from, bool ignore_old);

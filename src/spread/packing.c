@@ -17,6 +17,15 @@ static size_t space_beside(const struct turn *turn, size_t used)
 void packing_send_parts(struct turn *turn, const struct hearsay_address *to, const struct hearsay_bytes *parts, unsigned count,
                         bool with_crc)
 {
+    packing_send_datagram(turn, to, parts, count, with_crc);
+    if (turn->copy_packet != NULL) {
+        turn->copy_packet(turn->copier, turn, to, parts, count);
+    }
+}
+
+void packing_send_datagram(struct turn *turn, const struct hearsay_address *to, const struct hearsay_bytes *parts, unsigned count,
+                           bool with_crc)
+{
     struct hearsay_address place = address_normal(to);
     struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_PACKET, &place, 0);
     if (out == NULL) {

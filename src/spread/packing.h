@@ -19,4 +19,8 @@ void packing_send_parts(struct turn *turn, const struct hearsay_address *to, con
 bool packing_send_rumors(struct turn *turn, const struct hearsay_address *to, struct hearsay_bytes head, bool with_crc);
 bool packing_send_eager(struct turn *turn, const struct hearsay_address *to, struct hearsay_bytes head, bool with_crc);
 
+/* As packing_send_parts, but never through a tunnel. */
+void packing_send_datagram(struct turn *turn, const struct hearsay_address *to, const struct hearsay_bytes *parts, unsigned count,
+                           bool with_crc);
+
 #endif

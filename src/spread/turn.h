@@ -34,6 +34,9 @@ struct turn {
     /* What rides with a ping to a member that holds the store: answers its size, 0 = nothing now. NULL = we hold none. */
     size_t (*write_rider)(void *context, const struct turn *turn, uint8_t *bytes, size_t capacity);
     void *rider;
+    /* Sees each packet that leaves, and may send it over TCP too. May be NULL. */
+    void (*copy_packet)(void *context, struct turn *turn, const struct hearsay_address *to, const struct hearsay_bytes *parts, unsigned count);
+    void *copier;
     uint32_t population;       /* members in the list, ourselves included: the n of all formulas */
     bool is_answering;         /* a message of the store is being handled */
     uint32_t answers;          /* datagrams of the store that this input has caused */

@@ -81,7 +81,7 @@ static void send_state(struct streams *s, struct turn *turn, uint32_t stream, bo
     struct buffer user = {.memory = turn->memory};
     bool ok = true;
     if (turn->options->personality == HEARSAY_SERF && !is_look) {
-        ok = user_state_write(s->serf, s->membership, &user);
+        ok = user_state_write(s->serf, s->membership, turn, &user);
     }
     if (!ok || !report_append(&user, report)) {
         turn->counters->drop_no_memory++;
@@ -119,7 +119,7 @@ static void hand_out_list(struct streams *s, struct turn *turn, uint32_t stream)
         struct buffer user = {.memory = turn->memory}, body = {.memory = turn->memory};
         buffer_deinit(&s->handout);
         s->handout = (struct buffer){.memory = turn->memory};
-        bool is_made = (turn->options->personality != HEARSAY_SERF || user_state_write(s->serf, s->membership, &user)) &&
+        bool is_made = (turn->options->personality != HEARSAY_SERF || user_state_write(s->serf, s->membership, turn, &user)) &&
                        push_pull_write(s->membership, true, false, false, buffer_bytes(&user), &body) &&
                        stream_pack(turn->envelope, buffer_bytes(&body), &s->handout);
         s->handout_until = is_made ? turn->now + HANDOUT_US : 0;
@@ -231,7 +231,7 @@ static void answer_ping(struct streams *s, struct turn *turn, uint32_t stream, s
         turn->counters->drop_not_for_us++;
         return;
     }
-    answers_send_ack(turn, stream, m.ping.sequence, 0);
+    answers_send_ack(turn, stream, m.ping.sequence, probe_on_tcp_ping(s->membership, turn, &m.ping));
 }
 
 void answers_to(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes body, const struct hearsay_address *from)

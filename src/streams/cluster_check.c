@@ -13,11 +13,11 @@ bool cluster_check_is_family(const struct streams *s, const struct push_pull *th
     return push_pull_names(theirs, name) && push_pull_is_kin(s->membership, theirs, name);
 }
 
-static void refuse(struct turn *turn, uint32_t stream)
+static void refuse(struct turn *turn, uint32_t stream, const char *text)
 {
     uint8_t bytes[64];
     struct writer w = writer_of(bytes, sizeof bytes);
-    struct message m = {.type = MESSAGE_ERROR, .error = bytes_of_string("this is another cluster")};
+    struct message m = {.type = MESSAGE_ERROR, .error = bytes_of_string(text)};
     struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
     message_encode(&w, &m);
     if (out != NULL && stream_seal(turn->envelope, false, writer_bytes(&w), out)) {
@@ -31,6 +31,10 @@ bool cluster_check_is_welcome(struct streams *s, struct turn *turn, uint32_t str
 {
     const struct members *m = &s->membership->members;
     struct push_pull theirs;
+    if (push_pull_is_own(s->membership, request)) {
+        refuse(turn, stream, CLUSTER_CHECK_OWN);
+        return false;
+    }
     if (!turn->options->healing || request.data[0] != MESSAGE_PUSH_PULL || !push_pull_read(request, &theirs) || theirs.header.is_join ||
         theirs.header.nodes == 0) { /* who only looks sends no list */
         return true;
@@ -40,7 +44,7 @@ bool cluster_check_is_welcome(struct streams *s, struct turn *turn, uint32_t str
         return true;
     }
     turn->counters->drop_foreign++;
-    refuse(turn, stream);
+    refuse(turn, stream, "this is another cluster");
     return false;
 }
 

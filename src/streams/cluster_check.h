@@ -23,4 +23,7 @@ bool cluster_check_is_heir(const struct streams *s, const struct push_pull *thei
  * reported. A member of ours that inherited the address is no other cluster: then only the death is reported. */
 void cluster_check_note_foreign(struct streams *s, struct turn *turn, const struct identity *member);
 
+/* The refusal of a node's own request to join. */
+#define CLUSTER_CHECK_OWN "this address leads back to this node itself"
+
 #endif

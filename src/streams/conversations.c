@@ -108,7 +108,7 @@ void conversation_begin(struct streams *s, struct turn *turn, struct conversatio
     if (c->purpose != PURPOSE_PING) {
         bool is_check = c->purpose == PURPOSE_WATCH && !c->holds;
         uint32_t patience_ms = is_check ? turn->options->probe_timeout_ms : turn->options->stream_timeout_ms;
-        timers_set(turn->timers, &c->timer, turn->now + turn_ms(patience_ms));
+        timers_set(turn->timers, &c->timer, turn->now + turn_ms(patience_ms) + round_trips_far_us(s->membership, turn, MEMBERS_NONE));
     }
     outbox_open_stream(turn->outbox, &place, c->timer.number);
 }

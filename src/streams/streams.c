@@ -229,7 +229,7 @@ void streams_on_connected(struct streams *s, struct turn *turn, uint32_t id)
     }
     c->stage = STAGE_TALKING;
     if (c->purpose == PURPOSE_PING || c->purpose == PURPOSE_RIVAL) {
-        answers_send_ping(s, turn, id, c->target, c->sequence, 0);
+        answers_send_ping(s, turn, id, c->target, c->sequence, abilities_own(turn->options));
         return;
     }
     if (c->purpose == PURPOSE_WATCH) {
@@ -321,6 +321,9 @@ static void heard_push_pull(struct streams *s, struct turn *turn, struct convers
         return;
     }
     bool ignore_old = c->purpose == PURPOSE_JOIN && !turn->options->replay_on_join && !join_wants_replay(s, c->ticket);
+    if (ignore_old && s->serf->has_merged && push_pull_is_reunion(s->membership, theirs)) {
+        ignore_old = false; /* Differs: Serf drops the events that the other side of a partition has sent meanwhile */
+    }
     bool is_healing = c->purpose == PURPOSE_MEET;
     struct claim_source source = {.reason = is_healing ? HEARSAY_BECAUSE_ADDRESS_BOOK : HEARSAY_BECAUSE_PUSH_PULL, .from = &c->address,
                                   .peer = c->target == NULL ? NULL : c->target->name, .is_quiet = !is_healing};
@@ -350,6 +353,10 @@ static void heard_error(struct streams *s, struct turn *turn, struct conversatio
         bytes_copy(text, m.error.data, size);
     }
     text[size] = 0;
+    bool is_own = c->purpose == PURPOSE_JOIN && bytes_equal(bytes_of(text, size), bytes_of_string(CLUSTER_CHECK_OWN));
+    if (is_own && join_retry(s, turn, c, HEARSAY_CLOSE_END, true)) {
+        return; /* a load balancer may choose another node next time */
+    }
     if (c->purpose == PURPOSE_EXCHANGE) {
         streams_heal(s, turn, c->target); /* who refuses us by name may be of another cluster */
     }
@@ -365,6 +372,9 @@ static void heard_answer(struct streams *s, struct turn *turn, struct conversati
     } else if (c->purpose == PURPOSE_PING) {
         bool is_ours = message_decode(body, &m) && m.type == MESSAGE_ACK && m.ack.sequence == c->sequence;
         probe_on_stream(s->probe, c->sequence, is_ours ? HEARSAY_PATH_ANSWERED : HEARSAY_PATH_SILENT);
+        if (is_ours) {
+            probe_on_tcp_ack(s->membership, turn, c->target, &m.ack);
+        }
         conversation_drop(s, turn, c, true);
     } else if (c->purpose == PURPOSE_RIVAL) {
         s->serf->queries.rival.is_there = message_decode(body, &m) && m.type == MESSAGE_ACK;

@@ -34,6 +34,7 @@ void watch_streams_on_answer(struct streams *s, struct turn *turn, struct conver
         keep(s, turn, c);
         watch_on_held(s->watch, c->timer.number);
     } else {
+        watch_on_declined(s->watch, turn, c->timer.number);
         conversation_drop(s, turn, c, true);
     }
 }

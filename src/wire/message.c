@@ -276,6 +276,8 @@ bool message_decode_push_pull_header(struct reader *r, struct message_push_pull_
             header->wants_news = msgpack_get_bool(r);
         } else if (msgpack_is(key, "Nodes")) {
             (void)get_length(r, &header->nodes, NODES_MOST);
+        } else if (msgpack_is(key, "Origin")) {
+            header->origin = msgpack_get_uint(r, UINT64_MAX);
         } else if (msgpack_is(key, "UserStateLen")) {
             (void)get_length(r, &header->user_state_size, RAW_MOST);
         } else {
@@ -454,6 +456,9 @@ void message_encode_push_pull_header(struct writer *w, const struct message_push
         msgpack_add_bool(map, "News", true);
     }
     msgpack_add_uint(map, "Nodes", header->nodes);
+    if (header->origin != 0) {
+        msgpack_add_uint(map, "Origin", header->origin);
+    }
     msgpack_add_uint(map, "UserStateLen", header->user_state_size);
 }
 

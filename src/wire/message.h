@@ -26,6 +26,7 @@
     X(CRC, 12, "crc")                                                                                                                      \
     X(ERROR, 13, "error")                                                                                                                  \
     X(STORE, 72, "store")                                                                                                                 \
+    X(TUNNEL, 75, "tunnel")                                                                                                                \
     X(LABEL, 244, "label")
 
 enum message_type {
@@ -87,6 +88,7 @@ struct message_push_pull_header {
     bool wants_news;                     /* the answer may leave out what stands here; hearsay's own, omitted when false */
     uint32_t nodes;
     uint32_t user_state_size;
+    uint64_t origin;                     /* lets a node recognise its own request to join; hearsay's own, omitted when 0 */
 };
 
 struct message {

@@ -323,6 +323,9 @@ bool serf_state_decode(struct hearsay_bytes in, struct serf_state *out)
             check_statuses(&r, out);
         } else if (msgpack_is(key, "Events")) {
             check_events(&r, out);
+        } else if (msgpack_is(key, "Failed") || msgpack_is(key, "Pruned")) {
+            *(msgpack_is(key, "Failed") ? &out->failed : &out->pruned) = r;
+            msgpack_skip(&r);
         } else {
             msgpack_skip(&r);
         }

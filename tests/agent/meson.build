@@ -43,6 +43,8 @@ test('agent strangers', files('strangers.sh'), args : [program, hold], depends :
 test('agent top', files('top.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
 test('agent cut links', files('cut_links.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
 test('agent migrate_check', files('migrate_check.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
+test('agent networks', files('networks.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
+
 # These need the whole program, with the module beside it.
 if mhd_dep.found()
   test('agent service health', files('service_health.py'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')

@@ -30,7 +30,7 @@ static const struct identity *next_round(struct parts *p, struct probe *probe)
     p->turn.now = p->turn.host_now = probe->round.at;
     timers_cancel(&p->timers, &probe->round);
     probe_on_round(probe, &p->membership, &p->turn);
-    return probe->target;
+    return probe->flights[0].target;
 }
 
 /* SWIM, section 4.3: "successive selections of the same target are at most (2 n_i - 1) apart", so the time of detection is bounded. */
@@ -51,7 +51,7 @@ static void successive_probes_of_a_member_are_at_most_2n_minus_1_rounds_apart(vo
         widest = gap > widest ? gap : widest;
         last[i] = round;
         seen[i]++;
-        assert_true(probe_on_ack(&probe, &p->membership, &p->turn, probe.sequence, NULL));
+        assert_true(probe_on_ack(&probe, &p->membership, &p->turn, probe.flights[0].sequence, NULL));
     }
     assert_true(widest > OTHERS); /* the order does change between the passes */
     for (unsigned i = 0; i < OTHERS; i++) {
@@ -88,10 +88,10 @@ static void a_probe_is_given_the_local_health_multiplier_plus_one_intervals(void
         probe_init(&probe, &p->turn);
         p->membership.health.score = score;
         assert_non_null(next_round(p, &probe));
-        assert_int_equal(probe.end.at - p->turn.now, 1000000u * (score + 1u));
+        assert_int_equal(probe.flights[0].end.at - p->turn.now, 1000000u * (score + 1u));
         timers_cancel(&p->timers, &probe.round);
-        timers_cancel(&p->timers, &probe.timeout);
-        timers_cancel(&p->timers, &probe.end);
+        timers_cancel(&p->timers, &probe.flights[0].timeout);
+        timers_cancel(&p->timers, &probe.flights[0].end);
         probe_deinit(&probe, &p->membership);
     }
 }

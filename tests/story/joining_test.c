@@ -64,7 +64,8 @@ STORY(equal_lists_are_not_exchanged)
         streams += counters_of(c, n(i))->streams_out;
         equal += counters_of(c, n(i))->lists_equal;
     }
-    expect(c, streams == 0 && equal >= 180, "%" PRIu64 " streams, and %" PRIu64 " lists were equal", streams, equal);
+    /* Each node checks TCP to one neighbour every 40 s. */
+    expect(c, streams <= 40 && equal >= 180, "%" PRIu64 " streams, and %" PRIu64 " lists were equal", streams, equal);
 }
 
 static void n1_talks_with_few(struct story *c, struct hearsay_options *options, unsigned number)

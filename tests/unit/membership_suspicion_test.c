@@ -117,8 +117,8 @@ static void the_dead_are_purged_at_the_end_of_the_list_after_30_s(void **state)
         if (probe.round.at <= p->turn.now) {
             timers_cancel(&p->timers, &probe.round);
             probe_on_round(&probe, &p->membership, &p->turn);
-            if (probe.target != NULL) {
-                (void)probe_on_ack(&probe, &p->membership, &p->turn, probe.sequence, NULL);
+            if (probe.flights[0].target != NULL) {
+                (void)probe_on_ack(&probe, &p->membership, &p->turn, probe.flights[0].sequence, NULL);
             }
         }
         if (round < 29) {
@@ -138,10 +138,10 @@ static void a_probe_that_fails_on_every_path_costs_one_point_of_health(void **st
     parts_advance(p, 1000000);
     timers_cancel(&p->timers, &probe.round);
     probe_on_round(&probe, &p->membership, &p->turn);
-    assert_non_null(probe.target);
-    (void)probe_on_timeout(&probe, &p->membership, &p->turn);
+    assert_non_null(probe.flights[0].target);
+    probe_on_timeout(probe.flights, &p->membership, &p->turn);
     parts_advance(p, 1000000);
-    probe_on_end(&probe, &p->membership, &p->turn);
+    probe_on_end(probe.flights, &p->membership, &p->turn);
     assert_int_equal(p->membership.health.score, 1);
     assert_int_equal(parts_member(p, "m1")->state, MESSAGE_STATE_SUSPECT);
     probe_deinit(&probe, &p->membership);

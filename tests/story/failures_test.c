@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Failures outlive restarts: nodes learn from each other who has failed and since when, and forget together.
+ */
+#include "lib/story.h"
+
+static void renew(struct story *c, nodes who, nodes through)
+{
+    crash(c, who);
+    restart(c, who);
+    join(c, who, through);
+    advance(c, seconds(20));
+}
+
+static span failed_for(struct story *c, nodes who, const char *name)
+{
+    struct hearsay_member member;
+    expect(c, hearsay_find_member(host_of(c, who)->node, name, &member) && member.status == DEAD, "%s is listed as failed", name);
+    return host_now(host_of(c, who)) - member.status_since_us;
+}
+
+static void forgets_after_five_minutes(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c;
+    (void)number;
+    options->reconnect_timeout_ms = 300000;
+}
+
+STORY(a_rolling_restart_keeps_a_failure_and_its_time)
+{
+    start_with(c, 4, forgets_after_five_minutes);
+    set_tag(c, n4, "role", "db");
+    advance(c, seconds(1));
+    crash(c, n4);
+    expect_sees_within(c, seconds(10), except(n4), n4, DEAD);
+    span failed_at = time_of(c);
+    renew(c, n1, n2);
+    renew(c, n2, n3);
+    renew(c, n3, n1);
+    span off = failed_for(c, n3, "n4") + seconds(1) - (time_of(c) - failed_at);
+    expect(c, off < seconds(2), "n3 knows since when");
+    expect_tag_within(c, 0, n3, n4, "role", "db");
+    expect_never_told(c, n3, HEARSAY_MEMBER_FAILED, n4);
+    expect_never_sees_for(c, failed_at + seconds(299) - time_of(c), except(n4), n4, NONE);
+    expect_sees_within(c, seconds(2), except(n4), n4, NONE);
+    expect_never_sees_for(c, seconds(100), except(n4), n4, DEAD);
+}
+
+STORY(a_node_that_was_away_takes_over_the_time_of_a_failure)
+{
+    start_with(c, 5, forgets_after_five_minutes);
+    freeze(c, n1);
+    crash(c, n5);
+    advance(c, seconds(20));
+    thaw(c, n1);
+    advance(c, seconds(200));
+    expect_sees_within(c, seconds(100), n2, n5, NONE);
+    expect_sees_within(c, seconds(2), n1 | n3 | n4, n5, NONE);
+}
+
+STORY(nodes_that_never_met_a_failed_member_find_it_again)
+{
+    start(c, 3);
+    crash(c, n3);
+    advance(c, seconds(60));
+    renew(c, n1, n2);
+    renew(c, n2, n1);
+    restart(c, n3);
+    expect_converged_within(c, seconds(30));
+}
+
+STORY(a_node_that_missed_a_prune_does_not_bring_the_member_back)
+{
+    start(c, 4);
+    crash(c, n4);
+    advance(c, seconds(60));
+    cut(c, n3, everyone);
+    forget_for_good(c, n1, n4);
+    advance(c, seconds(60));
+    renew(c, n1, n2);
+    renew(c, n2, n1);
+    mend(c);
+    expect_never_sees_for(c, seconds(90), n1 | n2, n4, DEAD);
+    expect_sees(c, except(n4), n4, NONE);
+}
+
+STORY(a_pruned_member_can_join_and_fail_again)
+{
+    start(c, 4);
+    crash(c, n4);
+    advance(c, seconds(60));
+    forget_for_good(c, n1, n4);
+    advance(c, seconds(10));
+    restart(c, n4);
+    join(c, n4, n1);
+    advance(c, seconds(10));
+    expect_converged_within(c, 0);
+    crash(c, n4);
+    advance(c, seconds(60));
+    renew(c, n2, n1);
+    expect_sees(c, except(n4), n4, DEAD);
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
