@@ -74,6 +74,8 @@ struct agent {
     uint32_t member_count;
     enum hearsay_event_type member_type;
     struct session *sessions;
+    struct spool *spools;     /* files that clients are sending */
+    uint64_t items_bytes_max; /* 0 = this agent keeps no items */
     struct agent_store store;
     struct disk_queue *disk;            /* whatever is written there besides the store */
     struct kv_wish *wishes, *last_wish; /* of kv.c */
@@ -110,7 +112,7 @@ void agent_deinit(struct agent *agent);
 /* What users see in logs, streams and handlers. */
 #define EVENTS_NEWS                                                                                                                        \
     (~(EVENTS_STORE | EVENTS_ANSWER | EVENT(HEARSAY_LARGE_EVENT) | EVENT(HEARSAY_LEAVE_DONE) | EVENT(HEARSAY_KEYRING_CHANGED) |            \
-       EVENT(HEARSAY_CONFLICT_RESOLVED)))
+       EVENT(HEARSAY_CONFLICT_RESOLVED) | EVENT(HEARSAY_ITEM) | EVENT(HEARSAY_ITEM_CHECK) | EVENT(HEARSAY_ITEM_FAILED)))
 
 typedef void (*agent_listener)(void *part, const struct hearsay_event *event);
 typedef void (*agent_task)(void *part);

@@ -12,6 +12,7 @@
 #include "agent/dispatch.h"
 #include "agent/dns/dns.h"
 #include "agent/handlers/orphans.h"
+#include "agent/items/arrivals.h"
 #include "agent/joining.h"
 #include "agent/log/log.h"
 #include "agent/log/notify.h"
@@ -220,6 +221,13 @@ static void on_event(struct hearsay_uv *uv, const struct hearsay_event *event, v
     agent_hear(&p->agent, event);
 }
 
+static bool judges_item(struct hearsay_uv *uv, const char *name, void *user)
+{
+    const struct process *p = user;
+    (void)uv;
+    return handlers_have_judge(&p->dispatch.handlers, name);
+}
+
 static void init_agent(struct process *p, const struct hearsay_options *node)
 {
     struct agent *agent = &p->agent;
@@ -228,6 +236,7 @@ static void init_agent(struct process *p, const struct hearsay_options *node)
     agent->is_open = p->config.is_rpc_open != 0;
     agent->event_bytes_max = node->event_bytes_max;
     agent->query_bytes_max = node->query_bytes_max;
+    agent->items_bytes_max = p->config.items_dir == NULL ? 0 : (uint64_t)node->items_max_mib << 20;
     agent->response_bytes_max = node->response_bytes_max;
     agent->catalog = must(hearsay_services_create(agent->node, NULL));
     p->registry.leftovers.patience_ms = node->reconnect_timeout_ms;
@@ -242,6 +251,7 @@ static void init_agent(struct process *p, const struct hearsay_options *node)
     requests_open(agent);
     health_open(agent);
     support_offer(agent);
+    arrivals_open(agent, &p->dispatch.handlers);
 }
 
 /* The node and RPC. Options hold keys, so they are wiped here and nowhere kept. */
@@ -255,6 +265,7 @@ static bool open_node(struct process *p, char *error, size_t size)
         persist_set_clocks(&p->autosave.persist, &options.node);
         options.on_event = on_event;
         options.on_persist = on_persist;
+        options.judges_item = judges_item;
         options.user = p;
         p->leave_limit_ms = 2 * (uint64_t)options.node.broadcast_timeout_ms + options.node.leave_propagate_ms + 2000;
         p->agent.uv = hearsay_uv_start(&p->loop, &options, error, size);

@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 #define RPC_PORT 7373
-#define ARGUMENTS 16
+#define ARGUMENTS 24
 
 const char *agents_kind_text(enum agents_kind kind)
 {
@@ -71,6 +71,12 @@ static void become_agent(const struct agents *a, const struct agent *agent)
     if (config != NULL) {
         arguments[n++] = "-config-file";
         arguments[n++] = config;
+    }
+    char items[512];
+    if (a->items != NULL) {
+        snprintf(items, sizeof items, "%s/%s", a->items, agent->name);
+        arguments[n++] = "-items-dir";
+        arguments[n++] = items;
     }
     if (a->has_store) {
         arguments[n++] = "-store";

@@ -26,6 +26,7 @@ struct agents {
     const char *key;    /* base64, or NULL */
     const char *config; /* a file, or NULL */
     const char *first_config; /* a file of the first agent's own, or NULL */
+    const char *items;  /* a folder in which each agent keeps items under its name, or NULL */
     bool does_not_wait; /* the first is not waited for */
     bool has_store;     /* takes part in the shared store: hearsay only */
     bool is_idle_class; /* scheduled as SCHED_IDLE: any other work goes first */

@@ -11,6 +11,10 @@ endforeach
 executable('bench-scale', 'scale_bench.c', 'scale_alone.c', 'scale_tools.c', 'decoys.c', 'agents.c', 'rpc.c', 'report.c', c_args : bench_arguments,
   include_directories : bench_here, dependencies : [core_inside, rpc_dep, math], override_options : ['c_std=gnu17'])
 
+# Files to many agents, beside writing the copies.
+executable('bench-items', 'items_bench.c', 'agents.c', 'rpc.c', 'report.c', c_args : bench_arguments, include_directories : bench_here,
+  dependencies : [hearsay_dep, core_inside, rpc_dep, math], override_options : ['c_std=gnu17'])
+
 # Beside agents, the catalog alone.
 executable('bench-services', 'services_bench.c', 'agents.c', 'seen.c', 'rpc.c', 'report.c', c_args : bench_arguments, include_directories : bench_here,
   dependencies : [core_inside, rpc_dep, math], override_options : ['c_std=gnu17'])

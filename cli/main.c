@@ -33,6 +33,7 @@ const struct command *const command_all[] = {
     &command_reachability,
     &command_repair,
     &command_rtt,
+    &command_send,
     &command_spread,
     &command_tags,
     &command_top,

@@ -4,7 +4,9 @@
  * agent asks the others and counts (agent/rpc/spreads.h); this prints what it says, as a table or as the JSON that /v1/spread has.
  */
 #include "cli/client.h"
+#include "cli/columns.h"
 #include "cli/command.h"
+#include "cli/holders.h"
 #include "cli/plain.h"
 #include "rpc/fields.h"
 #include "wire/msgpack.h"
@@ -92,25 +94,21 @@ static double ms(int64_t us)
 
 static void print_nodes(const struct spread *s)
 {
-    int width = 4;
-    for (size_t i = 0; i < s->count; i++) {
-        int length = (int)strlen(s->nodes[i].name);
-        width = length > width ? length : width;
-    }
-    printf("%-*s  %12s  %4s  FROM\n", width, "NODE", "AFTER", "HOPS");
+    struct columns table = {.what = "nodes", .right = 1u << 1 | 1u << 2};
+    COLUMNS_ADD(&table, "NODE", "AFTER", "HOPS", "FROM");
     for (size_t i = 0; i < s->count; i++) {
         const struct heard *h = &s->nodes[i];
-        char hops[24] = "?";
+        char hops[24] = "?", after[32], from[1024];
         bool is_ours = strcmp(h->how, "ours") == 0;
         if (h->hops >= 0) {
             snprintf(hops, sizeof hops, "%lld", (long long)h->hops);
         }
-        printf("%-*s  %9.1f ms  %4s  %s%s\n", width, h->name, ms(h->after_us), hops,
-               is_ours              ? "sent here"
-               : h->from[0] == '\0' ? "a former member"
-                                    : h->from,
-               strcmp(h->how, "exchange") == 0 ? " (push/pull exchange)" : "");
+        snprintf(after, sizeof after, "%9.1f ms", ms(h->after_us));
+        snprintf(from, sizeof from, "%s%s", is_ours ? "sent here" : h->from[0] == '\0' ? "a former member" : h->from,
+                 strcmp(h->how, "exchange") == 0 ? " (push/pull exchange)" : "");
+        COLUMNS_ADD(&table, h->name, after, hops, from);
     }
+    columns_print(&table);
 }
 
 /* How many had heard by when: a row for each node, or for each twelfth of them. */
@@ -197,7 +195,7 @@ static int ask(struct client *client, const char *name, uint64_t ltime)
     char error[1024];
     uint64_t seq;
     struct writer w = writer_of(room, sizeof room);
-    fields_write(&w, FIELDS(field_str("Name", name), field_uint("LTime", ltime)));
+    fields_write(&w, FIELDS(field_str("Name", name), field_uint("LTime", ltime), field_bool("Items", ltime == 0)));
     if (w.is_full) {
         return command_fail("this is longer than any event's name");
     }
@@ -219,7 +217,11 @@ static int show(struct client *client, bool is_json)
     if (!client_next(client, &object, false)) {
         return EXIT_FAILED;
     }
-    if (!read_spread(&s, object)) {
+    json_t *item = holders_read(object, NULL);
+    if (item != NULL) {
+        holders_print(item, is_json, true);
+        json_decref(item);
+    } else if (!read_spread(&s, object)) {
         result = command_fail("the agent sent an invalid answer");
     } else if (is_json) {
         print_json(&s);
@@ -264,11 +266,12 @@ static const struct flag flags[] = {
 
 const struct command command_spread = {
     .name = "spread",
-    .summary = "show how a user event spread: when and from whom each node received it",
-    .usage = "spread [flags] [EVENT]",
+    .summary = "show how a user event spread, or which nodes have an item",
+    .usage = "spread [flags] [EVENT|ITEM]",
     .text =
         "  Asks every hearsay node when and from whom it first received EVENT (default: the newest that this agent remembers). Prints the\n"
-        "  path, the share of nodes over time, and how long it took to reach half and all of them.\n\n"
+        "  path, the share of nodes over time, and how long it took to reach half and all of them.\n"
+        "  For the name or id of an item from `hearsay send`, it prints how much of it each node has.\n\n"
         "    hearsay spread deploy\n",
     .flags = flags,
     .least = 0,

@@ -102,6 +102,10 @@ Starts a node and runs until it is interrupted.
 *--data-dir* _FOLDER_
 	Keeps the snapshot, the address book of members, and with *--store* the shared store, in *store.db*. Its log, *store.db-wal*, grows to 128 MiB
 	during heavy writes.
+*--items-dir* _FOLDER_
+	Keeps the files of *hearsay send* here. Without it the agent takes none.
+*--items-max-mib* _MIB_, *--items-max-age* _SPAN_
+	The size of all items (default 4096), and how long they are kept after they were sent (default 168h; 0: for ever). The oldest make room.
 *--store*
 	Hold a replica of the shared store. Default: off. See *hearsay kv*.
 *--store-profile* _default_|_cassandra_
@@ -268,11 +272,20 @@ by name, address, status or tag (*Esc* clears), *n*, *s*, *r*, *t*, *e* and *h* 
 
 	hearsay top --sort rtt
 
-## hearsay spread [--ltime NUMBER] [--format text|json] [EVENT]
+## hearsay send [--name NAME] [--no-wait] [--timeout SPAN] [--format text|json] FILE
+
+Sends _FILE_, of up to 1 GiB, to every agent that has *--items-dir*. *-* is standard input. The agents keep it as an item under _NAME_ (default: the file's
+name), where it replaces an earlier one. The command shows the progress until all have it. It exits with 1 if a node rejects the item or cannot store it, or
+after *--timeout* (default 1m) without progress. *--no-wait* prints the item's id as soon as the own agent has it.
+
+	hearsay send build/app.tar --name app.tar
+
+## hearsay spread [--ltime NUMBER] [--format text|json] [EVENT|ITEM]
 
 Shows how a user event spread. It asks every hearsay node when and from whom it first heard _EVENT_ (default: the newest), and prints the path, the share of
 nodes over time, and how long half and all of them took. *--ltime* selects one of several events with this name. Nodes report ages, so clocks are not
 compared. Serf agents do not answer. *event_buffer* limits how many events a node remembers. The command waits at most 4 s for answers.
+For the name or id of an _ITEM_, it prints how much of it each node has, and why a node did not take it.
 
 	hearsay spread deploy
 
@@ -369,6 +382,11 @@ hearsay sim merge part1.json part2.json
 *--rumor-bytes* _B_, *--rate* _R_ (rumours per second), *--seed* _S_, *--format* _text_|_json_.
 
 	hearsay sim advise --nodes 1000 --loss 0.05 --within 2s
+
+*hearsay sim items* sends one item to all nodes and compares the time with sending it to one; *--nodes* _N_, *--mib* _N_, *--mbit* _N_, *--latency* _TIME_,
+*--judge*, *--liars* _N_, *--crashes* _N_, *--seed* _S_, *--format* _text_|_json_.
+
+	hearsay sim items --nodes 50 --mib 8 --liars 5
 
 *hearsay sim paper* prints published figures, exact ones and ours side by side, with a verdict; *--trials* _N_, *--seed* _S_, *--only* _PART_,...
 (_rounds_, _demers_, _spread_, _swim_, _crash_, _lifeguard_, _rapid_, _sizes_, _store_). With *--whole* also rounds for 1,000 to 1,000,000 nodes, crashes among 1,000
@@ -497,7 +515,7 @@ from a request.
 # EVENT HANDLERS
 
 A handler is a shell command that the agent runs for events. _EVENT_ selects them: *member-join*, *member-leave*, *member-failed*,
-*member-update*, *member-reap*, *user*, *user:NAME*, *query*, *query:NAME* or *\**, several with commas. Without it the handler runs for every event. In configuration
+*member-update*, *member-reap*, *user*, *user:NAME*, *query*, *query:NAME*, *item*, *item:NAME* or *\**, several with commas. Without it the handler runs for every event. In configuration
 files *event_handlers* is an array of such strings. SIGHUP reads them again. Nothing on the network can set them.
 
 	hearsay agent --event-handler 'user:deploy=/opt/deploy.sh' --event-handler 'member-failed=logger -t cluster'
@@ -512,6 +530,9 @@ name from *SERF_USER_EVENT*. The agent passes the event on only if every such co
 event in any case.
 
 	hearsay agent --event-handler 'judge:release=tar -tf - >/dev/null'
+
+Judges also decide about the files of *hearsay send*. The agent deletes a rejected file, and no other handler sees it. For an accepted file, *item* handlers
+read its path from standard input. Both kinds get *HEARSAY_ITEM_PATH*, *HEARSAY_ITEM_NAME*, *HEARSAY_ITEM_ID*, *HEARSAY_ITEM_SIZE* and *HEARSAY_ITEM_FROM*.
 
 Each handler runs one event at a time, in order. At most 1024 events (4 MiB) wait. The agent keeps the last 8 KiB of the output.
 A handler ends with its shell; what it left in the background continues.

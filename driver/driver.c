@@ -8,6 +8,7 @@
 
 #include "address.h"
 #include "expression.h"
+#include "item_host.h"
 #include "sockets.h"
 
 #include <errno.h>
@@ -117,6 +118,9 @@ static void deliver_later(struct hearsay_uv *uv, void *data)
 /* Events that come out of a call of the user's wait until it has returned, and so do those behind them. */
 static void tell(struct hearsay_uv *uv, const struct hearsay_event *event)
 {
+    if (item_host_on_event(uv->items, event)) {
+        return;
+    }
     if (uv->older.hears_at_once || (!uv->door.is_called && uv->events_waiting == 0)) {
         if (event_copy_make(&uv->event_copy, event) != NULL) {
             deliver(uv, &uv->event_copy);
@@ -292,6 +296,7 @@ static bool create_node(struct hearsay_uv *uv, struct hearsay_options *node, cha
 static void release(struct hearsay_uv *uv)
 {
     hearsay_destroy(uv->door.node);
+    item_host_free(uv->items);
     tape_close(uv->door.tape);
     hearsay_cipher_nettle_free(&uv->cipher);
     event_copy_deinit(&uv->event_copy);
@@ -399,7 +404,8 @@ struct hearsay_uv *hearsay_inside_uv_start(uv_loop_t *loop, const struct hearsay
     uv->on_persist = options->on_persist;
     uv->user = options->user;
     uv->armed_for = NEVER;
-    if (!open_tape(uv, options->tape, error, size) || !create_node(uv, &node, error, size) ||
+    node.items = options->items_dir != NULL;
+    if (!open_tape(uv, options->tape, error, size) || !create_node(uv, &node, error, size) || !item_host_open(uv, options, error, size) ||
         !open_parts(uv, &node, &sockets, error, size)) {
         sockets_close(&sockets);
         if (uv->door.holds == 0) {
@@ -419,6 +425,7 @@ struct hearsay_uv *hearsay_inside_uv_start(uv_loop_t *loop, const struct hearsay
         snprintf(uv->roaming.interface, sizeof uv->roaming.interface, "%s", options->interface);
     }
     roaming_start(&uv->roaming);
+    item_host_start(uv->items);
     uv->joins.retry_ms = options->retry_join_ms;
     uv->armed_for = 0; /* the first outputs come from the loop, when the caller knows what we answered */
     uv_timer_start(&uv->timer, on_timer, 0, 0);
@@ -448,6 +455,7 @@ void hearsay_uv_stop(struct hearsay_uv *uv, void (*on_stopped)(void *user), void
     joins_stop(&uv->joins);
     roaming_stop(&uv->roaming);
     uv_sets_stop(&uv->sets);
+    item_host_stop(uv->items);
 }
 
 /* ---- small questions ---- */

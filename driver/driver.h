@@ -19,6 +19,7 @@ struct hearsay_uv {
     struct connections connections;
     struct joins joins;
     struct roaming roaming;
+    struct item_host *items; /* NULL without items_dir */
     struct event_copy event_copy;
     struct postbox postbox;
     struct uv_sets sets;

@@ -9,6 +9,7 @@
 
 #include <hearsay/hearsay.h>
 #include <hearsay/sets.h>
+#include <hearsay/items.h>
 
 /* 1, 16, 17 and 20 are records of the tape itself. */
 /* clang-format off */
@@ -43,6 +44,13 @@
     X(TUNE, 27, hearsay_store_tune(node, now, in->tune.mode, in->tune.fanout, in->tune.interval_ms), \
       FIELD(tune.mode), FIELD(tune.fanout), FIELD(tune.interval_ms)) \
     X(LARGE_EVENT, 28, hearsay_send_large_event(node, now, in->text, in->bytes.data, in->bytes.size), FIELD(text), FIELD(bytes)) \
+    X(ITEM_ADD, 53, hearsay_item_add(node, now, in->text, in->number, in->bytes.data, in->bytes.size, in->flag), \
+      FIELD(text), FIELD(number), FIELD(bytes), FIELD(flag)) \
+    X(ITEM_ACCEPT, 54, hearsay_item_accept(node, now, in->text), FIELD(text)) \
+    X(ITEM_DROP, 55, hearsay_item_drop(node, now, in->text, (enum hearsay_drop)in->number), FIELD(text), FIELD(number)) \
+    X(PIECE_DONE, 56, hearsay_piece_done(node, now, (uint32_t)in->number, in->flag, in->bytes.data, in->bytes.size), \
+      FIELD(number), FIELD(flag), FIELD(bytes)) \
+    X(ITEM_FALLBACK, 57, hearsay_item_fallback(node, now, in->text, in->bytes.data, in->bytes.size), FIELD(text), FIELD(bytes)) \
     X(KEYS, 29, hearsay_query_keys(node, now, in->keys.wish, in->keys.key, in->keys.relay_factor, answer), \
       FIELD(keys.wish), FIELD(keys.relay_factor), FIELD(keys.key)) \
     X(SET_OPEN, 41, hearsay_set_open(node, now, &in->set_options, answer), FIELD(set_options.name), FIELD(set_options.range.first), \

@@ -13,6 +13,7 @@ math_dep = cc.find_library('m', required : false)
 driver_sources = files('address.c', 'bindings.c', 'boundary.c', 'cipher_nettle.c', 'connections.c', 'dial.c', 'door.c', 'driver.c', 'calls.c', 'event_copy.c',
   'expression.c', 'expression_parse.c',
   'uv_sets.c',
+  'item_files.c', 'item_host.c', 'item_list.c', 'manifest.c', 'worker.c',
   'inputs.c', 'joins.c', 'lookup.c', 'machine.c', 'names.c', 'packets.c', 'postbox.c', 'released.c', 'replay.c', 'roaming.c', 'run.c', 'sockets.c', 'tape.c')
 
 driver_lib = static_library('hearsay-driver', driver_sources, include_directories : [public, source], c_args : driver_arguments,

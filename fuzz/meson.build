@@ -3,7 +3,7 @@
 fuzz_common = declare_dependency(sources : files('fuzz.c', '../tests/lib/cipher_nettle.c'),
   dependencies : [core_inside, dependency('nettle')])
 
-fuzz_seeds_maker = executable('fuzz_seeds', 'seeds.c', 'seeds_dns.c', 'seeds_own.c', 'seeds_sets.c', 'seeds_store_message.c', dependencies : [fuzz_common, dns_dep, hearsay_dep, jansson_dep],
+fuzz_seeds_maker = executable('fuzz_seeds', 'seeds.c', 'seeds_dns.c', 'seeds_items.c', 'seeds_own.c', 'seeds_sets.c', 'seeds_store_message.c', dependencies : [fuzz_common, dns_dep, hearsay_dep, jansson_dep],
   include_directories : include_directories('..'), override_options : ['c_std=gnu17'])
 fuzz_seeds = custom_target('fuzz_seeds_made', output : 'seeds', build_by_default : true,
   command : [fuzz_seeds_maker, meson.project_source_root() / 'tests/wire/vectors', '@OUTPUT@'],
@@ -25,6 +25,7 @@ fuzz_targets = {'address' : [fuzz_agent], 'capture' : [fuzz_capture], 'config' :
 
 fuzz_targets += {'sets' : [fuzz_node, repair_model]}
 
+fuzz_targets += {'items' : [fuzz_node, fuzz_agent]}
 fs = import('fs')
 foreach name, needs : fuzz_targets
   found = meson.current_source_dir() / 'found' / name

@@ -300,6 +300,7 @@ int main(int argc, char **argv)
     seeds_own();
     seeds_dns();
     seeds_sets();
+    seeds_items();
     seeds_store_message();
     printf("%u seeds in %s\n", number, output);
     return 0;

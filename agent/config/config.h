@@ -24,6 +24,8 @@ struct config_mdns {
 struct config {
     char *node_name, *role, *bind, *advertise, *interface, *encrypt_key, *keyring_file, *rpc_addr, *rpc_auth, *label, *tags_file;
     char *snapshot_path, *data_dir, *store_secret, *store_profile, *event_log, *record, *log_level, *profile, *personality;
+    char *items_dir;
+    int64_t items_max_age_ms;
     char *statsd_addr, *statsite_addr, *syslog_facility;
     char *discover;
     struct config_mdns mdns;

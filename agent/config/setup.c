@@ -302,6 +302,10 @@ bool setup_options(const struct config *config, const struct taglist *tags, stru
     node->dead_reclaim_ms = NAME_FREE_MS;
     options->advertise = config->advertise;
     options->tape = config->record;
+    options->items_dir = config->items_dir;
+    if (config->items_max_age_ms >= 0) {
+        node->items_max_age_s = (uint32_t)((config->items_max_age_ms + 999) / 1000);
+    }
     if (!can_be_bound(config->bind, error, size)) {
         return false;
     }

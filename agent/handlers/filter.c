@@ -4,14 +4,15 @@
  */
 #include "agent/handlers/filter.h"
 
-static const char *const kinds[] = {"member-join", "member-leave", "member-failed", "member-update", "member-reap", "user", "query", "*"};
+static const char *const kinds[] = {"member-join", "member-leave", "member-failed", "member-update", "member-reap", "user", "query", "item", "*"};
 
-/* A kind, or user and query with a name behind a colon. */
+/* A kind, or user, item and query with a name behind a colon. */
 static bool is_word(const char *word, size_t size)
 {
     const char *colon = memchr(word, ':', size);
     size_t length = colon == NULL ? size : (size_t)(colon - word);
-    bool takes_name = (length == 4 && memcmp(word, "user", 4) == 0) || (length == 5 && memcmp(word, "query", 5) == 0);
+    bool takes_name = (length == 4 && (memcmp(word, "user", 4) == 0 || memcmp(word, "item", 4) == 0)) ||
+                      (length == 5 && memcmp(word, "query", 5) == 0);
     if (colon != NULL) {
         return takes_name;
     }

@@ -22,6 +22,7 @@ struct errand {
     bool is_query;
     struct handlers *h; /* of a large event that is judged; else NULL */
     uint64_t item;
+    char *file_id; /* of an item that is judged; else NULL */
     uint32_t judges, approvals;
 };
 
@@ -52,13 +53,16 @@ struct handler {
 static void release(struct errand *e)
 {
     if (--e->owners == 0) {
-        if (e->h != NULL && e->h->judged != NULL) {
+        if (e->file_id != NULL && e->h->item_judged != NULL) {
+            e->h->item_judged(e->h->item_context, e->file_id, e->approvals == e->judges);
+        } else if (e->h != NULL && e->h->judged != NULL) {
             e->h->judged(e->h->context, e->item, e->approvals == e->judges);
         }
         lists_free_words(&e->variables);
         text_deinit(&e->input);
         free(e->event);
         free(e->name);
+        free(e->file_id);
         free(e);
     }
 }
@@ -161,6 +165,8 @@ static void on_end(void *user, const struct script_result *result)
                 (unsigned long long)h->limit_ms / 1000);
     } else if (result->signal != 0) {
         log_put(LOG_ERR, "agent: Error invoking script '%s': signal: %s", r->script, strsignal(result->signal));
+    } else if (result->exit_code != 0 && e->file_id != NULL) {
+        log_put(LOG_WARN, "agent: Script '%s' judged item '%s': exit status %d, so the item is rejected", r->script, e->name, result->exit_code);
     } else if (result->exit_code != 0 && r->is_judge) {
         log_put(LOG_INFO, "agent: Script '%s' judged large event '%s': exit status %d, so the event is not passed on",
                 r->script, e->name, result->exit_code);
@@ -199,13 +205,16 @@ static void start_one(struct handler *r)
 {
     char error[200];
     struct errand *e = take(r);
-    struct script_order order = {.command = r->script, .added = &e->variables, .limit_ms = r->h->limit_ms, .on_slow = on_slow,
+    struct text command = {0};
+    text_printf(&command, "%s%s", e->file_id == NULL ? "" : "exec <\"$HEARSAY_ITEM_PATH\"; ", r->script); /* a judge reads the bytes */
+    struct script_order order = {.command = command.data, .added = &e->variables, .limit_ms = r->h->limit_ms, .on_slow = on_slow,
                                  .on_end = on_end, .user = r, .input = {(const uint8_t *)e->input.data, e->input.size}};
     if (r->dropped > 0) {
         log_put(LOG_WARN, "agent: Script '%s' is too slow: %llu events were dropped", r->script, (unsigned long long)r->dropped);
         r->dropped = 0;
     }
     r->running = script_start(r->h->loop, &order, error, sizeof error);
+    text_deinit(&command);
     if (r->running == NULL) {
         log_put(LOG_ERR, "agent: Error invoking script '%s': %s", r->script, error);
         release(e);
@@ -320,6 +329,15 @@ static void put_payload(struct errand *e, struct hearsay_bytes payload)
     }
 }
 
+static void add_item(struct errand *e, const struct hearsay_event *event)
+{
+    add_variable(e, "HEARSAY_ITEM_PATH=%s", event->path);
+    add_variable(e, "HEARSAY_ITEM_NAME=%s", event->name);
+    add_variable(e, "HEARSAY_ITEM_ID=%s", event->item);
+    add_variable(e, "HEARSAY_ITEM_SIZE=%llu", (unsigned long long)event->bytes);
+    add_variable(e, "HEARSAY_ITEM_FROM=%s", event->from);
+}
+
 void handlers_event(struct handlers *h, const struct hearsay_event *event)
 {
     if (h->first == NULL) {
@@ -337,6 +355,13 @@ void handlers_event(struct handlers *h, const struct hearsay_event *event)
         h->member_type = event->type;
         put_member(&h->members, &event->member);
         break;
+    case HEARSAY_ITEM: {
+        struct errand *e = errand_of(h, "item", event->name);
+        add_item(e, event);
+        text_printf(&e->input, "%s\n", event->path);
+        hand_out(h, e);
+        break;
+    }
     case HEARSAY_USER_EVENT: {
         handlers_flush(h);
         struct errand *e = errand_of(h, "user", event->name);
@@ -366,11 +391,25 @@ void handlers_query(struct handlers *h, const char *name, uint64_t ltime, struct
     hand_out(h, e);
 }
 
+static bool is_judge_of(const struct handler *r, const char *name)
+{
+    return r->is_judge && (r->cause == NULL || strcmp(r->cause, name) == 0);
+}
+
+bool handlers_have_judge(const struct handlers *h, const char *name)
+{
+    const struct handler *r = h->first;
+    while (r != NULL && !is_judge_of(r, name)) {
+        r = r->next;
+    }
+    return r != NULL;
+}
+
 bool handlers_judge(struct handlers *h, const struct hearsay_event *event)
 {
     struct errand *e = NULL;
     for (struct handler *r = h->first; r != NULL; r = r->next) {
-        if (!r->is_judge || (r->cause != NULL && strcmp(r->cause, event->name) != 0)) {
+        if (!is_judge_of(r, event->name)) {
             continue;
         }
         if (e == NULL) {
@@ -379,6 +418,10 @@ bool handlers_judge(struct handlers *h, const struct hearsay_event *event)
             e->item = event->change;
             add_variable(e, "SERF_USER_EVENT=%s", event->name);
             text_put(&e->input, event->payload.data, event->payload.size); /* as it is: a checksum may be of every byte */
+            if (event->type == HEARSAY_ITEM_CHECK) {
+                e->file_id = must(strdup(event->item));
+                add_item(e, event);
+            }
         }
         e->judges++; /* whoever cannot be asked does not approve */
         enqueue(r, e);
@@ -417,7 +460,8 @@ static struct handler *parse(struct handlers *h, const char *line, char *error, 
         return r;
     }
     snprintf(error, size, "event handler '%s' must be SCRIPT or EVENT=SCRIPT, where EVENT is member-join, member-leave, member-failed,"
-             " member-update, member-reap, user, user:NAME, query, query:NAME or *, or several of them with commas; or judge or judge:NAME",
+             " member-update, member-reap, user, user:NAME, query, query:NAME, item, item:NAME or *, or several of them with commas;"
+             " or judge or judge:NAME",
              line);
     free_handler(r);
     return NULL;
@@ -500,6 +544,7 @@ static void forget_all(struct handler *r)
 void handlers_close(struct handlers *h)
 {
     h->judged = NULL; /* there is nobody left to be told */
+    h->item_judged = NULL;
     forget_all(h->first);
     forget_all(h->gone);
     h->first = h->gone = NULL;

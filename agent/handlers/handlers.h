@@ -30,6 +30,9 @@ struct handlers {
     void (*judged)(void *context, uint64_t item, bool is_good);
     void (*on_run)(void *context, const char *script, uint64_t ms); /* a script ended; may be NULL */
     void *context;
+    /* As judged, for an item. */
+    void (*item_judged)(void *item_context, const char *id, bool is_good);
+    void *item_context;
     struct handler *first; /* in the order of the configuration */
     struct handler *gone;  /* of older configurations, while their scripts run */
     uint32_t turn;         /* whose turn it is to start */
@@ -48,7 +51,8 @@ void handlers_event(struct handlers *h, const struct hearsay_event *event);
 void handlers_flush(struct handlers *h);
 /* query is what respond gets. */
 void handlers_query(struct handlers *h, const char *name, uint64_t ltime, struct hearsay_bytes payload, uint64_t query);
-/* Shall this large event be told on? False: nobody wants to judge it. Else judged follows, perhaps at once. */
+bool handlers_have_judge(const struct handlers *h, const char *name);
+/* Shall this large event or item be told on? False: nobody wants to judge it. Else judged follows, perhaps at once. */
 bool handlers_judge(struct handlers *h, const struct hearsay_event *event);
 /* Visits "user:deploy" and its script. */
 void handlers_visit(const struct handlers *h, void (*visit)(void *context, const char *filter, const char *script), void *context);

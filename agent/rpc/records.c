@@ -211,6 +211,14 @@ static bool is_any_open(const struct agent *agent)
     return s != NULL;
 }
 
+void records_item(void *agent, const struct hearsay_event *event)
+{
+    struct text body = {0};
+    fields_put(&body, FIELDS(field_str("Event", "item"), field_str("From", event->from), field_str("Item", event->item),
+                             field_str("Name", event->name), field_str("Path", event->path), field_uint("Size", event->bytes)));
+    put_to_all(agent, HEARSAY_ITEM, event->name, &body);
+}
+
 void records_event(struct agent *agent, const struct hearsay_event *event)
 {
     bool is_member = event->type == HEARSAY_MEMBER_JOIN || event->type == HEARSAY_MEMBER_FAILED || event->type == HEARSAY_MEMBER_LEAVE ||

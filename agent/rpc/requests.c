@@ -10,6 +10,8 @@
 #include "agent/peers/vitals.h"
 #include "agent/rpc/catalog.h"
 #include "agent/rpc/fields.h"
+#include "agent/items/spool.h"
+#include "agent/rpc/item_requests.h"
 #include "agent/rpc/keys.h"
 #include "agent/rpc/kv.h"
 #include "agent/rpc/pending.h"
@@ -131,6 +133,7 @@ static bool join(struct session *session, uint64_t seq, struct hearsay_bytes bod
 void requests_forget(struct session *session)
 {
     pending_forget(session);
+    spool_forget(session->agent, session);
     query_forget(session->agent, session);
     session_forget_offers(session);
     kv_forget(session);
@@ -158,6 +161,7 @@ void requests_open(struct agent *agent)
 {
     agent_listen(agent, EVENTS_ALL, on_event, agent);
     agent_listen(agent, EVENTS_ANSWER, query_event, agent);
+    item_requests_open(agent);
     agent_on(agent, AGENT_CHANGED, tell_watchers, agent);
 }
 
@@ -179,6 +183,7 @@ void requests_deinit(struct agent *agent)
     text_deinit(&agent->members);
     query_deinit(agent);
     spreads_deinit(agent);
+    spool_deinit(agent);
     vitals_deinit(agent);
     survey_deinit(agent);
     documents_deinit(agent);
@@ -274,6 +279,7 @@ static const struct request_kind kinds[] = {
     {"spread", true, spreads_answer},
     {"health", false, views_health},
     {"event-large", true, kv_event_large},
+    {"item-send", true, item_requests_send},
     {"kv-put", true, kv_put},
     {"kv-delete", true, kv_delete},
     {"kv-get", true, kv_get},

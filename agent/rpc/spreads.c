@@ -5,6 +5,7 @@
 #include "agent/rpc/spreads.h"
 
 #include "agent/rpc/fields.h"
+#include "agent/rpc/item_requests.h"
 
 #include <math.h>
 
@@ -217,8 +218,12 @@ bool spreads_answer(struct session *session, uint64_t seq, struct hearsay_bytes 
     uint64_t ltime = 0;
     const char *error = "";
     int status;
-    if (!BODY_READ(body, INTO("Name", &name), INTO("LTime", &ltime))) {
+    bool may_be_item = false;
+    if (!BODY_READ(body, INTO("Name", &name), INTO("LTime", &ltime), INTO("Items", &may_be_item))) {
         return false;
+    }
+    if (may_be_item && item_requests_spread(session, seq, name)) {
+        return true;
     }
     const struct spreading *s = spreads_want(session->agent, name, ltime, &error, &status);
     if (s == NULL) {

@@ -8,6 +8,7 @@
 const struct command *const sim_commands[] = {
     &command_sim_advise,
     &command_sim_cluster,
+    &command_sim_items,
     &command_sim_merge,
     &command_sim_paper,
     &command_sim_replay,

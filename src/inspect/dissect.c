@@ -10,6 +10,7 @@
 #include "wire/packet.h"
 #include "wire/set_message.h"
 #include "wire/store_message.h"
+#include "wire/item_message.h"
 #include "wire/serf_message.h"
 
 static struct hearsay_field *add(struct hearsay_dissection *d, const char *name, enum hearsay_field_kind kind)
@@ -180,6 +181,14 @@ static bool take_message(struct hearsay_dissection *d, struct hearsay_bytes in)
         return true;
     }
     if (take_set_message(d, in)) {
+        return true;
+    }
+    struct item_message item;
+    if (item_message_decode(in, &item)) {
+        d->type = "items";
+        number(d, "kind", item.kind);
+        text(d, "from", item.name);
+        bytes(d, "body", item.body);
         return true;
     }
     d->type = message_type_text(in.data[0]);

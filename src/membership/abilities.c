@@ -15,6 +15,9 @@ uint32_t abilities_own(const struct hearsay_options *options)
     if (options->store) {
         own |= HEARSAY_CAN_STORE;
     }
+    if (options->items) {
+        own |= HEARSAY_CAN_ITEMS;
+    }
     return options->announce_abilities ? own : 0;
 }
 

@@ -4,6 +4,7 @@
  * Differs: memberlist's deadlines run on while the process does not; ours run in attended time.
  */
 #include "abi/inside.h"
+#include "items/swarm.h"
 #include "streams/answers.h"
 #include "replication/replication.h"
 #include "serf/query_routes.h"
@@ -214,6 +215,9 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
     case TIMER_LARGE_EVENTS:
         on_store_timer(node, turn, timer);
         break;
+    case TIMER_SWARM:
+        swarm_on_timer(node->swarm, turn, timer);
+        break;
     case TIMER_EVENTS:
     case TIMER_EVENTS_REPEAT:
         events_on_timer(&node->serf.events, b, turn, timer->kind);
@@ -387,6 +391,11 @@ struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options
         hearsay_destroy(node);
         return NULL;
     }
+    struct reputation *reputation = &node->replication.items.large_events.reputation;
+    if (options->items && (node->swarm = swarm_create(&node->turn, &node->membership, &node->abilities, reputation)) == NULL) {
+        hearsay_destroy(node);
+        return NULL;
+    }
     *result = HEARSAY_OK;
     return node;
 }
@@ -399,6 +408,7 @@ void hearsay_destroy(struct hearsay_node *node)
     struct hearsay_allocator memory = node->memory;
     replication_deinit(&node->replication, &memory);
     sets_destroy(node->sets, &memory);
+    swarm_destroy(node->swarm, &memory);
     watch_deinit(&node->watch, &node->turn);
     replica_destroy(node->replica, &memory);
     streams_deinit(&node->streams, &memory);

@@ -53,6 +53,7 @@ struct hearsay_node {
     struct abilities abilities;
     struct watch watch;
     struct replication replication;
+    struct swarm *swarm; /* NULL without the option `items` */
     struct replica *replica;     /* NULL: the store is off */
     struct row_sets *sets;       /* NULL: no set was opened yet */
 

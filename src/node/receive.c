@@ -8,6 +8,7 @@
 #include "streams/answers.h"
 #include "streams/list_digests.h"
 #include "replication/replication.h"
+#include "items/swarm.h"
 #include "serf/user_messages.h"
 #include "node/node.h"
 
@@ -285,6 +286,8 @@ static void receive_packet(struct arrival a, const void *data, size_t size)
         struct message message;
         if (packet.parts[i].data[0] == MESSAGE_STORE) {
             replication_on_packet(&node->replication, a.turn, packet.parts[i], from);
+        } else if (packet.parts[i].data[0] == ITEM_MESSAGE_TYPE) {
+            swarm_on_packet(node->swarm, a.turn, packet.parts[i], from);
         } else if (recipient_is(packet.parts[i])) {
             on_recipient(&a, packet.parts[i]);
         } else if (packet.parts[i].data[0] == MESSAGE_SET) {

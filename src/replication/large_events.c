@@ -21,11 +21,14 @@
 #define TOLD_AT_ONCE 64
 #define ASK_EVERY_ROUNDS 16 /* who did not answer is asked again what it can */
 #define HEAD_BYTES 9        /* a number that makes it unique 8, size of the name 1 */
+#define FALLBACK_MARK "item\1" /* begins that number */
+#define DELAYED_MAX 64
 
 struct large_event {
     uint64_t id, came_at;
     uint32_t from; /* slot; MEMBERS_NONE: it is ours */
-    bool is_judged;
+    uint64_t sender; /* reputation key */
+    bool is_judged, is_rejected;
     uint32_t size;
     uint8_t *data; /* head, name, payload */
 };
@@ -41,6 +44,11 @@ struct large_events_kept {
         uint32_t slot;
     } bad_sources[BAD_SOURCES_MAX];
     uint32_t bad_sources_next;
+    struct {
+        uint64_t id, due;
+        uint32_t slot;
+    } delayed[DELAYED_MAX]; /* offers of distrusted members, oldest first */
+    uint32_t delayed_count;
 };
 
 void large_events_deinit(struct large_events *l, const struct hearsay_allocator *memory)
@@ -61,12 +69,38 @@ static bool reserve(struct large_events *l, struct turn *turn)
     return l->kept != NULL;
 }
 
-static void forget_oldest(struct large_events_kept *k, struct turn *turn)
+static void forget_event(struct large_events_kept *k, struct turn *turn, uint32_t i)
 {
-    k->bytes -= k->list[0].size;
-    memory_free(turn->memory, k->list[0].data);
+    k->bytes -= k->list[i].size;
+    memory_free(turn->memory, k->list[i].data);
     k->count--;
-    memmove(k->list, k->list + 1, k->count * sizeof k->list[0]);
+    memmove(k->list + i, k->list + i + 1, (k->count - i) * sizeof k->list[0]);
+}
+
+/* A rejected event, so that a flood of them displaces no valid ones; else the oldest. */
+static uint32_t least_needed(const struct large_events_kept *k)
+{
+    for (uint32_t i = 0; i < k->count; i++) {
+        if (k->list[i].is_rejected) {
+            return i;
+        }
+    }
+    return 0;
+}
+
+static bool is_fallback(const uint8_t *event)
+{
+    return memcmp(event, FALLBACK_MARK, sizeof FALLBACK_MARK - 1) == 0;
+}
+
+static bool is_meant_for(const uint8_t *event, const struct member *member)
+{
+    return !is_fallback(event) || (abilities_of(member) & HEARSAY_CAN_ITEMS) == 0;
+}
+
+static bool is_meant_for_us(const struct items *s, const uint8_t *event)
+{
+    return is_meant_for(event, members_at(&s->membership->members, s->membership->members.self));
 }
 
 static struct large_event *find(const struct large_events_kept *k, uint64_t id)
@@ -102,11 +136,10 @@ struct hearsay_bytes large_events_find(const struct items *s, uint64_t id)
 
 /* ---- telling of them ------------------------------------------------------------------------------------------------------- */
 
-static bool is_able(const struct members *m, uint32_t slot, const void *context)
+static bool is_able(const struct members *m, uint32_t slot, const void *event)
 {
-    (void)context;
     const struct member *member = members_at(m, slot);
-    return slot != m->self && member->state == MESSAGE_STATE_ALIVE && member->can_fetch;
+    return slot != m->self && member->state == MESSAGE_STATE_ALIVE && member->can_fetch && is_meant_for(event, member);
 }
 
 /* The numbers of what is recent, newest first. */
@@ -121,7 +154,7 @@ static void tell(struct items *s, struct turn *turn, uint32_t slot)
     store_message_put_head(&w, &head);
     size_t begun = store_message_begin(&w, STORE_MESSAGE_ITEMS);
     for (uint32_t i = k->count; i-- > 0 && w.capacity - w.size >= 8 + 1;) { /* 1: the length of the section may grow */
-        if (is_recent(&k->list[i], turn)) {
+        if (is_recent(&k->list[i], turn) && is_meant_for(k->list[i].data, members_at(m, slot))) {
             store_message_put_u64(&w, k->list[i].id);
         }
     }
@@ -130,10 +163,10 @@ static void tell(struct items *s, struct turn *turn, uint32_t slot)
     packing_send_parts(turn, members_address(m, slot), &message, 1, !envelope_encrypts(turn->envelope));
 }
 
-static void tell_some(struct items *s, struct turn *turn, uint32_t count, uint32_t but)
+static void tell_some(struct items *s, struct turn *turn, const uint8_t *event, uint32_t count, uint32_t but)
 {
     uint32_t slots[TOLD_AT_ONCE];
-    count = members_choose(&s->membership->members, turn->rng, count < TOLD_AT_ONCE ? count : TOLD_AT_ONCE, is_able, NULL, slots);
+    count = members_choose(&s->membership->members, turn->rng, count < TOLD_AT_ONCE ? count : TOLD_AT_ONCE, is_able, event, slots);
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] != but) {
             tell(s, turn, slots[i]);
@@ -141,15 +174,15 @@ static void tell_some(struct items *s, struct turn *turn, uint32_t count, uint32
     }
 }
 
-static bool any_recent(const struct items *s, const struct turn *turn)
+/* The bytes of a recent event, if possible of one that is meant for all members. NULL if there is none. */
+static const uint8_t *find_recent(const struct items *s, const struct turn *turn)
 {
     const struct large_events_kept *k = s->large_events.kept;
-    for (uint32_t i = k == NULL ? 0 : k->count; i-- > 0;) {
-        if (is_recent(&k->list[i], turn)) {
-            return true;
-        }
+    const uint8_t *found = NULL;
+    for (uint32_t i = k == NULL ? 0 : k->count; i-- > 0 && (found == NULL || is_fallback(found));) {
+        found = is_recent(&k->list[i], turn) ? k->list[i].data : found;
     }
-    return false;
+    return found;
 }
 
 static void rounds_go_on(struct items *s, struct turn *turn)
@@ -166,18 +199,34 @@ static void rounds_go_on(struct items *s, struct turn *turn)
 /* Tells a few at once that we have it; the rounds tell more, and those of whom it is only now learned that they can. */
 static void announce(struct items *s, struct turn *turn, const struct large_event *e)
 {
-    tell_some(s, turn, (rumors_limit(turn) + 1) / 2, e->from);
+    tell_some(s, turn, e->data, (rumors_limit(turn) + 1) / 2, e->from);
+}
+
+/* Asks distrusted members for what no other member has delivered meanwhile. */
+static void want_delayed(struct items *s, struct turn *turn)
+{
+    struct large_events_kept *k = s->large_events.kept;
+    while (k->delayed_count > 0 && k->delayed[0].due <= turn->now) {
+        if (!has_seen(k, k->delayed[0].id)) {
+            items_want_event(s, turn, k->delayed[0].slot, k->delayed[0].id);
+        }
+        memmove(k->delayed, k->delayed + 1, --k->delayed_count * sizeof k->delayed[0]);
+    }
 }
 
 void large_events_on_round(struct items *s, struct turn *turn)
 {
     struct large_events_kept *k = s->large_events.kept;
     while (k->count > 0 && turn->now - k->list[0].came_at >= KEEP_US) {
-        forget_oldest(k, turn);
+        forget_event(k, turn, 0);
     }
-    if (any_recent(s, turn)) {
+    want_delayed(s, turn);
+    const uint8_t *recent = find_recent(s, turn);
+    if (recent != NULL) {
         abilities_ask_some(s->abilities, s->membership, turn, s->large_events.rounds++ % ASK_EVERY_ROUNDS == 0);
-        tell_some(s, turn, TOLD_PER_ROUND, MEMBERS_NONE);
+        tell_some(s, turn, recent, TOLD_PER_ROUND, MEMBERS_NONE);
+    }
+    if (recent != NULL || k->delayed_count > 0) {
         timers_set(turn->timers, &s->large_events.round, turn->now + ROUND_US);
     } else if (k->count > 0) {
         timers_set(turn->timers, &s->large_events.round, k->list[0].came_at + KEEP_US);
@@ -186,7 +235,8 @@ void large_events_on_round(struct items *s, struct turn *turn)
 
 void large_events_on_able(struct items *s, struct turn *turn, uint32_t slot)
 {
-    if (any_recent(s, turn) && is_able(&s->membership->members, slot, NULL)) {
+    const uint8_t *recent = find_recent(s, turn);
+    if (recent != NULL && is_able(&s->membership->members, slot, recent)) {
         tell(s, turn, slot);
     }
 }
@@ -215,22 +265,25 @@ static void accept(struct items *s, struct turn *turn, uint8_t *data, uint32_t s
 {
     struct large_events_kept *k = s->large_events.kept;
     while (k->count > 0 && (k->count == KEPT_MAX || k->bytes + size > KEPT_BYTES_MAX)) {
-        forget_oldest(k, turn);
+        forget_event(k, turn, least_needed(k));
     }
     struct large_event *e = &k->list[k->count++];
     *e = (struct large_event){.id = id_of(s, bytes_of(data, size)), .came_at = turn->now, .from = from, .size = size, .data = data,
                              .is_judged = from == MEMBERS_NONE || !turn->options->judge_events};
     k->bytes += size;
     k->seen[k->seen_next++ % SEEN_MAX] = e->id;
-    turn->counters->large_events_in++;
-    deliver(turn, e);
+    e->sender = reputation_key(&s->membership->members, from);
+    if (is_meant_for_us(s, data)) {
+        turn->counters->large_events_in++;
+        deliver(turn, e);
+    }
     rounds_go_on(s, turn);
     if (e->is_judged) {
         announce(s, turn, e);
     }
 }
 
-hearsay_err large_events_send(struct items *s, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload)
+static hearsay_err send_marked(struct items *s, struct turn *turn, const char *mark, struct hearsay_bytes name, struct hearsay_bytes payload)
 {
     if (name.size == 0 || name.size > 255) {
         return HEARSAY_ERR_NAME;
@@ -244,11 +297,22 @@ hearsay_err large_events_send(struct items *s, struct turn *turn, struct hearsay
         return HEARSAY_ERR_NO_MEMORY;
     }
     bytes_put_u64(data, rng_next(turn->rng)); /* the same words twice are two events */
+    bytes_copy(data, mark, strlen(mark));
     data[8] = (uint8_t)name.size;
     bytes_copy(data + HEAD_BYTES, name.data, name.size);
     bytes_copy(data + HEAD_BYTES + name.size, payload.data, payload.size);
     accept(s, turn, data, size, MEMBERS_NONE);
     return HEARSAY_OK;
+}
+
+hearsay_err large_events_send(struct items *s, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload)
+{
+    return send_marked(s, turn, "", name, payload);
+}
+
+hearsay_err large_events_send_fallback(struct items *s, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload)
+{
+    return send_marked(s, turn, FALLBACK_MARK, name, payload);
 }
 
 bool large_events_judge(struct items *s, struct turn *turn, uint64_t id, bool is_good)
@@ -261,7 +325,12 @@ bool large_events_judge(struct items *s, struct turn *turn, uint64_t id, bool is
         e->is_judged = true;
         rounds_go_on(s, turn);
         announce(s, turn, e);
+        reputation_credit(&s->large_events.reputation, e->sender);
+    } else if (!e->is_rejected) {
+        turn->counters->items_rejected++;
+        reputation_strike(&s->large_events.reputation, turn, e->sender, REPUTATION_INVALID);
     }
+    e->is_rejected = !is_good;
     return true; /* what is not good is told to nobody, and forgotten in its turn */
 }
 
@@ -273,6 +342,7 @@ static void note_bad_source(struct items *s, struct turn *turn, uint64_t id, uin
     struct large_events_kept *k = s->large_events.kept;
     uint32_t count = 1;
     turn->counters->drop_item_bad++;
+    reputation_strike(&s->large_events.reputation, turn, reputation_key(&s->membership->members, slot), REPUTATION_INVALID);
     for (uint32_t i = 0; i < BAD_SOURCES_MAX; i++) {
         count += k->bad_sources[i].id == id;
     }
@@ -293,11 +363,35 @@ static bool has_lied(const struct large_events_kept *k, uint64_t id, uint32_t sl
     return false;
 }
 
+static void delay_offer(struct items *s, struct turn *turn, uint32_t slot, uint64_t id)
+{
+    if (!reserve(&s->large_events, turn) || s->large_events.kept->delayed_count == DELAYED_MAX) {
+        turn->counters->drop_items_full++;
+        return;
+    }
+    struct large_events_kept *k = s->large_events.kept;
+    for (uint32_t i = 0; i < k->delayed_count; i++) {
+        if (k->delayed[i].id == id) {
+            return;
+        }
+    }
+    k->delayed[k->delayed_count].id = id;
+    k->delayed[k->delayed_count].slot = slot;
+    k->delayed[k->delayed_count++].due = turn->now + REPUTATION_WAIT_US;
+    rounds_go_on(s, turn);
+}
+
 void large_events_on_ids(struct items *s, struct turn *turn, uint32_t slot, struct reader body)
 {
+    bool is_distrusted = reputation_is_bad(&s->large_events.reputation, turn, reputation_key(&s->membership->members, slot));
     uint64_t id;
     while (store_message_next_number(&body, &id)) {
-        if (id != 0 && !has_seen(s->large_events.kept, id) && !has_lied(s->large_events.kept, id, slot)) {
+        if (id == 0 || has_seen(s->large_events.kept, id) || has_lied(s->large_events.kept, id, slot)) {
+            continue;
+        }
+        if (is_distrusted) {
+            delay_offer(s, turn, slot, id);
+        } else {
             items_want_event(s, turn, slot, id);
         }
     }
@@ -317,6 +411,9 @@ bool large_events_on_body(struct items *s, struct turn *turn, uint32_t slot, uin
     if (!is_sound || id_of(s, bytes) != id) {
         note_bad_source(s, turn, id, slot);
         return has_seen(s->large_events.kept, id);
+    }
+    if (!is_meant_for_us(s, bytes.data)) { /* older members offer it to everybody */
+        s->large_events.kept->seen[s->large_events.kept->seen_next++ % SEEN_MAX] = id;
     }
     uint8_t *data = has_seen(s->large_events.kept, id) ? NULL : memory_resize(turn->memory, NULL, bytes.size);
     if (data != NULL) {

@@ -8,7 +8,7 @@
 #define HEARSAY_REPLICATION_LARGE_EVENTS_H
 
 #include "base/cursor.h"
-#include "spread/turn.h"
+#include "membership/reputation.h"
 
 #define LARGE_EVENTS_MAX_BYTES (1u << 20) /* of a payload */
 
@@ -19,12 +19,15 @@ struct large_events {
     struct large_events_kept *kept; /* NULL: there was none so far */
     struct timer round;
     uint32_t rounds;
+    struct reputation reputation; /* shared with src/items */
 };
 
 void large_events_deinit(struct large_events *l, const struct hearsay_allocator *memory);
 
 /* One of ours. */
 hearsay_err large_events_send(struct items *s, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload);
+/* The same for members that keep no items. The others get these bytes as an item, so they neither hear of the event nor deliver it. */
+hearsay_err large_events_send_fallback(struct items *s, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload);
 /* What the application thinks of an event that waits for its judgement. False: there is none. */
 bool large_events_judge(struct items *s, struct turn *turn, uint64_t id, bool is_good);
 

@@ -70,6 +70,7 @@ enum timer_kind {
     TIMER_SETS,      /* number: which set, 0 = the search for holders */
     TIMER_ITEMS,
     TIMER_LARGE_EVENTS,
+    TIMER_SWARM,
     TIMER_EVENTS,
     TIMER_EVENTS_REPEAT,
     TIMER_WATCH      /* number: which check, 0 = the round */

@@ -18,10 +18,11 @@ cd "$work"
 export PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_INDEX=1 PIP_ROOT_USER_ACTION=ignore
 /usr/bin/python3 -m venv venv # as the README says
 CFLAGS=-O0 venv/bin/pip install -q "git+file://$work/hearsay#subdirectory=bindings/python"
-cp "$root/bindings/python/test_hearsay.py" "$work/"
+cp "$root"/bindings/python/test_*.py "$work/"
 venv/bin/python3 -B "$work/test_hearsay.py"
+venv/bin/python3 -B "$work/test_items.py"
 
-(cd "$root/bindings/python" && mypy --strict --cache-dir=/dev/null hearsay test_hearsay.py test_repair.py ../../examples/table.py build_backend.py)
+(cd "$root/bindings/python" && mypy --strict --cache-dir=/dev/null hearsay test_*.py test_repair.py ../../examples/table.py build_backend.py)
 
 # A source archive has all that is needed.
 (cd hearsay/bindings/python && python3 -B -c "import build_backend; print(build_backend.build_sdist('$work'))")

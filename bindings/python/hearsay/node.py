@@ -16,11 +16,12 @@ from . import native
 from .errors import Closed, Error
 from .events import Event, EventType, Status, read_event
 from .inbox import Inbox
+from .items import Items
 from .native import library
 from .store import Store
 
 _Result = TypeVar("_Result")
-_ENDED_BY = {EventType.QUERY_RESPONSE: EventType.QUERY_DONE}  # queries and writes count their tickets separately
+_ENDED_BY = {EventType.QUERY_RESPONSE: EventType.QUERY_DONE, EventType.ITEM_FAILED: EventType.ITEM}  # each kind counts its own tickets
 
 
 @dataclasses.dataclass(frozen=True)
@@ -57,6 +58,7 @@ class Node:
     ) -> None:
         self.missed = 0  # events that were dropped because nobody took them
         self.store = Store(self)
+        self.items = Items(self)
         self._lock = threading.Lock()
         self._events = Inbox()
         self._requests: dict[tuple[EventType, int], Inbox] = {}  # by last event and ticket; only the node's thread uses it
@@ -71,7 +73,7 @@ class Node:
             self._set(library.hearsay_settings_set(settings, b"profile", profile.encode()))
             texts: dict[str, Union[str, int]] = {"name": name, "bind": bind, **options}
             for option, value in texts.items():
-                text = str(int(value)) if isinstance(value, int) else value
+                text = str(int(value)) if isinstance(value, int) else str(value)
                 self._set(library.hearsay_settings_set(settings, option.encode(), text.encode("utf-8", "surrogateescape")))
             for tag, text in (tags or {}).items():
                 self._set(library.hearsay_settings_add_tag(settings, tag.encode(), text.encode()))
@@ -115,7 +117,7 @@ class Node:
         request = self._requests.get((last, taken.ticket))
         if request is not None and taken.type != EventType.QUERY_DONE:
             request.put(taken)
-        if request is not None and taken.type == last:
+        if request is not None and taken.type != EventType.QUERY_RESPONSE:
             self._requests.pop((last, taken.ticket)).end()
         if taken.type == EventType.LEAVE_DONE:
             self._left.set()

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See arrivals.h.
+ */
+#include "agent/items/arrivals.h"
+
+#include "agent/handlers/handlers.h"
+#include "agent/log/log.h"
+
+#include <hearsay/items_uv.h>
+
+static void note_item(struct agent *agent, const char *word, const struct hearsay_event *event)
+{
+    const char *const fields[][2] = {
+        {"item", event->item}, {"name", event->name}, {"from", event->from}, {"path", event->path}, {"text", event->text}};
+    struct text line = {0};
+    text_printf(&line, "{\"schema\":1,\"time_ms\":%llu,\"event\":\"%s\",\"size\":%llu", (unsigned long long)agent_unix_ms(agent), word,
+                (unsigned long long)event->bytes);
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        if (fields[i][1] != NULL) {
+            text_printf(&line, ",\"%s\":", fields[i][0]);
+            text_json_c(&line, fields[i][1]);
+        }
+    }
+    text_puts(&line, "}\n");
+    agent_note(agent, line.data);
+    text_deinit(&line);
+}
+
+static void log_item(void *agent, const struct hearsay_event *event)
+{
+    if (event->type == HEARSAY_ITEM) {
+        log_put(LOG_INFO, "agent: Received item: %s (%.12s, %llu bytes, from %s)", event->name, event->item,
+                (unsigned long long)event->bytes, event->from);
+    } else {
+        log_put(LOG_WARN, "agent: item %s (%.12s): %s", event->name, event->item, event->text);
+    }
+    note_item(agent, hearsay_event_text(event->type), event);
+}
+
+static void on_item_judged(void *context, const char *id, bool is_valid)
+{
+    struct agent *agent = context;
+    struct hearsay_item item;
+    if (!hearsay_uv_judge_item(agent->uv, id, is_valid) || is_valid) {
+        return;
+    }
+    for (size_t position = 0; hearsay_uv_next_item(agent->uv, &position, &item);) {
+        if (strcmp(item.id, id) == 0) {
+            note_item(agent, "item-rejected",
+                      &(struct hearsay_event){.item = id, .name = item.name, .from = item.from, .bytes = item.size});
+        }
+    }
+}
+
+static void run_item_handlers(void *part, const struct hearsay_event *event)
+{
+    struct handlers *handlers = part;
+    if (event->type == HEARSAY_ITEM) {
+        handlers_event(handlers, event);
+    } else if (!handlers_judge(handlers, event)) { /* a reload removed the judge */
+        on_item_judged(handlers->item_context, event->item, true);
+    }
+}
+
+void arrivals_open(struct agent *agent, struct handlers *handlers)
+{
+    handlers->item_judged = on_item_judged;
+    handlers->item_context = agent;
+    agent_listen(agent, EVENT(HEARSAY_ITEM) | EVENT(HEARSAY_ITEM_FAILED), log_item, agent);
+    agent_listen(agent, EVENT(HEARSAY_ITEM) | EVENT(HEARSAY_ITEM_CHECK), run_item_handlers, handlers);
+}

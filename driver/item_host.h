@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The driver as the host of include/hearsay/items.h. An item is admitted, prepared on disk, filled by the node, judged and published.
+ * Every function accepts NULL, which is a driver without items_dir.
+ */
+#ifndef HEARSAY_DRIVER_ITEM_HOST_H
+#define HEARSAY_DRIVER_ITEM_HOST_H
+
+#include <hearsay/items_uv.h>
+
+struct item_host;
+
+/* Sets uv->items if the options name a folder. False with a line in error. */
+bool item_host_open(struct hearsay_uv *uv, const struct hearsay_uv_options *options, char *error, size_t size);
+void item_host_start(struct item_host *h);
+/* True if the event was for the host. */
+bool item_host_on_event(struct item_host *h, const struct hearsay_event *event);
+void item_host_stop(struct item_host *h);
+void item_host_free(struct item_host *h);
+
+#endif

@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The driver's items with real files and real hashes. The lying member is a driver whose host was replaced by this test.
+ */
+#include "driver/driver.h"
+#include "driver/manifest.h"
+#include "tests/driver/world.h"
+
+#include <hearsay/items_uv.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define HOLDS_IN_SHELL(command) assert_int_equal(system(command), 0)
+
+static char checked[HEARSAY_ITEM_ID_DIGITS + 1], failure[600];
+
+static void note_item(struct told *told, const struct hearsay_event *event)
+{
+    (void)told;
+    if (event->type == HEARSAY_ITEM_CHECK) {
+        snprintf(checked, sizeof checked, "%s", event->item);
+    } else if (event->type == HEARSAY_ITEM_FAILED) {
+        snprintf(failure, sizeof failure, "%s", event->text);
+    }
+}
+
+/* Node 0 is "a" with the folder a, and so on. */
+static struct told *start_with(struct world *w, int n, const char *option, uint32_t value)
+{
+    char name[] = {(char)('a' + n), 0}, tape[] = {name[0], '.', 't', 0};
+    struct hearsay_uv_options options;
+    world_options(w, n, &options, name, "127.0.0.1:0");
+    options.items_dir = name;
+    options.tape = tape;
+    assert_int_equal(hearsay_options_set(&options.node, option, value), HEARSAY_OK);
+    struct told *told = world_start(w, n, &options);
+    told->hook = note_item;
+    if (n > 0) {
+        world_join(told, &w->nodes[0]);
+    }
+    return told;
+}
+
+static struct told *start(struct world *w, int n)
+{
+    return start_with(w, n, "items_max_age_s", 0);
+}
+
+static void stop(struct told *told)
+{
+    world_stop(told);
+    world_until(told->world, told->uv == NULL);
+}
+
+static void send_file(struct told *told, const char *name, const char *path)
+{
+    unsigned before = told->events[HEARSAY_ITEM] + told->events[HEARSAY_ITEM_FAILED];
+    assert_int_equal(hearsay_uv_send_item(told->uv, name, path, false, NULL), HEARSAY_OK);
+    world_until(told->world, told->events[HEARSAY_ITEM] + told->events[HEARSAY_ITEM_FAILED] > before);
+}
+
+static const struct hearsay_counters *counters(struct told *told)
+{
+    return hearsay_counters(hearsay_uv_node(told->uv));
+}
+
+static int begin(void **state)
+{
+    return system("rm -rf a b c && head -c 2000000 /dev/urandom >large && echo small >small") != 0 ? -1 : world_setup(state);
+}
+
+static void only_missing_pieces_are_fetched_after_a_restart(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start(w, 0), *b = start_with(w, 1, "judge_events", 1);
+    send_file(a, "app", "large");
+    world_until(w, b->events[HEARSAY_ITEM_CHECK] == 1);
+    stop(b);
+    HOLDS_IN_SHELL(
+        "[ ! -e b/app ] && mv b c && dd if=/dev/zero of=$(echo c/.hearsay/*.data) bs=128k seek=3 count=2 conv=notrunc status=none");
+    struct told *c = start_with(w, 2, "judge_events", 1);
+    world_until(w, c->events[HEARSAY_ITEM_CHECK] == 1);
+    assert_int_equal(counters(c)->item_bytes_in / HEARSAY_PIECE_BYTES, 2);
+    assert_true(hearsay_uv_judge_item(c->uv, checked, true));
+    assert_false(hearsay_uv_judge_item(c->uv, checked, false));
+    world_until(w, c->events[HEARSAY_ITEM] == 1);
+    HOLDS_IN_SHELL("cmp large c/app");
+}
+
+static void the_newest_of_a_name_stays_and_tapes_replay(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start(w, 0), *b = start(w, 1);
+    send_file(a, "app", "large");
+    world_until(w, b->events[HEARSAY_ITEM] == 1);
+    send_file(b, "app", "small");
+    world_until(w, a->events[HEARSAY_ITEM] == 2);
+    world_until(w, system("cmp small a/app && [ $(ls a/.hearsay | wc -l) -eq 3 ]") == 0);
+    stop(b);
+    struct hearsay_tape_result result;
+    assert_true(hearsay_tape_replay("b.t", NULL, NULL, NULL, &result, failure, sizeof failure));
+    assert_int_equal(result.diverged_at, 0);
+}
+
+static void a_changed_file_is_not_passed_on(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start(w, 0);
+    send_file(a, "app", "large");
+    HOLDS_IN_SHELL("mv a/app edited && dd if=small of=edited conv=notrunc status=none");
+    struct told *b = start(w, 1);
+    world_until(w, a->events[HEARSAY_ITEM_FAILED] == 1);
+    assert_non_null(strstr(failure, "changed or damaged"));
+    assert_int_equal(counters(b)->drop_piece_bad + b->events[HEARSAY_ITEM], 0);
+}
+
+static void items_expire_and_other_files_stay(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start(w, 0);
+    HOLDS_IN_SHELL("echo mine >a/notes");
+    send_file(a, "notes", "small");
+    assert_non_null(strstr(failure, "another file has its name"));
+    send_file(a, "x", "none");
+    assert_non_null(strstr(failure, "No such file"));
+    assert_int_equal(hearsay_uv_send_item(a->uv, "../x", "small", false, NULL), HEARSAY_ERR_ITEM_NAME);
+    assert_int_equal(hearsay_uv_send_item(a->uv, "x", NULL, false, NULL), HEARSAY_ERR_NULL);
+    send_file(a, "app", "small");
+    stop(a);
+    HOLDS_IN_SHELL("cmp small a/app && touch a/.hearsay/spool-1");
+    start_with(w, 0, "items_max_age_s", 1);
+    world_until(w, system("[ \"$(find a -type f)\" = a/notes ] && grep -q mine a/notes") == 0);
+}
+
+static void the_first_format_of_the_folder_is_read(void **state)
+{
+    struct world *w = *state;
+    HOLDS_IN_SHELL("mkdir a && cp -R '" SAMPLES "/folder-1' a/.hearsay");
+    struct told *a = start(w, 0), *b = start(w, 1);
+    world_until(w, b->events[HEARSAY_ITEM] == 1);
+    assert_int_equal(a->events[HEARSAY_ITEM], 0);
+    HOLDS_IN_SHELL("[ \"$(cat b/motd)\" = hello ]");
+}
+
+/* ---- a lying member ---- */
+
+static struct manifest lie;
+static uint8_t lie_bytes[1024];
+
+static void serve_lie(struct told *told, const struct hearsay_event *event)
+{
+    bool is_manifest = event->change == HEARSAY_PIECE_MANIFEST;
+    if (event->type == HEARSAY_PIECE_READ) {
+        assert_int_equal(hearsay_piece_done(hearsay_uv_node(told->uv), hearsay_uv_now(told->uv), event->ticket, true,
+                                            is_manifest ? (const void *)lie_bytes : "evil", is_manifest ? manifest_size(&lie) : 4),
+                         HEARSAY_OK);
+        hearsay_uv_flush(told->uv);
+    }
+}
+
+/* The liar offers an item with this name and content, but serves "evil". Returns the member that fetched it. */
+static struct told *tell_lie(struct world *w, const char *name, const char *content, bool changes_manifest)
+{
+    struct told *liar = start(w, 0), *b = start(w, 1);
+    struct item_host *host = liar->uv->items;
+    liar->uv->items = NULL;
+    liar->hook = serve_lie;
+    lie = (struct manifest){.size = 4, .sent_ms = (uint64_t)time(NULL) * 1000};
+    snprintf(lie.name, sizeof lie.name, "%s", name);
+    manifest_hash(hearsay_string(content), lie_bytes + manifest_hash_at(&lie, 0));
+    manifest_finish(&lie, lie_bytes);
+    if (changes_manifest) {
+        manifest_hash(hearsay_string("evil"), lie_bytes + manifest_hash_at(&lie, 0));
+    }
+    assert_int_equal(hearsay_item_add(hearsay_uv_node(liar->uv), hearsay_uv_now(liar->uv), lie.id, 4, "\1", 1, false), HEARSAY_OK);
+    world_until(w, counters(b)->drop_piece_bad + counters(b)->items_rejected + b->events[HEARSAY_ITEM] > 0);
+    liar->uv->items = host;
+    HOLDS_IN_SHELL("! grep -rq evil b && [ ! -e escaped ]");
+    return b;
+}
+
+static void a_wrong_piece_is_not_stored(void **state)
+{
+    assert_int_equal(counters(tell_lie(*state, "app", "good", false))->drop_piece_bad, 1);
+}
+
+static void wrong_hashes_are_not_believed(void **state)
+{
+    assert_int_equal(counters(tell_lie(*state, "app", "good", true))->drop_piece_bad, 1);
+}
+
+static void a_name_cannot_leave_the_folder(void **state)
+{
+    assert_int_equal(counters(tell_lie(*state, "../escaped", "evil", false))->items_rejected, 1);
+}
+
+int main(void)
+{
+#define FOLDER_TEST(name) cmocka_unit_test_setup_teardown(name, begin, world_teardown)
+    const struct CMUnitTest tests[] = {
+        FOLDER_TEST(only_missing_pieces_are_fetched_after_a_restart),
+        FOLDER_TEST(the_newest_of_a_name_stays_and_tapes_replay),
+        FOLDER_TEST(a_changed_file_is_not_passed_on),
+        FOLDER_TEST(items_expire_and_other_files_stay),
+        FOLDER_TEST(the_first_format_of_the_folder_is_read),
+        FOLDER_TEST(a_wrong_piece_is_not_stored),
+        FOLDER_TEST(wrong_hashes_are_not_believed),
+        FOLDER_TEST(a_name_cannot_leave_the_folder),
+    };
+    char removal[] = "rm -rf /tmp/hearsay-items-XXXXXX", *folder = strchr(removal, '/');
+    if (mkdtemp(folder) == NULL || chdir(folder) != 0) {
+        return 1;
+    }
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return system(removal) != 0 || failed != 0;
+}
