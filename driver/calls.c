@@ -129,6 +129,12 @@ hearsay_err hearsay_uv_store_load_meeting(struct hearsay_uv *uv, const struct he
     return door_apply(&uv->door, &(struct input){.kind = INPUT_MEETING, .meeting = *meeting}, NULL);
 }
 
+void hearsay_uv_store_load_clock(struct hearsay_uv *uv, uint64_t clock_hlc, uint64_t steady_hlc)
+{
+    door_tell_clock(&uv->door);
+    (void)door_apply(&uv->door, &(struct input){.kind = INPUT_LOAD_CLOCK, .number = clock_hlc, .entry.version.hlc = steady_hlc}, NULL);
+}
+
 void hearsay_uv_persisted(struct hearsay_uv *uv, uint64_t batch, bool ok)
 {
     if (!uv->door.is_stopping) {

@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 uint64_t door_now(void)
 {
@@ -68,6 +69,21 @@ hearsay_err door_call(struct door *door, const struct input *input, uint32_t *an
 }
 
 #define CLOCK_US 5000000u
+#define SUSPENDED_LEAST_MS 1000
+
+/* The time since boot counts a suspension, and the loop's clock does not. */
+static void tell_suspension(struct door *door, uint64_t now)
+{
+    struct timespec up;
+    if (clock_gettime(CLOCK_BOOTTIME, &up) != 0) {
+        return;
+    }
+    int64_t total_ms = (int64_t)up.tv_sec * 1000 + up.tv_nsec / 1000000 - (int64_t)(now / 1000);
+    if (door->clock_ms != 0 && total_ms - door->suspended_ms >= SUSPENDED_LEAST_MS) {
+        (void)door_apply(door, &(struct input){.kind = INPUT_RESUMED, .number = (uint64_t)(total_ms - door->suspended_ms)}, NULL);
+    }
+    door->suspended_ms = total_ms;
+}
 
 /* Every few seconds, and at once when it was set, or the machine slept: then the host's time stood still. */
 void door_tell_clock(struct door *door)
@@ -82,6 +98,7 @@ void door_tell_clock(struct door *door)
     if (now < door->clock_due && unix_ms <= expected_ms + 1 && expected_ms <= unix_ms + 1) {
         return;
     }
+    tell_suspension(door, now);
     door->clock_due = now + CLOCK_US;
     door->clock_at = now;
     door->clock_ms = unix_ms;

@@ -16,6 +16,7 @@ struct door {
     struct tape *tape;       /* NULL = none */
     uint64_t clock_due;      /* when the node is told the wall clock again; UINT64_MAX = it has no store */
     uint64_t clock_at, clock_ms; /* when it was told last, and what */
+    int64_t suspended_ms;        /* for how long the machine had been suspended by then */
     bool is_called;          /* a call of the user's is settled: he gets no event before it returns */
     bool has_thread;         /* the loop has run */
     uv_thread_t thread;      /* its thread */

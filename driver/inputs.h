@@ -66,6 +66,8 @@
       FIELD(number), FIELD(flag), FIELD(rows)) \
     X(KEPT, 30, hearsay_keyring_kept(node, now, in->number, in->text), FIELD(number), FIELD(text)) \
     X(MEETING, 31, hearsay_store_load_meeting(node, now, &in->meeting), FIELD(meeting.member), FIELD(meeting.epoch), FIELD(meeting.seen_ms)) \
+    X(LOAD_CLOCK, 37, DONE(hearsay_store_load_clock(node, now, in->number, in->entry.version.hlc)), FIELD(number), FIELD(entry.version.hlc)) \
+    X(RESUMED, 38, DONE(hearsay_store_resumed(node, now, in->number)), FIELD(number)) \
     X(JUDGE, 32, DONE(*answer = hearsay_judge_event(node, now, in->number, in->flag)), FIELD(number), FIELD(flag))
 /* clang-format on */
 

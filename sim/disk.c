@@ -83,7 +83,12 @@ const struct hearsay_entry *disk_find(const struct disk *d, struct hearsay_bytes
     return i < d->count && bytes_equal(d->rows[i].entry.key, key) ? &d->rows[i].entry : NULL;
 }
 
-void disk_begin(struct disk *d, const struct hearsay_persist *persist)
+uint64_t disk_clock(const struct disk *d, uint64_t host_now)
+{
+    return d->hlc_mark + (host_now > d->mark_at ? (host_now - d->mark_at) / 1000 << 16 : 0);
+}
+
+void disk_begin(struct disk *d, const struct hearsay_persist *persist, uint64_t host_now)
 {
     CHECK(!d->is_writing); /* one batch at a time */
     d->is_writing = true;
@@ -99,6 +104,7 @@ void disk_begin(struct disk *d, const struct hearsay_persist *persist)
     }
     d->under_way_count = (uint32_t)persist->count;
     d->under_way_mark = persist->hlc_mark;
+    d->under_way_at = host_now;
     d->under_way_purge = persist->purge_hlc;
 }
 
@@ -157,6 +163,10 @@ void disk_commit(struct disk *d)
         put(d, &d->under_way[i]);
     }
     bool is_moved = d->under_way_purge > d->purge_hlc;
+    if (llabs((long long)(disk_clock(d, d->under_way_at) - d->under_way_mark)) >> 16 > 1000) {
+        d->steady_hlc = d->hlc_mark;
+    }
+    d->mark_at = d->under_way_at;
     d->hlc_mark = d->under_way_mark;
     d->purge_hlc = d->under_way_purge;
     if (is_moved) {
@@ -178,7 +188,7 @@ void disk_copy(struct disk *to, const struct disk *from)
 {
     disk_wipe(to);
     *to = (struct disk){.count = from->count, .capacity = from->count, .hlc_mark = from->hlc_mark, .purge_hlc = from->purge_hlc,
-                        .meeting_count = from->meeting_count};
+                        .meeting_count = from->meeting_count, .mark_at = from->mark_at, .steady_hlc = from->steady_hlc};
     to->rows = world_resize(NULL, (from->count + 1) * sizeof *to->rows);
     to->meetings = world_resize(NULL, (from->meeting_count + 1) * sizeof *to->meetings);
     for (uint32_t i = 0; i < from->count; i++) {

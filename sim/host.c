@@ -177,7 +177,7 @@ static void write_to_disk(struct host *host, const struct hearsay_persist *persi
 {
     struct world *world = host->world;
     uint64_t takes = HOST_DISK_LEAST_US + rng_below(&world->rng, HOST_DISK_MOST_US - HOST_DISK_LEAST_US);
-    disk_begin(&host->disk, persist);
+    disk_begin(&host->disk, persist, host_now(host));
     struct event *event = world_schedule(world, world->now + takes, on_written);
     event->object = host;
     event->number = host->life;
@@ -321,6 +321,7 @@ hearsay_err host_start(struct host *host, const struct hearsay_options *options)
     for (uint32_t i = 0; i < host->disk.meeting_count; i++) {
         (void)!hearsay_store_load_meeting(host->node, host_now(host), &host->disk.meetings[i]);
     }
+    hearsay_store_load_clock(host->node, host_now(host), disk_clock(&host->disk, host_now(host)), host->disk.steady_hlc);
     host_drain(host);
     return HEARSAY_OK;
 }

@@ -23,6 +23,9 @@ core_sources = files(
   'store/batches.c', 'store/changes.c', 'store/clock_repair.c', 'store/entry.c', 'store/expiry.c', 'store/hlc.c', 'store/index.c',
   'store/merkle.c', 'store/order.c', 'store/owned.c', 'store/purge.c', 'store/purged_keys.c', 'store/replica.c', 'store/store.c',
   'store/sync_points.c', 'store/tombstones.c',
+  'store/notes.c',
+  'replication/handover.c',
+  'replication/standing.c',
 
   'replication/compare.c', 'replication/copies.c', 'replication/exchange.c', 'replication/hot.c', 'replication/items.c',
   'replication/large_events.c', 'replication/peers.c', 'replication/reconcile.c', 'replication/replication.c', 'replication/talk.c',

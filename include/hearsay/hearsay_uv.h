@@ -105,6 +105,7 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_store_tune(struct hearsay_
                                                                  uint32_t interval_ms);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_store_load(struct hearsay_uv *uv, const struct hearsay_entry *entry);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_store_load_meeting(struct hearsay_uv *uv, const struct hearsay_meeting *meeting);
+HEARSAY_API void hearsay_uv_store_load_clock(struct hearsay_uv *uv, uint64_t clock_hlc, uint64_t steady_hlc);
 HEARSAY_API void hearsay_uv_persisted(struct hearsay_uv *uv, uint64_t batch, bool ok);
 
 /* The only call for other threads. It runs function once on the loop, in the order of the posts. Functions that wait at hearsay_uv_stop run

@@ -53,7 +53,8 @@ struct hearsay_meeting {
 /* One batch for the disk. Write all of it in one transaction, then call hearsay_persisted. Each entry replaces the stored one with the same
  * key, in this order. Each meeting replaces the stored one with the same member. A batch may have no entries. From then on the host may
  * delete each entry whose expires_hlc is between 1 and purge_hlc, and each tombstone without expires_hlc whose version.hlc is at most
- * purge_hlc. */
+ * purge_hlc. A host that keeps these as tombstones for `forget_after_ms` protects deletes against restored disks. Tombstones whose keys
+ * begin with "_service/~" stand for such deletes that other members remembered. */
 struct hearsay_persist {
     uint64_t batch;
     const struct hearsay_entry *entries;
@@ -73,14 +74,22 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_store_load(struct hearsay_nod
 /* Loads a meeting from the disk. Call it after the first hearsay_set_wall_clock. Errors: HEARSAY_ERR_STORE_OFF, _NO_MEMORY. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_store_load_meeting(struct hearsay_node *node, uint64_t now,
                                                                       const struct hearsay_meeting *meeting);
+/* Optional, after the meetings: lets the node correct entries that it wrote with a clock that was ahead before its restart. clock_hlc is
+ * the last hlc_mark plus the time that is known to have passed since. steady_hlc is the last hlc_mark before that clock last jumped (0 if
+ * it never did). Without this call the node assumes that the restart took no time. */
+HEARSAY_API void hearsay_store_load_clock(struct hearsay_node *node, uint64_t now, uint64_t clock_hlc, uint64_t steady_hlc);
+/* The machine was suspended for so long, and `now` did not count it. Call it before hearsay_set_wall_clock, so that the store does not take
+ * the jump for a wrong clock. */
+HEARSAY_API void hearsay_store_resumed(struct hearsay_node *node, uint64_t now, uint64_t suspended_ms);
 /* Answers HEARSAY_PERSIST. If ok is false, nothing of the batch is on disk. Our own writes in it then fail. Writes of others are dropped
- * and counted, and repair brings them again. */
+ * and counted, and repair brings them again. The node then tries a batch every five seconds, even an empty one. Batch 0 with ok false
+ * reports a disk that cannot be written at the start. */
 HEARSAY_API void hearsay_persisted(struct hearsay_node *node, uint64_t now, uint64_t batch, bool ok);
 
 /* ---- requests ---------------------------------------------------------------------------------------------------------- */
 
 /* Writes a value. ttl_ms 0 = for ever. HEARSAY_PUT_DONE with *ticket (may be NULL) follows when `copies` nodes have it durably; 0 and 1 are
- * this node alone. */
+ * this node alone. A node with `store_durable` does not count nodes without it. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_put(struct hearsay_node *node, uint64_t now, struct hearsay_bytes key,
                                                        struct hearsay_bytes value, uint64_t ttl_ms, uint32_t copies, uint32_t *ticket);
 /* Deletes a key, whether it exists or not. HEARSAY_PUT_DONE follows as above. No older version returns when a member comes back or
@@ -107,6 +116,17 @@ HEARSAY_API bool hearsay_get(const struct hearsay_node *node, struct hearsay_byt
 HEARSAY_API bool hearsay_next_entry(const struct hearsay_node *node, struct hearsay_bytes prefix, struct hearsay_bytes *after,
                                     struct hearsay_entry *entry);
 
+/* Whether reads show all that the cluster has. doc/store.md says how a node finds out. */
+enum hearsay_completeness {
+    HEARSAY_STORE_COMPLETE = 0, /* nothing is known to be missing; a node that has met nobody says this too */
+    HEARSAY_STORE_BEHIND = 1,   /* the node missed some writes, and repair is bringing them */
+    HEARSAY_STORE_CHECKING = 2, /* the node has started or joined, and has not finished comparing */
+    HEARSAY_STORE_LACKING = 3   /* the node is still being filled, has no room, or cannot be repaired */
+};
+HEARSAY_API enum hearsay_completeness hearsay_store_completeness(const struct hearsay_node *node);
+/* Returns the version.origin of entries that the member with this name writes; 0 without a store or a name. */
+HEARSAY_API uint64_t hearsay_store_origin(const struct hearsay_node *node, const char *name);
+
 /* Each node numbers its own changes, and the numbers keep growing across restarts. It remembers the last `store_changes` of them. */
 enum hearsay_change {
     HEARSAY_CHANGE_NONE = 0,   /* nothing newer: wait for the next HEARSAY_ENTRY_CHANGED */
@@ -115,7 +135,7 @@ enum hearsay_change {
 };
 /* Finds the first change after *number of a key that begins with prefix, and advances *number. A new watcher starts with 0 and first gets
  * HEARSAY_CHANGE_TOO_OLD; UINT64_MAX skips the past instead. After each HEARSAY_ENTRY_CHANGED, call it until it returns
- * HEARSAY_CHANGE_NONE. *entry has the current value. */
+ * HEARSAY_CHANGE_NONE. *entry has the current value. A key that changed several times is found once, at its last change. */
 HEARSAY_API enum hearsay_change hearsay_next_change(const struct hearsay_node *node, struct hearsay_bytes prefix, uint64_t *number,
                                                     struct hearsay_entry *entry);
 

@@ -35,6 +35,22 @@ hearsay_err hearsay_store_load_meeting(struct hearsay_node *node, uint64_t now, 
     return err;
 }
 
+void hearsay_store_load_clock(struct hearsay_node *node, uint64_t now, uint64_t clock_hlc, uint64_t steady_hlc)
+{
+    if (node->replica != NULL) {
+        hlc_continue(&node->replica->hlc, node_begin(node, now)->host_now, clock_hlc, steady_hlc);
+        node_end(node);
+    }
+}
+
+void hearsay_store_resumed(struct hearsay_node *node, uint64_t now, uint64_t suspended_ms)
+{
+    if (node->replica != NULL) {
+        replica_on_resumed(node->replica, node_begin(node, now), suspended_ms);
+        node_end(node);
+    }
+}
+
 void hearsay_persisted(struct hearsay_node *node, uint64_t now, uint64_t batch, bool ok)
 {
     struct turn *turn = node_begin(node, now);
@@ -128,6 +144,14 @@ bool hearsay_next_entry(const struct hearsay_node *node, struct hearsay_bytes pr
     }
 }
 
+static bool is_key_purged(const struct store *s, uint64_t id)
+{
+    struct index_item item;
+    uint64_t at = id >> 32 << 32;
+    unsigned rank = 0;
+    return !index_next(&s->index, &at, &rank, &item) || item.place >> 32 != id >> 32;
+}
+
 enum hearsay_change hearsay_next_change(const struct hearsay_node *node, struct hearsay_bytes prefix, uint64_t *number,
                                         struct hearsay_entry *entry)
 {
@@ -142,16 +166,28 @@ enum hearsay_change hearsay_next_change(const struct hearsay_node *node, struct 
         *number = s->changes.newest;
         return HEARSAY_CHANGE_TOO_OLD;
     }
-    for (uint64_t place; changes_next(&s->changes, number, &place);) {
-        struct index_item item;
-        uint64_t at = place;
-        unsigned rank = 0;
-        if (index_next(&s->index, &at, &rank, &item) && item.place == place && begins_with(entry_key(item.entry), prefix)) {
-            *entry = entry_view(item.entry);
+    for (uint64_t id; changes_next(&s->changes, number, &id);) {
+        const struct entry *found = store_find_id(s, id); /* none if the key has changed again */
+        if (found != NULL && begins_with(entry_key(found), prefix)) {
+            *entry = entry_view(found);
             return HEARSAY_CHANGE_FOUND;
+        }
+        if (found == NULL && is_key_purged(s, id)) { /* the watcher would never hear of the delete */
+            *number = s->changes.newest;
+            return HEARSAY_CHANGE_TOO_OLD;
         }
     }
     return HEARSAY_CHANGE_NONE;
+}
+
+enum hearsay_completeness hearsay_store_completeness(const struct hearsay_node *node)
+{
+    return node->replica == NULL ? HEARSAY_STORE_COMPLETE : standing_judge(node->replication.exchange, &node->turn);
+}
+
+uint64_t hearsay_store_origin(const struct hearsay_node *node, const char *name)
+{
+    return node->replica == NULL || name == NULL ? 0 : siphash_of(&node->replica->store.keys.value, bytes_of_string(name));
 }
 
 static void put_little(uint8_t *p, uint64_t v)
@@ -184,7 +220,7 @@ void hearsay_inside_get_store_stats(const struct hearsay_node *node, struct hear
     stats->change = s->store.changes.newest;
     stats->clock_ahead_ms = s->hlc.median_ms;
     stats->is_clock_astray = hlc_is_astray(&s->hlc);
-    stats->is_synchronised = exchange_is_synchronised(node->replication.exchange, &node->turn);
+    stats->is_synchronised = hearsay_store_completeness(node) <= HEARSAY_STORE_BEHIND;
     stats->is_disk_failing = s->is_disk_failing;
     stats->refused = s->refused;
 }

@@ -56,18 +56,34 @@ static const struct entry *entry_of(const struct exchange *x, const struct copy 
     return NULL;
 }
 
+/* A node with a disk counts only disks. */
+static bool counts_as_copy(const struct exchange *x, const struct turn *turn, uint32_t peer)
+{
+    return !turn->options->store_durable || !x->peers.list[peer].is_in_memory;
+}
+
+static uint32_t peers_without_disk(const struct exchange *x, const struct turn *turn)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < x->peers.count; i++) {
+        count += !counts_as_copy(x, turn, i);
+    }
+    return count;
+}
+
 /* To as many peers as are missing that have not confirmed it yet. */
 static void tell(struct exchange *x, struct turn *turn, struct copy *c, const struct entry *entry)
 {
     uint32_t chosen[TOLD_MAX], missing = c->wanted - 1 - c->count, told = 0;
-    uint32_t most = c->count + missing < TOLD_MAX ? c->count + missing : TOLD_MAX; /* others at the next occasion */
+    uint64_t needed = (uint64_t)c->count + missing + peers_without_disk(x, turn);
+    uint32_t most = needed < TOLD_MAX ? (uint32_t)needed : TOLD_MAX; /* others at the next occasion */
     uint32_t count = peers_choose(&x->peers, &x->membership->members, turn->rng, most, chosen);
     struct talk t;
     for (uint32_t i = 0; i < count && told < missing; i++) {
         if (!has_acked(c, chosen[i]) && talk_begin(&t, x, turn, chosen[i], 0, STORE_MESSAGE_PUSH, NULL)) {
             (void)talk_entry(&t, entry, STORE_MESSAGE_ENTRY_RECEIPT);
             talk_end(&t, false);
-            told++;
+            told += counts_as_copy(x, turn, chosen[i]); /* the others may have restarted with a disk */
         }
     }
     c->retry_at = turn->now + turn_ms(RETRY_MS);
@@ -138,7 +154,9 @@ void copies_on_timer(struct exchange *x, struct turn *turn)
         if (entry == NULL) {
             report(x, turn, i, "a newer write came before enough copies were confirmed");
         } else if (c->deadline <= turn->now) {
-            report(x, turn, i, "fewer nodes confirmed it in time");
+            report(x, turn, i,
+                   peers_without_disk(x, turn) > 0 ? "fewer nodes confirmed it in time; nodes without a disk do not count"
+                                                   : "fewer nodes confirmed it in time");
         } else if (c->retry_at <= turn->now) {
             tell(x, turn, c, entry);
         }
@@ -162,7 +180,8 @@ void copies_on_receipt(struct exchange *x, struct turn *turn, uint32_t peer, con
     struct reader sections = m->sections, body;
     enum store_message_section_type type;
     uint64_t receipt;
-    while (store_message_next_section(&sections, &type, &body)) {
+    x->peers.list[peer].is_in_memory = m->is_in_memory;
+    while (counts_as_copy(x, turn, peer) && store_message_next_section(&sections, &type, &body)) {
         while (type == STORE_MESSAGE_IDS && store_message_next_number(&body, &receipt)) {
             for (uint32_t i = x->copy_count; i-- > 0;) {
                 struct copy *c = &x->copies[i];
@@ -188,6 +207,9 @@ void copies_confirm(struct exchange *x, struct turn *turn, uint32_t peer, uint64
         const struct entry *e = item.entry;
         if (entry_compare_versions(e->hlc, e->origin, version->hlc, version->origin) >= 0 &&
             talk_begin(&t, x, turn, peer, 0, STORE_MESSAGE_RECEIPT, NULL)) {
+            if (!turn->options->store_durable) {
+                store_message_end(&t.w, store_message_begin(&t.w, STORE_MESSAGE_IN_MEMORY));
+            }
             talk_number(&t, STORE_MESSAGE_IDS, receipt_of(place, version->hlc));
             talk_end(&t, true);
             return;

@@ -22,7 +22,6 @@
 #define ODD_ROOTS 2           /* old roots that must differ in a row before it counts */
 #define EAGER_PEERS_MAX 64
 #define TOLD_BEHIND_MS 65000 /* at most: store_message_put_head */
-#define EQUAL_LATELY_US 60000000u /* or ten rounds */
 
 static uint64_t interval_us(const struct turn *turn)
 {
@@ -62,7 +61,8 @@ struct store_message_head exchange_head(const struct exchange *x, const struct t
 {
     const struct hlc *h = &x->replica->hlc;
     uint64_t now = hlc_now(h, turn->host_now), wall_ms = hlc_wall_ms(h, turn->host_now);
-    bool can_be_told = wall_ms <= hlc_ms(now) && hlc_ms(now) - wall_ms <= TOLD_BEHIND_MS;
+    bool may_wait = kind == STORE_MESSAGE_ASK || kind == STORE_MESSAGE_TELL; /* for long, and then our clock would seem to be behind */
+    bool can_be_told = !may_wait && wall_ms <= hlc_ms(now) && hlc_ms(now) - wall_ms <= TOLD_BEHIND_MS;
     return (struct store_message_head){.kind = kind, .hlc = now, .wall_ms = can_be_told ? wall_ms : 0,
                                 .purge_minute = (uint32_t)(hlc_ms(purge_told(x->replica)) / TOMBSTONES_MINUTE_MS)};
 }
@@ -83,19 +83,10 @@ uint32_t exchange_on_able(struct exchange *x, struct turn *turn, uint32_t slot)
         talk_begin(&t, x, turn, peer, 0, STORE_MESSAGE_PUSH, NULL)) {
         talk_beacon(&t);
         talk_rows(&t, false);
+        standing_greet(&t);
         talk_end(&t, true);
     }
     return peer;
-}
-
-bool exchange_is_synchronised(const struct exchange *x, const struct turn *turn)
-{
-    uint64_t lately = 10 * interval_us(turn) > EQUAL_LATELY_US ? 10 * interval_us(turn) : EQUAL_LATELY_US;
-    uint32_t up = 0;
-    for (uint32_t i = 0; i < x->peers.count; i++) {
-        up += peers_is_up(&x->peers, &x->membership->members, i);
-    }
-    return x->replica->refused == 0 && (up == 0 || (x->replica->equal_at != 0 && turn->now - x->replica->equal_at < lately));
 }
 
 void exchange_note_seed(struct exchange *x, const struct hearsay_address *address)
@@ -228,6 +219,7 @@ static void compare_early_beacons(struct exchange *x, const struct turn *turn)
             root.count == p->beacon.count && root.sum.lo == p->beacon.digest) {
             p->equal_epoch = p->beacon.epoch;
             purge_on_equal(x->replica, turn, p->digest, p->beacon.epoch);
+            standing_on_equal(x, turn, i, p->beacon.epoch);
         }
     }
 }
@@ -244,6 +236,8 @@ static void begin_round(struct exchange *x, struct turn *turn)
     abilities_ask_some(x->abilities, x->membership, turn, x->rounds % ASK_EVERY_ROUNDS == 0);
     cool(x, turn);
     compare_early_beacons(x, turn);
+    standing_on_round(x, turn);
+    handover_on_round(x, turn);
     x->to_meet = peers_choose(&x->peers, &x->membership->members, turn->rng, turn->options->store_fanout, x->chosen);
     if (turn->options->store_cassandra) {
         meet_others(x, turn, x->chosen, x->to_meet);
@@ -331,6 +325,9 @@ bool exchange_on_durable(struct exchange *x, struct turn *turn, const struct pen
     uint32_t from = (uint32_t)write->source - 1;
     if ((how & EXCHANGE_WANTS_RECEIPT) != 0) {
         copies_confirm(x, turn, from, write->place, &write->version);
+    }
+    if ((how & EXCHANGE_FROM_REPAIR) != 0 && verdict == STORE_NEWER) {
+        standing_on_repaired(x, turn, from);
     }
     make_hot(x, turn, write, verdict, how, from);
     return copies_on_durable(x, turn, write, verdict);
@@ -617,4 +614,9 @@ void exchange_on_message(struct exchange *x, struct turn *turn, uint32_t peer, c
     }
     bool is_equal = m->has_beacon && hear_beacon(x, turn, peer, &m->beacon);
     hear_rows(x, turn, peer, m, is_equal ? m->beacon.epoch : 0);
+    standing_on_message(x, turn, peer, m);
+    if (is_equal && !x->peers.list[peer].is_foreign) {
+        standing_on_equal(x, turn, peer, m->beacon.epoch);
+    }
+    handover_on_message(x, turn, peer, m);
 }

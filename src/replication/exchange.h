@@ -15,6 +15,7 @@
 #ifndef HEARSAY_REPLICATION_EXCHANGE_H
 #define HEARSAY_REPLICATION_EXCHANGE_H
 
+#include "replication/handover.h"
 #include "replication/hot.h"
 #include "spread/links.h"
 #include "replication/peers.h"
@@ -35,6 +36,8 @@ struct exchange {
     struct abilities *abilities;
     struct peers peers;
     struct hot hot;
+    struct standing standing;
+    struct handover handover;
     struct timer round, eager;
     uint32_t rounds;      /* so far */
     uint64_t began_at;    /* the round, in which these are met */
@@ -77,8 +80,6 @@ uint32_t exchange_receive(struct exchange *x, struct turn *turn, uint32_t peer, 
 bool exchange_on_durable(struct exchange *x, struct turn *turn, const struct pending *write, enum store_verdict verdict);
 /* A member turned out to be able to hold the store: PEERS_NONE when memory is out. It hears our beacon at once. */
 uint32_t exchange_on_able(struct exchange *x, struct turn *turn, uint32_t slot);
-/* Have we got what the others have? Yes when one was found equal lately, and while nobody else holds the store. */
-bool exchange_is_synchronised(const struct exchange *x, const struct turn *turn);
 /* We joined through whoever is at this address. */
 void exchange_note_seed(struct exchange *x, const struct hearsay_address *address);
 /* Writes our beacon as one message, to ride with a ping: answers its size, 0 when there is none. */

@@ -9,6 +9,7 @@
 
 #include "base/siphash.h"
 #include "membership/abilities.h"
+#include "replication/standing.h"
 #include "wire/store_message.h"
 
 #define PEERS_NONE UINT32_MAX
@@ -23,6 +24,8 @@ struct peer {
     uint32_t odd_epoch;             /* an older root of ours differed from its at this one … */
     uint32_t odd;                   /* … and at so many in a row */
     bool is_foreign;                /* it has another store_secret: its tree cannot be compared with ours */
+    bool is_in_memory;              /* its last receipt said that it has no disk */
+    struct standing_peer standing;
     uint64_t busy_until;            /* attended time; it asked for patience */
     uint64_t sessions, bytes_in, bytes_out, entries_in, entries_out; /* of repair */
 };

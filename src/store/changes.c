@@ -11,7 +11,7 @@ void changes_init(struct changes *c, const struct hearsay_allocator *memory, uin
 
 void changes_deinit(struct changes *c)
 {
-    memory_free(c->memory, c->places);
+    memory_free(c->memory, c->ids);
     *c = (struct changes){.memory = c->memory};
 }
 
@@ -23,20 +23,20 @@ void changes_start_at(struct changes *c, uint64_t number)
 static bool grow(struct changes *c)
 {
     uint32_t size = c->size == 0 ? 64 : c->size * 2;
-    uint64_t *places = memory_resize(c->memory, NULL, size * sizeof *places);
-    if (places == NULL) {
+    uint64_t *ids = memory_resize(c->memory, NULL, size * sizeof *ids);
+    if (ids == NULL) {
         return false;
     }
     for (uint64_t i = c->oldest + 1; i <= c->newest; i++) {
-        places[i % size] = c->places[i % c->size];
+        ids[i % size] = c->ids[i % c->size];
     }
-    memory_free(c->memory, c->places);
-    c->places = places;
+    memory_free(c->memory, c->ids);
+    c->ids = ids;
     c->size = size;
     return true;
 }
 
-void changes_add(struct changes *c, uint64_t place)
+void changes_add(struct changes *c, uint64_t id)
 {
     if (c->newest - c->oldest == c->size && (c->size * 2 > c->most || !grow(c))) {
         c->oldest++; /* full: the oldest is forgotten */
@@ -46,14 +46,14 @@ void changes_add(struct changes *c, uint64_t place)
         c->oldest = c->newest;
         return;
     }
-    c->places[c->newest % c->size] = place;
+    c->ids[c->newest % c->size] = id;
 }
 
-bool changes_next(const struct changes *c, uint64_t *number, uint64_t *place)
+bool changes_next(const struct changes *c, uint64_t *number, uint64_t *id)
 {
     if (*number >= c->newest) {
         return false;
     }
-    *place = c->places[++*number % c->size];
+    *id = c->ids[++*number % c->size];
     return true;
 }

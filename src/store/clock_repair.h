@@ -18,7 +18,7 @@ static inline bool clock_repair_is_moving(const struct replica *s)
 }
 /* Moves some of them. */
 void clock_repair_go_on(struct replica *s, struct turn *turn);
-/* Before a newer entry of this key comes: moves what is there first, if that is due. False when memory is out. */
+/* Before a newer entry of this key comes: moves what is there first, if that is due. False: the entry must wait. */
 bool clock_repair_reach(struct replica *s, struct turn *turn, uint64_t place, struct hearsay_bytes key);
 
 #endif

@@ -28,11 +28,30 @@ void hlc_set_wall_clock(struct hlc *h, uint64_t host_now, uint64_t unix_ms)
     if (before > unix_ms + h->drift_max_ms) {
         h->set_back_ms += before - unix_ms;
     } else if (before != 0 && unix_ms > before + h->drift_max_ms) { /* and forward again */
+        h->steady_since = hlc_of_ms(before);
         h->set_back_ms -= unix_ms - before < h->set_back_ms ? unix_ms - before : h->set_back_ms;
     }
     h->median_ms -= before != 0 && h->peer_count >= 2 ? (int64_t)unix_ms - (int64_t)before : 0;
     h->wall_ms = unix_ms;
     h->wall_at = host_now;
+    if (before == 0) {
+        h->steady_since = h->last;
+        hlc_continue(h, host_now, h->last, h->last);
+    }
+}
+
+void hlc_continue(struct hlc *h, uint64_t host_now, uint64_t former, uint64_t steady_since)
+{
+    uint64_t wall = hlc_wall_ms(h, host_now), former_ms = capped(hlc_ms(former));
+    if (wall != 0 && former_ms + h->drift_max_ms >= wall) {
+        h->set_back_ms = former_ms > wall + h->drift_max_ms ? former_ms - wall : h->set_back_ms;
+        h->steady_since = hlc_of_ms(capped(hlc_ms(steady_since)));
+    }
+}
+
+void hlc_skip(struct hlc *h, uint64_t ms)
+{
+    h->wall_ms = h->wall_ms == 0 ? 0 : capped(h->wall_ms + capped(ms));
 }
 
 uint64_t hlc_wall_ms(const struct hlc *h, uint64_t host_now)
@@ -62,6 +81,12 @@ uint64_t hlc_now(const struct hlc *h, uint64_t host_now)
 {
     uint64_t physical = hlc_of_ms(true_ms(h, host_now));
     return physical > h->last ? physical : h->last;
+}
+
+uint64_t hlc_mark(const struct hlc *h, uint64_t host_now)
+{
+    uint64_t now = hlc_now(h, host_now), own = hlc_of_ms(capped(hlc_wall_ms(h, host_now) + h->set_back_ms));
+    return own > now && !hlc_is_plausible(h, host_now, now) ? own : now;
 }
 
 uint64_t hlc_us_until(const struct hlc *h, uint64_t host_now, uint64_t hlc)
@@ -152,4 +177,5 @@ void hlc_move_back(struct hlc *h, uint64_t host_now, uint64_t ms)
     uint64_t now = hlc_of_ms(hlc_wall_ms(h, host_now)), by = hlc_of_ms(ms);
     h->last = h->last > now + by ? h->last - by : now;
     h->set_back_ms = 0;
+    h->steady_since = h->last;
 }

@@ -31,11 +31,16 @@ struct hlc {
     unsigned peer_count, peer_next;
     int64_t median_ms; /* of ahead_ms; 0 while fewer than two peers are known */
     uint64_t set_back_ms; /* our wall clock was set back by so much, and nobody has confirmed it yet */
+    uint64_t steady_since; /* this clock has not jumped after this moment, as far as we know */
 };
 
 /* mark: the newest moment of a former life, 0 = none. */
 void hlc_init(struct hlc *h, uint32_t drift_max_ms, uint64_t mark);
 void hlc_set_wall_clock(struct hlc *h, uint64_t host_now, uint64_t unix_ms);
+/* The clock of a former life would show this moment now. If that is far ahead, the wall clock was set back meanwhile. */
+void hlc_continue(struct hlc *h, uint64_t host_now, uint64_t former, uint64_t steady_since);
+/* So much time has passed for all clocks, but not in host time. */
+void hlc_skip(struct hlc *h, uint64_t ms);
 
 static inline uint64_t hlc_of_ms(uint64_t ms)
 {
@@ -57,6 +62,8 @@ uint64_t hlc_excess_ms(const struct hlc *h, uint64_t host_now);
 void hlc_move_back(struct hlc *h, uint64_t host_now, uint64_t ms);
 /* The present moment. Changes nothing. */
 uint64_t hlc_now(const struct hlc *h, uint64_t host_now);
+/* The moment that a next life continues from. While our moments are ahead, it follows the wrong clock that gave them. */
+uint64_t hlc_mark(const struct hlc *h, uint64_t host_now);
 /* Microseconds until hlc_now will be this moment; 0 when it is, UINT64_MAX without a wall clock. */
 uint64_t hlc_us_until(const struct hlc *h, uint64_t host_now, uint64_t hlc);
 /* A moment newer than all before. */

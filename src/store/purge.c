@@ -4,6 +4,8 @@
  */
 #include "store/purge.h"
 
+#include "store/notes.h"
+
 #define HERE_US 30000000u /* seen since */
 #define CROWDED_PERCENT 25 /* of store_entries_max may be tombstones while somebody is away */
 
@@ -140,8 +142,11 @@ static bool is_remembered(const struct replica *s, const struct turn *turn)
 bool purge_was_deleted(struct replica *s, struct turn *turn, uint64_t place, const struct hearsay_entry *entry)
 {
     uint64_t deleted = purged_keys_find(&s->store.purged_keys, place);
-    if (deleted < entry->version.hlc || entry->is_tombstone || !hlc_is_plausible(&s->hlc, turn->host_now, deleted) ||
-        store_find(&s->store, place, entry->key) != NULL) {
+    if (deleted < entry->version.hlc || entry->is_tombstone || !hlc_is_plausible(&s->hlc, turn->host_now, deleted)) {
+        return false;
+    }
+    const struct entry *present = store_find(&s->store, place, entry->key);
+    if (present != NULL && (entry_is_live(present) || present->hlc >= deleted)) {
         return false; /* or what we have decides, as ever */
     }
     (void)replica_dig_up(s, turn, place, entry->key, deleted); /* when that must wait, the entry comes again */
@@ -202,6 +207,5 @@ void purge_advance(struct replica *s, struct turn *turn)
     if (tombstones_advance(&s->tombstones, &terms)) {
         purge_up_to(s, s->tombstones.purge_hlc);
     }
-    uint64_t now = hlc_now(&s->hlc, turn->host_now), kept = hlc_of_ms(o->forget_after_ms);
-    purged_keys_tidy(&s->store.purged_keys, now > kept ? now - kept : 0);
+    purged_keys_tidy(&s->store.purged_keys, notes_floor(s, turn));
 }

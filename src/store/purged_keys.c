@@ -23,6 +23,12 @@ static struct purged_keys_bucket *yard_of(const struct purged_keys *g, uint64_t 
     return (struct purged_keys_bucket *)&g->yards[place >> 56];
 }
 
+/* 0 for a free slot. */
+static uint64_t digest_of_note(const struct purged_key *note)
+{
+    return (note->place | 1) * (note->hlc ^ note->hlc >> 16);
+}
+
 /* Where this place stands, or would. The yard has free ones. */
 static struct purged_key *find(const struct purged_keys_bucket *y, uint64_t place)
 {
@@ -45,6 +51,8 @@ static void move(struct purged_keys *g, struct purged_keys_bucket *y, uint32_t c
         if (y->list[i].hlc > hlc) {
             *find(&next, y->list[i].place) = y->list[i];
             next.count++;
+        } else {
+            g->digest -= digest_of_note(&y->list[i]);
         }
     }
     memory_free(g->memory, y->list);
@@ -85,7 +93,9 @@ void purged_keys_add(struct purged_keys *g, uint64_t place, uint64_t hlc)
     struct purged_key *grave = find(y, place);
     y->count += grave->hlc == 0;
     g->count += grave->hlc == 0;
+    g->digest -= digest_of_note(grave);
     *grave = (struct purged_key){place, hlc > grave->hlc ? hlc : grave->hlc};
+    g->digest += digest_of_note(grave);
 }
 
 uint64_t purged_keys_find(const struct purged_keys *g, uint64_t place)
@@ -101,6 +111,72 @@ void purged_keys_tidy(struct purged_keys *g, uint64_t hlc)
     if (left < y->count) {
         move(g, y, left == 0 ? 0 : left + left / 3 + 10, hlc);
     }
+}
+
+void purged_keys_supersede(struct purged_keys *g, uint64_t place, uint64_t hlc)
+{
+    struct purged_keys_bucket *y = yard_of(g, place);
+    struct purged_key *note = y->count == 0 ? NULL : find(y, place);
+    if (note == NULL || note->hlc == 0 || note->hlc >= hlc) {
+        return;
+    }
+    g->digest -= digest_of_note(note);
+    g->count--;
+    y->count--;
+    note->hlc = 0;
+    for (uint32_t at = (uint32_t)(note - y->list + 1) % y->capacity; y->list[at].hlc != 0; at = (at + 1) % y->capacity) {
+        struct purged_key follower = y->list[at]; /* the gap must not hide it */
+        y->list[at].hlc = 0;
+        *find(y, follower.place) = follower;
+    }
+}
+
+bool purged_keys_wants(const struct purged_keys *g, uint64_t place, uint64_t hlc)
+{
+    return yard_of(g, place)->count < g->most && purged_keys_find(g, place) < hlc;
+}
+
+#define PURGED_KEYS_LOW 0xffffffU
+
+static uint32_t position_of_note(const struct purged_key *note)
+{
+    return (uint32_t)(note->place >> 56 << 24 | (note->place & PURGED_KEYS_LOW));
+}
+
+/* Returns false if the page is too small for its positions. */
+static bool fill_page(const struct purged_keys_bucket *y, struct purged_keys_page *page)
+{
+    page->count = 0;
+    for (uint32_t i = 0; i < y->capacity; i++) {
+        if (position_of_note(&y->list[i]) - page->first <= page->last - page->first && y->list[i].hlc > page->after_hlc) {
+            if (page->count == page->most) {
+                return false;
+            }
+            page->notes[page->count++] = y->list[i];
+        }
+    }
+    return true;
+}
+
+void purged_keys_read_page(const struct purged_keys *g, struct purged_keys_page *page)
+{
+    page->last = page->first | PURGED_KEYS_LOW;
+    while (!fill_page(&g->yards[page->first >> 24], page) && page->last > page->first) {
+        page->last = page->first + (page->last - page->first) / 2;
+    }
+    while ((page->last & PURGED_KEYS_LOW) == PURGED_KEYS_LOW && page->last != UINT32_MAX && g->yards[(page->last >> 24) + 1].count == 0) {
+        page->last += PURGED_KEYS_LOW + 1;
+    }
+}
+
+uint64_t purged_keys_digest_from(const struct purged_keys *g, uint32_t first, uint64_t after_hlc)
+{
+    const struct purged_keys_bucket *y = &g->yards[first >> 24];
+    uint64_t digest = 0;
+    for (uint32_t i = 0; i < y->capacity; i++) {
+        digest += digest_of_note(&y->list[i]) * (y->list[i].hlc > after_hlc) * (position_of_note(&y->list[i]) >= first);
+    }
+    return digest;
 }
 
 uint64_t purged_keys_memory(const struct purged_keys *g)

@@ -25,6 +25,7 @@ struct purged_keys {
     const struct hearsay_allocator *memory;
     struct purged_keys_bucket yards[PURGED_KEYS_BUCKETS];
     uint64_t count;
+    uint64_t digest; /* the sum over all notes */
     uint32_t most;   /* in one yard */
     uint32_t tidied; /* yards, ever */
 };
@@ -38,6 +39,23 @@ void purged_keys_add(struct purged_keys *g, uint64_t place, uint64_t hlc);
 uint64_t purged_keys_find(const struct purged_keys *g, uint64_t place);
 /* Forgets what is not newer than hlc in one yard, the next one each time. */
 void purged_keys_tidy(struct purged_keys *g, uint64_t hlc);
+/* The key has a newer entry, which makes its note needless. */
+void purged_keys_supersede(struct purged_keys *g, uint64_t place, uint64_t hlc);
+/* Is this note new, and is there room for it without forgetting others? */
+bool purged_keys_wants(const struct purged_keys *g, uint64_t place, uint64_t hlc);
+
+/* Other nodes read notes by position: the bucket, then the lowest 24 bits of the place. In the order of their places they would all land at
+ * one end of the receiver's growing table. */
+struct purged_keys_page {
+    uint32_t first, last; /* positions; last is a result */
+    uint64_t after_hlc;   /* only newer notes count */
+    struct purged_key *notes;
+    uint32_t most, count;
+};
+void purged_keys_read_page(const struct purged_keys *g, struct purged_keys_page *page);
+/* The digest of the notes from this position to the end of its bucket. */
+uint64_t purged_keys_digest_from(const struct purged_keys *g, uint32_t first, uint64_t after_hlc);
+
 uint64_t purged_keys_memory(const struct purged_keys *g);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/logarithm.h"
 #include "spread/outbox.h"
 #include "store/clock_repair.h"
+#include "store/notes.h"
 #include "store/purge.h"
 
 #define SEAL_DELAY_MS 2000
@@ -29,6 +30,7 @@ struct replica *replica_create(struct turn *turn, const struct hearsay_options *
     batches_init(&s->batches, turn->memory);
     s->origin = siphash_of(&s->store.keys.value, bytes_of_string(options->name));
     s->is_new = options->store_hlc_mark == 0;
+    s->own_oldest = UINT64_MAX;
     tombstones_init(&s->tombstones, turn->memory, options->store_purge_hlc, turn->host_now);
     s->timer.kind = TIMER_STORE;
     s->passed_epoch = s->loaded_epoch = merkle_epoch_of(options->store_hlc_mark);
@@ -124,6 +126,15 @@ static void expire(struct replica *s, struct turn *turn)
     s->is_stuck = count < EXPIRED_AT_ONCE && is_expiring(s, turn);
 }
 
+/* The timer fires every second, so a longer gap means that the process did not run. */
+static void notice_pause(struct replica *s, const struct turn *turn)
+{
+    if (s->ran_at != 0 && turn->host_now - s->ran_at > turn_ms(3 * MERKLE_EPOCH_MS)) {
+        s->backlog_until = turn->host_now + turn_ms(MERKLE_EPOCH_MS);
+    }
+    s->ran_at = turn->host_now;
+}
+
 static uint64_t earlier(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
@@ -160,6 +171,7 @@ static void set_timer(struct replica *s, struct turn *turn)
 
 void replica_advance(struct replica *s, struct turn *turn)
 {
+    notice_pause(s, turn);
     commit_done(s, turn, COMMITS_AT_ONCE);
     note_passed(s, turn);
     expire(s, turn);
@@ -221,9 +233,19 @@ void replica_set_wall_clock(struct replica *s, struct turn *turn, uint64_t unix_
     replica_advance(s, turn);
 }
 
+void replica_on_resumed(struct replica *s, struct turn *turn, uint64_t suspended_ms)
+{
+    hlc_skip(&s->hlc, suspended_ms);
+    s->backlog_until = turn->host_now + turn_ms(MERKLE_EPOCH_MS);
+    replica_advance(s, turn);
+}
+
 bool replica_hear_clock(struct replica *s, struct turn *turn, uint64_t peer, uint64_t hlc, uint64_t wall_ms)
 {
-    hlc_hear_wall_clock(&s->hlc, turn->host_now, peer, wall_ms);
+    notice_pause(s, turn);
+    if (turn->host_now >= s->backlog_until || wall_ms + MERKLE_EPOCH_MS >= hlc_wall_ms(&s->hlc, turn->host_now)) {
+        hlc_hear_wall_clock(&s->hlc, turn->host_now, peer, wall_ms);
+    }
     step_back(s, turn);
     (void)clock_repair_mend(s, turn);
     if (!hlc_witness(&s->hlc, turn->host_now, hlc)) {
@@ -251,6 +273,10 @@ void replica_report(struct turn *turn, uint32_t ticket, const struct hearsay_ent
 /* The entry counts from now on. */
 static void commit(struct replica *s, struct turn *turn, struct pending *write)
 {
+    if (notes_absorb(s, write->entry)) {
+        memory_free(turn->memory, write->entry);
+        return;
+    }
     write->version = (struct hearsay_entry_version){write->entry->hlc, write->entry->origin};
     enum store_verdict verdict = store_commit(&s->store, write->place, write->entry);
     write->entry = verdict == STORE_NEWER ? s->store.latest : NULL; /* it may have been copied over the old one */
@@ -377,6 +403,7 @@ hearsay_err replica_put(struct replica *s, struct turn *turn, struct hearsay_ent
         return HEARSAY_ERR_STORE_FULL;
     }
     entry->version = (struct hearsay_entry_version){hlc_next(&s->hlc, turn->host_now), s->origin};
+    s->own_oldest = earlier(s->own_oldest, entry->version.hlc);
     uint64_t forever = hlc_ms(UINT64_MAX) - hlc_ms(entry->version.hlc);
     entry->expires_hlc = ttl_ms == 0 || ttl_ms >= forever ? 0 : entry->version.hlc + hlc_of_ms(ttl_ms);
     struct pending write = {.place = place, .copies = copies == 0 ? 1 : copies};
@@ -452,7 +479,10 @@ enum replica_verdict replica_receive(struct replica *s, struct turn *turn, uint6
         return SYNC_REFUSED;
     }
     (void)hlc_witness(&s->hlc, turn->host_now, entry->version.hlc);
-    (void)clock_repair_reach(s, turn, place, entry->key);
+    if (!clock_repair_reach(s, turn, place, entry->key)) {
+        turn->counters->drop_entry_clock++;
+        return SYNC_REFUSED;
+    }
     const struct entry *known = newest(s, place, entry->key);
     if (known != NULL && known == store_find(&s->store, place, entry->key) && merkle_is_settled(known) &&
         entry_compare_versions(known->hlc, known->origin, entry->version.hlc, entry->version.origin) > 0) {
@@ -501,6 +531,10 @@ hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hear
     uint64_t moment = entry_moment(packed), due = entry_due(packed);
     s->is_new = false;
     s->born = 0;
+    if (notes_absorb(s, packed)) {
+        memory_free(turn->memory, packed);
+        return HEARSAY_OK;
+    }
     if (due != 0 && due <= s->tombstones.purge_hlc) { /* purged */
         purged_keys_add(&s->store.purged_keys, place, packed->hlc);
         memory_free(turn->memory, packed);
@@ -511,6 +545,7 @@ hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hear
         merkle_start_at(&s->store.merkle, s->passed_epoch);
     }
     s->hlc.last = moment > s->hlc.last ? moment : s->hlc.last;
+    s->own_oldest = packed->origin == s->origin ? earlier(s->own_oldest, packed->hlc) : s->own_oldest;
     tombstones_note(&s->tombstones, merkle_epoch_of(packed->hlc));
     return store_commit(&s->store, place, packed) == STORE_NO_MEMORY ? HEARSAY_ERR_NO_MEMORY : HEARSAY_OK;
 }
@@ -538,7 +573,7 @@ bool replica_next_batch(struct replica *s, struct turn *turn, struct hearsay_per
     *persist = (struct hearsay_persist){.batch = s->batches.batch,
                                         .entries = s->batches.views,
                                         .count = s->batches.out,
-                                        .hlc_mark = hlc_now(&s->hlc, turn->host_now)};
+                                        .hlc_mark = hlc_mark(&s->hlc, turn->host_now)};
     sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, turn, persist);
     return true;
 }
@@ -546,6 +581,10 @@ bool replica_next_batch(struct replica *s, struct turn *turn, struct hearsay_per
 bool replica_on_persisted(struct replica *s, struct turn *turn, uint64_t batch, bool is_ok)
 {
     struct pending write;
+    if (batch == 0 && !is_ok) {
+        s->is_disk_failing = true;
+        s->sync_points.failed_until = turn->host_now + 1;
+    }
     if (!s->batches.is_out || batch != s->batches.batch) {
         return false;
     }

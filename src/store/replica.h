@@ -41,6 +41,7 @@ struct replica {
     uint64_t seal_delay_us;
     uint64_t hold_until;   /* attended time until which no epoch is sealed */
     uint64_t origin;       /* of our own writes */
+    uint64_t own_oldest;   /* none of them is older */
     uint64_t refute_at;    /* attended time of the next claim that is refuted (owned.c) */
     struct tombstones tombstones;
     struct sync_points sync_points;
@@ -51,8 +52,12 @@ struct replica {
     struct {
         uint64_t by;    /* entries beyond limit are moved back by so much (moments.c); 0 = none */
         uint64_t limit;
+        uint64_t own_limit; /* our own entries are moved from here on; at most limit */
         uint64_t at;    /* the place reached */
+        unsigned rank;
     } moving;
+    uint64_t ran_at;        /* host time of the last turn */
+    uint64_t backlog_until; /* host time; until then packets may have waited through a pause, and tell old clocks */
     bool is_disk_failing;
     bool is_stuck;          /* something has expired, and there is no memory for its tombstone */
     uint64_t equal_at;      /* attended time: when we last had what another had; 0 = never */
@@ -67,6 +72,7 @@ struct replica *replica_create(struct turn *turn, const struct hearsay_options *
 void replica_destroy(struct replica *s, const struct hearsay_allocator *memory);
 
 void replica_set_wall_clock(struct replica *s, struct turn *turn, uint64_t unix_ms);
+void replica_on_resumed(struct replica *s, struct turn *turn, uint64_t suspended_ms);
 hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hearsay_entry *entry);
 /* After the entries and the first wall clock. */
 hearsay_err replica_load_meeting(struct replica *s, struct turn *turn, const struct hearsay_meeting *meeting);

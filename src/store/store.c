@@ -57,6 +57,7 @@ static void count(struct store *s, const struct entry *e, uint64_t sign)
     *(entry_is_live(e) ? &s->live : &s->tombstones) += sign;
     s->bytes += sign * (e->key_size + (uint64_t)e->value_size);
     s->entry_memory += sign * entry_size(e);
+    s->digest += sign * e->digest.lo;
 }
 
 /* The heap in which it waits, or NULL. */
@@ -88,7 +89,8 @@ static void enter(struct store *s, struct entry *entry, uint64_t place)
     if (heap_of(s, entry) != NULL) {
         expiry_insert(heap_of(s, entry), entry);
     }
-    changes_add(&s->changes, place);
+    changes_add(&s->changes, entry_id(place, entry->digest));
+    purged_keys_supersede(&s->purged_keys, place, entry->hlc);
 }
 
 /* entry takes the place of the item's; room is reserved. */

@@ -23,6 +23,7 @@ struct store {
     struct merkle merkle;
     struct changes changes;
     uint64_t live, tombstones;
+    uint64_t digest;       /* of all entries, also those that the tree does not have yet */
     uint64_t bytes;        /* of keys and values */
     uint64_t entry_memory; /* of the packed entries */
     uint64_t conflicts;    /* two values of one version: corruption somewhere */

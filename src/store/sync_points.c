@@ -20,7 +20,7 @@ void sync_points_on_birth(struct sync_points *m, uint64_t self, uint32_t epoch, 
 
 bool sync_points_are_due(const struct sync_points *m, const struct tombstones *t, uint64_t host_now)
 {
-    return m->failed_until <= host_now && (t->has_purged || (t->has_news && m->rest_until <= host_now));
+    return m->failed_until <= host_now && (m->failed_until != 0 || t->has_purged || (t->has_news && m->rest_until <= host_now));
 }
 
 static uint64_t seen_ms(const struct hlc *h, const struct turn *turn, const struct tombstones_row *row)

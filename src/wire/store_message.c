@@ -186,6 +186,40 @@ static bool get_beacon(struct reader r, struct store_message *out)
     return is_done(&r);
 }
 
+static bool get_standing(struct reader r, struct store_message *out)
+{
+    struct store_message_standing *s = &out->standing;
+    uint8_t flags = reader_u8(&r);
+    out->has_standing = true;
+    s->is_question = (flags & 1) != 0;
+    s->is_established = (flags & 2) != 0;
+    s->completeness = reader_u8(&r);
+    s->since_ms = reader_u64(&r);
+    s->keys = get_varint(&r);
+    s->digest = reader_u64(&r);
+    s->notes = get_varint(&r);
+    s->notes_digest = reader_u64(&r);
+    return is_done(&r);
+}
+
+static bool get_wanted_notes(struct reader r, struct store_message *out)
+{
+    out->has_wanted_notes = true;
+    out->wanted_notes.first = reader_u32(&r);
+    out->wanted_notes.after_hlc = reader_u64(&r);
+    out->wanted_notes.digest = reader_u64(&r);
+    return is_done(&r);
+}
+
+static bool get_notes(struct reader r, struct store_message *out)
+{
+    out->has_notes = true;
+    out->notes.first = reader_u32(&r);
+    out->notes.last = reader_u32(&r);
+    out->notes.notes = r;
+    return !r.is_bad && out->notes.first <= out->notes.last && reader_left(&r) % 16 == 0;
+}
+
 static bool get_session(struct reader r, struct store_message *out)
 {
     out->has_session = true;
@@ -222,6 +256,15 @@ static bool check_section(enum store_message_section_type type, struct reader bo
     switch (type) {
     case STORE_MESSAGE_BEACON:
         return get_beacon(body, out);
+    case STORE_MESSAGE_STANDING:
+        return get_standing(body, out);
+    case STORE_MESSAGE_WANTED_NOTES:
+        return get_wanted_notes(body, out);
+    case STORE_MESSAGE_NOTES:
+        return get_notes(body, out);
+    case STORE_MESSAGE_IN_MEMORY:
+        out->is_in_memory = true;
+        return size == 0;
     case STORE_MESSAGE_SESSION:
         return get_session(body, out);
     case STORE_MESSAGE_RANGE:
@@ -337,6 +380,28 @@ void store_message_put_beacon(struct writer *w, const struct store_message_beaco
     writer_u32(w, beacon->epoch);
     store_message_put_varint(w, beacon->count);
     store_message_put_u64(w, beacon->digest);
+    store_message_end(w, begun);
+}
+
+void store_message_put_standing(struct writer *w, const struct store_message_standing *standing)
+{
+    size_t begun = store_message_begin(w, STORE_MESSAGE_STANDING);
+    writer_u8(w, (uint8_t)(standing->is_question | standing->is_established << 1));
+    writer_u8(w, standing->completeness);
+    store_message_put_u64(w, standing->since_ms);
+    store_message_put_varint(w, standing->keys);
+    store_message_put_u64(w, standing->digest);
+    store_message_put_varint(w, standing->notes);
+    store_message_put_u64(w, standing->notes_digest);
+    store_message_end(w, begun);
+}
+
+void store_message_put_wanted_notes(struct writer *w, const struct store_message_wanted_notes *wanted)
+{
+    size_t begun = store_message_begin(w, STORE_MESSAGE_WANTED_NOTES);
+    writer_u32(w, wanted->first);
+    store_message_put_u64(w, wanted->after_hlc);
+    store_message_put_u64(w, wanted->digest);
     store_message_end(w, begun);
 }
 

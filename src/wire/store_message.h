@@ -67,6 +67,10 @@ enum store_message_section_type {
     STORE_MESSAGE_BODY = 14,         /* an item's id 8, kind 1, bytes */
     STORE_MESSAGE_EQUAL = 15,        /* keyed digests of member names 8, last epoch 4 up to which each has all that the sender has; of the sender
                                  itself: the epoch in which it came with nothing, 0 = it came with a store */
+    STORE_MESSAGE_STANDING = 17,     /* flags 1, completeness 1, since 8, varint keys, digest 8, varint notes, digest 8 */
+    STORE_MESSAGE_WANTED_NOTES = 18, /* first position 4, clock 8, digest 8 */
+    STORE_MESSAGE_NOTES = 19,        /* first 4, last 4 position; then hash of key 8, clock 8 for each */
+    STORE_MESSAGE_IN_MEMORY = 20,    /* empty; in a receipt: the sender has no disk */
     STORE_MESSAGE_NAME = 16      /* of a member */
 };
 
@@ -88,6 +92,25 @@ struct store_message_beacon {
     uint32_t epoch;
     uint64_t count;
     uint64_t digest; /* the low half of the root */
+};
+
+/* replication/standing.h explains it. */
+struct store_message_standing {
+    bool is_question, is_established;
+    uint8_t completeness; /* enum hearsay_completeness */
+    uint64_t since_ms;
+    uint64_t keys, digest; /* sealed or not */
+    uint64_t notes, notes_digest;
+};
+
+struct store_message_wanted_notes {
+    uint32_t first;
+    uint64_t after_hlc, digest;
+};
+
+struct store_message_notes {
+    uint32_t first, last;
+    struct reader notes;
 };
 
 struct store_message_session {
@@ -128,6 +151,10 @@ struct store_message_prints {
 struct store_message {
     struct store_message_head head;
     bool has_beacon, has_session, has_range, has_status;
+    bool has_standing, has_wanted_notes, has_notes, is_in_memory;
+    struct store_message_standing standing;
+    struct store_message_wanted_notes wanted_notes;
+    struct store_message_notes notes;
     struct store_message_beacon beacon;
     struct store_message_session session;
     struct store_message_range range;
@@ -157,6 +184,8 @@ void store_message_put_u64(struct writer *w, uint64_t v);
 void store_message_put_varint(struct writer *w, uint64_t v);
 /* Whole sections. */
 void store_message_put_beacon(struct writer *w, const struct store_message_beacon *beacon);
+void store_message_put_standing(struct writer *w, const struct store_message_standing *standing);
+void store_message_put_wanted_notes(struct writer *w, const struct store_message_wanted_notes *wanted);
 void store_message_put_session(struct writer *w, const struct store_message_session *session);
 void store_message_put_range(struct writer *w, const struct store_message_range *range);
 void store_message_put_status(struct writer *w, enum store_message_status status, uint32_t retry_ms);

@@ -48,9 +48,12 @@ member a1 1 --data-dir "$work/d1"
 member a2 2 --data-dir "$work/d2" --retry-join "$net.1" --retry-interval 100ms
 member a3 3 --retry-join "$net.1" --retry-interval 100ms
 a3=$pid
-at=1
+at=3 # without a disk of its own it counts all copies
 kv put --copies 3 --format json first 1 >"$work/out" 2>&1 || within "three have it" kv put --copies 3 first 1
-all '2 3' has first 1 || fail "whoever confirmed a copy shows it"
+all '1 2' has first 1 || fail "whoever confirmed a copy shows it"
+at=1
+kv put --copies 2 first 1 || fail "two disks"
+wrong 1 'not confirmed in time' kv put --copies 3 --timeout 500ms first 1
 kv put second 2 || fail "put"
 within "a write is everywhere" all '2 3' has second 2
 head -c 1048576 /dev/urandom >"$work/large"
@@ -111,7 +114,7 @@ wrong 1 'has no store, or is not alive' "$HEARSAY" repair nobody --rpc-addr "$ne
 
 # ---- two clusters that were one, or never met --------------------------------------------------------------------------------------------
 member b1 11 --data-dir "$work/e1"
-member b2 12 --retry-join "$net.11" --retry-interval 100ms
+member b2 12 --data-dir "$work/e2" --retry-join "$net.11" --retry-interval 100ms
 at=11
 within "b1 and b2 meet" kv put --copies 2 --timeout 500ms theirs b
 fill theirs 700

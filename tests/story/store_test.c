@@ -923,11 +923,6 @@ STORY(who_was_away_for_less_than_a_minute_hears_of_large_events)
     expect_the_others_undisturbed(c, 2);
 }
 
-int main(int argc, char **argv)
-{
-    return story_main(argc, argv);
-}
-
 STORY(each_of_sixty_equal_nodes_heard_within_a_minute_that_the_others_are)
 {
     start_with(c, 60, with_store);
@@ -944,4 +939,200 @@ STORY(each_of_sixty_equal_nodes_heard_within_a_minute_that_the_others_are)
         advance(c, seconds(1));
     }
     expect(c, oldest <= 60, "a word is %u s old", oldest);
+}
+
+/* ---- agents that are replaced, restored and restarted ----------------------------------------------------------------------------- */
+
+static void with_quick_purge(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_durable = 1;
+    o->tombstone_grace_ms = 1000;
+}
+
+static void with_slow_repair(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->repair_bytes_per_second = number == 1 ? o->repair_bytes_per_second : 2000;
+}
+
+static enum hearsay_completeness completeness(struct story *c, nodes who)
+{
+    return hearsay_store_completeness(at(c, who));
+}
+
+static void expect_complete_within(struct story *c, span time, nodes who)
+{
+    span end = time_of(c) + time;
+    while ((stats_of(c, who).members < 2 || completeness(c, who) != HEARSAY_STORE_COMPLETE) && time_of(c) < end) {
+        advance(c, ms(1));
+    }
+    expect(c, time_of(c) < end, "n%u is complete within %.1f s", index_of(who) + 1, (double)time / 1e6);
+}
+
+/* Simulated disks refuse a batch now and then. */
+static void write_until_shown(struct story *c, nodes who, const char *prefix, unsigned count, bool deletes)
+{
+    char key[32];
+    for (bool is_done = false; !is_done; advance(c, seconds(2))) {
+        is_done = true;
+        for (unsigned i = 0; i < count; i++) {
+            (void)snprintf(key, sizeof key, "%s%u", prefix, i);
+            if (has(c, who, key, NULL) == deletes) {
+                deletes ? erase(c, who, key) : put(c, who, key, "v");
+                is_done = false;
+            }
+        }
+    }
+}
+
+/* disk NULL: its own. */
+static void restart_with(struct story *c, nodes who, const struct disk *disk, nodes through)
+{
+    crash(c, who);
+    if (disk != NULL) {
+        disk_copy(&host_of(c, who)->disk, disk);
+    }
+    restart(c, who);
+    join(c, who, through);
+}
+
+STORY(two_empty_nodes_that_are_equal_lack_entries_until_they_have_those_of_the_third)
+{
+    start_with(c, 1, with_slow_repair);
+    put_many(c, n1, "k", 2000);
+    advance(c, ms(100)); /* no root has them yet */
+    start_apart_with(c, 2, with_slow_repair);
+    join(c, n2, n3);
+    expect_complete_within(c, seconds(1), n2);
+    join(c, n2 | n3, n1);
+    expect_sees_within(c, seconds(1), n2, n1, ALIVE);
+    span began = time_of(c);
+    for (; store_of(c, n2).entries < 2000 && time_of(c) < began + seconds(300); advance(c, ms(20))) {
+        expect(c, !store_of(c, n2).is_synchronised, "n2 is not ready with %" PRIu64 " entries", store_of(c, n2).entries);
+        expect(c, time_of(c) < began + seconds(2) || store_of(c, n1).is_synchronised, "n1 is ready, although it is equal with nobody");
+    }
+    expect_complete_within(c, seconds(1), n2);
+}
+
+STORY(a_node_still_lacks_entries_when_its_source_has_failed)
+{
+    start_with(c, 1, with_slow_repair);
+    put_many(c, n1, "k", 2000);
+    advance(c, seconds(30));
+    start_apart_with(c, 1, with_slow_repair);
+    join(c, n2, n1);
+    advance(c, seconds(3));
+    crash(c, n1);
+    advance(c, seconds(200));
+    expect(c, completeness(c, n2) == HEARSAY_STORE_LACKING, "n2 has only %" PRIu64 " entries, and says so", store_of(c, n2).entries);
+}
+
+STORY(a_restarted_node_that_missed_nothing_is_complete_at_once)
+{
+    start_with(c, 3, with_quick_purge);
+    write_until_shown(c, n1, "k", 20, false);
+    advance(c, seconds(15));
+    put(c, n1, "fresh", "1");
+    advance(c, ms(300));
+    expect_equal_within(c, seconds(20), 1, 3);
+    restart_with(c, n2, NULL, n1);
+    expect_complete_within(c, ms(200), n2);
+}
+
+STORY(a_deleted_key_stays_deleted_after_all_disks_were_replaced_and_an_old_one_returns)
+{
+    struct disk empty = {0}, old = {0};
+    struct hearsay_entry entry;
+    start_with(c, 2, with_quick_purge);
+    write_until_shown(c, n1, "kept", 1, false);
+    write_until_shown(c, n1, "gone", 600, false);
+    disk_copy(&old, &host_of(c, n1)->disk);
+    uint64_t change = store_of(c, n1).change;
+    write_until_shown(c, n1, "gone", 600, true);
+    advance(c, seconds(120));
+    expect(c, store_of(c, n1).tombstones + store_of(c, n2).tombstones == 0, "the tombstones are purged");
+    expect(c, hearsay_next_change(at(c, n1), text(""), &change, &entry) == HEARSAY_CHANGE_TOO_OLD, "a watcher that missed them lists again");
+    for (unsigned i = 0; i < 3; i++) { /* each as soon as the other is ready */
+        restart_with(c, n(2 - i % 2), &empty, n(1 + i % 2));
+        expect_complete_within(c, seconds(30), n(2 - i % 2));
+    }
+    crash(c, n1 | n2); /* only the disk of n2 has the notes now */
+    restart(c, n2);
+    restart_with(c, n1, &old, n2);
+    disk_deinit(&old);
+    advance(c, seconds(30));
+    expect(c, store_of(c, n1).entries == 1 && store_of(c, n2).entries == 1, "one key is left, not %" PRIu64, store_of(c, n2).entries);
+}
+
+STORY(a_later_write_wins_against_a_clock_that_was_ahead_before_a_restart)
+{
+    static const uint64_t aheads_ms[] = {7200000, 30000}; /* the true time overtakes the second one */
+    for (unsigned i = 0; i < 2; i++) {
+        nodes wrong = n(2 * i + 1), right = n(2 * i + 2);
+        struct hearsay_entry entry;
+        start_apart_with(c, 2, with_quick_purge);
+        crash(c, wrong);
+        host_of(c, wrong)->wall_ahead_ms = aheads_ms[i];
+        restart(c, wrong);
+        write_until_shown(c, wrong, "x", 2, false);
+        crash(c, wrong);
+        host_of(c, wrong)->wall_ahead_ms = 0;
+        write_until_shown(c, right, "x", 1, false);
+        advance(c, seconds(60));
+        restart(c, wrong);
+        advance(c, seconds(20));
+        join(c, wrong, right);
+        expect_equal_within(c, seconds(30), 2 * i + 1, 2 * i + 2);
+        expect(c, has(c, right, "x1", "v") && hearsay_get(at(c, wrong), text("x0"), &entry) &&
+                   entry.version.origin == hearsay_store_origin(at(c, wrong), host_of(c, right)->name),
+               "the later write wins against a clock that was %" PRIu64 " ms ahead", aheads_ms[i]);
+    }
+}
+
+STORY(the_first_write_after_a_pause_is_accepted)
+{
+    start_with(c, 3, with_store);
+    advance(c, seconds(5));
+    freeze(c, n1);
+    advance(c, seconds(2));
+    cut(c, n1, everyone); /* so the last packets in its socket are old */
+    advance(c, seconds(12));
+    thaw(c, n1);
+    advance(c, ms(5));
+    put(c, n1, "k", "v");
+}
+
+STORY(the_first_write_after_a_suspension_is_accepted_and_has_the_right_time)
+{
+    struct hearsay_entry entry;
+    start_with(c, 3, with_store);
+    advance(c, seconds(5));
+    uint64_t now = host_now(host_of(c, n1)), wall_ms = HOST_UNIX_MS + now / 1000 + 14000;
+    hearsay_store_resumed(at(c, n1), now, 14000);
+    hearsay_set_wall_clock(at(c, n1), now, wall_ms);
+    put(c, n1, "k", "v");
+    expect(c, hearsay_get(at(c, n1), text("k"), &entry) && entry.version.hlc >> 16 == wall_ms, "the write has the new time");
+}
+
+static void with_small_values(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_value_max = number == 1 ? 100 : 4;
+}
+
+STORY(an_entry_that_the_others_cannot_take_does_not_take_them_out_of_service)
+{
+    start_with(c, 3, with_small_values);
+    put(c, n1, "small", "1");
+    advance(c, seconds(15));
+    put(c, n1, "large", "too large for the others");
+    advance(c, seconds(10));
+    expect(c, completeness(c, n2) == HEARSAY_STORE_BEHIND && store_of(c, n2).is_synchronised, "n2 says that it is behind, and stays ready");
+    expect_complete_within(c, seconds(60), n2);
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
 }

@@ -443,10 +443,9 @@ static void a_watcher_sees_changes_and_knows_when_it_missed_some(void **state)
     drain(h);
     assert_int_equal(h->changed, 1); /* one word for all of them */
     assert_int_equal(hearsay_next_change(h->node, prefix, &number, &entry), HEARSAY_CHANGE_FOUND);
-    assert_true(entry.is_tombstone && bytes_equal(entry.key, bytes_of_string("w/1")));
-    assert_int_equal(hearsay_next_change(h->node, prefix, &number, &entry), HEARSAY_CHANGE_FOUND);
     assert_true(bytes_equal(entry.key, bytes_of_string("w/2")));
     assert_int_equal(hearsay_next_change(h->node, prefix, &number, &entry), HEARSAY_CHANGE_FOUND);
+    assert_true(entry.is_tombstone && bytes_equal(entry.key, bytes_of_string("w/1"))); /* once, at its last change */
     assert_int_equal(hearsay_next_change(h->node, prefix, &number, &entry), HEARSAY_CHANGE_NONE);
     uint64_t resume = number;
     for (unsigned i = 0; i < 128; i++) {
