@@ -33,6 +33,7 @@ struct agent_store {
     uint32_t mode, fanout, interval_ms;
     const char *path; /* NULL = in memory */
     const struct store *disk;
+    struct kv_writers *writers; /* NULL until somebody asks */
 };
 
 enum agent_state { AGENT_IS_RUNNING, AGENT_IS_LEAVING, AGENT_IS_STOPPING };

@@ -166,16 +166,19 @@ Reads and writes the shared store. Every agent with *--store* holds a replica. K
 key wins. With *--data-dir* an acknowledged write is on the agent's disk, otherwise in its memory.
 
 *hearsay kv put* [flags] _KEY_ _VALUE_|_-_ writes an entry. *-* reads the value from standard input, *--file* _FILE_ from a file. With *--ttl* _SPAN_ (30s, 5m,
-1h30m) the entry expires everywhere. *--copies* _COUNT_ waits until so many agents have it durably, for at most *--timeout* _SPAN_ (default 10s).
+1h30m) the entry expires everywhere. *--copies* _COUNT_ waits until so many agents have it, for at most *--timeout* _SPAN_ (default 10s).
+An agent with *--data-dir* counts only copies on disks.
 *hearsay kv delete* [flags] _KEY_ deletes one, with the same flags. *--format* _json_ prints the version and how many agents have it.
 
 	tar c conf | hearsay kv put --copies 3 conf.tar -
 
-*hearsay kv get* [flags] _KEY_ prints the value as it is, and exits with 1 if there is none. *--format* _json_ prints it in base64 with the version.
+*hearsay kv get* [flags] _KEY_ prints the value as it is, and exits with 1 if there is none. *--format* _json_ prints it in base64 with version, writer and time.
+*--detailed* prints who wrote the value and when.
 
 	hearsay kv get conf.tar | tar t
 
-*hearsay kv list* [flags] [_PREFIX_] lists keys, sizes and versions in the order of the keys; *--format* _text_|_json_.
+*hearsay kv list* [flags] [_PREFIX_] lists keys, sizes, versions, times and writers in the order of the keys; *--format* _text_|_json_.
+If the agent lacks entries, list and export print what is there, say so and exit with 1.
 *hearsay kv export* [_PREFIX_] writes a JSON line per entry: *{"key":...,"value":BASE64,"ttl_s":...,"expires_ms":...}* (*key_base64* for a key that is no UTF-8).
 *hearsay kv import* [_FILE_|_-_] writes such lines. It leaves out entries of services, stops at the first wrong line and names it.
 
@@ -183,6 +186,7 @@ key wins. With *--data-dir* an acknowledged write is on the agent's disk, otherw
 
 *hearsay kv backup* _FILE_|_-_ writes all entries of a running store to a file, or to standard output. *hearsay kv restore* [*--exact*] _FILE_
 puts them back; *--exact* also deletes the keys that the backup does not have.
+If the agent lacks entries, backup and *restore --exact* wait for *--timeout* _SPAN_ (default 30s) and then fail.
 
 	hearsay kv backup /var/backups/hearsay.jsonl
 

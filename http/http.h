@@ -23,6 +23,7 @@ struct http_request {
     struct hearsay_bytes body;
     void **memory;         /* the agent's, for this request: NULL at first, kept from one try to the next and for the stream */
     bool is_last_try;      /* its time to wait is over: an answer is due */
+    const char *condition; /* name of a header field that makes the request conditional or partial; NULL = none */
 };
 
 struct http_answer {

@@ -305,6 +305,16 @@ static const char *field(const struct conversation *c, const char *name)
     return value == NULL ? "" : value;
 }
 
+static const char *condition_of(const struct conversation *c)
+{
+    static const char *const names[] = {"If-Match", "If-None-Match", "If-Unmodified-Since", "Content-Range", NULL};
+    const char *const *name = names;
+    while (*name != NULL && MHD_lookup_connection_value(c->connection, MHD_HEADER_KIND, *name) == NULL) {
+        name++;
+    }
+    return *name;
+}
+
 static struct http_request request_of(struct conversation *c, bool is_last_try)
 {
     struct http_request request = {.method = c->method,
@@ -314,6 +324,7 @@ static struct http_request request_of(struct conversation *c, bool is_last_try)
                                    .origin = field(c, "Origin"),
                                    .last_event_id = field(c, "Last-Event-ID"),
                                    .accept = field(c, "Accept"),
+                                   .condition = condition_of(c),
                                    .body = {c->body, c->body_size},
                                    .memory = &c->memory,
                                    .is_last_try = is_last_try};

@@ -7,6 +7,7 @@
 #include "agent/log/log.h"
 #include "agent/rpc/fields.h"
 #include "agent/rpc/kv_write.h"
+#include "agent/rpc/kv_writers.h"
 
 #include <hearsay/services.h>
 
@@ -78,11 +79,17 @@ static void settle(struct session *session)
     }
 }
 
+const char *kv_failure(const struct agent *agent, const struct hearsay_event *event)
+{
+    const char *fault = event->type == HEARSAY_PUT_DONE && event->copies == 0 ? kv_state(agent).disk_fault : NULL;
+    return fault != NULL && agent->store.path != NULL ? fault : event->text == NULL ? "it failed" : event->text;
+}
+
 static void answer(const struct kv_wish *wish, const struct hearsay_event *event)
 {
     struct session *session = wish->session;
     if (!event->is_ok) {
-        session_reply(session, wish->seq, event->text == NULL ? "it failed" : event->text);
+        session_reply(session, wish->seq, kv_failure(session->agent, event));
     } else {
         session_reply(session, wish->seq, "");
         (event->type == HEARSAY_REPAIR_DONE ? kv_write_repaired : kv_write_done)(&session->output, event);
@@ -139,6 +146,7 @@ void kv_forget_all(struct agent *agent)
         free(gone);
     }
     agent->last_wish = NULL;
+    kv_writers_deinit(agent);
 }
 
 struct write {
@@ -158,7 +166,7 @@ static const char *store_error(const struct agent *agent, hearsay_err err)
 {
     struct hearsay_store_stats stats;
     hearsay_get_store_stats(agent->node, &stats);
-    return !stats.is_on                   ? "the store of this agent is off: start it with --store"
+    return !stats.is_on                   ? KV_OFF
            : err == HEARSAY_OK            ? ""
            : err == HEARSAY_ERR_TOO_LARGE ? "the value is larger than this agent's store_value_max"
                                           : hearsay_err_text(err);
@@ -220,9 +228,7 @@ static bool is_off(struct session *session, uint64_t seq)
 
 bool kv_is_complete(const struct agent *agent)
 {
-    struct hearsay_store_stats stats;
-    hearsay_get_store_stats(agent->node, &stats);
-    return stats.is_synchronised;
+    return kv_state(agent).gap == NULL;
 }
 
 bool kv_get(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -236,13 +242,16 @@ bool kv_get(struct session *session, uint64_t seq, struct hearsay_bytes body)
         return true;
     }
     bool is_found = hearsay_get(session->agent->node, w.key, &entry);
-    if (!is_found && !kv_is_complete(session->agent)) {
-        session_reply(session, seq, KV_INCOMPLETE);
+    const char *gap = is_found ? NULL : kv_state(session->agent).gap;
+    if (gap != NULL) {
+        char error[200];
+        snprintf(error, sizeof error, KV_INCOMPLETE, gap);
+        session_reply(session, seq, error);
         return true;
     }
     session_reply(session, seq, "");
     if (is_found) {
-        kv_write_entry(&session->output, &entry, agent_unix_ms(session->agent), true);
+        kv_write_entry(&session->output, session->agent, &entry, agent_unix_ms(session->agent), true);
     } else {
         put_empty(session);
     }
@@ -266,10 +275,14 @@ bool kv_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
     uint64_t unix_ms = agent_unix_ms(agent);
     while ((is_more = hearsay_next_entry(agent->node, prefix, &after, &entry)) && count < PAGE_ENTRIES &&
            entries.size < PAGE_BYTES) {
-        kv_write_entry(&entries, &entry, unix_ms, has_values);
+        kv_write_entry(&entries, session->agent, &entry, unix_ms, has_values);
         count++;
     }
-    session_answer(session, seq, FIELDS(field_bool("More", is_more), field_array("Entries", count, text_bytes(&entries))));
+    struct kv_state state = kv_state(agent);
+    session_answer(session, seq,
+                   FIELDS(field_bool("More", is_more), field_array("Entries", count, text_bytes(&entries)),
+                          state.gap == NULL ? field_none() : field_str("Incomplete", state.gap),
+                          state.is_brief ? field_bool("Brief", true) : field_none()));
     text_deinit(&entries);
     return true;
 }

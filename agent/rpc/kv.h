@@ -6,10 +6,12 @@
 #ifndef HEARSAY_AGENT_KV_H
 #define HEARSAY_AGENT_KV_H
 
+#include "agent/rpc/kv_state.h"
 #include "agent/rpc/session.h"
 
 #define KV_PUTS 1024 /* of one session under way; further requests wait */
 #define KV_WATCHES 32
+#define KV_OFF "the store of this agent is off: start it with --store (package: \"store\": true in /etc/hearsay/settings.json)"
 
 bool kv_put(struct session *session, uint64_t seq, struct hearsay_bytes body);
 bool kv_delete(struct session *session, uint64_t seq, struct hearsay_bytes body);
@@ -24,13 +26,15 @@ bool kv_event_large(struct session *session, uint64_t seq, struct hearsay_bytes 
 
 /* The node told how a put or a repair ended. */
 void kv_event(struct agent *agent, const struct hearsay_event *event);
+/* Why it failed. Only the agent knows what is wrong with the disk. */
+const char *kv_failure(const struct agent *agent, const struct hearsay_event *event);
 /* Tells those whose time is up. */
 void kv_expire(void *part); /* the agent */
 /* Something in the store changed, or some session can take output again: tells those who watch. */
 void kv_tell_watchers(struct agent *agent);
 /* Does it have all that others have? Else a key that is not here may be elsewhere. */
 bool kv_is_complete(const struct agent *agent);
-#define KV_INCOMPLETE "it is not here, but this node lacks entries that others have: ask another one"
+#define KV_INCOMPLETE "it is not here, but %s: ask another agent" /* with the gap */
 /* Services are written by their own requests only. */
 bool kv_is_reserved(struct hearsay_bytes key);
 bool kv_is_watched(const struct agent *agent);

@@ -22,7 +22,7 @@ static void begin_listing(struct session *session, struct watch *watch)
     watch->is_listing = true;
     text_clear(&watch->after);
     session_reply(session, watch->seq, "");
-    kv_write_mark(&session->output, "reset", 0);
+    kv_write_mark(&session->output, "reset", 0, NULL);
 }
 
 /* Tells one thing. False when there is nothing to tell. */
@@ -36,17 +36,17 @@ static bool tell_one(struct session *session, struct watch *watch, uint64_t unix
         if (hearsay_next_entry(node, text_bytes(&watch->prefix), &after, &entry)) {
             text_clear(&watch->after);
             text_put(&watch->after, entry.key.data, entry.key.size);
-            kv_write_change(&session->output, &entry, unix_ms, 0);
+            kv_write_change(&session->output, session->agent, &entry, unix_ms, 0);
         } else {
             watch->is_listing = false;
-            kv_write_mark(&session->output, "listed", watch->number);
+            kv_write_mark(&session->output, "listed", watch->number, kv_state(session->agent).gap);
         }
         return true;
     }
     switch (hearsay_next_change(node, text_bytes(&watch->prefix), &watch->number, &entry)) {
     case HEARSAY_CHANGE_FOUND:
         session_reply(session, watch->seq, "");
-        kv_write_change(&session->output, &entry, unix_ms, watch->number);
+        kv_write_change(&session->output, session->agent, &entry, unix_ms, watch->number);
         return true;
     case HEARSAY_CHANGE_TOO_OLD:
         begin_listing(session, watch);
@@ -114,7 +114,7 @@ bool kv_watch(struct session *session, uint64_t seq, struct hearsay_bytes body)
         return false;
     }
     hearsay_get_store_stats(session->agent->node, &stats);
-    const char *error = !stats.is_on                      ? "the store of this agent is off: start it with --store"
+    const char *error = !stats.is_on                      ? KV_OFF
                         : has_watch(session, seq, &count) ? "Stream with given sequence exists"
                         : count >= KV_WATCHES             ? "Too many streams on this connection"
                         : prefix.size > HEARSAY_KEY_MAX   ? "the prefix is longer than a key can be"

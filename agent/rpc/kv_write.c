@@ -5,9 +5,16 @@
 #include "agent/rpc/kv_write.h"
 
 #include "agent/rpc/fields.h"
+#include "agent/rpc/kv_state.h"
+#include "agent/rpc/kv_writers.h"
 #include "agent/storage/store.h"
 
 /* ---- entries ---- */
+
+static struct field text_if_any(const char *name, const char *text)
+{
+    return text == NULL ? field_none() : field_str(name, text);
+}
 
 static uint64_t ttl_left_ms(const struct hearsay_entry *entry, uint64_t unix_ms)
 {
@@ -16,7 +23,7 @@ static uint64_t ttl_left_ms(const struct hearsay_entry *entry, uint64_t unix_ms)
 }
 
 /* event NULL: without the two fields of a change. */
-static void write_entry(struct text *out, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value, const char *event,
+static void write_entry(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value, const char *event,
                         uint64_t change)
 {
     uint8_t head[5] = {0xc6}; /* bin 32 */
@@ -24,25 +31,26 @@ static void write_entry(struct text *out, const struct hearsay_entry *entry, uin
     fields_put(out, FIELDS(event == NULL ? field_none() : field_str("Event", event), event == NULL ? field_none() : field_uint("Change", change),
                            field_bin("Key", entry->key), field_uint("Size", entry->value.size), field_uint("Hlc", entry->version.hlc),
                            field_uint("Origin", entry->version.origin), field_uint("TTL", ttl_left_ms(entry, unix_ms)),
+                           text_if_any("Writer", kv_writers_find(agent, entry)),
                            has_value ? field_encoded("Value", bytes_of(head, sizeof head)) : field_none()));
     if (has_value) {
         text_put(out, entry->value.data, entry->value.size);
     }
 }
 
-void kv_write_entry(struct text *out, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value)
+void kv_write_entry(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value)
 {
-    write_entry(out, entry, unix_ms, has_value, NULL, 0);
+    write_entry(out, agent, entry, unix_ms, has_value, NULL, 0);
 }
 
-void kv_write_change(struct text *out, const struct hearsay_entry *entry, uint64_t unix_ms, uint64_t change)
+void kv_write_change(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, uint64_t change)
 {
-    write_entry(out, entry, unix_ms, !entry->is_tombstone, entry->is_tombstone ? "delete" : "put", change);
+    write_entry(out, agent, entry, unix_ms, !entry->is_tombstone, entry->is_tombstone ? "delete" : "put", change);
 }
 
-void kv_write_mark(struct text *out, const char *event, uint64_t change)
+void kv_write_mark(struct text *out, const char *event, uint64_t change, const char *gap)
 {
-    fields_put(out, FIELDS(field_str("Event", event), field_uint("Change", change)));
+    fields_put(out, FIELDS(field_str("Event", event), field_uint("Change", change), text_if_any("Incomplete", gap)));
 }
 
 void kv_write_done(struct text *out, const struct hearsay_event *event)
@@ -135,6 +143,7 @@ void kv_write_status(struct text *out, const struct agent *agent)
         }
     }
     hearsay_get_store_stats(agent->node, &s);
+    struct kv_state state = kv_state(agent);
     const struct field *store =
         FIELDS(field_str("name", name), field_uint("entries", s.entries), field_uint("tombstones", s.tombstones), field_uint("bytes", s.bytes),
                field_uint("memory_bytes", s.memory), root_field(s.root, sizeof s.root, root), field_uint("root_epoch", s.root_epoch),
@@ -142,6 +151,7 @@ void kv_write_status(struct text *out, const struct agent *agent)
                field_uint("change", s.change), field_uint("purged_until_ms", s.purge_hlc >> 16), field_int("clock_ahead_ms", s.clock_ahead_ms),
                field_bool("clock_astray", s.is_clock_astray), field_str("mode", mode_word(agent->store.mode)),
                field_uint("fanout", agent->store.fanout), field_uint("interval_ms", agent->store.interval_ms),
+               text_if_any("incomplete", state.gap), text_if_any("unwritable", state.disk_fault != NULL ? state.disk_fault : state.clock_fault),
                field_str("kept_in", agent->store.path == NULL ? "memory" : agent->store.path),
                field_uint("waiting_for_disk_bytes", agent->store.disk == NULL ? 0 : store_waiting(agent->store.disk)));
     fields_put(out, FIELDS(field_map("store", store), field_array("members", count, text_bytes(&members))));

@@ -7,12 +7,12 @@
 
 #include "agent/agent.h"
 
-/* {Key, Size, Hlc, Origin, TTL, Value}; TTL is what is left of it in ms, 0 = it stays. */
-void kv_write_entry(struct text *out, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value);
+/* {Key, Size, Hlc, Origin, Writer, TTL, Value}; TTL is what is left of it in ms, 0 = it stays. */
+void kv_write_entry(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value);
 /* The same with Change and Event: "put" or "delete". */
-void kv_write_change(struct text *out, const struct hearsay_entry *entry, uint64_t unix_ms, uint64_t change);
-/* {Event, Change}: "reset": forget what you know, everything follows; "listed": that was everything. */
-void kv_write_mark(struct text *out, const char *event, uint64_t change);
+void kv_write_change(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, uint64_t change);
+/* {Event, Change}: "reset": forget what you know, everything follows; "listed": that was everything. A gap goes into Incomplete. */
+void kv_write_mark(struct text *out, const char *event, uint64_t change, const char *gap);
 /* {Copies, Hlc, Origin}: a put that went well. */
 void kv_write_done(struct text *out, const struct hearsay_event *event);
 /* {member, found, moved, bytes}: a repair. */

@@ -96,6 +96,9 @@ static void write_load(struct commits *c)
     struct change change;
     struct hearsay_entry entry;
     const struct text *t = &c->writing.changes;
+    if (t->size == 0 && !c->is_fine && !storage_has_room(c->storage, c->error, sizeof c->error)) {
+        return; /* a batch without entries may fit where no entry does, and must not end the fault */
+    }
     storage_begin(c->storage);
     const char *end = t->size == 0 ? t->data : t->data + t->size, *ahead = t->data;
     for (unsigned i = 0; i < LOOK_AHEAD && ahead < end; i++) {

@@ -7,13 +7,18 @@
 
 #include "agent/base/text.h"
 
+#include <errno.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
 
 #define FILE_NAME "store.db"
 #define APPLICATION_ID 0x68656172 /* "hear" */
 #define SCHEMA_VERSION 2
-#define SPARE_PAGES 256   /* of 4 KiB; fewer are left for what comes next, and so is a quarter of the file */
-#define STEP_PAGES "1024" /* given back at once */
+#define ROOM_BYTES (128U << 10)
+#define FIRST_PAGE_BYTES 4096 /* a file of this size has no tables yet */
+#define SPARE_PAGES 256       /* of 4 KiB; fewer are left for what comes next, and so is a quarter of the file */
+#define STEP_PAGES "1024"     /* given back at once */
 
 /* ---- errors ---- */
 
@@ -110,10 +115,21 @@ static int make_tables(const struct database *d)
     return code == SQLITE_OK ? database_run(d, facts) : code;
 }
 
-static bool open_file(struct database *d, char *error, size_t size)
+/* 0 if there is no such file. */
+static off_t file_size(const struct database *d, const char *ending)
 {
     struct stat facts;
-    if (stat(d->path, &facts) == 0 && facts.st_size > 0 && facts.st_size < 512) { /* SQLite takes less than its smallest page for nothing */
+    struct text path = {0};
+    text_printf(&path, "%s%s", d->path, ending);
+    off_t size = stat(path.data, &facts) == 0 ? facts.st_size : 0;
+    text_deinit(&path);
+    return size;
+}
+
+static bool open_file(struct database *d, char *error, size_t size)
+{
+    off_t bytes = file_size(d, "");
+    if (bytes > 0 && bytes < 512) { /* SQLite takes less than its smallest page for nothing */
         database_explain_damage(d, "it is cut off", error, size);
         return false;
     }
@@ -121,9 +137,10 @@ static bool open_file(struct database *d, char *error, size_t size)
     if (code == SQLITE_OK) {
         d->sql->extended_result_codes(d->db, 1);
         code = d->sql->db_readonly(d->db, "main") ? SQLITE_READONLY
-                                                  : database_run(d, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA auto_vacuum = INCREMENTAL; "
+                                                  : database_run(d, "PRAGMA locking_mode = EXCLUSIVE; "
                                                                     "PRAGMA cache_size = -4096; PRAGMA temp_store = MEMORY;");
     }
+    code = code != SQLITE_OK || bytes > 0 ? code : database_run(d, "PRAGMA auto_vacuum = INCREMENTAL"); /* this writes */
     code = code != SQLITE_OK ? code : database_run(d, "PRAGMA journal_mode = WAL");
     code = code != SQLITE_OK
                ? code
@@ -181,12 +198,72 @@ static bool open_tables(struct database *d, char *error, size_t size)
     return code == SQLITE_OK;
 }
 
+static bool is_disk_full(const struct database *d)
+{
+    struct statvfs disk;
+    if (statvfs(d->folder, &disk) != 0) {
+        return false;
+    }
+    uint64_t blocks = geteuid() == 0 ? disk.f_bfree : disk.f_bavail;
+    return (disk.f_blocks > 0 && blocks * disk.f_frsize < ROOM_BYTES) || (disk.f_files > 0 && disk.f_ffree == 0);
+}
+
+bool database_has_room(const struct database *d, char *error, size_t size)
+{
+    if (d->is_stand_in || is_disk_full(d)) {
+        database_explain(d, "write", SQLITE_FULL, error, size);
+        return false;
+    }
+    return true;
+}
+
+/* A new store begins in memory. An old one is read without the log that could not be created. */
+static bool open_stand_in(struct database *d, char *error, size_t size)
+{
+    struct text name = {0};
+    bool has_log = file_size(d, "-wal") > 0;
+    if (d->is_new || (!has_log && file_size(d, "") <= FIRST_PAGE_BYTES)) {
+        text_puts(&name, ":memory:");
+    } else if (has_log) {
+        return false;
+    } else {
+        text_puts(&name, "file:");
+        for (const char *c = d->path; *c != '\0'; c++) {
+            text_printf(&name, "%%%02x", (unsigned char)*c);
+        }
+        text_puts(&name, "?immutable=1");
+    }
+    d->sql->close(d->db);
+    d->is_stand_in = d->sql->open_v2(name.data, &d->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, NULL) == SQLITE_OK;
+    text_deinit(&name);
+    return d->is_stand_in && open_tables(d, error, size);
+}
+
+/* Did the file fail to open for lack of room? */
+static bool was_out_of_room(const struct database *d)
+{
+    int code = d->db == NULL ? SQLITE_OK : d->sql->errcode(d->db) & 0xff;
+    if (code != SQLITE_CANTOPEN && code != SQLITE_IOERR) {
+        return code == SQLITE_FULL;
+    }
+    return is_disk_full(d) || d->sql->system_errno(d->db) == EDQUOT || d->sql->system_errno(d->db) == EFBIG;
+}
+
 bool database_open(struct database *d, const char *folder, char *error, size_t size)
 {
     struct text path = {0};
     text_printf(&path, "%s/%s", folder, FILE_NAME);
-    *d = (struct database){.sql = sqlite_load(error, size), .path = path.data};
-    return d->sql != NULL && open_file(d, error, size) && open_tables(d, error, size) && loosen(d, error, size);
+    *d = (struct database){.sql = sqlite_load(error, size), .folder = must(strdup(folder)), .path = path.data};
+    if (d->sql == NULL) {
+        return false;
+    }
+    if (mkdir(folder, 0750) != 0 && (errno == ENOSPC || errno == EDQUOT)) {
+        return open_stand_in(d, error, size);
+    }
+    if (open_file(d, error, size) && open_tables(d, error, size)) {
+        return loosen(d, error, size);
+    }
+    return was_out_of_room(d) && open_stand_in(d, error, size);
 }
 
 void database_close(struct database *d)
@@ -195,6 +272,7 @@ void database_close(struct database *d)
         d->sql->close(d->db); /* also moves the log into the file */
     }
     free(d->path);
+    free(d->folder);
     *d = (struct database){.sql = NULL};
 }
 

@@ -14,13 +14,16 @@
 struct database {
     const struct sqlite *sql;
     sqlite3 *db;
-    char *path;
-    bool is_new; /* its tables were made just now */
+    char *folder, *path;
+    bool is_stand_in; /* the disk had no room to open the file for writing: db can only be read */
+    bool is_new;      /* its tables were made just now */
 };
 
 /* False with a line in error; database_close is due in any case. */
 bool database_open(struct database *d, const char *folder, char *error, size_t size);
 void database_close(struct database *d);
+/* Is there room on the disk for some writes? False with a line in error. */
+bool database_has_room(const struct database *d, char *error, size_t size);
 
 /* Runs statements that answer nothing; answers SQLite's code. */
 int database_run(const struct database *d, const char *text);

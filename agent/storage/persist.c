@@ -64,7 +64,7 @@ bool persist_open(struct persist *p, struct disk_queue *disk, struct config *con
 {
     *p = (struct persist){.snapshot.fd = -1, .rejoins = config->rejoins != 0, .config = config, .disk = disk};
     p->is_kept = config->snapshot_path != NULL || config->data_dir != NULL;
-    if (config->data_dir != NULL && mkdir(config->data_dir, 0750) != 0 && errno != EEXIST) {
+    if (config->data_dir != NULL && mkdir(config->data_dir, 0750) != 0 && errno != EEXIST && errno != ENOSPC && errno != EDQUOT) {
         snprintf(error, size, "cannot make the data folder %s: %s", config->data_dir, strerror(errno));
         return false;
     }

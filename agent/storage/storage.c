@@ -9,13 +9,17 @@
 #include "agent/storage/database.h"
 #include "agent/storage/pack.h"
 #include "agent/storage/rows.h"
+#include "agent/storage/uptime.h"
 #include "base/bytes.h"
 
 #include <nettle/sha2.h>
+#include <time.h>
 
 #define LOG_PAGES 4000  /* 16 MiB: a log that begins anew is written faster than one that grows */
 #define PACK_BYTES 4040 /* what a page of 4096 takes without another for the rest */
 #define FREED_BYTES (1u << 20)
+#define JUMP_MS 5000        /* a mark that is further from the expected one means that the clock was set */
+#define REBOOT_MS 600000
 #define PURGED_AT_ONCE 4096 /* rows, in one transaction */
 
 enum {
@@ -36,7 +40,7 @@ static const char *const statement_texts[STATEMENTS] = {
     [STATEMENT_DELETE] = "DELETE FROM packs WHERE id = ?1",
     [STATEMENT_DEAD] = "SELECT id FROM packs WHERE dies > 0 AND dies <= ?1 LIMIT 1",
     [STATEMENT_MEETING] = "INSERT OR REPLACE INTO meetings (member, epoch, seen, sum) VALUES (?1, ?2, ?3, ?4)",
-    [STATEMENT_STATE] = "INSERT OR REPLACE INTO state (one, mark, purge, entries, total, sum) VALUES (1, ?1, ?2, ?3, ?4, ?5)",
+    [STATEMENT_STATE] = "INSERT OR REPLACE INTO state (one, mark, purge, entries, total, sum) VALUES (?6, ?1, ?2, ?3, ?4, ?5)",
     [STATEMENT_BEGIN] = "BEGIN IMMEDIATE",
     [STATEMENT_COMMIT] = "COMMIT",
 };
@@ -44,7 +48,12 @@ static const char *const statement_texts[STATEMENTS] = {
 /* total is the sum of the checksums of all entries. */
 struct state {
     uint64_t mark, purge, entries, total;
+    uint64_t boot, uptime_ms; /* when the mark was given; boot 0 = unknown */
+    uint64_t steady;          /* the last mark before the clock jumped */
 };
+
+/* The table of the state has two rows of four numbers and a checksum. Older versions read and write only the first. */
+enum { ROW_OF_TOTALS = 1, ROW_OF_CLOCK = 2, ROW_NUMBERS = 4 };
 
 /* A row in memory. */
 struct pack {
@@ -61,6 +70,7 @@ struct storage {
     bool has_rows;            /* they are known */
     struct pack newest, other;
     bool is_begun, has_failed;
+    uint64_t boot, begun_ms; /* of the machine; its uptime when the transaction began */
     bool must_purge, is_roomy; /* storage_tidy has more to do */
     size_t logged;             /* pages, about, since storage_tidy */
     size_t freed;              /* bytes of entries that went, beyond those that came, since it looked for room to give back */
@@ -91,14 +101,13 @@ static uint64_t hash_end(struct sha256_ctx *hash)
     return sum;
 }
 
-static uint64_t sum_of_state(const struct state *state)
+static uint64_t sum_of_state(const uint64_t numbers[ROW_NUMBERS])
 {
     struct sha256_ctx hash;
     sha256_init(&hash);
-    hash_number(&hash, state->mark);
-    hash_number(&hash, state->purge);
-    hash_number(&hash, state->entries);
-    hash_number(&hash, state->total);
+    for (int i = 0; i < ROW_NUMBERS; i++) {
+        hash_number(&hash, numbers[i]);
+    }
     return hash_end(&hash);
 }
 
@@ -121,22 +130,41 @@ static int prepare_all(struct storage *s)
     return code;
 }
 
+static void finalize_all(struct storage *s)
+{
+    for (int i = 0; i < STATEMENTS && s->d.sql != NULL; i++) {
+        s->d.sql->finalize(s->statements[i]);
+        s->statements[i] = NULL;
+    }
+}
+
+static bool read_numbers(const struct storage *s, sqlite3_stmt *statement, uint64_t numbers[ROW_NUMBERS])
+{
+    for (int i = 0; i < ROW_NUMBERS; i++) {
+        numbers[i] = (uint64_t)s->d.sql->column_int64(statement, i);
+    }
+    return sum_of_state(numbers) == (uint64_t)s->d.sql->column_int64(statement, ROW_NUMBERS);
+}
+
 /* False when the row of the state does not fit. */
 static bool read_state(struct storage *s, int *code)
 {
     sqlite3_stmt *statement;
     bool is_fine = true;
-    *code = s->d.sql->prepare_v2(s->d.db, "SELECT mark, purge, entries, total, sum FROM state WHERE one = 1", -1, &statement, NULL);
+    *code = s->d.sql->prepare_v2(s->d.db, "SELECT mark, purge, entries, total, sum FROM state ORDER BY one", -1, &statement, NULL);
     if (*code != SQLITE_OK) {
         return true;
     }
     *code = s->d.sql->step(statement);
     if (*code == SQLITE_ROW) {
-        s->state = (struct state){.mark = (uint64_t)s->d.sql->column_int64(statement, 0),
-                                  .purge = (uint64_t)s->d.sql->column_int64(statement, 1),
-                                  .entries = (uint64_t)s->d.sql->column_int64(statement, 2),
-                                  .total = (uint64_t)s->d.sql->column_int64(statement, 3)};
-        is_fine = sum_of_state(&s->state) == (uint64_t)s->d.sql->column_int64(statement, 4);
+        uint64_t n[ROW_NUMBERS];
+        is_fine = read_numbers(s, statement, n);
+        s->state = (struct state){.mark = n[0], .purge = n[1], .entries = n[2], .total = n[3], .steady = n[0]};
+        if (s->d.sql->step(statement) == SQLITE_ROW && read_numbers(s, statement, n) && n[0] == s->state.mark) {
+            s->state.boot = n[1];
+            s->state.uptime_ms = n[2];
+            s->state.steady = n[3];
+        }
     }
     bool is_missing = *code == SQLITE_DONE;
     *code = *code == SQLITE_ROW || *code == SQLITE_DONE ? SQLITE_OK : *code;
@@ -166,8 +194,9 @@ struct storage *storage_open(const char *folder, char *error, size_t size)
     struct storage *s = must(calloc(1, sizeof *s));
     bool is_open = database_open(&s->d, folder, error, size) && open_state(s, error, size);
     s->must_purge = s->state.purge > 0;
-    if (is_open && s->state.entries == 0 && s->state.mark == 0) {
-        storage_begin(s); /* so that the state is there from now on, and a disk without room is found at once */
+    s->boot = uptime_boot();
+    if (is_open && s->state.entries == 0 && s->state.mark == 0 && database_has_room(&s->d, error, size)) {
+        storage_begin(s); /* so that the state is there from now on */
         is_open = storage_commit(s, 0, 0, error, size);
     }
     if (!is_open) {
@@ -187,9 +216,7 @@ void storage_close(struct storage *s)
     if (s == NULL) {
         return;
     }
-    for (int i = 0; i < STATEMENTS && s->d.sql != NULL; i++) {
-        s->d.sql->finalize(s->statements[i]);
-    }
+    finalize_all(s);
     database_close(&s->d);
     rows_deinit(&s->rows);
     text_deinit(&s->newest.entries);
@@ -276,9 +303,52 @@ bool storage_load_meetings(struct storage *s, storage_visit_meeting visit, void 
     return is_sound;
 }
 
+/* What the clock that gave the mark would show at this uptime. After a reboot at least the uptime has passed. But the file may also come
+ * from another machine, so we believe that only of a mark from the future, and soon after the boot. */
+static uint64_t clock_at(const struct storage *s, uint64_t now_ms)
+{
+    const struct state *was = &s->state;
+    if (was->boot == 0 || s->boot == 0) {
+        return was->mark;
+    }
+    if (was->boot == s->boot) {
+        return was->mark + ((now_ms > was->uptime_ms ? now_ms - was->uptime_ms : 0) << 16);
+    }
+    uint64_t wall = (uint64_t)time(NULL) * 1000 << 16;
+    return was->mark + (was->mark > wall + ((uint64_t)JUMP_MS << 16) && now_ms < REBOOT_MS ? now_ms << 16 : 0);
+}
+
 struct storage_facts storage_facts(const struct storage *s)
 {
-    return (struct storage_facts){.entries = s->state.entries, .mark = s->state.mark, .purge = s->state.purge};
+    return (struct storage_facts){.entries = s->state.entries, .mark = s->state.mark, .purge = s->state.purge,
+                                  .clock = clock_at(s, uptime_ms()), .steady = s->state.steady};
+}
+
+/* Replaces a stand-in by the real file. False with a line in error. */
+static bool open_for_writing(struct storage *s, char *error, size_t size)
+{
+    struct database real;
+    if (!s->d.is_stand_in) {
+        return true;
+    }
+    if (!database_open(&real, s->d.folder, error, size) || !database_has_room(&real, error, size)) {
+        database_close(&real);
+        return false;
+    }
+    finalize_all(s);
+    database_close(&s->d);
+    s->d = real;
+    s->has_rows = false;
+    s->d.is_stand_in = !open_state(s, error, size);
+    return !s->d.is_stand_in;
+}
+
+bool storage_has_room(struct storage *s, char *error, size_t size)
+{
+    if (!s->d.is_stand_in && !database_has_room(&s->d, error, size)) {
+        (void)database_run(&s->d, "PRAGMA wal_checkpoint(TRUNCATE)"); /* our own log may have taken the room */
+    }
+    return open_for_writing(s, error, size) && database_has_room(&s->d, error, size);
 }
 
 /* ---- writing ---- */
@@ -317,9 +387,12 @@ static void ignore(void *context, const struct hearsay_entry *entry)
 
 void storage_begin(struct storage *s)
 {
+    s->begun_ms = uptime_ms();
+    s->has_failed = !open_for_writing(s, s->problem, sizeof s->problem);
     s->next = s->state;
-    s->has_failed = false;
-    run(s, STATEMENT_BEGIN);
+    if (!s->has_failed) {
+        run(s, STATEMENT_BEGIN);
+    }
     s->is_begun = !s->has_failed;
     if (s->is_begun && !s->has_rows) { /* after a transaction that failed, or when nothing was loaded */
         s->has_failed = !storage_load(s, ignore, NULL, s->problem, sizeof s->problem);
@@ -493,14 +566,33 @@ void storage_put_meeting(struct storage *s, const struct hearsay_meeting *meetin
     run(s, STATEMENT_MEETING);
 }
 
+static void write_numbers(struct storage *s, uint64_t row, const uint64_t numbers[ROW_NUMBERS])
+{
+    for (int i = 0; i < ROW_NUMBERS; i++) {
+        bind_number(s, STATEMENT_STATE, i + 1, numbers[i]);
+    }
+    bind_number(s, STATEMENT_STATE, 5, sum_of_state(numbers));
+    bind_number(s, STATEMENT_STATE, 6, row);
+    run(s, STATEMENT_STATE);
+}
+
 static void write_state(struct storage *s)
 {
-    bind_number(s, STATEMENT_STATE, 1, s->next.mark);
-    bind_number(s, STATEMENT_STATE, 2, s->next.purge);
-    bind_number(s, STATEMENT_STATE, 3, s->next.entries);
-    bind_number(s, STATEMENT_STATE, 4, s->next.total);
-    bind_number(s, STATEMENT_STATE, 5, sum_of_state(&s->next));
-    run(s, STATEMENT_STATE);
+    write_numbers(s, ROW_OF_TOTALS, (uint64_t[]){s->next.mark, s->next.purge, s->next.entries, s->next.total});
+    if (!s->has_failed) {
+        write_numbers(s, ROW_OF_CLOCK, (uint64_t[]){s->next.mark, s->next.boot, s->next.uptime_ms, s->next.steady});
+    }
+}
+
+static void set_mark(struct storage *s, uint64_t mark)
+{
+    uint64_t expected = clock_at(s, s->begun_ms);
+    if ((mark > expected ? mark - expected : expected - mark) >> 16 > JUMP_MS) {
+        s->next.steady = mark < s->state.mark ? mark : s->state.mark;
+    }
+    s->next.mark = mark;
+    s->next.boot = s->boot;
+    s->next.uptime_ms = s->begun_ms;
 }
 
 /* Takes the dead out of a pack. Those that are to be remembered come to s->buried. */
@@ -576,7 +668,9 @@ static void undo(struct storage *s)
 
 bool storage_commit(struct storage *s, uint64_t mark, uint64_t line, char *error, size_t size)
 {
-    s->next.mark = mark != 0 ? mark : s->next.mark;
+    if (mark != 0 && mark != s->state.mark) {
+        set_mark(s, mark);
+    }
     if (!s->has_failed) {
         write_pack(s, &s->other);
         write_pack(s, &s->newest);

@@ -15,9 +15,11 @@ struct storage_facts {
     uint64_t entries; /* tombstones included */
     uint64_t mark;    /* of the hybrid logical clock: no stamp of a former life is later */
     uint64_t purge;   /* tombstones up to this moment are deleted */
+    uint64_t clock, steady; /* for hearsay_store_load_clock */
 };
 
-/* Opens the store, or makes an empty one. NULL with one line in error that says what to do. The folder must be there. */
+/* Opens the store, or makes an empty one. NULL with one line in error that says what to do. On a full disk it opens too, and
+ * transactions fail until there is room. */
 struct storage *storage_open(const char *folder, char *error, size_t size);
 /* Tombstones are kept for so long after they were purged, without values, and are loaded as before: by them the node recognises what an older
  * copy of another disk brings back. At first: not at all. */
@@ -32,6 +34,8 @@ bool storage_load(struct storage *storage, storage_visit visit, void *context, c
 typedef void (*storage_visit_meeting)(void *context, const struct hearsay_meeting *meeting);
 bool storage_load_meetings(struct storage *storage, storage_visit_meeting visit, void *context, char *error, size_t size);
 struct storage_facts storage_facts(const struct storage *storage);
+/* Is there room on the disk for some writes? It makes what room it can first. False with a line in error. */
+bool storage_has_room(struct storage *storage, char *error, size_t size);
 
 /* One transaction: begin, any number of put, commit. What fails on the way is told by commit, and then nothing was changed. */
 void storage_begin(struct storage *storage);

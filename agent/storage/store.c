@@ -47,12 +47,12 @@ static void load_meeting(void *context, const struct hearsay_meeting *meeting)
 static void on_committed(void *context, uint64_t batch, const char *error)
 {
     struct store *store = context;
-    if (error != NULL && !store->is_failing) {
+    if (error != NULL && store->fault[0] == '\0') {
         log_put(LOG_ERR, "agent: %s; writes are refused until this is fixed", error);
-    } else if (error == NULL && store->is_failing) {
+    } else if (error == NULL && store->fault[0] != '\0') {
         log_put(LOG_INFO, "agent: the store can be written again");
     }
-    store->is_failing = error != NULL;
+    snprintf(store->fault, sizeof store->fault, "%s", error == NULL ? "" : error);
     hearsay_uv_persisted(store->uv, batch, error == NULL);
 }
 
@@ -71,7 +71,13 @@ bool store_load(struct store *store, struct hearsay_uv *uv, uv_loop_t *loop, cha
         snprintf(error, size, "the store on disk cannot be taken into memory: %s", hearsay_err_text(loading.err));
         return false;
     }
+    struct storage_facts facts = storage_facts(store->storage);
+    hearsay_uv_store_load_clock(uv, facts.clock, facts.steady);
+    bool has_room = storage_has_room(store->storage, error, size);
     store->commits = commits_start(loop, store->storage, on_committed, store);
+    if (!has_room) {
+        on_committed(store, 0, error);
+    }
     return true;
 }
 

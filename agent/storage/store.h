@@ -15,7 +15,7 @@ struct store {
     struct storage *storage; /* NULL = in memory */
     struct commits *commits;
     struct hearsay_uv *uv;
-    bool is_failing; /* the last batch could not be written */
+    char fault[400]; /* why the last batch could not be written; empty if it was */
 };
 
 /* Opens the storage if the options have a store and the configuration a folder, and amends the options. False with a line in error. */

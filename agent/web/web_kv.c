@@ -5,12 +5,19 @@
  */
 #include "agent/config/config.h"
 #include "agent/rpc/kv.h"
+#include "agent/rpc/kv_writers.h"
 #include "agent/web/web.h"
 
+#include "base/base64.h"
 #include "base/bytes.h"
+
+#include <ctype.h>
 
 #define PAGE_BYTES ((size_t)256 << 10)
 #define PAGE_ENTRIES 1000u
+#define SEARCH_BYTES ((size_t)512 << 10) /* of keys, that one page of a search looks at */
+#define SEARCH_STEP_BYTES 64             /* what it costs to get to the next key */
+#define MATCH_BYTES 100
 #define WAIT_MS 300000  /* Consul's, if the request says nothing */
 #define WAIT_MOST_MS 600000
 #define CONFIRM_MS 10000
@@ -27,7 +34,10 @@ struct wish {
     bool is_raw, is_list, has_values, is_stream, is_blocking;
     uint64_t index, copies;
     int64_t ttl_ms, timeout_ms, wait_ms;
-    const char *after;
+    bool is_partial;
+    struct hearsay_bytes after;
+    uint8_t after_bytes[HEARSAY_KEY_MAX];
+    char match[MATCH_BYTES + 1]; /* in lower case */
     uint64_t limit;
 };
 
@@ -36,6 +46,14 @@ static bool read_number(const char *text, uint64_t *number)
     size_t digits = strspn(text, "0123456789");
     *number = digits > 0 && digits < 20 ? strtoull(text, NULL, 10) : 0;
     return digits > 0 && digits < 20 && text[digits] == '\0';
+}
+
+static void copy_lower(char *out, struct hearsay_bytes text)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        out[i] = (char)tolower(text.data[i]);
+    }
+    out[text.size] = '\0';
 }
 
 /* One "name=value" of the query; what makes no sense is named in *error. */
@@ -57,7 +75,16 @@ static void read_argument(struct wish *wish, const char *argument, const char **
         wish->is_raw = strcmp(value, "json") != 0;
         *error = wish->is_raw && strcmp(value, "raw") != 0 ? "format must be raw or json" : *error;
     } else if (IS("after")) {
-        wish->after = value;
+        wish->after = bytes_of_string(value);
+    } else if (IS("after_base64")) {
+        int size = base64_decode(bytes_of_string(value), wish->after_bytes, sizeof wish->after_bytes);
+        wish->after = bytes_of(wish->after_bytes, size < 0 ? 0 : (size_t)size);
+        *error = size >= 0 && strchr(value, ' ') == NULL ? *error : "after_base64 must be the field next of a list, percent-encoded";
+    } else if (IS("match")) {
+        copy_lower(wish->match, bytes_of(value, strnlen(value, MATCH_BYTES)));
+        *error = strlen(value) <= MATCH_BYTES ? *error : "match has at most 100 bytes";
+    } else if (IS("partial")) {
+        *error = web_switch(value, &wish->is_partial) ? *error : "partial is true or false";
     } else if (IS("limit")) {
         *error = read_number(value, &wish->limit) && wish->limit > 0 ? *error : "limit must be a number above 0";
     } else if (IS("index")) {
@@ -72,7 +99,8 @@ static void read_argument(struct wish *wish, const char *argument, const char **
     } else if (IS("copies")) {
         *error = read_number(value, &wish->copies) && wish->copies <= 17 ? *error : "copies must be a number up to 17";
     } else {
-        *error = "unknown parameter; known are key, prefix, keys, after, limit, format, index, wait, watch, ttl, copies and timeout";
+        *error = "unknown parameter; known are key, prefix, keys, after, after_base64, match, partial, limit, format, index, wait, watch, "
+                 "ttl, copies and timeout";
     }
 #undef IS
 }
@@ -111,7 +139,7 @@ static void put_key(struct text *out, struct hearsay_bytes key)
     }
 }
 
-static void put_entry(struct text *out, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value)
+static void put_entry(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value)
 {
     uint64_t end_ms = entry->expires_hlc >> 16;
     put_key(out, entry->key);
@@ -125,7 +153,20 @@ static void put_entry(struct text *out, const struct hearsay_entry *entry, uint6
     if (entry->expires_hlc != 0) {
         text_printf(out, ",\"ttl_s\":%.3f", end_ms > unix_ms ? (double)(end_ms - unix_ms) / 1000 : 0.001);
     }
-    text_puts(out, "}");
+    const char *writer = kv_writers_find(agent, entry);
+    text_puts(out, writer == NULL ? ",\"writer\":null" : ",\"writer\":");
+    if (writer != NULL) {
+        text_json_c(out, writer);
+    }
+    text_printf(out, ",\"written_ms\":%llu}", (unsigned long long)(entry->version.hlc >> 16));
+}
+
+static void put_gap(struct text *out, const char *gap)
+{
+    if (gap != NULL) {
+        text_puts(out, ",\"complete\":false,\"warning\":");
+        text_json_c(out, gap);
+    }
 }
 
 /* ---- reading -------------------------------------------------------------------------------------------------------------------- */
@@ -153,20 +194,37 @@ static bool has_changed(const struct web *web, const struct wish *wish, uint64_t
     return found == HEARSAY_CHANGE_TOO_OLD;
 }
 
+/* It is only a running repair. That wakes blocking reads, which should not fail for it. */
+static bool is_gap_small(const struct kv_state *state)
+{
+    return state->lacking == NULL && state->unchecked == NULL;
+}
+
+static void answer_missing(const struct agent *agent, const struct wish *wish, struct http_answer *answer)
+{
+    char error[200];
+    struct kv_state state = kv_state(agent);
+    if (state.gap == NULL || (wish->is_blocking && is_gap_small(&state))) {
+        web_complain(answer, 404, "there is no such key");
+    } else {
+        snprintf(error, sizeof error, KV_INCOMPLETE, state.gap);
+        web_complain(answer, 503, error);
+    }
+}
+
 static void answer_one(struct web *web, const struct wish *wish, struct http_answer *answer)
 {
     const struct agent *agent = web->agent;
     struct hearsay_entry entry;
     struct text body = {0};
     if (!hearsay_get(agent->node, wish->key, &entry)) {
-        bool is_sure = kv_is_complete(agent);
-        web_complain(answer, is_sure ? 404 : 503, is_sure ? "there is no such key" : KV_INCOMPLETE);
+        answer_missing(agent, wish, answer);
     } else if (wish->is_raw) {
         text_put(&body, entry.value.data == NULL ? (const uint8_t *)"" : entry.value.data, entry.value.size);
         answer->type = "application/octet-stream";
         web_give(answer, 200, &body);
     } else {
-        put_entry(&body, &entry, agent_unix_ms(agent), true);
+        put_entry(&body, web->agent, &entry, agent_unix_ms(agent), true);
         text_puts(&body, "\n");
         web_give(answer, 200, &body);
     }
@@ -174,23 +232,62 @@ static void answer_one(struct web *web, const struct wish *wish, struct http_ans
     answer->index = newest_change(web);
 }
 
+/* Does the key contain all words? Adds the bytes that it looked at to *work. */
+static bool has_words(struct hearsay_bytes key, const char *words, size_t *work)
+{
+    char lower[HEARSAY_KEY_MAX + 1];
+    copy_lower(lower, key);
+    for (size_t size; *words != '\0'; words += size + (words[size] == ' ')) {
+        size = strcspn(words, " ");
+        *work += key.size + SEARCH_STEP_BYTES;
+        if (memmem(lower, key.size, words, size) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void put_page(struct text *body, struct agent *agent, const struct wish *wish)
+{
+    struct hearsay_bytes after = wish->after, last = after;
+    struct hearsay_entry entry;
+    uint64_t unix_ms = agent_unix_ms(agent), count = 0;
+    size_t work = 0;
+    bool is_more;
+    text_puts(body, ",\"entries\":[");
+    while ((is_more = hearsay_next_entry(agent->node, wish->key, &after, &entry)) && count < wish->limit && body->size < PAGE_BYTES &&
+           work < SEARCH_BYTES) {
+        if (wish->match[0] == '\0' || has_words(entry.key, wish->match, &work)) {
+            text_puts(body, count++ == 0 ? "\n" : ",\n");
+            put_entry(body, agent, &entry, unix_ms, wish->has_values);
+        }
+        last = entry.key;
+    }
+    text_printf(body, "\n],\"more\":%s", is_more ? "true" : "false");
+    if (is_more) {
+        text_puts(body, ",\"next\":\"");
+        text_base64(body, last);
+        text_puts(body, "\"");
+    }
+}
+
 static void answer_list(struct web *web, const struct wish *wish, struct http_answer *answer)
 {
-    const struct agent *agent = web->agent;
-    struct hearsay_bytes after = bytes_of_string(wish->after == NULL ? "" : wish->after);
-    struct hearsay_entry entry;
+    struct kv_state state = kv_state(web->agent);
     struct text body = {0};
-    uint64_t unix_ms = agent_unix_ms(agent), count = 0;
-    bool is_more;
+    if (wish->is_partial || is_gap_small(&state)) {
+        text_printf(&body, "{\"index\":%llu", (unsigned long long)newest_change(web));
+        put_page(&body, web->agent, wish);
+        put_gap(&body, state.gap);
+        text_puts(&body, "}\n");
+        web_give(answer, 200, &body);
+    } else {
+        text_printf(&body, "%s: ask another agent, or add &partial to list what is here", state.gap);
+        web_complain(answer, 503, body.data);
+        text_deinit(&body);
+    }
     answer->has_index = true;
     answer->index = newest_change(web);
-    text_printf(&body, "{\"index\":%llu,\"entries\":[", (unsigned long long)answer->index);
-    while ((is_more = hearsay_next_entry(agent->node, wish->key, &after, &entry)) && count < wish->limit && body.size < PAGE_BYTES) {
-        text_puts(&body, count++ == 0 ? "\n" : ",\n");
-        put_entry(&body, &entry, unix_ms, wish->has_values);
-    }
-    text_printf(&body, "\n],\"more\":%s}\n", is_more ? "true" : "false");
-    web_give(answer, 200, &body);
 }
 
 static void answer_get(struct web *web, const struct http_request *request, const struct wish *wish, struct http_answer *answer)
@@ -275,6 +372,17 @@ static void answer_write(struct web *web, const struct http_request *request, co
     }
 }
 
+/* Not 412: a client would read the value and try again for ever. */
+static void refuse_condition(const char *field, struct http_answer *answer)
+{
+    char error[300];
+    snprintf(error, sizeof error,
+             "%s is not supported, and nothing was changed: the agents' stores are equal only eventually, so a write cannot depend on the "
+             "present value; send the whole request without this header",
+             field);
+    web_complain(answer, 400, error);
+}
+
 void web_kv(struct web *web, const struct http_request *request, struct http_answer *answer)
 {
     struct hearsay_store_stats stats;
@@ -283,11 +391,13 @@ void web_kv(struct web *web, const struct http_request *request, struct http_ans
     bool is_reading = strcmp(request->method, "GET") == 0 || strcmp(request->method, "HEAD") == 0;
     hearsay_get_store_stats(web->agent->node, &stats);
     if (!stats.is_on) {
-        web_complain(answer, 501, "the store of this agent is off: start it with --store");
+        web_complain(answer, 501, KV_OFF);
     } else if (error != NULL) {
         web_complain(answer, 400, error);
     } else if (is_reading) {
         answer_get(web, request, &wish, answer);
+    } else if (request->condition != NULL) {
+        refuse_condition(request->condition, answer);
     } else if (kv_is_reserved(wish.key)) {
         web_complain(answer, 403, hearsay_err_text(HEARSAY_ERR_RESERVED));
     } else {
@@ -310,24 +420,27 @@ bool web_waits_for(struct web *web, const struct hearsay_event *event)
         talk->copies = event->copies;
         talk->hlc = event->hlc;
         talk->origin = event->origin;
-        snprintf(talk->error, sizeof talk->error, "%s", event->text == NULL ? "it failed" : event->text);
+        snprintf(talk->error, sizeof talk->error, "%s", kv_failure(web->agent, event));
     }
     return talk != NULL;
 }
 
 /* ---- following ------------------------------------------------------------------------------------------------------------------ */
 
-static void put_frame(struct text *out, const char *kind, uint64_t number, const struct hearsay_entry *entry, uint64_t unix_ms)
+static void put_frame(struct web *web, const char *kind, uint64_t number, const struct hearsay_entry *entry, uint64_t unix_ms)
 {
+    struct text *out = &web->chunk;
     text_clear(out);
     if (number > 0) {
         text_printf(out, "id: %llu\n", (unsigned long long)number);
     }
     text_printf(out, "event: %s\ndata: ", kind);
     if (entry == NULL) {
-        text_printf(out, "{\"index\":%llu}", (unsigned long long)number);
+        text_printf(out, "{\"index\":%llu", (unsigned long long)number);
+        put_gap(out, kv_state(web->agent).gap);
+        text_puts(out, "}");
     } else {
-        put_entry(out, entry, unix_ms, !entry->is_tombstone);
+        put_entry(out, web->agent, entry, unix_ms, !entry->is_tombstone);
     }
     text_puts(out, "\n\n");
 }
@@ -341,7 +454,7 @@ bool web_kv_next(struct web *web, struct web_talk *talk)
     if (!talk->is_listing) {
         enum hearsay_change found = hearsay_next_change(web->agent->node, prefix, &talk->number, &entry);
         if (found == HEARSAY_CHANGE_FOUND) {
-            put_frame(&web->chunk, entry.is_tombstone ? "delete" : "put", talk->number, &entry, unix_ms);
+            put_frame(web, entry.is_tombstone ? "delete" : "put", talk->number, &entry, unix_ms);
         }
         if (found != HEARSAY_CHANGE_TOO_OLD) {
             return found == HEARSAY_CHANGE_FOUND;
@@ -352,14 +465,14 @@ bool web_kv_next(struct web *web, struct web_talk *talk)
         talk->is_reset = true;
         talk->number = newest_change(web); /* what changes while everything is told is told again */
         text_clear(&talk->after);
-        put_frame(&web->chunk, "reset", 0, NULL, unix_ms);
+        put_frame(web, "reset", 0, NULL, unix_ms);
     } else if (hearsay_next_entry(web->agent->node, prefix, &after, &entry)) {
         text_clear(&talk->after);
         text_put(&talk->after, entry.key.data, entry.key.size);
-        put_frame(&web->chunk, "put", 0, &entry, unix_ms);
+        put_frame(web, "put", 0, &entry, unix_ms);
     } else {
         talk->is_listing = talk->is_reset = false;
-        put_frame(&web->chunk, "listed", talk->number, NULL, unix_ms);
+        put_frame(web, "listed", talk->number, NULL, unix_ms);
     }
     return true;
 }

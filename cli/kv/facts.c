@@ -4,6 +4,7 @@
  */
 #include "cli/kv/facts.h"
 
+#include "cli/columns.h"
 #include "cli/command.h"
 #include "cli/plain.h"
 #include "wire/msgpack.h"
@@ -14,7 +15,6 @@
 #include <string.h>
 
 #define DEPTH 8
-#define COLUMNS 24
 
 static json_t *read_value(struct reader *r, unsigned depth);
 
@@ -138,35 +138,27 @@ void facts_print(const json_t *object, const char *indent)
 
 void facts_print_table(const json_t *array)
 {
-    const char *keys[COLUMNS], *key;
-    int widths[COLUMNS];
-    size_t columns = 0, i;
+    struct columns table = {.what = "members"};
+    const char *keys[COLUMNS_MAX], *cells[COLUMNS_MAX], *key;
+    size_t count = 0, i;
     json_t *row, *value;
-    char text[300];
+    char texts[COLUMNS_MAX][300];
     json_object_foreach(json_array_get(array, 0), key, value)
     {
-        if (is_plain(value) && columns < COLUMNS) {
-            keys[columns] = key;
-            widths[columns++] = (int)strlen(key);
+        if (is_plain(value) && count < COLUMNS_MAX) {
+            keys[count++] = key;
         }
     }
+    columns_add(&table, keys, count);
     json_array_foreach((json_t *)array, i, row)
     {
-        for (size_t c = 0; c < columns; c++) {
-            describe(json_object_get(row, keys[c]), text, sizeof text);
-            widths[c] = (int)strlen(text) > widths[c] ? (int)strlen(text) : widths[c];
+        for (size_t c = 0; c < count; c++) {
+            describe(json_object_get(row, keys[c]), texts[c], sizeof texts[c]);
+            cells[c] = texts[c];
         }
+        columns_add(&table, cells, count);
     }
-    for (size_t c = 0; c < columns; c++) {
-        printf("%-*s%s", c + 1 < columns ? widths[c] : 0, keys[c], c + 1 < columns ? "  " : "\n");
-    }
-    json_array_foreach((json_t *)array, i, row)
-    {
-        for (size_t c = 0; c < columns; c++) {
-            describe(json_object_get(row, keys[c]), text, sizeof text);
-            printf("%-*s%s", c + 1 < columns ? widths[c] : 0, text, c + 1 < columns ? "  " : "\n");
-        }
-    }
+    columns_print(&table);
 }
 
 void facts_print_json(const json_t *value)

@@ -13,6 +13,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 const struct command *const kv_commands[] = {
     /* clang-format off */
@@ -50,7 +51,7 @@ void kv_read_item(struct reader *r, struct kv_item *item)
     *item = (struct kv_item){.size = 0};
     (void)FIELDS_READ(r, INTO("Size", &item->size), INTO("Hlc", &item->hlc), INTO("Origin", &item->origin), INTO("TTL", &item->ttl_ms),
                       INTO("Copies", &item->copies), INTO("Change", &item->change), INTO("Key", &item->key), INTO("Value", &item->value),
-                      INTO("Event", &item->event));
+                      INTO("Event", &item->event), INTO("Writer", &item->writer), INTO("Incomplete", &item->gap));
 }
 
 /* ---- writing ---- */
@@ -112,6 +113,28 @@ void kv_json_key(FILE *out, struct hearsay_bytes key)
     fputs("\"key\":", out);
     plain_put_json(out, string, JSON_ENCODE_ANY);
     json_decref(string);
+}
+
+void kv_json_writer(FILE *out, const struct kv_item *item)
+{
+    json_t *name = item->writer.size == 0 ? NULL : json_stringn((const char *)item->writer.data, item->writer.size);
+    fputs(",\"writer\":", out);
+    plain_put_json(out, name == NULL ? json_null() : name, JSON_ENCODE_ANY);
+    fprintf(out, ",\"written_ms\":%" PRIu64, item->hlc >> 16);
+    json_decref(name);
+}
+
+char *kv_writer_text(const struct kv_item *item)
+{
+    return kv_key_text(item->writer.size == 0 ? bytes_of_string("unknown") : item->writer);
+}
+
+const char *kv_written_text(const struct kv_item *item, char out[32])
+{
+    time_t at = (time_t)((item->hlc >> 16) / 1000);
+    struct tm utc;
+    strftime(out, 32, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&at, &utc));
+    return out;
 }
 
 /* ---- checking ---- */

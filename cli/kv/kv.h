@@ -23,6 +23,8 @@ struct kv_item {
     uint64_t copies; /* of a put */
     uint64_t change; /* of kv-watch: where to go on */
     struct hearsay_bytes event;
+    struct hearsay_bytes writer; /* empty if the agent does not know the name */
+    struct hearsay_bytes gap;    /* of "listed": why entries may be missing */
 };
 
 /* Its table; ends with NULL. */
@@ -44,9 +46,17 @@ char *kv_key_text(struct hearsay_bytes key);
 void kv_json_key(FILE *out, struct hearsay_bytes key);
 /* "value":"…" in base64. */
 void kv_json_value(FILE *out, struct hearsay_bytes value);
+/* ,"writer":"…","written_ms":… */
+void kv_json_writer(FILE *out, const struct kv_item *item);
+/* The writer's name for people, or "unknown". To be freed. */
+char *kv_writer_text(const struct kv_item *item);
+/* The time of the write in UTC. Returns out. */
+const char *kv_written_text(const struct kv_item *item, char out[32]);
 /* Is the key of a possible length? False after saying why not. */
 bool kv_check_key(struct hearsay_bytes key);
 
+/* Waits until the agent has all entries. False after saying why it has not, and `outcome`. */
+bool kv_await_complete(uint64_t timeout_ms, const char *outcome);
 /* Shows every entry whose key begins with prefix, in the order of the keys, until visit answers false. False when not all were shown. */
 typedef bool (*kv_visit)(void *context, const struct kv_item *item);
 bool kv_walk(struct hearsay_bytes prefix, bool has_values, kv_visit visit, void *context);

@@ -5,6 +5,7 @@
  */
 #include "cli/kv/lines.h"
 #include "cli/kv/puts.h"
+#include "cli/value.h"
 #include "input/document.h"
 
 #include <errno.h>
@@ -18,6 +19,13 @@
 #define BACKUP_VERSION 1
 
 static bool is_exact;
+static const char *timeout = "30s";
+
+static bool await_entries(const char *outcome)
+{
+    uint64_t timeout_ms;
+    return value_span("timeout", timeout, &timeout_ms) && kv_await_complete(timeout_ms, outcome);
+}
 
 /* ---- backup ---- */
 
@@ -45,6 +53,9 @@ static int run_backup(int count, char **arguments)
     char path[4096];
     uint64_t entries = 0;
     (void)count;
+    if (!await_entries("no backup was written (kv export writes what is there)")) {
+        return EXIT_FAILED;
+    }
     if (strcmp(arguments[0], "-") == 0) {
         return write_all(stdout, &entries) ? EXIT_DONE : EXIT_FAILED;
     }
@@ -185,19 +196,22 @@ static int run_restore(int count, char **arguments)
     if (!lines_open(&in, arguments[0], error, sizeof error)) {
         return command_fail("%s", error);
     }
-    int result = check(&in, arguments[0]) ? kv_import(&in, arguments[0], true) : EXIT_FAILED;
+    bool can_begin = check(&in, arguments[0]) && (!is_exact || await_entries("nothing was restored"));
+    int result = can_begin ? kv_import(&in, arguments[0], true) : EXIT_FAILED;
     result = result == EXIT_DONE && is_exact ? sweep(&in) : result;
     lines_close(&in);
     return result;
 }
 
 static const struct flag backup_flags[] = {
+    {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest wait for an agent that lacks entries (default 30s)"},
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };
 
 static const struct flag restore_flags[] = {
     {"exact", FLAG_SWITCH, &is_exact, NULL, "also delete the keys that the backup does not have"},
+    {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest wait of --exact for an agent that lacks entries (default 30s)"},
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };
@@ -208,7 +222,7 @@ const struct command command_kv_backup = {
     .usage = "kv backup [flags] FILE|-",
     .text = "  FILE is replaced when the backup is complete, and only its owner can read it; - is standard output. Writes may go on "
             "meanwhile:\n"
-            "  each entry is as it was at some moment of the backup.\n\n"
+            "  each entry is as it was at some moment of the backup. If the agent lacks entries, the backup waits, and then fails.\n\n"
             "    hearsay kv backup /var/backups/hearsay.jsonl\n",
     .flags = backup_flags,
     .least = 1,

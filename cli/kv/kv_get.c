@@ -4,6 +4,7 @@
  */
 #include "cli/kv/kv.h"
 
+#include "cli/columns.h"
 #include "rpc/fields.h"
 
 #include <errno.h>
@@ -11,6 +12,7 @@
 #include <string.h>
 
 static const char *format = "text";
+static bool is_detailed;
 
 static void print_json(const struct kv_item *item)
 {
@@ -24,7 +26,18 @@ static void print_json(const struct kv_item *item)
     if (item->ttl_ms > 0) {
         printf(",\"ttl_s\":%.3f", (double)item->ttl_ms / 1000);
     }
+    kv_json_writer(stdout, item);
     puts("}");
+}
+
+static void print_details(const struct kv_item *item)
+{
+    char version[34], written[32], ttl[16], *key = kv_key_text(item->key), *writer = kv_writer_text(item);
+    kv_version(item, version);
+    printf("key      %s\nwriter   %s\nwritten  %s\nversion  %s\nsize     %zu\nttl      %s\n", key, writer, kv_written_text(item, written), version,
+           item->value.size, item->ttl_ms == 0 ? "-" : columns_age(ttl, item->ttl_ms));
+    free(key);
+    free(writer);
 }
 
 static int show(struct client *client, const char *key, bool is_json)
@@ -41,6 +54,8 @@ static int show(struct client *client, const char *key, bool is_json)
     }
     if (is_json) {
         print_json(&item);
+    } else if (is_detailed) {
+        print_details(&item);
     } else {
         fwrite(item.value.data, 1, item.value.size, stdout);
     }
@@ -65,7 +80,8 @@ static int run(int count, char **arguments)
 }
 
 static const struct flag flags[] = {
-    {"format", FLAG_TEXT, &format, "text|json", "text is the raw value, json has it in base64 and the version (default text)"},
+    {"format", FLAG_TEXT, &format, "text|json", "text is the raw value, json has it in base64, with version and writer (default text)"},
+    {"detailed", FLAG_SWITCH, &is_detailed, NULL, "print who wrote the value and when, instead of the value"},
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };

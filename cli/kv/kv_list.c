@@ -4,6 +4,8 @@
  */
 #include "cli/kv/lines.h"
 
+#include "cli/columns.h"
+#include "cli/plain.h"
 #include "rpc/fields.h"
 #include "wire/msgpack.h"
 
@@ -11,6 +13,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#define POLL_MS 50
+#define QUIET_MS 1000    /* a longer wait is announced */
+#define PATIENCE_MS 5000 /* of a list, for an agent that expects to be complete soon */
 
 static const char *format = "text";
 
@@ -20,7 +26,8 @@ struct listing {
     void *context;
     bool is_over;    /* and wants no more */
     uint64_t count;
-    int width; /* of the column of keys */
+    struct columns table;
+    char gap[256]; /* why entries were missing when the list began; empty if none were */
     uint8_t last[KV_KEY_MAX];
     size_t last_size;
 };
@@ -29,15 +36,17 @@ struct listing {
 
 static void print_text(struct listing *l, const struct kv_item *item, const char *key)
 {
-    char version[34], ttl[32] = "-";
+    char version[34], ttl[32] = "-", size[24], written[32], *writer = kv_writer_text(item);
     kv_version(item, version);
     if (item->ttl_ms > 0) {
         snprintf(ttl, sizeof ttl, "%.0fs", (double)item->ttl_ms / 1000);
     }
     if (l->count == 0) {
-        printf("%-*s  %8s  %8s  %s\n", l->width, "KEY", "SIZE", "TTL", "VERSION");
+        COLUMNS_ADD(&l->table, "KEY", "SIZE", "TTL", "VERSION", "WRITTEN", "WRITER");
     }
-    printf("%-*s  %8llu  %8s  %s\n", l->width, key, (unsigned long long)item->size, ttl, version);
+    snprintf(size, sizeof size, "%llu", (unsigned long long)item->size);
+    COLUMNS_ADD(&l->table, key, size, ttl, version, kv_written_text(item, written), writer);
+    free(writer);
 }
 
 static void print_json(const struct listing *l, const struct kv_item *item)
@@ -50,26 +59,16 @@ static void print_json(const struct listing *l, const struct kv_item *item)
     if (item->ttl_ms > 0) {
         printf(",\"ttl_s\":%.3f", (double)item->ttl_ms / 1000);
     }
+    kv_json_writer(stdout, item);
     putchar('}');
 }
 
 /* ---- a page ---- */
 
-/* Columns grow with the keys, so that they are straight within a page, and usually in all of them. */
-static void measure(struct listing *l, struct reader r, uint32_t count)
-{
-    struct kv_item item;
-    for (uint32_t i = 0; i < count && !r.is_bad; i++) {
-        kv_read_item(&r, &item);
-        l->width = (int)item.key.size > l->width && item.key.size <= 60 ? (int)item.key.size : l->width;
-    }
-}
-
 static bool print_page(struct listing *l, struct reader *r)
 {
     struct kv_item item;
     uint32_t count = msgpack_get_array(r);
-    measure(l, *r, count);
     for (uint32_t i = 0; i < count && !r->is_bad && !l->is_over; i++) {
         kv_read_item(r, &item);
         if (r->is_bad || item.key.size == 0 || item.key.size > KV_KEY_MAX) {
@@ -87,6 +86,9 @@ static bool print_page(struct listing *l, struct reader *r)
         l->count++;
         memcpy(l->last, item.key.data, item.key.size);
         l->last_size = item.key.size;
+    }
+    if (l->visit == NULL && !l->is_json && (count > 0 || (l->count == 0 && l->gap[0] == '\0'))) {
+        columns_print(&l->table);
     }
     return true;
 }
@@ -107,6 +109,46 @@ static bool ask_page(struct client *client, const struct listing *l, struct hear
     return kv_ask(client, "kv-list", writer_bytes(&w));
 }
 
+/* Asks until the agent is complete, or time is up. Later pages do not matter: what it misses then was written after the list began. */
+static bool first_page(struct client *client, struct listing *l, struct hearsay_bytes prefix, uint64_t timeout_ms, struct hearsay_bytes *page)
+{
+    for (uint64_t waited_ms = 0;; waited_ms += POLL_MS) {
+        struct hearsay_bytes gap = bytes_of_string("");
+        bool is_brief = false;
+        if (!ask_page(client, l, prefix) || !client_next(client, page, false)) {
+            return false;
+        }
+        struct reader r = reader_of(*page);
+        (void)FIELDS_READ(&r, INTO("Incomplete", &gap), INTO("Brief", &is_brief));
+        snprintf(l->gap, sizeof l->gap, "%.*s", (int)gap.size, gap.size == 0 ? "" : (const char *)gap.data);
+        plain_tame(l->gap);
+        if (gap.size == 0 || waited_ms >= (timeout_ms == 0 && is_brief ? PATIENCE_MS : timeout_ms)) {
+            return true;
+        }
+        if (waited_ms == QUIET_MS) {
+            fprintf(stderr, "Waiting: %s\n", l->gap);
+        }
+        usleep(POLL_MS * 1000);
+    }
+}
+
+bool kv_await_complete(uint64_t timeout_ms, const char *outcome)
+{
+    struct listing l = {.last_size = KV_KEY_MAX};
+    struct client client;
+    struct hearsay_bytes page;
+    memset(l.last, 0xff, sizeof l.last); /* the page after the last possible key costs nothing */
+    if (!client_open(&client)) {
+        return false;
+    }
+    bool is_answered = first_page(&client, &l, bytes_of_string(""), timeout_ms, &page);
+    client_close(&client);
+    if (is_answered && l.gap[0] != '\0') {
+        command_fail("%s: ask another agent, or raise --timeout; %s", l.gap, outcome);
+    }
+    return is_answered && l.gap[0] == '\0';
+}
+
 /* ---- all of it ---- */
 
 static void show_progress(const struct listing *l, bool is_end)
@@ -122,7 +164,7 @@ static int walk(struct client *client, struct listing *l, struct hearsay_bytes p
     bool is_more = true;
     while (is_more && !l->is_over) {
         uint64_t before = l->count;
-        if (!ask_page(client, l, prefix) || !client_next(client, &object, false)) {
+        if (before == 0 ? !first_page(client, l, prefix, 0, &object) : !ask_page(client, l, prefix) || !client_next(client, &object, false)) {
             return EXIT_FAILED;
         }
         if (!read_page(l, object, &is_more) || (is_more && l->count == before)) {
@@ -133,13 +175,16 @@ static int walk(struct client *client, struct listing *l, struct hearsay_bytes p
             return command_fail("cannot write: %s", strerror(errno));
         }
     }
-    if (l->visit != NULL) {
-        return l->is_over ? EXIT_FAILED : EXIT_DONE;
+    if (l->is_over) {
+        return EXIT_FAILED;
     }
     if (l->is_json) {
         puts(l->count == 0 ? "[]" : "]");
     }
-    return fflush(stdout) == 0 ? EXIT_DONE : command_fail("cannot write: %s", strerror(errno));
+    if (fflush(stdout) != 0) {
+        return command_fail("cannot write: %s", strerror(errno));
+    }
+    return l->gap[0] == '\0' ? EXIT_DONE : command_fail("the list may be incomplete: %s; ask another agent, or try again later", l->gap);
 }
 
 static int list(struct listing *l, int count, char **arguments)
@@ -160,7 +205,7 @@ static int list(struct listing *l, int count, char **arguments)
 
 static int run_list(int count, char **arguments)
 {
-    struct listing l = {.width = 12};
+    struct listing l = {.table = {.what = "entries", .right = 1 << 1 | 1 << 2}};
     return command_format(format, &l.is_json) ? list(&l, count, arguments) : EXIT_FAILED;
 }
 
@@ -198,8 +243,7 @@ static int run_export(int count, char **arguments)
 {
     struct listing l = {.visit = write_one, .context = stdout, .has_values = true,
                         .is_terminal = isatty(STDERR_FILENO) != 0 && isatty(STDOUT_FILENO) == 0};
-    int result = list(&l, count, arguments);
-    return fflush(stdout) == 0 && !ferror(stdout) ? result : command_fail("cannot write: %s", strerror(errno));
+    return list(&l, count, arguments);
 }
 
 static const struct flag list_flags[] = {
@@ -217,7 +261,8 @@ const struct command command_kv_list = {
     .name = "kv list",
     .summary = "list entries in the order of their keys",
     .usage = "kv list [flags] [PREFIX]",
-    .text = "  Lists the entries whose keys begin with PREFIX, or all, with their sizes and versions.\n\n"
+    .text = "  Lists the entries whose keys begin with PREFIX, or all, with size, version, time and writer. If the agent lacks\n"
+            "  entries, it lists what is there, says so and exits with 1.\n\n"
             "    hearsay kv list --format json session/\n",
     .flags = list_flags,
     .least = 0,
@@ -232,7 +277,7 @@ const struct command command_kv_export = {
     .usage = "kv export [flags] [PREFIX]",
     .text =
         "  Writes a JSON line per entry to standard output, which kv import takes: the key (key_base64 if it is no text), the value in\n"
-        "  base64, and ttl_s and expires_ms if the entry expires.\n\n"
+        "  base64, and ttl_s and expires_ms if the entry expires. If the agent lacks entries, it says so and exits with 1.\n\n"
         "    hearsay kv export session/ > sessions.jsonl\n",
     .flags = export_flags,
     .least = 0,

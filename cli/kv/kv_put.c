@@ -106,7 +106,7 @@ static int run_delete(int count, char **arguments)
 }
 
 #define SHARED_FLAGS                                                                                                                       \
-    {"copies", FLAG_TEXT, &copies, "COUNT", "wait until so many agents have it durably (default 1: the one that is asked)"},                 \
+    {"copies", FLAG_TEXT, &copies, "COUNT", "wait until so many agents have it, on disk if this agent has one (default 1)"},                 \
         {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest wait for --copies (default 10s)"},                                                   \
         {"format", FLAG_TEXT, &format, "text|json", "text prints nothing, json the version and how many have it (default text)"},          \
         COMMAND_RPC_FLAGS,                                                                                                                 \

@@ -24,6 +24,8 @@ static void print_text(const struct kv_item *item)
         printf("%llu delete %s %s\n", (unsigned long long)item->change, key, version);
     } else if (msgpack_is(item->event, "reset")) {
         puts("reset: what follows is everything");
+    } else if (item->gap.size > 0) {
+        printf("%llu listed: entries may be missing; they follow as changes\n", (unsigned long long)item->change);
     } else if (msgpack_is(item->event, "listed")) {
         printf("%llu listed: that was everything\n", (unsigned long long)item->change);
     }
@@ -48,7 +50,10 @@ static void print_json(const struct kv_item *item)
             printf(",\"ttl_s\":%.3f", (double)item->ttl_ms / 1000);
         }
     }
-    puts("}");
+    if (item->key.size > 0) {
+        kv_json_writer(stdout, item);
+    }
+    puts(item->gap.size > 0 ? ",\"complete\":false}" : "}");
 }
 
 static bool is_known(struct hearsay_bytes event)

@@ -20,7 +20,7 @@ expect 200 '^\{"key":"greeting","version":"[0-9a-f]{16}-[0-9a-f]{16}","copies":1
 expect 200 '^hello$' "$kv/greeting"
 at=1
 has greeting hello || fail "the command line sees what HTTP wrote"
-expect 200 '^\{"key":"greeting","value":"aGVsbG8=","version":"[0-9a-f-]{33}","size":5\}$' "$kv/greeting?format=json"
+expect 200 '^\{"key":"greeting","value":"aGVsbG8=","version":"[0-9a-f-]{33}","size":5,"writer":"k1","written_ms":[0-9]{13}\}$' "$kv/greeting?format=json"
 head -c 1048576 /dev/urandom >"$work/large"
 expect 200 '"copies":1' -X PUT --data-binary "@$work/large" "$kv/large"
 curl -s -m 20 "$kv/large" | cmp - "$work/large" || fail "a value of 1 MiB comes back"

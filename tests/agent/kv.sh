@@ -29,9 +29,9 @@ kv put --format json counted 1 | grep -Eqx '\{"key":"counted","version":"[0-9a-f
 
 # ---- reading and listing -----------------------------------------------------------------------------------------------------
 wrong 1 "kv get: there is no 'nothing'" kv get nothing
-kv get --format json greeting | grep -Eqx '\{"key":"greeting","value":"aGVsbG8=","version":"[0-9a-f]{16}-[0-9a-f]{16}","size":5\}' ||
+kv get --format json greeting | grep -Eqx '\{"key":"greeting","value":"aGVsbG8=","version":"[0-9a-f]{16}-[0-9a-f]{16}","size":5,"writer":"a1","written_ms":[0-9]{13}\}' ||
     fail "get --format json"
-kv list from/ --format json | tr -d '\n' | grep -Eqx '\[\{"key":"from/file","version":"[^"]+","size":300000\}, \{"key":"from/stdin",[^}]*\}\]' ||
+kv list from/ --format json | tr -d '\n' | grep -Eqx '\[\{"key":"from/file","version":"[^"]+","size":300000,"writer":"a1",[^}]*\}, \{"key":"from/stdin",[^}]*\}\]' ||
     fail "list --format json: $(kv list from/ --format json)"
 [ "$(kv list nothing/ --format json)" = '[]' ] || fail "an empty list"
 kv list | sed -n '2,$s/ .*//p' | head -n 3 | tr '\n' , | grep -qx 'counted,empty,from/file,' || fail "the order of keys: $(kv list)"
@@ -122,7 +122,7 @@ wrong 2 '\-\-ttl soon: give a time' kv put --ttl soon k v
 wrong 2 '\-\-ttl 0' kv put --ttl 0 k v
 wrong 2 '\-\-copies 0' kv put --copies 0 k v
 wrong 2 'it must be text or json' kv list --format xml
-wrong 2 "there is no command 'push'; see hearsay kv --help" kv push
+wrong 2 "there is no command 'push'; did you mean kv put" kv push
 wrong 2 "flags follow the command, not 'kv'; see hearsay kv --help" kv --rpc-addr 127.0.0.1:7373 list
 stores a3 3 --set store_value_max=10 --set store_entries_max=2
 wrong 1 'the value is larger than this agent.s store_value_max' kv put k 12345678901

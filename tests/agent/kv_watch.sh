@@ -32,7 +32,7 @@ within "an expiry is a change" has_line "$work/some" 'delete some/short'
 has_line "$work/some" 'other' && fail "a prefix is kept"
 has_line "$work/some" '^[0-9]+ put some/thing [0-9a-f]+-[0-9a-f]+ 1 bytes$' || fail "a put in words: $(cat "$work/some")"
 has_line "$work/some" '^[0-9]+ delete some/thing ' || fail "a delete in words"
-within "a put in JSON" has_line "$work/all" '^\{"event":"put","change":[0-9]+,"key":"other","version":"[^"]+","value":"Mg=="\}$'
+within "a put in JSON" has_line "$work/all" '^\{"event":"put","change":[0-9]+,"key":"other","version":"[^"]+","value":"Mg==","writer":"a1","written_ms":[0-9]+\}$'
 has_line "$work/all" '"key":"before"' && fail "a watcher hears of what comes"
 within "after 0: the end of the list" has_line "$work/zero" '^[0-9]+ listed'
 head -n 2 "$work/zero" | tr '\n' , | grep -Eq '^reset[^,]*,0 put before ' || fail "after 0: everything: $(cat "$work/zero")"

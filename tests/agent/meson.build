@@ -41,6 +41,11 @@ hold = executable('agent_hold', 'hold.c', c_args : '-D_GNU_SOURCE', override_opt
 test('agent strangers', files('strangers.sh'), args : [program, hold], depends : [program, hold], timeout : 300, suite : 'agent')
 
 test('agent top', files('top.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
+if mhd_dep.found()
+  test('agent kv_promises', files('kv_promises.sh'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
+  test('agent kv_chaos', files('kv_chaos.py'), args : [program, '--rounds', '2', '--seconds', '4'], depends : [program, http_module],
+    timeout : 600, suite : 'agent')
+endif
 test('agent cut links', files('cut_links.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
 test('agent migrate_check', files('migrate_check.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
 test('agent networks', files('networks.sh'), args : program, depends : program, timeout : 300, suite : 'agent')

@@ -658,8 +658,8 @@ static void a_folder_that_cannot_be_written_is_told(void **state)
     assert_int_equal(chmod(folder, 0755), 0);
     expect_refusal(0444, 0755);
     expect_refusal(0666, 0555);
-    assert_null(storage_open("/nonexistent", error, sizeof error));
-    assert_non_null(strstr(error, "/nonexistent/store.db: No such file or directory"));
+    assert_null(storage_open("/nonexistent/folder", error, sizeof error));
+    assert_non_null(strstr(error, "/nonexistent/folder/store.db: No such file or directory"));
 }
 
 /* ---- batches ---- */
