@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "sim/store_lists.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,11 +16,13 @@
 
 #define KEYS 240          /* the second half may be deleted */
 #define MORTALS 24        /* … and so many more expire */
+#define RETIRED 24        /* of KEYS, the last so many are not written again after a delete, so that their tombstones are purged */
+#define DOWN_US 60000000u /* a machine whose clock is set right is down for at most so long */
 #define TTL_MOST_MS 60000u
 #define WIPE_SHADOW_US 10000000u /* a receipt may be older than the loss of the disk that it speaks of */
 #define POLL_US 500000u
 #define TICKETS 4096
-#define RESTORE_US 150000000u /* at most so old is a copy that comes back */
+#define RESTORE_US 150000000u /* at most so long between two faults of disks; a copy is up to twice as old */
 #define WRONG_CLOCK_MS 86400000u /* at most so far ahead is a clock at a start … */
 #define RIGHT_CLOCK_US 40000000u /* … and at most so long */
 #define DRIFT_MS 5000            /* what clocks drift during a run, at most */
@@ -52,6 +55,7 @@ struct store_watch {
     uint32_t ticket_next;
     bool is_patient;   /* nodes wait for others longer than a run lasts */
     uint64_t wiped_at; /* when a disk was lost last */
+    uint64_t lead_us;  /* the most by which a writer's clock has drifted ahead */
     struct backup {
         struct disk copy; /* of the disk of … */
         struct seat *seat;
@@ -59,6 +63,12 @@ struct store_watch {
     uint32_t backup_count;
     struct rng odd; /* for clocks and groups, so that the writes of a seed stay what they were */
     struct seat *wrong; /* its clock is */
+    struct seat *stopped; /* to have its clock set right */
+    uint32_t stopped_life;
+    struct store_lists *lists;
+    uint64_t common_deletes[KEYS];       /* deleted_hlc, if all survivors of the last replacement knew of that delete */
+    uint64_t (*inherited_deletes)[KEYS]; /* by seat: what it must have taken over from them */
+    uint32_t seat_count;
     struct store_watch_figures figures;
 };
 
@@ -92,12 +102,21 @@ bool store_watch_draw_fault(uint64_t seed, uint64_t span_us, const struct link *
     return true;
 }
 
+static void on_complete(void *context, const struct seat *seat)
+{
+    struct store_watch *w = context;
+    if (seat->number < w->seat_count && w->cluster->options.node.store_durable) {
+        memcpy(w->inherited_deletes[seat->number], w->common_deletes, sizeof w->common_deletes);
+    }
+}
+
 struct store_watch *store_watch_create(struct cluster *cluster, struct checkers *checkers, uint64_t seed)
 {
     struct store_watch *w = calloc(1, sizeof *w);
     CHECK(w != NULL);
     w->cluster = cluster;
     w->checkers = checkers;
+    w->lists = store_lists_create(cluster, checkers, "k", on_complete, w);
     w->figures.equal_s = -1;
     w->is_patient = cluster->options.node.forget_after_ms > 3600000;
     rng_init(&w->rng, seed ^ 0x0a7c4u);
@@ -110,6 +129,8 @@ void store_watch_destroy(struct store_watch *w)
     for (uint32_t i = 0; i < RESTORED_MOST; i++) {
         disk_deinit(&w->backups[i].copy);
     }
+    store_lists_destroy(w->lists);
+    free(w->inherited_deletes);
     free(w);
 }
 
@@ -151,7 +172,11 @@ static void write_once(struct store_watch *w, struct seat *seat)
     uint64_t ttl_ms = is_mortal ? 1 + rng_below(&w->rng, TTL_MOST_MS) : 0;
     struct hearsay_bytes key = key_of(number, text);
     struct host *host = seat->host;
+    if (!is_mortal && number >= KEYS - RETIRED && w->keys[number].maybe_deleted_hlc != 0) {
+        return;
+    }
     uint64_t before = hlc_at(seat);
+    w->lead_us = host_now(host) > w->cluster->world->now + w->lead_us ? host_now(host) - w->cluster->world->now : w->lead_us;
     int size = snprintf(value, sizeof value, "%s %llu", host->name, (unsigned long long)w->cluster->world->now);
     /* its ticket may be reported within the drain below, so the next number is guessed from the last */
     hearsay_err err = is_delete ? hearsay_delete(host->node, host_now(host), key, copies, &ticket)
@@ -192,6 +217,47 @@ static void on_write(struct world *world, struct event *event)
 /* ---- old disks --------------------------------------------------------------------------------------------------------------- */
 
 static void on_backup(struct world *world, struct event *event);
+static bool holds_delete(const struct store_watch *w, const struct seat *seat, uint32_t number);
+
+/* Those that get other disks are down. The rest has what they must come to have. */
+static void note_survivors(struct store_watch *w)
+{
+    for (uint32_t i = KEYS / 2; i < KEYS; i++) {
+        w->common_deletes[i] = w->keys[i].deleted_hlc;
+        for (uint32_t s = 0; s < w->cluster->count && w->common_deletes[i] != 0; s++) {
+            const struct seat *seat = w->cluster->seats[s];
+            w->common_deletes[i] = seat->host->node == NULL || holds_delete(w, seat, i) ? w->common_deletes[i] : 0;
+        }
+    }
+    store_lists_begin(w->lists);
+}
+
+/* Some machines in a row start with empty disks at the same moment; in a small cluster up to all but one. */
+static void on_replace(struct world *world, struct event *event)
+{
+    struct store_watch *w = event->object;
+    struct seat *replaced[RESTORED_MOST];
+    uint32_t first = (uint32_t)rng_below(&w->odd, w->cluster->count), count = 0;
+    uint32_t most = 1 + (uint32_t)rng_below(&w->odd, RESTORED_MOST);
+    if (!w->is_writing) {
+        return;
+    }
+    for (uint32_t i = 0; i < most && i + 1 < w->cluster->count; i++) {
+        struct seat *seat = w->cluster->seats[(first + i) % w->cluster->count];
+        if (is_up(seat) && seat->host->state == HOST_RUNNING) {
+            seat->is_harmed = true;
+            cluster_crash(seat, false);
+            store_watch_on_wipe(w, seat);
+            disk_wipe(&seat->host->disk);
+            replaced[count++] = seat;
+        }
+    }
+    note_survivors(w);
+    for (uint32_t i = 0; i < count; i++) {
+        cluster_boot(replaced[i], true); /* they still know where the others are, as from a configuration */
+    }
+    world_schedule(world, world->now + 1 + rng_below(&w->odd, RESTORE_US), on_replace)->object = w;
+}
 
 static void put_back(struct store_watch *w, const struct backup *backup)
 {
@@ -219,6 +285,7 @@ static void on_restore(struct world *world, struct event *event)
             back[count++] = backup->seat;
         }
     }
+    note_survivors(w);
     for (uint32_t i = 0; i < count; i++) {
         cluster_boot(back[i], true);
     }
@@ -231,13 +298,13 @@ static void on_backup(struct world *world, struct event *event)
 {
     struct store_watch *w = event->object;
     uint32_t first = (uint32_t)rng_below(&w->rng, w->cluster->count), most = rng_below(&w->odd, 3) == 0 ? RESTORED_MOST : 1;
-    w->backup_count = most < w->cluster->count / 2 ? most : 1;
+    w->backup_count = most < w->cluster->count ? most : w->cluster->count - 1;
     for (uint32_t i = 0; i < w->backup_count; i++) {
         struct backup *backup = &w->backups[i];
         backup->seat = w->cluster->seats[(first + i) % w->cluster->count];
         disk_copy(&backup->copy, &backup->seat->host->disk);
     }
-    struct event *next = world_schedule(world, world->now + 1 + rng_below(&w->rng, RESTORE_US), on_restore);
+    struct event *next = world_schedule(world, world->now + 1 + rng_below(&w->rng, 2 * RESTORE_US), on_restore);
     next->object = w;
 }
 
@@ -245,17 +312,44 @@ static void on_backup(struct world *world, struct event *event)
 
 static void on_wrong_clock(struct world *world, struct event *event);
 
+static void boot_stopped(struct store_watch *w)
+{
+    if (w->stopped != NULL && w->stopped->host->life == w->stopped_life) {
+        cluster_boot(w->stopped, true);
+    }
+    w->stopped = NULL;
+}
+
+static void on_boot(struct world *world, struct event *event)
+{
+    (void)world;
+    boot_stopped(event->object);
+}
+
+/* While the node runs, or while it is down. */
 static void on_right_clock(struct world *world, struct event *event)
 {
     struct store_watch *w = event->object;
     struct host *host = w->wrong->host;
     host->wall_ahead_ms = 0;
-    if (host->node != NULL) {
+    if (w->is_writing && w->stopped == NULL && is_up(w->wrong) && host->state == HOST_RUNNING && rng_below(&w->odd, 2) == 0) {
+        w->stopped = w->wrong;
+        w->stopped_life = host->life;
+        w->wrong->is_harmed = true;
+        cluster_crash(w->wrong, false);
+        world_schedule(world, world->now + 1 + rng_below(&w->odd, DOWN_US), on_boot)->object = w;
+    } else if (host->node != NULL) {
         hearsay_set_wall_clock(host->node, host_now(host), HOST_UNIX_MS + host_now(host) / 1000);
         host_drain(host);
     }
     struct event *next = world_schedule(world, world->now + 1 + rng_below(&w->odd, RESTORE_US), on_wrong_clock);
     next->object = w;
+}
+
+/* A node corrects one error of its clock at a time: doc/store.md names this limit. */
+static bool is_still_ahead(const struct store_watch *w, const struct seat *seat)
+{
+    return seat->host->disk.hlc_mark >> 16 > HOST_UNIX_MS + host_now(seat->host) / 1000 + w->cluster->options.node.store_drift_max_ms;
 }
 
 /* A machine starts with a clock far ahead, and writes before it has heard of others. */
@@ -267,7 +361,7 @@ static void on_wrong_clock(struct world *world, struct event *event)
         return;
     }
     w->wrong = seat;
-    if (is_up(seat) && seat->host->state == HOST_RUNNING) {
+    if (is_up(seat) && seat->host->state == HOST_RUNNING && !is_still_ahead(w, seat)) {
         seat->is_harmed = true;
         cluster_crash(seat, false);
         seat->host->wall_ahead_ms = rng_below(&w->odd, WRONG_CLOCK_MS);
@@ -290,6 +384,10 @@ void store_watch_begin(struct store_watch *w, uint32_t per_second)
         struct event *backup = world_schedule(w->cluster->world, w->cluster->world->now + 1 + rng_below(&w->rng, RESTORE_US), on_backup);
         backup->object = w;
     }
+    w->seat_count = w->cluster->count;
+    w->inherited_deletes = calloc(w->seat_count, sizeof *w->inherited_deletes);
+    CHECK(w->inherited_deletes != NULL);
+    world_schedule(w->cluster->world, w->cluster->world->now + 1 + rng_below(&w->odd, RESTORE_US), on_replace)->object = w;
     w->gap_us = 2000000 / per_second;
     w->is_writing = true;
     struct event *first = world_schedule(w->cluster->world, w->cluster->world->now + 1000, on_write);
@@ -299,6 +397,7 @@ void store_watch_begin(struct store_watch *w, uint32_t per_second)
 void store_watch_stop(struct store_watch *w)
 {
     w->is_writing = false;
+    boot_stopped(w);
 }
 
 /* ---- what was acknowledged --------------------------------------------------------------------------------------------------------- */
@@ -345,8 +444,8 @@ void store_watch_on_event(struct store_watch *w, struct seat *seat, const struct
     if (event->type != HEARSAY_PUT_DONE || !event->is_ok) {
         return;
     }
-    for (uint32_t i = 0; i < TICKETS; i++) {
-        struct ticket *t = &w->tickets[i];
+    for (uint32_t i = 1; i <= TICKETS; i++) {
+        struct ticket *t = &w->tickets[(w->ticket_next - i) % TICKETS];
         if (t->seat != seat || t->life != seat->host->life || t->number != event->ticket) {
             continue;
         }
@@ -383,8 +482,14 @@ static bool holds(const struct seat *seat, struct hearsay_bytes key, const struc
 
 /* Does it know that the key was deleted? From outside a tombstone is seen on the disk only; without disks, who shows nothing may have it,
  * unless it came later, and perhaps with nothing. */
-static bool holds_delete(const struct seat *seat, struct hearsay_bytes key, const struct watched *k)
+static bool holds_delete(const struct store_watch *w, const struct seat *seat, uint32_t number)
 {
+    char text[16];
+    struct hearsay_bytes key = key_of(number, text);
+    const struct watched *k = &w->keys[number];
+    if (seat->number < w->seat_count && w->inherited_deletes[seat->number][number] >= k->deleted_hlc) {
+        return true;
+    }
     const struct hearsay_entry *row = disk_find(&seat->host->disk, key);
     struct hearsay_entry entry;
     if (row != NULL) {
@@ -394,15 +499,27 @@ static bool holds_delete(const struct seat *seat, struct hearsay_bytes key, cons
     return was_there && seat->cluster->options.node.store_durable == 0 && !hearsay_get(seat->host->node, key, &entry);
 }
 
+/* What a clock far ahead wrote looks newer than it is, so it is no copy of anything. */
+static bool holds_from_future(const struct store_watch *w, const struct seat *seat, uint32_t number)
+{
+    char text[16];
+    const struct hearsay_entry *row = disk_find(&seat->host->disk, key_of(number, text));
+    return row != NULL && row->version.hlc >> 16 > HOST_UNIX_MS + (w->cluster->world->now + w->lead_us) / 1000 + DRIFT_MS;
+}
+
 void store_watch_on_wipe(struct store_watch *w, struct seat *seat)
 {
     char text[16];
     w->wiped_at = w->cluster->world->now;
+    if (seat->number < w->seat_count) {
+        memset(w->inherited_deletes[seat->number], 0, sizeof *w->inherited_deletes);
+    }
     for (uint32_t i = 0; i < KEYS; i++) {
         struct watched *k = &w->keys[i];
         bool is_held = false;
         for (uint32_t s = 0; s < w->cluster->count && k->acked_hlc != 0 && !is_held; s++) {
-            is_held = w->cluster->seats[s] != seat && holds(w->cluster->seats[s], key_of(i, text), k);
+            is_held = w->cluster->seats[s] != seat && holds(w->cluster->seats[s], key_of(i, text), k) &&
+                      !holds_from_future(w, w->cluster->seats[s], i);
         }
         if (k->acked_hlc != 0 && !is_held && !k->is_excused) {
             k->is_excused = true;
@@ -410,7 +527,7 @@ void store_watch_on_wipe(struct store_watch *w, struct seat *seat)
         }
         bool is_known = false;
         for (uint32_t s = 0; s < w->cluster->count && k->deleted_hlc != 0 && !is_known; s++) {
-            is_known = w->cluster->seats[s] != seat && holds_delete(w->cluster->seats[s], key_of(i, text), k);
+            is_known = w->cluster->seats[s] != seat && holds_delete(w, w->cluster->seats[s], i) && !holds_from_future(w, w->cluster->seats[s], i);
         }
         if (k->deleted_hlc != 0 && !is_known) {
             k->deleted_hlc = 0;
@@ -494,6 +611,18 @@ static void check_roots(struct store_watch *w)
     }
 }
 
+/* A value says when it was really written. A later version would win against writes that came after it. */
+static void check_date(struct store_watch *w, const struct hearsay_entry *e)
+{
+    char value[64] = "";
+    memcpy(value, e->value.data, e->value.size);
+    uint64_t written_ms = HOST_UNIX_MS + strtoull(strchr(value, ' '), NULL, 10) / 1000, version_ms = e->version.hlc >> 16;
+    if (version_ms > written_ms + w->lead_us / 1000 + w->cluster->options.node.store_drift_max_ms + DRIFT_MS) {
+        checkers_blame(w->checkers, "the version of %.*s (%s) is %llu ms later than its write", (int)e->key.size, (const char *)e->key.data, value,
+                       (unsigned long long)(version_ms - written_ms));
+    }
+}
+
 static void check_oracle(struct store_watch *w, const struct seat *seat)
 {
     char text[16];
@@ -503,6 +632,9 @@ static void check_oracle(struct store_watch *w, const struct seat *seat)
         bool is_shown = hearsay_get(seat->host->node, key_of(i, text), &e);
         if (w->is_patient && k->deleted_hlc != 0 && is_shown && e.version.hlc <= k->deleted_hlc) {
             checkers_blame(w->checkers, "%s shows %s, which was deleted", seat->host->name, text);
+        }
+        if (is_shown) {
+            check_date(w, &e);
         }
         bool was_deleted = k->maybe_deleted_hlc >= k->acked_hlc, is_older = is_newer(k->acked_hlc, k->acked_origin, e.version.hlc, e.version.origin);
         bool is_lost = k->acked_hlc != 0 && (is_shown ? is_older && (w->is_patient || !was_deleted) : !was_deleted);
