@@ -195,9 +195,9 @@ static bool get_standing(struct reader r, struct store_message *out)
     s->is_established = (flags & 2) != 0;
     s->completeness = reader_u8(&r);
     s->since_ms = reader_u64(&r);
-    s->keys = get_varint(&r);
+    s->keys = store_message_get_varint(&r);
     s->digest = reader_u64(&r);
-    s->notes = get_varint(&r);
+    s->notes = store_message_get_varint(&r);
     s->notes_digest = reader_u64(&r);
     return is_done(&r);
 }
