@@ -17,9 +17,10 @@ cd /hearsay
 sh tests/house/readme.sh .
 ${1:-}
 END
+export CFLAGS="${CFLAGS:-}"
 sources=/etc/apt/sources.list.d/debian.sources
 [ -e $sources ] || sources=/etc/apt/sources.list
 # shellcheck disable=SC2016 # mmdebstrap sets $1
 unshare -m mmdebstrap --variant=minbase --format=null --customize-hook="copy-in $work/hearsay /" \
-    --customize-hook='chroot "$1" env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root /hearsay/.ci/unprivileged.sh sh /hearsay/follow' \
+    --customize-hook='chroot "$1" env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root CFLAGS="$CFLAGS" /hearsay/.ci/unprivileged.sh sh /hearsay/follow' \
     bookworm /dev/null $sources

@@ -16,6 +16,7 @@
 const struct command *const command_all[] = {
     /* clang-format off */
     &command_completion,
+    &command_debug,
     &command_decode,
     &command_doctor,
     &command_event,

@@ -68,4 +68,5 @@ if mhd_dep.found()
 endif
 
 test('agent decode', files('decode.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
+test('agent debug', files('debug.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
 test('agent typing', files('typing.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
