@@ -1,6 +1,6 @@
 # The agent: one node as a process. The program is linked in cli/, which calls agent_main.
 
-# SQLite's header only: the library is looked for at run time, by those who keep something on disk (sqlite.c).
+# SQLite's header, for tests: driver/storage/sqlite.c finds the library at run time.
 sqlite_dep = dependency('sqlite3', version : '>=3.35').partial_dependency(compile_args : true, includes : true)
 
 agent_sources = files(
@@ -89,16 +89,9 @@ agent_sources = files(
   'services/registry_results.c',
   'services/registry_tidy.c',
   'storage/book.c',
-  'storage/commits.c',
-  'storage/database.c',
-  'storage/pack.c',
   'storage/persist.c',
   'storage/persist_keyring.c',
-  'storage/rows.c',
-  'storage/uptime.c',
   'storage/snapshot.c',
-  'storage/sqlite.c',
-  'storage/storage.c',
   'storage/store.c',
   'views/health.c',
   'web/backlog.c',

@@ -117,7 +117,6 @@ static void close_parts(struct process *p)
     }
     server_close(&p->server, false);
     registry_close(&p->registry);
-    store_mute(&p->store);
     discovery_close(p->discovery);
     web_close(&p->web);
     dns_close(&p->dns);
@@ -144,7 +143,6 @@ static void on_stopping(void *part)
 
 static void free_parts(struct process *p)
 {
-    store_close(&p->store);
     eventlog_close(&p->logging.events);
     requests_deinit(&p->agent);
     web_deinit(&p->web);
@@ -207,11 +205,11 @@ static bool open_log(struct process *p, char *error, size_t size)
     return p->config.has_syslog == 0 || syslog_open(p->config.syslog_facility, error, size);
 }
 
-static void on_persist(struct hearsay_uv *uv, const struct hearsay_persist *persist, void *user)
+static void on_disk_fault(struct hearsay_uv *uv, const char *fault, void *user)
 {
     struct process *p = user;
     (void)uv;
-    store_persist(&p->store, persist);
+    store_on_fault(&p->store, fault);
 }
 
 static void on_event(struct hearsay_uv *uv, const struct hearsay_event *event, void *user)
@@ -243,7 +241,7 @@ static void init_agent(struct process *p, const struct hearsay_options *node)
     agent->store = (struct agent_store){.mode = node->store_mode,
                                         .fanout = node->store_fanout,
                                         .interval_ms = node->store_interval_ms,
-                                        .path = p->store.storage == NULL ? NULL : p->config.data_dir,
+                                        .path = node->store ? p->config.data_dir : NULL,
                                         .disk = &p->store};
     agent_serve(agent, HEARING_QUERY, hearing_answer);
     agent_serve(agent, RECALL_QUERY, recall_answer);
@@ -259,12 +257,13 @@ static bool open_node(struct process *p, char *error, size_t size)
 {
     struct hearsay_uv_options options;
     struct taglist tags = {0};
-    bool is_open = setup_tags(&p->config, &tags, error, size) && setup_options(&p->config, &tags, &options, error, size) &&
-                   store_open(&p->store, &p->config, &options, error, size);
+    bool is_open = setup_tags(&p->config, &tags, error, size) && setup_options(&p->config, &tags, &options, error, size);
     if (is_open) {
         persist_set_clocks(&p->autosave.persist, &options.node);
         options.on_event = on_event;
-        options.on_persist = on_persist;
+        options.data_dir = options.node.store ? p->config.data_dir : NULL;
+        options.node.store_durable |= options.data_dir != NULL;
+        options.on_disk_fault = on_disk_fault;
         options.judges_item = judges_item;
         options.user = p;
         p->leave_limit_ms = 2 * (uint64_t)options.node.broadcast_timeout_ms + options.node.leave_propagate_ms + 2000;
@@ -273,7 +272,6 @@ static bool open_node(struct process *p, char *error, size_t size)
         if (is_open) {
             init_agent(p, &options.node);
             p->dispatch.handlers.node = p->agent.node;
-            is_open = store_load(&p->store, p->agent.uv, &p->loop, error, size);
         }
         explicit_bzero(&options, sizeof options);
     }

@@ -4,7 +4,7 @@
  */
 #include "bench/copies.h"
 
-#include "agent/storage/sqlite.h"
+#include "driver/storage/sqlite.h"
 #include "bench/clock.h"
 #include "bench/link.h"
 

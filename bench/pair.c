@@ -4,7 +4,7 @@
  */
 #include "bench/pair.h"
 
-#include "agent/storage/storage.h"
+#include "driver/storage/storage.h"
 #include "bench/clock.h"
 #include "bench/link.h"
 #include "bench/store_rpc.h"

@@ -3,7 +3,7 @@
  * Durable puts through the agent's storage, in batches as the agent writes them, beside the floor: the same bytes appended to a plain file
  * with one fdatasync per batch, in turn with ours in the same folder, so that both meet the same disk. Keys of 16 bytes, values of 64.
  */
-#include "agent/storage/storage.h"
+#include "driver/storage/storage.h"
 #include "bench/clock.h"
 #include "bench/report.h"
 

@@ -138,7 +138,9 @@ static void tell(struct hearsay_uv *uv, const struct hearsay_event *event)
 
 static void persist(struct hearsay_uv *uv, const struct hearsay_persist *batch)
 {
-    if (uv->on_persist != NULL) {
+    if (uv->durable.commits != NULL) {
+        durable_persist(&uv->durable, batch);
+    } else if (uv->on_persist != NULL) {
         uv->on_persist(uv, batch, uv->user);
     } else {
         hearsay_uv_persisted(uv, batch->batch, false);
@@ -297,6 +299,7 @@ static void release(struct hearsay_uv *uv)
 {
     hearsay_destroy(uv->door.node);
     item_host_free(uv->items);
+    durable_close(&uv->durable);
     tape_close(uv->door.tape);
     hearsay_cipher_nettle_free(&uv->cipher);
     event_copy_deinit(&uv->event_copy);
@@ -405,7 +408,9 @@ struct hearsay_uv *hearsay_inside_uv_start(uv_loop_t *loop, const struct hearsay
     uv->user = options->user;
     uv->armed_for = NEVER;
     node.items = options->items_dir != NULL;
-    if (!open_tape(uv, options->tape, error, size) || !create_node(uv, &node, error, size) || !item_host_open(uv, options, error, size) ||
+    uv->durable = (struct durable){.door = &uv->door, .on_fault = options->on_disk_fault};
+    if (!durable_open(&uv->durable, options->data_dir, &node, error, size) || !open_tape(uv, options->tape, error, size) ||
+        !create_node(uv, &node, error, size) || !durable_load(&uv->durable, error, size) || !item_host_open(uv, options, error, size) ||
         !open_parts(uv, &node, &sockets, error, size)) {
         sockets_close(&sockets);
         if (uv->door.holds == 0) {
@@ -429,6 +434,7 @@ struct hearsay_uv *hearsay_inside_uv_start(uv_loop_t *loop, const struct hearsay
     uv->joins.retry_ms = options->retry_join_ms;
     uv->armed_for = 0; /* the first outputs come from the loop, when the caller knows what we answered */
     uv_timer_start(&uv->timer, on_timer, 0, 0);
+    durable_start(&uv->durable);
     return uv;
 }
 
@@ -456,6 +462,7 @@ void hearsay_uv_stop(struct hearsay_uv *uv, void (*on_stopped)(void *user), void
     roaming_stop(&uv->roaming);
     uv_sets_stop(&uv->sets);
     item_host_stop(uv->items);
+    durable_stop(&uv->durable);
 }
 
 /* ---- small questions ---- */
@@ -485,6 +492,11 @@ void hearsay_inside_uv_counters(const struct hearsay_uv *uv, struct hearsay_uv_c
 {
     counters->packets_unsent = uv->packets.unsent;
     counters->streams_unaccepted = uv->connections.unaccepted;
+}
+
+size_t hearsay_uv_disk_waiting(const struct hearsay_uv *uv)
+{
+    return durable_waiting(&uv->durable);
 }
 
 void *hearsay_uv_user(struct hearsay_uv *uv)

@@ -10,6 +10,7 @@
 #include "roaming.h"
 #include "packets.h"
 #include "postbox.h"
+#include "storage/durable.h"
 #include "uv_sets.h"
 #include "connections.h"
 
@@ -19,6 +20,7 @@ struct hearsay_uv {
     struct connections connections;
     struct joins joins;
     struct roaming roaming;
+    struct durable durable;
     struct item_host *items; /* NULL without items_dir */
     struct event_copy event_copy;
     struct postbox postbox;

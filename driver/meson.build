@@ -11,6 +11,8 @@ dl_dep = dependency('dl')
 math_dep = cc.find_library('m', required : false)
 
 driver_sources = files('address.c', 'bindings.c', 'boundary.c', 'cipher_nettle.c', 'connections.c', 'dial.c', 'door.c', 'driver.c', 'calls.c', 'event_copy.c',
+  'storage/commits.c', 'storage/database.c', 'storage/durable.c', 'storage/pack.c', 'storage/rows.c', 'storage/sqlite.c', 'storage/storage.c',
+  'storage/uptime.c', 'text.c',
   'expression.c', 'expression_parse.c',
   'uv_sets.c',
   'item_files.c', 'item_host.c', 'item_list.c', 'manifest.c', 'worker.c',

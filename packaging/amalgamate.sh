@@ -69,10 +69,14 @@ join() {
             printf '%s\n' "$names" | sed '/^$/d; s/.*/undef &/'
         done
     } | awk -v folder="$folder" '
-        function path(name, line) {
-            if ((getline line < (folder "/" name)) < 0) return "src/" name
-            close(folder "/" name)
-            return folder "/" name
+        function exists(file, line) {
+            if (file in seen) return 1
+            if ((getline line < file) < 0) return 0
+            return !close(file)
+        }
+        function path(name) {
+            sub(/^\.\.\//, "", name)
+            return exists(folder "/" name) ? folder "/" name : exists(folder "/storage/" name) ? folder "/storage/" name : "src/" name
         }
         function emit_header(file, line, name) {
             if (file in seen) return
@@ -115,7 +119,7 @@ join() {
 
 # released.c serves programs that were linked before: nobody links these files in their place.
 core=$(cd src && ls ./*/*.c | sed 's/^..//' | grep -vx 'abi/released.c')
-driver=$(cd driver && ls ./*.c | sed 's/^..//' | grep -vx 'released.c')
+driver=$(cd driver && ls ./*.c ./*/*.c | sed 's/^..//' | grep -vx 'released.c')
 
 # Programs may also write #include <hearsay/NAME.h>, as with the installed library.
 core_headers='' driver_headers=''

@@ -7,7 +7,6 @@
 #include "agent/rpc/fields.h"
 #include "agent/rpc/kv_state.h"
 #include "agent/rpc/kv_writers.h"
-#include "agent/storage/store.h"
 
 /* ---- entries ---- */
 
@@ -153,7 +152,7 @@ void kv_write_status(struct text *out, const struct agent *agent)
                field_uint("fanout", agent->store.fanout), field_uint("interval_ms", agent->store.interval_ms),
                text_if_any("incomplete", state.gap), text_if_any("unwritable", state.disk_fault != NULL ? state.disk_fault : state.clock_fault),
                field_str("kept_in", agent->store.path == NULL ? "memory" : agent->store.path),
-               field_uint("waiting_for_disk_bytes", agent->store.disk == NULL ? 0 : store_waiting(agent->store.disk)));
+               field_uint("waiting_for_disk_bytes", agent->store.disk == NULL ? 0 : hearsay_uv_disk_waiting(agent->uv)));
     fields_put(out, FIELDS(field_map("store", store), field_array("members", count, text_bytes(&members))));
     text_deinit(&members);
     free(peers);

@@ -52,7 +52,7 @@ def _compile(folder: pathlib.Path) -> Optional[pathlib.Path]:
         libraries = subprocess.run(["pkg-config", "--cflags", "--libs", "libuv", "nettle"], check=True, capture_output=True, text=True).stdout.split()
     except (OSError, subprocess.CalledProcessError) as error:
         raise SystemExit("hearsay needs libuv and nettle: apt-get install pkg-config libuv1-dev nettle-dev") from error
-    sources = [*NATIVE.glob("src/*/*.c"), *NATIVE.glob("driver/*.c")]
+    sources = [*NATIVE.glob("src/*/*.c"), *NATIVE.glob("driver/**/*.c")]
 
     def compile_one(source: pathlib.Path) -> str:
         out = folder / (source.parent.name + "_" + source.stem + ".o")

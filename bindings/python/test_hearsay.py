@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import asyncio
+import tempfile
 import time
 import unittest
 from typing import Callable
@@ -119,6 +120,18 @@ class OneNode(unittest.TestCase):
             self.node.send_event("deploy", bytes(600))
         with self.assertRaisesRegex(hearsay.Error, "confirmed copies: 1"):
             self.node.store.put("mode", b"fast", copies=2)
+
+
+class Disk(unittest.TestCase):
+    def test_the_store_outlives_its_node(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            with hearsay.Node("a", bind="127.0.0.1:0", data_dir=folder + "/new") as node:
+                node.store.update(kept=b"1", gone=b"2")
+                del node.store["gone"]
+                with self.assertRaisesRegex(hearsay.Error, "is using it"):
+                    hearsay.Node("b", bind="127.0.0.1:0", data_dir=folder + "/new")
+            with hearsay.Node("a", bind="127.0.0.1:0", data_dir=folder + "/new") as node:
+                self.assertEqual(dict(node.store), {"kept": b"1"})
 
 
 class Mistakes(unittest.TestCase):

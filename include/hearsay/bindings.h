@@ -17,9 +17,8 @@ struct hearsay_settings;
 /* The LAN profile, without a name. NULL when memory is out. */
 HEARSAY_API struct hearsay_settings *hearsay_settings_create(void);
 HEARSAY_API void hearsay_settings_destroy(struct hearsay_settings *settings);
-/* Sets one option: profile (lan, wan, local; before all others), name, bind, advertise, interface, label, tape, retry_join_ms, personality
- * (serf, memberlist), or a number of options.h. Answers NULL, or a line that says what is wrong; it lives until the next call with these
- * settings. */
+/* Sets one option: profile (lan, wan, local; before all others), name, bind, advertise, interface, label, tape, data_dir, items_dir,
+ * retry_join_ms, personality (serf, memberlist), or a number of options.h. Answers NULL, or a line that says what is wrong. */
 HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_set(struct hearsay_settings *settings, const char *name, const char *value);
 HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_add_tag(struct hearsay_settings *settings, const char *key, const char *value);
 /* 16, 24 or 32 bytes. The first key encrypts, all decrypt. */

@@ -48,6 +48,9 @@ struct hearsay_uv_options {
     const char *items_dir; /* NULL, or the folder in which this node keeps items: see items_uv.h */
     /* Returns true if an item of this name must wait for hearsay_uv_judge_item. NULL = node.judge_events decides for all names. */
     bool (*judges_item)(struct hearsay_uv *uv, const char *name, void *user);
+    const char *data_dir; /* NULL, or the folder that keeps the shared store. It sets node.store and replaces on_persist */
+    /* May be NULL. Gets the reason whenever data_dir cannot be written, also during the start, and NULL when it works again. */
+    void (*on_disk_fault)(struct hearsay_uv *uv, const char *fault, void *user);
 };
 
 /* Fills in the LAN profile and no callbacks. */
@@ -107,6 +110,8 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_store_load(struct hearsay_
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_store_load_meeting(struct hearsay_uv *uv, const struct hearsay_meeting *meeting);
 HEARSAY_API void hearsay_uv_store_load_clock(struct hearsay_uv *uv, uint64_t clock_hlc, uint64_t steady_hlc);
 HEARSAY_API void hearsay_uv_persisted(struct hearsay_uv *uv, uint64_t batch, bool ok);
+/* Returns the bytes that wait to be written to data_dir. */
+HEARSAY_API size_t hearsay_uv_disk_waiting(const struct hearsay_uv *uv);
 
 /* The only call for other threads. It runs function once on the loop, in the order of the posts. Functions that wait at hearsay_uv_stop run
  * before on_stopped; no thread may post after that. Returns false if memory is out. */

@@ -44,5 +44,5 @@ append_field include/hearsay/hearsay_uv.h hearsay_uv_options 'void *next_field;'
 
 sources=$(sed -n '/core_sources = files(/,/^)/p' src/meson.build | grep -o "'[^']*\.c'" | tr -d "'" | sed 's#^#src/#')
 # shellcheck disable=SC2046,SC2086 # lists
-gcc -shared -fPIC -g -std=gnu17 -D_GNU_SOURCE -fvisibility=hidden -fno-strict-aliasing -Wl,-soname,libhearsay.so.0 -Iinclude -Isrc $sources driver/*.c \
+gcc -shared -fPIC -g -std=gnu17 -D_GNU_SOURCE -fvisibility=hidden -fno-strict-aliasing -Wl,-soname,libhearsay.so.0 -Iinclude -Isrc $sources driver/*.c driver/*/*.c \
     $(pkg-config --cflags --libs libuv nettle) -lm -ldl -o libhearsay.so.0

@@ -24,26 +24,26 @@ src/problems   problems base hearsay
 src/inspect    inspect abi wire base hearsay
 src/node       node sets abi items serf inspect replication streams store membership spread wire base hearsay
 include        hearsay uv.h features.h
-driver         driver abi base/cursor.h hearsay uv.h system
+driver         driver abi base/bytes.h base/cursor.h base/fetch.h hearsay uv.h system
 sim            sim base hearsay system
 input          input base hearsay system
 rpc            rpc base wire/msgpack.h hearsay input driver/address.h system
 dns            dns base hearsay system
-agent          agent driver/seek.h driver/dial.h driver/lookup.h rpc dns http/http.h base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h system
-agent/base     agent/base base hearsay uv.h input driver/address.h driver/expression.h system
-agent/log      agent/log driver/dial.h driver/lookup.h agent/base rpc base hearsay uv.h input driver/address.h driver/expression.h system
-agent/config   agent/config agent/log agent/base rpc base hearsay input driver/address.h driver/expression.h system
-agent/storage  agent/storage agent/config agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h system
-agent/handlers agent/handlers agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h system
+agent          agent driver/seek.h driver/dial.h driver/lookup.h rpc dns http/http.h base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
+agent/base     agent/base base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
+agent/log      agent/log driver/dial.h driver/lookup.h agent/base rpc base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
+agent/config   agent/config agent/log agent/base rpc base hearsay input driver/address.h driver/expression.h driver/text.h system
+agent/storage  agent/storage agent/config agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
+agent/handlers agent/handlers agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 agent/items    agent/items agent/agent.h agent/handlers agent/config agent/log agent/base hearsay system
-agent/services agent/services driver/dial.h agent/agent.h agent/handlers agent/config agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h system
-agent/peers    agent/peers agent/agent.h agent/log agent/base rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h system
-agent/dns      agent/dns agent/agent.h agent/log agent/base dns base hearsay uv.h input driver/address.h driver/expression.h system
+agent/services agent/services driver/dial.h agent/agent.h agent/handlers agent/config agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
+agent/peers    agent/peers agent/agent.h agent/log agent/base rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
+agent/dns      agent/dns agent/agent.h agent/log agent/base dns base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 agent/views    agent/views agent/agent.h agent/rpc/fields.h agent/storage agent/peers agent/handlers agent/log agent/base rpc base wire/msgpack.h hearsay driver/address.h system
-agent/rpc      agent/rpc agent/items agent/views agent/storage/store.h agent/agent.h agent/services agent/peers agent/handlers agent/config agent/log agent/base rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h system
-agent/web      agent/web agent/views agent/agent.h agent/rpc agent/peers agent/dns agent/config agent/log agent/base http/http.h rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h system
+agent/rpc      agent/rpc agent/items agent/views agent/storage/store.h agent/agent.h agent/services agent/peers agent/handlers agent/config agent/log agent/base rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
+agent/web      agent/web agent/views agent/agent.h agent/rpc agent/peers agent/dns agent/config agent/log agent/base http/http.h rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 http           http input/lines.h files_table.h hearsay uv.h system
-cli            cli sim rpc base wire/msgpack.h agent/process.h agent/base/text.h agent/config/setup.h hearsay input driver/address.h driver/expression.h system
+cli            cli sim rpc base wire/msgpack.h agent/process.h agent/base/text.h agent/config/setup.h hearsay input driver/address.h driver/expression.h driver/text.h system
 examples       examples hearsay uv.h system
 END
 }
@@ -83,7 +83,7 @@ rules | while read -r folder allowed; do
             'src/base/memory.c stdlib.h' | 'src/abi/released.c stdatomic.h') continue ;;
             esac
             case "$folder $include" in # headers of the same folder without its name
-            'driver "'* | 'sim "'* | 'http "'* | 'examples "'*) [ -e "$folder/$path" ] && continue ;;
+            'driver "'* | 'sim "'* | 'http "'* | 'examples "'*) [ -e "${file%/*}/$path" ] && continue ;;
             esac
             echo "$file includes $path: $folder may include only: $allowed"
         done

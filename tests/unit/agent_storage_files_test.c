@@ -9,9 +9,11 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
+#include <sqlite3.h>
+
 #include "agent/base/text.h"
-#include "agent/storage/sqlite.h"
-#include "agent/storage/storage.h"
+#include "driver/storage/sqlite.h"
+#include "driver/storage/storage.h"
 
 #include <dlfcn.h>
 #include <stdio.h>

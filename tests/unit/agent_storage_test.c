@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 #include "agent/base/text.h"
-#include "agent/storage/commits.h"
-#include "agent/storage/sqlite.h"
-#include "agent/storage/storage.h"
+#include "driver/storage/commits.h"
+#include "driver/storage/sqlite.h"
+#include "driver/storage/storage.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -700,7 +700,7 @@ static void batches_are_written_in_order_and_told_one_by_one(void **state)
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_string_equal(b.told.data, "1 2 3 4 9 ");
     assert_int_equal(commits_waiting(b.commits), 0);
-    commits_mute(b.commits);
+    commits_finish(b.commits, NULL);
     uv_run(&loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&loop), 0);
     commits_put(b.commits, &(struct hearsay_entry){.key = bytes("z"), .version.hlc = 5}); /* at the end, without a loop */
@@ -713,7 +713,7 @@ static void batches_are_written_in_order_and_told_one_by_one(void **state)
 
 static void end(uv_loop_t *loop, struct commits *commits)
 {
-    commits_mute(commits);
+    commits_finish(commits, NULL);
     uv_run(loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(loop), 0);
     commits_stop(commits);

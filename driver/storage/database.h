@@ -3,10 +3,10 @@
  * The file FOLDER/store.db as an SQLite database: opened for this process alone, with the tables that storage.c fills, and errors in words
  * that say what to do. It also gives room that nobody needs any more back to the disk. What the tables mean is storage.c's business.
  */
-#ifndef HEARSAY_AGENT_DATABASE_H
-#define HEARSAY_AGENT_DATABASE_H
+#ifndef HEARSAY_DRIVER_DATABASE_H
+#define HEARSAY_DRIVER_DATABASE_H
 
-#include "agent/storage/sqlite.h"
+#include "sqlite.h"
 
 #include <stdbool.h>
 #include <stdint.h>

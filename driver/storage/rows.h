@@ -4,8 +4,8 @@
  * to one table instead of being sorted into an index on disk, which for keys in no order would write a page for each. Hashes may coincide:
  * whoever looks compares the keys in the row. Numbers of rows that were deleted are used again.
  */
-#ifndef HEARSAY_AGENT_ROWS_H
-#define HEARSAY_AGENT_ROWS_H
+#ifndef HEARSAY_DRIVER_ROWS_H
+#define HEARSAY_DRIVER_ROWS_H
 
 #include <hearsay/types.h>
 

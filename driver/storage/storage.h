@@ -4,8 +4,8 @@
  * loss of power. Every row has a checksum, and the sum of all checksums is kept too, so that neither a changed nor a lost row goes
  * unnoticed. It knows nothing of loops and threads: any thread may call, one at a time.
  */
-#ifndef HEARSAY_AGENT_STORAGE_H
-#define HEARSAY_AGENT_STORAGE_H
+#ifndef HEARSAY_DRIVER_STORAGE_H
+#define HEARSAY_DRIVER_STORAGE_H
 
 #include <hearsay/store.h>
 

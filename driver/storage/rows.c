@@ -2,9 +2,9 @@
  *
  * See rows.h. Open addressing with linear probing, at most three quarters full; what is removed closes its gap.
  */
-#include "agent/storage/rows.h"
+#include "rows.h"
 
-#include "agent/base/text.h"
+#include "../text.h"
 #include "base/bytes.h"
 #include "base/fetch.h"
 

@@ -3,7 +3,7 @@
  * See pack.h. An entry: checksum of the rest, clock, origin, expiry (8 bytes each), size of the value (4) and of the key (2), flags (1),
  * key, value.
  */
-#include "agent/storage/pack.h"
+#include "pack.h"
 
 #include "base/bytes.h"
 

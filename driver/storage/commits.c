@@ -2,9 +2,9 @@
  *
  * See commits.h. A batch is a string of changes in memory; the worker walks over it.
  */
-#include "agent/storage/commits.h"
+#include "commits.h"
 
-#include "agent/base/text.h"
+#include "../text.h"
 #include "base/bytes.h"
 
 #define LOOK_AHEAD 8            /* writes */
@@ -33,7 +33,8 @@ struct commits {
     void *context;
     struct load filling, writing;
     uint64_t storm_at; /* on the loop's clock */
-    bool is_writing, is_fine;
+    bool is_writing, is_fine, is_timer_closed;
+    void (*finished)(void *context);
     char error[400];
 };
 
@@ -148,6 +149,13 @@ static void work(uv_work_t *request)
 
 static void start_if_due(struct commits *c);
 
+static void end_if_idle(struct commits *c)
+{
+    if (c->is_timer_closed && !c->is_writing && c->finished != NULL) {
+        c->finished(c->context);
+    }
+}
+
 static void on_worked(uv_work_t *request, int status)
 {
     struct commits *c = request->data;
@@ -168,6 +176,7 @@ static void on_worked(uv_work_t *request, int status)
         c->done(c->context, written.batches[i], is_fine ? NULL : error);
     }
     free_load(&written);
+    end_if_idle(c);
 }
 
 static bool has_work(const struct commits *c)
@@ -208,10 +217,18 @@ void commits_end(struct commits *c, uint64_t batch, uint64_t mark, uint64_t purg
     start_if_due(c);
 }
 
-void commits_mute(struct commits *c)
+static void on_calm_closed(uv_handle_t *calm)
+{
+    struct commits *c = calm->data;
+    c->is_timer_closed = true;
+    end_if_idle(c);
+}
+
+void commits_finish(struct commits *c, void (*finished)(void *context))
 {
     c->done = NULL;
-    uv_close((uv_handle_t *)&c->calm, NULL);
+    c->finished = finished;
+    uv_close((uv_handle_t *)&c->calm, on_calm_closed);
 }
 
 void commits_stop(struct commits *c)

@@ -2,7 +2,7 @@
  *
  * See uptime.h.
  */
-#include "agent/storage/uptime.h"
+#include "uptime.h"
 
 #include "base/bytes.h"
 

@@ -4,12 +4,12 @@
  * newest row, and one that changes stays in its own. A tombstone that the node has purged moves to rows of its kind, without a value, until it is
  * forgotten.
  */
-#include "agent/storage/storage.h"
+#include "storage.h"
 
-#include "agent/storage/database.h"
-#include "agent/storage/pack.h"
-#include "agent/storage/rows.h"
-#include "agent/storage/uptime.h"
+#include "database.h"
+#include "pack.h"
+#include "rows.h"
+#include "uptime.h"
 #include "base/bytes.h"
 
 #include <nettle/sha2.h>

@@ -2,10 +2,10 @@
  *
  * Entries as bytes, one behind the other, each with a checksum: what one row of the store on disk holds. It knows no database.
  */
-#ifndef HEARSAY_AGENT_PACK_H
-#define HEARSAY_AGENT_PACK_H
+#ifndef HEARSAY_DRIVER_PACK_H
+#define HEARSAY_DRIVER_PACK_H
 
-#include "agent/base/text.h"
+#include "../text.h"
 
 #include <hearsay/store.h>
 

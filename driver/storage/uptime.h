@@ -2,8 +2,8 @@
  *
  * The time since the machine booted. Nobody can set it, so it shows how long a restart took even if the wall clock was changed meanwhile.
  */
-#ifndef HEARSAY_AGENT_UPTIME_H
-#define HEARSAY_AGENT_UPTIME_H
+#ifndef HEARSAY_DRIVER_UPTIME_H
+#define HEARSAY_DRIVER_UPTIME_H
 
 #include <stdint.h>
 

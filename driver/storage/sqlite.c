@@ -2,9 +2,10 @@
  *
  * See sqlite.h. The soname stands for the interface of all of SQLite 3; sqlite3_system_errno came with 3.12.
  */
-#include "agent/storage/sqlite.h"
+#include "sqlite.h"
 
 #include <dlfcn.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 
@@ -20,7 +21,7 @@ static bool find(void *library, const char *name, void *function, char *error, s
     return found != NULL;
 }
 
-const struct sqlite *sqlite_load(char *error, size_t size)
+static const struct sqlite *load_table(char *error, size_t size)
 {
     static struct sqlite table;
     static bool is_loaded;
@@ -34,13 +35,21 @@ const struct sqlite *sqlite_load(char *error, size_t size)
                  LIBRARY);
         return NULL;
     }
-#define SQLITE_FIND(name)                                                                                                                  \
+#define SQLITE_FIND(result, name, ...)                                                                                                     \
     if (!find(library, "sqlite3_" #name, &table.name, error, size)) {                                                                      \
         return NULL;                                                                                                                       \
     }
     SQLITE_FUNCTIONS(SQLITE_FIND)
 #undef SQLITE_FIND
-    (void)table.config(SQLITE_CONFIG_MEMSTATUS, 0); /* nobody asks how much memory it has, and counting takes a lock each time */
     is_loaded = true;
     return &table;
+}
+
+const struct sqlite *sqlite_load(char *error, size_t size)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* nodes may start on several threads */
+    pthread_mutex_lock(&lock);
+    const struct sqlite *table = load_table(error, size);
+    pthread_mutex_unlock(&lock);
+    return table;
 }

@@ -4,10 +4,10 @@
  * for the next, so the loop never waits for the disk and a slow disk makes transactions larger, not more. It knows no node; all calls come
  * from the loop's thread.
  */
-#ifndef HEARSAY_AGENT_COMMITS_H
-#define HEARSAY_AGENT_COMMITS_H
+#ifndef HEARSAY_DRIVER_COMMITS_H
+#define HEARSAY_DRIVER_COMMITS_H
 
-#include "agent/storage/storage.h"
+#include "storage.h"
 
 #include <uv.h>
 
@@ -25,9 +25,9 @@ void commits_put_meeting(struct commits *commits, const struct hearsay_meeting *
 void commits_end(struct commits *commits, uint64_t batch, uint64_t mark, uint64_t purge);
 /* Bytes that wait for the disk. */
 size_t commits_waiting(const struct commits *commits);
-/* From now on nobody is told; what was handed in is still written. Before the loop ends. */
-void commits_mute(struct commits *commits);
-/* After the loop has ended: writes the rest and frees. NULL is fine. */
+/* Reports no further batch. Calls finished (may be NULL) when all complete batches are written. */
+void commits_finish(struct commits *commits, void (*finished)(void *context));
+/* After that, or after the loop has ended: writes the rest and frees. NULL is fine. */
 void commits_stop(struct commits *commits);
 
 #endif

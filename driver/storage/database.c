@@ -3,9 +3,9 @@
  * See database.h. Write-ahead log with synchronous=FULL: a commit is one append and one fsync. The file is locked for this process alone,
  * so that two agents on one folder are found out at the start.
  */
-#include "agent/storage/database.h"
+#include "database.h"
 
-#include "agent/base/text.h"
+#include "../text.h"
 
 #include <errno.h>
 #include <sys/stat.h>
