@@ -51,6 +51,7 @@ join() {
         sed 's/^tag://' | sort)
     {
         printf '/* %s Made by ./dev amalgamate; do not edit. Compile with -std=c17. */\n%b' "$title" "$first"
+        printf '#ifdef __clang__\n#pragma clang diagnostic ignored "-Wunused-function" /* inline functions of headers */\n#endif\n'
         # Functions and variables that the linker sees.
         for file; do
             awk '/^[a-z]/ && !/^(static|typedef|extern)/ && (/\(/ && !/;[[:space:]]*$/ || /^[^(]* = /) {

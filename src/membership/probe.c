@@ -97,7 +97,7 @@ bool probe_may_dial(const struct turn *turn, const struct identity *target)
     return turn->options->stream_ping && target->versions[1] >= PROBE_PMAX_STREAM;
 }
 
-static bool dial(struct membership *b, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until)
+static bool dial_target(struct membership *b, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until)
 {
     bool may_dial = b->host.dial != NULL && probe_may_dial(turn, target);
     if (may_dial) {
@@ -108,13 +108,13 @@ static bool dial(struct membership *b, struct turn *turn, const struct identity 
 
 void probe_dial(struct membership *b, struct turn *turn, uint32_t slot, uint64_t until)
 {
-    (void)dial(b, turn, members_at(&b->members, slot)->identity, ++b->members.next_sequence, until);
+    (void)dial_target(b, turn, members_at(&b->members, slot)->identity, ++b->members.next_sequence, until);
 }
 
 void probe_repeat_over_tcp(struct membership *b, struct turn *turn, uint32_t slot, uint32_t sequence)
 {
     if (survey_needs_tunnel(b, slot)) {
-        (void)dial(b, turn, members_at(&b->members, slot)->identity, sequence, turn->now + 2 * round_trips_timeout_us(b, turn, slot));
+        (void)dial_target(b, turn, members_at(&b->members, slot)->identity, sequence, turn->now + 2 * round_trips_timeout_us(b, turn, slot));
     }
 }
 
@@ -284,7 +284,7 @@ void probe_on_timeout(struct probe_flight *p, struct membership *b, struct turn 
     for (uint32_t i = 0; i < count; i++) {
         ask_relay(p, b, turn, members_at(&b->members, relays[i])->identity);
     }
-    if (dial(b, turn, p->target, p->sequence, until > p->end.at ? until : p->end.at)) {
+    if (dial_target(b, turn, p->target, p->sequence, until > p->end.at ? until : p->end.at)) {
         p->evidence.probe.stream = HEARSAY_PATH_SILENT;
     }
     isolation_ask(b, turn, slot);

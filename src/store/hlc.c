@@ -83,7 +83,7 @@ uint64_t hlc_now(const struct hlc *h, uint64_t host_now)
     return physical > h->last ? physical : h->last;
 }
 
-uint64_t hlc_mark(const struct hlc *h, uint64_t host_now)
+uint64_t hlc_next_mark(const struct hlc *h, uint64_t host_now)
 {
     uint64_t now = hlc_now(h, host_now), own = hlc_of_ms(capped(hlc_wall_ms(h, host_now) + h->set_back_ms));
     return own > now && !hlc_is_plausible(h, host_now, now) ? own : now;

@@ -63,7 +63,7 @@ void hlc_move_back(struct hlc *h, uint64_t host_now, uint64_t ms);
 /* The present moment. Changes nothing. */
 uint64_t hlc_now(const struct hlc *h, uint64_t host_now);
 /* The moment that a next life continues from. While our moments are ahead, it follows the wrong clock that gave them. */
-uint64_t hlc_mark(const struct hlc *h, uint64_t host_now);
+uint64_t hlc_next_mark(const struct hlc *h, uint64_t host_now);
 /* Microseconds until hlc_now will be this moment; 0 when it is, UINT64_MAX without a wall clock. */
 uint64_t hlc_us_until(const struct hlc *h, uint64_t host_now, uint64_t hlc);
 /* A moment newer than all before. */

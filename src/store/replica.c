@@ -573,7 +573,7 @@ bool replica_next_batch(struct replica *s, struct turn *turn, struct hearsay_per
     *persist = (struct hearsay_persist){.batch = s->batches.batch,
                                         .entries = s->batches.views,
                                         .count = s->batches.out,
-                                        .hlc_mark = hlc_mark(&s->hlc, turn->host_now)};
+                                        .hlc_mark = hlc_next_mark(&s->hlc, turn->host_now)};
     sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, turn, persist);
     return true;
 }
