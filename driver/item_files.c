@@ -160,14 +160,19 @@ static int load_manifest(const struct item_files *f, const char *id, struct mani
     return error;
 }
 
-int item_files_read(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes)
+int item_files_read_fresh(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes)
 {
     struct manifest found;
     if (piece == HEARSAY_PIECE_MANIFEST) {
         return read_manifest(f, m->id, bytes, manifest_size(m), &found);
     }
-    int error = read_work_file(f, m->id, ".data", bytes, manifest_piece_size(m, piece), (size_t)piece * HEARSAY_PIECE_BYTES);
-    return error != 0 ? error : check_piece(f, m, piece, bytes);
+    return read_work_file(f, m->id, ".data", bytes, manifest_piece_size(m, piece), (size_t)piece * HEARSAY_PIECE_BYTES);
+}
+
+int item_files_read(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes)
+{
+    int error = item_files_read_fresh(f, m, piece, bytes);
+    return error != 0 || piece == HEARSAY_PIECE_MANIFEST ? error : check_piece(f, m, piece, bytes);
 }
 
 int item_files_write(const struct item_files *f, const struct manifest *m, uint32_t piece, const uint8_t *bytes)

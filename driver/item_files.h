@@ -39,6 +39,8 @@ int item_files_import(struct item_files *f, struct manifest *m, const char *sour
 /* Saves the encoded manifest unless it is empty, reserves the space, and sets the bits of the pieces that are there. */
 int item_files_prepare(struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded, uint8_t *stored, bool *is_accepted);
 int item_files_read(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes);
+/* Skips the hash, for pieces that were just verified and that no user can reach yet. */
+int item_files_read_fresh(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes);
 int item_files_write(const struct item_files *f, const struct manifest *m, uint32_t piece, const uint8_t *bytes);
 /* Makes the item durable and gives it its name. EEXIST: a file of that name is not an item. */
 int item_files_publish(const struct item_files *f, const struct manifest *m);

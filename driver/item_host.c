@@ -105,6 +105,7 @@ static struct item_task *new_item_task(struct item_host *h, const struct item_re
     if (t != NULL && r != NULL) {
         t->manifest = r->manifest;
         t->attempt = r->attempt;
+        t->is_accepted = r->is_accepted;
     }
     return t;
 }
@@ -381,7 +382,7 @@ static void on_piece_saved(void *task)
 static void run_read(void *task)
 {
     struct item_task *t = task;
-    t->error = item_files_read(&t->host->files, &t->manifest, t->piece, t->bytes);
+    t->error = (t->is_accepted ? item_files_read : item_files_read_fresh)(&t->host->files, &t->manifest, t->piece, t->bytes);
 }
 
 static void on_piece_loaded(void *task)

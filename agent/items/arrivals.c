@@ -6,8 +6,16 @@
 
 #include "agent/handlers/handlers.h"
 #include "agent/log/log.h"
+#include "agent/log/problems.h"
 
 #include <hearsay/items_uv.h>
+#include <malloc.h>
+
+#define TRIM_AFTER_MS 30000
+#define PROBLEM_MS 300000 /* longer than the pause between two attempts */
+
+static const struct hearsay_problem_kind not_stored = {"item-not-stored", HEARSAY_WARNING, false,
+                                                       "Check the space and the limits of --items-dir."};
 
 static void note_item(struct agent *agent, const char *word, const struct hearsay_event *event)
 {
@@ -32,10 +40,12 @@ static void log_item(void *agent, const struct hearsay_event *event)
     if (event->type == HEARSAY_ITEM) {
         log_put(LOG_INFO, "agent: Received item: %s (%.12s, %llu bytes, from %s)", event->name, event->item,
                 (unsigned long long)event->bytes, event->from);
+        problem_end(&not_stored, event->name);
     } else {
-        log_put(LOG_WARN, "agent: item %s (%.12s): %s", event->name, event->item, event->text);
+        problem_seen(&not_stored, event->name, PROBLEM_MS, "This node lacks the item %s: %s.", event->name, event->text);
     }
     note_item(agent, hearsay_event_text(event->type), event);
+    agent_trim(agent, TRIM_AFTER_MS);
 }
 
 static void on_item_judged(void *context, const char *id, bool is_valid)
@@ -63,8 +73,20 @@ static void run_item_handlers(void *part, const struct hearsay_event *event)
     }
 }
 
+/* Other agents return every large block to the system at once. For pieces, the page faults would cost more than the encryption. */
+static void reuse_memory_of_pieces(void)
+{
+#ifdef M_MMAP_THRESHOLD
+    mallopt(M_MMAP_THRESHOLD, 8 * HEARSAY_PIECE_BYTES);
+    mallopt(M_TRIM_THRESHOLD, 16 * HEARSAY_PIECE_BYTES);
+#endif
+}
+
 void arrivals_open(struct agent *agent, struct handlers *handlers)
 {
+    if (agent->items_bytes_max > 0) {
+        reuse_memory_of_pieces();
+    }
     handlers->item_judged = on_item_judged;
     handlers->item_context = agent;
     agent_listen(agent, EVENT(HEARSAY_ITEM) | EVENT(HEARSAY_ITEM_FAILED), log_item, agent);

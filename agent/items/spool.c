@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <hearsay/items_uv.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define SPOOLS_MAX 64
@@ -60,9 +61,23 @@ static void answer_chunk(struct spool *s, const char *error, const char *id)
     chunk.answer(chunk.user, error, id);
 }
 
+/* A user may have deleted the two folders above the file to make room. */
+static void restore_folders(char *path)
+{
+    char *inner = strrchr(path, '/'), *outer = inner - sizeof HEARSAY_ITEMS_WORK_DIR;
+    *inner = *outer = '\0';
+    mkdir(path, 0750);
+    *outer = '/';
+    mkdir(path, 0750);
+    *inner = '/';
+}
+
 static bool append_chunk(struct disk_job *job)
 {
     struct spool *s = (struct spool *)job;
+    if (s->written == 0) {
+        restore_folders(s->path.data);
+    }
     int fd = open(s->path.data, O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | (s->written == 0 ? O_CREAT | O_TRUNC : 0), 0640);
     size_t done = 0;
     for (ssize_t n; fd >= 0 && done < s->data.size && (n = write(fd, s->data.data + done, s->data.size - done)) > 0;) {

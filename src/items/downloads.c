@@ -216,16 +216,17 @@ static bool may_ask_holder(const struct downloads *s, const struct turn *turn, c
            (is_last_resort || !reputation_is_bad(s->reputation, turn, member));
 }
 
-/* The one that announced the item last. */
-static struct inventory_holder *choose_holder(const struct downloads *s, const struct turn *turn, struct inventory_item *item)
+/* A random one, so that announcing more often gains a member nothing. */
+static struct inventory_holder *choose_holder(const struct downloads *s, struct turn *turn, struct inventory_item *item)
 {
-    struct inventory_holder *best = NULL;
-    for (struct inventory_holder *h = item->holders; h < item->holders + INVENTORY_HOLDERS; h++) {
-        if ((best == NULL || h->until > best->until) && may_ask_holder(s, turn, item, h)) {
-            best = h;
+    uint64_t first = rng_below(turn->rng, INVENTORY_HOLDERS);
+    for (uint32_t i = 0; i < INVENTORY_HOLDERS; i++) {
+        struct inventory_holder *h = &item->holders[(first + i) % INVENTORY_HOLDERS];
+        if (may_ask_holder(s, turn, item, h)) {
+            return h;
         }
     }
-    return best;
+    return NULL;
 }
 
 static bool needs_download(const struct downloads *s, const struct turn *turn, const struct inventory_item *item)

@@ -176,7 +176,7 @@ bool inventory_parse_id(const char *text, uint8_t id[ITEM_MESSAGE_ID_BYTES])
         return false;
     }
     for (size_t i = 0; i < ITEM_MESSAGE_ID_BYTES; i++) {
-        const char *high = memchr(id_digits, text[2 * i], 16), *low = memchr(id_digits, text[2 * i + 1], 16);
+        const char *high = memchr(id_digits, text[2 * i], sizeof id_digits), *low = memchr(id_digits, text[2 * i + 1], sizeof id_digits);
         if (high == NULL || low == NULL) {
             return false;
         }

@@ -138,20 +138,29 @@ static void read_next_piece(struct uploads *s, struct turn *turn, struct upload 
     }
 }
 
+/* The next one with the fewest pieces under way, so that a distant member does not take the whole window. */
+static struct upload *choose_upload(struct uploads *s, const struct turn *turn)
+{
+    struct upload *best = NULL;
+    for (uint32_t i = 0; i < UPLOADS_MAX; i++) {
+        struct upload *u = &s->list[(s->next + i) % UPLOADS_MAX];
+        bool is_better = best == NULL || u->reading + u->unacked < best->reading + best->unacked;
+        if (is_better && u->item != NULL && u->wanted_count > 0 && !is_overdue(u, turn) && links_have_room(turn, u->stream)) {
+            best = u;
+        }
+    }
+    return best;
+}
+
 void uploads_serve(struct uploads *s, struct turn *turn)
 {
     uint32_t in_flight = s->reads.count;
     for (const struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
         in_flight += u->item != NULL && !is_overdue(u, turn) ? u->unacked : 0;
     }
-    for (uint32_t passed = 0; passed < UPLOADS_MAX && in_flight < WINDOW_LEAST + s->extra_window;) {
-        struct upload *u = &s->list[s->next++ % UPLOADS_MAX];
-        passed++;
-        if (u->item != NULL && u->wanted_count > 0 && !is_overdue(u, turn) && links_have_room(turn, u->stream)) {
-            read_next_piece(s, turn, u);
-            in_flight++;
-            passed = 0;
-        }
+    for (struct upload *u; in_flight < WINDOW_LEAST + s->extra_window && (u = choose_upload(s, turn)) != NULL; in_flight++) {
+        s->next = (uint32_t)(u - s->list) + 1;
+        read_next_piece(s, turn, u);
     }
 }
 

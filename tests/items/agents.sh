@@ -84,9 +84,13 @@ AGENT="prlimit --fsize=1000000:unlimited $AGENT"
 joins full 4 --items-dir "$work/full"
 says 1 '^full +waiting .*cannot store it' send "$work/app" --name late
 says 1 'the agent cannot write' send "$work/app" --rpc-addr "$net.4:7373"
+within "the agent reports it" has_line "$work/full.log" 'lacks the item late'
 prlimit --pid "$pid" --fsize=unlimited
 within "the agent tries again" cmp "$work/app" "$work/full/late"
 within "nothing is left of the failed send" sh -c '! ls "$work"/full/.hearsay/spool*'
+
+rm -r "$work/a" "$work/b"
+says 0 '^3 of 4 nodes have anew' send "$work/config" --name anew
 
 says 0 '^All 10 nodes have the item' sim items --nodes 10 --mib 1 --liars 2 --crashes 2
 kill -TERM $a
