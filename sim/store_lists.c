@@ -74,7 +74,7 @@ static void expect_keys(struct store_lists *l, const struct hearsay_node *surviv
         *e = (struct expected){.hlc = common_version(l, entry.key)};
         CHECK(entry.key.size < sizeof e->key);
         memcpy(e->key, entry.key.data, entry.key.size);
-        l->key_count += e->hlc != 0;
+        l->key_count += e->hlc != 0 && e->hlc >> 16 <= HOST_UNIX_MS + l->began_at / 1000; /* a version from the future may move back */
     }
 }
 

@@ -150,6 +150,20 @@ static bool is_up(const struct seat *seat)
     return seat->host->node != NULL && !seat->has_left;
 }
 
+/* With the addresses of failed members too, as from an agent's address book. Or two sides that restart during a partition would stay apart. */
+static void boot(struct seat *seat)
+{
+    cluster_boot(seat, true);
+    for (uint32_t i = 0; i < seat->cluster->count && seat->host->node != NULL; i++) {
+        const struct seat *other = seat->cluster->seats[i];
+        if (other != seat && !other->has_left && other->host->place != WORLD_NOWHERE) {
+            struct hearsay_address address = world_address(other->host->place);
+            (void)!hearsay_remember(seat->host->node, host_now(seat->host), other->host->name, &address);
+            host_drain(seat->host);
+        }
+    }
+}
+
 /* ---- writing ---------------------------------------------------------------------------------------------------------------- */
 
 static uint64_t hlc_at(const struct seat *seat)
@@ -254,7 +268,7 @@ static void on_replace(struct world *world, struct event *event)
     }
     note_survivors(w);
     for (uint32_t i = 0; i < count; i++) {
-        cluster_boot(replaced[i], true); /* they still know where the others are, as from a configuration */
+        boot(replaced[i]);
     }
     world_schedule(world, world->now + 1 + rng_below(&w->odd, RESTORE_US), on_replace)->object = w;
 }
@@ -287,7 +301,7 @@ static void on_restore(struct world *world, struct event *event)
     }
     note_survivors(w);
     for (uint32_t i = 0; i < count; i++) {
-        cluster_boot(back[i], true);
+        boot(back[i]);
     }
     struct event *next = world_schedule(world, world->now + 1 + rng_below(&w->rng, RESTORE_US), on_backup);
     next->object = w;
@@ -315,7 +329,7 @@ static void on_wrong_clock(struct world *world, struct event *event);
 static void boot_stopped(struct store_watch *w)
 {
     if (w->stopped != NULL && w->stopped->host->life == w->stopped_life) {
-        cluster_boot(w->stopped, true);
+        boot(w->stopped);
     }
     w->stopped = NULL;
 }
@@ -365,7 +379,7 @@ static void on_wrong_clock(struct world *world, struct event *event)
         seat->is_harmed = true;
         cluster_crash(seat, false);
         seat->host->wall_ahead_ms = rng_below(&w->odd, WRONG_CLOCK_MS);
-        cluster_boot(seat, true);
+        boot(seat);
         for (unsigned i = 0; i < 4 && seat->host->node != NULL; i++) {
             write_once(w, seat);
         }

@@ -90,7 +90,8 @@ within "the changes come" has_line "$work/stream" '"last"'
 for library in /usr/lib/*/faketime/libfaketimeMT.so.1; do
     [ -e "$library" ] || { echo 'skipped: faketime is not installed' && exit 77; }
 done
-AGENT="env LD_PRELOAD=$library ASAN_OPTIONS=verify_asan_link_order=0 FAKETIME=+7200 FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1 $HEARSAY agent"
+faked="env LD_PRELOAD=$library ASAN_OPTIONS=verify_asan_link_order=0 FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1"
+AGENT="$faked FAKETIME=+7200 $HEARSAY agent"
 serves 3
 AGENT="$HEARSAY agent"
 kv put contested older || fail "put"
@@ -109,6 +110,19 @@ at=1
 within "what the wrong clock wrote spreads" has lease 1
 [ "$(kv export lease | sed 's/.*"expires_ms":\([0-9]*\).*/\1/')" -le $(((written_s + 3602) * 1000)) ] || fail "an hour stays an hour"
 stop $a1
+
+# ---- a stored sample with a note about the key "gone", on the day on which it was made ----
+mkdir "$work/d5" "$work/d6"
+cat "$(dirname "$0")/samples/store-2-notes.db" >"$work/d5/store.db"
+cat "$(dirname "$0")/samples/store-2-before-notes.db" >"$work/d6/store.db"
+AGENT="$faked FAKETIME=$(printf %+d $((1798161436 - $(date +%s)))) $HEARSAY agent"
+serves 5
+serves 6
+AGENT="$HEARSAY agent"
+has gone old || fail "the older copy has the key"
+"$HEARSAY" join --rpc-addr "$net.6:7373" "$net.5" >/dev/null || fail "join"
+within "the note deletes the key" answers 404 'no such key' /v1/kv/gone
+has kept 1 || fail "the other key stays"
 
 # ---- starts on a full disk: the first one, after a crash, and without a free inode ----
 mkdir "$work/d4"

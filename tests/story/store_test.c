@@ -1132,6 +1132,57 @@ STORY(an_entry_that_the_others_cannot_take_does_not_take_them_out_of_service)
     expect_complete_within(c, seconds(60), n2);
 }
 
+static void with_own_secret(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_secret[1] = number == 3;
+}
+
+STORY(a_node_with_another_secret_hears_of_writes_but_is_not_ready)
+{
+    start_with(c, 3, with_own_secret);
+    settle(c, 1, 3);
+    put(c, n1, "k", "v");
+    expect_all_have_within(c, seconds(5), 1, 3, "k", "v");
+    advance(c, seconds(20));
+    expect(c, completeness(c, n3) == HEARSAY_STORE_LACKING && store_of(c, n1).is_synchronised, "only n3 is not ready");
+    expect(c, times_told(c, n1, HEARSAY_REPAIR_DONE, nobody) == 1 && times_told(c, n3, HEARSAY_REPAIR_DONE, nobody) == 2,
+           "both sides report the other, once");
+}
+
+static void with_little_room(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_short_memory(c, o, number);
+    o->forget_after_ms = 3600000;
+    o->store_entries_max = 40;
+    o->store_bytes_max_mib = number == 3 ? 1 : 2;
+}
+
+STORY(a_node_without_room_for_an_entry_lacks_it_until_it_is_deleted)
+{
+    static uint8_t large[HEARSAY_VALUE_MAX];
+    start_with(c, 3, with_little_room);
+    advance(c, seconds(15));
+    (void)put_ttl(c, n1, "large", (struct hearsay_bytes){large, sizeof large}, 0, 1);
+    advance(c, seconds(3));
+    expect(c, completeness(c, n3) == HEARSAY_STORE_LACKING && store_of(c, n1).is_synchronised, "only n3 is not ready");
+    erase(c, n1, "large");
+    expect_complete_within(c, seconds(10), n3);
+}
+
+STORY(many_tombstones_do_not_wait_for_a_member_that_is_away)
+{
+    start_with(c, 3, with_little_room);
+    write_until_shown(c, n1, "k", 11, false);
+    crash(c, n3);
+    write_until_shown(c, n1, "k", 10, true);
+    advance(c, seconds(300));
+    expect(c, store_of(c, n1).tombstones == 10, "a quarter of the store waits");
+    write_until_shown(c, n1, "k", 11, true);
+    advance(c, seconds(60));
+    expect(c, store_of(c, n1).tombstones <= 1, "more than a quarter does not");
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);

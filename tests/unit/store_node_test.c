@@ -345,6 +345,11 @@ static void a_lease_ends_on_time(void **state)
     assert_false(has(h, "lease", "mine"));
     assert_int_equal(hearsay_counters(h->node)->entries_expired, 1);
     assert_int_equal(stats_of(h).tombstones, 1);
+    assert_int_equal(hearsay_put(h->node, h->now, bytes_of_string("lease"), bytes_of_string("mine"), 1500, 1, NULL), HEARSAY_OK);
+    assert_int_equal(put(h, "lease", "for good"), HEARSAY_OK);
+    drain(h);
+    wait(h, 2 * SECOND);
+    assert_true(has(h, "lease", "for good"));
 }
 
 /* ---- epochs ---------------------------------------------------------------------------------------------------------------- */

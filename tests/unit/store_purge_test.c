@@ -826,10 +826,51 @@ static void what_is_said_of_a_former_life_deletes_nothing(void **state)
     }
 }
 
+static void pages_hand_over_every_note_that_is_still_needed(void **state)
+{
+    (void)state;
+    enum { NOTES = 60000 };
+    const uint64_t spread = 0x9e3779b97f4a7c15u;
+    struct purged_keys from, to;
+    struct purged_key notes[80];
+    struct purged_keys_page page = {.notes = notes, .most = 80};
+    purged_keys_init(&from, &memory_system, 2 * NOTES);
+    purged_keys_init(&to, &memory_system, 2 * NOTES);
+    for (uint64_t i = 1; i <= NOTES; i++) {
+        purged_keys_add(&from, i * spread, i);
+    }
+    assert_true(purged_keys_memory(&from) <= 27 * NOTES);
+    for (uint64_t i = 1; i <= NOTES; i++) {
+        purged_keys_supersede(&from, i * spread, i + (i % 3 == 0));
+    }
+    for (unsigned i = 0; i < PURGED_KEYS_BUCKETS; i++) {
+        purged_keys_tidy(&from, 100);
+    }
+    do {
+        purged_keys_read_page(&from, &page);
+        for (uint32_t i = 0; i < page.count; i++) {
+            purged_keys_add(&to, notes[i].place, notes[i].hlc);
+        }
+        page.first = page.last + 1;
+    } while (page.first != 0);
+    assert_true(to.count == from.count && to.digest == from.digest);
+    for (uint64_t i = 1; i <= NOTES; i++) {
+        assert_int_equal(purged_keys_find(&from, i * spread), i % 3 == 0 || i <= 100 ? 0 : i);
+    }
+    for (uint64_t i = NOTES; i <= 4 * NOTES; i++) { /* beyond the limit the oldest go */
+        purged_keys_add(&to, i * spread, i);
+    }
+    assert_true(to.count <= 2 * NOTES + 16 * PURGED_KEYS_BUCKETS);
+    assert_true(purged_keys_find(&to, 101 * spread) == 0 && purged_keys_find(&to, 4 * NOTES * spread) != 0);
+    purged_keys_deinit(&from);
+    purged_keys_deinit(&to);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tombstones_are_forgotten_when_everybody_has_them),
+        cmocka_unit_test(pages_hand_over_every_note_that_is_still_needed),
         cmocka_unit_test(nothing_is_forgotten_while_somebody_may_not_have_heard),
         cmocka_unit_test(partitions_shorter_than_patience_lose_nothing_and_revive_nothing),
         cmocka_unit_test(who_was_away_for_too_long_brings_back_nothing_and_loses_nothing),

@@ -52,6 +52,32 @@ static void a_beacon_is_these_bytes_and_at_most_32(void **state)
     assert_int_equal(m.head.wall_ms, head.wall_ms);
 }
 
+static void standings_and_notes_are_these_bytes(void **state)
+{
+    (void)state;
+    static const uint8_t vector[] = {
+        72, 0x11, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff,
+        17, 29, 3, 2, 0, 0, 0, 0, 0, 0, 0, 4, 0x80, 1, 0, 0, 0, 0, 0, 0, 0, 5, 6, 0, 0, 0, 0, 0, 0, 0, 7,
+        18, 20, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 3,
+        19, 24, 0, 0, 0, 1, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 9,
+        20, 0,
+    };
+    uint8_t bytes[sizeof vector];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct store_message m;
+    assert_true(store_message_decode(bytes_of(vector, sizeof vector), &m, NULL));
+    assert_true(m.has_standing && m.standing.is_question && m.standing.since_ms == 4 && m.standing.keys == 128 && m.standing.notes == 6);
+    assert_true(m.has_wanted_notes && m.wanted_notes.after_hlc == 2 && m.is_in_memory);
+    assert_true(m.has_notes && m.notes.first == 1 && m.notes.last == 2 && reader_left(&m.notes.notes) == 16);
+    store_message_put_head(&w, &m.head);
+    store_message_put_standing(&w, &m.standing);
+    store_message_put_wanted_notes(&w, &m.wanted_notes);
+    assert_memory_equal(bytes, vector, w.size);
+    memcpy(bytes, vector, sizeof vector);
+    bytes[w.size + 9] = 0; /* a page that ends before it begins */
+    assert_false(store_message_decode(bytes_of(bytes, sizeof bytes), &m, NULL));
+}
+
 static void entries_are_these_bytes(void **state)
 {
     (void)state;
@@ -399,6 +425,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_beacon_is_these_bytes_and_at_most_32),
         cmocka_unit_test(entries_are_these_bytes),
+        cmocka_unit_test(standings_and_notes_are_these_bytes),
         cmocka_unit_test(groups_go_there_and_back),
         cmocka_unit_test(long_sections_and_lists_of_numbers_go_there_and_back),
         cmocka_unit_test(what_is_cut_off_anywhere_is_refused_or_ends_between_sections),
