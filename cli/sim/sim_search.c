@@ -307,7 +307,8 @@ const struct command command_sim_search = {
             "  and always gives the same run. Checked all the time: incarnations never decrease, members that left stay away, memory stays\n"
             "  bounded, two clusters never merge, and no reachable member is considered dead for longer than the bound. After the faults, all\n"
             "  views must be equal. With --store, all replicas must become equal, no acknowledged write may be lost, and no deleted key may\n"
-            "  return. A failing seed is reduced to the faults that matter. Exit code 1 if a promise was broken.\n\n"
+            "  return. A node with a new or restored disk may not call its store complete while it lacks entries.\n"
+            "  A failing seed is reduced to the faults that matter. Exit code 1 if a promise was broken.\n\n"
             "    hearsay sim search --seeds 1..200\n"
             "    hearsay sim search --seeds 1..1000 --shard 2/4 --format json > part2.json\n"
             "    hearsay sim search --store --nodes 5..20 --seeds 1..100\n",

@@ -101,7 +101,8 @@ static enum hearsay_completeness judge_by_difference(const struct exchange *x, c
     if (p->is_foreign) {
         return HEARSAY_STORE_LACKING;
     }
-    if (!p->standing.is_heard || p->standing.told.since_ms > x->standing.since_ms || is_catching_up(x, &p->standing)) {
+    bool may_answer = p->standing.told.since_ms == 0 && turn->now - p->standing.greeted_at < STANDING_SILENT_US;
+    if (!p->standing.is_heard || may_answer || p->standing.told.since_ms > x->standing.since_ms || is_catching_up(x, &p->standing)) {
         return HEARSAY_STORE_COMPLETE;
     }
     return was_lately(turn, x->standing.company_at) ? HEARSAY_STORE_CHECKING : HEARSAY_STORE_LACKING;
@@ -178,6 +179,7 @@ void standing_greet(struct talk *t)
 {
     struct standing_peer *p = &t->x->peers.list[t->peer].standing;
     p->is_heard = p->was_equal = false;
+    p->greeted_at = t->turn->now;
     add_standing(t, true);
 }
 

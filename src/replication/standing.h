@@ -32,6 +32,7 @@ struct standing_peer {
     uint32_t told_epoch;                /* when it first told this since_ms */
     uint64_t sealed_keys;               /* of its last beacon */
     uint64_t doubt_at;                  /* when we began to doubt that we have its entries, or last received one by repair */
+    uint64_t greeted_at;
     bool is_heard, was_equal;
 };
 
