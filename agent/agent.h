@@ -84,6 +84,7 @@ struct agent {
     struct query *queries;              /* of ours, under way (peers/query.h) */
     struct spreads *spreads;            /* NULL until somebody asks */
     struct documents *documents;
+    struct verdict *verdicts;
     struct survey *survey; /* NULL until somebody asks */
     struct vitals *vitals;              /* the same */
     struct hearsay_services *catalog;   /* of the services of all nodes */

@@ -53,6 +53,7 @@ agent_sources = files(
   'peers/recall.c',
   'peers/spread.c',
   'peers/survey.c',
+  'peers/verdicts.c',
   'peers/vitals.c',
   'rpc/catalog.c',
   'rpc/catalog_json.c',

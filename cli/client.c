@@ -14,6 +14,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -55,7 +56,7 @@ static const char *token_of(void)
     return command_rpc_auth != NULL || own != NULL ? command_rpc_auth : getenv("SERF_RPC_AUTH");
 }
 
-static int connect_to(const char *address)
+static int connect_to(const struct client *c, const char *address)
 {
     struct places places;
     int fd = -1, why = 0;
@@ -63,10 +64,12 @@ static int connect_to(const char *address)
         return -1;
     }
     for (size_t i = 0; i < places.count && fd < 0; i++) {
-        fd = place_connect(&places.at[i], CLIENT_WAIT_MS, &why);
+        fd = place_connect(&places.at[i], c->wait_ms, &why);
+    }
+    if (fd < 0 && !c->is_mute) {
+        command_fail("no agent answers at %s (%s); start one with `hearsay agent`, or give its address with --rpc-addr", address, strerror(why));
     }
     if (fd < 0) {
-        command_fail("no agent answers at %s (%s); start one with `hearsay agent`, or give its address with --rpc-addr", address, strerror(why));
         return -1;
     }
     struct timeval patience = {.tv_sec = CLIENT_WAIT_MS / 1000};
@@ -93,9 +96,9 @@ static bool handshake(struct client *c)
     return client_ask(c, "auth", writer_bytes(&w));
 }
 
-bool client_open(struct client *c)
+static bool connect_and_greet(struct client *c)
 {
-    *c = (struct client){.rpc.fd = connect_to(address_of()), .wait_ms = CLIENT_WAIT_MS};
+    c->rpc.fd = connect_to(c, address_of());
     if (c->rpc.fd < 0) {
         return false;
     }
@@ -108,6 +111,33 @@ bool client_open(struct client *c)
     return true;
 }
 
+bool client_open(struct client *c)
+{
+    *c = (struct client){.wait_ms = CLIENT_WAIT_MS};
+    return connect_and_greet(c);
+}
+
+bool client_reopen(struct client *c, int wait_ms)
+{
+    client_close(c);
+    *c = (struct client){.wait_ms = wait_ms, .is_mute = true};
+    return connect_and_greet(c);
+}
+
+bool client_has_input(struct client *c, int wait_ms)
+{
+    struct pollfd input = {.fd = c->rpc.fd, .events = POLLIN};
+    return c->rpc.size > (c->rpc.is_used ? c->rpc.scanned : 0) || poll(&input, 1, wait_ms) != 0;
+}
+
+void client_say_waiting(struct client *c, const char *whom)
+{
+    if (!c->has_waited && !c->is_mute && isatty(STDERR_FILENO)) {
+        fprintf(stderr, "waiting for %s ...\n", whom);
+    }
+    c->has_waited = true;
+}
+
 void client_close(struct client *c)
 {
     rpc_close(&c->rpc);
@@ -116,6 +146,9 @@ void client_close(struct client *c)
 /* True if all went well, else false after saying why. */
 static bool judge(const struct client *c, enum rpc_result result, bool is_quiet)
 {
+    if (c->is_mute) {
+        return result == RPC_DONE;
+    }
     switch (result) {
     case RPC_DONE:
         return true;
@@ -150,7 +183,13 @@ bool client_send(struct client *c, const char *command, struct hearsay_bytes bod
 
 bool client_next(struct client *c, struct hearsay_bytes *object, bool is_quiet)
 {
-    return judge(c, rpc_next(&c->rpc, c->wait_ms, object), is_quiet);
+    bool is_long = c->wait_ms > CLIENT_PATIENCE_MS;
+    enum rpc_result result = rpc_next(&c->rpc, is_long ? CLIENT_PATIENCE_MS : c->wait_ms, object);
+    if (is_long && result == RPC_SILENT) { /* a command sets its own limit if the agent has to ask others */
+        client_say_waiting(c, c->wait_ms == CLIENT_WAIT_MS ? "the agent" : "other members");
+        result = rpc_next(&c->rpc, c->wait_ms - CLIENT_PATIENCE_MS, object);
+    }
+    return judge(c, result, is_quiet);
 }
 
 bool client_header(struct client *c, uint64_t *seq, char *error, size_t size, bool is_quiet)
@@ -172,6 +211,9 @@ bool client_ask(struct client *c, const char *command, struct hearsay_bytes body
     uint64_t seq;
     if (!client_send(c, command, body) || !client_header(c, &seq, error, sizeof error, false)) {
         return false;
+    }
+    if (c->is_mute) {
+        return error[0] == 0;
     }
     if (c->unsupported != NULL && strcmp(error, "Unsupported command") == 0) {
         command_fail("%s", c->unsupported);

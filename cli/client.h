@@ -13,10 +13,19 @@ struct client {
     int wait_ms;             /* longest silence, -1 = for ever */
     const char *closed_hint; /* what it may mean when the agent closes instead of answering, or NULL */
     const char *unsupported; /* what client_ask says if the agent does not know the request; NULL = what the agent says */
+    bool is_mute;            /* failures are not printed */
+    bool has_waited;         /* the terminal was told that we wait */
 };
 
 /* Connects to --rpc-addr and is ready to ask. False after saying why. */
 bool client_open(struct client *c);
+/* Connects again, for a command that outlives its agent. From now on it prints no failures, and waits wait_ms at most. */
+bool client_reopen(struct client *c, int wait_ms);
+/* Waits so long for something to read. False if nothing came. */
+bool client_has_input(struct client *c, int wait_ms);
+/* Tells a terminal once whom the command waits for. */
+#define CLIENT_PATIENCE_MS 1000
+void client_say_waiting(struct client *c, const char *whom);
 void client_close(struct client *c);
 /* Sends a request; body is an encoded object or empty. */
 bool client_send(struct client *c, const char *command, struct hearsay_bytes body);

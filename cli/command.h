@@ -71,6 +71,7 @@ extern const struct command command_repair;
 extern const struct command command_rtt;
 extern const struct command command_send;
 extern const struct command command_spread;
+extern const struct command command_status;
 extern const struct command command_tags;
 extern const struct command command_top;
 extern const struct command command_version;

@@ -4,6 +4,7 @@
  */
 #include "cli/client.h"
 #include "cli/command.h"
+#include "cli/query.h"
 #include "cli/roster.h"
 #include "rpc/fields.h"
 
@@ -11,22 +12,51 @@
 
 static bool prune, is_strict;
 
-/* Serf's agents say nothing of a name that nobody has. */
-static bool is_member(struct client *client, const char *name)
+static void on_ack(void *has_answered, struct hearsay_bytes from)
+{
+    (void)from;
+    *(bool *)has_answered = true;
+}
+
+/* A member that has just crashed is still listed as alive, so we ask it. */
+static bool is_answering(const char *name)
+{
+    bool has_answered = false;
+    struct client client = {.rpc.fd = -1};
+    struct flag_list node = {{name}, 1};
+    struct query ping = {.name = "_serf_ping", .nodes = &node, .wants_acks = true, .timeout_ms = 1000, .awaits = AWAIT_ACKS,
+                         .on_ack = on_ack, .context = &has_answered};
+    if (client_reopen(&client, CLIENT_PATIENCE_MS) && query_send(&client, &ping)) {
+        (void)query_wait(&client, &ping);
+    }
+    client_close(&client);
+    return has_answered;
+}
+
+/* Agents accept any name, as Serf's do. False after saying why not. */
+static bool may_remove(struct client *client, const char *name)
 {
     struct roster roster;
-    bool is_known = false;
+    bool is_known = false, is_alive = false;
     if (!roster_ask(&roster, client, "members", bytes_of(NULL, 0))) {
         return false;
     }
     for (size_t i = 0; i < roster.count; i++) {
-        is_known |= strcmp(roster.at[i].name, name) == 0;
+        if (strcmp(roster.at[i].name, name) == 0) {
+            is_known = true;
+            is_alive = strcmp(roster.at[i].status, "alive") == 0;
+        }
     }
     roster_free(&roster);
-    if (!is_known) {
+    if (is_strict && !is_known) {
         command_fail("no member is called %s", name);
+        return false;
     }
-    return is_known;
+    if (is_alive && is_answering(name)) {
+        command_fail("%s is alive and would come back at once; run `hearsay leave` on its host, or stop it first", name);
+        return false;
+    }
+    return true;
 }
 
 static int run(int count, char **arguments)
@@ -42,7 +72,7 @@ static int run(int count, char **arguments)
     if (!client_open(&client)) {
         return EXIT_FAILED;
     }
-    bool done = (!is_strict || is_member(&client, arguments[0])) && client_ask(&client, "force-leave", writer_bytes(&w));
+    bool done = may_remove(&client, arguments[0]) && client_ask(&client, "force-leave", writer_bytes(&w));
     client_close(&client);
     return done ? EXIT_DONE : EXIT_FAILED;
 }
@@ -58,7 +88,7 @@ const struct command command_force_leave = {
     .name = "force-leave",
     .summary = "mark a failed member as left",
     .usage = "force-leave [flags] NAME",
-    .text = "  Changes the status of a failed member to left, so that the others stop looking for it. If it is alive, it comes back.\n\n"
+    .text = "  Changes the status of a failed member to left, so that the others stop looking for it. It fails if the member answers.\n\n"
             "    hearsay force-leave --prune web-7\n",
     .flags = flags,
     .least = 1,

@@ -36,6 +36,7 @@ const struct command *const command_all[] = {
     &command_rtt,
     &command_send,
     &command_spread,
+    &command_status,
     &command_tags,
     &command_top,
     &command_version,

@@ -1,6 +1,7 @@
 # The command line: a client of the agent's RPC, one file per command.
 
 cli_sources = files(
+  'awaited.c',
   'client.c',
   'candidates.c',
   'columns.c',
@@ -24,6 +25,7 @@ cli_sources = files(
   'overview.c',
   'place.c',
   'plain.c',
+  'problem_text.c',
   'query.c',
   'reachability.c',
   'roster.c',
@@ -32,6 +34,7 @@ cli_sources = files(
   'holders.c',
   'send.c',
   'spread.c',
+  'status.c',
   'tags.c',
   'top.c',
   'value.c',
@@ -45,6 +48,7 @@ cli_sources = files(
   'doctor/diagnosis_cluster.c',
   'doctor/diagnosis_products.c',
   'doctor/diagnosis_reach.c',
+  'doctor/diagnosis_reports.c',
   'doctor/diagnosis_views.c',
   'doctor/doctor.c',
   'doctor/findings.c',
@@ -78,8 +82,6 @@ cli_sources = files(
   'sim/sim_search.c',
   'sim/sim_spread.c',
   'sim/sim_items.c',
-  'why/recall.c',
-  'why/recall_verdict.c',
   'why/why.c',
 )
 zlib_dep = dependency('zlib', static : get_option('bundle')) # gzipped captures

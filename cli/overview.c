@@ -112,9 +112,11 @@ bool overview_read(struct overview *o, struct hearsay_bytes object)
 {
     struct reader r = reader_of(object), node = FIELD_MISSING, members = FIELD_MISSING, records = FIELD_MISSING, spread = FIELD_MISSING;
     *o = (struct overview){.name = NULL};
+    struct hearsay_bytes problems = {NULL, 0};
     bool is_read = FIELDS_READ(&r, INTO("Node", &node), INTO("Members", &members), INTO("Records", &records), INTO("Spread", &spread),
-                               INTO("Asking", &o->is_asking)) &&
+                               INTO("Asking", &o->is_asking), INTO("Problems", &problems)) &&
                    read_node(node, o) && read_members(members, o) && read_records(records, o) && read_spread(spread, &o->spread);
+    o->problems = json_loadb((const char *)problems.data, problems.size, 0, NULL);
     if (!is_read) {
         overview_free(o);
     }
@@ -134,6 +136,7 @@ void overview_free(struct overview *o)
     free(o->name);
     free(o->version);
     free(o->spread.name);
+    json_decref(o->problems);
     *o = (struct overview){.name = NULL};
 }
 
@@ -253,6 +256,8 @@ json_t *overview_json(const struct overview *o, const char *filter)
         }
     }
     json_object_set_new(root, "newest_event", o->spread.name == NULL ? json_null() : spread_json(&o->spread));
+    json_object_set(root, "problems", json_object_get(o->problems, "problems"));
+    json_object_set(root, "silent", json_object_get(o->problems, "silent"));
     json_object_set_new(root, "members", members);
     return root;
 }

@@ -4,6 +4,7 @@
  */
 #include "cli/query.h"
 
+#include "cli/clock.h"
 #include "cli/plain.h"
 #include "cli/value.h"
 #include "driver/expression.h"
@@ -15,6 +16,7 @@
 #include <string.h>
 
 #define ROOM 65536
+#define PAUSE_MS 250
 #define DEFAULT_WAIT_MS 120000 /* no default timeout of an agent is as long */
 
 /* ---- any query ---- */
@@ -86,13 +88,39 @@ static bool read_record(struct hearsay_bytes object, struct hearsay_bytes *type,
     return FIELDS_READ(&r, INTO("Type", type), INTO("From", from), INTO("Payload", payload));
 }
 
-bool query_wait(struct client *client, const struct query *q)
+/* Waits for the next record. False if nobody is left who could cause one. */
+static bool is_more_coming(struct client *client, struct awaited *awaited, uint64_t began_at)
 {
+    char names[AWAITED_TEXT];
+    while (!awaited_is_complete(awaited)) {
+        if (client_has_input(client, PAUSE_MS)) {
+            return true;
+        }
+        uint64_t waited_ms = (clock_now_us() - began_at) / 1000;
+        if (!awaited_is_anybody(awaited, waited_ms >= CLIENT_PATIENCE_MS, names)) {
+            return false;
+        }
+        if (awaited->mode == AWAIT_TIMEOUT || waited_ms > (uint64_t)client->wait_ms) {
+            return true;
+        }
+        if (waited_ms >= CLIENT_PATIENCE_MS) {
+            client_say_waiting(client, names);
+        }
+    }
+    return false;
+}
+
+static bool read_answers(struct client *client, const struct query *q, struct awaited *awaited)
+{
+    uint64_t began_at = clock_now_us();
     char error[1024];
     uint64_t seq;
     client->wait_ms = q->timeout_ms > 0 && q->timeout_ms < INT32_MAX - 10000 ? (int)q->timeout_ms + 10000 : DEFAULT_WAIT_MS;
-    while (client_header(client, &seq, error, sizeof error, false)) {
+    while (is_more_coming(client, awaited, began_at)) {
         struct hearsay_bytes object, type, from, payload;
+        if (!client_header(client, &seq, error, sizeof error, false)) {
+            return false;
+        }
         if (error[0] != 0) {
             command_fail("%s", error);
             return false;
@@ -110,16 +138,26 @@ bool query_wait(struct client *client, const struct query *q)
         if (from.size == 0) { /* Serf's agents may send empty ones at the end */
             continue;
         }
-        if (msgpack_is(type, "ack")) {
+        awaited_note(awaited, from, msgpack_is(type, "response"));
+        if (msgpack_is(type, "ack") && q->on_ack != NULL) {
             q->on_ack(q->context, from);
         } else if (msgpack_is(type, "response") && q->on_answer != NULL) {
             q->on_answer(q->context, from, payload);
-            if (q->is_enough != NULL && q->is_enough(q->context)) {
-                return true;
-            }
         }
     }
-    return false;
+    return true;
+}
+
+bool query_wait(struct client *client, const struct query *q)
+{
+    struct awaited awaited;
+    awaited_open(&awaited, q->awaits, q->nodes);
+    bool is_done = read_answers(client, q, &awaited);
+    if (q->silent != NULL) {
+        (void)awaited_is_anybody(&awaited, true, q->silent);
+    }
+    awaited_close(&awaited);
+    return is_done;
 }
 
 /* ---- the command ---- */
@@ -231,6 +269,7 @@ static int run(int count, char **arguments)
                       .nodes = &nodes,
                       .tags = &tags,
                       .wants_acks = !has_no_acks,
+                      .awaits = tags.count > 0 ? AWAIT_TIMEOUT : AWAIT_ANSWERS,
                       .on_ack = on_ack,
                       .on_answer = on_answer,
                       .context = &tally};

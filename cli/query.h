@@ -5,6 +5,7 @@
 #ifndef HEARSAY_CLI_QUERY_H
 #define HEARSAY_CLI_QUERY_H
 
+#include "cli/awaited.h"
 #include "cli/client.h"
 #include "cli/command.h"
 
@@ -18,8 +19,8 @@ struct query {
     /* Acks and answers. from and payload are borrowed. */
     void (*on_ack)(void *context, struct hearsay_bytes from);
     void (*on_answer)(void *context, struct hearsay_bytes from, struct hearsay_bytes payload);
-    /* After each answer: need we wait for more? NULL = as long as the time lasts. */
-    bool (*is_enough)(void *context);
+    enum awaited_mode awaits;
+    char *silent; /* NULL, or AWAITED_TEXT bytes for the names of living members that did not answer */
     void *context;
 };
 
@@ -27,7 +28,7 @@ struct query {
 bool query_put_tags(struct writer *w, const struct flag_list *tags, const char *role);
 /* Asks. False after saying why the agent did not take it. */
 bool query_send(struct client *client, const struct query *q);
-/* Waits until the time of the query is over, or enough was heard. False after saying why. */
+/* Waits until the time of the query is over, or all who can answer have answered. False after saying why. */
 bool query_wait(struct client *client, const struct query *q);
 /* Returns false, after saying so, if the flag's value is no regular expression. */
 bool query_check_expression(const char *flag, const char *text);

@@ -115,7 +115,7 @@ static int judge(const struct test *test, size_t alive)
 static int probe(struct client *client, const struct roster *roster)
 {
     struct test test = {.roster = roster, .began = now()};
-    struct query q = {.name = "_serf_ping", .wants_acks = true, .on_ack = on_ack, .context = &test};
+    struct query q = {.name = "_serf_ping", .wants_acks = true, .awaits = AWAIT_ACKS, .on_ack = on_ack, .context = &test};
     size_t alive = 0;
     for (size_t i = 0; i < roster->count; i++) {
         plain_tame(roster->at[i].name);

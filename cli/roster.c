@@ -68,6 +68,7 @@ static bool read_member(struct roster_member *m, struct reader *r)
     struct reader ip = FIELD_MISSING, tags = FIELD_MISSING;
     struct hearsay_address address = {.size = 0};
     if (!FIELDS_READ(r, INTO("Name", &name), INTO("Addr", &ip), INTO("Port", &m->port), INTO("Status", &status), INTO("Tags", &tags),
+                     INTO("Suspect", &m->is_suspect),
                      INTO("DelegateMin", &m->protocol[0]), INTO("DelegateMax", &m->protocol[1]), INTO("DelegateCur", &m->protocol[2])) ||
         name.data == NULL || status.data == NULL) {
         return false;

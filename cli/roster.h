@@ -13,6 +13,7 @@ struct roster_member {
     char **keys, **values;                /* the same tags, sorted by key */
     size_t tag_count;
     unsigned port;
+    bool is_suspect;     /* Serf has no such status, and calls it alive */
     uint8_t protocol[3]; /* min, max, current of the delegate */
 };
 

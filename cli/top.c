@@ -5,9 +5,12 @@
  */
 #include "cli/client.h"
 #include "cli/clock.h"
+#include "cli/columns.h"
 #include "cli/command.h"
 #include "cli/overview.h"
 #include "cli/plain.h"
+#include "cli/problem_text.h"
+#include "rpc/line.h"
 #include "rpc/story.h"
 
 #include <errno.h>
@@ -22,6 +25,7 @@
 #include <unistd.h>
 
 #define REFRESH_MS 1000
+#define PROBLEMS_SHOWN 4
 #define ONCE_TRIES 15
 #define ONCE_EVERY_MS 100
 #define LINE_MAX_BYTES 4096
@@ -37,7 +41,9 @@ struct top {
     enum overview_order order;
     char filter[128];
     size_t first; /* row at the top of the screen */
-    int width, height;
+    int width, height, lines; /* lines: of the screen so far */
+    bool is_lost;             /* the agent does not answer, so the figures are old */
+    uint64_t answered_at;
     char *screen; /* of this turn: written at once, so that nothing flickers */
     size_t size, capacity;
 };
@@ -62,27 +68,6 @@ static void put(struct top *t, const char *data, size_t size)
     t->size += size;
 }
 
-/* How many bytes of text fill at most so many columns: a character is a column, its continuation bytes are none. */
-static size_t cut(const char *text, int columns)
-{
-    size_t i = 0;
-    for (int used = 0; text[i] != '\0'; i++) {
-        if (((unsigned char)text[i] & 0xc0) != 0x80 && used++ == columns) {
-            break;
-        }
-    }
-    return i;
-}
-
-static int columns_of(const char *text)
-{
-    int count = 0;
-    for (; *text != '\0'; text++) {
-        count += ((unsigned char)*text & 0xc0) != 0x80;
-    }
-    return count;
-}
-
 /* One line, cut to the width of the terminal, in this style. */
 __attribute__((format(printf, 3, 4))) static void put_line(struct top *t, const char *style, const char *format, ...)
 {
@@ -91,10 +76,12 @@ __attribute__((format(printf, 3, 4))) static void put_line(struct top *t, const 
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    size_t size = t->is_terminal ? cut(text, t->width) : strlen(text);
+    size_t size = t->is_terminal ? columns_cut(text, t->width) : strlen(text);
     while (!t->is_terminal && size > 0 && text[size - 1] == ' ') {
         size--;
     }
+    style = t->is_lost && t->lines > 0 ? "\033[2m" : style;
+    t->lines++;
     if (t->is_terminal && style[0] != '\0') {
         put(t, style, strlen(style));
     }
@@ -103,13 +90,6 @@ __attribute__((format(printf, 3, 4))) static void put_line(struct top *t, const 
         put(t, "\033[0m\033[K\r", 8);
     }
     put(t, "\n", 1);
-}
-
-static void span_text(char out[16], uint64_t ms)
-{
-    uint64_t s = ms / 1000;
-    snprintf(out, 16, s < 120 ? "%llus" : s < 7200 ? "%llum" : s < 172800 ? "%lluh" : "%llud",
-             (unsigned long long)(s < 120 ? s : s < 7200 ? s / 60 : s < 172800 ? s / 3600 : s / 86400));
 }
 
 static double rate(const struct top *t, uint64_t now, uint64_t before)
@@ -135,29 +115,66 @@ static void put_spread(struct top *t, const struct overview_spread *s)
         put_line(t, "", "%s", "");
         return;
     }
-    span_text(ago, s->ago_ms);
+    columns_age(ago, s->ago_ms);
     if (s->heard * 2 >= s->answered) {
         snprintf(half, sizeof half, "half after %.1f ms, ", (double)s->half_us / 1000);
     }
     if (s->members > s->answered) {
         snprintf(silent, sizeof silent, ", %llu did not answer", (unsigned long long)(s->members - s->answered));
     }
-    put_line(t, "", "event %.*s %s ago: received by %llu of %llu%s, %sthe last after %.1f ms, %llu hop%s", (int)cut(s->name, 60), s->name, ago,
+    put_line(t, "", "event %.*s %s ago: received by %llu of %llu%s, %sthe last after %.1f ms, %llu hop%s", (int)columns_cut(s->name, 60), s->name, ago,
              (unsigned long long)s->heard, (unsigned long long)s->answered, silent, half, (double)s->last_us / 1000,
              (unsigned long long)s->hops, s->hops == 1 ? "" : "s");
+}
+
+/* The problems come first, then the members that sent no list. Returns the style. */
+static const char *say_problem(struct line *line, const json_t *answer, size_t index)
+{
+    char text[PROBLEM_TEXT], age[16];
+    const json_t *problems = json_object_get(answer, "problems"), *p = json_array_get(problems, index);
+    if (p == NULL) {
+        line_say(line, "%s", problem_silence(answer, json_array_get(json_object_get(answer, "silent"), index - json_array_size(problems)), text));
+    } else {
+        line_say(line, "%s %s, %s (%s): %s", PROBLEM_FIELD(p, "severity"), PROBLEM_FIELD(p, "id"), problem_age(answer, p, "since_ms", age),
+                 problem_nodes(p, text), PROBLEM_FIELD(p, "text"));
+    }
+    return strcmp(PROBLEM_FIELD(p, "severity"), "critical") == 0 ? "\033[31m" : "\033[33m";
+}
+
+/* Scripts count the lines of the head, so they get all problems in the first. */
+static void put_health(struct top *t)
+{
+    const struct overview *o = &t->now;
+    char text[LINE_MAX_BYTES], age[16];
+    struct line line = line_of(text, sizeof text);
+    size_t count = json_array_size(json_object_get(o->problems, "problems")) + json_array_size(json_object_get(o->problems, "silent"));
+    if (t->is_lost) {
+        line_say(&line, "the agent does not answer; last answer %s ago", columns_age(age, (clock_now_us() - t->answered_at) / 1000));
+    } else if (count > 0) {
+        line_say(&line, "%zu problem%s, see `hearsay status`", count, count == 1 ? "" : "s");
+    } else {
+        line_say(&line, o->health > 0 ? "score %llu" : "healthy", (unsigned long long)o->health);
+    }
+    for (size_t i = 0; !t->is_terminal && i < count; i++) {
+        line_say(&line, " | ");
+        (void)say_problem(&line, o->problems, i);
+    }
+    put_line(t, t->is_lost ? "\033[1;31m" : "\033[1m", "%s  hearsay %s  %s", o->name, o->version, text);
+    for (size_t i = 0; t->is_terminal && i < count && i < PROBLEMS_SHOWN && t->lines + 10 < t->height; i++) {
+        line = line_of(text, sizeof text);
+        const char *style = say_problem(&line, o->problems, i);
+        put_line(t, style, "%s", text);
+    }
 }
 
 static void put_head(struct top *t)
 {
     const struct overview *o = &t->now;
-    char store[64] = "off", health[32] = "healthy";
+    char store[64] = "off";
     if (o->has_store) {
         snprintf(store, sizeof store, "%llu entries, %llu bytes", (unsigned long long)o->entries, (unsigned long long)o->store_bytes);
     }
-    if (o->health > 0) {
-        snprintf(health, sizeof health, "score %llu", (unsigned long long)o->health);
-    }
-    put_line(t, "\033[1m", "%s  hearsay %s  %s", o->name, o->version, health);
+    put_health(t);
     put_line(t, "", "members %zu: %zu alive, %zu suspect, %zu failed, %zu left   store %s", o->count, count_of(o, "alive"),
              count_of(o, "suspect"), count_of(o, "failed"), count_of(o, "left"), store);
     if (t->has_before) {
@@ -201,7 +218,7 @@ static void say_event(const struct overview_member *m, char out[EVENT_SIZE])
     snprintf(record.reason, sizeof record.reason, "%s", m->reason == NULL ? "" : m->reason);
     snprintf(record.accuser, sizeof record.accuser, "%s", m->accuser == NULL ? "" : m->accuser);
     story_sentence(&record, text, sizeof text);
-    span_text(ago, m->ago_ms);
+    columns_age(ago, m->ago_ms);
     size_t head = strcspn(text, ":");
     bool is_quiet = strcmp(m->event, "member-join") == 0 || strcmp(m->event, "member-alive") == 0;
     snprintf(out, EVENT_SIZE, "%.*s %s ago%s", (int)head, text, ago, is_quiet ? "" : text + head);
@@ -210,14 +227,14 @@ static void say_event(const struct overview_member *m, char out[EVENT_SIZE])
 /* Padded by columns, since printf counts bytes. */
 static int padding(const char *text, int width)
 {
-    int columns = columns_of(text);
+    int columns = columns_width(text);
     return columns < width ? width - columns : 0;
 }
 
 static void put_member(struct top *t, const struct overview_member *m, const struct widths *w)
 {
     char rtt[24] = "-", since[16], event[EVENT_SIZE], health[24] = "-";
-    span_text(since, m->since_ms);
+    columns_age(since, m->since_ms);
     if (m->score != UINT64_MAX) {
         snprintf(health, sizeof health, m->score == 0 ? "ok" : "%llu", (unsigned long long)m->score);
     }
@@ -227,7 +244,7 @@ static void put_member(struct top *t, const struct overview_member *m, const str
         snprintf(rtt, sizeof rtt, "%.2f ms", (double)m->rtt_us / 1000);
     }
     say_event(m, event);
-    int name = (int)cut(m->name, w->name);
+    int name = (int)columns_cut(m->name, w->name);
     put_line(t, style_of(m->status), "%.*s%*s  %-8s  %6s  %11s  %6s  %s%*s  %s%*s  %s", name, m->name, padding(m->name, w->name), "", m->status,
              health, rtt, since, m->address, padding(m->address, w->address), "", event, padding(event, w->event), "", m->tags);
 }
@@ -236,12 +253,12 @@ static void put_members(struct top *t)
 {
     struct widths w = {.name = 4, .address = 7, .event = 10};
     char event[EVENT_SIZE];
-    size_t shown = 0, rows = t->is_terminal && t->height > 7 ? (size_t)t->height - 7 : t->is_terminal ? 1 : t->now.count;
+    size_t shown = 0, rows = t->is_terminal && t->height > t->lines + 3 ? (size_t)(t->height - t->lines - 3) : t->is_terminal ? 1 : t->now.count;
     for (size_t i = 0; i < t->now.count; i++) {
         const struct overview_member *m = &t->now.members[i];
         if (overview_matches(m, t->filter)) {
             say_event(m, event);
-            int name = columns_of(m->name), address = columns_of(m->address), said = columns_of(event);
+            int name = columns_width(m->name), address = columns_width(m->address), said = columns_width(event);
             w.event = said > w.event ? said : w.event;
             w.name = name > w.name ? name : w.name;
             w.address = address > w.address ? address : w.address;
@@ -276,7 +293,7 @@ static void put_members(struct top *t)
                  t->filter);
     }
     put(t, "\033[2m", 4);
-    put(t, text, cut(text, t->width > 0 ? t->width - 1 : 0));
+    put(t, text, columns_cut(text, t->width > 0 ? t->width - 1 : 0));
     put(t, "\033[0m\033[K", 7);
 }
 
@@ -284,6 +301,7 @@ static void show(struct top *t)
 {
     struct winsize room = {0};
     t->size = 0;
+    t->lines = 0;
     if (t->is_terminal) {
         bool is_known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &room) == 0 && room.ws_col > 0 && room.ws_row > 0;
         t->width = is_known ? room.ws_col : 80;
@@ -312,6 +330,7 @@ static bool refresh(struct top *t)
     }
     t->has_before = t->is_asked;
     t->is_asked = true;
+    t->answered_at = clock_now_us();
     t->before = t->now; /* its texts are freed, its figures stay */
     overview_free(&t->now);
     t->now = fresh;
@@ -441,13 +460,13 @@ static void on_keys(struct top *t, const char *keys, size_t size)
 static int follow(struct top *t)
 {
     uint64_t due = 0;
+    t->client.is_mute = true;
+    t->client.wait_ms = REFRESH_MS;
     while (was_ended == 0 && !t->is_quitting) {
         uint64_t now = clock_now_us() / 1000;
         if (now >= due) {
             due = now + REFRESH_MS;
-            if (!refresh(t)) {
-                return EXIT_FAILED;
-            }
+            t->is_lost = (t->is_lost && !client_reopen(&t->client, REFRESH_MS)) || !refresh(t);
         }
         show(t);
         char keys[64];

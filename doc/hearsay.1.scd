@@ -267,9 +267,16 @@ Prints the agent's last log lines, then log and events as they happen.
 
 	hearsay monitor --log-level debug
 
+## hearsay status [--all] [--format text|json]
+
+Asks all members for their problems, and prints each with its age and its remedy. It also names the members that do not answer, and shows the
+members by state, the store and the services in trouble. *--all* does not shorten long lists. The exit code is 0 without problems, and otherwise 1.
+
+	hearsay status
+
 ## hearsay top [--once] [--format text|json] [--sort status|name|rtt|since|event|health] [--filter TEXT]
 
-Shows all members and refreshes every second: status, estimated round trip, time since the last change, and the last event about each with its
+Shows the problems of the cluster, and waits for an agent that stops answering. It lists all members and refreshes every second: status, estimated round trip, time since the last change, and the last event about each with its
 cause. Health is what each member reports about itself: *ok*, or Lifeguard's score. One line shows how the newest event spread. Keys: *q* quits, */* filters
 by name, address, status or tag (*Esc* clears), *n*, *s*, *r*, *t*, *e* and *h* sort by name, status, round trip, time, last event and health; arrows,
 *Space* and *b* scroll. *--once* prints one screen and needs no terminal. *--format* _json_ does the same for programs.

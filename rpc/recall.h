@@ -6,6 +6,10 @@
 #ifndef HEARSAY_RPC_RECALL_H
 #define HEARSAY_RPC_RECALL_H
 
+#include "rpc/story.h"
+
+#include <hearsay/types.h>
+
 #define RECALL_QUERY "hearsay-why" /* its payload is the name of the member */
 #define RECALL_VERSION 1
 
@@ -21,5 +25,27 @@ static const char *const recall_evidence[] = {
     "timer_min_ms", "timer_max_ms",  "timer_ran_ms",         "own_health",   "own_pause_ms",
 };
 #define RECALL_EVIDENCE_COUNT (sizeof recall_evidence / sizeof recall_evidence[0])
+
+struct recall_record {
+    struct story_record record;
+    char observer[256];
+    size_t place; /* in all answers; an answer begins with its newest record */
+};
+
+struct recall {
+    struct recall_record *at;
+    size_t count, capacity;
+    char (*observers)[256]; /* who answered, whether or not they remembered anything */
+    size_t observer_count;
+    void (*copy_text)(char *out, size_t size, struct hearsay_bytes text); /* makes a string of what a member wrote */
+};
+
+/* Adds the answer of one node about the member of this name. It leaves out what makes no sense. */
+void recall_add(struct recall *recall, const char *name, struct hearsay_bytes from, struct hearsay_bytes payload, uint64_t now_ms);
+/* Sorts the records by time. If none is about the member, the others' pauses explain nothing and are dropped. */
+void recall_finish(struct recall *recall, const char *name);
+void recall_free(struct recall *recall);
+/* recall_verdict.c: what all of it amounts to, in a few sentences. */
+void recall_verdict(const struct recall *recall, const char *name, char *out, size_t size);
 
 #endif

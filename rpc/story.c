@@ -82,7 +82,7 @@ static void say_note(struct line *line, const struct story_record *r)
         line_say(line, "this node was not running for %llu ms; that time is held against nobody", (unsigned long long)r->own_pause_ms);
         return;
     } else if (is(r->reason, "leave-intent")) {
-        line_say(line, "it says that it will leave");
+        line_say(line, "leave announced: by force-leave or by the member");
     } else {
         line_say(line, "%s", r->reason);
     }
@@ -139,7 +139,9 @@ static void say_failed(struct line *line, const struct story_record *r)
         say_own_state(line, r);
         return;
     }
-    if (is(r->reason, "declared-dead")) {
+    if (is(r->reason, "push-pull") && r->accuser[0] == 0) {
+        line_say(line, "failed: so says the list of another member");
+    } else if (is(r->reason, "declared-dead")) {
         line_say(line, "failed: %s declared it dead", by(r));
     } else if (is(r->reason, "name-reclaimed")) {
         line_say(line, "failed: nobody answers at its address, and its name is claimed from another");
@@ -168,13 +170,15 @@ void story_sentence(const struct story_record *r, char *out, size_t size)
     } else if (is(r->event, "member-failed")) {
         say_failed(&line, r);
     } else if (is(r->event, "member-leave")) {
-        line_say(&line, is(r->reason, "goodbye") ? "left: it said goodbye" : "left: it was declared gone (%s)", r->reason);
+        line_say(&line, is(r->reason, "goodbye")        ? "left: it said goodbye"
+                        : is(r->reason, "leave-intent") ? "left: it was removed after it had failed"
+                                                        : "left: it was declared gone (%s)", r->reason);
     } else if (is(r->event, "member-update")) {
         line_say(&line, "changed its tags or address");
     } else if (is(r->event, "member-reap")) {
         line_say(&line, "forgotten: gone for too long, or pruned");
     } else if (is(r->event, "conflict")) {
-        line_say(&line, "another node claims this name; the older address is kept");
+        line_say(&line, "announced at a second address: it has moved, or two nodes share the name");
     } else if (is(r->event, "foreign-cluster")) {
         line_say(&line, "its address now belongs to another cluster, which is left alone");
     } else if (is(r->event, "isolated")) {
@@ -208,10 +212,11 @@ static size_t count_of(const struct story_record *records, size_t count, const c
 /* What led to this failure begins after the member was last known to be well. */
 static void diagnose_failure(struct line *line, const struct story_record *records, const struct story_record *failed)
 {
-    bool was_refused = is(failed->reason, "process-gone");
+    const char *newest = "";
     for (const struct story_record *r = failed; r >= records && !is(r->event, "member-join") && !is(r->event, "member-alive"); r--) {
-        was_refused |= is(r->stream, "refused");
+        newest = newest[0] == 0 ? r->stream : newest;
     }
+    bool was_refused = is(failed->reason, "process-gone") || is(newest, "refused");
     line_say(line, "%s is considered failed", failed->name);
     if (was_refused) {
         line_say(line, ": its host answers, but refuses connections, so the process is gone");
@@ -241,7 +246,7 @@ void story_diagnosis(const struct story_record *records, size_t count, char *out
     } else if (is(last->event, "member-suspect")) {
         line_say(&line, "%s is suspected and may still deny it.", last->name);
     } else if (is(last->event, "member-leave")) {
-        line_say(&line, "%s left; that was intended.", last->name);
+        line_say(&line, is(last->reason, "leave-intent") ? "%s was removed with force-leave." : "%s left; that was intended.", last->name);
     } else if (refuted > 1) {
         line_say(&line, "%s is well now, but was suspected wrongly %zu times: look for packet loss or an overloaded host.", last->name, refuted);
     } else if (failed != NULL) {

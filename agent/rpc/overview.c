@@ -3,6 +3,7 @@
  * The RPC request "top" of hearsay top: this node's figures, all members with their round trips, and the last records of the flight recorder,
  * in one answer, so that what is shown together was true together.
  */
+#include "agent/peers/survey.h"
 #include "agent/peers/vitals.h"
 #include "agent/rpc/fields.h"
 #include "agent/rpc/requests.h"
@@ -108,22 +109,25 @@ static void put_spread(struct text *out, const struct agent *agent, const struct
 bool overview_answer(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     struct agent *agent = session->agent;
-    struct text figures = {0}, members = {0}, records = {0}, spread = {0};
+    struct text figures = {0}, members = {0}, records = {0}, spread = {0}, problems = {0};
     const struct spreading *newest = spreads_glance(agent);
     vitals_want(agent);
+    survey_json(agent, &problems);
     if (newest != NULL && newest->is_over) {
         put_spread(&spread, agent, newest);
     }
-    bool is_asking = (newest != NULL && !newest->is_over) || vitals_is_asking(agent);
+    bool is_asking = (newest != NULL && !newest->is_over) || vitals_is_asking(agent) || survey_is_asking(agent);
     uint32_t member_count = put_members(&members, agent), record_count = put_records(&records, agent);
     (void)body;
     put_figures(&figures, agent);
     session_answer(session, seq, FIELDS(field_bool("Asking", is_asking), field_encoded("Node", text_bytes(&figures)),
+                                        field_bin("Problems", text_bytes(&problems)),
                                         field_array("Members", member_count, text_bytes(&members)),
                                         field_array("Records", record_count, text_bytes(&records)),
                                         spread.size == 0 ? field_none() : field_encoded("Spread", text_bytes(&spread))));
     text_deinit(&figures);
     text_deinit(&spread);
+    text_deinit(&problems);
     text_deinit(&members);
     text_deinit(&records);
     return true;

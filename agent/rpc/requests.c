@@ -7,6 +7,7 @@
 #include "agent/config/secret.h"
 #include "agent/peers/documents.h"
 #include "agent/peers/survey.h"
+#include "agent/peers/verdicts.h"
 #include "agent/peers/vitals.h"
 #include "agent/rpc/catalog.h"
 #include "agent/rpc/fields.h"
@@ -186,6 +187,7 @@ void requests_deinit(struct agent *agent)
     spool_deinit(agent);
     vitals_deinit(agent);
     survey_deinit(agent);
+    verdicts_deinit(agent);
     documents_deinit(agent);
 }
 

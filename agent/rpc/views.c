@@ -45,7 +45,9 @@ void views_put_member(struct text *out, const struct hearsay_member *member)
                            field_uint("DelegateMin", member->versions[3]), field_str("Name", member->name),
                            field_uint("Port", member->address.port), field_uint("ProtocolCur", member->versions[2]),
                            field_uint("ProtocolMax", member->versions[1]), field_uint("ProtocolMin", member->versions[0]),
-                           field_str("Status", status_word(member->status)), field_encoded("Tags", encode_tags(member, tags))));
+                           field_str("Status", status_word(member->status)),
+                           member->status == HEARSAY_SUSPECT ? field_bool("Suspect", true) : field_none(),
+                           field_encoded("Tags", encode_tags(member, tags))));
 }
 
 /* ---- members ---- */

@@ -96,7 +96,6 @@ web_route web_answer_health, web_answer_ready, web_answer_problems, web_answer_m
 void web_members(const struct agent *agent, struct text *out);
 void web_status(const struct agent *agent, struct text *out);
 void web_store(const struct agent *agent, struct text *out);
-void web_why(const struct agent *agent, const char *name, struct text *out);
 /* web_metrics.c: Prometheus' text format. accept: the request's, by which scrapers are known. */
 void web_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out);
 

@@ -4,6 +4,7 @@
  */
 #include "agent/log/eventlog.h"
 #include "agent/peers/survey.h"
+#include "agent/peers/verdicts.h"
 #include "agent/peers/vitals.h"
 #include "agent/rpc/fields.h"
 #include "agent/views/health.h"
@@ -160,7 +161,7 @@ static void put_piece(void *context, const char *key, const char *word, uint64_t
     pieces->is_any = true;
 }
 
-void web_why(const struct agent *agent, const char *name, struct text *out)
+static void put_why(const struct agent *agent, const char *name, const char *diagnosis, struct text *out)
 {
     struct hearsay_record record;
     const char *comma = "";
@@ -168,6 +169,10 @@ void web_why(const struct agent *agent, const char *name, struct text *out)
     text_json_c(out, name);
     text_puts(out, ",\"observer\":");
     text_json_c(out, agent->name);
+    if (diagnosis != NULL) {
+        text_puts(out, ",\"diagnosis\":");
+        text_json_c(out, diagnosis);
+    }
     text_puts(out, ",\"records\":[");
     for (size_t position = 0; hearsay_next_record(agent->node, &position, &record);) {
         if (record.name == NULL || strcmp(record.name, name) != 0) {
@@ -186,6 +191,16 @@ void web_why(const struct agent *agent, const char *name, struct text *out)
 }
 
 /* ---- routes ---- */
+
+/* Reads the only parameter of a route: ?NAME, or ?NAME=true. */
+static bool read_switch(const struct http_request *request, const char *name, bool *is_on)
+{
+    const char *given = request->arguments[0];
+    size_t size = strlen(name);
+    *is_on = false;
+    return given == NULL || (request->arguments[1] == NULL && strncmp(given, name, size) == 0 &&
+                             (given[size] == '\0' || given[size] == '=') && web_switch(given + size + (given[size] == '='), is_on));
+}
 
 void web_answer_health(struct web *web, const struct http_request *request, struct http_answer *answer)
 {
@@ -241,8 +256,14 @@ void web_answer_why(struct web *web, const struct http_request *request, struct 
         web_complain(answer, 404, "no member has this name");
         return;
     }
-    web_why(web->agent, name, &body);
-    web_give(answer, 200, &body);
+    bool is_asking;
+    const char *diagnosis = read_switch(request, "ask", &is_asking) && is_asking ? verdicts_want(web->agent, name) : NULL;
+    if (!is_asking || diagnosis != NULL || request->is_last_try) {
+        put_why(web->agent, name, diagnosis, &body);
+        web_give(answer, 200, &body);
+    } else if (*request->memory != NULL || web_talk(web, request, TALK_WAIT, answer) != NULL) {
+        answer->wait_ms = 2 * VERDICT_WAIT_MS;
+    }
 }
 
 void web_answer_ready(struct web *web, const struct http_request *request, struct http_answer *answer)
@@ -254,16 +275,6 @@ void web_answer_ready(struct web *web, const struct http_request *request, struc
     text_puts(&body, "\n");
     text_deinit(&why);
     web_give(answer, is_ready ? 200 : 503, &body);
-}
-
-/* Reads the only parameter of a route: ?NAME, or ?NAME=true. */
-static bool read_switch(const struct http_request *request, const char *name, bool *is_on)
-{
-    const char *given = request->arguments[0];
-    size_t size = strlen(name);
-    *is_on = false;
-    return given == NULL || (request->arguments[1] == NULL && strncmp(given, name, size) == 0 &&
-                             (given[size] == '\0' || given[size] == '=') && web_switch(given + size + (given[size] == '='), is_on));
 }
 
 void web_answer_problems(struct web *web, const struct http_request *request, struct http_answer *answer)

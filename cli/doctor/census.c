@@ -7,6 +7,7 @@
 
 #include "cli/clock.h"
 #include "cli/plain.h"
+#include "rpc/fields.h"
 
 #include <hearsay/hearsay_uv.h>
 #include <stdio.h>
@@ -145,6 +146,15 @@ bool census_add_look(struct census *c, const struct place *place, const char *na
     return true;
 }
 
+/* A hearsay agent adds its problems to Serf's state, a map behind one byte. */
+static char *copy_report(struct hearsay_bytes state)
+{
+    struct hearsay_bytes report = {NULL, 0};
+    struct reader r = reader_of(state);
+    (void)reader_u8(&r);
+    return FIELDS_READ(&r, INTO("Report", &report)) && report.size > 0 && report.size <= HEARSAY_REPORT_MAX ? plain_copy(report) : NULL;
+}
+
 /* Takes the view out of the look. */
 static bool read_view(struct census *c, uint32_t number)
 {
@@ -178,6 +188,7 @@ static bool read_view(struct census *c, uint32_t number)
         o->claims[census_subject(c, m.name)] = claim;
     }
     product_read(&o->product, view);
+    o->report = o->facts.is_serf ? copy_report(hearsay_inspect_user_state(view)) : NULL;
     hearsay_inspect_destroy(view); /* its bytes are no longer needed */
     c->looks[number].inspection.look = NULL;
     return true;
@@ -373,6 +384,7 @@ void census_free(struct census *c)
     for (uint32_t i = 0; i < c->look_count; i++) {
         hearsay_inspect_destroy(c->looks[i].inspection.look);
         free(c->observations[i].claims);
+        free(c->observations[i].report);
     }
     for (uint32_t i = 0; i < c->subject_count; i++) {
         free(c->subjects[i].key);

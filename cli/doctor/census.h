@@ -43,6 +43,7 @@ struct observation {
     struct product product;
     struct claim *claims;
     uint32_t claim_count; /* subjects that were known when it was read; later ones it never named */
+    char *report;         /* its own list of problems, or NULL */
     bool is_seen;
 };
 

@@ -16,5 +16,7 @@ void diagnosis_of_reach(const struct census *c, struct findings *f);
 void diagnosis_of_views(const struct census *c, bool is_split, struct findings *f);
 /* Answers whether the cluster is in parts. */
 bool diagnosis_of_cluster(const struct census *c, struct findings *f);
+/* Adds the problems that the members report themselves. The findings borrow from the result: release it after them. */
+json_t *diagnosis_of_reports(const struct census *c, struct findings *f);
 
 #endif

@@ -91,6 +91,7 @@ static int judge(struct census *c, bool is_json)
     bool is_split = diagnosis_of_cluster(c, &f);
     diagnosis_of_reach(c, &f);
     diagnosis_of_views(c, is_split, &f);
+    json_t *reports = diagnosis_of_reports(c, &f);
     findings_sort(&f);
     if (is_json) {
         print_json(c, &f);
@@ -99,6 +100,7 @@ static int judge(struct census *c, bool is_json)
     }
     int answer = views_of(c) == 0 ? DOCTOR_BLIND : findings_serious(&f) > 0 || f.is_short ? DOCTOR_FINDINGS : DOCTOR_HEALTHY;
     findings_free(&f);
+    json_decref(reports);
     return answer;
 }
 

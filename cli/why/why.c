@@ -4,11 +4,14 @@
  * with --local, what one agent remembers, in full.
  */
 #include "cli/client.h"
+#include "cli/clock.h"
+#include "cli/columns.h"
 #include "cli/command.h"
 #include "cli/plain.h"
+#include "cli/query.h"
 #include "cli/value.h"
-#include "cli/why/recall.h"
 #include "rpc/fields.h"
+#include "rpc/recall.h"
 #include "wire/msgpack.h"
 
 #include <jansson.h>
@@ -28,7 +31,7 @@ struct records {
     size_t count;
 };
 
-static void take_text(struct hearsay_bytes text, char *out, size_t size)
+static void take_text(char *out, size_t size, struct hearsay_bytes text)
 {
     plain_into(out, size, text);
     plain_tame(out);
@@ -40,7 +43,7 @@ static void read_cause(struct reader *r, struct story_record *record)
         struct hearsay_bytes key = msgpack_get_raw(r);
         struct story_place place = story_place(record, (const char *)key.data, key.size);
         if (place.text != NULL) {
-            take_text(msgpack_get_raw(r), place.text, place.size);
+            take_text(place.text, place.size, msgpack_get_raw(r));
         } else if (place.number != NULL) {
             *place.number = msgpack_get_uint(r, UINT64_MAX);
         } else {
@@ -54,8 +57,8 @@ static void read_record(struct reader *r, struct story_record *record)
     struct hearsay_bytes event = {NULL, 0}, name = {NULL, 0};
     struct reader cause = FIELD_MISSING;
     (void)FIELDS_READ(r, INTO("AtMs", &record->at_ms), INTO("Event", &event), INTO("Name", &name), INTO("Cause", &cause));
-    take_text(event, record->event, sizeof record->event);
-    take_text(name, record->name, sizeof record->name);
+    take_text(record->event, sizeof record->event, event);
+    take_text(record->name, sizeof record->name, name);
     read_cause(&cause, record);
 }
 
@@ -86,7 +89,7 @@ static void print_line(const struct story_record *r, const char *text, uint64_t 
     strftime(clock, sizeof clock, "%H:%M:%S", &when);
     printf("%s.%03u  %+9.3f s  ", clock, (unsigned)(r->at_ms % 1000), (double)(r->at_ms - *before) / 1000);
     if (observer != NULL) {
-        printf("%-*s  ", width, observer);
+        printf("%s%*s  ", observer, width - columns_width(observer), "");
     }
     printf("%-15s  %s", r->event, text);
     *before = r->at_ms;
@@ -241,18 +244,18 @@ static void print_timeline(const struct recall *recall, int width)
     free(texts);
 }
 
-static void print_recall_text(const struct recall *recall, const char *name)
+static void print_recall_text(const struct recall *recall, const char *name, const char *silent)
 {
     char text[2048];
     int width = 4;
     for (size_t i = 0; i < recall->count; i++) {
-        int length = (int)strlen(recall->at[i].observer);
+        int length = columns_width(recall->at[i].observer);
         width = length > width ? length : width;
     }
     print_timeline(recall, width);
     recall_verdict(recall, name, text, sizeof text);
-    printf("%s%s\n(%zu node%s answered; times are by this agent's clock)\n", recall->count > 0 ? "\n" : "", text, recall->observer_count,
-           recall->observer_count == 1 ? "" : "s");
+    printf("%s%s\n(%zu node%s answered; times are by this agent's clock%s%s)\n", recall->count > 0 ? "\n" : "", text, recall->observer_count,
+           recall->observer_count == 1 ? "" : "s", silent[0] == 0 ? "" : "; no answer from ", silent);
 }
 
 static void print_recall_json(const struct recall *recall, const char *name)
@@ -274,18 +277,21 @@ static void print_recall_json(const struct recall *recall, const char *name)
     json_decref(root);
 }
 
-static bool is_remembered(const struct recall *recall, const char *name)
+struct asking {
+    struct recall *recall;
+    const char *name;
+};
+
+static void on_answer(void *context, struct hearsay_bytes from, struct hearsay_bytes payload)
 {
-    size_t i = 0;
-    while (i < recall->count && strcmp(recall->at[i].record.name, name) != 0) {
-        i++;
-    }
-    return i < recall->count;
+    const struct asking *asking = context;
+    recall_add(asking->recall, asking->name, from, payload, clock_unix_ms());
 }
 
 static int ask_everybody(struct client *client, const char *name, bool is_json)
 {
-    struct recall recall;
+    struct recall recall = {.copy_text = take_text};
+    char silent[AWAITED_TEXT];
     uint64_t timeout_ms = 0;
     if (timeout != NULL && !value_span("timeout", timeout, &timeout_ms)) {
         return EXIT_FAILED;
@@ -294,19 +300,20 @@ static int ask_everybody(struct client *client, const char *name, bool is_json)
         command_misused("--timeout %s: at most 24h", timeout);
         return EXIT_FAILED;
     }
-    if (!recall_ask(&recall, client, name, (int64_t)timeout_ms)) {
+    struct query query = {.name = RECALL_QUERY, .payload = bytes_of_string(name), .timeout_ms = (int64_t)timeout_ms, .wants_acks = true,
+                          .awaits = AWAIT_AGENTS, .silent = silent, .on_answer = on_answer, .context = &(struct asking){&recall, name}};
+    if (!query_send(client, &query) || !query_wait(client, &query)) {
+        recall_free(&recall);
         return EXIT_FAILED;
     }
-    if (!is_remembered(&recall, name)) {
-        recall.count = 0; /* others' pauses explain nothing then */
-    }
+    recall_finish(&recall, name);
     int result = EXIT_DONE;
     if (recall.observer_count == 0) {
         result = command_fail("no hearsay node answered; Serf agents keep no such record");
     } else if (is_json) {
         print_recall_json(&recall, name);
     } else {
-        print_recall_text(&recall, name);
+        print_recall_text(&recall, name, silent);
     }
     recall_free(&recall);
     return recall.count == 0 ? EXIT_FAILED : result;

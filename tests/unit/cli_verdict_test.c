@@ -3,7 +3,7 @@
  * What `hearsay why` concludes from the memories of a cluster, written by hand: troubles that follow each other are told apart, and nodes
  * are counted once.
  */
-#include "cli/why/recall.h"
+#include "rpc/recall.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -146,6 +146,40 @@ static void one_node_keeps_a_crash_and_a_later_cut_apart(void **state)
     assert_non_null(strstr(verdict, "process is gone"));
 }
 
+static void an_old_refusal_does_not_outweigh_silent_probes(void **state)
+{
+    (void)state;
+    struct story_record *old = say(10000, "n2", "note", "probe-failed");
+    strcpy(old->direct, "silent");
+    strcpy(old->stream, "refused");
+    break_down(20000, "silent");
+    SAYS("n3 was silent on every path");
+    SAYS_NOT("refused");
+}
+
+static void a_change_of_address_is_no_name_conflict(void **state)
+{
+    (void)state;
+    say(100000, "n1", "conflict", "alive-message");
+    say(100000, "n1", "member-suspect", "name-reclaimed");
+    SAYS("Two nodes claim");
+    say(100500, "n1", "member-failed", "name-reclaimed");
+    say(101000, "n1", "member-join", "name-reclaimed");
+    SAYS("n3 moved to another address");
+    say(104000, "n2", "conflict", "alive-message"); /* a late rumour of the old address */
+    SAYS_NOT("Two nodes claim");
+    say(200000, "n2", "conflict", "alive-message");
+    SAYS("Two nodes claim");
+}
+
+static void a_leave_intent_names_no_author(void **state)
+{
+    (void)state;
+    story_sentence(say(10000, "n1", "note", "leave-intent"), verdict, sizeof verdict);
+    assert_non_null(strstr(verdict, "force-leave"));
+    SAYS("it is still a member");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -155,6 +189,9 @@ int main(void)
         cmocka_unit_test_setup(a_pause_that_was_denied_does_not_explain_a_later_crash, begin),
         cmocka_unit_test_setup(late_news_of_one_failure_are_no_second_one, begin),
         cmocka_unit_test_setup(one_node_keeps_a_crash_and_a_later_cut_apart, begin),
+        cmocka_unit_test_setup(an_old_refusal_does_not_outweigh_silent_probes, begin),
+        cmocka_unit_test_setup(a_change_of_address_is_no_name_conflict, begin),
+        cmocka_unit_test_setup(a_leave_intent_names_no_author, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,7 @@
  * (its pauses, its denials) weighs most, then how it was silent (refused, datagrams only, everything), then who alone could not reach it.
  * Only the last trouble is explained: what came before it, and ended, had causes of its own.
  */
-#include "cli/why/recall.h"
+#include "rpc/recall.h"
 
 #include "rpc/line.h"
 
@@ -14,6 +14,7 @@
 
 #define BLAME_MS 3000 /* an accusation may come so long after the silence that it is for */
 #define SETTLED_MS 1000 /* back for so long without a complaint: that trouble is over, the next one is another */
+#define MOVE_MS 30000 /* for so long a member that moves may be known at two addresses */
 #define UNWELL 2 /* health scores from here on make a judge doubtful */
 
 /* What the records say, counted. Names are of observers. */
@@ -25,9 +26,10 @@ struct evidence {
     bool is_pause_guilty; /* for which it was accused */
     uint64_t last_failed_ms, last_alive_ms, last_left_ms, last_accused_ms;
     size_t accusers, failures, denials, refused, streams_answered, silent, unwell, nacks, probes, away;
-    bool has_answered, has_goodbye, has_conflict, has_foreign, was_told_to_leave, is_reaped;
+    bool has_answered, has_goodbye, is_gone, has_foreign, was_told_to_leave, is_reaped;
     const char *lone_accuser, *leave_by, *unwell_one, *away_one, *told_accuser; /* the last: as others were told */
-    uint64_t away_ms;
+    const char *last_stream; /* what the newest failed probe found */
+    uint64_t away_ms, conflict_ms;
 };
 
 static bool is(const char *a, const char *b)
@@ -103,6 +105,7 @@ static void take_probe(struct evidence *e, const struct recall_record *r)
         return;
     }
     e->probes++;
+    e->last_stream = s->stream;
     e->refused += is(s->stream, "refused");
     e->streams_answered += is(s->stream, "answered");
     e->silent += !is(s->stream, "refused") && !is(s->stream, "answered");
@@ -122,13 +125,14 @@ static void take_decision(struct evidence *e, const struct recall_record *r)
     if (is_failure(s)) {
         e->failures += is_news(e, r, is_failure);
         e->last_failed_ms = s->at_ms;
+        e->is_gone |= is(s->reason, "process-gone");
     } else if (is(s->event, "member-alive") || is(s->event, "member-join")) {
         e->last_alive_ms = s->at_ms;
     } else if (is(s->event, "member-leave")) {
         e->last_left_ms = s->at_ms;
         e->has_goodbye |= is(s->reason, "goodbye") || is(s->reason, "self");
     } else if (is(s->event, "conflict")) {
-        e->has_conflict = true;
+        e->conflict_ms = s->at_ms;
     } else if (is(s->event, "foreign-cluster")) {
         e->has_foreign = true;
     } else if (is(s->event, "member-reap")) {
@@ -193,6 +197,19 @@ static void take(struct evidence *e, const struct recall_record *r)
     take_decision(e, r);
 }
 
+/* A conflict is only a change of address if the others gave up the old address at about that time. */
+static bool has_moved(const struct evidence *e)
+{
+    for (size_t i = 0; i < e->recall->count; i++) {
+        const struct story_record *s = &e->recall->at[i].record;
+        bool is_moving = is(s->reason, "name-reclaimed") ? !is(s->event, "member-suspect") : is_failure(s);
+        if (is(s->name, e->name) && is_moving && s->at_ms + MOVE_MS > e->conflict_ms && s->at_ms < e->conflict_ms + MOVE_MS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- words ---------------------------------------------------------------------------------------------------------------------- */
 
 static void say_how_it_stands(struct line *line, const struct evidence *e)
@@ -226,10 +243,10 @@ static void say_trouble(struct line *line, const struct evidence *e)
         line_say(line, "%s was frozen for %.0f s: it answered nobody, and its own timers fired %.1f s late. Look for SIGSTOP, swapping, a paused "
                   "machine or lack of CPU.",
             e->name, (double)e->pause_ms / 1000, (double)e->pause_ms / 1000);
-    } else if (e->streams_answered > e->silent + e->refused) {
+    } else if (!e->is_gone && is(e->last_stream, "answered") && e->streams_answered > e->silent + e->refused) {
         line_say(line, "Datagrams to %s are lost while streams are answered: UDP is blocked on the way from %zu node%s%s%s.", e->name, e->accusers,
             e->accusers == 1 ? "" : "s", e->accusers == 1 ? ", " : "", e->accusers == 1 ? e->lone_accuser : "");
-    } else if (e->refused > 0) {
+    } else if (e->is_gone || (is(e->last_stream, "refused") && e->refused >= e->silent)) {
         line_say(line, "The host of %s answered, but refused connections: its process was gone.", e->name);
     } else if (e->unwell > 0 && e->unwell == e->probes) {
         line_say(line, "The nodes that suspected %s had problems themselves (%s): check them first.", e->name, e->unwell_one);
@@ -254,7 +271,7 @@ static void say_trouble(struct line *line, const struct evidence *e)
 void recall_verdict(const struct recall *recall, const char *name, char *out, size_t size)
 {
     struct line line = line_of(out, size);
-    struct evidence e = {.name = name, .recall = recall};
+    struct evidence e = {.name = name, .recall = recall, .last_stream = ""};
     find_last_trouble(&e);
     uint64_t begin_ms = e.begin == 0 ? 0 : recall->at[e.begin].record.at_ms - BLAME_MS;
     for (size_t i = 0; i < recall->count; i++) {
@@ -263,7 +280,9 @@ void recall_verdict(const struct recall *recall, const char *name, char *out, si
             take(&e, &recall->at[i]);
         }
     }
-    if (e.has_conflict) {
+    if (e.conflict_ms > 0 && has_moved(&e)) {
+        line_say(&line, "%s moved to another address. ", name);
+    } else if (e.conflict_ms > 0) {
         line_say(&line, "Two nodes claim the name %s: rename one of them. ", name);
     }
     if (e.has_foreign) {
@@ -276,9 +295,11 @@ void recall_verdict(const struct recall *recall, const char *name, char *out, si
         say_trouble(&line, &e);
     } else if (recall->count == 0) {
         line_say(&line, "None of %zu nodes has a record about %s; `hearsay members` lists all names.", recall->observer_count, name);
+    } else if (e.was_told_to_leave && e.last_left_ms == 0) {
+        line_say(&line, "A leave or force-leave of %s was announced, but it is still a member.", name);
     } else if (e.pause_ms > 0) {
         line_say(&line, "%s was paused for %.1f s, but nobody suspected it.", name, (double)e.pause_ms / 1000);
-    } else if (!e.has_conflict && !e.has_foreign) {
+    } else if (e.conflict_ms == 0 && !e.has_foreign) {
         line_say(&line, "%s is well, according to all %zu nodes.", name, recall->observer_count);
     }
 }

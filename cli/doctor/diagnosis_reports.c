@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The problems that hearsay agents report about themselves, as findings. See diagnosis.h.
+ */
+#include "cli/doctor/diagnosis.h"
+#include "cli/problem_text.h"
+#include "rpc/problem_set.h"
+
+/* Doctor has tried a member that the views still name, and has said more about it. */
+static bool is_found_already(const struct census *c, const char *id, const json_t *problem)
+{
+    struct hearsay_bytes about = bytes_of_string(json_string_value(json_object_get(problem, "about")));
+    return strcmp(id, "member-failed") == 0 && table_find(&c->by_name, about) != TABLE_NONE;
+}
+
+/* Strangers do not decide the exit code: an earlier doctor with a wrong key is one. Nor does a set of one. */
+static enum severity severity_of(const char *id, const json_t *problem)
+{
+    if (strcmp(id, "wrong-key") == 0 || strcmp(id, "wrong-label") == 0 || strcmp(id, "alone") == 0) {
+        return FINDING_NOTE;
+    }
+    return strcmp(PROBLEM_FIELD(problem, "severity"), "critical") == 0 ? FINDING_PROBLEM : FINDING_WARNING;
+}
+
+static const char *tame_in_place(json_t *problem, const char *key)
+{
+    json_t *value = json_object_get(problem, key);
+    json_string_set(value, PROBLEM_FIELD(problem, key));
+    return json_string_value(value);
+}
+
+json_t *diagnosis_of_reports(const struct census *c, struct findings *f)
+{
+    char nodes[PROBLEM_TEXT];
+    json_t *set = json_object();
+    for (uint32_t i = 0; i < c->look_count; i++) {
+        if (c->observations[i].report != NULL) {
+            (void)problem_set_add(set, census_name(c, i), bytes_of_string(c->observations[i].report), 0);
+        }
+    }
+    json_t *problems = problem_set_list(set);
+    json_decref(set);
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        json_t *p = json_array_get(problems, i);
+        const char *id = tame_in_place(p, "id");
+        if (!is_found_already(c, id, p)) {
+            finding_show(findings_add(f, severity_of(id, p), id, tame_in_place(p, "remedy"), "%s", PROBLEM_FIELD(p, "text")),
+                         "%s, reported by %s", id, problem_nodes(p, nodes));
+        }
+    }
+    return problems;
+}
