@@ -95,6 +95,8 @@ agent_sources = files(
   'storage/snapshot.c',
   'storage/store.c',
   'views/health.c',
+  'views/view.c',
+  'views/view_store.c',
   'web/backlog.c',
   'web/web.c',
   'web/web_kv.c',

@@ -7,26 +7,53 @@
 #include "agent/config/config.h"
 #include "agent/log/log.h"
 #include "agent/peers/documents.h"
+#include "agent/rpc/catalog.h"
+#include "agent/views/view.h"
 #include "agent/web/web.h"
+
+#define WHOLE_LINE_BYTES 1000
 
 static void write_members(void *agent, struct text *out)
 {
-    web_members(agent, out);
+    view_json(agent, view_members, out);
 }
 
 static void write_status(void *agent, struct text *out)
 {
-    web_status(agent, out);
+    view_json(agent, view_status, out);
 }
 
 static void write_store(void *agent, struct text *out)
 {
-    web_store(agent, out);
+    view_json(agent, view_store, out);
 }
 
 static void write_metrics(void *agent, struct text *out)
 {
     web_metrics(agent, "hearsay", "", out);
+}
+
+/* Each member lists its own instances. */
+static void write_services(void *part, struct text *out)
+{
+    const struct agent *agent = part;
+    catalog_json(agent, &(struct catalog_query){.node = bytes_of_string(agent->name)}, out);
+}
+
+/* Leaves out the command line of a handler, which may contain a password. The log may have cut the line inside it. */
+static void put_log_line(struct text *out, const char *line)
+{
+    static const char mark[] = "script '";
+    const char *script = strcasestr(line, mark);
+    if (script == NULL) {
+        text_puts(out, line);
+        return;
+    }
+    script += strlen(mark);
+    const char *end = strlen(line) < WHOLE_LINE_BYTES ? strrchr(script, '\'') : NULL;
+    text_put(out, line, (size_t)(script - line));
+    text_puts(out, "(hidden)");
+    text_puts(out, end == NULL ? "'" : end);
 }
 
 /* Debug lines stay here: they may quote what scripts printed. */
@@ -36,7 +63,7 @@ static void write_log(void *unused, struct text *out)
     uint64_t lost;
     (void)unused;
     for (const char *line; (line = log_read(&reader, &lost)) != NULL;) {
-        text_puts(out, line);
+        put_log_line(out, line);
         text_puts(out, "\n");
     }
 }
@@ -98,6 +125,7 @@ void support_offer(struct agent *agent)
     documents_offer(agent, "status", write_status, agent);
     documents_offer(agent, "store", write_store, agent);
     documents_offer(agent, "metrics", write_metrics, agent);
+    documents_offer(agent, "services", write_services, agent);
     documents_offer(agent, "log", write_log, NULL);
     documents_offer(agent, "settings", write_settings, agent->config);
 }

@@ -104,15 +104,13 @@ static void take_evidence(void *context, const char *key, const char *text, uint
     }
 }
 
-void eventlog_put_text(struct text *out, const char *event, const struct hearsay_cause *cause)
+const char *eventlog_sentence(char out[EVENTLOG_SENTENCE], const char *event, const struct hearsay_cause *cause)
 {
-    char sentence[1024];
     struct story_record record = {.at_ms = 0};
     snprintf(record.event, sizeof record.event, "%s", event);
     eventlog_visit_cause(cause, take_evidence, &record);
-    story_sentence(&record, sentence, sizeof sentence);
-    text_puts(out, ",\"text\":");
-    text_json_c(out, sentence);
+    story_sentence(&record, out, EVENTLOG_SENTENCE);
+    return out;
 }
 
 static void put_place(struct text *out, const struct hearsay_address *address)
@@ -122,7 +120,7 @@ static void put_place(struct text *out, const struct hearsay_address *address)
     text_printf(out, "\"addr\":\"%s\",\"port\":%u", ip, (unsigned)address->port);
 }
 
-void eventlog_put_tags(struct text *out, const struct hearsay_member *member)
+static void put_tags(struct text *out, const struct hearsay_member *member)
 {
     struct hearsay_bytes key, value;
     const char *comma = "";
@@ -143,7 +141,7 @@ static void put_member(struct text *out, const struct hearsay_member *member)
     text_puts(out, ",");
     put_place(out, &member->address);
     text_puts(out, ",\"tags\":");
-    eventlog_put_tags(out, member);
+    put_tags(out, member);
     text_puts(out, "}");
 }
 
@@ -188,7 +186,8 @@ bool eventlog_line(struct text *out, const struct hearsay_event *event, uint64_t
             text_puts(out, "}");
         }
         put_cause(out, &event->cause);
-        eventlog_put_text(out, hearsay_event_text(event->type), &event->cause);
+        text_puts(out, ",\"text\":");
+        text_json_c(out, eventlog_sentence((char[EVENTLOG_SENTENCE]){0}, hearsay_event_text(event->type), &event->cause));
     }
     text_puts(out, "}\n");
     return true;

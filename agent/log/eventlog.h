@@ -19,11 +19,9 @@ typedef void (*eventlog_visit)(void *context, const char *key, const char *text,
 /* Visits reason, accuser, …, own_pause_ms and, flattened, probe_direct … probe_waited_ms. */
 void eventlog_visit_cause(const struct hearsay_cause *cause, eventlog_visit visit, void *context);
 
-/* Appends ,"text":"…": what happened to a member and why, in the sentence that `hearsay why` prints too. */
-void eventlog_put_text(struct text *out, const char *event, const struct hearsay_cause *cause);
-
-/* Appends {"key":"value",…}. */
-void eventlog_put_tags(struct text *out, const struct hearsay_member *member);
+/* What happened to a member and why, in the sentence that `hearsay why` prints too. Returns out. */
+#define EVENTLOG_SENTENCE 1024
+const char *eventlog_sentence(char out[EVENTLOG_SENTENCE], const char *event, const struct hearsay_cause *cause);
 
 struct eventlog {
     struct sink sink;

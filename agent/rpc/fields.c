@@ -18,9 +18,14 @@ void fields_put(struct text *out, const struct field *fields)
     out->data[out->size] = '\0';
 }
 
-static void put_json(struct text *out, struct reader *r);
+static void put_json(struct text *out, struct reader *r, const char *newline);
 
-static void put_json_items(struct text *out, struct reader *r, bool is_map)
+static bool begins_map(uint8_t first)
+{
+    return (first & 0xf0) == 0x80 || first == 0xde || first == 0xdf;
+}
+
+static void put_json_items(struct text *out, struct reader *r, bool is_map, const char *newline)
 {
     uint32_t count = is_map ? msgpack_get_map(r) : msgpack_get_array(r);
     text_puts(out, is_map ? "{" : "[");
@@ -29,14 +34,16 @@ static void put_json_items(struct text *out, struct reader *r, bool is_map)
         if (is_map) {
             text_json(out, msgpack_get_raw(r));
             text_puts(out, ":");
+        } else if (begins_map(*r->at)) {
+            text_puts(out, newline);
         }
-        put_json(out, r);
+        put_json(out, r, newline);
     }
     text_puts(out, is_map ? "}" : "]");
 }
 
 /* The first byte says what a value is: see the table of formats in msgpack's specification. */
-static void put_json(struct text *out, struct reader *r)
+static void put_json(struct text *out, struct reader *r, const char *newline)
 {
     CHECK(!r->is_bad && reader_left(r) > 0);
     uint8_t first = *r->at;
@@ -45,7 +52,7 @@ static void put_json(struct text *out, struct reader *r)
     } else if (first >= 0xe0 || (first >= 0xd0 && first <= 0xd3)) {
         text_printf(out, "%lld", (long long)msgpack_get_int(r));
     } else if (first < 0xa0 || first >= 0xdc) {
-        put_json_items(out, r, first < 0x90 || first >= 0xde);
+        put_json_items(out, r, begins_map(first), newline);
     } else if (first < 0xc0 || first >= 0xd9) {
         text_json(out, msgpack_get_raw(r));
     } else if (first <= 0xc3) {
@@ -64,14 +71,16 @@ static void put_json(struct text *out, struct reader *r)
 void fields_to_json(struct text *out, struct hearsay_bytes encoded)
 {
     struct reader r = reader_of(encoded);
-    put_json(out, &r);
+    put_json(out, &r, "\n");
+    text_puts(out, "\n");
 }
 
 void fields_json(struct text *out, const struct field *fields)
 {
     struct text encoded = {0};
     fields_put(&encoded, fields);
-    fields_to_json(out, text_bytes(&encoded));
+    struct reader r = reader_of(text_bytes(&encoded));
+    put_json(out, &r, "");
     text_deinit(&encoded);
 }
 

@@ -6,6 +6,7 @@
 
 #include "agent/base/disk_queue.h"
 #include "agent/config/secret.h"
+#include "agent/log/problems.h"
 #include "agent/peers/query.h"
 #include "agent/rpc/fields.h"
 #include "base/base64.h"
@@ -271,6 +272,7 @@ static void on_saved(void *user, const char *error)
     } else {
         log_put(LOG_ERR, "agent: the keyring was changed, but cannot be saved: %s", error);
     }
+    problem_file("keyring", error);
     saving->kept(saving->user, error);
     free(saving);
 }

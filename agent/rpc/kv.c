@@ -7,6 +7,7 @@
 #include "agent/log/log.h"
 #include "agent/rpc/fields.h"
 #include "agent/rpc/kv_write.h"
+#include "agent/views/view.h"
 #include "agent/rpc/kv_writers.h"
 
 #include <hearsay/services.h>
@@ -292,7 +293,7 @@ bool kv_status(struct session *session, uint64_t seq, struct hearsay_bytes body)
     (void)body;
     if (!is_off(session, seq)) {
         session_reply(session, seq, "");
-        kv_write_status(&session->output, session->agent);
+        view_store(session->agent, FACE_RPC, &session->output);
     }
     return true;
 }

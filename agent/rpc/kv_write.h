@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Answers about the shared store as RPC writes them: entries, changes, the state of the store. It asks for nothing and waits for nothing.
+ * Answers about the shared store as RPC writes them: entries and changes. It asks for nothing and waits for nothing.
  */
 #ifndef HEARSAY_AGENT_KV_WRITE_H
 #define HEARSAY_AGENT_KV_WRITE_H
@@ -17,7 +17,5 @@ void kv_write_mark(struct text *out, const char *event, uint64_t change, const c
 void kv_write_done(struct text *out, const struct hearsay_event *event);
 /* {member, found, moved, bytes}: a repair. */
 void kv_write_repaired(struct text *out, const struct hearsay_event *event);
-/* {store: {…}, members: […]}: figures by name, which programs show as they come. */
-void kv_write_status(struct text *out, const struct agent *agent);
 
 #endif

@@ -4,10 +4,9 @@
  */
 #include "agent/base/pattern.h"
 #include "agent/handlers/handlers.h"
-#include "agent/log/eventlog.h"
 #include "agent/rpc/fields.h"
 #include "agent/rpc/requests.h"
-#include "base/check.h"
+#include "agent/views/view.h"
 
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -18,28 +17,9 @@ static const char *status_word(enum hearsay_status status)
     return hearsay_status_text(status == HEARSAY_SUSPECT ? HEARSAY_ALIVE : status);
 }
 
-#define TAGS_ROOM (2 * HEARSAY_META_MAX)
-
-/* The head of the map goes before the tags once they are counted. */
-static struct hearsay_bytes encode_tags(const struct hearsay_member *member, uint8_t room[TAGS_ROOM])
-{
-    uint8_t head[3];
-    struct writer w = writer_of(room + sizeof head, TAGS_ROOM - sizeof head), h = writer_of(head, sizeof head);
-    struct hearsay_bytes key, value;
-    uint32_t count = 0;
-    for (size_t position = 0; hearsay_next_tag(member, &position, &key, &value); count++) {
-        msgpack_put_str(&w, key);
-        msgpack_put_str(&w, value);
-    }
-    msgpack_put_map(&h, count);
-    CHECK(!w.is_full && !h.is_full);
-    memcpy(w.data - h.size, head, h.size);
-    return bytes_of(w.data - h.size, h.size + w.size);
-}
-
 void views_put_member(struct text *out, const struct hearsay_member *member)
 {
-    uint8_t tags[TAGS_ROOM];
+    uint8_t tags[VIEW_TAGS_BYTES];
     fields_put(out, FIELDS(field_bin("Addr", bytes_of(member->address.bytes, member->address.size)),
                            field_uint("DelegateCur", member->versions[5]), field_uint("DelegateMax", member->versions[4]),
                            field_uint("DelegateMin", member->versions[3]), field_str("Name", member->name),
@@ -47,7 +27,7 @@ void views_put_member(struct text *out, const struct hearsay_member *member)
                            field_uint("ProtocolMax", member->versions[1]), field_uint("ProtocolMin", member->versions[0]),
                            field_str("Status", status_word(member->status)),
                            member->status == HEARSAY_SUSPECT ? field_bool("Suspect", true) : field_none(),
-                           field_encoded("Tags", encode_tags(member, tags))));
+                           field_encoded("Tags", view_tags(member, tags))));
 }
 
 /* ---- members ---- */
@@ -187,7 +167,7 @@ bool views_stats(struct session *session, uint64_t seq, struct hearsay_bytes bod
     struct hearsay_stats s;
     struct utsname machine;
     char version[64];
-    uint8_t tags[TAGS_ROOM];
+    uint8_t tags[VIEW_TAGS_BYTES];
     struct text handlers = encode_handlers(agent);
     const char *arch = uname(&machine) != 0 ? "unknown" : strcmp(machine.machine, "x86_64") == 0 ? "amd64" : machine.machine;
     (void)body;
@@ -206,35 +186,12 @@ bool views_stats(struct session *session, uint64_t seq, struct hearsay_bytes bod
                                                FIGURE("health_score", s.health_score), FIGURE("intent_queue", s.intent_queue),
                                                FIGURE("left", s.left), FIGURE("member_time", s.member_time), FIGURE("members", s.members),
                                                FIGURE("query_queue", s.query_queue), FIGURE("query_time", s.query_time))),
-                      field_encoded("tags", encode_tags(&self, tags))));
+                      field_encoded("tags", view_tags(&self, tags))));
     text_deinit(&handlers);
     return true;
 }
 
 /* ---- why: the flight recorder ---- */
-
-#define PIECES_MAX 32
-
-struct pieces {
-    struct field at[PIECES_MAX + 1];
-    uint32_t count;
-};
-
-static void add_piece(void *context, const char *key, const char *text, uint64_t number)
-{
-    struct pieces *p = context;
-    CHECK(p->count < PIECES_MAX);
-    p->at[p->count++] = text != NULL ? field_str(key, text) : field_uint(key, number);
-}
-
-static void put_record(struct text *out, const struct hearsay_record *record, uint64_t unix_ms)
-{
-    struct pieces cause = {.count = 0};
-    eventlog_visit_cause(&record->cause, add_piece, &cause);
-    fields_put(out, FIELDS(field_uint("AtMs", unix_ms),
-                           field_str("Event", record->type == HEARSAY_EVENT_COUNT ? "note" : hearsay_event_text(record->type)),
-                           field_str("Name", record->name), field_map("Cause", cause.at)));
-}
 
 bool views_why(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
@@ -244,17 +201,7 @@ bool views_why(struct session *session, uint64_t seq, struct hearsay_bytes body)
         return false;
     }
     struct text items = {0};
-    struct hearsay_record record;
-    uint32_t count = 0;
-    uint64_t unix_ms = agent_unix_ms(agent);
-    for (size_t position = 0; hearsay_next_record(agent->node, &position, &record);) {
-        const char *name = record.name == NULL ? "" : record.name;
-        record.name = name;
-        if (wanted.size == 0 || bytes_equal(bytes_of_string(name), wanted)) {
-            put_record(&items, &record, unix_ms - agent_ago_ms(agent, record.at_us));
-            count++;
-        }
-    }
+    uint32_t count = view_records(agent, FACE_RPC, wanted, SIZE_MAX, &items);
     session_answer(session, seq, FIELDS(field_array("Records", count, text_bytes(&items))));
     text_deinit(&items);
     return true;
@@ -294,20 +241,7 @@ bool views_coordinate(struct session *session, uint64_t seq, struct hearsay_byte
 bool views_health(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     (void)body;
-    struct agent *agent = session->agent;
-    const struct hearsay_counters *counters = hearsay_counters(agent->node);
-    struct hearsay_stats s;
-    hearsay_get_stats(agent->node, &s);
     session_reply(session, seq, "");
-#define COUNTER(field, sentence) field_uint(#field, counters->field),
-#define STAT(field) field_uint(#field, s.field)
-    fields_put(&session->output,
-               FIELDS(field_map("Counters", FIELDS(HEARSAY_COUNTERS(COUNTER) field_uint("lines_dropped", log_dropped() + agent->event_lines_dropped))),
-                      field_map("Stats", FIELDS(STAT(members), STAT(alive), STAT(suspect), STAT(failed), STAT(left), STAT(health_score),
-                                                STAT(member_time), STAT(event_time), STAT(query_time), STAT(intent_queue), STAT(event_queue),
-                                                STAT(query_queue), STAT(member_queue), STAT(streams), STAT(is_encrypted), STAT(sealed),
-                                                STAT(coordinate_resets), STAT(is_leaving)))));
-#undef COUNTER
-#undef STAT
+    view_status(session->agent, FACE_RPC, &session->output);
     return true;
 }

@@ -6,6 +6,7 @@
 
 #include "agent/config/secret.h"
 #include "agent/log/log.h"
+#include "agent/log/problems.h"
 #include "agent/storage/persist_keyring.h"
 #include "base/base64.h"
 
@@ -188,9 +189,7 @@ void persist_leave(struct persist *p)
 static void on_book(void *user, const char *error)
 {
     struct persist *p = user;
-    if (error != NULL && !p->is_book_failing) {
-        log_put(LOG_ERR, "agent: %s", error);
-    }
+    problem_file("address book", error);
     p->is_book_failing = error != NULL;
 }
 
@@ -227,8 +226,10 @@ static void on_step(struct disk_job *job)
     bool is_due = snapshot_end(&p->snapshot, &step->write), is_failing = !is_due && p->snapshot.is_behind;
     if (is_failing && !p->is_failing) { /* once, not every 10 s until there is room */
         log_put(LOG_ERR, "agent: %s; trying again until it works", step->write.error);
+        problem_file("snapshot", step->write.error);
     } else if (!is_failing && !is_due && p->is_failing) {
         log_put(LOG_INFO, "agent: snapshot %s is complete again", p->snapshot.path);
+        problem_file("snapshot", NULL);
     }
     p->is_failing = is_due ? p->is_failing : is_failing;
     free(step);

@@ -8,12 +8,32 @@
 #include "agent/log/problems.h"
 #include "agent/peers/documents.h"
 #include "agent/rpc/fields.h"
+#include "agent/rpc/kv_state.h"
 
 #define DROPS_SHOWN_MS 300000
 #define REPORT_EVERY_MS 30000
 
 static const struct hearsay_problem_kind events_dropped = {"events-dropped", HEARSAY_WARNING, false,
                                                            "Make the reader faster, or send fewer events."};
+
+static const struct hearsay_problem_kind disk_full = {"disk-full", HEARSAY_CRITICAL, true, "Free some space; writing resumes by itself."};
+static const struct hearsay_problem_kind disk_failing = {"disk-failing", HEARSAY_CRITICAL, true,
+                                                         "Check the disk; writing resumes by itself."};
+
+static void check_disk(const char *fault)
+{
+    const struct hearsay_problem_kind *kind = NULL;
+    if (fault != NULL) {
+        kind = strstr(fault, "is full") != NULL || strstr(fault, strerror(ENOSPC)) != NULL ? &disk_full : &disk_failing;
+        problem_begin(kind, "", "The store cannot be written: %s.", fault);
+    }
+    if (kind != &disk_full) {
+        problem_end(&disk_full, "");
+    }
+    if (kind != &disk_failing) {
+        problem_end(&disk_failing, "");
+    }
+}
 
 static void check_drops(const char *reader, uint64_t dropped, uint64_t *before)
 {
@@ -29,21 +49,21 @@ void health_check(struct agent *agent)
     static uint64_t by_handlers, by_event_log;
     check_drops("event handlers", agent->handlers == NULL ? 0 : agent->handlers->dropped, &by_handlers);
     check_drops("event log", agent->event_lines_dropped, &by_event_log);
+    check_disk(kv_state(agent).disk_fault);
     hearsay_problems_check(problems_list(), hearsay_uv_now(agent->uv), agent->node, agent->catalog);
 }
 
 /* Starting and leaving are no problems, but clients should use another agent meanwhile. */
 static const char *passing_obstacle(const struct agent *agent)
 {
-    struct hearsay_store_stats store;
-    hearsay_get_store_stats(agent->node, &store);
+    struct kv_state store = kv_state(agent);
     if (agent->state != AGENT_IS_RUNNING) {
         return "leaving the cluster";
     }
     if (agent->is_seeking) {
         return "no other member found yet";
     }
-    return store.is_on && !store.is_synchronised ? "the store is catching up with the others" : NULL;
+    return store.lacking != NULL ? store.lacking : store.unchecked;
 }
 
 bool health_is_ready(struct agent *agent, struct text *why)

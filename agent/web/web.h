@@ -89,13 +89,10 @@ bool web_services_next(struct web *web, struct web_talk *talk);
 /* web_spread.c: /v1/spread. */
 void web_spread(struct web *web, const struct http_request *request, struct http_answer *answer);
 
-/* web_views.c: routes that only look, and the JSON of one view each. */
+/* web_views.c: routes that only look. */
 typedef void web_route(struct web *web, const struct http_request *request, struct http_answer *answer);
 web_route web_answer_health, web_answer_ready, web_answer_problems, web_answer_metrics, web_answer_members, web_answer_status,
     web_answer_store, web_answer_why;
-void web_members(const struct agent *agent, struct text *out);
-void web_status(const struct agent *agent, struct text *out);
-void web_store(const struct agent *agent, struct text *out);
 /* web_metrics.c: Prometheus' text format. accept: the request's, by which scrapers are known. */
 void web_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out);
 

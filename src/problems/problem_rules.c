@@ -6,6 +6,8 @@
 #include "base/print.h"
 #include "problems/problem_list.h"
 
+#include <hearsay/network.h>
+
 #define REPORT_SINCE(list, rule, about, since, ...) problem_list_put(list, rule, about, since, (const char *const[]){__VA_ARGS__, NULL})
 #define REPORT_PROBLEM(list, rule, about, ...) REPORT_SINCE(list, rule, about, (list)->now, __VA_ARGS__)
 #define NUMBER_PIECE(number) number_piece((char[24]){0}, number)
@@ -65,6 +67,67 @@ static void follow_name(struct hearsay_problems *list, const struct hearsay_even
     if (m->status == HEARSAY_ALIVE && !is_old_rumour) {
         REPORT_PROBLEM(list, &rule_name_conflict, m->name, "Name conflict: ", m->name, " is at ", ADDRESS_PIECE(&m->address),
                        ", and is also claimed by ", ADDRESS_PIECE(&event->other_address), ".");
+    }
+}
+
+/* ---- the network and the settings ---- */
+
+static const struct problem_rule rule_udp_blocked = {
+    .kind = {"udp-blocked", HEARSAY_WARNING, false,
+             "Open the port for UDP in both directions. Behind NAT, remove stale entries with `conntrack -D -p udp`."},
+    .for_us = 3 * PROBLEM_SECOND};
+static const struct problem_rule rule_tcp_blocked = {
+    .kind = {"tcp-blocked", HEARSAY_WARNING, false, "Open the port for TCP: joins and repairs need it."}, .for_us = 3 * PROBLEM_SECOND};
+static const struct problem_rule rule_packet_loss = {
+    .kind = {"packet-loss", HEARSAY_WARNING, false, "Look for an overloaded host or link."}, .for_us = 3 * PROBLEM_SECOND};
+static const struct problem_rule rule_member_unstable = {
+    .kind = {"member-unstable", HEARSAY_WARNING, false, "Run `hearsay why NAME`, and check its CPU, its network and its supervisor."},
+    .for_us = 3 * PROBLEM_SECOND};
+static const struct problem_rule rule_address_unreachable = {
+    .kind = {"address-unreachable", HEARSAY_WARNING, false, "Start that agent with --advertise and an address that the others can reach."},
+    .for_us = 3 * PROBLEM_SECOND};
+static const struct problem_rule rule_setting_corrected = {
+    .kind = {"setting-corrected", HEARSAY_WARNING, false, "Change the setting, and restart."}};
+static const struct problem_rule rule_setting_unsafe = {
+    .kind = {"setting-unsafe", HEARSAY_WARNING, false, "Change the setting, and restart."}};
+
+static void report_trouble(void *context, const struct hearsay_trouble *t)
+{
+    struct hearsay_problems *list = context;
+    const char *about = t->is_self ? "" : t->name, *who = t->is_self ? "this node" : t->name, *where = ADDRESS_PIECE(&t->address);
+    switch (t->kind) {
+    case HEARSAY_TROUBLE_UDP_BLOCKED:
+        REPORT_SINCE(list, &rule_udp_blocked, about, t->since_us, "UDP to or from ", who, " at ", where,
+                     " is blocked; only TCP gets through.");
+        break;
+    case HEARSAY_TROUBLE_TCP_BLOCKED:
+        REPORT_SINCE(list, &rule_tcp_blocked, about, t->since_us, "TCP to or from ", who, " at ", where,
+                     " is blocked; only UDP gets through.");
+        break;
+    case HEARSAY_TROUBLE_LOSSY:
+        REPORT_SINCE(list, &rule_packet_loss, about, t->since_us, NUMBER_PIECE(t->figure), " % of the pings ", t->is_self ? "from " : "to ",
+                     who, " get no answer.");
+        break;
+    case HEARSAY_TROUBLE_UNSTABLE:
+        REPORT_SINCE(list, &rule_member_unstable, about, t->since_us, "Member ", who, " has been unstable since ",
+                     NUMBER_PIECE((list->now - t->since_us) / PROBLEM_SECOND), " s ago, and has failed ", NUMBER_PIECE(t->figure),
+                     " times.");
+        break;
+    case HEARSAY_TROUBLE_ADDRESS:
+        REPORT_SINCE(list, &rule_address_unreachable, about, t->since_us, "Nobody reaches ", who, " at its advertised address ", where,
+                     t->seen_at.size == 0 ? "" : "; its packets come from ", t->seen_at.size == 0 ? "" : ADDRESS_PIECE(&t->seen_at), ".");
+        break;
+    }
+}
+
+static void report_corrections(struct hearsay_problems *list, const struct hearsay_node *node)
+{
+    const struct hearsay_correction *c;
+    for (size_t i = 0; (c = hearsay_correction_at(node, i)) != NULL; i++) {
+        bool is_kept = c->used == c->given;
+        REPORT_PROBLEM(list, is_kept ? &rule_setting_unsafe : &rule_setting_corrected, c->option, "The setting ", c->option, " is ",
+                       NUMBER_PIECE(c->given), ". It must be ", c->rule, is_kept ? "" : ". This node uses ",
+                       is_kept ? "" : NUMBER_PIECE(c->used), ".");
     }
 }
 
@@ -207,7 +270,7 @@ static void check_store_health(struct hearsay_problems *list, const struct hears
     if (s.is_disk_failing && problem_list_find(list, "disk-full", "") == NULL) {
         REPORT_PROBLEM(list, &rule_disk_failing, "", "The store cannot be written.");
     }
-    if (!s.is_disk_failing && !s.is_synchronised) {
+    if (!s.is_disk_failing && hearsay_store_completeness(node) == HEARSAY_STORE_LACKING) {
         REPORT_PROBLEM(list, &rule_store_incomplete, "", "The store lacks entries that others have.");
     }
     if (!s.is_disk_failing && refused > list->refused && s.pending == 0) { /* a full queue for the disk passes by itself */
@@ -308,6 +371,8 @@ void hearsay_problems_check(struct hearsay_problems *list, uint64_t now, const s
     list->now = now;
     check_own_health(list, &stats, hearsay_counters(node));
     check_store_health(list, node);
+    report_corrections(list, node);
+    hearsay_each_trouble(node, report_trouble, list);
     if (stats.failed > 0) {
         report_failed_members(list, node);
     }

@@ -39,7 +39,7 @@ agent/items    agent/items agent/agent.h agent/handlers agent/config agent/log a
 agent/services agent/services driver/dial.h agent/agent.h agent/handlers agent/config agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 agent/peers    agent/peers agent/agent.h agent/log agent/base rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 agent/dns      agent/dns agent/agent.h agent/log agent/base dns base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
-agent/views    agent/views agent/agent.h agent/rpc/fields.h agent/storage agent/peers agent/handlers agent/log agent/base rpc base wire/msgpack.h hearsay driver/address.h system
+agent/views    agent/views agent/agent.h agent/rpc/fields.h agent/rpc/kv_state.h agent/storage agent/peers agent/handlers agent/log agent/base rpc base wire/msgpack.h hearsay driver/address.h system
 agent/rpc      agent/rpc agent/items agent/views agent/storage/store.h agent/agent.h agent/services agent/peers agent/handlers agent/config agent/log agent/base rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 agent/web      agent/web agent/views agent/agent.h agent/rpc agent/peers agent/dns agent/config agent/log agent/base http/http.h rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 http           http input/lines.h files_table.h hearsay uv.h system

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What the agent shows of its members, its figures, its records and its store. Each view is described once, as a list of fields. RPC sends
+ * it as msgpack, and HTTP as JSON (view_json). A new field is one line in its view, and appears in both. `face` only selects among the
+ * older fields, which RPC and HTTP were released with under different names.
+ */
+#ifndef HEARSAY_AGENT_VIEW_H
+#define HEARSAY_AGENT_VIEW_H
+
+#include "agent/agent.h"
+#include "agent/rpc/fields.h"
+
+enum face { FACE_RPC, FACE_HTTP };
+
+#define FOR_RPC(field) (face == FACE_RPC ? (field) : field_none())
+#define FOR_HTTP(field) (face == FACE_HTTP ? (field) : field_none())
+#define NAMED(rpc, http) (face == FACE_RPC ? (rpc) : (http))
+
+/* Appends one value in msgpack. */
+typedef void view(const struct agent *agent, enum face face, struct text *out);
+view view_members, view_status, view_store, view_store_figures;
+void view_json(const struct agent *agent, view *write, struct text *out);
+
+/* Appends the flight recorder's records about this member, or about all if name is empty: the newest `most`. Returns their number. */
+uint32_t view_records(const struct agent *agent, enum face face, struct hearsay_bytes name, size_t most, struct text *out);
+
+#define VIEW_TAGS_BYTES ((size_t)2 * HEARSAY_META_MAX)
+/* The tags as a map. */
+struct hearsay_bytes view_tags(const struct hearsay_member *member, uint8_t room[VIEW_TAGS_BYTES]);
+
+#endif
