@@ -23,13 +23,19 @@ static void touch(void *context, const struct frame_datagram *datagram)
     FUZZ_CHECK(datagram->from.size == datagram->to.size);
 }
 
+static bool ends_with_zero(void *context, struct hearsay_bytes datagram)
+{
+    (void)context;
+    return datagram.data[datagram.size - 1] == 0;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static int file = -1;
     size_t count = 0;
     char path[64], error[300] = "";
     struct source source;
-    struct frame_sink sink = {.show = touch, .context = &count};
+    struct frame_sink sink = {.show = touch, .context = &count, .is_whole = ends_with_zero};
     file = file < 0 ? memfd_create("capture", MFD_CLOEXEC) : file;
     FUZZ_CHECK(file >= 0 && ftruncate(file, 0) == 0 && pwrite(file, data, size, 0) == (ssize_t)size);
     snprintf(path, sizeof path, "/proc/self/fd/%d", file);

@@ -182,6 +182,21 @@ static void on_datagram(void *context, const struct frame_datagram *datagram)
     free(d->text);
 }
 
+/* Any bytes pass for an application's message, and only the head of a store's message is read. */
+static void doubt_message(void *is_sure, const struct hearsay_dissection *message)
+{
+    *(bool *)is_sure &= strcmp(message->type, "user") != 0 && strncmp(message->type, "store", 5) != 0;
+}
+
+static bool is_whole(void *context, struct hearsay_bytes datagram)
+{
+    const struct decoding *d = context;
+    struct hearsay_datagram_facts facts;
+    bool is_sure = true;
+    hearsay_inspect_datagram(d->look, datagram.data, datagram.size, &facts, doubt_message, &is_sure);
+    return facts.fault == NULL && (is_sure || facts.is_encrypted || facts.has_checksum);
+}
+
 static void print_sum(const struct decoding *d, const struct frame_skipped *skipped)
 {
     printf("%s%u datagram%s, %u unreadable", d->shown > 0 ? "\n" : "", d->shown, d->shown == 1 ? "" : "s", d->faults);
@@ -196,7 +211,7 @@ static int decode(struct decoding *d, const char *path)
 {
     char error[256];
     struct source source;
-    struct frame_sink sink = {.show = on_datagram, .context = d};
+    struct frame_sink sink = {.show = on_datagram, .context = d, .is_whole = is_whole};
     if (!source_open(&source, path, error, sizeof error)) {
         return command_fail("%s", error);
     }
@@ -212,7 +227,7 @@ static int decode(struct decoding *d, const char *path)
     if (!d->is_json) {
         print_sum(d, &sink.skipped);
     }
-    return d->faults > 0 ? EXIT_FAILED : EXIT_DONE;
+    return d->faults + sink.skipped.cut > 0 ? EXIT_FAILED : EXIT_DONE;
 }
 
 static int run(int count, char **arguments)

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 #define DUMP_MOST ((size_t)1 << 20)
+#define DATAGRAM_USUAL ((size_t)1500)
 #define WIDTH_MOST ((size_t)256) /* bytes of a line */
 
 struct dump {
@@ -26,6 +27,7 @@ struct dump {
     unsigned number;   /* of the line under way */
     unsigned strange;  /* the first line that is neither, since the last dump; 0 = none */
     bool is_open, had_dumps;
+    bool is_wrapped; /* bytes has lines of plain hex, and more of them may follow */
 };
 
 static bool refuse(struct dump *d, unsigned line, const char *what)
@@ -46,11 +48,25 @@ static bool is_blank(char c)
 
 static void finish(struct dump *d)
 {
-    if (d->is_open && d->size > 0) {
+    if (d->size > 0) {
         frame_guess(d->sink, bytes_of(d->bytes, d->size));
     }
-    d->is_open = false;
+    d->is_open = d->is_wrapped = false;
     d->size = d->width = 0;
+}
+
+static bool reserve(struct dump *d, size_t count)
+{
+    if (d->capacity - d->size < count) {
+        size_t capacity = 2 * d->capacity + count;
+        uint8_t *more = realloc(d->bytes, capacity);
+        if (more == NULL) {
+            return refuse(d, d->number, "does not fit into memory");
+        }
+        d->bytes = more;
+        d->capacity = capacity;
+    }
+    return true;
 }
 
 /* ---- one datagram a line ------------------------------------------------------------------------------------------------------------ */
@@ -83,6 +99,32 @@ static long read_hex(const char *text, uint8_t *room)
     return high < 0 && (count > 0 || !has_prefix) ? count : -1;
 }
 
+/* Where tools break their lines: Wireshark's C arrays, xxd -i, od -An, xxd -p, hex of 64 columns, basenc. */
+static bool is_wrap_width(size_t count)
+{
+    return count == 8 || count == 12 || count == 16 || count == 30 || count == 32 || count == 38;
+}
+
+/* A full line of such a tool goes on in the next line, unless the datagram is complete. */
+static bool take_bytes(struct dump *d, struct hearsay_bytes line)
+{
+    if (!d->is_wrapped || line.size > d->width) {
+        finish(d);
+        d->width = line.size;
+    }
+    if (!reserve(d, line.size)) {
+        return false;
+    }
+    memcpy(d->bytes + d->size, line.data, line.size);
+    d->size += line.size;
+    d->is_wrapped = line.size == d->width && is_wrap_width(d->width) && d->sink->is_whole != NULL &&
+                    (d->size > DATAGRAM_USUAL || !d->sink->is_whole(d->sink->context, bytes_of(d->bytes, d->size)));
+    if (!d->is_wrapped) {
+        finish(d);
+    }
+    return d->size <= DUMP_MOST || refuse(d, d->number, "makes a dump of more than 1 MiB");
+}
+
 static bool take_hex(struct dump *d, const char *text)
 {
     uint8_t *room = malloc(strlen(text) / 2 + 1);
@@ -93,8 +135,7 @@ static bool take_hex(struct dump *d, const char *text)
     } else if (d->strange > 0 && !d->had_dumps) {
         is_fine = refuse(d, d->strange, "is not hex: write two digits for each byte, with or without blanks, colons, commas, 0x or \\x");
     } else if (count > 0) {
-        finish(d);
-        frame_guess(d->sink, bytes_of(room, (size_t)count));
+        is_fine = take_bytes(d, bytes_of(room, (size_t)count));
     }
     free(room);
     return is_fine;
@@ -186,14 +227,8 @@ static bool take_dump(struct dump *d, const struct offset *o)
         return refuse(d, d->number, "has an offset that does not follow the line before; if lines were left out for *, dump with -v");
     }
     size_t most = d->width == 0 ? WIDTH_MOST : d->width;
-    if (d->capacity - d->size < most) {
-        size_t capacity = 2 * d->capacity + WIDTH_MOST;
-        uint8_t *more = realloc(d->bytes, capacity);
-        if (more == NULL) {
-            return refuse(d, d->number, "does not fit into memory");
-        }
-        d->bytes = more;
-        d->capacity = capacity;
+    if (!reserve(d, most)) {
+        return false;
     }
     d->line_begin = d->size;
     d->size += read_groups(o, most, d->bytes + d->size);
@@ -210,6 +245,9 @@ static bool take_line(struct dump *d, const char *text)
         text++;
     }
     if (*text == '\0' || *text == '#' || (*text == '*' && d->is_open)) {
+        if (d->is_wrapped) {
+            finish(d);
+        }
         return true;
     }
     bool is_dump = read_offset(text, &offset) && (offset.hex == 0 ? read_groups(&offset, sizeof first, first) > 0 : d->is_open);

@@ -23,6 +23,7 @@ struct frame_sink {
     void (*show)(void *context, const struct frame_datagram *datagram);
     void *context;
     struct frame_skipped skipped;
+    bool (*is_whole)(void *context, struct hearsay_bytes datagram); /* surely not just the beginning of one; NULL = all are */
 };
 
 /* Is the link type (tcpdump.org/linktypes.html) one that frame_take understands? */

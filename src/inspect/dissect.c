@@ -60,13 +60,14 @@ static void take_query(struct hearsay_dissection *d, const struct serf_query *q)
     bytes(d, "payload", q->payload);
 }
 
-static void take_serf(struct hearsay_dissection *d, struct hearsay_bytes in)
+/* False when it begins like a message of Serf, with a type and a map, and is none. */
+static bool take_serf(struct hearsay_dissection *d, struct hearsay_bytes in)
 {
     struct serf_message m;
     if (!serf_message_decode(in, &m)) {
         d->type = "user";
         bytes(d, "payload", in);
-        return;
+        return in.size < 2 || in.data[0] > SERF_RELAY || (in.data[1] & 0xf0) != 0x80;
     }
     switch (m.type) {
     case SERF_LEAVE:
@@ -100,23 +101,24 @@ static void take_serf(struct hearsay_dissection *d, struct hearsay_bytes in)
         address(d, "destination", &m.relay.destination);
         text(d, "name", m.relay.destination_name);
         bytes(d, "inner", m.relay.inner);
-        break;
+        return serf_message_decode(m.relay.inner, &m);
     default:
         d->type = "serf";
         number(d, "number", m.type);
     }
+    return true;
 }
 
 /* ---- memberlist and hearsay's own ------------------------------------------------------------------------------------------------ */
 
-static void take_store_message(struct hearsay_dissection *d, struct hearsay_bytes in)
+static bool take_store_message(struct hearsay_dissection *d, struct hearsay_bytes in)
 {
     struct store_message m;
     uint8_t version = 0;
     if (!store_message_decode(in, &m, &version)) {
         d->type = "store, not understood";
         number(d, "version", version);
-        return;
+        return false;
     }
     d->type = store_message_kind_text(m.head.kind);
     number(d, "hlc_ms", m.head.hlc >> 16);
@@ -130,6 +132,7 @@ static void take_store_message(struct hearsay_dissection *d, struct hearsay_byte
         number(d, "part", m.session.part);
     }
     number(d, "bytes", in.size);
+    return true;
 }
 
 static void take_ping(struct hearsay_dissection *d, const struct message *m)
@@ -177,8 +180,7 @@ static bool take_message(struct hearsay_dissection *d, struct hearsay_bytes in)
 {
     struct message m;
     if (in.data[0] == MESSAGE_STORE) {
-        take_store_message(d, in);
-        return true;
+        return take_store_message(d, in);
     }
     if (take_set_message(d, in)) {
         return true;
@@ -229,8 +231,7 @@ static bool take_message(struct hearsay_dissection *d, struct hearsay_bytes in)
         take_alive(d, &m.alive);
         break;
     case MESSAGE_USER:
-        take_serf(d, m.user);
-        break;
+        return take_serf(d, m.user);
     default:
         text(d, "text", m.error);
     }
@@ -279,13 +280,18 @@ void hearsay_inside_inspect_datagram(struct hearsay_inspection *s, const void *d
     facts->is_compressed = packet.was_compressed;
     facts->has_checksum = packet.had_crc;
     facts->is_cut = packet.was_cut;
+    facts->fault = packet.was_cut ? fault_text(ENVELOPE_TRUNCATED) : NULL;
     facts->messages = packet.count;
     for (unsigned i = 0; i < packet.count; i++) {
         struct hearsay_dissection d = {.type = "unknown"};
-        if (!take_message(&d, packet.parts[i]) && packet.count == 1 && packet.parts[i].data[0] <= 1 && !packet.was_encrypted) {
+        bool is_read = take_message(&d, packet.parts[i]);
+        if (!is_read && packet.count == 1 && packet.parts[i].data[0] <= 1 && !packet.was_encrypted) {
             facts->fault = s->envelope.key_count == 0 ? "not understood: encrypted, perhaps, and no key was given"
                                                       : "not understood: encrypted, perhaps, with another key"; /* it begins like a ping */
             return;
+        }
+        if (!is_read) {
+            facts->fault = "a message is cut short, damaged, or of an unknown type";
         }
         show(context, &d);
     }

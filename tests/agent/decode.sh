@@ -13,7 +13,9 @@ decodes() {
     shift 2
     "$HEARSAY" decode "$@" >"$work/out" 2>&1
     got=$?
-    [ $got -eq "$code" ] && grep -Eq -- "$pattern" "$work/out" || fail "exit code $got: $(head -c 1500 "$work/out") -- for: $*"
+    [ $got -eq "$code" ] && grep -Eq -- "$pattern" "$work/out" && return
+    : >"$work/failed" # in a pipe, fail ends only a subshell
+    fail "exit code $got: $(head -c 1500 "$work/out") -- for: $*"
 }
 
 sed -n 's/.*"hex": "\([0-9a-f]*\)".*/\1/p' "$vectors/udp-plain.json" >"$work/plain"
@@ -37,6 +39,13 @@ for kind in 1 2 3 4 5 6 7 8 9 a b c; do
     echo "48 1$kind 0000018d 00000000 ffff ffff" | decodes 0 '^    store-[a-z0-9-]+ +hlc_ms='
 done
 
+# wrapped lines belong together, and half a datagram is not read
+count=$(wc -l <"$work/plain")
+for columns in 24 32 60 76; do
+    fold -w $columns "$work/plain" | decodes 0 "^$count datagrams, 0 unreadable"
+done
+awk '{ print substr($0, 1, 2 * int(length($0) / 4)) "\n" }' "$work/plain" | decodes 1 "^$count datagrams, $count unreadable"
+
 # keys
 key=AAECAwQFBgcICQoLDA0ODw==
 sed -n 's/.*"hex": "\([0-9a-f]*\)".*/\1/p' "$vectors/udp-encrypted.json" | head -n 1 >"$work/sealed"
@@ -58,7 +67,7 @@ grep -q '^1 datagram, 0 unreadable; skipped: 1 of TCP' "$work/out" || fail "$(ca
 decodes 0 '^0 datagrams' --port 9 "$work/pcap"
 head -c 70 "$work/pcap" | decodes 1 'cut short or damaged at offset 24'
 head -c 20 "$work/pcap" | decodes 1 'ends within its header, at offset 20'
-{ head -c 20 "$work/pcap"; printf '\377\000\000\000'; udp; } | decodes 1 'link type 255 are not understood'
+{ head -c 20 "$work/pcap"; printf '\377\000\000\000'; udp; } | decodes 1 'link type 255 are not supported'
 
 # gzipped, in the format of Wireshark, and as the tools here print it
 gzip -c "$work/pcap" | decodes 0 '^1 datagram, 0 unreadable; skipped: 1 of TCP'
@@ -76,12 +85,12 @@ pcapng | head -c 100 | decodes 1 'cut short or damaged at offset 56'
 udp | tail -c +17 >"$work/frame"
 tail -c 18 "$work/frame" >"$work/datagram"
 for file in frame datagram; do
-    for tool in xxd 'xxd -c 8 -g 1' 'xxd -p -c 256' 'hexdump -C' hexdump 'od -A x -t x1z' 'od -t x1' 'od -x'; do
+    for tool in xxd 'xxd -c 8 -g 1' 'xxd -p' 'od -An -v -t x1' 'xxd -p -c 256' 'hexdump -C' hexdump 'od -A x -t x1z' 'od -t x1' 'od -x'; do
         command -v "${tool%% *}" >/dev/null || continue
         $tool "$work/$file" | decodes 0 '^    ack +sequence=1$'
     done
 done
-xxd "$work/datagram" | iconv -t UTF-16 | decodes 0 '^    ack +sequence=1$'
+od -t x1 "$work/datagram" | iconv -t UTF-16 | decodes 0 '^    ack +sequence=1$'
 
 # a large capture takes no more memory than a small one
 { pcap; udp; } >"$work/many"
@@ -91,10 +100,10 @@ for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18; do cat "$work/record" "$w
 (ulimit -v 120000 && "$HEARSAY" decode --port 9 "$work/many") | grep -q '^0 datagrams' || fail "a capture of $(wc -c <"$work/many") bytes"
 
 # what is no gossip
-echo 0 | decodes 1 'line 1 is no hex'
-printf '# a comment\n\nff\nzz\n' | decodes 1 'line 4 is no hex'
-echo ff | decodes 0 'unknown +type_not_understood=255'
+echo 0 | decodes 1 'line 1 is not hex'
+printf '# a comment\n\nff\nzz\n' | decodes 1 'line 4 is not hex'
+echo ff | decodes 1 'unknown +type_not_understood=255'
 decodes 1 'cannot read .*/none' "$work/none"
 decodes 2 'it must be from 1 to 65535' --port 0 "$work/pcap"
 : | decodes 0 '^0 datagrams'
-exit 0
+[ ! -e "$work/failed" ]
