@@ -141,7 +141,7 @@ bool census_add_look(struct census *c, const struct place *place, const char *na
         return false;
     }
     c->look_at[number] = c->look_at[number] == CENSUS_NONE ? c->look_count : c->look_at[number];
-    c->looks[c->look_count++] = (struct look){.place = *place, .name = name};
+    c->looks[c->look_count++] = (struct look){.place = *place, .name = name, .inspection.is_dskit = c->is_dskit};
     c->view_count = c->look_count;
     return true;
 }
@@ -366,6 +366,7 @@ bool census_take(struct census *c, const struct place *seeds, size_t count, cons
         }
         for (; done < end; done++) {
             identify(c, done);
+            c->is_dskit |= c->looks[done].inspection.is_dskit;
         }
         if (!plan(c, false)) {
             return false;

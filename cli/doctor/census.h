@@ -48,6 +48,7 @@ struct observation {
 };
 
 struct census {
+    bool is_dskit; /* a member used dskit's transport, so the others are asked that way first */
     struct look *looks;
     struct observation *observations; /* parallel to looks */
     uint32_t look_count, look_capacity;

@@ -79,7 +79,7 @@ static void say_half(const struct census *c, uint32_t number, struct findings *f
         finding_show(findings_add(f, FINDING_PROBLEM, "tcp-blocked", "open TCP to this port as well: exchanges and joins need it",
                                   "%s answers pings but no stream: TCP to %s is blocked", census_name(c, number), o->address),
                      "stream: %s; %u of %u pings answered", strerror(i->tcp_error), i->acks, i->pings);
-    } else if (i->acks == 0 && o->is_seen && !c->looks[number].is_other_name) {
+    } else if (i->acks == 0 && !i->is_dskit && o->is_seen && !c->looks[number].is_other_name) {
         finding_show(
             findings_add(f, FINDING_PROBLEM, "udp-blocked",
                          "open UDP to this port: without it every probe falls back to streams and the node is suspected again and again",

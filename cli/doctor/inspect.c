@@ -40,6 +40,7 @@ static int run(int count, char **arguments)
         command_misused("--personality %s: it must be memberlist, serf, alertmanager, consul, nomad or dskit", personality);
         return EXIT_FAILED;
     }
+    look.inspection.is_dskit = personality != NULL && product_of_word(personality) == PRODUCT_DSKIT;
     if (!command_format(format, &is_json) || !look_read_flags(&options, &rules.timeout_ms) ||
         !place_resolve(arguments[0], "7946", &places) || !look_at(&look, &places, &rules)) {
         return EXIT_FAILED;

@@ -69,7 +69,8 @@ static void say_refusal(const struct inspection *i, char *out, size_t size)
         break;
     default:
         if (i->bytes == 0) {
-            snprintf(out, size, "it closed the connection without an answer: %s, or it serves too many exchanges, or this is not the gossip port",
+            snprintf(out, size, "it closed the connection without an answer: %s, or it serves too many exchanges, or this is not the gossip port."
+                                " prometheus-operator gives Alertmanager the label NAMESPACE/NAME; Loki, Mimir and Tempo call it cluster_label",
                      i->has_label ? "its label differs from ours" : "it requires a label (--label)");
         } else {
             snprintf(out, size, "its answer is not memberlist's protocol; is this the gossip port?");
@@ -103,7 +104,7 @@ void inspection_finding(const struct inspection *i, char *out, size_t size)
         say_refusal(i, out, size);
         return;
     }
-    if (i->acks == 0) {
+    if (i->acks == 0 && !i->is_dskit) {
         snprintf(out, size, "streams work but no ping is answered: UDP to this port is blocked, and others will suspect this node");
     } else if (i->acks < i->pings) {
         snprintf(out, size, "%u of %u pings were lost", i->pings - i->acks, i->pings);
@@ -185,7 +186,11 @@ void inspection_print_text(const struct inspection *i)
     } else {
         printf(": no view\n");
     }
-    printf("pings: %u of %u answered", i->acks, i->pings);
+    if (i->is_dskit) {
+        printf("pings: none, since dskit's transport has no UDP");
+    } else {
+        printf("pings: %u of %u answered", i->acks, i->pings);
+    }
     if (i->acks > 0) {
         printf(", round trip %.3f / %.3f / %.3f ms (least / mean / most)%s", (double)i->rtt_least_us / 1000,
                (double)i->rtt_sum_us / i->acks / 1000, (double)i->rtt_most_us / 1000, i->abilities != 0 ? ", by a hearsay node" : "");
@@ -234,6 +239,7 @@ void inspection_print_json(const struct inspection *i)
                                                        (json_int_t)(i->rtt_sum_us / i->acks), "most", (json_int_t)i->rtt_most_us));
     }
     json_object_set_new(root, "pings", pings);
+    json_object_set_new(root, "transport", json_string(i->is_dskit ? "dskit" : "memberlist"));
     json_object_set_new(root, "hearsay", json_boolean(i->abilities != 0));
     if (i->has_clock) {
         json_object_set_new(root, "clock_ahead_ms", json_integer(i->clock_ahead_ms));

@@ -12,6 +12,7 @@ struct inspection {
     bool has_key, has_label;
     struct hearsay_inspection *look;
     bool has_connected, has_timed_out;
+    bool is_dskit; /* the transport of Loki, Mimir and Tempo: TCP only. Before a look: try it first */
     int tcp_error; /* errno, 0 = none */
     enum hearsay_inspect_status status;
     size_t bytes;  /* received on the stream */

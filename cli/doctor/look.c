@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * See look.h. Each look is two small conversations, a stream and pings, both driven by one poll loop.
+ *
+ * dskit (kv/memberlist/tcp_transport.go) has no UDP, and wants one byte before each stream. Each transport hangs up on the other's streams, so
+ * a stream that ends without an answer is tried again in the other way.
  */
 #include "cli/doctor/look.h"
 
@@ -19,6 +22,7 @@
 
 #define AT_ONCE 128
 #define TIMEOUT_MS 5000
+#define DSKIT_STREAM "\2"
 
 struct command_keys look_keys;
 const char *look_label, *look_timeout;
@@ -72,6 +76,7 @@ static void end(int *fd)
 
 static void open_stream(struct look *l)
 {
+    l->inspection.has_connected = false;
     l->stream = socket(l->place.address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (l->stream < 0 || (connect(l->stream, (const struct sockaddr *)&l->place.address, l->place.size) != 0 && errno != EINPROGRESS)) {
         l->inspection.tcp_error = errno;
@@ -88,12 +93,37 @@ static void on_connected(struct look *l)
         end(&l->stream);
         return;
     }
-    struct hearsay_bytes request = hearsay_inspect_request(i->look);
+    struct hearsay_bytes request = l->is_brief ? hearsay_inspect_ping(i->look, l->name, 1) : hearsay_inspect_request(i->look);
     i->has_connected = true;
+    if (l->is_brief) {
+        l->pinged_at = clock_now_us();
+    }
+    if (l->is_prefixed) {
+        (void)send(l->stream, DSKIT_STREAM, 1, MSG_NOSIGNAL | MSG_MORE); /* if it fails, so does the next */
+    }
     if (send(l->stream, request.data, request.size, MSG_NOSIGNAL) != (ssize_t)request.size) { /* a few bytes into an empty buffer */
         i->tcp_error = errno;
         end(&l->stream);
     }
+}
+
+/* memberlist answers a ping on a stream only if label and name are its own. */
+static void on_stream_ping(struct look *l, bool is_answered)
+{
+    l->inspection.pings = 1;
+    if (is_answered) {
+        inspection_take_ack(&l->inspection, clock_now_us() - l->pinged_at, 0);
+    }
+    l->inspection.has_connected = false; /* for an exchange */
+    end(&l->stream);
+}
+
+static void try_other_transport(struct look *l)
+{
+    end(&l->stream);
+    l->is_second_try = true;
+    l->is_prefixed = !l->is_prefixed;
+    open_stream(l);
 }
 
 static void on_stream(struct look *l)
@@ -104,8 +134,21 @@ static void on_stream(struct look *l)
     if (got < 0 && (errno == EINTR || errno == EAGAIN)) {
         return;
     }
+    if (l->is_brief) {
+        on_stream_ping(l, got > 0);
+        return;
+    }
+    if (got <= 0 && i->bytes == 0 && !l->is_second_try) {
+        try_other_transport(l);
+        return;
+    }
     i->bytes += got > 0 ? (size_t)got : 0;
     i->status = hearsay_inspect_feed(i->look, room, got > 0 ? (size_t)got : 0);
+    if (i->status == HEARSAY_INSPECT_DONE && l->is_prefixed) {
+        i->is_dskit = true;
+        i->pings = i->acks = 0;
+        end(&l->datagrams);
+    }
     if (i->status != HEARSAY_INSPECT_MORE) {
         end(&l->stream);
     }
@@ -183,11 +226,27 @@ static bool begin(struct look *l, const struct look_rules *rules)
     l->inspection.has_key = rules->options->key_count > 0;
     l->inspection.has_label = rules->options->label != NULL && rules->options->label[0] != 0;
     l->stream_until = now + (uint64_t)rules->timeout_ms * 1000;
-    if (!l->is_brief) {
+    l->is_prefixed = l->inspection.is_dskit;
+    l->inspection.is_dskit = false;
+    if (!l->is_brief || l->is_prefixed) {
         open_stream(l);
     }
-    open_datagrams(l, rules, now);
+    if (!l->is_brief || !l->is_prefixed) {
+        open_datagrams(l, rules, now);
+    }
     return true;
+}
+
+/* If the guess at dskit was wrong, the first result stands: the node hung up. */
+static void conclude(struct look *l)
+{
+    struct inspection *i = &l->inspection;
+    if (l->is_second_try && l->is_prefixed && !i->is_dskit && i->status != HEARSAY_INSPECT_PLAINTEXT) {
+        i->has_connected = true;
+        i->has_timed_out = false;
+        i->status = HEARSAY_INSPECT_BAD;
+        i->bytes = 0;
+    }
 }
 
 static bool is_running(const struct look *l)
@@ -258,6 +317,9 @@ bool looks_run(struct look *looks, size_t count, const struct look_rules *rules)
             kept += is_running(running[i]);
         }
         open = kept;
+    }
+    for (size_t i = 0; i < count; i++) {
+        conclude(&looks[i]);
     }
     return true;
 }

@@ -22,6 +22,8 @@ struct look {
     uint32_t sequence;
     uint64_t stream_until, ping_until, pinged_at;
     bool is_begun;
+    bool is_prefixed;   /* the stream begins as dskit wants it */
+    bool is_second_try; /* with the other transport */
 };
 
 struct look_rules {
