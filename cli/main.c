@@ -9,9 +9,11 @@
 #include "cli/sim/sim.h"
 #include "cli/suggest.h"
 
+#include <errno.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 const struct command *const command_all[] = {
     /* clang-format off */
@@ -78,7 +80,7 @@ static int unknown(const char *name)
     return EXIT_USAGE;
 }
 
-int main(int argc, char **argv)
+static int run_command(int argc, char **argv)
 {
     if (argc < 2) {
         usage(stderr);
@@ -110,4 +112,17 @@ int main(int argc, char **argv)
         }
     }
     return unknown(name);
+}
+
+/* A command whose output was lost has failed. Network file systems report a full disk only when a descriptor is closed. */
+int main(int argc, char **argv)
+{
+    int code = run_command(argc, argv);
+    errno = 0;
+    bool is_written = fflush(stdout) == 0 && !ferror(stdout) && (close(dup(STDOUT_FILENO)) == 0 || errno == EBADF);
+    if (code == EXIT_DONE && !is_written) {
+        fprintf(stderr, "hearsay: cannot write the output: %s\n", errno != 0 ? strerror(errno) : "is the disk full?");
+        return EXIT_FAILED;
+    }
+    return code;
 }

@@ -8,6 +8,7 @@
 #include "rpc/fields.h"
 #include "wire/msgpack.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -103,7 +104,9 @@ static int watch(struct client *client, uint64_t stream, uint64_t monitor)
         } else {
             print_event(object);
         }
-        fflush(stdout);
+        if (fflush(stdout) != 0) {
+            return command_fail("cannot write the output: %s", strerror(errno));
+        }
     }
     return command_fail("the agent has stopped");
 }
