@@ -309,6 +309,25 @@ void discovery_close(struct discovery *discovery)
     close_handle(discovery, (uv_handle_t *)&discovery->timer);
 }
 
+static bool read_settings(struct mdns *mdns, const struct config *config, const struct hearsay_address *advertised, char *error, size_t size)
+{
+    if (!mdns_init(mdns, config->discover, config->node_name, advertised)) {
+        snprintf(error, size, "the name for --discover must have 1 to 57 bytes, unlike '%s'", config->discover);
+        return false;
+    }
+    if (config->mdns.has_no_ipv4 && config->mdns.has_no_ipv6) {
+        snprintf(error, size, "cannot discover '%s' by multicast DNS: IPv4 and IPv6 are both disabled; allow one of them", config->discover);
+        return false;
+    }
+    return true;
+}
+
+bool discovery_check(const struct config *config, char *error, size_t size)
+{
+    struct mdns trial;
+    return config->discover == NULL || read_settings(&trial, config, &(struct hearsay_address){0}, error, size);
+}
+
 bool discovery_open(struct discovery **discovery, uv_loop_t *loop, struct agent *agent, const struct config *config,
                     const struct hearsay_address *advertised, char *error, size_t size)
 {
@@ -319,8 +338,7 @@ bool discovery_open(struct discovery **discovery, uv_loop_t *loop, struct agent 
         return true;
     }
     struct discovery *d = must(calloc(1, sizeof *d));
-    if (!mdns_init(&d->mdns, config->discover, config->node_name, advertised)) {
-        snprintf(error, size, "the name for --discover must have 1 to 57 bytes, unlike '%s'", config->discover);
+    if (!read_settings(&d->mdns, config, advertised, error, size)) {
         free(d);
         return false;
     }

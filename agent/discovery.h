@@ -41,5 +41,7 @@ bool discovery_open(struct discovery **discovery, uv_loop_t *loop, struct agent 
                     const struct hearsay_address *advertised, char *error, size_t size);
 /* Its memory is free when the loop has closed the sockets. */
 void discovery_close(struct discovery *discovery);
+/* Checks the settings without opening anything. */
+bool discovery_check(const struct config *config, char *error, size_t size);
 
 #endif

@@ -6,11 +6,13 @@
 
 #include "agent/autosave.h"
 #include "agent/base/loop_guard.h"
+#include "agent/config/credentials.h"
 #include "agent/config/flags.h"
 #include "agent/config/setup.h"
 #include "agent/discovery.h"
 #include "agent/dispatch.h"
 #include "agent/dns/dns.h"
+#include "agent/exposure.h"
 #include "agent/handlers/orphans.h"
 #include "agent/items/arrivals.h"
 #include "agent/joining.h"
@@ -257,7 +259,7 @@ static bool open_node(struct process *p, char *error, size_t size)
 {
     struct hearsay_uv_options options;
     struct taglist tags = {0};
-    bool is_open = setup_tags(&p->config, &tags, error, size) && setup_options(&p->config, &tags, &options, error, size);
+    bool is_open = tags_load(&p->config, &tags, error, size) && setup_options(&p->config, &tags, &options, error, size);
     if (is_open) {
         persist_set_clocks(&p->autosave.persist, &options.node);
         options.on_event = on_event;
@@ -271,23 +273,13 @@ static bool open_node(struct process *p, char *error, size_t size)
         is_open = p->agent.uv != NULL;
         if (is_open) {
             init_agent(p, &options.node);
+            tags_confirm(p->agent.disk, &p->config, &tags);
             p->dispatch.handlers.node = p->agent.node;
         }
         explicit_bzero(&options, sizeof options);
     }
     lists_free_tags(&tags);
     return is_open;
-}
-
-static bool open_web(struct process *p, char *error, size_t size)
-{
-    const struct config *c = &p->config;
-    struct web_settings settings = {.address = c->http_addr,
-                                    .token = c->http_token,
-                                    .certificate = c->http_tls_cert,
-                                    .key = c->http_tls_key,
-                                    .metrics = c->http_metrics};
-    return web_open(&p->web, &p->loop, &p->agent, &settings, error, size);
 }
 
 static bool open_dns(struct process *p, char *error, size_t size)
@@ -314,7 +306,9 @@ static void show_banner(struct process *p, const char *bound, bool is_encrypted)
     log_banner("                      Bind addr: '%s'", bound);
     log_banner("                       RPC addr: '%s'", rpc);
     if (p->web.http != NULL) {
-        log_banner("                      HTTP addr: '%s'", p->config.http_addr);
+        char place[56];
+        hearsay_address_text(&p->web.bound, place, sizeof place);
+        log_banner("                      HTTP addr: '%s'", place);
     }
     if (p->dns.responder != NULL) {
         char place[56];
@@ -345,7 +339,7 @@ static void say_ready(struct process *p)
     if (!stats.is_encrypted) {
         log_put(LOG_WARN,
                 "agent: RUNNING WITHOUT ENCRYPTION: anybody who can reach %s can join and impersonate any member; make a key with"
-                " `hearsay keygen` and give it with --encrypt @FILE",
+                " `hearsay keygen` and give it with --encrypt @FILE (package: /etc/hearsay/cluster.key)",
                 bind);
     }
     log_release();
@@ -361,7 +355,7 @@ static bool open_parts(struct process *p, char *error, size_t size)
         return false;
     }
     log_banner("==> Starting hearsay agent RPC...");
-    return server_open(&p->server, &p->loop, agent, p->config.rpc_addr, &p->rpc, error, size) && open_web(p, error, size) &&
+    return server_open(&p->server, &p->loop, agent, p->config.rpc_addr, &p->rpc, error, size) && web_open(&p->web, agent, error, size) &&
            open_dns(p, error, size) && registry_open(&p->registry, agent, error, size) && open_discovery(p, error, size);
 }
 
@@ -382,6 +376,7 @@ static void start(struct process *p)
 {
     struct agent *agent = &p->agent;
     say_ready(p);
+    exposure_report(&p->config);
     agent_flush(agent);
     persist_remember(&p->autosave.persist, agent->uv);
     agent_flush(agent);
@@ -414,12 +409,14 @@ static int run_process(struct process *p)
     char error[512];
     size_t size = sizeof error;
     if (!setup_gather(p->flags, &p->config, error, size) || !setup_resolve(&p->config, error, size) || !open_log(p, error, size)) {
+        credentials_name_originals(error, size);
         log_failure(error);
         return 1;
     }
     log_banner("==> Starting hearsay agent...");
     open_loop(p);
     if (!open_parts(p, error, size)) {
+        credentials_name_originals(error, size);
         close_parts(p);
         run_loop(p);
         persist_abandon(&p->autosave.persist);

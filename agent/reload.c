@@ -5,11 +5,13 @@
  */
 #include "agent/reload.h"
 
-#include "agent/config/setup.h"
+#include "agent/config/secret.h"
+#include "agent/exposure.h"
 #include "agent/log/log.h"
 #include "agent/log/notify.h"
 #include "agent/log/problems.h"
 #include "agent/log/syslog.h"
+#include "agent/preflight.h"
 #include "agent/storage/persist_keyring.h"
 
 static const struct hearsay_problem_kind restart_needed = {"restart-needed", HEARSAY_WARNING, false, "Restart the agent."};
@@ -34,6 +36,10 @@ static void apply(struct agent *agent, const struct config *fresh, const struct 
     if (err != HEARSAY_OK) {
         log_put(LOG_ERR, "agent: tags stay as they were: %s%s", hearsay_err_text(err),
                 err == HEARSAY_ERR_TOO_LARGE ? ", which is 512 bytes, as encoded" : "");
+    } else {
+        lists_free_tags(&agent->config->tags);
+        lists_copy_tags(&agent->config->tags, &fresh->tags);
+        tags_confirm(agent->disk, agent->config, tags);
     }
     hearsay_uv_flush(agent->uv);
 }
@@ -91,16 +97,33 @@ static void compare_numbers(const struct config *one, const struct config *other
     }
 }
 
-/* Files say it to an agent that runs; it was started with something else. */
-static void say_waiting(const struct config *now, struct config *fresh)
+/* After a rotation the file has another key than at the start, and nothing waits for a restart. */
+static bool is_key_in_use(const struct agent *agent, const char *base64)
 {
+    struct hearsay_key keys[2] = {0};
+    char error[200];
+    bool is_used = base64 != NULL && secret_parse_key(base64, "", &keys[0], error, sizeof error) && hearsay_key_at(agent->node, 0, &keys[1]) &&
+                   keys[0].size == keys[1].size && memcmp(keys[0].bytes, keys[1].bytes, keys[0].size) == 0;
+    explicit_bzero(keys, sizeof keys);
+    return is_used;
+}
+
+/* Files say it to an agent that runs; it was started with something else. */
+static void say_waiting(struct agent *agent, struct config *fresh)
+{
+    const struct config *now = agent->config;
     struct text names = {0};
     char error[512];
-    bool has_secrets = setup_resolve(fresh, error, sizeof error);
+    bool has_secrets = preflight_all(fresh, error, sizeof error);
     if (!has_secrets) {
         problem_begin(&config_invalid, "", "With this configuration the next start will fail: %s.", error);
     } else {
         problem_end(&config_invalid, "");
+        exposure_update(agent->config, fresh);
+    }
+    if (is_key_in_use(agent, fresh->encrypt_key)) {
+        secret_forget(fresh->encrypt_key);
+        fresh->encrypt_key = NULL;
     }
     if (fresh->keyring_file == NULL && now->encrypt_key != NULL && now->data_dir != NULL) { /* the agent chose it at its start */
         fresh->keyring_file = persist_keyring_path(now->data_dir);
@@ -132,7 +155,7 @@ void reload_now(struct agent *agent, const struct config *flags)
     notify_send(state);
     log_put(LOG_INFO, "agent: Reloading configuration...");
     agent_notify(agent, AGENT_HANGUP);
-    if (!setup_gather(flags, &fresh, error, sizeof error) || !setup_tags(&fresh, &tags, error, sizeof error)) {
+    if (!setup_gather(flags, &fresh, error, sizeof error) || !tags_load(&fresh, &tags, error, sizeof error)) {
         log_put(LOG_ERR, "agent: Failed to reload: %s", error);
         problem_begin(&config_invalid, "", "The configuration cannot be read: %s.", error);
     } else {
@@ -140,7 +163,7 @@ void reload_now(struct agent *agent, const struct config *flags)
         agent->reloaded = &fresh;
         agent_notify(agent, AGENT_RELOADED);
         agent->reloaded = NULL;
-        say_waiting(agent->config, &fresh);
+        say_waiting(agent, &fresh);
     }
     config_deinit(&fresh);
     lists_free_tags(&tags);

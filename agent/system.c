@@ -4,7 +4,7 @@
  */
 #include "agent/agent.h"
 #include "agent/base/disk_queue.h"
-#include "agent/config/config.h"
+#include "agent/config/tags.h"
 #include "driver/seek.h"
 
 #include <time.h>
@@ -24,13 +24,7 @@ void agent_flush(struct agent *agent)
 
 void agent_save_tags(struct agent *agent, const struct taglist *tags, agent_kept kept, void *user)
 {
-    if (agent->config->tags_file == NULL) {
-        kept(user, NULL);
-        return;
-    }
-    struct disk_file file = {.path = agent->config->tags_file, .mode = 0600, .is_durable = true};
-    lists_tags_json(tags, &file.content);
-    disk_queue_replace(agent->disk, &file, kept, user);
+    tags_save(agent->disk, agent->config, tags, kept, user);
 }
 
 struct errand {

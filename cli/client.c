@@ -222,7 +222,8 @@ bool client_ask(struct client *c, const char *command, struct hearsay_bytes body
     if (error[0] != 0) {
         bool needs_token = strcmp(error, "Authentication required") == 0 || strcmp(error, "Invalid authentication token") == 0;
         plain_tame(error);
-        command_fail("%s%s", error, needs_token ? "; give the agent's token with --rpc-auth @FILE or HEARSAY_RPC_AUTH (package: @/etc/hearsay/rpc.token)" : "");
+        command_fail("%s%s", error, needs_token ? "; give the agent's token with --rpc-auth @FILE"
+                                                  " or HEARSAY_RPC_AUTH (package: @/etc/hearsay/rpc.token)" : "");
         return false;
     }
     return true;

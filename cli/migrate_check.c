@@ -2,10 +2,10 @@
  *
  * hearsay migrate-check: reads the configuration of a Serf agent as our agent would, and says what will be different with it.
  */
-#include "agent/config/setup.h"
+#include "agent/preflight.h"
+#include "cli/columns.h"
 #include "cli/command.h"
 #include "cli/plain.h"
-#include "driver/address.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -26,11 +26,6 @@ static void add(struct report *report, bool does_differ, const char *key, const 
     if (does_differ) {
         report->at[report->count++] = (struct difference){key, serf, ours};
     }
-}
-
-static bool is_loopback(const char *address)
-{
-    return strncmp(address, "127.", 4) == 0 || strncmp(address, "localhost:", 10) == 0 || strncmp(address, "[::1]:", 6) == 0;
 }
 
 /* Was a longer time asked for than can be had? */
@@ -54,8 +49,6 @@ static void compare(const struct config *config, struct report *report)
         "handlers run side by side (handler_limit), each in the order of events; a script is stopped after 10m (handler_timeout)");
     add(report, config->statsd_addr != NULL, "statsd_addr", "one line for every occurrence", sums);
     add(report, config->statsite_addr != NULL, "statsite_addr", "one line for every occurrence", sums);
-    add(report, config->rpc_addr != NULL && config->rpc_auth == NULL && config->is_rpc_open != 1 && !is_loopback(config->rpc_addr), "rpc_addr",
-        "anybody who reaches it may command the agent", "does not start: beyond loopback RPC needs a token (rpc_auth), or rpc_open");
     add(report, config->leaves_on_term == 0, "leave_on_terminate", "SIGTERM ends with exit code 1", "SIGTERM ends with exit code 0");
     add(report, config->taken_back != NULL, config->taken_back, "once true in a file, it stays true", "the last file counts: false");
     add(report, is_cut(config, "reconnect_timeout_ms"), "reconnect_timeout", whole, cut);
@@ -64,19 +57,16 @@ static void compare(const struct config *config, struct report *report)
 
 static void print_text(const struct report *report)
 {
-    int key = 3, serf = 4;
-    for (size_t i = 0; i < report->count; i++) {
-        key = (int)strlen(report->at[i].key) > key ? (int)strlen(report->at[i].key) : key;
-        serf = (int)strlen(report->at[i].serf) > serf ? (int)strlen(report->at[i].serf) : serf;
-    }
+    struct columns table = {.what = "differences"};
     if (report->count == 0) {
         puts("Nothing differs.");
         return;
     }
-    printf("%-*s  %-*s  %s\n", key, "KEY", serf, "SERF", "HEARSAY");
+    COLUMNS_ADD(&table, "KEY", "SERF", "HEARSAY");
     for (size_t i = 0; i < report->count; i++) {
-        printf("%-*s  %-*s  %s\n", key, report->at[i].key, serf, report->at[i].serf, report->at[i].ours);
+        COLUMNS_ADD(&table, report->at[i].key, report->at[i].serf, report->at[i].ours);
     }
+    columns_write(&table, stdout, 0); /* sentences are of no use when they are shortened */
 }
 
 static void print_json(const struct report *report)
@@ -91,48 +81,14 @@ static void print_json(const struct report *report)
     json_decref(root);
 }
 
-static bool is_address(const char *key, const char *value, char *error, size_t size)
-{
-    const char *fault = value == NULL ? NULL : address_fault(value);
-    if (fault != NULL) {
-        snprintf(error, size, "%s '%s': %s", key, value, fault);
-    }
-    return fault == NULL;
-}
-
-/* [NAME/]HOST[:PORT] */
+/* The agent starts with these, but cannot join. Serf has taken addresses with octal numbers. [NAME/]HOST[:PORT] */
 static bool are_members(const char *key, const struct words *members, char *error, size_t size)
 {
     bool is_fine = true;
     for (size_t i = 0; i < members->count && is_fine; i++) {
         const char *slash = strrchr(members->at[i], '/');
-        is_fine = strncmp(members->at[i], "srv:", 4) == 0 || is_address(key, slash == NULL ? members->at[i] : slash + 1, error, size);
+        is_fine = strncmp(members->at[i], "srv:", 4) == 0 || preflight_address(key, slash == NULL ? members->at[i] : slash + 1, error, size);
     }
-    return is_fine;
-}
-
-/* What the agent looks at only when it opens its log and its sockets. Serf has taken addresses with octal numbers. */
-static bool is_usable(const struct config *config, char *error, size_t size)
-{
-    enum log_level level;
-    if (!log_parse_level(config->log_level, &level)) {
-        snprintf(error, size, "log_level '%s': it must be trace, debug, info, warn or err", config->log_level);
-        return false;
-    }
-    return is_address("bind", config->bind, error, size) && is_address("advertise", config->advertise, error, size) &&
-           is_address("rpc_addr", config->rpc_addr, error, size) && is_address("statsd_addr", config->statsd_addr, error, size) &&
-           is_address("statsite_addr", config->statsite_addr, error, size) && are_members("start_join", &config->start_join, error, size) &&
-           are_members("retry_join", &config->retry_join, error, size);
-}
-
-/* What the agent would say on starting, as far as the files decide it. */
-static bool is_startable(struct config *config, char *error, size_t size)
-{
-    struct hearsay_uv_options options;
-    struct taglist tags = {0};
-    bool is_fine = setup_resolve(config, error, size) && setup_tags(config, &tags, error, size)
-                   && setup_options(config, &tags, &options, error, size) && is_usable(config, error, size);
-    lists_free_tags(&tags);
     return is_fine;
 }
 
@@ -146,12 +102,15 @@ static int run(int count, char **arguments)
         return EXIT_USAGE;
     }
     bool is_fine = true;
+    log_start(fileno(stderr)); /* for the warnings that the agent would log */
     config_init(&given);
     config_init(&config);
     for (int i = 0; is_fine && i < count; i++) { /* once: it may be a pipe */
         is_fine = config_read(&given, arguments[i], error, sizeof error);
     }
-    is_fine = is_fine && setup_gather(&given, &config, error, sizeof error) && is_startable(&config, error, sizeof error);
+    is_fine = is_fine && setup_gather(&given, &config, error, sizeof error) && preflight_all(&config, error, sizeof error) &&
+              are_members("start_join", &config.start_join, error, sizeof error) &&
+              are_members("retry_join", &config.retry_join, error, sizeof error);
     if (!is_fine) {
         command_fail("%s", error);
     } else {
@@ -160,6 +119,7 @@ static int run(int count, char **arguments)
     }
     config_deinit(&config);
     config_deinit(&given);
+    log_stop();
     return !is_fine ? EXIT_USAGE : report.count > 0 ? EXIT_FAILED : EXIT_DONE;
 }
 

@@ -34,6 +34,17 @@ static bool put_request(struct writer *w)
     return !w->is_full && !keys.is_full && !pairs.is_full;
 }
 
+/* Serf and older agents do not know this request, and then nothing is said. */
+static void say_if_not_kept(struct client *client)
+{
+    char answer[200];
+    uint64_t seq;
+    if (client_send(client, "tags-kept", bytes_of(NULL, 0)) && client_header(client, &seq, answer, sizeof answer, true) &&
+        strcmp(answer, "not kept") == 0) {
+        fputs("The change holds until the agent restarts or reloads. To keep it, give the agent a data_dir or a tags_file.\n", stderr);
+    }
+}
+
 static int run(int count, char **arguments)
 {
     (void)count;
@@ -49,10 +60,11 @@ static int run(int count, char **arguments)
         return EXIT_FAILED;
     }
     bool done = client_ask(&client, "tags", writer_bytes(&w));
-    client_close(&client);
     if (done) {
         puts("Successfully updated agent tags");
+        say_if_not_kept(&client);
     }
+    client_close(&client);
     return done ? EXIT_DONE : EXIT_FAILED;
 }
 
@@ -67,7 +79,8 @@ const struct command command_tags = {
     .name = "tags",
     .summary = "change the tags of the agent",
     .usage = "tags [flags]",
-    .text = "  Changes the agent's tags on all members. Deletions come first.\n\n"
+    .text = "  Changes the agent's tags on all members. Deletions come first. An agent with --data-dir or --tags-file keeps the\n"
+            "  change. Otherwise it holds until the next restart or reload.\n\n"
             "    hearsay tags --set role=web --delete draining\n",
     .flags = flags,
     .run = run,

@@ -56,9 +56,11 @@ Starts a node and runs until it is interrupted.
 	Accept RPC from anywhere without a token, as Serf does. Everybody who can reach the address can then command the agent and read the keys.
 *--http-addr* _ADDR_
 	Serve HTTP here, e.g. *127.0.0.1:7380*: */healthz*, */readyz*, */metrics*, */v1/members*, */v1/status*, */v1/why/NAME*, */v1/spread/EVENT* (how an event
-	spread), */v1/events* (server-sent events, resumable), */v1/kv/KEY* (with *--store*: GET, PUT and DELETE; *?index=* waits for a change, *?watch* follows all), */openapi.json*, and a web page at */ui/*. Default: off. Beyond loopback it requires a token or TLS.
+	spread), */v1/events* (server-sent events, resumable), */v1/kv/KEY* (with *--store*: GET, PUT and DELETE; *?index=* waits for a change, *?watch* follows all), */openapi.json*, and a web page at */ui/*. Default: off. The default port is 7380. Beyond loopback it needs a token; with TLS it starts without one, but warns that everybody can write.
 *--http-token* _TOKEN_|_@FILE_
 	Token that HTTP clients must send (*Authorization: Bearer TOKEN*); also *HEARSAY_HTTP_TOKEN*. */healthz*, */readyz* and the page itself need none.
+*--http-read-token* _TOKEN_|_@FILE_
+	Token for HTTP clients that may only read, such as Prometheus; also *HEARSAY_HTTP_READ_TOKEN*. If it is the only token, nobody can write.
 *--http-tls-cert* _FILE_, *--http-tls-key* _FILE_
 	Certificate and private key (PEM) for HTTPS.
 *--http-metrics* _NAMES_
@@ -457,7 +459,7 @@ these, of any size, also gzipped; *-* or nothing is standard input:
 
 - a capture, pcap or pcapng (Ethernet, Linux cooked or raw; UDP over IPv4 or IPv6),
 - a hex dump of packets or datagrams, as Wireshark, tshark, tcpdump, xxd, hexdump and od print it, with offsets,
-- one datagram in hex a line, also as in source code (*0x02, 0x82*).
+- one datagram in hex a line, also as in source code (*0x02, 0x82*). Lines that *xxd -p*, *xxd -i* or *od -An* wrapped are joined; an empty line ends a datagram.
 
 Exit code 1 if some could not be read.
 

@@ -10,7 +10,7 @@
 #include <hearsay/types.h>
 #include <uv.h>
 
-#define HTTP_DOOR 4u /* changes when this header does */
+#define HTTP_DOOR 6u /* changes when this header does */
 #define HTTP_ARGUMENTS 16
 #define HTTP_BODY_MAX (1u << 20)
 
@@ -64,6 +64,11 @@ struct http_file {
 
 struct http;
 
+/* When a certificate is valid, in Unix seconds. */
+struct http_validity {
+    int64_t from, until;
+};
+
 struct http_module {
     uint32_t door;
     /* Listens. NULL with a line in error. *port gets the port that was opened. */
@@ -74,6 +79,10 @@ struct http_module {
     void (*close)(struct http *http);
     /* NULL when there is none of that path. */
     const struct http_file *(*file)(const char *path);
+    /* Reads a certificate and its key; new connections of http get them. With http NULL it only checks them. False changes nothing. */
+    bool (*certify)(struct http *http, const char *certificate, const char *key, char *error, size_t size);
+    /* Of the certificate in use. */
+    struct http_validity (*validity)(const struct http *http);
 };
 
 /* What the module exports, under this name. */

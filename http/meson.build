@@ -7,6 +7,6 @@ if mhd_dep.found()
       'ui/keys.js', 'ui/map.js', 'ui/members.js', 'ui/services.js', 'ui/spread.js', 'ui/store.js', 'ui/timeline.js', 'ui/style.css', 'ui/icon.svg'],
     command : ['sh', '@INPUT@'])
   http_module = shared_module('hearsay-http', 'module.c', 'files.c', 'target.c', 'tls.c', http_files, name_prefix : '', include_directories : [public, include_directories('..')],
-    dependencies : [mhd_dep, dependency('libuv'), dependency('libcrypto')], override_options : ['c_std=gnu17'], c_args : '-D_GNU_SOURCE',
+    dependencies : [mhd_dep, dependency('libuv'), dependency('gnutls')], override_options : ['c_std=gnu17'], c_args : '-D_GNU_SOURCE',
     link_with : input_lib, install : true, install_dir : get_option('libdir') / 'hearsay')
 endif

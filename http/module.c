@@ -31,6 +31,7 @@ struct seat {
     struct seat *older, *newer;
     int fd;
     uint64_t since; /* it has asked for nothing */
+    struct tls_pair *pair; /* held since it connected; NULL = no TLS */
     bool is_busy, is_going;
 };
 
@@ -64,6 +65,7 @@ struct conversation {
 struct http {
     struct http_host host;
     struct MHD_Daemon *daemon;
+    struct tls_pair *pair; /* for new connections; NULL = no TLS */
     uv_poll_t poll;
     uv_timer_t timer;
     unsigned handles;
@@ -93,6 +95,9 @@ static void take_seat(struct http *http, struct MHD_Connection *connection, void
     *(http->newest == NULL ? &http->oldest : &http->newest->newer) = seat;
     http->newest = seat;
     *memory = seat;
+    if (http->pair != NULL) {
+        seat->pair = tls_serve(http->pair, MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session);
+    }
     if (++http->connections > CONNECTIONS) {
         while (idle != seat && (idle->is_busy || idle->is_going)) {
             idle = idle->newer;
@@ -106,6 +111,7 @@ static void leave_seat(struct http *http, struct seat *seat)
     *(seat->older == NULL ? &http->oldest : &seat->older->newer) = seat->newer;
     *(seat->newer == NULL ? &http->newest : &seat->newer->older) = seat->older;
     http->connections--;
+    tls_release(seat->pair);
     free(seat);
 }
 
@@ -551,6 +557,7 @@ static void http_close(struct http *http)
     uv_close((uv_handle_t *)&http->poll, on_handle_closed);
     uv_close((uv_handle_t *)&http->timer, on_handle_closed);
     MHD_stop_daemon(http->daemon);
+    tls_release(http->pair);
 }
 
 /* -1 with errno. */
@@ -562,6 +569,9 @@ static int listen_at(const char *address, int *port)
     bool is_six = place.ss_family == AF_INET6;
     socklen_t size = is_six ? sizeof *six : sizeof *four;
     int fd = socket(place.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), yes = 1, no = 0;
+    if (fd < 0 && errno == EAFNOSUPPORT && strcmp(address, "::") == 0) { /* all addresses of a kernel without IPv6 */
+        return listen_at("0.0.0.0", port);
+    }
     *(is_six ? &six->sin6_port : &four->sin_port) = htons((uint16_t)*port);
     inet_pton(place.ss_family, address, is_six ? (void *)&six->sin6_addr : &four->sin_addr);
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
@@ -578,8 +588,9 @@ static int listen_at(const char *address, int *port)
     return fd;
 }
 
-static struct MHD_Daemon *start(struct http *http, int fd, const struct tls_pair *pair)
+static struct MHD_Daemon *start(struct http *http, int fd)
 {
+    const struct tls_pair *pair = http->pair != NULL ? http->pair : &(struct tls_pair){0};
     struct MHD_OptionItem tls[] = {
         {MHD_OPTION_HTTPS_MEM_CERT, 0, pair->certificate}, {MHD_OPTION_HTTPS_MEM_KEY, 0, pair->key}, {MHD_OPTION_END, 0, NULL}};
     struct MHD_OptionItem none[] = {{MHD_OPTION_END, 0, NULL}};
@@ -593,8 +604,8 @@ static struct MHD_Daemon *start(struct http *http, int fd, const struct tls_pair
 
 static struct http *http_open(const struct http_host *host, int *port, char *error, size_t size)
 {
-    struct tls_pair pair = {0};
-    if (host->certificate != NULL && !tls_read(&pair, host->certificate, host->key, error, size)) {
+    struct tls_pair *pair = host->certificate == NULL ? NULL : tls_read(host->certificate, host->key, error, size);
+    if (host->certificate != NULL && pair == NULL) {
         return NULL;
     }
     struct http *http = calloc(1, sizeof *http);
@@ -603,17 +614,18 @@ static struct http *http_open(const struct http_host *host, int *port, char *err
     if (fd < 0) {
         snprintf(error, size, "HTTP cannot listen on %s port %d: %s", host->address, host->port, strerror(errno));
         free(http);
-        tls_forget(&pair);
+        tls_release(pair);
         return NULL;
     }
     http->host = *host;
-    http->daemon = start(http, fd, &pair);
-    tls_forget(&pair);
+    http->pair = pair;
+    http->daemon = start(http, fd);
     if (http->daemon == NULL) {
         snprintf(error, size, "HTTP on %s port %d cannot start%s", host->address, host->port,
                  host->certificate != NULL ? ": is the certificate that of the key?" : ": out of memory or descriptors");
         close(fd);
         free(http);
+        tls_release(pair);
         return NULL;
     }
     const union MHD_DaemonInfo *info = MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_EPOLL_FD);
@@ -625,4 +637,23 @@ static struct http *http_open(const struct http_host *host, int *port, char *err
     return http;
 }
 
-__attribute__((visibility("default"))) const struct http_module hearsay_http_module = {HTTP_DOOR, http_open, http_wake, http_close, files_find};
+static bool http_certify(struct http *http, const char *certificate, const char *key, char *error, size_t size)
+{
+    struct tls_pair *pair = tls_read(certificate, key, error, size);
+    if (pair == NULL) {
+        return false;
+    }
+    tls_release(http == NULL ? pair : http->pair);
+    if (http != NULL) {
+        http->pair = pair;
+    }
+    return true;
+}
+
+static struct http_validity http_validity(const struct http *http)
+{
+    return http->pair->validity;
+}
+
+__attribute__((visibility("default")))
+const struct http_module hearsay_http_module = {HTTP_DOOR, http_open, http_wake, http_close, files_find, http_certify, http_validity};

@@ -6,10 +6,7 @@
 
 #include "input/lines.h"
 
-#include <openssl/err.h>
-#include <openssl/evp.h>
-#include <openssl/pem.h>
-#include <openssl/x509.h>
+#include <gnutls/x509.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -56,58 +53,77 @@ static const char *cause(const char *content, const char *wanted)
     return strstr(content, wanted) == NULL ? "has none; are certificate and key swapped?" : "is damaged";
 }
 
-/* Instead of a question at the terminal. */
-static int no_passphrase(char *room, int size, int is_writing, void *was_asked)
+/* Of the first certificate of the chain. False if there is none. */
+static bool read_validity(const gnutls_datum_t *chain, struct http_validity *validity)
 {
-    (void)room;
-    (void)size;
-    (void)is_writing;
-    *(bool *)was_asked = true;
-    return -1;
-}
-
-static bool check_pair(const char *certificate, const char *chain, const char *key, const char *secret, char *error, size_t size)
-{
-    bool was_asked = false, is_fine = false;
-    BIO *chain_bio = BIO_new_mem_buf(chain, -1), *key_bio = BIO_new_mem_buf(secret, -1);
-    X509 *x509 = chain_bio == NULL ? NULL : PEM_read_bio_X509(chain_bio, NULL, no_passphrase, &was_asked);
-    EVP_PKEY *pkey = key_bio == NULL ? NULL : PEM_read_bio_PrivateKey(key_bio, NULL, no_passphrase, &was_asked);
-    if (x509 == NULL) {
-        snprintf(error, size, "the TLS certificate %s %s", certificate, cause(chain, "CERTIFICATE-----"));
-    } else if (pkey == NULL) {
-        snprintf(error, size, "the TLS key %s %s", key,
-                 was_asked ? "needs a passphrase, which an agent cannot ask for; remove it with `openssl pkey`"
-                           : cause(secret, "PRIVATE KEY-----"));
-    } else if (X509_check_private_key(x509, pkey) != 1) {
-        snprintf(error, size, "the TLS key %s does not belong to the certificate %s", key, certificate);
-    } else {
-        is_fine = true;
+    gnutls_x509_crt_t *certificates;
+    unsigned count;
+    if (gnutls_x509_crt_list_import2(&certificates, &count, chain, GNUTLS_X509_FMT_PEM, 0) < 0) {
+        return false;
     }
-    ERR_clear_error();
-    EVP_PKEY_free(pkey);
-    X509_free(x509);
-    BIO_free(key_bio);
-    BIO_free(chain_bio);
-    return is_fine;
+    validity->from = gnutls_x509_crt_get_activation_time(certificates[0]);
+    validity->until = gnutls_x509_crt_get_expiration_time(certificates[0]);
+    for (unsigned i = 0; i < count; i++) {
+        gnutls_x509_crt_deinit(certificates[i]);
+    }
+    gnutls_free(certificates);
+    return true;
 }
 
-bool tls_read(struct tls_pair *pair, const char *certificate, const char *key, char *error, size_t size)
+static bool load_pair(struct tls_pair *pair, const char *certificate, const char *key, char *error, size_t size)
 {
+    gnutls_datum_t chain = {(unsigned char *)pair->certificate, (unsigned)strlen(pair->certificate)};
+    gnutls_datum_t secret = {(unsigned char *)pair->key, (unsigned)strlen(pair->key)};
+    if (!read_validity(&chain, &pair->validity)) {
+        snprintf(error, size, "the TLS certificate %s %s", certificate, cause(pair->certificate, "CERTIFICATE-----"));
+        return false;
+    }
+    int result = gnutls_certificate_set_x509_key_mem(pair->credentials, &chain, &secret, GNUTLS_X509_FMT_PEM);
+    if (result == GNUTLS_E_CERTIFICATE_KEY_MISMATCH) {
+        snprintf(error, size, "the TLS key %s does not belong to the certificate %s", key, certificate);
+    } else if (result < 0 && strstr(pair->key, "ENCRYPTED") != NULL) {
+        snprintf(error, size, "the TLS key %s needs a passphrase, which an agent cannot ask for; remove it with `openssl pkey`", key);
+    } else if (result < 0) {
+        snprintf(error, size, "the TLS key %s %s", key, cause(pair->key, "PRIVATE KEY-----"));
+    }
+    return result >= 0;
+}
+
+struct tls_pair *tls_read(const char *certificate, const char *key, char *error, size_t size)
+{
+    struct tls_pair *pair = calloc(1, sizeof *pair);
+    if (pair == NULL || gnutls_certificate_allocate_credentials(&pair->credentials) < 0) {
+        snprintf(error, size, "the TLS certificate: out of memory");
+        free(pair);
+        return NULL;
+    }
+    pair->holders = 1;
     pair->certificate = read_file("certificate", certificate, error, size);
     pair->key = pair->certificate == NULL ? NULL : read_file("key", key, error, size);
-    bool is_fine = pair->key != NULL && check_pair(certificate, pair->certificate, key, pair->key, error, size);
-    if (!is_fine) {
-        tls_forget(pair);
+    if (pair->key == NULL || !load_pair(pair, certificate, key, error, size)) {
+        tls_release(pair);
+        return NULL;
     }
-    return is_fine;
+    return pair;
 }
 
-void tls_forget(struct tls_pair *pair)
+struct tls_pair *tls_serve(struct tls_pair *pair, gnutls_session_t session)
 {
-    if (pair->key != NULL) {
-        OPENSSL_cleanse(pair->key, FILE_MAX);
+    gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, pair->credentials);
+    pair->holders++;
+    return pair;
+}
+
+void tls_release(struct tls_pair *pair)
+{
+    if (pair == NULL || --pair->holders > 0) {
+        return;
     }
+    if (pair->key != NULL) {
+        explicit_bzero(pair->key, FILE_MAX);
+    }
+    gnutls_certificate_free_credentials(pair->credentials);
     free(pair->key);
     free(pair->certificate);
-    *pair = (struct tls_pair){0};
+    free(pair);
 }

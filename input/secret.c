@@ -18,14 +18,14 @@
 #define SECRET_BYTES_MAX ((size_t)65536)
 #define BLANKS " \t\r\n"
 
-static const char *path_in(const char *value)
+const char *secret_path(const char *value)
 {
     return value[0] == '@' && value[1] != '@' ? value + 1 : strncmp(value, "file:", 5) == 0 ? value + 5 : NULL;
 }
 
 bool secret_is_path(const char *value)
 {
-    return path_in(value) != NULL;
+    return secret_path(value) != NULL;
 }
 
 void secret_forget(char *secret)
@@ -106,7 +106,7 @@ static char *read_file(const char *path, enum secret_form form, const char *what
 
 char *secret_read(const char *value, enum secret_form form, const char *what, char *error, size_t size)
 {
-    const char *path = path_in(value), *problem = NULL;
+    const char *path = secret_path(value), *problem = NULL;
     bool is_empty = value[strspn(value, BLANKS)] == '\0';
     char *secret = path != NULL ? read_file(path, form, what, error, size) : strdup(value + (value[0] == '@'));
     if (secret == NULL) {
@@ -221,7 +221,7 @@ bool secret_read_keyring(const char *path, struct hearsay_key keys[HEARSAY_KEYS_
 bool secret_read_keys(const char *value, const char *what, struct hearsay_key keys[HEARSAY_KEYS_MAX], size_t *count, char *error,
                       size_t size)
 {
-    const char *path = path_in(value);
+    const char *path = secret_path(value);
     char *text = path == NULL ? secret_read(value, SECRET_KEY, what, error, size) : read_file(path, SECRET_KEY, what, error, size);
     size_t length = text == NULL ? 0 : strlen(text);
     bool is_read = false;

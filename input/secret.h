@@ -16,6 +16,8 @@ enum secret_form {
 
 /* Does value name a file that has the secret: "@FILE", "file:FILE"? "@@…" is a secret that itself begins with @. */
 bool secret_is_path(const char *value);
+/* The file that it names, or NULL. */
+const char *secret_path(const char *value);
 /* The secret that value is or names, to be wiped and freed with secret_forget. An empty value is an empty secret, an empty file is a
  * mistake. what is for error lines. NULL with a line in error. */
 char *secret_read(const char *value, enum secret_form form, const char *what, char *error, size_t size);

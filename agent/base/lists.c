@@ -13,6 +13,15 @@ void lists_add_word(struct words *words, const char *word)
     words->at[words->count] = NULL;
 }
 
+bool lists_has_word(const struct words *words, const char *word)
+{
+    size_t i = 0;
+    while (i < words->count && strcmp(words->at[i], word) != 0) {
+        i++;
+    }
+    return i < words->count;
+}
+
 void lists_free_words(struct words *words)
 {
     for (size_t i = 0; i < words->count; i++) {

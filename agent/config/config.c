@@ -31,7 +31,9 @@ const struct config_field config_fields[] = {
      "serve HTTP here, e.g. 127.0.0.1:7380 (default: off)", false},
     {"http_token", "http-token", CONFIG_SECRET, AT(http_token), NULL, "TOKEN",
      "token that HTTP clients must send; @FILE reads it from a file", false},
-    {"http_tls_cert", "http-tls-cert", CONFIG_TEXT, AT(http_tls_cert), NULL, "FILE", "certificate (PEM) for HTTPS", false},
+    {"http_read_token", "http-read-token", CONFIG_SECRET, AT(http_read_token), NULL, "TOKEN",
+     "token for HTTP clients that may only read; @FILE reads it from a file", false},
+    {"http_tls_cert", "http-tls-cert", CONFIG_TEXT, AT(http_tls_cert), NULL, "FILE", "certificate (PEM) for HTTPS; a reload reads it again", false},
     {"http_tls_key", "http-tls-key", CONFIG_TEXT, AT(http_tls_key), NULL, "FILE", "its private key (PEM)", false},
     {"http_metrics", "http-metrics", CONFIG_TEXT, AT(http_metrics), NULL, "NAMES",
      "names in /metrics: hearsay, serf, memberlist, or a list (default hearsay)", false},
@@ -181,6 +183,8 @@ void config_deinit(struct config *config)
     lists_free_words(&config->start_join);
     lists_free_words(&config->retry_join);
     lists_free_words(&config->files);
+    lists_free_words(&config->empty_folders);
+    lists_free_words(&config->readable_secrets);
     lists_free_tags(&config->tags);
     free(config->numbers);
     *config = (struct config){0};
@@ -460,6 +464,7 @@ void config_merge(struct config *into, const struct config *from)
         }
     }
     lists_copy_tags(&into->tags, &from->tags);
+    merge_words(&into->empty_folders, &from->empty_folders);
     for (size_t i = 0; i < from->number_count; i++) {
         add_number(into, from->numbers[i].name, from->numbers[i].value);
     }

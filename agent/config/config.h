@@ -29,7 +29,7 @@ struct config {
     char *statsd_addr, *statsite_addr, *syslog_facility;
     char *discover;
     struct config_mdns mdns;
-    char *http_addr, *http_token, *http_tls_cert, *http_tls_key, *http_metrics, *dns_addr, *dns_domain;
+    char *http_addr, *http_token, *http_read_token, *http_tls_cert, *http_tls_key, *http_metrics, *dns_addr, *dns_domain;
     int64_t retry_interval_ms, retry_max, protocol, dns_ttl_ms;
     int64_t handler_timeout_ms, handler_limit, coalesce_period_ms, coalesce_quiet_ms, has_syslog;
     int64_t has_new_times; /* how Go writes moments; no message of Serf holds one */
@@ -38,6 +38,9 @@ struct config {
     struct words services; /* each a JSON object, as definition.h has it */
     struct words files; /* and folders, in the order given */
     struct taglist tags;
+    struct words empty_folders;    /* from which nothing was read */
+    struct words readable_secrets; /* files with a secret that every user can read */
+    const char *overriding;        /* a file of the package that replaces a configured secret; NULL = none */
     struct config_number *numbers;
     size_t number_count;
     const char *repeated;   /* a key that one file has in several letter cases; NULL = none */
@@ -88,7 +91,7 @@ bool config_set(struct config *config, const struct config_field *field, const c
 void config_merge(struct config *into, const struct config *from);
 /* One file; name is for error lines. */
 bool config_parse(struct config *config, const char *json, const char *name, char *error, size_t size);
-/* A file, or every *.json of a folder in lexical order. */
+/* A file, or every *.json of a folder that is not hidden, in lexical order. */
 bool config_read(struct config *config, const char *path, char *error, size_t size);
 
 #endif

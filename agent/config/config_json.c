@@ -5,6 +5,7 @@
  */
 #include "agent/config/config.h"
 #include "agent/config/definition.h"
+#include "agent/config/secret.h"
 #include "input/document.h"
 
 #include <dirent.h>
@@ -211,6 +212,9 @@ static bool set_field(struct config *config, const struct config_field *field, c
     if (is_nothing(field, value)) {
         return true;
     }
+    if (field->kind == CONFIG_SECRET && json_is_string(value) && !secret_is_path(json_string_value(value))) {
+        secret_note_readable(&config->readable_secrets, at->name);
+    }
     switch (field->kind) {
     case CONFIG_TEXT:
     case CONFIG_SECRET:
@@ -327,10 +331,11 @@ static bool read_file(struct config *config, const char *path, char *error, size
     return document_read(&file, path, FILE_BYTES_MAX, JSON_REJECT_DUPLICATES, error, size) && take_document(config, &file, path, error, size);
 }
 
+/* Hidden files are locks of editors, companions from macOS, and old copies. */
 static int is_json_file(const struct dirent *entry)
 {
     size_t length = strlen(entry->d_name);
-    return length > 5 && strcmp(entry->d_name + length - 5, ".json") == 0;
+    return entry->d_name[0] != '.' && length > 5 && strcmp(entry->d_name + length - 5, ".json") == 0;
 }
 
 static int by_bytes(const struct dirent **a, const struct dirent **b)
@@ -353,15 +358,21 @@ static bool read_folder(struct config *config, const char *path, char *error, si
         snprintf(error, size, "cannot read folder %s: %s", path, strerror(errno));
         return false;
     }
-    bool is_set = true;
+    bool is_set = true, is_empty = true;
     for (int i = 0; i < count; i++) {
         struct text file = {0};
         text_printf(&file, "%s/%s", path, entries[i]->d_name);
-        is_set = is_set && (is_folder(file.data) || read_file(config, file.data, error, size));
+        if (is_set && !is_folder(file.data)) {
+            is_empty = false;
+            is_set = read_file(config, file.data, error, size);
+        }
         text_deinit(&file);
         free(entries[i]);
     }
     free(entries);
+    if (is_empty) {
+        lists_add_word(&config->empty_folders, path);
+    }
     return is_set;
 }
 

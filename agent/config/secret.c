@@ -5,8 +5,11 @@
 #include "agent/config/secret.h"
 
 #include "agent/base/disk.h"
+#include "agent/config/credentials.h"
 
+#include <limits.h>
 #include <nettle/sha2.h>
+#include <sys/stat.h>
 
 bool secret_resolve(char **value, enum secret_form form, const char *what, char *error, size_t size)
 {
@@ -20,6 +23,17 @@ bool secret_resolve(char **value, enum secret_form form, const char *what, char 
     secret_forget(*value);
     *value = secret;
     return true;
+}
+
+void secret_note_readable(struct words *list, const char *path)
+{
+    char original[PATH_MAX];
+    struct stat facts;
+    snprintf(original, sizeof original, "%s", path == NULL ? "" : path);
+    credentials_name_originals(original, sizeof original);
+    if (stat(original, &facts) == 0 && S_ISREG(facts.st_mode) && (facts.st_mode & S_IROTH) != 0 && !lists_has_word(list, original)) {
+        lists_add_word(list, original);
+    }
 }
 
 void secret_from_environment(char **value, const char *name)

@@ -5,11 +5,13 @@
 #ifndef HEARSAY_AGENT_SECRET_H
 #define HEARSAY_AGENT_SECRET_H
 
-#include "agent/base/text.h"
+#include "agent/base/lists.h"
 #include "input/secret.h"
 
 /* Replaces *value, unless that is NULL, by the secret that it is or names. */
 bool secret_resolve(char **value, enum secret_form form, const char *what, char *error, size_t size);
+/* Adds path to the list if its mode lets every user read it. A group may, as in Kubernetes. path may be NULL. */
+void secret_note_readable(struct words *list, const char *path);
 /* Moves an environment variable into *value unless that is set; the variable and its memory are wiped. */
 void secret_from_environment(char **value, const char *name);
 /* Sixteen bytes that tell nothing about the secret. */

@@ -4,16 +4,14 @@
  */
 #include "agent/config/setup.h"
 
+#include "agent/config/credentials.h"
 #include "agent/config/secret.h"
 #include "driver/address.h"
-#include "input/document.h"
-#include "input/file.h"
 
 #include <ifaddrs.h>
 #include <strings.h>
 #include <unistd.h>
 
-#define TAGS_BYTES_MAX 65536
 #define PLAIN_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-."
 
 bool setup_gather(const struct config *flags, struct config *config, char *error, size_t size)
@@ -24,6 +22,7 @@ bool setup_gather(const struct config *flags, struct config *config, char *error
             return false;
         }
     }
+    credentials_apply(config);
     config_merge(config, flags);
     config_default(config);
     if (config->role != NULL) {
@@ -47,76 +46,59 @@ static bool is_given(const char *token, const char *name, const char *flag, char
     return true;
 }
 
+static bool resolve(struct config *config, char **value, enum secret_form form, const char *flag, char *error, size_t size)
+{
+    char what[300];
+    struct hearsay_key key;
+    const char *path = *value == NULL ? NULL : secret_path(*value);
+    bool is_key_file = form == SECRET_KEY && path != NULL;
+    secret_note_readable(&config->readable_secrets, path);
+    snprintf(what, sizeof what, "%s: the encryption key", is_key_file ? path : flag);
+    bool is_fine = secret_resolve(value, form, flag, error, size) && (!is_key_file || secret_parse_key(*value, what, &key, error, size));
+    explicit_bzero(&key, sizeof key);
+    return is_fine;
+}
+
+static void warn_of_files(const struct config *config)
+{
+    if (config->repeated != NULL) {
+        log_put(LOG_WARN, "agent: a configuration file has '%s' in several letter cases: only the last one counts", config->repeated);
+    }
+    if (config->overriding != NULL) {
+        log_put(LOG_WARN, "agent: the file %s overrides a secret in the JSON files: empty that file, or remove the setting", config->overriding);
+    }
+    for (size_t i = 0; i < config->empty_folders.count; i++) {
+        log_put(LOG_WARN, "agent: nothing was read from the configuration folder %s: a file's name must end in .json and not begin with a dot",
+                config->empty_folders.at[i]);
+    }
+}
+
+/* The variables are wiped when they are first read, but a reload must know what the next start will have. */
+static void take_environment(struct config *config)
+{
+    static const char *const names[] = {"HEARSAY_ENCRYPT", "HEARSAY_RPC_AUTH", "HEARSAY_HTTP_TOKEN", "HEARSAY_HTTP_READ_TOKEN"};
+    static char *values[sizeof names / sizeof names[0]];
+    char **settings[] = {&config->encrypt_key, &config->rpc_auth, &config->http_token, &config->http_read_token};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        secret_from_environment(&values[i], names[i]);
+        if (*settings[i] == NULL && values[i] != NULL) {
+            *settings[i] = must(strdup(values[i]));
+        }
+    }
+}
+
 bool setup_resolve(struct config *config, char *error, size_t size)
 {
-    secret_from_environment(&config->encrypt_key, "HEARSAY_ENCRYPT");
-    secret_from_environment(&config->rpc_auth, "HEARSAY_RPC_AUTH");
-    secret_from_environment(&config->http_token, "HEARSAY_HTTP_TOKEN");
-    return secret_resolve(&config->store_secret, SECRET_TEXT, "--store-secret", error, size)
-           && secret_resolve(&config->http_token, SECRET_TOKEN, "--http-token", error, size)
-           && secret_resolve(&config->encrypt_key, SECRET_KEY, "--encrypt", error, size)
-           && secret_resolve(&config->rpc_auth, SECRET_TOKEN, "--rpc-auth", error, size)
+    take_environment(config);
+    secret_note_readable(&config->readable_secrets, config->http_tls_key);
+    secret_note_readable(&config->readable_secrets, config->keyring_file);
+    return resolve(config, &config->store_secret, SECRET_TEXT, "--store-secret", error, size)
+           && resolve(config, &config->http_read_token, SECRET_TOKEN, "--http-read-token", error, size)
+           && is_given(config->http_read_token, "HTTP", "--http-read-token", error, size)
+           && resolve(config, &config->http_token, SECRET_TOKEN, "--http-token", error, size)
+           && resolve(config, &config->encrypt_key, SECRET_KEY, "--encrypt", error, size)
+           && resolve(config, &config->rpc_auth, SECRET_TOKEN, "--rpc-auth", error, size)
            && is_given(config->rpc_auth, "RPC", "--rpc-auth", error, size) && is_given(config->http_token, "HTTP", "--http-token", error, size);
-}
-
-/* Serf takes null for an empty tag, since Go does. */
-static bool take_tags(const struct document *file, const char *path, struct taglist *tags, char *error, size_t size)
-{
-    const char *key;
-    json_t *value;
-    if (!json_is_object(file->root)) {
-        snprintf(error, size, "tags file %s must be a JSON object of strings", path);
-        return false;
-    }
-    json_object_foreach(file->root, key, value) {
-        struct document_path place = {""};
-        if (!json_is_string(value) && !json_is_null(value)) {
-            document_down(&place, key);
-            snprintf(error, size, "tags file %s:%u: '%s' must be a string", path, document_line(file->text, &place), key);
-            return false;
-        }
-        lists_set_tag(tags, key, json_is_null(value) ? "" : json_string_value(value));
-    }
-    return true;
-}
-
-static bool read_tags(const char *path, struct taglist *tags, char *error, size_t size)
-{
-    char reason[400];
-    struct document file;
-    size_t length;
-    char *content = file_read(path, TAGS_BYTES_MAX, &length, error, size);
-    bool is_empty = content != NULL && file_is_blank(content, length);
-    if (content == NULL || is_empty) {
-        free(content);
-        if (is_empty) {
-            log_put(LOG_WARN, "agent: tags file %s is empty, as after a power failure: there are no tags until they are set again", path);
-        }
-        return is_empty;
-    }
-    bool is_read = document_parse(&file, path, content, length, 0, reason, sizeof reason);
-    free(content);
-    if (!is_read) {
-        snprintf(error, size, "tags file %s", reason);
-        return false;
-    }
-    is_read = take_tags(&file, path, tags, error, size);
-    document_close(&file);
-    return is_read;
-}
-
-bool setup_tags(const struct config *config, struct taglist *tags, char *error, size_t size)
-{
-    if (config->tags_file == NULL) {
-        lists_copy_tags(tags, &config->tags);
-        return true;
-    }
-    if (config->tags.count > 0) {
-        snprintf(error, size, "tags cannot be configured while a tags file is used: put them into %s", config->tags_file);
-        return false;
-    }
-    /* One that is not there will be written when tags change. */
-    return access(config->tags_file, F_OK) != 0 || read_tags(config->tags_file, tags, error, size);
 }
 
 /* Only a warning: version 0.1.0 started with any names. */
@@ -286,9 +268,7 @@ bool setup_options(const struct config *config, const struct taglist *tags, stru
     hearsay_uv_options(options);
     struct hearsay_options *node = &options->node;
     check_metrics(config->http_metrics);
-    if (config->repeated != NULL) {
-        log_put(LOG_WARN, "agent: a configuration file has '%s' in several letter cases: only the last one counts", config->repeated);
-    }
+    warn_of_files(config);
     if (!set_profile(config, node, error, size) || !set_store_profile(config, node, error, size) || !set_keys(config, node, error, size)) {
         return false;
     }

@@ -96,12 +96,19 @@ static bool open_responder(struct dns *dns, const struct dns_settings *settings,
     }
     bool is_name = responder_init(dns->responder, &zone, settings->domain, (uint32_t)(settings->ttl_ms / 1000), secret);
     explicit_bzero(secret, sizeof secret);
-    if (!is_name || dns->responder->domain.size == 1) {
+    return is_name;
+}
+
+bool dns_check(const char *address, const char *domain, char *error, size_t size)
+{
+    struct hearsay_address bound;
+    struct dns_name name;
+    if (address != NULL && (!dns_name_parse(&name, domain) || name.size == 1)) {
         snprintf(error, size, "'%s' cannot be a DNS domain: it must have labels of 1 to 63 bytes, such as hearsay. or cluster.example.com.",
-                 settings->domain);
+                 domain);
         return false;
     }
-    return true;
+    return address == NULL || read_address(address, &bound, error, size);
 }
 
 bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struct dns_settings *settings, char *error, size_t size)
@@ -111,7 +118,7 @@ bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struc
     if (settings->address == NULL) {
         return true;
     }
-    if (!read_address(settings->address, &dns->bound, error, size)) {
+    if (!dns_check(settings->address, settings->domain, error, size) || !read_address(settings->address, &dns->bound, error, size)) {
         return false;
     }
     if (!open_responder(dns, settings, error, size)) {

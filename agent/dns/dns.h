@@ -56,6 +56,8 @@ struct dns {
 
 /* Listens, if an address is set. What settings point to is copied. */
 bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struct dns_settings *settings, char *error, size_t size);
+/* Checks the settings without listening. */
+bool dns_check(const char *address, const char *domain, char *error, size_t size);
 /* Somebody came or went. */
 void dns_event(struct dns *dns, const struct hearsay_event *event);
 /* Stops at once; the loop must run once more. */

@@ -366,6 +366,14 @@ static bool set_sink(struct metrics_sink *sink, const char *address, bool is_str
     return true;
 }
 
+bool metrics_check(const char *address, bool is_stream, char *error, size_t size)
+{
+    struct metrics_sink trial = {0};
+    bool is_fine = set_sink(&trial, address, is_stream, error, size);
+    free(trial.host);
+    return is_fine;
+}
+
 bool metrics_open(struct metrics *m, uv_loop_t *loop, const char *statsd, const char *statsite, char *error, size_t size)
 {
     *m = (struct metrics){.loop = loop};

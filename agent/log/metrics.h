@@ -56,6 +56,8 @@ struct metrics {
 
 /* The addresses are HOST:PORT, or NULL. False with a line in error. */
 bool metrics_open(struct metrics *m, uv_loop_t *loop, const char *statsd, const char *statsite, char *error, size_t size);
+/* Checks the address of statsd, or of statsite (is_stream). */
+bool metrics_check(const char *address, bool is_stream, char *error, size_t size);
 void metrics_close(struct metrics *m);
 void metrics_event(struct metrics *m, const struct hearsay_event *event);
 /* A handler's script ran so long. */

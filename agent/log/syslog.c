@@ -56,7 +56,7 @@ static void put_line(enum log_level level, const char *line)
     }
 }
 
-bool syslog_open(const char *facility, char *error, size_t size)
+int syslog_facility(const char *facility, char *error, size_t size)
 {
     int i = 0;
     while (i < 24 && (facilities[i] == NULL || strcasecmp(facilities[i], facility) != 0)) {
@@ -64,9 +64,17 @@ bool syslog_open(const char *facility, char *error, size_t size)
     }
     if (i == 24) {
         snprintf(error, size, "unknown syslog facility '%s': it must be LOCAL0 to LOCAL7, DAEMON, USER or another of syslog(3)", facility);
+        return -1;
+    }
+    return i;
+}
+
+bool syslog_open(const char *facility, char *error, size_t size)
+{
+    state.facility = syslog_facility(facility, error, size);
+    if (state.facility < 0) {
         return false;
     }
-    state.facility = i;
     if (!connect_now()) {
         snprintf(error, size, "cannot reach the system's log at /dev/log: %s", strerror(errno));
         return false;

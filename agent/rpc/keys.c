@@ -215,7 +215,8 @@ static bool run(struct session *session, uint64_t seq, struct hearsay_bytes body
     }
     if (session->may_use_keys != NULL && !session->may_use_keys(session)) {
         struct key_round nothing = {.is_list = false};
-        reply(session, seq, "keys are for root and the agent's own user; use sudo, or give the agent a token with --rpc-auth @FILE", &nothing);
+        reply(session, seq, "keys are for root and the agent's own user; use sudo, or give the agent a token with --rpc-auth @FILE"
+                            " (package: /etc/hearsay/rpc.token)", &nothing);
         return true;
     }
     struct hearsay_key key = {.size = 0};

@@ -5,6 +5,7 @@
 #include "agent/rpc/requests.h"
 
 #include "agent/config/secret.h"
+#include "agent/config/tags.h"
 #include "agent/peers/documents.h"
 #include "agent/peers/survey.h"
 #include "agent/peers/verdicts.h"
@@ -233,6 +234,15 @@ static void change_tags(struct session *session, uint64_t seq, const struct tagl
     agent_save_tags(agent, tags, on_tags_kept, pending);
 }
 
+/* A request of its own, because Serf's reply to "tags" has no room for it. */
+static bool tags_kept(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    const struct config *config = session->agent->config;
+    (void)body;
+    session_reply(session, seq, config != NULL && tags_are_kept(config) ? "" : "not kept");
+    return true;
+}
+
 static bool tags(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     struct taglist now = {0}, added = {0};
@@ -260,6 +270,7 @@ static const struct request_kind kinds[] = {
     {"join", true, join},
     {"leave", false, leave},
     {"tags", true, tags},
+    {"tags-kept", false, tags_kept},
     {"members", false, views_members},
     {"members-filtered", true, views_members_filtered},
     {"stats", false, views_stats},

@@ -382,29 +382,30 @@ static bool listen_on(struct server *server, uv_loop_t *loop, struct hearsay_add
     return true;
 }
 
-bool server_open(struct server *server, uv_loop_t *loop, struct agent *agent, const char *address,
-                 struct hearsay_address *bound, char *error, size_t size)
+bool server_check(const char *address, bool is_allowed, struct hearsay_address *bound, char *error, size_t size)
 {
-    *server = (struct server){.agent = agent};
     if (!address_listen(address, "0.0.0.0", SERVER_PORT, bound)) {
         const char *fault = address_fault(address);
         snprintf(error, size, "RPC address '%s' is not IP:PORT, such as 127.0.0.1:7373%s%s", address, fault == NULL ? "" : "; ",
                  fault == NULL ? "" : fault);
         return false;
     }
-    raise_limit();
-    bool is_for_all = !address_is_loopback(bound) && agent->rpc_auth == NULL;
-    if (is_for_all && !agent->is_open) {
+    if (!address_is_loopback(bound) && !is_allowed) {
         snprintf(error, size,
-                 "RPC on %s would let anybody command this agent: give a token with --rpc-auth @FILE, use 127.0.0.1, or allow it with --rpc-open",
+                 "RPC on %s would let anybody command this agent: give a token with --rpc-auth @FILE, use 127.0.0.1, or allow it with --rpc-open"
+                 " (package: /etc/hearsay/rpc.token, or \"rpc_open\": true)",
                  address);
         return false;
     }
-    if (is_for_all) {
-        log_put(LOG_WARN, "agent: RPC IS OPEN: anybody who can reach %s can command this agent and read the keys; give a token with --rpc-auth @FILE",
-                address);
-    }
-    return listen_on(server, loop, bound, error, size);
+    return true;
+}
+
+bool server_open(struct server *server, uv_loop_t *loop, struct agent *agent, const char *address,
+                 struct hearsay_address *bound, char *error, size_t size)
+{
+    *server = (struct server){.agent = agent};
+    raise_limit();
+    return server_check(address, agent->rpc_auth != NULL || agent->is_open, bound, error, size) && listen_on(server, loop, bound, error, size);
 }
 
 void server_close(struct server *server, bool at_once)

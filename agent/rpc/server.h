@@ -35,5 +35,7 @@ bool server_open(struct server *server, uv_loop_t *loop, struct agent *agent, co
 /* Stops listening and closes connections when their output is sent, but for those who asked for the leave: they close themselves. Or all at
  * once. */
 void server_close(struct server *server, bool at_once);
+/* Reads the address without listening. is_allowed: there is a token, or rpc_open. */
+bool server_check(const char *address, bool is_allowed, struct hearsay_address *bound, char *error, size_t size);
 
 #endif

@@ -20,16 +20,22 @@
 #include <strings.h>
 #include <unistd.h>
 
+#define HTTP_PORT 7380
 #define MODULE "hearsay-http.so"
 
 /* ---- who may ask ---------------------------------------------------------------------------------------------------------------- */
 
-static bool has_token(const struct web *web, const struct http_request *request)
+static bool shows_token(const struct http_request *request, const char *token)
 {
     static const char scheme[] = "Bearer ";
     size_t length = sizeof scheme - 1;
-    return web->settings.token == NULL || (strncasecmp(request->authorization, scheme, length) == 0 &&
-                                           secret_equal(web->settings.token, bytes_of_string(request->authorization + length)));
+    return token != NULL && strncasecmp(request->authorization, scheme, length) == 0 &&
+           secret_equal(token, bytes_of_string(request->authorization + length));
+}
+
+static bool wants_token(const struct config *c)
+{
+    return c->http_token != NULL || c->http_read_token != NULL;
 }
 
 static bool is_address(const char *host)
@@ -132,15 +138,19 @@ static bool refuse_request(void *context, const struct http_request *request, st
     const struct route *route = find_route(request->path);
     bool is_reading = strcmp(request->method, "GET") == 0 || strcmp(request->method, "HEAD") == 0,
          is_writing = strcmp(request->method, "PUT") == 0 || strcmp(request->method, "DELETE") == 0;
-    if (!route->is_open && !has_token(web, request)) {
-        web_complain(answer, 401, "a token is required: send the header Authorization: Bearer TOKEN");
-    } else if (web->settings.token == NULL && !is_address(request->host)) {
+    const struct config *c = web->agent->config;
+    bool may_write = !wants_token(c) || shows_token(request, c->http_token);
+    if (!route->is_open && !may_write && !shows_token(request, c->http_read_token)) {
+        web_complain(answer, 401, "a token is required: send the header Authorization: Bearer TOKEN (package: /etc/hearsay/http.token)");
+    } else if (!wants_token(c) && !is_address(request->host)) {
         web_complain(answer, 403, "without a token, name this agent by its address, not by a host name");
     } else if (!is_reading && !is_own_origin(request)) {
         web_complain(answer, 403, "requests from pages of other origins may not change anything");
     } else if (!is_reading && !(is_writing && route->is_writable)) {
         answer->allow = route->is_writable ? "GET, HEAD, PUT, DELETE" : "GET, HEAD";
         web_complain(answer, 405, route->is_writable ? "use GET, PUT or DELETE" : "this path is read-only: use GET");
+    } else if (!is_reading && !may_write) {
+        web_complain(answer, 403, "this token may only read: send the token of --http-token (package: /etc/hearsay/http.token)");
     } else {
         return false;
     }
@@ -202,7 +212,8 @@ static const struct http_module *load(char *error, size_t size)
     }
     library = library != NULL ? library : dlopen(HEARSAY_MODULES "/" MODULE, RTLD_NOW | RTLD_LOCAL);
     if (library == NULL) {
-        snprintf(error, size, "HTTP needs a module that cannot be loaded (%s): install the package hearsay-http, or leave --http-addr out",
+        snprintf(error, size, "HTTP needs a module that cannot be loaded (%s): install the package hearsay-http,"
+                              " or leave --http-addr (\"http_addr\") out",
                  dlerror());
         return NULL;
     }
@@ -214,57 +225,75 @@ static const struct http_module *load(char *error, size_t size)
     return module;
 }
 
-static bool check(const struct web_settings *s, struct hearsay_address *address, char *error, size_t size)
+static bool check(const struct config *c, struct hearsay_address *address, char *error, size_t size)
 {
-    if (!address_listen(s->address, "", 0, address)) {
-        snprintf(error, size, "cannot serve HTTP at '%s': it must be a numeric address with a port, such as 127.0.0.1:7380", s->address);
-        return false;
-    }
-    if ((s->certificate == NULL) != (s->key == NULL)) {
-        snprintf(error, size, "TLS needs both a certificate and a key: give --http-tls-cert and --http-tls-key");
-        return false;
-    }
-    if (!address_is_loopback(address) && s->token == NULL && s->certificate == NULL) {
-        snprintf(error, size,
-                 "HTTP at %s would answer anybody who can reach it: set a token (--http-token @FILE) or TLS, or use a loopback address",
-                 s->address);
-        return false;
-    }
-    return true;
-}
-
-bool web_open(struct web *web, uv_loop_t *loop, struct agent *agent, const struct web_settings *settings, char *error, size_t size)
-{
-    struct hearsay_address address;
-    char ip[46];
-    *web = (struct web){.settings = *settings, .agent = agent, .epoch = agent_unix_ms(agent)};
-    if (settings->address == NULL) {
+    if (!address_listen(c->http_addr, "", HTTP_PORT, address)) {
+        const char *fault = address_fault(c->http_addr);
+        snprintf(error, size, "cannot serve HTTP at '%s': %s", c->http_addr,
+                 fault != NULL ? fault : "it must be a numeric address, such as 127.0.0.1:7380");
+    } else if ((c->http_tls_cert == NULL) != (c->http_tls_key == NULL)) {
+        snprintf(error, size, "TLS needs both a certificate and a key: give --http-tls-cert and --http-tls-key"
+                              " (package: /etc/hearsay/http.crt and http.key)");
+    } else if (!address_is_loopback(address) && !wants_token(c) && c->http_tls_cert == NULL) {
+        snprintf(error, size, "HTTP at %s would answer anybody who can reach it: set a token with --http-token @FILE"
+                              " (package: /etc/hearsay/http.token), or use a loopback address", c->http_addr);
+    } else if (c->http_token != NULL && c->http_read_token != NULL && strcmp(c->http_token, c->http_read_token) == 0) {
+        snprintf(error, size, "the HTTP token for reading equals the one for writing: make another with `hearsay keygen`");
+    } else {
         return true;
     }
-    if (!check(settings, &address, error, size) || (web->module = load(error, size)) == NULL) {
+    return false;
+}
+
+bool web_check(const struct config *c, char *error, size_t size)
+{
+    struct hearsay_address address;
+    if (c->http_addr == NULL) {
+        return true;
+    }
+    const struct http_module *module = check(c, &address, error, size) ? load(error, size) : NULL;
+    return module != NULL && (c->http_tls_cert == NULL || module->certify(NULL, c->http_tls_cert, c->http_tls_key, error, size));
+}
+
+bool web_open(struct web *web, struct agent *agent, char *error, size_t size)
+{
+    const struct config *c = agent->config;
+    char ip[46];
+    int port;
+    *web = (struct web){.agent = agent, .epoch = agent_unix_ms(agent)};
+    if (c->http_addr == NULL) {
+        return true;
+    }
+    if (!check(c, &web->bound, error, size) || (web->module = load(error, size)) == NULL) {
         return false;
     }
-    address_host_text(&address, ip);
-    struct http_host host = {.loop = loop,
+    address_host_text(&web->bound, ip);
+    struct http_host host = {.loop = agent->loop,
                              .address = ip,
-                             .port = address.port,
-                             .certificate = settings->certificate,
-                             .key = settings->key,
+                             .port = web->bound.port,
+                             .certificate = c->http_tls_cert,
+                             .key = c->http_tls_key,
                              .context = web,
                              .answer = answer_request,
                              .refuse = refuse_request,
                              .next_event = next_event,
                              .forget = web_forget};
-    web->http = web->module->open(&host, &web->port, error, size);
-    if (web->http != NULL) {
-        web_listen(web);
+    web->http = web->module->open(&host, &port, error, size);
+    if (web->http == NULL) {
+        return false;
     }
-    return web->http != NULL;
+    web->bound.port = (uint16_t)port;
+    if (c->http_tls_cert != NULL) {
+        certificate_open(&web->certificate, agent, web->module, web->http);
+    }
+    web_listen(web);
+    return true;
 }
 
 void web_close(struct web *web)
 {
     if (web->http != NULL) {
+        certificate_close(&web->certificate);
         web->module->close(web->http);
         web->http = NULL;
     }

@@ -7,17 +7,12 @@
 #define HEARSAY_AGENT_WEB_H
 
 #include "agent/agent.h"
+#include "agent/config/config.h"
 #include "agent/web/backlog.h"
+#include "agent/web/certificate.h"
 
 #include "http/http.h"
 #include "rpc/switch.h"
-
-struct web_settings {
-    const char *address;            /* "127.0.0.1:7380"; NULL = no HTTP */
-    const char *token;              /* NULL = none is asked for */
-    const char *certificate, *key;  /* PEM files, or NULL */
-    const char *metrics;            /* whose names: "hearsay", or a list such as "hearsay,serf,memberlist" */
-};
 
 /* What a request keeps from one try to the next, and a stream from one chunk to the next. */
 struct web_talk {
@@ -35,7 +30,6 @@ struct web_talk {
 };
 
 struct web {
-    struct web_settings settings;
     struct agent *agent;
     const struct http_module *module;
     struct http *http; /* NULL = HTTP is off */
@@ -44,11 +38,14 @@ struct web {
     struct web_talk *talks;
     uint32_t waiting;  /* talks that wait for what may never come */
     uint64_t epoch;    /* tells this life's event numbers from a former life's */
-    int port;
+    struct hearsay_address bound;
+    struct certificate certificate;
 };
 
-/* Loads the module and listens, if an address is set. What settings point to must outlive web. */
-bool web_open(struct web *web, uv_loop_t *loop, struct agent *agent, const struct web_settings *settings, char *error, size_t size);
+/* Checks settings, module and certificate without listening. */
+bool web_check(const struct config *config, char *error, size_t size);
+/* Loads the module and listens, if an address is set. */
+bool web_open(struct web *web, struct agent *agent, char *error, size_t size);
 /* web_news.c: registers for the events that streams and waiting requests need. */
 void web_listen(struct web *web);
 /* Does a request wait for what the event says: that its write is done, or that an entry changed? */

@@ -104,7 +104,7 @@ static bool read_config(struct job *job)
     config_init(&given);
     lists_add_word(&given.files, config_file);
     bool is_read = setup_gather(&given, &job->config, error, sizeof error) && setup_resolve(&job->config, error, sizeof error) &&
-                   setup_tags(&job->config, &job->tags, error, sizeof error) &&
+                   tags_load(&job->config, &job->tags, error, sizeof error) &&
                    setup_options(&job->config, &job->tags, &options, error, sizeof error);
     config_deinit(&given);
     if (is_read) {

@@ -21,9 +21,9 @@ check 0 - <"$work/same.json"
 echo '{"discover": "prod", "mdns": {"disable_ipv6": true}, "reconnect_interval": "30s", "validate_node_names": true, "msgpack_use_new_time_format": true}' \
     >"$work/same-too.json"
 check 0 "$work/same-too.json"
-echo '{"statsd_addr": "127.0.0.1:8125", "rpc_addr": "0.0.0.0:7373", "event_handlers": ["x.sh"]}' >"$work/other.json"
+echo '{"statsd_addr": "127.0.0.1:8125", "event_handlers": ["x.sh"]}' >"$work/other.json"
 check 1 "$work/same.json" "$work/other.json"
-[ "$(awk '{ print $1 }' "$work/out" | tr '\n' ' ')" = 'KEY event_handlers statsd_addr rpc_addr ' ] || fail "table: $(cat "$work/out")"
+[ "$(awk '{ print $1 }' "$work/out" | tr '\n' ' ')" = 'KEY event_handlers statsd_addr ' ] || fail "table: $(cat "$work/out")"
 [ "$(awk '{ print index($0, substr($0, match($0, /(HEARSAY|handlers run|one line a second|does not))/))) }' "$work/out" | sort -u | wc -l)" -eq 1 ] ||
     fail "the table is aligned: $(cat "$work/out")"
 check 1 --format json "$work/other.json"
@@ -32,7 +32,7 @@ mkdir "$work/conf.d"
 mv "$work/other.json" "$work/conf.d/10.json"
 echo '{"tombstone_timeout": "8760h", "leave_on_terminate": false}' >"$work/conf.d/20.json"
 check 1 "$work/same.json" "$work/conf.d"
-[ "$(awk '{ print $1 }' "$work/out" | tr '\n' ' ')" = 'KEY event_handlers statsd_addr rpc_addr leave_on_terminate tombstone_timeout ' ] ||
+[ "$(awk '{ print $1 }' "$work/out" | tr '\n' ' ')" = 'KEY event_handlers statsd_addr leave_on_terminate tombstone_timeout ' ] ||
     fail "a folder: $(cat "$work/out")"
 echo '{"leave_on_terminate": true, "enable_syslog": true}' >"$work/conf.d/10.json"
 echo '{"leave_on_terminate": true, "enable_syslog": false}' >"$work/conf.d/20.json"
@@ -49,6 +49,32 @@ done
 grep -q "log_level 'loud': it must be trace" "$work/err" || fail "log level: $(cat "$work/err")"
 echo '{"encrypt_key": "short"}' >"$work/key.json"
 check 2 "$work/key.json"
+
+# What the agent refuses, migrate-check refuses.
+long=$(printf '%0600d' 0)
+while read -r wrong; do
+    echo "{\"bind\": \"$net.1\", \"rpc_addr\": \"$net.1\"}" >"$work/base.json"
+    echo "{$wrong}" >"$work/refused.json"
+    timeout 60 "$PROGRAM" agent --config-file "$work/base.json" --config-file "$work/refused.json" >"$work/out" 2>&1 </dev/null
+    [ $? -eq 1 ] || fail "the agent takes $wrong"
+    check 2 "$work/base.json" "$work/refused.json"
+done <<END
+"event_handlers": ["member-gone=true"]
+"services": [{"name": "web", "port": 80}]
+"store": true, "services": [{"name": "web", "port": 80}, {"name": "web", "port": 81}]
+"statsite_addr": "127.0.0.1"
+"rpc_addr": "0.0.0.0:7373"
+"rpc_addr": "name:7373"
+"http_addr": "0.0.0.0:7380"
+"http_addr": "$net.1", "http_tls_cert": "$work/base.json", "http_tls_key": "$work/base.json"
+"http_addr": "$net.1", "http_token": "a", "http_read_token": "a"
+"dns_addr": "$net.1:99999"
+"dns_addr": "$net.1", "dns_domain": "a..b"
+"enable_syslog": true, "syslog_facility": "LOCAL9"
+"tags": {"a": "$long"}
+"label": "$long"
+"discover": "$long"
+END
 
 # Every key of Serf's agent, with a value of its type: Serf takes the file, so do we. Folders are merged in order, lists grow.
 need_serf

@@ -42,4 +42,32 @@ refuses 'the TLS certificate .*/empty is empty' empty a.key
 
 start t1 1 --http-addr "$net.1:7380" --http-tls-cert "$work/wide.crt" --http-tls-key "$work/mac.key" # as editors save them
 within 'HTTPS answers' curl -sf --cacert "$work/a.crt" -o "$work/health" "https://$net.1:7380/healthz"
+
+# A renewal: the old certificate serves until the new pair is complete.
+problems() { # CERTIFICATE
+    curl -sf --cacert "$work/$1" "https://$net.1:7380/v1/problems"
+}
+lists() { # CERTIFICATE PROBLEM
+    problems "$1" | grep -q "\"$2\""
+}
+curl -sN --cacert "$work/a.crt" "https://$net.1:7380/v1/events?since=0" >"$work/events" &
+within 'a stream is open' test -s "$work/events"
+cp "$work/b.crt" "$work/wide.crt"
+within 'the changed file is noticed' lists a.crt certificate-not-loaded
+kill -HUP "$pid"
+within 'half a renewal is refused' has_line "$work/t1.log" 'does not belong to the certificate'
+problems a.crt >/dev/null || fail 'the old certificate is gone'
+cp "$work/b.key" "$work/mac.key"
+kill -HUP "$pid"
+within 'the new certificate is served' problems b.crt
+"$1" event --rpc-addr "$net.1" --coalesce=false renewed >/dev/null
+within 'the stream goes on' has_line "$work/events" '"renewed"'
+
+for age in 85d:expires 91d:expired; do
+    faketime -f "-${age%:*}" openssl req -x509 -key "$work/mac.key" -out "$work/wide.crt" -days 90 -subj /CN=old
+    kill -HUP "$pid"
+    within "a certificate of $age" has_line "$work/t1.log" "wide.crt ${age#*:} at"
+done
+kill "$pid"
+exits "$pid" 0
 exit 0

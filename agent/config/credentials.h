@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The secrets of the packaged service (packaging/service.sh.in). HEARSAY_SECRETS names a folder with copies of cluster.key, rpc.token and
+ * the others. HEARSAY_SECRETS_ORIGIN names the folder of the originals, which only root can read. Messages name the originals.
+ */
+#ifndef HEARSAY_AGENT_CREDENTIALS_H
+#define HEARSAY_AGENT_CREDENTIALS_H
+
+#include "agent/config/config.h"
+
+/* Each copy that is not blank replaces its setting. */
+void credentials_apply(struct config *config);
+/* Replaces the paths of copies in a text by those of their originals. */
+void credentials_name_originals(char *text, size_t size);
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The tags of this node on disk. Serf's tags file has all tags and excludes configured ones. Without it, runtime-tags.json in the data
+ * directory has the tags together with those that were configured at that time. For each tag the later change wins, whether it was made by
+ * a command or in the configuration.
+ */
+#ifndef HEARSAY_AGENT_TAGS_H
+#define HEARSAY_AGENT_TAGS_H
+
+#include "agent/base/disk_queue.h"
+#include "agent/config/config.h"
+
+/* The tags with which the agent starts, or goes on after a reload. */
+bool tags_load(const struct config *config, struct taglist *tags, char *error, size_t size);
+/* Do tags that are set at run time survive a restart? */
+bool tags_are_kept(const struct config *config);
+/* told is called when they are on disk, or at once if they are not kept. */
+void tags_save(struct disk_queue *disk, const struct config *config, const struct taglist *tags, disk_told told, void *user);
+/* The node took what tags_load gave. Notes which configuration they now belong to. */
+void tags_confirm(struct disk_queue *disk, const struct config *config, const struct taglist *tags);
+
+#endif
