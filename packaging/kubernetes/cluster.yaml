@@ -3,9 +3,7 @@
 # A hearsay cluster of three pods that find each other by DNS, encrypt with a key from a Secret, are ready when they have met somebody, and say
 # goodbye before they end.
 #
-#   kubectl create secret generic hearsay --from-literal=key="$(hearsay keygen)" --from-literal=token="$(hearsay keygen)"
-#   kubectl apply -f packaging/kubernetes/cluster.yaml
-#   kubectl exec hearsay-0 -- hearsay members
+# doc/kubernetes.md shows the steps: build and push the image, create the Secret "hearsay" with "key" and "token", apply this file.
 #
 # The headless service publishes addresses of pods that are not ready yet, or nobody would ever meet the first one. Its name is asked again at
 # every attempt to join. Names of pods are names of nodes: a pod that comes back has the same name and perhaps another address, so a dead
@@ -67,7 +65,7 @@ spec:
             - --retry-join=hearsay
             - --retry-interval=5s
             - --set=dead_reclaim_ms=1000
-            - --http-addr=0.0.0.0:7380 # the probes come to the address of the pod, kubectl port-forward to its localhost
+            - --http-addr=[::]:7380 # IPv6 and IPv4: the probes come to the address of the pod, kubectl port-forward to its localhost
             - --http-token=@/run/secrets/hearsay/token
             - --encrypt=@/run/secrets/hearsay/key
           env:

@@ -9,7 +9,7 @@ packaging=$2
 . "$(dirname "$0")/../interop/own_net.sh"
 . "$(dirname "$0")/lib.sh"
 pods=10.42.0 # pods have addresses of their own, or answers would come from 127.0.0.1
-ip addr add $pods.1/24 dev lo && ip addr add $pods.2/24 dev lo || fail "addresses of pods"
+ip addr add $pods.1/24 dev lo && ip addr add $pods.2/24 dev lo && ip addr add fd00:42::1/64 dev lo || fail "addresses of pods"
 manifest=$packaging/kubernetes/cluster.yaml
 command -v curl >/dev/null || { echo "skipped: curl is not installed"; exit 77; }
 
@@ -30,7 +30,7 @@ for secret in key token; do # as the kubelet leaves them: root's, and for the gr
     "$HEARSAY" keygen >"$work/secrets/$secret"
     chown "0:$user" "$work/secrets/$secret"
     chmod "$(printf %o "$(value defaultMode | cut -d ' ' -f 1)")" "$work/secrets/$secret"
-    grep -q -- "--from-literal=$secret=" "$manifest" || fail "the secret's $secret is not explained"
+    grep -q -- "$secret=%s" "$packaging/../doc/kubernetes.md" || fail "the secret's $secret is not explained"
 done
 mount=$(value mountPath)
 sed -n '/^ *args:/,/^ *env:/s/^ *- //p' "$manifest" | tail -n +2 |
@@ -49,6 +49,7 @@ probe() { # PATH CODE
 port=$(sed -n '/^ *- name: http/,/protocol/s/^ *containerPort: *//p' "$manifest")
 [ "$(value path)" = "$(printf '/healthz\n/readyz')" ] || fail "probes: $(value path)"
 within 'alive' probe /healthz 200
+curl -sfg -o /dev/null "http://[fd00:42::1]:$port/healthz" || fail 'the probes of an IPv6 pod are refused'
 curl -s -o /dev/null "http://localhost:$port/ui/" || fail 'kubectl port-forward could not reach it'
 probe /readyz 200 && fail 'ready before it has met anybody'
 start pod-1 2 --bind "$pods.2:17946" --encrypt "@$work/secrets/key"

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# The container file agrees with the tree: it installs what ./dev builds with, and at the end the libraries behind that; what it starts is what meson
+# The container file agrees with the tree: it installs what the Debian packages are built with, and at the end the libraries behind that; what it starts is what meson
 # installs there; commands that it names exist; its user is the one of the manifests, by number. container.sh PROGRAM ROOT
 set -eu
 program=$(realpath "$1")
@@ -18,10 +18,11 @@ packages() { # 1 or 2
     tr '\n' ' ' <$file | sed 's/\\//g; s/--no-install-recommends/\n&/g' | sed -n "$(($1 + 1))s/--no-install-recommends\\([^&]*\\)&&.*/\\1/p" | tr -s ' ' '\n' | grep .
 }
 [ "$(grep -c '^ARG [A-Z]*=debian:12' $file)" -eq 2 ] || complain 'it builds and runs on Debian 12 unless told otherwise'
-known=$(sed -n "/^packages='/,/'\$/p" dev | tr -s "' =" '\n')
+for package in $(sed -n '/^Build-Depends:/,/^[A-Z]/p' packaging/debian/control | grep -o '[a-z0-9-]*-dev'); do
+    packages 1 | grep -qx -- "$package" || complain "the build needs $package, which the image does not install"
+done
 [ "$(packages 1 | wc -l)" -ge 12 ] && [ "$(packages 2 | wc -l)" -ge 6 ] || complain "the packages could not be read: $(packages 1) / $(packages 2)"
 for package in $(packages 1); do
-    echo "$known" | grep -qx -- "$package" || complain "$package is not among the packages of ./dev"
     case $package in libcmocka-dev | libgif-dev | libc6-dev) continue ;; *-dev) ;; *) continue ;; esac
     depends=$(dpkg-query -W -f '${Depends}' "$package" 2>/dev/null) || continue # not Debian
     found=no

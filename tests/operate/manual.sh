@@ -1,14 +1,15 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# The packages on three booted hosts, run as doc/operations.md says: manual.sh ROOT. Its commands are taken from the page: a comment before each block
+# The packages on three booted hosts, run as doc/operations.md says: manual.sh ROOT [BUILD]. Its commands are taken from the page: a comment before each block
 # names the hosts. In between stands what must be true by then. HEARSAY_DEBS names a folder with packages that are built already.
 . "$(dirname "$0")/hosts.sh"
 hosts_alone "$0" "$@"
 page=$1/doc/operations.md
 
 debs=${HEARSAY_DEBS:-$work/debs}
-[ -n "${HEARSAY_DEBS:-}" ] || DEB_BUILD_OPTIONS=noautodbgsym HEARSAY_DEB_BUILD=$debs "$1/packaging/package.sh" >"$work/package.log" 2>&1 || fail 'the packages cannot be built'
+[ -n "${HEARSAY_DEBS:-}" ] || CC=$1/tests/operate/reuse.sh HEARSAY_COMPILED=${2:-} DEB_BUILD_OPTIONS='noopt nostrip' DPKG_DEB_COMPRESSOR_TYPE=none \
+    HEARSAY_DEB_BUILD=$debs "$1/packaging/package.sh" >"$work/package.log" 2>&1 || fail 'the packages cannot be built'
 
 # manual HEADING NUMBER: runs that block of the section on its hosts; its output is in $work/out
 manual() {
@@ -60,6 +61,19 @@ process() { # N
     on "$1" systemctl show -P MainPID hearsay
 }
 
+logged() { # N TAG PATTERN
+    on "$1" journalctl -t "$2" -o cat | grep -Eq "$3"
+}
+warnings() { # N: those since the last call
+    on "$1" journalctl -q -t hearsay -p warning -o cat --cursor-file=/root/cursor
+}
+busy='member-failed|not running|paused|overloaded|accused|refuting' # true on a busy machine, where a restart takes seconds
+warned_only_of() { # PATTERN
+    for host in 1 2 3; do
+        warnings $host | grep -Eiv "$1|$busy" && fail "n$host has a warning that misleads"
+    done
+}
+
 hosts_boot 3
 for n in 1 2 3; do bring_packages "$n"; done
 open_ssh 1 2 3
@@ -73,11 +87,12 @@ grep hearsay "$work/out"
 has_line "$work/out" '127\.0\.0\.1:7946' || fail 'it does not listen on its own host'
 has_line "$work/out" '(0\.0\.0\.0|\*|\]):7946' && fail 'it listens to others without a key'
 on 3 journalctl -u hearsay -p warning -o cat >"$work/out"
-says 'RUNNING WITHOUT ENCRYPTION'
+says 'RUNNING WITHOUT ENCRYPTION.*/etc/hearsay/cluster.key'
 on 3 systemctl stop hearsay
+warnings 3 >/dev/null
 
 manual 'Three hosts from scratch' 2
-[ "$(stat -c %a "$work"/over?/root/etc/hearsay/cluster.key | sort -u)" = 600 ] || fail 'others can read the key'
+[ -z "$(find "$work"/over?/root/etc/hearsay -type f ! -name '*.json' ! -perm 600)" ] || fail 'others can read a secret'
 manual 'Three hosts from scratch' 3
 all_see 3
 manual 'Three hosts from scratch' 4
@@ -112,6 +127,14 @@ all_see 3
 manual 'Settings and labels' 1
 says '^n1 .*rack=a1'
 
+manual 'Event handlers and checks' 1
+on 2 sh -c 'cat >/etc/hearsay/checked.json && systemctl start dbus && systemctl reload hearsay' <<END || fail 'n2 does not reload'
+{"services": [{"name": "checked", "port": 1,
+  "checks": [{"script": "uptime && free && pgrep -u root systemd && renice -n 19 \$\$ && systemctl is-active ssh", "interval": "1s"}]}]}
+END
+within 'usual checks pass in the sandbox' on 2 sh -c 'hearsay service checks | grep -q "^checked *passing"'
+within 'the handler has run' logged 1 deploy '^v42$'
+
 # An upgrade goes unnoticed.
 changes() {
     on 1 journalctl -u hearsay -o cat | grep -c 'EventMember\(Join\|Failed\|Leave\): n2'
@@ -135,6 +158,38 @@ all_see 3
 
 manual 'Back up and restore' 1
 manual 'Logs, metrics and alerts' 1
+manual 'Logs, metrics and alerts' 2
+
+# Tokens, and a certificate that is renewed without a restart.
+certify() { # NAME KEY CERTIFICATE
+    on 3 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 90 -subj "/CN=$1" -keyout "$2" -out "$3" 2>/dev/null
+}
+serves() { # NAME
+    on 3 curl -skv https://127.0.0.1:7380/healthz 2>&1 | grep -q "subject: CN=$1"
+}
+manual 'Tokens and HTTPS' 1
+on 3 setpriv --reuid=65534 --regid=65534 --clear-groups hearsay members --rpc-auth @/etc/hearsay/rpc.token 2>/dev/null && fail 'nobody reads the token'
+: >"$work/over3/root/etc/hearsay/rpc.token"
+certify first /root/privkey.pem /root/fullchain.pem
+manual 'Tokens and HTTPS' 2
+serves first || fail 'no HTTPS'
+certify second /etc/hearsay/http.key /etc/hearsay/http.crt
+on 3 systemctl reload hearsay
+within 'the renewed certificate is served' serves second
+on 3 curl -skf -H "Authorization: Bearer $(on 1 cat /etc/hearsay/http-read.token)" https://127.0.0.1:7380/metrics >/dev/null || fail 'no metrics'
+all_see 3
+warned_only_of '^$'
+
+# The disk of n1 is full for a while.
+mount -o "remount,size=$(df -k --output=used "$work/over1" | tail -n 1 | tr -d ' ')k" "$work/over1" || fail 'cannot fill the disk'
+put_large() {
+    head -c 1000000 /dev/urandom | on 1 hearsay kv put --file - large
+}
+within 'a write is refused' not put_large
+within 'the journal names the cause' logged 1 hearsay 'disk.*full|[Nn]o space'
+mount -o remount,size=50% "$work/over1"
+within 'writing resumes' put_large
+warned_only_of 'disk|no space'
 
 # n3 burns; a new host takes its place, and has the data.
 host_lose 3
@@ -156,6 +211,17 @@ has_data() {
     [ "$(on 3 hearsay kv get motd)" = 'be kind' ]
 }
 within 'the new n3 has the data' has_data
+warned_only_of 'disk|n3'
+
+# A stranger has the key.
+on 1 sh -c 'hearsay keygen >/etc/hearsay/cluster.key'
+copy_key 2 3
+manual 'Recover' 1
+all_see 3
+[ "$(on 1 hearsay keys list | grep -c '\[[0-9]/3\]')" -eq 1 ] || fail 'an old key is still accepted'
+
+manual 'Networks' 1
+all_see 3
 
 manual 'Add, replace and remove hosts' 2
 within 'n3 has left' sees 1 1 left
