@@ -41,5 +41,5 @@ class Items:
     def judge(self, event: Event, valid: bool) -> bool:
         """With `judge_events`, decides whether an ITEM_CHECK or a LARGE_EVENT is passed on. Returns False if it waits for no verdict."""
         if event.type == EventType.LARGE_EVENT:
-            return bool(self._node.call(lambda uv: library.hearsay_uv_judge_event(uv, event.change, valid)))
-        return bool(self._node.call(lambda uv: library.hearsay_uv_judge_item(uv, _encode(event.item or ""), valid)))
+            return self._node.call(lambda uv: bool(library.hearsay_uv_judge_event(uv, event.change, valid)))
+        return self._node.call(lambda uv: bool(library.hearsay_uv_judge_item(uv, _encode(event.item or ""), valid)))
