@@ -37,8 +37,7 @@ static bool find_children(const struct walk *walk, struct walk_node node, uint16
     return true;
 }
 
-/* Returns WALK_PRINTS for a node that cannot be divided. */
-static enum walk_form divide(const struct walk *walk, struct walk_node node, struct walk_view *own)
+enum walk_form walk_divide(const struct walk *walk, struct walk_node node, struct walk_view *own)
 {
     if (node.level + 4 > walk->tree->level_max) {
         return WALK_PRINTS;
@@ -59,12 +58,12 @@ enum walk_form walk_list(const struct walk *walk, struct walk_node node, struct 
     for (size_t i = 0; i < own->count; i++) {
         own->prints[i] = print_of(walk, node, &own->rows[i]);
     }
-    return is_cut ? divide(walk, node, own) : WALK_PRINTS;
+    return is_cut ? walk_divide(walk, node, own) : WALK_PRINTS;
 }
 
 enum walk_form walk_describe(const struct walk *walk, struct walk_node node, struct walk_view *own)
 {
-    enum walk_form form = walk->tree->estimate(walk->context, node) > LEAF_ROWS ? divide(walk, node, own) : WALK_PRINTS;
+    enum walk_form form = walk->tree->estimate(walk->context, node) > LEAF_ROWS ? walk_divide(walk, node, own) : WALK_PRINTS;
     return form == WALK_PRINTS ? walk_list(walk, node, own) : form;
 }
 

@@ -80,6 +80,8 @@ bool walk_compare_children(const struct walk *walk, struct walk_node node, uint1
                            uint16_t *differing);
 /* Describes a node by prints, or by children if it has too many rows. */
 enum walk_form walk_list(const struct walk *walk, struct walk_node node, struct walk_view *own);
+/* Describes a node by children. WALK_PRINTS says that it cannot be divided. */
+enum walk_form walk_divide(const struct walk *walk, struct walk_node node, struct walk_view *own);
 /* Compares their prints with ours. */
 void walk_match(struct walk_view *own, struct reader theirs);
 /* After walk_match: do we have this print? */

@@ -1,115 +1,72 @@
 /* SPDX-License-Identifier: MIT
  *
- * See compare.h. Digests travel cut short and salted anew for each repair: a difference that they hide this time shows the next. A fingerprint
- * is half of where the key lies below the node and half of what is there, so that it shows whether the other side lacks a key or has
- * another version of it.
+ * See compare.h. compare/walk.h walks the tree; this file gives it the store's tree and decides what to do about entries that differ. Half
+ * of a print is where the key lies below the node, so it shows whether the other side lacks a key or has another version of it.
  */
 #include "replication/compare.h"
 
+#include "compare/walk.h"
 #include "store/purge.h"
 
-#define LEAF_KEYS 24      /* a node with more keys is divided, as far as we know its size */
-#define PRINTS_MAX 256    /* nor are more than so many listed */
 #define THEIRS_MAX 4096
-#define LEVEL_MAX 32
 #define WANTED_US 1000000u
 #define TOLD_BYTES 1024   /* a larger entry is offered, to whoever may lack it … */
 #define TOLD_PACKETS 8    /* … and any, when the answer fills so many datagrams already */
 
-static uint32_t salted(struct digest d, uint32_t salt)
+static uint64_t estimate_keys(void *context, struct walk_node node)
 {
-    uint64_t x = (d.lo ^ (d.hi << 32 | d.hi >> 32)) + salt * UINT64_C(0xd6e8feb86659fd93);
-    x *= 0x9e3779b97f4a7c15u;
-    x ^= x >> 29;
-    x *= 0xbf58476d1ce4e5b9u;
-    return (uint32_t)(x >> 32);
+    const struct merkle *tree = context;
+    return tree->count >> node.level;
 }
 
-static bool is_empty(struct digest d)
+static bool digest_children(void *context, struct walk_node node, struct digest digests[16])
 {
-    return d.lo == 0 && d.hi == 0;
-}
-
-static uint64_t place_of(uint8_t level, uint32_t index)
-{
-    return level == 0 ? 0 : (uint64_t)index << (64 - level);
-}
-
-static uint64_t last_of(uint8_t level, uint32_t index)
-{
-    return place_of(level, index) | (level == 0 ? UINT64_MAX : UINT64_MAX >> level);
-}
-
-/* The 16 bits of a place that follow those of the node. */
-static uint32_t print_of(uint32_t salt, uint8_t level, uint64_t place, struct digest d)
-{
-    return (uint32_t)(place << level >> 48) << 16 | salted(d, salt) >> 16;
-}
-
-static const struct merkle *tree_of(const struct talk *out)
-{
-    return &out->x->replica->store.merkle;
-}
-
-/* Our children of a node; false when there are none. */
-static bool children(const struct talk *out, uint32_t salt, uint8_t level, uint32_t parent, struct store_message_nodes *group)
-{
-    *group = (struct store_message_nodes){.parent = parent};
-    for (uint32_t i = 0; i < 16; i++) {
-        struct digest d = merkle_node(tree_of(out), place_of(level, parent << 4 | i), level);
-        if (!is_empty(d)) {
-            group->bitmap |= (uint16_t)(1u << i);
-            group->digests[i] = salted(d, salt);
-        }
+    for (unsigned i = 0; i < 16; i++) {
+        digests[i] = merkle_node(context, walk_first(walk_child(node, i)), node.level + 4u);
     }
-    return group->bitmap != 0;
+    return true;
 }
 
-struct prints {
-    struct index_item items[PRINTS_MAX];
-    uint32_t prints[PRINTS_MAX];
-    size_t count;
-    bool is_cut; /* there are more */
-};
-
-/* What the tree has under a node. */
-static void list_prints(const struct talk *out, uint32_t salt, uint8_t level, uint32_t index, struct prints *p)
+static bool list_entries(void *context, struct walk_node node, struct walk_row rows[WALK_PRINTS_MAX], size_t *count)
 {
-    uint64_t at = place_of(level, index), last = last_of(level, index);
+    uint64_t at = walk_first(node);
     unsigned rank = 0;
     struct index_item item;
     struct digest digest;
-    p->count = 0;
-    p->is_cut = false;
-    while (merkle_next(tree_of(out), &at, &rank, last, &item, &digest)) {
-        if (p->count == PRINTS_MAX) {
-            p->is_cut = true;
-            return;
-        }
-        p->items[p->count] = item;
-        p->prints[p->count++] = print_of(salt, level, item.place, digest);
+    *count = 0;
+    while (merkle_next(context, &at, &rank, walk_last(node), &item, &digest) && ++*count <= WALK_PRINTS_MAX) {
+        rows[*count - 1] = (struct walk_row){item.place, digest, item.entry};
         if (at == 0) {
-            return; /* past the very last place */
+            break; /* past the very last place */
         }
     }
+    return true;
+}
+
+/* The store's tree never makes the walk wait. */
+static struct walk store_walk(const struct talk *out, uint32_t salt)
+{
+    static const struct walk_tree functions = {estimate_keys, digest_children, list_entries, STORE_MESSAGE_LEVEL_MAX, true};
+    return (struct walk){&functions, &out->x->replica->store.merkle, salt};
+}
+
+static void tell_children(struct talk *out, struct walk_node node, const struct walk_view *own)
+{
+    struct store_message_nodes group = {.parent = (uint32_t)node.index, .bitmap = own->bitmap};
+    memcpy(group.digests, own->digests, sizeof group.digests);
+    talk_nodes(out, (uint8_t)(node.level + 4), &group);
 }
 
 void compare_descend(struct talk *out, uint32_t salt, uint8_t level, uint32_t index, struct compare_tally *tally)
 {
-    struct store_message_nodes group;
-    struct prints own;
-    if (level < LEVEL_MAX && tree_of(out)->count >> level > LEAF_KEYS) {
-        if (children(out, salt, (uint8_t)(level + 4), index, &group)) {
-            tally->work += 16;
-            talk_nodes(out, (uint8_t)(level + 4), &group);
-            return;
-        }
-    }
-    list_prints(out, salt, level, index, &own);
-    tally->work += own.count;
-    if (own.is_cut && level < LEVEL_MAX && children(out, salt, (uint8_t)(level + 4), index, &group)) {
-        talk_nodes(out, (uint8_t)(level + 4), &group);
+    struct walk walk = store_walk(out, salt);
+    struct walk_node node = {level, index};
+    struct walk_view own;
+    if (walk_describe(&walk, node, &own) == WALK_CHILDREN) {
+        tally->work += 16;
+        tell_children(out, node, &own);
     } else {
+        tally->work += own.count;
         talk_prints(out, STORE_MESSAGE_PRINTS, level, index, own.prints, own.count);
     }
 }
@@ -117,41 +74,24 @@ void compare_descend(struct talk *out, uint32_t salt, uint8_t level, uint32_t in
 static void answer_nodes(struct talk *out, uint32_t salt, struct reader body, struct compare_tally *tally)
 {
     uint8_t level = reader_u8(&body);
-    struct store_message_nodes theirs = {0}, ours;
+    struct walk walk = store_walk(out, salt);
+    struct store_message_nodes theirs = {0};
+    struct walk_view own;
     while (store_message_next_nodes(&body, level, &theirs) && talk_takes_group(out)) {
-        (void)children(out, salt, level, theirs.parent, &ours);
+        struct walk_node node = {(uint8_t)(level - 4), theirs.parent};
+        uint16_t differing;
         tally->work += 16;
-        if (talk_is_long(out) && ours.bitmap != 0) { /* the peer descends instead */
-            talk_nodes(out, level, &ours);
+        if (talk_is_long(out) && walk_divide(&walk, node, &own) == WALK_CHILDREN) { /* the peer descends instead */
+            tell_children(out, node, &own);
             continue;
         }
+        (void)walk_compare_children(&walk, node, theirs.bitmap, theirs.digests, &differing);
         for (uint32_t i = 0; i < 16; i++) {
-            bool differs = (theirs.bitmap >> i & 1) != (ours.bitmap >> i & 1) || theirs.digests[i] != ours.digests[i];
-            if (differs) {
+            if ((differing >> i & 1) != 0) {
                 compare_descend(out, salt, level, theirs.parent << 4 | i, tally);
             }
         }
     }
-}
-
-static bool has_print(struct reader prints, uint32_t print)
-{
-    while (reader_left(&prints) > 0) {
-        if (reader_u32(&prints) == print) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool has_own(const struct prints *own, uint32_t print)
-{
-    for (size_t i = 0; i < own->count; i++) {
-        if (own->prints[i] == print) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Is there a key that may be the one of this print? */
@@ -189,7 +129,7 @@ static void tell(struct talk *out, uint64_t place, const struct entry *entry, bo
 }
 
 /* Prints of theirs that we lack, and that we have not asked somebody for just now. */
-static void want_prints(struct talk *out, uint8_t level, const struct store_message_prints *theirs, const struct prints *own,
+static void want_prints(struct talk *out, uint8_t level, const struct store_message_prints *theirs, const struct walk_view *own,
                         struct compare_tally *tally)
 {
     struct reader prints = theirs->prints;
@@ -197,8 +137,8 @@ static void want_prints(struct talk *out, uint8_t level, const struct store_mess
     size_t count = 0;
     while (reader_left(&prints) > 0) {
         uint32_t print = reader_u32(&prints);
-        uint64_t place = place_of(level, theirs->index) | (uint64_t)(print >> 16) << 48 >> level;
-        if (!has_own(own, print) && want(out, place)) {
+        uint64_t place = walk_first((struct walk_node){level, theirs->index}) | (uint64_t)(print >> 16) << 48 >> level;
+        if (!walk_has(own, print) && want(out, place)) {
             wanted[count++] = print;
             tally->asked++;
         }
@@ -224,21 +164,24 @@ static void answer_prints(struct talk *out, uint32_t salt, struct reader body, s
 {
     uint8_t level = reader_u8(&body);
     struct store_message_prints theirs = {0};
-    struct store_message_nodes group;
-    struct prints own;
+    struct walk walk = store_walk(out, salt);
+    struct walk_view own;
     while (store_message_next_prints(&body, level, &theirs) && talk_takes_group(out)) {
-        list_prints(out, salt, level, theirs.index, &own);
+        struct walk_node node = {level, theirs.index};
+        enum walk_form form = walk_list(&walk, node, &own);
         tally->work += own.count;
-        if ((own.is_cut || talk_is_long(out)) && level < LEVEL_MAX && children(out, salt, (uint8_t)(level + 4), theirs.index, &group)) {
-            talk_nodes(out, (uint8_t)(level + 4), &group); /* too much to list here */
+        if (form == WALK_CHILDREN || (talk_is_long(out) && walk_divide(&walk, node, &own) == WALK_CHILDREN)) {
+            tell_children(out, node, &own); /* too much to list here */
             continue;
         }
         if (reader_left(&theirs.prints) > 4 * (size_t)THEIRS_MAX) {
             continue;
         }
+        walk_match(&own, theirs.prints);
         for (size_t i = 0; i < own.count; i++) {
-            if (!has_print(theirs.prints, own.prints[i])) {
-                tell_or_offer(out, &own.items[i], has_key(theirs.prints, own.prints[i]), tally);
+            if (!own.is_shared[i]) {
+                struct index_item item = {own.rows[i].position, own.rows[i].owner};
+                tell_or_offer(out, &item, has_key(theirs.prints, own.prints[i]), tally);
             }
         }
         want_prints(out, level, &theirs, &own, tally);
@@ -294,19 +237,21 @@ static void answer_wanted_prints(struct talk *out, const struct store_message *m
 {
     uint8_t level = reader_u8(&body);
     struct store_message_prints wanted = {0};
-    struct prints own;
+    struct walk walk = store_walk(out, m->session.salt);
+    struct walk_view own;
     while (store_message_next_prints(&body, level, &wanted) && talk_takes_group(out)) {
-        list_prints(out, m->session.salt, level, wanted.index, &own);
+        (void)walk_list(&walk, (struct walk_node){level, wanted.index}, &own);
+        walk_match(&own, wanted.prints);
         tally->work += own.count;
         for (size_t i = 0; i < own.count; i++) {
-            const struct entry *entry = own.items[i].entry;
-            if (!has_print(wanted.prints, own.prints[i])) {
+            const struct entry *entry = own.rows[i].owner;
+            if (!own.is_shared[i]) {
                 continue;
             }
-            if (!merkle_is_settled(entry) || is_outdone(m, own.items[i].place, entry->hlc)) {
+            if (!merkle_is_settled(entry) || is_outdone(m, own.rows[i].position, entry->hlc)) {
                 tally->newer++;
             } else {
-                tell(out, own.items[i].place, entry, true, tally);
+                tell(out, own.rows[i].position, entry, true, tally);
             }
         }
     }
