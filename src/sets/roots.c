@@ -138,7 +138,7 @@ void roots_send(struct row_set *set, struct turn *turn)
         }
         if (sent == ROOTS_AT_ONCE || !knows_root(set, holder)) {
             set_wake(set, turn, PACE_US);
-            continue;
+            return;
         }
         struct set_message m = {SET_MESSAGE_ROOT, .shard = set->shard, holder->common.first, holder->common.last, set_cut(set, turn)};
         m.clock = sets_clock(set->all, turn->host_now);

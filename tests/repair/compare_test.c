@@ -8,6 +8,7 @@
 #include "compare/sums.h"
 #include "tests/input/property.h"
 #include "tests/lib/allocator_counting.h"
+#include "wire/set_message.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -247,6 +248,42 @@ static void the_formats_stay_the_same(void)
     end();
 }
 
+/* The sample has one message of each kind, each behind a byte with its size. */
+static void the_messages_of_sets_stay_the_same(void)
+{
+    static const size_t bodies[] = {[SET_MESSAGE_OFFER] = 24, [SET_MESSAGE_STEP] = 5, [SET_MESSAGE_ROWS] = 15, [SET_MESSAGE_WAIT] = 0};
+    struct reader r = reader_of(sample(SAMPLES "/set-messages-1"));
+    for (enum set_message_kind kind = SET_MESSAGE_OFFER; kind <= SET_MESSAGE_WAIT; kind++) {
+        struct hearsay_bytes stored = reader_take(&r, reader_u8(&r));
+        struct set_message m, meant = {kind, bytes_of_string("n1"), {1, 2, 5}, 3, 4, 6, 7, 8, {NULL, 0}};
+        uint8_t bytes[256];
+        struct writer w = writer_of(bytes, sizeof bytes);
+        HOLDS(set_message_decode(stored, &m) && m.kind == kind && m.body.size == bodies[kind], "kind %d is read", kind);
+        meant.body = m.body;
+        set_message_encode(&w, &meant);
+        HOLDS(bytes_equal(writer_bytes(&w), stored), "kind %d is written as before", kind);
+        GIVES(set_message_decode(bytes_of(stored.data, stored.size - bodies[kind] - 1), &m), false);
+    }
+}
+
+/* A peer says again and again that all children of the root differ, and that its own backlog goes first. */
+static void a_peer_cannot_grow_the_backlog(void)
+{
+    static const uint8_t message[] = {0, 0, 0, 9, 17, 1 << 5, 0, 0, 0};
+    struct rng rng;
+    struct hearsay_step step;
+    hearsay_err err;
+    rng_init(&rng, 1);
+    begin(&rng, 500, UINT64_MAX, false);
+    GIVES(hearsay_comparison_next(sides[0].comparison, &step), HEARSAY_OK);
+    GIVES(carry(&rng, step.bytes, &sides[1], false), HEARSAY_OK);
+    for (unsigned turns = 0; (err = hearsay_comparison_next(sides[1].comparison, &step)) == HEARSAY_OK && turns < 1000; turns++) {
+        GIVES(hearsay_comparison_receive(sides[1].comparison, message, sizeof message), HEARSAY_OK);
+    }
+    GIVES(err, HEARSAY_ERR_MALFORMED);
+    end();
+}
+
 int main(int argc, char **argv)
 {
     static const struct property properties[] = {
@@ -258,5 +295,7 @@ int main(int argc, char **argv)
     int status = property_main(argc, argv, properties, sizeof properties / sizeof properties[0]);
     wrong_use_is_refused();
     the_formats_stay_the_same();
+    the_messages_of_sets_stay_the_same();
+    a_peer_cannot_grow_the_backlog();
     return status;
 }

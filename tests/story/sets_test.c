@@ -277,6 +277,19 @@ STORY(writes_that_are_on_their_way_start_no_comparison)
     expect(c, counters_of(c, n2)->drop_set_stranger == 0, "a member without sets gets no message about them");
 }
 
+STORY(moments_settle_although_the_roots_are_never_equal)
+{
+    prepare(c, 5, 1000, UINT64_MAX);
+    start_filled(c, 5);
+    for (size_t key = 0; key < truth.keys; key++) {
+        write_row(&programs[key % 5], key, key % 2 == 0);
+        live(c, ms(30));
+    }
+    for (struct program *p = programs; p < programs + program_count; p++) {
+        expect(c, stats(p).settled > truth.versions[truth.keys / 2] / 2, "the writes of 15 s ago have settled");
+    }
+}
+
 STORY(tombstones_wait_for_a_replica_that_nobody_remembers)
 {
     prepare(c, 3, 100, UINT64_MAX);
