@@ -19,7 +19,7 @@
 
 /* Each is the name of a document with an ending. */
 static const char *const files[] = {"problems.json", "status.json",   "members.json", "services.json", "store.json",
-                                    "history.json",  "settings.json", "metrics.txt",  "log.txt"};
+                                    "timeline.json",  "settings.json", "metrics.txt",  "log.txt"};
 #define FILE_COUNT (sizeof files / sizeof files[0])
 
 struct bundle {

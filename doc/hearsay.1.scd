@@ -447,7 +447,7 @@ running this command with *--names*.
 ## hearsay debug [flags] [FILE|-]
 
 Writes one .tar.gz file for a support request, by default hearsay-debug-TIME.tar.gz. It has a folder for each living member, with its
-problems, views, history, settings, metrics and recent log, each up to 1 MiB. missing.txt lists what a member did not send. The archive has
+problems, views, timeline, settings, metrics and recent log, each up to 1 MiB. missing.txt lists what a member did not send. The archive has
 names, addresses, tags and the output of checks. It has no keys, tokens, command lines of scripts or values of the store.
 
 	hearsay debug support.tar.gz
