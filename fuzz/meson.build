@@ -1,7 +1,8 @@
 # Any bytes at all. Here the targets replay their seeds (and what fuzzing once found) as a test; fuzz/run.sh lets libFuzzer loose on them.
 
-fuzz_common = declare_dependency(sources : files('fuzz.c', '../tests/lib/cipher_nettle.c'),
-  dependencies : [core_inside, dependency('nettle')])
+fuzz_common = declare_dependency(dependencies : helpers,
+  link_with : static_library('fuzz', 'fuzz.c', dependencies : helpers, override_options : ['c_std=gnu17']))
+fuzz_replay = static_library('replay', 'replay_main.c', dependencies : helpers, override_options : test_options)
 
 fuzz_seeds_maker = executable('fuzz_seeds', 'seeds.c', 'seeds_dns.c', 'seeds_items.c', 'seeds_own.c', 'seeds_sets.c', 'seeds_store_message.c', dependencies : [fuzz_common, dns_dep, hearsay_dep, jansson_dep],
   include_directories : include_directories('..'), override_options : ['c_std=gnu17'])
@@ -10,7 +11,7 @@ fuzz_seeds = custom_target('fuzz_seeds_made', output : 'seeds', build_by_default
   depend_files : files('../tests/wire/vectors/udp-plain.json'))
 
 # What each target needs beside fuzz_common.
-fuzz_node = declare_dependency(sources : files('../tests/lib/allocator_counting.c'))
+fuzz_node = helpers
 fuzz_agent = declare_dependency(dependencies : agent_dep, compile_args : '-D_GNU_SOURCE')
 fuzz_world = declare_dependency(sources : files('../tests/agent/small_world.c'), include_directories : include_directories('..'))
 fuzz_capture = declare_dependency(sources : files('../cli/decode/capture.c', '../cli/decode/dump.c', '../cli/decode/frame.c', '../cli/decode/source.c'),
@@ -20,7 +21,7 @@ fuzz_targets = {'address' : [fuzz_agent], 'capture' : [fuzz_capture], 'config' :
   'lzw' : [], 'message' : [],
   'msgpack' : [], 'node' : [fuzz_node], 'packet' : [], 'push_pull' : [],
   'serf_inner' : [], 'serf_message' : [], 'serf_state' : [], 'services' : [], 'session' : [fuzz_agent, fuzz_world], 'snapshot' : [fuzz_agent], 'span' : [fuzz_agent], 'store' : [fuzz_node], 'stream' : [], 'store_message' : [],
-  'clients' : [fuzz_agent, fuzz_world], 'members' : [fuzz_node, declare_dependency(sources : files('../tests/lib/neighbours.c'))],
+  'clients' : [fuzz_agent, fuzz_world], 'members' : [fuzz_node],
   'tags' : [fuzz_agent], 'tape' : [fuzz_agent]}
 
 fuzz_targets += {'sets' : [fuzz_node, repair_model]}
@@ -29,8 +30,8 @@ fuzz_targets += {'items' : [fuzz_node, fuzz_agent]}
 fs = import('fs')
 foreach name, needs : fuzz_targets
   found = meson.current_source_dir() / 'found' / name
-  test('fuzz ' + name, executable('fuzz_' + name, 'fuzz_' + name + '.c', 'replay_main.c', dependencies : [fuzz_common, needs],
-    override_options : ['c_std=gnu17']), depends : fuzz_seeds, suite : 'fuzz', timeout : 120,
+  test('fuzz ' + name, executable('fuzz_' + name, 'fuzz_' + name + '.c', link_whole : fuzz_replay, dependencies : [fuzz_common, needs],
+    override_options : test_options), depends : fuzz_seeds, suite : 'fuzz', timeout : 120,
     args : [meson.current_build_dir() / 'seeds' / name] + (fs.is_dir(found) ? [found] : []))
   if get_option('c_args').contains('-fsanitize=fuzzer-no-link') # fuzz/run.sh has set this up
     executable('loose_' + name, 'fuzz_' + name + '.c', dependencies : [fuzz_common, needs], build_by_default : false,

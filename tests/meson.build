@@ -1,3 +1,4 @@
+subdir('lib')
 subdir('abi')
 subdir('input')
 subdir('unit')

@@ -58,6 +58,7 @@ END
         while ((getline line < file) > 0) {
             if (line ~ /^ *#/) continue
             text = text " " line
+            if (line ~ /^(from|import) / && split(line, words)) text = text read(folder words[2] ".py")
             if (line !~ /dirname|^\. / || !match(line, /\/[a-z_.\/]*\.sh/)) continue
             other = substr(line, RSTART + 1, RLENGTH - 1)
             text = text read(folder other)
@@ -66,7 +67,7 @@ END
         return text
     }
     /^[a-z]/ { pattern[$1] = "[^a-z_-](" $2 ")[^a-z_-]"; next }
-    match($0, /"[^"]*\.sh"/) {
+    match($0, /"[^"]*\.(sh|py)"/) {
         split("", seen)
         text = read(substr($0, RSTART + 1, RLENGTH - 2)) " "
         name = $0; sub(/.*"name": "/, "", name); sub(/".*/, "", name)

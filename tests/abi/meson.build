@@ -1,7 +1,7 @@
 # Programs that were built with the first release run with the library of today, and with the next one.
 
 exe = executable('abi_newer_library_test', 'newer_library_test.c', dependencies : [hearsay_dep, dependency('cmocka')], c_args : '-D_GNU_SOURCE',
-  override_options : ['c_std=gnu17'])
+  override_options : test_options)
 test('abi newer library', exe, suite : 'abi')
 if get_option('b_sanitize') == 'none'
   test('abi released', find_program('released_test.sh'), suite : 'abi', timeout : 300,

@@ -7,20 +7,20 @@ foreach name : ['checks', 'coalesce', 'config', 'eventlog', 'expression', 'handl
     executable('agent_' + name + '_test', files('../unit/agent_' + name + '_test.c'),
       include_directories : [public, source, include_directories('../..')],
       c_args : ['-D_GNU_SOURCE', '-DSAMPLES="@0@"'.format(meson.current_source_dir() / 'samples')],
-      override_options : ['c_std=gnu17'],
+      override_options : test_options,
       dependencies : [agent_dep, cmocka_dep, jansson_dep, sqlite_dep, uv_dep]), suite : 'agent', timeout : 300)
 endforeach
 
 foreach name : ['kv', 'rpc', 'server'] # requests to nodes that hear each other without sockets
   test('agent ' + name + (name == 'kv' ? ' requests' : ''), executable('agent_' + name + '_test', files('../unit/agent_' + name + '_test.c'), 'small_world.c',
-    include_directories : [public, source, include_directories('../..')], c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17'],
+    include_directories : [public, source, include_directories('../..')], c_args : '-D_GNU_SOURCE', override_options : test_options,
     dependencies : [agent_dep, cmocka_dep, uv_dep]), suite : 'agent', timeout : 300)
 endforeach
 
 test('agent replay', executable('agent_replay_test', 'replay_test.c', 'small_world.c', files('../wire/vector.c'),
   include_directories : [public, source, include_directories('../..')],
   c_args : ['-D_GNU_SOURCE', '-DVECTORS="@0@"'.format(meson.project_source_root() / 'tests/wire/vectors')],
-  override_options : ['c_std=gnu17'], dependencies : [agent_dep, cmocka_dep, jansson_dep]), suite : 'agent')
+  override_options : test_options, dependencies : [agent_dep, cmocka_dep, jansson_dep]), suite : 'agent')
 
 agent_alone = executable('agent_alone', 'alone.c', include_directories : include_directories('../..'), dependencies : agent_dep)
 
@@ -34,10 +34,10 @@ foreach name : ['burst', 'crash_test', 'keyring', 'kv', 'kv_cluster', 'kv_crash'
 endforeach
 
 test('agent supervised', executable('agent_supervised_test', 'supervised_test.c', c_args : '-D_GNU_SOURCE',
-  override_options : ['c_std=gnu17'], dependencies : cmocka_dep), suite : 'agent', depends : agent_alone,
+  override_options : test_options, dependencies : cmocka_dep), suite : 'agent', depends : agent_alone,
   args : [agent_alone, meson.project_source_root() / 'packaging/join.json'], timeout : 120)
 
-hold = executable('agent_hold', 'hold.c', c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17'])
+hold = executable('agent_hold', 'hold.c', c_args : '-D_GNU_SOURCE', override_options : test_options)
 test('agent strangers', files('strangers.sh'), args : [program, hold], depends : [program, hold], timeout : 300, suite : 'agent')
 
 test('agent top', files('top.sh'), args : program, depends : program, timeout : 300, suite : 'agent')

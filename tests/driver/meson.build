@@ -3,7 +3,7 @@
 driver_tests = ['address', 'cipher', 'inputs', 'nodes', 'pause', 'store', 'streams', 'tape', 'unread']
 foreach name : driver_tests
   exe = executable('driver_' + name + '_test', name + '_test.c', 'world.c', dependencies : [hearsay_dep, name == 'unread' ? core_inside : [], dependency('cmocka')],
-    c_args : ['-D_GNU_SOURCE', '-DSAMPLES="' + meson.current_source_dir() / 'samples' + '"'], override_options : ['c_std=gnu17'])
+    c_args : ['-D_GNU_SOURCE', '-DSAMPLES="' + meson.current_source_dir() / 'samples' + '"'], override_options : test_options)
   test('driver ' + name, exe, suite : 'driver', timeout : 120)
 endforeach
 

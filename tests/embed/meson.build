@@ -2,12 +2,12 @@
 
 foreach name : ['errors', 'tags']
   exe = executable('embed_' + name + '_test', name + '_test.c', dependencies : [hearsay_dep, dependency('cmocka')], c_args : '-D_GNU_SOURCE',
-    override_options : ['c_std=gnu17'])
+    override_options : test_options)
   test('embed ' + name, exe, suite : 'embed', timeout : 120)
 endforeach
 # The driver as a debug build has it: it watches who calls.
 exe = executable('embed_calls_test', 'calls_test.c', driver_sources, include_directories : [public, source],
-  c_args : driver_arguments + '-DHEARSAY_DEBUG', override_options : ['c_std=gnu17'],
+  c_args : driver_arguments + '-DHEARSAY_DEBUG', override_options : test_options,
   dependencies : [core, uv_dep, nettle_dep, dl_dep, math_dep, dependency('cmocka')])
 test('embed calls', exe, suite : 'embed', timeout : 120)
 

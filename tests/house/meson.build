@@ -20,5 +20,5 @@ test('manual', sh, args : [files('manual.sh'), program, files('../../doc/hearsay
 test('completion', sh, args : [files('completion.sh'), program], suite : 'house', timeout : 120)
 test('lint', sh, args : [files('lint.sh'), root, meson.project_build_root()], suite : 'house', timeout : 300)
 
-settings = executable('settings', 'settings.c', dependencies : agent_dep, c_args : ['-D_GNU_SOURCE'], override_options : ['c_std=gnu17'])
+settings = executable('settings', 'settings.c', dependencies : agent_dep, c_args : ['-D_GNU_SOURCE'], override_options : test_options)
 test('configuration', sh, args : [files('configuration.sh'), settings, files('../../doc/configuration.md')], suite : 'house')

@@ -5,5 +5,5 @@ property = declare_dependency(sources : files('property.c', '../../src/base/rng.
 
 foreach name : ['address', 'command', 'document', 'dump', 'lines', 'secret', 'span']
   test('input ' + name, executable(name + '_test', name + '_test.c', dependencies : [property, cli_dep],
-    c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'input', timeout : 120)
+    c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'input', timeout : 120)
 endforeach

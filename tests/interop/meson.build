@@ -14,6 +14,6 @@ test('interop doctor_views', files('doctor_views.sh'), args : [program, shifted_
   suite : 'interop')
 
 # A peer that lies.
-liar = executable('liar', 'liar.c', dependencies : [core_inside, hearsay_dep], c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17'])
+liar = executable('liar', 'liar.c', dependencies : [core_inside, hearsay_dep], c_args : '-D_GNU_SOURCE', override_options : test_options)
 test('interop doctor_lies', files('doctor_lies.sh'), args : [program, shifted_clock.full_path(), liar], depends : [program, shifted_clock, liar], timeout : 300,
   suite : 'interop')

@@ -6,7 +6,7 @@ test('sim manifest', sh, args : [files('manifest.sh'), root, program], suite : '
 test('sim bad input', sh, args : [files('bad_input.sh'), program], suite : 'sim', timeout : 240)
 test('sim replay', sh, args : [files('replay_test.sh'), program], suite : 'sim', timeout : 120)
 digests = executable('digests', 'digests.c', dependencies : sim, include_directories : include_directories('../..'), c_args : '-D_GNU_SOURCE',
-  override_options : ['c_std=gnu17'])
+  override_options : test_options)
 test('sim determinism', sh, args : [files('determinism.sh'), root, digests, story_determinism], suite : 'sim', timeout : 480, priority : 20)
 test('sim warm start', sh, args : [files('warm_test.sh'), program], suite : 'sim', timeout : 120)
 test('sim cluster', sh, args : [files('cluster_test.sh'), program], suite : 'sim', timeout : 300)

@@ -10,7 +10,7 @@ stories = declare_dependency(link_with : story_lib, include_directories : includ
 foreach topic : ['budget', 'crash', 'determinism', 'events', 'identity', 'isolation', 'joining', 'leaving', 'long_answers', 'loss', 'memory', 'overload', 'partition',
     'failures', 'networks',
     'pauses', 'personality', 'queries', 'refutation', 'secrecy', 'services', 'starvation', 'store', 'strangers', 'switches']
-  teller = executable('story_' + topic + '_test', topic + '_test.c', dependencies : [stories] + (topic == 'services' ? [core_inside] : []), override_options : ['c_std=gnu17'])
+  teller = executable('story_' + topic + '_test', topic + '_test.c', dependencies : [stories] + (topic == 'services' ? [core_inside] : []), override_options : test_options)
   test('story ' + topic, teller, suite : 'story', timeout : 300)
   if topic == 'determinism'
     story_determinism = teller

@@ -1,40 +1,38 @@
 # Does each part keep its word? A turn on the stack, no packets, no time but the test's own.
 
-parts = declare_dependency(sources : files('../lib/parts.c', '../lib/allocator_counting.c'),
-  include_directories : include_directories('../lib'), dependencies : [core_inside, math, dependency('cmocka')])
+parts = declare_dependency(dependencies : [helpers, dependency('cmocka')])
 
 foreach name : ['base_words', 'node_answers', 'node_memory', 'node_pause', 'serf_events', 'serf_keyring', 'serf_state', 'store_hlc', 'replication_items', 'store_node', 'store_tree',
     'services_catalog', 'spread_rumors', 'membership_claims', 'membership_coordinates', 'membership_final_probe', 'membership_footprint', 'membership_suspicion', 'membership_connection_check']
   test('unit ' + name.replace('_', ' '), executable(name + '_unit_test', name + '_test.c', dependencies : parts,
-    c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit', timeout : 120)
+    c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'unit', timeout : 120)
 endforeach
 
-neighbours = declare_dependency(sources : files('../lib/cipher_nettle.c', '../lib/neighbours.c'), dependencies : [parts, dependency('nettle')])
 foreach name : ['streams_hearing', 'streams_limits'] # one node, and the test plays all others
-  test('unit ' + name.replace('_', ' '), executable(name + '_unit_test', name + '_test.c', dependencies : neighbours,
-    c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit', timeout : 120)
+  test('unit ' + name.replace('_', ' '), executable(name + '_unit_test', name + '_test.c', dependencies : parts,
+    c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'unit', timeout : 120)
 endforeach
 
 foreach name : ['store_epoch', 'store_purge'] # the store's time: when what counts, and when it may be forgotten
   test('unit ' + name.replace('_', ' '), executable(name + '_unit_test', name + '_test.c', dependencies : parts,
-    c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit', timeout : 120)
+    c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'unit', timeout : 120)
 endforeach
 
 foreach name : ['columns', 'diagnosis', 'overview', 'plain', 'product', 'verdict']
   test('unit cli ' + name, executable('cli_' + name + '_unit_test', 'cli_' + name + '_test.c', dependencies : [cli_dep, dependency('cmocka')],
-    c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit')
+    c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'unit')
 endforeach
 
 test('unit rpc fields', executable('rpc_fields_unit_test', 'rpc_fields_test.c', dependencies : [rpc_dep, core_inside, math, dependency('cmocka')],
-  c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit')
+  c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'unit')
 
 foreach name : ['network', 'spread']
   test('unit sim ' + name, executable('sim_' + name + '_unit_test', 'sim_' + name + '_test.c', dependencies : [sim, math, dependency('cmocka')],
-    c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit')
+    c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'unit')
 endforeach
 
 foreach name : ['message', 'responder']
   test('unit dns ' + name, executable('dns_' + name + '_unit_test', 'dns_' + name + '_test.c',
     include_directories : [source, include_directories('../..')], dependencies : [dns_dep, hearsay_dep, dependency('cmocka')],
-    c_args : '-D_GNU_SOURCE', override_options : ['c_std=gnu17']), suite : 'unit')
+    c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'unit')
 endforeach
