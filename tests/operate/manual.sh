@@ -67,7 +67,7 @@ logged() { # N TAG PATTERN
 warnings() { # N: those since the last call
     on "$1" journalctl -q -t hearsay -p warning -o cat --cursor-file=/root/cursor
 }
-busy='member-failed|not running|paused|overloaded|accused|refuting' # true on a busy machine, where a restart takes seconds
+busy='member-failed|cpu-starved|not running|paused|overloaded|accused|refuting' # true on a busy machine, where a restart takes seconds
 warned_only_of() { # PATTERN
     for host in 1 2 3; do
         warnings $host | grep -Eiv "$1|$busy" && fail "n$host has a warning that misleads"
