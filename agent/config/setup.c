@@ -256,7 +256,8 @@ static bool choose_bind(const struct config *config, struct hearsay_uv_options *
     freeifaddrs(all);
     options->interface = NULL;
     if (!is_there) {
-        snprintf(error, size, "interface '%s' has no address %s: give only one of --iface and --bind, or look at `ip address`", config->interface,
+        snprintf(error, size, "interface '%s' has no address %s: give only one of --iface and --bind (\"interface\", \"bind\"),"
+                              " or look at `ip address`", config->interface,
                  config->bind);
     }
     return is_there;
@@ -293,7 +294,7 @@ bool setup_options(const struct config *config, const struct taglist *tags, stru
         return false;
     }
     if (node->name == NULL || node->name[0] == '\0' || strlen(node->name) > HEARSAY_NAME_MAX) {
-        snprintf(error, size, "the name of this node must have 1 to %d bytes: give one with --node", HEARSAY_NAME_MAX);
+        snprintf(error, size, "the name of this node must have 1 to %d bytes: give one with --node (\"node_name\")", HEARSAY_NAME_MAX);
         return false;
     }
     if (node->plain_names != 0
