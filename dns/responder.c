@@ -193,7 +193,8 @@ static void answer_service(struct reply *reply, struct hearsay_bytes name, struc
     size_t put_count = 0,
            most = (reply->out.out.capacity - reply->out.out.size) / (is_srv ? 20 : 16) + 1; /* one more shows that it is cut */
     if (!choice_make(r, name, tag, type, most)) {
-        reply->code = has_tag_below(r, name, tag) ? DNS_NOERROR : DNS_NXDOMAIN;
+        bool is_unsure = r->zone.is_incomplete != NULL && r->zone.is_incomplete(r->zone.context); /* the resolver asks another server */
+        reply->code = is_unsure ? DNS_SERVFAIL : has_tag_below(r, name, tag) ? DNS_NOERROR : DNS_NXDOMAIN;
         return;
     }
     if (!is_srv && type != DNS_A && type != DNS_AAAA && type != DNS_ANY) {
@@ -381,6 +382,9 @@ static void count(struct reply *reply)
         break;
     case DNS_NXDOMAIN:
         c->nxdomain++;
+        break;
+    case DNS_SERVFAIL:
+        c->servfail++;
         break;
     case DNS_REFUSED:
         c->refused++;

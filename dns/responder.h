@@ -29,6 +29,7 @@
     X(tcp, "questions by TCP")                                                                                                             \
     X(answered, "answers with records")                                                                                                    \
     X(empty, "answers without: the name exists, but has nothing of that type, or nothing healthy")                                         \
+    X(servfail, "unknown services while the store may lack entries")                                                                       \
     X(nxdomain, "names that do not exist")                                                                                                 \
     X(refused, "questions about other zones, or for a transfer of ours")                                                                   \
     X(garbled, "questions that could not be read")                                                                                         \

@@ -37,6 +37,8 @@ struct dns_zone {
      * that service; without a service: may this be a tag of any? NULL = no. */
     bool (*has_node_below)(void *context, struct hearsay_bytes name);
     bool (*has_tag_below)(void *context, struct hearsay_bytes service, struct hearsay_bytes tag);
+    /* May there be services that the zone does not know yet? NULL = no. */
+    bool (*is_incomplete)(void *context);
 };
 
 #endif

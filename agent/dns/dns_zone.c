@@ -163,10 +163,17 @@ static bool has_tag_below(void *context, struct hearsay_bytes name, struct hears
     return search.is_found;
 }
 
+static bool is_incomplete(void *context)
+{
+    const struct agent *agent = ((const struct dns *)context)->agent;
+    enum hearsay_completeness completeness = hearsay_store_completeness(agent->node);
+    return agent->is_seeking || completeness == HEARSAY_STORE_CHECKING || completeness == HEARSAY_STORE_LACKING;
+}
+
 struct dns_zone dns_zone_of(struct dns *dns)
 {
     return (struct dns_zone){.context = dns, .self = dns->agent->name, .service = show_service, .node = find_node,
-                             .has_node_below = has_node_below, .has_tag_below = has_tag_below};
+                             .has_node_below = has_node_below, .has_tag_below = has_tag_below, .is_incomplete = is_incomplete};
 }
 
 struct hearsay_bytes dns_answer(struct dns *dns, struct hearsay_bytes question, const struct sockaddr *from, bool is_stream)

@@ -4,6 +4,7 @@
  */
 #include "agent/rpc/catalog.h"
 
+#include "agent/rpc/kv_state.h"
 #include "agent/services/instances.h"
 #include "base/bytes.h"
 #include "driver/address.h"
@@ -139,5 +140,11 @@ void catalog_json(const struct agent *agent, const struct catalog_query *query, 
     } else {
         put_instances(&writing, query->name);
     }
-    text_puts(out, "]}\n");
+    const char *gap = kv_state(agent).gap;
+    text_puts(out, "]");
+    if (gap != NULL) {
+        text_puts(out, ",\"complete\":false,\"warning\":");
+        text_json_c(out, gap);
+    }
+    text_puts(out, "}\n");
 }

@@ -109,6 +109,12 @@ static void print_services(const json_t *answer, bool is_of_one)
         add(&table, json_array_get(list, i));
     }
     columns_print(&table);
+    if (json_is_false(json_object_get(answer, "complete"))) {
+        char warning[CELL];
+        (void)first_line(warning, text_of(answer, "warning"));
+        plain_tame(warning);
+        fprintf(stderr, "The list may be incomplete: %s.\n", warning);
+    }
 }
 
 /* One row per check of one service; a service without checks has one, too. */

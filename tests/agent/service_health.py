@@ -197,6 +197,24 @@ def services_go_with_their_node(stage: Stage) -> None:
     within("those of an unknown node go after reconnect_timeout", lambda: entries() == 0)
 
 
+def a_node_that_returns_publishes_again(stage: Stage) -> None:
+    a = Agent(stage, "a", 1, "--profile", "local").start()
+    b = Agent(stage, "b", 2, "--join", a.ip, "--data-dir", str(stage.work / "b")).start()
+    b.register(*({"name": f"s{i}"} for i in range(300)))
+    within("a has all", lambda: len(states(a, "b")) == 300)
+    b.process.send_signal(signal.SIGSTOP)
+    within("b has failed", lambda: a.call("service prune", "b").stdout == "Removed 300 services.\n")
+    within("they are gone", lambda: not states(a, "b"))
+    b.process.send_signal(signal.SIGCONT)
+    within("they are back", lambda: len(states(a, "b")) == 300)
+
+
+def an_agent_that_knows_nobody_denies_nothing(stage: Stage) -> None:
+    a = Agent(stage, "a", 1, "--retry-join", f"{NET}.2", "--dns-addr", f"{NET}.1:8600").start()
+    assert "status: SERVFAIL" in subprocess.check_output(["dig", f"@{a.ip}", "-p", "8600", "web.service.hearsay"], text=True)
+    assert "may be incomplete" in a.call("service list", "--unhealthy").stderr
+
+
 def one_command_says_what_is_down_and_why(stage: Stage) -> None:
     config, events = stage.work / "b.json", stage.work / "events"
     script = 'echo "socket=$NOTIFY_SOCKET."; seq 5000; echo Permission denied; exit 2'
@@ -226,4 +244,5 @@ def a_file_takes_one_connection_and_names_a_wrong_line(stage: Stage) -> None:
 
 
 play([five_hundred_services_keep_their_health, results_last_only_while_they_are_true, stored_samples_open, services_go_with_their_node,
-      one_command_says_what_is_down_and_why, a_file_takes_one_connection_and_names_a_wrong_line])
+      a_node_that_returns_publishes_again, an_agent_that_knows_nobody_denies_nothing, one_command_says_what_is_down_and_why,
+      a_file_takes_one_connection_and_names_a_wrong_line])
