@@ -102,6 +102,8 @@ agent_sources = files(
   'views/view.c',
   'views/view_store.c',
   'web/backlog.c',
+  'web/timeline.c',
+  'web/timeline_earlier.c',
   'web/web.c',
   'web/certificate.c',
   'web/web_kv.c',
@@ -109,6 +111,7 @@ agent_sources = files(
   'web/web_news.c',
   'web/web_services.c',
   'web/web_spread.c',
+  'web/web_timeline.c',
   'web/web_talk.c',
   'web/web_views.c',
 )

@@ -116,6 +116,8 @@ static const struct route {
     {"/v1/services", false, false, web_services},
     {"/v1/services/", false, false, web_services},
     {"/v1/events", false, false, answer_events},
+    {"/v1/timeline", false, false, web_timeline},
+    {"/v1/timeline/earlier", false, false, web_timeline_earlier},
     {"/openapi.json", true, false, answer_file},
     {"/ui/", true, false, answer_file},
     {"/", true, false, answer_file},
@@ -261,6 +263,7 @@ bool web_open(struct web *web, struct agent *agent, char *error, size_t size)
     char ip[46];
     int port;
     *web = (struct web){.agent = agent, .epoch = agent_unix_ms(agent)};
+    timeline_open(&web->timeline, agent); /* without HTTP too: other members ask for it */
     if (c->http_addr == NULL) {
         return true;
     }
@@ -302,5 +305,6 @@ void web_close(struct web *web)
 void web_deinit(struct web *web)
 {
     backlog_deinit(&web->backlog);
+    timeline_deinit(&web->timeline);
     text_deinit(&web->chunk);
 }

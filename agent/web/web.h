@@ -10,6 +10,7 @@
 #include "agent/config/config.h"
 #include "agent/web/backlog.h"
 #include "agent/web/certificate.h"
+#include "agent/web/timeline.h"
 
 #include "http/http.h"
 #include "rpc/switch.h"
@@ -34,6 +35,7 @@ struct web {
     const struct http_module *module;
     struct http *http; /* NULL = HTTP is off */
     struct backlog backlog;
+    struct timeline timeline;
     struct text chunk; /* of a stream */
     struct web_talk *talks;
     uint32_t waiting;  /* talks that wait for what may never come */
@@ -82,6 +84,10 @@ bool web_kv_next(struct web *web, struct web_talk *talk);
 /* web_services.c: /v1/services, and the next chunk of a TALK_SERVICES. */
 void web_services(struct web *web, const struct http_request *request, struct http_answer *answer);
 bool web_services_next(struct web *web, struct web_talk *talk);
+
+/* web_timeline.c: /v1/timeline and /v1/timeline/earlier. */
+void web_timeline(struct web *web, const struct http_request *request, struct http_answer *answer);
+void web_timeline_earlier(struct web *web, const struct http_request *request, struct http_answer *answer);
 
 /* web_spread.c: /v1/spread. */
 void web_spread(struct web *web, const struct http_request *request, struct http_answer *answer);

@@ -2,39 +2,45 @@
 //
 // The agent's page: what this node knows of its cluster, as it happens. It only reads.
 
-import { follow, read, repeat } from "./ask.js";
-import { at, bytes, chips, endpoint, facts, healthOf, inWords, line, make, milliseconds, moment, short, sparkline, statusOf, tagsOf } from "./draw.js";
-import { listKeys, startKeys } from "./keys.js";
+import { VIEWS, bind, go, isFound, place, startAddress } from "./address.js";
+import { read, repeat } from "./ask.js";
+import { refreshDetail, showDetail } from "./detail.js";
+import { agentTime, at, bytes, chips, endpoint, facts, make, patch, setAgentTime, short, sparkline, statusOf, tagsOf } from "./draw.js";
+import { refreshKeys, wantMoreKeys } from "./keys.js";
 import { showMap, showWord, startMap } from "./map.js";
-import { markSelected, moveFocus, showColumns, showMembers } from "./members.js";
-import { readServices, refreshServices, showHealth } from "./services.js";
-import { lookAtEvent, refreshSpread } from "./spread.js";
+import { moveFocus, showMembers } from "./members.js";
+import { noteAnswer, noteSilence, refreshProblems } from "./problems.js";
+import { refreshServices, showServices } from "./services.js";
+import { refreshSpread } from "./spread.js";
 import { inShort, showStore } from "./store.js";
-import { filterTimeline, startTimeline, tell } from "./timeline.js";
+import { refreshEarlier, refreshTimeline, showDiagnoses, showTimeline } from "./timeline.js";
 
-const VIEWS = ["members", "map", "timeline", "store", "services", "spread"];
-const state = { members: [], filter: "", status: "", selected: "", view: "members", store: null };
+const STATUSES = ["failed", "suspect", "leaving", "alive", "left"];
+const state = { members: [], problems: [], store: null };
 const FEW = 16; // so many members leave room for the map below them
 const HISTORY = 90;
 const history = { in: [], out: [], rumours: [], repairs: [] };
 
-// ---- members
+// ---- what is read again and again; a call reads it now
 
-function matches(m) {
-  if (state.status && m.status !== state.status) return false;
-  const wanted = state.filter.toLowerCase();
-  return !wanted || `${m.name} ${endpoint(m)} ${m.status} ${tagsOf(m).join(" ")}`.toLowerCase().includes(wanted);
-}
+const update = {
+  status: repeat(refreshStatus, 2000),
+  members: repeat(refreshMembers, 10000),
+  events: repeat(async () => onEvents(await refreshTimeline()), 1000),
+  earlier: repeat(() => refreshEarlier(state.members), 500),
+  problems: repeat(async () => { state.problems = await refreshProblems(state.members); }, 2000),
+  detail: repeat(() => refreshDetail(state.members), 2000),
+  services: repeat(refreshServices, 3000),
+  keys: repeat(async () => place.view === "store" && state.store && refreshKeys(state.store.store.change), 2000),
+  spread: repeat(async () => place.view === "spread" && refreshSpread(), 5000),
+};
+
+// ---- members
 
 function showCounts() {
   const counts = new Map();
   for (const m of state.members) counts.set(m.status, (counts.get(m.status) ?? 0) + 1);
-  const kinds = ["failed", "suspect", "leaving", "alive", "left"].map((status) => [status, counts.get(status) ?? 0]);
-  const shown = [["", state.members.length], ...kinds].filter(([status, count]) => status === "" || count > 0 || status === state.status);
-  chips(at("counts"), shown.map(([status, count]) => [status, status || "all", count]), state.status, (status) => {
-    state.status = status;
-    show();
-  });
+  const kinds = STATUSES.map((status) => [status, counts.get(status) ?? 0]);
   at("tile-alive").textContent = short(counts.get("alive") ?? 0);
   at("tile-all").textContent = `alive of ${state.members.length}`;
   at("tile-bar").replaceChildren(...kinds.toReversed().filter(([, count]) => count > 0).map(([status, count]) => {
@@ -46,78 +52,37 @@ function showCounts() {
 }
 
 function show() {
-  const shown = state.members.filter(matches);
+  const found = state.members.filter((m) => isFound(`${m.name} ${endpoint(m)} ${m.status} ${tagsOf(m).join(" ")}`));
+  const shown = found.filter((m) => !place.status || m.status === place.status);
+  chips(at("counts"), "status", STATUSES, found.map((m) => m.status));
   at("alone").hidden = state.members.length !== 1;
   at("alone-how").textContent = `hearsay agent --join ${state.members.length === 1 ? endpoint(state.members[0]) : ""}`;
   showCounts();
-  showMembers(shown, state.members, state.selected);
+  showMembers(shown, state.members, place.member);
   showStage();
-  showMap(shown, state.selected);
+  showMap(shown, place.member);
+  showDetail(state.members);
+  update.detail();
 }
 
 async function refreshMembers() {
-  state.members = await read("/v1/members?health=ask");
+  state.members = await read(`/v1/members${document.hidden ? "" : "?health=ask"}`);
   show();
 }
 
-let isDue = false;
-function refreshSoon() {
-  if (isDue) return;
-  isDue = true;
-  setTimeout(() => { isDue = false; refreshMembers().catch(lost); }, state.members.length > 300 ? 1500 : 300);
-}
-
-// ---- one member
-
-async function select(name) {
-  state.selected = name;
-  remark();
-  at("detail").hidden = !name;
-  document.body.classList.toggle("has-detail", Boolean(name));
-  markSelected(name);
-  showMap(state.members.filter(matches), name);
-  if (!name) return;
-  const m = state.members.find((one) => one.name === name);
-  at("detail-title").textContent = name;
-  facts(at("facts"), {
-    status: m && make("span", `status ${m.status}`, m.status), since: m && moment(m.since_ms), "round trip": m?.self ? "this node" : milliseconds(m?.rtt_ms), health: m && healthOf(m),
-    address: m && endpoint(m), incarnation: m?.incarnation, software: m?.hearsay ? "hearsay" : "memberlist or Serf",
-    tags: m && make("span", "", ...tagsOf(m).map((tag) => make("span", "tag", tag))),
-  });
-  const why = await read(`/v1/why/${encodeURIComponent(name)}`).catch(() => ({ records: [] }));
-  if (state.selected !== name) return;
-  at("why-none").hidden = why.records.length > 0;
-  at("why").replaceChildren(...why.records.reverse().map((r) => {
-    const [head, said] = inWords(r);
-    return line(r.at_ms, [head], statusOf(r.event), said);
-  }));
-}
-
-const choose = (name) => select(name).catch(lost);
+const choose = (member) => go({ member });
 
 // ---- events
 
-function say(error) {
-  at("link").textContent = error ? "not connected" : "live";
-  at("link").className = `badge ${error ? "bad" : "good"}`;
-  if (!error) refreshSoon();
-}
-
-function lost(error) {
-  say(error);
-  console.warn(error);
-}
-
 function onEvents(events) {
-  tell(events, choose, (event) => {
-    lookAtEvent(event);
-    look("spread");
-  });
+  const has = (pattern) => events.some((event) => pattern.test(event.event));
   for (const event of events.slice(-20)) {
-    if (event.cause?.accuser && Date.now() - event.time_ms < 5000) showWord(event.cause.accuser, event.member?.name, statusOf(event.event));
+    if (event.cause?.accuser && agentTime() - event.time_ms < 5000) showWord(event.cause.accuser, event.member?.name, statusOf(event.event));
   }
-  if (events.some((event) => event.event?.startsWith("member-"))) refreshSoon();
-  if (state.selected && events.some((event) => event.member?.name === state.selected)) choose(state.selected);
+  if (has(/^member-/)) update.members();
+  if (has(/^service-/)) update.services();
+  if (has(/^problem-/)) update.problems();
+  showDiagnoses(state.members);
 }
 
 // ---- this node
@@ -136,14 +101,18 @@ function remember(s) {
 }
 
 async function refreshStatus() {
-  const s = await read("/v1/status");
-  state.store = s.store && await read("/v1/store"); // first all that is asked, then all that is drawn, at once
-  const rates = remember(s), isHealthy = s.health_score === 0;
-  at("node").textContent = s.name;
-  document.title = `${s.name} · hearsay`;
+  const s = await read("/v1/status", 5000).catch(noteSilence);
+  if (!s) return;
+  noteAnswer();
+  setAgentTime(s.unix_ms);
+  state.store = s.store && await read("/v1/store", 5000); // first all that is asked, then all that is drawn, at once
+  const rates = remember(s), isReady = !state.problems.some((problem) => problem.blocks_readiness && problem.nodes?.includes(s.name) !== false);
+  const isHealthy = isReady && s.health_score === 0;
+  patch(at("node"), [s.name]);
+  document.title = `${state.problems.length > 0 ? `(${state.problems.length}) ` : ""}${s.name} · hearsay`;
   at("badges").replaceChildren(make("span", "badge", `hearsay ${s.version}`),
     make("span", `badge ${s.encrypted ? "good" : "warn"}`, s.encrypted ? "encrypted" : "not encrypted"), s.leaving ? make("span", "badge warn", "leaving") : "");
-  at("tile-health").textContent = isHealthy ? "healthy" : `score ${s.health_score}`;
+  at("tile-health").textContent = isHealthy ? "healthy" : isReady ? `score ${s.health_score}` : "not ready";
   at("tile-health").className = `value ${isHealthy ? "alive" : "suspect"}`;
   at("tile-probes").textContent = `${s.counters.probes_failed} of ${short(s.counters.probes)} probes failed`;
   const isMeasured = history.in.length > 0; // a rate needs two readings
@@ -174,8 +143,9 @@ function refreshStore(s) {
   at("tile-store").textContent = up === 0 ? "alone" : `${equal} of ${up}`;
   at("tile-store").className = `value ${status}`;
   at("tile-root").textContent = `${up === 0 ? "" : "have the same "}${short(s.store.entries)} ${s.store.entries === 1 ? "entry" : "entries"}`;
-  if (state.view === "store") {
-    showStore(state.store, state.filter, choose);
+  if (place.view === "store") {
+    showStore(state.store);
+    update.keys();
     sparkline(at("spark-repairs"), [history.repairs]);
   }
 }
@@ -183,66 +153,48 @@ function refreshStore(s) {
 // ---- views, keyboard and mouse
 
 function showStage() {
-  const hasBoth = state.view === "members" && state.members.length <= FEW && state.members.filter((m) => m.coordinate).length > 1;
+  const hasBoth = place.view === "members" && state.members.length <= FEW && state.members.filter((m) => m.coordinate).length > 1;
   document.body.classList.toggle("has-both", hasBoth);
-  for (const one of VIEWS.filter((view) => view !== "timeline")) at(`${one}-section`).hidden = one !== state.view && !(one === "map" && hasBoth);
+  for (const one of VIEWS.filter((view) => view !== "timeline")) at(`${one}-section`).hidden = one !== place.view && !(one === "map" && hasBoth);
 }
 
-function look(view) {
-  state.view = VIEWS.includes(view) ? view : "members";
-  document.body.dataset.view = state.view;
+function showView() {
+  document.body.dataset.view = place.view;
   for (const one of VIEWS) {
-    at(`tab-${one}`).setAttribute("aria-selected", String(one === state.view));
-    at(`tab-${one}`).tabIndex = one === state.view ? 0 : -1;
+    at(`tab-${one}`).setAttribute("aria-selected", String(one === place.view));
+    at(`tab-${one}`).tabIndex = one === place.view ? 0 : -1;
   }
-  showStage();
-  at(state.view === "timeline" ? "stage" : "side").append(at("timeline-section"), ...(state.view === "timeline" ? [] : [at("node-section")]));
-  remark();
-  showMap(state.members.filter(matches), state.selected);
-  if (state.view === "store") {
-    if (state.store) showStore(state.store, state.filter, choose);
-    listKeys(read).catch(() => {}); // there may be no store
-  }
-  showAsked().catch(lost);
+  at(place.view === "timeline" ? "stage" : "side").append(at("timeline-section"), ...(place.view === "timeline" ? [] : [at("node-section")]));
 }
+
+// The address has changed.
+function onMove() {
+  if (document.body.dataset.view !== place.view) showView();
+  at("search").value = place.q;
+  at("key-prefix").value = place.prefix;
+  show();
+  showTimeline();
+  showServices();
+  if (place.view === "store" && state.store) showStore(state.store);
+  ({ store: update.keys, services: update.services, spread: update.spread })[place.view]?.();
+}
+
+const look = (view) => go({ view });
 
 // A row does what its button does, wherever it is clicked.
 function onRowClick(event) {
   if (event.target.closest("button, a, input") || String(getSelection())) return;
-  event.target.closest("tbody tr")?.querySelector("button.link")?.click();
-}
-
-const showAsked = () => (state.view === "services" ? refreshServices(read, state.filter, choose)
-  : Promise.all([readServices(read).then(showHealth), state.view === "spread" ? refreshSpread(read, state.filter, choose) : null]));
-
-// The address says what is looked at, so that it can be passed on: #map or #map/NAME.
-function remark() {
-  const wanted = `#${state.view}${state.selected ? `/${encodeURIComponent(state.selected)}` : ""}`;
-  if (location.hash !== wanted) window.history.replaceState(null, "", wanted);
-}
-
-function lookAtAddress() {
-  const [view, name = ""] = location.hash.slice(1).split("/");
-  look(view);
-  choose(decodeURIComponent(name));
-}
-
-function onSearch() {
-  state.filter = at("search").value;
-  filterTimeline(state.filter);
-  show();
-  if (state.view === "store" && state.store) showStore(state.store, state.filter, choose);
-  showAsked().catch(lost);
+  event.target.closest("tbody tr:not(.opened)")?.querySelector("button.link")?.click();
 }
 
 function onKey(event) {
-  const isTyping = document.activeElement === at("search") || document.querySelector("dialog[open]") !== null;
+  const isTyping = document.activeElement?.matches("input") || document.querySelector("dialog[open]") !== null;
   const onRow = document.activeElement?.closest?.("tr[data-name]");
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.key === "Escape" && document.querySelector("dialog[open]") === null) {
-    if (document.activeElement === at("search") && at("search").value) { at("search").value = ""; onSearch(); } else choose("");
+    go(place.member && !(isTyping && place.q) ? { member: "" } : { q: "" });
   } else if (event.key === "Enter" && onRow) choose(onRow.dataset.name);
-  else if ((event.key === "ArrowDown" || event.key === "ArrowUp") && (onRow || document.activeElement === at("search")) && state.view === "members") {
+  else if ((event.key === "ArrowDown" || event.key === "ArrowUp") && (onRow || document.activeElement === at("search")) && place.view === "members") {
     moveFocus(event.key === "ArrowDown" ? 1 : -1);
   } else if (isTyping) return;
   else if (event.key === "/") at("search").focus();
@@ -260,27 +212,17 @@ function start() {
       if (next) { look(next); at(`tab-${next}`).focus(); }
     });
   }
-  at("search").addEventListener("input", onSearch);
+  bind(at("search"), "q");
+  bind(at("key-prefix"), "prefix");
   at("member-rows").addEventListener("click", (event) => choose(event.target.closest("tr")?.dataset.name ?? ""));
   at("detail-close").addEventListener("click", () => choose(""));
   at("help-open").addEventListener("click", () => at("help").showModal());
   at("tile-store-box").addEventListener("click", () => look("store"));
-  at("tile-services-box").addEventListener("click", () => look("services"));
+  at("keys-more").addEventListener("click", () => { wantMoreKeys(); update.keys(); });
   document.addEventListener("click", onRowClick);
-  startKeys(read, lost);
   document.addEventListener("keydown", onKey);
-  window.addEventListener("hashchange", lookAtAddress);
-  startTimeline();
   startMap(choose);
-  showColumns(show);
-  filterTimeline("");
-  const [view, name = ""] = location.hash.slice(1).split("/");
-  look(view);
-  if (name) refreshMembers().then(() => choose(decodeURIComponent(name))).catch(lost);
-  repeat(refreshStatus, 2000, lost);
-  repeat(refreshMembers, 10000, lost);
-  repeat(showAsked, 5000, lost);
-  follow(onEvents, say);
+  startAddress(onMove);
 }
 
 start();

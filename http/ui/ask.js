@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 //
-// Asking the agent: with its token, when it wants one, and its stream of events, which goes on where it broke. Its answers are beside the page, wherever
-// a proxy has put both.
+// Asking the agent, with its token when it wants one. Its answers are beside the page, wherever a proxy has put both. The page polls and holds no
+// connection open, because a browser has only six for all tabs of one agent.
 
 import { at } from "./draw.js";
 
@@ -23,59 +23,40 @@ function askForToken(wasWrong) {
 // Headers take bytes, so a letter beyond Latin-1 goes as the bytes of its UTF-8.
 const bytesOf = (text) => String.fromCharCode(...new TextEncoder().encode(text));
 
-async function ask(path, options = {}) {
+async function ask(path, patience) {
   for (;;) {
     const token = sessionStorage.getItem("token");
-    const headers = { ...options.headers, ...(token ? { Authorization: `Bearer ${bytesOf(token)}` } : {}) };
-    const answer = await fetch(`..${path}`, { ...options, headers, cache: "no-store" });
+    const headers = token ? { Authorization: `Bearer ${bytesOf(token)}` } : {};
+    const answer = await fetch(`..${path}`, { headers, cache: "no-store", signal: AbortSignal.timeout(patience) });
     if (answer.status !== 401) return answer;
-    await askForToken(Boolean(token));
+    if (token === sessionStorage.getItem("token")) await askForToken(Boolean(token));
   }
 }
 
-export async function read(path) {
-  const answer = await ask(path);
-  if (!answer.ok) throw new Error(`${path}: ${answer.status}`);
+export async function read(path, patience = 15000) {
+  const answer = await ask(path, patience);
+  if (!answer.ok) throw Object.assign(new Error(`${path}: ${answer.status}`), { status: answer.status });
   return answer.json();
 }
 
-function fieldsOf(frame) {
-  return Object.fromEntries(frame.split("\n").map((one) => {
-    const i = one.indexOf(": ");
-    return [one.slice(0, i), one.slice(i + 2)];
-  }));
-}
+// For catch: this status is an answer, namely null.
+export const unless = (status) => (error) => {
+  if (error.status !== status) throw error;
+  return null;
+};
 
-// From the oldest that the agent still has. By fetch, because EventSource cannot show a token.
-export async function follow(tell, say) {
-  for (let last = ""; ;) {
-    try {
-      const answer = await ask("/v1/events?since=0-0", { headers: last ? { "Last-Event-ID": last } : {} });
-      if (!answer.ok) throw new Error(`/v1/events: ${answer.status}`);
-      say(null);
-      const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-      for (let rest = ""; ;) {
-        const { value, done } = await reader.read();
-        if (done) break;
-        const frames = (rest + value).split("\n\n");
-        rest = frames.pop();
-        const events = [];
-        for (const field of frames.map(fieldsOf)) {
-          last = field.id ?? last;
-          if (field.event === "lost") events.push({ event: "lost", name: `${JSON.parse(field.data).lost} events` });
-          else if (field.data) events.push(JSON.parse(field.data));
-        }
-        if (events.length > 0) tell(events);
-      }
-    } catch (error) {
-      say(error);
-    }
-    await new Promise((resolve) => setTimeout(resolve, 2000));
+// Does the work every ms, less often in a hidden tab, and never twice at a time. Returns a function that does it now.
+export function repeat(work, ms) {
+  let timer = setTimeout(run), isRunning = false, isWanted = false;
+  async function run() {
+    isWanted = isRunning;
+    if (isRunning) return;
+    isRunning = true;
+    clearTimeout(timer);
+    await work().catch(console.warn);
+    isRunning = false;
+    timer = setTimeout(run, isWanted ? 0 : document.hidden ? 4 * ms : ms);
   }
-}
-
-// Does work now and every ms while somebody looks.
-export function repeat(work, ms, failed) {
-  const again = () => (document.hidden ? Promise.resolve() : work().catch(failed)).finally(() => setTimeout(again, ms));
-  again();
+  document.addEventListener("visibilitychange", () => document.hidden || run());
+  return run;
 }

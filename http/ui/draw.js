@@ -2,12 +2,17 @@
 //
 // Words and shapes that all parts of the page use. Whatever strangers wrote (names, tags, payloads) becomes text, never markup.
 
+import { place } from "./address.js";
+
 export const at = (id) => document.getElementById(id);
+
+// Characters that would turn the text behind them around are shown as a mark.
+const tame = (child) => (typeof child === "string" ? child.replace(/[\u202a-\u202e\u2066-\u2069]/g, "\ufffd") : child);
 
 export function make(tag, className, ...children) {
   const element = document.createElement(tag);
   if (className) element.className = className;
-  element.append(...children.filter((child) => child !== null && child !== undefined));
+  element.append(...children.filter((child) => child !== null && child !== undefined).map(tame));
   return element;
 }
 
@@ -18,18 +23,45 @@ export function titled(tag, className, text) {
   return element;
 }
 
-// Buttons that narrow a list: [key, word, count]; the key is also the class.
-export function chips(box, kinds, current, choose) {
-  const focused = box.contains(document.activeElement) ? document.activeElement.dataset.key : undefined;
-  box.replaceChildren(...kinds.map(([key, word, count]) => {
-    const button = make("button", `chip ${key}`, `${word} ${count}`);
-    button.type = "button";
-    button.dataset.key = key;
-    button.setAttribute("aria-pressed", String(key === current));
-    button.addEventListener("click", () => choose(key));
+// A sentence in which right-to-left names do not pull the punctuation and numbers behind them to their side.
+const RIGHT_TO_LEFT = /([\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc](?:[\p{L}\p{M}\p{N}_-]|[,.:]? (?=[\u0590-\u08ff]))*)/u;
+export const prose = (text) => text.split(RIGHT_TO_LEFT).map((part, i) => (i % 2 ? make("bdi", "", part) : part)).filter(Boolean);
+// The same for the agent's advice, which has `commands`.
+export const advice = (text) => text.split(/`([^`]*)`/).flatMap((part, i) => (i % 2 ? make("code", "", part) : prose(part)));
+
+// A button that changes these fields of the address.
+export function link(text, changes, className = "link") {
+  const button = className === "link" ? titled("button", className, text) : make("button", className, text);
+  button.type = "button";
+  button.dataset.go = JSON.stringify(changes);
+  return button;
+}
+
+function morph(box, fresh) {
+  const old = [...box.childNodes], nodes = [...fresh.childNodes];
+  for (const one of old.slice(nodes.length)) one.remove();
+  nodes.forEach((node, i) => {
+    if (!old[i]) box.append(node);
+    else if (!old[i].cloneNode().isEqualNode(node.cloneNode())) old[i].replaceWith(node);
+    else if (!old[i].isEqualNode(node)) morph(old[i], node);
+  });
+}
+
+// As replaceChildren, but it changes only what differs, so selected text and the focus stay. The children must have no listeners.
+export function patch(box, children) {
+  const focused = box.contains(document.activeElement) ? document.activeElement : null;
+  morph(box, make("div", "", ...children));
+  if (focused && !focused.isConnected) [...box.querySelectorAll("button")].find((one) => one.textContent === focused.textContent)?.focus({ preventScroll: true });
+}
+
+// Buttons that narrow a list by a field of the address; a key is also the class. values has the key of each item, if items are to be counted.
+export function chips(box, field, keys, values, wordOf = (key) => key) {
+  const countOf = (key) => values?.filter((one) => !key || one === key).length;
+  patch(box, ["", ...keys].filter((key) => !key || countOf(key) !== 0 || key === place[field]).map((key) => {
+    const button = link(`${wordOf(key) || "all"}${values ? ` ${countOf(key)}` : ""}`, { [field]: key }, `chip ${key}`);
+    button.setAttribute("aria-pressed", String(key === place[field]));
     return button;
   }));
-  if (focused !== undefined) box.querySelector(`[data-key="${CSS.escape(focused)}"]`)?.focus();
 }
 
 export function svg(tag, attributes = {}, ...children) {
@@ -39,10 +71,15 @@ export function svg(tag, attributes = {}, ...children) {
   return element;
 }
 
-export const facts = (list, pairs) => list.replaceChildren(...Object.entries(pairs).filter(([, value]) => value !== undefined && value !== "")
+export const facts = (list, pairs) => patch(list, Object.entries(pairs).filter(([, value]) => value !== undefined && value !== "")
   .flatMap(([key, value]) => [make("dt", "", key), make("dd", "", value instanceof Node ? value : String(value))]));
 
-export function age(ms, now = Date.now()) {
+// Ages count by the agent's clock, since the browser's may be wrong.
+let skew = 0;
+export const setAgentTime = (ms) => { skew = ms - Date.now(); };
+export const agentTime = () => Date.now() + skew;
+
+export function age(ms, now = agentTime()) {
   const s = Math.max(0, Math.round((now - ms) / 1000));
   if (s < 120) return `${s} s`;
   if (s < 7200) return `${Math.round(s / 60)} min`;
@@ -63,9 +100,9 @@ export const endpoint = (m) => (m.addr.includes(":") ? `[${m.addr}]:${m.port}` :
 // What the member says of itself, as long as it is known.
 export const healthOf = (m) => {
   const h = m.health;
-  if (!h) return make("span", "dim", "–");
+  if (!h || m.status !== "alive") return make("span", "dim", "–");
   const one = make("span", `status ${h.score === 0 ? "alive" : "suspect"}`, h.score === 0 ? "ok" : `score ${h.score}`);
-  one.title = `${h.pauses} pauses (${Math.round(h.paused_ms / 1000)} s), ${h.probes_failed} probes failed, ${h.waiting} rumours waiting, reported ${age(Date.now() - h.age_ms)} ago`;
+  one.title = `${h.pauses} pauses (${Math.round(h.paused_ms / 1000)} s), ${h.probes_failed} probes failed, ${h.waiting} rumours waiting, reported ${age(0, h.age_ms)} ago`;
   return one;
 };
 export const tagsOf = (m) => Object.entries(m.tags ?? {}).map(([key, value]) => `${key}=${value}`);
@@ -84,7 +121,8 @@ export function sparkline(box, lists) {
 }
 
 export const statusOf = (event) => ({ "member-join": "alive", "member-alive": "alive", "member-suspect": "suspect", "member-failed": "failed",
-  "member-leave": "left", "member-reap": "left", "member-update": "mark", user: "mark", query: "mark", conflict: "failed", "foreign-cluster": "failed" })[event] ?? "";
+  "member-leave": "left", "member-reap": "left", "member-update": "mark", user: "mark", query: "mark", conflict: "failed", "foreign-cluster": "failed", "problem-end": "alive",
+  "service-passing": "alive", "service-warning": "suspect", "service-critical": "failed", "service-failed": "failed", "service-maintenance": "left", "service-removed": "left" })[event] ?? "";
 
 // What the agent says of an event: the first words, and the evidence behind the colon.
 export function inWords(event) {
@@ -93,12 +131,21 @@ export function inWords(event) {
 }
 
 // As in logs, whatever the browser's language: 2026-03-01 14:05:09.
-export const moment = (ms) => new Date(ms).toLocaleString("sv");
+const MOMENT = new Intl.DateTimeFormat("sv", { dateStyle: "short", timeStyle: "medium" });
+export const moment = (ms) => MOMENT.format(ms);
 export const clock = (ms) => moment(ms).slice(11);
+const day = (ms) => moment(ms).slice(0, 10);
+export const since = (ms) => make("span", "number", `since ${day(ms) === day(agentTime()) ? clock(ms) : moment(ms)} (${age(ms)})`);
 
 export function line(ms, title, status, cause) {
   const time = make("time", "", clock(ms));
   time.dateTime = new Date(ms).toISOString();
   time.title = moment(ms);
-  return make("li", status, make("div", "what", make("span", "title", ...title), time), cause ? make("div", "cause", cause) : null);
+  return make("li", status, make("div", "what", make("span", "title", ...title), time), cause ? make("div", "cause", ...prose(cause)) : null);
+}
+
+// These lines, with the date above the first of each day.
+export function withDates(lines) {
+  const dateOf = (one) => one?.querySelector("time").title.slice(0, 10);
+  return lines.flatMap((one, i) => (dateOf(one) === dateOf(lines[i - 1]) ? [one] : [make("li", "date", dateOf(one)), one]));
 }

@@ -2,14 +2,19 @@
 //
 // The keys of the store, a page at a time, and the value of the one that is chosen. Both may be any bytes: what is no text is shown as hexadecimal.
 
-import { at, bytes, make, titled } from "./draw.js";
+import { place } from "./address.js";
+import { read, unless } from "./ask.js";
+import { age, at, bytes, link, make, moment, patch, prose } from "./draw.js";
 
 const PAGE = 100, SHOWN = 65536;
-let chosen = null, last = "", asked = 0;
+let search = "", pages = 1, listed = "", entries = [], opened = { key: "", version: "" };
 
 const decode = (base64) => Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
 const bytesOf = (entry) => (entry.key === undefined ? decode(entry.key_base64) : new TextEncoder().encode(entry.key));
 const inPath = (data) => Array.from(data, (byte) => `%${byte.toString(16).padStart(2, "0")}`).join("");
+// A key in the address: percent-encoded, except for common characters.
+const nameOf = (entry) => inPath(bytesOf(entry)).replace(/%[2-7]./g, (code) => /[\w./-]/.exec(decodeURIComponent(code))?.[0] ?? code);
+const writerOf = (entry) => entry.writer ?? "a former member";
 
 function readable(data) {
   const shown = data.slice(0, SHOWN);
@@ -17,46 +22,53 @@ function readable(data) {
   return /[\ufffd\0-\x08\x0e-\x1f]/.test(text) ? Array.from(shown, (byte) => byte.toString(16).padStart(2, "0")).join(" ") : text;
 }
 
-function lifetime(entry) {
-  if (entry.ttl_s === undefined) return "";
-  return entry.ttl_s < 120 ? `${Math.round(entry.ttl_s)} s` : entry.ttl_s < 7200 ? `${Math.round(entry.ttl_s / 60)} min` : `${Math.round(entry.ttl_s / 3600)} h`;
-}
-
-async function open(read, entry, row) {
-  for (const one of at("keys").children) one.setAttribute("aria-selected", String(one === row));
-  chosen = entry;
-  const name = readable(bytesOf(entry));
-  const answer = await read(`/v1/kv/${inPath(bytesOf(entry))}?format=json`).catch(() => null);
-  if (chosen !== entry) return;
-  at("value").hidden = false;
-  at("value-title").textContent = name;
-  at("value").textContent = answer === null ? "This key has been deleted." : readable(decode(answer.value));
-  at("value-note").textContent = answer !== null && answer.size > SHOWN ? `The first ${bytes(SHOWN)} of ${bytes(answer.size)}.` : "";
-  at("value-box").scrollIntoView({ block: "nearest" });
-}
-
-function rowOf(read, entry) {
-  const button = titled("button", "link", readable(bytesOf(entry)));
-  button.type = "button";
-  const row = make("tr", "", make("td", "name", button), make("td", "number", bytes(entry.size)), make("td", "number", lifetime(entry)));
-  button.addEventListener("click", () => open(read, entry, row));
+function rowOf(entry) {
+  const row = make("tr", "", make("td", "name", link(readable(bytesOf(entry)), { key: nameOf(entry) })), make("td", "number", bytes(entry.size)),
+    make("td", "written dim", `${age(entry.written_ms)} ago by `, make("bdi", "", writerOf(entry))),
+    make("td", "number", entry.ttl_s === undefined ? "" : age(Date.now(), entry.read_ms + entry.ttl_s * 1000)));
+  row.setAttribute("aria-selected", String(nameOf(entry) === place.key));
   return row;
 }
 
-// Lists keys that begin with what stands in the box; isMore: those behind the last one shown.
-export async function listKeys(read, isMore = false) {
-  const number = ++asked, prefix = new TextEncoder().encode(at("key-prefix").value);
-  const answer = await read(`/v1/kv/${inPath(prefix)}?keys&limit=${PAGE}${isMore ? `&after=${last}` : ""}`);
-  if (number !== asked) return;
-  const rows = answer.entries.map((entry) => rowOf(read, entry));
-  if (isMore) at("keys").append(...rows);
-  else at("keys").replaceChildren(...rows);
-  if (answer.entries.length > 0) last = inPath(bytesOf(answer.entries.at(-1)));
+// The agent searches a limited number of keys for each request, and says where to go on.
+async function list() {
+  const wanted = search, found = [], path = `/v1/kv/?key=${encodeURIComponent(place.prefix)}&keys&partial&limit=${PAGE}&match=${encodeURIComponent(place.q)}`;
+  let answer = { more: true };
+  for (let after = ""; answer.more && found.length < pages * PAGE && wanted === searchOf();) {
+    answer = await read(path + after);
+    found.push(...answer.entries.map((entry) => ({ ...entry, read_ms: Date.now() })));
+    if (answer.more) after = `&after_base64=${encodeURIComponent(answer.next ?? btoa(String.fromCharCode(...bytesOf(found.at(-1)))))}`;
+  }
+  entries = found;
   at("keys-more").hidden = !answer.more;
-  at("keys-none").hidden = at("keys").children.length > 0;
+  at("keys-none").hidden = entries.length > 0;
+  at("keys-warning").textContent = answer.warning ?? "";
 }
 
-export function startKeys(read, failed) {
-  at("key-prefix").addEventListener("input", () => listKeys(read).catch(failed));
-  at("keys-more").addEventListener("click", () => listKeys(read, true).catch(failed));
+async function open(key) {
+  if (key === opened.key && entries.some((entry) => nameOf(entry) === key && entry.version === opened.version)) return;
+  const entry = key ? await read(`/v1/kv/?key=${key.replace(/[^\w./%-]/gu, encodeURIComponent)}&format=json`).catch(unless(404)) : null;
+  at("value").hidden = entry === null;
+  patch(at("value-title"), [entry ? readable(bytesOf(entry)) : key || "Value"]);
+  patch(at("value"), [entry ? readable(decode(entry.value)) : ""]);
+  patch(at("value-note"), prose(!key ? "Choose a key to see its value." : !entry ? "This key does not exist. It may have been deleted or have expired."
+    : `Written by ${writerOf(entry)} at ${moment(entry.written_ms)}.${entry.size > SHOWN ? ` These are the first ${bytes(SHOWN)} of ${bytes(entry.size)}.` : ""}`));
+  if (key && key !== opened.key) at("value-box").scrollIntoView({ block: "nearest" });
+  opened = { key, version: entry?.version ?? "" };
+}
+
+const searchOf = () => JSON.stringify([place.prefix, place.q]);
+
+// change: the number of the store's newest change. Nothing is read again while it stays.
+export async function refreshKeys(change) {
+  if (search !== searchOf()) [search, pages, listed] = [searchOf(), 1, ""];
+  const now = `${change} ${pages}`, isStale = now !== listed || at("keys-warning").textContent !== "";
+  if (isStale) await list();
+  patch(at("keys"), entries.map(rowOf));
+  if (isStale || opened.key !== place.key) await open(place.key);
+  listed = now;
+}
+
+export function wantMoreKeys() {
+  pages++;
 }

@@ -2,7 +2,8 @@
 //
 // The table of members. A row is made anew only when what it shows has changed, so that a thousand of them cost little.
 
-import { age, at, endpoint, healthOf, make, milliseconds, tagsOf, titled } from "./draw.js";
+import { place } from "./address.js";
+import { age, at, endpoint, healthOf, link, make, milliseconds, patch, tagsOf, titled } from "./draw.js";
 
 const ORDER = ["failed", "suspect", "leaving", "alive", "left", "none"];
 const columns = [
@@ -64,6 +65,7 @@ function rowOf(m, slowest, selected) {
 }
 
 export function showMembers(shown, all, selected) {
+  showColumns();
   const slowest = shown.reduce((most, m) => Math.max(most, m.rtt_ms ?? 0), 1e-3);
   const lines = shown.toSorted(compare).map((m) => rowOf(m, slowest, selected));
   const body = at("member-rows"), focused = document.activeElement;
@@ -80,10 +82,6 @@ export function showMembers(shown, all, selected) {
   document.body.dataset.members = all.length;
 }
 
-export function markSelected(name) {
-  for (const [one, { line }] of rows) line.setAttribute("aria-selected", String(one === name));
-}
-
 // One row is in the order of Tab; the arrows move it.
 export function moveFocus(step) {
   const now = document.activeElement?.closest?.("tr[data-name]");
@@ -96,17 +94,12 @@ export function moveFocus(step) {
   }
 }
 
-export function showColumns(changed) {
-  at("columns").replaceChildren(...columns.map(([key, title]) => {
-    const button = make("button", "", title, make("span", "arrow", sort !== key ? "" : isDescending ? " ▾" : " ▴"));
-    button.type = "button";
-    button.addEventListener("click", () => {
-      isDescending = sort === key && !isDescending;
-      sort = key;
-      showColumns(changed);
-      changed();
-      [...at("columns").querySelectorAll("button")][columns.findIndex(([one]) => one === key)].focus();
-    });
+// The address has the column, with "-" before it for a descending order.
+function showColumns() {
+  isDescending = place.sort.startsWith("-");
+  sort = columns.find(([key]) => key === place.sort.replace("-", ""))?.[0] ?? "status";
+  patch(at("columns"), columns.map(([key, title]) => {
+    const button = link(title, { sort: sort === key && !isDescending ? `-${key}` : key }, "");
     const cell = make("th", `column-${key}`, button);
     cell.scope = "col";
     cell.setAttribute("aria-sort", sort !== key ? "none" : isDescending ? "descending" : "ascending");

@@ -1,79 +1,99 @@
 // SPDX-License-Identifier: MIT
 //
-// The services of all nodes: names with how many of their instances are healthy, and the instances of the one that is chosen, nearest first. Both can
-// be narrowed to a state.
+// The services of all nodes, those in trouble first, with where, since when and why. The instances of the chosen service open below its row.
 
-import { at, chips, make, milliseconds } from "./draw.js";
+import { isFound, place } from "./address.js";
+import { read, unless } from "./ask.js";
+import { at, chips, endpoint, link, make, milliseconds, patch, prose, since } from "./draw.js";
 
-let chosen = "", health = "", state = "";
-const STATUS = { passing: "alive", warning: "suspect", critical: "failed", maintenance: "left" };
-const isWell = (one) => one.healthy === one.instances;
+const HEALTHS = ["unhealthy", "warning", "healthy"], STATES = ["failed", "critical", "maintenance", "warning", "passing"];
+const NAMES_MOST = 1000, INSTANCES_MOST = 200, TROUBLES_MOST = 3;
+let all = [], troubles = new Map(), opened = { name: "", instances: [] };
 
-function nameRow(one, choose) {
-  const bar = make("span", "share");
-  bar.append(...[["alive", one.healthy], ["failed", one.instances - one.healthy]].filter(([, count]) => count > 0).map(([status, count]) => {
-    const part = make("span", status);
-    part.style.flexGrow = count;
-    return part;
-  }));
-  const button = make("button", "link", one.name);
-  button.type = "button";
-  button.addEventListener("click", () => choose(one.name));
-  const row = make("tr", "", make("td", "name", button), make("td", "number", `${one.healthy} of ${one.instances}`), make("td", "", bar));
-  row.setAttribute("aria-selected", String(one.name === chosen));
+// Counts, filters and colours all come from these two.
+const healthOf = (service) => (service.healthy < service.instances ? "unhealthy" : service.warning > 0 ? "warning" : "healthy");
+const stateOf = (instance) => (instance.node_status === "failed" ? "failed" : instance.state);
+
+const wordOf = (state) => (state === "failed" ? "node failed" : state);
+const badgeOf = (one) => make("span", `status ${stateOf(one)}`, wordOf(stateOf(one)));
+const rest = (count, most) => (count > most ? make("div", "dim", `and ${count - most} more`) : null);
+const worstFirst = (instances) => instances.toSorted((a, b) => STATES.indexOf(stateOf(a)) - STATES.indexOf(stateOf(b)));
+export const reasonOf = (one) => (stateOf(one) === "failed" ? "" : [one.check && `check ${one.check}`, one.output].filter(Boolean).join(": "));
+
+function instanceOf(one, title) {
+  const tags = [...one.tags, ...Object.entries(one.meta).map(([key, value]) => `${key}=${value}`)];
+  return make("div", "instance", badgeOf(one), make("strong", "", title), one.id === one.name ? null : make("span", "", one.id), since(one.since_ms),
+    make("span", "dim", endpoint({ addr: one.address, port: one.port })), one.rtt_ms ? make("span", "number", milliseconds(one.rtt_ms)) : null,
+    make("span", "", ...tags.map((tag) => make("span", "tag", tag))), make("div", "cause", ...prose(reasonOf(one))));
+}
+
+function troubleOf(one) {
+  return make("div", "trouble", badgeOf(one), " on ", make("bdi", "", one.node), " ", since(one.since_ms), " ", make("span", "dim", ...prose(reasonOf(one).split("\n")[0])));
+}
+
+function nameRow(service) {
+  const isOpen = service.name === place.service, found = isOpen ? [] : troubles.get(service.name) ?? [];
+  const button = link(service.name, { service: isOpen ? "" : service.name, state: "" });
+  button.setAttribute("aria-expanded", String(isOpen));
+  const row = make("tr", "", make("td", "name", button), make("td", "", make("span", `status ${healthOf(service)}`, `${service.healthy} of ${service.instances}`)),
+    make("td", "troubles", ...found.slice(0, TROUBLES_MOST).map(troubleOf), rest(found.length, TROUBLES_MOST),
+      service.warning > 0 ? make("span", "status warning", `${service.warning} with a warning`) : null));
+  row.setAttribute("aria-selected", String(isOpen));
   return row;
 }
 
-function instanceRow(one, select) {
-  const button = make("button", "link", one.node), where = one.address.includes(":") ? `[${one.address}]:${one.port}` : `${one.address}:${one.port}`;
-  button.type = "button";
-  button.addEventListener("click", () => select(one.node));
-  const word = one.node_status === "alive" ? one.state : `${one.state}, its node is ${one.node_status}`;
-  return make("tr", "", make("td", "name", one.id === one.name ? "" : `${one.id} on `, button),
-    make("td", "", make("span", `status ${one.healthy ? STATUS[one.state] : one.node_status === "alive" ? STATUS[one.state] : "failed"}`, word), one.output ? make("div", "cause", one.output) : null),
-    make("td", "number", where), make("td", "number", milliseconds(one.rtt_ms)),
-    make("td", "", ...one.tags.map((tag) => make("span", "tag", tag)), ...Object.entries(one.meta).map(([key, value]) => make("span", "tag", `${key}=${value}`))));
+function instancesRow(instances) {
+  const filters = make("div", "chips"), shown = worstFirst(instances).filter((one) => !place.state || stateOf(one) === place.state);
+  if (instances.length > 1 || place.state) chips(filters, "state", STATES, instances.map(stateOf), wordOf);
+  const cell = make("td", "", filters, ...shown.slice(0, INSTANCES_MOST).map((one) => instanceOf(one, link(one.node, { member: one.node }))), rest(shown.length, INSTANCES_MOST));
+  cell.colSpan = 3;
+  cell.id = "instances";
+  const row = make("tr", "opened", cell);
+  row.hidden = instances.length === 0;
+  return row;
+}
+
+export function showServices() {
+  at("services-off").hidden = all !== null;
+  at("services-on").hidden = all === null;
+  if (all === null || place.view !== "services") return;
+  const found = all.filter((one) => isFound(`${one.name} ${(troubles.get(one.name) ?? []).map((i) => `${i.node} ${stateOf(i)} ${reasonOf(i)}`).join(" ")}`));
+  chips(at("service-health"), "health", HEALTHS, found.map(healthOf));
+  const wanted = found.filter((one) => !place.health || healthOf(one) === place.health).toSorted((a, b) => HEALTHS.indexOf(healthOf(a)) - HEALTHS.indexOf(healthOf(b)));
+  const shown = wanted.filter((one, i) => i < NAMES_MOST || one.name === place.service), open = shown.findIndex((one) => one.name === place.service);
+  patch(at("service-names"), shown.map(nameRow).toSpliced(open + 1, 0, instancesRow(open >= 0 && opened.name === place.service ? opened.instances : [])));
+  at("services-none").hidden = all.length > 0;
+  at("services-note").textContent = wanted.length > shown.length ? `${wanted.length - shown.length} more. Search to find them.` : all.length > 0 && shown.length === 0 ? "No service matches." : "";
+}
+
+// The tile counts the services of the worst kind, and leads to them.
+function showTile() {
+  const health = HEALTHS.find((one) => all?.some((service) => healthOf(service) === one)), worst = (all ?? []).filter((one) => healthOf(one) === health);
+  const count = worst.reduce((sum, one) => sum + one.instances, 0), isWell = !health || health === "healthy";
+  at("tile-services").textContent = all === null ? "off" : health ? `${worst.length} ${health}` : "none";
+  at("tile-services").className = `value ${health ?? ""}`;
+  at("tile-services-box").classList.toggle("off", all === null);
+  at("tile-services-box").dataset.go = JSON.stringify({ view: "services", health: isWell ? "" : health, q: "" });
+  at("tile-unwell").textContent = all === null ? "start with --store" : isWell ? `${count} instance${count === 1 ? "" : "s"}` : worst.slice(0, 20).map((one) => one.name).join(", ");
 }
 
 // null where there is no store.
-export async function readServices(read) {
-  const answer = await read("/v1/services").catch((error) => { if (/501/.test(error.message)) return null; throw error; });
-  return answer?.services ?? null;
+export const readServices = async (rest) => (await read(`/v1/services${rest}`).catch(unless(501)))?.services ?? null;
+
+export async function refreshServices() {
+  all = await readServices("");
+  showTile();
+  const name = place.service, isFresh = name !== opened.name;
+  if (all !== null && place.view === "services") {
+    troubles = Map.groupBy(worstFirst(await readServices("?unhealthy")), (one) => one.name);
+    opened = { name, instances: all.some((one) => one.name === name) ? await readServices(`/${name}`) : [] };
+  }
+  showServices();
+  if (isFresh && name) at("instances")?.scrollIntoView({ block: "nearest" });
 }
 
-// The tile: what is unwell, by name.
-export function showHealth(all) {
-  const unwell = (all ?? []).filter((one) => !isWell(one));
-  at("tile-services").textContent = all === null ? "off" : all.length === 0 ? "none" : unwell.length === 0 ? `${all.length} healthy` : `${unwell.length} unhealthy`;
-  at("tile-services").className = `value ${all === null || all.length === 0 ? "" : unwell.length === 0 ? "alive" : "failed"}`;
-  at("tile-services-box").classList.toggle("off", all === null);
-  const count = (all ?? []).reduce((sum, one) => sum + one.instances, 0);
-  at("tile-unwell").textContent = all === null ? "start with --store" : unwell.length === 0 ? `${count} instance${count === 1 ? "" : "s"}`
-    : unwell.map((one) => one.name).join(", ");
-}
-
-function showFilters(all, instances, again) {
-  const unwell = all.filter((one) => !isWell(one)).length;
-  chips(at("service-health"), [["", "all", all.length], ["failed", "unhealthy", unwell], ["alive", "healthy", all.length - unwell]], health, (one) => { health = one; again(); });
-  const states = Object.keys(STATUS).map((one) => [one, one, instances.filter((i) => i.state === one).length]).filter(([one, , count]) => count > 0 || one === state);
-  chips(at("instance-states"), instances.length < 2 && !state ? [] : [["", "all", instances.length], ...states], state, (one) => { state = one; again(); });
-}
-
-export async function refreshServices(read, wanted, select) {
-  const all = await readServices(read);
-  showHealth(all);
-  at("services-off").hidden = all !== null;
-  at("services-on").hidden = all === null;
-  if (all === null) return;
-  const again = () => refreshServices(read, wanted, select).catch(console.warn);
-  const shown = all.filter((one) => one.name.toLowerCase().includes(wanted.toLowerCase()) && (!health || isWell(one) === (health === "alive")))
-    .toSorted((a, b) => isWell(a) - isWell(b)); /* trouble first */
-  if (!shown.some((one) => one.name === chosen)) chosen = (shown.find((one) => !isWell(one)) ?? shown[0])?.name ?? "";
-  at("services-none").hidden = all.length > 0;
-  at("service-names").replaceChildren(...shown.map((one) => nameRow(one, (name) => { chosen = name; again(); })));
-  const name = chosen, instances = name ? (await read(`/v1/services/${encodeURIComponent(name)}`)).services : [];
-  if (name !== chosen) return;
-  showFilters(all, instances, again);
-  at("instances-title").textContent = name ? `Instances of ${name}, nearest first` : "";
-  at("instances").replaceChildren(...instances.filter((one) => !state || one.state === state).map((one) => instanceRow(one, select)));
+export async function servicesOf(member) {
+  const instances = worstFirst(await readServices(`?node=${encodeURIComponent(member)}`) ?? []);
+  const linkOf = (one) => link(one.name, { view: "services", service: one.name, member: "", health: "", state: "", q: "" });
+  return [...instances.slice(0, INSTANCES_MOST).map((one) => instanceOf(one, linkOf(one))), rest(instances.length, INSTANCES_MOST)].filter(Boolean);
 }

@@ -3,26 +3,28 @@
 // How an event went through the cluster: the share of nodes over time, and from whom each heard it, on one scale of time. The agent asks the others when
 // an event is chosen, so nothing is asked while nobody looks.
 
+import { go, isFound, place } from "./address.js";
+import { read } from "./ask.js";
 import { age, at, clock, make, milliseconds, svg } from "./draw.js";
 
 const CURVE = 170, BAND = 46, LEFT = 56, RIGHT = 60;
 const WAYS = { ours: "sent here", rumour: "gossip", exchange: "push/pull exchange" };
 const TRIES = 3, CROWD = 40; // so many dots have no names
-let width = 900, chosen = null, shown = null, drawn = null, tries = 0, isAsking = false, events = [], wanted = "", read = null, choose = () => {};
+let width = 900, chosen = null, shown = null, drawn = null, tries = 0, isAsking = false, events = [];
 
 const keyOf = (event) => `${event.name} ${event.ltime}`;
-const matches = (text) => !wanted || text.toLowerCase().includes(wanted);
+const choose = (member) => go({ member });
 
 // ---- which event
 
 function showEvents() {
   const focused = document.activeElement?.dataset?.event;
-  const rows = events.filter((event) => matches(event.name)).map((event) => {
+  const rows = events.filter((event) => isFound(event.name)).map((event) => {
     const button = make("button", "link", event.name), isShown = chosen && keyOf(chosen) === keyOf(event);
     button.type = "button";
     button.dataset.event = keyOf(event);
     button.setAttribute("aria-pressed", String(Boolean(isShown)));
-    button.addEventListener("click", () => pick(event));
+    button.addEventListener("click", () => go({ event: event.name, ltime: event.ltime }));
     const row = make("tr", "", make("td", "name", button), make("td", "number", String(event.ltime)), make("td", "number", `${age(event.heard_ms)} ago`),
       make("td", "", event.how === "ours" ? "sent here" : `${event.from ?? "unknown"}${event.how === "exchange" ? " (push/pull)" : ""}`));
     row.setAttribute("aria-selected", String(Boolean(isShown)));
@@ -119,15 +121,15 @@ function showSpread() {
   const s = shown;
   at("spread-detail").hidden = s === null;
   const room = at("spread-picture").clientWidth || width;
-  if (s === null || (drawn?.s === s && drawn.wanted === wanted && drawn.room === room)) return;
-  drawn = { s, wanted, room };
+  if (s === null || (drawn?.s === s && drawn.wanted === place.q && drawn.room === room)) return;
+  drawn = { s, wanted: place.q, room };
   width = room;
   at("spread-word").textContent = words(s);
   at("spread-word").className = `verdict ${s.heard === s.members ? "alive" : "suspect"}`;
   at("spread-note").textContent = `${s.origin === null ? "The sender did not answer, so times count from the first node that received it" : `Sent by ${s.origin}`} at ${clock(s.began_ms)}. `
     + `Each node reported how long ago it received the event, so clocks do not matter${s.moved_ms > 0 ? `. Some times were adjusted by up to ${milliseconds(s.moved_ms)} to fit the order.` : "."}`;
   showPicture(s);
-  at("spread-nodes").replaceChildren(...s.nodes.filter((node) => matches(node.name)).slice(0, 1000).map((node) => {
+  at("spread-nodes").replaceChildren(...s.nodes.filter((node) => isFound(node.name)).slice(0, 1000).map((node) => {
     const button = make("button", "link", node.name);
     button.type = "button";
     button.addEventListener("click", () => choose(node.name));
@@ -147,7 +149,7 @@ async function pick(event) {
   tries++;
   at("spread-asking").hidden = false;
   try {
-    const answer = await read(`/v1/spread/${encodeURIComponent(event.name)}?ltime=${event.ltime}`);
+    const answer = await read(`/v1/spread/${encodeURIComponent(event.name)}?ltime=${event.ltime}`, 60000);
     if (keyOf(chosen) === keyOf(event)) {
       shown = answer;
       showSpread();
@@ -161,20 +163,14 @@ async function pick(event) {
   if (keyOf(chosen) !== keyOf(event)) await pick(chosen); // another was chosen meanwhile
 }
 
-export async function refreshSpread(reader, text, chooser) {
-  [read, wanted, choose] = [reader, text.toLowerCase(), chooser];
+export async function refreshSpread() {
   events = await read("/v1/spread/");
+  const asked = place.event ? { name: place.event, ltime: Number(place.ltime) } : null;
+  if (asked && (chosen === null || keyOf(chosen) !== keyOf(asked))) [chosen, shown, tries] = [asked, null, 0];
   showEvents();
   showSpread();
   if (events.length === 0) return;
   const isThere = chosen !== null && events.some((event) => keyOf(event) === keyOf(chosen));
   const isKnown = isThere && shown !== null && keyOf(shown) === keyOf(chosen) && (shown.heard === shown.members || tries >= TRIES);
-  if (!isKnown) await pick(isThere ? chosen : events[0]); // some hear late, some answers are lost: asked again, but not for ever
-}
-
-// From the timeline: the view is opened with this one.
-export function lookAtEvent(event) {
-  chosen = event;
-  shown = null;
-  tries = 0;
+  if (!isKnown) pick(isThere ? chosen : events[0]); // some hear late, some answers are lost: asked again, but not for ever
 }

@@ -2,7 +2,8 @@
 //
 // The shared store as this node has it, and what it knows of the other holders: do our roots agree, what did repairs move.
 
-import { age, at, bytes, clock, facts, make, short, titled } from "./draw.js";
+import { isFound } from "./address.js";
+import { age, at, bytes, clock, facts, link, make, patch, short } from "./draw.js";
 
 const FRESH_S = 60;
 
@@ -18,7 +19,7 @@ export function inShort(store, peers) {
   return { up: found.length, equal, status: found.includes("suspect") ? "suspect" : equal === found.length ? "alive" : "" }; // "": some are not compared yet
 }
 
-export function showStore({ store, peers }, wanted, choose) {
+export function showStore({ store, peers }) {
   at("store-off").hidden = store !== null;
   at("store-on").hidden = store === null;
   if (store === null) return;
@@ -35,27 +36,19 @@ export function showStore({ store, peers }, wanted, choose) {
     spreading: `${store.mode}, fanout ${store.fanout}, every ${store.interval_ms} ms`,
     "clock": store.clock_astray ? "too far from the other members': writes are refused" : `${Math.abs(store.clock_ahead_ms)} ms ${store.clock_ahead_ms > 0 ? "behind" : "ahead of"} the other members`,
   });
-  const shown = peers.filter((p) => !wanted || p.name.toLowerCase().includes(wanted.toLowerCase()));
+  const shown = peers.filter((p) => isFound(p.name));
   const order = ["suspect", "", "alive", "left"], rank = (p) => order.indexOf(agreement(p, store)[0]);
   at("agreement").classList.toggle("many", shown.length > 200);
-  at("agreement").replaceChildren(...shown.map((p) => {
-    const [status, text] = agreement(p, store), cell = make("button", `cell ${status}`);
-    cell.type = "button";
+  patch(at("agreement"), shown.map((p) => {
+    const [status, text] = agreement(p, store), cell = link("", { member: p.name }, `cell ${status}`);
     cell.tabIndex = -1; /* the table below says the same */
     cell.title = `${p.name}: ${text}`;
     cell.setAttribute("aria-label", cell.title);
-    cell.addEventListener("click", () => choose(p.name));
     return cell;
   }));
-  const focused = document.activeElement?.closest?.("#peers tr")?.dataset.holder;
-  at("peers").replaceChildren(...shown.toSorted((a, b) => rank(a) - rank(b)).slice(0, 1000).map((p) => {
-    const [status, text] = agreement(p, store), button = titled("button", "link", p.name);
-    button.type = "button";
-    button.addEventListener("click", () => choose(p.name));
-    const row = make("tr", "", make("td", "name", button), make("td", "", make("span", `status ${status || "none"}`, text)), make("td", "number", String(p.repairs)),
+  patch(at("peers"), shown.toSorted((a, b) => rank(a) - rank(b)).slice(0, 1000).map((p) => {
+    const [status, text] = agreement(p, store);
+    return make("tr", "", make("td", "name", link(p.name, { member: p.name })), make("td", "", make("span", `status ${status || "none"}`, text)), make("td", "number", String(p.repairs)),
       make("td", "number", `${short(p.entries_in)} / ${short(p.entries_out)}`), make("td", "number", `${bytes(p.bytes_in)} / ${bytes(p.bytes_out)}`));
-    row.dataset.holder = p.name;
-    return row;
   }));
-  if (focused !== undefined) at("peers").querySelector(`[data-holder="${CSS.escape(focused)}"] button`)?.focus({ preventScroll: true });
 }

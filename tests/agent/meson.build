@@ -53,8 +53,9 @@ test('agent networks', files('networks.sh'), args : program, depends : program, 
 # These need the whole program, with the module beside it.
 if mhd_dep.found()
   test('agent service health', files('service_health.py'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
-  foreach name : ['http', 'http_kv', 'http_services', 'isolated', 'spread', 'tls', 'ui']
-    test('agent ' + name + (name == 'spread' ? ' of an event' : ''), files(name + '.sh'), args : program, depends : [program, http_module], timeout : name == 'ui' ? 900 : 300, priority : name == 'ui' ? 20 : 0, suite : 'agent')
+  test('agent ui', files('ui.py'), args : program, depends : [program, http_module], timeout : 600, priority : 20, suite : 'agent')
+  foreach name : ['http', 'http_kv', 'http_services', 'isolated', 'spread', 'tls']
+    test('agent ' + name + (name == 'spread' ? ' of an event' : ''), files(name + '.sh'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
   endforeach
 endif
 

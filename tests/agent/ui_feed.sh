@@ -2,12 +2,13 @@
 # SPDX-License-Identifier: MIT
 #
 # What an agent of a large cluster would answer, as files for any web server, so that the page can be looked at without a thousand
-# processes: five places, some members in trouble, a store. ui_feed.sh MEMBERS FOLDER
+# processes: five places, some members in trouble, replicas. ui_feed.sh MEMBERS FOLDER
 set -eu
 members=$1 folder=$2
 ui=$(dirname "$0")/../../http/ui
-mkdir -p "$folder/ui" "$folder/v1/why" "$folder/v1/spread" "$folder/v1/services" "$folder/v1/kv"
+mkdir -p "$folder/ui" "$folder/v1/why" "$folder/v1/spread"
 cp "$ui"/* "$folder/ui/"
+echo '{"index":9,"services":[]}' >"$folder/v1/services"
 now=$(date +%s)
 awk -v n="$members" -v now="$now" -v folder="$folder" '
 function noise() { return rand() + rand() + rand() - 1.5 }
@@ -46,32 +47,6 @@ BEGIN {
     printf("{\"store\":%s,\n\"peers\":[", store) >file
     for (i = 1; i < n; i++) printf("%s\n{\"name\":\"%s-%d\",\"up\":%s,\"equal_epoch\":%d,\"repairs\":%d,\"bytes_in\":%d,\"bytes_out\":%d,\"entries_in\":%d,\"entries_out\":%d}", i > 1 ? "," : "", role[i % 4], i, i % 97 == 5 || i % 89 == 11 ? "false" : "true", i % 61 == 7 ? now - 300 : i % 53 ? now - 5 - i % 20 : 0, i % 5, i % 5 * 4096, i % 3 * 2048, i % 5 * 11, i % 3 * 7) >file
     print "\n]}" >file
-    file = folder "/v1/services/index.html"
-    printf("{\"index\":9,\"services\":[{\"name\":\"api\",\"instances\":%d,\"healthy\":%d},{\"name\":\"web\",\"instances\":3,\"healthy\":1},{\"name\":\"metrics\",\"instances\":1,\"healthy\":1}]}\n", n, n) >file
-    file = folder "/v1/services/web"
-    split("passing critical maintenance", words, " ")
-    printf("{\"index\":9,\"services\":[") >file
-    for (i = 0; i < 3; i++) printf("%s\n{\"name\":\"web\",\"id\":\"web\",\"node\":\"%s-%d\",\"address\":\"10.0.0.%d\",\"port\":80,\"state\":\"%s\",\"healthy\":%s,\"node_status\":\"alive\",\"rtt_ms\":%d.2,\"output\":\"%s\",\"tags\":[\"v2\"],\"meta\":{}}", i ? "," : "", role[i % 4], i, i + 1, words[i + 1], i ? "false" : "true", i, i == 1 ? "GET http://127.0.0.1/health: 503 Service Unavailable" : "") >file
-    print "\n]}" >file
-    file = folder "/v1/kv/index.html"
-    printf("{\"index\":9,\"entries\":[") >file
-    for (i = 0; i < 40; i++) printf("%s\n{\"key\":\"%s/%s-%d/settings\",\"version\":\"1-1\",\"size\":%d%s}", i ? "," : "", i < 20 ? "app" : "session", role[i % 4], i, 14 + i * i, i < 20 ? "" : sprintf(",\"ttl_s\":%d", 60 * i)) >file
-    print "\n],\"more\":true}" >file
-    file = folder "/v1/events"
-    for (i = 0; i < 60; i++) {
-        m = (i * 37) % n
-        kind = i % 6 == 0 ? "member-suspect" : i % 6 == 1 ? "member-alive" : i % 6 == 2 ? "member-failed" : i % 6 == 4 ? "user" : "member-join"
-        if (kind == "user") event = sprintf("\"event\":\"user\",\"name\":\"deploy\",\"ltime\":%d,\"payload\":\"YnVpbGQgMTI%s\"", i, i % 12 ? "wMQ==" : "wMg==")
-        else {
-            other = sprintf("%s-%d", role[(m + 1) % 4], m + 1)
-            text = "joined: its alive message arrived (incarnation 1)"
-            if (kind == "member-suspect") text = "suspected by us: no direct answer, 3 relays asked (3 got no answer either), stream refused; waited 1000 ms"
-            if (kind == "member-alive") text = "denied the suspicion: alive with incarnation 4"
-            if (kind == "member-failed") text = "failed: " other " declared it dead; it had 6.0 s to deny it (3 of 3 wanted confirmations came)"
-            event = sprintf("\"event\":\"%s\",\"member\":{\"name\":\"%s-%d\",\"addr\":\"10.0.0.1\",\"port\":7946,\"tags\":{\"role\":\"%s\"}},\"cause\":{\"accuser\":\"%s\"},\"text\":\"%s\"", kind, role[m % 4], m, role[m % 4], other, text)
-        }
-        printf("id: 1-%d\ndata: {\"schema\":1,\"time_ms\":%d000,%s}\n\n", i + 1, now - (60 - i) * 7, event) >file
-    }
     file = folder "/v1/spread/index.html"
     printf("[\n{\"name\":\"deploy\",\"ltime\":12,\"heard_ms\":%d000,\"how\":\"rumour\",\"from\":\"db-2\"},\n{\"name\":\"rotate\",\"ltime\":7,\"heard_ms\":%d000,\"how\":\"exchange\",\"from\":\"api-1\"}\n]\n", now - 40, now - 900) >file
     file = folder "/v1/spread/deploy"

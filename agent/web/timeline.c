@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See timeline.h.
+ */
+#include "agent/web/timeline.h"
+
+#include "agent/log/eventlog.h"
+#include "agent/peers/documents.h"
+
+#define BURST_MS 10000
+#define BURST_LINES 50 /* of one kind */
+#define PAYLOAD_BYTES 512
+#define OFFERED_BYTES ((size_t)96 << 10) /* each kilobyte costs the cluster a query */
+
+/* ---- keeping ---- */
+
+static void end_burst(void *part)
+{
+    struct timeline *t = part;
+    for (const struct timeline_count *kind = t->counts; kind < t->counts + TIMELINE_KINDS; kind++) {
+        if (kind->count > BURST_LINES) {
+            struct text line = {0};
+            text_printf(&line, "{\"schema\":1,\"time_ms\":%llu,\"event\":\"%s-burst\",\"text\":\"%u more events: %s, within %d s\"}",
+                        (unsigned long long)agent_unix_ms(t->agent), kind->event, kind->count - BURST_LINES, kind->event, BURST_MS / 1000);
+            backlog_put(&t->lines, line.data, line.size);
+            text_deinit(&line);
+        }
+    }
+    memset(t->counts, 0, sizeof t->counts);
+}
+
+/* Counts an event, whose name ends at a quote or with the string. False if it is part of a burst. */
+static bool admit(struct timeline *t, const char *event)
+{
+    struct timeline_count fresh = {.count = 0}, *kind = t->counts;
+    size_t size = strcspn(event, "\"");
+    memcpy(fresh.event, event, size < sizeof fresh.event ? size : sizeof fresh.event - 1);
+    while (kind->count > 0 && strcmp(kind->event, fresh.event) != 0 && kind + 1 < t->counts + TIMELINE_KINDS) {
+        kind++;
+    }
+    if (kind->count == 0) {
+        *kind = fresh;
+        agent_later(t->agent, BURST_MS, end_burst, t);
+    }
+    return ++kind->count <= BURST_LINES;
+}
+
+static void keep_event(void *part, const struct hearsay_event *event)
+{
+    struct timeline *t = part;
+    struct text line = {0};
+    struct hearsay_event brief = *event;
+    brief.payload.size = event->payload.size < PAYLOAD_BYTES ? event->payload.size : PAYLOAD_BYTES;
+    if (admit(t, hearsay_event_text(event->type)) && eventlog_line(&line, &brief, agent_unix_ms(t->agent))) {
+        backlog_put(&t->lines, line.data, line.size);
+    }
+    text_deinit(&line);
+}
+
+/* The value of a field near the beginning of a line that this agent wrote. */
+static const char *value_of(const char *line, const char *field)
+{
+    const char *at = strstr(line, field);
+    return at == NULL ? "" : at + strlen(field);
+}
+
+static void keep_note(void *part)
+{
+    struct timeline *t = part;
+    if (admit(t, value_of(t->agent->note, "\"event\":\""))) {
+        backlog_put(&t->lines, t->agent->note, strlen(t->agent->note));
+    }
+}
+
+/* ---- offering ---- */
+
+/* The newest lines that fit. A query may have been meant for this member alone. */
+static void offer_lines(void *part, struct text *out)
+{
+    const struct timeline *t = part;
+    const struct backlog *both[] = {&t->earlier.lines, &t->lines};
+    size_t left = both[0]->bytes + both[1]->bytes;
+    for (size_t i = 0; i < 2; i++) {
+        uint64_t cursor = 0, lost;
+        for (const char *line; (line = backlog_next(both[i], &cursor, &lost)) != NULL; left -= strlen(line) + 1) {
+            if (left <= OFFERED_BYTES && strstr(line, "\"event\":\"query\"") == NULL && strstr(line, "\"event\":\"message\"") == NULL) {
+                text_puts(out, line);
+                text_puts(out, "\n");
+            }
+        }
+    }
+}
+
+static void offer_start(void *part, struct text *out)
+{
+    struct text lines = {0};
+    offer_lines(part, &lines);
+    text_printf(out, "%llu", lines.size == 0 ? 0 : strtoull(value_of(lines.data, "\"time_ms\":"), NULL, 10));
+    text_deinit(&lines);
+}
+
+void timeline_open(struct timeline *t, struct agent *agent)
+{
+    *t = (struct timeline){.agent = agent, .started_ms = agent_unix_ms(agent)};
+    agent_listen(agent, EVENTS_NEWS & ~(EVENT(HEARSAY_JOIN_RESULT) | EVENT(HEARSAY_REFUSED)), keep_event, t);
+    agent_on(agent, AGENT_NOTED, keep_note, t);
+    documents_offer(agent, TIMELINE_DOCUMENT, offer_lines, t);
+    documents_offer(agent, TIMELINE_START_DOCUMENT, offer_start, t);
+}
+
+void timeline_deinit(struct timeline *t)
+{
+    backlog_deinit(&t->lines);
+    backlog_deinit(&t->earlier.lines);
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * /v1/timeline and /v1/timeline/earlier. Both answer at once, so a page that polls them holds no connection.
+ */
+#include "agent/web/web.h"
+
+/* Ends the object with the lines after the cursor. */
+static void give_events(struct http_answer *answer, struct text *body, const struct backlog *lines, uint64_t cursor)
+{
+    uint64_t lost, all_lost = 0;
+    const char *comma = "\n";
+    text_puts(body, ",\"events\":[");
+    for (const char *line; (line = backlog_next(lines, &cursor, &lost)) != NULL; comma = ",\n") {
+        text_puts(body, comma);
+        text_puts(body, line);
+        all_lost += lost;
+    }
+    text_printf(body, "],\"lost\":%llu}\n", (unsigned long long)all_lost);
+    web_give(answer, 200, body);
+}
+
+/* since is START-NUMBER. With the start of another process, the reader gets everything. */
+void web_timeline(struct web *web, const struct http_request *request, struct http_answer *answer)
+{
+    const struct timeline *t = &web->timeline;
+    const char *since = request->arguments[0] == NULL ? "since=" : request->arguments[0];
+    if (strncmp(since, "since=", strlen("since=")) != 0) {
+        web_complain(answer, 400, "unknown parameter; known is since");
+        return;
+    }
+    char *end;
+    bool is_ours = strtoull(since + strlen("since="), &end, 10) == t->started_ms && *end == '-';
+    struct text body = {0};
+    text_printf(&body, "{\"started_ms\":%llu,\"last\":\"%llu-%llu\"", (unsigned long long)t->started_ms, (unsigned long long)t->started_ms,
+                (unsigned long long)t->lines.newest);
+    give_events(answer, &body, &t->lines, is_ours ? strtoull(end + 1, NULL, 10) : 0);
+}
+
+void web_timeline_earlier(struct web *web, const struct http_request *request, struct http_answer *answer)
+{
+    const struct timeline_earlier *earlier = &web->timeline.earlier;
+    struct text body = {0};
+    (void)request;
+    timeline_want_earlier(&web->timeline);
+    text_printf(&body, "{\"asking\":%s,\"complete\":%s,\"observer\":", earlier->is_asking ? "true" : "false",
+                earlier->is_complete ? "true" : "false");
+    text_json_c(&body, earlier->observer);
+    give_events(answer, &body, &earlier->lines, 0);
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: MIT
+//
+// The head of the page: whether the agent answers, and the problems of all members. The page itself decides nothing about the cluster.
+
+import { read } from "./ask.js";
+import { advice, age, at, link, make, moment, patch, prose, since } from "./draw.js";
+
+const PATIENCE_MS = 4000; // one request that fails is no silence
+let answeredAt = 0;
+
+function showLink(isLive) {
+  patch(at("link"), [isLive ? "live" : "no answer"]);
+  at("link").className = `badge ${isLive ? "good" : "bad"}`;
+  at("silence").hidden = isLive;
+  document.body.classList.toggle("is-stale", !isLive);
+}
+
+export function noteAnswer() {
+  answeredAt = Date.now();
+  showLink(true);
+}
+
+export function noteSilence() {
+  if (Date.now() - answeredAt < PATIENCE_MS) return;
+  showLink(false);
+  document.title = "no answer · hearsay";
+  at("tile-health").textContent = "unknown";
+  at("silence").textContent = answeredAt === 0 ? "The agent does not answer."
+    : `The agent has not answered since ${moment(answeredAt)} (${age(answeredAt, Date.now())}). The page shows what it said last, and keeps trying.`;
+}
+
+const some = (names, count) => `${names.slice(0, 3).join(", ")}${count > 3 ? ` and ${count - 3} more` : ""}`;
+const silenceOf = (members) => `No list of problems from ${some(members.map((m) => `${m.name}${m.last_answer_ms ? ` since ${moment(m.last_answer_ms)}` : ""}`), members.length)}.`;
+
+function lineOf(problem, members) {
+  const target = problem.id.startsWith("service") ? { view: "services", health: "unhealthy", q: "" }
+    : members.some((m) => m.name === problem.about) ? { member: problem.about } : null;
+  const isEverywhere = problem.node_count >= members.filter((m) => m.status === "alive").length;
+  const reporters = problem.nodes && !isEverywhere ? make("span", "", ...prose(`Reported by ${some(problem.nodes, problem.node_count)}. `)) : null;
+  return make("li", "", make("span", `status ${problem.severity}`, problem.severity),
+    make("span", "", make("strong", "", ...prose(problem.text)), " ", reporters, make("span", "dim remedy", ...advice(problem.remedy)), " ", target && link("Show", target, "link more")),
+    since(problem.since_ms));
+}
+
+// Returns the problems, the critical ones first.
+export async function refreshProblems(members) {
+  const { problems, silent = [], omitted } = await read(`/v1/problems${document.hidden ? "" : "?all"}`); // a hidden tab does not ask the cluster
+  const notes = [...(omitted > 0 ? [`${omitted} more problems are not shown.`] : []), ...(silent.length > 0 ? [silenceOf(silent)] : [])];
+  patch(at("problem-count"), [problems.length === 0 ? "no problems" : problems.length === 1 ? "1 problem" : `${problems.length} problems`]);
+  at("problem-count").className = `badge ${problems.length === 0 ? "good" : problems[0].severity === "critical" ? "bad" : "warn"}`;
+  at("problems").hidden = problems.length + notes.length === 0;
+  at("problems").className = `notice ${problems[0]?.severity ?? "none"}`;
+  patch(at("problems"), [...problems.map((problem) => lineOf(problem, members)),
+    ...notes.map((note) => make("li", "", make("span", "status none", "unknown"), make("span", "", ...prose(note))))]);
+  return problems;
+}
