@@ -10,6 +10,7 @@
 #include "membership/abilities.h"
 #include "membership/watch_words.h"
 #include "store/entry.h"
+#include "wire/event_offer.h"
 #include "wire/frames.h"
 #include "wire/packet.h"
 #include "wire/serf_message.h"
@@ -287,6 +288,17 @@ static void put_serf_message(struct writer *w, unsigned sender)
     serf_message_encode(w, &m);
 }
 
+static void put_event_offer(struct writer *w, unsigned sender)
+{
+    uint8_t id[EVENT_ID_BYTES];
+    bytes_put_u64(id, choose(8));
+    bytes_put_u32(id + 8, event_offer_hash(&(struct serf_user_event){.name = bytes_of_string("deploy")}));
+    event_offer_encode(w, &(struct event_offer){choose(4), bytes_of_string(names[sender]), bytes_of(id, sizeof id)});
+    if (one_in(8)) {
+        w->data[choose(w->size)]++;
+    }
+}
+
 static struct message some_probe_or_claim(unsigned sender)
 {
     struct message_alive about = some_alive();
@@ -317,7 +329,7 @@ static struct hearsay_bytes some_gossip(unsigned sender, bool is_stream)
         struct message m = some_probe_or_claim(sender);
         message_encode(&w, &m);
     } else if (!is_stream) {
-        put_serf_message(&w, sender);
+        (one_in(4) ? put_event_offer : put_serf_message)(&w, sender);
     } else {
         uint32_t count = choose(MEMBERS);
         message_encode_push_pull_header(&w, &(struct message_push_pull_header){.is_join = one_in(2), .nodes = count});

@@ -4,7 +4,7 @@ core_sources = files(
   'base/base64.c', 'base/memory.c', 'base/print.c', 'base/rng.c', 'base/siphash.c', 'base/table.c', 'base/timers.c',
 
   'wire/tunnel_message.c',
-  'wire/crc.c', 'wire/envelope.c', 'wire/frames.c', 'wire/lzw.c', 'wire/message.c', 'wire/msgpack.c', 'wire/packet.c', 'wire/serf_inner.c',
+  'wire/crc.c', 'wire/envelope.c', 'wire/event_offer.c', 'wire/frames.c', 'wire/lzw.c', 'wire/message.c', 'wire/msgpack.c', 'wire/packet.c', 'wire/serf_inner.c',
   'wire/serf_message.c', 'wire/store_message.c', 'wire/stream.c',
 
   'spread/outbox.c', 'spread/packing.c', 'spread/recorder.c', 'spread/rumors.c',

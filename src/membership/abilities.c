@@ -12,6 +12,9 @@ uint32_t abilities_own(const struct hearsay_options *options)
     if (options->stream_ping && options->surveys) {
         own |= HEARSAY_CAN_TUNNEL;
     }
+    if (options->personality == HEARSAY_SERF) {
+        own |= HEARSAY_TAKES_OFFERS;
+    }
     if (options->store) {
         own |= HEARSAY_CAN_STORE;
     }

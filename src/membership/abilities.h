@@ -13,6 +13,7 @@
 
 #define ABILITIES_MORE_FROM 19 /* bits 19 to 23 are kept for each member, whatever they mean */
 #define ABILITIES_MORE (0x1fu << ABILITIES_MORE_FROM)
+#define HEARSAY_TAKES_OFFERS 0x400000u /* asks for offered user events, and needs no repeated copies */
 
 #define ABILITIES_ASKED 32
 

@@ -58,6 +58,7 @@ static void learn_abilities(struct arrival *a, uint32_t slot, uint32_t abilities
     struct members *m = &a->node->membership.members;
     if (slot != MEMBERS_NONE && address_same_place(members_address(m, slot), a->from)) {
         uint32_t fresh = abilities_learn(m, slot, abilities);
+        event_flow_on_abilities(&a->node->serf.events.flow, a->turn, abilities);
         replication_on_able(&a->node->replication, a->turn, slot, fresh);
         sets_on_able(a->node->sets, a->turn, slot, abilities);
         if ((fresh & HEARSAY_CAN_WATCH) != 0) {
@@ -284,6 +285,7 @@ static void receive_packet(struct arrival a, const void *data, size_t size)
                     packet.parts[1].data[0] == MESSAGE_SUSPECT && !recipient_is(packet.parts[1]);
     for (unsigned i = 0; fault == ENVELOPE_OK && !a.is_doubtful && i < packet.count; i++) {
         struct message message;
+        struct event_offer offer;
         if (packet.parts[i].data[0] == MESSAGE_STORE) {
             replication_on_packet(&node->replication, a.turn, packet.parts[i], from);
         } else if (packet.parts[i].data[0] == ITEM_MESSAGE_TYPE) {
@@ -292,6 +294,10 @@ static void receive_packet(struct arrival a, const void *data, size_t size)
             on_recipient(&a, packet.parts[i]);
         } else if (packet.parts[i].data[0] == MESSAGE_SET) {
             sets_on_packet(node->sets, a.turn, packet.parts[i], from);
+        } else if (event_offer_decode(packet.parts[i], &offer)) {
+            if (may_answer(&a)) {
+                events_on_offer(&node->serf.events, &node->membership, a.turn, &offer);
+            }
         } else if (rumors_hear(a.turn, packet.parts[i])) {
             continue;
         } else if (message_decode(packet.parts[i], &message)) {

@@ -17,6 +17,8 @@
 #define BURST_US 250000u            /* so much of the rate may leave at once */
 #define PMAX_CRC 5                  /* protocol version from which a peer knows checksums */
 #define SHARED_ORDER 11             /* salt of the hash that puts members into the first order that all share */
+#define MIXED_US 60000000u          /* a cluster counts as mixed for this long */
+#define WANTED_PACKETS 8            /* in answer to one input; later offers bring the rest */
 #define ORDERS (EVENT_FLOW_LINKS_MAX / 2)
 
 struct flowing_event {
@@ -25,6 +27,7 @@ struct flowing_event {
     uint64_t ltime, sent_at;     /* sent_at 0 = not yet */
     uint32_t size;
     uint32_t repeats;
+    uint8_t id[EVENT_ID_BYTES];
     uint8_t bytes[];
 };
 
@@ -75,7 +78,7 @@ static void arm_repeat(struct event_flow *f, struct turn *turn)
     }
 }
 
-void event_flow_add(struct event_flow *f, struct turn *turn, uint64_t ltime, struct hearsay_bytes message,
+void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_user_event *event, struct hearsay_bytes message,
                     const struct hearsay_address *from)
 {
     if (turn->population <= 1) {
@@ -91,7 +94,9 @@ void event_flow_add(struct event_flow *f, struct turn *turn, uint64_t ltime, str
         turn->counters->drop_no_memory++;
         return;
     }
-    e->ltime = ltime;
+    e->ltime = event->ltime;
+    bytes_put_u64(e->id, event->ltime);
+    bytes_put_u32(e->id + 8, event_offer_hash(event));
     e->size = (uint32_t)message.size;
     bytes_copy(e->bytes, message.data, message.size);
     if (from != NULL) {
@@ -339,6 +344,77 @@ void event_flow_on_timer(struct event_flow *f, const struct membership *b, struc
     }
 }
 
+/* ---- offering ---- */
+
+static bool makes_offers(const struct hearsay_options *o)
+{
+    return o->eager && o->healing && o->announce_abilities;
+}
+
+static bool takes_offers(const struct members *m, uint32_t slot)
+{
+    return (abilities_of(members_at(m, slot)) & HEARSAY_TAKES_OFFERS) != 0;
+}
+
+void event_flow_on_abilities(struct event_flow *f, const struct turn *turn, uint32_t abilities)
+{
+    if ((abilities & HEARSAY_TAKES_OFFERS) == 0) {
+        f->mixed_until = turn->now + MIXED_US;
+    }
+}
+
+void event_flow_send_offer(const struct membership *b, struct turn *turn, uint32_t slot, enum event_offer_kind kind,
+                           struct hearsay_bytes ids)
+{
+    const struct members *m = &b->members;
+    uint8_t mark[RECIPIENT_BYTES_MAX], bytes[EVENT_OFFER_HEAD_BYTES + HEARSAY_NAME_MAX + EVENT_OFFER_IDS_MAX];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    event_offer_encode(&w, &(struct event_offer){kind, pool_name(members_at(m, m->self)->identity), ids});
+    struct hearsay_bytes parts[2] = {recipient_write(b, slot, mark), writer_bytes(&w)};
+    packing_send_parts(turn, members_address(m, slot), parts, 2, members_at(m, slot)->identity->versions[1] >= PMAX_CRC);
+}
+
+/* An id is less than half as large as any event, so those of one load fit into a packet. */
+static void offer(const struct load *load, const struct membership *b, struct turn *turn, uint32_t slot, enum event_offer_kind kind)
+{
+    uint8_t ids[EVENT_OFFER_IDS_MAX];
+    size_t size = 0;
+    for (const struct flowing_event *e = load->fresh; e != load->end; e = e->next) {
+        memcpy(ids + size, e->id, EVENT_ID_BYTES);
+        size += EVENT_ID_BYTES;
+        if (size == sizeof ids || e->next == load->end) {
+            event_flow_send_offer(b, turn, slot, kind, bytes_of(ids, size));
+            size = 0;
+        }
+    }
+}
+
+static bool is_wanted(const struct flowing_event *e, struct hearsay_bytes ids)
+{
+    for (size_t at = 0; at < ids.size; at += EVENT_ID_BYTES) {
+        if (memcmp(ids.data + at, e->id, EVENT_ID_BYTES) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void event_flow_on_wanted(struct event_flow *f, const struct membership *b, struct turn *turn, uint32_t slot, struct hearsay_bytes ids)
+{
+    for (struct flowing_event *e = f->first; e != f->unsent && turn->answers < WANTED_PACKETS;) {
+        if (is_wanted(e, ids)) { /* those that follow it fill the packet */
+            struct load load = load_from(e, b, turn, turn->now);
+            send(&load, b, turn, slot);
+            turn->answers++;
+            while (e != load.end && e != f->unsent) {
+                e = e->next;
+            }
+        } else {
+            e = e->next;
+        }
+    }
+}
+
 /* ---- repeating -------------------------------------------------------------------------------------------------------------------- */
 
 static void drop_told(struct event_flow *f, struct turn *turn, uint64_t clock)
@@ -352,6 +428,28 @@ static void drop_told(struct event_flow *f, struct turn *turn, uint64_t clock)
     }
 }
 
+/* In a large cluster few nodes know that a member takes no offers. So those that link to it find out, and send it the copies. */
+static void repeat_to_links(struct event_flow *f, const struct load *load, const struct membership *b, struct turn *turn)
+{
+    event_flow_choose_links(f, &b->members, turn);
+    for (uint32_t i = 0; i < f->link_count; i++) {
+        if (takes_offers(&b->members, f->links[i])) {
+            continue;
+        }
+        if (load->fresh->repeats == 0) {
+            offer(load, b, turn, f->links[i], EVENT_OFFER_ASKING);
+        } else {
+            send(load, b, turn, f->links[i]);
+        }
+    }
+}
+
+static bool needs_copies(const struct event_flow *f, const struct members *m, const struct turn *turn, uint32_t slot)
+{
+    bool may_be_mixed = turn->now < f->mixed_until || turn->population <= RUMORS_SMALL_CLUSTER;
+    return !makes_offers(turn->options) || (may_be_mixed && !takes_offers(m, slot));
+}
+
 void event_flow_on_repeat(struct event_flow *f, const struct membership *b, struct turn *turn, uint64_t clock)
 {
     uint32_t slots[255];
@@ -359,6 +457,7 @@ void event_flow_on_repeat(struct event_flow *f, const struct membership *b, stru
     uint64_t settled =
         turn->now > interval / 4 ? turn->now - interval / 4 : 0; /* those who were told first pass it on meanwhile, in order */
     uint32_t count = members_choose(&b->members, turn->rng, turn->options->gossip_nodes, may_be_alive, NULL, slots);
+    drop_told(f, turn, clock); /* only now, since a member may have asked for what the last round offered */
     for (uint32_t i = 0; i < count; i++) {
         struct flowing_event *from =
             f->repeated != NULL && f->repeated->sent_at > 0 && f->repeated->sent_at <= settled ? f->repeated : f->first;
@@ -366,13 +465,19 @@ void event_flow_on_repeat(struct event_flow *f, const struct membership *b, stru
             break;
         }
         struct load load = load_from(from, b, turn, settled);
-        send(&load, b, turn, slots[i]);
+        if (needs_copies(f, &b->members, turn, slots[i])) {
+            send(&load, b, turn, slots[i]);
+        } else {
+            offer(&load, b, turn, slots[i], EVENT_OFFER_PLAIN);
+        }
+        if (i == 0 && makes_offers(turn->options) && turn->population > RUMORS_SMALL_CLUSTER) {
+            repeat_to_links(f, &load, b, turn);
+        }
         for (struct flowing_event *e = load.fresh; e != load.end; e = e->next) {
             e->repeats++;
         }
         f->repeated = load.end;
     }
-    drop_told(f, turn, clock);
     if (f->first != NULL && turn->population > 1) {
         timers_set(turn->timers, &f->repeat, turn->now + interval);
     }

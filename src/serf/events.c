@@ -4,15 +4,16 @@
  */
 #include "serf/events.h"
 
+#include "membership/abilities.h"
 #include "spread/outbox.h"
 #include "wire/message.h"
 
 #define SLOT_EVENTS_MAX 1024 /* events of one Lamport time; an honest cluster has a handful */
 #define WAITING_BYTES_MAX ((size_t)16 << 20)
 #define AHEAD_SHARE 8        /* our clock runs ahead of the others' by this share of what they remember, at most */
-/* When and how it came: at u64, how u8, address: size u8, port u16, 16 bytes; then name size u16, payload size u32. */
+/* When and how it came: at u64, how u8, address: size u8, port u16, 16 bytes; then name size u16, payload size u32, hash u32. */
 #define EVENT_HEARD 28
-#define EVENT_HEAD (EVENT_HEARD + 6)
+#define EVENT_HEAD (EVENT_HEARD + 10)
 
 struct own_event {
     struct own_event *next;
@@ -102,6 +103,7 @@ static bool remember(struct event_slot *slot, struct turn *turn, const struct se
     }
     bytes_put_u16(head + EVENT_HEARD, (uint16_t)event->name.size);
     bytes_put_u32(head + EVENT_HEARD + 2, (uint32_t)event->payload.size);
+    bytes_put_u32(head + EVENT_HEARD + 6, event_offer_hash(event));
     slot->events.memory = turn->memory;
     if (!buffer_append(&slot->events, head, sizeof head) || !buffer_append(&slot->events, event->name.data, event->name.size) ||
         !buffer_append(&slot->events, event->payload.data, event->payload.size)) {
@@ -163,12 +165,17 @@ static void account(struct events *e, struct turn *turn)
 
 /* ---- coming --------------------------------------------------------------------------------------------------------------------------- */
 
+static bool is_too_old(const struct events *e, uint64_t ltime)
+{
+    return ltime < e->least || (e->clock.time > e->slot_count && ltime < e->clock.time - e->slot_count);
+}
+
 bool events_receive(struct events *e, struct turn *turn, const struct serf_user_event *event, struct event_source source)
 {
     events_expect(e, event->ltime);
     lamport_witness(&e->clock, event->ltime);
     account(e, turn);
-    if (event->ltime < e->least || (e->clock.time > e->slot_count && event->ltime < e->clock.time - e->slot_count)) {
+    if (is_too_old(e, event->ltime)) {
         turn->counters->drop_event_old++;
         return false;
     }
@@ -210,8 +217,44 @@ void events_hear(struct events *e, struct turn *turn, const struct serf_user_eve
         if (w.is_full) {
             turn->counters->drop_event_large++;
         } else {
-            event_flow_add(&e->flow, turn, event->ltime, writer_bytes(&w), from);
+            event_flow_add(&e->flow, turn, event, writer_bytes(&w), from);
         }
+    }
+}
+
+static bool lacks(const struct events *e, const uint8_t id[EVENT_ID_BYTES])
+{
+    uint64_t ltime = bytes_get_u64(id);
+    const struct event_slot *slot = e->slots == NULL ? NULL : &e->slots[ltime % e->slot_count];
+    struct serf_user_event seen;
+    for (size_t at = 0, next = 0; slot != NULL && slot->ltime == ltime && events_next_in_slot(slot, &next, &seen); at = next) {
+        if (bytes_get_u32(slot->events.data + at + EVENT_HEARD + 6) == bytes_get_u32(id + 8)) {
+            return false;
+        }
+    }
+    return !is_too_old(e, ltime);
+}
+
+void events_on_offer(struct events *e, struct membership *b, struct turn *turn, const struct event_offer *offer)
+{
+    uint8_t ids[EVENT_OFFER_IDS_MAX];
+    struct writer wanted = writer_of(ids, sizeof ids);
+    uint32_t slot = members_find(&b->members, offer->sender);
+    if (slot == MEMBERS_NONE || slot == b->members.self || (abilities_own(turn->options) & HEARSAY_TAKES_OFFERS) == 0) {
+        return;
+    }
+    members_at(&b->members, slot)->can_more |= HEARSAY_TAKES_OFFERS >> ABILITIES_MORE_FROM;
+    if (offer->kind == EVENT_OFFER_REPLY) {
+        event_flow_on_wanted(&e->flow, b, turn, slot, offer->ids);
+        return;
+    }
+    for (size_t at = 0; at < offer->ids.size; at += EVENT_ID_BYTES) {
+        if (lacks(e, offer->ids.data + at)) {
+            writer_put(&wanted, offer->ids.data + at, EVENT_ID_BYTES);
+        }
+    }
+    if (wanted.size > 0 || offer->kind == EVENT_OFFER_ASKING) {
+        event_flow_send_offer(b, turn, slot, EVENT_OFFER_REPLY, writer_bytes(&wanted));
     }
 }
 
@@ -269,7 +312,7 @@ static hearsay_err send_now(struct events *e, struct turn *turn, struct serf_use
         err = HEARSAY_ERR_NO_MEMORY;
     }
     if (err == HEARSAY_OK) {
-        event_flow_add(&e->flow, turn, event.ltime, writer_bytes(&w), NULL);
+        event_flow_add(&e->flow, turn, &event, writer_bytes(&w), NULL);
     }
     return err;
 }

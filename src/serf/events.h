@@ -44,6 +44,8 @@ bool events_receive(struct events *e, struct turn *turn, const struct serf_user_
 /* The same for what a packet or stream brought: message is the event as it came, which is told on if it is new. */
 void events_hear(struct events *e, struct turn *turn, const struct serf_user_event *event, struct hearsay_bytes message,
                  const struct hearsay_address *from);
+/* Asks for offered events that we lack, or sends those that a reply asks for. Answers go only to the address of a member. */
+void events_on_offer(struct events *e, struct membership *b, struct turn *turn, const struct event_offer *offer);
 /* Of the messages in one packet, events come in the order of their times: Serf packs the newest first. */
 void events_put_in_order(struct hearsay_bytes *messages, unsigned count);
 /* From now on every event is expected: those that never come are counted. clock: of whom we met first. */

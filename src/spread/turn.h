@@ -39,7 +39,7 @@ struct turn {
     void *copier;
     uint32_t population;       /* members in the list, ourselves included: the n of all formulas */
     bool is_answering;         /* a message of the store is being handled */
-    uint32_t answers;          /* datagrams of the store that this input has caused */
+    uint32_t answers;          /* datagrams with entries or events that this input has asked for */
     uint32_t abilities;        /* that this node has gained since its start */
     uint32_t pause_ms;         /* how long this node was away just before this turn */
     hearsay_err refused;       /* the last error that has details, for hearsay_last_error */

@@ -58,6 +58,54 @@ STORY(ours_hear_at_once_among_go_members)
     expect_heard_within(c, ms(20), ours, "deploy");
 }
 
+static uint64_t copies_heard(struct story *c, unsigned first, unsigned last)
+{
+    uint64_t copies = 0;
+    for (unsigned i = first; i <= last; i++) {
+        copies += counters_of(c, n(i))->events_in + counters_of(c, n(i))->drop_event_duplicate;
+    }
+    return copies;
+}
+
+static void no_exchanges(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->push_pull_interval_ms = 3600000;
+}
+
+STORY(each_member_gets_few_copies_and_offers_make_up_for_loss)
+{
+    start_with(c, 60, no_exchanges);
+    advance(c, seconds(20));
+    send_event(c, n1, "first", "");
+    advance(c, seconds(3));
+    expect(c, copies_heard(c, 1, 60) <= 60 * 4, "%u copies for 60 members", (unsigned)copies_heard(c, 1, 60));
+    lose(c, 0.1);
+    for (unsigned i = 2; i < 22; i++) {
+        const char *name = host_of(c, n(i))->name;
+        cut(c, n1, everyone); /* it misses the first copies */
+        send_event(c, n(i), name, "");
+        advance(c, ms(50));
+        mend(c);
+        expect_heard_within(c, seconds(2), everyone, name);
+    }
+}
+
+static void the_second_is_go(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    every_other_is_go(c, options, number == 2 ? 2 : 1);
+}
+
+STORY(a_single_go_member_still_gets_repeated_copies)
+{
+    start_apart_with(c, 60, the_second_is_go);
+    join(c, except(n1), n1);
+    expect_converged_within(c, seconds(200));
+    send_event(c, n1, "deploy", "");
+    advance(c, seconds(3));
+    expect(c, copies_heard(c, 2, 2) >= 7, "it got %u copies", (unsigned)copies_heard(c, 2, 2));
+}
+
 static void ticks_only(struct story *c, struct hearsay_options *options, unsigned number)
 {
     (void)c;
