@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * A warm start: hosts that know each other from the first instant, as after hours of running. 10,000 nodes that join one by one, each telling all
- * the others, would be told 10^8 things before anything can be watched; here they exchange lists once, in no time, and owe nobody any news.
+ * the others, would be told 10^8 things before anything can be watched; here they copy one list, in no time, and owe nobody any news.
  */
 #ifndef HEARSAY_SIM_WARM_H
 #define HEARSAY_SIM_WARM_H

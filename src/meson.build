@@ -49,7 +49,7 @@ core_sources = files(
 
   'node/corrections.c', 'node/detector.c',
   'node/commands.c', 'node/kv.c', 'node/node.c', 'node/options.c', 'node/query_calls.c', 'node/receive.c', 'node/views.c',
-  'node/replication_calls.c',
+  'node/replication_calls.c', 'node/simulation_calls.c',
   'node/errors.c', 'node/words.c',
 
   'abi/boundary.c', 'abi/released.c',

@@ -173,6 +173,32 @@ bool members_enlist(struct members *m, struct turn *turn, uint32_t slot)
     return true;
 }
 
+bool members_copy(struct members *m, struct turn *turn, const struct members *from)
+{
+    members_expect(m, turn, from->listed - 1);
+    for (uint32_t i = 0; i < from->used; i++) {
+        const struct member *theirs = &from->slots[i];
+        if (theirs->status != MEMBERS_STATUS_ALIVE || members_find(m, pool_name(theirs->identity)) != MEMBERS_NONE) {
+            continue;
+        }
+        uint32_t slot = m->used;
+        if (m->names.count >= turn->options->members_max || !table_reserve(&m->names) ||
+            (slot == m->capacity && !resize_slots(m, turn, slot + slot / 4 + 1))) {
+            return false;
+        }
+        m->slots[m->used++] = (struct member){.identity = pool_hold(theirs->identity), .status_ltime = theirs->status_ltime,
+                                              .incarnation = theirs->incarnation, .place = MEMBERS_NONE, .status = MEMBERS_STATUS_ALIVE,
+                                              .state = MESSAGE_STATE_ALIVE};
+        members_touch(&m->slots[slot], turn);
+        table_insert(&m->names, slot);
+        if (!members_enlist(m, turn, slot)) {
+            members_drop(m, slot);
+            return false;
+        }
+    }
+    return true;
+}
+
 void members_delist(struct members *m, struct turn *turn, uint32_t slot)
 {
     uint32_t place = m->slots[slot].place;

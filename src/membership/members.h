@@ -111,6 +111,8 @@ static inline void members_fetch_next(const struct members *m, uint32_t slot)
 /* A new slot for a name that is not known, unlisted, state dead, incarnation 0. MEMBERS_NONE when full or out of memory (counted). */
 uint32_t members_add(struct members *m, struct turn *turn, struct hearsay_bytes name, const struct hearsay_address *address,
                      struct hearsay_bytes meta, const uint8_t versions[6]);
+/* Adds and enlists the unknown living members of a node with the same pool, and reports nothing. False when full or out of memory. */
+bool members_copy(struct members *m, struct turn *turn, const struct members *from);
 /* Gives the slot another identity under the same name. False when memory is out. */
 bool members_change_identity(struct members *m, struct turn *turn, uint32_t slot, const struct hearsay_address *address,
                              struct hearsay_bytes meta, const uint8_t versions[6]);

@@ -180,8 +180,8 @@ bool answers_merge(struct streams *s, struct turn *turn, const struct push_pull 
     }
     source.is_silent = is_newcomer(s, turn, theirs);
     push_pull_merge(s->membership, turn, theirs, &source);
-    if (source.is_silent && s->push_pull.is_armed) {
-        timers_set(turn->timers, &s->push_pull, turn->now + 1 + rng_below(turn->rng, push_pull_delay_us(turn)));
+    if (source.is_silent) {
+        streams_on_first_list(s, turn);
     }
     if (theirs->user_state.size > 0 && turn->options->personality == HEARSAY_SERF) {
         (void)user_state_merge(s->serf, s->membership, turn, theirs->user_state, given->from, ignore_old);

@@ -158,6 +158,13 @@ void streams_push_pull(struct streams *s, struct turn *turn)
     }
 }
 
+void streams_on_first_list(struct streams *s, struct turn *turn)
+{
+    if (s->push_pull.is_armed) {
+        timers_set(turn->timers, &s->push_pull, turn->now + 1 + rng_below(turn->rng, push_pull_delay_us(turn)));
+    }
+}
+
 void streams_on_round(struct streams *s, struct turn *turn)
 {
     timers_set(turn->timers, &s->push_pull, turn->now + push_pull_delay_us(turn));

@@ -63,6 +63,8 @@ void streams_on_round(struct streams *s, struct turn *turn);
 
 /* The periodic exchange with a random member. */
 void streams_push_pull(struct streams *s, struct turn *turn);
+/* This node has just learned of a large cluster: its next exchange comes at a random time of the longer interval. */
+void streams_on_first_list(struct streams *s, struct turn *turn);
 /* The next one comes after once to twice this, unless it comes earlier anyway. */
 void streams_push_pull_soon(struct streams *s, struct turn *turn, uint64_t after_us);
 /* Lists are exchanged soon when many members join, or a name is about to change hands. */
