@@ -4,8 +4,11 @@
  */
 #include "door.h"
 
+#include "input_limit.h"
+
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 #include <time.h>
 
 uint64_t door_now(void)
@@ -46,13 +49,34 @@ void door_release(struct door *door)
     }
 }
 
+_Thread_local uint64_t input_limit_ns;
+
+static uint64_t thread_cpu_ns(void)
+{
+    struct timespec time;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+    return (uint64_t)time.tv_sec * 1000000000u + (uint64_t)time.tv_nsec;
+}
+
+static hearsay_err apply_within_limit(struct hearsay_node *node, uint64_t now, const struct input *input, uint32_t *answer)
+{
+    uint64_t begun = thread_cpu_ns();
+    hearsay_err err = input_apply(node, now, input, answer);
+    uint64_t took = thread_cpu_ns() - begun;
+    if (took > input_limit_ns) {
+        fprintf(stderr, "hearsay: input %d of driver/inputs.h took %.1f ms; split its work\n", (int)input->kind, (double)took / 1e6);
+        abort();
+    }
+    return err;
+}
+
 hearsay_err door_apply(struct door *door, const struct input *input, uint32_t *answer)
 {
     uint64_t now = door->now(door->owner);
     if (door->tape != NULL && !input_has_null(input)) {
         tape_input(door->tape, now, input);
     }
-    return input_apply(door->node, now, input, answer);
+    return (input_limit_ns == 0 ? input_apply : apply_within_limit)(door->node, now, input, answer);
 }
 
 void door_receive(struct door *door, const struct input *input)

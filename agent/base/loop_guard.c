@@ -4,10 +4,12 @@
  */
 #include "agent/base/loop_guard.h"
 
-#include "base/check.h"
+#include "agent/base/turn_clock.h"
+#include "driver/input_limit.h"
 
 #include <stdbool.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -28,13 +30,16 @@ __attribute__((visibility("default"))) int fdatasync(int fd)
 void loop_guard_begin(void)
 {
 #ifdef HEARSAY_DEBUG
-    is_guarded = true;
+    const char *strict = "time";
 #else
-    is_guarded = getenv("HEARSAY_STRICT") != NULL;
+    const char *strict = getenv("HEARSAY_STRICT");
 #endif
+    is_guarded = strict != NULL;
+    input_limit_ns = is_guarded && strcmp(strict, "time") == 0 ? TURN_MOST_NS : 0;
 }
 
 void loop_guard_end(void)
 {
     is_guarded = false;
+    input_limit_ns = 0;
 }

@@ -39,6 +39,7 @@ test('agent supervised', executable('agent_supervised_test', 'supervised_test.c'
 
 hold = executable('agent_hold', 'hold.c', c_args : '-D_GNU_SOURCE', override_options : test_options)
 test('agent strangers', files('strangers.sh'), args : [program, hold], depends : [program, hold], timeout : 300, suite : 'agent')
+test('agent steadfast', files('steadfast.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
 
 test('agent top', files('top.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
 if mhd_dep.found()

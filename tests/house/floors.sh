@@ -29,8 +29,8 @@ sim            sim base hearsay system
 input          input base hearsay system
 rpc            rpc base wire/msgpack.h hearsay input driver/address.h system
 dns            dns base hearsay system
-agent          agent driver/seek.h driver/dial.h driver/lookup.h rpc dns http/http.h base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
-agent/base     agent/base base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
+agent          agent driver/input_limit.h driver/seek.h driver/dial.h driver/lookup.h rpc dns http/http.h base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
+agent/base     agent/base driver/input_limit.h base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 agent/log      agent/log driver/dial.h driver/lookup.h agent/base rpc base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 agent/config   agent/config agent/log agent/base rpc base hearsay input driver/address.h driver/expression.h driver/text.h system
 agent/storage  agent/storage agent/config agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
@@ -59,6 +59,15 @@ unchecked=$(folders | sort -u | while read -r folder; do
 done)
 [ -z "$unchecked" ] || {
     echo "$unchecked"
+    exit 1
+}
+
+twice=$({
+    find src -name '*.[ch]' | sed 's|.*/||'
+    grep -rhoE '^(struct|enum|union) [a-z_0-9]+ \{' src
+} | sort | uniq -d)
+[ -z "$twice" ] || {
+    echo "names of files and types must be unique in src/: $twice"
     exit 1
 }
 

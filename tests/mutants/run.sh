@@ -88,6 +88,7 @@ for name in $names; do
         $is_whole || by=$(as_before "$name")
         if [ -z "$by" ]; then
             by=$(catchers "$name")
+            [ -n "$by" ] || ! $is_whole || by=$(as_before "$name") # a bug of driver or agent needs the test that the list names
             [ -z "$by" ] || note "$name" "$by"
         fi
     else

@@ -351,6 +351,20 @@ static void who_follows_events_and_never_reads_is_cut(void **state)
 }
 
 /* Each of its requests writes a line that it follows itself, and it reads nothing. */
+/* The caller may be walking the list of sessions, or reading a request of this one. */
+static void a_session_that_is_woken_ends_only_in_its_own_turn(void **state)
+{
+    (void)state;
+    int fd = call_and_shake_hands();
+    struct session *session = server.agent->sessions;
+    session->is_closing = true;
+    session_wake(session);
+    assert_int_equal(server.count, 1);
+    uv_run(&loop, UV_RUN_NOWAIT);
+    assert_int_equal(server.count, 0);
+    close(fd);
+}
+
 static void who_follows_the_log_and_never_reads_misses_lines_and_stays(void **state)
 {
     static char answers[(size_t)32 << 20];
@@ -460,6 +474,7 @@ int main(void)
         WITH_SERVER(who_never_reads_is_not_read_either),
         WITH_SERVER(who_follows_events_and_never_reads_is_cut),
         WITH_SERVER(who_follows_the_log_and_never_reads_misses_lines_and_stays),
+        WITH_SERVER(a_session_that_is_woken_ends_only_in_its_own_turn),
         WITH_SERVER(rubbish_harms_nobody),
         WITH_SERVER(who_asked_for_the_leave_is_answered_and_closes_itself),
         WITH_SERVER(without_a_token_others_are_served_only_if_that_is_wished),
