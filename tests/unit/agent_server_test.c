@@ -365,12 +365,21 @@ static void a_session_that_is_woken_ends_only_in_its_own_turn(void **state)
     close(fd);
 }
 
-static void who_follows_the_log_and_never_reads_misses_lines_and_stays(void **state)
+static bool reads_of_a_gap(int fd)
 {
     static char answers[(size_t)32 << 20];
+    static size_t got;
+    for (ssize_t size; (size = recv(fd, answers + got, sizeof answers - got, 0)) > 0;) {
+        got += (size_t)size;
+    }
+    return memmem(answers, got, "lines are missing here", 22) != NULL;
+}
+
+static void who_follows_the_log_and_never_reads_misses_lines_and_stays(void **state)
+{
     uint8_t room[256];
     char name[200];
-    size_t got = 0, refused = 0;
+    size_t refused = 0;
     (void)state;
     memset(name, 'n', sizeof name - 1);
     name[sizeof name - 1] = '\0';
@@ -389,13 +398,7 @@ static void who_follows_the_log_and_never_reads_misses_lines_and_stays(void **st
         log_put(LOG_INFO, "agent: others have something to say, too");
     }
     close(call_and_shake_hands());
-    for (unsigned idle = 0; idle < 100; idle++) {
-        for (ssize_t size; (size = recv(fd, answers + got, sizeof answers - got, 0)) > 0; got += (size_t)size) {
-            idle = 0;
-        }
-        uv_run(&loop, UV_RUN_NOWAIT);
-    }
-    assert_non_null(memmem(answers, got, "lines are missing here", 22));
+    UNTIL(PATIENCE_MS, reads_of_a_gap(fd));
     assert_false(is_over(fd));
     close(fd);
     UNTIL(PATIENCE_MS, server.count == 0);
