@@ -29,8 +29,9 @@ struct hearsay_comparison {
     uint64_t in_index, out_index;
     unsigned prints_heard, children_heard, described; /* in this turn */
 
-    struct buffer leaves;      /* of each PRINTS in our last message: level 1, index 8, count 2, and the positions */
-    struct reader open_leaves; /* those that were not answered yet */
+    struct buffer leaves;                 /* of each PRINTS in our last message: level 1, index 8, count 2, and the positions */
+    struct reader open_leaves;            /* those that were not answered yet */
+    size_t unmatched_said, found_allowed; /* each FOUND of the peer answers an unmatched row of our last message */
     size_t found_count;
     struct hearsay_difference found[FOUND_AT_ONCE + 2 * WALK_PRINTS_MAX];
 };
@@ -75,6 +76,8 @@ static void begin_reply(struct hearsay_comparison *c)
     buffer_clear(&c->out);
     extend(c, &c->out, NULL, COMPARE_MESSAGE_HEAD);
     c->in_index = c->out_index = 0;
+    c->found_allowed = c->unmatched_said;
+    c->unmatched_said = 0;
     c->prints_heard = c->children_heard = c->described = 0;
 }
 
@@ -136,6 +139,7 @@ static void say_unmatched(struct hearsay_comparison *c, struct walk_node node, s
             item.numbers.size += 8;
         }
     }
+    c->unmatched_said += item.lacking.size + item.numbers.size / 8;
     say_item(c, &item);
 }
 
@@ -213,6 +217,7 @@ static void hear_unmatched(struct hearsay_comparison *c, struct walk_node node, 
 static void hear_item(struct hearsay_comparison *c, const struct compare_item *item)
 {
     if (item->type == COMPARE_FOUND) {
+        demand(c, c->found_allowed-- > 0, HEARSAY_ERR_MALFORMED);
         note_difference(c, item->position, item->difference);
         return;
     }

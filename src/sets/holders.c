@@ -66,11 +66,23 @@ static struct set_margin margin_if(struct set_holders *h, bool exists, uint64_t 
     return exists ? (struct set_margin){{first, last}, .is_unknown = true, .needs_scan = true} : (struct set_margin){.range = {1, 0}};
 }
 
-static struct set_holder *add_holder(struct set_holders *h, struct turn *turn, uint32_t slot, struct hearsay_range common)
+/* No member has more than HEARSAY_SETS_MAX shards, so one that names more replaces its own and not those of others. */
+static void make_room_for_holder(struct set_holders *h, struct turn *turn, uint32_t slot)
 {
-    if (h->count == HEARSAY_REPLICAS_MAX) {
+    uint32_t shards = 0;
+    for (uint32_t i = 0; i < h->count; i++) {
+        shards += holds_some(h, &h->all[i], slot, h->sums->range);
+    }
+    if (shards == HEARSAY_SETS_MAX) {
+        drop_holder(h, holder_within(h, slot, h->sums->range));
+    } else if (h->count == HEARSAY_REPLICAS_MAX) {
         drop_holder(h, &h->all[rng_below(turn->rng, h->count)]);
     }
+}
+
+static struct set_holder *add_holder(struct set_holders *h, struct turn *turn, uint32_t slot, struct hearsay_range common)
+{
+    make_room_for_holder(h, turn, slot);
     struct set_holder *all = memory_resize(&h->sums->memory, h->all, (h->count + 1) * sizeof *all);
     if (all == NULL) {
         turn->counters->drop_no_memory++;

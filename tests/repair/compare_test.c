@@ -266,10 +266,8 @@ static void the_messages_of_sets_stay_the_same(void)
     }
 }
 
-/* A peer says again and again that all children of the root differ, and that its own backlog goes first. */
-static void a_peer_cannot_grow_the_backlog(void)
+static void a_peer_cannot_repeat(const uint8_t *message)
 {
-    static const uint8_t message[] = {0, 0, 0, 9, 17, 1 << 5, 0, 0, 0};
     struct rng rng;
     struct hearsay_step step;
     hearsay_err err;
@@ -278,7 +276,7 @@ static void a_peer_cannot_grow_the_backlog(void)
     GIVES(hearsay_comparison_next(sides[0].comparison, &step), HEARSAY_OK);
     GIVES(carry(&rng, step.bytes, &sides[1], false), HEARSAY_OK);
     for (unsigned turns = 0; (err = hearsay_comparison_next(sides[1].comparison, &step)) == HEARSAY_OK && turns < 1000; turns++) {
-        GIVES(hearsay_comparison_receive(sides[1].comparison, message, sizeof message), HEARSAY_OK);
+        GIVES(hearsay_comparison_receive(sides[1].comparison, message, bytes_get_u32(message)), HEARSAY_OK);
     }
     GIVES(err, HEARSAY_ERR_MALFORMED);
     end();
@@ -296,6 +294,7 @@ int main(int argc, char **argv)
     wrong_use_is_refused();
     the_formats_stay_the_same();
     the_messages_of_sets_stay_the_same();
-    a_peer_cannot_grow_the_backlog();
+    a_peer_cannot_repeat((uint8_t[9]){0, 0, 0, 9, 17, 1 << 5});       /* all children of the root differ, and its backlog goes first */
+    a_peer_cannot_repeat((uint8_t[14]){0, 0, 0, 14, 17, 4 << 5 | 2}); /* a difference that no print has shown */
     return status;
 }
