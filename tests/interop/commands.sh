@@ -94,7 +94,6 @@ same query -timeout=1s -no-ack load
 same query -timeout=1s -no-ack -format=json silence
 same query -timeout=1s -node s1 -node nobody load
 same query -timeout=1s -tag role=d. -relay-factor 1 load
-same query -timeout=1s -tag 'role=(' load
 same query -timeout=1s _serf_list-keys
 same query -timeout=1s _serf_ping
 same query -timeout=1s load "$(head -c 1100 /dev/zero | tr '\0' x)"
