@@ -49,14 +49,21 @@ static void become_first(struct agent *agent)
     problem_begin(&alone, "", "This agent is alone: it found nobody but itself at the addresses to join.");
 }
 
-/* Names of pods that do not exist yet cannot be resolved. A host that refuses runs no agent, but may have entries of the store on its disk. A
- * host that is silent or has another key may well be in a cluster. */
-static bool found_only_self(const struct agent *agent, const char *error)
+/* A host that is silent or has another key may well be in a cluster. One that refuses runs no agent, but may have entries of the store on its
+ * disk. Names of pods that do not exist yet cannot be resolved, and bring no result. */
+static void on_join_result(void *part, const struct hearsay_event *event)
 {
+    struct joining *joining = part;
     struct hearsay_store_stats store;
-    hearsay_get_store_stats(agent->node, &store);
-    return seek_found_self(agent->uv) &&
-           (error == NULL || strstr(error, "cannot resolve") != NULL || (!store.is_on && strstr(error, "connection refused") != NULL));
+    hearsay_get_store_stats(joining->agent->node, &store);
+    bool is_empty = !store.is_on && event->text != NULL && strstr(event->text, "connection refused") != NULL;
+    joining->may_have_others |= !is_empty;
+}
+
+/* Without an error, every address led to this agent, perhaps through a load balancer. */
+static bool found_only_self(const struct joining *joining, const char *error)
+{
+    return seek_found_self(joining->agent->uv) && (error == NULL || !joining->may_have_others);
 }
 
 static void report_not_joined(void *part)
@@ -79,7 +86,8 @@ static void on_member(void *agent, const struct hearsay_event *event)
 
 static void on_start_joined(struct hearsay_uv *uv, size_t contacted, const char *error, void *user)
 {
-    struct agent *agent = user;
+    struct joining *joining = user;
+    struct agent *agent = joining->agent;
     if (agent->state != AGENT_IS_RUNNING) {
         return;
     }
@@ -92,7 +100,7 @@ static void on_start_joined(struct hearsay_uv *uv, size_t contacted, const char 
     const char *reason = error == NULL ? "every address is this agent's own" : error;
     if (has_company(agent) || seek_found_self(uv)) { /* somebody must be the first */
         log_put(error == NULL ? LOG_INFO : LOG_WARN, "agent: nobody else to join yet: %s", reason);
-        if (agent->is_seeking && agent->config->retry_join.count == 0 && found_only_self(agent, error)) {
+        if (agent->is_seeking && agent->config->retry_join.count == 0 && found_only_self(joining, error)) {
             become_first(agent);
         }
         return;
@@ -127,7 +135,7 @@ static void on_retry_joined(struct hearsay_uv *uv, size_t contacted, const char 
         return;
     }
     const char *reason = error == NULL ? "every address is this agent's own" : error;
-    if (found_only_self(agent, error)) {
+    if (found_only_self(joining, error)) {
         log_put(joining->times_alone == 0 ? LOG_INFO : LOG_DEBUG, "agent: nobody else to join yet: %s", reason);
         if (++joining->times_alone < ALONE_ATTEMPTS) {
             agent_later(agent, 1000, retry_join, joining);
@@ -157,6 +165,7 @@ static void retry_join(void *part)
         return;
     }
     log_put(has_company(agent) || joining->times_alone > 0 ? LOG_DEBUG : LOG_INFO, "agent: Joining cluster...(replay: %s)", agent->config->is_replaying ? "true" : "false");
+    joining->may_have_others = false;
     seek_company(agent->uv, peers_of(peers), peers->count, agent->config->is_replaying != 0, on_retry_joined, joining);
 }
 
@@ -222,12 +231,13 @@ void joining_start(struct joining *joining, struct agent *agent, struct words *f
     *joining = (struct joining){.agent = agent};
     agent_listen(agent, EVENT(HEARSAY_CONFLICT_RESOLVED), on_conflict, agent);
     agent_listen(agent, EVENT(HEARSAY_MEMBER_JOIN), on_member, agent);
+    agent_listen(agent, EVENT(HEARSAY_JOIN_RESULT), on_join_result, joining);
     agent_later(agent, JOIN_PATIENCE_MS, report_not_joined, joining);
     const struct words *start = &agent->config->start_join;
     agent->is_seeking = start->count + agent->config->retry_join.count > 0 || agent->config->discover != NULL;
     if (start->count > 0) {
         log_banner("==> Joining cluster...(replay: %s)", agent->config->is_replaying ? "true" : "false");
-        seek_company(agent->uv, peers_of(start), start->count, agent->config->is_replaying != 0, on_start_joined, agent);
+        seek_company(agent->uv, peers_of(start), start->count, agent->config->is_replaying != 0, on_start_joined, joining);
     }
     if (agent->config->retry_join.count > 0) {
         retry_join(joining);

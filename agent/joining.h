@@ -12,6 +12,7 @@ struct joining {
     int64_t attempts;     /* of retry_join */
     char refusal[256];    /* the last seed's address that another cluster has, as it was logged */
     char failure[256];    /* of the last attempt */
+    bool may_have_others; /* in this attempt, some address may belong to a cluster */
     unsigned times_alone; /* attempts in a row that found only this agent */
     bool has_met;         /* retry_join has worked at least once */
 };

@@ -55,7 +55,7 @@ Starts a node and runs until it is interrupted.
 *--rpc-open*
 	Accept RPC from anywhere without a token, as Serf does. Everybody who can reach the address can then command the agent and read the keys.
 *--http-addr* _ADDR_
-	Serve HTTP here, e.g. *127.0.0.1:7380*: */healthz*, */readyz*, */metrics*, */v1/members*, */v1/status*, */v1/why/NAME*, */v1/spread/EVENT* (how an event
+	Serve HTTP here, e.g. *127.0.0.1:7380*: */healthz*, */readyz*, */metrics*, */v1/members*, */v1/status*, */v1/problems*, */v1/why/NAME*, */v1/spread/EVENT* (how an event
 	spread), */v1/events* (server-sent events, resumable), */v1/kv/KEY* (with *--store*: GET, PUT and DELETE; *?index=* waits for a change, *?watch* follows all), */openapi.json*, and a web page at */ui/*. Default: off. The default port is 7380. Beyond loopback it needs a token; with TLS it starts without one, but warns that everybody can write.
 *--http-token* _TOKEN_|_@FILE_
 	Token that HTTP clients must send (*Authorization: Bearer TOKEN*); also *HEARSAY_HTTP_TOKEN*. */healthz*, */readyz* and the page itself need none.
@@ -248,7 +248,7 @@ Makes the agent leave the cluster gracefully and exit. Nobody reports it as fail
 ## hearsay force-leave [--prune] [--strict] NAME
 
 Changes the status of a failed member to left, so that the others stop looking for it. *--prune* also removes it from the list. With *--strict* an unknown
-name is an error; Serf ignores it.
+name is an error; Serf ignores it. The command fails if the member is alive and answers.
 
 	hearsay force-leave web-7
 
@@ -513,7 +513,8 @@ plain _memberlist_. A product that has not added anything yet counts as plain.
 One JSON object per line. The first is *{"schema":1,"event":"ready","name":...,"addr":...,"port":...,"rpc_addr":...,"pid":...}* once the sockets
 are open; then *{"schema":1,"time_ms":...,"event":...,"member":{"name":...,"addr":...,"port":...,"tags":{...}},"cause":{...},"text":...}* with the events
 member-join, member-suspect, member-alive, member-failed, member-leave, member-update, member-reap and foreign-cluster. A user event is *user* and
-carries *name*, *ltime* and the *payload* in base64. SIGHUP reopens the file. A pipe that nobody reads loses lines, which are counted.
+carries *name*, *ltime* and the *payload* in base64. The events *problem-begin* and *problem-end* carry *problem*, with *id*, *severity*,
+*blocks_readiness*, *about*, *since_ms*, *text* and *remedy*. SIGHUP reopens the file. A pipe that nobody reads loses lines, which are counted.
 
 # SERVICES
 

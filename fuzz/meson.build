@@ -17,6 +17,7 @@ fuzz_world = declare_dependency(sources : files('../tests/agent/small_world.c'),
 fuzz_capture = declare_dependency(sources : files('../cli/decode/capture.c', '../cli/decode/dump.c', '../cli/decode/frame.c', '../cli/decode/source.c'),
   compile_args : '-D_GNU_SOURCE', include_directories : include_directories('..'), dependencies : [zlib_dep, input_dep])
 fuzz_targets = {'address' : [fuzz_agent], 'capture' : [fuzz_capture], 'config' : [fuzz_agent], 'dns_message' : [dns_dep], 'dns_responder' : [dns_dep], 'document' : [fuzz_agent], 'envelope' : [], 'exchange' : [fuzz_node], 'expression' : [fuzz_agent], 'frames' : [], 'hearing' : [fuzz_agent], 'inspect' : [fuzz_node], 'keyring' : [fuzz_agent],
+  'documents' : [fuzz_agent, fuzz_world],
   'http_status' : [fuzz_agent],
   'lzw' : [], 'message' : [],
   'msgpack' : [], 'node' : [fuzz_node], 'packet' : [], 'push_pull' : [],

@@ -253,6 +253,12 @@ static void hearings(void)
         msgpack_put_uint(&w, 1 + i * 3);
     }
     seed("hearing", -1, writer_bytes(&w));
+    seed("documents", -1, bytes_of("\x94\x01\xa3log\x07\x00\x94\x01\xa3log\x07\x01", 16));
+    seed("documents", -1, bytes_of_string("\x93\x01\x02\xa4page"));
+    seed("documents", -1, bytes_of_string("\x92\x01\x82\x01\xadmember-failed\x03\xacprocess-gone"));
+    seed("documents", -1,
+         bytes_of_string("{\"time_ms\":9,\"problems\":[{\"id\":\"a\",\"severity\":\"critical\",\"blocks_readiness\":true,"
+                         "\"about\":\"\",\"since_ms\":5,\"text\":\"t\",\"remedy\":\"r\"}]}"));
 }
 
 /* One packet of UDP on Ethernet, as pcap and as pcapng; and dumps of it. */

@@ -11,7 +11,7 @@ foreach name : ['checks', 'coalesce', 'config', 'eventlog', 'expression', 'handl
       dependencies : [agent_dep, cmocka_dep, jansson_dep, sqlite_dep, uv_dep]), suite : 'agent', timeout : 300)
 endforeach
 
-foreach name : ['kv', 'rpc', 'server'] # requests to nodes that hear each other without sockets
+foreach name : ['kv', 'problems', 'rpc', 'server'] # requests to nodes that hear each other without sockets
   test('agent ' + name + (name == 'kv' ? ' requests' : ''), executable('agent_' + name + '_test', files('../unit/agent_' + name + '_test.c'), 'small_world.c',
     include_directories : [public, source, include_directories('../..')], c_args : '-D_GNU_SOURCE', override_options : test_options,
     dependencies : [agent_dep, cmocka_dep, uv_dep]), suite : 'agent', timeout : 300)
@@ -53,6 +53,7 @@ test('agent networks', files('networks.sh'), args : program, depends : program, 
 
 # These need the whole program, with the module beside it.
 if mhd_dep.found()
+  test('agent problems everywhere', files('problems.py'), args : program, depends : [program, http_module], timeout : 400, priority : 10, suite : 'agent')
   test('agent service health', files('service_health.py'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
   test('agent ui', files('ui.py'), args : program, depends : [program, http_module], timeout : 600, priority : 20, suite : 'agent')
   foreach name : ['http', 'http_kv', 'http_services', 'isolated', 'spread', 'tls']

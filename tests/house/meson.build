@@ -3,9 +3,11 @@
 sh = find_program('sh')
 root = meson.project_source_root()
 
+test('problem kinds', sh, args : [files('problem_kinds.sh'), root], suite : 'house', timeout : 120)
 test('floors', sh, args : [files('floors.sh'), root], suite : 'house', timeout : 120)
 test('heads', sh, args : [files('heads.sh'), root], suite : 'house')
 if get_option('b_sanitize') == 'none' and get_option('b_coverage') == false
+  test('circles', sh, args : [files('circles.sh'), agent_lib], suite : 'house', depends : agent_lib, timeout : 120)
   test('symbols', sh, args : [files('symbols.sh'), core_lib], suite : 'house', depends : core_lib, timeout : 120)
 endif
 test('amalgam', sh, args : [files('amalgam.sh'), root], suite : 'house', timeout : 300)

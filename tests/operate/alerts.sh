@@ -8,7 +8,7 @@ HEARSAY=$1
 . "$(dirname "$0")/../agent/lib.sh"
 . "$(dirname "$0")/../agent/http_lib.sh"
 need_http "$1"
-for command in prometheus faketime; do
+for command in prometheus curl; do
     command -v $command >/dev/null && continue
     echo "skipped: no $command; run ./dev setup"
     [ -z "${CI:-}" ] || exit 1
@@ -30,17 +30,16 @@ targets() { # NUMBER…
     echo ']}]'
 }
 alerts() { # those that fired since Prometheus runs
-    curl -s -m 5 "$prometheus/api/v1/query" --data-urlencode 'query=count by (alertname) (last_over_time(ALERTS{alertstate="firing"}[1h]))' >"$work/fired" &&
+    curl -s -m 5 "$prometheus/api/v1/query" --data-urlencode 'query=count by (alertname, id) (last_over_time(ALERTS{alertstate="firing"}[1h]))' >"$work/fired" &&
         grep -q '"status":"success"' "$work/fired"
 }
 has_fired() {
-    alerts && grep -q "\"alertname\":\"$1\"" "$work/fired"
+    alerts && grep -q "\"$1\"" "$work/fired"
 }
 
 # A healthy cluster: nothing fires.
 agent a1 1 --encrypt "@$work/key" --store
 agent a2 2 --encrypt "@$work/key" --store --retry-join "$net.1"
-a2=$pid
 agent a3 3 --encrypt "@$work/key" --store --retry-join "$net.1"
 a3=$pid
 sed 's/\[[0-9]*m\]/[20s]/g; s/for: [0-9]*m$/for: 2s/' "$2" >"$work/alerts.yml"
@@ -62,8 +61,8 @@ alerts || fail 'Prometheus answers no questions'
 grep -q alertname "$work/fired" && fail "alerts without a reason: $(cat "$work/fired")"
 
 # Trouble of every kind.
-agent b1 4 --encrypt "@$work/other.key" --retry-join "$net.1"                   # KeysDiffer; alone, so ViewsDiffer
-agent b2 5 --encrypt "@$work/key" --label elsewhere --retry-join "$net.1"       # ForeignLabel
+agent b1 4 --encrypt "@$work/other.key" --retry-join "$net.1"                   # wrong-key; alone, so the views differ
+agent b2 5 --encrypt "@$work/key" --label elsewhere --retry-join "$net.1"       # wrong-label
 mkdir "$work/small"
 (
     trap '' XFSZ # a disk that is full after 1 MiB
@@ -71,27 +70,17 @@ mkdir "$work/small"
     exec "$HEARSAY" agent --node b3 --bind "$net.6" --rpc-addr "$net.6:7373" --profile local --http-addr "$net.6:7380" --encrypt "@$work/key" --store \
         --data-dir "$work/small" --retry-join "$net.1" --retry-interval 200ms
 ) >"$work/b3.log" 2>&1 &
-faketime=$(faketime -f +3s printenv LD_PRELOAD) # its own process would outlive the test's end: only the library is needed
-LD_PRELOAD=$faketime FAKETIME=+3s DONT_FAKE_MONOTONIC=1 "$HEARSAY" agent --node b4 --bind "$net.7" --rpc-addr "$net.7:7373" \
-    --profile local --http-addr "$net.7:7380" --encrypt "@$work/key" --store --retry-join "$net.1" --retry-interval 200ms >"$work/b4.log" 2>&1 &
-agent c1 8 --set suspicion_mult=60                                              # a pair, of which one freezes: the other is Unwell
-agent c2 9 --set suspicion_mult=60 --retry-join "$net.8"
-c2=$pid
-within 'the pair has met' asks 200 '^hearsay_members\{status="alive"\} 2$' "http://$net.8:7380/metrics"
 within 'the stranger runs' asks 200 '^hearsay_members\{status="alive"\} 1$' "http://$net.4:7380/metrics"
-targets 1 2 3 4 5 6 7 8 >"$work/targets.json"
-kill -STOP "$c2"
+targets 1 2 3 4 5 6 >"$work/targets.json"
 "$HEARSAY" service register --rpc-addr "$net.1:7373" web --port 80 --ttl 1h || fail 'cannot register a service'
 head -c 300000 /dev/urandom >"$work/blob"
 for i in 1 2 3 4 5 6 7 8; do
     "$HEARSAY" kv put --rpc-addr "$net.1:7373" --file "$work/blob" "blob/$i" >/dev/null || fail 'cannot put'
 done
-kill -STOP "$a2"
-sleep 6 # for so long it is frozen; that is what the alert is about
-kill -CONT "$a2"
 kill -9 "$a3"
 
-for alert in $(sed -n 's/^ *- alert: //p' "$2"); do
+for alert in $(sed -n 's/^ *- alert: //p' "$2") wrong-key wrong-label not-joined 'disk-f[a-z]*' service-down member-failed; do
     within "$alert fires" has_fired "$alert"
 done
+grep -Eq '"id":"member-failed"},"value":\[[0-9.]+,"1"' "$work/fired" || fail "one problem must send one alert: $(cat "$work/fired")"
 exit 0

@@ -1,0 +1,303 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+#
+# Causes each problem with real agents, and looks for it in every place that shows problems: problems.py PROGRAM [TEST]. The tests run side
+# by side, each with a network and mounts of its own.
+import contextlib
+import json
+import os
+import pty
+import select
+import signal
+import subprocess
+import sys
+import time
+import urllib.error
+from typing import Any
+
+from stage import DIRECT, NET, Agent, Stage, play, within
+
+
+def agent(stage: Stage, number: int, *flags: str) -> Agent:
+    return Agent(stage, f"n{number}", number, "--profile", "local", "--event-log", str(stage.work / f"n{number}.events"), *flags).start()
+
+
+def join(stage: Stage, number: int, *flags: str) -> Agent:
+    member = agent(stage, number, "--retry-join", f"{NET}.1", "--retry-interval", "1s", *flags)
+    within("it is ready", lambda: readiness(member)["ready"])
+    return member
+
+
+def shell(*words: str) -> str:
+    return subprocess.run(words, check=True, capture_output=True, text=True).stdout
+
+
+def drop(rule: str) -> None:
+    shell("nft", f"add table ip broken; add chain ip broken in {{ type filter hook input priority 0; }}; add rule ip broken in {rule} drop")
+
+
+def readiness(a: Agent) -> Any:
+    try:
+        return a.get("/readyz")
+    except urllib.error.HTTPError as error:
+        assert error.code == 503
+        return json.load(error)
+
+
+def metrics(a: Agent) -> str:
+    with DIRECT.open(a.web + "/metrics") as answer:
+        return str(answer.read().decode())
+
+
+def listed(a: Agent, kind: str, path: str = "/v1/problems") -> list[Any]:
+    return [problem for problem in a.get(path)["problems"] if problem["id"] == kind]
+
+
+def noted(a: Agent, event: str) -> list[str]:
+    lines = map(json.loads, (a.stage.work / f"{a.name}.events").read_text().split("\n")[:-1])
+    return [line["problem"]["id"] for line in lines if line["event"] == event]
+
+
+def doctor(a: Agent) -> list[str]:
+    done = subprocess.run([sys.argv[1], "doctor", "--timeout", "1s", "--format", "json", a.ip], capture_output=True, text=True)
+    return [finding["kind"] for finding in json.loads(done.stdout)["findings"]] if done.returncode == 1 else []
+
+
+def shows(a: Agent, kind: str) -> Any:
+    """The agent's own faces agree about the problem."""
+    within(f"{a.name} lists {kind}", lambda: listed(a, kind))
+    problem = listed(a, kind)[0]
+    assert f'hearsay_problem{{id="{kind}",severity="{problem["severity"]}"}} 1' in metrics(a)
+    within("log and event log have it", lambda: f"problem {kind}: " in a.log.read_text() and kind in noted(a, "problem-begin"))
+    if problem["blocks_readiness"]:
+        assert problem["remedy"] in readiness(a)["why"]
+    return problem
+
+
+def shows_everywhere(a: Agent, kind: str, other: Agent) -> Any:
+    problem = shows(a, kind)
+    within("status has it", lambda: f"{kind} for" in other.call("status", "--all").stdout)
+    assert other.call("status").returncode == 1
+    within("the page's list has it", lambda: any(a.name in p["nodes"] for p in listed(other, kind, "/v1/problems?all")))
+    within("top has it", lambda: kind in other.run("top", "--once").splitlines()[0])
+    within("doctor has it", lambda: kind in doctor(other))
+    if not problem["blocks_readiness"]:
+        within("it stays in service", lambda: readiness(a)["ready"])
+    return problem
+
+
+def ends(a: Agent, kind: str) -> None:
+    within(f"{kind} ends", lambda: not listed(a, kind))
+    assert kind not in metrics(a)
+    within("log and event log say so", lambda: f"problem {kind} is over" in a.log.read_text() and kind in noted(a, "problem-end"))
+
+
+class Terminal:
+    def __init__(self, a: Agent, *words: str) -> None:
+        self.fd, theirs = pty.openpty()
+        self.process = subprocess.Popen([sys.argv[1], words[0], "--rpc-addr", f"{a.ip}:7373", *words[1:]], stdin=theirs, stdout=theirs, stderr=theirs)
+        self.unread = b""
+        a.stage.callback(self.process.kill)
+
+    def has_shown(self, text: bytes) -> bool:
+        while select.select([self.fd], [], [], 0)[0]:
+            self.unread += os.read(self.fd, 65536)
+        return text in self.unread
+
+    def expect(self, text: str) -> None:
+        within(f"the terminal shows {text}", lambda: self.has_shown(text.encode()))
+        self.unread = self.unread.rsplit(text.encode(), 1)[1]
+
+
+def a_failed_member_stays_a_problem_also_after_a_restart(stage: Stage) -> None:
+    flags = ("--set", "gossip_to_the_dead_ms=500")  # it soon drops out of the lists that doctor sees
+    a, b, c = agent(stage, 1, *flags), join(stage, 2, *flags), join(stage, 3)
+    c.register({"name": "web", "port": 80})
+    within("the service is known", lambda: "web" in a.run("service list"))
+    within("force-leave refuses", lambda: "n3 is alive" in a.call("force-leave", "n3").stderr)
+    c.stop(signal.SIGKILL)
+    since_ms = shows_everywhere(a, "member-failed", b)["since_ms"]
+    within("HTTP has the diagnosis", lambda: "process was gone" in a.get("/v1/why/n3?ask")["diagnosis"])
+    b.stop()
+    b.start()
+    assert abs(shows(b, "member-failed")["since_ms"] - since_ms) < 3000
+    assert shows_everywhere(b, "service-down", a)["about"] == "web"
+    assert ["web", "n3", "node", "failed"] in [line.split()[:4] for line in b.call("status").stdout.splitlines()]
+    a.run("force-leave", "n3")
+    ends(b, "member-failed")
+    ends(b, "service-down")
+
+
+def a_frozen_agent_is_named_by_all_who_wait_for_it(stage: Stage) -> None:
+    a, b = agent(stage, 1, "--set", "suspicion_mult=100"), join(stage, 2)
+    within("all is well", lambda: a.call("status").stdout.startswith("No problems."))
+    began = time.monotonic()
+    a.run("why", "--timeout", "60s", "n2")
+    assert time.monotonic() - began < 30
+    top = Terminal(b, "top")
+    top.expect("LAST EVENT")
+    b.process.send_signal(signal.SIGSTOP)
+    status, own, query = Terminal(a, "status"), Terminal(b, "status"), Terminal(a, "query", "--node", "n2", "--timeout", "1h", "load")
+    own.expect("waiting for the agent")
+    query.expect("waiting for n2")
+    status.expect("n2 does not answer; its last answer came")
+    top.expect("the agent does not answer; last answer")
+    assert "no answer from n2" in a.run("why", "--timeout", "60s", "n2")
+    assert [member["name"] for member in a.get("/v1/problems?all")["silent"]] == ["n2"]
+    assert "frozen" in doctor(a)
+    b.process.send_signal(signal.SIGCONT)
+    shows_everywhere(b, "cpu-starved", a)
+    top.expect("cpu-starved")
+    b.stop(signal.SIGKILL)
+    query.expect("Total Responses: 0")
+    top.expect("the agent does not answer")
+    b.start()
+    top.expect("healthy")
+
+
+def a_full_disk_takes_only_its_own_agent_out_of_service(stage: Stage) -> None:
+    disk = stage.work / "disk"
+    disk.mkdir()
+    shell("mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", str(disk))
+    stage.callback(shell, "umount", "-l", str(disk))
+    a, b = agent(stage, 1), join(stage, 2, "--data-dir", str(disk))
+    with contextlib.suppress(OSError):
+        (disk / "filler").write_bytes(bytes(5 << 20))
+    within("a write fails", lambda: b.call("kv put", "key", os.urandom(30000).hex()).returncode != 0)
+    assert str(disk) in shows_everywhere(b, "disk-full", a)["text"]
+    assert "full" in b.run("kv status") and readiness(a)["ready"]
+    (disk / "filler").unlink()
+    ends(b, "disk-full")
+    within("it is ready again", lambda: readiness(b)["ready"])
+
+
+def blocked_udp_is_reported_and_all_stay_ready(stage: Stage) -> None:
+    a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
+    drop("udp dport 7946")
+    shows_everywhere(a, "udp-blocked", b)
+
+
+def blocked_tcp_to_one_member_is_reported(stage: Stage) -> None:
+    drop(f"ip daddr {NET}.3 tcp dport 7946")
+    a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
+    assert shows_everywhere(a, "tcp-blocked", b)["about"] == "n3"
+
+
+def settings_that_would_end_detection_are_reported(stage: Stage) -> None:
+    a, b = agent(stage, 1, "--set", "probe_interval_ms=0"), join(stage, 2, "--set", "probe_timeout_ms=5000")
+    assert shows_everywhere(a, "setting-unsafe", b)["about"] == "probe_interval_ms"
+    assert shows_everywhere(b, "setting-corrected", a)["about"] == "probe_timeout_ms"
+
+
+def a_renewed_certificate_is_reported_until_it_is_loaded(stage: Stage) -> None:
+    certificate, key = str(stage.work / "cert.pem"), str(stage.work / "key.pem")
+    renew = ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=n2", "-days", "90", "-keyout", key, "-out", certificate]
+    shell(*renew)
+    a, b = agent(stage, 1), agent(stage, 2, "--join", f"{NET}.1", "--http-tls-cert", certificate, "--http-tls-key", key)
+    shell(*renew)
+    kind = "certificate-not-loaded"
+    within("the event log has it", lambda: kind in noted(b, "problem-begin"))
+    assert kind in b.log.read_text() and kind in shell("curl", "-sk", "--noproxy", "*", f"https://{b.ip}:7380/metrics")
+    within("the commands have it", lambda: kind in a.call("status").stdout and kind in a.run("top", "--once") and kind in doctor(a))
+    b.process.send_signal(signal.SIGHUP)
+    within("it ends", lambda: kind in noted(b, "problem-end"))
+
+
+def the_first_agent_is_ready_and_strangers_are_not(stage: Stage) -> None:
+    a = join(stage, 1, "--retry-join", "pod-1.invalid")
+    shows(a, "alone")
+    assert "Join failed" not in a.log.read_text()
+    stranger = agent(stage, 2, "--retry-join", a.ip, "--retry-join", f"{NET}.2", "--encrypt", shell(sys.argv[1], "keygen").strip())
+    agent(stage, 3, "--retry-join", a.ip, "--label", "other")
+    assert shows(a, "wrong-key")["severity"] == shows(a, "wrong-label")["severity"] == "warning"
+    assert "encrypt" in shows(stranger, "not-joined")["text"]
+    assert "unreachable" in a.call("join", "192.0.2.1").stderr  # this namespace has no route
+    join(stage, 4)
+    ends(a, "alone")
+
+
+def rotation_reload_restart_and_leave_raise_no_alarm(stage: Stage) -> None:
+    key, config = shell(sys.argv[1], "keygen").strip(), stage.work / "config.json"
+    config.write_text("{}")
+    a, b = agent(stage, 1, "--encrypt", key), join(stage, 2, "--encrypt", key, "--data-dir", str(stage.work / "data"), "--config-file", str(config))
+    a.register({"name": "batch", "port": 80})
+    b.run("keys rotate", shell(sys.argv[1], "keygen").strip())
+    b.process.send_signal(signal.SIGHUP)
+    within("it reloads", lambda: "Reloading" in b.log.read_text())
+    b.stop()
+    b.start()
+    within("it is ready", lambda: readiness(b)["ready"])
+    a.run("leave")
+    assert set(noted(b, "problem-begin")) <= {"cpu-starved"} and "without a Leave" not in b.log.read_text()
+    for content, kind in ("{", "config-invalid"), ('{"dns_ttl": "7s"}', "restart-needed"):
+        config.write_text(content)
+        b.process.send_signal(signal.SIGHUP)
+        shows(b, kind)
+    ends(b, "config-invalid")
+
+
+def a_move_is_no_name_conflict_but_a_twin_is(stage: Stage) -> None:
+    a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
+    b.process.send_signal(signal.SIGSTOP)
+    moved = Agent(stage, "n2", 4, "--profile", "local", "--retry-join", a.ip, "--retry-interval", "1s").start()
+    twin = Agent(stage, "n3", 5, "--profile", "local", "--retry-join", a.ip)  # it gives up with exit code 1
+    stage.callback(subprocess.Popen([sys.argv[1], "agent", *twin.flags], stdout=subprocess.DEVNULL).kill)
+    within("n2 has moved", lambda: any(m["addr"] == moved.ip and m["status"] == "alive" for m in a.get("/v1/members")))
+    shows(a, "name-conflict")
+    assert [problem["about"] for problem in listed(a, "name-conflict")] == ["n3"]
+    assert "n2 moved to another address" in a.run("why", "n2") and "Two nodes claim" in a.run("why", "n3")
+
+
+def a_long_list_is_bounded_and_arrives_in_pages(stage: Stage) -> None:
+    a, b = agent(stage, 1), join(stage, 2)
+    b.register(*({"name": f"s{i}", "port": 80, "checks": [{"ttl": "1h"}]} for i in range(40)))
+    within("both report 16 and one for the rest", lambda: [p["node_count"] for p in listed(a, "service-down", "/v1/problems?all") if p["about"] == "..."] == [2])
+    assert len(listed(b, "service-down")) == 17 and metrics(b).count("service-down") == 1
+
+
+def stores_that_cannot_agree_are_reported(stage: Stage) -> None:
+    a, small = agent(stage, 1), join(stage, 2, "--set", "store_entries_max=2")
+    for i in range(5):
+        a.run("kv put", f"key{i}", "value")
+    shows(small, "store-full")
+    agent(stage, 3, "--join", a.ip, "--store-secret", "another secret of some length")
+    assert shows(a, "store-secret-differs")["about"] == "n3"
+    shows_everywhere(small, "store-incomplete", a)
+
+
+def a_wrong_clock_takes_its_agent_out_of_service(stage: Stage) -> None:
+    a, _ = agent(stage, 1), join(stage, 2)
+    library = shell("faketime", "-f", "+0s", "printenv", "LD_PRELOAD").strip()
+    fast = Agent(stage, "n3", 3, "--profile", "local", "--join", a.ip, "--event-log", str(stage.work / "n3.events"))
+    fast.start(LD_PRELOAD=library, FAKETIME="+1h", DONT_FAKE_MONOTONIC="1", ASAN_OPTIONS="verify_asan_link_order=0")
+    assert "ahead" in shows_everywhere(fast, "clock-wrong", a)["text"]
+    assert listed(a, "clock-wrong", "/v1/problems?all")[0]["since_ms"] <= time.time() * 1000
+    within("the others stay ready", lambda: readiness(a)["ready"])
+
+
+TESTS = [
+    a_failed_member_stays_a_problem_also_after_a_restart,
+    a_frozen_agent_is_named_by_all_who_wait_for_it,
+    a_full_disk_takes_only_its_own_agent_out_of_service,
+    blocked_udp_is_reported_and_all_stay_ready,
+    blocked_tcp_to_one_member_is_reported,
+    settings_that_would_end_detection_are_reported,
+    a_renewed_certificate_is_reported_until_it_is_loaded,
+    the_first_agent_is_ready_and_strangers_are_not,
+    rotation_reload_restart_and_leave_raise_no_alarm,
+    a_move_is_no_name_conflict_but_a_twin_is,
+    a_long_list_is_bounded_and_arrives_in_pages,
+    stores_that_cannot_agree_are_reported,
+    a_wrong_clock_takes_its_agent_out_of_service,
+]
+
+if os.environ.get("HEARSAY_OWN_NET"):
+    shell("ip", "link", "set", "lo", "up")
+    play(TESTS)
+elif subprocess.run(["unshare", "-n", "-m", "nft", "list", "tables"], capture_output=True).returncode != 0:
+    print("skipped: needs network namespaces and nftables")
+    sys.exit(77)
+else:
+    command = ["unshare", "-n", "-m", "env", "HEARSAY_OWN_NET=1", sys.executable, "-B", *sys.argv[:2]]
+    children = [subprocess.Popen([*command, name]) for name in sys.argv[2:] or [test.__name__ for test in TESTS]]
+    sys.exit(any([child.wait() for child in children]))

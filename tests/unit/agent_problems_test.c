@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The library's list of problems in virtual time, and the pages and the JSON in which agents pass it on.
+ */
+#include "agent/peers/documents.h"
+#include "agent/rpc/fields.h"
+#include "tests/agent/small_world.h"
+
+#include <hearsay/problems.h>
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+static const struct hearsay_problem_kind broken = {"broken", HEARSAY_CRITICAL, true, "Mend it."};
+static struct small_world world;
+static struct hearsay_problems *list;
+static int begun, ended;
+static bool is_memory_out;
+
+static void count_change(void *context, const struct hearsay_problem *problem, bool has_ended)
+{
+    (void)context;
+    assert_true(problem->text[0] != '\0');
+    ++*(has_ended ? &ended : &begun);
+}
+
+static void *resize(void *context, void *old, size_t size)
+{
+    (void)context;
+    if (size == 0) {
+        free(old);
+    }
+    return size == 0 || is_memory_out ? NULL : realloc(old, size);
+}
+
+static int start(void **state)
+{
+    (void)state;
+    begun = ended = 0;
+    small_world_open(&world);
+    small_world_add(&world, "n1", 1, "", NULL, false);
+    list = hearsay_problems_create(&(struct hearsay_allocator){.resize = resize}, count_change, NULL);
+    return 0;
+}
+
+static int stop(void **state)
+{
+    (void)state;
+    hearsay_problems_destroy(list);
+    small_world_close(&world);
+    return 0;
+}
+
+static const struct hearsay_problem *first_after(uint64_t seconds)
+{
+    small_world_pass(&world, seconds * 1000);
+    hearsay_problems_check(list, world.now, world.nodes[0].node, NULL);
+    return hearsay_problems_next(list, NULL);
+}
+
+static void tell(enum hearsay_event_type type, uint32_t incarnation)
+{
+    struct hearsay_event event = {.type = type,
+                                  .member = {.name = "n2", .status = HEARSAY_ALIVE, .incarnation = incarnation},
+                                  .cause.incarnation = 1,
+                                  .messages = 1000,
+                                  .members = 2};
+    hearsay_problems_on_event(list, world.now, &event);
+}
+
+static void a_problem_begins_once_and_ends_when_nobody_renews_it(void **state)
+{
+    uint64_t since = world.now;
+    (void)state;
+    hearsay_problems_report(list, world.now, &broken, NULL, "old", 5000000);
+    assert_string_equal(first_after(4)->text, "old");
+    hearsay_problems_report(list, world.now, &broken, "", "new", 5000000);
+    assert_string_equal(first_after(4)->text, "new");
+    assert_int_equal(first_after(0)->since_us, since);
+    assert_null(first_after(2));
+    assert_true(begun == 1 && ended == 1);
+}
+
+static void a_flood_of_strangers_is_bounded_and_hides_nothing(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 10000; i++) {
+        struct hearsay_event event = {
+            .type = HEARSAY_REFUSED, .text = "it has another key", .other_address = {{10, 0, (uint8_t)(i >> 8), (uint8_t)i}, 1, 4}};
+        hearsay_problems_on_event(list, world.now, &event);
+    }
+    assert_int_equal(begun, HEARSAY_PROBLEMS_OF_A_KIND + 1);
+    assert_int_equal(first_after(1)->kind->severity, HEARSAY_WARNING);
+    hearsay_problems_report(list, world.now, &broken, "", "text", HEARSAY_UNTIL_ENDED);
+    assert_ptr_equal(first_after(1)->kind, &broken);
+    assert_null(hearsay_problems_next(list, first_after(200)));
+}
+
+static void a_conflict_counts_only_if_the_first_address_lives_on(void **state)
+{
+    (void)state;
+    tell(HEARSAY_CONFLICT, 1);
+    assert_null(first_after(3));
+    tell(HEARSAY_MEMBER_FAILED, 1);
+    tell(HEARSAY_MEMBER_JOIN, 2);
+    tell(HEARSAY_CONFLICT, 2); /* a late rumour */
+    assert_null(first_after(40));
+    assert_int_equal(begun, 0);
+    tell(HEARSAY_CONFLICT, 2);
+    assert_string_equal(first_after(10)->kind->id, "name-conflict");
+}
+
+static void a_worn_key_and_a_foreign_cluster_end_with_their_cause(void **state)
+{
+    (void)state;
+    tell(HEARSAY_KEY_WORN, 1);
+    assert_string_equal(hearsay_problems_next(list, NULL)->kind->id, "key-worn");
+    assert_null(first_after(1)); /* the node's key has encrypted less, so it is another one */
+    tell(HEARSAY_FOREIGN_CLUSTER, 1);
+    assert_string_equal(first_after(60)->kind->id, "foreign-cluster");
+    tell(HEARSAY_MEMBER_LEAVE, 1);
+    assert_null(first_after(0));
+}
+
+static void without_memory_a_problem_is_left_out(void **state)
+{
+    (void)state;
+    is_memory_out = true;
+    hearsay_problems_report(list, world.now, &broken, "", "text", HEARSAY_UNTIL_ENDED);
+    is_memory_out = false;
+    assert_null(first_after(0));
+}
+
+static void write_original(void *original, struct text *out)
+{
+    text_put(out, ((struct text *)original)->data, ((struct text *)original)->size);
+}
+
+static void compare_with_original(void *original, struct hearsay_bytes content, const char *error)
+{
+    assert_null(error);
+    assert_true(bytes_equal(content, text_bytes(original)));
+    ended++;
+}
+
+static void a_document_of_any_length_arrives_whole(void **state)
+{
+    struct text original = {0};
+    (void)state;
+    documents_offer(&small_world_add(&world, "n2", 2, "", NULL, true)->agent, "log", write_original, &original);
+    for (int size = 0; size < 2000; size++) {
+        documents_fetch(&world.nodes[0].agent, "n2", "log", compare_with_original, &original);
+        small_world_pass(&world, 1000);
+        assert_int_equal(ended, size + 1);
+        text_put(&original, &(uint8_t){(uint8_t)(size % 251)}, 1);
+    }
+    text_deinit(&original);
+}
+
+static void fields_become_json(void **state)
+{
+    struct text json = {0};
+    (void)state;
+    fields_json(&json, FIELDS(field_uint("u", UINT64_MAX), field_int("i", -300), field_double("d", 0.5), field_none(),
+                              field_str("s", "\"<"), field_bin("b", bytes_of("hi", 2)), field_map("m", FIELDS(field_bool("t", true))),
+                              field_array("a", 2, bytes_of("\xc0\x80", 2))));
+    assert_string_equal(
+        json.data, "{\"u\":18446744073709551615,\"i\":-300,\"d\":0.5,\"s\":\"\\\"<\",\"b\":\"aGk=\",\"m\":{\"t\":true},\"a\":[null,{}]}");
+    text_deinit(&json);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_problem_begins_once_and_ends_when_nobody_renews_it, start, stop),
+        cmocka_unit_test_setup_teardown(a_flood_of_strangers_is_bounded_and_hides_nothing, start, stop),
+        cmocka_unit_test_setup_teardown(a_conflict_counts_only_if_the_first_address_lives_on, start, stop),
+        cmocka_unit_test_setup_teardown(a_worn_key_and_a_foreign_cluster_end_with_their_cause, start, stop),
+        cmocka_unit_test_setup_teardown(without_memory_a_problem_is_left_out, start, stop),
+        cmocka_unit_test_setup_teardown(a_document_of_any_length_arrives_whole, start, stop),
+        cmocka_unit_test_setup_teardown(fields_become_json, start, stop),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
