@@ -164,7 +164,8 @@ static void retry_join(void *part)
     if (agent->state != AGENT_IS_RUNNING) {
         return;
     }
-    log_put(has_company(agent) || joining->times_alone > 0 ? LOG_DEBUG : LOG_INFO, "agent: Joining cluster...(replay: %s)", agent->config->is_replaying ? "true" : "false");
+    log_put(has_company(agent) || joining->times_alone > 0 ? LOG_DEBUG : LOG_INFO, "agent: Joining cluster...(replay: %s)",
+            agent->config->is_replaying ? "true" : "false");
     joining->may_have_others = false;
     seek_company(agent->uv, peers_of(peers), peers->count, agent->config->is_replaying != 0, on_retry_joined, joining);
 }

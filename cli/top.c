@@ -122,7 +122,8 @@ static void put_spread(struct top *t, const struct overview_spread *s)
     if (s->members > s->answered) {
         snprintf(silent, sizeof silent, ", %llu did not answer", (unsigned long long)(s->members - s->answered));
     }
-    put_line(t, "", "event %.*s %s ago: received by %llu of %llu%s, %sthe last after %.1f ms, %llu hop%s", (int)columns_cut(s->name, 60), s->name, ago,
+    put_line(t, "", "event %.*s %s ago: received by %llu of %llu%s, %sthe last after %.1f ms, %llu hop%s", (int)columns_cut(s->name, 60),
+             s->name, ago,
              (unsigned long long)s->heard, (unsigned long long)s->answered, silent, half, (double)s->last_us / 1000,
              (unsigned long long)s->hops, s->hops == 1 ? "" : "s");
 }
@@ -133,7 +134,8 @@ static const char *say_problem(struct line *line, const json_t *answer, size_t i
     char text[PROBLEM_TEXT], age[16];
     const json_t *problems = json_object_get(answer, "problems"), *p = json_array_get(problems, index);
     if (p == NULL) {
-        line_say(line, "%s", problem_silence(answer, json_array_get(json_object_get(answer, "silent"), index - json_array_size(problems)), text));
+        const json_t *member = json_array_get(json_object_get(answer, "silent"), index - json_array_size(problems));
+        line_say(line, "%s", problem_silence(answer, member, text));
     } else {
         line_say(line, "%s %s, %s (%s): %s", PROBLEM_FIELD(p, "severity"), PROBLEM_FIELD(p, "id"), problem_age(answer, p, "since_ms", age),
                  problem_nodes(p, text), PROBLEM_FIELD(p, "text"));

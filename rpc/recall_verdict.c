@@ -28,6 +28,7 @@ struct evidence {
     size_t accusers, failures, denials, refused, streams_answered, silent, unwell, nacks, probes, away;
     bool has_answered, has_goodbye, is_gone, has_foreign, was_told_to_leave, is_reaped;
     const char *lone_accuser, *leave_by, *unwell_one, *away_one, *told_accuser; /* the last: as others were told */
+    const struct recall_record *problem; /* that some node lists about it now, or NULL */
     const char *last_stream; /* what the newest failed probe found */
     uint64_t away_ms, conflict_ms;
 };
@@ -188,6 +189,9 @@ static void take(struct evidence *e, const struct recall_record *r)
     if (!is(s->name, e->name)) {
         return;
     }
+    if (is(s->event, "problem")) {
+        e->problem = r;
+    }
     if (is_own) {
         e->denials += is(s->reason, "refuted");
         e->has_goodbye |= is(s->event, "member-leave");
@@ -268,6 +272,16 @@ static void say_trouble(struct line *line, const struct evidence *e)
     }
 }
 
+static void say_problem(struct line *line, const struct evidence *e)
+{
+    if (is(e->problem->record.reason, "udp-blocked")) {
+        line_say(line, "Datagrams to %s are lost while streams are answered: UDP is blocked", e->name);
+    } else {
+        line_say(line, "%s has the problem %s", e->name, e->problem->record.reason);
+    }
+    line_say(line, ", according to %s; `hearsay status` says what to do.", e->problem->observer);
+}
+
 void recall_verdict(const struct recall *recall, const char *name, char *out, size_t size)
 {
     struct line line = line_of(out, size);
@@ -291,8 +305,15 @@ void recall_verdict(const struct recall *recall, const char *name, char *out, si
     if (say_departure(&line, &e)) {
         return;
     }
-    if (e.probes > 0 || e.failures > 0 || e.is_pause_guilty) {
+    bool is_explained = e.problem != NULL && e.failures == 0 && is(e.problem->record.reason, "udp-blocked"); /* its failed probes */
+    if ((e.probes > 0 && !is_explained) || e.failures > 0 || e.is_pause_guilty) {
         say_trouble(&line, &e);
+        if (e.problem != NULL) {
+            line_say(&line, " ");
+            say_problem(&line, &e);
+        }
+    } else if (e.problem != NULL) {
+        say_problem(&line, &e);
     } else if (recall->count == 0) {
         line_say(&line, "None of %zu nodes has a record about %s; `hearsay members` lists all names.", recall->observer_count, name);
     } else if (e.was_told_to_leave && e.last_left_ms == 0) {

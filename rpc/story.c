@@ -181,6 +181,8 @@ void story_sentence(const struct story_record *r, char *out, size_t size)
         line_say(&line, "announced at a second address: it has moved, or two nodes share the name");
     } else if (is(r->event, "foreign-cluster")) {
         line_say(&line, "its address now belongs to another cluster, which is left alone");
+    } else if (is(r->event, "problem")) {
+        line_say(&line, "has the problem %s now", r->reason);
     } else if (is(r->event, "isolated")) {
         line_say(&line, "almost nobody answered this node: it was cut off, and declared nobody dead");
     } else if (is(r->event, "isolation-over")) {

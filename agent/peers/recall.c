@@ -5,6 +5,7 @@
 #include "agent/peers/recall.h"
 
 #include "agent/log/eventlog.h"
+#include "agent/log/problems.h"
 #include "rpc/recall.h"
 #include "wire/msgpack.h"
 
@@ -64,12 +65,40 @@ static bool is_wanted(const struct agent *agent, const struct hearsay_record *re
                                      strcmp(record->name, agent->name) == 0));
 }
 
+/* A node works around a bad path, so that no probe fails and nothing is recorded. Its list of problems knows. */
+static const char *current_problem(const struct agent *agent, struct hearsay_bytes name)
+{
+    static const char *const of_paths[] = {"udp-blocked", "tcp-blocked", "packet-loss", "address-unreachable"};
+    for (const struct hearsay_problem *p = problems_next(NULL); p != NULL; p = problems_next(p)) {
+        bool is_telling = p->kind->blocks_readiness;
+        for (size_t i = 0; i < sizeof of_paths / sizeof of_paths[0]; i++) {
+            is_telling |= strcmp(p->kind->id, of_paths[i]) == 0;
+        }
+        if (is_telling && msgpack_is(name, p->about[0] == '\0' ? agent->name : p->about)) {
+            return p->kind->id;
+        }
+    }
+    return NULL;
+}
+
+static void put_problem(struct writer *w, const char *id)
+{
+    msgpack_put_map(w, 3);
+    msgpack_put_uint(w, RECALL_AGE);
+    msgpack_put_uint(w, 0);
+    msgpack_put_uint(w, RECALL_EVENT);
+    msgpack_put_text(w, "problem");
+    msgpack_put_uint(w, RECALL_EVIDENCE); /* the reason */
+    msgpack_put_text(w, id);
+}
+
 size_t recall_answer(const struct agent *agent, struct hearsay_bytes name, uint8_t *out, size_t size)
 {
     uint8_t *room = must(malloc(size)); /* records, oldest first; the oldest give way */
     size_t starts[RECORDS_MOST + 1] = {0}, count = 0;
     struct hearsay_record record;
-    const size_t head = 8;
+    const char *problem = current_problem(agent, name);
+    const size_t head = problem == NULL ? 8 : 24 + strlen(problem);
     for (size_t position = 0; size > head && hearsay_next_record(agent->node, &position, &record);) {
         uint8_t one[RECORD_BYTES];
         size_t first = 0, length = !is_wanted(agent, &record, name)
@@ -92,8 +121,11 @@ size_t recall_answer(const struct agent *agent, struct hearsay_bytes name, uint8
         count++;
     }
     struct writer w = writer_of(out, size);
-    msgpack_put_array(&w, (uint32_t)count + 1);
+    msgpack_put_array(&w, (uint32_t)count + 1 + (problem != NULL));
     msgpack_put_uint(&w, RECALL_VERSION);
+    if (problem != NULL) {
+        put_problem(&w, problem);
+    }
     for (size_t i = count; i > 0; i--) {
         writer_put(&w, room + starts[i - 1], starts[i] - starts[i - 1]);
     }

@@ -13,13 +13,16 @@ static bool is_found_already(const struct census *c, const char *id, const json_
     return strcmp(id, "member-failed") == 0 && table_find(&c->by_name, about) != TABLE_NONE;
 }
 
-/* Strangers do not decide the exit code: an earlier doctor with a wrong key is one. Nor does a set of one. */
-static enum severity severity_of(const char *id, const json_t *problem)
+/* Some problems do not decide the exit code: what strangers cause, such as an earlier doctor with a wrong key; what may be over already;
+ * and what can be intended, such as a set of one, or some members that do not probe. */
+static enum severity severity_of(const struct census *c, const char *id, const json_t *problem)
 {
-    if (strcmp(id, "wrong-key") == 0 || strcmp(id, "wrong-label") == 0 || strcmp(id, "alone") == 0) {
-        return FINDING_NOTE;
+    static const char *const notes[] = {"wrong-key", "wrong-label", "cpu-starved", "member-unstable", "alone"};
+    bool is_note = strcmp(id, "setting-unsafe") == 0 && json_integer_value(json_object_get(problem, "node_count")) < c->view_count;
+    for (size_t i = 0; i < sizeof notes / sizeof notes[0]; i++) {
+        is_note |= strcmp(id, notes[i]) == 0;
     }
-    return strcmp(PROBLEM_FIELD(problem, "severity"), "critical") == 0 ? FINDING_PROBLEM : FINDING_WARNING;
+    return is_note ? FINDING_NOTE : strcmp(PROBLEM_FIELD(problem, "severity"), "critical") == 0 ? FINDING_PROBLEM : FINDING_WARNING;
 }
 
 static const char *tame_in_place(json_t *problem, const char *key)
@@ -44,7 +47,7 @@ json_t *diagnosis_of_reports(const struct census *c, struct findings *f)
         json_t *p = json_array_get(problems, i);
         const char *id = tame_in_place(p, "id");
         if (!is_found_already(c, id, p)) {
-            finding_show(findings_add(f, severity_of(id, p), id, tame_in_place(p, "remedy"), "%s", PROBLEM_FIELD(p, "text")),
+            finding_show(findings_add(f, severity_of(c, id, p), id, tame_in_place(p, "remedy"), "%s", PROBLEM_FIELD(p, "text")),
                          "%s, reported by %s", id, problem_nodes(p, nodes));
         }
     }

@@ -67,7 +67,7 @@ curl -s "$web/metrics" | grep '^hearsay_.*_\(ms\|us\)_' && fail "a name with an 
 curl -s -H 'Accept: text/plain;version=0.0.4' "$web/metrics" >"$work/metrics" # as scrapers ask, who get the first names too
 packaging=$(dirname "$0")/../../packaging
 for metric in $(grep -oh 'hearsay_[a-z_]*' "$packaging/grafana/hearsay.json" "$packaging/prometheus/alerts.yml" | sort -u); do
-    grep -q "^${metric}[ {]" "$work/metrics" || fail "$metric is looked at, and not told"
+    grep -q "^# TYPE $metric " "$work/metrics" || fail "$metric is looked at, and not told"
 done
 
 # a browser's page from elsewhere, and other misuse

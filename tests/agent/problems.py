@@ -60,7 +60,7 @@ def noted(a: Agent, event: str) -> list[str]:
 
 def doctor(a: Agent) -> list[str]:
     done = subprocess.run([sys.argv[1], "doctor", "--timeout", "1s", "--format", "json", a.ip], capture_output=True, text=True)
-    return [finding["kind"] for finding in json.loads(done.stdout)["findings"]] if done.returncode == 1 else []
+    return [finding["kind"] for finding in json.loads(done.stdout)["findings"]]
 
 
 def shows(a: Agent, kind: str) -> Any:
@@ -117,6 +117,7 @@ def a_failed_member_stays_a_problem_also_after_a_restart(stage: Stage) -> None:
     within("force-leave refuses", lambda: "n3 is alive" in a.call("force-leave", "n3").stderr)
     c.stop(signal.SIGKILL)
     since_ms = shows_everywhere(a, "member-failed", b)["since_ms"]
+    assert subprocess.run([sys.argv[1], "doctor", a.ip], capture_output=True).returncode == 1
     within("HTTP has the diagnosis", lambda: "process was gone" in a.get("/v1/why/n3?ask")["diagnosis"])
     b.stop()
     b.start()
@@ -175,12 +176,14 @@ def blocked_udp_is_reported_and_all_stay_ready(stage: Stage) -> None:
     a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
     drop("udp dport 7946")
     shows_everywhere(a, "udp-blocked", b)
+    within("why names it", lambda: "UDP is blocked" in b.run("why", "n1"))
 
 
 def blocked_tcp_to_one_member_is_reported(stage: Stage) -> None:
     drop(f"ip daddr {NET}.3 tcp dport 7946")
     a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
     assert shows_everywhere(a, "tcp-blocked", b)["about"] == "n3"
+    within("why names it", lambda: "n3 has the problem tcp-blocked" in b.run("why", "n3"))
 
 
 def settings_that_would_end_detection_are_reported(stage: Stage) -> None:
