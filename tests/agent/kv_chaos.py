@@ -267,11 +267,11 @@ class Round:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description='Tests the shared store with real agents and random faults.')
-    parser.add_argument('program', type=os.path.abspath)
+    parser.add_argument('program')
     parser.add_argument('--rounds', type=int, default=1)
     parser.add_argument('--seconds', type=float, default=20, help='of random faults in each round')
     parser.add_argument('--seed', type=int, default=1, help='of the first round')
-    parser.add_argument('--old', type=os.path.abspath, help='an earlier release, which one agent runs in every third round')
+    parser.add_argument('--old', help='an earlier release, which one agent runs in every third round')
     options = parser.parse_args()
     if os.getpid() != 1 or 'HEARSAY_CHAOS' not in os.environ:
         unshare = ['unshare', *(['-r'] if os.geteuid() else []), '-nmpf', '--mount-proc', '--kill-child']
