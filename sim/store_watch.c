@@ -667,6 +667,22 @@ static void check_oracle(struct store_watch *w, const struct seat *seat)
     }
 }
 
+/* Equal lists are not enough: tombstones may differ, or a doubt may last. */
+static void expect_complete(struct store_watch *w, uint64_t until)
+{
+    struct world *world = w->cluster->world;
+    for (uint32_t i = 0; i < w->cluster->count; i++) {
+        const struct seat *seat = w->cluster->seats[i];
+        while (is_up(seat) && hearsay_store_completeness(seat->host->node) != HEARSAY_STORE_COMPLETE) {
+            if (world->now > until) {
+                checkers_blame(w->checkers, "%s has all entries, but never calls its store complete", seat->host->name);
+                return;
+            }
+            world_run(world, world->now + POLL_US);
+        }
+    }
+}
+
 void store_watch_expect_equal(struct store_watch *w, uint64_t patience_us)
 {
     struct world *world = w->cluster->world;
@@ -689,4 +705,5 @@ void store_watch_expect_equal(struct store_watch *w, uint64_t patience_us)
     if (a != NULL) {
         check_oracle(w, a);
     }
+    expect_complete(w, began + patience_us);
 }

@@ -163,6 +163,9 @@ bool purge_may_take(struct replica *s, struct turn *turn, uint64_t peer, uint64_
     if (moment > s->tombstones.purge_hlc || s->is_new || store_find(&s->store, place, entry->key) != NULL) {
         return true; /* the newer version wins, as ever */
     }
+    if (entry->is_tombstone && line == 0) {
+        return true; /* a new node may have made it from a note; it tells no line before we are equal, which needs this tombstone */
+    }
     bool is_behind = entry->is_tombstone ? line < s->tombstones.purge_hlc : purge_was_away(s, peer);
     bool is_gone = is_behind && moment <= both_had(s, peer);
     if (is_gone && !entry->is_tombstone) {

@@ -258,7 +258,10 @@ class Round:
         self.is_over.set()
         for agent in self.agents:
             if self.failures:
-                print(f'---- {agent.name}: {agent.ask("GET", "/readyz")}', *agent.log.read_text().splitlines()[-12:], sep='\n')
+                print(f'---- {agent.name}: {agent.ask("GET", "/readyz")}', *agent.log.read_text().splitlines()[-6:], sep='\n')
+                print(agent.ask('GET', '/v1/store')[1])
+                print(*(line for line in agent.ask('GET', '/metrics')[1].splitlines()
+                        if line.startswith('hearsay') and ('drop' in line or 'repair' in line) and not line.endswith(' 0')), sep='\n')
         for agent in self.agents:
             agent.process.kill()
             agent.process.wait()

@@ -1132,6 +1132,22 @@ STORY(an_entry_that_the_others_cannot_take_does_not_take_them_out_of_service)
     expect_complete_within(c, seconds(60), n2);
 }
 
+/* Such a node tells no purge line, but makes tombstones from the notes that it fetches. */
+STORY(a_copy_from_before_the_first_meeting_becomes_equal_after_a_purge)
+{
+    struct disk old = {0};
+    start_apart_with(c, 2, with_quick_purge);
+    write_until_shown(c, n1, "k", 20, false);
+    disk_copy(&old, &host_of(c, n1)->disk);
+    join(c, n2, n1);
+    write_until_shown(c, n1, "k", 10, true);
+    advance(c, seconds(120));
+    restart_with(c, n1, &old, n2);
+    disk_deinit(&old);
+    expect_complete_within(c, seconds(30), n1);
+    expect(c, store_of(c, n1).entries == 10 && store_of(c, n2).entries == 10, "the deleted keys stay deleted");
+}
+
 static void with_own_secret(struct story *c, struct hearsay_options *o, unsigned number)
 {
     with_store(c, o, number);
