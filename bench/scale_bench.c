@@ -95,7 +95,7 @@ static void crowds(bool is_quick)
     struct crowd theirs = start_crowd(AGENTS_SERF, few, 60);
     report_ratio("CPU of the fewest until all know all", "s", small.cpu_s, "serf", theirs.cpu_s, 1);
     (void)crowd_rows(some, 3, is_quick ? 0.4 : 4);
-    struct crowd large = crowd_rows(many, is_quick ? 3 : 30, is_quick ? 1.4 : 50);
+    struct crowd large = crowd_rows(many, is_quick ? 3 : 10, is_quick ? 1.4 : 15);
     report_ratio("idle: CPU of an agent per second", "ms", small.idle_ms, "serf", theirs.idle_ms, 0.1);
     report_ratio("idle, of the most, beside the fewest", "ms", large.idle_ms, "fewest", small.idle_ms, 1.1);
 }
@@ -121,6 +121,17 @@ static double simulate(const char *flags, const char *const *labels, double *val
     return out != NULL && pclose(out) == 0 ? values[0] : NAN;
 }
 
+/* The scenario has one event, and its crash comes later than the end. */
+static void copies_row(unsigned nodes)
+{
+    static const char *const rate[] = {"\"user\":{\"messages\":"};
+    char flags[96], what[64];
+    double per_second;
+    snprintf(flags, sizeof flags, "--nodes %u --duration 9 --scenario event-and-crash", nodes);
+    snprintf(what, sizeof what, "copies of an event for each of %u nodes", nodes);
+    report_limit(what, "", 9 * simulate(flags, rate, &per_second, 1), 4);
+}
+
 static void simulations(bool is_quick)
 {
     static const char *const costs[] = {"\"times_real_time\":", "\"peak_bytes\":"}, *const lists[] = {"\"stream_bytes_per_node_second\":"};
@@ -139,12 +150,14 @@ static void simulations(bool is_quick)
     snprintf(flags, sizeof flags, "--nodes %u --duration 40 --scenario %s", nodes, scenario);
     report_limit("an event reaches all while a seventh restarts", "s", simulate(flags, reach, values, 1), 1);
     unlink(scenario);
+    copies_row(500);
+    copies_row(1000);
     snprintf(flags, sizeof flags, "--nodes %u --duration 400", is_quick ? 100 : 1000);
     report_limit("equal lists: bytes per node and second", "B", simulate(flags, lists, values, 1), 100);
     snprintf(flags, sizeof flags, "--nodes %u --duration 60", is_quick ? 1000 : 10000);
     (void)simulate(flags, costs, values, 2);
     report_value("simulated nodes", "", is_quick ? 1000 : 10000);
-    report_limit("one second of theirs takes", "s", 1 / values[0], 1.0 / 8);
+    report_limit("one second of theirs takes", "s", 1 / values[0], 1.0 / 20);
     report_limit("memory for them", "GiB", values[1] / (1 << 30), is_quick ? 0.3 : 3);
 }
 

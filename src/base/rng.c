@@ -39,11 +39,10 @@ uint64_t rng_below(struct rng *rng, uint64_t bound)
     if (bound < 2) {
         return 0;
     }
-    uint64_t limit = UINT64_MAX - UINT64_MAX % bound; /* values from here on would favour small results */
     uint64_t x;
-    do {
+    do { /* the highest values would favour small results; the first test saves a division */
         x = rng_next(rng);
-    } while (x >= limit);
+    } while (x > UINT64_MAX - bound && x >= UINT64_MAX - UINT64_MAX % bound);
     return x % bound;
 }
 

@@ -58,7 +58,9 @@ static void learn_abilities(struct arrival *a, uint32_t slot, uint32_t abilities
     struct members *m = &a->node->membership.members;
     if (slot != MEMBERS_NONE && address_same_place(members_address(m, slot), a->from)) {
         uint32_t fresh = abilities_learn(m, slot, abilities);
-        event_flow_on_abilities(&a->node->serf.events.flow, a->turn, abilities);
+        if ((abilities & HEARSAY_TAKES_OFFERS) == 0) {
+            rumors_on_other_program(a->turn);
+        }
         replication_on_able(&a->node->replication, a->turn, slot, fresh);
         sets_on_able(a->node->sets, a->turn, slot, abilities);
         if ((fresh & HEARSAY_CAN_WATCH) != 0) {

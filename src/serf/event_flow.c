@@ -17,7 +17,6 @@
 #define BURST_US 250000u            /* so much of the rate may leave at once */
 #define PMAX_CRC 5                  /* protocol version from which a peer knows checksums */
 #define SHARED_ORDER 11             /* salt of the hash that puts members into the first order that all share */
-#define MIXED_US 60000000u          /* a cluster counts as mixed for this long */
 #define WANTED_PACKETS 8            /* in answer to one input; later offers bring the rest */
 #define ORDERS (EVENT_FLOW_LINKS_MAX / 2)
 
@@ -356,13 +355,6 @@ static bool takes_offers(const struct members *m, uint32_t slot)
     return (abilities_of(members_at(m, slot)) & HEARSAY_TAKES_OFFERS) != 0;
 }
 
-void event_flow_on_abilities(struct event_flow *f, const struct turn *turn, uint32_t abilities)
-{
-    if ((abilities & HEARSAY_TAKES_OFFERS) == 0) {
-        f->mixed_until = turn->now + MIXED_US;
-    }
-}
-
 void event_flow_send_offer(const struct membership *b, struct turn *turn, uint32_t slot, enum event_offer_kind kind,
                            struct hearsay_bytes ids)
 {
@@ -444,9 +436,9 @@ static void repeat_to_links(struct event_flow *f, const struct load *load, const
     }
 }
 
-static bool needs_copies(const struct event_flow *f, const struct members *m, const struct turn *turn, uint32_t slot)
+static bool needs_copies(const struct members *m, const struct turn *turn, uint32_t slot)
 {
-    bool may_be_mixed = turn->now < f->mixed_until || turn->population <= RUMORS_SMALL_CLUSTER;
+    bool may_be_mixed = rumors_reach_other_programs(turn) || turn->population <= RUMORS_SMALL_CLUSTER;
     return !makes_offers(turn->options) || (may_be_mixed && !takes_offers(m, slot));
 }
 
@@ -465,7 +457,7 @@ void event_flow_on_repeat(struct event_flow *f, const struct membership *b, stru
             break;
         }
         struct load load = load_from(from, b, turn, settled);
-        if (needs_copies(f, &b->members, turn, slots[i])) {
+        if (needs_copies(&b->members, turn, slots[i])) {
             send(&load, b, turn, slots[i]);
         } else {
             offer(&load, b, turn, slots[i], EVENT_OFFER_PLAIN);

@@ -25,8 +25,7 @@ struct event_flow {
     struct timer timer, repeat;
     uint32_t links[EVENT_FLOW_LINKS_MAX]; /* slots of those whom we tell first */
     uint32_t link_count;
-    uint32_t population;  /* when the first link was chosen */
-    uint64_t mixed_until; /* a member that takes no offers spoke to us shortly before */
+    uint32_t population; /* when the first link was chosen */
     uint64_t chosen_at;
     uint64_t sent_at;
     uint64_t tokens_at; /* the rate: the bucket is full again at this instant */
@@ -46,8 +45,6 @@ void event_flow_choose_links(struct event_flow *f, const struct members *m, stru
 void event_flow_on_timer(struct event_flow *f, const struct membership *b, struct turn *turn);
 /* clock: events that are too old to be recognised there are not repeated any more. */
 void event_flow_on_repeat(struct event_flow *f, const struct membership *b, struct turn *turn, uint64_t clock);
-/* A member showed these abilities in a packet of its own. */
-void event_flow_on_abilities(struct event_flow *f, const struct turn *turn, uint32_t abilities);
 void event_flow_send_offer(const struct membership *b, struct turn *turn, uint32_t slot, enum event_offer_kind kind,
                            struct hearsay_bytes ids);
 /* Sends the events with these ids. */

@@ -326,6 +326,7 @@ void presence_plan_reap(struct presence *p, const struct member *member, struct 
 {
     uint64_t age = members_state_age_ms(member, turn), keep = turn->options->reconnect_timeout_ms;
     uint64_t at = turn->now + turn_ms(keep > age ? keep - age : 0) + REAP_TOGETHER_US;
+    p->has_failed |= member->status == MEMBERS_STATUS_FAILED;
     if (member->status == MEMBERS_STATUS_FAILED && at < p->reap.at) {
         timers_set(turn->timers, &p->reap, at);
     }
@@ -336,6 +337,10 @@ void presence_on_reap(struct presence *p, struct membership *b, struct turn *tur
     timers_set(turn->timers, &p->reap, turn->now + turn_ms(turn->options->reap_interval_ms));
     forget_old_pending(p, turn);
     forgotten_expire(&p->forgotten, turn);
+    if (!p->has_failed && b->members.listed == b->members.names.count) {
+        return; /* nobody is gone */
+    }
+    p->has_failed = false;
     for (uint32_t slot = 0; slot < b->members.used; slot++) {
         const struct member *member = members_at(&b->members, slot);
         if (member->identity == NULL || slot == b->members.self || (member->place != MEMBERS_NONE && member->status != MEMBERS_STATUS_FAILED)) {

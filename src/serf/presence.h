@@ -22,6 +22,7 @@ struct presence {
     uint32_t pending_count;
     uint64_t announced; /* time of our last join intent */
     struct timer reap;
+    bool has_failed; /* some member may have that status */
     struct forgotten forgotten;
     bool is_late;    /* an exchange told of an earlier failure, whose time we cannot take over before the purge */
     bool wants_list; /* that purge has happened */

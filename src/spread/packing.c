@@ -31,7 +31,8 @@ void packing_send_datagram(struct turn *turn, const struct hearsay_address *to, 
     if (out == NULL) {
         return;
     }
-    if (!packet_seal(turn->envelope, parts, count, with_crc, turn->scratch, out)) {
+    bool compresses = turn->envelope->compression && !rumors_are_of_a_mass_start(turn);
+    if (!packet_seal_as(turn->envelope, parts, count, with_crc, compresses, turn->scratch, out)) {
         outbox_abort(turn->outbox);
         return;
     }

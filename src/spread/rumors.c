@@ -24,6 +24,7 @@ struct rumor {
     uint8_t eager_left;
     uint8_t subject_size;
     bool is_greeting;
+    bool is_of_mass_start;
     uint8_t bytes[]; /* message, then subject */
 };
 
@@ -205,6 +206,11 @@ static bool is_join_intent(struct hearsay_bytes message)
     return message.size > 1 && message.data[1] == SERF_JOIN;
 }
 
+static bool is_greeting(enum rumor_class class, struct hearsay_bytes message, const struct rumor_source *source)
+{
+    return source->is_greeting || (class == RUMOR_INTENT && is_join_intent(message));
+}
+
 static struct rumor *make(struct turn *turn, enum rumor_class class, struct hearsay_bytes message, const struct rumor_source *source)
 {
     CHECK(source->subject.size <= HEARSAY_NAME_MAX);
@@ -216,7 +222,8 @@ static struct rumor *make(struct turn *turn, enum rumor_class class, struct hear
     rumor->class = (uint8_t)class;
     rumor->size = (uint32_t)message.size;
     rumor->notice = source->notice;
-    rumor->is_greeting = source->is_greeting || (class == RUMOR_INTENT && is_join_intent(message));
+    rumor->is_greeting = is_greeting(class, message, source);
+    rumor->is_of_mass_start = source->from != NULL && rumors_are_of_a_mass_start(turn);
     rumor->subject_size = (uint8_t)source->subject.size;
     if (source->from != NULL) {
         rumor->from = *source->from;
@@ -264,6 +271,13 @@ void rumors_add(struct turn *turn, enum rumor_class class, struct hearsay_bytes 
 {
     struct rumors *r = turn->rumors;
     struct rumor_queue *q = &r->queues[class];
+    if (source.from != NULL && q->count >= RUMORS_MANY && rumors_are_of_a_mass_start(turn) && is_greeting(class, message, &source)) {
+        if (source.is_greeting) { /* a few greetings make the others ask for a list, which tells the rest */
+            (void)replace_older(turn, q, source.subject);
+            note_greeting(r, turn);
+        }
+        return;
+    }
     struct rumor *rumor = make(turn, class, message, &source);
     if (rumor == NULL || !reserve_list(turn->memory, &q->items, &q->capacity, q->count)) {
         memory_free(turn->memory, rumor);
@@ -379,7 +393,7 @@ void rumors_settle(struct turn *turn)
     uint32_t limit = rumors_limit(turn);
     for (uint32_t i = 0; i < r->taken_count; i++) {
         struct rumor *rumor = r->taken[i];
-        if (rumor->transmits + 1u >= (is_crowd && rumor->is_greeting ? RUMORS_GREETINGS : limit)) {
+        if (rumor->transmits + 1u >= ((is_crowd || rumor->is_of_mass_start) && rumor->is_greeting ? RUMORS_GREETINGS : limit)) {
             finish(turn, rumor);
         } else {
             rumor->transmits++;

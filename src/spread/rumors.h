@@ -30,6 +30,7 @@ struct rumor_queue {
 #define RUMORS_WINDOW_US 1000000u /* a crowd has come when so many joined within this time */
 #define RUMORS_CALM_US 400000u /* … and is over when so long nobody joined */
 #define RUMORS_CROWD_MOST_US 10000000u /* … or when it lasts for so long */
+#define RUMORS_MIXED_US 60000000u
 
 struct rumors {
     struct rumor_queue queues[RUMOR_CLASSES];
@@ -42,6 +43,7 @@ struct rumors {
     uint32_t greeted;     /* members that joined since greeted_since */
     uint64_t greeted_since;
     uint64_t crowded_since, calm_at; /* many joined: from then on, until then if no more join */
+    uint64_t mixed_until;
     uint8_t told;
     struct timer gossip, eager;
     uint64_t phase;       /* gossip ticks fall on phase + k * interval */
@@ -105,6 +107,23 @@ static inline bool rumors_are_many(const struct turn *turn)
 static inline bool rumors_are_of_a_crowd(const struct turn *turn)
 {
     return turn->options->healing && turn->population > RUMORS_SMALL_CLUSTER && turn->now < turn->rumors->calm_at;
+}
+
+/* A member of Serf, memberlist or an earlier release spoke to us. These depend on repeated gossip. */
+static inline void rumors_on_other_program(struct turn *turn)
+{
+    turn->rumors->mixed_until = turn->now + RUMORS_MIXED_US;
+}
+
+static inline bool rumors_reach_other_programs(const struct turn *turn)
+{
+    return turn->now < turn->rumors->mixed_until;
+}
+
+/* Many join, and all of them learn of each other from lists. Processor time is scarcer than bandwidth then. */
+static inline bool rumors_are_of_a_mass_start(const struct turn *turn)
+{
+    return rumors_are_of_a_crowd(turn) && !rumors_reach_other_programs(turn);
 }
 
 static inline bool rumors_any(const struct rumors *r)

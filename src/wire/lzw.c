@@ -88,7 +88,7 @@ bool lzw_compress(struct hearsay_bytes in, struct buffer *out)
     }
     struct encoder e;
     uint32_t slots = 64;
-    while (slots < SLOTS_MOST && slots < in.size * 2) {
+    while (slots < SLOTS_MOST && slots < in.size * 8) {
         slots *= 2;
     }
     e.mask = slots - 1;
@@ -110,7 +110,7 @@ bool lzw_compress(struct hearsay_bytes in, struct buffer *out)
 
 /* ---- reading ------------------------------------------------------------------------------------------------------ */
 
-enum { NO_CODE = UINT16_MAX };
+enum { NO_CODE = UINT16_MAX, SHORT_COPY = 16 };
 
 struct decoder {
     uint32_t start[CODE_MOST + 1], size[CODE_MOST + 1]; /* where in the output entry n stands; valid for 258 .. hi - 1 */
@@ -159,7 +159,7 @@ static inline enum lzw_result expand(struct decoder *d, unsigned code, uint32_t 
     if (size > limit - position) {
         return LZW_TOO_LARGE;
     }
-    if (!buffer_reserve(out, size)) {
+    if (out->capacity - out->size < size && !buffer_reserve(out, size)) {
         return LZW_NO_MEMORY;
     }
     uint8_t *to = out->data + out->size;
@@ -167,7 +167,11 @@ static inline enum lzw_result expand(struct decoder *d, unsigned code, uint32_t 
         *to = (uint8_t)code;
     } else {
         const uint8_t *from = to - (position - start);
-        memcpy(to, from, size - 1);
+        if (size <= SHORT_COPY && out->capacity - out->size >= SHORT_COPY) { /* a fixed size needs no call */
+            memmove(to, from, SHORT_COPY);
+        } else {
+            memcpy(to, from, size - 1);
+        }
         to[size - 1] = from[size - 1]; /* this may be the first byte just written */
     }
     out->size += size;

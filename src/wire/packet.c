@@ -182,8 +182,8 @@ static bool put_outside(const struct envelope *e, struct hearsay_bytes plain, st
     return envelope_encrypts(e) ? envelope_seal(e, label, plain, out) : buffer_append(out, plain.data, plain.size);
 }
 
-bool packet_seal(const struct envelope *e, const struct hearsay_bytes *parts, unsigned count, bool with_crc,
-                 struct buffer scratch[2], struct buffer *out)
+bool packet_seal_as(const struct envelope *e, const struct hearsay_bytes *parts, unsigned count, bool with_crc, bool compresses,
+                    struct buffer scratch[2], struct buffer *out)
 {
     CHECK(count >= 1 && count <= PACKET_PARTS_MAX);
     size_t before = out->size;
@@ -198,7 +198,7 @@ bool packet_seal(const struct envelope *e, const struct hearsay_bytes *parts, un
         plain = buffer_bytes(&scratch[0]);
         unused = &scratch[1];
     }
-    if (e->compression) {
+    if (compresses) {
         if (!envelope_compress(plain, unused)) {
             return false;
         }

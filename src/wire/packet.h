@@ -25,7 +25,13 @@ enum envelope_fault packet_open(struct envelope *e, struct hearsay_bytes datagra
 
 /* Wraps count >= 1 messages (one is sent bare, more as a compound; count <= 255, each < 65,536 bytes) and appends the datagram to
  * out. scratch as above. False when memory is out. */
-bool packet_seal(const struct envelope *e, const struct hearsay_bytes *parts, unsigned count, bool with_crc, struct buffer scratch[2],
-                 struct buffer *out);
+bool packet_seal_as(const struct envelope *e, const struct hearsay_bytes *parts, unsigned count, bool with_crc, bool compresses,
+                    struct buffer scratch[2], struct buffer *out);
+/* The same, compressed if the envelope says so. */
+static inline bool packet_seal(const struct envelope *e, const struct hearsay_bytes *parts, unsigned count, bool with_crc,
+                               struct buffer scratch[2], struct buffer *out)
+{
+    return packet_seal_as(e, parts, count, with_crc, e->compression, scratch, out);
+}
 
 #endif
