@@ -192,6 +192,7 @@ function onKey(event) {
   const onRow = document.activeElement?.closest?.("tr[data-name]");
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.key === "Escape" && document.querySelector("dialog[open]") === null) {
+    if (isTyping && !place.q) document.activeElement.blur();
     go(place.member && !(isTyping && place.q) ? { member: "" } : { q: "" });
   } else if (event.key === "Enter" && onRow) choose(onRow.dataset.name);
   else if ((event.key === "ArrowDown" || event.key === "ArrowUp") && (onRow || document.activeElement === at("search")) && place.view === "members") {

@@ -27,7 +27,7 @@ export function showDetail(members) {
   const m = members.find((one) => one.name === shown);
   facts(at("facts"), !m ? { status: "not a member" } : {
     status: make("span", `status ${m.status}`, m.status), since: moment(m.since_ms), "round trip": m.self ? "this node" : milliseconds(m.rtt_ms), health: healthOf(m),
-    address: endpoint(m), incarnation: m.incarnation, software: m.hearsay ? "hearsay" : "memberlist or Serf",
+    address: endpoint(m), incarnation: m.incarnation, software: m.hearsay ? "hearsay" : m.status === "alive" ? "memberlist or Serf" : "",
     tags: make("span", "", ...tagsOf(m).map((tag) => make("span", "tag", tag))),
   });
 }

@@ -6,7 +6,7 @@ import { place } from "./address.js";
 import { read, unless } from "./ask.js";
 import { age, at, bytes, link, make, moment, patch, prose } from "./draw.js";
 
-const PAGE = 100, SHOWN = 65536;
+const PAGE = 100, SHOWN = 65536, SERVICES = "_service/";
 let search = "", pages = 1, listed = "", entries = [], opened = { key: "", version: "" };
 
 const decode = (base64) => Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
@@ -25,19 +25,24 @@ function readable(data) {
 function rowOf(entry) {
   const row = make("tr", "", make("td", "name", link(readable(bytesOf(entry)), { key: nameOf(entry) })), make("td", "number", bytes(entry.size)),
     make("td", "written dim", `${age(entry.written_ms)} ago by `, make("bdi", "", writerOf(entry))),
-    make("td", "number", entry.ttl_s === undefined ? "" : age(Date.now(), entry.read_ms + entry.ttl_s * 1000)));
+    entry.ttl_s === undefined ? make("td") : make("td", "number ttl", age(Date.now(), entry.read_ms + entry.ttl_s * 1000)));
   row.setAttribute("aria-selected", String(nameOf(entry) === place.key));
   return row;
 }
+
+// Entries of services would bury the other keys, so they are listed only for those who ask for them.
+const isHidden = (entry) => entry.key?.startsWith(SERVICES) && !place.prefix && !place.q.includes("_serv");
 
 // The agent searches a limited number of keys for each request, and says where to go on.
 async function list() {
   const wanted = search, found = [], path = `/v1/kv/?key=${encodeURIComponent(place.prefix)}&keys&partial&limit=${PAGE}&match=${encodeURIComponent(place.q)}`;
   let answer = { more: true };
-  for (let after = ""; answer.more && found.length < pages * PAGE && wanted === searchOf();) {
+  for (let after = ""; found.length < pages * PAGE && wanted === searchOf();) {
     answer = await read(path + after);
-    found.push(...answer.entries.map((entry) => ({ ...entry, read_ms: Date.now() })));
-    if (answer.more) after = `&after_base64=${encodeURIComponent(answer.next ?? btoa(String.fromCharCode(...bytesOf(found.at(-1)))))}`;
+    found.push(...answer.entries.filter((entry) => !isHidden(entry)).map((entry) => ({ ...entry, read_ms: Date.now() })));
+    if (!answer.more) break;
+    const next = answer.next ? atob(answer.next) : String.fromCharCode(...bytesOf(answer.entries.at(-1)));
+    after = `&after_base64=${encodeURIComponent(btoa(isHidden({ key: next }) && next < `${SERVICES}\xff` ? `${SERVICES}\xff` : next))}`;
   }
   entries = found;
   at("keys-more").hidden = !answer.more;

@@ -80,6 +80,9 @@ export function showDiagnoses(members) {
   }
 }
 
+// An agent that starts hears of all members as if they had just joined.
+const isFirstMeeting = (event) => event.event === "member-join" && event.time_ms - startedAt < 1000;
+
 // Returns the events that are new.
 export async function refreshTimeline() {
   const answer = await read(`/v1/timeline?since=${last}`);
@@ -92,7 +95,7 @@ export async function refreshTimeline() {
   }
   heardAt = agentTime();
   last = answer.last;
-  recent = [...recent, ...news.map(itemOf)].slice(-KEPT);
+  recent = [...recent, ...news.filter((event) => !isFirstMeeting(event)).map(itemOf)].slice(-KEPT);
   showTimeline();
   return news;
 }

@@ -60,6 +60,7 @@ def store(tab: Tab, n1: Agent, n2: Agent) -> None:
     n2.run("kv put", "app/db/port", "5432")
     n2.run("kv put", "app/web/../port?#", "80")
     tab.shows("#peers", "n2")
+    tab.counts("#keys tr", 2)
     tab.press("/", *"PORT web")
     tab.shows("#keys", "app/web/../port?# 2 B", "by n2")
     tab.counts("#keys tr", 1)
@@ -67,7 +68,7 @@ def store(tab: Tab, n1: Agent, n2: Agent) -> None:
     tab.shows("#value-box", "80 Written by n2 at 2")
     n1.run("kv put", "app/web/../port?#", MARKUP)
     tab.shows("#value-box", f"{MARKUP} Written by n1")
-    tab.press("Escape")
+    tab.press("Escape", "Escape")
 
 
 def events(tab: Tab, n2: Agent) -> None:
