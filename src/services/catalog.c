@@ -293,11 +293,13 @@ static void look_at(struct hearsay_services *s, struct place *place)
     struct hearsay_member member;
     struct hearsay_address address = {.size = 0};
     enum hearsay_status status = HEARSAY_NONE;
-    if (hearsay_find_member(s->node, place->name, &member) && member.status != HEARSAY_LEAVING && member.status != HEARSAY_LEFT) {
+    bool is_member = hearsay_find_member(s->node, place->name, &member);
+    if (is_member && member.status != HEARSAY_LEAVING && member.status != HEARSAY_LEFT) {
         status = member.status;
         address = member.address;
     }
-    place->is_stale = false;
+    place->is_stale = is_member && member.status == HEARSAY_LEAVING; /* no event says that it refuted a forced leave */
+    s->has_stale |= place->is_stale;
     if (status == place->status && address_equal(&address, &place->address)) {
         return;
     }
@@ -534,13 +536,14 @@ uint64_t hearsay_services_update(struct hearsay_services *s)
     if (change == HEARSAY_CHANGE_TOO_OLD || !s->has_listed) {
         list_all(s);
     }
-    for (uint32_t i = 0; s->has_stale && i < s->places.count; i++) {
+    bool has_stale = s->has_stale;
+    s->has_stale = false;
+    for (uint32_t i = 0; has_stale && i < s->places.count; i++) {
         struct place *place = s->places.at[i];
         if (place->is_stale) {
             look_at(s, place);
         }
     }
-    s->has_stale = false;
     return s->change;
 }
 
