@@ -37,6 +37,7 @@ struct recall {
     size_t count, capacity;
     char (*observers)[256]; /* who answered, whether or not they remembered anything */
     size_t observer_count;
+    bool is_silent; /* the member itself gave no sign of life; its answer clears this */
     void (*copy_text)(char *out, size_t size, struct hearsay_bytes text); /* makes a string of what a member wrote */
 };
 

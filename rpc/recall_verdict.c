@@ -316,6 +316,8 @@ void recall_verdict(const struct recall *recall, const char *name, char *out, si
         say_problem(&line, &e);
     } else if (recall->count == 0) {
         line_say(&line, "None of %zu nodes has a record about %s; `hearsay members` lists all names.", recall->observer_count, name);
+    } else if (recall->is_silent && e.conflict_ms == 0 && !e.has_foreign) {
+        line_say(&line, "%s does not answer, but no node had recorded a failed probe yet: ask again in a few seconds.", name);
     } else if (e.was_told_to_leave && e.last_left_ms == 0) {
         line_say(&line, "A leave or force-leave of %s was announced, but it is still a member.", name);
     } else if (e.pause_ms > 0) {

@@ -47,6 +47,8 @@ static void judge_records(struct agent *agent, struct poll *poll)
 static void ask_members(struct agent *agent, struct verdict *v, const char *name)
 {
     *v = (struct verdict){.poll = {.on_answer = take_records, .on_done = judge_records}, .recall.copy_text = copy_text, .is_asking = true};
+    struct hearsay_member member;
+    v->recall.is_silent = hearsay_find_member(agent->node, name, &member) && member.abilities != 0; /* Serf agents never answer */
     snprintf(v->name, sizeof v->name, "%s", name);
     struct hearsay_question question = {
         .name = RECALL_QUERY, .payload = bytes_of_string(name), .timeout_us = VERDICT_WAIT_MS * UINT64_C(1000)};

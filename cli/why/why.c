@@ -282,6 +282,12 @@ struct asking {
     const char *name;
 };
 
+static void on_ack(void *context, struct hearsay_bytes from)
+{
+    const struct asking *asking = context;
+    asking->recall->is_silent &= !msgpack_is(from, asking->name);
+}
+
 static void on_answer(void *context, struct hearsay_bytes from, struct hearsay_bytes payload)
 {
     const struct asking *asking = context;
@@ -290,7 +296,7 @@ static void on_answer(void *context, struct hearsay_bytes from, struct hearsay_b
 
 static int ask_everybody(struct client *client, const char *name, bool is_json)
 {
-    struct recall recall = {.copy_text = take_text};
+    struct recall recall = {.copy_text = take_text, .is_silent = true};
     char silent[AWAITED_TEXT];
     uint64_t timeout_ms = 0;
     if (timeout != NULL && !value_span("timeout", timeout, &timeout_ms)) {
@@ -301,7 +307,8 @@ static int ask_everybody(struct client *client, const char *name, bool is_json)
         return EXIT_FAILED;
     }
     struct query query = {.name = RECALL_QUERY, .payload = bytes_of_string(name), .timeout_ms = (int64_t)timeout_ms, .wants_acks = true,
-                          .awaits = AWAIT_AGENTS, .silent = silent, .on_answer = on_answer, .context = &(struct asking){&recall, name}};
+                          .awaits = AWAIT_AGENTS, .silent = silent, .on_ack = on_ack, .on_answer = on_answer,
+                          .context = &(struct asking){&recall, name}};
     if (!query_send(client, &query) || !query_wait(client, &query)) {
         recall_free(&recall);
         return EXIT_FAILED;

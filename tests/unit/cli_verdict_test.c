@@ -180,6 +180,15 @@ static void a_leave_intent_names_no_author(void **state)
     SAYS("it is still a member");
 }
 
+static void a_member_that_does_not_answer_is_not_well(void **state)
+{
+    (void)state;
+    come_back(10000);
+    SAYS("n3 is well");
+    recall.is_silent = true;
+    SAYS("n3 does not answer");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -192,6 +201,7 @@ int main(void)
         cmocka_unit_test_setup(an_old_refusal_does_not_outweigh_silent_probes, begin),
         cmocka_unit_test_setup(a_change_of_address_is_no_name_conflict, begin),
         cmocka_unit_test_setup(a_leave_intent_names_no_author, begin),
+        cmocka_unit_test_setup(a_member_that_does_not_answer_is_not_well, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
