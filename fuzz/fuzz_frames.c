@@ -6,6 +6,7 @@
 #include "fuzz.h"
 
 #include "wire/frames.h"
+#include "wire/tunnel_message.h"
 
 struct heard {
     uint64_t hash;
@@ -13,6 +14,17 @@ struct heard {
     enum stream_status status;
     enum envelope_fault fault;
 };
+
+static void read_as_tunnel(struct hearsay_bytes message)
+{
+    struct reader r = tunnel_message_open(message);
+    struct hearsay_bytes packet;
+    size_t size = 1;
+    while (tunnel_message_next(&r, &packet)) {
+        size += 2 + packet.size;
+    }
+    FUZZ_CHECK(r.is_bad || size == message.size);
+}
 
 static struct heard hear(const struct envelope *e, struct hearsay_bytes in, size_t piece)
 {
@@ -45,6 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     fuzz_envelope(&e, &cipher, data[0]);
     struct hearsay_bytes in = bytes_of(data + 2, size - 2);
+    read_as_tunnel(in);
     size_t piece = 1 + data[1] % 64u;
     struct heard whole = hear(&e, in, in.size > 0 ? in.size : 1), pieces = hear(&e, in, piece);
     FUZZ_CHECK(whole.hash == pieces.hash && whole.count == pieces.count && whole.status == pieces.status && whole.fault == pieces.fault);

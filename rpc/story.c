@@ -175,6 +175,8 @@ void story_sentence(const struct story_record *r, char *out, size_t size)
                                                         : "left: it was declared gone (%s)", r->reason);
     } else if (is(r->event, "member-update")) {
         line_say(&line, "changed its tags or address");
+    } else if (is(r->event, "member-learned")) {
+        line_say(&line, "had failed before this node met it, as other members say");
     } else if (is(r->event, "member-reap")) {
         line_say(&line, "forgotten: gone for too long, or pruned");
     } else if (is(r->event, "conflict")) {

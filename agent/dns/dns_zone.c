@@ -191,7 +191,7 @@ struct hearsay_bytes dns_answer(struct dns *dns, struct hearsay_bytes question, 
 
 void dns_event(struct dns *dns, const struct hearsay_event *event)
 {
-    if (event->type == HEARSAY_MEMBER_JOIN || event->type == HEARSAY_MEMBER_REAP) {
+    if (event->type == HEARSAY_MEMBER_JOIN || event->type == HEARSAY_MEMBER_LEARNED || event->type == HEARSAY_MEMBER_REAP) {
         dns->special.is_known = false;
     }
 }

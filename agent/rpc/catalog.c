@@ -306,7 +306,7 @@ void catalog_event(struct agent *agent, const struct hearsay_event *event)
         return;
     }
     hearsay_services_on_event(agent->catalog, event);
-    if (event->type <= HEARSAY_MEMBER_REAP && catalog_is_watched(agent)) {
+    if ((EVENT(event->type) & EVENTS_MEMBER) != 0 && catalog_is_watched(agent)) {
         agent_changed(agent);
     }
 }

@@ -217,6 +217,7 @@ enum hearsay_event_type {
     HEARSAY_PIECE_WRITE = 32,   /* only hosts of the core get these three: see items.h */
     HEARSAY_PIECE_READ = 33,
     HEARSAY_PIECES_WHOLE = 34,
+    HEARSAY_MEMBER_LEARNED = 35, /* others told of a member that failed before this node met it; it is now listed as failed: member */
     HEARSAY_EVENT_END          /* one more than the newest type that this header knows */
 };
 

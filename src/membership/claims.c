@@ -374,7 +374,8 @@ void claims_alive(struct membership *b, struct turn *turn, const struct message_
         if (slot == MEMBERS_NONE) {
             return;
         }
-    } else if (!address_equal(members_address(m, slot), &claim.address)) {
+    } else if (!(turn->options->healing ? address_same_place : address_equal)(members_address(m, slot), &claim.address)) {
+        /* Differs: memberlist takes the 4 and the 16 bytes of one IPv4 address for two addresses. */
         is_reclaim = alive_may_reclaim(b, turn, slot, &claim);
         if (!is_reclaim) {
             return;

@@ -79,6 +79,7 @@ const char *hearsay_event_text(enum hearsay_event_type type)
         [HEARSAY_ISOLATED] = "isolated",
         [HEARSAY_ISOLATION_OVER] = "isolation-over",
         [HEARSAY_REFUSED] = "refused",
+        [HEARSAY_MEMBER_LEARNED] = "member-learned",
         [HEARSAY_ITEM] = "item",
         [HEARSAY_ITEM_CHECK] = "item-check",
         [HEARSAY_ITEM_FAILED] = "item-failed",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Failures outlive restarts. With each exchange of lists, nodes tell each other which members have failed and how long ago, and which were
- * pruned. A node lists a failed member that it never met, without an event, since nothing happened just now. The earliest time of a failure
+ * pruned. A node lists a failed member that it never met, with an event that runs no handler. The earliest time of a failure
  * wins, so all nodes forget the member together.
  *
  * Differs: a Serf agent knows only the failures that it has seen itself. It skips these fields.

@@ -231,6 +231,7 @@ void presence_on_change(struct presence *p, struct membership *b, struct turn *t
         presence_notify(b, turn, slot, HEARSAY_CONFLICT, cause, other_address);
         break;
     case MEMBERS_LEARNED:
+        presence_notify(b, turn, slot, HEARSAY_MEMBER_LEARNED, cause, NULL);
         presence_plan_reap(p, members_at(&b->members, slot), turn);
         break;
     case MEMBERS_PURGED:

@@ -549,7 +549,8 @@ uint64_t hearsay_services_update(struct hearsay_services *s)
 
 void hearsay_services_on_event(struct hearsay_services *s, const struct hearsay_event *event)
 {
-    struct place *place = event->type <= HEARSAY_MEMBER_REAP ? roll_find(&s->places, bytes_of_string(event->member.name)) : NULL;
+    bool is_about_member = event->type <= HEARSAY_MEMBER_REAP || event->type == HEARSAY_MEMBER_LEARNED;
+    struct place *place = is_about_member ? roll_find(&s->places, bytes_of_string(event->member.name)) : NULL;
     if (place != NULL) {
         place->is_stale = s->has_stale = true;
     }

@@ -40,6 +40,7 @@ STORY(a_rolling_restart_keeps_a_failure_and_its_time)
     span off = failed_for(c, n3, "n4") + seconds(1) - (time_of(c) - failed_at);
     expect(c, off < seconds(2), "n3 knows since when");
     expect_tag_within(c, 0, n3, n4, "role", "db");
+    expect(c, times_told(c, n3, HEARSAY_MEMBER_LEARNED, n4) == 1, "n3 is told once");
     expect_never_told(c, n3, HEARSAY_MEMBER_FAILED, n4);
     expect_never_sees_for(c, failed_at + seconds(299) - time_of(c), except(n4), n4, NONE);
     expect_sees_within(c, seconds(2), except(n4), n4, NONE);

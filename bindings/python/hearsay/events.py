@@ -56,6 +56,7 @@ class EventType(_Number):
     ITEM = 29
     ITEM_CHECK = 30
     ITEM_FAILED = 31
+    MEMBER_LEARNED = 35
 
 
 class Status(_Number):
