@@ -247,6 +247,8 @@ void story_diagnosis(const struct story_record *records, size_t count, char *out
         line_say(&line, "Nothing was decided about %s here.", records[0].name);
     } else if (is(last->event, "member-failed")) {
         diagnose_failure(&line, records, last);
+    } else if (is(last->event, "member-learned")) {
+        line_say(&line, "%s had failed before this agent met it. Agents that have run longer may know why.", last->name);
     } else if (is(last->event, "member-suspect")) {
         line_say(&line, "%s is suspected and may still deny it.", last->name);
     } else if (is(last->event, "member-leave")) {

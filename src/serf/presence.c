@@ -198,6 +198,7 @@ static void on_died(struct presence *p, struct membership *b, struct turn *turn,
     }
     member->status = has_left ? MEMBERS_STATUS_LEFT : MEMBERS_STATUS_FAILED;
     presence_notify(b, turn, slot, has_left ? HEARSAY_MEMBER_LEAVE : HEARSAY_MEMBER_FAILED, cause, NULL);
+    p->is_late |= turn->pause_ms > 0;
     presence_plan_reap(p, member, turn);
     if (has_left && member->is_pruned) {
         erase(p, b, turn, slot);

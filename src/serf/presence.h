@@ -24,7 +24,7 @@ struct presence {
     struct timer reap;
     bool has_failed; /* some member may have that status */
     struct forgotten forgotten;
-    bool is_late;    /* an exchange told of an earlier failure, whose time we cannot take over before the purge */
+    bool is_late;    /* others may know an earlier time of a failure, which we can take over only after the purge */
     bool wants_list; /* that purge has happened */
     struct hearsay_address rival; /* where somebody else has our name, or had it */
     uint64_t disputed_until;      /* until then we ask often whether the name is free by now; 0 = never disputed */

@@ -186,7 +186,7 @@ STORY(a_member_that_fails_again_and_again_is_unstable)
 
 STORY(a_member_that_hears_nobody_declares_nobody_dead)
 {
-    start(c, 40);
+    start(c, 30);
     cut_one_way(c, except(n1), n1);
     advance(c, seconds(60));
     mend(c);
@@ -251,7 +251,11 @@ static void with_odd_options(struct story *c, struct hearsay_options *options, u
 
 STORY(no_mix_of_options_switches_detection_off)
 {
-    start_with(c, 6, with_odd_options);
+    start_apart_with(c, 6, with_odd_options);
+    join(c, except(n1), n1);
+    advance(c, seconds(5));
+    join(c, n1, n3);
+    advance(c, seconds(2));
     switch_off(c, n3 | n4);
     expect_told_within(c, seconds(120), n1, HEARSAY_MEMBER_FAILED, n3);
 }
