@@ -184,11 +184,11 @@ STORY(a_member_that_fails_again_and_again_is_unstable)
     expect_names_within(c, seconds(300), n1, HEARSAY_TROUBLE_UNSTABLE, nobody);
 }
 
-STORY(a_member_that_hears_nobody_declares_nobody_dead)
+STORY(a_member_that_hears_nobody_holds_its_verdicts_back)
 {
     start(c, 30);
     cut_one_way(c, except(n1), n1);
-    advance(c, seconds(60));
+    advance(c, seconds(45)); /* among 30, it holds its verdicts back for 54 s */
     mend(c);
     expect_converged_within(c, seconds(60));
     expect_never_told(c, everyone, HEARSAY_MEMBER_FAILED, except(n1));
