@@ -111,7 +111,7 @@ class Terminal:
 
 def a_failed_member_stays_a_problem_also_after_a_restart(stage: Stage) -> None:
     flags = ("--set", "gossip_to_the_dead_ms=500")  # it soon drops out of the lists that doctor sees
-    a, b, c = agent(stage, 1, *flags), join(stage, 2, *flags), join(stage, 3)
+    a, b, c = agent(stage, 1, *flags), join(stage, 2, *flags, "--data-dir", str(stage.work / "data")), join(stage, 3)
     c.register({"name": "web", "port": 80})
     within("the service is known", lambda: "web" in a.run("service list"))
     within("force-leave refuses", lambda: "n3 is alive" in a.call("force-leave", "n3").stderr)
