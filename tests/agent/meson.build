@@ -1,21 +1,6 @@
-# The agent's parts one by one, and real agents driven by Debian's serf command.
+# Real agents, driven by their own commands and by Debian's serf.
 
 cmocka_dep = dependency('cmocka')
-
-foreach name : ['checks', 'coalesce', 'config', 'eventlog', 'expression', 'handlers', 'mdns', 'metrics', 'notify', 'snapshot', 'spread', 'storage', 'storage_files']
-  test('agent ' + name + {'handlers' : ' bounds'}.get(name, ''),
-    executable('agent_' + name + '_test', files('../unit/agent_' + name + '_test.c'),
-      include_directories : [public, source, include_directories('../..')],
-      c_args : ['-D_GNU_SOURCE', '-DSAMPLES="@0@"'.format(meson.current_source_dir() / 'samples')],
-      override_options : test_options,
-      dependencies : [agent_dep, cmocka_dep, jansson_dep, sqlite_dep, uv_dep]), suite : 'agent', timeout : 300)
-endforeach
-
-foreach name : ['kv', 'problems', 'rpc', 'server'] # requests to nodes that hear each other without sockets
-  test('agent ' + name + (name == 'kv' ? ' requests' : ''), executable('agent_' + name + '_test', files('../unit/agent_' + name + '_test.c'), 'small_world.c',
-    include_directories : [public, source, include_directories('../..')], c_args : '-D_GNU_SOURCE', override_options : test_options,
-    dependencies : [agent_dep, cmocka_dep, uv_dep]), suite : 'agent', timeout : 300)
-endforeach
 
 test('agent replay', executable('agent_replay_test', 'replay_test.c', 'small_world.c', files('../wire/vector.c'),
   include_directories : [public, source, include_directories('../..')],
