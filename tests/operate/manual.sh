@@ -38,6 +38,8 @@ open_ssh() {
         cp "$work/id" "$work/over$host/root/root/.ssh/id_ed25519"
         cp "$work/id.pub" "$work/over$host/root/root/.ssh/authorized_keys"
         cp "$work/ssh_config" "$work/over$host/root/root/.ssh/config"
+        sed -i /pam_systemd/d "$work/over$host/root/etc/pam.d/common-session" # a login would wait for a host that never finishes booting
+        echo 'KexAlgorithms curve25519-sha256' >>"$work/over$host/root/root/.ssh/config" # the default takes far more CPU
         on "$host" systemctl start ssh || fail "no ssh on n$host"
     done
 }
