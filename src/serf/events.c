@@ -253,7 +253,8 @@ void events_on_offer(struct events *e, struct membership *b, struct turn *turn, 
             writer_put(&wanted, offer->ids.data + at, EVENT_ID_BYTES);
         }
     }
-    if (wanted.size > 0 || offer->kind == EVENT_OFFER_ASKING) {
+    /* We ask twice, so that an offer helps about as often under loss as a copy would. */
+    for (unsigned replies = wanted.size > 0 ? 2 : offer->kind == EVENT_OFFER_ASKING; replies > 0; replies--) {
         event_flow_send_offer(b, turn, slot, EVENT_OFFER_REPLY, writer_bytes(&wanted));
     }
 }

@@ -26,6 +26,7 @@ struct rumor_queue {
 #define RUMORS_BUCKETS 256
 #define RUMORS_SEVERAL 4
 #define RUMORS_SMALL_CLUSTER 32
+#define RUMORS_LARGE_CLUSTER 200 /* a smaller crowd meets sooner if all greetings are gossiped */
 #define RUMORS_MANY 24
 #define RUMORS_WINDOW_US 1000000u /* a crowd has come when so many joined within this time */
 #define RUMORS_CALM_US 400000u /* … and is over when so long nobody joined */
@@ -123,7 +124,7 @@ static inline bool rumors_reach_other_programs(const struct turn *turn)
 /* Many join, and all of them learn of each other from lists. Processor time is scarcer than bandwidth then. */
 static inline bool rumors_are_of_a_mass_start(const struct turn *turn)
 {
-    return rumors_are_of_a_crowd(turn) && !rumors_reach_other_programs(turn);
+    return turn->population > RUMORS_LARGE_CLUSTER && rumors_are_of_a_crowd(turn) && !rumors_reach_other_programs(turn);
 }
 
 static inline bool rumors_any(const struct rumors *r)

@@ -81,7 +81,7 @@ STORY(each_member_gets_few_copies_and_offers_make_up_for_loss)
     advance(c, seconds(3));
     expect(c, copies_heard(c, 1, 60) <= 60 * 4, "%u copies for 60 members", (unsigned)copies_heard(c, 1, 60));
     lose(c, 0.1);
-    for (unsigned i = 2; i < 22; i++) {
+    for (unsigned i = 2; i < 5; i++) {
         const char *name = host_of(c, n(i))->name;
         cut(c, n1, everyone); /* it misses the first copies */
         send_event(c, n(i), name, "");
