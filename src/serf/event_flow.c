@@ -18,6 +18,7 @@
 #define PMAX_CRC 5                  /* protocol version from which a peer knows checksums */
 #define SHARED_ORDER 11             /* salt of the hash that puts members into the first order that all share */
 #define WANTED_PACKETS 8            /* in answer to one input; later offers bring the rest */
+#define OFFERS_LEAST 12             /* offers are cheap; a member whose three tellers crashed depends on them */
 #define ORDERS (EVENT_FLOW_LINKS_MAX / 2)
 
 struct flowing_event {
@@ -350,6 +351,11 @@ static bool makes_offers(const struct hearsay_options *o)
     return o->eager && o->healing && o->announce_abilities;
 }
 
+static bool only_offers(const struct turn *turn)
+{
+    return makes_offers(turn->options) && !rumors_reach_other_programs(turn) && turn->population > RUMORS_SMALL_CLUSTER;
+}
+
 static bool takes_offers(const struct members *m, uint32_t slot)
 {
     return (abilities_of(members_at(m, slot)) & HEARSAY_TAKES_OFFERS) != 0;
@@ -412,6 +418,9 @@ void event_flow_on_wanted(struct event_flow *f, const struct membership *b, stru
 static void drop_told(struct event_flow *f, struct turn *turn, uint64_t clock)
 {
     uint32_t limit = rumors_limit(turn);
+    if (limit < OFFERS_LEAST && only_offers(turn)) {
+        limit = OFFERS_LEAST;
+    }
     for (struct flowing_event *e = f->first, *next; e != NULL && e->sent_at > 0; e = next) {
         next = e->next;
         if (e->repeats >= limit || e->ltime + turn->options->event_buffer < clock) {
@@ -438,8 +447,7 @@ static void repeat_to_links(struct event_flow *f, const struct load *load, const
 
 static bool needs_copies(const struct members *m, const struct turn *turn, uint32_t slot)
 {
-    bool may_be_mixed = rumors_reach_other_programs(turn) || turn->population <= RUMORS_SMALL_CLUSTER;
-    return !makes_offers(turn->options) || (may_be_mixed && !takes_offers(m, slot));
+    return !makes_offers(turn->options) || (!only_offers(turn) && !takes_offers(m, slot));
 }
 
 void event_flow_on_repeat(struct event_flow *f, const struct membership *b, struct turn *turn, uint64_t clock)
