@@ -134,9 +134,10 @@ static void copies_row(unsigned nodes)
 
 static void simulations(bool is_quick)
 {
-    static const char *const costs[] = {"\"times_real_time\":", "\"peak_bytes\":"}, *const lists[] = {"\"stream_bytes_per_node_second\":"};
+    static const char *const costs[] = {"\"times_real_time\":", "\"peak_bytes\":", "\"meeting_s\":"},
+                             *const lists[] = {"\"stream_bytes_per_node_second\":"};
     static const char *const reach[] = {"\"100\":{\"events\":1,\"mean_s\":"};
-    double values[2];
+    double values[3];
     char scenario[] = "/tmp/hearsay-scale.XXXXXX", flags[128];
     int file = mkstemp(scenario);
     unsigned nodes = is_quick ? 150 : 1500;
@@ -155,8 +156,9 @@ static void simulations(bool is_quick)
     snprintf(flags, sizeof flags, "--nodes %u --duration 400", is_quick ? 100 : 1000);
     report_limit("equal lists: bytes per node and second", "B", simulate(flags, lists, values, 1), 100);
     snprintf(flags, sizeof flags, "--nodes %u --duration 60", is_quick ? 1000 : 10000);
-    (void)simulate(flags, costs, values, 2);
+    (void)simulate(flags, costs, values, 3);
     report_value("simulated nodes", "", is_quick ? 1000 : 10000);
+    report_limit("until all have the list", "s", values[2], 20);
     report_limit("one second of theirs takes", "s", 1 / values[0], 1.0 / 20);
     report_limit("memory for them", "GiB", values[1] / (1 << 30), is_quick ? 0.3 : 3);
 }

@@ -12,7 +12,7 @@ core_sources = files(
   'membership/abilities.c', 'membership/claims.c', 'membership/connection_check.c', 'membership/coordinates.c', 'membership/final_probe.c',
   'membership/gossip.c', 'membership/isolation.c', 'membership/members.c', 'membership/pool.c', 'membership/probe.c',
   'membership/push_pull.c', 'membership/recipient.c', 'membership/rejoin.c', 'membership/relay.c', 'membership/suspicion.c',
-  'membership/watch.c', 'membership/watch_ring.c',
+  'membership/watch.c', 'membership/watch_ring.c', 'membership/witness.c',
   'membership/paths.c', 'membership/round_trips.c', 'membership/survey.c', 'membership/troubles.c', 'membership/tunnels.c',
 
   'serf/digest.c', 'serf/event_flow.c', 'serf/events.c', 'serf/filters.c', 'serf/keyring.c', 'serf/presence.c', 'serf/queries.c',

@@ -111,38 +111,6 @@ hearsay_err hearsay_force_leave(struct hearsay_node *node, uint64_t now, const c
 
 /* ---- where we are ---------------------------------------------------------------------------------------------------------------- */
 
-#define MOVE_TELLS 3 /* members that hear of the new address by an exchange: they tell the others */
-
-static bool is_alive(const struct members *m, uint32_t slot, const void *context)
-{
-    (void)context;
-    return slot != m->self && members_at(m, slot)->state == MESSAGE_STATE_ALIVE;
-}
-
-static hearsay_err arrive(struct hearsay_node *node, struct turn *turn, const struct hearsay_address *address)
-{
-    struct members *m = &node->membership.members;
-    const struct identity *self = members_at(m, m->self)->identity;
-    struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_SELF};
-    struct hearsay_target targets[MOVE_TELLS] = {0};
-    uint32_t slots[MOVE_TELLS], ticket;
-    uint8_t versions[6];
-    memcpy(versions, self->versions, sizeof versions);
-    if (!members_change_identity(m, turn, m->self, address, pool_meta(self), versions)) {
-        return HEARSAY_ERR_NO_MEMORY;
-    }
-    node->options.advertise = *address;
-    m->is_leaving = false;
-    members_at(m, m->self)->state = MESSAGE_STATE_ALIVE;
-    claims_announce_self(&node->membership, turn);
-    members_report(m, turn, m->self, MEMBERS_UPDATED, &cause);
-    uint32_t count = members_choose(m, turn->rng, MOVE_TELLS, is_alive, NULL, slots);
-    for (uint32_t i = 0; i < count; i++) {
-        targets[i].address = *members_address(m, slots[i]);
-    }
-    return count == 0 ? HEARSAY_OK : join_start(&node->streams, turn, targets, count, false, &ticket);
-}
-
 /* Nobody but who has left may have another address, in memberlist and Serf too. So we say goodbye, and come back when it has spread. */
 static hearsay_err move(struct hearsay_node *node, uint64_t now, const struct hearsay_address *address)
 {
@@ -156,7 +124,8 @@ static hearsay_err move(struct hearsay_node *node, uint64_t now, const struct he
     }
     struct turn *turn = node_begin(node, now);
     if (m->is_leaving || members_count_others(m, true) == 0) {
-        err = arrive(node, turn, address);
+        err = join_from_new_address(&node->streams, turn, address);
+        node->options.advertise = *members_address(m, m->self);
     } else {
         claims_leave(&node->membership, turn);
     }

@@ -5,9 +5,9 @@
 #include "node/detector.h"
 
 #include "membership/detection.h"
+#include "membership/witness.h"
 #include "node/node.h"
 
-#define WITNESSES_ENOUGH 128 /* members of a large cluster that look into a suspicion */
 #define WARM_EVERY_US 10000000u
 
 static void dial_member(void *context, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until)
@@ -56,32 +56,14 @@ void detector_on_round(struct hearsay_node *node, struct turn *turn)
     }
 }
 
-static bool is_witness(struct turn *turn)
-{
-    return turn->population <= WITNESSES_ENOUGH || rng_below(turn->rng, turn->population) < WITNESSES_ENOUGH;
-}
-
 void detector_on_change(struct hearsay_node *node, struct turn *turn, uint32_t slot, enum member_change change,
                         const struct hearsay_cause *cause)
 {
     struct membership *b = &node->membership;
-    const struct member *member = members_at(&b->members, slot);
     if (change == MEMBERS_LEARNED) {
         rejoin_on_failure(&node->rejoin, b, turn);
     }
-    if (!detection_has_rounds(turn->options) || slot == b->members.self || member->identity == NULL) {
-        return;
-    }
-    if (change == MEMBERS_SUSPECTED && cause->reason == HEARSAY_BECAUSE_ACCUSED && is_witness(turn)) {
-        round_trips_on_suspicion(b, turn, slot);
-    } else if (change == MEMBERS_CLEARED && turn->now >= b->round_trips.explains_until && is_witness(turn)) {
-        survey_begin(b, turn, slot);
-    } else if (change == MEMBERS_DIED) {
-        tunnels_reset(b, turn, slot);
-        if (member->status == MEMBERS_STATUS_FAILED && b->isolation.since == 0) {
-            troubles_on_failure(b, turn, slot);
-        }
-    }
+    witness_on_change(b, turn, slot, change, cause);
 }
 
 void hearsay_each_trouble(const struct hearsay_node *node, hearsay_trouble_visitor *visit, void *context)

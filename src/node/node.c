@@ -127,7 +127,7 @@ uint64_t hearsay_next_deadline(const struct hearsay_node *node)
     return next == UINT64_MAX ? next : next + node->skipped_us;
 }
 
-static void on_store_timer(struct hearsay_node *node, struct turn *turn, const struct timer *timer)
+static void on_data_timer(struct hearsay_node *node, struct turn *turn, const struct timer *timer)
 {
     switch (timer->kind) {
     case TIMER_STORE:
@@ -151,8 +151,14 @@ static void on_store_timer(struct hearsay_node *node, struct turn *turn, const s
     case TIMER_LARGE_EVENTS:
         large_events_on_round(&node->replication.items, turn);
         break;
-    default:
+    case TIMER_SWARM:
+        swarm_on_timer(node->swarm, turn, timer);
         break;
+    case TIMER_SETS:
+        sets_on_timer(node->sets, turn, timer->number);
+        break;
+    default:
+        CHECK(false); /* every kind of timer needs a case */
     }
 }
 
@@ -206,28 +212,15 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
     case TIMER_QUERY:
         queries_on_timer(&node->serf.queries, turn, timer->number);
         break;
-    case TIMER_STORE:
-    case TIMER_EXCHANGE:
-    case TIMER_EXCHANGE_EAGER:
-    case TIMER_RECONCILE:
-    case TIMER_COPIES:
-    case TIMER_ITEMS:
-    case TIMER_LARGE_EVENTS:
-        on_store_timer(node, turn, timer);
-        break;
-    case TIMER_SWARM:
-        swarm_on_timer(node->swarm, turn, timer);
-        break;
     case TIMER_EVENTS:
     case TIMER_EVENTS_REPEAT:
         events_on_timer(&node->serf.events, b, turn, timer->kind);
         break;
-    case TIMER_SETS:
-        sets_on_timer(node->sets, turn, timer->number);
-        break;
     case TIMER_WATCH:
         watch_on_timer(&node->watch, turn, timer->number);
         break;
+    default:
+        on_data_timer(node, turn, timer);
     }
 }
 

@@ -192,3 +192,34 @@ void join_forget_all(struct streams *s, const struct hearsay_allocator *memory)
         s->joins = next;
     }
 }
+
+#define MOVE_TELLS 3 /* members that hear of the new address by an exchange: they tell the others */
+
+static bool is_alive(const struct members *m, uint32_t slot, const void *context)
+{
+    (void)context;
+    return slot != m->self && members_at(m, slot)->state == MESSAGE_STATE_ALIVE;
+}
+
+hearsay_err join_from_new_address(struct streams *s, struct turn *turn, const struct hearsay_address *address)
+{
+    struct members *m = &s->membership->members;
+    const struct identity *self = members_at(m, m->self)->identity;
+    struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_SELF};
+    struct hearsay_target targets[MOVE_TELLS] = {0};
+    uint32_t slots[MOVE_TELLS], ticket;
+    uint8_t versions[6];
+    memcpy(versions, self->versions, sizeof versions);
+    if (!members_change_identity(m, turn, m->self, address, pool_meta(self), versions)) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    m->is_leaving = false;
+    members_at(m, m->self)->state = MESSAGE_STATE_ALIVE;
+    claims_announce_self(s->membership, turn);
+    members_report(m, turn, m->self, MEMBERS_UPDATED, &cause);
+    uint32_t count = members_choose(m, turn->rng, MOVE_TELLS, is_alive, NULL, slots);
+    for (uint32_t i = 0; i < count; i++) {
+        targets[i].address = *members_address(m, slots[i]);
+    }
+    return count == 0 ? HEARSAY_OK : join_start(s, turn, targets, count, false, &ticket);
+}
