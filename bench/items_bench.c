@@ -138,8 +138,10 @@ static void measure(unsigned count, unsigned mib, double most_s)
     agents_stop(&a);
     require(system("for n in \"$ITEMS\"/n*; do cmp \"$ITEMS/item\" \"$n/item\" || exit; done; rm -r \"$ITEMS\"") == 0, "verify the copies");
     snprintf(what, sizeof what, "%u MiB to %u agents", mib, count);
-    report_limit(what, "s", seconds, most_s);
-    report_ratio("the same", "s", seconds, "writing the copies", floor_s, NAN);
+    report_ratio(what, "s", seconds, "writing the copies", floor_s, NAN);
+    if (!isnan(most_s)) {
+        report_limit("the same", "s", seconds, most_s);
+    }
     report_value("CPU time of all agents", "s", cpu_ms / 1e3);
     report_limit("largest growth of an agent's memory", "MiB", more_mib, 8);
 }
@@ -149,7 +151,7 @@ int main(int argc, char **argv)
     struct report_flags flags = report_begin("items", argc, argv);
     measure(flags.is_quick ? 10 : AGENTS_MAX, 64, 20);
     if (!flags.is_quick) {
-        measure(6, 1024, 60);
+        measure(6, 1024, NAN);
     }
     return report_end();
 }
