@@ -3,7 +3,7 @@
 sim_sources = files('checkers.c', 'cipher.c', 'cluster.c', 'cluster_page.c', 'cluster_report.c', 'crew.c', 'disk.c', 'fault_draw.c', 'faults.c', 'heap.c',
   'host.c', 'network.c', 'paper.c', 'paper_chain.c', 'paper_crash.c', 'paper_demers.c', 'paper_lifeguard.c', 'paper_rapid.c', 'paper_rounds.c', 'paper_spread.c',
   'paper_store.c', 'paper_swim.c', 'parcel.c', 'pipe.c', 'scenario.c', 'search.c', 'spread_advice.c', 'spread_model.c', 'spread_plot.c', 'spread_report.c',
-  'spread_theory.c', 'spread_trial.c', 'store_lists.c', 'store_watch.c', 'trouble_report.c', 'warm.c', 'world.c')
+  'spread_theory.c', 'spread_trial.c', 'store_faults.c', 'store_lists.c', 'store_watch.c', 'trouble_report.c', 'warm.c', 'world.c')
 sim_sources += files('item_cluster.c')
 scenarios = []
 foreach name : ['blocked-udp', 'event-and-crash', 'far-members',

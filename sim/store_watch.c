@@ -8,69 +8,11 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "sim/store_lists.h"
+#include "sim/store_faults.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define KEYS 240          /* the second half may be deleted */
-#define MORTALS 24        /* … and so many more expire */
-#define RETIRED 24        /* of KEYS, the last so many are not written again after a delete, so that their tombstones are purged */
-#define DOWN_US 60000000u /* a machine whose clock is set right is down for at most so long */
-#define TTL_MOST_MS 60000u
-#define WIPE_SHADOW_US 10000000u /* a receipt may be older than the loss of the disk that it speaks of */
-#define POLL_US 500000u
-#define TICKETS 4096
-#define RESTORE_US 150000000u /* at most so long between two faults of disks; a copy is up to twice as old */
-#define WRONG_CLOCK_MS 86400000u /* at most so far ahead is a clock at a start … */
-#define RIGHT_CLOCK_US 40000000u /* … and at most so long */
-#define DRIFT_MS 5000            /* what clocks drift during a run, at most */
-#define RESTORED_MOST 4       /* machines of one host are put back together */
-
-struct watched {
-    uint64_t acked_hlc;   /* newest version that was acknowledged */
-    uint64_t acked_origin;
-    uint64_t deleted_hlc; /* a moment before the newest acknowledged delete */
-    uint64_t deleted_at;  /* when that was acknowledged, by the world's clock */
-    uint64_t maybe_deleted_hlc; /* a moment after the newest attempted delete */
-    bool is_excused;      /* its only holders lost it */
-};
-
-struct ticket {
-    const struct seat *seat;
-    uint32_t life, number, key;
-    uint64_t before_hlc;
-    bool is_delete;
-};
-
-struct store_watch {
-    struct cluster *cluster;
-    struct checkers *checkers;
-    struct rng rng;
-    bool is_writing;
-    uint64_t gap_us; /* between two writes, at most */
-    struct watched keys[KEYS];
-    struct ticket tickets[TICKETS];
-    uint32_t ticket_next;
-    bool is_patient;   /* nodes wait for others longer than a run lasts */
-    uint64_t wiped_at; /* when a disk was lost last */
-    uint64_t lead_us;  /* the most by which a writer's clock has drifted ahead */
-    struct backup {
-        struct disk copy; /* of the disk of … */
-        struct seat *seat;
-    } backups[RESTORED_MOST];
-    uint32_t backup_count;
-    struct rng odd; /* for clocks and groups, so that the writes of a seed stay what they were */
-    struct seat *wrong; /* its clock is */
-    struct seat *stopped; /* to have its clock set right */
-    uint32_t stopped_life;
-    struct store_lists *lists;
-    uint64_t common_deletes[KEYS];       /* deleted_hlc, if all survivors of the last replacement knew of that delete */
-    uint64_t (*inherited_deletes)[KEYS]; /* by seat: what it must have taken over from them */
-    uint32_t seat_count;
-    struct store_watch_figures figures;
-};
 
 void store_watch_draw(uint64_t seed, struct hearsay_options *node)
 {
@@ -145,25 +87,6 @@ static struct hearsay_bytes key_of(uint32_t number, char text[16])
     return bytes_of(text, (size_t)size);
 }
 
-static bool is_up(const struct seat *seat)
-{
-    return seat->host->node != NULL && !seat->has_left;
-}
-
-/* With the addresses of failed members too, as from an agent's address book. Or two sides that restart during a partition would stay apart. */
-static void boot(struct seat *seat)
-{
-    cluster_boot(seat, true);
-    for (uint32_t i = 0; i < seat->cluster->count && seat->host->node != NULL; i++) {
-        const struct seat *other = seat->cluster->seats[i];
-        if (other != seat && !other->has_left && other->host->place != WORLD_NOWHERE) {
-            struct hearsay_address address = world_address(other->host->place);
-            (void)!hearsay_remember(seat->host->node, host_now(seat->host), other->host->name, &address);
-            host_drain(seat->host);
-        }
-    }
-}
-
 /* ---- writing ---------------------------------------------------------------------------------------------------------------- */
 
 static uint64_t hlc_at(const struct seat *seat)
@@ -178,7 +101,7 @@ static void note_ticket(struct store_watch *w, const struct seat *seat, uint32_t
     w->tickets[w->ticket_next++ % TICKETS] = (struct ticket){seat, seat->host->life, number, key, before_hlc, is_delete};
 }
 
-static void write_once(struct store_watch *w, struct seat *seat)
+void store_watch_write_once(struct store_watch *w, struct seat *seat)
 {
     char text[16], value[64];
     uint32_t number = (uint32_t)rng_below(&w->rng, KEYS + MORTALS), ticket = 0, copies = rng_below(&w->rng, 4) == 0 ? 2 : 1;
@@ -220,7 +143,7 @@ static void on_write(struct world *world, struct event *event)
     for (int tries = 0; tries < 8; tries++) {
         struct seat *seat = w->cluster->seats[rng_below(&w->rng, w->cluster->count)];
         if (is_up(seat) && seat->host->state == HOST_RUNNING) {
-            write_once(w, seat);
+            store_watch_write_once(w, seat);
             break;
         }
     }
@@ -228,180 +151,12 @@ static void on_write(struct world *world, struct event *event)
     next->object = w;
 }
 
-/* ---- old disks --------------------------------------------------------------------------------------------------------------- */
-
-static void on_backup(struct world *world, struct event *event);
-static bool holds_delete(const struct store_watch *w, const struct seat *seat, uint32_t number);
-
-/* Those that get other disks are down. The rest has what they must come to have. */
-static void note_survivors(struct store_watch *w)
-{
-    for (uint32_t i = KEYS / 2; i < KEYS; i++) {
-        w->common_deletes[i] = w->keys[i].deleted_hlc;
-        for (uint32_t s = 0; s < w->cluster->count && w->common_deletes[i] != 0; s++) {
-            const struct seat *seat = w->cluster->seats[s];
-            w->common_deletes[i] = seat->host->node == NULL || holds_delete(w, seat, i) ? w->common_deletes[i] : 0;
-        }
-    }
-    store_lists_begin(w->lists);
-}
-
-/* Some machines in a row start with empty disks at the same moment; in a small cluster up to all but one. */
-static void on_replace(struct world *world, struct event *event)
-{
-    struct store_watch *w = event->object;
-    struct seat *replaced[RESTORED_MOST];
-    uint32_t first = (uint32_t)rng_below(&w->odd, w->cluster->count), count = 0;
-    uint32_t most = 1 + (uint32_t)rng_below(&w->odd, RESTORED_MOST);
-    if (!w->is_writing) {
-        return;
-    }
-    for (uint32_t i = 0; i < most && i + 1 < w->cluster->count; i++) {
-        struct seat *seat = w->cluster->seats[(first + i) % w->cluster->count];
-        if (is_up(seat) && seat->host->state == HOST_RUNNING) {
-            seat->is_harmed = true;
-            cluster_crash(seat, false);
-            store_watch_on_wipe(w, seat);
-            disk_wipe(&seat->host->disk);
-            replaced[count++] = seat;
-        }
-    }
-    note_survivors(w);
-    for (uint32_t i = 0; i < count; i++) {
-        boot(replaced[i]);
-    }
-    world_schedule(world, world->now + 1 + rng_below(&w->odd, RESTORE_US), on_replace)->object = w;
-}
-
-static void put_back(struct store_watch *w, const struct backup *backup)
-{
-    struct seat *seat = backup->seat;
-    seat->is_harmed = true;
-    cluster_crash(seat, false);
-    store_watch_on_wipe(w, seat);
-    disk_copy(&seat->host->disk, &backup->copy);
-    w->figures.restored++;
-}
-
-/* The machines are put back to what they were, and run again at once. */
-static void on_restore(struct world *world, struct event *event)
-{
-    struct store_watch *w = event->object;
-    if (!w->is_writing) {
-        return;
-    }
-    struct seat *back[RESTORED_MOST];
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < w->backup_count; i++) {
-        const struct backup *backup = &w->backups[i];
-        if (is_up(backup->seat) && backup->seat->host->state == HOST_RUNNING) {
-            put_back(w, backup);
-            back[count++] = backup->seat;
-        }
-    }
-    note_survivors(w);
-    for (uint32_t i = 0; i < count; i++) {
-        boot(back[i]);
-    }
-    struct event *next = world_schedule(world, world->now + 1 + rng_below(&w->rng, RESTORE_US), on_backup);
-    next->object = w;
-}
-
-/* One of them, or some in a row. */
-static void on_backup(struct world *world, struct event *event)
-{
-    struct store_watch *w = event->object;
-    uint32_t first = (uint32_t)rng_below(&w->rng, w->cluster->count), most = rng_below(&w->odd, 3) == 0 ? RESTORED_MOST : 1;
-    w->backup_count = most < w->cluster->count ? most : w->cluster->count - 1;
-    for (uint32_t i = 0; i < w->backup_count; i++) {
-        struct backup *backup = &w->backups[i];
-        backup->seat = w->cluster->seats[(first + i) % w->cluster->count];
-        disk_copy(&backup->copy, &backup->seat->host->disk);
-    }
-    struct event *next = world_schedule(world, world->now + 1 + rng_below(&w->rng, 2 * RESTORE_US), on_restore);
-    next->object = w;
-}
-
-/* ---- wrong clocks ------------------------------------------------------------------------------------------------------------- */
-
-static void on_wrong_clock(struct world *world, struct event *event);
-
-static void boot_stopped(struct store_watch *w)
-{
-    if (w->stopped != NULL && w->stopped->host->life == w->stopped_life) {
-        boot(w->stopped);
-    }
-    w->stopped = NULL;
-}
-
-static void on_boot(struct world *world, struct event *event)
-{
-    (void)world;
-    boot_stopped(event->object);
-}
-
-/* While the node runs, or while it is down. */
-static void on_right_clock(struct world *world, struct event *event)
-{
-    struct store_watch *w = event->object;
-    struct host *host = w->wrong->host;
-    host->wall_ahead_ms = 0;
-    if (w->is_writing && w->stopped == NULL && is_up(w->wrong) && host->state == HOST_RUNNING && rng_below(&w->odd, 2) == 0) {
-        w->stopped = w->wrong;
-        w->stopped_life = host->life;
-        w->wrong->is_harmed = true;
-        cluster_crash(w->wrong, false);
-        world_schedule(world, world->now + 1 + rng_below(&w->odd, DOWN_US), on_boot)->object = w;
-    } else if (host->node != NULL) {
-        hearsay_set_wall_clock(host->node, host_now(host), HOST_UNIX_MS + host_now(host) / 1000);
-        host_drain(host);
-    }
-    struct event *next = world_schedule(world, world->now + 1 + rng_below(&w->odd, RESTORE_US), on_wrong_clock);
-    next->object = w;
-}
-
-/* A node corrects one error of its clock at a time: doc/store.md names this limit. */
-static bool is_still_ahead(const struct store_watch *w, const struct seat *seat)
-{
-    return seat->host->disk.hlc_mark >> 16 > HOST_UNIX_MS + host_now(seat->host) / 1000 + w->cluster->options.node.store_drift_max_ms;
-}
-
-/* A machine starts with a clock far ahead, and writes before it has heard of others. */
-static void on_wrong_clock(struct world *world, struct event *event)
-{
-    struct store_watch *w = event->object;
-    struct seat *seat = w->cluster->seats[rng_below(&w->odd, w->cluster->count)];
-    if (!w->is_writing) {
-        return;
-    }
-    w->wrong = seat;
-    if (is_up(seat) && seat->host->state == HOST_RUNNING && !is_still_ahead(w, seat)) {
-        seat->is_harmed = true;
-        cluster_crash(seat, false);
-        seat->host->wall_ahead_ms = rng_below(&w->odd, WRONG_CLOCK_MS);
-        boot(seat);
-        for (unsigned i = 0; i < 4 && seat->host->node != NULL; i++) {
-            write_once(w, seat);
-        }
-    }
-    struct event *right = world_schedule(world, world->now + 1 + rng_below(&w->odd, RIGHT_CLOCK_US), on_right_clock);
-    right->object = w;
-}
-
 void store_watch_begin(struct store_watch *w, uint32_t per_second)
 {
-    if (w->cluster->options.node.store_durable) { /* else what one alone knows ends with its life */
-        struct event *clock = world_schedule(w->cluster->world, w->cluster->world->now + 1 + rng_below(&w->odd, RESTORE_US), on_wrong_clock);
-        clock->object = w;
-    }
-    if (w->is_patient && w->cluster->options.node.store_durable) {
-        struct event *backup = world_schedule(w->cluster->world, w->cluster->world->now + 1 + rng_below(&w->rng, RESTORE_US), on_backup);
-        backup->object = w;
-    }
     w->seat_count = w->cluster->count;
     w->inherited_deletes = calloc(w->seat_count, sizeof *w->inherited_deletes);
     CHECK(w->inherited_deletes != NULL);
-    world_schedule(w->cluster->world, w->cluster->world->now + 1 + rng_below(&w->odd, RESTORE_US), on_replace)->object = w;
+    store_faults_begin(w);
     w->gap_us = 2000000 / per_second;
     w->is_writing = true;
     struct event *first = world_schedule(w->cluster->world, w->cluster->world->now + 1000, on_write);
@@ -411,7 +166,7 @@ void store_watch_begin(struct store_watch *w, uint32_t per_second)
 void store_watch_stop(struct store_watch *w)
 {
     w->is_writing = false;
-    boot_stopped(w);
+    store_faults_boot_stopped(w);
 }
 
 /* ---- what was acknowledged --------------------------------------------------------------------------------------------------------- */
@@ -511,6 +266,19 @@ static bool holds_delete(const struct store_watch *w, const struct seat *seat, u
     }
     bool was_there = seat->host->node != NULL && seat->up_at <= k->deleted_at;
     return was_there && seat->cluster->options.node.store_durable == 0 && !hearsay_get(seat->host->node, key, &entry);
+}
+
+/* Those that get other disks are down. The rest has what they must come to have. */
+void store_watch_note_survivors(struct store_watch *w)
+{
+    for (uint32_t i = KEYS / 2; i < KEYS; i++) {
+        w->common_deletes[i] = w->keys[i].deleted_hlc;
+        for (uint32_t s = 0; s < w->cluster->count && w->common_deletes[i] != 0; s++) {
+            const struct seat *seat = w->cluster->seats[s];
+            w->common_deletes[i] = seat->host->node == NULL || holds_delete(w, seat, i) ? w->common_deletes[i] : 0;
+        }
+    }
+    store_lists_begin(w->lists);
 }
 
 /* What a clock far ahead wrote looks newer than it is, so it is no copy of anything. */
@@ -637,6 +405,13 @@ static void check_date(struct store_watch *w, const struct hearsay_entry *e)
     }
 }
 
+/* A clock that drifted far ahead was less wrong at first, but its writes are all moved back by its last error. */
+static uint64_t drift_error(const struct store_watch *w)
+{
+    uint64_t lead_ms = w->lead_us / 1000;
+    return lead_ms > w->cluster->options.node.store_drift_max_ms ? (lead_ms + DRIFT_MS) << 16 : 0;
+}
+
 static void check_oracle(struct store_watch *w, const struct seat *seat)
 {
     char text[16];
@@ -644,13 +419,15 @@ static void check_oracle(struct store_watch *w, const struct seat *seat)
         const struct watched *k = &w->keys[i];
         struct hearsay_entry e = {.version.hlc = 0};
         bool is_shown = hearsay_get(seat->host->node, key_of(i, text), &e);
-        if (w->is_patient && k->deleted_hlc != 0 && is_shown && e.version.hlc <= k->deleted_hlc) {
+        uint64_t hlc = e.version.hlc + drift_error(w);
+        if (w->is_patient && k->deleted_hlc != 0 && is_shown && hlc <= k->deleted_hlc) {
             checkers_blame(w->checkers, "%s shows %s, which was deleted", seat->host->name, text);
         }
         if (is_shown) {
             check_date(w, &e);
         }
-        bool was_deleted = k->maybe_deleted_hlc >= k->acked_hlc, is_older = is_newer(k->acked_hlc, k->acked_origin, e.version.hlc, e.version.origin);
+        bool was_deleted = k->maybe_deleted_hlc + drift_error(w) >= k->acked_hlc;
+        bool is_older = is_newer(k->acked_hlc, k->acked_origin, hlc, e.version.origin);
         bool is_lost = k->acked_hlc != 0 && (is_shown ? is_older && (w->is_patient || !was_deleted) : !was_deleted);
         if (is_lost && !k->is_excused) {
             checkers_blame(w->checkers, "%s has lost %s, which was acknowledged (version %llu, shows %llu)", seat->host->name, text,

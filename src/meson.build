@@ -25,6 +25,7 @@ core_sources = files(
   'store/sync_points.c', 'store/tombstones.c',
   'store/notes.c',
   'replication/handover.c',
+  'replication/pace.c',
   'replication/standing.c',
 
   'replication/compare.c', 'replication/copies.c', 'replication/exchange.c', 'replication/hot.c', 'replication/items.c',

@@ -227,11 +227,6 @@ static bool is_off(struct session *session, uint64_t seq)
     return error[0] != '\0';
 }
 
-bool kv_is_complete(const struct agent *agent)
-{
-    return kv_state(agent).gap == NULL;
-}
-
 bool kv_get(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     struct write w;

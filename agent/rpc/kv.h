@@ -32,8 +32,6 @@ const char *kv_failure(const struct agent *agent, const struct hearsay_event *ev
 void kv_expire(void *part); /* the agent */
 /* Something in the store changed, or some session can take output again: tells those who watch. */
 void kv_tell_watchers(struct agent *agent);
-/* Does it have all that others have? Else a key that is not here may be elsewhere. */
-bool kv_is_complete(const struct agent *agent);
 #define KV_INCOMPLETE "it is not here, but %s: ask another agent" /* with the gap */
 /* Services are written by their own requests only. */
 bool kv_is_reserved(struct hearsay_bytes key);

@@ -13,13 +13,10 @@
 #include "base/bytes.h"
 
 #include <nettle/sha2.h>
-#include <time.h>
 
 #define LOG_PAGES 4000  /* 16 MiB: a log that begins anew is written faster than one that grows */
 #define PACK_BYTES 4040 /* what a page of 4096 takes without another for the rest */
 #define FREED_BYTES (1u << 20)
-#define JUMP_MS 5000        /* a mark that is further from the expected one means that the clock was set */
-#define REBOOT_MS 600000
 #define PURGED_AT_ONCE 4096 /* rows, in one transaction */
 
 enum {
@@ -48,8 +45,7 @@ static const char *const statement_texts[STATEMENTS] = {
 /* total is the sum of the checksums of all entries. */
 struct state {
     uint64_t mark, purge, entries, total;
-    uint64_t boot, uptime_ms; /* when the mark was given; boot 0 = unknown */
-    uint64_t steady;          /* the last mark before the clock jumped */
+    struct uptime_stamp stamp;
 };
 
 /* The table of the state has two rows of four numbers and a checksum. Older versions read and write only the first. */
@@ -159,11 +155,11 @@ static bool read_state(struct storage *s, int *code)
     if (*code == SQLITE_ROW) {
         uint64_t n[ROW_NUMBERS];
         is_fine = read_numbers(s, statement, n);
-        s->state = (struct state){.mark = n[0], .purge = n[1], .entries = n[2], .total = n[3], .steady = n[0]};
+        s->state = (struct state){.mark = n[0], .purge = n[1], .entries = n[2], .total = n[3], .stamp.steady = n[0]};
         if (s->d.sql->step(statement) == SQLITE_ROW && read_numbers(s, statement, n) && n[0] == s->state.mark) {
-            s->state.boot = n[1];
-            s->state.uptime_ms = n[2];
-            s->state.steady = n[3];
+            s->state.stamp.boot = n[1];
+            s->state.stamp.uptime_ms = n[2];
+            s->state.stamp.steady = n[3];
         }
     }
     bool is_missing = *code == SQLITE_DONE;
@@ -303,25 +299,10 @@ bool storage_load_meetings(struct storage *s, storage_visit_meeting visit, void 
     return is_sound;
 }
 
-/* What the clock that gave the mark would show at this uptime. After a reboot at least the uptime has passed. But the file may also come
- * from another machine, so we believe that only of a mark from the future, and soon after the boot. */
-static uint64_t clock_at(const struct storage *s, uint64_t now_ms)
-{
-    const struct state *was = &s->state;
-    if (was->boot == 0 || s->boot == 0) {
-        return was->mark;
-    }
-    if (was->boot == s->boot) {
-        return was->mark + ((now_ms > was->uptime_ms ? now_ms - was->uptime_ms : 0) << 16);
-    }
-    uint64_t wall = (uint64_t)time(NULL) * 1000 << 16;
-    return was->mark + (was->mark > wall + ((uint64_t)JUMP_MS << 16) && now_ms < REBOOT_MS ? now_ms << 16 : 0);
-}
-
 struct storage_facts storage_facts(const struct storage *s)
 {
     return (struct storage_facts){.entries = s->state.entries, .mark = s->state.mark, .purge = s->state.purge,
-                                  .clock = clock_at(s, uptime_ms()), .steady = s->state.steady};
+                                  .clock = uptime_clock(s->state.mark, &s->state.stamp, s->boot, uptime_ms()), .steady = s->state.stamp.steady};
 }
 
 /* Replaces a stand-in by the real file. False with a line in error. */
@@ -580,19 +561,8 @@ static void write_state(struct storage *s)
 {
     write_numbers(s, ROW_OF_TOTALS, (uint64_t[]){s->next.mark, s->next.purge, s->next.entries, s->next.total});
     if (!s->has_failed) {
-        write_numbers(s, ROW_OF_CLOCK, (uint64_t[]){s->next.mark, s->next.boot, s->next.uptime_ms, s->next.steady});
+        write_numbers(s, ROW_OF_CLOCK, (uint64_t[]){s->next.mark, s->next.stamp.boot, s->next.stamp.uptime_ms, s->next.stamp.steady});
     }
-}
-
-static void set_mark(struct storage *s, uint64_t mark)
-{
-    uint64_t expected = clock_at(s, s->begun_ms);
-    if ((mark > expected ? mark - expected : expected - mark) >> 16 > JUMP_MS) {
-        s->next.steady = mark < s->state.mark ? mark : s->state.mark;
-    }
-    s->next.mark = mark;
-    s->next.boot = s->boot;
-    s->next.uptime_ms = s->begun_ms;
 }
 
 /* Takes the dead out of a pack. Those that are to be remembered come to s->buried. */
@@ -669,7 +639,8 @@ static void undo(struct storage *s)
 bool storage_commit(struct storage *s, uint64_t mark, uint64_t line, char *error, size_t size)
 {
     if (mark != 0 && mark != s->state.mark) {
-        set_mark(s, mark);
+        uptime_restamp(&s->next.stamp, s->state.mark, mark, s->boot, s->begun_ms);
+        s->next.mark = mark;
     }
     if (!s->has_failed) {
         write_pack(s, &s->other);

@@ -8,6 +8,7 @@
 #include "spread/outbox.h"
 #include "spread/packing.h"
 #include "replication/compare.h"
+#include "replication/pace.h"
 #include "store/purge.h"
 
 #define WINDOW_PACKETS 8
@@ -30,10 +31,8 @@
 #define LED_US 250000u        /* less than PAUSE_US: a question after that is of another repair */
 #define YIELD_MS 100
 #define PURGING_MS 200
-#define HOLD_US 2000000u
 #define DIALS_MAX 3
-#define WORK_US 1             /* what one node or entry is taken to cost */
-#define RANGE_CHEAPER 4       /* than that, for entries that are only read one after the other */
+#define RANGE_CHEAPER 4       /* than compared ones, for entries that are only read one after the other */
 #define DEBT_MAX_US 1000000u
 #define ASKED_BYTES_MAX (64u << 20) /* of the open questions of a session */
 
@@ -149,35 +148,6 @@ static void finish(struct session *s, struct turn *turn, const char *text)
     destroy(s, turn->memory);
 }
 
-/* ---- pacing ------------------------------------------------------------------------------------------------------------- */
-
-/* Books what was sent, heard or done; the debt is over at x->repair_free_at. */
-static void charge(struct exchange *x, struct turn *turn, uint64_t bytes, uint64_t work)
-{
-    uint64_t from = x->repair_free_at > turn->now ? x->repair_free_at : turn->now;
-    uint64_t for_bytes = bytes * 1000000 / turn->options->repair_bytes_per_second;
-    uint64_t for_work = work * WORK_US * 1000 / turn->options->repair_cpu_permille;
-    x->repair_free_at = from + (for_bytes > for_work ? for_bytes : for_work);
-}
-
-/* A little debt does not matter, so that timers need not fire for every packet. */
-static bool may_go_on(const struct exchange *x, const struct turn *turn)
-{
-    return x->repair_free_at <= turn->now + 20000;
-}
-
-/* Who answers does not know when the last question has come, and holds its tree from one to the next only. */
-static void hold_tree(struct exchange *x, struct turn *turn, uint64_t span_us)
-{
-    if (turn->now - x->hold_began > 2 * HOLD_US || x->hold_began == 0) {
-        x->hold_began = turn->now;
-    }
-    if (turn->now - x->hold_began < HOLD_US) {
-        uint64_t left = HOLD_US - (turn->now - x->hold_began);
-        replica_hold(x->replica, turn, (uint32_t)((left < span_us ? left : span_us) / 1000));
-    }
-}
-
 /* ---- asking ------------------------------------------------------------------------------------------------------------- */
 
 void reconcile_queue(struct session *s, struct turn *turn, struct hearsay_bytes message, size_t session_end)
@@ -233,7 +203,7 @@ static void transmit(struct session *s, struct turn *turn, struct question *a)
     s->bytes += a->size;
     x->peers.list[s->peer].bytes_out += a->size;
     turn->counters->repair_bytes_out += a->size;
-    charge(x, turn, a->size, 0);
+    pace_charge(x, turn, a->size, 0);
 }
 
 static void dial(struct session *s, struct turn *turn)
@@ -283,7 +253,7 @@ static bool must_wait(const struct session *s, const struct turn *turn)
     if (s->is_filling ? s->x->replica->batches.count > FILL_PENDING_MAX : s->ticket != 0 && (is_filling(s->x) || is_digesting(s->x))) {
         return true; /* a wish to compare can wait until there is something to compare */
     }
-    return s->paused_until > turn->now || purge_is_under_way(s->x->replica) || !may_go_on(s->x, turn);
+    return s->paused_until > turn->now || purge_is_under_way(s->x->replica) || !pace_may_go_on(s->x, turn);
 }
 
 static void send_waiting(struct session *s, struct turn *turn)
@@ -356,7 +326,7 @@ static struct session *create(struct exchange *x, struct turn *turn, uint32_t pe
     x->session_count++;
     x->peers.list[peer].sessions++;
     turn->counters->repairs++;
-    hold_tree(x, turn, HOLD_US);
+    pace_hold_tree(x, turn, PACE_HOLD_US);
     return s;
 }
 
@@ -450,7 +420,7 @@ void reconcile_on_difference(struct exchange *x, struct turn *turn, uint32_t pee
         share_fill(fill, turn, peer);
         return;
     }
-    if (x->session_count > 0 || x->led_until > turn->now || is_digesting(x) || p->busy_until > turn->now || !may_go_on(x, turn)) {
+    if (x->session_count > 0 || x->led_until > turn->now || is_digesting(x) || p->busy_until > turn->now || !pace_may_go_on(x, turn)) {
         return;
     }
     if (beacon->count >= FILL_LEAST && ours / FILL_RATIO > beacon->count && !purge_was_away(x->replica, p->digest)) {
@@ -563,7 +533,7 @@ static void hear_entries(struct session *s, struct turn *turn, const struct stor
             uint32_t count = exchange_receive(s->x, turn, s->peer, body, EXCHANGE_FROM_REPAIR);
             s->moved_in += count;
             s->x->peers.list[s->peer].entries_in += count;
-            charge(s->x, turn, 0, s->is_filling ? 0 : count); /* who has nothing has nothing better to do */
+            pace_charge(s->x, turn, 0, s->is_filling ? 0 : count); /* who has nothing has nothing better to do */
         }
     }
 }
@@ -593,7 +563,7 @@ void reconcile_on_tell(struct exchange *x, struct turn *turn, uint32_t peer, con
     }
     x->peers.list[peer].entries_out += s->tally.moved_out - moved;
     turn->counters->repair_entries_out += s->tally.moved_out - moved;
-    charge(x, turn, size, s->tally.work - work);
+    pace_charge(x, turn, size, s->tally.work - work);
     if (is_whole(a)) {
         settle(s, turn, a);
     }
@@ -646,7 +616,7 @@ void reconcile_on_ask(struct exchange *x, struct turn *turn, uint32_t peer, uint
     } else if (x->repair_free_at > turn->now + DEBT_MAX_US) {
         talk_status(&t, STORE_MESSAGE_BUSY, (uint32_t)((x->repair_free_at - turn->now) / 1000));
     } else {
-        hold_tree(x, turn, LED_US);
+        pace_hold_tree(x, turn, LED_US);
         while (store_message_next_section(&sections, &type, &body)) {
             if (type == STORE_MESSAGE_ENTRIES) {
                 uint32_t count = exchange_receive(x, turn, peer, body, EXCHANGE_FROM_REPAIR);
@@ -664,7 +634,7 @@ void reconcile_on_ask(struct exchange *x, struct turn *turn, uint32_t peer, uint
     x->peers.list[peer].bytes_out += t.bytes;
     turn->counters->repair_entries_out += tally.moved_out;
     turn->counters->repair_bytes_out += t.bytes;
-    charge(x, turn, t.bytes, m->has_range ? tally.work / RANGE_CHEAPER : tally.work);
+    pace_charge(x, turn, t.bytes, m->has_range ? tally.work / RANGE_CHEAPER : tally.work);
 }
 
 /* ---- streams -------------------------------------------------------------------------------------------------------------------- */

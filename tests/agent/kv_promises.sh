@@ -117,12 +117,14 @@ cat "$(dirname "$0")/samples/store-2-notes.db" >"$work/d5/store.db"
 cat "$(dirname "$0")/samples/store-2-before-notes.db" >"$work/d6/store.db"
 AGENT="$faked FAKETIME=$(printf %+d $((1798161436 - $(date +%s)))) $HEARSAY agent"
 serves 5
-serves 6
+serves 6 --set leave_propagate_ms=60000
 AGENT="$HEARSAY agent"
 has gone old || fail "the older copy has the key"
 "$HEARSAY" join --rpc-addr "$net.6:7373" "$net.5" >/dev/null || fail "join"
 within "the note deletes the key" answers 404 'no such key' /v1/kv/gone
 has kept 1 || fail "the other key stays"
+kill -INT $pid
+within "an agent that leaves is not ready" answers 503 leaving /readyz
 
 # ---- starts on a full disk: the first one, after a crash, and without a free inode ----
 mkdir "$work/d4"

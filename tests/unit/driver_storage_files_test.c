@@ -14,6 +14,7 @@
 #include "agent/base/text.h"
 #include "driver/storage/sqlite.h"
 #include "driver/storage/storage.h"
+#include "driver/storage/uptime.h"
 
 #include <dlfcn.h>
 #include <stdio.h>
@@ -296,9 +297,22 @@ static void a_power_failure_at_any_moment_of_the_first_start_does_no_harm(void *
     storage_close(s);
 }
 
+static void a_clock_that_was_ahead_runs_on_for_the_time_that_is_known(void **state)
+{
+    (void)state;
+    const uint64_t future = UINT64_C(4000000000000) << 16, past = UINT64_C(1000000000000) << 16, second = 1000 << 16;
+    struct uptime_stamp stamp = {0};
+    uptime_restamp(&stamp, past, future, 1, 5000);
+    assert_int_equal(stamp.steady, past);
+    assert_int_equal(uptime_clock(future, &stamp, 1, 20000), future + 15 * second);
+    assert_int_equal(uptime_clock(future, &stamp, 2, 20000), future + 20 * second); /* after a reboot */
+    assert_int_equal(uptime_clock(past, &stamp, 2, 20000), past);                   /* or a copy from another machine */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_clock_that_was_ahead_runs_on_for_the_time_that_is_known),
         cmocka_unit_test_setup_teardown(what_was_deleted_is_remembered_for_a_while, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_file_shrinks_step_by_step, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(what_the_first_release_wrote_opens_completely, make_folder, remove_folder),
