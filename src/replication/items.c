@@ -104,6 +104,10 @@ void items_on_offer(struct items *s, struct turn *turn, uint32_t slot, uint64_t 
 
 void items_want_event(struct items *s, struct turn *turn, uint32_t slot, uint64_t id)
 {
+    if (s->want_count == WANTS_MAX) { /* without searching the full list for each id of a long announcement */
+        turn->counters->drop_items_full++;
+        return;
+    }
     want(s, turn, slot, id, true, 0);
 }
 

@@ -116,7 +116,7 @@ static void hear_announcement(struct replication *r, struct turn *turn, uint32_t
     }
 }
 
-static void dispatch(struct replication *r, struct turn *turn, uint32_t slot, uint32_t stream, const struct store_message *m, size_t size)
+static void route(struct replication *r, struct turn *turn, uint32_t slot, uint32_t stream, const struct store_message *m, size_t size)
 {
     struct exchange *x = r->exchange;
     bool is_word = is_of_store(m);
@@ -128,7 +128,6 @@ static void dispatch(struct replication *r, struct turn *turn, uint32_t slot, ui
     if (peer != PEERS_NONE && !hear_head(x, turn, peer, &m->head)) {
         return;
     }
-    turn->is_answering = true;
     switch (m->head.kind) {
     case STORE_MESSAGE_PUSH:
     case STORE_MESSAGE_PULL:
@@ -158,6 +157,12 @@ static void dispatch(struct replication *r, struct turn *turn, uint32_t slot, ui
     default:
         break;
     }
+}
+
+static void dispatch(struct replication *r, struct turn *turn, uint32_t slot, uint32_t stream, const struct store_message *m, size_t size)
+{
+    turn->is_answering = true;
+    route(r, turn, slot, stream, m, size);
     turn->is_answering = false;
 }
 
