@@ -249,7 +249,8 @@ void streams_on_connected(struct streams *s, struct turn *turn, uint32_t id)
     }
     timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->stream_timeout_ms));
     bool is_look = c->purpose == PURPOSE_LOOK || (c->purpose == PURPOSE_JOIN && c->target != NULL);
-    bool is_wish = !is_look && (c->purpose == PURPOSE_JOIN || c->purpose == PURPOSE_MEET); /* the other side may have forgotten us */
+    bool is_first_meeting = c->purpose == PURPOSE_MEET && c->rounds_left > 1; /* by the second, the address may have changed hands */
+    bool is_wish = !is_look && (c->purpose == PURPOSE_JOIN || is_first_meeting); /* the other side may have forgotten us */
     if (c->only_asks) {
         answers_ask_for_list(s, turn, id);
     } else {
