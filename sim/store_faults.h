@@ -14,7 +14,6 @@
 #define RETIRED 24        /* of KEYS, the last so many are not written again after a delete, so that their tombstones are purged */
 #define DOWN_US 60000000u /* a machine whose clock is set right is down for at most so long */
 #define TTL_MOST_MS 60000u
-#define WIPE_SHADOW_US 10000000u /* a receipt may be older than the loss of the disk that it speaks of */
 #define POLL_US 500000u
 #define TICKETS 4096
 #define RESTORE_US 150000000u    /* at most so long between two faults of disks; a copy is up to twice as old */
@@ -37,6 +36,7 @@ struct ticket {
     uint32_t life, number, key;
     uint64_t before_hlc;
     bool is_delete;
+    uint64_t written_at;
 };
 
 struct store_watch {

@@ -116,6 +116,9 @@ static void read_list(struct store_lists *l, const struct seat *seat)
 {
     const struct host *host = seat->host;
     struct observed *o = &l->seats[seat->number];
+    if (o->is_survivor && host->node != NULL && hearsay_store_completeness(host->node) == HEARSAY_STORE_LACKING) {
+        o->is_survivor = false; /* it has told the others not to judge by it */
+    }
     if (o->is_done || host->node == NULL || host->life == o->life || hearsay_store_completeness(host->node) != HEARSAY_STORE_COMPLETE ||
         !knows_witness(l, seat)) {
         return;

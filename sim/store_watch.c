@@ -98,7 +98,7 @@ static uint64_t hlc_at(const struct seat *seat)
 
 static void note_ticket(struct store_watch *w, const struct seat *seat, uint32_t number, uint32_t key, bool is_delete, uint64_t before_hlc)
 {
-    w->tickets[w->ticket_next++ % TICKETS] = (struct ticket){seat, seat->host->life, number, key, before_hlc, is_delete};
+    w->tickets[w->ticket_next++ % TICKETS] = (struct ticket){seat, seat->host->life, number, key, before_hlc, is_delete, w->cluster->world->now};
 }
 
 void store_watch_write_once(struct store_watch *w, struct seat *seat)
@@ -187,7 +187,7 @@ static void check_copies(struct store_watch *w, const struct seat *seat, const s
     for (uint32_t i = 0; i < w->cluster->count; i++) {
         count += holds(w->cluster->seats[i], key_of(number, text), &written);
     }
-    if (count < event->copies && w->cluster->options.node.store_durable && w->cluster->world->now > w->wiped_at + WIPE_SHADOW_US) {
+    if (count < event->copies && w->cluster->options.node.store_durable) {
         checkers_blame(w->checkers, "%s was told that %u have %s, but %u do", seat->host->name, event->copies, text, count);
     }
 }
@@ -220,7 +220,7 @@ void store_watch_on_event(struct store_watch *w, struct seat *seat, const struct
         }
         struct watched *k = &w->keys[t->key];
         w->figures.acknowledged++;
-        if (!t->is_delete && event->copies > 1) {
+        if (!t->is_delete && event->copies > 1 && t->written_at > w->wiped_at) { /* or a receipt may speak of a lost disk */
             check_copies(w, seat, event, t->key);
         }
         if (t->is_delete) {
@@ -409,7 +409,7 @@ static void check_date(struct store_watch *w, const struct hearsay_entry *e)
 static uint64_t drift_error(const struct store_watch *w)
 {
     uint64_t lead_ms = w->lead_us / 1000;
-    return lead_ms > w->cluster->options.node.store_drift_max_ms ? (lead_ms + DRIFT_MS) << 16 : 0;
+    return lead_ms > DRIFT_MS ? (lead_ms + DRIFT_MS) << 16 : 0;
 }
 
 static void check_oracle(struct store_watch *w, const struct seat *seat)

@@ -133,7 +133,11 @@ static void find_median(struct hlc *h)
     }
     int64_t low = sorted[(count - 1) / 2], high = sorted[count / 2];
     int64_t nearer = (low < 0 ? -low : low) < (high < 0 ? -high : high) ? low : high; /* when in doubt, ours is right */
-    h->median_ms = h->peer_count < 2 ? 0 : nearer;
+    unsigned agreeing = 0; /* clocks that are far ahead, each by another time, must not take ours into the future */
+    for (unsigned i = 0; i < count; i++) {
+        agreeing += sorted[i] >= nearer - h->drift_max_ms && sorted[i] <= nearer + h->drift_max_ms;
+    }
+    h->median_ms = h->peer_count < 2 || (nearer > 0 && agreeing < 2) ? 0 : nearer;
 }
 
 void hlc_hear_wall_clock(struct hlc *h, uint64_t host_now, uint64_t peer, uint64_t unix_ms)

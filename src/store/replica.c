@@ -205,7 +205,8 @@ void replica_hold(struct replica *s, struct turn *turn, uint32_t ms)
 static void step_back(struct replica *s, struct turn *turn)
 {
     uint32_t epoch = merkle_epoch_of(hlc_now(&s->hlc, turn->host_now));
-    if (hlc_is_astray(&s->hlc) && epoch > 0 && s->passed_epoch >= epoch) {
+    bool has_followed_others = s->passed_epoch > epoch + s->hlc.drift_max_ms / MERKLE_EPOCH_MS; /* whose clocks were ahead */
+    if ((hlc_is_astray(&s->hlc) || has_followed_others) && epoch > 0 && s->passed_epoch >= epoch) {
         s->passed_epoch = epoch - 1;
         s->passed_count = 0;
         merkle_step_back(&s->store.merkle, epoch - 1);

@@ -288,6 +288,22 @@ static void of_two_clocks_the_one_ahead_writes_nothing(void **state)
     end(&n);
 }
 
+static void wrong_clocks_of_others_leave_no_epoch_in_the_future(void **state)
+{
+    (void)state;
+    struct node n;
+    begin(&n, "a", NOON);
+    (void)replica_hear_clock(n.replica, &n.turn, 1, hlc_of_ms(NOON), NOON + 3600000);
+    (void)replica_hear_clock(n.replica, &n.turn, 2, hlc_of_ms(NOON), NOON + 7200000);
+    assert_false(hlc_is_astray(&n.replica->hlc)); /* they do not agree */
+    (void)replica_hear_clock(n.replica, &n.turn, 2, hlc_of_ms(NOON), NOON + 3600000);
+    advance_to(&n, 5000000);
+    assert_true(merkle_root(&n.replica->store.merkle).epoch > NOON / 1000 + 3000);
+    (void)replica_hear_clock(n.replica, &n.turn, 1, hlc_of_ms(NOON), NOON + 5000);
+    assert_true(merkle_root(&n.replica->store.merkle).epoch <= NOON / 1000 + 5);
+    end(&n);
+}
+
 static void what_a_clock_a_day_ahead_wrote_is_moved_back(void **state)
 {
     (void)state;
@@ -402,6 +418,7 @@ int main(void)
         cmocka_unit_test(a_node_whose_clock_is_astray_writes_nothing_and_follows_the_others),
         cmocka_unit_test(of_two_clocks_the_one_ahead_writes_nothing),
         cmocka_unit_test(what_a_clock_a_day_ahead_wrote_is_moved_back),
+        cmocka_unit_test(wrong_clocks_of_others_leave_no_epoch_in_the_future),
         cmocka_unit_test(a_large_store_is_moved_back_in_steps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
