@@ -59,7 +59,8 @@ static uint64_t common_version(const struct store_lists *l, struct hearsay_bytes
         struct hearsay_entry entry = {0};
         if (l->seats[i].is_survivor) {
             (void)hearsay_get(l->cluster->seats[i]->host->node, key, &entry);
-            hlc = entry.version.hlc < hlc ? entry.version.hlc : hlc;
+            bool may_move_back = entry.version.hlc >> 16 > HOST_UNIX_MS + l->began_at / 1000;
+            hlc = may_move_back ? 0 : entry.version.hlc < hlc ? entry.version.hlc : hlc;
         }
     }
     return hlc;
@@ -74,7 +75,7 @@ static void expect_keys(struct store_lists *l, const struct hearsay_node *surviv
         *e = (struct expected){.hlc = common_version(l, entry.key)};
         CHECK(entry.key.size < sizeof e->key);
         memcpy(e->key, entry.key.data, entry.key.size);
-        l->key_count += e->hlc != 0 && e->hlc >> 16 <= HOST_UNIX_MS + l->began_at / 1000; /* a version from the future may move back */
+        l->key_count += e->hlc != 0;
     }
 }
 
