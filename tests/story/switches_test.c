@@ -109,7 +109,7 @@ static void no_probes(struct story *c, struct hearsay_options *options, unsigned
 STORY(without_probes_nobody_is_ever_accused)
 {
     start_with(c, 5, no_probes);
-    crash(c, n3);
+    switch_off(c, n3);
     expect_never_sees_for(c, seconds(60), everyone, everyone, SUSPECT);
 }
 
