@@ -18,8 +18,8 @@
 #define WAIT_MS 120000
 
 /* Each is the name of a document with an ending. */
-static const char *const files[] = {"problems.json", "status.json",   "members.json", "services.json", "store.json",
-                                    "timeline.json",  "settings.json", "metrics.txt",  "log.txt"};
+static const char *const files[] = {"problems.json",  "status.json",   "members.json", "services.json", "store.json",
+                                    "timeline.jsonl", "settings.json", "metrics.txt",  "log.txt"};
 #define FILE_COUNT (sizeof files / sizeof files[0])
 
 struct bundle {

@@ -19,9 +19,10 @@ within 'the handler fails' has_line "$work/n1.log" 'Error invoking'
 tar -xzf "$work/all.tar.gz" -C "$work" || fail 'tar'
 all=$work/hearsay-debug
 for folder in "$all/members/n1" "$all"/members/_._up+*; do
-    for file in problems status members services store timeline settings; do
+    for file in problems status members services store settings; do
         python3 -m json.tool "$folder/$file.json" >/dev/null || fail "$folder/$file.json"
     done
+    has_line "$folder/timeline.jsonl" member-join || fail "$folder has no timeline"
     has_line "$folder/metrics.txt" '^hearsay_' || fail "$folder has no metrics"
     has_line "$folder/log.txt" n1 || fail "$folder has no log"
 done

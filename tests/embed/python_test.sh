@@ -22,7 +22,7 @@ cp "$root"/bindings/python/test_*.py "$work/"
 venv/bin/python3 -B "$work/test_hearsay.py"
 venv/bin/python3 -B "$work/test_items.py"
 
-(cd "$root/bindings/python" && mypy --strict --cache-dir=/dev/null hearsay test_*.py test_repair.py ../../examples/table.py build_backend.py)
+(cd "$root/bindings/python" && mypy --strict --cache-dir=/dev/null hearsay test_*.py ../../examples/table.py build_backend.py)
 
 # A source archive has all that is needed.
 (cd hearsay/bindings/python && python3 -B -c "import build_backend; print(build_backend.build_sdist('$work'))")

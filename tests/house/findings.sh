@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # Each finding of `hearsay doctor` and each sentence of diagnosis of `hearsay why` is expected by a test that creates the trouble with real processes: the
-# findings by their kind (finds, notes or shows KIND in tests/interop), the diagnoses by a piece of each sentence in a why*.sh. findings.sh ROOT
+# findings by their kind (finds, notes or shows KIND in tests/interop), the diagnoses by a piece of each sentence in why*.sh or problems.py. findings.sh ROOT
 set -eu
 cd "$1"
 failed=0
@@ -25,7 +25,7 @@ for kind in $expected; do
 done
 
 # sentences: the strings of a call of line_say joined, and of those the first piece between names and numbers that says something
-pieces=$(tr '\n' ' ' <cli/why/recall_verdict.c | sed 's/" *"//g' | grep -oE 'line_say\([^"]*"[^"]*"' | sed 's/^[^"]*"//; s/"$//' |
+pieces=$(tr '\n' ' ' <rpc/recall_verdict.c | sed 's/" *"//g' | grep -oE 'line_say\([^"]*"[^"]*"' | sed 's/^[^"]*"//; s/"$//' |
     awk '{ count = split($0, piece, /%(\.[0-9])?[a-z]+|%zu/)
            for (i = 1; i <= count; i++) {
                gsub(/^[ :;,.]+|[ :;,.]+$/, "", piece[i])
@@ -35,7 +35,7 @@ pieces=$(tr '\n' ' ' <cli/why/recall_verdict.c | sed 's/" *"//g' | grep -oE 'lin
 [ "$(echo "$pieces" | wc -l)" -ge 18 ] || complain "the sentences of diagnosis could not be read: $pieces"
 echo "$pieces" | {
     while read -r piece; do
-        grep -v '^#' tests/interop/why*.sh | grep -qF -- "$piece" || complain "no test with real processes expects the diagnosis '… $piece …'"
+        grep -v '^#' tests/interop/why*.sh tests/agent/problems.py | grep -qF -- "$piece" || complain "no test with real processes expects the diagnosis '… $piece …'"
     done
     exit $failed
 }

@@ -82,7 +82,8 @@ static void print_default(const struct config *config, const struct config_field
         printf("%lld", (long long)*(const int64_t *)place);
         break;
     case CONFIG_SPAN:
-        print_time(*(const int64_t *)place);
+        /* Only items_max_age stays unset: its default is that of the number. */
+        print_time(*(const int64_t *)place >= 0 ? *(const int64_t *)place : number_named("items_max_age_s") * INT64_C(1000));
         break;
     case CONFIG_NUMBER:
         printf("%u", number_named(field->number));

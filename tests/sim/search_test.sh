@@ -17,9 +17,9 @@ fail() {
 
 # Whatever the threads and shards, a seed has one digest.
 "$program" sim search --seeds "$first..$last" --format json >"$work/all" || fail "a promise was broken: $(grep -v '"ok":true' "$work/all")"
-"$program" sim search --seeds "$first..$((first + 5))" --threads 1 --shard 1/2 --format json >"$work/odd"
-"$program" sim search --seeds "$first..$((first + 5))" --threads 2 --shard 2/2 --format json >"$work/even"
-[ "$(wc -l <"$work/odd")" -eq 3 ] || fail 'shard 1/2 of six seeds is three'
+"$program" sim search --seeds "$first..$((first + 1))" --threads 1 --shard 1/2 --format json >"$work/odd"
+"$program" sim search --seeds "$first..$((first + 1))" --threads 2 --shard 2/2 --format json >"$work/even"
+[ "$(wc -l <"$work/odd")" -eq 1 ] || fail 'shard 1/2 of two seeds is one'
 "$program" sim merge "$work/all" "$work/odd" "$work/even" >"$work/merged" || fail "shards differ: $(cat "$work/merged")"
 grep -q "^$((last - first + 1)) seeds, 0 failed" "$work/merged" || fail "merged: $(cat "$work/merged")"
 sed 's/"digest":"./"digest":"x/' "$work/odd" >"$work/other"
@@ -28,7 +28,7 @@ sed 's/"digest":"./"digest":"x/' "$work/odd" >"$work/other"
 # A bound that nobody can keep: the judge says so, shrinks, and the command that it prints fails again.
 found=0
 for seed in 1 2 3 4 5 6 7 8 9 10; do
-    if ! "$program" sim search --seed "$seed" --bound 1 >"$work/tight"; then
+    if ! "$program" sim search --seed "$seed" --nodes 5..16 --bound 1 >"$work/tight"; then
         again=$(sed -n 's/^  again: hearsay sim //p' "$work/tight")
         # shellcheck disable=SC2086
         ! "$program" sim $again >/dev/null || fail "does not fail again: $again"

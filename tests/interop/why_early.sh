@@ -1,0 +1,25 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# hearsay why about a member that nobody has accused: one that Serf told to leave, and one that froze between two probes.
+AGENT="$1 agent"
+HEARSAY=$1
+. "$(dirname "$0")/lib.sh"
+
+why() { # NAME TEXT
+    "$HEARSAY" why --rpc-addr "$net.1:7373" --timeout 1s "$1" >"$work/out" 2>&1 && grep -qF -- "$2" "$work/out"
+}
+
+ours h1 1 --set probe_interval_ms=3600000
+answers 1
+ours h2 2 --set probe_interval_ms=3600000 --join "$net.1"
+frozen=$pid
+within 'h1 sees h2' sees 1 h2 alive
+kill -STOP "$frozen"
+within 'the silence is named' why h2 'h2 does not answer, but no node had recorded a failed probe yet: ask again in a few seconds'
+kill -CONT "$frozen"
+
+theirs s3 3 -profile wan -join "$net.1"
+within 's3 sees h2' sees 3 h2 alive
+serf force-leave -rpc-addr="$net.3:7373" h2 || fail 'force-leave'
+within 'the force-leave is named' why h2 'A leave or force-leave of h2 was announced'
