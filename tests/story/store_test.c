@@ -234,7 +234,8 @@ static void with_cassandras_rounds_only(struct story *c, struct hearsay_options 
 {
     with_store(c, o, number);
     hearsay_options_cassandra(o);
-    o->probe_interval_ms = o->push_pull_interval_ms = 0; /* so that the store's are the only packets */
+    o->probe_interval_ms = 0;           /* so that the store's are the only packets */
+    o->push_pull_interval_ms = 3600000; /* the exchange after a join still repairs a missed greeting */
 }
 
 STORY(cassandras_rounds_meet_whom_one_joined_through_more_often_than_others)
