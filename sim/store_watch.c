@@ -178,11 +178,13 @@ static bool is_newer(uint64_t hlc, uint64_t origin, uint64_t than_hlc, uint64_t 
 
 static bool holds(const struct seat *seat, struct hearsay_bytes key, const struct watched *k);
 
+static uint64_t drift_error(const struct store_watch *w);
+
 /* As many as were asked for have it: those who run, or ran when they said so and have a disk. */
 static void check_copies(struct store_watch *w, const struct seat *seat, const struct hearsay_event *event, uint32_t number)
 {
     char text[16];
-    const struct watched written = {.acked_hlc = event->hlc, .acked_origin = event->origin};
+    const struct watched written = {.acked_hlc = event->hlc - drift_error(w), .acked_origin = event->origin};
     uint32_t count = 0;
     for (uint32_t i = 0; i < w->cluster->count; i++) {
         count += holds(w->cluster->seats[i], key_of(number, text), &written);
@@ -249,8 +251,21 @@ static bool holds(const struct seat *seat, struct hearsay_bytes key, const struc
            !is_newer(k->acked_hlc, k->acked_origin, entry.version.hlc, entry.version.origin);
 }
 
-/* Does it know that the key was deleted? From outside a tombstone is seen on the disk only; without disks, who shows nothing may have it,
- * unless it came later, and perhaps with nothing. */
+/* Looks ever further back through the changes, as far as the node remembers them. */
+static bool has_tombstone(const struct hearsay_node *node, struct hearsay_bytes key)
+{
+    struct hearsay_entry entry;
+    enum hearsay_change found = HEARSAY_CHANGE_NONE;
+    uint64_t newest = UINT64_MAX;
+    (void)hearsay_next_change(node, key, &newest, &entry);
+    for (uint64_t back = 1; found == HEARSAY_CHANGE_NONE && back <= newest; back *= 2) {
+        uint64_t number = newest - back;
+        found = hearsay_next_change(node, key, &number, &entry);
+    }
+    return found == HEARSAY_CHANGE_FOUND && entry.is_tombstone;
+}
+
+/* Does it know that the key was deleted? */
 static bool holds_delete(const struct store_watch *w, const struct seat *seat, uint32_t number)
 {
     char text[16];
@@ -264,7 +279,7 @@ static bool holds_delete(const struct store_watch *w, const struct seat *seat, u
     if (row != NULL) {
         return row->version.hlc > k->deleted_hlc;
     }
-    bool was_there = seat->host->node != NULL && seat->up_at <= k->deleted_at;
+    bool was_there = seat->host->node != NULL && seat->up_at <= k->deleted_at && has_tombstone(seat->host->node, key);
     return was_there && seat->cluster->options.node.store_durable == 0 && !hearsay_get(seat->host->node, key, &entry);
 }
 

@@ -538,8 +538,8 @@ static void check_secret(struct exchange *x, struct turn *turn, struct peer *p, 
                                       .member.name = members_name(&x->membership->members, p->slot)};
         outbox_notify(turn->outbox, &event);
     }
+    x->replica->equal_at = is_foreign && !p->is_foreign ? 0 : x->replica->equal_at; /* we may both have been empty */
     p->is_foreign = is_foreign;
-    x->replica->equal_at = is_foreign ? 0 : x->replica->equal_at; /* we may both have been empty */
 }
 
 /* Up to which epoch others have what the peer has: true of us, too, if it is equal with us just now, at epoch `equal`; 0: it is not. */

@@ -73,9 +73,18 @@ static enum hearsay_completeness judge_by_peer(const struct exchange *x, const s
     return is_fresh && p->sealed_keys > known ? HEARSAY_STORE_BEHIND : HEARSAY_STORE_COMPLETE;
 }
 
+/* Its beacon may overtake its standing, and leaves out the last seconds. */
+static bool may_still_answer(const struct turn *turn, const struct standing_peer *p)
+{
+    return p->told.since_ms == 0 && p->greeted_at != 0 && turn->now - p->greeted_at < STANDING_SILENT_US;
+}
+
 static bool is_awaited(const struct exchange *x, const struct turn *turn, uint32_t peer)
 {
     const struct standing_peer *p = &x->peers.list[peer].standing;
+    if (!is_established(x, turn) && may_still_answer(turn, p)) {
+        return true;
+    }
     bool may_be_senior = p->is_heard && p->told.since_ms == 0 && !x->standing.is_vouched_for && was_lately(turn, x->standing.company_at);
     return (may_be_senior || !is_established(x, turn)) && !p->was_equal && !is_catching_up(x, p);
 }
@@ -101,7 +110,7 @@ static enum hearsay_completeness judge_by_difference(const struct exchange *x, c
     if (p->is_foreign) {
         return HEARSAY_STORE_LACKING;
     }
-    bool may_answer = p->standing.told.since_ms == 0 && turn->now - p->standing.greeted_at < STANDING_SILENT_US;
+    bool may_answer = may_still_answer(turn, &p->standing);
     if (!p->standing.is_heard || may_answer || p->standing.told.since_ms > x->standing.since_ms || is_catching_up(x, &p->standing)) {
         return HEARSAY_STORE_COMPLETE;
     }
