@@ -54,7 +54,7 @@ void relay_on_request(struct relays *r, struct membership *b, struct turn *turn,
     n->next = r->first;
     r->first = n;
     r->count++;
-    probe_send_ping(b, turn, request->node, &target, n->timer.number, !n->is_dead);
+    probe_send_ping(b, turn, request->node, &target, n->timer.number, is_ours && !n->is_dead); /* a stranger's target is a stranger too */
     timers_set(turn->timers, &n->timer, turn->now + round_trips_timeout_us(b, turn, slot));
 }
 
@@ -86,7 +86,7 @@ bool relay_on_ack(struct relays *r, struct turn *turn, uint32_t sequence, bool *
     if (n == NULL) {
         return false;
     }
-    *was_dead = n->is_dead;
+    *was_dead = n->is_dead || !n->is_ours; /* in both cases its rumours may be those of another cluster */
     struct message ack = {.type = MESSAGE_ACK, .ack.sequence = n->asked_sequence};
     answer(turn, n, &ack);
     memory_free(turn->memory, n);
