@@ -16,6 +16,7 @@
 struct expected {
     char key[16];
     uint64_t hlc;
+    uint64_t value_hash; /* the same write may get an earlier version when a clock is corrected */
 };
 
 struct observed {
@@ -72,7 +73,7 @@ static void expect_keys(struct store_lists *l, const struct hearsay_node *surviv
     struct hearsay_entry entry;
     for (l->key_count = 0; l->key_count < KEYS_MAX && hearsay_next_entry(survivor, l->prefix, &after, &entry);) {
         struct expected *e = &l->keys[l->key_count];
-        *e = (struct expected){.hlc = common_version(l, entry.key)};
+        *e = (struct expected){.hlc = common_version(l, entry.key), .value_hash = bytes_hash(entry.value, 0)};
         CHECK(entry.key.size < sizeof e->key);
         memcpy(e->key, entry.key.data, entry.key.size);
         l->key_count += e->hlc != 0;
@@ -85,7 +86,9 @@ static const char *missing_key(const struct store_lists *l, const struct hearsay
     struct hearsay_entry entry;
     uint32_t found = 0;
     while (found < l->key_count && hearsay_next_entry(node, l->prefix, &after, &entry)) {
-        found += bytes_equal(entry.key, bytes_of_string(l->keys[found].key)) && entry.version.hlc >= l->keys[found].hlc;
+        const struct expected *e = &l->keys[found];
+        bool is_new_enough = entry.version.hlc >= e->hlc || bytes_hash(entry.value, 0) == e->value_hash;
+        found += bytes_equal(entry.key, bytes_of_string(e->key)) && is_new_enough;
     }
     return found < l->key_count ? l->keys[found].key : NULL;
 }

@@ -226,7 +226,7 @@ void store_watch_on_event(struct store_watch *w, struct seat *seat, const struct
             check_copies(w, seat, event, t->key);
         }
         if (t->is_delete) {
-            uint64_t before = after_moves(w, t->before_hlc);
+            uint64_t moved = after_moves(w, event->hlc), before = t->before_hlc < moved ? t->before_hlc : moved;
             k->deleted_hlc = before > k->deleted_hlc ? before : k->deleted_hlc;
             k->deleted_at = w->cluster->world->now;
         } else if (hearsay_get(seat->host->node, key_of(t->key, text), &entry) &&
