@@ -200,8 +200,12 @@ static void forget(struct watch *w, struct turn *turn, uint32_t slot)
 void watch_on_change(struct watch *w, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause)
 {
     const struct members *m = &w->membership->members;
-    if (!w->is_on || slot == m->self || members_at(m, slot)->identity == NULL) {
-        return; /* presence may have forgotten it already */
+    if (!w->is_on || slot == m->self) {
+        return;
+    }
+    if (members_at(m, slot)->identity == NULL) { /* presence has forgotten it already */
+        forget(w, turn, slot);
+        return;
     }
     bool is_ours = is_ours_to_watch(w, slot);
     if (change == MEMBERS_SUSPECTED && cause->reason == HEARSAY_BECAUSE_DECLARED_DEAD) {

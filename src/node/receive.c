@@ -56,7 +56,7 @@ static struct hearsay_address answer_address(const struct arrival *a, const stru
 static void learn_abilities(struct arrival *a, uint32_t slot, uint32_t abilities)
 {
     struct members *m = &a->node->membership.members;
-    if (slot != MEMBERS_NONE && address_same_place(members_address(m, slot), a->from)) {
+    if (slot != MEMBERS_NONE && members_at(m, slot)->identity != NULL && address_same_place(members_address(m, slot), a->from)) {
         uint32_t fresh = abilities_learn(m, slot, abilities);
         if ((abilities & HEARSAY_TAKES_OFFERS) == 0) {
             rumors_on_other_program(a->turn);
