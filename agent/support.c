@@ -53,7 +53,13 @@ static void put_log_line(struct text *out, const char *line)
     const char *end = strlen(line) < WHOLE_LINE_BYTES ? strrchr(script, '\'') : NULL;
     text_put(out, line, (size_t)(script - line));
     text_puts(out, "(hidden)");
-    text_puts(out, end == NULL ? "'" : end);
+    static const char failed[] = "': exit status ";
+    const char *status = strstr(script, failed);
+    if (status != NULL) { /* what the script printed follows the number */
+        text_put(out, status, strlen(failed) + strspn(status + strlen(failed), "0123456789"));
+    } else {
+        text_puts(out, end == NULL ? "'" : end);
+    }
 }
 
 /* Debug lines stay here: they may quote what scripts printed. */

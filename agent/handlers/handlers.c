@@ -459,10 +459,10 @@ static struct handler *parse(struct handlers *h, const char *line, char *error, 
     if ((parse_judge(r, line, length) || filter_parse(&r->filter, line, length)) && r->script[0] != '\0') {
         return r;
     }
-    snprintf(error, size, "event handler '%s' must be SCRIPT or EVENT=SCRIPT, where EVENT is member-join, member-leave, member-failed,"
+    snprintf(error, size, "event handler '%.*s...' must be SCRIPT or EVENT=SCRIPT, where EVENT is member-join, member-leave, member-failed,"
              " member-update, member-reap, user, user:NAME, query, query:NAME, item, item:NAME or *, or several of them with commas;"
              " or judge or judge:NAME",
-             line);
+             (int)strcspn(line, "= \t"), line); /* the rest may contain a password */
     free_handler(r);
     return NULL;
 }

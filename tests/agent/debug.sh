@@ -8,7 +8,7 @@ AGENT="$HEARSAY agent"
 key=$("$HEARSAY" keygen)
 export HEARSAY_RPC_ADDR="$net.1:7373" HEARSAY_RPC_AUTH=secret-token
 
-start n1 1 --store --encrypt "$key" --profile lan --set suspicion_mult=100 --event-handler 'false secret-password'
+start n1 1 --store --encrypt "$key" --profile lan --set suspicion_mult=100 --event-handler 'echo secret-password; false'
 within 'n1 takes a key' "$HEARSAY" kv put mode secret-value
 start n2 2 --node ../up --store --encrypt "$key" --join "$net.1"
 within 'both meet' sh -c "'$HEARSAY' members | grep -q up"

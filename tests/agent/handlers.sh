@@ -54,7 +54,7 @@ serf info -rpc-addr="$net.1:7373" | grep -q "user:only = $work/tell.sh $work/onl
 
 # ---- wrong ones ----------------------------------------------------------------------------------------------------------------------
 "$AGENT" --node x --bind "$net.9" --rpc-addr "$net.9:7373" --event-handler 'member-jion=true' >"$work/x.log" 2>&1
-[ $? -eq 1 ] && grep -q "event handler 'member-jion=true' must be" "$work/x.log" || fail "a wrong filter: $(cat "$work/x.log")"
+[ $? -eq 1 ] && grep -q "event handler 'member-jion...' must be" "$work/x.log" || fail "a wrong filter: $(cat "$work/x.log")"
 
 # ---- bad scripts -----------------------------------------------------------------------------------------------------------------------
 cat >"$work/h3.json" <<END_OF_FILE
@@ -141,7 +141,7 @@ within "the new handler runs" test -s "$work/fresh"
 pings 3 && fail "the old one still runs"
 echo '{"event_handlers": ["nonsense=x"]}' >"$work/h3.json"
 kill -HUP "$h3"
-within "a wrong handler is told" has_line "$work/h3.log" "event handlers stay as they were: event handler 'nonsense=x'"
+within "a wrong handler is told" has_line "$work/h3.log" "event handlers stay as they were: event handler 'nonsense...'"
 rm "$work/fresh"
 say fresh
 within "and changes nothing" test -s "$work/fresh"

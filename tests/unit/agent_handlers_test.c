@@ -176,7 +176,7 @@ static void a_wrong_list_changes_nothing(void **state)
     (void)state;
     assert_true(set((const char *const[]){"user:x=true # x", NULL}));
     assert_false(set((const char *const[]){"user:y=true # y", "member-jion=true", NULL}));
-    assert_non_null(strstr(error, "member-jion=true"));
+    assert_non_null(strstr(error, "member-jion..."));
     assert_false(set((const char *const[]){"user:y=", NULL}));
     tell("x", "");
     tell("y", "");
