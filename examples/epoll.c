@@ -43,7 +43,7 @@ int main(int argc, char **argv)
     struct hearsay_target peer = {.address = address_of(argv[argc - 1])};
     uint32_t ticket;
     hearsay_options_lan(&options);
-    options.name = argv[1];
+    options.name = argv[1], options.seed = now();
     options.advertise = address_of(argv[2]);
     open_sockets(&options.advertise);
     struct hearsay_node *node = hearsay_create(&options, now(), NULL);

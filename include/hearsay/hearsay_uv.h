@@ -149,7 +149,7 @@ HEARSAY_INLINE bool hearsay_tape_replay(const char *path, const struct hearsay_o
                                      void (*on_output)(uint64_t now, const struct hearsay_output *output, void *user), void *user,
                                      struct hearsay_tape_result *result, char *error, size_t size);
 
-/* AES-GCM by nettle with random nonces from the system. One cipher per thread; free with hearsay_cipher_nettle_free. */
+/* AES-GCM by nettle with random nonces from the system. One thread at a time may use it. Free it with hearsay_cipher_nettle_free. */
 HEARSAY_API bool hearsay_cipher_nettle(struct hearsay_cipher *cipher);
 HEARSAY_API void hearsay_cipher_nettle_free(struct hearsay_cipher *cipher);
 

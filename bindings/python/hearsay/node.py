@@ -78,6 +78,8 @@ class Node:
             for tag, text in (tags or {}).items():
                 self._set(library.hearsay_settings_add_tag(settings, tag.encode(), text.encode()))
             for key in keys:
+                if not isinstance(key, bytes):
+                    raise TypeError(f"a key is bytes, not {type(key).__name__}; decode the text of `hearsay keygen` with base64.b64decode")
                 self._set(library.hearsay_settings_add_key(settings, key, len(key)))
             started: concurrent.futures.Future[int] = concurrent.futures.Future()
             self._thread = threading.Thread(target=self._live, args=(settings, started), name=f"hearsay {name}", daemon=True)
