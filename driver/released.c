@@ -75,7 +75,8 @@ bool released_tape_replay(const char *path, const struct hearsay_options *option
 
 /* The second release had this call, without a layout. */
 HEARSAY_API struct hearsay_uv *released_settings_start(uv_loop_t *loop, const struct hearsay_settings *settings,
-                                                       void (*on_event)(struct hearsay_uv *uv, const struct hearsay_event *event, void *user),
+                                                       void (*on_event)(struct hearsay_uv *uv, const struct hearsay_event *event,
+                                                                        void *user),
                                                        void *user, char *error, size_t size) SYMBOL(hearsay_settings_start);
 struct hearsay_uv *released_settings_start(uv_loop_t *loop, const struct hearsay_settings *settings,
                                            void (*on_event)(struct hearsay_uv *uv, const struct hearsay_event *event, void *user),

@@ -124,8 +124,7 @@ void seeds_store_message(void)
     }
     {
         struct writer w = begin(bytes, sizeof bytes, STORE_MESSAGE_PUSH);
-        store_message_put_standing(&w,
-                                   &(struct store_message_standing){.is_question = true, .since_ms = 1, .notes = 1, .notes_digest = 1});
+        store_message_put_standing(&w, &(struct store_message_standing){.is_question = true, .since_ms = 1, .notes = 1, .notes_digest = 1});
         size_t begun = store_message_begin(&w, STORE_MESSAGE_NOTES);
         store_message_put_u64(&w, 0xffffff);
         store_message_put_u64(&w, 1);

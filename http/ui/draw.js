@@ -120,7 +120,7 @@ export function sparkline(box, lists) {
     svg("polyline", { points: points(list).join(" "), class: `line${i}` })])));
 }
 
-export const statusOf = (event) => ({ "member-join": "alive", "member-alive": "alive", "member-suspect": "suspect", "member-failed": "failed",
+export const statusOf = (event) => ({ "member-join": "alive", "member-alive": "alive", "member-suspect": "suspect", "member-failed": "failed", "member-learned": "failed",
   "member-leave": "left", "member-reap": "left", "member-update": "mark", user: "mark", query: "mark", conflict: "failed", "foreign-cluster": "failed", "problem-end": "alive",
   "service-passing": "alive", "service-warning": "suspect", "service-critical": "failed", "service-failed": "failed", "service-maintenance": "left", "service-removed": "left" })[event] ?? "";
 

@@ -3,6 +3,7 @@
 #
 # Checks the files that came after the first release: format, static analysis, scripts. lint.sh ROOT BUILD [--fix]
 # Files of that release, moved or not, are exempt, so that a change shows only what it changes. Git knows which they are.
+# The copies of released headers stay as they were, too.
 set -eu
 cd "$1"
 build=$2
@@ -33,7 +34,7 @@ new_files() {
         NF == 3 { for (file in was) if (was[file] == $3) was[file] = $2 }
         $1 == "released" { is_released[$2] = 1 }
         END { for (file in was) if (!(was[file] in is_released)) print file }' |
-        sort | grep -E "\\.($1)\$" | while read -r file; do [ ! -f "$file" ] || is_moved "$file" || echo "$file"; done
+        sort | grep -v ^tests/abi/released | grep -E "\\.($1)\$" | while read -r file; do [ ! -f "$file" ] || is_moved "$file" || echo "$file"; done
 }
 
 sources=$(new_files 'c|h')

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "wire/msgpack.h"
+#include "wire/event_offer.h"
 #include "wire/serf_inner.h"
 
 /* From udp-plain.json, udp-053, -073, -074 and udp-encrypted.json, udpenc-029. */
@@ -114,9 +115,21 @@ static void answers_about_names_are_serfs(void **state)
     }
 }
 
+static void a_stored_offer_of_events_is_read(void **state)
+{
+    static const char stored[] = "\x03\x81\xa6" "Events\xda\x00\x10\x01\x02n1\0\0\0\0\0\0\0\x07\x01\x02\x03\x04";
+    struct event_offer offer;
+    (void)state;
+    assert_true(event_offer_decode(bytes_of(stored, sizeof stored - 1), &offer));
+    assert_true(offer.kind == EVENT_OFFER_ASKING && bytes_equal(offer.sender, bytes_of_string("n1")));
+    assert_true(offer.ids.size == EVENT_ID_BYTES && bytes_get_u64(offer.ids.data) == 7);
+    assert_false(event_offer_decode(bytes_of(stored, sizeof stored - 2), &offer));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(requests_are_serfs), cmocka_unit_test(answers_about_keys_are_serfs),
-                                       cmocka_unit_test(lists_of_keys_come_back), cmocka_unit_test(answers_about_names_are_serfs)};
+                                       cmocka_unit_test(lists_of_keys_come_back), cmocka_unit_test(answers_about_names_are_serfs),
+                                       cmocka_unit_test(a_stored_offer_of_events_is_read)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
