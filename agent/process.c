@@ -39,6 +39,8 @@
 #include <unistd.h>
 
 #define SIGNAL_COUNT 3
+#define CHECK_EVERY_MS 950
+#define CHECK_LATEST_MS 10000
 #define LAST_ANSWERS_MS 300 /* for clients to read them when the agent stops */
 
 struct process {
@@ -48,6 +50,8 @@ struct process {
     uv_loop_t loop;
     uv_signal_t signals[SIGNAL_COUNT];
     uv_timer_t last_answers;
+    uv_prepare_t before_sleep;
+    uint64_t checked_ms;
     struct orphans orphans;
     struct disk_queue disk;
     struct logging logging;
@@ -91,6 +95,7 @@ static void on_left(void *agent, const struct hearsay_event *event)
 static void on_leaving(void *part)
 {
     struct process *p = part;
+    uv_close((uv_handle_t *)&p->before_sleep, NULL);
     notify_send("STOPPING=1");
     log_put(LOG_INFO, "agent: requesting graceful leave");
     p->registry.checks.is_over = true;
@@ -366,10 +371,20 @@ static void feed_watchdog(void *part)
     agent_later(&p->agent, p->watchdog_ms, feed_watchdog, p);
 }
 
-static void check_regularly(void *agent)
+/* Probes wake the loop each second anyway, so looking for problems needs no timer of its own. */
+static void check_if_due(uv_prepare_t *handle)
 {
-    agent_notify(agent, AGENT_CHECK);
-    agent_later(agent, 1000, check_regularly, agent);
+    struct process *p = handle->data;
+    if (uv_now(&p->loop) >= p->checked_ms + CHECK_EVERY_MS) {
+        p->checked_ms = uv_now(&p->loop);
+        agent_notify(&p->agent, AGENT_CHECK);
+    }
+}
+
+/* For an agent that probes rarely or never. */
+static void wake_for_check(void *agent)
+{
+    agent_later(agent, CHECK_LATEST_MS, wake_for_check, agent);
 }
 
 static void start(struct process *p)
@@ -386,7 +401,11 @@ static void start(struct process *p)
         agent_later(agent, p->watchdog_ms, feed_watchdog, p);
     }
     agent_trim(agent, 3000);
-    agent_later(agent, 1000, check_regularly, agent);
+    p->checked_ms = uv_now(&p->loop);
+    p->before_sleep.data = p;
+    uv_prepare_init(&p->loop, &p->before_sleep);
+    uv_prepare_start(&p->before_sleep, check_if_due);
+    wake_for_check(agent);
     agent_notify(agent, AGENT_STARTED);
     agent_on(agent, AGENT_LEAVING, on_leaving, p); /* after all parts, which still need the node */
     agent_on(agent, AGENT_STOPPING, on_stopping, p);

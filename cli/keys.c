@@ -189,6 +189,7 @@ static int run(int count, char **arguments)
     int result = deed->command == NULL ? rotate(&client, key) : run_deed(&client, deed, key, is_json && deed == &deeds[3]);
     if (key != NULL) {
         memory_wipe(key, strlen(key));
+        free(key);
     }
     client_close(&client);
     return result;
