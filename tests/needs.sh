@@ -15,6 +15,7 @@ clang-format clang-format
 clang-tidy clang-tidy
 cmake cmake
 curl curl
+dbus systemd-nspawn
 dnsmasq-base dnsmasq
 faketime faketime
 fish fish

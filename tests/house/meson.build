@@ -20,7 +20,7 @@ test('findings', sh, args : [files('findings.sh'), root], suite : 'house')
 test('container', sh, args : [files('container.sh'), program, root], suite : 'house')
 test('manual', sh, args : [files('manual.sh'), program, files('../../doc/hearsay.1.scd')], suite : 'house', timeout : 120)
 test('completion', sh, args : [files('completion.sh'), program], suite : 'house', timeout : 120)
-test('lint', sh, args : [files('lint.sh'), root, meson.project_build_root()], suite : 'house', timeout : 300)
+test('lint', sh, args : [files('lint.sh'), root, meson.project_build_root()], suite : 'house', timeout : 300, priority : 5)
 
 settings = executable('settings', 'settings.c', dependencies : agent_dep, c_args : ['-D_GNU_SOURCE'], override_options : test_options)
 test('configuration', sh, args : [files('configuration.sh'), settings, files('../../doc/configuration.md')], suite : 'house')

@@ -11,7 +11,7 @@ foreach topic : ['budget', 'crash', 'determinism', 'events', 'identity', 'isolat
     'failures', 'networks',
     'pauses', 'personality', 'queries', 'refutation', 'secrecy', 'services', 'starvation', 'store', 'strangers', 'switches']
   teller = executable('story_' + topic + '_test', topic + '_test.c', dependencies : [stories] + (topic == 'services' ? [core_inside] : []), override_options : test_options)
-  test('story ' + topic, teller, suite : 'story', timeout : 300)
+  test('story ' + topic, teller, suite : 'story', timeout : 300, priority : topic == 'store' ? 5 : 0)
   if topic == 'determinism'
     story_determinism = teller
   endif
