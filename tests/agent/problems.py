@@ -278,7 +278,34 @@ def a_wrong_clock_takes_its_agent_out_of_service(stage: Stage) -> None:
     within("the others stay ready", lambda: readiness(a)["ready"])
 
 
+def a_member_that_keeps_failing_is_unstable(stage: Stage) -> None:
+    a, b, c = agent(stage, 1), join(stage, 2), join(stage, 3)
+    for _ in range(3):
+        within("n3 is alive", lambda: "n3" in a.run("members", "--status", "alive"))
+        c.stop(signal.SIGKILL)
+        within("n3 has failed", lambda: "n3" in a.run("members", "--status", "failed"))
+        c.start()
+    assert shows_everywhere(a, "member-unstable", b)["about"] == "n3"
+
+
+def missed_events_are_reported(stage: Stage) -> None:
+    a, b = agent(stage, 1, "--set", "event_buffer=2", "--set", "queue_max=16"), join(stage, 2, "--set", "event_buffer=2")
+
+    def loses_some() -> list[Any]:
+        drop(f"ip daddr {b.ip} th dport 7946")
+        for _ in range(40):
+            a.call("event", "unheard")
+        shell("nft", "flush ruleset")
+        a.call("event", "heard")
+        return listed(a, "events-lost", "/v1/problems?all")
+
+    within("events are lost", loses_some)
+    shows(a if listed(a, "events-lost") else b, "events-lost")
+
+
 TESTS = [
+    a_member_that_keeps_failing_is_unstable,
+    missed_events_are_reported,
     a_failed_member_stays_a_problem_also_after_a_restart,
     a_frozen_agent_is_named_by_all_who_wait_for_it,
     a_full_disk_takes_only_its_own_agent_out_of_service,

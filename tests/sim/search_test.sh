@@ -61,6 +61,11 @@ for seed in '3452 --writes 60' '9240 --writes 100'; do
     "$program" sim search --store --seed $seed --nodes 5..7 --duration 300 --format json >>"$work/store" ||
         fail "the store: $(tail -1 "$work/store")"
 done
+# Two clusters once merged in each of these.
+for run in '300161 --nodes 4..10' '2169 --nodes 3..4 --store --writes 2 --faults 0,1,2,3,6,7'; do
+    # shellcheck disable=SC2086
+    "$program" sim search --seed $run --duration 240 >"$work/merge" || fail "$(cat "$work/merge")"
+done
 grep -q '"acknowledged":[1-9]' "$work/store" || fail 'nothing was ever acknowledged: the oracle is blind'
 
 for wrong in '--seeds 5..1' '--seeds x' '--shard 3/2' '--nodes 1..5' '--faults 99' '--duration 1' '--bound 1y' '--threads 2x' '--allocation-failures 2' '--format xml'; do
