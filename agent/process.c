@@ -95,7 +95,6 @@ static void on_left(void *agent, const struct hearsay_event *event)
 static void on_leaving(void *part)
 {
     struct process *p = part;
-    uv_close((uv_handle_t *)&p->before_sleep, NULL);
     notify_send("STOPPING=1");
     log_put(LOG_INFO, "agent: requesting graceful leave");
     p->registry.checks.is_over = true;
@@ -142,6 +141,7 @@ static void on_stopping(void *part)
     struct process *p = part;
     notify_send("STOPPING=1");
     log_put(LOG_INFO, "agent: requesting shutdown");
+    uv_close((uv_handle_t *)&p->before_sleep, NULL);
     if (!p->agent.has_left) {
         log_put(LOG_INFO, "agent: this agent stays a member, and the others expect it back; `hearsay leave` removes one for good");
     }
