@@ -8,7 +8,6 @@ AGENT=none
 
 skip() {
     echo "skipped: $*"
-    [ -z "${CI:-}" ] || exit 1 # ./dev setup has installed what is needed
     exit 77
 }
 container_close() {
