@@ -50,10 +50,14 @@ if ! command -v clang >/dev/null; then
     exit 1
 fi
 
+# These targets read their input as choices (choices.h). Tracing comparisons finds no magic bytes there, and takes most of the time.
+tracing='' entropic=1
+case $target in clients | members) build=$build/choices tracing=-fno-sanitize-coverage=trace-cmp entropic=0 ;; esac
+
 mkdir -p "$build/corpus/$target" "$build/broken"
 if ! {
     [ -f "$build/build.ninja" ] || CC=clang meson setup "$build" "$root" -Db_sanitize=address,undefined -Db_lundef=false -Doptimization=1 \
-        '-Dc_args=-fsanitize=fuzzer-no-link -fno-sanitize-recover=undefined'
+        "-Dc_args=-fsanitize=fuzzer-no-link -fno-sanitize-recover=undefined $tracing"
     ninja -C "$build" "fuzz/loose_$target" fuzz/seeds
 } >"$build/build.log" 2>&1; then
     cat "$build/build.log" >&2
@@ -65,4 +69,4 @@ if [ -d "$root/fuzz/found/$target" ]; then
     set -- "$@" "$root/fuzz/found/$target"
 fi
 exec "$build/fuzz/loose_$target" -max_total_time="$seconds" -max_len=16384 -timeout=10 -rss_limit_mb=1024 -print_final_stats=1 \
-    -artifact_prefix="$build/broken/$target-" "$@"
+    -entropic=$entropic -artifact_prefix="$build/broken/$target-" "$@"
