@@ -12,7 +12,7 @@ core_sources = files(
   'membership/abilities.c', 'membership/claims.c', 'membership/connection_check.c', 'membership/coordinates.c', 'membership/final_probe.c',
   'membership/gossip.c', 'membership/isolation.c', 'membership/members.c', 'membership/pool.c', 'membership/probe.c',
   'membership/push_pull.c', 'membership/recipient.c', 'membership/rejoin.c', 'membership/relay.c', 'membership/suspicion.c',
-  'membership/watch.c', 'membership/watch_ring.c', 'membership/witness.c',
+  'membership/watch.c', 'membership/watch_ring.c', 'membership/witness.c', 'membership/own_member.c',
   'membership/paths.c', 'membership/round_trips.c', 'membership/survey.c', 'membership/troubles.c', 'membership/tunnels.c',
 
   'serf/digest.c', 'serf/event_flow.c', 'serf/events.c', 'serf/filters.c', 'serf/keyring.c', 'serf/presence.c', 'serf/queries.c',
@@ -48,7 +48,8 @@ core_sources = files(
 
   'inspect/address_text.c', 'inspect/dissect.c', 'inspect/inspect.c',
 
-  'node/corrections.c', 'node/detector.c',
+  'detector/corrections.c', 'detector/detector.c', 'detector/pauses.c', 'detector/pings.c',
+
   'node/commands.c', 'node/kv.c', 'node/node.c', 'node/options.c', 'node/query_calls.c', 'node/receive.c', 'node/views.c',
   'node/replication_calls.c', 'node/simulation_calls.c',
   'node/errors.c', 'node/words.c',

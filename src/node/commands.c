@@ -4,6 +4,7 @@
  */
 #include "node/node.h"
 
+#include "membership/own_member.h"
 #include "serf/user_messages.h"
 #include "streams/join.h"
 #include "streams/link_streams.h"
@@ -111,24 +112,17 @@ hearsay_err hearsay_force_leave(struct hearsay_node *node, uint64_t now, const c
 
 /* ---- where we are ---------------------------------------------------------------------------------------------------------------- */
 
-/* Nobody but who has left may have another address, in memberlist and Serf too. So we say goodbye, and come back when it has spread. */
 static hearsay_err move(struct hearsay_node *node, uint64_t now, const struct hearsay_address *address)
 {
     struct members *m = &node->membership.members;
-    hearsay_err err = HEARSAY_ERR_BUSY;
     if (node->leave.stage != LEAVE_NOT) {
         return HEARSAY_ERR_LEFT;
     }
     if (!m->is_leaving && address_same_place(members_address(m, m->self), address)) {
         return HEARSAY_OK;
     }
-    struct turn *turn = node_begin(node, now);
-    if (m->is_leaving || members_count_others(m, true) == 0) {
-        err = join_from_new_address(&node->streams, turn, address);
-        node->options.advertise = *members_address(m, m->self);
-    } else {
-        claims_leave(&node->membership, turn);
-    }
+    hearsay_err err = join_from_new_address(&node->streams, node_begin(node, now), address);
+    node->options.advertise = *members_address(m, m->self);
     node_end(node);
     return err;
 }
@@ -153,7 +147,7 @@ hearsay_err hearsay_remember(struct hearsay_node *node, uint64_t now, const char
         return HEARSAY_ERR_NO_MEMORY;
     }
     members_at(m, slot)->is_remembered = true;
-    rejoin_on_failure(&node->rejoin, &node->membership, turn);
+    rejoin_on_failure(&node->detector.rejoin, &node->membership, turn);
     node_end(node);
     return HEARSAY_OK;
 }
@@ -200,23 +194,12 @@ hearsay_err hearsay_broadcast(struct hearsay_node *node, uint64_t now, const voi
 
 static hearsay_err change_meta(struct hearsay_node *node, uint64_t now, struct hearsay_bytes meta)
 {
-    struct members *m = &node->membership.members;
-    const struct identity *self = members_at(m, m->self)->identity;
     if (node->leave.stage != LEAVE_NOT) {
         return HEARSAY_ERR_LEFT; /* the news would bring us back to life */
     }
-    uint8_t versions[6];
-    memcpy(versions, self->versions, sizeof versions);
-    struct hearsay_address address = self->address;
-    struct turn *turn = node_begin(node, now);
-    if (!members_change_identity(m, turn, m->self, &address, meta, versions)) {
-        return HEARSAY_ERR_NO_MEMORY;
-    }
-    struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_SELF};
-    claims_announce_self(&node->membership, turn);
-    members_report(m, turn, m->self, MEMBERS_UPDATED, &cause);
+    bool is_set = own_member_set_meta(&node->membership, node_begin(node, now), meta);
     node_end(node);
-    return HEARSAY_OK;
+    return is_set ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
 }
 
 hearsay_err hearsay_set_tags(struct hearsay_node *node, uint64_t now, const struct hearsay_tag *tags, size_t count)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
  * Life of a node, its turns and its timers. See node.h.
- * Differs: memberlist's deadlines run on while the process does not; ours run in attended time.
  */
 #include "abi/inside.h"
 #include "items/swarm.h"
@@ -14,12 +13,10 @@
 #include "replication/copies.h"
 #include "replication/reconcile.h"
 #include "membership/gossip.h"
+#include "membership/own_member.h"
 #include "membership/push_pull.h"
 
 #include "base/check.h"
-
-#define PAUSE_ANNOUNCED_TO 3 /* members, by random choice */
-#define PAUSE_MENTIONED_US 30000000u
 
 static void on_change(void *context, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause,
                       const struct hearsay_address *other_address)
@@ -32,61 +29,32 @@ static void on_change(void *context, struct turn *turn, uint32_t slot, enum memb
     }
     replication_on_change(&node->replication, turn, slot, change);
     sets_on_member(node->sets, turn, slot, change);
-    watch_on_change(&node->watch, turn, slot, change, cause);
-    detector_on_change(node, turn, slot, change, cause);
-    if (change == MEMBERS_DIED) {
-        rejoin_on_failure(&node->rejoin, &node->membership, turn);
-    }
+    detector_on_change(&node->detector, turn, slot, change, cause);
     if (is_disputed) {
         query_routes_on_conflict(&node->serf, &node->membership, turn);
     }
     streams_on_change(&node->streams, turn, slot, change, cause);
 }
 
-/* ---- turns and attended time --------------------------------------------------------------------------------------------- */
-
-/* We were away for long: let a few members hear that we are here, and hear what is said about us. */
-static void announce_after_pause(struct hearsay_node *node, struct turn *turn)
+static void dial_member(void *context, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until)
 {
-    uint64_t period = turn_ms(suspicion_least_ms(turn));
-    if (node->has_announced && turn->host_now - node->announced_at < period) {
-        return;
-    }
-    node->has_announced = true;
-    node->announced_at = turn->host_now;
-    for (int i = 0; i < PAUSE_ANNOUNCED_TO; i++) {
-        streams_push_pull(&node->streams, turn);
-    }
+    struct hearsay_node *node = context;
+    streams_ping(&node->streams, turn, target, sequence, until);
 }
 
-static void leave_out_pause(struct hearsay_node *node, struct turn *turn, uint64_t now)
+static void route_abilities(void *context, struct turn *turn, uint32_t slot, uint32_t abilities, uint32_t fresh)
 {
-    uint64_t due = timers_next(&node->timers), attended = now - node->skipped_us;
-    uint64_t grace = turn_ms(node->options.probe_timeout_ms);
-    if (!node->options.attended_time || due == UINT64_MAX || attended <= due + grace) {
-        return;
-    }
-    uint64_t excess = attended - due - grace;
-    bool is_same = node->pauses_due == due && excess < grace; /* what piled up during a pause comes in before the timer that was due */
-    node->skipped_us += excess;
-    node->paused_us += excess;
-    node->counters.paused_ms = node->paused_us / 1000;
-    if (is_same) {
-        return;
-    }
-    node->pauses_due = due;
-    node->counters.pauses++;
-    node->last_pause_ms = (uint32_t)((attended - due) / 1000);
-    node->paused_until = now + PAUSE_MENTIONED_US;
-    struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_PAUSED, .own_pause_ms = node->last_pause_ms,
-                                  .own_health = node->membership.health.score};
-    recorder_note(&node->recorder, now, HEARSAY_EVENT_COUNT, members_name(&node->membership.members, node->membership.members.self), &cause);
-    turn->now = now - node->skipped_us;
-    turn->host_now = now;
-    if (excess > turn_ms(suspicion_least_ms(turn))) {
-        announce_after_pause(node, turn);
-    }
+    struct hearsay_node *node = context;
+    replication_on_able(&node->replication, turn, slot, fresh);
+    sets_on_able(node->sets, turn, slot, abilities);
 }
+
+static uint64_t clock_of_node(const void *node)
+{
+    return node_wall_ms(node);
+}
+
+/* ---- turns --------------------------------------------------------------------------------------------------------------- */
 
 uint64_t node_wall_ms(const struct hearsay_node *node)
 {
@@ -97,21 +65,14 @@ uint64_t node_wall_ms(const struct hearsay_node *node)
 
 struct turn *node_begin(struct hearsay_node *node, uint64_t now)
 {
-    struct turn *turn = &node->turn;
-    if (now < turn->host_now) {
-        now = turn->host_now; /* a host whose clock steps back gets a standstill */
-    }
-    leave_out_pause(node, turn, now);
-    turn->host_now = now;
-    turn->now = now - node->skipped_us;
-    turn->answers = 0;
-    turn->pause_ms = now < node->paused_until ? node->last_pause_ms : 0;
-    return turn;
+    pauses_set_time(&node->pauses, &node->streams, &node->turn, now);
+    node->turn.answers = 0;
+    return &node->turn;
 }
 
 void node_end(struct hearsay_node *node)
 {
-    connection_checks_flush(&node->watch.checks, &node->turn);
+    connection_checks_flush(&node->detector.watch.checks, &node->turn);
     gossip_flush(&node->membership, &node->turn);
     events_flush(&node->serf.events, &node->membership, &node->turn);
     if (node->leave.stage != LEAVE_NOT) {
@@ -124,7 +85,7 @@ void node_end(struct hearsay_node *node)
 uint64_t hearsay_next_deadline(const struct hearsay_node *node)
 {
     uint64_t next = timers_next(&node->timers);
-    return next == UINT64_MAX ? next : next + node->skipped_us;
+    return next == UINT64_MAX ? next : next + node->pauses.skipped_us;
 }
 
 static void on_data_timer(struct hearsay_node *node, struct turn *turn, const struct timer *timer)
@@ -167,16 +128,16 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
     struct membership *b = &node->membership;
     switch ((enum timer_kind)timer->kind) {
     case TIMER_PROBE:
-        detector_on_round(node, turn);
+        detector_on_round(&node->detector, turn);
         break;
     case TIMER_PROBE_TIMEOUT:
-        probe_on_timeout(&node->probe.flights[timer->number], b, turn);
+        probe_on_timeout(&node->detector.probe.flights[timer->number], b, turn);
         break;
     case TIMER_PROBE_END:
-        probe_on_end(&node->probe.flights[timer->number], b, turn);
+        probe_on_end(&node->detector.probe.flights[timer->number], b, turn);
         break;
     case TIMER_RELAY:
-        relay_on_timer(&node->relays, turn, timer->number);
+        relay_on_timer(&node->detector.relays, turn, timer->number);
         break;
     case TIMER_SUSPICION:
         claims_on_timer(b, turn, timer->number);
@@ -197,14 +158,14 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
         link_streams_on_timer(&node->streams, turn);
         break;
     case TIMER_HEAL:
-        rejoin_on_next(&node->rejoin, b, turn);
+        rejoin_on_next(&node->detector.rejoin, b, turn);
         break;
     case TIMER_HEAL_PING:
-        rejoin_on_ping_timeout(&node->rejoin, b);
+        rejoin_on_ping_timeout(&node->detector.rejoin, b);
         break;
     case TIMER_REAP:
         presence_on_reap(&node->serf.presence, b, turn);
-        coordinates_sweep(&node->coordinates, &b->members);
+        coordinates_sweep(&node->detector.coordinates, &b->members);
         break;
     case TIMER_LEAVE:
         leave_on_timer(&node->leave, turn);
@@ -217,7 +178,7 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
         events_on_timer(&node->serf.events, b, turn, timer->kind);
         break;
     case TIMER_WATCH:
-        watch_on_timer(&node->watch, turn, timer->number);
+        watch_on_timer(&node->detector.watch, turn, timer->number);
         break;
     default:
         on_data_timer(node, turn, timer);
@@ -294,34 +255,6 @@ static void forget_pointers(struct hearsay_options *o)
     memory_wipe(o->keys, sizeof o->keys); /* the envelope has them */
 }
 
-/* Our own place among the members: alive from the start, told to whoever will be met. */
-static bool enter_self(struct hearsay_node *node, const struct hearsay_options *o)
-{
-    struct members *m = &node->membership.members;
-    uint8_t versions[6] = {1, 5, 2, o->delegate_versions[0], o->delegate_versions[1], o->delegate_versions[2]};
-    uint8_t tags[HEARSAY_META_MAX];
-    struct hearsay_bytes meta = o->meta;
-    if (o->personality == HEARSAY_SERF) {
-        struct writer w = writer_of(tags, sizeof tags);
-        serf_tags_encode(&w, o->tags, o->tag_count);
-        meta = writer_bytes(&w); /* hearsay_options_check saw that it fits */
-    }
-    uint32_t slot = members_add(m, &node->turn, bytes_of_string(o->name), &o->advertise, meta, versions);
-    if (slot == MEMBERS_NONE) {
-        return false;
-    }
-    m->self = slot;
-    members_at(m, slot)->state = MESSAGE_STATE_ALIVE;
-    (void)abilities_learn(m, slot, abilities_own(o));
-    if (!members_enlist(m, &node->turn, slot)) {
-        return false;
-    }
-    struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_SELF, .incarnation = 1};
-    claims_announce_self(&node->membership, &node->turn);
-    members_report(m, &node->turn, slot, MEMBERS_JOINED, &cause);
-    return true;
-}
-
 static void init_parts(struct hearsay_node *node, const struct hearsay_options *o)
 {
     struct turn *turn = &node->turn;
@@ -335,19 +268,23 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
     members_init(&node->membership.members, turn, node->pool);
     node->membership.members.on_change = on_change;
     node->membership.members.context = node;
-    probe_init(&node->probe, turn);
-    coordinates_init(&node->coordinates, turn);
-    rejoin_init(&node->rejoin);
+    node->detector = (struct detector){.membership = &node->membership, .streams = &node->streams, .on_able = route_abilities,
+                                       .read_clock_ms = clock_of_node, .context = node};
+    probe_init(&node->detector.probe, turn);
+    coordinates_init(&node->detector.coordinates, turn);
+    rejoin_init(&node->detector.rejoin);
     presence_init(&node->serf.presence, turn);
     events_init(&node->serf.events, turn);
-    watch_init(&node->watch, &node->membership, &node->abilities, o);
+    watch_init(&node->detector.watch, &node->membership, &node->abilities, o);
     queries_init(&node->serf.queries, turn);
     node->serf.keyring = &node->keyring;
     node->leave = (struct leave){.membership = &node->membership, .presence = &node->serf.presence};
-    node->streams = (struct streams){.pool = node->pool, .membership = &node->membership, .abilities = &node->abilities, .probe = &node->probe,
-                                     .watch = &node->watch, .serf = &node->serf, .on_seed = replication_on_seed, .context = &node->replication};
+    node->streams = (struct streams){.pool = node->pool, .membership = &node->membership, .abilities = &node->abilities,
+                                     .probe = &node->detector.probe, .watch = &node->detector.watch, .serf = &node->serf,
+                                     .on_seed = replication_on_seed, .context = &node->replication};
     streams_start(&node->streams, turn);
-    detector_init(node, turn);
+    node->membership.host = (struct membership_host){node, dial_member, receive_tunnelled};
+    tunnels_init(&node->membership, turn);
 }
 
 struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options, uint64_t now, hearsay_err *err)
@@ -380,7 +317,8 @@ struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options
     init_parts(node, options);
     node->replica = options->store ? replica_create(&node->turn, options) : NULL;
     node->replication = (struct replication){.membership = &node->membership, .abilities = &node->abilities, .replica = node->replica};
-    if ((options->store && node->replica == NULL) || !replication_init(&node->replication, &node->turn, options) || !enter_self(node, options)) {
+    if ((options->store && node->replica == NULL) || !replication_init(&node->replication, &node->turn, options) ||
+        !own_member_enter(&node->membership, &node->turn, options)) {
         hearsay_destroy(node);
         return NULL;
     }
@@ -402,17 +340,13 @@ void hearsay_destroy(struct hearsay_node *node)
     replication_deinit(&node->replication, &memory);
     sets_destroy(node->sets, &memory);
     swarm_destroy(node->swarm, &memory);
-    watch_deinit(&node->watch, &node->turn);
+    detector_deinit(&node->detector, &node->turn);
     replica_destroy(node->replica, &memory);
     streams_deinit(&node->streams, &memory);
     presence_deinit(&node->serf.presence, &memory);
     events_deinit(&node->serf.events, &memory);
     queries_deinit(&node->serf.queries, &memory);
-    rejoin_deinit(&node->rejoin, &node->membership);
-    relays_deinit(&node->relays, &memory);
-    probe_deinit(&node->probe, &node->membership);
     tunnels_deinit(&node->membership.tunnels, &memory);
-    coordinates_deinit(&node->coordinates, &memory);
     suspicions_deinit(&node->membership.suspicions, &memory);
     members_deinit(&node->membership.members, &node->turn);
     rumors_deinit(&node->rumors, &memory);

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * The node: the only place that knows all parts. It begins and ends turns, keeps attended time, and routes: timers in node.c, datagrams in
+ * The node: the only place that knows all parts. It begins and ends turns, and routes: timers in node.c, datagrams in
  * receive.c, streams and requests in commands.c. It decides nothing that a part could decide.
  */
 #ifndef HEARSAY_NODE_NODE_H
 #define HEARSAY_NODE_NODE_H
 
+#include "detector/corrections.h"
+#include "detector/detector.h"
+#include "detector/pauses.h"
 #include "serf/leave.h"
 #include "streams/streams.h"
 #include "streams/watch_streams.h"
@@ -16,12 +19,6 @@
 #include "spread/outbox.h"
 #include "spread/recorder.h"
 #include "spread/rumors.h"
-#include "membership/coordinates.h"
-#include "membership/probe.h"
-#include "membership/rejoin.h"
-#include "membership/relay.h"
-#include "node/corrections.h"
-#include "node/detector.h"
 #include "wire/envelope.h"
 
 struct hearsay_node {
@@ -30,6 +27,7 @@ struct hearsay_node {
     struct corrections corrections;
     struct hearsay_counters counters;
     struct turn turn;
+    struct pauses pauses;
     struct rng rng;
     struct timers timers;
     struct envelope envelope;
@@ -43,29 +41,17 @@ struct hearsay_node {
     struct hearsay_pool *pool;
     bool owns_pool;
     struct membership membership;
-    struct probe probe;
-    struct coordinates coordinates;
-    struct relays relays;
-    struct rejoin rejoin;
+    struct detector detector;
     struct serf serf;
     struct streams streams;
     struct leave leave;
     struct abilities abilities;
-    struct watch watch;
     struct replication replication;
     struct swarm *swarm; /* NULL without the option `items` */
     struct replica *replica;     /* NULL: the store is off */
     struct row_sets *sets;       /* NULL: no set was opened yet */
 
     uint64_t wall_ms, wall_at;   /* the wall clock showed wall_ms (0 = never told) at this host time */
-
-    uint64_t skipped_us;         /* host time - attended time */
-    uint64_t paused_us;          /* of that, what counters.paused_ms tells */
-    uint64_t pauses_due;         /* the deadline that the last pause went past */
-    uint64_t paused_until;       /* host time until which the last pause is worth mentioning */
-    uint64_t announced_at;       /* host time of the last announcement after a pause */
-    uint32_t last_pause_ms;
-    bool has_announced;
 };
 
 /* Begins a turn at the host's now; every input and wish does. */
@@ -74,5 +60,7 @@ struct turn *node_begin(struct hearsay_node *node, uint64_t now);
 uint64_t node_wall_ms(const struct hearsay_node *node);
 /* Ends it: whatever waited for rumours to be told goes on. */
 void node_end(struct hearsay_node *node);
+/* A datagram came through a tunnel. */
+void receive_tunnelled(void *node, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet);
 
 #endif

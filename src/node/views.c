@@ -73,14 +73,14 @@ bool hearsay_next_tag(const struct hearsay_member *member, size_t *position, str
 bool hearsay_get_coordinate(const struct hearsay_node *node, const char *name, struct hearsay_coordinate *coordinate)
 {
     const struct members *m = &node->membership.members;
-    if (!node->coordinates.is_on) {
+    if (!node->detector.coordinates.is_on) {
         return false;
     }
     if (bytes_equal(bytes_of_string(name), pool_name(members_at(m, m->self)->identity))) {
-        *coordinate = node->coordinates.own;
+        *coordinate = node->detector.coordinates.own;
         return true;
     }
-    return coordinates_of(&node->coordinates, bytes_of_string(name), coordinate);
+    return coordinates_of(&node->detector.coordinates, bytes_of_string(name), coordinate);
 }
 
 double hearsay_round_trip(const struct hearsay_coordinate *a, const struct hearsay_coordinate *b)
@@ -113,7 +113,7 @@ void hearsay_inside_get_stats(const struct hearsay_node *node, struct hearsay_st
                                     .event_queue = node->rumors.queues[RUMOR_EVENT].count + events_waiting(&node->serf.events),
                                     .query_queue = node->rumors.queues[RUMOR_QUERY].count,
                                     .streams = node->streams.open_in + node->streams.open_out,
-                                    .coordinate_resets = node->coordinates.resets,
+                                    .coordinate_resets = node->detector.coordinates.resets,
                                     .sealed = node->keyring.sealed[0],
                                     .is_encrypted = node->envelope.key_count > 0,
                                     .is_leaving = node->leave.stage != LEAVE_NOT,
@@ -164,4 +164,14 @@ const char *hearsay_name_at(const struct hearsay_node *node, const struct hearsa
         }
     }
     return is_alone ? found : NULL;
+}
+
+void hearsay_each_trouble(const struct hearsay_node *node, hearsay_trouble_visitor *visit, void *context)
+{
+    troubles_each(&node->membership, &node->turn, visit, context);
+}
+
+const struct hearsay_correction *hearsay_correction_at(const struct hearsay_node *node, size_t index)
+{
+    return index < node->corrections.count ? &node->corrections.list[index] : NULL;
 }

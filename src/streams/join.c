@@ -203,6 +203,10 @@ static bool is_alive(const struct members *m, uint32_t slot, const void *context
 
 hearsay_err join_from_new_address(struct streams *s, struct turn *turn, const struct hearsay_address *address)
 {
+    if (!s->membership->members.is_leaving && members_count_others(&s->membership->members, true) > 0) {
+        claims_leave(s->membership, turn); /* memberlist lets only a member that has left change its address */
+        return HEARSAY_ERR_BUSY;
+    }
     struct members *m = &s->membership->members;
     const struct identity *self = members_at(m, m->self)->identity;
     struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_SELF};

@@ -9,7 +9,7 @@
 
 hearsay_err join_start(struct streams *s, struct turn *turn, const struct hearsay_target *targets, size_t count, bool replay,
                        uint32_t *ticket);
-/* This node takes another address, and joins a few members from there. */
+/* This node takes another address, and joins a few members from there. HEARSAY_ERR_BUSY: it says goodbye first; call again. */
 hearsay_err join_from_new_address(struct streams *s, struct turn *turn, const struct hearsay_address *address);
 /* Reports the result for one address. text is NULL after a success. */
 void join_done(struct streams *s, struct turn *turn, uint32_t ticket, size_t place, const char *text);

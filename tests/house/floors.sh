@@ -17,12 +17,13 @@ src/serf       serf membership spread wire base hearsay
 src/store      store membership spread wire base hearsay
 src/replication replication compare store membership spread wire base hearsay
 src/streams    streams serf membership spread wire base hearsay
+src/detector   detector streams serf membership spread wire base hearsay
 src/items      items membership spread wire base hearsay
 src/abi        abi base hearsay
 src/services   services abi wire base hearsay
 src/problems   problems base hearsay
 src/inspect    inspect abi wire base hearsay
-src/node       node sets abi items serf inspect replication streams store membership spread wire base hearsay
+src/node       node detector sets abi items serf inspect replication streams store membership spread wire base hearsay
 include        hearsay uv.h features.h
 driver         driver abi base/bytes.h base/cursor.h base/fetch.h hearsay uv.h system
 sim            sim base hearsay system

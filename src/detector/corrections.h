@@ -3,8 +3,8 @@
  * Options that are each in range can together switch failure detection off. A node starts with them all the same, since earlier releases
  * did. It replaces the useless values and keeps a record for the list of problems.
  */
-#ifndef HEARSAY_NODE_CORRECTIONS_H
-#define HEARSAY_NODE_CORRECTIONS_H
+#ifndef HEARSAY_DETECTOR_CORRECTIONS_H
+#define HEARSAY_DETECTOR_CORRECTIONS_H
 
 #include <hearsay/network.h>
 

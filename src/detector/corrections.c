@@ -2,7 +2,7 @@
  *
  * See corrections.h.
  */
-#include "node/corrections.h"
+#include "detector/corrections.h"
 
 #define PROBE_INTERVAL_LEAST_MS 10
 #define PROBE_TIMEOUT_LEAST_MS 5
