@@ -175,10 +175,13 @@ bool members_enlist(struct members *m, struct turn *turn, uint32_t slot)
 
 bool members_copy(struct members *m, struct turn *turn, const struct members *from)
 {
+    bool is_new = m->names.count == 1; /* then only our own name can be known, and nothing else needs a search */
+    uint32_t ours = members_find(from, pool_name(m->slots[m->self].identity));
+    m->changes++;
     members_expect(m, turn, from->listed - 1);
     for (uint32_t i = 0; i < from->used; i++) {
         const struct member *theirs = &from->slots[i];
-        if (theirs->status != MEMBERS_STATUS_ALIVE || members_find(m, pool_name(theirs->identity)) != MEMBERS_NONE) {
+        if (theirs->status != MEMBERS_STATUS_ALIVE || (is_new ? i == ours : members_find(m, pool_name(theirs->identity)) != MEMBERS_NONE)) {
             continue;
         }
         uint32_t slot = m->used;
@@ -236,6 +239,7 @@ void members_shuffle(struct members *m, struct rng *rng)
 
 void members_report(struct members *m, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause)
 {
+    m->changes++;
     m->on_change(m->context, turn, slot, change, cause, NULL);
 }
 

@@ -65,6 +65,7 @@ struct members {
     uint32_t next_incarnation, next_sequence; /* counters: incremented before use */
     uint64_t life;       /* random: differs between nodes with one name and address */
     uint64_t drops;      /* members forgotten so far */
+    uint64_t changes;    /* reported so far */
     bool is_leaving;
     /* Told of every change as it happens. */
     void (*on_change)(void *context, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause,

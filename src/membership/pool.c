@@ -8,6 +8,7 @@
 #include "base/check.h"
 
 #define UNSHARED UINT32_MAX
+#define RING_SEED 11 /* the same everywhere, for ever: all must see the same ring */
 #define BLOCK_CELLS_LEAST 8
 #define BLOCK_CELLS_MOST 1024
 
@@ -126,7 +127,7 @@ static struct identity *make(struct hearsay_pool *pool, struct hearsay_bytes nam
         return NULL;
     }
     *i = (struct identity){.references = 1, .number = UNSHARED, .address = *address, .name_size = (uint8_t)name.size,
-                           .meta_size = (uint16_t)meta.size};
+                           .meta_size = (uint16_t)meta.size, .ring_place = bytes_hash(name, RING_SEED)};
     memcpy(i->versions, versions, 6);
     bytes_copy(i->name, name.data, name.size);
     i->name[name.size] = 0;

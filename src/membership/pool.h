@@ -12,6 +12,7 @@
 struct identity {
     uint32_t references;
     uint32_t number;       /* place in the pool */
+    uint64_t ring_place;   /* a hash of the name: see watch_ring.h */
     uint64_t fingerprint;  /* of all that follows */
     struct hearsay_address address;
     uint8_t versions[6];

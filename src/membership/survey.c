@@ -235,9 +235,13 @@ static void send_canary(struct membership *b, struct turn *turn, bool has_survey
 static void dial_neighbour(struct membership *b, struct turn *turn)
 {
     struct surveys *all = &b->surveys;
-    uint32_t slot = all->dial_at == 0 ? MEMBERS_NONE : watch_ring_next(&b->members);
+    if (all->neighbour_as_of != b->members.changes) {
+        all->neighbour = watch_ring_next(&b->members);
+        all->neighbour_as_of = b->members.changes;
+    }
+    uint32_t slot = all->dial_at == 0 ? MEMBERS_NONE : all->neighbour;
     all->dial_at = turn->now + DIAL_EVERY_US;
-    if (slot != MEMBERS_NONE) {
+    if (slot != MEMBERS_NONE && members_is_living(&b->members, slot)) {
         survey_dial(b, turn, slot);
     }
 }

@@ -17,6 +17,8 @@
 struct membership;
 
 struct surveys {
+    uint64_t neighbour_as_of; /* members.changes when the neighbour was chosen; choosing walks through all members */
+    uint32_t neighbour;
     uint64_t dial_at;     /* when the neighbour is dialled next */
     uint64_t udp_ack_at;  /* when the last ack came as a datagram */
     uint32_t canaries[4]; /* sequences of the latest pings that look whether UDP is back */

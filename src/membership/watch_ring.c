@@ -4,13 +4,6 @@
  */
 #include "membership/watch_ring.h"
 
-#define RING_SEED 11 /* the same everywhere, for ever: all must see the same ring */
-
-static uint64_t place_of(const struct members *m, uint32_t slot)
-{
-    return bytes_hash(pool_name(members_at(m, slot)->identity), RING_SEED);
-}
-
 static bool can_watch(const struct member *member)
 {
     return member->can_watch && (member->state == MESSAGE_STATE_ALIVE || member->state == MESSAGE_STATE_SUSPECT);
@@ -25,7 +18,7 @@ static bool might_watch(const struct member *member)
 static uint32_t nearest(const struct members *m, uint32_t from, bool is_behind, bool (*passes)(const struct member *member), uint32_t most,
                         uint32_t *slots, uint64_t *distances)
 {
-    uint64_t place = place_of(m, from);
+    uint64_t place = watch_ring_place(m, from);
     uint32_t count = 0;
     most = most > RING_MOST ? RING_MOST : most;
     for (uint32_t slot = 0; slot < m->used && most > 0; slot++) {
@@ -34,7 +27,7 @@ static uint32_t nearest(const struct members *m, uint32_t from, bool is_behind, 
         if (slot == from || member->identity == NULL || member->place == MEMBERS_NONE || !passes(member)) {
             continue;
         }
-        uint64_t distance = is_behind ? place_of(m, slot) - place : place - place_of(m, slot);
+        uint64_t distance = is_behind ? watch_ring_place(m, slot) - place : place - watch_ring_place(m, slot);
         if (count == most && distance >= distances[count - 1]) {
             continue;
         }
@@ -74,9 +67,4 @@ uint32_t watch_ring_next(const struct members *m)
     uint64_t distance;
     uint32_t slot;
     return nearest(m, m->self, true, is_unsuspected, 1, &slot, &distance) == 1 ? slot : MEMBERS_NONE;
-}
-
-uint64_t watch_ring_place(const struct members *m, uint32_t slot)
-{
-    return place_of(m, slot);
 }

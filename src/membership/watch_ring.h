@@ -19,6 +19,9 @@ uint32_t watch_ring_watched(const struct members *m, uint32_t most, uint32_t wat
 /* The living member behind us, of whatever kind, or MEMBERS_NONE. */
 uint32_t watch_ring_next(const struct members *m);
 /* Where it stands: before us are the lower places. */
-uint64_t watch_ring_place(const struct members *m, uint32_t slot);
+static inline uint64_t watch_ring_place(const struct members *m, uint32_t slot)
+{
+    return members_at(m, slot)->identity->ring_place;
+}
 
 #endif
