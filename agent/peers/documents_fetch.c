@@ -11,7 +11,7 @@
 #define PAGE_TRIES 3
 #define PAGES_MAX 4096
 #define NAMES_MAX 128
-#define FETCH_BYTES_MAX ((size_t)64 << 20) /* of all members together */
+#define FETCH_BYTES_MAX ((size_t)64 << 20) /* of all members and all fetches together */
 
 struct source {
     char *name; /* first */
@@ -108,7 +108,16 @@ static int compare_names(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-static void take_page(struct fetch *f, const char *from, struct hearsay_bytes answer)
+static size_t bytes_of_all_fetches(const struct agent *agent)
+{
+    size_t bytes = 0;
+    for (const struct query *q = agent->queries; q != NULL; q = q->next) {
+        bytes += q->free == abandon_fetch ? ((const struct fetch *)q)->bytes : 0;
+    }
+    return bytes;
+}
+
+static void take_page(const struct agent *agent, struct fetch *f, const char *from, struct hearsay_bytes answer)
 {
     struct source *s = bsearch(&from, f->sources, f->count, sizeof *s, compare_names);
     if (s == NULL || !owes_page(f, s)) {
@@ -124,7 +133,7 @@ static void take_page(struct fetch *f, const char *from, struct hearsay_bytes an
         end_source(f, s, "its answer cannot be read");
     } else if (pages == 0) {
         end_source(f, s, "it has no such document");
-    } else if (s->content.size + bytes.size > DOCUMENT_BYTES_MAX || f->bytes > FETCH_BYTES_MAX) {
+    } else if (s->content.size + bytes.size > DOCUMENT_BYTES_MAX || bytes_of_all_fetches(agent) > FETCH_BYTES_MAX) {
         end_source(f, s, "documents are limited to 1 MiB each and 64 MiB together");
     } else {
         text_put(&s->content, bytes.data, bytes.size);
@@ -152,7 +161,7 @@ static void hear_page(struct agent *agent, struct query *query, const struct hea
 {
     struct fetch *f = (struct fetch *)query;
     if (event->type == HEARSAY_QUERY_RESPONSE) {
-        take_page(f, event->from, event->payload);
+        take_page(agent, f, event->from, event->payload);
     } else if (event->type == HEARSAY_QUERY_DONE) {
         give_up_on_silent(agent, f);
     }
@@ -179,10 +188,16 @@ static struct fetch *new_fetch(struct agent *agent, const char *name, size_t mos
 
 static void start_fetch(struct agent *agent, struct fetch *f)
 {
+    if (bytes_of_all_fetches(agent) > FETCH_BYTES_MAX) {
+        end_fetch(f, "this agent is fetching 64 MiB of documents already; try again later");
+        return;
+    }
     qsort(f->sources, f->count, sizeof *f->sources, compare_names);
     struct source *own = bsearch(&agent->name, f->sources, f->count, sizeof *own, compare_names);
     if (own != NULL) {
-        end_source(f, own, documents_write(agent, f->name, &own->content) ? NULL : "it has no such document");
+        bool is_written = documents_write(agent, f->name, &own->content);
+        f->bytes = own->content.size;
+        end_source(f, own, is_written ? NULL : "it has no such document");
     }
     ask_for_page(agent, f);
 }

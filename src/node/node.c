@@ -66,7 +66,7 @@ uint64_t node_wall_ms(const struct hearsay_node *node)
 struct turn *node_begin(struct hearsay_node *node, uint64_t now)
 {
     pauses_set_time(&node->pauses, &node->streams, &node->turn, now);
-    node->turn.answers = 0;
+    node->turn.answers = node->turn.query_answers = node->turn.offers = 0;
     return &node->turn;
 }
 

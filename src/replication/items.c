@@ -7,6 +7,7 @@
 #include "replication/talk.h"
 
 #define WANTS_MAX 1024
+#define OFFERS_AT_ONCE 16 /* of one input start a fetch each; the others wait for the timer, since each start walks through all wants */
 #define HOLDERS_MAX 4
 #define UPLOADS_OF_ONE 2
 #define BUSY_US 300000u
@@ -86,10 +87,22 @@ static void want(struct items *s, struct turn *turn, uint32_t slot, uint64_t id,
             return;
         }
     }
-    if (w->holder_count < HOLDERS_MAX) {
-        w->holders[w->holder_count++] = slot;
-        work(s, turn);
+    if (w->holder_count == HOLDERS_MAX) {
+        return;
     }
+    w->holders[w->holder_count++] = slot;
+    if (turn->offers <= OFFERS_AT_ONCE) {
+        work(s, turn);
+    } else {
+        timers_set(turn->timers, &s->timer, turn->now);
+    }
+}
+
+bool items_take_offer(struct turn *turn)
+{
+    bool has_room = turn->offers++ < WANTS_MAX;
+    turn->counters->drop_items_full += !has_room;
+    return has_room;
 }
 
 static void drop_want(struct items *s, const struct items_want *w)
@@ -99,15 +112,13 @@ static void drop_want(struct items *s, const struct items_want *w)
 
 void items_on_offer(struct items *s, struct turn *turn, uint32_t slot, uint64_t place, unsigned how)
 {
-    want(s, turn, slot, place, false, how);
+    if (items_take_offer(turn)) {
+        want(s, turn, slot, place, false, how);
+    }
 }
 
 void items_want_event(struct items *s, struct turn *turn, uint32_t slot, uint64_t id)
 {
-    if (s->want_count == WANTS_MAX) { /* without searching the full list for each id of a long announcement */
-        turn->counters->drop_items_full++;
-        return;
-    }
     want(s, turn, slot, id, true, 0);
 }
 

@@ -64,4 +64,7 @@ void items_forget_slot(struct items *s, struct turn *turn, uint32_t slot);
 /* The clocks are of the store: without one they are not told. */
 struct store_message_head items_head(const struct items *s, const struct turn *turn, enum store_message_kind kind);
 
+/* Counts an offer of this input. False if it has made more than the list of wants holds; the holder offers the rest again. */
+bool items_take_offer(struct turn *turn);
+
 #endif

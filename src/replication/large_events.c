@@ -385,7 +385,7 @@ void large_events_on_ids(struct items *s, struct turn *turn, uint32_t slot, stru
 {
     bool is_distrusted = reputation_is_bad(&s->large_events.reputation, turn, reputation_key(&s->membership->members, slot));
     uint64_t id;
-    while (store_message_next_number(&body, &id)) {
+    while (store_message_next_number(&body, &id) && items_take_offer(turn)) {
         if (id == 0 || has_seen(s->large_events.kept, id) || has_lied(s->large_events.kept, id, slot)) {
             continue;
         }

@@ -19,6 +19,8 @@
 #define ANSWER_SLACK 64  /* answers taken beyond two per member: members may have come since */
 #define ANSWER_ROOM 1024 /* beside the payload: names, addresses, keys of maps */
 #define RELAYS_MAX 8
+#define RELAYED_UNTIL 20 /* datagrams for one input; later answers go without relays */
+#define TAKEN_UNTIL 48   /* later queries count as not heard, so gossip brings them again. 1,400 bytes hold 13 of Serf's */
 #define PMAX_RELAY 5 /* protocol version from which a peer relays */
 #define KEPT_MAX 1024
 #define KEPT_MAX_US UINT64_C(86400000000)
@@ -327,6 +329,7 @@ static void send_user(struct turn *turn, const struct hearsay_address *to, struc
 {
     struct buffer message;
     static const uint8_t type = MESSAGE_USER;
+    turn->query_answers++;
     buffer_init(&message, turn->memory);
     if (buffer_append(&message, &type, 1) && buffer_append(&message, inner.data, inner.size)) {
         packing_send(turn, to, buffer_bytes(&message), false);
@@ -346,7 +349,7 @@ static bool may_relay(const struct members *m, uint32_t slot, const void *contex
 static void send_through_relays(const struct membership *b, struct turn *turn, const struct serf_query *query, struct hearsay_bytes answer)
 {
     uint32_t relays[RELAYS_MAX];
-    if (turn->population < query->relay_factor + 1u) {
+    if (turn->population < query->relay_factor + 1u || turn->query_answers > RELAYED_UNTIL) {
         return;
     }
     uint32_t most = query->relay_factor < RELAYS_MAX ? query->relay_factor : RELAYS_MAX;
@@ -387,6 +390,12 @@ bool queries_answer(struct queries *q, const struct membership *b, struct turn *
     return true;
 }
 
+static bool has_answered_enough(struct turn *turn)
+{
+    turn->counters->drop_ack_limit += turn->query_answers >= TAKEN_UNTIL;
+    return turn->query_answers >= TAKEN_UNTIL;
+}
+
 void queries_relay(const struct membership *b, struct turn *turn, const struct serf_relay *relay)
 {
     uint32_t slot = members_find(&b->members, relay->destination_name);
@@ -395,7 +404,9 @@ void queries_relay(const struct membership *b, struct turn *turn, const struct s
         turn->counters->drop_address++;
         return;
     }
-    send_user(turn, &relay->destination, relay->inner);
+    if (!has_answered_enough(turn)) {
+        send_user(turn, &relay->destination, relay->inner);
+    }
 }
 
 /* ---- heard ------------------------------------------------------------------------------------------------------------------------- */
@@ -446,7 +457,7 @@ bool queries_receive(struct queries *q, struct turn *turn, const struct membersh
 {
     const struct identity *self = members_at(&b->members, b->members.self)->identity;
     *is_for_us = false;
-    if (!is_new(q, turn, query)) {
+    if (has_answered_enough(turn) || !is_new(q, turn, query)) {
         return false;
     }
     *is_for_us = filters_match(&turn->options->matcher, query->filters, pool_name(self), pool_meta(self));

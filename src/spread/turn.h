@@ -40,6 +40,8 @@ struct turn {
     uint32_t population;       /* members in the list, ourselves included: the n of all formulas */
     bool is_answering;         /* a message of the store is being handled */
     uint32_t answers;          /* datagrams with entries or events that this input has asked for */
+    uint32_t query_answers;    /* the same for answers to queries, relayed ones included */
+    uint32_t offers;           /* large events and values that this input has offered */
     uint32_t abilities;        /* that this node has gained since its start */
     uint32_t pause_ms;         /* how long this node was away just before this turn */
     hearsay_err refused;       /* the last error that has details, for hearsay_last_error */

@@ -11,6 +11,8 @@
 #include "neighbours.h"
 #include "store/entry.h"
 #include "wire/frames.h"
+#include "wire/message.h"
+#include "wire/serf_message.h"
 
 #include <stdio.h>
 
@@ -197,6 +199,63 @@ static void a_message_may_compress_at_any_ratio(void **state)
     buffer_deinit(&packed);
 }
 
+static void a_label_that_fills_the_packet_leaves_answers_bounded(void **state)
+{
+    char label[256] = {0};
+    (void)state;
+    memset(label, 'x', sizeof label - 1);
+    neighbours_init(&play, on_output);
+    play.options.label = label;
+    play.options.packet_bytes_max = 256;
+    neighbours_start(&play);
+    play.envelope.label_size = sizeof label - 1;
+    memcpy(play.envelope.label, label, sizeof label - 1);
+    put("k", 10);
+    neighbour_appears(&play, 2);
+    expect_bounded_datagrams(wanting(STORE_MESSAGE_ASK, "k", 130));
+}
+
+/* As many as one datagram holds. Each wants an ack, also through eight relays. */
+static struct hearsay_bytes many_queries(void)
+{
+    enum { COUNT = 255 };
+    struct writer w = writer_of(room, sizeof room);
+    struct serf_message m = {.type = SERF_QUERY,
+                             .query = {.ltime = 1,
+                                       .address = neighbour_address(2),
+                                       .source_node = bytes_of_string("n2"),
+                                       .flags = SERF_QUERY_ACK,
+                                       .relay_factor = 8,
+                                       .name = bytes_of_string("load")}};
+    writer_u8(&w, MESSAGE_COMPOUND);
+    writer_u8(&w, COUNT);
+    writer_put(&w, zeros, COUNT * sizeof(uint16_t));
+    for (; m.query.id < COUNT; m.query.id++) {
+        size_t begun = w.size;
+        writer_u8(&w, MESSAGE_USER);
+        serf_message_encode(&w, &m);
+        bytes_put_u16(room + 2 + m.query.id * sizeof(uint16_t), (uint16_t)(w.size - begun));
+    }
+    return writer_bytes(&w);
+}
+
+static void queries_beyond_the_bound_are_taken_when_they_come_again(void **state)
+{
+    (void)state;
+    neighbours_init(&play, on_output);
+    neighbours_start(&play);
+    for (unsigned member = 2; member <= 9; member++) {
+        neighbour_appears(&play, member);
+    }
+    for (unsigned i = 0; i < 12; i++) {
+        seen.datagrams = 0;
+        neighbour_says(&play, 2, many_queries());
+        neighbours_take(&play);
+        assert_in_range(seen.datagrams, 0, 60); /* with the gossip that passes them on */
+    }
+    assert_int_equal(hearsay_counters(play.node)->queries_in, 255);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +265,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_host_that_never_reports_gets_all_answers, start, stop),
         cmocka_unit_test_setup_teardown(unfinished_messages_share_one_budget, start, stop),
         cmocka_unit_test_setup_teardown(a_message_may_compress_at_any_ratio, start, stop),
+        cmocka_unit_test_teardown(a_label_that_fills_the_packet_leaves_answers_bounded, stop),
+        cmocka_unit_test_teardown(queries_beyond_the_bound_are_taken_when_they_come_again, stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
