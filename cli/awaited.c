@@ -6,10 +6,25 @@
 
 #include "cli/clock.h"
 #include "cli/plain.h"
+#include "driver/expression.h"
 #include "rpc/line.h"
 
 #define ROSTER_EVERY_US 500000
 #define NAMES_SHOWN 3
+
+/* filter is KEY=REGEXP. As in Serf, a missing tag is empty. Only Serf's agents know some expressions; then the member may be meant. */
+static bool may_match(const struct roster_member *m, const char *filter)
+{
+    struct hearsay_bytes key = bytes_of(filter, strcspn(filter, "="));
+    struct expression *expression = expression_create(bytes_of_string(filter + key.size + 1));
+    const char *value = "";
+    for (size_t i = 0; i < m->tag_count; i++) {
+        value = bytes_equal(bytes_of_string(m->keys[i]), key) ? m->values[i] : value;
+    }
+    bool is_match = expression == NULL || expression_matches(expression, bytes_of_string(value));
+    expression_destroy(expression);
+    return is_match;
+}
 
 static bool is_asked(const struct awaited *a, const struct roster_member *m)
 {
@@ -17,6 +32,9 @@ static bool is_asked(const struct awaited *a, const struct roster_member *m)
     bool is_named = count == 0;
     for (size_t i = 0; i < count; i++) {
         is_named |= strcmp(a->nodes->at[i], m->name) == 0;
+    }
+    for (size_t i = 0; is_named && a->tags != NULL && i < a->tags->count; i++) {
+        is_named = may_match(m, a->tags->at[i]);
     }
     return is_named && (strcmp(m->status, "alive") == 0 || strcmp(m->status, "leaving") == 0);
 }
@@ -33,9 +51,9 @@ static void refresh_roster(struct awaited *a)
     a->roster = fresh;
 }
 
-void awaited_open(struct awaited *a, enum awaited_mode mode, const struct flag_list *nodes)
+void awaited_open(struct awaited *a, enum awaited_mode mode, const struct flag_list *nodes, const struct flag_list *tags)
 {
-    *a = (struct awaited){.mode = AWAIT_TIMEOUT, .nodes = nodes, .client.rpc.fd = -1, .heard = json_object()};
+    *a = (struct awaited){.mode = AWAIT_TIMEOUT, .nodes = nodes, .tags = tags, .client.rpc.fd = -1, .heard = json_object()};
     if (mode != AWAIT_TIMEOUT && client_reopen(&a->client, CLIENT_PATIENCE_MS)) {
         a->mode = mode;
         refresh_roster(a);

@@ -22,7 +22,7 @@ enum awaited_mode {
 
 struct awaited {
     enum awaited_mode mode;
-    const struct flag_list *nodes; /* only these; NULL or empty = all */
+    const struct flag_list *nodes, *tags; /* only these; NULL or empty = all */
     struct client client;
     struct roster roster;
     uint64_t asked_at; /* for the roster */
@@ -30,7 +30,7 @@ struct awaited {
     size_t answers, living;
 };
 
-void awaited_open(struct awaited *a, enum awaited_mode mode, const struct flag_list *nodes);
+void awaited_open(struct awaited *a, enum awaited_mode mode, const struct flag_list *nodes, const struct flag_list *tags);
 void awaited_close(struct awaited *a);
 void awaited_note(struct awaited *a, struct hearsay_bytes from, bool is_answer);
 /* Whether every member that was asked has answered. */

@@ -3,6 +3,7 @@
  * hearsay keys: the encryption keys of the whole cluster. What is printed for install, use, remove and list is what `serf keys` prints.
  */
 #include "base/memory.h"
+#include "cli/columns.h"
 #include "cli/command.h"
 #include "cli/keyring.h"
 #include "cli/plain.h"
@@ -35,11 +36,11 @@ static void print_refusals(const struct keyring *k)
 {
     int width = 0;
     for (size_t i = 0; i < k->message_count; i++) {
-        int length = (int)strlen(k->messages[i].name);
+        int length = columns_width(k->messages[i].name);
         width = length > width ? length : width;
     }
     for (size_t i = 0; i < k->message_count; i++) {
-        printf("failed:  %-*s  %s\n", width, k->messages[i].name, k->messages[i].text);
+        printf("failed:  %s%*s  %s\n", k->messages[i].name, width - columns_width(k->messages[i].name), "", k->messages[i].text);
     }
 }
 

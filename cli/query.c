@@ -151,7 +151,7 @@ static bool read_answers(struct client *client, const struct query *q, struct aw
 bool query_wait(struct client *client, const struct query *q)
 {
     struct awaited awaited;
-    awaited_open(&awaited, q->awaits, q->nodes);
+    awaited_open(&awaited, q->awaits, q->nodes, q->tags);
     bool is_done = read_answers(client, q, &awaited);
     if (q->silent != NULL) {
         (void)awaited_is_anybody(&awaited, true, q->silent);
@@ -269,7 +269,7 @@ static int run(int count, char **arguments)
                       .nodes = &nodes,
                       .tags = &tags,
                       .wants_acks = !has_no_acks,
-                      .awaits = tags.count > 0 ? AWAIT_TIMEOUT : AWAIT_ANSWERS,
+                      .awaits = AWAIT_ANSWERS,
                       .on_ack = on_ack,
                       .on_answer = on_answer,
                       .context = &tally};

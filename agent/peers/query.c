@@ -4,6 +4,8 @@
  */
 #include "agent/peers/query.h"
 
+#define ANSWER_AFTER_ACK_MS 500
+
 void query_add(struct agent *agent, struct query *query)
 {
     query->next = agent->queries;
@@ -84,9 +86,32 @@ static void hear_poll(struct agent *agent, struct query *query, const struct hea
         poll->answers++;
         poll->on_answer(agent, poll, &from, event->payload);
     }
+    if (event->type == HEARSAY_QUERY_ACK) {
+        poll->acks++;
+        poll->acked_at = hearsay_uv_now(agent->uv);
+    }
     if (event->type == HEARSAY_QUERY_DONE || poll->answers >= poll->expected) {
         query_drop(agent, query);
         poll->on_done(agent, poll);
+    }
+}
+
+static bool is_in_vain(const struct agent *agent, const struct poll *poll)
+{
+    uint32_t living = poll_population(agent);
+    return poll->answers >= living || (poll->acks >= living && agent_ago_ms(agent, poll->acked_at) >= ANSWER_AFTER_ACK_MS);
+}
+
+void poll_check(void *part)
+{
+    struct agent *agent = part;
+    for (struct query *query = agent->queries; query != NULL;) {
+        if (query->hear == hear_poll && is_in_vain(agent, (struct poll *)query)) {
+            hear_poll(agent, query, &(struct hearsay_event){.type = HEARSAY_QUERY_DONE});
+            query = agent->queries; /* on_done may have changed the list */
+        } else {
+            query = query->next;
+        }
     }
 }
 
@@ -94,7 +119,7 @@ hearsay_err poll_begin(struct agent *agent, struct poll *poll, const struct hear
 {
     poll->query.hear = hear_poll;
     poll->expected = poll->expected > 0 ? poll->expected : poll_population(agent);
-    poll->answers = 0;
+    poll->answers = poll->acks = 0;
     query_add(agent, &poll->query);
     hearsay_err err = hearsay_uv_query(agent->uv, question, &poll->query.ticket);
     if (err != HEARSAY_OK) {

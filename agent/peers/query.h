@@ -32,7 +32,8 @@ void query_deinit(struct agent *agent);
 /* A query whose answers the agent reads: from members only, from each once. It is over when all have answered. */
 struct poll {
     struct query query; /* first */
-    uint32_t expected, answers;
+    uint32_t expected, answers, acks;
+    uint64_t acked_at;
     void (*on_answer)(struct agent *agent, struct poll *poll, const struct hearsay_member *from, struct hearsay_bytes payload);
     /* All have answered, or the time is over. It may come before poll_begin returns. */
     void (*on_done)(struct agent *agent, struct poll *poll);
@@ -40,6 +41,8 @@ struct poll {
 
 /* Asks; the poll must live until on_done. So many answers are expected, or as many as are alive (0). */
 hearsay_err poll_begin(struct agent *agent, struct poll *poll, const struct hearsay_question *question);
+/* Ends the polls that wait only for members that have failed, or that acknowledged without an answer, as Serf does. part is the agent. */
+void poll_check(void *part);
 static inline bool poll_is_living(const struct hearsay_member *m)
 {
     return m->status == HEARSAY_ALIVE || m->status == HEARSAY_SUSPECT || m->status == HEARSAY_LEAVING;

@@ -163,6 +163,7 @@ void requests_open(struct agent *agent)
 {
     agent_listen(agent, EVENTS_ALL, on_event, agent);
     agent_listen(agent, EVENTS_ANSWER, query_event, agent);
+    agent_on(agent, AGENT_CHECK, poll_check, agent);
     item_requests_open(agent);
     agent_on(agent, AGENT_CHANGED, tell_watchers, agent);
 }

@@ -30,6 +30,9 @@ static void on_change(void *context, struct turn *turn, uint32_t slot, enum memb
     replication_on_change(&node->replication, turn, slot, change);
     sets_on_member(node->sets, turn, slot, change);
     detector_on_change(&node->detector, turn, slot, change, cause);
+    if (change == MEMBERS_DIED) {
+        queries_on_member_gone(&node->serf.queries, turn, &node->membership.members);
+    }
     if (is_disputed) {
         query_routes_on_conflict(&node->serf, &node->membership, turn);
     }

@@ -33,6 +33,7 @@ struct own_query {
     uint32_t id;
     enum query_kind kind;
     uint32_t members, acks, answers, errors, agreeing;
+    uint32_t awaited; /* answers that end a query about keys: fewer than `members` once a silent one is gone */
     uint64_t *seen; /* hashes, lowest bit: of an ack; 0 = free; open addressing, at most 3/4 full */
     uint32_t seen_capacity;
 };
@@ -90,7 +91,7 @@ static hearsay_err open_own(struct queries *q, struct turn *turn, enum query_kin
         return HEARSAY_ERR_NO_MEMORY;
     }
     *own = (struct own_query){.timer.kind = TIMER_QUERY, .next = q->own, .ltime = query->ltime, .id = query->id, .kind = kind,
-                        .secret = rng_next(turn->rng), .members = members};
+                        .secret = rng_next(turn->rng), .members = members, .awaited = members};
     q->last_ticket += q->last_ticket == UINT32_MAX ? 2 : 1;
     own->timer.number = q->last_ticket;
     q->own = own;
@@ -139,11 +140,33 @@ static bool grow(struct own_query *own, struct turn *turn)
     return true;
 }
 
-static bool is_first(struct own_query *own, struct turn *turn, struct hearsay_bytes from, bool is_ack)
+static uint64_t hash_of_sender(const struct own_query *own, struct hearsay_bytes from, bool is_ack)
 {
     uint64_t hash = (bytes_hash(from, own->secret) & ~UINT64_C(1)) | is_ack;
+    return hash < 2 ? hash + 2 : hash;
+}
+
+void queries_on_member_gone(struct queries *q, struct turn *turn, const struct members *m)
+{
+    for (struct own_query *own = q->own; own != NULL; own = own->next) {
+        if (own->kind != QUERY_KEYS || own->seen == NULL) {
+            continue;
+        }
+        own->awaited = own->answers;
+        for (uint32_t slot = 0; slot < m->used && own->awaited < own->members; slot++) {
+            own->awaited += members_is_living(m, slot) &&
+                            *place_of(own->seen, own->seen_capacity, hash_of_sender(own, pool_name(members_at(m, slot)->identity), false)) == 0;
+        }
+        if (own->awaited == own->answers) {
+            timers_set(turn->timers, &own->timer, turn->now);
+        }
+    }
+}
+
+static bool is_first(struct own_query *own, struct turn *turn, struct hearsay_bytes from, bool is_ack)
+{
+    uint64_t hash = hash_of_sender(own, from, is_ack);
     uint32_t count = own->acks + own->answers;
-    hash += hash < 2 ? 2 : 0;
     if (count >= 2 * own->members + ANSWER_SLACK || ((count + 1) * 4 > own->seen_capacity * 3 && !grow(own, turn))) {
         return false;
     }
@@ -255,7 +278,7 @@ void queries_on_response(struct queries *q, struct turn *turn, const struct hear
         own->agreeing += !is_ack && serf_inner_agrees(response->payload, place);
     } else if (own->kind == QUERY_KEYS && !is_ack) {
         tell_key_result(own, turn, &event, response->payload);
-        if (own->answers >= own->members) {
+        if (own->answers >= own->awaited) {
             tell_end(q, own, turn);
             drop(q, turn, own);
         }

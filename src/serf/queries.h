@@ -68,5 +68,7 @@ bool queries_is_asking(const struct queries *q, enum query_kind kind);
 void queries_on_response(struct queries *q, struct turn *turn, const struct hearsay_address *place, const struct serf_response *response);
 /* The time of one is over. */
 void queries_on_timer(struct queries *q, struct turn *turn, uint32_t ticket);
+/* Queries about keys no longer wait for a member that has failed or left. They still count it as missing. */
+void queries_on_member_gone(struct queries *q, struct turn *turn, const struct members *m);
 
 #endif
