@@ -64,7 +64,7 @@ static void put_json(struct text *out, struct reader *r, const char *newline)
         text_puts(out, "\"");
     } else {
         double real = msgpack_get_double(r);
-        text_printf(out, "%.9g", isfinite(real) ? real : 0);
+        text_printf(out, "%.13g", isfinite(real) ? real : 0);
     }
 }
 

@@ -26,6 +26,16 @@ static inline struct field field_str_if_any(const char *name, const char *text)
     return text == NULL ? field_none() : field_str(name, text);
 }
 
+static inline struct field field_nil(const char *name)
+{
+    return field_bin(name, bytes_of(NULL, 0));
+}
+
+static inline struct field field_str_or_nil(const char *name, const char *text)
+{
+    return text == NULL ? field_nil(name) : field_str(name, text);
+}
+
 /* The same as FIELDS_READ, of a whole request. */
 #define BODY_READ(body, ...) FIELDS_READ((struct reader[]){reader_of(body)}, __VA_ARGS__)
 

@@ -247,7 +247,7 @@ bool kv_get(struct session *session, uint64_t seq, struct hearsay_bytes body)
     }
     session_reply(session, seq, "");
     if (is_found) {
-        kv_write_entry(&session->output, session->agent, &entry, agent_unix_ms(session->agent), true);
+        kv_write_entry(&session->output, FACE_RPC, session->agent, &entry, agent_unix_ms(session->agent), true);
     } else {
         put_empty(session);
     }
@@ -271,7 +271,7 @@ bool kv_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
     uint64_t unix_ms = agent_unix_ms(agent);
     while ((is_more = hearsay_next_entry(agent->node, prefix, &after, &entry)) && count < PAGE_ENTRIES &&
            entries.size < PAGE_BYTES) {
-        kv_write_entry(&entries, session->agent, &entry, unix_ms, has_values);
+        kv_write_entry(&entries, FACE_RPC, session->agent, &entry, unix_ms, has_values);
         count++;
     }
     struct kv_state state = kv_state(agent);

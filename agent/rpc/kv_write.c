@@ -14,29 +14,35 @@ static uint64_t ttl_left_ms(const struct hearsay_entry *entry, uint64_t unix_ms)
 }
 
 /* event NULL: without the two fields of a change. */
-static void write_entry(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value, const char *event,
-                        uint64_t change)
+static void write_entry(struct text *out, enum face face, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value,
+                        const char *event, uint64_t change)
 {
-    uint8_t head[5] = {0xc6}; /* bin 32 */
-    bytes_put_u32(head + 1, (uint32_t)entry->value.size);
-    fields_put(out, FIELDS(event == NULL ? field_none() : field_str("Event", event), event == NULL ? field_none() : field_uint("Change", change),
-                           field_bin("Key", entry->key), field_uint("Size", entry->value.size), field_uint("Hlc", entry->version.hlc),
-                           field_uint("Origin", entry->version.origin), field_uint("TTL", ttl_left_ms(entry, unix_ms)),
-                           field_str_if_any("Writer", kv_writers_find(agent, entry)),
-                           has_value ? field_encoded("Value", bytes_of(head, sizeof head)) : field_none()));
-    if (has_value) {
-        text_put(out, entry->value.data, entry->value.size);
+    char version[34] = "";
+    uint64_t ttl_ms = ttl_left_ms(entry, unix_ms);
+    const char *writer = kv_writers_find(agent, entry);
+    if (face == FACE_HTTP) {
+        snprintf(version, sizeof version, "%016llx-%016llx", (unsigned long long)entry->version.hlc, (unsigned long long)entry->version.origin);
     }
+    const struct field *fields =
+        FIELDS(field_str_if_any("Event", event), event == NULL ? field_none() : field_uint("Change", change),
+               face == FACE_HTTP && text_is_utf8(entry->key) ? field_text("key", entry->key) : field_bin(NAMED("Key", "key_base64"), entry->key),
+               has_value ? field_bin(NAMED("Value", "value"), entry->value.size > 0 ? entry->value : bytes_of("", 0)) : field_none(),
+               NAMED(field_uint("Hlc", entry->version.hlc), field_str("version", version)), FOR_RPC(field_uint("Origin", entry->version.origin)),
+               field_uint(NAMED("Size", "size"), entry->value.size),
+               NAMED(field_uint("TTL", ttl_ms), ttl_ms == 0 ? field_none() : field_double("ttl_s", (double)ttl_ms / 1000)),
+               NAMED(field_str_if_any("Writer", writer), field_str_or_nil("writer", writer)),
+               FOR_HTTP(field_uint("written_ms", entry->version.hlc >> 16)));
+    NAMED(fields_put, fields_json)(out, fields);
 }
 
-void kv_write_entry(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value)
+void kv_write_entry(struct text *out, enum face face, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value)
 {
-    write_entry(out, agent, entry, unix_ms, has_value, NULL, 0);
+    write_entry(out, face, agent, entry, unix_ms, has_value, NULL, 0);
 }
 
 void kv_write_change(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, uint64_t change)
 {
-    write_entry(out, agent, entry, unix_ms, !entry->is_tombstone, entry->is_tombstone ? "delete" : "put", change);
+    write_entry(out, FACE_RPC, agent, entry, unix_ms, !entry->is_tombstone, entry->is_tombstone ? "delete" : "put", change);
 }
 
 void kv_write_mark(struct text *out, const char *event, uint64_t change, const char *gap)

@@ -5,10 +5,10 @@
 #ifndef HEARSAY_AGENT_KV_WRITE_H
 #define HEARSAY_AGENT_KV_WRITE_H
 
-#include "agent/agent.h"
+#include "agent/views/view.h"
 
-/* {Key, Size, Hlc, Origin, Writer, TTL, Value}; TTL is what is left of it in ms, 0 = it stays. */
-void kv_write_entry(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value);
+/* {Key, Size, Hlc, Origin, Writer, TTL, Value}; TTL is what is left of it in ms, 0 = it stays. HTTP gets its JSON. */
+void kv_write_entry(struct text *out, enum face face, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value);
 /* The same with Change and Event: "put" or "delete". */
 void kv_write_change(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, uint64_t change);
 /* {Event, Change}: "reset": forget what you know, everything follows; "listed": that was everything. A gap goes into Incomplete. */

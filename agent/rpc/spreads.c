@@ -14,6 +14,7 @@
 #define GLANCE_AGE_US 1000000u    /* by then an event has usually reached all */
 #define GLANCE_EVERY_US 15000000u /* asked again when not all have answered; exchanges bring it to those who missed it */
 #define GLANCE_TIMES 3u
+#define ACKED_MEMBERS_MAX 256u /* acks show who will not answer; more of them would crowd out the answers */
 #define QUESTION_BYTES 1024u
 
 struct spreads {
@@ -84,6 +85,7 @@ static hearsay_err ask(struct agent *agent, struct spreading *s, const struct he
     spread_clear(&s->spread);
     s->poll = (struct poll){.on_answer = on_answer, .on_done = on_done};
     s->members = poll_population(agent);
+    query.wants_acks = s->members <= ACKED_MEMBERS_MAX;
     s->asked_us = hearsay_uv_now(agent->uv);
     s->is_over = false;
     s->times++;
@@ -187,29 +189,44 @@ void spreads_deinit(struct agent *agent)
     agent->spreads = NULL;
 }
 
-/* ---- the RPC request ------------------------------------------------------------------------------------------------------------ */
+/* ---- the view, and the RPC request ---------------------------------------------------------------------------------------------- */
 
-static void put_node(struct text *out, const struct spread_node *n)
+/* Below 0 it is unknown. */
+static struct field span_field(enum face face, const char *in_us, const char *in_ms, int64_t us)
 {
-    static const char *const words[] = {"ours", "rumour", "exchange"};
-    fields_put(out, FIELDS(field_str("Name", n->name), field_str("From", n->from == NULL ? "" : n->from), field_str("How", words[n->how]),
-                           field_int("AfterUs", n->after_us), field_int("Hops", n->hops == SPREAD_NO_HOPS ? -1 : (int64_t)n->hops)));
+    return NAMED(field_int(in_us, us), us < 0 ? field_nil(in_ms) : field_double(in_ms, (double)us / 1000));
 }
 
-static void reply(struct session *session, uint64_t seq, const struct spreading *s)
+static void put_node(struct text *out, enum face face, const struct spread_node *n)
+{
+    fields_put(out, FIELDS(field_str(NAMED("Name", "name"), n->name), span_field(face, "AfterUs", "after_ms", n->after_us),
+                           n->hops == SPREAD_NO_HOPS ? NAMED(field_int("Hops", -1), field_nil("hops")) : field_int(NAMED("Hops", "hops"), n->hops),
+                           field_str(NAMED("How", "how"), spreads_how(n->how)),
+                           field_str_or_nil(NAMED("From", "from"), n->from != NULL ? n->from : NAMED("", NULL))));
+}
+
+void spreads_view(const struct spreading *s, enum face face, struct text *out)
 {
     const struct spread *spread = &s->spread;
     struct text nodes = {0};
     for (size_t i = 0; i < spread->count; i++) {
-        put_node(&nodes, &spread->nodes[i]);
+        put_node(&nodes, face, &spread->nodes[i]);
     }
-    session_answer(session, seq,
-                   FIELDS(field_text("Name", bytes_of(s->name, s->name_size)), field_uint("LTime", s->ltime), field_uint("AtMs", s->began_ms),
-                          field_bool("IsOrigin", spread->has_origin), field_uint("Members", s->members), field_uint("Answered", spread->answered),
-                          field_uint("Heard", spread->count), field_int("HalfUs", spread->half_us), field_int("MostUs", spread->most_us),
-                          field_int("AllUs", spread->all_us), field_int("MovedUs", spread->moved_us), field_uint("Hops", spread->hops),
-                          field_array("Nodes", spread->count, text_bytes(&nodes))));
+    fields_put(out, FIELDS(field_text(NAMED("Name", "name"), bytes_of(s->name, s->name_size)), field_uint(NAMED("LTime", "ltime"), s->ltime),
+                           field_uint(NAMED("AtMs", "began_ms"), s->began_ms), FOR_RPC(field_bool("IsOrigin", spread->has_origin)),
+                           FOR_HTTP(field_str_or_nil("origin", spread->has_origin ? spread->nodes[0].name : NULL)),
+                           field_uint(NAMED("Members", "members"), s->members), field_uint(NAMED("Answered", "answered"), spread->answered),
+                           field_uint(NAMED("Heard", "heard"), spread->count), field_uint(NAMED("Hops", "hops"), spread->hops),
+                           span_field(face, "HalfUs", "half_ms", spread->half_us), span_field(face, "MostUs", "most_ms", spread->most_us),
+                           span_field(face, "AllUs", "all_ms", spread->all_us), span_field(face, "MovedUs", "moved_ms", spread->moved_us),
+                           field_array(NAMED("Nodes", "nodes"), spread->count, text_bytes(&nodes))));
     text_deinit(&nodes);
+}
+
+static void reply(struct session *session, uint64_t seq, const struct spreading *s)
+{
+    session_reply(session, seq, "");
+    spreads_view(s, FACE_RPC, &session->output);
 }
 
 bool spreads_answer(struct session *session, uint64_t seq, struct hearsay_bytes body)

@@ -9,6 +9,7 @@
 #include "agent/peers/query.h"
 #include "agent/peers/spread.h"
 #include "agent/rpc/session.h"
+#include "agent/views/view.h"
 
 #define SPREADS_KEPT 4
 #define SPREADS_WAIT_MS 4000u /* for answers */
@@ -32,6 +33,13 @@ const struct spreading *spreads_want(struct agent *agent, struct hearsay_bytes n
 /* The same of the newest event for those who look at it again and again: it is asked seldom, and not before the event had time. NULL =
  * nothing to show. */
 const struct spreading *spreads_glance(struct agent *agent);
+/* Appends a spread that is over, in msgpack. */
+void spreads_view(const struct spreading *s, enum face face, struct text *out);
+static inline const char *spreads_how(enum hearsay_heard how)
+{
+    static const char *const words[] = {"ours", "rumour", "exchange"};
+    return words[how];
+}
 /* The RPC request "spread". */
 bool spreads_answer(struct session *session, uint64_t seq, struct hearsay_bytes body);
 void spreads_deinit(struct agent *agent);

@@ -5,7 +5,7 @@
  */
 #include "agent/config/config.h"
 #include "agent/rpc/kv.h"
-#include "agent/rpc/kv_writers.h"
+#include "agent/rpc/kv_write.h"
 #include "agent/web/web.h"
 
 #include "base/base64.h"
@@ -139,28 +139,6 @@ static void put_key(struct text *out, struct hearsay_bytes key)
     }
 }
 
-static void put_entry(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value)
-{
-    uint64_t end_ms = entry->expires_hlc >> 16;
-    put_key(out, entry->key);
-    if (has_value) {
-        text_puts(out, ",\"value\":\"");
-        text_base64(out, entry->value);
-        text_puts(out, "\"");
-    }
-    put_version(out, &entry->version);
-    text_printf(out, ",\"size\":%zu", entry->value.size);
-    if (entry->expires_hlc != 0) {
-        text_printf(out, ",\"ttl_s\":%.3f", end_ms > unix_ms ? (double)(end_ms - unix_ms) / 1000 : 0.001);
-    }
-    const char *writer = kv_writers_find(agent, entry);
-    text_puts(out, writer == NULL ? ",\"writer\":null" : ",\"writer\":");
-    if (writer != NULL) {
-        text_json_c(out, writer);
-    }
-    text_printf(out, ",\"written_ms\":%llu}", (unsigned long long)(entry->version.hlc >> 16));
-}
-
 static void put_gap(struct text *out, const char *gap)
 {
     if (gap != NULL) {
@@ -224,7 +202,7 @@ static void answer_one(struct web *web, const struct wish *wish, struct http_ans
         answer->type = "application/octet-stream";
         web_give(answer, 200, &body);
     } else {
-        put_entry(&body, web->agent, &entry, agent_unix_ms(agent), true);
+        kv_write_entry(&body, FACE_HTTP, web->agent, &entry, agent_unix_ms(agent), true);
         text_puts(&body, "\n");
         web_give(answer, 200, &body);
     }
@@ -259,7 +237,7 @@ static void put_page(struct text *body, struct agent *agent, const struct wish *
            work < SEARCH_BYTES) {
         if (wish->match[0] == '\0' || has_words(entry.key, wish->match, &work)) {
             text_puts(body, count++ == 0 ? "\n" : ",\n");
-            put_entry(body, agent, &entry, unix_ms, wish->has_values);
+            kv_write_entry(body, FACE_HTTP, agent, &entry, unix_ms, wish->has_values);
         }
         last = entry.key;
     }
@@ -440,7 +418,7 @@ static void put_frame(struct web *web, const char *kind, uint64_t number, const 
         put_gap(out, kv_state(web->agent).gap);
         text_puts(out, "}");
     } else {
-        put_entry(out, web->agent, entry, unix_ms, !entry->is_tombstone);
+        kv_write_entry(out, FACE_HTTP, web->agent, entry, unix_ms, !entry->is_tombstone);
     }
     text_puts(out, "\n\n");
 }
