@@ -475,6 +475,7 @@ int agent_main(int argc, char **argv)
     }
     keep_memory_small();
     signal(SIGPIPE, SIG_IGN);
+    signal(SIGXFSZ, SIG_IGN); /* a file that reaches `ulimit -f` fails like a full disk */
     config_init(&flags);
     enum flags_result result = flags_parse(&flags, argc, argv, error, sizeof error);
     int code = result == FLAGS_WRONG ? 2 : 0;

@@ -218,7 +218,7 @@ void hearsay_inside_get_store_stats(const struct hearsay_node *node, struct hear
     stats->hlc = s->hlc.last;
     stats->purge_hlc = s->tombstones.purge_hlc;
     stats->change = s->store.changes.newest;
-    stats->clock_ahead_ms = s->hlc.median_ms;
+    stats->clock_ahead_ms = hlc_offset_ms(&s->hlc);
     stats->is_clock_astray = hlc_is_astray(&s->hlc);
     stats->is_synchronised = hearsay_store_completeness(node) <= HEARSAY_STORE_BEHIND;
     stats->is_disk_failing = s->is_disk_failing;

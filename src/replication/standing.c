@@ -104,11 +104,22 @@ static bool awaits_abilities(const struct exchange *x, const struct turn *turn)
     return false;
 }
 
+static bool shares_secret_with_any(const struct exchange *x)
+{
+    for (uint32_t i = 0; i < x->peers.count; i++) {
+        const struct peer *p = &x->peers.list[i];
+        if (!p->is_foreign && p->standing.told.since_ms != 0 && peers_is_up(&x->peers, &x->membership->members, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* We were equal with nobody lately. That counts against us if this living peer is as good as we are. */
 static enum hearsay_completeness judge_by_difference(const struct exchange *x, const struct turn *turn, const struct peer *p)
 {
     if (p->is_foreign) {
-        return HEARSAY_STORE_LACKING;
+        return shares_secret_with_any(x) ? HEARSAY_STORE_COMPLETE : HEARSAY_STORE_LACKING;
     }
     bool may_answer = may_still_answer(turn, &p->standing);
     if (!p->standing.is_heard || may_answer || p->standing.told.since_ms > x->standing.since_ms || is_catching_up(x, &p->standing)) {
@@ -133,7 +144,7 @@ enum hearsay_completeness standing_judge(const struct exchange *x, const struct 
     enum hearsay_completeness verdict = x->replica->refused > 0 ? HEARSAY_STORE_LACKING
                                         : is_gaining(x, turn)   ? HEARSAY_STORE_BEHIND
                                                                 : HEARSAY_STORE_COMPLETE;
-    for (uint32_t i = 0; i < x->peers.count; i++) {
+    for (uint32_t i = 0; i < x->peers.count && verdict != HEARSAY_STORE_LACKING; i++) {
         verdict = less_complete(verdict, judge_by_peer(x, turn, i));
         is_waiting = is_waiting || is_awaited(x, turn, i);
         if (!was_equal && peers_is_up(&x->peers, &x->membership->members, i)) {

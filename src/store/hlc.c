@@ -59,11 +59,16 @@ uint64_t hlc_wall_ms(const struct hlc *h, uint64_t host_now)
     return h->wall_ms == 0 ? 0 : h->wall_ms + (host_now - h->wall_at) / 1000;
 }
 
+int64_t hlc_offset_ms(const struct hlc *h)
+{
+    bool is_ahead_of_one = h->peer_count == 1 && h->peers[0].ahead_ms < -(int64_t)h->drift_max_ms;
+    return is_ahead_of_one ? h->peers[0].ahead_ms : h->median_ms;
+}
+
 bool hlc_is_astray(const struct hlc *h)
 {
-    int64_t most = h->drift_max_ms;
-    bool is_ahead_of_one = h->peer_count == 1 && h->peers[0].ahead_ms < -most;
-    return h->median_ms > most || h->median_ms < -most || is_ahead_of_one;
+    int64_t most = h->drift_max_ms, offset = hlc_offset_ms(h);
+    return offset > most || offset < -most;
 }
 
 /* The time by which we judge. Set far back, our clock goes on as before until somebody confirms the new time. */

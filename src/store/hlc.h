@@ -56,6 +56,8 @@ static inline uint64_t hlc_ms(uint64_t hlc)
 uint64_t hlc_wall_ms(const struct hlc *h, uint64_t host_now);
 /* Is our wall clock further from the median of the peers' than allowed, or ahead of the only one? */
 bool hlc_is_astray(const struct hlc *h);
+/* How far the clocks by which that is judged are ahead of ours. */
+int64_t hlc_offset_ms(const struct hlc *h);
 /* By so much our moments are ahead of a clock that others confirm, and would be refused by them; 0: they are fine, or nobody can say. */
 uint64_t hlc_excess_ms(const struct hlc *h, uint64_t host_now);
 /* Moments given out were moved back by so much. The only way in which the clock goes back. */

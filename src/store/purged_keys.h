@@ -9,6 +9,7 @@
 
 #include "base/memory.h"
 
+#define PURGED_KEYS_MOST 4000000 /* 80 to 110 MB */
 #define PURGED_KEYS_BUCKETS 256
 
 struct purged_key {

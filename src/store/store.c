@@ -4,8 +4,6 @@
  */
 #include "store/store.h"
 
-#define PURGED_KEYS_MOST 4000000 /* 80 to 110 MB */
-
 bool store_init(struct store *s, const struct hearsay_allocator *memory, const uint8_t secret[16], uint32_t changes_max)
 {
     *s = (struct store){.memory = memory};

@@ -52,7 +52,7 @@ at=3 # without a disk of its own it counts all copies
 kv put --copies 3 --format json first 1 >"$work/out" 2>&1 || within "three have it" kv put --copies 3 first 1
 all '1 2' has first 1 || fail "whoever confirmed a copy shows it"
 at=1
-kv put --copies 2 first 1 || fail "two disks"
+kv put --copies 2 first 1 || fail "two disks" # the receipt of a disk has no mark, like that of an older version
 wrong 1 'not confirmed in time' kv put --copies 3 --timeout 500ms first 1
 kv put second 2 || fail "put"
 within "a write is everywhere" all '2 3' has second 2

@@ -86,6 +86,29 @@ curl -sN "http://$net.2:7380/v1/kv/?watch&index=$change" >"$work/stream" &
 within "the changes come" has_line "$work/stream" '"last"'
 [ "$(grep -c '"often"' "$work/stream")" = 1 ] || fail "a key that changed three times comes once"
 
+# ---- a backup during writes, an unconfirmed write, an agent that is behind, and a forgotten writer ----
+(while [ ! -e "$work/busy" ]; do kv put k1500 new; done) &
+kv backup "$work/busy" >/dev/null || fail "a backup while the store is in use"
+[ "$(grep -c '"key":"k[0-9]' "$work/busy")" = 3000 ] || fail "it has each key once"
+serves 7
+a7=$pid
+wrong 1 'not confirmed in time' kv put --copies 2 --timeout 100ms unsure 1
+serves 8 --retry-join "$net.7" --set store_value_max=4
+within "the unconfirmed write spreads" has unsure 1
+within "a8 is ready" answers 200 true /readyz
+at=7
+kv put wide 'too large for a8' || fail "put"
+at=8
+within "a list says that a8 is behind" answers 200 '"unsure".*"complete":false' '/v1/kv/?keys'
+answers 200 true /readyz || fail "it stays ready"
+began_s=$(date +%s)
+kv list >"$work/out" 2>&1 && fail "kv list succeeds"
+[ "$(date +%s)" -ge $((began_s + 4)) ] || fail "kv list waits first"
+stop $a7
+stop $pid
+serves 8
+kv get --detailed unsure | grep -Eq '^writer +unknown' || fail "a8 no longer knows the writer"
+
 # ---- a clock that is two hours ahead, and right after a restart ----
 for library in /usr/lib/*/faketime/libfaketimeMT.so.1; do
     [ -e "$library" ] || { echo 'skipped: faketime is not installed' && exit 77; }

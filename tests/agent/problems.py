@@ -18,8 +18,8 @@ from typing import Any
 from stage import DIRECT, NET, Agent, Stage, play, within
 
 
-def agent(stage: Stage, number: int, *flags: str) -> Agent:
-    return Agent(stage, f"n{number}", number, "--profile", "local", "--event-log", str(stage.work / f"n{number}.events"), *flags).start()
+def agent(stage: Stage, number: int, *flags: str, **variables: str) -> Agent:
+    return Agent(stage, f"n{number}", number, "--profile", "local", "--event-log", str(stage.work / f"n{number}.events"), *flags).start(**variables)
 
 
 def join(stage: Stage, number: int, *flags: str) -> Agent:
@@ -266,13 +266,25 @@ def stores_that_cannot_agree_are_reported(stage: Stage) -> None:
     agent(stage, 3, "--join", a.ip, "--store-secret", "another secret of some length")
     assert shows(a, "store-secret-differs")["about"] == "n3"
     shows_everywhere(small, "store-incomplete", a)
+    within("a minute has passed", lambda: any(p["about"] == "n2" for p in listed(a, "store-differs")))
+    shows_everywhere(a, "store-differs", small)
+
+
+def clock(offset: str) -> dict[str, str]:
+    library = shell("faketime", "-f", "+0s", "printenv", "LD_PRELOAD").strip()
+    return {"LD_PRELOAD": library, "FAKETIME": offset, "DONT_FAKE_MONOTONIC": "1", "ASAN_OPTIONS": "verify_asan_link_order=0"}
+
+
+def a_clock_that_is_seconds_off_is_a_warning(stage: Stage) -> None:
+    a, _, slow = agent(stage, 1), join(stage, 2), agent(stage, 3, "--join", f"{NET}.1", **clock("-3s"))
+    assert "behind" in shows_everywhere(slow, "clock-differs", a)["text"]
 
 
 def a_wrong_clock_takes_its_agent_out_of_service(stage: Stage) -> None:
-    a, _ = agent(stage, 1), join(stage, 2)
-    library = shell("faketime", "-f", "+0s", "printenv", "LD_PRELOAD").strip()
-    fast = Agent(stage, "n3", 3, "--profile", "local", "--join", a.ip, "--event-log", str(stage.work / "n3.events"))
-    fast.start(LD_PRELOAD=library, FAKETIME="+1h", DONT_FAKE_MONOTONIC="1", ASAN_OPTIONS="verify_asan_link_order=0")
+    a = agent(stage, 1)
+    fast = agent(stage, 3, "--join", a.ip, **clock("+1h"))
+    assert "ahead" in shows(fast, "clock-wrong")["text"]
+    agent(stage, 2, "--join", a.ip)
     assert "ahead" in shows_everywhere(fast, "clock-wrong", a)["text"]
     assert listed(a, "clock-wrong", "/v1/problems?all")[0]["since_ms"] <= time.time() * 1000
     within("the others stay ready", lambda: readiness(a)["ready"])
@@ -303,7 +315,74 @@ def missed_events_are_reported(stage: Stage) -> None:
     shows(a if listed(a, "events-lost") else b, "events-lost")
 
 
+def commands_stop_waiting_when_the_silent_member_fails(stage: Stage) -> None:
+    flags = ("--encrypt", shell(sys.argv[1], "keygen").strip(), "--set", "suspicion_mult=100", "--set", "query_timeout_mult=1000")
+    a, b = agent(stage, 1, *flags, "--tag", "role=db", "--event-handler", "query=echo 1"), join(stage, 2, *flags, "--tag", "role=web")
+    within("all is well", lambda: a.call("status").stdout.startswith("No problems."))
+    a.run("event", "deploy")
+    b.process.send_signal(signal.SIGSTOP)
+    Terminal(a, "query", "--tag", "role=^d", "--timeout", "1h", "load").expect("Total Responses: 1")
+    query, keys, spread = Terminal(a, "query", "--tag", "role=we", "--timeout", "1h", "load"), Terminal(a, "keys", "--list"), Terminal(a, "spread")
+    query.expect("waiting for n2 ")
+    keys.expect("waiting for other members")
+    spread.expect("waiting for other members")
+    b.stop(signal.SIGKILL)
+    query.expect("Total Responses: 0")
+    keys.expect("1/2 nodes reported success")
+    spread.expect("1 of 1 nodes that answered")
+
+
+def a_lossy_member_is_named(stage: Stage) -> None:
+    a, b, c = agent(stage, 1), join(stage, 2), join(stage, 3)
+    drop(f"ip daddr {c.ip} udp dport 7946 numgen inc mod 10 lt 7")
+    within("n3 is named", lambda: "n3" in [problem["about"] for problem in listed(a, "packet-loss")])
+    shows_everywhere(a, "packet-loss", b)
+
+
+def an_address_that_nobody_reaches_has_its_remedy(stage: Stage) -> None:
+    drop(f"ip daddr {NET}.9")
+    a, _ = agent(stage, 1), join(stage, 2)
+    hidden = agent(stage, 3, "--join", a.ip, "--advertise", f"{NET}.9")
+    assert "--advertise" in shows(hidden, "address-unreachable")["remedy"]
+
+
+def files_that_cannot_be_written_are_reported(stage: Stage) -> None:
+    data, item = stage.work / "data", stage.work / "item"
+    item.write_bytes(os.urandom(8 << 20))
+    key = ("--encrypt", shell(sys.argv[1], "keygen").strip())
+    a, b = agent(stage, 1, *key, "--items-dir", str(stage.work / "items")), join(stage, 2, *key, "--data-dir", str(data), "--items-dir", str(data / "items"))
+    shell("prlimit", "--pid", str(b.process.pid), "--fsize=200000:")  # room for its logs
+    within("a write fails", lambda: b.call("kv put", os.urandom(4).hex(), os.urandom(30000).hex()).returncode != 0)
+    shows(b, "disk-failing")
+    a.run("send", "--no-wait", str(item))
+    shows(b, "item-not-stored")
+    data.rename(stage.work / "elsewhere")
+    a.call("keys install", shell(sys.argv[1], "keygen").strip())
+    shows(b, "file-not-saved")
+
+
+def old_certificates_are_reported(stage: Stage) -> None:
+    certificate, key = str(stage.work / "cert.pem"), str(stage.work / "key.pem")
+    shell("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=n1", "-days", "90", "-keyout", key, "-out", certificate)
+    for number, offset, kind in (1, "+80d", "certificate-expiring"), (2, "+91d", "certificate-expired"):
+        a = agent(stage, number, "--http-tls-cert", certificate, "--http-tls-key", key, **clock(offset))
+        within(kind, lambda: kind in noted(a, "problem-begin") and kind in a.call("status").stdout)
+
+
+def a_stuck_handler_is_reported(stage: Stage) -> None:
+    a = agent(stage, 1, "--event-handler", f"user=tail --pid={os.getpid()} -f /dev/null", "--set", "event_bytes_max=9000")
+    within("its queue overflows", lambda: [a.call("event", "--coalesce=false", "deploy", "x" * 8900) for _ in range(100)] and listed(a, "events-dropped"))
+    assert shows(a, "events-dropped")["about"] == "event handlers"
+
+
 TESTS = [
+    commands_stop_waiting_when_the_silent_member_fails,
+    a_clock_that_is_seconds_off_is_a_warning,
+    a_lossy_member_is_named,
+    an_address_that_nobody_reaches_has_its_remedy,
+    files_that_cannot_be_written_are_reported,
+    old_certificates_are_reported,
+    a_stuck_handler_is_reported,
     a_member_that_keeps_failing_is_unstable,
     missed_events_are_reported,
     a_failed_member_stays_a_problem_also_after_a_restart,

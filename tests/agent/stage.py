@@ -20,10 +20,11 @@ DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def within(what: str, is_so: Callable[[], object]) -> None:
-    deadline = time.monotonic() + PATIENCE_S
+    began = time.monotonic()
     while not is_so():
-        assert time.monotonic() < deadline, f"waited in vain: {what}"
-        time.sleep(0.05)
+        waited = time.monotonic() - began
+        assert waited < PATIENCE_S, f"waited in vain: {what}"
+        time.sleep(0.05 if waited < 1 else 0.25)
 
 
 class Stage(ExitStack):

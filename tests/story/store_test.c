@@ -1024,9 +1024,12 @@ STORY(a_node_still_lacks_entries_when_its_source_has_failed)
     start_apart_with(c, 1, with_slow_repair);
     join(c, n2, n1);
     advance(c, seconds(3));
-    crash(c, n1);
+    freeze(c, n1);
     advance(c, seconds(200));
+    expect_sees(c, n2, n1, DEAD);
     expect(c, completeness(c, n2) == HEARSAY_STORE_LACKING, "n2 has only %" PRIu64 " entries, and says so", store_of(c, n2).entries);
+    thaw(c, n1);
+    expect_complete_within(c, seconds(400), n2);
 }
 
 STORY(a_restarted_node_that_missed_nothing_is_complete_at_once)
@@ -1198,6 +1201,121 @@ STORY(many_tombstones_do_not_wait_for_a_member_that_is_away)
     write_until_shown(c, n1, "k", 11, true);
     advance(c, seconds(60));
     expect(c, store_of(c, n1).tombstones <= 1, "more than a quarter does not");
+}
+
+/* ---- where the guarantees of doc/store.md end ------------------------------------------------------------------------------------- */
+
+static void put_clock_ahead(struct story *c, nodes who, uint64_t ahead_ms)
+{
+    struct host *host = host_of(c, who);
+    host->wall_ahead_ms = ahead_ms;
+    hearsay_set_wall_clock(host->node, host_now(host), HOST_UNIX_MS + host_now(host) / 1000 + ahead_ms);
+    host_drain(host);
+}
+
+static int64_t written_ms(struct story *c, nodes who, const char *key)
+{
+    struct hearsay_entry entry;
+    expect(c, hearsay_get(at(c, who), text(key), &entry), "%s is there", key);
+    return (int64_t)(entry.version.hlc >> 16);
+}
+
+STORY(only_a_write_that_has_not_spread_is_lost_with_its_machine)
+{
+    start_with(c, 2, with_quick_purge);
+    write_until_shown(c, n1, "spread", 1, false);
+    expect_equal_within(c, seconds(30), 1, 2);
+    partition(c, n1, n2);
+    write_until_shown(c, n1, "lost", 1, false);
+    crash(c, n1);
+    mend(c);
+    restart_with(c, n1, &(struct disk){0}, n2);
+    expect_complete_within(c, seconds(30), n1);
+    expect(c, has(c, n1, "spread0", "v") && !has(c, n1, "lost0", NULL), "the new disk has what had spread");
+}
+
+STORY(within_the_error_of_the_clocks_an_earlier_write_may_win)
+{
+    start_apart_with(c, 2, with_store);
+    put_clock_ahead(c, n1, 3000);
+    put(c, n1, "near", "earlier");
+    put(c, n1, "far", "earlier");
+    advance(c, seconds(2));
+    put(c, n2, "near", "later");
+    advance(c, seconds(2));
+    put(c, n2, "far", "later");
+    join(c, n2, n1);
+    expect_equal_within(c, seconds(30), 1, 2);
+    expect(c, has(c, n2, "near", "earlier") && has(c, n1, "far", "later"), "the versions decide");
+}
+
+STORY(when_all_clocks_jump_writes_resume_within_half_a_minute)
+{
+    start_with(c, 9, with_store);
+    advance(c, seconds(30));
+    for (unsigned i = 1; i <= 9; i++) {
+        put_clock_ahead(c, n(i), 3600000);
+    }
+    expect(c, store_of(c, n1).is_clock_astray, "n1 refuses writes at first");
+    advance(c, seconds(30));
+    for (unsigned i = 1; i <= 9; i++) {
+        put(c, n(i), "k", "v");
+    }
+    expect_equal_within(c, seconds(10), 1, 9);
+}
+
+STORY(a_clock_that_went_ahead_in_steps_moves_writes_back_by_at_most_its_last_error)
+{
+    static const uint64_t steps_ms[] = {60000, 5000}; /* two jumps, and a drift */
+    for (unsigned i = 0; i < 2; i++) {
+        nodes wrong = n(2 * i + 1), right = n(2 * i + 2);
+        start_apart_with(c, 2, with_store);
+        put_clock_ahead(c, wrong, steps_ms[i]);
+        put(c, wrong, "early", "v");
+        int64_t true_ms = written_ms(c, wrong, "early") - (int64_t)steps_ms[i];
+        for (uint64_t ahead_ms = 2 * steps_ms[i]; ahead_ms <= 120000; ahead_ms += steps_ms[i]) {
+            put_clock_ahead(c, wrong, ahead_ms);
+        }
+        put(c, wrong, "late", "v");
+        put_clock_ahead(c, wrong, 0);
+        join(c, wrong, right);
+        expect_equal_within(c, seconds(30), 2 * i + 1, 2 * i + 2);
+        int64_t early_ms = true_ms - written_ms(c, right, "early"), late_ms = true_ms - written_ms(c, right, "late");
+        expect(c, early_ms > 0 && early_ms <= 120000 && llabs(late_ms) < 1000, "they are %" PRId64 " and %" PRId64 " ms early", early_ms, late_ms);
+    }
+}
+
+STORY(new_nodes_wait_three_to_ten_seconds_for_a_silent_member)
+{
+    start_with(c, 2, with_store);
+    switch_off(c, n1);
+    start_apart_with(c, 1, with_store);
+    join(c, n3, n2);
+    advance(c, seconds(2.9));
+    expect(c, completeness(c, n3) == HEARSAY_STORE_CHECKING, "n3 waits for n1");
+    expect_complete_within(c, seconds(7.2), n3);
+}
+
+STORY(a_node_that_differs_from_all_for_a_minute_lacks_entries)
+{
+    start_with(c, 2, with_small_values);
+    put(c, n1, "k", "1");
+    advance(c, seconds(70));
+    put(c, n1, "k", "too large for the other");
+    advance(c, seconds(50));
+    expect(c, store_of(c, n1).is_synchronised && store_of(c, n2).is_synchronised, "both are still ready");
+    advance(c, seconds(20));
+    expect(c, completeness(c, n1) == HEARSAY_STORE_LACKING || completeness(c, n2) == HEARSAY_STORE_LACKING, "the first to notice says so");
+}
+
+STORY(a_write_without_a_time_to_live_makes_an_entry_permanent)
+{
+    start_with(c, 2, with_store);
+    (void)put_ttl(c, n1, "k", text("v"), 10000, 1);
+    expect_all_have_within(c, seconds(5), 1, 2, "k", "v");
+    put(c, n2, "k", "v");
+    advance(c, seconds(30));
+    expect(c, all_have(c, 1, 2, "k", "v"), "it stays");
 }
 
 int main(int argc, char **argv)

@@ -866,9 +866,36 @@ static void pages_hand_over_every_note_that_is_still_needed(void **state)
     purged_keys_deinit(&to);
 }
 
+static void the_newest_four_million_notes_stay_at_about_24_bytes_each(void **state)
+{
+    const uint64_t spread = 0x9e3779b97f4a7c15u, most = PURGED_KEYS_MOST;
+    struct purged_keys notes;
+    (void)state;
+    purged_keys_init(&notes, &memory_system, most);
+    for (uint64_t i = 1; i <= most + 100000; i++) {
+        purged_keys_add(&notes, i * spread, i << 16);
+        assert_true(i != most || (notes.count == 4000000 && purged_keys_memory(&notes) <= 27 * most));
+    }
+    assert_true(notes.count <= most);
+    assert_int_equal(purged_keys_find(&notes, spread), 0);
+    assert_int_equal(purged_keys_find(&notes, most * spread), most << 16);
+    purged_keys_deinit(&notes);
+}
+
+static void the_defaults_are_those_of_the_manual(void **state)
+{
+    struct hearsay_options o;
+    (void)state;
+    hearsay_options_lan(&o);
+    assert_true(o.store_entries_max == 10000000 && o.store_bytes_max_mib == 4096 && o.store_drift_max_ms == 10000);
+    assert_true(o.tombstone_grace_ms == 60000 && o.forget_after_ms == 3 * 86400000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_newest_four_million_notes_stay_at_about_24_bytes_each),
+        cmocka_unit_test(the_defaults_are_those_of_the_manual),
         cmocka_unit_test(tombstones_are_forgotten_when_everybody_has_them),
         cmocka_unit_test(pages_hand_over_every_note_that_is_still_needed),
         cmocka_unit_test(nothing_is_forgotten_while_somebody_may_not_have_heard),
