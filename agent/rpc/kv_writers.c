@@ -34,7 +34,9 @@ static void read_members(struct kv_writers *w, const struct agent *agent)
         text_put(&w->list, &writer, sizeof writer);
         text_put(&w->names, member.name, strlen(member.name) + 1);
     }
-    qsort(w->list.data, w->count, sizeof(struct kv_writer), compare_origins);
+    if (w->count > 0) { /* an agent that has left can prune itself */
+        qsort(w->list.data, w->count, sizeof(struct kv_writer), compare_origins);
+    }
     w->read_at = hearsay_uv_now(agent->uv);
 }
 
