@@ -61,10 +61,12 @@ missed() { # BASE: how many events in all, by who was there
     done
     echo "$sum"
 }
+# A Serf agent that leaves right after a join may announce its own failure. Then the others are right to repeat it.
 failures() { # BASE: who took whom for failed
     for number in $(all "$1"); do
         sed -n "/EventMemberFailed/s/^/n$number: /p" "$work/n$number.log"
-    done
+    done | awk '{ line[NR] = $0; about[NR] = $(NF - 1) } $1 == about[NR] ":" { own[about[NR]] = 1 }
+        END { for (i = 1; i <= NR; i++) if (!(about[i] in own)) print line[i] }'
 }
 acks() { # NUMBER
     serf query -rpc-addr="$net.$1:7373" -timeout=2s -format=json anybody | sed -n '/"Acks": \[/,/\]/p' | grep -c '"n[0-9]*"'
