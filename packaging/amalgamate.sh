@@ -38,6 +38,7 @@ public() {
 join() {
     to=$1 folder=$2 title=$3 first=$4
     shift 4
+    members=$(grep -oh '(\*[a-z_0-9]*)' include/hearsay/*.h)
     # Names that are static in more than one file, and tags of structs and enums.
     shared=$(for file; do
         awk -v file="$file" '
@@ -59,15 +60,20 @@ join() {
                 if (name !~ /^(hearsay_|main$|$)/) print "#define " name " hearsay_inner_" name }' "$folder/$file"
         done | sort -u
         for file; do
-            stem=$(basename "$file" .c)
-            names=$(printf '%s\n' "$shared" | awk -v file="$file" '{ for (i = 2; i <= NF; i++) if ($i == file) print $1 }')
-            awk '/^#include "/ { gsub(/"/, "", $2); print "header " $2 }' "$folder/$file"
             # The preprocessor would rename the members of public structs, too: these names are replaced here.
-            printf '%s\n' "$names" | sed '/^$/d; s/.*/& '"$stem"'__&/' | while read -r old new; do
-                if grep -q "(\*$old)" include/hearsay/*.h; then echo "replace $old $new"; else echo "define $old $new"; fi
-            done
-            printf 'source %s\n' "$file"
-            printf '%s\n' "$names" | sed '/^$/d; s/.*/undef &/'
+            SHARED=$shared MEMBERS=$members awk -v file="$file" '
+                /^#include "/ { gsub(/"/, "", $2); print "header " $2 }
+                END {
+                    stem = file; gsub(/.*\/|\.c$/, "", stem)
+                    count = split(ENVIRON["SHARED"], lines, "\n")
+                    for (i = 1; i <= count; i++) {
+                        if (!index(lines[i] " ", " " file " ")) continue
+                        name = lines[i]; sub(/ .*/, "", name)
+                        print (index(ENVIRON["MEMBERS"], "(*" name ")") ? "replace" : "define"), name, stem "__" name
+                        undefs = undefs "\nundef " name
+                    }
+                    print "source " file undefs
+                }' "$folder/$file"
         done
     } | awk -v folder="$folder" '
         function exists(file, line) {

@@ -24,7 +24,6 @@ git git
 haproxy haproxy
 iproute2 ip|ss
 libclang-rt-14-dev clang
-make cmake
 mandoc mandoc
 mypy mypy
 nftables nft

@@ -42,7 +42,10 @@ put_before $types '    HEARSAY_ERR_COUNT' 'HEARSAY_ERR_NEXT,'
 append_field $types hearsay_event 'double next_field;'
 append_field include/hearsay/hearsay_uv.h hearsay_uv_options 'void *next_field;'
 
-sources=$(sed -n '/core_sources = files(/,/^)/p' src/meson.build | grep -o "'[^']*\.c'" | tr -d "'" | sed 's#^#src/#')
-# shellcheck disable=SC2046,SC2086 # lists
-gcc -shared -fPIC -g -std=gnu17 -D_GNU_SOURCE -fvisibility=hidden -fno-strict-aliasing -Wl,-soname,libhearsay.so.0 -Iinclude -Isrc $sources driver/*.c driver/*/*.c \
-    $(pkg-config --cflags --libs libuv nettle) -lm -ldl -o libhearsay.so.0
+# As two files it compiles three times faster.
+mkdir packaging
+cp "$root/packaging/amalgamate.sh" packaging/
+packaging/amalgamate.sh "$out/one" >/dev/null
+# shellcheck disable=SC2046 # lists
+gcc -shared -fPIC -g -std=gnu17 -D_GNU_SOURCE -fvisibility=hidden -fno-strict-aliasing -Wl,-z,defs,-soname,libhearsay.so.0 -Iinclude -Isrc \
+    one/*.c src/abi/released.c driver/released.c $(pkg-config --cflags --libs libuv nettle) -lm -ldl -o libhearsay.so.0

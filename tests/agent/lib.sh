@@ -60,11 +60,12 @@ start_serf() {
 # rumour that missed somebody waits for the exchange every 15 s.
 patience_s=90
 within() {
-    deadline=$(($(date +%s) + patience_s)) what=$1
+    deadline=$(($(date +%s) + patience_s)) what=$1 tries=0
     shift
     until "$@" >/dev/null 2>&1; do
         [ "$(date +%s)" -lt "$deadline" ] || fail "$what"
-        sleep 0.05
+        tries=$((tries + 1))
+        if [ $tries -lt 10 ]; then sleep 0.05; else sleep 0.25; fi
     done
 }
 

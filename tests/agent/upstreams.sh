@@ -42,9 +42,7 @@ used() { # COUNT: HAProxy gives requests to so many
         $1 == "web" && $2 ~ /^web/ && $at["status"] !~ /MAINT/ { n++ } END { print n + 0 }')" -eq "$1" ]
 }
 ask() { # COUNT: so many requests; prints who answered, or what went wrong
-    for _ in $(seq "$1"); do
-        curl -s -m 60 -f "http://$net.4:8080/" || echo "failed: $?"
-    done
+    curl -sS -N -m 60 -f -H 'Connection: close' "http://$net.4:8080/?[1-$1]" 2>&1
 }
 answered_by() { # WANTED COUNT: requests reach exactly these
     ask "$2" | sort -u | tr '\n' ' ' >"$work/answers"
@@ -66,7 +64,7 @@ within "HAProxy uses all three" used 3
 answered_by '1 2 3' 30 || fail "not all three answer: $(cat "$work/answers")"
 
 # one dies while somebody asks all the time
-(while [ ! -e "$work/enough" ]; do ask 20; done) >"$work/load" &
+(while [ ! -e "$work/enough" ]; do ask 1; sleep 0.02; done) >"$work/load" &
 load=$!
 within "the load runs" grep -q 2 "$work/load"
 kill -9 "$second"

@@ -37,7 +37,7 @@ SCRIPT
 }
 { offer somebody && offer haproxy && offer serf; } >"$root/archive/Packages"
 rm -f "$root/usr/sbin/policy-rc.d"
-rm -rf "$root/etc/apt/sources.list.d"
+rm -rf "$root/etc/apt/sources.list.d" "$root/var/lib/apt/lists"/* "$root/var/lib/man-db/auto-update" # the last two only cost time
 echo 'deb [trusted=yes] file:/archive ./' >"$root/etc/apt/sources.list"
 cp "$install" "$root/install.sh"
 container_boot

@@ -6,17 +6,21 @@ foreach name : ['errors', 'tags']
   test('embed ' + name, exe, suite : 'embed', timeout : 120)
 endforeach
 # The driver as a debug build has it: it watches who calls.
-exe = executable('embed_calls_test', 'calls_test.c', driver_sources, include_directories : [public, source],
+exe = executable('embed_calls_test', 'calls_test.c', '../../driver/door.c', '../../driver/event_copy.c', include_directories : [public, source],
   c_args : driver_arguments + '-DHEARSAY_DEBUG', override_options : test_options,
-  dependencies : [core, uv_dep, nettle_dep, dl_dep, math_dep, dependency('cmocka')])
+  dependencies : [hearsay_dep, dependency('cmocka')])
 test('embed calls', exe, suite : 'embed', timeout : 120)
 
 test('embed guide', find_program('guide_test.sh'), suite : 'embed', args : meson.project_source_root())
 test('embed examples', find_program('examples_test.sh'), suite : 'embed', timeout : 300, args : [example_leader, example_cache])
 
 if get_option('b_sanitize') == 'none'
+  reuse = {'CC' : meson.project_source_root() / 'tests/lib/reuse.sh',
+    'HEARSAY_COMPILED' : get_option('b_coverage') ? '' : meson.project_build_root()}
   foreach tool : ['meson', 'cmake']
-    test('embed ' + tool, find_program('subproject_test.sh'), suite : 'embed', timeout : 600, args : [meson.project_source_root(), tool])
+    test('embed ' + tool, find_program('subproject_test.sh'), suite : 'embed', timeout : 600, args : [meson.project_source_root(), tool],
+      env : reuse, depends : [core_lib, driver_lib])
   endforeach
-  test('embed python', find_program('python_test.sh'), suite : 'embed', timeout : 600, args : meson.project_source_root())
+  test('embed python', find_program('python_test.sh'), suite : 'embed', timeout : 600, args : meson.project_source_root(),
+    env : reuse, depends : [core_lib, driver_lib])
 endif

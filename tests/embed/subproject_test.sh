@@ -58,11 +58,11 @@ if(HEARSAY_DRIVER)
   target_link_libraries(use hearsay::hearsay)
 endif()
 END
-    quietly cmake -S . -B both
+    quietly cmake -S . -B both -G Ninja
     quietly cmake --build both -j 2
     both/use
     both/core
-    quietly cmake -S . -B alone -DHEARSAY_DRIVER=OFF
+    quietly cmake -S . -B alone -G Ninja -DHEARSAY_DRIVER=OFF
     ! grep -q 'HEARSAY_UV\|HEARSAY_NETTLE' alone/CMakeCache.txt || { echo 'the core alone asks for other libraries'; exit 1; }
     ;;
 esac

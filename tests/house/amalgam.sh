@@ -10,7 +10,9 @@ trap 'rm -rf "$work"' EXIT
 "$root/dev" amalgamate "$work"
 cp "$root/tests/house/amalgam_example.c" "$work/example.c"
 cd "$work"
-for compiler in gcc clang musl-gcc; do
+# `sim determinism` runs what clang makes of the core.
+! command -v clang >/dev/null || clang -std=c17 -Wall -Wextra -Werror -fsyntax-only -I. hearsay.c hearsay_uv.c
+for compiler in gcc musl-gcc; do
     command -v "$compiler" >/dev/null || continue
     "$compiler" -std=c17 -Wall -Wextra -Werror -c hearsay.c -o hearsay.o
     foreign=$(nm -g --defined-only hearsay.o | awk '$3 !~ /^hearsay_/ { print $3 }')

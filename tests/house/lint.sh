@@ -17,8 +17,10 @@ if ! git cat-file -e "$released^{commit}" 2>/dev/null; then
 fi
 
 # Does a file of the release that is no longer in its place have this name? Then it was moved, however much it changed.
+moved=$(git ls-tree -r --name-only "$released" | while read -r old; do [ -e "$old" ] || printf ' %s ' "${old##*/}"; done)
 is_moved() {
-    git ls-tree -r --name-only "$released" | grep -E "(^|/)$(basename "$1" | sed 's/\./\\./g')\$" | while read -r old; do [ -e "$old" ] || echo "$old"; done | grep -q .
+    case $moved in *" ${1##*/} "*) return 0 ;; esac
+    return 1
 }
 
 # What was added since the release, or is not committed yet, and ends in one of these. Each file is followed back through its renames.
@@ -51,11 +53,11 @@ if [ -n "$sources" ]; then
         }
     fi
 fi
-units=$(new_files c | while read -r file; do ! grep -qF "$file" "$build/compile_commands.json" || echo "$file"; done)
+units=$(echo "$sources" | grep '\.c$' | while read -r file; do ! grep -qF "$file" "$build/compile_commands.json" || echo "$file"; done)
 if [ -n "$units" ]; then
-    # The slower analysis of paths is in ./dev tidy.
+    # The slower analysis of paths is in ./dev tidy. The last two checks are for C++.
     printf '%s\n' "$units" | xargs -n 8 -P "$(getconf _NPROCESSORS_ONLN)" clang-tidy -p "$build" --quiet --warnings-as-errors='*' \
-        --checks='-*,bugprone-*,-bugprone-easily-swappable-parameters,-bugprone-reserved-identifier' >"$build/lint.log" 2>/dev/null || {
+        --checks='-*,bugprone-*,-bugprone-easily-swappable-parameters,-bugprone-reserved-identifier,-bugprone-sizeof-container,-bugprone-dangling-handle' >"$build/lint.log" 2>/dev/null || {
         status=1
         grep -E 'error:|warning:' "$build/lint.log" | sort -u
     }

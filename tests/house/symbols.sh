@@ -25,7 +25,7 @@ done
 
 nm -A --defined-only -g "$archive" >"$work/names"
 while read -r object _ name; do
-    file=$(echo "$object" | sed 's/\.c\.o:.*//; s/^.*\///; s/^[a-z]*_//') # folder_file.c.o, where file may have underscores itself
+    file=${object%%.c.o:*} && file=${file##*/} && file=${file#*_} # folder_file.c.o, where file may have underscores itself
     [ "$file" != serf_message ] || file=serf
     case $name in
     hearsay_* | __asan_* | __odr_asan* ) ;;

@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#define SEEDS_USUAL 5
+#define SEEDS_USUAL (getenv("HEARSAY_LONG") != NULL ? 5 : 1)
 
 static struct story_entry *first_entry, **last_entry = &first_entry;
 

@@ -8,7 +8,7 @@ hosts_alone "$0" "$@"
 page=$1/doc/operations.md
 
 debs=${HEARSAY_DEBS:-$work/debs}
-[ -n "${HEARSAY_DEBS:-}" ] || CC=$1/tests/operate/reuse.sh HEARSAY_COMPILED=${2:-} DEB_BUILD_OPTIONS='noopt nostrip' DPKG_DEB_COMPRESSOR_TYPE=none \
+[ -n "${HEARSAY_DEBS:-}" ] || CC=$1/tests/lib/reuse.sh HEARSAY_COMPILED=${2:-} DEB_BUILD_OPTIONS='noopt nostrip' DPKG_DEB_COMPRESSOR_TYPE=none \
     HEARSAY_DEB_BUILD=$debs "$1/packaging/package.sh" >"$work/package.log" 2>&1 || fail 'the packages cannot be built'
 
 # manual HEADING NUMBER: runs that block of the section on its hosts; its output is in $work/out

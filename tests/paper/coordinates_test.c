@@ -127,12 +127,13 @@ static struct errors measure(double detour, unsigned jitter_us)
 {
     struct internet net;
     double medians = 0, ninetieths = 0;
-    for (uint64_t seed = 1; seed <= 3; seed++) {
+    unsigned seeds = getenv("HEARSAY_LONG") != NULL ? 3 : 1;
+    for (uint64_t seed = 1; seed <= seeds; seed++) {
         make(&net, seed, detour);
         struct world *world = live(&net, seed, jitter_us);
         struct errors e = errors_of(&net, world, jitter_us / 1e3);
-        medians += e.median / 3;
-        ninetieths += e.ninetieth / 3;
+        medians += e.median / seeds;
+        ninetieths += e.ninetieth / seeds;
         world_destroy(world);
     }
     print_message("detours of %.0f %%, jitter of %.1f ms: median relative error %.1f %%, 90th percentile %.1f %%\n", 100 * detour, jitter_us / 1e3,

@@ -27,9 +27,12 @@ spread 1000 --mode 'push, push-pull' --fanout 3 --timing timers >"$work/timers"
 text=$(awk -F, '{ at[$2] = sprintf("%.1f", $11) } END { print "after " at["push"] " periods, push-pull after " at["push-pull"] }' "$work/timers")
 tr '\n' ' ' <"$root/doc/simulator.md" | grep -qF -e "$text" || { echo "doc/simulator.md has other periods than: $text"; exit 1; }
 
+cmp "$work/spread.svg" "$root/doc/spread.svg" || { echo 'doc/spread.svg is not what this build draws'; exit 1; }
+
+[ -n "${HEARSAY_LONG:-}" ] || exit 0 # the rest takes a minute
+"$program" sim paper --seed 1 --only lifeguard
+
 # Each change of the protocol moves these figures a little, so the page gives their size.
 "$program" sim paper --only rapid >"$work/links" || { cat "$work/links"; exit 1; }
 awk 'NF > 3 && $(NF - 1) ~ /^[0-9]+$/ && $NF == "agrees" { theirs += $(NF - 2); ours += $(NF - 1); rows++ } END { exit !(rows == 3 && ours == 0 && theirs > 500 && theirs < 2000) }' \
     "$work/links" || { echo 'doc/simulator.md has other figures for bad links than:'; cat "$work/links"; exit 1; }
-
-cmp "$work/spread.svg" "$root/doc/spread.svg" || { echo 'doc/spread.svg is not what this build draws'; exit 1; }

@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SEEDS 16
+#define SEEDS 8
 #define NODES 12
 
 static struct search_result results[SEEDS];

@@ -80,10 +80,10 @@ completions=$(value "$work/search" 1.spec.completions)
 [ "$(value "$work/search" 1.spec.parallelism)" -le "$completions" ] || fail 'more pods at once than shards'
 echo "$command" | grep -q "+ 1))/$completions " || fail "as many shards as completions: $command"
 
-# Three pods instead of eight, six seeds instead of ten thousand, a folder instead of a volume; all else is as written.
+# Three pods instead of eight, six small seeds instead of ten thousand, a folder instead of a volume; all else is as written.
 mkdir "$work/results" "$work/bin"
 ln -s "$(realpath "$program")" "$work/bin/hearsay"
-here=$(echo "$command" | sed "s|/results/|$work/results/|g; s|1\.\.10000|1..6|; s|))/$completions |))/3 |")
+here=$(echo "$command" | sed "s|/results/|$work/results/|g; s|1\.\.10000|1..6 --nodes 4..6 --duration 120|; s|))/$completions |))/3 |")
 for index in 0 1 2; do
     env PATH="$work/bin:$PATH" JOB_COMPLETION_INDEX=$index /bin/sh -c "$here" || fail "pod $index: $here"
 done

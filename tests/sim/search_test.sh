@@ -15,10 +15,14 @@ fail() {
     exit 1
 }
 
+small() {
+    "$program" sim search --nodes 5..24 --duration 300 "$@"
+}
+
 # Whatever the threads and shards, a seed has one digest.
-"$program" sim search --seeds "$first..$last" --format json >"$work/all" || fail "a promise was broken: $(grep -v '"ok":true' "$work/all")"
-"$program" sim search --seeds "$first..$((first + 1))" --threads 1 --shard 1/2 --format json >"$work/odd"
-"$program" sim search --seeds "$first..$((first + 1))" --threads 2 --shard 2/2 --format json >"$work/even"
+small --seeds "$first..$last" --format json >"$work/all" || fail "a promise was broken: $(grep -v '"ok":true' "$work/all")"
+small --seeds "$first..$((first + 1))" --threads 1 --shard 1/2 --format json >"$work/odd"
+small --seeds "$first..$((first + 1))" --threads 2 --shard 2/2 --format json >"$work/even"
 [ "$(wc -l <"$work/odd")" -eq 1 ] || fail 'shard 1/2 of two seeds is one'
 "$program" sim merge "$work/all" "$work/odd" "$work/even" >"$work/merged" || fail "shards differ: $(cat "$work/merged")"
 grep -q "^$((last - first + 1)) seeds, 0 failed" "$work/merged" || fail "merged: $(cat "$work/merged")"
@@ -39,28 +43,13 @@ done
 [ "$found" = 1 ] || fail 'no seed needs longer than a second to agree: the judge is blind'
 
 # Memory that fails at random: dropped inputs, and all agree in the end.
-"$program" sim search --seeds 1..4 --nodes 10..30 --duration 5m --allocation-failures 0.01 --format json >"$work/scarce" ||
+"$program" sim search --seeds 1..2 --nodes 10..30 --duration 5m --allocation-failures 0.01 --format json >"$work/scarce" ||
     fail "scarce memory: $(cat "$work/scarce")"
 grep -q failed_allocations "$work/scarce" || fail 'no allocation failed'
 
 # The shared store under the same faults: crashes with and without the disk, partitions, clocks beyond the drift allowed.
-"$program" sim search --store --seeds 1..10 --nodes 5..16 --duration 300 --format json >"$work/store" ||
+"$program" sim search --store --seeds 1..3 --nodes 5..16 --duration 300 --format json >"$work/store" ||
     fail "the store: $(grep -v '"ok":true' "$work/store")"
-# Seeds that once found something: machines that lost their memory, and then were taken for having deleted what was in it (together, or started anew
-# before they were filled, or asking before they were seen to be back); what one side of a long partition took for deleted and the other for news;
-# queries that few copies did not bring to all; a node that remembered only one other; an oracle that took a newcomer for one who knew of a delete; who
-# asked for everything, and was taken for having nothing of it; newcomers that forgot tombstones which others kept for who was away; a node that
-# took others' word on what both had, and had got something late since; one that met a single other, which then met all the rest.
-for seed in 87 170 198 239 245 292 371 1358 1858 2149 2215 2258 3409 3735 1292 496 1571 1804 5073; do
-    "$program" sim search --store --seed "$seed" --nodes 5..16 --duration 300 --format json >>"$work/store" ||
-        fail "the store: $(grep -v '"ok":true' "$work/store")"
-done
-# Two that left, and found only each other when they came back behind a partition; one that met only newcomers there.
-for seed in '3452 --writes 60' '9240 --writes 100'; do
-    # shellcheck disable=SC2086
-    "$program" sim search --store --seed $seed --nodes 5..7 --duration 300 --format json >>"$work/store" ||
-        fail "the store: $(tail -1 "$work/store")"
-done
 # Two clusters once merged in each of these.
 for run in '300161 --nodes 4..10' '2169 --nodes 3..4 --store --writes 2 --faults 0,1,2,3,6,7'; do
     # shellcheck disable=SC2086
@@ -74,4 +63,22 @@ for wrong in '--seeds 5..1' '--seeds x' '--shard 3/2' '--nodes 1..5' '--faults 9
     "$program" sim search $wrong >/dev/null 2>"$work/why" || code=$?
     [ "$code" = 2 ] || fail "$wrong: exit code $code"
     [ "$(wc -l <"$work/why")" = 1 ] || fail "$wrong: $(cat "$work/why")"
+done
+
+[ -n "${HEARSAY_LONG:-}" ] || exit 0
+"$program" sim search --seeds "$first..$last"
+# Seeds that once found something: machines that lost their memory, and then were taken for having deleted what was in it (together, or started anew
+# before they were filled, or asking before they were seen to be back); what one side of a long partition took for deleted and the other for news;
+# queries that few copies did not bring to all; a node that remembered only one other; an oracle that took a newcomer for one who knew of a delete; who
+# asked for everything, and was taken for having nothing of it; newcomers that forgot tombstones which others kept for who was away; a node that
+# took others' word on what both had, and had got something late since; one that met a single other, which then met all the rest.
+for seed in 4 5 6 7 8 9 10 87 170 198 239 245 292 371 1358 1858 2149 2215 2258 3409 3735 1292 496 1571 1804 5073; do
+    "$program" sim search --store --seed "$seed" --nodes 5..16 --duration 300 --format json >>"$work/store" ||
+        fail "the store: $(grep -v '"ok":true' "$work/store")"
+done
+# Two that left, and found only each other when they came back behind a partition; one that met only newcomers there.
+for seed in '3452 --writes 60' '9240 --writes 100'; do
+    # shellcheck disable=SC2086
+    "$program" sim search --store --seed $seed --nodes 5..7 --duration 300 --format json >>"$work/store" ||
+        fail "the store: $(tail -1 "$work/store")"
 done

@@ -1,0 +1,26 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# A compiler for tests of other builds: packages, subprojects, the Python wheel. It takes object files from the build in $HEARSAY_COMPILED.
+# Linking still shows whether a file is missing. A few sources are compiled, to try the flags or because they depend on the prefix or the
+# type of build. `./dev test --long` compiles all.
+object='' source='' previous=''
+for argument; do
+    case $previous in
+    -o) object=$argument ;;
+    -c) source=$argument ;;
+    esac
+    previous=$argument
+done
+name=${source##*/} folder=${source%/*}
+case $source in
+*/node/node.c | */driver/sockets.c | */driver/lookup.c | */storage/durable.c) compiled='' ;;
+*/driver/storage/*) compiled=driver/libhearsay-driver.a.p/storage_$name.o ;;
+*/driver/*) compiled=driver/libhearsay-driver.a.p/$name.o ;;
+*/src/*) compiled=src/libhearsay-core.a.p/${folder##*/}_$name.o ;;
+*) compiled=$object && [ -f "$source" ] && ! grep -q 'HEARSAY_MODULES\|loop_guard' "$source" || compiled='' ;;
+esac
+if [ -z "${HEARSAY_LONG:-}" ] && [ -n "${HEARSAY_COMPILED:-}" ] && [ -f "$HEARSAY_COMPILED/$compiled" ]; then
+    exec cp "$HEARSAY_COMPILED/$compiled" "$object"
+fi
+exec cc "$@"
