@@ -224,6 +224,19 @@ static bool is_lost(const struct seat *seat)
     return seat->is_unsought;
 }
 
+static void begin_to_seek(struct cluster *cluster);
+
+/* The only member that this node ever met has lost its memory and joined others. It looks like a stranger, so only --retry-join helps. */
+static bool is_stranded(const struct host *host, const struct hearsay_event *event)
+{
+    struct hearsay_stats stats;
+    if (event->type != HEARSAY_FOREIGN_CLUSTER) {
+        return false;
+    }
+    hearsay_get_stats(host->node, &stats);
+    return stats.members == 2;
+}
+
 static void on_event(void *context, struct host *host, const struct hearsay_event *event)
 {
     struct seat *seat = host->owner;
@@ -235,6 +248,9 @@ static void on_event(void *context, struct host *host, const struct hearsay_even
         if (event->is_last && !seat->is_met) {
             retry_later(seat);
         }
+    }
+    if (is_stranded(host, event)) {
+        begin_to_seek(cluster);
     }
     if (event->type == HEARSAY_LEAVE_DONE && seat->has_left) { /* the agent ends; its node cannot while it speaks */
         struct event *end = world_schedule(cluster->world, cluster->world->now, on_left);

@@ -31,6 +31,7 @@ struct draft {
 };
 
 struct run {
+    bool is_traced;
     struct checkers *checkers;
     uint32_t asked, acks; /* who was shown our query, and who says so */
     bool is_answered;     /* its time is over */
@@ -117,9 +118,20 @@ size_t search_faults(uint64_t seed, const struct search_options *options, struct
     return draft.fault_count;
 }
 
+static void trace(const struct host *host, const struct hearsay_event *event)
+{
+    char address[56];
+    hearsay_address_text(&event->member.address, address, sizeof address);
+    fprintf(stderr, "%9.3f s  %s: %s %s at %s (%s, incarnation %u)\n", (double)host->world->now / 1e6, host->name, hearsay_event_text(event->type),
+            event->member.name, address, hearsay_reason_text(event->cause.reason), event->cause.incarnation);
+}
+
 static void on_event(void *context, struct seat *seat, const struct hearsay_event *event)
 {
     struct run *run = context;
+    if (run->is_traced && event->member.name != NULL) {
+        trace(seat->host, event);
+    }
     run->asked += event->type == HEARSAY_QUERY;
     run->acks += event->type == HEARSAY_QUERY_ACK;
     run->is_answered |= event->type == HEARSAY_QUERY_DONE;
@@ -304,6 +316,7 @@ void search_run(uint64_t seed, uint64_t kept, const struct search_options *optio
 {
     struct draft draft;
     struct run run = {.result = result};
+    run.is_traced = options->is_traced;
     uint64_t at;
     draw(seed, options, &draft);
     kept &= ((uint64_t)1 << draft.fault_count) - 1;

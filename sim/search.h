@@ -17,6 +17,7 @@ struct search_options {
     uint64_t duration_us;       /* of the run; the faults end after two thirds of it */
     uint64_t bound_us;          /* within which all agree again */
     bool store;                 /* all hold the shared store, and it is watched */
+    bool is_traced;             /* prints what each node notices about members */
     uint32_t writes_per_second; /* to the store, a third of them deletes of what may be deleted */
     double allocation_failures; /* chance of each allocation to fail while there are faults */
 };

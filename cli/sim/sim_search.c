@@ -22,7 +22,7 @@
 
 static const char *seeds = "1..20", *shard, *format = "text", *nodes = "30..100", *duration = "600", *bound = "180", *failures = "0", *writes = "5",
                   *threads, *keep, *seed;
-static bool verbose, stops_at_first, with_store;
+static bool verbose, is_traced, stops_at_first, with_store;
 
 static const struct flag flags[] = {
     {"seeds", FLAG_TEXT, &seeds, "A..B", "the seeds to run (default 1..20)"},
@@ -38,6 +38,7 @@ static const struct flag flags[] = {
     {"threads", FLAG_TEXT, &threads, "N", "default: one per processor"},
     {"first-failure", FLAG_SWITCH, &stops_at_first, NULL, "stop at the first seed that fails, and do not shrink it"},
     {"format", FLAG_TEXT, &format, "text|json", "json: one object per line, for hearsay sim merge"},
+    {"trace", FLAG_SWITCH, &is_traced, NULL, "with --seed: print each event about a member to standard error"},
     {"verbose", FLAG_SWITCH, &verbose, NULL, "a line for every seed, not only for those that fail"},
     {0}};
 
@@ -268,6 +269,11 @@ static bool read_flags(struct search *search)
     if (least < 2 || most > 10000) {
         return command_misused("--nodes %s: expected 2 to 10000", nodes);
     }
+    if (is_traced && seed == NULL) {
+        return command_misused("--trace follows one run; choose it with --seed");
+    }
+    stops_at_first |= is_traced; /* shrinking would trace other runs */
+    options->is_traced = is_traced;
     options->store = with_store;
     options->least_nodes = (uint32_t)least;
     options->most_nodes = (uint32_t)most;

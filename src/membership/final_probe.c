@@ -32,7 +32,8 @@ bool final_probe_is_silent(struct membership *b, struct turn *turn, struct suspi
         return true;
     }
     s->far_us = round_trips_far_us(b, turn, s->timer.number);
-    if (s->due_at <= turn->now && has_been_silent(s, turn) && isolation_allows_verdict(b, turn, s->pinged_at)) {
+    /* A move explains the silence. If all others have moved, the isolation ends only with these verdicts. */
+    if (s->due_at <= turn->now && has_been_silent(s, turn) && (s->is_replaced || isolation_allows_verdict(b, turn, s->pinged_at))) {
         return true;
     }
     if (s->pinged_at == 0 || turn->now - s->pinged_at >= suspicion_silence_us(s, turn)) {

@@ -50,14 +50,17 @@ grep -q failed_allocations "$work/scarce" || fail 'no allocation failed'
 # The shared store under the same faults: crashes with and without the disk, partitions, clocks beyond the drift allowed.
 "$program" sim search --store --seeds 1..3 --nodes 5..16 --duration 300 --format json >"$work/store" ||
     fail "the store: $(grep -v '"ok":true' "$work/store")"
-# Two clusters once merged in each of these.
-for run in '300161 --nodes 4..10' '2169 --nodes 3..4 --store --writes 2 --faults 0,1,2,3,6,7'; do
+# A node stayed isolated after all others had moved.
+"$program" sim search --seed 702392 --faults 1,7,12,13 --nodes 4..10 --duration 240 --trace 2>"$work/trace"
+grep -q 'n2: isolation-over' "$work/trace" || fail 'the trace does not show the end of the isolation'
+# One node was left out in the first of these, and two clusters merged in the others.
+for run in '702803 --nodes 4..10' '300161 --nodes 4..10' '2169 --nodes 3..4 --store --writes 2 --faults 0,1,2,3,6,7'; do
     # shellcheck disable=SC2086
     "$program" sim search --seed $run --duration 240 >"$work/merge" || fail "$(cat "$work/merge")"
 done
 grep -q '"acknowledged":[1-9]' "$work/store" || fail 'nothing was ever acknowledged: the oracle is blind'
 
-for wrong in '--seeds 5..1' '--seeds x' '--shard 3/2' '--nodes 1..5' '--faults 99' '--duration 1' '--bound 1y' '--threads 2x' '--allocation-failures 2' '--format xml'; do
+for wrong in '--seeds 5..1' '--seeds x' '--shard 3/2' '--nodes 1..5' '--faults 99' '--duration 1' '--bound 1y' '--threads 2x' '--allocation-failures 2' '--format xml' --trace; do
     code=0
     # shellcheck disable=SC2086
     "$program" sim search $wrong >/dev/null 2>"$work/why" || code=$?
