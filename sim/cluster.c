@@ -493,6 +493,16 @@ static void on_inherit(struct world *world, struct event *event)
     cluster_boot(heir, false);
 }
 
+/* Its join goes on when it thaws, however late. */
+static bool is_any_frozen_while_joining(const struct cluster *cluster)
+{
+    bool is_any = false;
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        is_any |= cluster->seats[i]->host->state == HOST_FROZEN && !cluster->seats[i]->is_met;
+    }
+    return is_any;
+}
+
 void cluster_bequeath(struct cluster *cluster, const uint32_t *numbers, uint32_t count)
 {
     begin_to_seek(cluster);
@@ -503,6 +513,7 @@ void cluster_bequeath(struct cluster *cluster, const uint32_t *numbers, uint32_t
         host_move(seat->host, world_add_place(cluster->world));
         seat->is_moved = true;
         bool is_sought = seat->sought_at + CLUSTER_JOIN_US > cluster->world->now; /* who joins whoever lives there may merge the clusters */
+        is_sought |= is_any_frozen_while_joining(cluster);
         if (!is_sought && i + 1 < cluster->strangers->count) {                    /* the first one stays, for the others to join */
             struct event *event =
                 world_schedule(cluster->world, cluster->world->now + rng_below(&cluster->world->rng, CLUSTER_INHERIT_US), on_inherit);
