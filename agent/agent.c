@@ -5,7 +5,11 @@
 #include "agent/agent.h"
 
 #include <malloc.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
+#define STACK_TRIM_BYTES (128 << 10) /* less than the gap that the kernel keeps below the stack */
+#define TRIM_AGAIN_MS 6000 /* by then the events of a join are coalesced and its rumours told */
 #define RESPONSE_HEAD_BYTES 64 /* of Serf's message around an answer, without our name */
 
 /* Has one of hear, run and respond. */
@@ -161,16 +165,28 @@ void agent_later(struct agent *agent, uint64_t ms, agent_task run, void *part)
     arm_timer(agent, 0);
 }
 
-static void trim_memory(void *unused)
+/* Packing a list of members leaves deep pages of the stack dirty. The two pages below this frame stay. */
+static void trim_stack(void)
 {
-    (void)unused;
+    size_t page = (size_t)sysconf(_SC_PAGESIZE);
+    char *frame = __builtin_frame_address(0);
+    (void)madvise(frame - (uintptr_t)frame % page - 2 * page - STACK_TRIM_BYTES, STACK_TRIM_BYTES, MADV_DONTNEED);
+}
+
+/* agent is NULL the second time. */
+static void trim_memory(void *agent)
+{
     mallopt(M_TOP_PAD, 4 << 10); /* from now on in small pieces */
     malloc_trim(0);
+    trim_stack();
+    if (agent != NULL) {
+        agent_later(agent, TRIM_AGAIN_MS, trim_memory, NULL);
+    }
 }
 
 void agent_trim(struct agent *agent, uint64_t ms)
 {
-    agent_later(agent, ms, trim_memory, NULL);
+    agent_later(agent, ms, trim_memory, agent);
 }
 
 /* ---- start and end ---- */

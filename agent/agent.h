@@ -41,7 +41,7 @@ enum agent_state { AGENT_IS_RUNNING, AGENT_IS_LEAVING, AGENT_IS_STOPPING };
 /* What happens to the agent itself. */
 enum agent_notice {
     AGENT_STARTED,  /* all parts are open */
-    AGENT_CHECK,    /* about once a second: look for problems */
+    AGENT_CHECK,    /* every one to three seconds: look for problems */
     AGENT_CHANGED,  /* something changed that a client may be waiting for */
     AGENT_NOTED,    /* agent->note is a line for the event log and the timeline */
     AGENT_HANGUP,   /* SIGHUP, before the configuration is read */

@@ -40,6 +40,7 @@
 
 #define SIGNAL_COUNT 3
 #define CHECK_EVERY_MS 950
+#define CHECK_QUIET_MS 2950 /* without problems, queries and a store; events and readers of the list cause checks of their own */
 #define CHECK_LATEST_MS 10000
 #define LAST_ANSWERS_MS 300 /* for clients to read them when the agent stops */
 
@@ -50,6 +51,8 @@ struct process {
     uv_loop_t loop;
     uv_signal_t signals[SIGNAL_COUNT];
     uv_timer_t last_answers;
+    bool has_problems, has_store;
+    uv_timer_t alarm;
     uv_prepare_t before_sleep;
     uint64_t checked_ms;
     struct orphans orphans;
@@ -142,6 +145,7 @@ static void on_stopping(void *part)
     notify_send("STOPPING=1");
     log_put(LOG_INFO, "agent: requesting shutdown");
     uv_close((uv_handle_t *)&p->before_sleep, NULL);
+    uv_close((uv_handle_t *)&p->alarm, NULL);
     if (!p->agent.has_left) {
         log_put(LOG_INFO, "agent: this agent stays a member, and the others expect it back; `hearsay leave` removes one for good");
     }
@@ -243,6 +247,7 @@ static void init_agent(struct process *p, const struct hearsay_options *node)
     agent->query_bytes_max = node->query_bytes_max;
     agent->items_bytes_max = p->config.items_dir == NULL ? 0 : (uint64_t)node->items_max_mib << 20;
     agent->response_bytes_max = node->response_bytes_max;
+    p->has_store = node->store != 0;
     agent->catalog = must(hearsay_services_create(agent->node, NULL));
     p->registry.leftovers.patience_ms = node->reconnect_timeout_ms;
     agent->store = (struct agent_store){.mode = node->store_mode,
@@ -375,16 +380,19 @@ static void feed_watchdog(void *part)
 static void check_if_due(uv_prepare_t *handle)
 {
     struct process *p = handle->data;
-    if (uv_now(&p->loop) >= p->checked_ms + CHECK_EVERY_MS) {
+    bool is_quiet = !p->has_problems && p->agent.queries == NULL && !p->has_store;
+    if (uv_now(&p->loop) >= p->checked_ms + (is_quiet ? CHECK_QUIET_MS : CHECK_EVERY_MS)) {
         p->checked_ms = uv_now(&p->loop);
+        uv_timer_again(&p->alarm);
         agent_notify(&p->agent, AGENT_CHECK);
+        p->has_problems = problems_next(NULL) != NULL;
     }
 }
 
 /* For an agent that probes rarely or never. */
-static void wake_for_check(void *agent)
+static void wake_for_check(uv_timer_t *timer)
 {
-    agent_later(agent, CHECK_LATEST_MS, wake_for_check, agent);
+    (void)timer;
 }
 
 static void start(struct process *p)
@@ -405,7 +413,8 @@ static void start(struct process *p)
     p->before_sleep.data = p;
     uv_prepare_init(&p->loop, &p->before_sleep);
     uv_prepare_start(&p->before_sleep, check_if_due);
-    wake_for_check(agent);
+    uv_timer_init(&p->loop, &p->alarm);
+    uv_timer_start(&p->alarm, wake_for_check, CHECK_LATEST_MS, CHECK_LATEST_MS);
     agent_notify(agent, AGENT_STARTED);
     agent_on(agent, AGENT_LEAVING, on_leaving, p); /* after all parts, which still need the node */
     agent_on(agent, AGENT_STOPPING, on_stopping, p);

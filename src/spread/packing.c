@@ -8,6 +8,8 @@
 #include "spread/rumors.h"
 #include "wire/packet.h"
 
+#define COMPRESSED_FROM 256 /* bytes. Differs: memberlist tries every packet, but pings and acks hardly ever shrink */
+
 static size_t space_beside(const struct turn *turn, size_t used)
 {
     size_t reserved = used + 2 + envelope_overhead(turn->envelope);
@@ -31,7 +33,11 @@ void packing_send_datagram(struct turn *turn, const struct hearsay_address *to, 
     if (out == NULL) {
         return;
     }
-    bool compresses = turn->envelope->compression && !rumors_are_of_a_mass_start(turn);
+    size_t size = 0;
+    for (unsigned i = 0; i < count; i++) {
+        size += parts[i].size;
+    }
+    bool compresses = turn->envelope->compression && size >= COMPRESSED_FROM && !rumors_are_of_a_mass_start(turn);
     if (!packet_seal_as(turn->envelope, parts, count, with_crc, compresses, turn->scratch, out)) {
         outbox_abort(turn->outbox);
         return;
