@@ -42,7 +42,7 @@ core_sources = files(
   'services/catalog.c', 'services/value.c',
 
   'streams/answers.c', 'streams/cluster_check.c', 'streams/conversations.c', 'streams/list_digests.c', 'streams/refusals.c',
-  'streams/join.c', 'streams/link_streams.c', 'streams/stream_slots.c', 'streams/streams.c', 'streams/watch_streams.c',
+  'streams/join.c', 'streams/mass_join.c', 'streams/link_streams.c', 'streams/stream_slots.c', 'streams/streams.c', 'streams/watch_streams.c',
 
   'problems/problem_list.c', 'problems/problem_rules.c',
 

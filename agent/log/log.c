@@ -79,8 +79,7 @@ enum log_level log_get_level(void)
 static void put_line(const char *indent, const char *line)
 {
     char out[LINE_MAX_BYTES + 16];
-    int length = snprintf(out, sizeof out, "%s%s\n", indent, line);
-    size_t size = (size_t)length < sizeof out ? (size_t)length : sizeof out - 1;
+    size_t size = (size_t)(stpcpy(stpcpy(stpcpy(out, indent), line), "\n") - out); /* callers cut their lines to LINE_MAX_BYTES */
     if (journal.is_holding) {
         text_put(&journal.held, out, size);
     } else {
@@ -112,15 +111,25 @@ static void clean(char *line)
     }
 }
 
+/* A list of members brings thousands of lines within one second. */
+static const char *time_stamp(void)
+{
+    static char stamp[40];
+    static time_t stamped_at = -1;
+    struct tm parts;
+    time_t now = time(NULL);
+    if (now != stamped_at && localtime_r(&now, &parts) != NULL) {
+        strftime(stamp, sizeof stamp, "%Y/%m/%d %H:%M:%S [", &parts);
+        stamped_at = now;
+    }
+    return stamp;
+}
+
 void log_put(enum log_level level, const char *format, ...)
 {
     char line[LINE_MAX_BYTES];
-    struct tm parts;
-    time_t now = time(NULL);
-    localtime_r(&now, &parts);
     line[0] = (char)('0' + level);
-    size_t size = 1 + strftime(line + 1, sizeof line - 1, "%Y/%m/%d %H:%M:%S", &parts);
-    size += (size_t)snprintf(line + size, sizeof line - size, " [%s] ", names[level]);
+    size_t size = (size_t)(stpcpy(stpcpy(stpcpy(line + 1, time_stamp()), names[level]), "] ") - line);
     va_list list;
     va_start(list, format);
     vsnprintf(line + size, sizeof line - size, format, list);

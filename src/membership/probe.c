@@ -6,6 +6,7 @@
 
 #include "spread/packing.h"
 #include "spread/recorder.h"
+#include "spread/rumors.h"
 #include "membership/abilities.h"
 
 #define PROBE_PMAX_STREAM 3 /* protocol versions from which a peer knows stream pings and nacks */
@@ -224,7 +225,7 @@ void probe_on_round(struct probe *p, struct membership *b, struct turn *turn)
         next = turn->now + interval_us(turn) - (turn->now - p->round.at) % interval_us(turn);
     }
     timers_set(turn->timers, &p->round, next);
-    struct probe_flight *flight = free_flight(p, b, turn);
+    struct probe_flight *flight = rumors_are_in_lull(turn) ? NULL : free_flight(p, b, turn);
     if (flight == NULL || members_at(&b->members, b->members.self)->state == MESSAGE_STATE_LEFT) {
         return; /* a patient probe is still waiting; or we have left and blame nobody any more */
     }

@@ -42,11 +42,13 @@ bool push_pull_is_own(const struct membership *b, struct hearsay_bytes request)
     return reader_u8(&r) == MESSAGE_PUSH_PULL && message_decode_push_pull_header(&r, &header) && header.origin == origin_of(&b->members);
 }
 
-bool push_pull_write(const struct membership *b, bool is_join, bool is_look, bool wants_news, struct hearsay_bytes user_state, struct buffer *out)
+bool push_pull_write(const struct membership *b, struct message_push_pull_header header, bool is_look, struct hearsay_bytes user_state,
+                     struct buffer *out)
 {
     const struct members *m = &b->members;
-    struct message_push_pull_header header = {.is_join = is_join, .nodes = is_look ? 0 : count_unmarked(m), .wants_news = wants_news,
-                                              .user_state_size = (uint32_t)user_state.size, .origin = is_join && wants_news ? origin_of(m) : 0};
+    header.nodes = is_look ? 0 : count_unmarked(m);
+    header.user_state_size = (uint32_t)user_state.size;
+    header.origin = header.is_join && header.wants_news ? origin_of(m) : 0;
     if (!buffer_reserve(out, ENTRY_BYTES_MAX + (size_t)header.nodes * ENTRY_BYTES_USUAL + user_state.size)) {
         return false;
     }

@@ -27,7 +27,8 @@ struct push_pull {
 /* Milliseconds until the next periodic exchange: the interval, doubled, tripled … above 32, 64 … members. */
 uint64_t push_pull_delay_us(const struct turn *turn);
 /* Appends type byte, header, entries of all that are not marked (none if is_look: we only look) and user state. False when memory is out. */
-bool push_pull_write(const struct membership *b, bool is_join, bool is_look, bool wants_news, struct hearsay_bytes user_state, struct buffer *out);
+bool push_pull_write(const struct membership *b, struct message_push_pull_header header, bool is_look, struct hearsay_bytes user_state,
+                     struct buffer *out);
 /* Marks those about whom we can tell nothing new to the sender of this list, but for two by whom it recognises its own cluster. */
 void push_pull_mark_known(struct membership *b, const struct push_pull *theirs);
 /* Marks everybody but us: for who wants a list and tells nothing but its name. */

@@ -254,7 +254,7 @@ void watch_on_timer(struct watch *w, struct turn *turn, uint32_t number)
     if (w->membership->members.is_leaving) {
         return;
     }
-    if (turn->rumors->calm_at > 0 && turn->now < turn->rumors->calm_at + CALM_US) {
+    if (rumors_are_in_lull(turn) || (turn->rumors->calm_at > 0 && turn->now < turn->rumors->calm_at + CALM_US)) {
         look_soon(w, turn, CALM_US);
         return;
     }

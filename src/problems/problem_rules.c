@@ -42,13 +42,16 @@ static const struct problem_rule rule_name_conflict = {.kind = {"name-conflict",
 static void report_failed_members(struct hearsay_problems *list, const struct hearsay_node *node)
 {
     struct hearsay_member m;
+    unsigned reported = 0; /* beyond the limit, only those that are listed need a text */
     for (size_t position = 0; hearsay_next_member(node, &position, &m);) {
-        if (m.status != HEARSAY_FAILED) {
+        if (m.status != HEARSAY_FAILED ||
+            (reported > HEARSAY_PROBLEMS_OF_A_KIND && problem_list_find(list, "member-failed", m.name) == NULL)) {
             continue;
         }
         if (list->now - m.status_since_us > PROBLEM_MINUTE || problem_list_find(list, "member-unstable", m.name) == NULL) {
             REPORT_SINCE(list, &rule_member_failed, m.name, m.status_since_us, "Member ", m.name, " at ", ADDRESS_PIECE(&m.address),
                          " has failed.");
+            reported++;
         }
     }
 }

@@ -271,6 +271,10 @@ void rumors_add(struct turn *turn, enum rumor_class class, struct hearsay_bytes 
 {
     struct rumors *r = turn->rumors;
     struct rumor_queue *q = &r->queues[class];
+    if (source.from != NULL && rumors_are_in_lull(turn) && is_greeting(class, message, &source)) {
+        (void)(source.is_greeting && replace_older(turn, q, source.subject));
+        return;
+    }
     if (source.from != NULL && q->count >= RUMORS_MANY && rumors_are_of_a_mass_start(turn) && is_greeting(class, message, &source)) {
         if (source.is_greeting) { /* a few greetings make the others ask for a list, which tells the rest */
             (void)replace_older(turn, q, source.subject);
@@ -389,7 +393,7 @@ unsigned rumors_take(struct turn *turn, size_t space, struct hearsay_bytes *part
 void rumors_settle(struct turn *turn)
 {
     struct rumors *r = turn->rumors;
-    bool is_crowd = rumors_are_of_a_crowd(turn) || rumors_are_many(turn);
+    bool is_crowd = rumors_are_of_a_crowd(turn) || rumors_are_many(turn) || rumors_are_in_lull(turn);
     uint32_t limit = rumors_limit(turn);
     for (uint32_t i = 0; i < r->taken_count; i++) {
         struct rumor *rumor = r->taken[i];

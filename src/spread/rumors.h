@@ -44,7 +44,7 @@ struct rumors {
     uint32_t greeted;     /* members that joined since greeted_since */
     uint64_t greeted_since;
     uint64_t crowded_since, calm_at; /* many joined: from then on, until then if no more join */
-    uint64_t mixed_until;
+    uint64_t mixed_until, lull_until;
     uint8_t told;
     struct timer gossip, eager;
     uint64_t phase;       /* gossip ticks fall on phase + k * interval */
@@ -125,6 +125,12 @@ static inline bool rumors_reach_other_programs(const struct turn *turn)
 static inline bool rumors_are_of_a_mass_start(const struct turn *turn)
 {
     return turn->population > RUMORS_LARGE_CLUSTER && rumors_are_of_a_crowd(turn) && !rumors_reach_other_programs(turn);
+}
+
+/* This node is one of many newcomers, and waits for their seed's list: see streams/mass_join.h. */
+static inline bool rumors_are_in_lull(const struct turn *turn)
+{
+    return turn->now < turn->rumors->lull_until && !rumors_reach_other_programs(turn);
 }
 
 static inline bool rumors_any(const struct rumors *r)

@@ -40,16 +40,16 @@ static void send_packed(struct turn *turn, uint32_t stream, bool is_outbound, st
 }
 
 /* Only who asks may get less than a whole list. */
-static bool wants_news(const struct turn *turn, bool is_outbound)
+static struct message_push_pull_header header_of(const struct turn *turn, bool is_outbound, bool is_join)
 {
-    return is_outbound && turn->options->announce_abilities;
+    return (struct message_push_pull_header){.is_join = is_join, .wants_news = is_outbound && turn->options->announce_abilities};
 }
 
 static void send_list(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look,
                       struct hearsay_bytes user_state)
 {
     struct buffer body = {.memory = turn->memory};
-    if (!push_pull_write(s->membership, is_join, is_look, wants_news(turn, is_outbound), user_state, &body)) {
+    if (!push_pull_write(s->membership, header_of(turn, is_outbound, is_join), is_look, user_state, &body)) {
         turn->counters->drop_no_memory++;
     } else if (is_outbound && !is_join && rumors_are_of_a_crowd(turn)) { /* to pack it would take longer than to send it */
         send_packed(turn, stream, is_outbound, buffer_bytes(&body));
@@ -68,7 +68,7 @@ static void send_list_plainly(struct streams *s, struct turn *turn, uint32_t str
         return;
     }
     if (stream_begin(turn->envelope, is_outbound, out) &&
-        push_pull_write(s->membership, is_join, is_look, wants_news(turn, is_outbound), user_state, out)) {
+        push_pull_write(s->membership, header_of(turn, is_outbound, is_join), is_look, user_state, out)) {
         outbox_end(turn->outbox);
     } else {
         outbox_abort(turn->outbox);
@@ -102,7 +102,7 @@ void answers_ask_for_list(struct streams *s, struct turn *turn, uint32_t stream)
 {
     struct buffer body = {.memory = turn->memory};
     push_pull_mark_others(s->membership);
-    if (push_pull_write(s->membership, true, false, false, bytes_of(NULL, 0), &body)) {
+    if (push_pull_write(s->membership, header_of(turn, false, true), false, bytes_of(NULL, 0), &body)) {
         send(turn, stream, true, buffer_bytes(&body));
     } else {
         turn->counters->drop_no_memory++;
@@ -117,10 +117,11 @@ static void hand_out_list(struct streams *s, struct turn *turn, uint32_t stream)
 {
     if (turn->now >= s->handout_until || s->handout_event_time != s->serf->events.clock.time) {
         struct buffer user = {.memory = turn->memory}, body = {.memory = turn->memory};
+        struct message_push_pull_header header = {.is_join = true, .is_crowded = mass_join_is_under_way(&s->mass_join, turn)};
         buffer_deinit(&s->handout);
         s->handout = (struct buffer){.memory = turn->memory};
         bool is_made = (turn->options->personality != HEARSAY_SERF || user_state_write(s->serf, s->membership, turn, &user)) &&
-                       push_pull_write(s->membership, true, false, false, buffer_bytes(&user), &body) &&
+                       push_pull_write(s->membership, header, false, buffer_bytes(&user), &body) &&
                        stream_pack(turn->envelope, buffer_bytes(&body), &s->handout);
         s->handout_until = is_made ? turn->now + HANDOUT_US : 0;
         s->handout_event_time = s->serf->events.clock.time;
@@ -198,6 +199,9 @@ static void answer_push_pull(struct streams *s, struct turn *turn, uint32_t stre
         return;
     }
     bool is_alone = theirs.header.is_join && theirs.header.nodes == 1;
+    if (is_alone && theirs.header.origin != 0) {
+        mass_join_on_request(&s->mass_join, turn);
+    }
     if (turn->options->healing && is_alone && s->membership->members.listed > RUMORS_SMALL_CLUSTER) {
         hand_out_list(s, turn, stream);
     } else if (theirs.header.nodes == 0) { /* somebody only looks */

@@ -34,6 +34,7 @@ struct conversation {
                                     * JOIN: who was there before, until we have looked who is there now */
     struct stream_reader reader;
     uint32_t ticket; /* JOIN */
+    bool is_acked;   /* the target has just answered a ping by its name */
     bool only_asks;  /* EXCHANGE: for a list, without telling ours */
     uint32_t attempts;
     size_t place;                         /* JOIN: in the list of addresses */

@@ -5,6 +5,8 @@
 #include "streams/join.h"
 
 #include "spread/outbox.h"
+#include "spread/packing.h"
+#include "spread/rumors.h"
 #include "streams/cluster_check.h"
 #include "streams/conversations.h"
 
@@ -64,6 +66,9 @@ static void join_finished(struct streams *s, struct turn *turn, struct join *joi
     if (join->contacted > 0 && turn->options->personality == HEARSAY_SERF) {
         struct hearsay_bytes self = bytes_of_string(members_name(&s->membership->members, s->membership->members.self));
         presence_tell_intent(&s->serf->presence, turn, false, self, false, 0);
+    }
+    if (join->contacted > 0 && rumors_are_in_lull(turn)) { /* the seed's list passes our intent on */
+        (void)packing_send_rumors(turn, &s->door, bytes_of(NULL, 0), false);
     }
     bool is_back = members_at(&s->membership->members, s->membership->members.self)->incarnation > 1; /* it had to deny its death */
     if (join->contacted > 0 && is_back && turn->options->healing && turn->options->eager) {

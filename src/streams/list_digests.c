@@ -10,7 +10,8 @@
 
 #define AGAIN_US 500000u /* after lists that were not equal we compare again after once to twice this, then twice as long, … */
 #define AGAIN_TIMES 5
-#define CROWDED_US 300000u /* … and after that time if the other is busy with newcomers */
+#define CROWDED_US 300000u              /* … and after that time if the other is busy with newcomers */
+#define CROWDED_MEMBER_US UINT64_C(500) /* … and so much more for each member if all of them ask the same seed */
 
 static uint64_t events_from(const struct streams *s)
 {
@@ -31,7 +32,8 @@ bool list_digests_begin(struct streams *s, struct turn *turn, uint32_t slot, boo
     c->target = pool_hold(member->identity);
     c->only_asks = only_asks;
     c->sequence = abilities_expect(s->abilities, b, slot);
-    timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->probe_timeout_ms));
+    timers_set(turn->timers, &c->timer,
+               rumors_are_in_lull(turn) ? turn->rumors->lull_until : turn->now + turn_ms(turn->options->probe_timeout_ms));
     probe_send_question(b, turn, member, c->sequence, events_from(s));
     return true;
 }
@@ -40,7 +42,8 @@ void list_digests_answer(const struct streams *s, const struct turn *turn, const
 {
     uint64_t ours = events_from(s);
     ack->events_from = ping->events_from > ours ? ping->events_from : ours;
-    ack->digest = rumors_are_of_a_crowd(turn) ? 0 : digest_of(s->serf, s->membership, ack->events_from - 1);
+    bool is_crowded = rumors_are_of_a_crowd(turn) || mass_join_is_under_way(&s->mass_join, turn);
+    ack->digest = is_crowded ? 0 : digest_of(s->serf, s->membership, ack->events_from - 1);
 }
 
 /* Some news did not reach everybody yet, perhaps not even with this exchange. */
@@ -64,15 +67,17 @@ void list_digests_on_ack(struct streams *s, struct turn *turn, const struct mess
     if (ack->digest == 0 && ack->events_from != 0) { /* many join there: later one exchange tells us of all of them */
         if (c->only_asks) {
             s->door = c->address;
+            mass_join_prolong_lull(&s->mass_join, turn);
         }
         conversation_drop(s, turn, c, false);
-        streams_push_pull_soon(s, turn, CROWDED_US);
+        streams_push_pull_soon(s, turn, CROWDED_US + (rumors_are_in_lull(turn) ? turn->population * CROWDED_MEMBER_US : 0));
     } else if (ack->digest != 0 && ack->digest == digest_of(s->serf, s->membership, ack->events_from - 1)) {
         turn->counters->lists_equal++;
         s->unequal = 0;
         rumors_on_equal(turn);
         conversation_drop(s, turn, c, false);
     } else {
+        c->is_acked = true;
         look_again(s, turn);
         conversation_begin(s, turn, c);
     }

@@ -20,6 +20,8 @@
 #define HEAL_PAUSE_TICKS 3        /* gossip intervals between the two exchanges: time for accusations to be refuted */
 #define CROWD_EXCHANGE_US 400000u /* … after one of many that join: lists tell more of them than packets hold */
 #define CROWD_MEMBER_US 500u      /* for each member known, since longer lists cost more */
+#define AFTER_LULL_EXCHANGE_US 1500000u
+#define DOOR_FAILURES_MAX 5
 #define KEY_MISSING "no installed keys could decrypt the message: the cluster may have a newer key"
 #define RIVAL_EXCHANGE_US 2000000u /* … and a dispute about our name, which may be free by then */
 
@@ -57,7 +59,8 @@ static bool is_inherited_soon(const struct turn *turn, const struct member *memb
 
 void streams_on_change(struct streams *s, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause)
 {
-    if (change == MEMBERS_JOINED && (rumors_are_many(turn) || rumors_are_of_a_crowd(turn))) {
+    bool has_outgrown = s->door.size > 0 && s->membership->members.listed == RUMORS_SMALL_CLUSTER + 1;
+    if (change == MEMBERS_JOINED && (has_outgrown || rumors_are_many(turn) || rumors_are_of_a_crowd(turn))) {
         streams_push_pull_soon(s, turn, CROWD_EXCHANGE_US + s->membership->members.listed * CROWD_MEMBER_US);
     }
     if (is_inherited_soon(turn, members_at(&s->membership->members, slot), change, cause)) {
@@ -67,6 +70,12 @@ void streams_on_change(struct streams *s, struct turn *turn, uint32_t slot, enum
 
 /* ---- how outgoing conversations end -------------------------------------------------------------------------------------------- */
 
+static void ask_door_again(struct streams *s, struct turn *turn, const struct conversation *c)
+{
+    s->door = c->address;
+    streams_push_pull_soon(s, turn, CROWD_EXCHANGE_US + turn->population * CROWD_MEMBER_US);
+}
+
 /* No (usable) answer. text says why, in words. */
 static void failed(struct streams *s, struct turn *turn, struct conversation *c, const char *text, bool has_stream)
 {
@@ -75,6 +84,9 @@ static void failed(struct streams *s, struct turn *turn, struct conversation *c,
     bool is_join = c->purpose == PURPOSE_JOIN;
     const struct link_listener *listener = c->listener;
     uint32_t id = c->timer.number;
+    if (c->only_asks && (text != NULL || !c->is_acked) && s->door_failures++ < DOOR_FAILURES_MAX) { /* it may be busy with joins */
+        ask_door_again(s, turn, c);
+    }
     conversation_drop(s, turn, c, has_stream);
     if (is_join) {
         join_done(s, turn, ticket, place, text);
@@ -138,7 +150,7 @@ static uint32_t find_door(struct streams *s)
     const struct members *m = &s->membership->members;
     for (uint32_t i = 0; i < m->listed && s->door.size > 0 && m->listed > RUMORS_SMALL_CLUSTER; i++) {
         const struct member *member = members_at(m, m->list[i]);
-        if (m->list[i] != m->self && member->state == MESSAGE_STATE_ALIVE && address_same_place(&member->identity->address, &s->door)) {
+        if (m->list[i] != m->self && members_is_living(m, m->list[i]) && address_same_place(&member->identity->address, &s->door)) {
             return m->list[i];
         }
     }
@@ -152,7 +164,9 @@ void streams_push_pull(struct streams *s, struct turn *turn)
         streams_push_pull_soon(s, turn, RIVAL_EXCHANGE_US); /* is our name free by now? */
     }
     uint32_t slot = door == MEMBERS_NONE ? push_pull_choose(s->membership, turn) : door;
-    s->door.size = 0;
+    if (s->membership->members.listed > RUMORS_SMALL_CLUSTER) { /* the first of a crowd join a cluster that is still small */
+        s->door.size = 0;
+    }
     if (slot != MEMBERS_NONE && !list_digests_begin(s, turn, slot, slot == door)) {
         begin_with(s, turn, PURPOSE_EXCHANGE, members_at(&s->membership->members, slot)->identity);
     }
@@ -168,6 +182,13 @@ void streams_on_first_list(struct streams *s, struct turn *turn)
 void streams_on_round(struct streams *s, struct turn *turn)
 {
     timers_set(turn->timers, &s->push_pull, turn->now + push_pull_delay_us(turn));
+    if (rumors_are_in_lull(turn) && find_door(s) == MEMBERS_NONE) {
+        streams_push_pull_soon(s, turn, turn->rumors->lull_until - turn->now);
+        return;
+    }
+    if (mass_join_was_lately(turn)) { /* nobody gossiped these joins, and the seed may have failed before all had its list */
+        streams_push_pull_soon(s, turn, AFTER_LULL_EXCHANGE_US);
+    }
     streams_push_pull(s, turn);
 }
 
@@ -251,7 +272,7 @@ void streams_on_connected(struct streams *s, struct turn *turn, uint32_t id)
     bool is_look = c->purpose == PURPOSE_LOOK || (c->purpose == PURPOSE_JOIN && c->target != NULL);
     bool is_first_meeting = c->purpose == PURPOSE_MEET && c->rounds_left > 1; /* by the second, the address may have changed hands */
     bool is_wish = !is_look && (c->purpose == PURPOSE_JOIN || is_first_meeting); /* the other side may have forgotten us */
-    if (c->only_asks) {
+    if (c->only_asks && c->is_acked) { /* else the address may belong to another cluster by now */
         answers_ask_for_list(s, turn, id);
     } else {
         answers_send_push_pull(s, turn, id, true, is_wish, is_look);
@@ -336,9 +357,16 @@ static void heard_push_pull(struct streams *s, struct turn *turn, struct convers
     struct claim_source source = {.reason = is_healing ? HEARSAY_BECAUSE_ADDRESS_BOOK : HEARSAY_BECAUSE_PUSH_PULL, .from = &c->address,
                                   .peer = c->target == NULL ? NULL : c->target->name, .is_quiet = !is_healing};
     uint32_t known = s->membership->members.listed;
+    if (c->purpose == PURPOSE_JOIN && theirs->header.is_crowded) {
+        mass_join_begin_lull(&s->mass_join, turn);
+    }
     s->teller = &c->address;
     bool is_merged = answers_merge(s, turn, theirs, &source, ignore_old);
     s->teller = NULL;
+    mass_join_prolong_lull(&s->mass_join, turn);
+    if (c->only_asks && (theirs->header.is_crowded || s->membership->members.listed > known + RUMORS_MANY)) {
+        ask_door_again(s, turn, c);
+    }
     if (s->membership->members.listed > known && c->purpose != PURPOSE_JOIN) { /* there may be more whom we missed */
         streams_push_pull_soon(s, turn, CROWD_EXCHANGE_US + known * CROWD_MEMBER_US);
     }

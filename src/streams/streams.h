@@ -7,6 +7,7 @@
 #ifndef HEARSAY_STREAMS_STREAMS_H
 #define HEARSAY_STREAMS_STREAMS_H
 
+#include "streams/mass_join.h"
 #include "streams/refusals.h"
 #include "membership/probe.h"
 #include "membership/watch.h"
@@ -41,8 +42,10 @@ struct streams {
     uint32_t last_id;
     struct join *joins;
     uint32_t last_ticket;
+    struct mass_join mass_join;
     struct refusals refusals;
     struct hearsay_address door; /* through which we joined; size 0: we have heard from there who came with us */
+    uint32_t door_failures;
     struct buffer report; /* for those who inspect this node */
     struct buffer handout; /* the packed list for those who join in a crowd */
     uint64_t handout_until, handout_event_time; /* … which ends with the next event: nobody else may tell them */

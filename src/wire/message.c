@@ -272,6 +272,8 @@ bool message_decode_push_pull_header(struct reader *r, struct message_push_pull_
         struct hearsay_bytes key = msgpack_get_raw(r);
         if (msgpack_is(key, "Join")) {
             header->is_join = msgpack_get_bool(r);
+        } else if (msgpack_is(key, "Crowd")) {
+            header->is_crowded = msgpack_get_bool(r);
         } else if (msgpack_is(key, "News")) {
             header->wants_news = msgpack_get_bool(r);
         } else if (msgpack_is(key, "Nodes")) {
@@ -451,6 +453,9 @@ void message_encode_push_pull_header(struct writer *w, const struct message_push
 {
     writer_u8(w, MESSAGE_PUSH_PULL);
     struct msgpack_map map = msgpack_begin_map(w);
+    if (header->is_crowded) {
+        msgpack_add_bool(map, "Crowd", true);
+    }
     msgpack_add_bool(map, "Join", header->is_join);
     if (header->wants_news) {
         msgpack_add_bool(map, "News", true);

@@ -88,6 +88,7 @@ struct message_push_pull_header {
     bool wants_news;                     /* the answer may leave out what stands here; hearsay's own, omitted when false */
     uint32_t nodes;
     uint32_t user_state_size;
+    bool is_crowded;                     /* many are joining through the sender; hearsay's own, omitted when false */
     uint64_t origin;                     /* lets a node recognise its own request to join; hearsay's own, omitted when 0 */
 };
 

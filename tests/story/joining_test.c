@@ -39,6 +39,50 @@ STORY(a_crowd_sends_few_packets_until_all_know_all)
     expect(c, packets < most, "%" PRIu64 " packets, not %" PRIu64, packets, most);
 }
 
+static struct host *host_number(struct story *c, unsigned i)
+{
+    return story_world(c)->hosts[i];
+}
+
+/* Hosts first to last - 1 join n1, one every 3 ms. */
+static void join_in_a_row(struct story *c, unsigned first, unsigned last)
+{
+    struct hearsay_target seed = {.address = world_address(host_of(c, n1)->place)};
+    for (unsigned i = first; i < last; i++) {
+        struct host *host = host_number(c, i);
+        expect(c, hearsay_join(host->node, host_now(host), &seed, 1, false, NULL) == HEARSAY_OK, "%s may join", host->name);
+        host_drain(host);
+        advance(c, ms(3));
+    }
+}
+
+STORY(in_a_mass_join_the_list_of_the_seed_replaces_gossip)
+{
+    uint64_t packets = 0;
+    start(c, 5);
+    advance(c, seconds(30));
+    start_apart(c, 245);
+    join_in_a_row(c, 5, 250);
+    expect_converged_within(c, seconds(5));
+    for (unsigned i = 150; i < 250; i++) {
+        packets += host_number(c, i)->traffic.packets_out;
+    }
+    expect(c, packets < 2500, "the last 100 send %" PRIu64 " packets", packets);
+    send_event(c, n2, "deploy", "");
+    expect_heard_within(c, ms(100), everyone, "deploy");
+    advance(c, seconds(7));
+    expect(c, hearsay_counters(host_number(c, 249)->node)->probes > 0, "the lull is over");
+}
+
+STORY(all_meet_although_the_seed_fails_after_a_mass_join)
+{
+    start_apart(c, 150);
+    join_in_a_row(c, 1, 150);
+    advance(c, ms(20));
+    switch_off(c, n1);
+    expect_converged_within(c, seconds(60));
+}
+
 static void exchange_often(struct story *c, struct hearsay_options *options, unsigned number)
 {
     (void)c;
