@@ -19,6 +19,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#define ON_TIME_US 5000u
 #define NEVER UINT64_MAX
 #define DEFAULT_BIND "0.0.0.0:7946"
 
@@ -46,12 +47,22 @@ static void drain(struct hearsay_uv *uv)
     connections_drain(&uv->connections);
 }
 
+/* Asking the loop's own descriptor is cheaper than asking each socket. After a delay it may not know the newest sockets yet. */
+static bool may_have_input(const struct hearsay_uv *uv)
+{
+    struct pollfd loop = {.fd = uv_backend_fd(uv->door.loop), .events = POLLIN};
+    return door_now() > uv->armed_for + ON_TIME_US || poll(&loop, 1, 0) != 0;
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct hearsay_uv *uv = timer->data;
+    bool must_drain = may_have_input(uv);
     uv->armed_for = NEVER;
     door_check_thread(&uv->door, true);
-    drain(uv);
+    if (must_drain) {
+        drain(uv);
+    }
     uint64_t now = door_now();
     if (!uv->door.is_stopping) {
         connections_expire(&uv->connections, now);

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 
-#define OUTBOX_KEEP (16u << 10) /* memory kept when empty */
+#define OUTBOX_KEEP (4u << 10) /* memory kept when empty */
 
 struct parcel {
     _Alignas(8) uint32_t size; /* whole entry, padded to 8 */

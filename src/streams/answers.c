@@ -151,7 +151,7 @@ void answers_send_ping(struct streams *s, struct turn *turn, uint32_t stream, co
     struct message ping = {.type = MESSAGE_PING, .ping = {.node = pool_name(target), .sequence = sequence, .source = self->address,
                                                           .source_node = pool_name(self), .abilities = abilities}};
     message_encode(&w, &ping);
-    send(turn, stream, true, writer_bytes(&w));
+    send_packed(turn, stream, true, writer_bytes(&w));
 }
 
 void answers_send_ack(struct turn *turn, uint32_t stream, uint32_t sequence, uint32_t abilities)
@@ -160,7 +160,7 @@ void answers_send_ack(struct turn *turn, uint32_t stream, uint32_t sequence, uin
     struct writer w = writer_of(bytes, sizeof bytes);
     struct message ack = {.type = MESSAGE_ACK, .ack = {.sequence = sequence, .abilities = abilities}};
     message_encode(&w, &ack);
-    send(turn, stream, false, writer_bytes(&w));
+    send_packed(turn, stream, false, writer_bytes(&w));
 }
 
 /* Differs: who comes alone into a large cluster does not tell the cluster about itself, nor ask it again before its turn. In memberlist each
