@@ -21,5 +21,7 @@ kill -CONT "$frozen"
 
 theirs s3 3 -profile wan -join "$net.1"
 within 's3 sees h2' sees 3 h2 alive
-serf force-leave -rpc-addr="$net.3:7373" h2 || fail 'force-leave'
-within 'the force-leave is named' why h2 'A leave or force-leave of h2 was announced'
+is_told_to_leave() { # the denial of h2 may reach h1 first, and then h1 has nothing to record
+    serf force-leave -rpc-addr="$net.3:7373" h2 && why h2 'A leave or force-leave of h2 was announced'
+}
+within 'the force-leave is named' is_told_to_leave
