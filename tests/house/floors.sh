@@ -77,8 +77,8 @@ core_headers='stdbool.h stddef.h stdint.h string.h math.h'
 
 rules | while read -r folder allowed; do
     [ -d "$folder" ] || continue
-    find "$folder" -name '*.[ch]' | sort | while read -r file; do
-        sed -n 's/^[[:space:]]*#[[:space:]]*include[[:space:]]*\([<"][^>"]*\)[>"].*/\1/p' "$file" | while read -r include; do
+    grep -rHo --include='*.[ch]' '^[[:space:]]*#[[:space:]]*include[[:space:]]*[<"][^>"]*' "$folder" | sed 's/:[^<"]*/ /' |
+        while read -r file include; do
             path=${include#?}
             for allowance in $allowed; do
                 case $path in
@@ -97,7 +97,6 @@ rules | while read -r folder allowed; do
             esac
             echo "$file includes $path: $folder may include only: $allowed"
         done
-    done
 done >"${TMPDIR:-/tmp}/floors.$$"
 
 if [ -s "${TMPDIR:-/tmp}/floors.$$" ]; then

@@ -53,7 +53,10 @@ if [ -n "$sources" ]; then
         }
     fi
 fi
-units=$(echo "$sources" | grep '\.c$' | while read -r file; do ! grep -qF "$file" "$build/compile_commands.json" || echo "$file"; done)
+# clang-tidy takes a minute for all files. ./dev test gives it those of the last commit and the working tree; ./dev lint and CI give it all.
+[ -n "${HEARSAY_LONG:-}" ] && analysed=$sources ||
+    analysed=$({ git diff --name-only HEAD^ && git ls-files --others --exclude-standard; } | grep -Fx "$sources" || true)
+units=$(echo "$analysed" | grep '\.c$' | while read -r file; do ! grep -qF "$file" "$build/compile_commands.json" || echo "$file"; done)
 if [ -n "$units" ]; then
     # The slower analysis of paths is in ./dev tidy. The last two checks are for C++.
     printf '%s\n' "$units" | xargs -n 8 -P "$(getconf _NPROCESSORS_ONLN)" clang-tidy -p "$build" --quiet --warnings-as-errors='*' \

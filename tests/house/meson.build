@@ -10,7 +10,7 @@ if get_option('b_sanitize') == 'none' and get_option('b_coverage') == false
   test('circles', sh, args : [files('circles.sh'), agent_lib], suite : 'house', depends : agent_lib, timeout : 120)
   test('symbols', sh, args : [files('symbols.sh'), core_lib], suite : 'house', depends : core_lib, timeout : 120)
 endif
-test('amalgam', sh, args : [files('amalgam.sh'), root], suite : 'house', timeout : 300)
+test('amalgam', sh, args : [files('amalgam.sh'), root], suite : 'house', timeout : 300, priority : 5)
 if get_option('b_sanitize') == 'none' # else the archive needs the sanitizer's library
   test('readme', sh, args : [files('readme.sh'), root, hearsay_archive], suite : 'house', timeout : 60)
 endif

@@ -11,9 +11,9 @@ endforeach
 
 shifted_clock = shared_module('shifted_clock', 'shifted_clock.c', name_prefix : '', c_args : ['-D_GNU_SOURCE', '-fvisibility=default'], override_options : ['c_std=gnu17', 'b_sanitize=none'])
 test('interop doctor_views', files('doctor_views.sh'), args : [program, shifted_clock.full_path()], depends : [program, shifted_clock], timeout : 300,
-  suite : 'interop')
+  priority : 5, suite : 'interop')
 
 # A peer that lies.
 liar = executable('liar', 'liar.c', dependencies : [core_inside, hearsay_dep], c_args : '-D_GNU_SOURCE', override_options : test_options)
 test('interop doctor_lies', files('doctor_lies.sh'), args : [program, shifted_clock.full_path(), liar], depends : [program, shifted_clock, liar], timeout : 300,
-  suite : 'interop')
+  priority : 5, suite : 'interop')

@@ -1,7 +1,7 @@
 # What operators do and see: alerts, and the packages on booted hosts.
 
 if mhd_dep.found()
-  test('operate alerts', files('alerts.sh'), suite : 'operate', depends : [program, http_module], timeout : 300,
+  test('operate alerts', files('alerts.sh'), suite : 'operate', depends : [program, http_module], timeout : 300, priority : 5,
     args : [program, meson.project_source_root() / 'packaging/prometheus/alerts.yml'])
   test('operate settings', files('settings.sh'), suite : 'operate', depends : [program, http_module], timeout : 300, args : program)
 endif

@@ -4,7 +4,7 @@ story_lib = static_library('story', files('../lib/story.c', '../lib/story_claims
   '../lib/allocator_counting.c'),
   include_directories : include_directories('..', '../lib'), dependencies : [sim, dependency('cmocka')],
   override_options : ['c_std=gnu17'])
-stories = declare_dependency(link_with : story_lib, include_directories : include_directories('..'),
+stories = declare_dependency(link_with : story_lib, link_args : fast_link, include_directories : include_directories('..'),
   dependencies : [sim, dependency('cmocka')])
 
 foreach topic : ['budget', 'crash', 'determinism', 'events', 'identity', 'isolation', 'joining', 'leaving', 'long_answers', 'loss', 'memory', 'overload', 'partition',
