@@ -16,11 +16,11 @@ finish() {
     done
     wait 2>/dev/null
     if [ $status -ne 0 ] && [ $status -ne 77 ]; then
-        [ ! -e "$work/out" ] || cat "$work/out"
         for log in "$work"/*.log; do
             echo "---- $log"
             grep -v "Accepted client" "$log" | tail -n 40
         done
+        cat "$work/out" "$work/failure" 2>/dev/null # last, because Meson shows only the end of a long output
     fi
     rm -rf "$work"
     exit $status
@@ -29,7 +29,7 @@ trap finish EXIT
 trap 'exit 1' INT TERM HUP
 
 fail() {
-    echo "FAILED: $*"
+    echo "FAILED: $*" | tee -a "$work/failure"
     exit 1
 }
 

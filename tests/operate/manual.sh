@@ -72,7 +72,7 @@ warnings() { # N: those since the last call
 busy='member-failed|cpu-starved|not running|paused|overloaded|accused|refuting' # true on a busy machine, where a restart takes seconds
 warned_only_of() { # PATTERN
     for host in 1 2 3; do
-        warnings $host | grep -Eiv "$1|$busy" && fail "n$host has a warning that misleads"
+        warnings $host | grep -Eiv "$1|$busy" >"$work/out" && fail "n$host has a warning that misleads"
     done
 }
 
