@@ -15,6 +15,7 @@ cd /hearsay
 ./dev demo
 ./dev build && meson install -C build --quiet
 sh tests/house/readme.sh .
+build/tests/driver/driver_nodes_test # resolves localhost, and this system has no /etc/hosts
 ${1:-}
 END
 export CFLAGS="${CFLAGS:-}"

@@ -6,6 +6,7 @@
 
 #include "cli/command.h"
 #include "driver/address.h"
+#include "driver/names.h"
 #include "input/blanks.h"
 
 #include <errno.h>
@@ -45,8 +46,8 @@ bool place_resolve(const char *text, const char *default_port, struct places *pl
         return refuse(text, fault != NULL ? fault : host[0] == '\0' ? "write HOST, HOST:PORT or [IPV6]:PORT" : ADDRESS_PORT_FAULT);
     }
     snprintf(port, sizeof port, "%u", number);
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found = NULL;
-    int err = getaddrinfo(host, port, &hints, &found);
+    struct addrinfo *found = NULL;
+    int err = names_resolve(host, port, &found);
     if (err != 0) {
         command_fail("cannot resolve %s: %s", text, gai_strerror(err));
         return false;

@@ -9,6 +9,7 @@
 #include "address.h"
 #include "expression.h"
 #include "item_host.h"
+#include "names.h"
 #include "sockets.h"
 
 #include <errno.h>
@@ -221,8 +222,8 @@ static bool resolve_own(const char *what, const char *place, const struct hearsa
         *address = (struct hearsay_address){.size = 4, .port = port};
         return true;
     }
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *list;
-    int err = getaddrinfo(host, NULL, &hints, &list);
+    struct addrinfo *list;
+    int err = names_resolve(host, NULL, &list);
     if (err != 0) {
         snprintf(error, size, "%s address \"%s\" cannot be resolved: %s; write an IP address", what, place, gai_strerror(err));
         return false;

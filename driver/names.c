@@ -26,10 +26,17 @@ static bool add(struct names_found *found, const struct hearsay_address *address
     return true;
 }
 
+int names_resolve(const char *host, const char *port, struct addrinfo **list)
+{
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    int err = getaddrinfo(host, port, &hints, list);
+    return err != 0 && strcmp(host, "localhost") == 0 ? getaddrinfo("127.0.0.1", port, &hints, list) : err;
+}
+
 void names_of_host(struct names_found *found, const char *host, uint16_t port)
 {
-    struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM}, *list = NULL;
-    int err = getaddrinfo(host, NULL, &hints, &list);
+    struct addrinfo *list = NULL;
+    int err = names_resolve(host, NULL, &list);
     if (err != 0) {
         snprintf(found->error, sizeof found->error, "%s", gai_strerror(err));
         return;

@@ -18,6 +18,10 @@ struct names_found {
     char error[200]; /* what went wrong last, or "" */
 };
 
+struct addrinfo;
+
+/* As getaddrinfo, but "localhost" also works on a minimal system without /etc/hosts (RFC 6761). */
+int names_resolve(const char *host, const char *port, struct addrinfo **list);
 void names_of_host(struct names_found *found, const char *host, uint16_t port);
 void names_of_service(struct names_found *found, const char *service);
 
