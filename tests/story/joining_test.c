@@ -58,16 +58,16 @@ static void join_in_a_row(struct story *c, unsigned first, unsigned last)
 
 STORY(in_a_mass_join_the_list_of_the_seed_replaces_gossip)
 {
-    uint64_t packets = 0;
+    uint64_t bytes = 0;
     start(c, 5);
     advance(c, seconds(30));
     start_apart(c, 245);
     join_in_a_row(c, 5, 250);
     expect_converged_within(c, seconds(5));
     for (unsigned i = 150; i < 250; i++) {
-        packets += host_number(c, i)->traffic.packets_out;
+        bytes += host_number(c, i)->traffic.packet_bytes_out;
     }
-    expect(c, packets < 2500, "the last 100 send %" PRIu64 " packets", packets);
+    expect(c, bytes < 300000, "the last 100 send %" PRIu64 " bytes in packets", bytes); /* gossip takes a million */
     send_event(c, n2, "deploy", "");
     expect_heard_within(c, ms(100), everyone, "deploy");
     advance(c, seconds(7));

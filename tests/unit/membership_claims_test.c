@@ -168,9 +168,24 @@ static void old_news_revives_nobody_who_moved_and_left(void **state)
     assert_int_equal(parts_member(p, "x")->state, ALIVE);
 }
 
+static void a_newer_claim_from_elsewhere_makes_the_old_address_suspect(void **state)
+{
+    struct parts *p = *state;
+    struct claim_source source = {0};
+    struct message_alive elsewhere = {.incarnation = 5, .node = bytes_of_string("x"),
+                                      .address = {.bytes = {127, 0, 0, 3}, .size = 4, .port = 7946}};
+    parts_alive(p, "x", 5);
+    claims_alive(&p->membership, &p->turn, &elsewhere, &source);
+    assert_int_equal(parts_member(p, "x")->state, ALIVE);
+    elsewhere.incarnation = 6;
+    claims_alive(&p->membership, &p->turn, &elsewhere, &source);
+    assert_int_equal(parts_member(p, "x")->state, SUSPECT);
+}
+
 static void a_push_pull_that_calls_a_member_dead_only_accuses_it(void **state)
 {
     struct parts *p = *state;
+    p->options.final_probe = 0; /* which doubts every death */
     parts_alive(p, "x", 5);
     struct message_alive entry = claims_alive_of(&p->membership, members_find(&p->membership.members, bytes_of_string("x")));
     struct claim_source source = {.reason = HEARSAY_BECAUSE_PUSH_PULL};
@@ -217,6 +232,7 @@ int main(void)
         TEST(incarnation_0_brings_nobody_to_life),
         TEST(only_plain_names_are_taken_where_that_is_wished),
         TEST(old_news_revives_nobody_who_moved_and_left),
+        TEST(a_newer_claim_from_elsewhere_makes_the_old_address_suspect),
         TEST(a_push_pull_that_calls_a_member_dead_only_accuses_it),
         TEST(whoever_accuses_us_is_denied_with_a_newer_incarnation),
         TEST(a_failed_probe_costs_health_and_a_success_restores_it),

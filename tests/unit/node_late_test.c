@@ -73,6 +73,7 @@ static void a_held_connection_ends_with_its_pruned_member(void **state)
     play.options.probe_interval_ms = 1000;
     neighbours_start(&play);
     neighbour_appears(&play, 2);
+    assert_int_equal(hearsay_force_leave(play.node, play.now, "n2", false), HEARSAY_OK); /* so its goodbye counts at once */
     n2_says(&(struct message){.type = MESSAGE_DEAD, .accusation = {.incarnation = 9, .node = n2, .from = n2}});
     message_encode(&w, &(struct message){.type = MESSAGE_PING,
                                          .ping = {.source = from, .source_node = n2, .abilities = HEARSAY_WIRE_VERSION | WATCH_HOLDS}});
