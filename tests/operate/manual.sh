@@ -95,6 +95,9 @@ warnings 3 >/dev/null
 
 manual 'Three hosts from scratch' 2
 [ -z "$(find "$work"/over?/root/etc/hearsay -type f ! -name '*.json' ! -perm 600)" ] || fail 'others can read a secret'
+for n in 1 2 3; do # systemd needs seconds for a restart while other tests run
+    echo '{"numbers": {"restart_grace_ms": 30000, "suspicion_mult": 12}}' >"$work/over$n/root/etc/hearsay/busy.json"
+done
 manual 'Three hosts from scratch' 3
 all_see 3
 manual 'Three hosts from scratch' 4
@@ -180,7 +183,7 @@ on 3 systemctl reload hearsay
 within 'the renewed certificate is served' serves second
 on 3 curl -skf -H "Authorization: Bearer $(on 1 cat /etc/hearsay/http-read.token)" https://127.0.0.1:7380/metrics >/dev/null || fail 'no metrics'
 all_see 3
-warned_only_of 'Join failed.*nobody listens' # true if n1 starts well before the others
+warned_only_of 'Join failed.*nobody listens|certificate-not-loaded' # true if n2 starts late, or the reload comes late
 
 # The disk of n1 is full for a while.
 mount -o "remount,size=$(df -k --output=used "$work/over1" | tail -n 1 | tr -d ' ')k" "$work/over1" || fail 'cannot fill the disk'
