@@ -35,7 +35,7 @@ static uint64_t both_had(const struct replica *s, uint64_t peer)
 static uint64_t it_had(const struct replica *s, uint64_t peer)
 {
     const struct tombstones_row *row = tombstones_row(&s->tombstones, peer);
-    return row == NULL || row->met <= row->born || row->said == 0 ? 0 : end_of(row->said < row->met ? row->said : row->met);
+    return row == NULL || !row->is_current || row->met <= row->born || row->said == 0 ? 0 : end_of(row->said < row->met ? row->said : row->met);
 }
 
 /* Is our own disk an old one, or was nothing written since? The peer had the same as we after it ends: so what we lack, it was not we who deleted it.
@@ -83,6 +83,7 @@ static void purge_up_to(struct replica *s, uint64_t hlc)
 
 void purge_hear(struct replica *s, struct turn *turn, uint64_t peer, uint64_t line)
 {
+    tombstones_on_line(&s->tombstones, peer, line);
     if (line > hlc_now(&s->hlc, turn->host_now) || !tombstones_adopt(&s->tombstones, line)) {
         return;
     }

@@ -114,6 +114,16 @@ void tombstones_on_birth(struct tombstones *t, uint64_t member, uint32_t epoch)
     if (row != NULL) {
         row->born = epoch;
         row->said = 0;
+        row->is_current = true;
+    }
+}
+
+void tombstones_on_line(struct tombstones *t, uint64_t member, uint64_t line)
+{
+    struct tombstones_row *row = find(t, member);
+    if (row != NULL && row->line != line) {
+        row->line = line;
+        row->is_current = false;
     }
 }
 

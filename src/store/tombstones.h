@@ -29,6 +29,8 @@ struct tombstones_row {
     uint32_t kept;     /* of that, what is on disk: meetings.c */
     uint32_t said;     /* and what it remembers of that; 0 = nothing */
     uint32_t born;     /* it came with nothing in this epoch, it says, 0 = with a store; TOMBSTONES_UNBORN = it has not said so since it came */
+    uint64_t line;     /* the purge line of its last message */
+    bool is_current;   /* it told `born` and `said` with this line; otherwise they may describe a disk that it has lost since */
 };
 
 struct tombstones {
@@ -76,6 +78,8 @@ void tombstones_on_equal(struct tombstones *t, uint64_t member, uint32_t epoch);
 void tombstones_remind(struct tombstones *t, uint64_t member, uint32_t epoch, uint32_t most);
 /* It says when it came with nothing, and whether it remembers us comes after; or it may have come anew: TOMBSTONES_UNBORN. */
 void tombstones_on_birth(struct tombstones *t, uint64_t member, uint32_t epoch);
+/* A message of the member tells this line. */
+void tombstones_on_line(struct tombstones *t, uint64_t member, uint64_t line);
 /* Somebody equal with us just now, at `equal`, says: that member has all that I have up to epoch. */
 void tombstones_on_row(struct tombstones *t, uint32_t equal, uint64_t member, uint32_t epoch);
 /* We have now something of this epoch that others may lack. */

@@ -162,10 +162,10 @@ static void greet(struct node *a, struct node *b)
     (void)replica_hear_clock(a->replica, &a->turn, b->replica->origin, other, NOON + b->turn.host_now / 1000);
     (void)replica_hear_clock(b->replica, &b->turn, a->replica->origin, hlc, NOON + a->turn.host_now / 1000);
     uint64_t line_a = purge_told(a->replica), line_b = purge_told(b->replica);
-    tell_rows(a, b, 0);
-    tell_rows(b, a, 0);
     purge_hear(a->replica, &a->turn, b->replica->origin, line_b);
     purge_hear(b->replica, &b->turn, a->replica->origin, line_a);
+    tell_rows(a, b, 0);
+    tell_rows(b, a, 0);
 }
 
 static void meet(struct node *a, struct node *b)
@@ -797,6 +797,29 @@ static void two_lost_disks_that_meet_first_delete_nothing(void **state)
     }
 }
 
+/* A frozen or isolated node does not see its peers go. Their first message afterwards may be one of repair, which has no rows. */
+static void disks_that_were_replaced_unnoticed_delete_nothing(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *frozen = &c.nodes[0], *replaced = &c.nodes[1];
+    begin(&c, 1);
+    live(&c, 200, false);
+    quiet(&c, 200);
+    frozen->side = 1;
+    for (unsigned i = 1; i < NODES; i++) {
+        lose_disk(&c.nodes[i]);
+    }
+    quiet(&c, 200);
+    purge_hear(frozen->replica, &frozen->turn, replaced->replica->origin, purge_told(replaced->replica));
+    assert_true(purge_was_away(frozen->replica, replaced->replica->origin));
+    repair(frozen, replaced);
+    frozen->side = 0;
+    quiet(&c, 60);
+    expect_truth(&c);
+    end(&c);
+}
+
 /* Two without a disk are equal; one of them is filled, and hears from others how far they and the other once were equal: that was a former life. */
 static void what_is_said_of_a_former_life_deletes_nothing(void **state)
 {
@@ -914,6 +937,7 @@ int main(void)
         cmocka_unit_test(a_newcomer_forgets_nothing_that_others_keep_for_who_is_away),
         cmocka_unit_test(a_new_disk_with_little_on_it_deletes_nothing),
         cmocka_unit_test(two_lost_disks_that_meet_first_delete_nothing),
+        cmocka_unit_test(disks_that_were_replaced_unnoticed_delete_nothing),
         cmocka_unit_test(what_is_said_of_a_former_life_deletes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
