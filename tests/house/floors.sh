@@ -44,7 +44,7 @@ agent/views    agent/views agent/agent.h agent/rpc/fields.h agent/rpc/kv_state.h
 agent/rpc      agent/rpc agent/items agent/views agent/storage/store.h agent/agent.h agent/services agent/peers agent/handlers agent/config agent/log agent/base rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 agent/web      agent/web agent/views agent/agent.h agent/rpc agent/peers agent/dns agent/config agent/log agent/base http/http.h rpc base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 http           http input/lines.h files_table.h hearsay uv.h system
-cli            cli sim rpc base wire/msgpack.h agent/process.h agent/base/text.h agent/config/setup.h agent/preflight.h hearsay input driver/address.h driver/expression.h driver/text.h system
+cli            cli sim rpc base wire/msgpack.h agent/process.h agent/base/text.h agent/config/setup.h agent/preflight.h hearsay input driver/address.h driver/expression.h driver/names.h driver/text.h system
 examples       examples hearsay uv.h system
 END
 }
