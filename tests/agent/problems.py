@@ -13,6 +13,7 @@ import subprocess
 import sys
 import time
 import urllib.error
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from stage import DIRECT, NET, Agent, Stage, play, within
@@ -318,7 +319,7 @@ def missed_events_are_reported(stage: Stage) -> None:
 def commands_stop_waiting_when_the_silent_member_fails(stage: Stage) -> None:
     flags = ("--encrypt", shell(sys.argv[1], "keygen").strip(), "--set", "suspicion_mult=100", "--set", "query_timeout_mult=1000")
     a, b = agent(stage, 1, *flags, "--tag", "role=db", "--event-handler", "query=echo 1"), join(stage, 2, *flags, "--tag", "role=web")
-    within("all is well", lambda: a.call("status").stdout.startswith("No problems."))
+    within("n1 knows n2", lambda: "n2" in a.run("members") and not a.get("/v1/problems?all")["silent"])
     a.run("event", "deploy")
     b.process.send_signal(signal.SIGSTOP)
     Terminal(a, "query", "--tag", "role=^d", "--timeout", "1h", "load").expect("Total Responses: 1")
@@ -408,5 +409,6 @@ elif subprocess.run(["unshare", "-n", "-m", "nft", "list", "tables"], capture_ou
     sys.exit(77)
 else:
     command = ["unshare", "-n", "-m", "env", "HEARSAY_OWN_NET=1", sys.executable, "-B", *sys.argv[:2]]
-    children = [subprocess.Popen([*command, name]) for name in sys.argv[2:] or [test.__name__ for test in TESTS]]
-    sys.exit(any([child.wait() for child in children]))
+    names = sys.argv[2:] or [test.__name__ for test in TESTS]
+    with ThreadPoolExecutor(6) as pool:  # Linux shares the CPU among sessions, and starved agents have problems of their own
+        sys.exit(any(list(pool.map(lambda name: subprocess.call([*command, name], start_new_session=True), names))))
