@@ -252,7 +252,7 @@ static bool holds(const struct seat *seat, struct hearsay_bytes key, const struc
 }
 
 /* Looks ever further back through the changes, as far as the node remembers them. */
-static bool has_tombstone(const struct hearsay_node *node, struct hearsay_bytes key)
+static bool has_tombstone(const struct hearsay_node *node, struct hearsay_bytes key, uint64_t after_hlc)
 {
     struct hearsay_entry entry;
     enum hearsay_change found = HEARSAY_CHANGE_NONE;
@@ -262,7 +262,7 @@ static bool has_tombstone(const struct hearsay_node *node, struct hearsay_bytes 
         uint64_t number = newest - back;
         found = hearsay_next_change(node, key, &number, &entry);
     }
-    return found == HEARSAY_CHANGE_FOUND && entry.is_tombstone;
+    return found == HEARSAY_CHANGE_FOUND && entry.is_tombstone && entry.version.hlc > after_hlc;
 }
 
 /* Does it know that the key was deleted? */
@@ -279,7 +279,7 @@ static bool holds_delete(const struct store_watch *w, const struct seat *seat, u
     if (row != NULL) {
         return row->version.hlc > k->deleted_hlc;
     }
-    bool was_there = seat->host->node != NULL && seat->up_at <= k->deleted_at && has_tombstone(seat->host->node, key);
+    bool was_there = seat->host->node != NULL && seat->up_at <= k->deleted_at && has_tombstone(seat->host->node, key, k->deleted_hlc);
     return was_there && seat->cluster->options.node.store_durable == 0 && !hearsay_get(seat->host->node, key, &entry);
 }
 

@@ -94,6 +94,8 @@ void purge_hear(struct replica *s, struct turn *turn, uint64_t peer, uint64_t li
 
 void purge_on_equal(struct replica *s, const struct turn *turn, uint64_t peer, uint32_t epoch)
 {
+    uint32_t latest = merkle_epoch_of(hlc_now(&s->hlc, turn->host_now) + hlc_of_ms(s->hlc.drift_max_ms));
+    s->refused_epoch = s->refused_epoch < latest ? s->refused_epoch : latest; /* an entry of a clock far ahead has moved back since */
     if (epoch >= s->refused_epoch) {
         s->refused = s->refused_epoch = 0;
     }

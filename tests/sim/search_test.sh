@@ -58,6 +58,10 @@ for run in '702803 --nodes 4..10' '300161 --nodes 4..10' '2169 --nodes 3..4 --st
     # shellcheck disable=SC2086
     "$program" sim search --seed $run --duration 240 >"$work/merge" || fail "$(cat "$work/merge")"
 done
+# A node stayed unready for as long as a clock had been ahead, and the checker took an older tombstone for a copy of a lost delete.
+for seed in 950883 951966; do
+    "$program" sim search --store --seed $seed --nodes 3..4 --duration 240 >"$work/known" || fail "$(cat "$work/known")"
+done
 grep -q '"acknowledged":[1-9]' "$work/store" || fail 'nothing was ever acknowledged: the oracle is blind'
 
 for wrong in '--seeds 5..1' '--seeds x' '--shard 3/2' '--nodes 1..5' '--faults 99' '--duration 1' '--bound 1y' '--threads 2x' '--allocation-failures 2' '--format xml' --trace; do
