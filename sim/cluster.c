@@ -172,7 +172,7 @@ static void on_ask_again(struct world *world, struct event *event)
     struct cluster *cluster = seat->cluster;
     struct hearsay_target targets[CLUSTER_TARGETS] = {0};
     struct hearsay_member member;
-    uint32_t count = 0, ticket, named = cluster->told_count > 0 ? cluster->told_count : cluster->count;
+    uint32_t count = 0, named = cluster->told_count > 0 ? cluster->told_count : cluster->count;
     (void)world;
     if (seat->host->node == NULL || seat->host->life != event->number || seat->has_left) {
         return;
@@ -184,7 +184,7 @@ static void on_ask_again(struct world *world, struct event *event)
         }
     }
     if (count > 0) {
-        (void)!hearsay_join(seat->host->node, host_now(seat->host), targets, count, false, &ticket);
+        (void)!hearsay_join(seat->host->node, host_now(seat->host), targets, count, false, &seat->seek_ticket);
         host_drain(seat->host);
     }
     if (count > 0 || cluster->told_count > 0 || seat->host->state != HOST_RUNNING) {
@@ -248,6 +248,9 @@ static void on_event(void *context, struct host *host, const struct hearsay_even
         if (event->is_last && !seat->is_met) {
             retry_later(seat);
         }
+    }
+    if (event->type == HEARSAY_JOIN_RESULT && event->ticket == seat->seek_ticket && event->is_last) {
+        seat->seek_ticket = 0;
     }
     if (is_stranded(host, event)) {
         begin_to_seek(cluster);
@@ -431,8 +434,7 @@ static void on_seek(struct world *world, struct event *event)
         struct seat *seat = cluster->seats[i], *other = cluster->seats[pick_target(seat)];
         if (seat->is_met && is_in(seat) && seat->host->state == HOST_RUNNING && !shows_alive_at(seat, other)) {
             struct hearsay_target target = target_of(other);
-            uint32_t ticket;
-            (void)!hearsay_join(seat->host->node, host_now(seat->host), &target, 1, false, &ticket);
+            (void)!hearsay_join(seat->host->node, host_now(seat->host), &target, 1, false, &seat->seek_ticket);
             host_drain(seat->host);
         }
     }
@@ -498,7 +500,8 @@ static bool is_any_frozen_while_joining(const struct cluster *cluster)
 {
     bool is_any = false;
     for (uint32_t i = 0; i < cluster->count; i++) {
-        is_any |= cluster->seats[i]->host->state == HOST_FROZEN && !cluster->seats[i]->is_met;
+        const struct seat *seat = cluster->seats[i];
+        is_any |= seat->host->state == HOST_FROZEN && (!seat->is_met || seat->seek_ticket != 0);
     }
     return is_any;
 }

@@ -15,6 +15,7 @@ struct seat {
     struct host *host;
     uint32_t number;         /* in its cluster; its name counts from 1 */
     uint32_t ticket;
+    uint32_t seek_ticket; /* of a later join that is under way, or 0 */
     uint32_t tries;          /* of the join under way */
     bool is_met;             /* this life contacted somebody */
     bool has_left;           /* this life said goodbye */

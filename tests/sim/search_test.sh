@@ -54,7 +54,7 @@ grep -q failed_allocations "$work/scarce" || fail 'no allocation failed'
 "$program" sim search --seed 702392 --faults 1,7,12,13 --nodes 4..10 --duration 240 --trace 2>"$work/trace"
 grep -q 'n2: isolation-over' "$work/trace" || fail 'the trace does not show the end of the isolation'
 # One node was left out in the first of these, and two clusters merged in the others.
-for run in '702803 --nodes 4..10' '300161 --nodes 4..10' '2169 --nodes 3..4 --store --writes 2 --faults 0,1,2,3,6,7'; do
+for run in '702803 --nodes 4..10' '300161 --nodes 4..10' '960242 --nodes 3..4 --store' '2169 --nodes 3..4 --store --writes 2 --faults 0,1,2,3,6,7'; do
     # shellcheck disable=SC2086
     "$program" sim search --seed $run --duration 240 >"$work/merge" || fail "$(cat "$work/merge")"
 done
