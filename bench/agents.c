@@ -163,11 +163,12 @@ unsigned agents_meet(struct agents *a, double seconds)
     return met;
 }
 
+/* An agent of Serf that missed a join waits for an exchange of lists. Among 100 members the first one comes after up to two minutes. */
 void agents_gather(struct agents *a)
 {
     agents_start(a, 20000);
-    if (!agents_connect(a, 30) || agents_meet(a, 90) != a->count) {
-        fprintf(stderr, "bench: %u %s agents did not meet within 90 s\n", a->count, agents_kind_text(a->kind));
+    if (!agents_connect(a, 30) || agents_meet(a, 300) != a->count) {
+        fprintf(stderr, "bench: %u %s agents did not meet within 300 s\n", a->count, agents_kind_text(a->kind));
         exit(1);
     }
 }

@@ -28,8 +28,13 @@ for name in ${names:-$all}; do
         "$(dirname "$0")/../tests/interop/switch.sh" "$build/hearsay" "$size" || status=1
         continue
     fi
+    if [ "$name" = blocked-udp ]; then
+        case $flags in *--quick*) size=20 ;; *) size=100 ;; esac
+        "$(dirname "$0")/blocked_udp.sh" "$build/hearsay" "$size" || status=1
+        continue
+    fi
     if [ ! -x "$build/bench/bench-$name" ]; then
-        echo "bench: there is no benchmark '$name'; there are: $all switch" >&2
+        echo "bench: there is no benchmark '$name'; there are: $all switch blocked-udp" >&2
         exit 2
     fi
     # shellcheck disable=SC2086 # a list of flags
