@@ -96,7 +96,7 @@ warnings 3 >/dev/null
 manual 'Three hosts from scratch' 2
 [ -z "$(find "$work"/over?/root/etc/hearsay -type f ! -name '*.json' ! -perm 600)" ] || fail 'others can read a secret'
 for n in 1 2 3; do # systemd needs seconds for a restart while other tests run
-    echo '{"numbers": {"restart_grace_ms": 30000, "suspicion_mult": 12}}' >"$work/over$n/root/etc/hearsay/busy.json"
+    echo '{"numbers": {"restart_grace_ms": 30000, "suspicion_mult": 12}}' | on "$n" tee /etc/hearsay/busy.json >/dev/null
 done
 manual 'Three hosts from scratch' 3
 all_see 3
