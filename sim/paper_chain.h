@@ -7,8 +7,6 @@
 
 #include "sim/spread_model.h"
 
-#define PAPER_CHAIN_FANOUT_MAX 8
-
 /* Rounds until everybody knows: synchronous, distinct partners, no loss, any number of incoming calls. Time and memory grow with the
  * square of the nodes (with calls of those who know, time a little faster): for thousands. False when memory is out. */
 bool paper_chain_rounds(enum spread_mode mode, uint32_t nodes, uint32_t fanout, double *mean, double *p99, double *sd);

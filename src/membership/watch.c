@@ -16,7 +16,6 @@
 #define AGAIN_US 30000000u /* after an attempt that failed */
 #define REACHED_AT_ONCE 8  /* members met in one round, to know that their port can be reached */
 #define CALM_US 1500000u   /* after many came at once: while they come, whom we watch changes each time */
-#define NONE UINT32_MAX
 
 static bool is_held(void *context, uint32_t slot)
 {

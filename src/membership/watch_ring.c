@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See ring.h. Consistent hashing as in D. Karger et al. 1997, with one place for each member.
+ * See watch_ring.h. Consistent hashing as in D. Karger et al. 1997, with one place for each member.
  */
 #include "membership/watch_ring.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See bulletins.h. Members that said they fetch are told.
+ * See large_events.h. Members that said they fetch are told.
  */
 #include "replication/large_events.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See moments.h.
+ * See clock_repair.h.
  */
 #include "store/clock_repair.h"
 

@@ -9,7 +9,7 @@
  * nobody knows which is right, but what the one ahead wrote the other would refuse: so that one writes nothing.
  *
  * When our wall clock is set back by more than the drift allowed, this clock goes on as before, since older moments would lose against those it gave
- * out. As soon as a peer confirms the new time, hlc_excess_ms tells how far it is ahead, and moments.c moves all of them back.
+ * out. As soon as a peer confirms the new time, hlc_excess_ms tells how far it is ahead, and clock_repair.c moves all of them back.
  */
 #ifndef HEARSAY_STORE_HLC_H
 #define HEARSAY_STORE_HLC_H

@@ -5,7 +5,7 @@
  * addition per level.
  *
  * Epochs are seconds of the hybrid logical clock. The tree of epoch E holds for each key the newest version that counts not later than the
- * end of E; an epoch is sealed some time after our clock passed its end (sync.c says when), so that what is on its way does not look like
+ * end of E; an epoch is sealed some time after our clock passed its end (replica.c says when), so that what is on its way does not look like
  * damage. What comes later than that is real damage and is applied at once.
  *
  * A key with changes in unsealed epochs has a chain of records, newest first: one for each such epoch, and at the end what the tree holds

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See graves.h. Open addressing with linear probing, at most four fifths full, growing by a third: so a grave costs 20 to 27 bytes.
+ * See purged_keys.h. Open addressing with linear probing, at most four fifths full, growing by a third: so a grave costs 20 to 27 bytes.
  */
 #include "store/purged_keys.h"
 

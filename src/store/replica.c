@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See sync.h.
+ * See replica.h.
  */
 #include "store/replica.h"
 

@@ -50,7 +50,7 @@ struct replica {
     uint32_t refused_epoch; /* … and the newest one's epoch */
     uint64_t purging;       /* tombstones that are not newer are leaving: until they have, the tree is like nobody's; 0 = none */
     struct {
-        uint64_t by;    /* entries beyond limit are moved back by so much (moments.c); 0 = none */
+        uint64_t by;    /* entries beyond limit are moved back by so much (clock_repair.c); 0 = none */
         uint64_t limit;
         uint64_t own_limit; /* our own entries are moved from here on; at most limit */
         uint64_t at;    /* the place reached */

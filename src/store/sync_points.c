@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See meetings.h.
+ * See sync_points.h.
  */
 #include "store/sync_points.h"
 

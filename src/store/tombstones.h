@@ -26,7 +26,7 @@ struct tombstones_row {
     uint64_t alive_at; /* host time */
     uint32_t epoch;    /* it has all that we have up to the end of this one; 0 = nobody knows */
     uint32_t met;      /* up to the end of this one both had the same when we last met; values that came late since, it never had */
-    uint32_t kept;     /* of that, what is on disk: meetings.c */
+    uint32_t kept;     /* of that, what is on disk: sync_points.c */
     uint32_t said;     /* and what it remembers of that; 0 = nothing */
     uint32_t born;     /* it came with nothing in this epoch, it says, 0 = with a store; TOMBSTONES_UNBORN = it has not said so since it came */
     uint64_t line;     /* the purge line of its last message */

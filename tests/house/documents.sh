@@ -3,7 +3,7 @@
 #
 # The documents tell the truth about names: documents.sh ROOT. Every path and every C name between backticks exists in the tree, every link
 # leads to a file, every `./dev COMMAND` and benchmark is one, every Debian package of ./dev is explained, and the README's figures are those of
-# doc/performance.md.
+# doc/performance.md. Every source file that a comment names exists too.
 # shellcheck disable=SC2086,SC2013,SC2016 # lists of files, of words without blanks; backticks of Markdown
 set -eu
 cd "$1"
@@ -34,6 +34,10 @@ for page in $pages; do # a link is relative to its page
     for link in $(grep -o '](\([^)#]*\))' "$page" | sed 's/](\(.*\))/\1/' | grep -v '^http' | sort -u); do
         [ -e "$(dirname "$page")/$link" ] || complain "a link leads nowhere: $link in $page"
     done
+done
+sources=$(find $code input fuzz tests -name '*.[ch]')
+for file in $(grep -rhE --include='*.[ch]' '^ \* |/\* ' $code | grep -oE '[ (][a-z][a-z0-9_/]*\.[ch]\b' | tr -d ' (' | sort -u); do
+    case /$sources in *[!a-z_]"$file"*) ;; *) complain "a comment names no file: $file ($(grep -rlwF -e "$file" $code | tr '\n' ' '))" ;; esac
 done
 help=$(./dev help)
 for command in $(grep -oh '\./dev [a-z][a-z-]*' $pages | sed 's/.* //' | sort -u); do
