@@ -31,7 +31,7 @@ static const char *words_for(const struct database *d, int code)
     case SQLITE_READONLY:
         return "it, or its folder, is read-only";
     case SQLITE_BUSY:
-        return "another agent is using it: give every agent its own --data-dir";
+        return "another agent is using it: give every agent its own --data-dir (data_dir)";
     case SQLITE_NOMEM:
         return "out of memory";
     case SQLITE_CANTOPEN:
@@ -180,7 +180,7 @@ static bool open_tables(struct database *d, char *error, size_t size)
     if (code == SQLITE_OK && d->is_new) {
         code = make_tables(d);
     } else if (code == SQLITE_OK && application != APPLICATION_ID) {
-        snprintf(error, size, "%s is not a store of hearsay: give another --data-dir, or move that file away", d->path);
+        snprintf(error, size, "%s is not a store of hearsay: give another --data-dir (data_dir), or move that file away", d->path);
         return false;
     } else if (code == SQLITE_OK && version != SCHEMA_VERSION) {
         snprintf(error, size,

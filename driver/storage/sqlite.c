@@ -31,7 +31,7 @@ static const struct sqlite *load_table(char *error, size_t size)
     void *library = dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL);
     if (library == NULL) {
         snprintf(error, size,
-                 "a store on disk needs SQLite, which is not installed (%s): install the package libsqlite3-0, or leave --data-dir out",
+                 "a store on disk needs SQLite, which is not installed (%s): install the package libsqlite3-0, or leave --data-dir (data_dir) out",
                  LIBRARY);
         return NULL;
     }
