@@ -4,6 +4,9 @@
  */
 #include "lib/story.h"
 
+#include <hearsay/problems.h>
+#include <string.h>
+
 STORY(ten_percent_of_loss_bury_nobody)
 {
     start(c, 20);
@@ -98,6 +101,44 @@ STORY(the_wan_profile_lives_with_long_distances)
     lose(c, 0);
     crash(c, n3);
     expect_sees_within(c, seconds(250), except(n3), n3, DEAD);
+}
+
+/* Returns the seconds until n1 reports the problem, or until it stops doing so. */
+static unsigned seconds_until_answers_are(struct story *c, struct hearsay_problems *list, bool is_late, unsigned most)
+{
+    struct host *host = host_of(c, n1);
+    for (unsigned second = 1; second < most; second++) {
+        advance(c, seconds(1));
+        hearsay_problems_check(list, host_now(host), host->node, NULL);
+        const struct hearsay_problem *problem = hearsay_problems_next(list, NULL);
+        while (problem != NULL && strcmp(problem->kind->id, "answers-late") != 0) {
+            problem = hearsay_problems_next(list, problem);
+        }
+        if ((problem != NULL) == is_late) {
+            return second;
+        }
+    }
+    return most;
+}
+
+/* An isolated node reports its isolation instead. */
+static void never_isolated(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c;
+    (void)number;
+    options->isolation_percent = 0;
+}
+
+STORY(a_node_that_misses_most_answers_for_a_minute_reports_a_problem)
+{
+    start_with(c, 10, never_isolated);
+    struct hearsay_problems *list = hearsay_problems_create(NULL, NULL, NULL);
+    lose(c, 0.7);
+    unsigned began = seconds_until_answers_are(c, list, true, 900);
+    lose(c, 0);
+    unsigned ended = seconds_until_answers_are(c, list, false, 120);
+    hearsay_problems_destroy(list);
+    expect(c, began >= 60 && began < 900 && ended < 120, "the problem began after %u s and ended after %u s", began, ended);
 }
 
 int main(int argc, char **argv)

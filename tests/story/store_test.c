@@ -1285,6 +1285,30 @@ STORY(a_clock_that_went_ahead_in_steps_moves_writes_back_by_at_most_its_last_err
     }
 }
 
+STORY(an_entry_that_moved_with_another_clock_gets_its_version_back_from_a_peer)
+{
+    start_apart_with(c, 3, with_store);
+    put_clock_ahead(c, n1, 60000);
+    put_clock_ahead(c, n2, 60000);
+    put(c, n2, "k", "v");
+    int64_t original_ms = written_ms(c, n2, "k");
+    join(c, n1, n2);
+    expect_equal_within(c, seconds(20), 1, 2);
+    advance(c, seconds(10));
+    partition(c, n2, n1 | n3);
+    put_clock_ahead(c, n1, 600000);
+    advance(c, seconds(5));
+    put_clock_ahead(c, n1, 0);
+    join(c, n1, n3);
+    expect_all_have_within(c, seconds(60), 3, 3, "k", "v");
+    expect(c, original_ms - written_ms(c, n3, "k") > 500000, "the entry of n2 has moved back with the clock of n1");
+    advance(c, seconds(120));
+    put_clock_ahead(c, n2, 0);
+    mend(c);
+    expect_equal_within(c, seconds(120), 1, 3);
+    expect(c, written_ms(c, n3, "k") == original_ms, "n2 has brought the version back");
+}
+
 STORY(new_nodes_wait_three_to_ten_seconds_for_a_silent_member)
 {
     start_with(c, 2, with_store);

@@ -158,6 +158,40 @@ static void a_document_of_any_length_arrives_whole(void **state)
     text_deinit(&original);
 }
 
+struct outcomes {
+    unsigned whole, refused;
+};
+
+static void count_outcome(void *user, const char *member, struct hearsay_bytes content, const char *error)
+{
+    struct outcomes *outcomes = user;
+    if (member != NULL && strcmp(member, "n1") == 0) {
+        outcomes->whole += content.size == DOCUMENT_BYTES_MAX;
+        outcomes->refused += error != NULL && strstr(error, "64 MiB") != NULL;
+    }
+}
+
+static void open_fetches_share_one_limit_of_size(void **state)
+{
+    static char content[DOCUMENT_BYTES_MAX];
+    struct text original = {.data = content, .size = sizeof content};
+    struct outcomes outcomes = {0};
+    struct agent *agent = &world.nodes[0].agent;
+    (void)state;
+    documents_offer(agent, "log", write_original, &original);
+    small_world_add(&world, "n2", 2, "", NULL, true); /* It never answers, so the fetches stay open. */
+    for (unsigned i = 0; i < 100; i++) {
+        documents_fetch_all(agent, "log", count_outcome, &outcomes);
+    }
+    assert_in_range(outcomes.whole, 64, 65);
+    assert_int_equal(outcomes.whole + outcomes.refused, 100);
+    small_world_pass(&world, 5000);
+    outcomes.whole = 0;
+    documents_fetch_all(agent, "log", count_outcome, &outcomes);
+    small_world_pass(&world, 5000);
+    assert_int_equal(outcomes.whole, 1);
+}
+
 static void fields_become_json(void **state)
 {
     struct text json = {0};
@@ -179,6 +213,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_worn_key_and_a_foreign_cluster_end_with_their_cause, start, stop),
         cmocka_unit_test_setup_teardown(without_memory_a_problem_is_left_out, start, stop),
         cmocka_unit_test_setup_teardown(a_document_of_any_length_arrives_whole, start, stop),
+        cmocka_unit_test_setup_teardown(open_fetches_share_one_limit_of_size, start, stop),
         cmocka_unit_test_setup_teardown(fields_become_json, start, stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
