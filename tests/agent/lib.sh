@@ -20,8 +20,9 @@ finish() {
             echo "---- $log"
             grep -v "Accepted client" "$log" | tail -n 40
         done
-        cat "$work/out" "$work/failure" 2>/dev/null # last, because Meson shows only the end of a long output
+        cat "$work/out" "$work/failure" 2>/dev/null || true # last, because Meson shows only the end of a long output
     fi
+    [ ! -e "$work/skipped" ] || cat "$work/skipped"
     rm -rf "$work"
     exit $status
 }
@@ -31,6 +32,12 @@ trap 'exit 1' INT TERM HUP
 fail() {
     echo "FAILED: $*" | tee -a "$work/failure"
     exit 1
+}
+
+# The reason is printed at the end, because `within` hides the output of its command.
+skip() {
+    echo "skipped: $*" >"$work/skipped"
+    exit 77
 }
 
 need_serf() {

@@ -6,10 +6,6 @@
 AGENT=none
 . "$(dirname "$0")/../agent/lib.sh"
 
-skip() {
-    echo "skipped: $*"
-    exit 77
-}
 container_close() {
     status=$?
     [ -z "${leader:-}" ] || kill -9 "$leader" 2>/dev/null
@@ -33,7 +29,7 @@ inside() {
     nsenter -t "$leader" -a "$@"
 }
 has_leader() {
-    kill -0 "$nspawn" 2>/dev/null || skip "no container boots here: $(tail -n 2 "$work/boot.log")"
+    kill -0 "$nspawn" 2>/dev/null || skip "needs a system on which systemd-nspawn boots: $(tail -n 2 "$work/boot.log")"
     leader=$(tr ' ' '\n' <"/proc/$nspawn/task/$nspawn/children" | grep . | head -n 1)
     [ -n "$leader" ] && inside systemctl is-active basic.target
 }

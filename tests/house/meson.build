@@ -15,6 +15,7 @@ if get_option('b_sanitize') == 'none' # else the archive needs the sanitizer's l
   test('readme', sh, args : [files('readme.sh'), root, hearsay_archive], suite : 'house', timeout : 60)
 endif
 test('documents', sh, args : [files('documents.sh'), root], suite : 'house')
+test('skips', sh, args : [files('skips.sh'), root], suite : 'house', timeout : 120)
 test('mutants', sh, args : [files('mutants.sh'), root], suite : 'house')
 test('findings', sh, args : [files('findings.sh'), root], suite : 'house')
 test('container', sh, args : [files('container.sh'), program, root], suite : 'house')

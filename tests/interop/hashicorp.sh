@@ -9,7 +9,7 @@ HEARSAY=$1
 PATH=$PATH:$("$(dirname "$0")/../../packaging/peers.sh" where)/bin
 
 command -v consul >/dev/null && command -v nomad >/dev/null || {
-    echo "skipped: Consul or Nomad is not installed"
+    echo "skipped: needs Consul and Nomad, which ./dev setup installs if it finds micromamba"
     exit 77
 }
 export CONSUL_HTTP_ADDR="$net.1:8500" NOMAD_ADDR="http://$net.2:4646" GOMAXPROCS=1

@@ -7,11 +7,6 @@
 AGENT=none
 . "$(dirname "$0")/../agent/lib.sh"
 
-skip() {
-    echo "skipped: $*"
-    exit 77
-}
-
 # Starts the script again in network and mount namespaces of its own, so that nothing it makes is seen outside or left over.
 hosts_alone() {
     [ -z "${HOSTS_ALONE:-}" ] || return 0
