@@ -1,10 +1,16 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Follows the README in a new minimal Debian 12, without privileges: the demo, the installation, and the program. fresh.sh [COMMAND] then
-# runs COMMAND there too, for example './dev test'. It needs root, and takes packages from this machine's sources.
+# Follows the README in a new minimal Debian 12: the demo, the installation, and the program. fresh.sh [--privileged] [COMMAND] then runs
+# COMMAND there too, for example './dev test'. Without --privileged, the commands have only the capabilities of an ordinary container.
+# The script needs root, and takes packages from this machine's sources.
 set -eu
 tree=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd)
+confine=/hearsay/.ci/unprivileged.sh
+if [ "${1:-}" = --privileged ]; then
+    confine=''
+    shift
+fi
 work=$(mktemp -d)
 trap 'rm -rf --one-file-system "$work"' EXIT
 chmod 755 "$work"
@@ -18,10 +24,16 @@ sh tests/house/readme.sh .
 build/tests/driver/driver_nodes_test # resolves localhost, and this system has no /etc/hosts
 ${1:-}
 END
-export CFLAGS="${CFLAGS:-}"
+# The new system becomes the root of its own mount namespace, as in a container. In a plain chroot, tests cannot create namespaces.
+cat >"$work/enter" <<END
+set -eu
+mount --rbind "\$1" "\$1"
+cd "\$1"
+[ -n "$confine" ] || { mount -t proc proc proc && mount --rbind /sys sys; } # systemd-nspawn needs cgroups, and writes to /proc
+pivot_root . mnt
+exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root CFLAGS="\${CFLAGS:-}" sh -c 'umount -l /mnt && exec $confine sh /hearsay/follow'
+END
 sources=/etc/apt/sources.list.d/debian.sources
 [ -e $sources ] || sources=/etc/apt/sources.list
-# shellcheck disable=SC2016 # mmdebstrap sets $1
 unshare -m mmdebstrap --variant=minbase --format=null --customize-hook="copy-in $work/hearsay /" \
-    --customize-hook='chroot "$1" env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root CFLAGS="$CFLAGS" /hearsay/.ci/unprivileged.sh sh /hearsay/follow' \
-    bookworm /dev/null $sources
+    --customize-hook="unshare -m sh $work/enter \"\$1\"" bookworm /dev/null $sources
