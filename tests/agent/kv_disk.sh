@@ -15,7 +15,7 @@ refuses() {
 stores a1 1 --data-dir "$work/d1"
 a1=$pid
 seq 300 | sed 's/.*/{"key":"k&","value":"dGhlIHZhbHVl"}/' | kv import - >/dev/null || fail "import"
-refuses 'another agent is using it: give every agent its own --data-dir (data_dir)' "$work/d1"
+refuses 'another agent is using it: give every agent its own --data-dir .data_dir.' "$work/d1"
 kill -TERM $a1
 exits $a1 0
 
