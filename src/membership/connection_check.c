@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See connection_check.h. A look is one connection and one ping. Whoever is asked by others, or hears that a member is dead, needs one look; who found
- * out by itself looks again after the restart grace, and then asks those who watch the member too.
+ * See connection_check.h. A look is one connection and one ping. Whoever is asked by others, or hears that a member is dead, needs one
+ * look; who found out by itself looks again after the restart grace, and then asks those who watch the member too.
  */
 #include "membership/connection_check.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Crashes noticed at once. Each member keeps a few idle connections to others (watch_ring.h says to whom); the kernel closes them when a process
- * ends, so both sides hear of it within milliseconds. That, and any suspicion about somebody whom we watch, begins a check (check.h). Go
- * members take no idle connections, but are checked too.
+ * Crashes noticed at once. Each member keeps a few idle connections to others (watch_ring.h says to whom); the kernel closes them when a
+ * process ends, so both sides hear of it within milliseconds. That, and any suspicion about somebody whom we watch, begins a check
+ * (connection_check.h). Go members take no idle connections, but are checked too.
  *
  * It knows no sockets: it opens and closes links (spread/links.h).
  */
