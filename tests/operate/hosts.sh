@@ -26,8 +26,17 @@ on() { # N COMMAND…
     nsenter -t "$(leader_of "$host")" -a -- "$@"
 }
 
+# What the agents last said, as part of the report of a failure.
+hosts_report() {
+    for file in "$work"/leader*; do
+        [ -s "$file" ] || continue
+        on "${file##*leader}" sh -c 'journalctl -q -u hearsay | grep -v "Accepted client" | tail -n 20; timeout 5 hearsay members'
+    done >>"$work/out" 2>&1
+}
+
 hosts_close() {
     status=$?
+    [ ! -e "$work/failure" ] || hosts_report
     for file in "$work"/leader*; do
         [ ! -s "$file" ] || kill -9 "$(cat "$file")" 2>/dev/null
     done

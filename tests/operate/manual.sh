@@ -21,7 +21,8 @@ manual() {
         is_block' "$page" >"$work/block"
     [ -s "$work/block" ] || fail "block $2 of '$1' is not in the manual"
     : >"$work/out"
-    echo "$(date +%T) $1, $2"
+    step="$1, $2"
+    echo "$(date +%T) $step"
     for host in $(sed 's/ when .*\| at .*//' "$work/hosts" | grep -o 'n[0-9]'); do
         on "${host#n}" sh -ec "cd /root; $(cat "$work/block")" >>"$work/out" 2>&1 || fail "on $host, of '$1': $(cat "$work/block")"
     done
@@ -56,7 +57,7 @@ sees() { # N COUNT STATUS
 }
 all_see() { # COUNT
     for host in 1 2 3; do
-        within "n$host sees $1 living members" sees "$host" "$1" alive
+        within "n$host sees $1 living members after '$step'" sees "$host" "$1" alive
     done
 }
 process() { # N
