@@ -26,14 +26,6 @@ static void on_keyring_kept(void *user, const char *error)
     hearsay_uv_flush(keeping.agent->uv);
 }
 
-static void keep_keyring(void *part, const struct hearsay_event *event)
-{
-    struct agent *agent = part;
-    struct keeping *keeping = must(malloc(sizeof *keeping));
-    *keeping = (struct keeping){agent, event->query};
-    keys_save(agent, agent->config->keyring_file, on_keyring_kept, keeping);
-}
-
 static void save_snapshot(void *part)
 {
     struct autosave *a = part;
@@ -42,6 +34,15 @@ static void save_snapshot(void *part)
         persist_flush(&a->persist);
         agent_later(a->agent, 10000, save_snapshot, a); /* clocks also grow without events */
     }
+}
+
+static void keep_keyring(void *part, const struct hearsay_event *event)
+{
+    struct autosave *a = part;
+    struct keeping *keeping = must(malloc(sizeof *keeping));
+    *keeping = (struct keeping){a->agent, event->query};
+    save_snapshot(a); /* with the query clock, so that a crash does not let us carry out this change again */
+    keys_save(a->agent, a->agent->config->keyring_file, on_keyring_kept, keeping);
 }
 
 static void save_book(void *part)
@@ -82,7 +83,7 @@ bool autosave_open(struct autosave *autosave, struct agent *agent, char *error, 
 {
     autosave->agent = agent;
     agent_listen(agent, EVENTS_NEWS, save_event, autosave);
-    agent_listen(agent, EVENT(HEARSAY_KEYRING_CHANGED), keep_keyring, agent);
+    agent_listen(agent, EVENT(HEARSAY_KEYRING_CHANGED), keep_keyring, autosave);
     agent_on(agent, AGENT_LEAVING, save_leave, autosave);
     agent_on(agent, AGENT_STOPPING, save_all, autosave);
     return persist_open(&autosave->persist, agent->disk, agent->config, error, size);

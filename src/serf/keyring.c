@@ -109,6 +109,12 @@ static enum wish wish_of(struct hearsay_bytes name)
                                                                : WISH_NONE;
 }
 
+bool keyring_is_change(struct hearsay_bytes query_name)
+{
+    enum wish wish = wish_of(query_name);
+    return wish != WISH_NONE && wish != WISH_LIST;
+}
+
 static const char *text_of(hearsay_err err, enum wish wish)
 {
     switch (err) {

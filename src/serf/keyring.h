@@ -22,6 +22,8 @@ void keyring_init(struct keyring *k, struct envelope *envelope, uint64_t sealed)
 hearsay_err keyring_install(struct keyring *k, const struct hearsay_key *key);
 hearsay_err keyring_use(struct keyring *k, const struct hearsay_key *key);
 hearsay_err keyring_remove(struct keyring *k, const struct hearsay_key *key);
+/* Does a query of this name install, use or remove a key? */
+bool keyring_is_change(struct hearsay_bytes query_name);
 /* Carries out what a query asks for and writes the answer; false for a name that is no query about keys. *is_changed: the ring is another one. */
 bool keyring_answer(struct keyring *k, const struct hearsay_options *options, struct hearsay_bytes query_name, struct hearsay_bytes payload,
                     size_t limit, struct writer *answer, bool *is_changed);

@@ -31,6 +31,17 @@ static bool answer_conflict(const struct membership *b, struct hearsay_bytes nam
     return true;
 }
 
+/* Gossip repeats queries for a while, in any order. Differs: Serf carries out changes of keys from before its join. That brings
+ * removed keys back, or makes one the primary key. The latest query still counts: it may be under way, and no later one has undone it. */
+static bool is_outdated(const struct serf *s, const struct members *m, const struct serf_query *query)
+{
+    if (s->has_merged) {
+        return query->ltime < s->join_query_time && query->ltime + 1 < s->queries.clock.time;
+    }
+    uint32_t asker = members_find(m, query->source_node);
+    return asker == MEMBERS_NONE || !members_is_living(m, asker);
+}
+
 static void on_inner(struct serf *s, struct membership *b, struct turn *turn, const struct serf_query *query)
 {
     uint8_t bytes[ANSWER_BYTES];
@@ -44,6 +55,8 @@ static void on_inner(struct serf *s, struct membership *b, struct turn *turn, co
         if (!answer_conflict(b, query->payload, &w)) {
             return;
         }
+    } else if (keyring_is_change(query->name) && is_outdated(s, m, query)) {
+        serf_inner_put_keys(&w, false, "This member joined after the request was sent; run the command again", NULL, 0);
     } else if (!keyring_answer(s->keyring, turn->options, query->name, query->payload, limit, &w, &is_changed)) {
         return; /* a ping, which its ack has answered, or something newer than we are */
     }

@@ -217,6 +217,9 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     witness(&s->presence.clock, state.ltime);
     witness(&s->events.clock, state.event_ltime);
     witness(&s->queries.clock, state.query_ltime);
+    if (!s->has_merged) {
+        s->join_query_time = s->queries.clock.time;
+    }
     s->has_merged = true;
     failures_merge(&s->presence, b, turn, &state);
     merge_intents(s, b, turn, state);

@@ -18,6 +18,7 @@ struct serf {
     uint64_t *seen_messages; /* plain personality: hashes of the last raw messages */
     uint32_t seen_next;
     bool has_merged; /* the state of another node, in this life */
+    uint64_t join_query_time; /* the query clock after the first merge */
 };
 
 /* Appends our state. False when memory is out. */

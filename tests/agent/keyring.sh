@@ -47,9 +47,11 @@ new=$(sed -n 's/ *\[2.*//p' "$work/keys")
 # A restart with the old key on the command line: the rotated one counts.
 kill -9 $second
 wait $second 2>/dev/null
+has_line "$work/d2/snapshot" '^query-clock: [3-9][0-9]' || fail "the snapshot does not have the time of the rotation's queries"
 kept 2
 second=$pid
 within "a restarted member is back" alive 2 2
+listed 2 1 || fail "the restarted member has removed keys again: $(cat "$work/keys")"
 has_line "$work/k2.log" 'has been replaced by a rotation' || fail "the log says which keys are used"
 [ "$(stat -c %a "$work/d2/keyring.json")" = 600 ] || fail "others may read the keyring"
 grep -qF "$new" "$work/d2/keyring.json" || fail "the new key is kept"

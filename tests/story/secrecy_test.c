@@ -143,6 +143,62 @@ STORY(keys_are_changed_by_query_and_all_say_so)
     expect_never_sees_for(c, seconds(20), everyone, everyone, SUSPECT);
 }
 
+/* Like a command, it goes on as soon as all have answered. Gossip repeats the query for longer. */
+static void change_keys(struct story *c, enum hearsay_key_wish wish, uint8_t byte)
+{
+    struct hearsay_key which;
+    key(&which, 32, byte);
+    unsigned ended = times_told(c, n1, HEARSAY_QUERY_DONE, nobody);
+    ask_keys(c, n1, wish, &which);
+    while (times_told(c, n1, HEARSAY_QUERY_DONE, nobody) == ended) {
+        advance(c, ms(1));
+    }
+    struct hearsay_event end = last_end(c, n1);
+    expect(c, end.answers == end.members && end.errors == 0, "all agree: %u of %u, %u errors", end.answers, end.members, end.errors);
+}
+
+/* From key 7 to key 8 and back. */
+static void rotate_twice(struct story *c)
+{
+    for (uint8_t old = 7; old <= 8; old++) {
+        change_keys(c, HEARSAY_KEYS_INSTALL, 15 - old);
+        change_keys(c, HEARSAY_KEYS_USE, 15 - old);
+        change_keys(c, HEARSAY_KEYS_REMOVE, old);
+    }
+}
+
+static void expect_only_key_7(struct story *c, nodes who)
+{
+    struct hearsay_key held;
+    expect(c, hearsay_key_at(host_of(c, who)->node, 0, &held) && held.bytes[0] == 7, "it uses the cluster's key");
+    expect(c, !hearsay_key_at(host_of(c, who)->node, 1, &held), "it has no removed key");
+    expect(c, times_told(c, who, HEARSAY_KEYRING_CHANGED, nobody) <= 1, "it carries out the last change at most");
+}
+
+STORY(a_newcomer_does_not_repeat_earlier_changes_of_keys)
+{
+    start_with(c, 2, all_have_one_key);
+    rotate_twice(c);
+    start_apart_with(c, 1, all_have_one_key);
+    join(c, n3, n1);
+    advance(c, seconds(10));
+    expect_only_key_7(c, n3);
+    rotate_twice(c);
+}
+
+STORY(a_restarted_node_does_not_repeat_changes_of_keys_before_it_joins)
+{
+    start_with(c, 2, all_have_one_key);
+    rotate_twice(c);
+    crash(c, n2);
+    restart(c, n2);
+    advance(c, seconds(3));
+    join(c, n2, n1);
+    advance(c, seconds(10));
+    expect_only_key_7(c, n2);
+    rotate_twice(c);
+}
+
 STORY(who_cannot_hear_is_missing_in_the_count)
 {
     struct hearsay_key fresh;
