@@ -3,7 +3,9 @@
 #
 # Sums up the last run of tests: summary.sh BUILD. It lists the tests that failed, and those that were skipped with what they need.
 set -eu
-awk '
+is_confined=0
+unshare -m -n true 2>/dev/null || is_confined=1
+awk -v is_confined=$is_confined '
     function field(key, text) {
         text = substr($0, index($0, "\"" key "\": \"") + length(key) + 5)
         return substr(text, 1, index(text, "\"") - 1)
@@ -16,6 +18,6 @@ awk '
         printf "skipped: %s: %s\n", name, match($0, /skipped: [^\\]*/) ? substr($0, RSTART + 9, RLENGTH - 9) : "see meson-logs/testlog.txt"
     }
     END {
-        if (skipped) print "Namespaces, mounts and containers need root with all capabilities, as in `docker run --privileged`."
+        if (skipped && is_confined) print "Namespaces, mounts and containers need root with all capabilities, as in `docker run --privileged`."
         printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
     }' "$1/meson-logs/testlog.json"
