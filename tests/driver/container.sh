@@ -5,6 +5,7 @@
 # shellcheck shell=sh
 AGENT=none
 . "$(dirname "$0")/../agent/lib.sh"
+. "$(dirname "$0")/../lib/overlay.sh"
 
 container_close() {
     status=$?
@@ -18,11 +19,8 @@ container_close() {
 container_open() {
     [ "$(id -u)" -eq 0 ] || skip 'booting a container needs root'
     [ -x /lib/systemd/systemd ] && command -v systemd-nspawn >/dev/null || skip 'systemd-container is not installed'
-    mkdir "$work/over"
     trap container_close EXIT
-    mount -t tmpfs tmpfs "$work/over" 2>/dev/null && mkdir "$work/over/upper" "$work/over/work" "$work/over/root" &&
-        mount -t overlay overlay -o "lowerdir=/,upperdir=$work/over/upper,workdir=$work/over/work" "$work/over/root" 2>/dev/null ||
-        skip 'cannot mount an overlay here'
+    overlay_open "$work/over"
     root=$work/over/root
 }
 inside() {

@@ -6,6 +6,7 @@
 # shellcheck shell=sh
 AGENT=none
 . "$(dirname "$0")/../agent/lib.sh"
+. "$(dirname "$0")/../lib/overlay.sh"
 
 # Starts the script again in network and mount namespaces of its own, so that nothing it makes is seen outside or left over.
 hosts_alone() {
@@ -69,12 +70,10 @@ host_network() { # N
 # A copy-on-write view of this system.
 host_open() { # N
     over=$work/over$1
-    mkdir -p "$over"
-    mount -t tmpfs tmpfs "$over" && mkdir "$over/upper" "$over/work" "$over/root" &&
-        mount -t overlay overlay -o "lowerdir=/,upperdir=$over/upper,workdir=$over/work" "$over/root" || skip 'needs overlay mounts'
+    overlay_open "$over"
     echo "n$1" >"$over/root/etc/hostname"
     rm -f "$over/root/etc/machine-id" "$over/root/usr/sbin/policy-rc.d" # or no service would be started
-    rm -rf "$over/root/var/lib/man-db/auto-update" "$over/root/var/lib/apt/lists"/* "$over/root/var/lib/dpkg/updates"/* # cost time, or stop dpkg
+    rm -rf "$over/root/var/lib/man-db/auto-update" "$over/root/var/lib/apt/lists"/* # cost time
     : >"$over/root/etc/machine-id"
     rm -rf "$over/root/var/log/journal" # the journal stays in memory, and survives a full disk
 }

@@ -81,6 +81,7 @@ hosts_boot 3
 for n in 1 2 3; do bring_packages "$n"; done
 open_ssh 1 2 3
 manual 'Three hosts from scratch' 1
+has_line "$work/out" 'hides this package' && fail 'the hosts are not free of hearsay'
 
 # Without a key it runs for its own host only, and the journal knows how serious that is.
 [ "$(on 3 systemctl is-enabled hearsay) $(on 3 systemctl is-active hearsay)" = 'enabled inactive' ] || fail 'not enabled, or started at once'
@@ -208,7 +209,11 @@ host_open 3
 bring_packages 3
 host_boot 3
 within 'the new n3 has booted' has_booted 3
+from_source=/usr/local/lib/systemd/system/hearsay.service # as `meson install` leaves it
+printf '[Service]\nExecStart=/bin/false\n' | on 3 install -D -m 644 /dev/stdin $from_source
 on 3 sh -c 'dpkg -i /root/*.deb' >"$work/out" 2>&1 || fail 'the packages cannot be installed'
+has_line "$work/out" "warning: $from_source hides" || fail 'the package does not say that another unit hides its own'
+on 3 sh -c "rm $from_source && systemctl daemon-reload"
 copy_key 3
 cp "$work/over1/root/etc/hearsay/join.json" "$work/over1/root/etc/hearsay/settings.json" "$work/over3/root/etc/hearsay/"
 on 3 systemctl start hearsay || fail 'the new n3 does not start'
