@@ -100,6 +100,11 @@ bool cluster_check_is_heir(const struct streams *s, const struct push_pull *thei
     return push_pull_is_kin(s->membership, theirs, former);
 }
 
+bool cluster_check_is_lone_stranger(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former)
+{
+    return theirs->header.nodes <= 1 && !push_pull_names(theirs, former) && !recipient_is_alone(s->membership);
+}
+
 void cluster_check_note_foreign(struct streams *s, struct turn *turn, const struct identity *member)
 {
     struct members *m = &s->membership->members;

@@ -19,6 +19,8 @@ const struct identity *cluster_check_former(const struct members *m, const struc
 /* Is this list, from the address of a member that is not there any more, one of our cluster? Who is alone knows nobody else to recognise it
  * by. */
 bool cluster_check_is_heir(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former);
+/* Is this the list of a lone node under another name, while we have a cluster? It may be about to join a cluster of its own. */
+bool cluster_check_is_lone_stranger(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former);
 /* Another cluster answers at this member's address, so the member is gone, although pings are answered: it is declared dead, counted and
  * reported. A member of ours that inherited the address is no other cluster: then only the death is reported. */
 void cluster_check_note_foreign(struct streams *s, struct turn *turn, const struct identity *member);

@@ -35,6 +35,7 @@ struct conversation {
     struct stream_reader reader;
     uint32_t ticket; /* JOIN */
     bool is_acked;   /* the target has just answered a ping by its name */
+    bool was_lone;   /* JOIN: the first look found a stranger that had met nobody */
     bool only_asks;  /* EXCHANGE: for a list, without telling ours */
     uint32_t attempts;
     size_t place;                         /* JOIN: in the list of addresses */

@@ -22,6 +22,7 @@
 #define CROWD_MEMBER_US 500u      /* for each member known, since longer lists cost more */
 #define AFTER_LULL_EXCHANGE_US 1500000u
 #define DOOR_FAILURES_MAX 5
+#define SECOND_LOOK_US 1500000u /* a node that has just started needs this long for all attempts of its join */
 #define KEY_MISSING "no installed keys could decrypt the message: the cluster may have a newer key"
 #define RIVAL_EXCHANGE_US 2000000u /* … and a dispute about our name, which may be free by then */
 
@@ -327,6 +328,11 @@ static void heard_successor(struct streams *s, struct turn *turn, struct convers
     if (!cluster_check_is_heir(s, theirs, pool_name(c->target))) {
         turn->counters->drop_foreign++;
         failed(s, turn, c, "a former member's address belongs to another cluster now; to merge the two, join another of its members", true);
+        return;
+    }
+    if (!c->was_lone && cluster_check_is_lone_stranger(s, theirs, pool_name(c->target))) {
+        c->was_lone = true;
+        conversation_again(s, turn, c, SECOND_LOOK_US, true);
         return;
     }
     pool_release(s->pool, c->target);

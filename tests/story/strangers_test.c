@@ -83,6 +83,22 @@ STORY(a_seed_whose_address_went_to_another_cluster_does_not_merge_the_two)
     expect_strangers(c, from_to(1, 4), from_to(6, 8));
 }
 
+/* The stranger has only just started there, and joins its own cluster a moment later. */
+STORY(a_seed_whose_address_goes_to_a_starting_stranger_does_not_merge_the_two)
+{
+    start(c, 3);
+    start_apart(c, 2);
+    crash(c, n3 | n5);
+    expect_sees_within(c, seconds(60), n1 | n2, n3, DEAD);
+    restart_at_address_of(c, n5, n3);
+    join(c, n1, n5);
+    advance(c, ms(300));
+    join(c, n5, n4);
+    expect_join_fails_within(c, seconds(30), n1);
+    advance(c, seconds(60));
+    expect_strangers(c, n1 | n2, n4 | n5);
+}
+
 /* But whoever replaces the seed is welcome: it is alone, or with some of ours already. */
 STORY(a_new_node_at_the_address_of_a_dead_seed_is_joined)
 {
