@@ -3,6 +3,7 @@
 #
 # Follows the README in a new minimal Debian 12: the demo, the installation, and the program. fresh.sh [--privileged] [COMMAND] then runs
 # COMMAND there too, for example './dev test'. Without --privileged, the commands have only the capabilities of an ordinary container.
+# At the end it uninstalls hearsay, and no file may stay.
 # The script needs root, and takes packages from this machine's sources.
 set -eu
 tree=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd)
@@ -23,6 +24,9 @@ cd /hearsay
 sh tests/house/readme.sh .
 build/tests/driver/driver_nodes_test # resolves localhost, and this system has no /etc/hosts
 ${1:-}
+tests/lib/stage.sh build /tmp/staged # as the tests do
+ninja -C build uninstall >/dev/null
+[ -z "\$(find /usr/local -path '*hearsay*' ! -type d)" ]
 END
 # The new system becomes the root of its own mount namespace, as in a container. In a plain chroot, tests cannot create namespaces.
 cat >"$work/enter" <<END

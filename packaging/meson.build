@@ -18,9 +18,7 @@ install_data('local.json', 'prometheus/alerts.yml', 'grafana/hearsay.json', inst
 if not meson.is_cross_build()
   foreach shell, place : {'bash' : ['bash-completion/completions', 'hearsay'], 'zsh' : ['zsh/site-functions', '_hearsay'],
       'fish' : ['fish/vendor_completions.d', 'hearsay.fish']}
-    custom_target('completion-' + shell, output : 'completion.' + shell, command : [program, 'completion', shell], capture : true, install : false,
-      build_by_default : true)
-    meson.add_install_script('sh', '-c', 'd="$MESON_INSTALL_DESTDIR_PREFIX/@0@"; mkdir -p "$d" && cp "@1@" "$d/@2@"'.format(
-      get_option('datadir') / place[0], meson.current_build_dir() / 'completion.' + shell, place[1]))
+    custom_target('completion-' + shell, output : place[1], command : [program, 'completion', shell], capture : true, install : true,
+      install_dir : get_option('datadir') / place[0])
   endforeach
 endif
