@@ -5,7 +5,7 @@
 # shellcheck shell=sh
 AGENT=none
 . "$(dirname "$0")/../agent/lib.sh"
-. "$(dirname "$0")/../lib/overlay.sh"
+. "$(dirname "$0")/../agent/overlay_lib.sh"
 
 container_close() {
     status=$?

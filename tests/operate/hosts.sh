@@ -6,7 +6,7 @@
 # shellcheck shell=sh
 AGENT=none
 . "$(dirname "$0")/../agent/lib.sh"
-. "$(dirname "$0")/../lib/overlay.sh"
+. "$(dirname "$0")/../agent/overlay_lib.sh"
 
 # Starts the script again in network and mount namespaces of its own, so that nothing it makes is seen outside or left over.
 hosts_alone() {
