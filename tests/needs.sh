@@ -23,7 +23,7 @@ g++ g\+\+|c\+\+
 git git
 haproxy haproxy
 iproute2 ip|ss
-libclang-rt-14-dev clang
+libclang-rt-dev clang
 mandoc mandoc
 mypy mypy
 nftables nft
