@@ -48,7 +48,7 @@ static struct told *start(struct world *w, int n)
     return start_with(w, n, "items_max_age_s", 0);
 }
 
-static void stop(struct told *told)
+static void tear_down(struct told *told)
 {
     world_stop(told);
     world_until(told->world, told->uv == NULL);
@@ -77,7 +77,7 @@ static void only_missing_pieces_are_fetched_after_a_restart(void **state)
     struct told *a = start(w, 0), *b = start_with(w, 1, "judge_events", 1);
     send_file(a, "app", "large");
     world_until(w, b->events[HEARSAY_ITEM_CHECK] == 1);
-    stop(b);
+    tear_down(b);
     HOLDS_IN_SHELL(
         "[ ! -e b/app ] && mv b c && dd if=/dev/zero of=$(echo c/.hearsay/*.data) bs=128k seek=3 count=2 conv=notrunc status=none");
     struct told *c = start_with(w, 2, "judge_events", 1);
@@ -98,7 +98,7 @@ static void the_newest_of_a_name_stays_and_tapes_replay(void **state)
     send_file(b, "app", "small");
     world_until(w, a->events[HEARSAY_ITEM] == 2);
     world_until(w, system("cmp small a/app && [ $(ls a/.hearsay | wc -l) -eq 3 ]") == 0);
-    stop(b);
+    tear_down(b);
     struct hearsay_tape_result result;
     assert_true(hearsay_tape_replay("b.t", NULL, NULL, NULL, &result, failure, sizeof failure));
     assert_int_equal(result.diverged_at, 0);
@@ -128,7 +128,7 @@ static void items_expire_and_other_files_stay(void **state)
     assert_int_equal(hearsay_uv_send_item(a->uv, "../x", "small", false, NULL), HEARSAY_ERR_ITEM_NAME);
     assert_int_equal(hearsay_uv_send_item(a->uv, "x", NULL, false, NULL), HEARSAY_ERR_NULL);
     send_file(a, "app", "small");
-    stop(a);
+    tear_down(a);
     HOLDS_IN_SHELL("cmp small a/app && touch a/.hearsay/spool-1");
     start_with(w, 0, "items_max_age_s", 1);
     world_until(w, system("[ \"$(find a -type f)\" = a/notes ] && grep -q mine a/notes") == 0);

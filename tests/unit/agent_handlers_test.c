@@ -66,7 +66,7 @@ static int start(void **state)
     return 0;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
     (void)state;
     handlers_close(&handlers);
@@ -193,11 +193,11 @@ static void what_waits_and_runs_is_forgotten_in_the_end(void **state)
     }
     struct hearsay_event event = {.type = HEARSAY_MEMBER_JOIN, .member.name = "m\t\n", .member.address = {.bytes = {127, 0, 0, 1}, .size = 4}};
     handlers_event(&handlers, &event);
-    assert_true(set((const char *const[]){NULL})); /* those that run are of no list any more; stop() forgets them */
+    assert_true(set((const char *const[]){NULL})); /* those that run are of no list any more; tear_down() forgets them */
     assert_int_equal(handlers.running, 2);
 }
 
-#define WITH_LOOP(test) cmocka_unit_test_setup_teardown(test, start, stop)
+#define WITH_LOOP(test) cmocka_unit_test_setup_teardown(test, start, tear_down)
 
 static void judges_decide_by_their_exit_code(void **state)
 {

@@ -40,7 +40,7 @@ static int start(void **state)
     return 0;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
     (void)state;
     metrics_close(&metrics);
@@ -249,7 +249,7 @@ static void the_systems_log_gets_lines_with_their_severity(void **state)
     unlink(to.sun_path);
 }
 
-#define WITH_LOOP(test) cmocka_unit_test_setup_teardown(test, start, stop)
+#define WITH_LOOP(test) cmocka_unit_test_setup_teardown(test, start, tear_down)
 
 int main(void)
 {

@@ -44,7 +44,7 @@ static int start(void **state)
     return 0;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
     (void)state;
     hearsay_problems_destroy(list);
@@ -207,14 +207,14 @@ static void fields_become_json(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_problem_begins_once_and_ends_when_nobody_renews_it, start, stop),
-        cmocka_unit_test_setup_teardown(a_flood_of_strangers_is_bounded_and_hides_nothing, start, stop),
-        cmocka_unit_test_setup_teardown(a_conflict_counts_only_if_the_first_address_lives_on, start, stop),
-        cmocka_unit_test_setup_teardown(a_worn_key_and_a_foreign_cluster_end_with_their_cause, start, stop),
-        cmocka_unit_test_setup_teardown(without_memory_a_problem_is_left_out, start, stop),
-        cmocka_unit_test_setup_teardown(a_document_of_any_length_arrives_whole, start, stop),
-        cmocka_unit_test_setup_teardown(open_fetches_share_one_limit_of_size, start, stop),
-        cmocka_unit_test_setup_teardown(fields_become_json, start, stop),
+        cmocka_unit_test_setup_teardown(a_problem_begins_once_and_ends_when_nobody_renews_it, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_flood_of_strangers_is_bounded_and_hides_nothing, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_conflict_counts_only_if_the_first_address_lives_on, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_worn_key_and_a_foreign_cluster_end_with_their_cause, start, tear_down),
+        cmocka_unit_test_setup_teardown(without_memory_a_problem_is_left_out, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_document_of_any_length_arrives_whole, start, tear_down),
+        cmocka_unit_test_setup_teardown(open_fetches_share_one_limit_of_size, start, tear_down),
+        cmocka_unit_test_setup_teardown(fields_become_json, start, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

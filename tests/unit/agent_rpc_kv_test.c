@@ -45,7 +45,7 @@ static int start(void **state)
     return 0;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
     (void)state;
     session_deinit(&session);
@@ -409,7 +409,7 @@ static void watchers_have_limits(void **state)
 
 int main(void)
 {
-#define KV_TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
+#define KV_TEST(name) cmocka_unit_test_setup_teardown(name, start, tear_down)
     const struct CMUnitTest tests[] = {
         KV_TEST(a_put_is_answered_when_it_is_on_disk),
         KV_TEST(a_put_that_the_disk_refused_is_an_error),

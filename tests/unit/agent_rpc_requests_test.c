@@ -46,7 +46,7 @@ static int start(void **state)
     return 0;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
     (void)state;
     session_deinit(&session);
@@ -782,7 +782,7 @@ static void damaged_requests_do_no_harm(void **state)
     }
 }
 
-#define WITH_NODE(test) cmocka_unit_test_setup_teardown(test, start, stop)
+#define WITH_NODE(test) cmocka_unit_test_setup_teardown(test, start, tear_down)
 
 int main(void)
 {

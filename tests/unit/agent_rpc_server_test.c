@@ -51,7 +51,7 @@ static int start(void **state)
     return 0;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
     (void)state;
     server_close(&server, true);
@@ -464,7 +464,7 @@ static void who_asked_for_the_leave_is_answered_and_closes_itself(void **state)
     close(other);
 }
 
-#define WITH_SERVER(test) cmocka_unit_test_setup_teardown(test, start, stop)
+#define WITH_SERVER(test) cmocka_unit_test_setup_teardown(test, start, tear_down)
 
 int main(void)
 {

@@ -193,7 +193,7 @@ static int start(void **state)
     return 0;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
     (void)state;
     hearsay_destroy(node);
@@ -249,7 +249,7 @@ static void with_judge_events_nothing_is_told_on_before_its_judgement(void **sta
 {
     uint64_t id = id_of_truth();
     for (int relay = 0; relay < 2; relay++) {
-        stop(state);
+        tear_down(state);
         judges = true;
         start(state);
         announce(2, id);
@@ -273,7 +273,7 @@ static void a_receipt_waits_for_the_disk(void **state)
 {
     uint8_t bytes[128];
     is_durable = true;
-    stop(state);
+    tear_down(state);
     start(state);
     struct writer w = begin_message(bytes, sizeof bytes, STORE_MESSAGE_PUSH);
     size_t begun = store_message_begin(&w, STORE_MESSAGE_ENTRIES);
@@ -394,7 +394,7 @@ static void what_three_had_wrong_is_given_up(void **state)
 
 static void who_keeps_its_abilities_to_itself_tells_and_hears_nothing(void **state)
 {
-    stop(state);
+    tear_down(state);
     struct hearsay_options quiet;
     hearsay_options_local(&quiet);
     quiet.name = "n1";
@@ -415,15 +415,15 @@ static void who_keeps_its_abilities_to_itself_tells_and_hears_nothing(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(what_is_fetched_is_verified_and_another_holder_is_asked, start, stop),
-        cmocka_unit_test_setup_teardown(with_judge_events_nothing_is_told_on_before_its_judgement, start, stop),
-        cmocka_unit_test_setup_teardown(a_receipt_waits_for_the_disk, start, stop),
-        cmocka_unit_test_setup_teardown(without_a_store_those_who_fetch_are_told_and_nobody_else, start_without_store, stop),
-        cmocka_unit_test_setup_teardown(who_speaks_of_the_store_fetches_too, start, stop),
-        cmocka_unit_test_setup_teardown(without_a_store_an_announcement_is_followed_and_told_on, start_without_store, stop),
-        cmocka_unit_test_setup_teardown(who_is_learned_to_be_able_is_told_at_once, start_without_store, stop),
-        cmocka_unit_test_setup_teardown(what_three_had_wrong_is_given_up, start_without_store, stop),
-        cmocka_unit_test_setup_teardown(who_keeps_its_abilities_to_itself_tells_and_hears_nothing, start_without_store, stop),
+        cmocka_unit_test_setup_teardown(what_is_fetched_is_verified_and_another_holder_is_asked, start, tear_down),
+        cmocka_unit_test_setup_teardown(with_judge_events_nothing_is_told_on_before_its_judgement, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_receipt_waits_for_the_disk, start, tear_down),
+        cmocka_unit_test_setup_teardown(without_a_store_those_who_fetch_are_told_and_nobody_else, start_without_store, tear_down),
+        cmocka_unit_test_setup_teardown(who_speaks_of_the_store_fetches_too, start, tear_down),
+        cmocka_unit_test_setup_teardown(without_a_store_an_announcement_is_followed_and_told_on, start_without_store, tear_down),
+        cmocka_unit_test_setup_teardown(who_is_learned_to_be_able_is_told_at_once, start_without_store, tear_down),
+        cmocka_unit_test_setup_teardown(what_three_had_wrong_is_given_up, start_without_store, tear_down),
+        cmocka_unit_test_setup_teardown(who_keeps_its_abilities_to_itself_tells_and_hears_nothing, start_without_store, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

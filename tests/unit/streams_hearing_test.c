@@ -65,7 +65,7 @@ static int start_fetching(void **state)
     return 0;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
     (void)state;
     assert_true(neighbours_stop(&play));
@@ -131,10 +131,10 @@ static void a_question_of_repair_is_heard_to_its_end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(an_announcement_is_heard_to_its_end, start_fetching, stop),
-        cmocka_unit_test_setup_teardown(offers_are_heard_to_their_end, start_fetching, stop),
-        cmocka_unit_test_setup_teardown(an_offer_in_place_of_the_value_is_heard_to_its_end, start_fetching, stop),
-        cmocka_unit_test_setup_teardown(a_question_of_repair_is_heard_to_its_end, start_fetching, stop),
+        cmocka_unit_test_setup_teardown(an_announcement_is_heard_to_its_end, start_fetching, tear_down),
+        cmocka_unit_test_setup_teardown(offers_are_heard_to_their_end, start_fetching, tear_down),
+        cmocka_unit_test_setup_teardown(an_offer_in_place_of_the_value_is_heard_to_its_end, start_fetching, tear_down),
+        cmocka_unit_test_setup_teardown(a_question_of_repair_is_heard_to_its_end, start_fetching, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

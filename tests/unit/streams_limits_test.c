@@ -60,7 +60,7 @@ static int start(void **state)
     return 0;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
     (void)state;
     return neighbours_stop(&play) ? 0 : -1;
@@ -259,14 +259,14 @@ static void queries_beyond_the_bound_are_taken_when_they_come_again(void **state
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_answer_to_a_frame_is_bounded, start, stop),
-        cmocka_unit_test_setup_teardown(the_answer_to_a_datagram_is_bounded, start, stop),
-        cmocka_unit_test_setup_teardown(requests_wait_until_the_host_has_sent, start, stop),
-        cmocka_unit_test_setup_teardown(a_host_that_never_reports_gets_all_answers, start, stop),
-        cmocka_unit_test_setup_teardown(unfinished_messages_share_one_budget, start, stop),
-        cmocka_unit_test_setup_teardown(a_message_may_compress_at_any_ratio, start, stop),
-        cmocka_unit_test_teardown(a_label_that_fills_the_packet_leaves_answers_bounded, stop),
-        cmocka_unit_test_teardown(queries_beyond_the_bound_are_taken_when_they_come_again, stop),
+        cmocka_unit_test_setup_teardown(the_answer_to_a_frame_is_bounded, start, tear_down),
+        cmocka_unit_test_setup_teardown(the_answer_to_a_datagram_is_bounded, start, tear_down),
+        cmocka_unit_test_setup_teardown(requests_wait_until_the_host_has_sent, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_host_that_never_reports_gets_all_answers, start, tear_down),
+        cmocka_unit_test_setup_teardown(unfinished_messages_share_one_budget, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_message_may_compress_at_any_ratio, start, tear_down),
+        cmocka_unit_test_teardown(a_label_that_fills_the_packet_leaves_answers_bounded, tear_down),
+        cmocka_unit_test_teardown(queries_beyond_the_bound_are_taken_when_they_come_again, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
