@@ -6,6 +6,8 @@
  * Nonces come straight from getrandom: a buffer of them would be used twice by a process that forks, and a repeated nonce gives
  * AES-GCM's key away. Random nonces are good for 2^32 packets per key; rotate keys long before.
  */
+#include "nettle_digest.h"
+
 #include <hearsay/hearsay_uv.h>
 
 #include <errno.h>
@@ -80,11 +82,11 @@ static struct expanded *find(struct cipher_nettle *c, struct hearsay_bytes key)
         gcm_aes##bits##_set_iv(&e->aes##bits, GCM_IV_SIZE, nonce); \
         gcm_aes##bits##_update(&e->aes##bits, aad.size, aad.data); \
         gcm_aes##bits##_##verb(&e->aes##bits, size, out, in); \
-        gcm_aes##bits##_digest(&e->aes##bits, GCM_DIGEST_SIZE, digest); \
+        WHOLE_DIGEST(gcm_aes##bits, &e->aes##bits, GCM_DIGEST_SIZE, digest); \
     } while (0)
 
-static void encrypt(struct expanded *e, const uint8_t *nonce, struct hearsay_bytes aad, size_t size, const uint8_t *in, uint8_t *out,
-                    uint8_t *digest)
+static void gcm_seal(struct expanded *e, const uint8_t *nonce, struct hearsay_bytes aad, size_t size, const uint8_t *in, uint8_t *out,
+                     uint8_t *digest)
 {
     switch (e->size) {
     case 16: CRYPT(128, encrypt); break;
@@ -93,8 +95,8 @@ static void encrypt(struct expanded *e, const uint8_t *nonce, struct hearsay_byt
     }
 }
 
-static void decrypt(struct expanded *e, const uint8_t *nonce, struct hearsay_bytes aad, size_t size, const uint8_t *in, uint8_t *out,
-                    uint8_t *digest)
+static void gcm_open(struct expanded *e, const uint8_t *nonce, struct hearsay_bytes aad, size_t size, const uint8_t *in, uint8_t *out,
+                     uint8_t *digest)
 {
     switch (e->size) {
     case 16: CRYPT(128, decrypt); break;
@@ -111,7 +113,7 @@ static void seal(void *context, struct hearsay_bytes key, const uint8_t nonce[12
         memset(out, 0, plain.size + GCM_DIGEST_SIZE);
         return;
     }
-    encrypt(e, nonce, aad, plain.size, plain.data, out, out + plain.size);
+    gcm_seal(e, nonce, aad, plain.size, plain.data, out, out + plain.size);
 }
 
 static bool open_sealed(void *context, struct hearsay_bytes key, const uint8_t nonce[12], struct hearsay_bytes aad,
@@ -123,7 +125,7 @@ static bool open_sealed(void *context, struct hearsay_bytes key, const uint8_t n
         return false;
     }
     size_t size = sealed.size - GCM_DIGEST_SIZE;
-    decrypt(e, nonce, aad, size, sealed.data, out, digest);
+    gcm_open(e, nonce, aad, size, sealed.data, out, digest);
     return memeql_sec(digest, sealed.data + size, GCM_DIGEST_SIZE);
 }
 

@@ -5,6 +5,7 @@
 #include "manifest.h"
 
 #include "base/cursor.h"
+#include "nettle_digest.h"
 
 #include <nettle/base16.h>
 #include <nettle/sha2.h>
@@ -28,7 +29,7 @@ void manifest_hash(struct hearsay_bytes bytes, uint8_t hash[MANIFEST_HASH_BYTES]
     struct sha256_ctx context;
     sha256_init(&context);
     sha256_update(&context, bytes.size, bytes.data);
-    sha256_digest(&context, MANIFEST_HASH_BYTES, hash);
+    WHOLE_DIGEST(sha256, &context, SHA256_DIGEST_SIZE, hash);
 }
 
 uint32_t manifest_pieces(const struct manifest *m)

@@ -6,6 +6,7 @@
 
 #include "agent/base/disk.h"
 #include "agent/config/credentials.h"
+#include "driver/nettle_digest.h"
 
 #include <limits.h>
 #include <nettle/sha2.h>
@@ -116,8 +117,11 @@ bool secret_equal(const char *secret, struct hearsay_bytes given)
 void secret_digest(const char *secret, uint8_t digest[16])
 {
     struct sha256_ctx hash;
+    uint8_t whole[SHA256_DIGEST_SIZE];
     sha256_init(&hash);
     sha256_update(&hash, strlen(secret), (const uint8_t *)secret);
-    sha256_digest(&hash, 16, digest);
+    WHOLE_DIGEST(sha256, &hash, sizeof whole, whole);
+    memcpy(digest, whole, 16);
+    explicit_bzero(whole, sizeof whole);
     explicit_bzero(&hash, sizeof hash);
 }

@@ -6,6 +6,7 @@
  */
 #include "storage.h"
 
+#include "../nettle_digest.h"
 #include "database.h"
 #include "pack.h"
 #include "rows.h"
@@ -88,9 +89,9 @@ static void hash_number(struct sha256_ctx *hash, uint64_t number)
 
 static uint64_t hash_end(struct sha256_ctx *hash)
 {
-    uint8_t digest[8];
+    uint8_t digest[SHA256_DIGEST_SIZE];
     uint64_t sum = 0;
-    sha256_digest(hash, sizeof digest, digest);
+    WHOLE_DIGEST(sha256, hash, sizeof digest, digest);
     for (int i = 0; i < 8; i++) {
         sum |= (uint64_t)digest[i] << (8 * i);
     }

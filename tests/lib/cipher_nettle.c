@@ -4,6 +4,8 @@
  */
 #include "cipher_nettle.h"
 
+#include "../../driver/nettle_digest.h"
+
 #include <nettle/gcm.h>
 #include <nettle/memops.h>
 #include <stdlib.h>
@@ -20,10 +22,10 @@ union context {
         gcm_aes##bits##_set_iv(&c.aes##bits, 12, nonce);                     \
         gcm_aes##bits##_update(&c.aes##bits, aad.size, aad.data);            \
         gcm_aes##bits##_##crypt(&c.aes##bits, size, to, from);               \
-        gcm_aes##bits##_digest(&c.aes##bits, 16, tag);                       \
+        WHOLE_DIGEST(gcm_aes##bits, &c.aes##bits, 16, tag);                     \
     } while (0)
 
-static void encrypt(struct hearsay_bytes key, const uint8_t nonce[12], struct hearsay_bytes aad, size_t size, uint8_t *to,
+static void gcm_seal(struct hearsay_bytes key, const uint8_t nonce[12], struct hearsay_bytes aad, size_t size, uint8_t *to,
                     const uint8_t *from, uint8_t tag[16])
 {
     union context c;
@@ -65,7 +67,7 @@ static void seal(void *context, struct hearsay_bytes key, const uint8_t nonce[12
                  struct hearsay_bytes plain, uint8_t *out)
 {
     (void)context;
-    encrypt(key, nonce, aad, plain.size, out, plain.data, out + plain.size);
+    gcm_seal(key, nonce, aad, plain.size, out, plain.data, out + plain.size);
 }
 
 static bool open(void *context, struct hearsay_bytes key, const uint8_t nonce[12], struct hearsay_bytes aad,

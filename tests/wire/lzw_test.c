@@ -4,6 +4,7 @@
  */
 #include "vector.h"
 
+#include "../../driver/nettle_digest.h"
 #include "base/memory.h"
 #include "wire/lzw.h"
 
@@ -17,7 +18,7 @@ static void expect_digest(struct hearsay_bytes bytes, const char *hex, const cha
     uint8_t digest[SHA256_DIGEST_SIZE];
     sha256_init(&context);
     sha256_update(&context, bytes.size, bytes.data);
-    sha256_digest(&context, sizeof digest, digest);
+    WHOLE_DIGEST(sha256, &context, sizeof digest, digest);
     vector_expect_bytes(bytes_of(digest, sizeof digest), vector_hex(hex), what);
 }
 
