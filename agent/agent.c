@@ -176,8 +176,10 @@ static void trim_stack(void)
 /* agent is NULL the second time. */
 static void trim_memory(void *agent)
 {
+#ifdef __GLIBC__
     mallopt(M_TOP_PAD, 4 << 10); /* from now on in small pieces */
     malloc_trim(0);
+#endif
     trim_stack();
     if (agent != NULL) {
         agent_later(agent, TRIM_AGAIN_MS, trim_memory, NULL);

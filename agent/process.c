@@ -463,10 +463,12 @@ static int run_process(struct process *p)
  * pieces). */
 static void keep_memory_small(void)
 {
+#ifdef __GLIBC__
     mallopt(M_ARENA_MAX, 2); /* or the loop and who writes to the disk would wait for each other */
     mallopt(M_TRIM_THRESHOLD, 32 << 10);
     mallopt(M_MMAP_THRESHOLD, 32 << 10);
     mallopt(M_MXFAST, 0); /* or small pieces are put aside when freed, and some day one call tidies up a million of them */
+#endif
 }
 
 static bool asks_for_numbers(int argc, char **argv)
