@@ -16,6 +16,8 @@
 #define READ_BYTES ((size_t)16384)
 #define QUEUE_PAUSE ((size_t)256 << 10) /* no further request is begun above this */
 #define QUEUE_CUT ((size_t)4 << 20)     /* a stream whose reader is this far behind is cut */
+/* After a restart all clients call at once, and libuv 1.45 and later accepts one in each turn of the loop. */
+#define BACKLOG (SESSION_FOLLOWERS + SERVER_CONNECTIONS)
 
 struct connection {
     struct session session;
@@ -371,7 +373,7 @@ static bool listen_on(struct server *server, uv_loop_t *loop, struct hearsay_add
     uv_prepare_start(&server->reading, on_reading);
     uv_unref((uv_handle_t *)&server->reading);
     int problem = uv_tcp_bind(&server->listener, (struct sockaddr *)&place, 0);
-    problem = problem != 0 ? problem : uv_listen((uv_stream_t *)&server->listener, 128, on_connection);
+    problem = problem != 0 ? problem : uv_listen((uv_stream_t *)&server->listener, BACKLOG, on_connection);
     if (problem != 0) {
         snprintf(error, size, "cannot listen for RPC on %s: %s%s", text, uv_strerror(problem),
                  problem == UV_EADDRINUSE ? "; is another agent running? choose another --rpc-addr" : "");

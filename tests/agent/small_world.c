@@ -9,6 +9,7 @@
 #include "agent/rpc/requests.h"
 
 #include <assert.h>
+#include <signal.h>
 
 #undef NDEBUG
 
@@ -227,6 +228,7 @@ void agent_save_tags(struct agent *agent, const struct taglist *tags, agent_kept
 
 void small_world_open(struct small_world *w)
 {
+    signal(SIGPIPE, SIG_IGN); /* as the agent's process does: its parts write to sockets that a client may have closed */
     *w = (struct small_world){.now = 1000000};
     bool is_open = hearsay_cipher_nettle(&w->cipher);
     assert(is_open);

@@ -154,9 +154,6 @@ static void a_thousand_who_say_nothing_are_few_and_soon_gone(void **state)
     (void)state;
     for (size_t i = 0; i < CROWD; i++) {
         fds[i] = call();
-        if (i % 64 == 0) {
-            uv_run(&loop, UV_RUN_NOWAIT); /* the backlog is short */
-        }
     }
     UNTIL(PATIENCE_MS, count_over(fds, CROWD) >= CROWD - SERVER_CONNECTIONS);
     assert_in_range(server.count, 1, SERVER_CONNECTIONS);
