@@ -1,5 +1,5 @@
 project('hearsay', 'c',
-  version : '0.2.0',
+  version : '0.3.0',
   license : 'MIT',
   meson_version : '>=1.0.0',
   default_options : ['c_std=c17', 'warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false', 'default_library=both'])
@@ -40,7 +40,9 @@ if get_option('bundle') # the whole of libuv, and for the HTTP module too: there
   bundled = ['-Wl,--push-state,--whole-archive', '-l:libuv_a.a', '-Wl,--pop-state', '-Wl,--export-dynamic-symbol=uv_*']
 endif
 guarded = agent_guard.length() > 0 ? ['-Wl,--export-dynamic-symbol=fsync', '-Wl,--export-dynamic-symbol=fdatasync'] : [] # for SQLite, too
-program = executable('hearsay', get_option('bundle') ? 'cli/libm.c' : [], link_whole : cli_lib,
+commit = vcs_tag(input : 'cli/commit.c.in', output : 'commit.c', fallback : '',
+  command : ['sh', '-c', 'exec git --git-dir=.git rev-parse --short=12 HEAD 2>/dev/null'])
+program = executable('hearsay', commit, get_option('bundle') ? 'cli/libm.c' : [], link_whole : cli_lib,
   link_args : bundled + guarded, include_directories : [public, source],
   override_options : ['c_std=gnu17'], c_args : '-D_GNU_SOURCE', dependencies : [agent_dep, sim, zlib_dep], install : true)
 if get_option('tests')

@@ -7,11 +7,17 @@
 #include <hearsay/hearsay.h>
 #include <stdio.h>
 
+/* The program replaces this with the value in commit.c.in. A new commit thus changes no library. */
+__attribute__((weak)) const char *version_commit = "";
+
 static int run(int count, char **arguments)
 {
     (void)count;
     (void)arguments;
     printf("hearsay %s\nmemberlist protocol 2 (understands 1 to 5), Serf protocol 5 (understands 2 to 5)\n", hearsay_version());
+    if (version_commit[0] != '\0') {
+        printf("commit %s\n", version_commit);
+    }
     return EXIT_DONE;
 }
 
@@ -21,7 +27,8 @@ const struct command command_version = {
     .name = "version",
     .summary = "print versions of program and protocols",
     .usage = "version",
-    .text = "  Prints the version of the program and the protocols that it speaks. Example: hearsay version\n",
+    .text = "  Prints the version of the program, the protocols that it speaks and, if the build knew it, the commit.\n"
+            "  Example: hearsay version\n",
     .flags = flags,
     .run = run,
 };

@@ -15,6 +15,9 @@ tar -cf "$out/tree.tar" -C "$root" --exclude=./.git --exclude='./build*' .
 tar -xf "$out/tree.tar" -C "$out/hearsay"
 rm "$out/tree.tar"
 cp -R "$out/hearsay/packaging/debian" "$out/hearsay/debian"
+if git=$(git --git-dir="$root/.git" rev-parse --absolute-git-dir 2>/dev/null); then # for `hearsay version`
+    echo "gitdir: $git" >"$out/hearsay/.git"
+fi
 cd "$out/hearsay"
 dpkg-buildpackage -us -uc -b >"$out/build.log" 2>&1 || {
     tail -n 30 "$out/build.log" >&2

@@ -133,5 +133,5 @@ const char *hearsay_path_text(enum hearsay_path path)
 
 const char *hearsay_version(void)
 {
-    return "0.2.0";
+    return "0.3.0";
 }
