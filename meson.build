@@ -36,8 +36,8 @@ subdir('dns')       # DNS: messages, and what the agent's responder answers
 subdir('agent')
 subdir('cli')
 bundled = []
-if get_option('bundle') # the whole of libuv, and for the HTTP module too: there must not be two of it
-  bundled = ['-Wl,--push-state,--whole-archive', '-l:libuv_a.a', '-Wl,--pop-state', '-Wl,--export-dynamic-symbol=uv_*']
+if get_option('bundle') and uv_archive != '' # the whole of libuv, and for the HTTP module too: there must not be two of it
+  bundled = ['-Wl,--push-state,--whole-archive', '-l:' + uv_archive, '-Wl,--pop-state', '-Wl,--export-dynamic-symbol=uv_*']
 endif
 guarded = agent_guard.length() > 0 ? ['-Wl,--export-dynamic-symbol=fsync', '-Wl,--export-dynamic-symbol=fdatasync'] : [] # for SQLite, too
 commit = vcs_tag(input : 'cli/commit.c.in', output : 'commit.c', fallback : '',

@@ -417,7 +417,7 @@ Changes the agent's tags. Deletions come first.
 
 ## hearsay version
 
-Prints the version of the program and of its protocols.
+Prints the version of the program and of its protocols, and the commit if the build knew it.
 
 	hearsay version
 

@@ -43,10 +43,15 @@ endif
 
 install_subdir('../include/hearsay', install_dir : get_option('includedir'))
 
-# Debian's archive of libuv is called libuv_a.a, so the flag -luv finds none when a program is linked with -static. `pkg-config --static` adds a
-# folder that has it under both names.
+# The archive of libuv is libuv.a since 1.45, and was libuv_a.a before. Some systems have none.
+uv_archive = ''
+foreach name : ['uv_a', 'uv']
+  uv_archive = cc.find_library(name, static : true, required : false).found() ? 'lib' + name + '.a' : uv_archive
+endforeach
+
+# The flag -luv does not find libuv_a.a when a program is linked with -static. `pkg-config --static` adds a folder that has it under both names.
 static_flags = ['-lm']
-if not cc.find_library('uv', static : true, required : false).found() and cc.find_library('uv_a', static : true, required : false).found()
+if uv_archive == 'libuv_a.a'
   foreach name, library : {'libuv.a' : '-luv_a', 'libuv.so' : 'libuv.so.1'}
     configure_file(input : 'libuv.ld.in', output : name, configuration : {'library' : library}, install : true,
       install_dir : get_option('libdir') / 'hearsay/static')
