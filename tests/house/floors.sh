@@ -30,10 +30,10 @@ sim            sim base hearsay system
 input          input base hearsay system
 rpc            rpc base wire/msgpack.h hearsay input driver/address.h system
 dns            dns base hearsay system
-agent          agent driver/input_limit.h driver/seek.h driver/dial.h driver/lookup.h rpc dns http/http.h base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
+agent          agent driver/input_limit.h driver/seek.h driver/dial.h driver/lookup.h rpc dns http/http.h base wire/msgpack.h hearsay uv.h input driver/address.h driver/expression.h driver/nettle_digest.h driver/text.h system
 agent/base     agent/base driver/input_limit.h base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 agent/log      agent/log driver/dial.h driver/lookup.h agent/base rpc base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
-agent/config   agent/config agent/log agent/base rpc base hearsay input driver/address.h driver/expression.h driver/text.h system
+agent/config   agent/config agent/log agent/base rpc base hearsay input driver/address.h driver/expression.h driver/nettle_digest.h driver/text.h system
 agent/storage  agent/storage agent/config agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 agent/handlers agent/handlers agent/log agent/base base hearsay uv.h input driver/address.h driver/expression.h driver/text.h system
 agent/items    agent/items agent/agent.h agent/handlers agent/config agent/log agent/base hearsay system
