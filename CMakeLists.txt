@@ -7,8 +7,8 @@ project(hearsay VERSION ${version} LANGUAGES C)
 
 option(HEARSAY_DRIVER "build hearsay::hearsay, which needs libuv and nettle; without it there is hearsay::core alone" ON)
 
-file(GLOB core_sources CONFIGURE_DEPENDS src/*/*.c)
-file(GLOB driver_sources CONFIGURE_DEPENDS driver/*.c driver/*/*.c)
+file(GLOB core_sources CONFIGURE_DEPENDS src/core/*/*.c)
+file(GLOB driver_sources CONFIGURE_DEPENDS src/common/*.c src/driver/*.c src/driver/*/*.c)
 find_library(HEARSAY_MATH m)
 mark_as_advanced(HEARSAY_MATH)
 
@@ -31,7 +31,7 @@ function(hearsay_library name alias)
   get_target_property(type ${name} TYPE)
   if(type STREQUAL STATIC_LIBRARY AND CMAKE_OBJCOPY) # inner names become local, so that they cannot clash with the program's
     add_custom_command(TARGET ${name} POST_BUILD VERBATIM COMMAND ${CMAKE_COMMAND} -E env LD=${CMAKE_LINKER} OBJCOPY=${CMAKE_OBJCOPY}
-      AR=${CMAKE_AR} ${CMAKE_CURRENT_SOURCE_DIR}/driver/archive.sh $<TARGET_FILE:${name}> $<TARGET_FILE:${name}>)
+      AR=${CMAKE_AR} ${CMAKE_CURRENT_SOURCE_DIR}/src/driver/archive.sh $<TARGET_FILE:${name}> $<TARGET_FILE:${name}>)
   endif()
 endfunction()
 

@@ -12,43 +12,43 @@ add_project_arguments(cc.get_supported_arguments('-Wshadow', '-Wstrict-prototype
 public = include_directories('include')
 source = include_directories('src')
 
-subdir('src')       # the core
-archive = [find_program('driver/archive.sh'), '@OUTPUT@', '@INPUT@']
+subdir('src/core')
+archive = [find_program('src/driver/archive.sh'), '@OUTPUT@', '@INPUT@']
 if meson.is_subproject() # then there is only the library: dependency('hearsay'), and dependency('hearsay-core') without the driver
   core_archive = custom_target('core archive', output : 'libhearsay-core.a', input : core_lib, command : archive)
   meson.override_dependency('hearsay-core', declare_dependency(link_with : core_archive, include_directories : public, dependencies : math))
   if not get_option('driver').disabled()
-    subdir('driver')
+    subdir('src/driver')
   endif
   subdir_done()
 endif
-subdir('driver')    # a host of the core: libuv, real sockets
+subdir('src/driver')    # a host of the core: libuv, real sockets
 subdir('packaging/cmake')
 meson.add_install_script('packaging/find_library.sh', get_option('libdir'), skip_if_destdir : true)
 if not get_option('agent')
   subdir_done()
 endif
-subdir('sim')       # a host of the core: a virtual network
-subdir('input')     # what people write: durations, files, JSON, secrets
-subdir('rpc')       # Serf's RPC, shared by agent and command line
-subdir('http')      # the agent's HTTP, a module loaded on demand
-subdir('dns')       # DNS: messages, and what the agent's responder answers
-subdir('agent')
-subdir('cli')
+subdir('src/sim')       # a host of the core: a virtual network
+subdir('src/common')    # what agent and command line share
+subdir('src/agent')
+subdir('src/cli')
+if is_variable('http_module') # the program looks for the module in a folder beside itself
+  custom_target('http folder', output : 'http', command : ['ln', '-sfn', 'src/agent/http', '@OUTPUT@'], depends : http_module, build_by_default : true)
+endif
 bundled = []
 if get_option('bundle') and uv_archive != '' # the whole of libuv, and for the HTTP module too: there must not be two of it
   bundled = ['-Wl,--push-state,--whole-archive', '-l:' + uv_archive, '-Wl,--pop-state', '-Wl,--export-dynamic-symbol=uv_*']
 endif
 guarded = agent_guard.length() > 0 ? ['-Wl,--export-dynamic-symbol=fsync', '-Wl,--export-dynamic-symbol=fdatasync'] : [] # for SQLite, too
-commit = vcs_tag(input : 'cli/commit.c.in', output : 'commit.c', fallback : '',
+commit = vcs_tag(input : 'src/cli/commit.c.in', output : 'commit.c', fallback : '',
   command : ['sh', '-c', 'exec git --git-dir=.git rev-parse --short=12 HEAD 2>/dev/null'])
-program = executable('hearsay', commit, get_option('bundle') ? 'cli/libm.c' : [], link_whole : cli_lib,
+program = executable('hearsay', commit, get_option('bundle') ? 'src/cli/libm.c' : [], link_whole : cli_lib,
   link_args : bundled + guarded, include_directories : [public, source],
   override_options : ['c_std=gnu17'], c_args : '-D_GNU_SOURCE', dependencies : [agent_dep, sim, zlib_dep], install : true)
 if get_option('tests')
   subdir('examples')
   subdir('tests')
-  subdir('fuzz')
+  subdir('tests/fuzz')
   subdir('bench')
 endif
 subdir('doc')

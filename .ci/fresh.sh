@@ -21,7 +21,7 @@ set -eux
 cd /hearsay
 ./dev demo
 ./dev build && meson install -C build --quiet
-sh tests/house/readme.sh .
+sh tests/lint/readme.sh .
 build/tests/driver/driver_nodes_test # resolves localhost, and this system has no /etc/hosts
 ${1:-}
 tests/lib/stage.sh build /tmp/staged # as the tests do

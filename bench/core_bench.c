@@ -6,8 +6,8 @@
 #include "bench/clock.h"
 #include "bench/report.h"
 
-#include "serf/events.h"
-#include "wire/message.h"
+#include "core/serf/events.h"
+#include "core/wire/message.h"
 #include <hearsay/hearsay.h>
 
 #include <arpa/inet.h>

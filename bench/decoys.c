@@ -4,8 +4,8 @@
  */
 #include "bench/decoys.h"
 
-#include "wire/message.h"
-#include "wire/serf_message.h"
+#include "core/wire/message.h"
+#include "core/wire/serf_message.h"
 
 #include <arpa/inet.h>
 #include <poll.h>

@@ -10,7 +10,7 @@
 #include "bench/report.h"
 #include "driver/driver.h"
 
-#include "wire/message.h"
+#include "core/wire/message.h"
 
 #include <arpa/inet.h>
 #include <math.h>

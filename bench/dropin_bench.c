@@ -7,7 +7,7 @@
 #include "bench/clock.h"
 #include "bench/median.h"
 #include "bench/report.h"
-#include "wire/message.h"
+#include "core/wire/message.h"
 
 #include <arpa/inet.h>
 #include <math.h>

@@ -7,7 +7,7 @@
 #include "bench/clock.h"
 #include "bench/report.h"
 #include "bench/store_rpc.h"
-#include "wire/msgpack.h"
+#include "core/wire/msgpack.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,8 +7,8 @@
 #include "bench/clock.h"
 #include "bench/median.h"
 #include "bench/report.h"
-#include "wire/message.h"
-#include "wire/packet.h"
+#include "core/wire/message.h"
+#include "core/wire/packet.h"
 
 #include <arpa/inet.h>
 #include <hearsay/hearsay_uv.h>

@@ -6,8 +6,8 @@
 #include "bench/repair_tables.h"
 #include "bench/report.h"
 
-#include "base/check.h"
-#include "base/rng.h"
+#include "core/base/check.h"
+#include "core/base/rng.h"
 #include "tests/repair/model.h"
 
 #include <math.h>

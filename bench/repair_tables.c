@@ -7,8 +7,8 @@
 #include "bench/clock.h"
 #include "bench/report.h"
 
-#include "base/check.h"
-#include "base/rng.h"
+#include "core/base/check.h"
+#include "core/base/rng.h"
 #include "tests/repair/model.h"
 
 #include <hearsay/sets_uv.h>

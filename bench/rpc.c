@@ -5,7 +5,7 @@
 #include "bench/rpc.h"
 
 #include "bench/clock.h"
-#include "wire/msgpack.h"
+#include "core/wire/msgpack.h"
 
 #include <arpa/inet.h>
 #include <sched.h>

@@ -6,8 +6,8 @@
 #ifndef HEARSAY_BENCH_RPC_H
 #define HEARSAY_BENCH_RPC_H
 
-#include "rpc/fields.h"
-#include "rpc/rpc.h"
+#include "common/rpc/fields.h"
+#include "common/rpc/rpc.h"
 
 /* Connects and shakes hands, trying again until the deadline (microseconds of clock_us). */
 bool rpc_open(struct rpc *r, const char *address, uint16_t port, uint64_t deadline);

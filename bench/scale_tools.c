@@ -9,7 +9,7 @@
 #include "bench/decoys.h"
 #include "bench/report.h"
 
-#include "wire/message.h"
+#include "core/wire/message.h"
 
 #include <fcntl.h>
 #include <math.h>

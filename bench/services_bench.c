@@ -9,8 +9,8 @@
 #include "bench/median.h"
 #include "bench/report.h"
 #include "bench/seen.h"
-#include "wire/message.h"
-#include "wire/msgpack.h"
+#include "core/wire/message.h"
+#include "core/wire/msgpack.h"
 
 #include <arpa/inet.h>
 #include <hearsay/services.h>

@@ -4,7 +4,7 @@
  */
 #include "bench/store_rpc.h"
 
-#include "wire/msgpack.h"
+#include "core/wire/msgpack.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,8 +7,8 @@
 #include "bench/clock.h"
 #include "bench/report.h"
 
-#include "base/rng.h"
-#include "store/store.h"
+#include "core/base/rng.h"
+#include "core/store/store.h"
 #include <hearsay/hearsay.h>
 
 #include <stdio.h>

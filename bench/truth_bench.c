@@ -19,7 +19,7 @@
 #include "bench/median.h"
 #include "bench/report.h"
 #include "bench/seen.h"
-#include "wire/message.h"
+#include "core/wire/message.h"
 
 #include <arpa/inet.h>
 #include <jansson.h>

@@ -8,7 +8,7 @@
 #include "bench/median.h"
 #include "bench/report.h"
 #include "bench/seen.h"
-#include "wire/msgpack.h"
+#include "core/wire/msgpack.h"
 
 #include <stdio.h>
 #include <stdlib.h>

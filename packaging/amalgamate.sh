@@ -76,20 +76,11 @@ join() {
                 }' "$folder/$file"
         done
     } | awk -v folder="$folder" '
-        function exists(file, line) {
-            if (file in seen) return 1
-            if ((getline line < file) < 0) return 0
-            return !close(file)
-        }
-        function path(name) {
-            sub(/^\.\.\//, "", name)
-            return exists(folder "/" name) ? folder "/" name : exists(folder "/storage/" name) ? folder "/storage/" name : "src/" name
-        }
         function emit_header(file, line, name) {
             if (file in seen) return
             seen[file] = 1
             while ((getline line < file) > 0) {
-                if (line ~ /^#include "/) { name = line; gsub(/^#include "|".*/, "", name); emit_header(path(name)) }
+                if (line ~ /^#include "/) { name = line; gsub(/^#include "|".*/, "", name); emit_header(folder "/" name) }
                 else if (line !~ /^#include <hearsay\//) print line
             }
             close(file)
@@ -116,7 +107,7 @@ join() {
             for (; n > 0; n--) print "#undef " macros[n]
             split("", replaced)
         }
-        /^header / { emit_header(path($2)); next }
+        /^header / { emit_header(folder "/" $2); next }
         /^replace / { replaced[$2] = $3; next }
         /^define / { print "#define " $2 " " $3; next }
         /^undef / { print "#undef " $2; next }
@@ -125,8 +116,8 @@ join() {
 }
 
 # released.c serves programs that were linked before: nobody links these files in their place.
-core=$(cd src && ls ./*/*.c | sed 's/^..//' | grep -vx 'abi/released.c')
-driver=$(cd driver && ls ./*.c ./*/*.c | sed 's/^..//' | grep -vx 'released.c')
+core=$(cd src && ls core/*/*.c | grep -vx 'core/abi/released.c')
+driver=$(cd src && ls common/*.c driver/*.c driver/*/*.c | grep -vx 'driver/released.c')
 
 # Programs may also write #include <hearsay/NAME.h>, as with the installed library.
 core_headers='' driver_headers=''
@@ -147,6 +138,6 @@ public "$out/hearsay.h" 'hearsay, the core in one header.' "$core_headers" ''
 join "$out/hearsay.c" src 'hearsay, the core in one file.' '#include "hearsay.h"\n' $core
 public "$out/hearsay_uv.h" 'hearsay on libuv, in one header.' "hearsay_uv.h$driver_headers" hearsay.h
 # shellcheck disable=SC2086
-join "$out/hearsay_uv.c" driver 'hearsay on libuv, in one file. Link it with -luv -lnettle -lm.' \
+join "$out/hearsay_uv.c" src 'hearsay on libuv, in one file. Link it with -luv -lnettle -lm.' \
     '#ifndef _GNU_SOURCE\n#define _GNU_SOURCE\n#endif\n#include "hearsay_uv.h"\n' $driver
 printf 'wrote hearsay.c (%d lines), hearsay_uv.c (%d lines) and their headers to %s\n' "$(wc -l <"$out/hearsay.c")" "$(wc -l <"$out/hearsay_uv.c")" "$out"

@@ -24,13 +24,13 @@ from typing import Any, Mapping, Optional
 
 HERE = pathlib.Path(__file__).resolve().parent
 NATIVE = HERE / "native" if (HERE / "native").is_dir() else HERE.parents[1]
-PARTS = ("include", "src", "driver")
+PARTS = ("include", "src/core", "src/common", "src/driver")
 FLAGS = "-O2 -std=gnu17 -D_GNU_SOURCE -fPIC -fvisibility=hidden -fno-strict-aliasing -ffp-contract=off -Iinclude -Isrc".split()
 
 
 def _version() -> str:
-    found = re.search(r'"(\d+\.\d+\.\d+)"', (NATIVE / "src/node/words.c").read_text())
-    assert found, "src/node/words.c has no version"
+    found = re.search(r'"(\d+\.\d+\.\d+)"', (NATIVE / "src/core/node/words.c").read_text())
+    assert found, "src/core/node/words.c has no version"
     return found[1]
 
 
@@ -52,7 +52,7 @@ def _compile(folder: pathlib.Path) -> Optional[pathlib.Path]:
         libraries = subprocess.run(["pkg-config", "--cflags", "--libs", "libuv", "nettle"], check=True, capture_output=True, text=True).stdout.split()
     except (OSError, subprocess.CalledProcessError) as error:
         raise SystemExit("hearsay needs libuv and nettle: apt-get install pkg-config libuv1-dev nettle-dev") from error
-    sources = [*NATIVE.glob("src/*/*.c"), *NATIVE.glob("driver/**/*.c")]
+    sources = [*NATIVE.glob("src/core/*/*.c"), *NATIVE.glob("src/common/*.c"), *NATIVE.glob("src/driver/**/*.c")]
 
     def compile_one(source: pathlib.Path) -> str:
         out = folder / (source.parent.name + "_" + source.stem + ".o")

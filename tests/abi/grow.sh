@@ -6,7 +6,7 @@
 set -eu
 root=$1
 out=$2
-cp -R "$root/include" "$root/src" "$root/driver" "$out/"
+cp -R "$root/include" "$root/src" "$out/"
 cd "$out"
 
 # A line before the end of a struct.
@@ -48,4 +48,4 @@ cp "$root/packaging/amalgamate.sh" packaging/
 packaging/amalgamate.sh "$out/one" >/dev/null
 # shellcheck disable=SC2046 # lists
 gcc -shared -fPIC -g -std=gnu17 -D_GNU_SOURCE -fvisibility=hidden -fno-strict-aliasing -Wl,-z,defs,-soname,libhearsay.so.0 -Iinclude -Isrc \
-    one/*.c src/abi/released.c driver/released.c $(pkg-config --cflags --libs libuv nettle) -lm -ldl -o libhearsay.so.0
+    one/*.c src/core/abi/released.c src/driver/released.c $(pkg-config --cflags --libs libuv nettle) -lm -ldl -o libhearsay.so.0

@@ -7,7 +7,7 @@
 #include "../wire/vector.h"
 #include "small_world.h"
 
-#include "wire/msgpack.h"
+#include "core/wire/msgpack.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  */
 #include "small_world.h"
 
-#include "driver/expression.h"
+#include "common/expression.h"
 #include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
 

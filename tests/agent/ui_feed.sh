@@ -5,7 +5,7 @@
 # processes: five places, some members in trouble, replicas. ui_feed.sh MEMBERS FOLDER
 set -eu
 members=$1 folder=$2
-ui=$(dirname "$0")/../../http/ui
+ui=$(dirname "$0")/../../src/agent/http/ui
 mkdir -p "$folder/ui" "$folder/v1/why" "$folder/v1/spread"
 cp "$ui"/* "$folder/ui/"
 echo '{"index":9,"services":[]}' >"$folder/v1/services"

@@ -5,9 +5,9 @@
  */
 #include "world.h"
 
-#include "../../driver/driver.h"
-#include "store/entry.h"
-#include "wire/frames.h"
+#include "driver/driver.h"
+#include "core/store/entry.h"
+#include "core/wire/frames.h"
 
 #include <arpa/inet.h>
 #include <time.h>

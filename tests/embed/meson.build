@@ -6,7 +6,7 @@ foreach name : ['errors', 'tags']
   test('embed ' + name, exe, suite : 'embed', timeout : 120)
 endforeach
 # The driver as a debug build has it: it watches who calls.
-exe = executable('embed_calls_test', 'calls_test.c', '../../driver/door.c', '../../driver/event_copy.c', include_directories : [public, source],
+exe = executable('embed_calls_test', 'calls_test.c', '../../src/driver/door.c', '../../src/driver/event_copy.c', include_directories : [public, source],
   c_args : driver_arguments + '-DHEARSAY_DEBUG', override_options : test_options,
   dependencies : [hearsay_dep, dependency('cmocka')])
 test('embed calls', exe, suite : 'embed', timeout : 120)

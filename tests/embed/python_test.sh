@@ -7,7 +7,7 @@ root=$1
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/hearsay"
-for part in include src driver bindings; do
+for part in include src bindings; do
     cp -R "$root/$part" "$work/hearsay/"
 done
 cd "$work/hearsay"
@@ -28,4 +28,4 @@ venv/bin/python3 -B "$work/test_items.py"
 (cd hearsay/bindings/python && python3 -B -c "import build_backend; print(build_backend.build_sdist('$work'))")
 mkdir "$work/unpacked"
 tar -xzf "$work"/hearsay-*.tar.gz -C "$work/unpacked"
-[ -e "$(echo "$work"/unpacked/hearsay-*)/native/src/node/node.c" ] || { echo "the source archive has no sources"; exit 1; }
+[ -e "$(echo "$work"/unpacked/hearsay-*)/native/src/core/node/node.c" ] || { echo "the source archive has no sources"; exit 1; }

@@ -9,7 +9,7 @@ tool=$2
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$work/subprojects/hearsay"
-for part in meson.build meson_options.txt CMakeLists.txt include src driver; do
+for part in meson.build meson_options.txt CMakeLists.txt include src; do
     cp -R "$root/$part" "$work/subprojects/hearsay/"
 done
 cp "$root/tests/embed/use.c" "$root/tests/embed/core.c" "$work/"

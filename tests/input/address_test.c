@@ -5,7 +5,7 @@
  */
 #include "property.h"
 
-#include "driver/address.h"
+#include "common/address.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
  */
 #include "property.h"
 
-#include "input/document.h"
+#include "common/input/document.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  */
 #include "property.h"
 
-#include "input/lines.h"
+#include "common/input/lines.h"
 
 #include <stdio.h>
 #include <stdlib.h>

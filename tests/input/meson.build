@@ -1,6 +1,6 @@
 # What people write is read as they mean it: properties that hold for any seed. Longer: build/tests/input/span_test --rounds 1000000.
 
-property = declare_dependency(sources : files('property.c', '../../src/base/rng.c'),
+property = declare_dependency(sources : files('property.c', '../../src/core/base/rng.c'),
   include_directories : [public, source, include_directories('.', '../..')], dependencies : [agent_dep])
 
 foreach name : ['address', 'command', 'document', 'dump', 'lines', 'secret', 'span']

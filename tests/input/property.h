@@ -6,7 +6,7 @@
 #ifndef HEARSAY_TESTS_PROPERTY_H
 #define HEARSAY_TESTS_PROPERTY_H
 
-#include "base/rng.h"
+#include "core/base/rng.h"
 
 #include <stdbool.h>
 #include <stddef.h>

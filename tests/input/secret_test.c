@@ -5,7 +5,7 @@
 #include "property.h"
 
 #include "agent/config/secret.h"
-#include "input/secret.h"
+#include "common/input/secret.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  */
 #include "property.h"
 
-#include "input/span.h"
+#include "common/input/span.h"
 
 #include <stdio.h>
 #include <string.h>

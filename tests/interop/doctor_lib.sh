@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 #
-# For tests of hearsay doctor: a finding is expected by its kind, as programs read it, and by its sentence, as people do. tests/house/findings.sh wants
+# For tests of hearsay doctor: a finding is expected by its kind, as programs read it, and by its sentence, as people do. tests/lint/findings.sh wants
 # each kind of the source to be expected by such a line.
 
 : >"$work/out"

@@ -7,12 +7,12 @@
  *   liar flood IP:PORT                answers exchanges with members without end; `liar drip` with a byte at a time, `liar garble` with noise
  *   liar tell IP:PORT FILE            sends each line as a claim, in a datagram of its own
  *
- * It never checks what it hears. See memberlist's wire format in src/wire/message.h.
+ * It never checks what it hears. See memberlist's wire format in src/core/wire/message.h.
  */
-#include "wire/message.h"
-#include "wire/packet.h"
-#include "wire/serf_message.h"
-#include "wire/stream.h"
+#include "core/wire/message.h"
+#include "core/wire/packet.h"
+#include "core/wire/serf_message.h"
+#include "core/wire/stream.h"
 
 #include <hearsay/hearsay_uv.h>
 

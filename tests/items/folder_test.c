@@ -3,8 +3,8 @@
  * The driver's items with real files and real hashes. The lying member is a driver whose host was replaced by this test.
  */
 #include "driver/driver.h"
-#include "driver/manifest.h"
-#include "tests/driver/world.h"
+#include "driver/items/manifest.h"
+#include "../driver/world.h"
 
 #include <hearsay/items_uv.h>
 #include <stdlib.h>

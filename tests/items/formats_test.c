@@ -2,9 +2,9 @@
  *
  * Properties of messages, manifests and the limits of the folder.
  */
-#include "driver/item_list.h"
+#include "driver/items/item_list.h"
 #include "property.h"
-#include "wire/item_message.h"
+#include "core/wire/item_message.h"
 
 #include <stdio.h>
 

@@ -4,7 +4,7 @@
  */
 #include "cipher_nettle.h"
 
-#include "../../driver/nettle_digest.h"
+#include "common/nettle_digest.h"
 
 #include <nettle/gcm.h>
 #include <nettle/memops.h>

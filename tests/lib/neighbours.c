@@ -4,10 +4,10 @@
  */
 #include "neighbours.h"
 
-#include "base/check.h"
-#include "wire/frames.h"
-#include "wire/message.h"
-#include "wire/packet.h"
+#include "core/base/check.h"
+#include "core/wire/frames.h"
+#include "core/wire/message.h"
+#include "core/wire/packet.h"
 
 #include <stdio.h>
 #include <stdlib.h>

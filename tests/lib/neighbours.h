@@ -10,8 +10,8 @@
 #include "allocator_counting.h"
 #include "cipher_nettle.h"
 
-#include "wire/envelope.h"
-#include "wire/store_message.h"
+#include "core/wire/envelope.h"
+#include "core/wire/store_message.h"
 
 #include <hearsay/hearsay.h>
 

@@ -7,10 +7,10 @@
 #define HEARSAY_TESTS_PARTS_H
 
 #include "allocator_counting.h"
-#include "spread/outbox.h"
-#include "spread/recorder.h"
-#include "spread/rumors.h"
-#include "membership/claims.h"
+#include "core/turn/outbox.h"
+#include "core/turn/recorder.h"
+#include "core/spread/rumors.h"
+#include "core/membership/claims.h"
 
 #define PARTS_CHANGES_MAX 64
 

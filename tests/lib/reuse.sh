@@ -14,10 +14,10 @@ for argument; do
 done
 name=${source##*/} folder=${source%/*}
 case $source in
-*/node/node.c | */driver/sockets.c | */driver/lookup.c | */storage/durable.c) compiled='' ;;
-*/driver/storage/*) compiled=driver/libhearsay-driver.a.p/storage_$name.o ;;
-*/driver/*) compiled=driver/libhearsay-driver.a.p/$name.o ;;
-*/src/*) compiled=src/libhearsay-core.a.p/${folder##*/}_$name.o ;;
+*/node/node.c | */net/sockets.c | */net/lookup.c | */storage/durable.c) compiled='' ;;
+*/src/driver/*/*) compiled=src/driver/libhearsay-driver.a.p/${folder##*/}_$name.o ;;
+*/src/driver/*) compiled=src/driver/libhearsay-driver.a.p/$name.o ;;
+*/src/core/*) compiled=src/core/libhearsay-core.a.p/${folder##*/}_$name.o ;;
 *) compiled=$object && [ -f "$source" ] && ! grep -q 'HEARSAY_MODULES\|loop_guard' "$source" || compiled='' ;;
 esac
 if [ -z "${HEARSAY_LONG:-}" ] && [ -n "${HEARSAY_COMPILED:-}" ] && [ -f "$HEARSAY_COMPILED/$compiled" ]; then

@@ -18,9 +18,9 @@
 #ifndef HEARSAY_TESTS_STORY_H
 #define HEARSAY_TESTS_STORY_H
 
-#include "sim/cipher.h"
-#include "sim/host.h"
-#include "sim/network.h"
+#include "sim/world/cipher.h"
+#include "sim/world/host.h"
+#include "sim/world/network.h"
 
 #include <hearsay/hearsay.h>
 

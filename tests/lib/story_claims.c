@@ -4,8 +4,8 @@
  */
 #include "story_inside.h"
 
-#include "base/bytes.h"
-#include "base/check.h"
+#include "core/base/bytes.h"
+#include "core/base/check.h"
 
 #include <stdlib.h>
 #include <string.h>

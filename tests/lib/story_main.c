@@ -4,7 +4,7 @@
  */
 #include "story_inside.h"
 
-#include "base/check.h"
+#include "core/base/check.h"
 
 #include <setjmp.h>
 #include <stddef.h>

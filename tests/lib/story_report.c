@@ -4,7 +4,7 @@
  */
 #include "story_inside.h"
 
-#include "wire/message.h"
+#include "core/wire/message.h"
 
 #include <setjmp.h>
 #include <stddef.h>

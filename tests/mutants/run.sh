@@ -68,7 +68,7 @@ as_before() {
 catchers() {
     # shellcheck disable=SC2086 # a list
     by=$(failing $suites)
-    search=$(searched "1..$([ -n "$by" ] && echo "$short" || echo "$long")" "$(! grep -q '^+++ b/src/\(store\|replication\)/' "$here/$1.patch" || echo --store)")
+    search=$(searched "1..$([ -n "$by" ] && echo "$short" || echo "$long")" "$(! grep -q '^+++ b/src/core/\(store\|replication\)/' "$here/$1.patch" || echo --store)")
     echo "$by${search:+${by:+, }$search}"
 }
 

@@ -8,7 +8,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "sim/paper_chain.h"
+#include "sim/paper/paper_chain.h"
 
 #include <math.h>
 

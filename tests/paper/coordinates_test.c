@@ -10,8 +10,8 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "sim/host.h"
-#include "sim/network.h"
+#include "sim/world/host.h"
+#include "sim/world/network.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "membership/probe.h"
+#include "core/membership/probe.h"
 
 #include <stdio.h>
 

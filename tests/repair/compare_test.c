@@ -5,10 +5,10 @@
  */
 #include "model.h"
 
-#include "compare/sums.h"
+#include "core/compare/sums.h"
 #include "tests/input/property.h"
 #include "tests/lib/allocator_counting.h"
-#include "wire/set_message.h"
+#include "core/wire/set_message.h"
 
 #include <stdio.h>
 #include <stdlib.h>

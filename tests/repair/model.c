@@ -4,9 +4,9 @@
  */
 #include "model.h"
 
-#include "base/bytes.h"
-#include "base/check.h"
-#include "base/rng.h"
+#include "core/base/bytes.h"
+#include "core/base/check.h"
+#include "core/base/rng.h"
 
 #include <stdlib.h>
 

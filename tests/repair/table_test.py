@@ -43,7 +43,7 @@ class Replica:
     def start(self) -> None:
         is_python = flags.python and self.number == 2
         program = [sys.executable, "-B", f"{ROOT}/examples/table.py"] if is_python else [f"{BUILD}/examples/table"]
-        env = {**os.environ, "PYTHONPATH": f"{ROOT}/bindings/python", "HEARSAY_LIBRARY": f"{BUILD}/driver/libhearsay.so"}
+        env = {**os.environ, "PYTHONPATH": f"{ROOT}/bindings/python", "HEARSAY_LIBRARY": f"{BUILD}/src/driver/libhearsay.so"}
         self.process = subprocess.Popen([*program, f"n{self.number}", ADDRESSES[self.number], *ADDRESSES], stdin=subprocess.PIPE, env=env)
 
     def kill(self) -> None:

@@ -13,7 +13,7 @@ fail() {
     exit 1
 }
 
-[ "$("$program" sim cluster --list | wc -l)" = "$(find "$(dirname "$0")/../../sim/scenarios" -name '*.json' | wc -l)" ] || fail 'a scenario is not listed'
+[ "$("$program" sim cluster --list | wc -l)" = "$(find "$(dirname "$0")/../../src/sim/scenarios" -name '*.json' | wc -l)" ] || fail 'a scenario is not listed'
 for name in $("$program" sim cluster --list | sed 's/ .*//'); do
     "$program" sim cluster --nodes 30 --scenario "$name" --duration 150 --format json >"$work/$name.json" || fail "$name"
     grep -q '"coverage":1.0000' "$work/$name.json" || fail "$name does not end in agreement: $(cut -c1-600 "$work/$name.json")"

@@ -20,10 +20,10 @@ fail() {
 build() {
     mkdir -p "$work/$1"
     "$root/dev" amalgamate "$work" >/dev/null
-    "$root/sim/scenarios/embed.sh" "$root"/sim/scenarios/*.json >"$work/scenario_files.c"
+    "$root/src/sim/scenarios/embed.sh" "$root"/src/sim/scenarios/*.json >"$work/scenario_files.c"
     set -- "$@" -std=gnu17 -D_GNU_SOURCE -fno-strict-aliasing -ffp-contract=off -I"$root/include" -I"$root/src" -I"$root" -I"$root/tests"
     # shellcheck disable=SC2046 # names without blanks
-    (cd "$work/$1" && "$@" -w -c "$work"/hearsay.c "$work/scenario_files.c" "$root"/src/base/*.c $(find "$root/sim" -name '*.c' ! -name 'paper*')) ||
+    (cd "$work/$1" && "$@" -w -c "$work"/hearsay.c "$work/scenario_files.c" "$root"/src/core/base/*.c $(find "$root/src/sim" -name '*.c' ! -name 'paper*')) ||
         fail "$1 does not build it"
     for program in sim/digests story/determinism_test; do
         "$@" -w -o "$work/$1/${program#*/}" "$root/tests/$program.c" "$work/$1"/*.o -lcmocka -ljansson -lpthread -lm

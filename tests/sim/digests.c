@@ -3,14 +3,14 @@
  * One line per run of the simulator with what it came to, for determinism.sh, which compares builds and numbers of threads: searches,
  * the ready scenarios (the whole report), the spread model (all figures). digests THREADS
  */
-#include "sim/cipher.h"
+#include "sim/world/cipher.h"
 #include "sim/cluster_report.h"
 #include "sim/scenario.h"
-#include "sim/search.h"
-#include "sim/spread_report.h"
+#include "sim/search/search.h"
+#include "sim/model/spread_report.h"
 
-#include "base/bytes.h"
-#include "base/check.h"
+#include "core/base/bytes.h"
+#include "core/base/check.h"
 
 #include <inttypes.h>
 #include <pthread.h>

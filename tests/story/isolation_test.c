@@ -3,7 +3,7 @@
  * Stories of nodes with a bad line, and of bad_sources: nobody is declared dead because somebody else cannot hear, or says so.
  */
 #include "lib/story.h"
-#include "sim/host.h"
+#include "sim/world/host.h"
 
 #include <string.h>
 

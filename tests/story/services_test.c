@@ -5,7 +5,7 @@
  */
 #include "../lib/story.h"
 
-#include "node/node.h"
+#include "core/node/node.h"
 #include <hearsay/services.h>
 
 #include <stdio.h>

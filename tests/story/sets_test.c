@@ -5,7 +5,7 @@
  */
 #include "../lib/story.h"
 
-#include "compare/sums.h"
+#include "core/compare/sums.h"
 #include "tests/repair/model.h"
 
 #define PROGRAMS 6

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "agent/log/eventlog.h"
-#include "base/base64.h"
+#include "core/base/base64.h"
 
 #include <fcntl.h>
 #include <jansson.h>

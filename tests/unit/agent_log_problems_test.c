@@ -4,7 +4,7 @@
  */
 #include "agent/peers/documents.h"
 #include "agent/rpc/fields.h"
-#include "tests/agent/small_world.h"
+#include "../agent/small_world.h"
 
 #include <hearsay/problems.h>
 #include <setjmp.h>

@@ -11,7 +11,7 @@
 
 #include "agent/peers/spread.h"
 #include "agent/peers/vitals.h"
-#include "base/bytes.h"
+#include "core/base/bytes.h"
 
 static void hear(struct spread *s, const char *name, const char *from, enum hearsay_heard how, uint64_t age_us)
 {

@@ -9,10 +9,10 @@
 #include <cmocka.h>
 
 #include "agent/rpc/kv.h"
-#include "base/cursor.h"
-#include "rpc/fields.h"
-#include "tests/agent/small_world.h"
-#include "wire/msgpack.h"
+#include "core/base/cursor.h"
+#include "common/rpc/fields.h"
+#include "../agent/small_world.h"
+#include "core/wire/msgpack.h"
 
 static struct small_world world;
 static struct small_node *node;

@@ -11,11 +11,11 @@
 
 #include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
-#include "rpc/fields.h"
-#include "tests/agent/small_world.h"
-#include "base/cursor.h"
-#include "base/rng.h"
-#include "wire/msgpack.h"
+#include "common/rpc/fields.h"
+#include "../agent/small_world.h"
+#include "core/base/cursor.h"
+#include "core/base/rng.h"
+#include "core/wire/msgpack.h"
 
 static struct small_world world;
 static struct small_node *node;

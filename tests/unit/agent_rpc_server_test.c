@@ -11,13 +11,13 @@
 
 #include "agent/rpc/server.h"
 #include "agent/rpc/session.h"
-#include "base/cursor.h"
-#include "base/rng.h"
+#include "core/base/cursor.h"
+#include "core/base/rng.h"
 #include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
-#include "rpc/fields.h"
-#include "tests/agent/small_world.h"
-#include "wire/msgpack.h"
+#include "common/rpc/fields.h"
+#include "../agent/small_world.h"
+#include "core/wire/msgpack.h"
 
 #include <errno.h>
 #include <fcntl.h>

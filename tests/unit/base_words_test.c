@@ -9,10 +9,10 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "base/base64.h"
-#include "base/rng.h"
-#include "base/table.h"
-#include "base/timers.h"
+#include "core/base/base64.h"
+#include "core/base/rng.h"
+#include "core/base/table.h"
+#include "core/base/timers.h"
 
 #include "allocator_counting.h"
 

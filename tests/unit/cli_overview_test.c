@@ -3,7 +3,7 @@
  * What `hearsay top` reads out of the agent's answer: the last record about a member is shown, but no late note hides how it went.
  */
 #include "cli/overview.h"
-#include "wire/msgpack.h"
+#include "core/wire/msgpack.h"
 
 #include <stdarg.h>
 #include <stddef.h>

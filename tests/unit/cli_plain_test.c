@@ -11,9 +11,9 @@
 #include "agent/base/text.h"
 #include "cli/doctor/inspection.h"
 #include "cli/plain.h"
-#include "wire/message.h"
-#include "wire/msgpack.h"
-#include "wire/serf_message.h"
+#include "core/wire/message.h"
+#include "core/wire/msgpack.h"
+#include "core/wire/serf_message.h"
 
 #include <jansson.h>
 #include <stdio.h>

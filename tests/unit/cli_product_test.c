@@ -5,8 +5,8 @@
  */
 #include "cli/doctor/product.h"
 #include "cli/doctor/versions.h"
-#include "wire/message.h"
-#include "wire/serf_message.h"
+#include "core/wire/message.h"
+#include "core/wire/serf_message.h"
 
 #include <stdarg.h>
 #include <stddef.h>

@@ -3,7 +3,7 @@
  * What `hearsay why` concludes from the memories of a cluster, written by hand: troubles that follow each other are told apart, and nodes
  * are counted once.
  */
-#include "rpc/recall.h"
+#include "common/explain/recall.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -9,7 +9,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "dns/message.h"
+#include "agent/dns/message.h"
 
 #include <stdio.h>
 

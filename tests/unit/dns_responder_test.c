@@ -8,8 +8,8 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "dns/cookie.h"
-#include "dns/responder.h"
+#include "agent/dns/cookie.h"
+#include "agent/dns/responder.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "driver/expression.h"
+#include "common/expression.h"
 
 #include <string.h>
 #include <time.h>

@@ -9,9 +9,9 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "membership/connection_check.h"
-#include "membership/watch_ring.h"
-#include "membership/watch_words.h"
+#include "core/membership/connection_check.h"
+#include "core/membership/watch_ring.h"
+#include "core/membership/watch_words.h"
 
 #include <stdio.h>
 #include <stdlib.h>

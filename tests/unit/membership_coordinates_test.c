@@ -10,10 +10,10 @@
 
 #include <math.h>
 
-#include "base/root.h"
+#include "core/base/root.h"
 #include "parts.h"
-#include "membership/coordinates.h"
-#include "wire/msgpack.h"
+#include "core/membership/coordinates.h"
+#include "core/wire/msgpack.h"
 
 static struct coordinates a, b;
 static uint8_t room[COORDINATES_WIRE_BYTES];

@@ -9,7 +9,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "wire/message.h"
+#include "core/wire/message.h"
 #include <hearsay/hearsay.h>
 
 #include <stdio.h>

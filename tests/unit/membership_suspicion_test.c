@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "membership/probe.h"
-#include "membership/push_pull.h"
+#include "core/membership/probe.h"
+#include "core/membership/push_pull.h"
 
 #include <stdio.h>
 

@@ -9,9 +9,9 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "wire/message.h"
-#include "wire/packet.h"
-#include "wire/serf_message.h"
+#include "core/wire/message.h"
+#include "core/wire/packet.h"
+#include "core/wire/serf_message.h"
 #include <hearsay/hearsay.h>
 
 #include <stdio.h>

@@ -9,10 +9,10 @@
 #include <cmocka.h>
 
 #include "neighbours.h"
-#include "membership/watch_words.h"
-#include "wire/message.h"
-#include "wire/stream.h"
-#include "wire/packet.h"
+#include "core/membership/watch_words.h"
+#include "core/wire/message.h"
+#include "core/wire/stream.h"
+#include "core/wire/packet.h"
 
 static struct neighbours play;
 static uint32_t sequences[64], ping_count, closed;

@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 #include "../lib/allocator_counting.h"
-#include "wire/lzw.h"
-#include "wire/message.h"
-#include "wire/stream.h"
+#include "core/wire/lzw.h"
+#include "core/wire/message.h"
+#include "core/wire/stream.h"
 #include <hearsay/hearsay.h>
 
 #include <stdio.h>

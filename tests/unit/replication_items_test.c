@@ -9,11 +9,11 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "store/entry.h"
-#include "wire/frames.h"
-#include "wire/message.h"
-#include "wire/packet.h"
-#include "wire/store_message.h"
+#include "core/store/entry.h"
+#include "core/wire/frames.h"
+#include "core/wire/message.h"
+#include "core/wire/packet.h"
+#include "core/wire/store_message.h"
 
 #include <hearsay/hearsay.h>
 

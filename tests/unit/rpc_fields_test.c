@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "rpc/fields.h"
+#include "common/rpc/fields.h"
 
 static uint8_t room[4096];
 

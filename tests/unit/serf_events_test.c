@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "serf/events.h"
-#include "wire/message.h"
+#include "core/serf/events.h"
+#include "core/wire/message.h"
 
 #include <stdio.h>
 

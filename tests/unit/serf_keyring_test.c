@@ -10,10 +10,10 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "serf/keyring.h"
-#include "spread/outbox.h"
-#include "wire/msgpack.h"
-#include "wire/serf_inner.h"
+#include "core/serf/keyring.h"
+#include "core/turn/outbox.h"
+#include "core/wire/msgpack.h"
+#include "core/wire/serf_inner.h"
 
 #include <stdio.h>
 #include <string.h>

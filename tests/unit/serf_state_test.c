@@ -10,10 +10,10 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "serf/user_state.h"
-#include "wire/msgpack.h"
-#include "wire/serf_message.h"
-#include "wire/tunnel_message.h"
+#include "core/serf/user_state.h"
+#include "core/wire/msgpack.h"
+#include "core/wire/serf_message.h"
+#include "core/wire/tunnel_message.h"
 
 /* The other side says of m1: this time, and perhaps that it left. Answers what we show of it then. */
 static unsigned hear(struct parts *p, unsigned status, uint64_t status_ltime, bool has_left, uint64_t ltime)

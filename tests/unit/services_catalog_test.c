@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "../lib/allocator_counting.h"
-#include "base/bytes.h"
-#include "base/rng.h"
+#include "core/base/bytes.h"
+#include "core/base/rng.h"
 #include <hearsay/services.h>
 
 #include <stdio.h>

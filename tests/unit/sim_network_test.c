@@ -10,7 +10,7 @@
 
 #include "sim/cluster.h"
 #include "sim/faults.h"
-#include "sim/network.h"
+#include "sim/world/network.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -8,11 +8,11 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "sim/spread_advice.h"
-#include "sim/spread_model.h"
-#include "sim/spread_plot.h"
-#include "sim/spread_report.h"
-#include "sim/spread_theory.h"
+#include "sim/model/spread_advice.h"
+#include "sim/model/spread_model.h"
+#include "sim/model/spread_plot.h"
+#include "sim/model/spread_report.h"
+#include "sim/model/spread_theory.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "wire/message.h"
+#include "core/wire/message.h"
 
 #include <stdio.h>
 #include <string.h>

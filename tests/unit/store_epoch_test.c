@@ -9,8 +9,8 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "spread/outbox.h"
-#include "store/replica.h"
+#include "core/turn/outbox.h"
+#include "core/store/replica.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,9 +9,9 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "base/rng.h"
-#include "base/siphash.h"
-#include "store/hlc.h"
+#include "core/base/rng.h"
+#include "core/base/siphash.h"
+#include "core/store/hlc.h"
 
 #define DRIFT 10000
 #define NOON 1700000000000u /* ms */

@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 #include "../lib/allocator_counting.h"
-#include "base/bytes.h"
-#include "base/rng.h"
-#include "node/node.h"
+#include "core/base/bytes.h"
+#include "core/base/rng.h"
+#include "core/node/node.h"
 #include <hearsay/hearsay.h>
 
 #include <stdio.h>

@@ -10,8 +10,8 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "spread/outbox.h"
-#include "store/purge.h"
+#include "core/turn/outbox.h"
+#include "core/store/purge.h"
 
 #include <stdio.h>
 #include <stdlib.h>

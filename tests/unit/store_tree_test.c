@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "../lib/allocator_counting.h"
-#include "base/rng.h"
-#include "store/store.h"
+#include "core/base/rng.h"
+#include "core/store/store.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,10 +9,10 @@
 #include <cmocka.h>
 
 #include "neighbours.h"
-#include "store/entry.h"
-#include "wire/frames.h"
-#include "wire/message.h"
-#include "wire/serf_message.h"
+#include "core/store/entry.h"
+#include "core/wire/frames.h"
+#include "core/wire/message.h"
+#include "core/wire/serf_message.h"
 
 #include <stdio.h>
 

@@ -8,8 +8,8 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "base/rng.h"
-#include "wire/lzw.h"
+#include "core/base/rng.h"
+#include "core/wire/lzw.h"
 
 #include <gif_lib.h>
 #include <stdlib.h>

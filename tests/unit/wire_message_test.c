@@ -9,9 +9,9 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "wire/message.h"
-#include "wire/msgpack.h"
-#include "wire/serf_message.h"
+#include "core/wire/message.h"
+#include "core/wire/msgpack.h"
+#include "core/wire/serf_message.h"
 
 #define BYTES(...) bytes_of((const uint8_t[]){__VA_ARGS__}, sizeof((const uint8_t[]){__VA_ARGS__}))
 

@@ -10,9 +10,9 @@
 
 #include "../lib/allocator_counting.h"
 #include "../lib/cipher_nettle.h"
-#include "wire/crc.h"
-#include "wire/message.h"
-#include "wire/packet.h"
+#include "core/wire/crc.h"
+#include "core/wire/message.h"
+#include "core/wire/packet.h"
 
 #define BYTES(...) bytes_of((const uint8_t[]){__VA_ARGS__}, sizeof((const uint8_t[]){__VA_ARGS__}))
 

@@ -8,9 +8,9 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "wire/msgpack.h"
-#include "wire/event_offer.h"
-#include "wire/serf_inner.h"
+#include "core/wire/msgpack.h"
+#include "core/wire/event_offer.h"
+#include "core/wire/serf_inner.h"
 
 /* From udp-plain.json, udp-053, -073, -074 and udp-encrypted.json, udpenc-029. */
 static const char request_hex[] = "0781a34b6579b0000102030405060708090a0b0c0d0e0f";

@@ -11,8 +11,8 @@
 
 #include "../lib/allocator_counting.h"
 #include "../lib/cipher_nettle.h"
-#include "wire/frames.h"
-#include "wire/message.h"
+#include "core/wire/frames.h"
+#include "core/wire/message.h"
 
 #define BYTES(...) bytes_of((const uint8_t[]){__VA_ARGS__}, sizeof((const uint8_t[]){__VA_ARGS__}))
 

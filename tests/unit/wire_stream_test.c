@@ -10,8 +10,8 @@
 
 #include "../lib/allocator_counting.h"
 #include "../lib/cipher_nettle.h"
-#include "wire/message.h"
-#include "wire/stream.h"
+#include "core/wire/message.h"
+#include "core/wire/stream.h"
 
 #include <stdlib.h>
 

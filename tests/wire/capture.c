@@ -4,8 +4,8 @@
  */
 #include "capture.h"
 
-#include "wire/lzw.h"
-#include "wire/msgpack.h"
+#include "core/wire/lzw.h"
+#include "core/wire/msgpack.h"
 
 #include <string.h>
 

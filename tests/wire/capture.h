@@ -9,7 +9,7 @@
 #include "vector.h"
 
 #include "../lib/cipher_nettle.h"
-#include "wire/envelope.h"
+#include "core/wire/envelope.h"
 
 struct capture {
     struct envelope envelope;

@@ -5,9 +5,9 @@
 #include "generic.h"
 #include "shape.h"
 
-#include "base/memory.h"
-#include "wire/message.h"
-#include "wire/serf_message.h"
+#include "core/base/memory.h"
+#include "core/wire/message.h"
+#include "core/wire/serf_message.h"
 
 #include <stdlib.h>
 #include <string.h>

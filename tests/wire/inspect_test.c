@@ -9,9 +9,9 @@
 #include <hearsay/inspect.h>
 
 #include "../lib/allocator_counting.h"
-#include "wire/message.h"
-#include "wire/packet.h"
-#include "wire/stream.h"
+#include "core/wire/message.h"
+#include "core/wire/packet.h"
+#include "core/wire/stream.h"
 
 #include <string.h>
 

@@ -4,9 +4,9 @@
  */
 #include "vector.h"
 
-#include "../../driver/nettle_digest.h"
-#include "base/memory.h"
-#include "wire/lzw.h"
+#include "core/base/memory.h"
+#include "core/wire/lzw.h"
+#include "common/nettle_digest.h"
 
 #include <nettle/sha2.h>
 #include <stdio.h>

@@ -6,9 +6,9 @@
 #include "capture.h"
 #include "shape.h"
 
-#include "wire/message.h"
-#include "wire/packet.h"
-#include "wire/stream.h"
+#include "core/wire/message.h"
+#include "core/wire/packet.h"
+#include "core/wire/stream.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -61,7 +61,7 @@ static enum decision decide(const struct message *m)
 }
 
 /* The ack that the agent sent to this ping, made by us. */
-static void compare_answer(const struct message *m, struct hearsay_bytes reply)
+static void tree_diff_answer(const struct message *m, struct hearsay_bytes reply)
 {
     uint8_t out[64];
     struct writer w = writer_of(out, sizeof out);
@@ -97,7 +97,7 @@ static void check_stream(const json_t *vector, const struct expectation *wanted,
         vector_expect(status == STREAM_WHOLE && message_decode(s.body, &m), "readable");
         vector_expect(decide(&m) == wanted->decision, "decision");
         if (wanted->decision == ANSWERS) {
-            compare_answer(&m, reply);
+            tree_diff_answer(&m, reply);
         } else {
             vector_expect(reply.size == 0, "no answer");
         }

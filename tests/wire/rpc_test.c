@@ -4,7 +4,7 @@
  */
 #include "generic.h"
 
-#include "wire/msgpack.h"
+#include "core/wire/msgpack.h"
 
 #include <string.h>
 

@@ -5,9 +5,9 @@
 #include "shape.h"
 
 #include "generic.h"
-#include "wire/message.h"
-#include "wire/msgpack.h"
-#include "wire/serf_message.h"
+#include "core/wire/message.h"
+#include "core/wire/msgpack.h"
+#include "core/wire/serf_message.h"
 
 #include <stdlib.h>
 #include <string.h>

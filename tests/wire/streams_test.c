@@ -6,9 +6,9 @@
 #include "capture.h"
 #include "shape.h"
 
-#include "base/rng.h"
-#include "wire/message.h"
-#include "wire/stream.h"
+#include "core/base/rng.h"
+#include "core/wire/message.h"
+#include "core/wire/stream.h"
 
 #include <stdlib.h>
 #include <string.h>

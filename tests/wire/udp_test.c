@@ -5,8 +5,8 @@
 #include "capture.h"
 #include "shape.h"
 
-#include "wire/message.h"
-#include "wire/packet.h"
+#include "core/wire/message.h"
+#include "core/wire/packet.h"
 
 #include <string.h>
 

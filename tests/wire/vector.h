@@ -15,7 +15,7 @@
 
 #include <jansson.h>
 
-#include "base/cursor.h"
+#include "core/base/cursor.h"
 
 /* Opens a file of vectors and answers its array; the file stays in memory until the program ends. */
 json_t *vector_load(const char *file);

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What an agent is told: one table of settings, from which the flags, the keys of configuration files, merging and the help
+ * text are made. Files are JSON with Serf's key names; later files and then flags win. Nothing here opens a socket.
+ */
+#ifndef HEARSAY_AGENT_CONFIG_H
+#define HEARSAY_AGENT_CONFIG_H
+
+#include "agent/base/lists.h"
+#include "common/input/span.h"
+
+struct config_number {
+    const char *name; /* one of HEARSAY_NUMBERS; static */
+    uint64_t value;
+};
+
+/* How discovery by multicast DNS is done. */
+struct config_mdns {
+    char *interface; /* NULL = all, and the system's choice for questions */
+    int64_t has_no_ipv4, has_no_ipv6;
+};
+
+/* Strings are NULL and integers -1 while unset. Switches are 0 or 1. */
+struct config {
+    char *node_name, *role, *bind, *advertise, *interface, *encrypt_key, *keyring_file, *rpc_addr, *rpc_auth, *label, *tags_file;
+    char *snapshot_path, *data_dir, *store_secret, *store_profile, *event_log, *record, *log_level, *profile, *personality;
+    char *items_dir;
+    int64_t items_max_age_ms;
+    char *statsd_addr, *statsite_addr, *syslog_facility;
+    char *discover;
+    struct config_mdns mdns;
+    char *http_addr, *http_token, *http_read_token, *http_tls_cert, *http_tls_key, *http_metrics, *dns_addr, *dns_domain;
+    int64_t retry_interval_ms, retry_max, protocol, dns_ttl_ms;
+    int64_t handler_timeout_ms, handler_limit, coalesce_period_ms, coalesce_quiet_ms, has_syslog;
+    int64_t has_new_times; /* how Go writes moments; no message of Serf holds one */
+    int64_t is_storing, is_replaying, is_compressing, leaves_on_term, stays_on_int, rejoins, is_rpc_open;
+    struct words event_handlers, start_join, retry_join;
+    struct words services; /* each a JSON object, as definition.h has it */
+    struct words files; /* and folders, in the order given */
+    struct taglist tags;
+    struct words empty_folders;    /* from which nothing was read */
+    struct words readable_secrets; /* files with a secret that every user can read */
+    const char *overriding;        /* a file of the package that replaces a configured secret; NULL = none */
+    struct config_number *numbers;
+    size_t number_count;
+    const char *repeated;   /* a key that one file has in several letter cases; NULL = none */
+    const char *taken_back; /* the key of a switch that was on and then off again, which Serf does not do; NULL = none */
+};
+
+enum config_kind {
+    CONFIG_TEXT,
+    CONFIG_SECRET, /* text that is wiped from argv */
+    CONFIG_SWITCH,
+    CONFIG_SWITCH_OFF, /* a flag that turns the switch off */
+    CONFIG_COUNT,
+    CONFIG_SPAN, /* "30s"; kept in ms */
+    CONFIG_WORDS,
+    CONFIG_TAGS,
+    CONFIG_NUMBERS,      /* NAME=NUMBER, or an object */
+    CONFIG_NUMBER,       /* Serf's name for one of the numbers */
+    CONFIG_NUMBER_SPAN,  /* the same as a span, kept in ms */
+    CONFIG_NUMBER_ON,    /* a switch that turns the number, itself a switch, on */
+    CONFIG_NUMBER_OFF,   /* or off */
+    CONFIG_MDNS,         /* an object with the fields that the flags --mdns-… set */
+    CONFIG_SERVICES,     /* an array of objects; files only */
+    CONFIG_HELP
+};
+
+struct config_field {
+    const char *key;  /* in files; NULL = flag only */
+    const char *flag; /* NULL = files only */
+    enum config_kind kind;
+    size_t offset;
+    const char *number;   /* of HEARSAY_NUMBERS */
+    const char *argument; /* for the help text */
+    const char *help;     /* NULL = not shown */
+    bool is_live;         /* a reload applies it; the others need a restart */
+};
+
+extern const struct config_field config_fields[];
+extern const size_t config_field_count;
+
+void config_init(struct config *config);
+/* Also wipes secrets. */
+void config_deinit(struct config *config);
+/* What is unset gets Serf's default. */
+void config_default(struct config *config);
+/* Sets one field from a flag's value (NULL = a switch given without value). An empty value is none, as in Serf, but for tokens. */
+bool config_set(struct config *config, const struct config_field *field, const char *value, char *error, size_t size);
+/* What from has replaces or extends what into has. */
+void config_merge(struct config *into, const struct config *from);
+/* One file; name is for error lines. */
+bool config_parse(struct config *config, const char *json, const char *name, char *error, size_t size);
+/* A file, or every *.json of a folder that is not hidden, in lexical order. */
+bool config_read(struct config *config, const char *path, char *error, size_t size);
+
+#endif

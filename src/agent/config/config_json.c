@@ -1,0 +1,382 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Configuration files: JSON objects turned into the fields of config.h. An unknown key is refused with the file, the line and
+ * the key that was probably meant, because a misspelt key that is silently ignored is found in the worst of moments.
+ */
+#include "agent/config/config.h"
+#include "agent/config/definition.h"
+#include "agent/config/secret.h"
+#include "common/input/document.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+#define FILE_BYTES_MAX ((size_t)1 << 20)
+
+/* Where the value under way stands, and where to say what is wrong with it. */
+struct place {
+    const char *json, *name;
+    char *error;
+    size_t size;
+    struct document_path path;
+};
+
+static bool refuse(const struct place *at, const char *what)
+{
+    snprintf(at->error, at->size, "%s:%u: %s", at->name, document_line(at->json, &at->path), what);
+    return false;
+}
+
+static bool refuse_type(const struct place *at, const char *key, const char *type)
+{
+    struct text what = {0};
+    text_printf(&what, "'%s' must be %s", key, type);
+    refuse(at, what.data);
+    text_deinit(&what);
+    return false;
+}
+
+/* The place of a member or element of the value at this place. */
+static struct place member(const struct place *at, const char *key)
+{
+    struct place inner = *at;
+    document_down(&inner.path, key);
+    return inner;
+}
+
+static struct place element(const struct place *at, size_t index)
+{
+    struct place inner = *at;
+    document_down_to(&inner.path, index);
+    return inner;
+}
+
+/* Hands a value to config_set as a flag would have it, and puts file and line before what it says. */
+static bool set_text(struct config *config, const struct config_field *field, const char *value, const struct place *at)
+{
+    char what[400];
+    return config_set(config, field, value, what, sizeof what) ? true : refuse(at, what);
+}
+
+/* Go's decoder has one kind of number: templates and other programs write 5.0 for 5. */
+static bool set_integer(struct config *config, const struct config_field *field, const json_t *value, const struct place *at)
+{
+    char digits[24];
+    json_int_t number;
+    if (!document_whole(value, &number)) {
+        return refuse_type(at, field->key, "a whole number");
+    }
+    snprintf(digits, sizeof digits, "%lld", (long long)number);
+    return set_text(config, field, digits, at);
+}
+
+static bool set_words(struct config *config, const struct config_field *field, const json_t *value, const struct place *at)
+{
+    size_t i;
+    json_t *word;
+    if (!json_is_array(value)) {
+        return refuse_type(at, field->key, "an array of strings");
+    }
+    json_array_foreach((json_t *)value, i, word) {
+        struct place here = element(at, i);
+        if (!json_is_string(word)) {
+            return refuse_type(&here, field->key, "an array of strings");
+        }
+        if (!set_text(config, field, json_string_value(word), &here)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool set_services(struct config *config, const struct config_field *field, const json_t *value, const struct place *at)
+{
+    size_t i;
+    json_t *object;
+    if (!json_is_array(value)) {
+        return refuse_type(at, field->key, "an array of objects");
+    }
+    json_array_foreach((json_t *)value, i, object) {
+        struct definition definition;
+        struct complaint complaint;
+        bool is_fine = definition_read(&definition, object, &complaint);
+        definition_free(&definition);
+        if (!is_fine) {
+            struct place here = element(at, i);
+            strncat(here.path.text, complaint.path.text, sizeof here.path.text - strlen(here.path.text) - 1);
+            return refuse(&here, complaint.text);
+        }
+        char *text = must(json_dumps(object, JSON_COMPACT | JSON_SORT_KEYS));
+        lists_add_word(&config->services, text);
+        free(text);
+    }
+    return true;
+}
+
+static bool set_tags(struct config *config, const struct config_field *field, const json_t *value, const struct place *at)
+{
+    const char *key;
+    json_t *tag;
+    if (!json_is_object(value)) {
+        return refuse_type(at, field->key, "an object of strings");
+    }
+    json_object_foreach((json_t *)value, key, tag) {
+        if (!json_is_string(tag) && !json_is_null(tag)) {
+            struct place here = member(at, key);
+            return refuse_type(&here, key, "a string");
+        }
+        lists_set_tag(&config->tags, key, json_is_null(tag) ? "" : json_string_value(tag)); /* as Go reads null */
+    }
+    return true;
+}
+
+static bool set_numbers(struct config *config, const struct config_field *field, const json_t *value, const struct place *at)
+{
+    const char *key;
+    json_t *number;
+    if (!json_is_object(value)) {
+        return refuse_type(at, field->key, "an object of whole numbers");
+    }
+    json_object_foreach((json_t *)value, key, number) {
+        struct place here = member(at, key);
+        json_int_t count = json_is_true(number);
+        if (!json_is_boolean(number) && !document_whole(number, &count)) {
+            return refuse_type(&here, key, "a whole number");
+        }
+        struct text pair = {0};
+        text_printf(&pair, "%s=%lld", key, (long long)count);
+        bool is_set = set_text(config, field, pair.data, &here);
+        text_deinit(&pair);
+        if (!is_set) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static const struct config_field *field_of_flag(const char *flag)
+{
+    size_t i = 0;
+    while (config_fields[i].flag == NULL || strcmp(config_fields[i].flag, flag) != 0) {
+        i++;
+    }
+    return &config_fields[i];
+}
+
+/* Serf names the fields of this one as Go does; underscores do not matter to its decoder's tags. */
+static bool set_mdns(struct config *config, const json_t *value, const struct place *at)
+{
+    static const struct {
+        const char *key, *other, *flag;
+        bool is_text;
+    } known[] = {{"interface", "iface", "mdns-iface", true},
+                 {"disable_ipv4", "disableipv4", "mdns-disable-ipv4", false},
+                 {"disable_ipv6", "disableipv6", "mdns-disable-ipv6", false}};
+    const char *key;
+    json_t *given;
+    if (!json_is_object(value)) {
+        return refuse_type(at, "mdns", "an object");
+    }
+    json_object_foreach((json_t *)value, key, given) {
+        size_t i = 0;
+        while (i < 3 && strcasecmp(key, known[i].key) != 0 && strcasecmp(key, known[i].other) != 0) {
+            i++;
+        }
+        struct place here = member(at, key);
+        if (i == 3) {
+            return refuse(&here, "unknown key in 'mdns': there are interface, disable_ipv4 and disable_ipv6");
+        }
+        if (known[i].is_text ? !json_is_string(given) : !json_is_boolean(given)) {
+            return refuse_type(&here, key, known[i].is_text ? "a string" : "true or false");
+        }
+        const char *text = known[i].is_text ? json_string_value(given) : json_is_true(given) ? "true" : "false";
+        if (!set_text(config, field_of_flag(known[i].flag), text, &here)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* What Serf's decoder cannot tell from a key that is not there, beside what config_set knows. Templates write such lines. */
+static bool is_nothing(const struct config_field *field, const json_t *value)
+{
+    return json_is_null(value) || (field->kind == CONFIG_COUNT && json_is_number(value) && json_number_value(value) == 0)
+           || (field->kind == CONFIG_SECRET && json_is_string(value) && json_string_length(value) == 0);
+}
+
+static bool set_field(struct config *config, const struct config_field *field, const json_t *value, const struct place *at)
+{
+    bool is_span = field->kind == CONFIG_SPAN || field->kind == CONFIG_NUMBER_SPAN;
+    if (is_nothing(field, value)) {
+        return true;
+    }
+    if (field->kind == CONFIG_SECRET && json_is_string(value) && !secret_is_path(json_string_value(value))) {
+        secret_note_readable(&config->readable_secrets, at->name);
+    }
+    switch (field->kind) {
+    case CONFIG_TEXT:
+    case CONFIG_SECRET:
+    case CONFIG_SPAN:
+    case CONFIG_NUMBER_SPAN:
+        return !json_is_string(value) ? refuse_type(at, field->key, is_span ? "a string with a unit, such as \"30s\"" : "a string")
+                                      : set_text(config, field, json_string_value(value), at);
+    case CONFIG_SWITCH:
+    case CONFIG_NUMBER_ON:
+    case CONFIG_NUMBER_OFF:
+        return !json_is_boolean(value) ? refuse_type(at, field->key, "true or false")
+                                       : set_text(config, field, json_is_true(value) ? "true" : "false", at);
+    case CONFIG_COUNT:
+    case CONFIG_NUMBER:
+        return set_integer(config, field, value, at);
+    case CONFIG_WORDS:
+        return set_words(config, field, value, at);
+    case CONFIG_SERVICES:
+        return set_services(config, field, value, at);
+    case CONFIG_TAGS:
+        return set_tags(config, field, value, at);
+    case CONFIG_NUMBERS:
+        return set_numbers(config, field, value, at);
+    case CONFIG_MDNS:
+        return set_mdns(config, value, at);
+    default:
+        return set_text(config, field, NULL, at);
+    }
+}
+
+static bool refuse_key(const struct place *at, const char *key)
+{
+    const char *nearest = NULL;
+    uint32_t best = UINT32_MAX;
+    for (size_t i = 0; i < config_field_count; i++) {
+        if (config_fields[i].key != NULL && text_is_nearer(key, config_fields[i].key, &best)) {
+            nearest = config_fields[i].key;
+        }
+    }
+    struct text what = {0};
+    text_printf(&what, "unknown key '%s'", key);
+    if (nearest != NULL) {
+        text_printf(&what, "; did you mean '%s'?", nearest);
+    }
+    refuse(at, what.data);
+    text_deinit(&what);
+    return false;
+}
+
+/* "Bind" beside "bind": only the last one counts. */
+static bool is_repeated(const json_t *object, const char *key)
+{
+    const char *other;
+    json_t *value;
+    json_object_foreach((json_t *)object, other, value) {
+        if (strcasecmp(other, key) == 0 && strcmp(other, key) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool set_object(struct config *config, const json_t *object, const struct place *at)
+{
+    const char *key;
+    json_t *value;
+    json_object_foreach((json_t *)object, key, value) {
+        size_t i = 0;
+        while (i < config_field_count && (config_fields[i].key == NULL || strcasecmp(config_fields[i].key, key) != 0)) {
+            i++; /* Serf's decoder takes any case, too */
+        }
+        struct place here = member(at, key);
+        if (i == config_field_count) {
+            return refuse_key(&here, key);
+        }
+        config->repeated = is_repeated(object, key) ? config_fields[i].key : config->repeated;
+        if (!set_field(config, &config_fields[i], value, &here)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* What a file says may stand in an error: it must not break the line or speak to the terminal. */
+static void keep_in_line(char *error)
+{
+    for (; *error != 0; error++) {
+        if ((unsigned char)*error < ' ' || *error == 0x7f) {
+            *error = '?';
+        }
+    }
+}
+
+static bool take_document(struct config *config, struct document *file, const char *name, char *error, size_t size)
+{
+    struct place at = {.json = file->text, .name = name, .error = error, .size = size};
+    bool is_set = json_is_object(file->root) ? set_object(config, file->root, &at) : refuse(&at, "a configuration file must be a JSON object");
+    document_close(file);
+    if (!is_set) {
+        keep_in_line(error);
+    }
+    return is_set;
+}
+
+bool config_parse(struct config *config, const char *json, const char *name, char *error, size_t size)
+{
+    struct document file;
+    return document_parse(&file, name, json, strlen(json), JSON_REJECT_DUPLICATES, error, size) && take_document(config, &file, name, error, size);
+}
+
+static bool read_file(struct config *config, const char *path, char *error, size_t size)
+{
+    struct document file;
+    return document_read(&file, path, FILE_BYTES_MAX, JSON_REJECT_DUPLICATES, error, size) && take_document(config, &file, path, error, size);
+}
+
+/* Hidden files are locks of editors, companions from macOS, and old copies. */
+static int is_json_file(const struct dirent *entry)
+{
+    size_t length = strlen(entry->d_name);
+    return entry->d_name[0] != '.' && length > 5 && strcmp(entry->d_name + length - 5, ".json") == 0;
+}
+
+static int by_bytes(const struct dirent **a, const struct dirent **b)
+{
+    return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+static bool is_folder(const char *path)
+{
+    struct stat facts;
+    return stat(path, &facts) == 0 && S_ISDIR(facts.st_mode);
+}
+
+/* One deep: folders in it are left alone, whatever their names. */
+static bool read_folder(struct config *config, const char *path, char *error, size_t size)
+{
+    struct dirent **entries;
+    int count = scandir(path, &entries, is_json_file, by_bytes);
+    if (count < 0) {
+        snprintf(error, size, "cannot read folder %s: %s", path, strerror(errno));
+        return false;
+    }
+    bool is_set = true, is_empty = true;
+    for (int i = 0; i < count; i++) {
+        struct text file = {0};
+        text_printf(&file, "%s/%s", path, entries[i]->d_name);
+        if (is_set && !is_folder(file.data)) {
+            is_empty = false;
+            is_set = read_file(config, file.data, error, size);
+        }
+        text_deinit(&file);
+        free(entries[i]);
+    }
+    free(entries);
+    if (is_empty) {
+        lists_add_word(&config->empty_folders, path);
+    }
+    return is_set;
+}
+
+bool config_read(struct config *config, const char *path, char *error, size_t size)
+{
+    return is_folder(path) ? read_folder(config, path, error, size) : read_file(config, path, error, size);
+}

@@ -1,0 +1,310 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See setup.h.
+ */
+#include "agent/config/setup.h"
+
+#include "agent/config/credentials.h"
+#include "agent/config/secret.h"
+#include "common/address.h"
+
+#include <ifaddrs.h>
+#include <strings.h>
+#include <unistd.h>
+
+#define PLAIN_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-."
+
+bool setup_gather(const struct config *flags, struct config *config, char *error, size_t size)
+{
+    config_init(config);
+    for (size_t i = 0; i < flags->files.count; i++) {
+        if (!config_read(config, flags->files.at[i], error, size)) {
+            return false;
+        }
+    }
+    credentials_apply(config);
+    config_merge(config, flags);
+    config_default(config);
+    if (config->role != NULL) {
+        lists_set_tag(&config->tags, "role", config->role);
+    }
+    if (config->data_dir != NULL && config->snapshot_path == NULL) {
+        struct text path = {0};
+        text_printf(&path, "%s/snapshot", config->data_dir);
+        config->snapshot_path = path.data;
+    }
+    return true;
+}
+
+/* Who gives an empty token believes a door shut. */
+static bool is_given(const char *token, const char *name, const char *flag, char *error, size_t size)
+{
+    if (token != NULL && token[0] == '\0') {
+        snprintf(error, size, "the %s token is empty; leave %s out for %s without a token", name, flag, name);
+        return false;
+    }
+    return true;
+}
+
+static bool resolve(struct config *config, char **value, enum secret_form form, const char *flag, char *error, size_t size)
+{
+    char what[300];
+    struct hearsay_key key;
+    const char *path = *value == NULL ? NULL : secret_path(*value);
+    bool is_key_file = form == SECRET_KEY && path != NULL;
+    secret_note_readable(&config->readable_secrets, path);
+    snprintf(what, sizeof what, "%s: the encryption key", is_key_file ? path : flag);
+    bool is_fine = secret_resolve(value, form, flag, error, size) && (!is_key_file || secret_parse_key(*value, what, &key, error, size));
+    explicit_bzero(&key, sizeof key);
+    return is_fine;
+}
+
+static void warn_of_files(const struct config *config)
+{
+    if (config->repeated != NULL) {
+        log_put(LOG_WARN, "agent: a configuration file has '%s' in several letter cases: only the last one counts", config->repeated);
+    }
+    if (config->overriding != NULL) {
+        log_put(LOG_WARN, "agent: the file %s overrides a secret in the JSON files: empty that file, or remove the setting", config->overriding);
+    }
+    for (size_t i = 0; i < config->empty_folders.count; i++) {
+        log_put(LOG_WARN, "agent: nothing was read from the configuration folder %s: a file's name must end in .json and not begin with a dot",
+                config->empty_folders.at[i]);
+    }
+}
+
+/* The variables are wiped when they are first read, but a reload must know what the next start will have. */
+static void take_environment(struct config *config)
+{
+    static const char *const names[] = {"HEARSAY_ENCRYPT", "HEARSAY_RPC_AUTH", "HEARSAY_HTTP_TOKEN", "HEARSAY_HTTP_READ_TOKEN"};
+    static char *values[sizeof names / sizeof names[0]];
+    char **settings[] = {&config->encrypt_key, &config->rpc_auth, &config->http_token, &config->http_read_token};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        secret_from_environment(&values[i], names[i]);
+        if (*settings[i] == NULL && values[i] != NULL) {
+            *settings[i] = must(strdup(values[i]));
+        }
+    }
+}
+
+bool setup_resolve(struct config *config, char *error, size_t size)
+{
+    take_environment(config);
+    secret_note_readable(&config->readable_secrets, config->http_tls_key);
+    secret_note_readable(&config->readable_secrets, config->keyring_file);
+    return resolve(config, &config->store_secret, SECRET_TEXT, "--store-secret", error, size)
+           && resolve(config, &config->http_read_token, SECRET_TOKEN, "--http-read-token", error, size)
+           && is_given(config->http_read_token, "HTTP", "--http-read-token", error, size)
+           && resolve(config, &config->http_token, SECRET_TOKEN, "--http-token", error, size)
+           && resolve(config, &config->encrypt_key, SECRET_KEY, "--encrypt", error, size)
+           && resolve(config, &config->rpc_auth, SECRET_TOKEN, "--rpc-auth", error, size)
+           && is_given(config->rpc_auth, "RPC", "--rpc-auth", error, size) && is_given(config->http_token, "HTTP", "--http-token", error, size);
+}
+
+/* Only a warning: version 0.1.0 started with any names. */
+static void check_metrics(const char *names)
+{
+    struct hearsay_bytes name;
+    while (lists_next_name(&names, &name)) {
+        if (!lists_is_name(name, "hearsay") && !lists_is_name(name, "serf") && !lists_is_name(name, "memberlist")) {
+            log_put(LOG_WARN, "agent: http-metrics: '%.*s' is no set of names: there are hearsay, serf and memberlist", (int)name.size,
+                    (const char *)name.data);
+        }
+    }
+}
+
+static bool set_profile(const struct config *config, struct hearsay_options *options, char *error, size_t size)
+{
+    bool is_wan = strcmp(config->profile, "wan") == 0, is_local = strcmp(config->profile, "local") == 0;
+    if (!is_wan && !is_local && strcmp(config->profile, "lan") != 0) {
+        snprintf(error, size, "unknown profile '%s': it must be lan, wan or local", config->profile);
+        return false;
+    }
+    (is_wan ? hearsay_options_wan : is_local ? hearsay_options_local : hearsay_options_lan)(options);
+    bool is_plain = strcmp(config->personality, "memberlist") == 0;
+    if (!is_plain && strcmp(config->personality, "serf") != 0) {
+        snprintf(error, size, "unknown personality '%s': it must be serf or memberlist", config->personality);
+        return false;
+    }
+    if (is_plain) {
+        hearsay_options_memberlist(options);
+    } else if (config->protocol < 2 || config->protocol > 5) {
+        snprintf(error, size, "protocol %lld is not supported: it must be from 2 to 5", (long long)config->protocol);
+        return false;
+    } else {
+        options->delegate_versions[2] = (uint8_t)config->protocol;
+    }
+    return true;
+}
+
+static bool set_store_profile(const struct config *config, struct hearsay_options *options, char *error, size_t size)
+{
+    bool is_cassandra = strcmp(config->store_profile, "cassandra") == 0;
+    if (!is_cassandra && strcmp(config->store_profile, "default") != 0) {
+        snprintf(error, size, "unknown store profile '%s': it must be default or cassandra", config->store_profile);
+        return false;
+    }
+    if (is_cassandra) {
+        hearsay_options_cassandra(options);
+    }
+    return true;
+}
+
+static bool set_keys(const struct config *config, struct hearsay_options *options, char *error, size_t size)
+{
+    bool is_open = false;
+    if (config->keyring_file == NULL) {
+        options->key_count = config->encrypt_key != NULL;
+        return config->encrypt_key == NULL
+               || secret_parse_key(config->encrypt_key, "the encryption key", &options->keys[0], error, size);
+    }
+    if (config->encrypt_key != NULL) {
+        snprintf(error, size, "an encryption key cannot be given while a keyring is used: add it to %s", config->keyring_file);
+        return false;
+    }
+    if (!secret_read_keyring(config->keyring_file, options->keys, &options->key_count, &is_open, error, size)) {
+        return false;
+    }
+    if (is_open) {
+        log_put(LOG_WARN, "agent: keyring %s can be read by others: chmod 600 it", config->keyring_file);
+    }
+    return true;
+}
+
+static const struct hearsay_number *number_named(const char *name)
+{
+    size_t i = 0;
+    while (i < hearsay_number_count() && strcmp(hearsay_number_at(i)->name, name) != 0) {
+        i++;
+    }
+    return i < hearsay_number_count() ? hearsay_number_at(i) : NULL;
+}
+
+static bool set_numbers(const struct config *config, struct hearsay_options *options, char *error, size_t size)
+{
+    for (size_t i = 0; i < config->number_count; i++) {
+        const struct config_number *number = &config->numbers[i];
+        const struct hearsay_number *known = number_named(number->name);
+        if (known != NULL && number->value > known->most) { /* Serf takes some sizes that we do not */
+            log_put(LOG_WARN, "agent: %s is reduced from %llu to %u, the most that there can be", number->name, (unsigned long long)number->value,
+                    known->most);
+            (void)!hearsay_options_set(options, number->name, known->most);
+            continue;
+        }
+        if (hearsay_options_set(options, number->name, number->value) != HEARSAY_OK) {
+            snprintf(error, size, "%s cannot be %llu", number->name, (unsigned long long)number->value);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Differs: Serf keeps the name of a dead member for its address. But a container comes back somewhere else, and a machine is replaced. */
+#define NAME_FREE_MS 1000
+
+/* The secret is not made from the encryption key, since that may be rotated, and then a restarted agent would have another one than the rest. */
+bool setup_store_secret(const char *secret, struct hearsay_options *options, char *error, size_t size)
+{
+    if (strlen(secret) < 16) {
+        snprintf(error, size, "the store secret has %zu characters, at least 16 are needed: make one with `hearsay keygen`", strlen(secret));
+        return false;
+    }
+    secret_digest(secret, options->store_secret);
+    return true;
+}
+
+static bool set_store(const struct config *config, struct hearsay_options *options, char *error, size_t size)
+{
+    if (config->is_storing >= 0) {
+        options->store = config->is_storing != 0;
+    }
+    options->judge_events = true; /* event handlers say yes or no, see dispatch.c */
+    return config->store_secret == NULL || setup_store_secret(config->store_secret, options, error, size);
+}
+
+/* A link-local address needs an interface, and members tell each other addresses only. */
+static bool can_be_bound(const char *place, char *error, size_t size)
+{
+    char host[ADDRESS_HOST_MAX];
+    uint16_t port;
+    bool is_local = place != NULL && address_split(place, 0, host, &port) && strncasecmp(host, "fe80:", 5) == 0;
+    if (is_local) {
+        snprintf(error, size, "bind address %s is link-local: use a global address, or one of your own from fd00::/8", place);
+    }
+    return !is_local;
+}
+
+/* With both, Serf binds to the address and wants it on the interface. With the interface alone, the driver takes its first address. */
+static bool choose_bind(const struct config *config, struct hearsay_uv_options *options, char *error, size_t size)
+{
+    struct hearsay_address bind, other;
+    struct ifaddrs *all = NULL;
+    bool is_there = false;
+    options->bind = config->bind;
+    options->interface = config->interface;
+    if (config->interface == NULL || !hearsay_address_parse(config->bind, ADDRESS_DEFAULT_PORT, &bind) || address_is_any(&bind)) {
+        return true;
+    }
+    (void)getifaddrs(&all);
+    for (const struct ifaddrs *at = all; at != NULL && !is_there; at = at->ifa_next) {
+        if (at->ifa_addr != NULL && strcmp(at->ifa_name, config->interface) == 0) {
+            address_from_system(at->ifa_addr, &other);
+            other.port = bind.port;
+            is_there = address_is_same(&bind, &other);
+        }
+    }
+    freeifaddrs(all);
+    options->interface = NULL;
+    if (!is_there) {
+        snprintf(error, size, "interface '%s' has no address %s: give only one of --iface and --bind (\"interface\", \"bind\"),"
+                              " or look at `ip address`", config->interface,
+                 config->bind);
+    }
+    return is_there;
+}
+
+bool setup_options(const struct config *config, const struct taglist *tags, struct hearsay_uv_options *options, char *error,
+                   size_t size)
+{
+    hearsay_uv_options(options);
+    struct hearsay_options *node = &options->node;
+    check_metrics(config->http_metrics);
+    warn_of_files(config);
+    if (!set_profile(config, node, error, size) || !set_store_profile(config, node, error, size) || !set_keys(config, node, error, size)) {
+        return false;
+    }
+    node->name = config->node_name;
+    node->label = config->label;
+    node->tags = tags->at;
+    node->tag_count = tags->count;
+    node->compression = config->is_compressing != 0;
+    node->replay_on_join = config->is_replaying != 0;
+    node->keyring_durable = config->keyring_file != NULL;
+    node->dead_reclaim_ms = NAME_FREE_MS;
+    options->advertise = config->advertise;
+    options->tape = config->record;
+    options->items_dir = config->items_dir;
+    if (config->items_max_age_ms >= 0) {
+        node->items_max_age_s = (uint32_t)((config->items_max_age_ms + 999) / 1000);
+    }
+    if (!can_be_bound(config->bind, error, size)) {
+        return false;
+    }
+    if (!choose_bind(config, options, error, size) || !set_numbers(config, node, error, size) || !set_store(config, node, error, size)) {
+        return false;
+    }
+    if (node->name == NULL || node->name[0] == '\0' || strlen(node->name) > HEARSAY_NAME_MAX) {
+        snprintf(error, size, "the name of this node must have 1 to %d bytes: give one with --node (\"node_name\")", HEARSAY_NAME_MAX);
+        return false;
+    }
+    if (node->plain_names != 0
+        && (strlen(node->name) > 128 || node->name[strspn(node->name, PLAIN_LETTERS)] != '\0')) {
+        snprintf(error, size, "the name '%s' may have letters, digits, dashes and dots only, at most 128 (validate_node_names)", node->name);
+        return false;
+    }
+    if (tags->count > 0 && node->personality == HEARSAY_MEMBERLIST) {
+        snprintf(error, size, "plain memberlist clusters have no tags: leave --tag and --tags-file out");
+        return false;
+    }
+    return true;
+}

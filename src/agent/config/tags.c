@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See tags.h.
+ */
+#include "agent/config/tags.h"
+
+#include "agent/log/log.h"
+#include "core/base/bytes.h"
+#include "common/input/document.h"
+#include "common/input/file.h"
+
+#include <limits.h>
+#include <unistd.h>
+
+#define TAGS_BYTES_MAX 65536
+
+/* Serf takes null for an empty tag, since Go does. */
+static bool take_tags(const struct document *file, json_t *object, const char *path, struct taglist *tags, char *error, size_t size)
+{
+    const char *key;
+    json_t *value;
+    if (!json_is_object(object)) {
+        snprintf(error, size, "tags file %s must be a JSON object of strings", path);
+        return false;
+    }
+    json_object_foreach(object, key, value)
+    {
+        struct document_path place = {""};
+        if (!json_is_string(value) && !json_is_null(value)) {
+            document_down(&place, key);
+            snprintf(error, size, "tags file %s:%u: '%s' must be a string", path, document_line(file->text, &place), key);
+            return false;
+        }
+        lists_set_tag(tags, key, json_is_null(value) ? "" : json_string_value(value));
+    }
+    return true;
+}
+
+static bool read_tags(const char *path, struct taglist *tags, char *error, size_t size)
+{
+    char reason[400];
+    struct document file;
+    size_t length;
+    char *content = file_read(path, TAGS_BYTES_MAX, &length, error, size);
+    bool is_empty = content != NULL && file_is_blank(content, length);
+    if (content == NULL || is_empty) {
+        free(content);
+        if (is_empty) {
+            log_put(LOG_WARN, "agent: tags file %s is empty, as after a power failure: there are no tags until they are set again", path);
+        }
+        return is_empty;
+    }
+    bool is_read = document_parse(&file, path, content, length, 0, reason, sizeof reason);
+    free(content);
+    if (!is_read) {
+        snprintf(error, size, "tags file %s", reason);
+        return false;
+    }
+    is_read = take_tags(&file, file.root, path, tags, error, size);
+    document_close(&file);
+    return is_read;
+}
+
+static const char *runtime_path(const struct config *config, char path[PATH_MAX])
+{
+    snprintf(path, PATH_MAX, "%s/runtime-tags.json", config->data_dir);
+    return path;
+}
+
+static bool has_runtime_file(const struct config *config)
+{
+    char path[PATH_MAX];
+    return config->tags_file == NULL && config->data_dir != NULL && strcmp(config->personality, "serf") == 0 &&
+           access(runtime_path(config, path), F_OK) == 0;
+}
+
+static bool has_tag(const struct taglist *tags, const struct hearsay_tag *tag)
+{
+    for (size_t i = 0; i < tags->count; i++) {
+        if (strcmp(tags->at[i].key, tag->key) == 0) {
+            return strcmp(tags->at[i].value, tag->value) == 0;
+        }
+    }
+    return false;
+}
+
+static void apply_changes(struct taglist *tags, const struct taglist *before, const struct taglist *after)
+{
+    for (size_t i = 0; i < before->count; i++) {
+        if (!has_tag(after, &before->at[i])) {
+            lists_delete_tag(tags, bytes_of_string(before->at[i].key));
+        }
+    }
+    for (size_t i = 0; i < after->count; i++) {
+        if (!has_tag(before, &after->at[i])) {
+            lists_set_tag(tags, after->at[i].key, after->at[i].value);
+        }
+    }
+}
+
+/* As Serf encodes them: a marker and a msgpack map. */
+static size_t encoded_size(const struct taglist *tags)
+{
+    size_t size = tags->count < 16 ? 2 : 4;
+    for (size_t i = 0; i < 2 * tags->count; i++) {
+        size_t length = strlen(i % 2 == 0 ? tags->at[i / 2].key : tags->at[i / 2].value);
+        size += length + (length < 32 ? 1 : 3);
+    }
+    return size;
+}
+
+/* A damaged file does not keep the agent from starting. */
+static bool read_runtime_tags(const struct config *config, struct taglist *tags)
+{
+    char path[PATH_MAX], error[400];
+    struct document file;
+    struct taglist configured = {0};
+    bool is_read = document_read(&file, runtime_path(config, path), TAGS_BYTES_MAX, 0, error, sizeof error);
+    if (is_read) {
+        is_read = take_tags(&file, json_object_get(file.root, "configured"), path, &configured, error, sizeof error) &&
+                  take_tags(&file, json_object_get(file.root, "tags"), path, tags, error, sizeof error);
+        document_close(&file);
+    }
+    if (is_read) {
+        apply_changes(tags, &configured, &config->tags);
+        is_read = encoded_size(tags) <= HEARSAY_META_MAX;
+        snprintf(error, sizeof error, "the configured tags and those set at run time take more than %d bytes", HEARSAY_META_MAX);
+    }
+    if (!is_read) {
+        log_put(LOG_WARN, "agent: %s; only the configured tags are used: set the others again with `hearsay tags`", error);
+        lists_free_tags(tags);
+    }
+    lists_free_tags(&configured);
+    return is_read;
+}
+
+bool tags_load(const struct config *config, struct taglist *tags, char *error, size_t size)
+{
+    if (config->tags_file == NULL) {
+        if (!has_runtime_file(config) || !read_runtime_tags(config, tags)) {
+            lists_copy_tags(tags, &config->tags);
+        }
+        return true;
+    }
+    if (config->tags.count > 0) {
+        snprintf(error, size, "tags cannot be configured while a tags file is used: put them into %s", config->tags_file);
+        return false;
+    }
+    /* One that is not there will be written when tags change. */
+    return access(config->tags_file, F_OK) != 0 || read_tags(config->tags_file, tags, error, size);
+}
+
+bool tags_are_kept(const struct config *config)
+{
+    return config->tags_file != NULL || config->data_dir != NULL;
+}
+
+void tags_save(struct disk_queue *disk, const struct config *config, const struct taglist *tags, disk_told told, void *user)
+{
+    char path[PATH_MAX];
+    struct disk_file file = {.path = config->tags_file, .mode = 0600, .is_durable = true};
+    if (!tags_are_kept(config)) {
+        told(user, NULL);
+        return;
+    }
+    if (config->tags_file != NULL) {
+        lists_tags_json(tags, &file.content);
+    } else {
+        file.path = runtime_path(config, path);
+        text_puts(&file.content, "{\"configured\": ");
+        lists_tags_json(&config->tags, &file.content);
+        text_puts(&file.content, ", \"tags\": ");
+        lists_tags_json(tags, &file.content);
+        text_puts(&file.content, "}\n");
+    }
+    disk_queue_replace(disk, &file, told, user);
+}
+
+void tags_confirm(struct disk_queue *disk, const struct config *config, const struct taglist *tags)
+{
+    if (has_runtime_file(config)) {
+        tags_save(disk, config, tags, NULL, NULL); /* if this fails, the old file gives the same tags */
+    }
+}

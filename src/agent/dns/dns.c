@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See dns.h: the address, and the responder's life. Packets are in dns_udp.c, connections in dns_tcp.c.
+ */
+#include "agent/dns/dns.h"
+
+#include "agent/base/places.h"
+#include "agent/log/log.h"
+#include "common/address.h"
+
+/* ---- the first moments: an agent that restarted has the services of others, but would deny them until it knows their nodes ---- */
+
+static void on_caller(uv_stream_t *listener, int status)
+{
+    struct dns *dns = listener->data;
+    if (dns->is_held) {
+        dns->has_caller |= status == 0; /* libuv offers no other until this one is accepted */
+    } else {
+        dns_on_connection(listener, status);
+    }
+}
+
+static void on_released(uv_timer_t *timer)
+{
+    struct dns *dns = timer->data;
+    dns->is_held = false;
+    dns_udp_start(dns);
+    if (dns->has_caller) {
+        dns_on_connection((uv_stream_t *)&dns->listener, 0);
+    }
+}
+
+static void on_member(void *part, const struct hearsay_event *event)
+{
+    struct dns *dns = part;
+    dns_event(dns, event);
+    if (dns->is_held && event->type == HEARSAY_MEMBER_JOIN && !event->member.is_self) {
+        uv_timer_start(&dns->idle, on_released, 0, 0);
+    }
+}
+
+static bool has_unknown_nodes(struct hearsay_services *catalog)
+{
+    struct hearsay_services_name name;
+    struct hearsay_services_stats stats;
+    uint32_t shown = 0;
+    for (size_t position = 0; hearsay_services_next_name(catalog, &position, &name);) {
+        shown += name.instances;
+    }
+    hearsay_services_get_stats(catalog, &stats);
+    return shown < stats.instances;
+}
+
+static void hold(struct dns *dns)
+{
+    dns->is_held = true;
+    uv_update_time(dns->idle.loop); /* loading the store took time */
+    uv_timer_start(&dns->idle, on_released, dns->agent->catalog != NULL && has_unknown_nodes(dns->agent->catalog) ? DNS_REJOIN_MS : 0, 0);
+}
+
+/* ---- life ---- */
+
+static bool read_address(const char *text, struct hearsay_address *address, char *error, size_t size)
+{
+    if (!address_listen(text, "127.0.0.1", DNS_PORT, address)) {
+        const char *fault = address_fault(text);
+        snprintf(error, size, "cannot serve DNS at '%s': %s", text,
+                 fault != NULL ? fault : "it must be a numeric address, such as 127.0.0.1:8600");
+        return false;
+    }
+    return true;
+}
+
+static int listen_on(struct dns *dns, uv_loop_t *loop)
+{
+    struct sockaddr_storage place;
+    uv_tcp_init(loop, &dns->listener);
+    uv_timer_init(loop, &dns->idle);
+    uv_idle_init(loop, &dns->again);
+    dns->listener.data = dns->idle.data = dns->again.data = dns;
+    (void)address_to_system(&dns->bound, address_family(&dns->bound), &place);
+    int problem = uv_tcp_bind(&dns->listener, (struct sockaddr *)&place, 0);
+    problem = problem != 0 ? problem : uv_listen((uv_stream_t *)&dns->listener, 128, on_caller);
+    return problem != 0 ? problem : dns_udp_open(dns, loop);
+}
+
+static bool open_responder(struct dns *dns, const struct dns_settings *settings, char *error, size_t size)
+{
+    uint8_t secret[16];
+    struct dns_zone zone = dns_zone_of(dns);
+    dns->room = must(malloc(DNS_QUESTION_BYTES + UINT16_MAX));
+    dns->responder = must(malloc(sizeof *dns->responder));
+    if (uv_random(NULL, NULL, secret, sizeof secret, 0, NULL) != 0) {
+        snprintf(error, size, "cannot serve DNS: the system has no random numbers");
+        return false;
+    }
+    bool is_name = responder_init(dns->responder, &zone, settings->domain, (uint32_t)(settings->ttl_ms / 1000), secret);
+    explicit_bzero(secret, sizeof secret);
+    return is_name;
+}
+
+bool dns_check(const char *address, const char *domain, char *error, size_t size)
+{
+    struct hearsay_address bound;
+    struct dns_name name;
+    if (address != NULL && (!dns_name_parse(&name, domain) || name.size == 1)) {
+        snprintf(error, size, "'%s' cannot be a DNS domain: it must have labels of 1 to 63 bytes, such as hearsay. or cluster.example.com.",
+                 domain);
+        return false;
+    }
+    return address == NULL || read_address(address, &bound, error, size);
+}
+
+bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struct dns_settings *settings, char *error, size_t size)
+{
+    char place[56];
+    *dns = (struct dns){.agent = agent};
+    if (settings->address == NULL) {
+        return true;
+    }
+    if (!dns_check(settings->address, settings->domain, error, size) || !read_address(settings->address, &dns->bound, error, size)) {
+        return false;
+    }
+    if (!open_responder(dns, settings, error, size)) {
+        dns_deinit(dns);
+        return false;
+    }
+    int problem = listen_on(dns, loop);
+    hearsay_address_text(&dns->bound, place, sizeof place);
+    if (problem != 0) {
+        snprintf(error, size, "cannot listen for DNS on %s: %s%s", place, uv_strerror(problem),
+                 problem == UV_EADDRINUSE ? "; another server is there: choose another --dns-addr"
+                 : problem == UV_EACCES   ? "; ports below 1024 need the right to: choose another, such as 8600"
+                                          : "");
+        return false; /* dns_close follows */
+    }
+    agent_listen(agent, EVENTS_MEMBER, on_member, dns);
+    hold(dns);
+    if (!address_is_loopback(&dns->bound)) {
+        log_put(LOG_WARN, "agent: DNS at %s ANSWERS ANYBODY who can reach it about services and nodes; use a loopback address unless you want that",
+                place);
+    }
+    return true;
+}
+
+void dns_close(struct dns *dns)
+{
+    if (dns->responder == NULL || dns->listener.data == NULL || uv_is_closing((uv_handle_t *)&dns->listener)) {
+        return;
+    }
+    dns_udp_close(dns);
+    uv_close((uv_handle_t *)&dns->listener, NULL);
+    uv_close((uv_handle_t *)&dns->idle, NULL);
+    uv_close((uv_handle_t *)&dns->again, NULL);
+    dns_end_connections(dns);
+}
+
+void dns_deinit(struct dns *dns)
+{
+    dns_zone_deinit(dns);
+    if (dns->responder != NULL) {
+        explicit_bzero(&dns->responder->secret, sizeof dns->responder->secret);
+    }
+    free(dns->responder);
+    free(dns->room);
+    dns->responder = NULL;
+    dns->room = NULL;
+}

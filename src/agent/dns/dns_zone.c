@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See dns.h: the zone, as node and catalog know it.
+ */
+#include "agent/dns/dns.h"
+
+#include "agent/base/places.h"
+#include "agent/base/turn_clock.h"
+#include "common/address.h"
+
+struct showing {
+    const struct dns *dns;
+    dns_visit visit;
+    void *user;
+};
+
+static bool on_service(void *context, const struct hearsay_service *service)
+{
+    struct showing *showing = context;
+    struct hearsay_member member;
+    bool is_at_node =
+        hearsay_find_member(showing->dns->agent->node, service->node, &member) && address_same_host(&member.address, &service->address);
+    struct dns_instance instance = {.node = service->node,
+                                    .address = service->address,
+                                    .rtt = service->rtt,
+                                    .is_healthy = service->is_healthy,
+                                    .is_elsewhere = !is_at_node};
+    return showing->visit(showing->user, &instance);
+}
+
+static void show_service(void *context, struct hearsay_bytes name, struct hearsay_bytes tag, dns_visit visit, void *user)
+{
+    struct dns *dns = context;
+    struct showing showing = {dns, visit, user};
+    struct hearsay_services_query query = {.name = name, .tag = tag, .turn = dns->turn++};
+    if (dns->agent->catalog != NULL) {
+        hearsay_services_find(dns->agent->catalog, hearsay_uv_now(dns->agent->uv), &query, on_service, &showing);
+    }
+}
+
+/* ---- names of nodes ---- */
+
+static void forget_special(struct dns_special *special)
+{
+    for (size_t i = 0; i < special->count; i++) {
+        free(special->names[i]);
+    }
+    free(special->names);
+    *special = (struct dns_special){0};
+}
+
+/* Capitals or dots. */
+static bool is_special(const char *name)
+{
+    while (*name != '\0' && *name != '.' && (*name < 'A' || *name > 'Z')) {
+        name++;
+    }
+    return *name != '\0';
+}
+
+static void gather_special(struct dns_special *special, const struct hearsay_node *node)
+{
+    struct hearsay_member member;
+    size_t room = 0;
+    forget_special(special);
+    for (size_t position = 0; hearsay_next_member(node, &position, &member);) {
+        if (!is_special(member.name)) {
+            continue;
+        }
+        if (special->count == room) {
+            room = room * 2 + 16;
+            special->names = must(realloc(special->names, room * sizeof *special->names));
+        }
+        special->names[special->count++] = must(strdup(member.name));
+    }
+    special->is_known = true;
+}
+
+/* As it was asked, then in small letters, then any spelling. */
+static bool find_member(struct dns *dns, const char *name, struct hearsay_member *member)
+{
+    const struct hearsay_node *node = dns->agent->node;
+    char small[256];
+    if (hearsay_find_member(node, name, member)) {
+        return true;
+    }
+    for (size_t i = 0; i <= strlen(name); i++) {
+        small[i] = name[i] >= 'A' && name[i] <= 'Z' ? (char)(name[i] + ('a' - 'A')) : name[i];
+    }
+    if (hearsay_find_member(node, small, member)) {
+        return true;
+    }
+    if (!dns->special.is_known) {
+        gather_special(&dns->special, node);
+    }
+    for (size_t i = 0; i < dns->special.count; i++) {
+        const char *other = dns->special.names[i];
+        if (dns_label_equal(bytes_of_string(other), bytes_of_string(name)) && hearsay_find_member(node, other, member)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum dns_presence find_node(void *context, struct hearsay_bytes name, struct hearsay_address *address)
+{
+    struct hearsay_member member;
+    char text[256];
+    if (name.size >= sizeof text || memchr(name.data, 0, name.size) != NULL) {
+        return DNS_UNKNOWN;
+    }
+    memcpy(text, name.data, name.size);
+    text[name.size] = '\0';
+    if (!find_member(context, text, &member)) {
+        return DNS_UNKNOWN;
+    }
+    *address = member.address;
+    return member.status == HEARSAY_ALIVE || member.status == HEARSAY_SUSPECT ? DNS_THERE : DNS_GONE;
+}
+
+static bool ends_with(struct hearsay_bytes text, struct hearsay_bytes end)
+{
+    return text.size > end.size && text.data[text.size - end.size - 1] == '.' &&
+           dns_label_equal(bytes_of(text.data + text.size - end.size, end.size), end);
+}
+
+static bool has_node_below(void *context, struct hearsay_bytes name)
+{
+    struct dns *dns = context;
+    if (!dns->special.is_known) {
+        gather_special(&dns->special, dns->agent->node);
+    }
+    size_t i = 0;
+    while (i < dns->special.count && !ends_with(bytes_of_string(dns->special.names[i]), name)) {
+        i++;
+    }
+    return i < dns->special.count;
+}
+
+struct tag_search {
+    struct hearsay_bytes tag;
+    bool is_found;
+};
+
+static bool look_at_tags(void *context, const struct hearsay_service *service)
+{
+    struct tag_search *search = context;
+    struct hearsay_bytes tag;
+    for (size_t position = 0; !search->is_found && hearsay_service_next_tag(service, &position, &tag);) {
+        search->is_found = ends_with(tag, search->tag);
+    }
+    return !search->is_found;
+}
+
+static bool has_tag_below(void *context, struct hearsay_bytes name, struct hearsay_bytes tag)
+{
+    const struct dns *dns = context;
+    struct hearsay_services_query query = {.name = name};
+    struct tag_search search = {.tag = tag, .is_found = name.size == 0}; /* to look at all services would take long, and a "perhaps" does no harm */
+    if (dns->agent->catalog != NULL && !search.is_found) {
+        hearsay_services_find(dns->agent->catalog, hearsay_uv_now(dns->agent->uv), &query, look_at_tags, &search);
+    }
+    return search.is_found;
+}
+
+static bool is_incomplete(void *context)
+{
+    const struct agent *agent = ((const struct dns *)context)->agent;
+    enum hearsay_completeness completeness = hearsay_store_completeness(agent->node);
+    return agent->is_seeking || completeness == HEARSAY_STORE_CHECKING || completeness == HEARSAY_STORE_LACKING;
+}
+
+struct dns_zone dns_zone_of(struct dns *dns)
+{
+    return (struct dns_zone){.context = dns, .self = dns->agent->name, .service = show_service, .node = find_node,
+                             .has_node_below = has_node_below, .has_tag_below = has_tag_below, .is_incomplete = is_incomplete};
+}
+
+struct hearsay_bytes dns_answer(struct dns *dns, struct hearsay_bytes question, const struct sockaddr *from, bool is_stream)
+{
+    const struct agent *agent = dns->agent;
+    struct responder_asker asker = {.is_stream = is_stream};
+    address_from_system(from, &asker.address);
+    asker.is_local = address_is_loopback(&asker.address);
+    uint64_t begun = turn_clock();
+    struct hearsay_bytes answer = responder_answer(dns->responder, question, &asker, (uint32_t)(agent_unix_ms(agent) / 1000),
+                                                   dns->room + DNS_QUESTION_BYTES, UINT16_MAX);
+    turn_clock_check(begun);
+    return answer;
+}
+
+void dns_event(struct dns *dns, const struct hearsay_event *event)
+{
+    if (event->type == HEARSAY_MEMBER_JOIN || event->type == HEARSAY_MEMBER_LEARNED || event->type == HEARSAY_MEMBER_REAP) {
+        dns->special.is_known = false;
+    }
+}
+
+void dns_zone_deinit(struct dns *dns)
+{
+    forget_special(&dns->special);
+}

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See exposure.h.
+ */
+#include "agent/exposure.h"
+
+#include "agent/log/log.h"
+#include "agent/log/problems.h"
+#include "common/address.h"
+
+#include <sys/stat.h>
+
+static const struct hearsay_problem_kind secret_readable = {
+    "secret-readable", HEARSAY_WARNING, false,
+    "Run chmod 600 on it and reload. With the package, move secrets out of the JSON files instead, which must stay readable."};
+static const struct hearsay_problem_kind http_open = {"http-open", HEARSAY_WARNING, false,
+                                                      "Set --http-token @FILE (package: /etc/hearsay/http.token) and restart."};
+static const struct hearsay_problem_kind rpc_open = {"rpc-open", HEARSAY_WARNING, false,
+                                                     "Set --rpc-auth @FILE (package: /etc/hearsay/rpc.token) and restart."};
+
+static bool is_in_private_folder(const char *path)
+{
+    struct stat facts;
+    char *folder = realpath(path, NULL);
+    bool is_private = false;
+    for (char *slash; folder != NULL && !is_private && (slash = strrchr(folder, '/')) != NULL;) {
+        *slash = '\0';
+        is_private = stat(folder, &facts) == 0 && (facts.st_mode & S_IXOTH) == 0;
+    }
+    free(folder);
+    return is_private;
+}
+
+static void report_secrets(const struct words *files)
+{
+    for (size_t i = 0; i < files->count; i++) {
+        const char *path = files->at[i];
+        if (is_in_private_folder(path)) {
+            log_put(LOG_WARN, "agent: %s holds a secret and is readable by others; only its folder protects it: chmod 600 it", path);
+        } else {
+            problem_begin(&secret_readable, path, "%s holds a secret and is readable by all other users.", path);
+        }
+    }
+}
+
+static bool is_beyond_loopback(const char *text)
+{
+    struct hearsay_address address;
+    return text != NULL && address_listen(text, "0.0.0.0", 0, &address) && !address_is_loopback(&address);
+}
+
+void exposure_report(const struct config *c)
+{
+    report_secrets(&c->readable_secrets);
+    if (c->http_token == NULL && c->http_read_token == NULL && is_beyond_loopback(c->http_addr)) {
+        problem_begin(&http_open, "", "HTTPS has no token: anybody who can reach %s can read everything and write to the store.",
+                      c->http_addr);
+    }
+    if (c->rpc_auth == NULL && is_beyond_loopback(c->rpc_addr)) {
+        problem_begin(&rpc_open, "", "RPC IS OPEN: anybody who can reach %s can command this agent and read the keys.", c->rpc_addr);
+    }
+}
+
+void exposure_update(struct config *config, struct config *fresh)
+{
+    struct words before = config->readable_secrets;
+    config->readable_secrets = fresh->readable_secrets;
+    fresh->readable_secrets = before;
+    for (size_t i = 0; i < before.count; i++) {
+        if (!lists_has_word(&config->readable_secrets, before.at[i])) {
+            problem_end(&secret_readable, before.at[i]);
+        }
+    }
+    report_secrets(&config->readable_secrets);
+}

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See logging.h.
+ */
+#include "agent/logging.h"
+
+#include "agent/config/config.h"
+#include "agent/log/log.h"
+#include "agent/log/problems.h"
+#include "common/address.h"
+
+#include <unistd.h>
+
+/* ---- the log ---- */
+
+/* In Serf's words, and under its name: programs read logs, too. */
+static void say_member(const struct hearsay_event *event, const char *word)
+{
+    char ip[46];
+    enum log_level level = problem_exists("member-unstable", event->member.name) ? LOG_DEBUG : LOG_INFO;
+    address_host_text(&event->member.address, ip);
+    const struct hearsay_cause *cause = &event->cause;
+    if (event->type == HEARSAY_MEMBER_JOIN || cause->reason == HEARSAY_BECAUSE_UNKNOWN) {
+        log_put(level, "serf: %s: %s %s", word, event->member.name, ip);
+    } else if (cause->reason == HEARSAY_BECAUSE_GONE) {
+        log_put(level, "serf: %s: %s %s (%s: connection refused to %u node%s after %u ms)", word, event->member.name, ip,
+                hearsay_reason_text(cause->reason), cause->probe.nacks + 1u, cause->probe.nacks == 0 ? "" : "s",
+                (unsigned)cause->probe.waited_ms);
+    } else {
+        log_put(level, "serf: %s: %s %s (%s%s%s)", word, event->member.name, ip, hearsay_reason_text(cause->reason),
+                cause->accuser == NULL ? "" : ", says ", cause->accuser == NULL ? "" : cause->accuser);
+    }
+}
+
+static void say_event(const struct hearsay_event *event)
+{
+    static const char *const words[] = {
+        [HEARSAY_MEMBER_JOIN] = "EventMemberJoin",   [HEARSAY_MEMBER_SUSPECT] = "Suspect",
+        [HEARSAY_MEMBER_ALIVE] = "Refuted",          [HEARSAY_MEMBER_FAILED] = "EventMemberFailed",
+        [HEARSAY_MEMBER_LEAVE] = "EventMemberLeave", [HEARSAY_MEMBER_UPDATE] = "EventMemberUpdate",
+        [HEARSAY_MEMBER_REAP] = "EventMemberReap",
+    };
+    char place[56];
+    if ((size_t)event->type < sizeof words / sizeof words[0] && words[event->type] != NULL) {
+        say_member(event, words[event->type]);
+    }
+    switch (event->type) {
+    case HEARSAY_USER_EVENT:
+        log_put(LOG_INFO, "agent: Received event: user-event: %s", event->name);
+        break;
+    case HEARSAY_QUERY:
+        log_put(LOG_INFO, "agent: Received event: query: %s", event->name);
+        break;
+    case HEARSAY_CONFLICT:
+        hearsay_address_text(&event->other_address, place, sizeof place);
+        log_put(LOG_INFO, "agent: %s is also announced at %s; this is normal if it has moved", event->member.name, place);
+        break;
+    case HEARSAY_REFUSED:
+        hearsay_address_text(&event->other_address, place, sizeof place);
+        log_put(LOG_INFO, "agent: refused traffic from %s: %s", place, event->text);
+        break;
+    case HEARSAY_ISOLATION_OVER:
+        log_put(LOG_INFO, "agent: no longer isolated: %u of %u other members answer", event->answers, event->members);
+        break;
+    default:
+        break;
+    }
+}
+
+static struct {
+    uint64_t never_came, untold, said_ms;
+} losses;
+
+static unsigned limit_of(const struct agent *agent, const char *option)
+{
+    uint64_t limit = 0;
+    for (size_t i = 0; i < hearsay_number_count(); i++) {
+        limit = strcmp(hearsay_number_at(i)->name, option) == 0 ? hearsay_number_at(i)->lan_default : limit;
+    }
+    for (size_t i = 0; i < agent->config->number_count; i++) {
+        limit = strcmp(agent->config->numbers[i].name, option) == 0 ? agent->config->numbers[i].value : limit;
+    }
+    return (unsigned)limit;
+}
+
+/* With their number and the limit that was reached, once a second at most. */
+static void say_losses(void *part)
+{
+    struct agent *agent = part;
+    const struct hearsay_counters *c = hearsay_counters(agent->node);
+    uint64_t now = uv_now(agent->loop), never_came = c->events_lost - losses.never_came, untold = c->events_untold - losses.untold;
+    if (never_came + untold == 0) {
+        return;
+    }
+    if (losses.said_ms != 0 && now < losses.said_ms + 1000) {
+        agent_later(agent, losses.said_ms + 1000 - now, say_losses, agent);
+        return;
+    }
+    if (never_came > 0) {
+        log_put(LOG_WARN, "agent: %llu user events were lost: they did not arrive before %u newer ones (event_buffer)",
+                (unsigned long long)never_came, limit_of(agent, "event_buffer"));
+    }
+    if (untold > 0) {
+        log_put(LOG_WARN, "agent: %llu user events were not passed on: the queue of %u was full (queue_max)", (unsigned long long)untold,
+                limit_of(agent, "queue_max"));
+    }
+    losses.never_came = c->events_lost;
+    losses.untold = c->events_untold;
+    losses.said_ms = now;
+}
+
+static void log_event(void *part, const struct hearsay_event *event)
+{
+    struct logging *logging = part;
+    say_event(event);
+    say_losses(logging->agent);
+    metrics_event(&logging->metrics, event);
+}
+
+/* ---- the event log ---- */
+
+static void report_dropped(void *part)
+{
+    struct logging *logging = part;
+    if (sink_retry(&logging->events.sink)) {
+        agent_later(logging->agent, 200, report_dropped, logging);
+    }
+    if (logging->events.sink.dropped > logging->lines_reported) {
+        log_put(LOG_WARN, "agent: event log: %llu lines were dropped because %s",
+                (unsigned long long)(logging->events.sink.dropped - logging->lines_reported),
+                logging->events.sink.is_broken ? "nobody reads it any more" : "the reader is too slow");
+        logging->agent->event_lines_dropped = logging->lines_reported = logging->events.sink.dropped;
+    }
+}
+
+static void write_line(struct logging *logging)
+{
+    if (eventlog_write(&logging->events)) {
+        agent_later(logging->agent, 100, report_dropped, logging);
+    }
+    logging->agent->event_lines_dropped = logging->events.sink.dropped;
+    if (logging->events.sink.dropped > logging->lines_reported) {
+        agent_later(logging->agent, 1000, report_dropped, logging); /* so at most one complaint per second */
+    }
+}
+
+static void write_event(void *part, const struct hearsay_event *event)
+{
+    struct logging *logging = part;
+    if (eventlog_line(&logging->events.line, event, agent_unix_ms(logging->agent))) {
+        write_line(logging);
+    }
+}
+
+static void write_note(void *part)
+{
+    struct logging *logging = part;
+    text_puts(&logging->events.line, logging->agent->note);
+    write_line(logging);
+}
+
+static void reopen_event_log(void *events)
+{
+    char error[512];
+    if (!eventlog_reopen(events, error, sizeof error)) {
+        log_put(LOG_ERR, "agent: %s; events still go to the old file", error);
+    }
+}
+
+void logging_ready(struct logging *logging, const struct hearsay_address *advertised, const char *rpc)
+{
+    struct agent *agent = logging->agent;
+    if (logging->events.path == NULL) {
+        return;
+    }
+    eventlog_ready(&logging->events.line, agent->name, advertised, rpc, (int)getpid());
+    write_line(logging);
+    agent_listen(agent, EVENTS_NEWS | EVENT(HEARSAY_LARGE_EVENT), write_event, logging);
+    agent_on(agent, AGENT_NOTED, write_note, logging);
+    agent_on(agent, AGENT_HANGUP, reopen_event_log, &logging->events);
+}
+
+/* ---- statsd ---- */
+
+static void send_metrics(void *part)
+{
+    struct logging *logging = part;
+    struct agent *agent = logging->agent;
+    if (logging->metrics.is_on) {
+        metrics_tick(&logging->metrics, agent->node, agent->accepted, agent->commands);
+        agent_later(agent, METRICS_INTERVAL_MS, send_metrics, logging);
+    }
+}
+
+bool logging_open(struct logging *logging, struct agent *agent, char *error, size_t size)
+{
+    const struct config *config = agent->config;
+    logging->agent = agent;
+    agent_listen(agent, EVENTS_NEWS, log_event, logging);
+    agent_later(agent, METRICS_INTERVAL_MS, send_metrics, logging);
+    return metrics_open(&logging->metrics, agent->loop, config->statsd_addr, config->statsite_addr, error, size) &&
+           eventlog_open(&logging->events, config->event_log, error, size);
+}

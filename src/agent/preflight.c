@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See preflight.h.
+ */
+#include "agent/preflight.h"
+
+#include "agent/config/credentials.h"
+#include "agent/config/definition.h"
+#include "agent/discovery.h"
+#include "agent/dns/dns.h"
+#include "agent/handlers/handlers.h"
+#include "agent/log/metrics.h"
+#include "agent/log/syslog.h"
+#include "agent/rpc/server.h"
+#include "agent/services/registry.h"
+#include "agent/web/web.h"
+#include "common/address.h"
+
+static bool check_log(const struct config *c, char *error, size_t size)
+{
+    enum log_level level;
+    if (!log_parse_level(c->log_level, &level)) {
+        snprintf(error, size, "log_level '%s': it must be trace, debug, info, warn or err", c->log_level);
+        return false;
+    }
+    return (c->has_syslog == 0 || syslog_facility(c->syslog_facility, error, size) >= 0) &&
+           metrics_check(c->statsd_addr, false, error, size) && metrics_check(c->statsite_addr, true, error, size);
+}
+
+static bool check_handlers(const struct config *c, char *error, size_t size)
+{
+    struct handlers trial = {0};
+    return handlers_set(&trial, &c->event_handlers, error, size) && handlers_set(&trial, &(struct words){0}, error, size);
+}
+
+/* Each definition was checked when its file was read. */
+static bool check_services(const struct words *services, bool has_store, char *error, size_t size)
+{
+    json_t *ids = must(json_object());
+    error[0] = '\0';
+    if (services->count > 0 && !has_store) {
+        snprintf(error, size, "services are kept in the shared store: set \"store\": true");
+    } else if (services->count > REGISTRY_MOST) {
+        snprintf(error, size, "there are more than %d services", REGISTRY_MOST);
+    }
+    for (size_t i = 0; i < services->count && error[0] == '\0'; i++) {
+        struct definition service;
+        struct complaint complaint;
+        json_t *object = must(json_loads(services->at[i], 0, NULL));
+        if (definition_read(&service, object, &complaint) && json_object_get(ids, service.id) != NULL) {
+            snprintf(error, size, "two services have the id '%s': give one of them an 'id' of its own", service.id);
+        }
+        json_object_set_new(ids, service.id, object);
+        definition_free(&service);
+    }
+    json_decref(ids);
+    return error[0] == '\0';
+}
+
+static bool check_parts(const struct config *c, char *error, size_t size)
+{
+    struct hearsay_address rpc;
+    return check_log(c, error, size) && check_handlers(c, error, size) && web_check(c, error, size) &&
+           dns_check(c->dns_addr, c->dns_domain, error, size) && discovery_check(c, error, size) &&
+           server_check(c->rpc_addr, c->rpc_auth != NULL || c->is_rpc_open != 0, &rpc, error, size);
+}
+
+bool preflight_address(const char *key, const char *value, char *error, size_t size)
+{
+    const char *fault = value == NULL ? NULL : address_fault(value);
+    if (fault != NULL) {
+        snprintf(error, size, "%s '%s': %s", key, value, fault);
+    }
+    return fault == NULL;
+}
+
+/* The driver would add the address and the cipher. */
+static bool check_options(struct hearsay_options *node, char *error, size_t size)
+{
+    if (!hearsay_address_parse("127.0.0.1", ADDRESS_DEFAULT_PORT, &node->advertise) || !hearsay_cipher_nettle(&node->cipher)) {
+        snprintf(error, size, "out of memory");
+        return false;
+    }
+    hearsay_options_error(node, error, size);
+    hearsay_cipher_nettle_free(&node->cipher);
+    return error[0] == '\0';
+}
+
+bool preflight_all(struct config *c, char *error, size_t size)
+{
+    struct hearsay_uv_options options;
+    struct taglist tags = {0};
+    bool is_fine = setup_resolve(c, error, size) && tags_load(c, &tags, error, size) && setup_options(c, &tags, &options, error, size) &&
+                   check_options(&options.node, error, size) && preflight_address("bind", c->bind, error, size) &&
+                   preflight_address("advertise", c->advertise, error, size) &&
+                   check_services(&c->services, options.node.store != 0, error, size) && check_parts(c, error, size);
+    if (!is_fine) {
+        credentials_name_originals(error, size);
+    }
+    explicit_bzero(&options, sizeof options);
+    lists_free_tags(&tags);
+    return is_fine;
+}

@@ -1,0 +1,510 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Owns the loop and the memory of all parts, and opens and closes them in order. No part knows this file: they share only agent.h.
+ */
+#include "agent/process.h"
+
+#include "agent/autosave.h"
+#include "agent/base/loop_guard.h"
+#include "agent/config/credentials.h"
+#include "agent/config/flags.h"
+#include "agent/config/setup.h"
+#include "agent/discovery.h"
+#include "agent/dispatch.h"
+#include "agent/dns/dns.h"
+#include "agent/exposure.h"
+#include "agent/handlers/orphans.h"
+#include "agent/items/arrivals.h"
+#include "agent/joining.h"
+#include "agent/log/log.h"
+#include "agent/log/notify.h"
+#include "agent/log/syslog.h"
+#include "agent/logging.h"
+#include "agent/peers/hearing.h"
+#include "agent/peers/recall.h"
+#include "agent/peers/vitals.h"
+#include "agent/reload.h"
+#include "agent/rpc/requests.h"
+#include "agent/rpc/server.h"
+#include "agent/services/registry.h"
+#include "agent/storage/store.h"
+#include "agent/log/problems.h"
+#include "agent/support.h"
+#include "agent/views/health.h"
+#include "agent/web/web.h"
+#include "common/explain/recall.h"
+
+#include <malloc.h>
+#include <signal.h>
+#include <unistd.h>
+
+#define SIGNAL_COUNT 3
+#define CHECK_EVERY_MS 950
+#define CHECK_QUIET_MS 2950 /* without problems, queries and a store; events and readers of the list cause checks of their own */
+#define CHECK_LATEST_MS 10000
+#define LAST_ANSWERS_MS 300 /* for clients to read them when the agent stops */
+
+struct process {
+    struct agent agent;
+    const struct config *flags; /* as given, for reloading */
+    struct config config;
+    uv_loop_t loop;
+    uv_signal_t signals[SIGNAL_COUNT];
+    uv_timer_t last_answers;
+    bool has_problems, has_store;
+    uv_timer_t alarm;
+    uv_prepare_t before_sleep;
+    uint64_t checked_ms;
+    struct orphans orphans;
+    struct disk_queue disk;
+    struct logging logging;
+    struct dispatch dispatch;
+    struct autosave autosave;
+    struct joining joining;
+    struct server server;
+    struct web web;
+    struct dns dns;
+    struct store store;
+    struct registry registry;
+    struct discovery *discovery; /* NULL = none */
+    struct hearsay_address rpc;
+    uint64_t leave_limit_ms; /* longest time a leave may take */
+    uint64_t watchdog_ms;
+};
+
+/* ---- the end ---- */
+
+static void finish_leaving(void *agent)
+{
+    requests_left(agent);
+    agent_stop(agent, 0);
+}
+
+static void give_up_leaving(void *part)
+{
+    struct agent *agent = part;
+    log_put(LOG_WARN,
+            "agent: nobody has confirmed the leave in time; if others show this agent as failed, run `hearsay force-leave %s` there",
+            agent->name);
+    finish_leaving(agent);
+}
+
+static void on_left(void *agent, const struct hearsay_event *event)
+{
+    (void)event;
+    agent_later(agent, 0, finish_leaving, agent);
+}
+
+static void on_leaving(void *part)
+{
+    struct process *p = part;
+    notify_send("STOPPING=1");
+    log_put(LOG_INFO, "agent: requesting graceful leave");
+    p->registry.checks.is_over = true;
+    agent_listen(&p->agent, EVENT(HEARSAY_LEAVE_DONE), on_left, &p->agent);
+    hearsay_err err = hearsay_uv_leave(p->agent.uv);
+    if (err != HEARSAY_OK) {
+        log_put(LOG_WARN, "agent: cannot leave: %s", hearsay_err_text(err));
+    }
+    agent_later(&p->agent, err == HEARSAY_OK ? p->leave_limit_ms : 0, give_up_leaving, &p->agent);
+    agent_flush(&p->agent);
+}
+
+static void cut_clients(uv_timer_t *timer)
+{
+    server_close(timer->data, true);
+}
+
+/* Also after a start that failed halfway. */
+static void close_parts(struct process *p)
+{
+    agent_close(&p->agent);
+    dispatch_close(&p->dispatch);
+    metrics_close(&p->logging.metrics);
+    for (int i = 0; i < SIGNAL_COUNT; i++) {
+        uv_close((uv_handle_t *)&p->signals[i], NULL);
+    }
+    server_close(&p->server, false);
+    registry_close(&p->registry);
+    discovery_close(p->discovery);
+    web_close(&p->web);
+    dns_close(&p->dns);
+    orphans_close(&p->orphans);
+    if (p->agent.uv != NULL) {
+        hearsay_uv_stop(p->agent.uv, NULL, NULL);
+    }
+    uv_timer_init(&p->loop, &p->last_answers);
+    p->last_answers.data = &p->server;
+    uv_timer_start(&p->last_answers, cut_clients, LAST_ANSWERS_MS, 0);
+    uv_unref((uv_handle_t *)&p->last_answers); /* we end as soon as the last client has gone */
+}
+
+static void on_stopping(void *part)
+{
+    struct process *p = part;
+    notify_send("STOPPING=1");
+    log_put(LOG_INFO, "agent: requesting shutdown");
+    uv_close((uv_handle_t *)&p->before_sleep, NULL);
+    uv_close((uv_handle_t *)&p->alarm, NULL);
+    if (!p->agent.has_left) {
+        log_put(LOG_INFO, "agent: this agent stays a member, and the others expect it back; `hearsay leave` removes one for good");
+    }
+    close_parts(p);
+}
+
+static void free_parts(struct process *p)
+{
+    eventlog_close(&p->logging.events);
+    requests_deinit(&p->agent);
+    web_deinit(&p->web);
+    dns_deinit(&p->dns);
+    agent_deinit(&p->agent);
+}
+
+static void on_signal(uv_signal_t *handle, int number)
+{
+    struct process *p = handle->data;
+    if (number == SIGHUP) {
+        log_banner("==> Caught signal: hangup");
+        if (p->agent.state == AGENT_IS_RUNNING) {
+            reload_now(&p->agent, p->flags);
+        }
+        return;
+    }
+    log_banner("==> Caught signal: %s", number == SIGINT ? "interrupt" : "terminated");
+    if (p->agent.state == AGENT_IS_LEAVING) {
+        fputs("agent: interrupted again while leaving: stopping at once\n", stderr);
+        agent_stop(&p->agent, 1);
+        return;
+    }
+    bool is_leaving = number == SIGINT ? !p->config.stays_on_int : p->config.leaves_on_term != 0;
+    if (is_leaving) {
+        log_banner("==> Gracefully shutting down agent...");
+        agent_leave(&p->agent);
+    } else {
+        agent_stop(&p->agent, 0);
+    }
+}
+
+/* ---- the start ---- */
+
+static void open_loop(struct process *p)
+{
+    static const int numbers[SIGNAL_COUNT] = {SIGHUP, SIGINT, SIGTERM};
+    uv_loop_init(&p->loop);
+    p->agent = (struct agent){.config = &p->config, .name = p->config.node_name, .disk = &p->disk};
+    agent_open(&p->agent, &p->loop);
+    orphans_open(&p->orphans, &p->loop);
+    disk_queue_init(&p->disk, &p->loop);
+    for (int i = 0; i < SIGNAL_COUNT; i++) {
+        uv_signal_init(&p->loop, &p->signals[i]);
+        p->signals[i].data = p;
+        uv_signal_start(&p->signals[i], on_signal, numbers[i]);
+    }
+}
+
+static bool open_log(struct process *p, char *error, size_t size)
+{
+    enum log_level level;
+    bool is_on_stdout = p->config.event_log != NULL && strcmp(p->config.event_log, "-") == 0;
+    log_start(is_on_stdout ? STDERR_FILENO : STDOUT_FILENO);
+    if (!log_parse_level(p->config.log_level, &level)) {
+        snprintf(error, size, "invalid log level: %s. Valid log levels are: [TRACE DEBUG INFO WARN ERR]", p->config.log_level);
+        return false;
+    }
+    log_set_level(level);
+    return p->config.has_syslog == 0 || syslog_open(p->config.syslog_facility, error, size);
+}
+
+static void on_disk_fault(struct hearsay_uv *uv, const char *fault, void *user)
+{
+    struct process *p = user;
+    (void)uv;
+    store_on_fault(&p->store, fault);
+}
+
+static void on_event(struct hearsay_uv *uv, const struct hearsay_event *event, void *user)
+{
+    struct process *p = user;
+    (void)uv;
+    agent_hear(&p->agent, event);
+}
+
+static bool judges_item(struct hearsay_uv *uv, const char *name, void *user)
+{
+    const struct process *p = user;
+    (void)uv;
+    return handlers_have_judge(&p->dispatch.handlers, name);
+}
+
+static void init_agent(struct process *p, const struct hearsay_options *node)
+{
+    struct agent *agent = &p->agent;
+    agent->node = hearsay_uv_node(agent->uv);
+    agent->rpc_auth = p->config.rpc_auth;
+    agent->is_open = p->config.is_rpc_open != 0;
+    agent->event_bytes_max = node->event_bytes_max;
+    agent->query_bytes_max = node->query_bytes_max;
+    agent->items_bytes_max = p->config.items_dir == NULL ? 0 : (uint64_t)node->items_max_mib << 20;
+    agent->response_bytes_max = node->response_bytes_max;
+    p->has_store = node->store != 0;
+    agent->catalog = must(hearsay_services_create(agent->node, NULL));
+    p->registry.leftovers.patience_ms = node->reconnect_timeout_ms;
+    agent->store = (struct agent_store){.mode = node->store_mode,
+                                        .fanout = node->store_fanout,
+                                        .interval_ms = node->store_interval_ms,
+                                        .path = node->store ? p->config.data_dir : NULL,
+                                        .disk = &p->store};
+    agent_serve(agent, HEARING_QUERY, hearing_answer);
+    agent_serve(agent, RECALL_QUERY, recall_answer);
+    agent_serve(agent, VITALS_QUERY, vitals_answer);
+    requests_open(agent);
+    health_open(agent);
+    support_offer(agent);
+    arrivals_open(agent, &p->dispatch.handlers);
+}
+
+/* The node and RPC. Options hold keys, so they are wiped here and nowhere kept. */
+static bool open_node(struct process *p, char *error, size_t size)
+{
+    struct hearsay_uv_options options;
+    struct taglist tags = {0};
+    bool is_open = tags_load(&p->config, &tags, error, size) && setup_options(&p->config, &tags, &options, error, size);
+    if (is_open) {
+        persist_set_clocks(&p->autosave.persist, &options.node);
+        options.on_event = on_event;
+        options.data_dir = options.node.store ? p->config.data_dir : NULL;
+        options.node.store_durable |= options.data_dir != NULL;
+        options.on_disk_fault = on_disk_fault;
+        options.judges_item = judges_item;
+        options.user = p;
+        p->leave_limit_ms = 2 * (uint64_t)options.node.broadcast_timeout_ms + options.node.leave_propagate_ms + 2000;
+        p->agent.uv = hearsay_uv_start(&p->loop, &options, error, size);
+        is_open = p->agent.uv != NULL;
+        if (is_open) {
+            init_agent(p, &options.node);
+            tags_confirm(p->agent.disk, &p->config, &tags);
+            p->dispatch.handlers.node = p->agent.node;
+        }
+        explicit_bzero(&options, sizeof options);
+    }
+    lists_free_tags(&tags);
+    return is_open;
+}
+
+static bool open_dns(struct process *p, char *error, size_t size)
+{
+    const struct config *c = &p->config;
+    struct dns_settings settings = {.address = c->dns_addr, .domain = c->dns_domain, .ttl_ms = c->dns_ttl_ms};
+    p->agent.dns = &p->dns;
+    return dns_open(&p->dns, &p->loop, &p->agent, &settings, error, size);
+}
+
+static bool open_discovery(struct process *p, char *error, size_t size)
+{
+    struct hearsay_address advertised;
+    hearsay_uv_bound(p->agent.uv, NULL, &advertised);
+    return discovery_open(&p->discovery, &p->loop, &p->agent, &p->config, &advertised, error, size);
+}
+
+static void show_banner(struct process *p, const char *bound, bool is_encrypted)
+{
+    char rpc[56];
+    hearsay_address_text(&p->rpc, rpc, sizeof rpc);
+    log_banner("==> hearsay agent running!");
+    log_banner("                      Node name: '%s'", p->config.node_name);
+    log_banner("                      Bind addr: '%s'", bound);
+    log_banner("                       RPC addr: '%s'", rpc);
+    if (p->web.http != NULL) {
+        char place[56];
+        hearsay_address_text(&p->web.bound, place, sizeof place);
+        log_banner("                      HTTP addr: '%s'", place);
+    }
+    if (p->dns.responder != NULL) {
+        char place[56];
+        hearsay_address_text(&p->dns.bound, place, sizeof place);
+        log_banner("                       DNS addr: '%s', for %s", place, p->config.dns_domain);
+    }
+    log_banner("                      Encrypted: %s", is_encrypted ? "true" : "false");
+    log_banner("                       Snapshot: %s", p->config.snapshot_path != NULL ? "true" : "false");
+    log_banner("                        Profile: %s", p->config.profile);
+    log_banner("    Message Compression Enabled: %s", p->config.is_compressing ? "true" : "false");
+    log_banner("%s", "");
+    log_banner("==> Log data will now stream in as it occurs:");
+    log_banner("%s", "");
+}
+
+static void say_ready(struct process *p)
+{
+    struct hearsay_address bound, advertised;
+    struct hearsay_stats stats;
+    char bind[56], rpc[56];
+    hearsay_uv_bound(p->agent.uv, &bound, &advertised);
+    hearsay_get_stats(p->agent.node, &stats);
+    hearsay_address_text(&bound, bind, sizeof bind);
+    hearsay_address_text(&p->rpc, rpc, sizeof rpc);
+    log_hold();
+    show_banner(p, bind, stats.is_encrypted);
+    log_put(LOG_INFO, "agent: hearsay agent starting");
+    if (!stats.is_encrypted) {
+        log_put(LOG_WARN,
+                "agent: RUNNING WITHOUT ENCRYPTION: anybody who can reach %s can join and impersonate any member; make a key with"
+                " `hearsay keygen` and give it with --encrypt @FILE (package: /etc/hearsay/cluster.key)",
+                bind);
+    }
+    log_release();
+    logging_ready(&p->logging, &advertised, rpc);
+    notify_send("READY=1");
+}
+
+static bool open_parts(struct process *p, char *error, size_t size)
+{
+    struct agent *agent = &p->agent;
+    if (!logging_open(&p->logging, agent, error, size) || !dispatch_open(&p->dispatch, agent, &p->logging.metrics, error, size) ||
+        !autosave_open(&p->autosave, agent, error, size) || !open_node(p, error, size)) {
+        return false;
+    }
+    log_banner("==> Starting hearsay agent RPC...");
+    return server_open(&p->server, &p->loop, agent, p->config.rpc_addr, &p->rpc, error, size) && web_open(&p->web, agent, error, size) &&
+           open_dns(p, error, size) && registry_open(&p->registry, agent, error, size) && open_discovery(p, error, size);
+}
+
+static void feed_watchdog(void *part)
+{
+    struct process *p = part;
+    notify_send("WATCHDOG=1");
+    agent_later(&p->agent, p->watchdog_ms, feed_watchdog, p);
+}
+
+/* Probes wake the loop each second anyway, so looking for problems needs no timer of its own. */
+static void check_if_due(uv_prepare_t *handle)
+{
+    struct process *p = handle->data;
+    bool is_quiet = !p->has_problems && p->agent.queries == NULL && !p->has_store;
+    if (uv_now(&p->loop) >= p->checked_ms + (is_quiet ? CHECK_QUIET_MS : CHECK_EVERY_MS)) {
+        p->checked_ms = uv_now(&p->loop);
+        uv_timer_again(&p->alarm);
+        agent_notify(&p->agent, AGENT_CHECK);
+        p->has_problems = problems_next(NULL) != NULL;
+    }
+}
+
+/* For an agent that probes rarely or never. */
+static void wake_for_check(uv_timer_t *timer)
+{
+    (void)timer;
+}
+
+static void start(struct process *p)
+{
+    struct agent *agent = &p->agent;
+    say_ready(p);
+    exposure_report(&p->config);
+    agent_flush(agent);
+    persist_remember(&p->autosave.persist, agent->uv);
+    agent_flush(agent);
+    joining_start(&p->joining, agent, &p->autosave.persist.rejoin);
+    p->watchdog_ms = notify_watchdog_ms();
+    if (p->watchdog_ms > 0) {
+        agent_later(agent, p->watchdog_ms, feed_watchdog, p);
+    }
+    agent_trim(agent, 3000);
+    p->checked_ms = uv_now(&p->loop);
+    p->before_sleep.data = p;
+    uv_prepare_init(&p->loop, &p->before_sleep);
+    uv_prepare_start(&p->before_sleep, check_if_due);
+    uv_timer_init(&p->loop, &p->alarm);
+    uv_timer_start(&p->alarm, wake_for_check, CHECK_LATEST_MS, CHECK_LATEST_MS);
+    agent_notify(agent, AGENT_STARTED);
+    agent_on(agent, AGENT_LEAVING, on_leaving, p); /* after all parts, which still need the node */
+    agent_on(agent, AGENT_STOPPING, on_stopping, p);
+}
+
+static void run_loop(struct process *p)
+{
+    loop_guard_begin();
+    uv_run(&p->loop, UV_RUN_DEFAULT);
+    server_close(&p->server, true);
+    uv_close((uv_handle_t *)&p->last_answers, NULL);
+    uv_run(&p->loop, UV_RUN_DEFAULT);
+    loop_guard_end();
+    uv_loop_close(&p->loop);
+}
+
+/* Returns the exit code. */
+static int run_process(struct process *p)
+{
+    char error[512];
+    size_t size = sizeof error;
+    if (!setup_gather(p->flags, &p->config, error, size) || !setup_resolve(&p->config, error, size) || !open_log(p, error, size)) {
+        credentials_name_originals(error, size);
+        log_failure(error);
+        return 1;
+    }
+    log_banner("==> Starting hearsay agent...");
+    open_loop(p);
+    if (!open_parts(p, error, size)) {
+        credentials_name_originals(error, size);
+        close_parts(p);
+        run_loop(p);
+        persist_abandon(&p->autosave.persist);
+        free_parts(p);
+        log_failure(error);
+        return 1;
+    }
+    start(p);
+    run_loop(p);
+    free_parts(p);
+    log_put(LOG_INFO, "agent: shutdown complete");
+    return p->agent.exit_code;
+}
+
+/* An agent lives long and needs little: memory that is freed goes back to the system soon (agent_trim: once it has started, in small
+ * pieces). */
+static void keep_memory_small(void)
+{
+#ifdef __GLIBC__
+    mallopt(M_ARENA_MAX, 2); /* or the loop and who writes to the disk would wait for each other */
+    mallopt(M_TRIM_THRESHOLD, 32 << 10);
+    mallopt(M_MMAP_THRESHOLD, 32 << 10);
+    mallopt(M_MXFAST, 0); /* or small pieces are put aside when freed, and some day one call tidies up a million of them */
+#endif
+}
+
+static bool asks_for_numbers(int argc, char **argv)
+{
+    return argc == 3 && (strcmp(argv[1], "--set") == 0 || strcmp(argv[1], "-set") == 0) && strcmp(argv[2], "help") == 0;
+}
+
+int agent_main(int argc, char **argv)
+{
+    char error[512];
+    struct config flags;
+    if (asks_for_numbers(argc, argv)) {
+        flags_help_numbers(stdout);
+        return 0;
+    }
+    keep_memory_small();
+    signal(SIGPIPE, SIG_IGN);
+    signal(SIGXFSZ, SIG_IGN); /* a file that reaches `ulimit -f` fails like a full disk */
+    config_init(&flags);
+    enum flags_result result = flags_parse(&flags, argc, argv, error, sizeof error);
+    int code = result == FLAGS_WRONG ? 2 : 0;
+    if (result == FLAGS_WRONG) {
+        fprintf(stderr, "agent: %s (see `hearsay agent --help`)\n", error);
+    } else if (result == FLAGS_HELP) {
+        flags_help(stdout);
+    } else {
+        struct process *p = must(calloc(1, sizeof *p));
+        p->flags = &flags;
+        p->logging.events.sink.fd = p->autosave.persist.snapshot.fd = -1;
+        code = run_process(p);
+        config_deinit(&p->config);
+        free(p);
+        problems_free();
+        syslog_close();
+        log_stop();
+    }
+    config_deinit(&flags);
+    return code;
+}

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The maps of RPC (src/common/rpc/fields.h) in the agent's texts, and the lists in requests.
+ */
+#ifndef HEARSAY_AGENT_FIELDS_H
+#define HEARSAY_AGENT_FIELDS_H
+
+#include "agent/base/lists.h"
+#include "common/rpc/fields.h"
+#include "core/wire/msgpack.h"
+
+/* A string with a NUL behind it, to be freed. */
+static inline char *fields_string(struct hearsay_bytes bytes)
+{
+    return must(strndup(bytes.size == 0 ? "" : (const char *)bytes.data, bytes.size));
+}
+
+/* None is nil, as Go writes an empty payload. */
+static inline struct field field_payload(const char *name, struct hearsay_bytes value)
+{
+    return field_bin(name, value.size == 0 ? bytes_of(NULL, 0) : value);
+}
+
+static inline struct field field_str_if_any(const char *name, const char *text)
+{
+    return text == NULL ? field_none() : field_str(name, text);
+}
+
+static inline struct field field_nil(const char *name)
+{
+    return field_bin(name, bytes_of(NULL, 0));
+}
+
+static inline struct field field_str_or_nil(const char *name, const char *text)
+{
+    return text == NULL ? field_nil(name) : field_str(name, text);
+}
+
+/* The same as FIELDS_READ, of a whole request. */
+#define BODY_READ(body, ...) FIELDS_READ((struct reader[]){reader_of(body)}, __VA_ARGS__)
+
+/* Reads a list of strings, or a map of them. False if it makes no sense or has `most` or more. */
+bool fields_read_words(struct reader r, struct words *words, size_t most);
+bool fields_read_tags(struct reader r, struct taglist *tags, size_t most);
+
+/* Appends a map. */
+void fields_put(struct text *out, const struct field *fields);
+/* Appends the same map as a JSON object in one line. Binary values become base64. */
+void fields_json(struct text *out, const struct field *fields);
+/* Appends one value that this agent has encoded, as JSON with a line for each object of a list. */
+void fields_to_json(struct text *out, struct hearsay_bytes encoded);
+
+#endif

@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See keys.h. Bodies and texts of errors are Serf's (keymanager.go, agent/ipc.go).
+ */
+#include "agent/rpc/keys.h"
+
+#include "agent/base/disk_queue.h"
+#include "agent/config/secret.h"
+#include "agent/log/problems.h"
+#include "agent/peers/query.h"
+#include "agent/rpc/fields.h"
+#include "core/base/base64.h"
+
+#define KEYS_KNOWN 64 /* different keys counted; a keyring has at most 16 */
+#define ANSWER_TYPE_BYTES 1 /* before the map that a member answers */
+
+struct key_count {
+    struct hearsay_key key;
+    uint32_t count;
+};
+
+/* One request that waits for the cluster. */
+struct key_round {
+    struct query query; /* first */
+    bool is_list, is_started;
+    bool is_over; /* before it was started: we are alone */
+    struct text messages; /* encoded pairs */
+    struct text unkept;   /* encoded names of those who lose a changed keyring with their process */
+    uint32_t message_count, unkept_count, answers, errors, members, key_count;
+    struct key_count keys[KEYS_KNOWN];
+};
+
+static void put_str(struct text *out, const char *string)
+{
+    size_t size = strlen(string);
+    uint8_t *room = must(malloc(size + 8));
+    struct writer w = writer_of(room, size + 8);
+    msgpack_put_str(&w, bytes_of(string, size));
+    text_put(out, room, w.size);
+    free(room);
+}
+
+static void put_map(struct text *out, uint32_t count)
+{
+    uint8_t head[8];
+    struct writer w = writer_of(head, sizeof head);
+    msgpack_put_map(&w, count);
+    text_put(out, head, w.size);
+}
+
+/* How many members have each key; nil unless they were asked for it. */
+static struct text encode_keys(const struct key_round *round)
+{
+    struct text out = {0};
+    if (!round->is_list) {
+        text_put(&out, "\xc0", 1);
+        return out;
+    }
+    put_map(&out, round->key_count);
+    for (uint32_t i = 0; i < round->key_count; i++) {
+        struct text base64 = {0};
+        uint8_t room[16];
+        struct writer w = writer_of(room, sizeof room);
+        text_base64(&base64, bytes_of(round->keys[i].key.bytes, round->keys[i].key.size));
+        put_str(&out, base64.data);
+        msgpack_put_uint(&w, round->keys[i].count);
+        text_put(&out, room, w.size);
+        explicit_bzero(base64.data, base64.size);
+        text_deinit(&base64);
+    }
+    return out;
+}
+
+/* The answer of a round that is over, or was never begun. Serf's answers have no NotKept. */
+static void reply(struct session *session, uint64_t seq, const char *error, const struct key_round *round)
+{
+    struct text keys = encode_keys(round), messages = {0};
+    put_map(&messages, round->message_count);
+    text_put(&messages, round->messages.data, round->messages.size);
+    session_reply(session, seq, error);
+    fields_put(&session->output,
+               FIELDS(field_encoded("Keys", text_bytes(&keys)), field_encoded("Messages", text_bytes(&messages)),
+                      field_uint("NumErr", round->errors), field_uint("NumNodes", round->members), field_uint("NumResp", round->answers),
+                      round->unkept_count > 0 ? field_array("NotKept", round->unkept_count, text_bytes(&round->unkept)) : field_none()));
+    explicit_bzero(keys.data, keys.size);
+    text_deinit(&keys);
+    text_deinit(&messages);
+}
+
+static void free_round(struct query *query)
+{
+    struct key_round *round = (struct key_round *)query;
+    text_deinit(&round->messages);
+    text_deinit(&round->unkept);
+    explicit_bzero(round, sizeof *round);
+    free(round);
+}
+
+/* ---- what members say ------------------------------------------------------------------------------------------------------------ */
+
+static void count_key(struct key_round *round, const struct hearsay_key *key)
+{
+    uint32_t i = 0;
+    while (i < round->key_count && (round->keys[i].key.size != key->size || memcmp(round->keys[i].key.bytes, key->bytes, key->size) != 0)) {
+        i++;
+    }
+    if (i == round->key_count && i < KEYS_KNOWN) {
+        round->keys[round->key_count++] = (struct key_count){.key = *key};
+    }
+    if (i < round->key_count) {
+        round->keys[i].count++;
+    }
+}
+
+/* Does this member say that it has its keys in memory only? */
+static bool is_unkept(struct hearsay_bytes answer)
+{
+    if (answer.size <= ANSWER_TYPE_BYTES) {
+        return false;
+    }
+    bool is_kept = true;
+    return BODY_READ(bytes_of(answer.data + ANSWER_TYPE_BYTES, answer.size - ANSWER_TYPE_BYTES), INTO("Kept", &is_kept)) && !is_kept;
+}
+
+static void on_result(struct key_round *round, const struct hearsay_event *event)
+{
+    struct hearsay_key key;
+    bool is_primary;
+    round->answers++;
+    round->errors += !event->is_ok;
+    if (event->text != NULL || !event->is_ok) {
+        put_str(&round->messages, event->from);
+        put_str(&round->messages, event->text == NULL ? "" : event->text);
+        round->message_count++;
+    }
+    if (round->is_list && event->is_ok && is_unkept(event->payload)) {
+        put_str(&round->unkept, event->from);
+        round->unkept_count++;
+    }
+    for (size_t position = 0; round->is_list && hearsay_next_key(event, &position, &key, &is_primary);) {
+        count_key(round, &key);
+    }
+}
+
+static void finish(struct key_round *round)
+{
+    char error[100] = "";
+    struct session *session = round->query.session;
+    if (round->errors > 0) {
+        snprintf(error, sizeof error, "%u/%u nodes reported failure", round->errors, round->members);
+    } else if (round->answers != round->members) {
+        snprintf(error, sizeof error, "%u/%u nodes reported success", round->answers, round->members);
+    }
+    if (session != NULL) {
+        reply(session, round->query.seq, error, round);
+    }
+    free_round((struct query *)round);
+    if (session != NULL) {
+        session_ready(session);
+    }
+}
+
+static void hear(struct agent *agent, struct query *query, const struct hearsay_event *event)
+{
+    struct key_round *round = (struct key_round *)query;
+    (void)agent;
+    if (event->type == HEARSAY_KEY_RESULT) {
+        on_result(round, event);
+        return;
+    }
+    round->members = event->members;
+    if (round->is_started) {
+        finish(round);
+    } else {
+        round->is_over = true;
+    }
+}
+
+/* ---- commands ---------------------------------------------------------------------------------------------------------------------- */
+
+static const char *key_error(hearsay_err err)
+{
+    return err == HEARSAY_OK ? "" : err == HEARSAY_ERR_KEY ? "key size must be 16, 24 or 32 bytes" : hearsay_err_text(err);
+}
+
+static void ask(struct session *session, uint64_t seq, enum hearsay_key_wish wish, const struct hearsay_key *key)
+{
+    struct agent *agent = session->agent;
+    struct key_round *round = must(calloc(1, sizeof *round));
+    round->query = (struct query){.session = session, .seq = seq, .hear = hear, .free = free_round};
+    round->is_list = wish == HEARSAY_KEYS_LIST;
+    query_add(agent, &round->query);
+    session->is_busy = true;
+    hearsay_err err = hearsay_uv_query_keys(agent->uv, wish, key, 0, &round->query.ticket);
+    round->is_started = true;
+    if (err != HEARSAY_OK) {
+        reply(session, seq, key_error(err), round);
+        query_drop(agent, &round->query);
+        free_round((struct query *)round);
+        session->is_busy = false;
+        return;
+    }
+    if (round->is_over) {
+        finish(round);
+        return;
+    }
+    agent_flush(agent);
+}
+
+static bool run(struct session *session, uint64_t seq, struct hearsay_bytes body, enum hearsay_key_wish wish, const char *what)
+{
+    struct hearsay_bytes base64 = {NULL, 0};
+    if (wish != HEARSAY_KEYS_LIST && !BODY_READ(body, INTO("Key", &base64))) {
+        return false;
+    }
+    if (session->may_use_keys != NULL && !session->may_use_keys(session)) {
+        struct key_round nothing = {.is_list = false};
+        reply(session, seq, "keys are for root and the agent's own user; use sudo, or give the agent a token with --rpc-auth @FILE"
+                            " (package: /etc/hearsay/rpc.token)", &nothing);
+        return true;
+    }
+    struct hearsay_key key = {.size = 0};
+    uint8_t bytes[64];
+    int size = base64_decode(base64, bytes, sizeof bytes);
+    log_put(LOG_INFO, "agent: Initiating %s", what);
+    if (size < 0) {
+        struct key_round nothing = {.is_list = false};
+        reply(session, seq, "illegal base64 data: a key is 16, 24 or 32 bytes in base64; make one with `hearsay keygen`", &nothing);
+    } else {
+        key.size = (uint8_t)size;
+        memcpy(key.bytes, bytes, size > 32 ? 32 : (size_t)size);
+        ask(session, seq, wish, &key);
+    }
+    explicit_bzero(bytes, sizeof bytes);
+    explicit_bzero(&key, sizeof key);
+    return true;
+}
+
+bool keys_install(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    return run(session, seq, body, HEARSAY_KEYS_INSTALL, "key installation");
+}
+
+bool keys_use(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    return run(session, seq, body, HEARSAY_KEYS_USE, "primary key change");
+}
+
+bool keys_remove(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    return run(session, seq, body, HEARSAY_KEYS_REMOVE, "key removal");
+}
+
+bool keys_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    return run(session, seq, body, HEARSAY_KEYS_LIST, "key listing");
+}
+
+/* ---- our own --------------------------------------------------------------------------------------------------------------------- */
+
+struct saving {
+    agent_kept kept;
+    void *user;
+    size_t count;
+    char path[];
+};
+
+static void on_saved(void *user, const char *error)
+{
+    struct saving *saving = user;
+    if (error == NULL) {
+        log_put(LOG_INFO, "agent: the keyring was changed; %s now has %zu keys", saving->path, saving->count);
+    } else {
+        log_put(LOG_ERR, "agent: the keyring was changed, but cannot be saved: %s", error);
+    }
+    problem_file("keyring", error);
+    saving->kept(saving->user, error);
+    free(saving);
+}
+
+void keys_save(const struct agent *agent, const char *path, agent_kept kept, void *user)
+{
+    struct hearsay_key keys[HEARSAY_KEYS_MAX];
+    size_t count = 0;
+    if (path == NULL) {
+        log_put(LOG_WARN, "agent: the keyring was changed, but not saved to a file: the change is lost when the agent stops;"
+                          " use --data-dir or --keyring-file");
+        kept(user, NULL);
+        return;
+    }
+    while (count < HEARSAY_KEYS_MAX && hearsay_key_at(agent->node, count, &keys[count])) {
+        count++;
+    }
+    struct disk_file file = {.path = path, .mode = 0600, .is_durable = true};
+    secret_put_keyring(&file.content, keys, count);
+    explicit_bzero(keys, sizeof keys);
+    struct saving *saving = must(malloc(sizeof *saving + strlen(path) + 1));
+    *saving = (struct saving){.kept = kept, .user = user, .count = count};
+    strcpy(saving->path, path);
+    disk_queue_replace(agent->disk, &file, on_saved, saving);
+}

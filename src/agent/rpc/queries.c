@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See queries.h. Texts of errors are Serf's.
+ */
+#include "agent/rpc/queries.h"
+
+#include "agent/peers/query.h"
+#include "agent/rpc/fields.h"
+#include "core/wire/msgpack.h"
+
+#define OFFERS_MAX 1024 /* queries that one connection may still answer */
+#define FILTERS_MAX 256
+
+/* A query of a client that is under way. */
+struct client_query {
+    struct query query; /* first */
+    bool is_held;       /* the request is not answered yet: records wait */
+    struct text held;
+};
+
+/* A query that was shown to a client. */
+struct offer {
+    struct offer *next;
+    uint64_t number, query, until_us;
+};
+
+/* ---- of clients --------------------------------------------------------------------------------------------------------------------- */
+
+static void put_record(struct client_query *q, const char *type, const char *from, struct hearsay_bytes payload)
+{
+    const struct field *fields = FIELDS(field_str("From", from), field_payload("Payload", payload), field_str("Type", type));
+    struct session *session = q->query.session;
+    if (q->is_held) {
+        session_put_reply(&q->held, q->query.seq, "");
+        fields_put(&q->held, fields);
+    } else if (session != NULL && !session->is_closing) {
+        session_answer(session, q->query.seq, fields);
+        session_wake(session);
+    }
+}
+
+static void free_query(struct query *query)
+{
+    text_deinit(&((struct client_query *)query)->held);
+    free(query);
+}
+
+static void hear(struct agent *agent, struct query *query, const struct hearsay_event *event)
+{
+    struct client_query *q = (struct client_query *)query;
+    (void)agent;
+    if (event->type == HEARSAY_QUERY_DONE) {
+        put_record(q, "done", "", bytes_of(NULL, 0));
+        free_query(query);
+    } else {
+        put_record(q, event->type == HEARSAY_QUERY_ACK ? "ack" : "response", event->from, event->payload);
+    }
+}
+
+/* What a client asks, read from its request. */
+struct wish {
+    struct hearsay_question question;
+    struct words nodes;
+    struct taglist tags;
+    char *name;
+};
+
+static bool read_wish(struct wish *wish, struct hearsay_bytes body)
+{
+    struct hearsay_question *q = &wish->question;
+    struct hearsay_bytes name = {NULL, 0};
+    struct reader nodes = FIELD_MISSING, tags = FIELD_MISSING;
+    int64_t timeout_ns = 0;
+    bool is_read =
+        BODY_READ(body, INTO("Name", &name), INTO("Payload", &q->payload), INTO("FilterNodes", &nodes), INTO("FilterTags", &tags),
+                  INTO("RequestAck", &q->wants_acks), INTO("RelayFactor", &q->relay_factor), INTO("Timeout", &timeout_ns)) &&
+        fields_read_words(nodes, &wish->nodes, FILTERS_MAX) && fields_read_tags(tags, &wish->tags, FILTERS_MAX);
+    q->timeout_us = timeout_ns <= 0 ? 0 : ((uint64_t)timeout_ns + 999) / 1000;
+    wish->name = fields_string(name);
+    q->name = wish->name;
+    q->nodes = (const char *const *)wish->nodes.at;
+    q->node_count = wish->nodes.count;
+    q->tags = wish->tags.at;
+    q->tag_count = wish->tags.count;
+    return is_read;
+}
+
+static const char *query_error(hearsay_err err, uint32_t limit, char room[100])
+{
+    if (err == HEARSAY_ERR_RESERVED) {
+        return "Queries cannot contain the '_serf_' prefix";
+    }
+    if (err == HEARSAY_ERR_TOO_LARGE) {
+        snprintf(room, 100, "query exceeds limit of %u bytes", limit);
+        return room;
+    }
+    return err == HEARSAY_OK ? "" : hearsay_err_text(err);
+}
+
+static void ask(struct session *session, uint64_t seq, const struct hearsay_question *question)
+{
+    struct agent *agent = session->agent;
+    struct client_query *q = must(calloc(1, sizeof *q));
+    char room[100];
+    *q = (struct client_query){.query = {.session = session, .seq = seq, .hear = hear, .free = free_query}, .is_held = true};
+    query_add(agent, &q->query);
+    log_put(LOG_DEBUG, "agent: Requesting query send: %s", question->name);
+    hearsay_err err = hearsay_uv_query(agent->uv, question, &q->query.ticket);
+    const char *error = query_error(err, agent->query_bytes_max, room);
+    session_reply(session, seq, error);
+    if (err != HEARSAY_OK) {
+        log_put(LOG_WARN, "agent: failed to start user query: %s", error);
+        query_drop(agent, &q->query);
+        free_query(&q->query);
+        return;
+    }
+    text_put(&session->output, q->held.data, q->held.size);
+    text_deinit(&q->held);
+    q->is_held = false;
+    agent_flush(agent);
+}
+
+bool session_query(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    struct wish wish = {.name = NULL};
+    bool is_read = read_wish(&wish, body);
+    if (is_read) {
+        ask(session, seq, &wish.question);
+    }
+    lists_free_words(&wish.nodes);
+    lists_free_tags(&wish.tags);
+    free(wish.name);
+    return is_read;
+}
+
+/* ---- of others ------------------------------------------------------------------------------------------------------------------- */
+
+/* Drops what is over; when there are too many, the oldest too. */
+static void forget_old(struct session *session, uint64_t now)
+{
+    uint32_t kept = 0;
+    for (struct offer **at = &session->offers; *at != NULL;) {
+        struct offer *offer = *at;
+        if (offer->until_us <= now || kept == OFFERS_MAX - 1) {
+            *at = offer->next;
+            free(offer);
+        } else {
+            at = &offer->next;
+            kept++;
+        }
+    }
+}
+
+uint64_t session_offer(struct session *session, const struct hearsay_event *event)
+{
+    struct agent *agent = session->agent;
+    forget_old(session, hearsay_uv_now(agent->uv));
+    struct offer *offer = must(malloc(sizeof *offer));
+    *offer = (struct offer){session->offers, ++session->last_offer, event->query, event->until_us};
+    session->offers = offer;
+    return offer->number;
+}
+
+static const char *respond(struct session *session, uint64_t number, struct hearsay_bytes payload, char room[100])
+{
+    struct agent *agent = session->agent;
+    forget_old(session, hearsay_uv_now(agent->uv));
+    const struct offer *offer = session->offers;
+    while (offer != NULL && offer->number != number) {
+        offer = offer->next;
+    }
+    hearsay_err err = HEARSAY_ERR_UNKNOWN_QUERY;
+    if (offer != NULL) {
+        err = hearsay_uv_respond(agent->uv, offer->query, payload.data, payload.size);
+    }
+    switch (err) {
+    case HEARSAY_OK:
+        return "";
+    case HEARSAY_ERR_UNKNOWN_QUERY:
+        return "No pending queries matching ID";
+    case HEARSAY_ERR_ANSWERED:
+        return "failed to respond to key query: response already sent";
+    case HEARSAY_ERR_TOO_LARGE:
+        snprintf(room, 100, "failed to respond to key query: response exceeds limit of %u bytes", agent->response_bytes_max);
+        return room;
+    default:
+        return hearsay_err_text(err);
+    }
+}
+
+bool session_respond(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    uint64_t number = 0;
+    struct hearsay_bytes payload = {NULL, 0};
+    char room[100];
+    if (!BODY_READ(body, INTO("ID", &number), INTO("Payload", &payload))) {
+        return false;
+    }
+    session_reply(session, seq, respond(session, number, payload, room));
+    agent_flush(session->agent);
+    return true;
+}
+
+void session_forget_offers(struct session *session)
+{
+    while (session->offers != NULL) {
+        struct offer *gone = session->offers;
+        session->offers = gone->next;
+        free(gone);
+    }
+}

@@ -1,0 +1,442 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See server.h.
+ */
+#include "agent/rpc/server.h"
+
+#include "agent/base/places.h"
+#include "agent/peers/query.h"
+#include "agent/rpc/peer.h"
+#include "agent/rpc/records.h"
+#include "agent/rpc/session.h"
+#include "common/address.h"
+
+#include <sys/resource.h>
+
+#define READ_BYTES ((size_t)16384)
+#define QUEUE_PAUSE ((size_t)256 << 10) /* no further request is begun above this */
+#define QUEUE_CUT ((size_t)4 << 20)     /* a stream whose reader is this far behind is cut */
+/* After a restart all clients call at once, and libuv 1.45 and later accepts one in each turn of the loop. */
+#define BACKLOG (SESSION_FOLLOWERS + SERVER_CONNECTIONS)
+
+struct connection {
+    struct session session;
+    struct server *server;
+    struct connection *next;
+    uv_tcp_t tcp;
+    uint64_t since_ms, used_ms;
+    bool is_reading, is_ending, is_over;
+    bool is_woken; /* it goes on at the next turn */
+};
+
+struct sending {
+    uv_write_t request;
+    char *data;
+};
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct connection *c = handle->data;
+    free(c);
+}
+
+static void on_turn(uv_idle_t *idle);
+
+/* Only noted here: somebody may be reading this session, or a list that it is on. */
+static void wake(struct connection *c)
+{
+    c->is_woken = true;
+    uv_idle_start(&c->server->turn, on_turn);
+}
+
+static void on_wake(struct session *session)
+{
+    wake(session->owner);
+}
+
+static void end(struct connection *c)
+{
+    if (c->is_over) {
+        return;
+    }
+    c->is_over = true;
+    struct connection **at = &c->server->connections;
+    while (*at != c) {
+        at = &(*at)->next;
+    }
+    *at = c->next;
+    c->server->count--;
+    session_deinit(&c->session);
+    uv_close((uv_handle_t *)&c->tcp, on_closed);
+}
+
+static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer);
+
+static void give_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
+{
+    struct connection *c = handle->data;
+    (void)suggested;
+    if (c->server->room == NULL) {
+        c->server->room = malloc(READ_BYTES);
+    }
+    *buffer = uv_buf_init(c->server->room, c->server->room == NULL ? 0 : READ_BYTES);
+}
+
+/* Reads as long as somebody can use what comes. */
+static void set_reading(struct connection *c)
+{
+    bool is_wanted = !c->is_over && !c->is_ending && !c->session.is_busy && !c->session.is_paused && !c->session.has_more;
+    /* A client that waits for its leave or join must still be noticed when it goes away: it may not fill our memory, though. */
+    is_wanted |= !c->is_over && !c->is_ending && c->session.is_busy && c->session.input.size < SESSION_STRANGER_BYTES;
+    if (is_wanted && !c->is_reading) {
+        c->is_reading = uv_read_start((uv_stream_t *)&c->tcp, give_room, on_read) == 0;
+    } else if (!is_wanted && c->is_reading) {
+        uv_read_stop((uv_stream_t *)&c->tcp);
+        c->is_reading = false;
+    }
+}
+
+static void settle(struct connection *c);
+
+static void on_written(uv_write_t *request, int status)
+{
+    struct sending *sending = (struct sending *)request;
+    struct connection *c = request->handle->data;
+    free(sending->data);
+    free(sending);
+    if (c->is_over) {
+        return;
+    }
+    if (status < 0) {
+        end(c);
+        return;
+    }
+    if (c->session.is_paused && uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp) < QUEUE_PAUSE / 2) {
+        c->session.is_paused = false;
+        c->session.has_untold = c->session.watches != NULL || c->session.catalog_watches != NULL;
+        wake(c);
+    }
+    settle(c);
+}
+
+/* Queues the output of the session. False: the connection is broken. */
+static bool send_output(struct connection *c)
+{
+    struct text *output = &c->session.output;
+    uv_buf_t buffer = uv_buf_init(output->data, (unsigned)output->size);
+    int sent = 0;
+    if (uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp) == 0) {
+        sent = uv_try_write((uv_stream_t *)&c->tcp, &buffer, 1);
+        sent = sent == UV_EAGAIN ? 0 : sent;
+    }
+    if (sent < 0) {
+        return false;
+    }
+    if ((size_t)sent == output->size) {
+        text_shrink(output);
+        return true;
+    }
+    struct sending *sending = must(malloc(sizeof *sending));
+    sending->data = output->data;
+    buffer = uv_buf_init(output->data + sent, (unsigned)(output->size - (size_t)sent));
+    *output = (struct text){0};
+    if (uv_write(&sending->request, (uv_stream_t *)&c->tcp, &buffer, 1, on_written) != 0) {
+        free(sending->data);
+        free(sending);
+        return false;
+    }
+    return true;
+}
+
+static bool is_stranger(const struct connection *c)
+{
+    return !c->session.is_shaken || !c->session.is_trusted;
+}
+
+/* Records that nobody can hold back: of events, and of answers to queries. */
+static bool has_records(const struct session *session)
+{
+    return session->subscriptions != NULL || query_is_asked_by(session->agent, session);
+}
+
+/* There is something to do without the client, when others had their turn. */
+static void plan_turn(struct connection *c)
+{
+    struct session *session = &c->session;
+    if (session->is_paused || c->is_ending) {
+        return;
+    }
+    if (session->has_untold) {
+        session->has_untold = false;
+        agent_changed(session->agent);
+    }
+    if ((session->has_more && !session->is_busy) || (session->is_monitoring && session->monitor.next < log_count())) {
+        wake(c);
+    }
+}
+
+/* After anything happened to the session: sends, pauses, ends. */
+static void settle(struct connection *c)
+{
+    if (c->is_over) {
+        return;
+    }
+    if (c->session.output.size > 0 && !send_output(c)) {
+        end(c);
+        return;
+    }
+    size_t queue = uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp);
+    if (queue > QUEUE_CUT && has_records(&c->session)) {
+        end(c);
+        return;
+    }
+    if (queue > QUEUE_PAUSE) {
+        c->session.is_paused = true;
+    }
+    c->is_ending |= c->session.is_closing;
+    if (c->is_ending && queue == 0) {
+        end(c);
+        return;
+    }
+    plan_turn(c);
+    set_reading(c);
+}
+
+static void go_on(struct connection *c)
+{
+    c->is_woken = false;
+    if (!c->is_ending && !c->session.is_paused) {
+        records_put_lines(&c->session);
+        session_resume(&c->session);
+    }
+    settle(c);
+}
+
+static void on_turn(uv_idle_t *idle)
+{
+    struct server *server = idle->data;
+    uv_idle_stop(idle);
+    for (struct connection *c = server->connections, *next; c != NULL; c = next) {
+        next = c->next;
+        if (c->is_woken) {
+            go_on(c);
+        }
+    }
+}
+
+static void on_reading(uv_prepare_t *reading)
+{
+    struct server *server = reading->data;
+    if (server->lines == log_count()) {
+        return;
+    }
+    server->lines = log_count();
+    for (struct connection *c = server->connections; c != NULL; c = c->next) {
+        if (c->session.is_monitoring) {
+            wake(c);
+        }
+    }
+}
+
+/* Whom nobody misses: a stranger, else a client that neither follows anything nor waits for something; of these who was silent for longest.
+ * So neither a crowd of strangers nor one of idle clients keeps the operator out. */
+static struct connection *most_idle(const struct server *server)
+{
+    struct connection *found = NULL;
+    for (struct connection *c = server->connections; c != NULL; c = c->next) {
+        if (c->session.is_busy || session_follows(&c->session) || query_is_asked_by(c->session.agent, &c->session)) {
+            continue;
+        }
+        bool is_better = found == NULL || is_stranger(c) > is_stranger(found)
+                         || (is_stranger(c) == is_stranger(found) && c->used_ms < found->used_ms);
+        found = is_better ? c : found;
+    }
+    return found;
+}
+
+/* The key file is for root only, so without a token its content is too: other users of this machine may command the agent, not read the keys. */
+static bool may_use_keys(const struct session *session)
+{
+    const struct connection *c = session->owner;
+    uv_os_fd_t fd;
+    return session->agent->rpc_auth != NULL || session->agent->is_open
+           || (uv_fileno((const uv_handle_t *)&c->tcp, &fd) == 0 && peer_is_administrator(fd));
+}
+
+static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
+{
+    struct connection *c = stream->data;
+    c->used_ms = uv_now(stream->loop);
+    if (size < 0) {
+        end(c);
+    } else if (size > 0) {
+        session_feed(&c->session, buffer->base, (size_t)size);
+        settle(c);
+    }
+}
+
+/* Ends strangers that were silent for too long; sleeps again when none is left. */
+static void on_greeting(uv_timer_t *timer)
+{
+    struct server *server = timer->data;
+    uint64_t now = uv_now(timer->loop);
+    bool is_any = false;
+    for (struct connection *c = server->connections, *next; c != NULL; c = next) {
+        next = c->next;
+        if (is_stranger(c) && now - c->since_ms >= SERVER_GREETING_MS) {
+            end(c);
+        } else {
+            is_any |= is_stranger(c);
+        }
+    }
+    server->is_timing = is_any;
+    if (is_any) {
+        uv_timer_start(timer, on_greeting, SERVER_GREETING_MS / 2, 0);
+    }
+}
+
+/* Connections that follow nothing. */
+static uint32_t count_others(const struct server *server)
+{
+    uint32_t count = 0;
+    for (const struct connection *c = server->connections; c != NULL; c = c->next) {
+        count += !session_follows(&c->session);
+    }
+    return count;
+}
+
+static void on_connection(uv_stream_t *listener, int status)
+{
+    struct server *server = listener->data;
+    if (status < 0) {
+        return;
+    }
+    uint32_t others = count_others(server);
+    struct connection *idle = others >= SERVER_CONNECTIONS ? most_idle(server) : NULL;
+    if (idle != NULL) {
+        end(idle);
+        others--;
+    }
+    struct connection *c = must(calloc(1, sizeof *c));
+    c->server = server;
+    c->since_ms = c->used_ms = uv_now(listener->loop);
+    uv_tcp_init(listener->loop, &c->tcp);
+    c->tcp.data = c;
+    if (uv_accept(listener, (uv_stream_t *)&c->tcp) != 0 || others >= SERVER_CONNECTIONS + SERVER_REFUSED) {
+        c->is_over = true;
+        uv_close((uv_handle_t *)&c->tcp, on_closed);
+        return;
+    }
+    uv_tcp_nodelay(&c->tcp, 1);
+    server->agent->accepted++;
+    session_init(&c->session, server->agent);
+    c->session.owner = c;
+    c->session.wake = on_wake;
+    c->session.may_use_keys = may_use_keys;
+    c->session.is_refused = others >= SERVER_CONNECTIONS;
+    c->next = server->connections;
+    server->connections = c;
+    server->count++;
+    set_reading(c);
+    if (!server->is_timing) {
+        server->is_timing = true;
+        uv_timer_start(&server->greeting, on_greeting, SERVER_GREETING_MS, 0);
+    }
+}
+
+/* Room for all clients beside what the agent has open already. The usual limit of 1,024 is for programs that use select. */
+static void raise_limit(void)
+{
+    struct rlimit limit;
+    rlim_t wanted = SERVER_CONNECTIONS + SERVER_REFUSED + SESSION_FOLLOWERS + 2048;
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < wanted) {
+        limit.rlim_cur = wanted < limit.rlim_max ? wanted : limit.rlim_max;
+        (void)setrlimit(RLIMIT_NOFILE, &limit);
+    }
+}
+
+static bool listen_on(struct server *server, uv_loop_t *loop, struct hearsay_address *address, char *error, size_t size)
+{
+    struct sockaddr_storage place;
+    char text[56];
+    int length = sizeof place;
+    (void)address_to_system(address, address_family(address), &place);
+    hearsay_address_text(address, text, sizeof text);
+    uv_tcp_init(loop, &server->listener);
+    server->listener.data = server;
+    server->is_open = true;
+    uv_timer_init(loop, &server->greeting);
+    uv_idle_init(loop, &server->turn);
+    uv_prepare_init(loop, &server->reading);
+    server->greeting.data = server->turn.data = server->reading.data = server;
+    server->has_turns = true;
+    uv_prepare_start(&server->reading, on_reading);
+    uv_unref((uv_handle_t *)&server->reading);
+    int problem = uv_tcp_bind(&server->listener, (struct sockaddr *)&place, 0);
+    problem = problem != 0 ? problem : uv_listen((uv_stream_t *)&server->listener, BACKLOG, on_connection);
+    if (problem != 0) {
+        snprintf(error, size, "cannot listen for RPC on %s: %s%s", text, uv_strerror(problem),
+                 problem == UV_EADDRINUSE ? "; is another agent running? choose another --rpc-addr" : "");
+        return false;
+    }
+    uv_tcp_getsockname(&server->listener, (struct sockaddr *)&place, &length);
+    address_from_system((struct sockaddr *)&place, address);
+    return true;
+}
+
+bool server_check(const char *address, bool is_allowed, struct hearsay_address *bound, char *error, size_t size)
+{
+    if (!address_listen(address, "0.0.0.0", SERVER_PORT, bound)) {
+        const char *fault = address_fault(address);
+        snprintf(error, size, "RPC address '%s' is not IP:PORT, such as 127.0.0.1:7373%s%s", address, fault == NULL ? "" : "; ",
+                 fault == NULL ? "" : fault);
+        return false;
+    }
+    if (!address_is_loopback(bound) && !is_allowed) {
+        snprintf(error, size,
+                 "RPC on %s would let anybody command this agent: give a token with --rpc-auth @FILE, use 127.0.0.1, or allow it with --rpc-open"
+                 " (package: /etc/hearsay/rpc.token, or \"rpc_open\": true)",
+                 address);
+        return false;
+    }
+    return true;
+}
+
+bool server_open(struct server *server, uv_loop_t *loop, struct agent *agent, const char *address,
+                 struct hearsay_address *bound, char *error, size_t size)
+{
+    *server = (struct server){.agent = agent};
+    raise_limit();
+    return server_check(address, agent->rpc_auth != NULL || agent->is_open, bound, error, size) && listen_on(server, loop, bound, error, size);
+}
+
+void server_close(struct server *server, bool at_once)
+{
+    if (server->is_open) {
+        server->is_open = false;
+        uv_close((uv_handle_t *)&server->listener, NULL);
+        uv_close((uv_handle_t *)&server->greeting, NULL);
+    }
+    for (struct connection *c = server->connections, *next; c != NULL; c = next) {
+        next = c->next;
+        /* Who asked for the leave has just been answered, and ends the connection itself: Go's client, finding an answer and the end at once, may
+         * take the end for the answer. Nothing more is done for it. */
+        bool is_theirs = !at_once && c->session.is_leaving;
+        c->session.is_busy |= is_theirs;
+        c->is_ending = !is_theirs;
+        if (at_once) {
+            end(c);
+        } else {
+            settle(c);
+        }
+    }
+    if (at_once && server->has_turns) {
+        server->has_turns = false;
+        uv_close((uv_handle_t *)&server->turn, NULL);
+        uv_close((uv_handle_t *)&server->reading, NULL);
+    }
+    if (at_once) {
+        free(server->room);
+        server->room = NULL;
+    }
+}

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See session.h.
+ */
+#include "agent/rpc/session.h"
+
+#include "agent/base/turn_clock.h"
+#include "agent/config/secret.h"
+#include "agent/rpc/fields.h"
+#include "agent/rpc/records.h"
+#include "agent/rpc/requests.h"
+#include "core/base/check.h"
+
+void session_init(struct session *session, struct agent *agent)
+{
+    *session = (struct session){.agent = agent, .next = agent->sessions};
+    session->is_trusted = agent->rpc_auth == NULL;
+    agent->sessions = session;
+}
+
+void session_deinit(struct session *session)
+{
+    CHECK(!session->is_running);
+    struct session **at = &session->agent->sessions;
+    while (*at != NULL && *at != session) {
+        at = &(*at)->next;
+    }
+    if (*at != NULL) {
+        *at = session->next;
+    }
+    requests_forget(session);
+    records_forget(session);
+    text_deinit(&session->input);
+    text_deinit(&session->output);
+}
+
+bool session_follows(const struct session *session)
+{
+    return session->subscriptions != NULL || session->is_monitoring || session->watches != NULL || session->catalog_watches != NULL;
+}
+
+/* Who follows something keeps the place, so there is a limit. */
+static bool may_follow(const struct session *session)
+{
+    uint32_t count = 0;
+    for (const struct session *s = session->agent->sessions; s != NULL; s = s->next) {
+        count += s != session && session_follows(s);
+    }
+    return count < SESSION_FOLLOWERS;
+}
+
+static size_t request_limit(const struct session *session)
+{
+    return session->is_shaken && session->is_trusted ? SESSION_REQUEST_BYTES : SESSION_STRANGER_BYTES;
+}
+
+/* What a header lacks it has from the one before, as in Serf: so a body that is taken for a header repeats the request. */
+static bool read_header(struct session *session, struct hearsay_bytes bytes)
+{
+    struct hearsay_bytes command = bytes_of_string(session->command);
+    bool is_read = BODY_READ(bytes, INTO("Command", &command), INTO("Seq", &session->seq));
+    size_t size = command.size < sizeof session->command ? command.size : sizeof session->command - 1;
+    memmove(session->command, size == 0 ? "" : (const char *)command.data, size);
+    session->command[size] = '\0';
+    return is_read;
+}
+
+/* What stands between the client and a command, which is NULL when it is not known. */
+static const char *objection(struct session *session, const struct request_kind *kind)
+{
+    bool is_handshake = strcmp(session->command, "handshake") == 0, is_auth = strcmp(session->command, "auth") == 0;
+    if (session->is_refused) {
+        session->is_closing = true;
+        return "Too many clients are connected to this agent, and none is idle; try again later";
+    }
+    if (!session->is_shaken && !is_handshake) {
+        session->is_closing = true;
+        return "Handshake required";
+    }
+    if (!session->is_trusted && !is_handshake && !is_auth) {
+        return "Authentication required"; /* and the body that may follow is read as another header, as Serf does */
+    }
+    session->is_closing = kind == NULL;
+    return kind == NULL ? "Unsupported command" : NULL;
+}
+
+static void consume(struct session *session, size_t size)
+{
+    session->input.size -= size;
+    memmove(session->input.data, session->input.data + size, session->input.size);
+    session->scanned = session->header_size = 0;
+}
+
+/* Is the object at input[begin] complete? It ends at input[scanned] then. What arrived before is not looked at again. */
+static bool has_object(struct session *session, size_t begin)
+{
+    if (session->scanned == begin) {
+        msgpack_scan_init_limited(&session->scan, request_limit(session));
+    }
+    enum msgpack_scanned result = msgpack_scan_on(&session->scan, bytes_of(session->input.data, session->input.size), &session->scanned);
+    if (result == MSGPACK_SCAN_BAD || (result == MSGPACK_SCAN_MORE && session->input.size > request_limit(session))) {
+        session->is_closing = true;
+    }
+    return result == MSGPACK_SCAN_DONE;
+}
+
+static bool run(const struct request_kind *kind, struct session *session, struct hearsay_bytes body)
+{
+    uint64_t begun = turn_clock();
+    bool is_fine = kind->run(session, session->seq, body);
+    turn_clock_check(begun);
+    return is_fine;
+}
+
+/* Handles one request; false when it is not complete. */
+static bool handle_one(struct session *session)
+{
+    if (session->header_size == 0) {
+        if (session->input.size == 0 || !has_object(session, 0)) {
+            return false;
+        }
+        session->header_size = session->scanned;
+    }
+    const uint8_t *data = (const uint8_t *)session->input.data;
+    if (!read_header(session, (struct hearsay_bytes){data, session->header_size})) {
+        session->is_closing = true;
+        return false;
+    }
+    const struct request_kind *kind = requests_find(session->command);
+    const char *no = objection(session, kind);
+    if (no != NULL) {
+        session_reply(session, session->seq, no);
+        consume(session, session->header_size);
+        return true;
+    }
+    if (kind->has_body && !has_object(session, session->header_size)) {
+        return false;
+    }
+    size_t end = session->scanned;
+    session->agent->commands++;
+    struct hearsay_bytes body = {data + session->header_size, end - session->header_size};
+    if (requests_follows(kind) && !session_follows(session) && !may_follow(session)) {
+        session_reply(session, session->seq, "Too many clients follow this agent; stop some, or ask another agent");
+    } else if (!run(kind, session, body)) {
+        session->is_closing = true;
+    }
+    consume(session, end);
+    return true;
+}
+
+void session_resume(struct session *session)
+{
+    unsigned count = 0;
+    if (session->is_running) {
+        return; /* the loop below goes on by itself */
+    }
+    session->is_running = true;
+    while (!session->is_closing && !session->is_busy && !session->is_paused && count < SESSION_AT_ONCE &&
+           session->output.size < SESSION_ANSWER_BYTES && handle_one(session)) {
+        count++;
+    }
+    session->is_running = false;
+    session->has_more = !session->is_closing && session->input.size > 0 && (count == SESSION_AT_ONCE || session->output.size >= SESSION_ANSWER_BYTES);
+    if (session->input.size == 0 || session->is_closing) {
+        text_shrink(&session->input);
+    }
+}
+
+void session_feed(struct session *session, const void *data, size_t size)
+{
+    if (session->is_closing) {
+        return;
+    }
+    text_put(&session->input, data, size);
+    session_resume(session);
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * One RPC conversation: bytes in, bytes out, no socket. It knows the order of things (handshake, authentication, one request
+ * after the other) and the limits; requests.c knows what requests mean. Serf's protocol, version 1.
+ */
+#ifndef HEARSAY_AGENT_SESSION_H
+#define HEARSAY_AGENT_SESSION_H
+
+#include "agent/agent.h"
+#include "agent/log/log.h"
+#include "common/rpc/fields.h"
+#include "core/wire/msgpack.h"
+
+#define SESSION_STRANGER_BYTES ((size_t)64 << 10) /* longest request before handshake and authentication */
+#define SESSION_REQUEST_BYTES ((size_t)1088 << 10) /* and after: a value of the store, its key and some words */
+#define SESSION_ANSWER_BYTES ((size_t)64 << 10) /* when so much of its output waits, no further request is begun */
+#define SESSION_AT_ONCE 64 /* requests; then others have their turn */
+#define SESSION_STREAMS 32
+#define SESSION_FOLLOWERS 1536 /* connections that follow something: streams, monitors, watches */
+
+struct subscription; /* of stream */
+struct offer;
+struct spreading;
+struct watch;        /* of kv-watch */
+struct catalog_watch; /* of service-watch */
+
+struct session {
+    struct agent *agent;
+    void *owner;
+    /* There is output, or something to go on with, outside session_feed. It only notes that: whoever calls it may be reading this session or a list
+     * of all. NULL = the owner looks by itself. */
+    void (*wake)(struct session *session);
+    bool (*may_use_keys)(const struct session *session); /* NULL = yes */
+    struct text input, output;
+    struct msgpack_scan scan; /* of the object of which input[scanned] is a part */
+    size_t scanned;
+    size_t header_size; /* of the request under way; 0 = its header is not complete */
+    char command[32];   /* what the last header said */
+    uint64_t seq;
+    bool is_shaken, is_trusted;
+    bool is_running; /* a request is being handled right now: it is read from the input */
+    bool is_busy;    /* a request waits for something; no other is begun */
+    bool is_paused;  /* by the owner: output is not taken */
+    bool has_more;   /* the input may hold another request, which waits for its turn */
+    bool has_untold; /* a watch has more to tell than fits into the output */
+    bool is_closing; /* send what is in output, then close */
+    bool is_refused; /* there is no place: it is told so, and ends */
+    bool is_leaving; /* it asked for the leave, and waits while it is busy */
+    uint64_t busy_seq;
+    struct subscription *subscriptions;
+    uint32_t subscription_count;
+    struct log_reader monitor;
+    uint64_t monitor_seq;
+    bool is_monitoring;
+    struct pending *pending; /* the answer that it is busy with (pending.h), or NULL */
+    const struct spreading *spreading; /* what it is busy with, or NULL */
+    struct offer *offers; /* queries it may answer (queries.c) */
+    uint64_t last_offer;
+    struct watch *watches;
+    struct catalog_watch *catalog_watches;
+    uint32_t wishes;   /* puts and repairs under way */
+    bool is_crowded;   /* it is busy because of them */
+    struct session *next;
+};
+
+void session_init(struct session *session, struct agent *agent);
+/* Not while a request of it is being handled. */
+void session_deinit(struct session *session);
+/* Bytes from the client. Afterwards look at output and is_closing. */
+void session_feed(struct session *session, const void *data, size_t size);
+/* Goes on with what was fed, after is_busy, is_paused or has_more. */
+void session_resume(struct session *session);
+/* Do records come by themselves, so that silence is no idleness? */
+bool session_follows(const struct session *session);
+/* Appends a response header to some text, or to the output. */
+void session_put_reply(struct text *out, uint64_t seq, const char *error);
+void session_reply(struct session *session, uint64_t seq, const char *error);
+/* The header of a success, and what it brings. */
+void session_answer(struct session *session, uint64_t seq, const struct field *fields);
+/* Tells the owner that output was appended. */
+void session_wake(struct session *session);
+/* Ends the waiting of is_busy. The reply must have been appended. */
+void session_ready(struct session *session);
+
+#endif

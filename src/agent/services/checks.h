@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Checks, one by one: when they are run, what their results mean, when the state changes. Scripts are processes of their own, looks at the
+ * network wait in the loop; how many of each run at once is limited, the others stand in line. A result that differs counts only when it
+ * comes so many times in a row as the definition says, so a check that flaps changes nothing.
+ */
+#ifndef HEARSAY_AGENT_CHECKS_H
+#define HEARSAY_AGENT_CHECKS_H
+
+#include "agent/config/definition.h"
+#include "core/base/rng.h"
+
+#include <uv.h>
+
+#define CHECKS_OUTPUT_BYTES 4096 /* the last of what a check said */
+#define CHECKS_SCRIPTS 16        /* at once */
+#define CHECKS_LOOKS 64
+
+struct check;
+
+struct checks {
+    uv_loop_t *loop;
+    struct rng rng;
+    struct check_line {
+        struct check *oldest, **end;
+        uint32_t running, most;
+    } scripts, looks;
+    uint64_t runs;
+    void (*on_result)(void *user, struct check *check); /* of any check, when it changes nothing; may be NULL */
+    bool is_over; /* the agent leaves or stops: none begins any more */
+};
+
+struct check {
+    struct checks *checks;
+    const struct check_definition *definition;
+    const struct words *variables; /* for scripts */
+    uv_timer_t timer;
+    struct check *next_in_line;
+    void *running; /* struct script or struct check_net */
+    bool is_waiting, has_result;
+    uint32_t streak; /* results in a row that differ from the state, all good or all bad */
+    bool is_streak_good;
+    enum hearsay_service_state state;
+    int64_t since_ms;  /* when the state changed, on the loop's clock */
+    int64_t result_ms; /* when the last result came */
+    int64_t kept_ms;   /* for its user: result_ms as it was last written down */
+    char *output;      /* of the last result */
+    size_t output_size;
+    void (*on_change)(void *user, struct check *check);
+    void *user;
+};
+
+void checks_init(struct checks *checks, uv_loop_t *loop);
+/* Runs those that wait in line, after is_over was set for a while. */
+void checks_go_on(struct checks *checks);
+
+/* What is pointed to must outlive the check. The first run is soon. */
+struct check *check_start(struct checks *checks, const struct check_definition *definition, const struct words *variables,
+                          void (*on_change)(void *user, struct check *check), void *user);
+/* Goes on with a result from before a restart. A heartbeat lasts for the rest of its time. on_change is not called. */
+void check_resume(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output, int64_t since_ms, int64_t result_ms);
+/* A heartbeat, or anybody's word about it. */
+void check_report(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output);
+/* Forgets it; a script that runs is stopped. */
+void check_stop(struct check *check);
+
+#endif

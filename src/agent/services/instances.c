@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See instances.h. The failure of one node can change thousands of instances. Their events leave in portions, so that readers of /v1/events
+ * keep up.
+ */
+#include "agent/services/instances.h"
+
+#include "core/base/bytes.h"
+
+#define PORTION 128
+#define PORTION_MS 10
+#define WAITING_BYTES ((size_t)16 << 20) /* further events are counted as dropped */
+
+bool instances_entry(const struct agent *agent, const char *node, struct hearsay_bytes id, struct hearsay_entry *entry)
+{
+    char text[HEARSAY_SERVICE_ID_MAX + 1] = "";
+    uint8_t key[HEARSAY_KEY_MAX];
+    bytes_copy(text, id.data, id.size < sizeof text ? id.size : 0);
+    size_t size = hearsay_service_key(node, text, key);
+    return size > 0 && hearsay_get(agent->node, bytes_of(key, size), entry);
+}
+
+struct hearsay_service_detail instances_detail(const struct agent *agent, const struct hearsay_service *service)
+{
+    struct hearsay_service_detail detail = {.since_ms = 0};
+    struct hearsay_entry entry;
+    struct hearsay_member member;
+    if (instances_entry(agent, service->node, service->id, &entry)) {
+        hearsay_service_decode_detail(entry.value, &detail);
+        detail.since_ms = detail.since_ms != 0 ? detail.since_ms : entry.version.hlc >> 16;
+    }
+    if (service->node_status == HEARSAY_FAILED && hearsay_find_member(agent->node, service->node, &member)) {
+        detail.since_ms = agent_unix_ms(agent) - agent_ago_ms(agent, member.status_since_us);
+    }
+    return detail;
+}
+
+/* ---- events ---- */
+
+static const char *word_of(const struct hearsay_service *service)
+{
+    return service == NULL ? "removed" : service->node_status == HEARSAY_FAILED ? "failed" : hearsay_service_state_text(service->state);
+}
+
+static void put_sentence(struct text *out, const struct hearsay_service *service, struct hearsay_bytes check)
+{
+    static const char *const verbs[] = {"is passing", "has a warning", "is critical", "is in maintenance"};
+    if (service == NULL || service->node_status == HEARSAY_FAILED) {
+        text_json_c(out, service == NULL ? "was removed" : "is down: its node has failed");
+        return;
+    }
+    struct text sentence = {0};
+    text_puts(&sentence, verbs[service->state]);
+    if (check.size > 0) {
+        text_printf(&sentence, ": check %.*s", (int)check.size, (const char *)check.data);
+    }
+    if (service->output.size > 0) {
+        text_printf(&sentence, ": %.*s", (int)service->output.size, (const char *)service->output.data);
+    }
+    text_json(out, bytes_of(sentence.data, strcspn(sentence.data, "\r\n")));
+    text_deinit(&sentence);
+}
+
+static void put_event(struct instances *all, const struct hearsay_service *before, const struct hearsay_service *after,
+                      struct hearsay_bytes check)
+{
+    const struct hearsay_service *service = after != NULL ? after : before;
+    struct text *out = &all->lines;
+    text_printf(out, "{\"schema\":1,\"time_ms\":%llu,\"event\":\"service-%s\",\"service\":{\"name\":",
+                (unsigned long long)agent_unix_ms(all->agent), word_of(after));
+    text_json(out, service->name);
+    text_puts(out, ",\"node\":");
+    text_json_c(out, service->node);
+    text_puts(out, ",\"id\":");
+    text_json(out, service->id);
+    text_printf(out, "},\"healthy\":%s,\"was\":\"%s\",\"text\":", after != NULL && after->is_healthy ? "true" : "false",
+                before == NULL ? "" : word_of(before));
+    put_sentence(out, after, check);
+    text_put(out, "}\n", sizeof "}\n");
+}
+
+static void tell(void *part)
+{
+    struct instances *all = part;
+    for (int i = 0; i < PORTION && all->told < all->lines.size; i++) {
+        const char *line = all->lines.data + all->told;
+        all->told += strlen(line) + 1;
+        agent_note(all->agent, line);
+    }
+    if (all->told < all->lines.size) {
+        agent_later(all->agent, PORTION_MS, tell, all);
+    } else if (all->dropped > 0) {
+        text_printf(&all->lines, "{\"schema\":1,\"time_ms\":%llu,\"event\":\"dropped\",\"lines\":%zu}\n%c",
+                    (unsigned long long)agent_unix_ms(all->agent), all->dropped, '\0');
+        all->dropped = 0;
+        agent_later(all->agent, 0, tell, all);
+    } else {
+        text_shrink(&all->lines);
+        all->told = 0;
+    }
+}
+
+/* A check that begins as critical gives its reason with its first result. */
+static bool is_first_reason(const struct hearsay_service *before, const struct hearsay_service *after)
+{
+    return after->state != HEARSAY_SERVICE_PASSING && bytes_equal(before->output, bytes_of_string(INSTANCES_NO_RESULT)) &&
+           !bytes_equal(before->output, after->output);
+}
+
+static void observe(void *context, const struct hearsay_service *before, const struct hearsay_service *after)
+{
+    struct instances *all = context;
+    struct hearsay_service_detail detail = instances_detail(all->agent, after != NULL ? after : before);
+    bool is_news = before == NULL ? detail.since_ms >= all->opened_ms /* and not only new to this agent */
+                                  : after == NULL || strcmp(word_of(before), word_of(after)) != 0 || is_first_reason(before, after);
+    if (is_news && all->lines.size > WAITING_BYTES) {
+        all->dropped++;
+    } else if (is_news) {
+        put_event(all, before, after, detail.check);
+        agent_later(all->agent, 0, tell, all);
+    }
+}
+
+/* At once, so that no short change is missed. The catalog has heard the event before. */
+static void catch_up(void *part, const struct hearsay_event *event)
+{
+    const struct instances *all = part;
+    (void)event;
+    if (all->agent->state != AGENT_IS_STOPPING) {
+        (void)hearsay_services_update(all->agent->catalog);
+    }
+}
+
+void instances_open(struct instances *all, struct agent *agent)
+{
+    *all = (struct instances){.agent = agent, .opened_ms = agent_unix_ms(agent)};
+    (void)hearsay_services_update(agent->catalog);
+    hearsay_services_observe(agent->catalog, observe, all);
+    agent_listen(agent, EVENTS_MEMBER | EVENT(HEARSAY_ENTRY_CHANGED), catch_up, all);
+}
+
+void instances_close(struct instances *all)
+{
+    if (all->agent != NULL) {
+        hearsay_services_observe(all->agent->catalog, NULL, NULL);
+    }
+    text_deinit(&all->lines);
+}

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What of the registry survives the process, in services.json in the data folder: services that clients registered, who is in
+ * maintenance, and results of checks. What the configuration defines is not in it. registry_journal.c has the changes since.
+ */
+#include "agent/services/own.h"
+
+#include "agent/base/disk.h"
+#include "agent/log/log.h"
+#include "common/input/document.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#define FILE_BYTES_MAX ((size_t)512 << 20) /* above the most services with the most checks */
+
+static void put_results(const struct registry *r, struct text *json)
+{
+    const char *comma = "";
+    for (const struct own *own = r->first; own != NULL; own = own->next) {
+        for (size_t i = 0; i < own->d.check_count; i++) {
+            if (own->checks[i]->has_result) {
+                text_printf(json, "%s\n  ", comma);
+                registry_put_result(own, own->checks[i], json);
+                comma = ",";
+            }
+        }
+    }
+}
+
+void registry_describe(void *registry, struct text *json)
+{
+    const struct registry *r = registry;
+    const char *comma = "";
+    text_puts(json, "{\"services\":[");
+    for (const struct own *own = r->first; own != NULL; own = own->next) {
+        if (!own->is_configured) {
+            text_printf(json, "%s\n  ", comma);
+            text_puts(json, own->json);
+            comma = ",";
+        }
+    }
+    text_puts(json, "],\n \"maintenance\":{");
+    comma = "";
+    for (const struct own *own = r->first; own != NULL; own = own->next) {
+        if (own->maintenance != NULL) {
+            text_puts(json, comma);
+            text_json_c(json, own->d.id);
+            text_puts(json, ":");
+            text_json_c(json, own->maintenance);
+            comma = ",";
+        }
+    }
+    text_puts(json, "},\n \"results\":[");
+    put_results(r, json);
+    text_puts(json, "]}\n");
+}
+
+void registry_restore_result(struct registry *r, const json_t *result)
+{
+    const char *id = json_string_value(json_object_get(result, "id"));
+    registry_resume_result(id == NULL ? NULL : registry_find(r, id), result);
+}
+
+bool registry_restore_service(struct registry *r, const json_t *service)
+{
+    struct complaint complaint;
+    char *text = must(json_dumps(service, JSON_ENCODE_ANY));
+    struct own *own = registry_parse(r, text, &complaint);
+    free(text);
+    if (own == NULL) {
+        log_put(LOG_ERR, "agent: %s: %s: this service must be registered again", r->journal.file_path, complaint.text);
+        return false;
+    }
+    const struct own *old = registry_find(r, own->d.id);
+    if (old != NULL && old->is_configured) {
+        log_put(LOG_WARN, "agent: service '%s' was registered, and is now defined in the configuration, which wins", own->d.id);
+        registry_free(own);
+    } else {
+        registry_take(r, own);
+    }
+    return true;
+}
+
+/* A copy of what the next change replaces. */
+static void set_aside(const struct registry *r)
+{
+    struct text path = {0};
+    text_printf(&path, "%s.damaged", r->journal.file_path);
+    (void)unlink(path.data);
+    if (link(r->journal.file_path, path.data) != 0) {
+        log_put(LOG_WARN, "agent: there is no copy of the damaged file: %s: %s", path.data, strerror(errno));
+    }
+    text_deinit(&path);
+}
+
+static void restore_all(struct registry *r, const json_t *file)
+{
+    bool is_whole = true;
+    const char *id;
+    json_t *value;
+    size_t i;
+    json_array_foreach(json_object_get(file, "services"), i, value)
+    {
+        is_whole &= registry_restore_service(r, value);
+    }
+    if (!is_whole) {
+        set_aside(r);
+    }
+    json_object_foreach(json_object_get(file, "maintenance"), id, value)
+    {
+        struct own *own = registry_find(r, id);
+        if (own != NULL && json_is_string(value)) {
+            own->maintenance = must(strdup(json_string_value(value)));
+        }
+    }
+    json_array_foreach(json_object_get(file, "results"), i, value)
+    {
+        registry_restore_result(r, value);
+    }
+}
+
+bool registry_restore(struct registry *r, char *error, size_t size)
+{
+    size_t length;
+    if (access(r->journal.file_path, F_OK) != 0) {
+        return true;
+    }
+    char *content = disk_read(r->journal.file_path, FILE_BYTES_MAX, &length, error, size);
+    if (content == NULL) {
+        return false;
+    }
+    if (file_is_blank(content, length)) {
+        log_put(LOG_ERR, "agent: %s is empty, as after a power failure: services that were registered before must be registered again",
+                r->journal.file_path);
+        free(content);
+        return true;
+    }
+    struct document file;
+    char reason[400];
+    bool is_read = document_parse(&file, r->journal.file_path, content, length, 0, reason, sizeof reason);
+    if (is_read && !json_is_object(file.root)) {
+        snprintf(reason, sizeof reason, "%s: it is no JSON object", r->journal.file_path);
+    }
+    if (is_read && json_is_object(file.root)) {
+        restore_all(r, file.root);
+    } else {
+        set_aside(r);
+        log_put(LOG_ERR, "agent: %s; its services must be registered again, and what it held is in %s.damaged", reason, r->journal.file_path);
+    }
+    r->journal.file_bytes = length;
+    if (is_read) {
+        document_close(&file);
+    }
+    free(content);
+    return true;
+}

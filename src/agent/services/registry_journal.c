@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What changed since services.json was written: one line of JSON for each change in services.journal. Blank lines mean nothing.
+ *
+ *   {"register":{…}}  {"deregister":"ID"}  {"maintenance":"ID","reason":"…" or null}  {"result":{…}}
+ */
+#include "agent/services/own.h"
+
+#include "agent/log/log.h"
+#include "common/input/lines.h"
+
+#include <unistd.h>
+
+/* Takes the line over. */
+static void keep(struct registry *r, struct text *line)
+{
+    text_puts(line, "}\n");
+    journal_add(&r->journal, line, REGISTRY_BATCH_MS);
+    text_deinit(line);
+}
+
+void registry_keep_service(struct registry *r, const struct own *own)
+{
+    struct text line = {0};
+    text_puts(&line, "{\"register\":");
+    text_puts(&line, own->json);
+    keep(r, &line);
+}
+
+void registry_keep_removal(struct registry *r, const char *id)
+{
+    struct text line = {0};
+    text_puts(&line, "{\"deregister\":");
+    text_json_c(&line, id);
+    keep(r, &line);
+}
+
+void registry_keep_maintenance(struct registry *r, const struct own *own)
+{
+    struct text line = {0};
+    text_puts(&line, "{\"maintenance\":");
+    text_json_c(&line, own->d.id);
+    text_puts(&line, ",\"reason\":");
+    if (own->maintenance == NULL) {
+        text_puts(&line, "null");
+    } else {
+        text_json_c(&line, own->maintenance);
+    }
+    keep(r, &line);
+}
+
+/* ---- the next life ------------------------------------------------------------------------------------------------------------------ */
+
+static bool replay(struct registry *r, const json_t *change)
+{
+    const json_t *service = json_object_get(change, "register"), *result = json_object_get(change, "result");
+    const char *gone = json_string_value(json_object_get(change, "deregister"));
+    const char *id = json_string_value(json_object_get(change, "maintenance"));
+    if (result != NULL) {
+        registry_restore_result(r, result);
+        return true;
+    }
+    if (service != NULL) {
+        return registry_restore_service(r, service);
+    }
+    struct own *own = gone != NULL ? registry_find(r, gone) : id != NULL ? registry_find(r, id) : NULL;
+    if (own != NULL && gone != NULL && !own->is_configured) {
+        registry_drop(r, own);
+    } else if (own != NULL && id != NULL) {
+        const char *reason = json_string_value(json_object_get(change, "reason"));
+        free(own->maintenance);
+        own->maintenance = reason == NULL ? NULL : must(strdup(reason));
+    }
+    return gone != NULL || id != NULL;
+}
+
+static void replay_lines(struct registry *r, struct lines *lines)
+{
+    char *line;
+    size_t length;
+    while (lines_next(lines, &line, &length)) {
+        json_t *change = json_loadb(line, length, 0, NULL);
+        if (strspn(line, " \t") != length && (change == NULL || !replay(r, change))) {
+            lines_skip(lines);
+        }
+        json_decref(change);
+    }
+}
+
+bool registry_journal_restore(struct registry *r, char *error, size_t size)
+{
+    struct lines lines;
+    const char *path = r->journal.path;
+    char found[160];
+    bool is_there = access(path, F_OK) == 0, is_read = !is_there || lines_open(&lines, path, error, size);
+    if (is_there && is_read) {
+        replay_lines(r, &lines);
+        if (lines.problem != NULL) {
+            snprintf(error, size, "cannot read %s: %s", path, lines.problem);
+            is_read = false;
+        }
+        if (lines.skipped.count > 0) { /* such as the line that a crash cut off; nobody was told that it was kept */
+            lines_tell(&lines.skipped, found, sizeof found);
+            log_put(LOG_WARN, "agent: %s: %s", path, found);
+        }
+        journal_compact(&r->journal); /* so no line follows a broken one */
+        lines_close(&lines);
+    }
+    return is_read;
+}

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps the store's part under our name true: what a former life left there is taken back, what others deleted is written again. It also
+ * removes services that have been critical for as long as their definition allows.
+ */
+#include "agent/services/own.h"
+
+#include "agent/log/log.h"
+#include "core/base/bytes.h"
+
+#define TIDY_MS 200           /* after a change of the store */
+#define REPEAT_MS 5000        /* between two times that all services are published again */
+#define TICKETS_MOST (1u << 24) /* more puts are never under way */
+
+/* Our puts are done in the order of their tickets. */
+static bool is_under_way(const struct registry *r, uint32_t ticket)
+{
+    return ticket - r->ticket - 1 < TICKETS_MOST;
+}
+
+static void publish_if_missing(struct registry *r, struct own *own)
+{
+    struct hearsay_entry entry;
+    if (!own->is_dirty && !is_under_way(r, own->ticket) &&
+        !(instances_entry(r->agent, r->agent->name, bytes_of_string(own->d.id), &entry) &&
+          bytes_equal(entry.value, bytes_of(own->value, own->value_size)))) {
+        registry_publish_later(r, own, 0);
+    }
+}
+
+/* Others deleted our entries while they took us for gone. The node refuses these deletes, but contradicts only one a second. */
+static void publish_if_denied(struct registry *r)
+{
+    uint64_t refused = hearsay_counters(r->agent->node)->drop_entry_foreign, now = uv_now(r->agent->loop);
+    if (refused != r->refused && now >= r->repeat_ms) {
+        r->refused = refused;
+        r->repeat_ms = now + REPEAT_MS;
+        for (struct own *own = r->first; own != NULL; own = own->next) {
+            registry_publish_later(r, own, 0);
+        }
+    }
+}
+
+/* An entry under our name, as the store has it now. */
+static void hold_against(struct registry *r, const struct hearsay_entry *entry, size_t prefix)
+{
+    char id[HEARSAY_SERVICE_ID_MAX + 1];
+    size_t size = entry->key.size - prefix;
+    if (size == 0 || size >= sizeof id || memchr(entry->key.data + prefix, '/', size) != NULL) {
+        return; /* of another node, whose name begins as ours does */
+    }
+    memcpy(id, entry->key.data + prefix, size);
+    id[size] = '\0';
+    struct own *own = registry_find(r, id);
+    if (own == NULL && !entry->is_tombstone) {
+        registry_withdraw(r, id);
+    } else if (own != NULL) {
+        publish_if_missing(r, own);
+        publish_if_denied(r);
+    }
+}
+
+static void tidy(void *part)
+{
+    struct registry *r = part;
+    if (r->agent->state != AGENT_IS_RUNNING) {
+        return;
+    }
+    struct text prefix = {0};
+    struct hearsay_entry entry;
+    enum hearsay_change change = HEARSAY_CHANGE_NONE;
+    text_printf(&prefix, "%s%s/", HEARSAY_SERVICE_PREFIX, r->agent->name);
+    struct hearsay_bytes own = {(const uint8_t *)prefix.data, prefix.size};
+    struct text key = {0}; /* withdrawing is an input: keys are not borrowed across it */
+    while (r->has_listed && (change = hearsay_next_change(r->agent->node, own, &r->number, &entry)) == HEARSAY_CHANGE_FOUND) {
+        hold_against(r, &entry, prefix.size);
+    }
+    if (!r->has_listed || change == HEARSAY_CHANGE_TOO_OLD) {
+        struct hearsay_store_stats stats;
+        hearsay_get_store_stats(r->agent->node, &stats);
+        r->has_listed = true;
+        r->number = stats.change;
+        struct hearsay_bytes after = {NULL, 0};
+        while (r->has_listed && hearsay_next_entry(r->agent->node, own, &after, &entry)) {
+            text_clear(&key);
+            text_put(&key, after.data, after.size);
+            hold_against(r, &entry, prefix.size);
+            after = (struct hearsay_bytes){(const uint8_t *)key.data, key.size};
+        }
+        for (struct own *service = r->first; service != NULL; service = service->next) {
+            publish_if_missing(r, service);
+        }
+    }
+    text_deinit(&key);
+    text_deinit(&prefix);
+}
+
+static void on_store_event(void *part, const struct hearsay_event *event)
+{
+    struct registry *r = part;
+    if (event->type == HEARSAY_ENTRY_CHANGED) {
+        agent_later(r->agent, TIDY_MS, tidy, r);
+    } else {
+        r->ticket = is_under_way(r, event->ticket) ? event->ticket : r->ticket;
+        r->has_listed &= event->is_ok;
+    }
+}
+
+/* ---- deregister_critical_service_after ---- */
+
+static bool has_expired(const struct own *own, const struct check *check)
+{
+    const struct check_definition *d = check->definition;
+    int64_t now = (int64_t)uv_now(own->registry->agent->loop), opened = (int64_t)own->registry->opened_ms, limit = (int64_t)d->deregister_ms;
+    int64_t since = check->since_ms > own->renewed_ms ? check->since_ms : own->renewed_ms;
+    /* What was true before a restart is not enough. */
+    bool is_confirmed = (check->has_result && check->result_ms >= opened) ||
+                        (d->kind == CHECK_TTL && (now - opened >= limit || now - opened >= (int64_t)d->interval_ms));
+    bool is_recovering = d->kind != CHECK_TTL && check->streak > 0;
+    return limit > 0 && check->state == HEARSAY_SERVICE_CRITICAL && now - since >= limit && is_confirmed && !is_recovering;
+}
+
+static void expire(struct registry *r, struct own *own)
+{
+    for (size_t i = 0; own->maintenance == NULL && i < own->d.check_count; i++) {
+        if (has_expired(own, own->checks[i])) {
+            log_put(LOG_WARN, "agent: service '%s' is removed: check '%s' has been critical for %g s (deregister_critical_service_after)",
+                    own->d.id, own->d.checks[i].name, (double)own->d.checks[i].deregister_ms / 1000);
+            registry_keep_removal(r, own->d.id);
+            registry_drop(r, own);
+            return;
+        }
+    }
+}
+
+static void every_second(void *part)
+{
+    struct registry *r = part;
+    for (struct own *own = r->can_expire ? r->first : NULL, *next; own != NULL && r->agent->state == AGENT_IS_RUNNING; own = next) {
+        next = own->next;
+        expire(r, own);
+    }
+    if (!r->has_listed) {
+        tidy(r);
+    }
+}
+
+void registry_tidy_start(struct registry *r)
+{
+    agent_listen(r->agent, EVENT(HEARSAY_ENTRY_CHANGED) | EVENT(HEARSAY_PUT_DONE), on_store_event, r);
+    agent_on(r->agent, AGENT_CHECK, every_second, r);
+    agent_later(r->agent, 0, tidy, r);
+}

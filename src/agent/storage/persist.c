@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See persist.h.
+ */
+#include "agent/storage/persist.h"
+
+#include "agent/config/secret.h"
+#include "agent/log/log.h"
+#include "agent/log/problems.h"
+#include "agent/storage/persist_keyring.h"
+#include "core/base/base64.h"
+
+#include <errno.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <time.h>
+
+static void collect(void *context, struct place *place)
+{
+    if (place->is_alive) {
+        struct text peer = {0};
+        char address[56];
+        hearsay_address_text(&place->address, address, sizeof address);
+        text_printf(&peer, "%s/%s", place->name, address);
+        lists_add_word(context, peer.data);
+        text_deinit(&peer);
+    }
+}
+
+static void shuffle(struct words *words)
+{
+    for (size_t i = words->count; i > 1; i--) {
+        uint64_t chance = 0;
+        (void)!getrandom(&chance, sizeof chance, 0);
+        size_t j = chance % i;
+        char *word = words->at[j];
+        words->at[j] = words->at[i - 1];
+        words->at[i - 1] = word;
+    }
+}
+
+static void warn_of(const char *what, const char *path, const struct lines_skipped *skipped)
+{
+    char found[160];
+    if (skipped->count > 0) {
+        lines_tell(skipped, found, sizeof found);
+        log_put(LOG_WARN, "agent: %s %s: %s; the others are used", what, path, found);
+    }
+}
+
+static bool open_book(struct persist *p, const char *folder, char *error, size_t size)
+{
+    struct lines_skipped skipped;
+    struct text path = {0};
+    text_printf(&path, "%s/addresses", folder);
+    p->book_path = path.data;
+    if (!book_read(p->book_path, (uint64_t)time(NULL), &p->places, &skipped, error, size)) {
+        return false;
+    }
+    warn_of("address book", p->book_path, &skipped);
+    return true;
+}
+
+bool persist_open(struct persist *p, struct disk_queue *disk, struct config *config, char *error, size_t size)
+{
+    *p = (struct persist){.snapshot.fd = -1, .rejoins = config->rejoins != 0, .config = config, .disk = disk};
+    p->is_kept = config->snapshot_path != NULL || config->data_dir != NULL;
+    if (config->data_dir != NULL && mkdir(config->data_dir, 0750) != 0 && errno != EEXIST && errno != ENOSPC && errno != EDQUOT) {
+        snprintf(error, size, "cannot make the data folder %s: %s", config->data_dir, strerror(errno));
+        return false;
+    }
+    if (!snapshot_open(&p->snapshot, config->snapshot_path, p->rejoins, &p->places, error, size)) {
+        return false;
+    }
+    warn_of("snapshot", config->snapshot_path, &p->snapshot.skipped);
+    places_visit(&p->places, collect, &p->rejoin);
+    shuffle(&p->rejoin);
+    return config->data_dir == NULL || open_book(p, config->data_dir, error, size);
+}
+
+/* Tells one key from another in a file that others may read: what sha256sum begins with for its base64. */
+static uint64_t mark_of(const struct hearsay_key *key)
+{
+    char base64[45];
+    uint8_t digest[16];
+    uint64_t mark = 0;
+    base64_encode(base64, key->bytes, key->size);
+    secret_digest(base64, digest);
+    for (size_t i = 0; i < sizeof mark; i++) {
+        mark = mark << 8 | digest[i];
+    }
+    explicit_bzero(base64, sizeof base64);
+    return mark;
+}
+
+void persist_set_clocks(const struct persist *p, struct hearsay_options *options)
+{
+    struct config *config = p->config;
+    if (config->keyring_file == NULL && config->encrypt_key != NULL && config->data_dir != NULL) {
+        config->keyring_file = persist_keyring_path(config->data_dir);
+        persist_keyring_restore(config->keyring_file, options);
+    }
+    bool is_same_key = options->key_count > 0 && p->snapshot.clocks.sealed > 0 && mark_of(&options->keys[0]) == p->snapshot.clocks.key;
+    options->key_sealed = is_same_key ? p->snapshot.clocks.sealed : 0;
+    options->clock = p->snapshot.clocks.member;
+    options->event_clock = p->snapshot.clocks.event;
+    options->query_clock = p->snapshot.clocks.query;
+}
+
+struct remembering {
+    struct hearsay_uv *uv;
+    const char *own;
+};
+
+static void remember(void *context, struct place *place)
+{
+    struct remembering *r = context;
+    if (strcmp(place->name, r->own) != 0
+        && hearsay_uv_remember(r->uv, place->name, &place->address) != HEARSAY_OK) {
+        log_put(LOG_DEBUG, "agent: could not remember %s", place->name);
+    }
+}
+
+void persist_remember(const struct persist *p, struct hearsay_uv *uv)
+{
+    struct remembering r = {uv, p->config->node_name};
+    places_visit(&p->places, remember, &r);
+}
+
+bool persist_event(struct persist *p, const struct hearsay_event *event)
+{
+    const struct hearsay_member *member = &event->member;
+    if (!p->is_kept || p->has_left) {
+        return false;
+    }
+    switch (event->type) {
+    case HEARSAY_MEMBER_JOIN:
+        places_set(&p->places, member->name, &member->address, true, (uint64_t)time(NULL));
+        snapshot_alive(&p->snapshot, member->name, &member->address);
+        break;
+    case HEARSAY_MEMBER_UPDATE:
+        places_set(&p->places, member->name, &member->address, true, (uint64_t)time(NULL));
+        break;
+    case HEARSAY_MEMBER_FAILED:
+        places_mark_gone(&p->places, member->name);
+        snapshot_gone(&p->snapshot, member->name);
+        break;
+    case HEARSAY_MEMBER_LEAVE:
+    case HEARSAY_MEMBER_REAP:
+        snapshot_gone(&p->snapshot, member->name);
+        places_remove(&p->places, member->name);
+        break;
+    case HEARSAY_USER_EVENT:
+        return p->snapshot.fd >= 0;
+    default:
+        return false;
+    }
+    return true;
+}
+
+void persist_clocks(struct persist *p, const struct hearsay_node *node)
+{
+    if (p->snapshot.fd >= 0) {
+        struct hearsay_stats stats;
+        hearsay_get_stats(node, &stats);
+        struct snapshot_clocks clocks = {stats.member_time - (stats.member_time > 0), stats.event_time - (stats.event_time > 0),
+                                         stats.query_time - (stats.query_time > 0), stats.sealed, 0};
+        struct hearsay_key key;
+        if (stats.sealed > 0 && hearsay_key_at(node, 0, &key)) {
+            clocks.key = mark_of(&key);
+            explicit_bzero(&key, sizeof key);
+        }
+        snapshot_clocks(&p->snapshot, &clocks);
+    }
+}
+
+void persist_leave(struct persist *p)
+{
+    if (p->is_kept && !p->has_left) {
+        p->has_left = true;
+        if (!p->rejoins) {
+            places_deinit(&p->places); /* who leaves wants to be found by nobody */
+        }
+        snapshot_leave(&p->snapshot);
+        persist_flush(p);
+    }
+}
+
+static void on_book(void *user, const char *error)
+{
+    struct persist *p = user;
+    problem_file("address book", error);
+    p->is_book_failing = error != NULL;
+}
+
+void persist_flush_book(struct persist *p)
+{
+    if (p->book_path != NULL) {
+        struct disk_file file = {.path = p->book_path, .mode = 0644}; /* not worth a wait for the disk */
+        book_write(&file.content, (uint64_t)time(NULL), &p->places, p->config->node_name);
+        disk_queue_replace(p->disk, &file, on_book, p);
+    }
+}
+
+/* ---- the snapshot ---------------------------------------------------------------------------------------------------------------- */
+
+struct step {
+    struct disk_job job; /* first */
+    struct snapshot_write write;
+    struct persist *p;
+};
+
+static bool run_step(struct disk_job *job)
+{
+    struct step *step = (struct step *)job;
+    snapshot_run(&step->write);
+    return step->write.is_fine;
+}
+
+static void begin_step(struct persist *p);
+
+static void on_step(struct disk_job *job)
+{
+    struct step *step = (struct step *)job;
+    struct persist *p = step->p;
+    bool is_due = snapshot_end(&p->snapshot, &step->write), is_failing = !is_due && p->snapshot.is_behind;
+    if (is_failing && !p->is_failing) { /* once, not every 10 s until there is room */
+        log_put(LOG_ERR, "agent: %s; trying again until it works", step->write.error);
+        problem_file("snapshot", step->write.error);
+    } else if (!is_failing && !is_due && p->is_failing) {
+        log_put(LOG_INFO, "agent: snapshot %s is complete again", p->snapshot.path);
+        problem_file("snapshot", NULL);
+    }
+    p->is_failing = is_due ? p->is_failing : is_failing;
+    free(step);
+    p->is_writing = false;
+    if (is_due || p->is_due) {
+        begin_step(p);
+    } else if (p->is_closing) {
+        persist_abandon(p);
+    }
+}
+
+static void begin_step(struct persist *p)
+{
+    struct step *step = must(calloc(1, sizeof *step));
+    *step = (struct step){.job = {.run = run_step, .done = on_step}, .p = p};
+    p->is_due = false;
+    p->is_writing = snapshot_begin(&p->snapshot, &step->write);
+    if (p->is_writing) {
+        disk_queue_put(p->disk, &step->job);
+    } else {
+        free(step);
+    }
+}
+
+void persist_flush(struct persist *p)
+{
+    p->is_due = p->is_writing;
+    if (!p->is_writing) {
+        begin_step(p);
+    }
+    if (p->is_book_failing) {
+        persist_flush_book(p);
+    }
+}
+
+void persist_close(struct persist *p)
+{
+    persist_flush_book(p);
+    persist_flush(p);
+    p->is_kept = false;
+    p->is_closing = true;
+    if (!p->is_writing) {
+        persist_abandon(p);
+    }
+}
+
+void persist_abandon(struct persist *p)
+{
+    snapshot_close(&p->snapshot);
+    places_deinit(&p->places);
+    lists_free_words(&p->rejoin);
+    free(p->book_path);
+    p->book_path = NULL;
+    p->is_kept = false;
+}

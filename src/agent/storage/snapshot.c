@@ -1,0 +1,376 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See snapshot.h. The format and the moments of compaction are Serf's (serf/snapshot.go describes them), so that either
+ * program can take over the other's file.
+ */
+#include "agent/storage/snapshot.h"
+
+#include "agent/base/disk.h"
+#include "common/input/lines.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <hearsay/hearsay_uv.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#define SNAPSHOT_BYTES_MAX ((size_t)64 << 20)
+#define COMPACT_BYTES ((size_t)128 << 10)
+#define BYTES_PER_NODE ((size_t)128)
+#define SEALED_STEP 4096
+
+static bool begins(const char *line, size_t size, const char *word, const char **rest, size_t *left)
+{
+    size_t length = strlen(word);
+    if (size < length || memcmp(line, word, length) != 0) {
+        return false;
+    }
+    *rest = line + length;
+    *left = size - length;
+    return true;
+}
+
+static bool parse_clock(const char *text, size_t size, uint64_t *clock)
+{
+    uint64_t value = 0;
+    for (size_t i = 0; i < size; i++) {
+        if (text[i] < '0' || text[i] > '9' || value > (UINT64_MAX - 9) / 10) {
+            return false;
+        }
+        value = value * 10 + (uint64_t)(text[i] - '0');
+    }
+    if (size == 0) {
+        return false;
+    }
+    *clock = value;
+    return true;
+}
+
+static bool name_of(const char *text, size_t size, char name[HEARSAY_NAME_MAX + 1])
+{
+    if (size == 0 || size > HEARSAY_NAME_MAX || memchr(text, '\0', size) != NULL) {
+        return false;
+    }
+    memcpy(name, text, size);
+    name[size] = '\0';
+    return true;
+}
+
+/* Behind "# sealed: ": the mark of a key in 16 hexadecimal digits, and a count. Who writes other comments is left alone. */
+static void replay_sealed(const char *text, size_t size, struct snapshot_clocks *clocks)
+{
+    char mark[17], *end;
+    uint64_t sealed;
+    if (size > 17 && text[16] == ' ' && parse_clock(text + 17, size - 17, &sealed)) {
+        memcpy(mark, text, 16);
+        mark[16] = '\0';
+        clocks->key = strtoull(mark, &end, 16);
+        clocks->sealed = *end == '\0' ? sealed : 0;
+    }
+}
+
+/* Blanks behind it are an editor's, unless a member is called so. */
+static bool replay_gone(const char *text, size_t size, size_t blanks, struct places *places)
+{
+    char name[HEARSAY_NAME_MAX + 1];
+    bool is_exact = name_of(text, size + blanks, name) && places_find(places, name) != NULL;
+    if (!is_exact && !name_of(text, size, name)) {
+        return false;
+    }
+    places_mark_gone(places, name);
+    return true;
+}
+
+static bool replay_line(const char *line, size_t size, bool rejoins, struct places *places, struct snapshot_clocks *clocks)
+{
+    const char *rest;
+    size_t left, blanks = 0;
+    char name[HEARSAY_NAME_MAX + 1];
+    struct hearsay_address address;
+    for (; size > 0 && (line[size - 1] == ' ' || line[size - 1] == '\t'); size--) {
+        blanks++;
+    }
+    if (begins(line, size, "alive: ", &rest, &left)) {
+        const char *space = memrchr(rest, ' ', left);
+        if (space == NULL || !name_of(rest, (size_t)(space - rest), name)
+            || !places_parse(space + 1, left - (size_t)(space - rest) - 1, &address)) {
+            return false;
+        }
+        places_set(places, name, &address, true, 0);
+        return true;
+    }
+    if (begins(line, size, "not-alive: ", &rest, &left)) {
+        return replay_gone(rest, left, blanks, places);
+    }
+    if (size == 5 && memcmp(line, "leave", 5) == 0) {
+        if (!rejoins) {
+            places_deinit(places);
+            clocks->member = clocks->event = clocks->query = 0;
+        }
+        return true;
+    }
+    if (begins(line, size, "# sealed: ", &rest, &left)) {
+        replay_sealed(rest, left, clocks);
+        return true;
+    }
+    return begins(line, size, "clock: ", &rest, &left)         ? parse_clock(rest, left, &clocks->member)
+           : begins(line, size, "event-clock: ", &rest, &left) ? parse_clock(rest, left, &clocks->event)
+           : begins(line, size, "query-clock: ", &rest, &left) ? parse_clock(rest, left, &clocks->query)
+                                                               : size == 0 || line[0] == '#'
+                                                                     || begins(line, size, "coordinate: ", &rest, &left);
+}
+
+bool snapshot_replay(const char *data, size_t size, bool rejoins, struct places *places, struct snapshot_clocks *clocks,
+                     struct lines_skipped *skipped)
+{
+    struct lines lines;
+    char *line;
+    size_t length;
+    lines_begin_memory(&lines, data, size);
+    while (lines_next(&lines, &line, &length)) {
+        if (!lines.has_end || !replay_line(line, length, rejoins, places, clocks)) {
+            lines_skip(&lines);
+        }
+    }
+    bool is_as_written = lines.problem == NULL && !lines.is_edited && !lines.skipped.is_cut;
+    *skipped = lines.skipped;
+    lines_close(&lines);
+    return is_as_written;
+}
+
+/* Our lines are not for a file in another encoding or with half a line at its end: it is written anew, or later if the disk is full. */
+static bool read_former_life(struct snapshot *s, struct places *places, char *error, size_t size)
+{
+    char reason[400];
+    size_t length;
+    char *data = disk_read(s->path, SNAPSHOT_BYTES_MAX, &length, error, size);
+    if (data == NULL) {
+        return false;
+    }
+    s->written = length;
+    s->is_behind = !snapshot_replay(data, length, s->rejoins, places, &s->clocks, &s->skipped);
+    free(data);
+    if (s->is_behind) {
+        (void)snapshot_flush(s, reason, sizeof reason);
+    }
+    return true;
+}
+
+static int open_locked(const char *path, int flags, char *error, size_t size)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | flags, 0644);
+    if (fd < 0) {
+        snprintf(error, size, "cannot open snapshot %s: %s", path, strerror(errno));
+    } else if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+        snprintf(error, size, "snapshot %s is in use by another agent", path);
+        close(fd);
+        fd = -1;
+    }
+    return fd;
+}
+
+bool snapshot_open(struct snapshot *s, const char *path, bool rejoins, struct places *places, char *error, size_t size)
+{
+    *s = (struct snapshot){.fd = -1, .rejoins = rejoins, .places = places};
+    if (path == NULL) {
+        return true;
+    }
+    s->path = must(strdup(path));
+    s->fd = open_locked(path, 0, error, size);
+    if (s->fd < 0 || !read_former_life(s, places, error, size)) {
+        snapshot_close(s);
+        return false;
+    }
+    return true;
+}
+
+void snapshot_close(struct snapshot *s)
+{
+    if (s->fd >= 0) {
+        close(s->fd);
+    }
+    s->fd = -1;
+    free(s->path);
+    s->path = NULL;
+    text_deinit(&s->pending);
+}
+
+static bool is_kept(const struct snapshot *s)
+{
+    return s->fd >= 0 && !s->has_left;
+}
+
+void snapshot_alive(struct snapshot *s, const char *name, const struct hearsay_address *address)
+{
+    char place[56];
+    if (is_kept(s) && places_can_write(name)) {
+        hearsay_address_text(address, place, sizeof place);
+        text_printf(&s->pending, "alive: %s %s\n", name, place);
+    }
+}
+
+void snapshot_gone(struct snapshot *s, const char *name)
+{
+    if (is_kept(s) && places_can_write(name)) {
+        text_printf(&s->pending, "not-alive: %s\n", name);
+    }
+}
+
+static void put_clock(struct snapshot *s, const char *word, uint64_t *last, uint64_t now)
+{
+    if (s->fd >= 0 && now > *last) {
+        *last = now;
+        text_printf(&s->pending, "%s: %llu\n", word, (unsigned long long)now);
+    }
+}
+
+static void put_sealed(struct text *out, const struct snapshot_clocks *clocks)
+{
+    if (clocks->sealed > 0) {
+        text_printf(out, "# sealed: %016llx %llu\n", (unsigned long long)clocks->key, (unsigned long long)clocks->sealed);
+    }
+}
+
+void snapshot_clocks(struct snapshot *s, const struct snapshot_clocks *clocks)
+{
+    uint64_t before = clocks->key == s->clocks.key ? s->clocks.sealed : 0;
+    if (s->fd >= 0 && clocks->sealed > before + before / 16 + SEALED_STEP) { /* a few lines in the life of a key, and 6 % of it lost at most */
+        s->clocks.sealed = clocks->sealed;
+        s->clocks.key = clocks->key;
+        put_sealed(&s->pending, clocks);
+    }
+    put_clock(s, "clock", &s->clocks.member, clocks->member);
+    put_clock(s, "event-clock", &s->clocks.event, clocks->event);
+    put_clock(s, "query-clock", &s->clocks.query, clocks->query);
+}
+
+void snapshot_leave(struct snapshot *s)
+{
+    if (is_kept(s)) {
+        text_puts(&s->pending, "leave\n");
+        s->has_left = true;
+    }
+}
+
+static void put_alive(void *context, struct place *place)
+{
+    if (place->is_alive && places_can_write(place->name)) {
+        char address[56];
+        hearsay_address_text(&place->address, address, sizeof address);
+        text_printf(context, "alive: %s %s\n", place->name, address);
+    }
+}
+
+static void put_all(const struct snapshot *s, struct text *out)
+{
+    places_visit(s->places, put_alive, out);
+    text_printf(out, "clock: %llu\nevent-clock: %llu\nquery-clock: %llu\n", (unsigned long long)s->clocks.member,
+                (unsigned long long)s->clocks.event, (unsigned long long)s->clocks.query);
+    put_sealed(out, &s->clocks);
+}
+
+static bool is_long(const struct snapshot *s)
+{
+    size_t by_nodes = 2 * BYTES_PER_NODE * s->places->alive;
+    return s->written > (by_nodes > COMPACT_BYTES ? by_nodes : COMPACT_BYTES);
+}
+
+bool snapshot_begin(struct snapshot *s, struct snapshot_write *write)
+{
+    *write = (struct snapshot_write){.path = s->path, .fd = s->fd, .written = s->written, .is_last = s->has_left};
+    write->is_whole = s->is_behind || (is_long(s) && !s->has_left);
+    if (s->fd < 0) {
+        return false;
+    }
+    if (!write->is_whole) {
+        write->lines = s->pending;
+        s->pending = (struct text){0};
+        return true;
+    }
+    text_shrink(&s->pending);
+    if (!s->has_left || s->rejoins) { /* else we want to be found by nobody: an empty file says so */
+        put_all(s, &write->lines);
+    }
+    return true;
+}
+
+bool snapshot_end(struct snapshot *s, struct snapshot_write *write)
+{
+    s->fd = write->fd;
+    s->written = write->written;
+    s->is_behind = !write->is_fine;
+    text_deinit(&write->lines);
+    return !write->is_whole && (write->is_missing || (s->is_behind && s->has_left) || (write->is_fine && is_long(s) && !s->has_left));
+}
+
+bool snapshot_flush(struct snapshot *s, char *error, size_t size)
+{
+    struct snapshot_write write = {.is_fine = true};
+    for (bool is_due = true; is_due && snapshot_begin(s, &write);) {
+        snapshot_run(&write);
+        is_due = snapshot_end(s, &write);
+    }
+    snprintf(error, size, "%s", write.error);
+    return s->fd < 0 || write.is_fine;
+}
+
+/* ---- the file ------------------------------------------------------------------------------------------------------------------- */
+
+static bool write_all(int fd, const struct text *t)
+{
+    for (size_t done = 0; done < t->size;) {
+        ssize_t put = write(fd, t->data + done, t->size - done);
+        if (put < 0 && errno != EINTR) {
+            return false;
+        }
+        done += put > 0 ? (size_t)put : 0;
+    }
+    return true;
+}
+
+/* PATH.compact is written, locked and renamed onto PATH; at every moment one of the two is whole. */
+static void replace(struct snapshot_write *write)
+{
+    struct text path = {0};
+    text_printf(&path, "%s.compact", write->path);
+    int fd = open_locked(path.data, O_TRUNC, write->error, sizeof write->error);
+    write->is_fine = fd >= 0 && write_all(fd, &write->lines) && fsync(fd) == 0 && rename(path.data, write->path) == 0;
+    if (write->is_fine) {
+        disk_sync_folder(write->path);
+        close(write->fd);
+        write->fd = fd;
+        write->written = write->lines.size;
+    } else if (fd >= 0) {
+        snprintf(write->error, sizeof write->error, "cannot write %s: %s", path.data, strerror(errno));
+        (void)unlink(path.data); /* it takes room that others need */
+        close(fd);
+    }
+    text_deinit(&path);
+}
+
+static void append(struct snapshot_write *write)
+{
+    write->is_fine = write_all(write->fd, &write->lines);
+    if (write->is_fine) {
+        write->written += write->lines.size;
+        return;
+    }
+    snprintf(write->error, sizeof write->error, "cannot write %s: %s", write->path, strerror(errno));
+    (void)!ftruncate(write->fd, (off_t)write->written); /* else a later line would continue half a line */
+}
+
+void snapshot_run(struct snapshot_write *write)
+{
+    write->is_missing = access(write->path, F_OK) != 0 && errno == ENOENT;
+    if (write->is_whole && write->lines.size == 0) {
+        write->is_fine = ftruncate(write->fd, 0) == 0; /* which needs no room */
+        write->written = 0;
+    } else if (write->is_whole) {
+        replace(write);
+    } else if (!write->is_missing) {
+        append(write);
+    }
+    if (write->is_fine && write->is_last) {
+        (void)fsync(write->fd);
+    }
+}

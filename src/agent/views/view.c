@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See view.h. The store is in view_store.c.
+ */
+#include "agent/views/view.h"
+
+#include "agent/log/eventlog.h"
+#include "agent/log/log.h"
+#include "agent/peers/vitals.h"
+#include "core/base/check.h"
+#include "common/address.h"
+
+void view_json(const struct agent *agent, view *write, struct text *out)
+{
+    struct text encoded = {0};
+    write(agent, FACE_HTTP, &encoded);
+    fields_to_json(out, text_bytes(&encoded));
+    text_deinit(&encoded);
+}
+
+/* ---- members ---- */
+
+/* The head of the map goes before the tags once they are counted. */
+struct hearsay_bytes view_tags(const struct hearsay_member *member, uint8_t room[VIEW_TAGS_BYTES])
+{
+    uint8_t head[3];
+    struct writer w = writer_of(room + sizeof head, VIEW_TAGS_BYTES - sizeof head), h = writer_of(head, sizeof head);
+    struct hearsay_bytes key, value;
+    uint32_t count = 0;
+    for (size_t position = 0; hearsay_next_tag(member, &position, &key, &value); count++) {
+        msgpack_put_str(&w, key);
+        msgpack_put_str(&w, value);
+    }
+    msgpack_put_map(&h, count);
+    CHECK(!w.is_full && !h.is_full);
+    memcpy(w.data - h.size, head, h.size);
+    return bytes_of(w.data - h.size, h.size + w.size);
+}
+
+static struct hearsay_bytes join_tags(const struct hearsay_member *member, uint8_t room[VIEW_TAGS_BYTES])
+{
+    struct writer w = writer_of(room, VIEW_TAGS_BYTES);
+    struct hearsay_bytes key, value;
+    for (size_t position = 0; hearsay_next_tag(member, &position, &key, &value);) {
+        writer_put(&w, ",", w.size > 0);
+        writer_put(&w, key.data, key.size);
+        writer_u8(&w, '=');
+        writer_put(&w, value.data, value.size);
+    }
+    return writer_bytes(&w);
+}
+
+/* own: our coordinate, or NULL. */
+static void put_member(const struct agent *agent, enum face face, const struct hearsay_coordinate *own, const struct hearsay_member *m,
+                       struct text *out)
+{
+    char host[46], address[56];
+    uint8_t tags[VIEW_TAGS_BYTES], room[9 * HEARSAY_DIMENSIONS];
+    struct writer vector = writer_of(room, sizeof room);
+    struct hearsay_coordinate c;
+    struct vital v = {0};
+    uint64_t age_ms = 0, status_ms = agent_ago_ms(agent, m->status_since_us);
+    bool is_placed = hearsay_get_coordinate(agent->node, m->name, &c), is_heard = vitals_of(agent, m, &v, &age_ms);
+    double seconds = is_placed && own != NULL && !m->is_self ? hearsay_round_trip(own, &c) : -1;
+    uint64_t rtt_us = seconds > 0 && seconds < 1e6 ? (uint64_t)(seconds * 1e6) : 0;
+    for (int i = 0; is_placed && i < HEARSAY_DIMENSIONS; i++) {
+        msgpack_put_double(&vector, c.vec[i]);
+    }
+    address_host_text(&m->address, host);
+    hearsay_address_text(&m->address, address, sizeof address);
+    const struct field *health =
+        FIELDS(field_uint("score", v.score), field_uint("waiting", v.waiting), field_uint("pauses", v.pauses),
+               field_uint("paused_ms", v.paused_ms), field_uint("probes_failed", v.probes_failed), field_uint("age_ms", age_ms));
+    fields_put(out,
+               FIELDS(field_str(NAMED("Name", "name"), m->name), NAMED(field_str("Address", address), field_str("addr", host)),
+                      field_uint("port", m->address.port), field_str(NAMED("Status", "status"), hearsay_status_text(m->status)),
+                      field_uint("incarnation", m->incarnation),
+                      NAMED(field_uint("Since", status_ms), field_uint("since_ms", agent_unix_ms(agent) - status_ms)),
+                      field_bool(NAMED("Self", "self"), m->is_self), field_bool("hearsay", m->abilities != 0),
+                      NAMED(field_text("Tags", join_tags(m, tags)), field_encoded("tags", view_tags(m, tags))),
+                      is_placed ? FOR_HTTP(field_array("coordinate", HEARSAY_DIMENSIONS, writer_bytes(&vector))) : field_none(),
+                      is_placed ? FOR_HTTP(field_double("height", c.height)) : field_none(),
+                      NAMED(field_uint("RoundTrip", rtt_us), seconds >= 0 ? field_double("rtt_ms", (double)rtt_us / 1000) : field_none()),
+                      is_heard ? NAMED(field_uint("Score", v.score), field_map("health", health)) : field_none(),
+                      is_heard ? FOR_RPC(field_uint("ScoreAge", age_ms)) : field_none()));
+}
+
+void view_members(const struct agent *agent, enum face face, struct text *out)
+{
+    struct hearsay_coordinate own;
+    struct hearsay_member m;
+    bool is_placed = hearsay_get_coordinate(agent->node, agent->name, &own);
+    size_t head = out->size;
+    uint32_t count = 0;
+    text_put(out, "\xdd\0\0\0\0", 5); /* array 32 */
+    for (size_t position = 0; hearsay_next_member(agent->node, &position, &m); count++) {
+        put_member(agent, face, is_placed ? &own : NULL, &m, out);
+    }
+    bytes_put_u32((uint8_t *)out->data + head + 1, count);
+}
+
+/* ---- figures ---- */
+
+#define COUNTER(field, sentence) field_uint(#field, counters->field),
+#define STAT(field) field_uint(#field, s.field)
+
+void view_status(const struct agent *agent, enum face face, struct text *out)
+{
+    const struct hearsay_counters *counters = hearsay_counters(agent->node);
+    struct text store = {0};
+    struct hearsay_stats s;
+    hearsay_get_stats(agent->node, &s);
+    view_store_figures(agent, face, &store);
+    const struct field *counted = FIELDS(HEARSAY_COUNTERS(COUNTER) field_uint("lines_dropped", log_dropped() + agent->event_lines_dropped));
+    const struct field *stats =
+        FIELDS(STAT(members), STAT(alive), STAT(suspect), STAT(failed), STAT(left), STAT(health_score), STAT(member_time), STAT(event_time),
+               STAT(query_time), STAT(intent_queue), STAT(event_queue), STAT(query_queue), STAT(member_queue), STAT(streams),
+               STAT(is_encrypted), STAT(sealed), STAT(coordinate_resets), STAT(is_leaving));
+    fields_put(out,
+               FIELDS(field_str("name", agent->name), field_str("version", hearsay_version()), field_uint("unix_ms", agent_unix_ms(agent)),
+                      field_bool("encrypted", s.is_encrypted), field_bool("leaving", s.is_leaving), STAT(health_score),
+                      field_map("members", FIELDS(field_uint("all", s.members), STAT(alive), STAT(suspect), STAT(failed), STAT(left))),
+                      field_map("clocks", FIELDS(field_uint("members", s.member_time), field_uint("events", s.event_time),
+                                                 field_uint("queries", s.query_time))),
+                      field_map("queues", FIELDS(field_uint("members", s.member_queue), field_uint("intents", s.intent_queue),
+                                                 field_uint("events", s.event_queue), field_uint("queries", s.query_queue))),
+                      STAT(streams), field_map(NAMED("Counters", "counters"), counted), FOR_RPC(field_map("Stats", stats)),
+                      field_encoded("store", text_bytes(&store))));
+    text_deinit(&store);
+}
+
+/* ---- the flight recorder ---- */
+
+#define PIECES_MAX 32
+
+struct pieces {
+    struct field at[PIECES_MAX + 1];
+    uint32_t count;
+};
+
+static void add_piece(void *context, const char *key, const char *text, uint64_t number)
+{
+    struct pieces *p = context;
+    CHECK(p->count < PIECES_MAX);
+    p->at[p->count++] = text != NULL ? field_str(key, text) : field_uint(key, number);
+}
+
+static void put_record(const struct agent *agent, enum face face, const struct hearsay_record *r, struct text *out)
+{
+    char sentence[EVENTLOG_SENTENCE];
+    struct pieces cause = {.count = 0};
+    const char *event = r->type == HEARSAY_EVENT_COUNT ? "note" : hearsay_event_text(r->type);
+    uint64_t ago_ms = agent_ago_ms(agent, r->at_us);
+    eventlog_visit_cause(&r->cause, add_piece, &cause);
+    fields_put(out, FIELDS(field_uint(NAMED("AtMs", "at_ms"), agent_unix_ms(agent) - ago_ms), field_str(NAMED("Event", "event"), event),
+                           FOR_RPC(field_str("Name", r->name)), field_map(NAMED("Cause", "cause"), cause.at),
+                           field_str("text", eventlog_sentence(sentence, event, &r->cause)), FOR_RPC(field_uint("Ago", ago_ms)),
+                           FOR_RPC(field_str("Reason", hearsay_reason_text(r->cause.reason))),
+                           FOR_RPC(field_str("Accuser", r->cause.accuser == NULL ? "" : r->cause.accuser))));
+}
+
+uint32_t view_records(const struct agent *agent, enum face face, struct hearsay_bytes name, size_t most, struct text *out)
+{
+    struct hearsay_record record;
+    uint32_t left = 0, count = 0;
+    for (size_t position = 0; hearsay_next_record(agent->node, &position, &record);) {
+        left++;
+    }
+    for (size_t position = 0; hearsay_next_record(agent->node, &position, &record); left--) {
+        if (left <= most && record.name != NULL && (name.size == 0 || bytes_equal(bytes_of_string(record.name), name))) {
+            put_record(agent, face, &record, out);
+            count++;
+        }
+    }
+    return count;
+}

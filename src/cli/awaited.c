@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See awaited.h.
+ */
+#include "cli/awaited.h"
+
+#include "cli/clock.h"
+#include "cli/plain.h"
+#include "common/expression.h"
+#include "common/explain/line.h"
+
+#define ROSTER_EVERY_US 500000
+#define NAMES_SHOWN 3
+
+/* filter is KEY=REGEXP. As in Serf, a missing tag is empty. Only Serf's agents know some expressions; then the member may be meant. */
+static bool may_match(const struct roster_member *m, const char *filter)
+{
+    struct hearsay_bytes key = bytes_of(filter, strcspn(filter, "="));
+    struct expression *expression = expression_create(bytes_of_string(filter + key.size + 1));
+    const char *value = "";
+    for (size_t i = 0; i < m->tag_count; i++) {
+        value = bytes_equal(bytes_of_string(m->keys[i]), key) ? m->values[i] : value;
+    }
+    bool is_match = expression == NULL || expression_matches(expression, bytes_of_string(value));
+    expression_destroy(expression);
+    return is_match;
+}
+
+static bool is_asked(const struct awaited *a, const struct roster_member *m)
+{
+    size_t count = a->nodes == NULL ? 0 : a->nodes->count;
+    bool is_named = count == 0;
+    for (size_t i = 0; i < count; i++) {
+        is_named |= strcmp(a->nodes->at[i], m->name) == 0;
+    }
+    for (size_t i = 0; is_named && a->tags != NULL && i < a->tags->count; i++) {
+        is_named = may_match(m, a->tags->at[i]);
+    }
+    return is_named && (strcmp(m->status, "alive") == 0 || strcmp(m->status, "leaving") == 0);
+}
+
+static void refresh_roster(struct awaited *a)
+{
+    struct roster fresh;
+    a->asked_at = clock_now_us();
+    if (!roster_ask(&fresh, &a->client, "members", bytes_of(NULL, 0))) {
+        a->mode = AWAIT_TIMEOUT;
+        return;
+    }
+    roster_free(&a->roster);
+    a->roster = fresh;
+}
+
+void awaited_open(struct awaited *a, enum awaited_mode mode, const struct flag_list *nodes, const struct flag_list *tags)
+{
+    *a = (struct awaited){.mode = AWAIT_TIMEOUT, .nodes = nodes, .tags = tags, .client.rpc.fd = -1, .heard = json_object()};
+    if (mode != AWAIT_TIMEOUT && client_reopen(&a->client, CLIENT_PATIENCE_MS)) {
+        a->mode = mode;
+        refresh_roster(a);
+    }
+    for (size_t i = 0; i < a->roster.count; i++) {
+        a->living += is_asked(a, &a->roster.at[i]);
+    }
+}
+
+void awaited_close(struct awaited *a)
+{
+    client_close(&a->client);
+    roster_free(&a->roster);
+    json_decref(a->heard);
+}
+
+void awaited_note(struct awaited *a, struct hearsay_bytes from, bool is_answer)
+{
+    char name[3 * HEARSAY_NAME_MAX + 1];
+    plain_into(name, sizeof name, from);
+    if (!json_is_true(json_object_get(a->heard, name))) {
+        json_object_set_new(a->heard, name, json_boolean(is_answer));
+        a->answers += is_answer;
+    }
+}
+
+/* Only for agents: users count acks too, and an ack may arrive after its answer. */
+bool awaited_is_complete(const struct awaited *a)
+{
+    return a->mode == AWAIT_AGENTS && a->answers >= a->living;
+}
+
+bool awaited_is_anybody(struct awaited *a, bool is_late, char names[AWAITED_TEXT])
+{
+    struct line line = line_of(names, AWAITED_TEXT);
+    size_t silent = 0, awaited = 0;
+    if (a->mode != AWAIT_TIMEOUT && clock_now_us() - a->asked_at > ROSTER_EVERY_US) {
+        refresh_roster(a);
+    }
+    for (size_t i = 0; i < a->roster.count; i++) {
+        const struct roster_member *m = &a->roster.at[i];
+        const json_t *heard = json_object_get(a->heard, m->name);
+        if (!is_asked(a, m) || (a->mode == AWAIT_ANSWERS ? json_is_true(heard) : heard != NULL)) {
+            continue;
+        }
+        awaited += !(a->mode == AWAIT_AGENTS && is_late && m->is_suspect);
+        if (silent++ < NAMES_SHOWN) {
+            char name[64];
+            plain_into(name, sizeof name, bytes_of_string(m->name));
+            plain_tame(name);
+            line_say(&line, "%s%s", silent == 1 ? "" : ", ", name);
+        }
+    }
+    if (silent > NAMES_SHOWN) {
+        line_say(&line, " and %zu more", silent - NAMES_SHOWN);
+    }
+    return a->mode == AWAIT_TIMEOUT || awaited > 0;
+}

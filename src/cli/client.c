@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See client.h.
+ */
+#include "cli/client.h"
+
+#include "cli/command.h"
+#include "cli/place.h"
+#include "cli/plain.h"
+#include "common/input/secret.h"
+#include "common/rpc/fields.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#define SECRET_ROOM 4224
+#define CLIENT_WAIT_MS 10000
+
+/* What is set but empty, as in files for containers, is not given. */
+static const char *from_environment(const char *name)
+{
+    const char *value = getenv(name);
+    return value == NULL || value[0] == '\0' ? NULL : value;
+}
+
+static const char *address_of(void)
+{
+    if (command_rpc_addr != NULL) {
+        return command_rpc_addr;
+    }
+    const char *own = from_environment("HEARSAY_RPC_ADDR"), *serf = from_environment("SERF_RPC_ADDR");
+    return own != NULL ? own : serf != NULL ? serf : "127.0.0.1:7373";
+}
+
+/* Serf's variable has the token itself, whatever it begins with. */
+static const char *token_of(void)
+{
+    const char *own = from_environment("HEARSAY_RPC_AUTH");
+    if (command_rpc_auth == NULL && own != NULL) {
+        char error[500];
+        command_rpc_auth = secret_read(own, SECRET_TOKEN, "HEARSAY_RPC_AUTH", error, sizeof error);
+        if (command_rpc_auth == NULL) {
+            command_fail("%s", error);
+            exit(EXIT_FAILED);
+        }
+    }
+    return command_rpc_auth != NULL || own != NULL ? command_rpc_auth : getenv("SERF_RPC_AUTH");
+}
+
+static int connect_to(const struct client *c, const char *address)
+{
+    struct places places;
+    int fd = -1, why = 0;
+    if (!place_resolve(address, "7373", &places)) {
+        return -1;
+    }
+    for (size_t i = 0; i < places.count && fd < 0; i++) {
+        fd = place_connect(&places.at[i], c->wait_ms, &why);
+    }
+    if (fd < 0 && !c->is_mute) {
+        command_fail("no agent answers at %s (%s); start one with `hearsay agent`, or give its address with --rpc-addr", address, strerror(why));
+    }
+    if (fd < 0) {
+        return -1;
+    }
+    struct timeval patience = {.tv_sec = CLIENT_WAIT_MS / 1000};
+    fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) & ~O_NONBLOCK);
+    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int)); /* a request is two small writes, and nobody should wait for the second */
+    return fd;
+}
+
+static bool handshake(struct client *c)
+{
+    uint8_t room[SECRET_ROOM];
+    struct writer w = writer_of(room, sizeof room);
+    fields_write(&w, FIELDS(field_uint("Version", 1)));
+    if (!client_ask(c, "handshake", writer_bytes(&w))) {
+        return false;
+    }
+    const char *token = token_of();
+    if (token == NULL || token[0] == 0) {
+        return true;
+    }
+    w = writer_of(room, sizeof room);
+    fields_write(&w, FIELDS(field_str("AuthKey", token)));
+    return client_ask(c, "auth", writer_bytes(&w));
+}
+
+static bool connect_and_greet(struct client *c)
+{
+    c->rpc.fd = connect_to(c, address_of());
+    if (c->rpc.fd < 0) {
+        return false;
+    }
+    c->closed_hint = "; is that the RPC address of an agent?";
+    if (!handshake(c)) {
+        client_close(c);
+        return false;
+    }
+    c->closed_hint = NULL;
+    return true;
+}
+
+bool client_open(struct client *c)
+{
+    *c = (struct client){.wait_ms = CLIENT_WAIT_MS};
+    return connect_and_greet(c);
+}
+
+bool client_reopen(struct client *c, int wait_ms)
+{
+    client_close(c);
+    *c = (struct client){.wait_ms = wait_ms, .is_mute = true};
+    return connect_and_greet(c);
+}
+
+bool client_has_input(struct client *c, int wait_ms)
+{
+    struct pollfd input = {.fd = c->rpc.fd, .events = POLLIN};
+    return c->rpc.size > (c->rpc.is_used ? c->rpc.scanned : 0) || poll(&input, 1, wait_ms) != 0;
+}
+
+void client_say_waiting(struct client *c, const char *whom)
+{
+    if (!c->has_waited && !c->is_mute && isatty(STDERR_FILENO)) {
+        fprintf(stderr, "waiting for %s ...\n", whom);
+    }
+    c->has_waited = true;
+}
+
+void client_close(struct client *c)
+{
+    rpc_close(&c->rpc);
+}
+
+/* True if all went well, else false after saying why. */
+static bool judge(const struct client *c, enum rpc_result result, bool is_quiet)
+{
+    if (c->is_mute) {
+        return result == RPC_DONE;
+    }
+    switch (result) {
+    case RPC_DONE:
+        return true;
+    case RPC_SILENT:
+        command_fail("no answer from the agent within %d s", c->wait_ms / 1000);
+        break;
+    case RPC_ENDED:
+        if (!is_quiet) {
+            command_fail("the agent closed the connection without an answer%s", c->closed_hint == NULL ? "" : c->closed_hint);
+        }
+        break;
+    case RPC_GARBLED:
+        command_fail("the answer is not valid RPC: is that an agent's RPC address?");
+        break;
+    case RPC_DEAF:
+        command_fail("the agent does not accept the request");
+        break;
+    case RPC_CUT:
+        command_fail("the agent closed the connection");
+        break;
+    case RPC_NO_MEMORY:
+        command_fail("out of memory");
+        break;
+    }
+    return false;
+}
+
+bool client_send(struct client *c, const char *command, struct hearsay_bytes body)
+{
+    return judge(c, rpc_send(&c->rpc, command, body), false);
+}
+
+bool client_next(struct client *c, struct hearsay_bytes *object, bool is_quiet)
+{
+    bool is_long = c->wait_ms > CLIENT_PATIENCE_MS;
+    enum rpc_result result = rpc_next(&c->rpc, is_long ? CLIENT_PATIENCE_MS : c->wait_ms, object);
+    if (is_long && result == RPC_SILENT) { /* a command sets its own limit if the agent has to ask others */
+        client_say_waiting(c, c->wait_ms == CLIENT_WAIT_MS ? "the agent" : "other members");
+        result = rpc_next(&c->rpc, c->wait_ms - CLIENT_PATIENCE_MS, object);
+    }
+    return judge(c, result, is_quiet);
+}
+
+bool client_header(struct client *c, uint64_t *seq, char *error, size_t size, bool is_quiet)
+{
+    struct hearsay_bytes object, text = {NULL, 0};
+    if (!client_next(c, &object, is_quiet)) {
+        return false;
+    }
+    struct reader r = reader_of(object);
+    *seq = 0;
+    bool is_header = FIELDS_READ(&r, INTO("Error", &text), INTO("Seq", seq));
+    plain_into(error, size, text);
+    return judge(c, is_header ? RPC_DONE : RPC_GARBLED, false);
+}
+
+bool client_ask(struct client *c, const char *command, struct hearsay_bytes body)
+{
+    char error[1024];
+    uint64_t seq;
+    if (!client_send(c, command, body) || !client_header(c, &seq, error, sizeof error, false)) {
+        return false;
+    }
+    if (c->is_mute) {
+        return error[0] == 0;
+    }
+    if (c->unsupported != NULL && strcmp(error, "Unsupported command") == 0) {
+        command_fail("%s", c->unsupported);
+        return false;
+    }
+    if (error[0] != 0) {
+        bool needs_token = strcmp(error, "Authentication required") == 0 || strcmp(error, "Invalid authentication token") == 0;
+        plain_tame(error);
+        command_fail("%s%s", error, needs_token ? "; give the agent's token with --rpc-auth @FILE"
+                                                  " or HEARSAY_RPC_AUTH (package: @/etc/hearsay/rpc.token)" : "");
+        return false;
+    }
+    return true;
+}
+
+bool client_writer(struct writer *w, size_t room)
+{
+    void *memory = malloc(room + 1024);
+    *w = writer_of(memory, memory == NULL ? 0 : room + 1024);
+    if (memory == NULL) {
+        command_fail("out of memory");
+    }
+    return memory != NULL;
+}

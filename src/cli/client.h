@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A client of Serf's RPC: connects, shakes hands, authenticates, asks, waits for answers with a deadline. It speaks to hearsay agents and to
+ * Serf agents alike. Whatever goes wrong is said in one line on stderr.
+ */
+#ifndef HEARSAY_CLI_CLIENT_H
+#define HEARSAY_CLI_CLIENT_H
+
+#include "common/rpc/rpc.h"
+
+struct client {
+    struct rpc rpc;
+    int wait_ms;             /* longest silence, -1 = for ever */
+    const char *closed_hint; /* what it may mean when the agent closes instead of answering, or NULL */
+    const char *unsupported; /* what client_ask says if the agent does not know the request; NULL = what the agent says */
+    bool is_mute;            /* failures are not printed */
+    bool has_waited;         /* the terminal was told that we wait */
+};
+
+/* Connects to --rpc-addr and is ready to ask. False after saying why. */
+bool client_open(struct client *c);
+/* Connects again, for a command that outlives its agent. From now on it prints no failures, and waits wait_ms at most. */
+bool client_reopen(struct client *c, int wait_ms);
+/* Waits so long for something to read. False if nothing came. */
+bool client_has_input(struct client *c, int wait_ms);
+/* Tells a terminal once whom the command waits for. */
+#define CLIENT_PATIENCE_MS 1000
+void client_say_waiting(struct client *c, const char *whom);
+void client_close(struct client *c);
+/* Sends a request; body is an encoded object or empty. */
+bool client_send(struct client *c, const char *command, struct hearsay_bytes body);
+/* The next object, borrowed until the next call. False after saying why (nothing is said when the agent closed and is_quiet). */
+bool client_next(struct client *c, struct hearsay_bytes *object, bool is_quiet);
+/* Reads a response header. *error is "" or the agent's text. False after saying why. */
+bool client_header(struct client *c, uint64_t *seq, char *error, size_t size, bool is_quiet);
+/* Sends and reads the header of the answer; false after saying the agent's error. has_body_on_error: skip one object then. */
+bool client_ask(struct client *c, const char *command, struct hearsay_bytes body);
+/* A request in memory of its own, to be freed; room is for everything but small fields. False after saying why. */
+bool client_writer(struct writer *w, size_t room);
+
+#endif

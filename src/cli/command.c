@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Flags in both spellings (--name x, -name=x), never abbreviated, before and after arguments; help; and errors of one line.
+ */
+#include "cli/command.h"
+
+#include "core/base/memory.h"
+#include "cli/suggest.h"
+#include "common/input/secret.h"
+#include "common/rpc/switch.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+const char *command_rpc_addr;
+char *command_rpc_auth;
+static const struct command *running;
+static bool was_misused;
+static const char *about_file;
+static unsigned about_line;
+
+void command_at(const char *file, unsigned line)
+{
+    about_file = file;
+    about_line = line;
+}
+
+static void say(const char *format, va_list arguments)
+{
+    fprintf(stderr, "hearsay%s%s: ", running == NULL ? "" : " ", running == NULL ? "" : running->name);
+    if (about_line > 0) {
+        fprintf(stderr, "%s:%u: ", about_file, about_line);
+    }
+    vfprintf(stderr, format, arguments);
+    fputc('\n', stderr);
+}
+
+int command_fail(const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    say(format, arguments);
+    va_end(arguments);
+    return EXIT_FAILED;
+}
+
+bool command_misused(const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    say(format, arguments);
+    va_end(arguments);
+    was_misused = true;
+    return false;
+}
+
+bool command_format(const char *format, bool *is_json)
+{
+    *is_json = strcmp(format, "json") == 0;
+    if (!*is_json && strcmp(format, "text") != 0) {
+        return command_misused("--format %s: it must be text or json", format);
+    }
+    return true;
+}
+
+static void help(const struct command *command, FILE *out)
+{
+    fprintf(out, "Usage: hearsay %s\n\n%s\nFlags:\n\n", command->usage, command->text);
+    for (const struct flag *flag = command->flags; flag->name != NULL; flag++) {
+        int length = fprintf(out, "  --%s%s%s", flag->name, flag->argument == NULL ? "" : " ", flag->argument == NULL ? "" : flag->argument);
+        length -= flag->argument != NULL && strstr(flag->argument, "…") != NULL ? 2 : 0; /* three bytes, one column */
+        fprintf(out, "%*s%s", length < 28 ? 28 - length : 2, "", flag->help);
+        fputs(flag->argument != NULL && strcmp(flag->argument, "SPAN") == 0 ? "; a bare number is seconds\n" : "\n", out);
+    }
+    fprintf(out, "  --help%*sshow this help\n", 20, "");
+}
+
+static int wrong_usage(const struct command *command, const char *what, const char *token)
+{
+    fprintf(stderr, "hearsay %s: %s%s%s; see hearsay %s --help\n", command->name, what, token == NULL ? "" : " ", token == NULL ? "" : token,
+            command->name);
+    return EXIT_USAGE;
+}
+
+/* The original in argv is overwritten, so that ps does not show it. */
+static void read_secret(char **target, char *value, enum secret_form form, const char *what)
+{
+    char error[500];
+    *target = secret_read(value, form, what, error, sizeof error);
+    if (!secret_is_path(value)) {
+        memory_wipe(value, strlen(value));
+    }
+    if (*target == NULL) {
+        command_fail("%s", error);
+        exit(EXIT_FAILED); /* the flag was right, the file is not */
+    }
+}
+
+bool command_secret(char **target, char *value)
+{
+    read_secret(target, value, SECRET_KEY, "the key");
+    return true;
+}
+
+static bool take_key(const char *name, struct command_keys *keys, char *value)
+{
+    struct hearsay_key found[HEARSAY_KEYS_MAX];
+    char what[64], error[500];
+    size_t count;
+    snprintf(what, sizeof what, "--%s", name);
+    bool is_read = secret_read_keys(value, what, found, &count, error, sizeof error);
+    if (!secret_is_path(value)) {
+        memory_wipe(value, strlen(value));
+    }
+    if (!is_read) {
+        command_fail("%s", error);
+        exit(EXIT_FAILED);
+    }
+    for (size_t i = 0; i < count && keys->count < HEARSAY_KEYS_MAX; i++) {
+        keys->at[keys->count++] = found[i];
+    }
+    memory_wipe(found, sizeof found);
+    return true;
+}
+
+static bool take(const struct flag *flag, char *value)
+{
+    switch (flag->kind) {
+    case FLAG_TEXT:
+        *(const char **)flag->target = value;
+        return true;
+    case FLAG_SECRET:
+        read_secret(flag->target, value, SECRET_TOKEN, flag->name);
+        return true;
+    case FLAG_KEYS:
+        return take_key(flag->name, flag->target, value);
+    case FLAG_SWITCH:
+        return switch_read(value, flag->target);
+    case FLAG_LIST:
+        break;
+    }
+    struct flag_list *list = flag->target;
+    if (list->count == sizeof list->at / sizeof list->at[0]) {
+        return false;
+    }
+    list->at[list->count++] = value;
+    return true;
+}
+
+/* Which flag a token spells, and where its value begins ("--name=value"). NULL: none. */
+static const struct flag *flag_of(const struct command *command, const char *token, char **value)
+{
+    const char *name = token + (token[1] == '-' ? 2 : 1);
+    size_t length = strcspn(name, "=");
+    *value = name[length] == '=' ? (char *)name + length + 1 : NULL;
+    for (const struct flag *flag = command->flags; flag->name != NULL; flag++) {
+        if (strlen(flag->name) == length && memcmp(flag->name, name, length) == 0) {
+            return flag;
+        }
+    }
+    return NULL;
+}
+
+/* "-" is standard input, and no flag begins as a number does. */
+static bool may_be_flag(const char *token)
+{
+    return token[0] == '-' && token[1] != 0 && strchr(".0123456789", token[1]) == NULL;
+}
+
+bool command_is_help(const char *word)
+{
+    return strcmp(word, "--help") == 0 || strcmp(word, "-help") == 0 || strcmp(word, "-h") == 0 || strcmp(word, "help") == 0;
+}
+
+/* Takes the flag at argv[*at], and its value if that stands behind it. */
+static int read_flag(const struct command *command, const struct flag *flag, char *value, char **argv, int *at)
+{
+    if (value == NULL && flag->kind != FLAG_SWITCH && (value = argv[++*at]) == NULL) {
+        return wrong_usage(command, "this flag needs a value:", argv[*at - 1]);
+    }
+    if (!take(flag, value)) {
+        (void)command_misused("--%s %s: %s", flag->name, value, flag->kind == FLAG_SWITCH ? "give true or false" : "give it at most 64 times");
+        return EXIT_USAGE;
+    }
+    return EXIT_DONE;
+}
+
+/* A word such as -x behind the first argument of one of Serf's commands, unless it is a flag with a typing error. */
+static bool may_be_payload(const struct command *command, const char *token, int position)
+{
+    bool has_place = position > 0 && (command->most < 0 || position < command->most);
+    return has_place && !command->flags_anywhere && suggest_flag(command, token, strcspn(token, "=") > 7 ? 2 : 1) == NULL;
+}
+
+static int unknown_flag(const struct command *command, char *token)
+{
+    const char *nearest = suggest_flag(command, token, 4);
+    token[strcspn(token, "=")] = '\0'; /* the value may be a secret */
+    if (nearest == NULL) {
+        return wrong_usage(command, "there is no flag", token);
+    }
+    (void)command_misused("there is no flag %s; did you mean --%s?", token, nearest);
+    return EXIT_USAGE;
+}
+
+/* Reads the whole line; its arguments then stand at argv[1..*count]. Flags may follow arguments, and "--" ends them. Serf's commands take
+ * whatever follows an argument for another one, payloads such as -x among them: there, only what spells a flag of ours is one. */
+static int read_line(const struct command *command, int argc, char **argv, int *count, bool *wants_help)
+{
+    int result = EXIT_DONE;
+    bool are_rest = false;
+    *count = 0;
+    for (int at = 1; at < argc && result == EXIT_DONE && !*wants_help; at++) {
+        char *token = argv[at], *value = NULL;
+        bool is_candidate = !are_rest && may_be_flag(token);
+        const struct flag *flag = is_candidate ? flag_of(command, token, &value) : NULL;
+        if (is_candidate && strcmp(token, "--") == 0) {
+            are_rest = true;
+        } else if (flag != NULL) {
+            result = read_flag(command, flag, value, argv, &at);
+        } else if (is_candidate && command_is_help(token)) {
+            *wants_help = true;
+        } else if (is_candidate && !may_be_payload(command, token, *count)) {
+            result = unknown_flag(command, token);
+        } else {
+            argv[++*count] = token;
+        }
+    }
+    return result;
+}
+
+int command_read_flags(const struct command *command, int argc, char **argv)
+{
+    bool wants_help = false;
+    int count;
+    return read_line(command, argc, argv, &count, &wants_help) == EXIT_DONE ? count : -1;
+}
+
+int command_run(const struct command *command, int argc, char **argv)
+{
+    bool wants_help = false;
+    int count;
+    running = command;
+    int result = read_line(command, argc, argv, &count, &wants_help);
+    if (wants_help) {
+        help(command, stdout);
+        return EXIT_DONE;
+    }
+    if (result == EXIT_DONE && count < command->least) {
+        result = wrong_usage(command, "an argument is missing", NULL);
+    }
+    if (result == EXIT_DONE && command->most >= 0 && count > command->most) {
+        result = wrong_usage(command, "unexpected argument", argv[command->most + 1]);
+    }
+    if (result == EXIT_DONE) {
+        result = command->run(count, argv + 1);
+    }
+    return was_misused ? EXIT_USAGE : result;
+}
+
+static void help_group(const struct command *const *commands, const char *about, const char *example, const char *group, FILE *out)
+{
+    fprintf(out, "Usage: hearsay %s COMMAND [flags] [arguments]\n\n  %s\n\nCommands:\n\n", group, about);
+    for (; *commands != NULL; commands++) {
+        fprintf(out, "  %-13s %s\n", (*commands)->name + strlen(group) + 1, (*commands)->summary);
+    }
+    fprintf(out, "\n`hearsay %s COMMAND --help` explains one. Example: %s\n", group, example);
+}
+
+int command_run_group(const struct command *const *commands, const char *about, const char *example, int argc, char **argv)
+{
+    if (argc < 2 || command_is_help(argv[1])) {
+        help_group(commands, about, example, argv[0], argc < 2 ? stderr : stdout);
+        return argc < 2 ? EXIT_USAGE : EXIT_DONE;
+    }
+    for (size_t i = 0; commands[i] != NULL; i++) {
+        if (strcmp(argv[1], commands[i]->name + strlen(argv[0]) + 1) == 0) {
+            return command_run(commands[i], argc - 1, argv + 1);
+        }
+    }
+    if (argv[1][0] == '-') {
+        fprintf(stderr, "hearsay %s: flags follow the command, not '%s'; see hearsay %s --help\n", argv[0], argv[0], argv[0]);
+    } else {
+        fprintf(stderr, "hearsay %s: there is no command '%s'; ", argv[0], argv[1]);
+        const char *nearest = suggest_command(argv[0], commands, argv[1]);
+        fprintf(stderr, nearest != NULL ? "did you mean %s?\n" : "see hearsay %s --help\n", nearest != NULL ? nearest : argv[0]);
+    }
+    return EXIT_USAGE;
+}

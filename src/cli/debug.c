@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * hearsay debug: one archive for a support request. The agent fetches each document from all members. Documents contain no secrets.
+ */
+#include "agent/base/text.h"
+#include "cli/client.h"
+#include "cli/command.h"
+#include "cli/tar.h"
+#include "common/rpc/fields.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <time.h>
+#include <unistd.h>
+
+#define FOLDER "hearsay-debug"
+#define WAIT_MS 120000
+
+/* Each is the name of a document with an ending. */
+static const char *const files[] = {"problems.json",  "status.json",   "members.json", "services.json", "store.json",
+                                    "timeline.jsonl", "settings.json", "metrics.txt",  "log.txt"};
+#define FILE_COUNT (sizeof files / sizeof files[0])
+
+struct bundle {
+    gzFile tar;
+    struct text missing;
+    unsigned file_count, missing_count;
+};
+
+/* Members choose their names. A name that is no safe file name is changed, and its checksum keeps it unique. */
+static void folder_of(struct hearsay_bytes member, char folder[TAR_FOLDER_SIZE])
+{
+    char safe[100] = "";
+    for (size_t i = 0; i < member.size && i + 1 < sizeof safe; i++) {
+        int c = member.data[i];
+        safe[i] = (char)(isalnum(c) || (i > 0 && (c == '.' || c == '-')) ? c : '_');
+    }
+    bool is_same = bytes_equal(bytes_of_string(safe), member);
+    snprintf(folder, TAR_FOLDER_SIZE, is_same ? FOLDER "/members/%s" : FOLDER "/members/%s+%08lx", safe,
+             crc32_z(0, member.data, member.size));
+}
+
+static bool ask(struct client *client, const char *file)
+{
+    uint8_t room[64];
+    struct writer w = writer_of(room, sizeof room);
+    fields_write(&w, FIELDS(field_text("Name", bytes_of(file, strcspn(file, ".")))));
+    client->wait_ms = WAIT_MS;
+    return client_send(client, "documents", writer_bytes(&w));
+}
+
+static bool add_document(struct bundle *bundle, const char *file, struct reader *r)
+{
+    struct hearsay_bytes member = {0}, content = {0}, error = {0};
+    char folder[TAR_FOLDER_SIZE];
+    if (!FIELDS_READ(r, INTO("Node", &member), INTO("Content", &content), INTO("Error", &error))) {
+        return false;
+    }
+    folder_of(member, folder);
+    if (error.size > 0) {
+        text_printf(&bundle->missing, "%s/%s: %.*s\n", folder, file, (int)error.size, error.data);
+        bundle->missing_count++;
+    } else {
+        tar_add(bundle->tar, folder, file, content);
+        bundle->file_count++;
+    }
+    return true;
+}
+
+static int add_answer(struct bundle *bundle, struct client *client, const char *file)
+{
+    struct hearsay_bytes answer;
+    uint64_t seq;
+    char error[256];
+    if (!client_header(client, &seq, error, sizeof error, false)) {
+        return EXIT_FAILED;
+    }
+    if (error[0] != '\0') {
+        return command_fail("the agent refuses: %s; this command needs the token, if there is one, and a hearsay newer than 0.2.0", error);
+    }
+    if (!client_next(client, &answer, false)) {
+        return EXIT_FAILED;
+    }
+    struct reader r = reader_of(answer), documents = FIELD_MISSING;
+    bool is_valid = FIELDS_READ(&r, INTO("Documents", &documents));
+    for (uint32_t left = msgpack_get_array(&documents); is_valid && left > 0; left--) {
+        is_valid = add_document(bundle, file, &documents);
+    }
+    return is_valid ? EXIT_DONE : command_fail("the agent sent an invalid list of documents");
+}
+
+/* Asks for all documents at once, so that a silent member costs only one timeout. */
+static int collect(struct bundle *bundle)
+{
+    struct client clients[FILE_COUNT];
+    size_t opened = 0;
+    bool is_asked = true;
+    for (; opened < FILE_COUNT && is_asked && client_open(&clients[opened]); opened++) {
+        is_asked = ask(&clients[opened], files[opened]);
+    }
+    int result = is_asked && opened == FILE_COUNT ? EXIT_DONE : EXIT_FAILED;
+    if (result == EXIT_DONE) {
+        fputs("Waiting for the reports of all living members.\n", stderr);
+    }
+    for (size_t i = 0; i < opened; i++) {
+        result = result == EXIT_DONE ? add_answer(bundle, &clients[i], files[i]) : result;
+        client_close(&clients[i]);
+    }
+    tar_add(bundle->tar, FOLDER, "missing.txt", text_bytes(&bundle->missing));
+    text_deinit(&bundle->missing);
+    return result;
+}
+
+static int run(int count, char **arguments)
+{
+    char dated[64];
+    strftime(dated, sizeof dated, FOLDER "-%Y%m%dT%H%M%SZ.tar.gz", gmtime(&(time_t){time(NULL)}));
+    const char *path = count > 0 ? arguments[0] : dated;
+    bool is_file = strcmp(path, "-") != 0;
+    int fd = is_file ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : dup(STDOUT_FILENO);
+    if (fd < 0) {
+        return command_fail("cannot create %s: %s; give another file", path, strerror(errno));
+    }
+    struct bundle bundle = {.tar = must(gzdopen(fd, "wb"))};
+    int result = collect(&bundle);
+    if (!tar_close(bundle.tar) && result == EXIT_DONE) {
+        result = command_fail("cannot write %s: %s; give another file", path, strerror(errno));
+    }
+    if (result == EXIT_DONE) {
+        fprintf(is_file ? stdout : stderr, "Wrote %u files to %s\n", bundle.file_count, path);
+    } else if (is_file) {
+        unlink(path);
+    }
+    if (result == EXIT_DONE && bundle.missing_count > 0) {
+        fprintf(stderr, "%u files are missing; missing.txt in the archive says why.\n", bundle.missing_count);
+    }
+    return result;
+}
+
+static const struct flag flags[] = {COMMAND_RPC_FLAGS, {.name = NULL}};
+
+const struct command command_debug = {
+    .name = "debug",
+    .summary = "write an archive for a support request",
+    .usage = "debug [flags] [FILE|-]",
+    .text = "  Writes the problems, views, log, metrics and settings of all living members into one .tar.gz file.\n"
+            "  It has names, addresses and tags, but no keys, tokens or values of the store.\n\n"
+            "    hearsay debug support.tar.gz\n",
+    .flags = flags,
+    .most = 1,
+    .flags_anywhere = true,
+    .run = run,
+};

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * hearsay force-leave: declares a failed member gone for good.
+ */
+#include "cli/client.h"
+#include "cli/command.h"
+#include "cli/query.h"
+#include "cli/roster.h"
+#include "common/rpc/fields.h"
+
+#include <string.h>
+
+static bool prune, is_strict;
+
+static void on_ack(void *has_answered, struct hearsay_bytes from)
+{
+    (void)from;
+    *(bool *)has_answered = true;
+}
+
+/* A member that has just crashed is still listed as alive, so we ask it. */
+static bool is_answering(const char *name)
+{
+    bool has_answered = false;
+    struct client client = {.rpc.fd = -1};
+    struct flag_list node = {{name}, 1};
+    struct query ping = {.name = "_serf_ping", .nodes = &node, .wants_acks = true, .timeout_ms = 1000, .awaits = AWAIT_ACKS,
+                         .on_ack = on_ack, .context = &has_answered};
+    if (client_reopen(&client, CLIENT_PATIENCE_MS) && query_send(&client, &ping)) {
+        (void)query_wait(&client, &ping);
+    }
+    client_close(&client);
+    return has_answered;
+}
+
+/* Agents accept any name, as Serf's do. False after saying why not. */
+static bool may_remove(struct client *client, const char *name)
+{
+    struct roster roster;
+    bool is_known = false, is_alive = false;
+    if (!roster_ask(&roster, client, "members", bytes_of(NULL, 0))) {
+        return false;
+    }
+    for (size_t i = 0; i < roster.count; i++) {
+        if (strcmp(roster.at[i].name, name) == 0) {
+            is_known = true;
+            is_alive = strcmp(roster.at[i].status, "alive") == 0;
+        }
+    }
+    roster_free(&roster);
+    if (is_strict && !is_known) {
+        command_fail("no member is called %s", name);
+        return false;
+    }
+    if (is_alive && is_answering(name)) {
+        command_fail("%s is alive and would come back at once; run `hearsay leave` on its host, or stop it first", name);
+        return false;
+    }
+    return true;
+}
+
+static int run(int count, char **arguments)
+{
+    (void)count;
+    uint8_t room[1024];
+    struct writer w = writer_of(room, sizeof room);
+    struct client client;
+    fields_write(&w, FIELDS(field_str("Node", arguments[0]), field_bool("Prune", prune)));
+    if (w.is_full) {
+        return command_fail("%s: this is longer than any member's name", arguments[0]);
+    }
+    if (!client_open(&client)) {
+        return EXIT_FAILED;
+    }
+    bool done = may_remove(&client, arguments[0]) && client_ask(&client, "force-leave", writer_bytes(&w));
+    client_close(&client);
+    return done ? EXIT_DONE : EXIT_FAILED;
+}
+
+static const struct flag flags[] = {
+    {"prune", FLAG_SWITCH, &prune, NULL, "also remove it from the list of members"},
+    {"strict", FLAG_SWITCH, &is_strict, NULL, "fail when no member has that name (Serf does not)"},
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
+
+const struct command command_force_leave = {
+    .name = "force-leave",
+    .summary = "mark a failed member as left",
+    .usage = "force-leave [flags] NAME",
+    .text = "  Changes the status of a failed member to left, so that the others stop looking for it. It fails if the member answers.\n\n"
+            "    hearsay force-leave --prune web-7\n",
+    .flags = flags,
+    .least = 1,
+    .most = 1,
+    .run = run,
+};

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * hearsay kv SUBCOMMAND: the commands of the shared store, whose names begin with "kv ", and what they have in common: how an entry is
+ * asked for and read, and how keys and versions are written for people and for programs.
+ */
+#ifndef HEARSAY_CLI_KV_H
+#define HEARSAY_CLI_KV_H
+
+#include "cli/client.h"
+#include "cli/command.h"
+#include "common/input/lines.h"
+
+#include <stdio.h>
+
+#define KV_KEY_MAX 512u
+#define KV_VALUE_MAX (1u << 20)
+#define KV_UNSUPPORTED "this agent does not support the shared store: it is a Serf agent, or an older hearsay"
+
+struct kv_item {
+    struct hearsay_bytes key, value; /* borrowed from the answer */
+    uint64_t size, hlc, origin;
+    uint64_t ttl_ms; /* what is left of it; 0 = it stays */
+    uint64_t copies; /* of a put */
+    uint64_t change; /* of kv-watch: where to go on */
+    struct hearsay_bytes event;
+    struct hearsay_bytes writer; /* empty if the agent does not know the name */
+    struct hearsay_bytes gap;    /* of "listed": why entries may be missing */
+};
+
+/* Its table; ends with NULL. */
+extern const struct command *const kv_commands[];
+/* argv[0] is "kv". Answers the exit code. */
+int kv_run(int argc, char **argv);
+
+/* As client_ask, and says what it means when the agent knows no store. */
+bool kv_ask(struct client *client, const char *command, struct hearsay_bytes body);
+/* Reads a map of named fields; what it does not know it skips. */
+void kv_read_item(struct reader *r, struct kv_item *item);
+/* The next object of an answer as an item; it borrows that object. False after saying why. */
+bool kv_next_item(struct client *client, struct kv_item *item);
+/* "0193a0b1c2d3e4f5-89abcdef01234567"; later versions sort after earlier ones. */
+void kv_version(const struct kv_item *item, char out[34]);
+/* Key for people: nothing in it steers the terminal. To be freed. */
+char *kv_key_text(struct hearsay_bytes key);
+/* "key":"…", or "key_base64":"…" when it is not UTF-8. */
+void kv_json_key(FILE *out, struct hearsay_bytes key);
+/* "value":"…" in base64. */
+void kv_json_value(FILE *out, struct hearsay_bytes value);
+/* ,"writer":"…","written_ms":… */
+void kv_json_writer(FILE *out, const struct kv_item *item);
+/* The writer's name for people, or "unknown". To be freed. */
+char *kv_writer_text(const struct kv_item *item);
+/* The time of the write in UTC. Returns out. */
+const char *kv_written_text(const struct kv_item *item, char out[32]);
+/* Is the key of a possible length? False after saying why not. */
+bool kv_check_key(struct hearsay_bytes key);
+
+/* Waits until the agent has all entries. False after saying why it has not, and `outcome`. */
+bool kv_await_complete(uint64_t timeout_ms, const char *outcome);
+/* Shows every entry whose key begins with prefix, in the order of the keys, until visit answers false. False when not all were shown. */
+typedef bool (*kv_visit)(void *context, const struct kv_item *item);
+bool kv_walk(struct hearsay_bytes prefix, bool has_values, kv_visit visit, void *context);
+/* Writes all entries as lines, and counts them. False after saying why. */
+bool kv_export(FILE *out, uint64_t *count);
+/* Puts such lines, or those of a backup; answers the exit code. */
+int kv_import(struct lines *in, const char *name, bool is_backup);
+
+extern const struct command command_kv_backup;
+extern const struct command command_kv_delete;
+extern const struct command command_kv_export;
+extern const struct command command_kv_get;
+extern const struct command command_kv_import;
+extern const struct command command_kv_list;
+extern const struct command command_kv_put;
+extern const struct command command_kv_restore;
+extern const struct command command_kv_status;
+extern const struct command command_kv_tune;
+extern const struct command command_kv_watch;
+
+#endif

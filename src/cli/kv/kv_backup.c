@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * hearsay kv backup and restore: all entries of a running store in one file, and back. The file is that of kv export with a first line that
+ * says what it is and a last one with the number of entries, so that half a backup is found out before anything is put.
+ */
+#include "cli/kv/lines.h"
+#include "cli/kv/puts.h"
+#include "cli/value.h"
+#include "common/input/document.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#define BACKUP_VERSION 1
+
+static bool is_exact;
+static const char *timeout = "30s";
+
+static bool await_entries(const char *outcome)
+{
+    uint64_t timeout_ms;
+    return value_span("timeout", timeout, &timeout_ms) && kv_await_complete(timeout_ms, outcome);
+}
+
+/* ---- backup ---- */
+
+static bool write_all(FILE *out, uint64_t *count)
+{
+    char at[32];
+    time_t now = time(NULL);
+    struct tm utc;
+    strftime(at, sizeof at, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &utc));
+    fprintf(out, "{\"backup\":%d,\"at\":\"%s\"}\n", BACKUP_VERSION, at);
+    if (!kv_export(out, count)) {
+        return false;
+    }
+    fprintf(out, "{\"entries\":%llu}\n", (unsigned long long)*count);
+    if (fflush(out) != 0 || ferror(out) || (fsync(fileno(out)) != 0 && errno != EINVAL)) { /* pipes cannot */
+        command_fail("cannot write the backup: %s", strerror(errno));
+        return false;
+    }
+    return true;
+}
+
+/* Beside the file first, so that an older backup stays until the new one is whole. */
+static int run_backup(int count, char **arguments)
+{
+    char path[4096];
+    uint64_t entries = 0;
+    (void)count;
+    if (!await_entries("no backup was written (kv export writes what is there)")) {
+        return EXIT_FAILED;
+    }
+    if (strcmp(arguments[0], "-") == 0) {
+        return write_all(stdout, &entries) ? EXIT_DONE : EXIT_FAILED;
+    }
+    if (snprintf(path, sizeof path, "%s.XXXXXX", arguments[0]) >= (int)sizeof path) {
+        return command_fail("the name of the file is too long");
+    }
+    int fd = mkstemp(path);
+    FILE *out = fd < 0 ? NULL : fdopen(fd, "w");
+    if (out == NULL) {
+        return command_fail("cannot write %s: %s", path, strerror(errno));
+    }
+    bool is_done = write_all(out, &entries);
+    fclose(out);
+    if (is_done && rename(path, arguments[0]) != 0) {
+        command_fail("cannot write %s: %s", arguments[0], strerror(errno));
+        is_done = false;
+    }
+    if (!is_done) {
+        unlink(path);
+        return EXIT_FAILED;
+    }
+    printf("%llu entries backed up\n", (unsigned long long)entries);
+    return EXIT_DONE;
+}
+
+/* ---- restore ---- */
+
+/* What the first or last line says under name; -1 when it says nothing of that kind. */
+static json_int_t number_in(const char *line, size_t length, const char *name)
+{
+    json_t *object = json_loadb(line, length, 0, NULL);
+    json_int_t number;
+    bool is_there = document_whole(json_object_get(object, name), &number);
+    json_decref(object);
+    return is_there ? number : -1;
+}
+
+/* Is it all there? Lines of entries are checked when they are put. */
+static bool check(struct lines *in, const char *name)
+{
+    char *text, last[64] = "";
+    size_t size;
+    uint64_t lines = 0;
+    json_int_t version = -1;
+    while (lines_next(in, &text, &size)) {
+        if (strspn(text, " \t") == size) {
+            continue;
+        }
+        version = lines++ == 0 ? number_in(text, size, "backup") : version;
+        snprintf(last, sizeof last, "%s", size < sizeof last ? text : "");
+    }
+    json_int_t entries = number_in(last, strlen(last), "entries");
+    if (in->problem != NULL) {
+        command_fail("%s, line %llu: %s; nothing was restored", name, (unsigned long long)in->number, in->problem);
+    } else if (version != BACKUP_VERSION) {
+        command_fail(version > 0 ? "%s was written by a newer hearsay: restore it with that"
+                                 : "%s is not a backup; use kv import for the output of kv export",
+                     name);
+    } else if (entries < 0 || (uint64_t)entries + 2 != lines) {
+        command_fail("%s is incomplete: nothing was restored", name);
+    } else if (!lines_again(in)) {
+        command_fail("%s can be read only once: save it as a file first; nothing was restored", name);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+/* The next key of the backup, in its order, which is that of the store too. False at the end. */
+static bool next_key(struct lines *in, struct line *line, json_t **object, uint8_t *value)
+{
+    char *text;
+    size_t size;
+    while (lines_next(in, &text, &size)) {
+        json_decref(*object);
+        *object = json_loadb(text, size, JSON_ALLOW_NUL, NULL);
+        if (*object != NULL && line_read(line, *object, value) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct sweep {
+    struct lines *in;
+    json_t *object;
+    uint8_t *value;
+    struct line line;
+    bool has_line;
+    struct puts puts;
+};
+
+static int compare(struct hearsay_bytes a, struct hearsay_bytes b)
+{
+    size_t size = a.size < b.size ? a.size : b.size;
+    int order = memcmp(a.data, b.data, size);
+    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
+}
+
+/* A key that the store has now. */
+static bool sweep_one(void *context, const struct kv_item *item)
+{
+    struct sweep *s = context;
+    while (s->has_line && compare(s->line.key, item->key) < 0) {
+        s->has_line = next_key(s->in, &s->line, &s->object, s->value);
+    }
+    bool is_kept = line_is_service(item->key) || (s->has_line && compare(s->line.key, item->key) == 0);
+    return is_kept || puts_add(&s->puts, 0, item->key, NULL, 0);
+}
+
+/* Deletes what the backup does not have. */
+static int sweep(struct lines *in)
+{
+    struct sweep s = {.in = in, .value = malloc(KV_VALUE_MAX + 8)};
+    int result = EXIT_FAILED;
+    if (!lines_again(in) || s.value == NULL || !puts_begin(&s.puts)) {
+        free(s.value);
+        return EXIT_FAILED;
+    }
+    s.has_line = next_key(in, &s.line, &s.object, s.value);
+    bool is_walked = kv_walk(bytes_of_string(""), false, sweep_one, &s);
+    if (puts_end(&s.puts) && is_walked) {
+        printf("%llu other entries deleted\n", (unsigned long long)s.puts.done);
+        result = EXIT_DONE;
+    } else if (s.puts.wrong[0] != '\0') {
+        command_fail("not all keys that the backup lacks were deleted: %s", s.puts.wrong);
+    }
+    json_decref(s.object);
+    free(s.value);
+    return result;
+}
+
+static int run_restore(int count, char **arguments)
+{
+    char error[400];
+    struct lines in;
+    (void)count;
+    if (!lines_open(&in, arguments[0], error, sizeof error)) {
+        return command_fail("%s", error);
+    }
+    bool can_begin = check(&in, arguments[0]) && (!is_exact || await_entries("nothing was restored"));
+    int result = can_begin ? kv_import(&in, arguments[0], true) : EXIT_FAILED;
+    result = result == EXIT_DONE && is_exact ? sweep(&in) : result;
+    lines_close(&in);
+    return result;
+}
+
+static const struct flag backup_flags[] = {
+    {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest wait for an agent that lacks entries (default 30s)"},
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
+
+static const struct flag restore_flags[] = {
+    {"exact", FLAG_SWITCH, &is_exact, NULL, "also delete the keys that the backup does not have"},
+    {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest wait of --exact for an agent that lacks entries (default 30s)"},
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
+
+const struct command command_kv_backup = {
+    .name = "kv backup",
+    .summary = "write all entries of a running store to a file",
+    .usage = "kv backup [flags] FILE|-",
+    .text = "  FILE is replaced when the backup is complete, and only its owner can read it; - is standard output. Writes may go on "
+            "meanwhile:\n"
+            "  each entry is as it was at some moment of the backup. If the agent lacks entries, the backup waits, and then fails.\n\n"
+            "    hearsay kv backup /var/backups/hearsay.jsonl\n",
+    .flags = backup_flags,
+    .least = 1,
+    .most = 1,
+    .flags_anywhere = true,
+    .run = run_backup,
+};
+
+const struct command command_kv_restore = {
+    .name = "kv restore",
+    .summary = "put the entries of a backup into a running store",
+    .usage = "kv restore [flags] FILE",
+    .text = "  Writes the entries of a backup as new ones, so that they replace the newer ones of all members, and deleted keys come "
+            "back.\n"
+            "  Entries that have expired since are left out. Without --exact, keys that the backup does not have stay.\n\n"
+            "    hearsay kv restore /var/backups/hearsay.jsonl\n",
+    .flags = restore_flags,
+    .least = 1,
+    .most = 1,
+    .flags_anywhere = true,
+    .run = run_restore,
+};

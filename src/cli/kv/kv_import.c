@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * hearsay kv import: JSON lines into the store.
+ */
+#include "cli/kv/lines.h"
+#include "cli/kv/puts.h"
+#include "common/input/document.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+struct import {
+    struct puts puts;
+    const char *name;
+    struct lines *in;
+    uint64_t total;             /* bytes of the file, 0 = unknown */
+    uint64_t services, expired; /* lines left out */
+    bool is_backup, is_terminal;
+    uint8_t *value; /* where base64 becomes bytes */
+    char wrong[1024];
+};
+
+/* The first and the last line of a backup are about the others. */
+static bool is_frame(const struct import *im, const json_t *object)
+{
+    return im->is_backup && json_is_object(object) && json_object_get(object, "value") == NULL;
+}
+
+/* NULL, or what is wrong. */
+static const char *read_line(struct import *im, struct line *line, json_t *object, const char *text, size_t size, const json_error_t *problem)
+{
+    static char cause[200];
+    if (object != NULL) {
+        return line_read(line, object, im->value);
+    }
+    if (text[strspn(text, " \t")] == '[') {
+        return "this begins an array; write one object on each line, for example with `jq -c '.[]'`";
+    }
+    document_explain(text, size, problem, cause, sizeof cause);
+    return cause;
+}
+
+static bool take_line(struct import *im, const char *text, size_t size)
+{
+    json_error_t problem;
+    struct line line;
+    if (strspn(text, " \t") == size) {
+        return true;
+    }
+    json_t *object = json_loadb(text, size, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &problem);
+    if (is_frame(im, object)) {
+        json_decref(object);
+        return true;
+    }
+    const char *wrong = read_line(im, &line, object, text, size, &problem);
+    bool is_fine = wrong == NULL;
+    if (!is_fine) {
+        snprintf(im->wrong, sizeof im->wrong, "%s", wrong);
+    } else if (line_is_service(line.key)) {
+        im->services++;
+    } else if (line.is_expired) {
+        im->expired++;
+    } else {
+        is_fine = puts_add(&im->puts, im->in->number, line.key, &line.value, line.ttl_ms);
+    }
+    json_decref(object);
+    return is_fine;
+}
+
+static void show_progress(const struct import *im, bool is_end)
+{
+    if (!im->is_terminal) {
+        return;
+    }
+    fputc('\r', stderr);
+    if (im->total > 0) {
+        unsigned filled = (unsigned)(im->in->taken * 40 / im->total);
+        fprintf(stderr, "[%.*s%*s] %3u%%  ", (int)filled, "########################################", 40 - (int)filled, "",
+                filled * 100 / 40);
+    }
+    fprintf(stderr, "%llu entries%s", (unsigned long long)im->puts.done, is_end ? "\n" : "");
+}
+
+static void read_lines(struct import *im)
+{
+    char *text;
+    size_t size;
+    while (lines_next(im->in, &text, &size) && take_line(im, text, size)) {
+        if (im->in->number % 1000 == 0) {
+            show_progress(im, false);
+        }
+    }
+    if (im->in->problem != NULL) {
+        snprintf(im->wrong, sizeof im->wrong, "%s", im->in->problem);
+    }
+}
+
+/* What went wrong first, and how much was put nevertheless. */
+static int conclude(struct import *im, bool is_fine)
+{
+    unsigned long long done = im->puts.done;
+    if (strcmp(im->puts.wrong, "Unsupported command") == 0) {
+        return command_fail(KV_UNSUPPORTED);
+    }
+    if (im->puts.is_broken && im->puts.wrong[0] == '\0') {
+        return done == 0 ? EXIT_FAILED : command_fail("%s: %llu entries were put before that", im->name, done);
+    }
+    if (!is_fine || im->wrong[0] != '\0') {
+        bool is_agent = im->puts.wrong[0] != '\0';
+        return command_fail("%s, line %llu: %s; %llu entries were put before", im->name,
+                            (unsigned long long)(is_agent ? im->puts.wrong_line : im->in->number), is_agent ? im->puts.wrong : im->wrong, done);
+    }
+    show_progress(im, true);
+    if (im->services > 0) {
+        fprintf(stderr, "%llu entries of services were left out: agents write those of their own services\n", (unsigned long long)im->services);
+    }
+    if (im->expired > 0) {
+        fprintf(stderr, "%llu entries have expired since and were left out\n", (unsigned long long)im->expired);
+    }
+    printf("%llu entries %s\n", done, im->is_backup ? "restored" : "imported");
+    return EXIT_DONE;
+}
+
+int kv_import(struct lines *in, const char *name, bool is_backup)
+{
+    static struct import im;
+    struct stat facts;
+    im = (struct import){.name = name, .in = in, .is_backup = is_backup, .value = malloc(KV_VALUE_MAX + 8)};
+    im.total = fstat(in->fd, &facts) == 0 && S_ISREG(facts.st_mode) ? (uint64_t)facts.st_size : 0;
+    im.is_terminal = isatty(STDERR_FILENO) != 0 && isatty(in->fd) == 0;
+    if (im.value == NULL) {
+        return command_fail("out of memory");
+    }
+    int result = EXIT_FAILED;
+    if (puts_begin(&im.puts)) {
+        read_lines(&im);
+        bool is_fine = puts_end(&im.puts);
+        result = conclude(&im, is_fine);
+    }
+    free(im.value);
+    return result;
+}
+
+static int run(int count, char **arguments)
+{
+    char error[400];
+    struct lines in;
+    const char *path = count == 0 ? "-" : arguments[0];
+    if (!lines_open(&in, path, error, sizeof error)) {
+        return command_fail("%s", error);
+    }
+    int result = kv_import(&in, strcmp(path, "-") == 0 ? "standard input" : path, false);
+    lines_close(&in);
+    return result;
+}
+
+static const struct flag flags[] = {
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
+
+const struct command command_kv_import = {
+    .name = "kv import",
+    .summary = "put entries from JSON lines",
+    .usage = "kv import [flags] [FILE|-]",
+    .text = "  Writes an entry for each line of FILE or standard input: {\"key\":\"…\",\"value\":\"BASE64\",\"ttl_s\":60}, as kv export\n"
+            "  prints them. ttl_s is optional; expires_ms, in milliseconds since 1970, takes precedence. Entries of services are left\n"
+            "  out. The import stops at the first wrong line and names it.\n\n"
+            "    hearsay kv import sessions.jsonl\n",
+    .flags = flags,
+    .least = 0,
+    .most = 1,
+    .flags_anywhere = true,
+    .run = run,
+};

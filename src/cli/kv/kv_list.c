@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * hearsay kv list and export: entries in the order of their keys, a page at a time, so that neither side holds them all.
+ */
+#include "cli/kv/lines.h"
+
+#include "cli/columns.h"
+#include "cli/plain.h"
+#include "common/rpc/fields.h"
+#include "core/wire/msgpack.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define POLL_MS 50
+#define QUIET_MS 1000    /* a longer wait is announced */
+#define PATIENCE_MS 5000 /* of a list, for an agent that expects to be complete soon */
+
+static const char *format = "text";
+
+struct listing {
+    bool is_json, is_terminal, has_values;
+    kv_visit visit;  /* who takes the entries; NULL = they are printed */
+    void *context;
+    bool is_over;    /* and wants no more */
+    uint64_t count;
+    struct columns table;
+    char gap[256]; /* why entries were missing when the list began; empty if none were */
+    uint8_t last[KV_KEY_MAX];
+    size_t last_size;
+};
+
+/* ---- one entry ---- */
+
+static void print_text(struct listing *l, const struct kv_item *item, const char *key)
+{
+    char version[34], ttl[32] = "-", size[24], written[32], *writer = kv_writer_text(item);
+    kv_version(item, version);
+    if (item->ttl_ms > 0) {
+        snprintf(ttl, sizeof ttl, "%.0fs", (double)item->ttl_ms / 1000);
+    }
+    if (l->count == 0) {
+        COLUMNS_ADD(&l->table, "KEY", "SIZE", "TTL", "VERSION", "WRITTEN", "WRITER");
+    }
+    snprintf(size, sizeof size, "%llu", (unsigned long long)item->size);
+    COLUMNS_ADD(&l->table, key, size, ttl, version, kv_written_text(item, written), writer);
+    free(writer);
+}
+
+static void print_json(const struct listing *l, const struct kv_item *item)
+{
+    char version[34];
+    kv_version(item, version);
+    fputs(l->count == 0 ? "[{" : ",\n {", stdout);
+    kv_json_key(stdout, item->key);
+    printf(",\"version\":\"%s\",\"size\":%llu", version, (unsigned long long)item->size);
+    if (item->ttl_ms > 0) {
+        printf(",\"ttl_s\":%.3f", (double)item->ttl_ms / 1000);
+    }
+    kv_json_writer(stdout, item);
+    putchar('}');
+}
+
+/* ---- a page ---- */
+
+static bool print_page(struct listing *l, struct reader *r)
+{
+    struct kv_item item;
+    uint32_t count = msgpack_get_array(r);
+    for (uint32_t i = 0; i < count && !r->is_bad && !l->is_over; i++) {
+        kv_read_item(r, &item);
+        if (r->is_bad || item.key.size == 0 || item.key.size > KV_KEY_MAX) {
+            return false;
+        }
+        if (l->visit != NULL) {
+            l->is_over = !l->visit(l->context, &item);
+        } else if (l->is_json) {
+            print_json(l, &item);
+        } else {
+            char *key = kv_key_text(item.key);
+            print_text(l, &item, key);
+            free(key);
+        }
+        l->count++;
+        memcpy(l->last, item.key.data, item.key.size);
+        l->last_size = item.key.size;
+    }
+    if (l->visit == NULL && !l->is_json && (count > 0 || (l->count == 0 && l->gap[0] == '\0'))) {
+        columns_print(&l->table);
+    }
+    return true;
+}
+
+/* False when it makes no sense. */
+static bool read_page(struct listing *l, struct hearsay_bytes object, bool *is_more)
+{
+    struct reader r = reader_of(object), entries = FIELD_MISSING;
+    *is_more = false;
+    return FIELDS_READ(&r, INTO("Entries", &entries), INTO("More", is_more)) && print_page(l, &entries);
+}
+
+static bool ask_page(struct client *client, const struct listing *l, struct hearsay_bytes prefix)
+{
+    uint8_t room[2 * KV_KEY_MAX + 128];
+    struct writer w = writer_of(room, sizeof room);
+    fields_write(&w, FIELDS(field_bin("Prefix", prefix), field_bin("After", bytes_of(l->last, l->last_size)), field_bool("Values", l->has_values)));
+    return kv_ask(client, "kv-list", writer_bytes(&w));
+}
+
+/* Asks until the agent is complete, or time is up. Later pages do not matter: what it misses then was written after the list began. */
+static bool first_page(struct client *client, struct listing *l, struct hearsay_bytes prefix, uint64_t timeout_ms, struct hearsay_bytes *page)
+{
+    for (uint64_t waited_ms = 0;; waited_ms += POLL_MS) {
+        struct hearsay_bytes gap = bytes_of_string("");
+        bool is_brief = false;
+        if (!ask_page(client, l, prefix) || !client_next(client, page, false)) {
+            return false;
+        }
+        struct reader r = reader_of(*page);
+        (void)FIELDS_READ(&r, INTO("Incomplete", &gap), INTO("Brief", &is_brief));
+        snprintf(l->gap, sizeof l->gap, "%.*s", (int)gap.size, gap.size == 0 ? "" : (const char *)gap.data);
+        plain_tame(l->gap);
+        if (gap.size == 0 || waited_ms >= (timeout_ms == 0 && is_brief ? PATIENCE_MS : timeout_ms)) {
+            return true;
+        }
+        if (waited_ms == QUIET_MS) {
+            fprintf(stderr, "Waiting: %s\n", l->gap);
+        }
+        usleep(POLL_MS * 1000);
+    }
+}
+
+bool kv_await_complete(uint64_t timeout_ms, const char *outcome)
+{
+    struct listing l = {.last_size = KV_KEY_MAX};
+    struct client client;
+    struct hearsay_bytes page;
+    memset(l.last, 0xff, sizeof l.last); /* the page after the last possible key costs nothing */
+    if (!client_open(&client)) {
+        return false;
+    }
+    bool is_answered = first_page(&client, &l, bytes_of_string(""), timeout_ms, &page);
+    client_close(&client);
+    if (is_answered && l.gap[0] != '\0') {
+        command_fail("%s: ask another agent, or raise --timeout; %s", l.gap, outcome);
+    }
+    return is_answered && l.gap[0] == '\0';
+}
+
+/* ---- all of it ---- */
+
+static void show_progress(const struct listing *l, bool is_end)
+{
+    if (l->is_terminal) {
+        fprintf(stderr, "\r%llu entries%s", (unsigned long long)l->count, is_end ? "\n" : "");
+    }
+}
+
+static int walk(struct client *client, struct listing *l, struct hearsay_bytes prefix)
+{
+    struct hearsay_bytes object;
+    bool is_more = true;
+    while (is_more && !l->is_over) {
+        uint64_t before = l->count;
+        if (before == 0 ? !first_page(client, l, prefix, 0, &object) : !ask_page(client, l, prefix) || !client_next(client, &object, false)) {
+            return EXIT_FAILED;
+        }
+        if (!read_page(l, object, &is_more) || (is_more && l->count == before)) {
+            return command_fail("the agent sent an invalid list");
+        }
+        show_progress(l, !is_more);
+        if (ferror(stdout)) {
+            return command_fail("cannot write: %s", strerror(errno));
+        }
+    }
+    if (l->is_over) {
+        return EXIT_FAILED;
+    }
+    if (l->is_json) {
+        puts(l->count == 0 ? "[]" : "]");
+    }
+    if (fflush(stdout) != 0) {
+        return command_fail("cannot write: %s", strerror(errno));
+    }
+    return l->gap[0] == '\0' ? EXIT_DONE : command_fail("the list may be incomplete: %s; ask another agent, or try again later", l->gap);
+}
+
+static int list(struct listing *l, int count, char **arguments)
+{
+    struct client client;
+    struct hearsay_bytes prefix = bytes_of_string(count > 0 ? arguments[0] : "");
+    if (prefix.size > KV_KEY_MAX) {
+        (void)command_misused("the prefix has %zu bytes; keys have at most %u", prefix.size, KV_KEY_MAX);
+        return EXIT_USAGE;
+    }
+    if (!client_open(&client)) {
+        return EXIT_FAILED;
+    }
+    int result = walk(&client, l, prefix);
+    client_close(&client);
+    return result;
+}
+
+static int run_list(int count, char **arguments)
+{
+    struct listing l = {.table = {.what = "entries", .right = 1 << 1 | 1 << 2}};
+    return command_format(format, &l.is_json) ? list(&l, count, arguments) : EXIT_FAILED;
+}
+
+static bool write_one(void *context, const struct kv_item *item)
+{
+    line_write(context, item);
+    return !ferror((FILE *)context);
+}
+
+bool kv_walk(struct hearsay_bytes prefix, bool has_values, kv_visit visit, void *context)
+{
+    struct listing l = {.visit = visit, .context = context, .has_values = has_values};
+    struct client client;
+    bool is_done = client_open(&client) && walk(&client, &l, prefix) == EXIT_DONE;
+    client_close(&client);
+    return is_done;
+}
+
+static bool count_one(void *context, const struct kv_item *item)
+{
+    struct listing *all = context;
+    all->count++;
+    return write_one(all->context, item);
+}
+
+bool kv_export(FILE *out, uint64_t *count)
+{
+    struct listing all = {.context = out};
+    bool is_done = kv_walk(bytes_of_string(""), true, count_one, &all);
+    *count = all.count;
+    return is_done;
+}
+
+static int run_export(int count, char **arguments)
+{
+    struct listing l = {.visit = write_one, .context = stdout, .has_values = true,
+                        .is_terminal = isatty(STDERR_FILENO) != 0 && isatty(STDOUT_FILENO) == 0};
+    return list(&l, count, arguments);
+}
+
+static const struct flag list_flags[] = {
+    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
+
+static const struct flag export_flags[] = {
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
+
+const struct command command_kv_list = {
+    .name = "kv list",
+    .summary = "list entries in the order of their keys",
+    .usage = "kv list [flags] [PREFIX]",
+    .text = "  Lists the entries whose keys begin with PREFIX, or all, with size, version, time and writer. If the agent lacks\n"
+            "  entries, it lists what is there, says so and exits with 1.\n\n"
+            "    hearsay kv list --format json session/\n",
+    .flags = list_flags,
+    .least = 0,
+    .most = 1,
+    .flags_anywhere = true,
+    .run = run_list,
+};
+
+const struct command command_kv_export = {
+    .name = "kv export",
+    .summary = "write entries as JSON lines",
+    .usage = "kv export [flags] [PREFIX]",
+    .text =
+        "  Writes a JSON line per entry to standard output, which kv import takes: the key (key_base64 if it is no text), the value in\n"
+        "  base64, and ttl_s and expires_ms if the entry expires. If the agent lacks entries, it says so and exits with 1.\n\n"
+        "    hearsay kv export session/ > sessions.jsonl\n",
+    .flags = export_flags,
+    .least = 0,
+    .most = 1,
+    .flags_anywhere = true,
+    .run = run_export,
+};

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See lines.h.
+ */
+#include "cli/kv/lines.h"
+
+#include "core/base/base64.h"
+
+#include <hearsay/services.h>
+#include <string.h>
+#include <time.h>
+
+#define TTL_MOST_S 1e9
+
+static uint64_t unix_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+bool line_is_service(struct hearsay_bytes key)
+{
+    size_t size = sizeof HEARSAY_SERVICE_PREFIX - 1;
+    return key.size >= size && memcmp(key.data, HEARSAY_SERVICE_PREFIX, size) == 0;
+}
+
+/* A misspelt field would be lost. Version and size are what HTTP and kv get say of an entry. */
+static const char *check_fields(const json_t *object)
+{
+    static const char *const known[] = {"key", "key_base64", "value", "ttl_s", "expires_ms", "version", "size"};
+    static char error[160];
+    const char *name;
+    const json_t *value;
+    json_object_foreach((json_t *)(uintptr_t)object, name, value)
+    {
+        size_t i = 0;
+        while (i < sizeof known / sizeof known[0] && strcmp(name, known[i]) != 0) {
+            i++;
+        }
+        if (i == sizeof known / sizeof known[0]) {
+            snprintf(error, sizeof error, "the field \"%.60s\" is unknown%s", name,
+                     strncmp(name, "ttl", 3) == 0 ? "; a time to live is \"ttl_s\", in seconds"
+                                                  : "; known are key, key_base64, value, ttl_s and expires_ms");
+            return error;
+        }
+    }
+    return NULL;
+}
+
+static const char *read_key(const json_t *object, struct line *line)
+{
+    const json_t *key = json_object_get(object, "key"), *coded = json_object_get(object, "key_base64");
+    if (json_is_string(key) && coded == NULL) {
+        line->key = (struct hearsay_bytes){(const uint8_t *)json_string_value(key), json_string_length(key)};
+    } else if (json_is_string(coded) && key == NULL) {
+        int size = base64_decode(bytes_of(json_string_value(coded), json_string_length(coded)), line->key_room, KV_KEY_MAX);
+        if (size < 0) {
+            return "key_base64 is not base64 of at most 512 bytes";
+        }
+        line->key = (struct hearsay_bytes){line->key_room, (size_t)size};
+    } else {
+        return "it needs a key, a string";
+    }
+    return line->key.size == 0 ? "the key is empty" : line->key.size > KV_KEY_MAX ? "the key has more than 512 bytes" : NULL;
+}
+
+static const char *read_value(const json_t *object, struct line *line, uint8_t *room)
+{
+    const json_t *value = json_object_get(object, "value");
+    if (!json_is_string(value)) {
+        return "it needs a value, a string";
+    }
+    if (json_string_length(value) > 4 * ((size_t)KV_VALUE_MAX / 3 + 1)) {
+        return "the value has more than 1 MiB";
+    }
+    int size = base64_decode(bytes_of(json_string_value(value), json_string_length(value)), room, KV_VALUE_MAX);
+    if (size < 0) {
+        return "the value is not base64";
+    }
+    line->value = (struct hearsay_bytes){room, (size_t)size};
+    return NULL;
+}
+
+/* The moment counts, if it is there: who imports later finds less time left. */
+static const char *read_end(const json_t *object, struct line *line)
+{
+    const json_t *ttl = json_object_get(object, "ttl_s"), *end = json_object_get(object, "expires_ms");
+    uint64_t now = unix_ms();
+    ttl = json_is_null(ttl) ? NULL : ttl; /* as other programs write what is missing */
+    end = json_is_null(end) ? NULL : end;
+    if (ttl != NULL && (!json_is_number(ttl) || !(json_number_value(ttl) > 0) || json_number_value(ttl) > TTL_MOST_S)) {
+        return "ttl_s must be a number of seconds above 0";
+    }
+    if (end != NULL && (!json_is_integer(end) || json_integer_value(end) <= 0)) {
+        return "expires_ms must be a moment, in milliseconds since 1970";
+    }
+    line->is_expired = end != NULL && (uint64_t)json_integer_value(end) <= now;
+    line->ttl_ms = end != NULL   ? (uint64_t)json_integer_value(end) - now
+                   : ttl != NULL ? (uint64_t)(json_number_value(ttl) * 1000 + 0.999)
+                                 : 0;
+    return NULL;
+}
+
+const char *line_read(struct line *line, const json_t *object, uint8_t *room)
+{
+    const char *wrong = json_is_object(object) ? check_fields(object) : "it is not a JSON object";
+    wrong = wrong != NULL ? wrong : read_key(object, line);
+    wrong = wrong != NULL ? wrong : read_value(object, line, room);
+    return wrong != NULL ? wrong : read_end(object, line);
+}
+
+void line_write(FILE *out, const struct kv_item *item)
+{
+    fputc('{', out);
+    kv_json_key(out, item->key);
+    fputc(',', out);
+    kv_json_value(out, item->value);
+    if (item->ttl_ms > 0) {
+        unsigned long long end = unix_ms() + item->ttl_ms;
+        fprintf(out, ",\"ttl_s\":%.3f,\"expires_ms\":%llu", (double)item->ttl_ms / 1000, end);
+    }
+    fputs("}\n", out);
+}

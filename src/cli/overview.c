@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See overview.h. Names and tags are strangers' bytes and come out tamed.
+ */
+#include "cli/overview.h"
+
+#include "cli/plain.h"
+#include "common/rpc/fields.h"
+#include "core/wire/msgpack.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+const char *const overview_orders[OVERVIEW_ORDERS + 1] = {"status", "name", "rtt", "since", "event", "health", NULL};
+
+#define COUNT(fields) (sizeof(fields) / sizeof(fields)[0])
+
+/* An owned copy that is safe for a terminal, or NULL if the text is missing. */
+static char *copy(struct hearsay_bytes text)
+{
+    char *tame = text.data == NULL ? NULL : plain_copy(text);
+    if (tame != NULL) {
+        plain_tame(tame);
+    }
+    return tame;
+}
+
+static bool read_node(struct reader r, struct overview *o)
+{
+    struct hearsay_bytes name = {NULL, 0}, version = {NULL, 0};
+    bool is_read = FIELDS_READ(&r, INTO("Name", &name), INTO("Version", &version), INTO("Now", &o->now_ms), INTO("Health", &o->health),
+                               INTO("PacketsIn", &o->packets_in), INTO("PacketsOut", &o->packets_out), INTO("BytesIn", &o->bytes_in),
+                               INTO("BytesOut", &o->bytes_out), INTO("Probes", &o->probes), INTO("ProbesFailed", &o->probes_failed),
+                               INTO("Waiting", &o->waiting), INTO("Entries", &o->entries), INTO("StoreBytes", &o->store_bytes),
+                               INTO("Store", &o->has_store));
+    o->name = copy(name);
+    o->version = copy(version);
+    return is_read && o->name != NULL && o->version != NULL;
+}
+
+static bool read_member(struct reader *r, struct overview_member *m)
+{
+    struct hearsay_bytes name = {NULL, 0}, address = {NULL, 0}, status = {NULL, 0}, tags = {NULL, 0};
+    m->score = UINT64_MAX;
+    bool is_read = FIELDS_READ(r, INTO("Name", &name), INTO("Address", &address), INTO("Status", &status), INTO("Tags", &tags),
+                               INTO("Since", &m->since_ms), INTO("RoundTrip", &m->rtt_us), INTO("Score", &m->score),
+                               INTO("ScoreAge", &m->score_age_ms), INTO("Self", &m->is_self));
+    m->name = copy(name);
+    m->address = copy(address);
+    m->status = copy(status);
+    m->tags = copy(tags);
+    return is_read && m->name != NULL && m->address != NULL && m->status != NULL && m->tags != NULL;
+}
+
+static bool read_members(struct reader r, struct overview *o)
+{
+    uint32_t count = msgpack_get_array(&r);
+    o->members = count > reader_left(&r) ? NULL : calloc(count + 1, sizeof *o->members);
+    bool is_read = !r.is_bad && o->members != NULL;
+    while (is_read && o->count < count) {
+        is_read = read_member(&r, &o->members[o->count++]);
+    }
+    return is_read;
+}
+
+static bool read_spread(struct reader r, struct overview_spread *s)
+{
+    struct hearsay_bytes name = {NULL, 0};
+    bool is_read = FIELDS_READ(&r, INTO("Name", &name), INTO("Ago", &s->ago_ms), INTO("Members", &s->members), INTO("Answered", &s->answered),
+                               INTO("Heard", &s->heard), INTO("Hops", &s->hops), INTO("HalfUs", &s->half_us), INTO("LastUs", &s->last_us));
+    s->name = copy(name);
+    return is_read;
+}
+
+/* A probe may still be under way when its target falls, and its note comes after: it does not hide how the member went. */
+static bool is_news(const struct overview_member *m, const char *event)
+{
+    bool is_gone = m->event != NULL && (strcmp(m->event, "member-failed") == 0 || strcmp(m->event, "member-leave") == 0);
+    return !is_gone || event == NULL || strcmp(event, "note") != 0;
+}
+
+/* Oldest first, so that the last one about a member stays. */
+static bool read_records(struct reader r, struct overview *o)
+{
+    for (uint32_t n = msgpack_get_array(&r); n > 0 && !r.is_bad; n--) {
+        struct hearsay_bytes name = {NULL, 0}, event = {NULL, 0}, reason = {NULL, 0}, accuser = {NULL, 0};
+        uint64_t ago_ms = 0;
+        (void)FIELDS_READ(&r, INTO("Name", &name), INTO("Event", &event), INTO("Reason", &reason), INTO("Accuser", &accuser), INTO("Ago", &ago_ms));
+        char *about = copy(name), *what = copy(event);
+        size_t i = 0;
+        while (i < o->count && (about == NULL || strcmp(o->members[i].name, about) != 0)) {
+            i++;
+        }
+        free(about);
+        if (i == o->count || !is_news(&o->members[i], what)) {
+            free(what);
+            continue;
+        }
+        struct overview_member *m = &o->members[i];
+        free(m->event);
+        free(m->reason);
+        free(m->accuser);
+        m->event = what;
+        m->reason = copy(reason);
+        m->accuser = copy(accuser);
+        m->ago_ms = ago_ms;
+    }
+    return !r.is_bad;
+}
+
+bool overview_read(struct overview *o, struct hearsay_bytes object)
+{
+    struct reader r = reader_of(object), node = FIELD_MISSING, members = FIELD_MISSING, records = FIELD_MISSING, spread = FIELD_MISSING;
+    *o = (struct overview){.name = NULL};
+    struct hearsay_bytes problems = {NULL, 0};
+    bool is_read = FIELDS_READ(&r, INTO("Node", &node), INTO("Members", &members), INTO("Records", &records), INTO("Spread", &spread),
+                               INTO("Asking", &o->is_asking), INTO("Problems", &problems)) &&
+                   read_node(node, o) && read_members(members, o) && read_records(records, o) && read_spread(spread, &o->spread);
+    o->problems = json_loadb((const char *)problems.data, problems.size, 0, NULL);
+    if (!is_read) {
+        overview_free(o);
+    }
+    return is_read;
+}
+
+void overview_free(struct overview *o)
+{
+    for (size_t i = 0; i < o->count; i++) {
+        char *texts[] = {o->members[i].name,  o->members[i].address, o->members[i].status, o->members[i].tags,
+                         o->members[i].event, o->members[i].reason,  o->members[i].accuser};
+        for (size_t k = 0; k < COUNT(texts); k++) {
+            free(texts[k]);
+        }
+    }
+    free(o->members);
+    free(o->name);
+    free(o->version);
+    free(o->spread.name);
+    json_decref(o->problems);
+    *o = (struct overview){.name = NULL};
+}
+
+/* Trouble first. */
+static int rank(const char *status)
+{
+    static const char *const order[] = {"failed", "suspect", "leaving", "alive", "left"};
+    int i = 0;
+    while (i < 5 && strcmp(status, order[i]) != 0) {
+        i++;
+    }
+    return i;
+}
+
+static int by_number(uint64_t a, uint64_t b)
+{
+    return (a > b) - (a < b);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    const struct overview_member *x = a, *y = b;
+    return strverscmp(x->name, y->name);
+}
+
+static int by_status(const void *a, const void *b)
+{
+    const struct overview_member *x = a, *y = b;
+    int order = rank(x->status) - rank(y->status);
+    return order != 0 ? order : by_name(a, b);
+}
+
+static int by_rtt(const void *a, const void *b)
+{
+    const struct overview_member *x = a, *y = b;
+    int order = by_number(y->rtt_us, x->rtt_us);
+    return order != 0 ? order : by_name(a, b);
+}
+
+static int by_since(const void *a, const void *b)
+{
+    const struct overview_member *x = a, *y = b;
+    int order = by_number(x->since_ms, y->since_ms);
+    return order != 0 ? order : by_name(a, b);
+}
+
+static int by_event(const void *a, const void *b)
+{
+    const struct overview_member *x = a, *y = b;
+    int order = by_number(x->event == NULL ? UINT64_MAX : x->ago_ms, y->event == NULL ? UINT64_MAX : y->ago_ms);
+    return order != 0 ? order : by_name(a, b);
+}
+
+/* The sick first, then those who say nothing. */
+static int by_health(const void *a, const void *b)
+{
+    const struct overview_member *x = a, *y = b;
+    uint64_t left = x->score == 0 ? 0 : x->score + 2, right = y->score == 0 ? 0 : y->score + 2; /* unknown becomes 1 */
+    int order = by_number(right, left);
+    return order != 0 ? order : by_name(a, b);
+}
+
+void overview_sort(struct overview *o, enum overview_order order)
+{
+    static int (*const compare[])(const void *, const void *) = {by_status, by_name, by_rtt, by_since, by_event, by_health};
+    qsort(o->members, o->count, sizeof *o->members, compare[order]);
+}
+
+bool overview_matches(const struct overview_member *m, const char *filter)
+{
+    return strcasestr(m->name, filter) != NULL || strcasestr(m->address, filter) != NULL || strcasestr(m->status, filter) != NULL ||
+           strcasestr(m->tags, filter) != NULL;
+}
+
+static json_t *member_json(const struct overview_member *m)
+{
+    json_t *one = json_pack("{s:s, s:s, s:s, s:b, s:I, s:s}", "name", m->name, "addr", m->address, "status", m->status, "self", m->is_self,
+                            "since_ms", (json_int_t)m->since_ms, "tags", m->tags);
+    if (m->rtt_us > 0) {
+        json_object_set_new(one, "rtt_us", json_integer((json_int_t)m->rtt_us));
+    }
+    if (m->score != UINT64_MAX) {
+        json_object_set_new(one, "health", json_pack("{s:I, s:I}", "score", (json_int_t)m->score, "age_ms", (json_int_t)m->score_age_ms));
+    }
+    if (m->event != NULL) {
+        json_object_set_new(one, "last_event",
+                            json_pack("{s:s, s:s?, s:s?, s:I}", "event", m->event, "reason", m->reason, "accuser",
+                                      m->accuser == NULL || m->accuser[0] == '\0' ? NULL : m->accuser, "ago_ms", (json_int_t)m->ago_ms));
+    }
+    return one;
+}
+
+static json_t *spread_json(const struct overview_spread *s)
+{
+    return json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "name", s->name, "ago_ms", (json_int_t)s->ago_ms, "members",
+                     (json_int_t)s->members, "answered", (json_int_t)s->answered, "heard", (json_int_t)s->heard, "hops",
+                     (json_int_t)s->hops, "half_us", (json_int_t)s->half_us, "last_us", (json_int_t)s->last_us);
+}
+
+json_t *overview_json(const struct overview *o, const char *filter)
+{
+    const struct {
+        const char *name;
+        uint64_t value;
+    } figures[] = {{"health", o->health},     {"packets_in", o->packets_in}, {"packets_out", o->packets_out},
+                   {"bytes_in", o->bytes_in}, {"bytes_out", o->bytes_out},   {"rumors_waiting", o->waiting},
+                   {"probes", o->probes},     {"probes_failed", o->probes_failed}};
+    json_t *root = json_pack("{s:s, s:s}", "name", o->name, "version", o->version), *members = json_array();
+    for (size_t i = 0; i < COUNT(figures); i++) {
+        json_object_set_new(root, figures[i].name, json_integer((json_int_t)figures[i].value));
+    }
+    json_object_set_new(root, "store",
+                        o->has_store ? json_pack("{s:I, s:I}", "entries", (json_int_t)o->entries, "bytes", (json_int_t)o->store_bytes) : json_null());
+    for (size_t i = 0; i < o->count; i++) {
+        if (overview_matches(&o->members[i], filter)) {
+            json_array_append_new(members, member_json(&o->members[i]));
+        }
+    }
+    json_object_set_new(root, "newest_event", o->spread.name == NULL ? json_null() : spread_json(&o->spread));
+    json_object_set(root, "problems", json_object_get(o->problems, "problems"));
+    json_object_set(root, "silent", json_object_get(o->problems, "silent"));
+    json_object_set_new(root, "members", members);
+    return root;
+}

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See roster.h. Columns and JSON are as `serf members` prints them.
+ */
+#include "cli/roster.h"
+
+#include "cli/columns.h"
+#include "cli/command.h"
+#include "cli/plain.h"
+#include "common/rpc/fields.h"
+#include "core/wire/msgpack.h"
+
+#include <hearsay/hearsay_uv.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static void insert_tag(struct roster_member *m, char *key, char *value)
+{
+    size_t at = m->tag_count++;
+    for (; at > 0 && strcmp(m->keys[at - 1], key) > 0; at--) {
+        m->keys[at] = m->keys[at - 1];
+        m->values[at] = m->values[at - 1];
+    }
+    m->keys[at] = key;
+    m->values[at] = value;
+}
+
+static bool read_tags(struct roster_member *m, struct reader *r)
+{
+    uint32_t count = msgpack_get_map(r);
+    if (count > reader_left(r)) {
+        return false;
+    }
+    m->keys = calloc(count + 1, sizeof *m->keys);
+    m->values = calloc(count + 1, sizeof *m->values);
+    for (uint32_t i = 0; i < count && m->keys != NULL && m->values != NULL; i++) {
+        char *key = plain_copy(msgpack_get_raw(r)), *value = plain_copy(msgpack_get_raw(r));
+        if (key == NULL || value == NULL) {
+            free(key);
+            free(value);
+            return false;
+        }
+        insert_tag(m, key, value);
+    }
+    return m->keys != NULL && m->values != NULL;
+}
+
+static bool join_tags(struct roster_member *m)
+{
+    size_t size = 1;
+    for (size_t i = 0; i < m->tag_count; i++) {
+        size += strlen(m->keys[i]) + strlen(m->values[i]) + 2;
+    }
+    m->tags = calloc(1, size);
+    for (size_t i = 0; i < m->tag_count && m->tags != NULL; i++) {
+        size_t used = strlen(m->tags);
+        snprintf(m->tags + used, size - used, "%s%s=%s", i == 0 ? "" : ",", m->keys[i], m->values[i]);
+    }
+    return m->tags != NULL;
+}
+
+static bool read_member(struct roster_member *m, struct reader *r)
+{
+    struct hearsay_bytes name = {NULL, 0}, status = {NULL, 0};
+    struct reader ip = FIELD_MISSING, tags = FIELD_MISSING;
+    struct hearsay_address address = {.size = 0};
+    if (!FIELDS_READ(r, INTO("Name", &name), INTO("Addr", &ip), INTO("Port", &m->port), INTO("Status", &status), INTO("Tags", &tags),
+                     INTO("Suspect", &m->is_suspect),
+                     INTO("DelegateMin", &m->protocol[0]), INTO("DelegateMax", &m->protocol[1]), INTO("DelegateCur", &m->protocol[2])) ||
+        name.data == NULL || status.data == NULL) {
+        return false;
+    }
+    msgpack_get_address(&ip, &address);
+    address.port = (uint16_t)m->port;
+    hearsay_address_text(&address, m->address, sizeof m->address);
+    m->name = plain_copy(name);
+    m->status = plain_copy(status);
+    return !ip.is_bad && m->name != NULL && m->status != NULL && read_tags(m, &tags) && join_tags(m);
+}
+
+/* Reads {Members [..]}. */
+static bool read_members(struct roster *roster, struct hearsay_bytes object)
+{
+    *roster = (struct roster){0};
+    struct reader r = reader_of(object);
+    if (msgpack_get_map(&r) != 1 || !msgpack_is(msgpack_get_raw(&r), "Members")) {
+        return false;
+    }
+    uint32_t count = msgpack_get_array(&r);
+    if (r.is_bad || count > reader_left(&r)) {
+        return false;
+    }
+    roster->at = calloc(count + 1, sizeof *roster->at);
+    for (uint32_t i = 0; i < count && roster->at != NULL; i++) {
+        roster->count++;
+        if (!read_member(&roster->at[i], &r)) {
+            roster_free(roster);
+            return false;
+        }
+    }
+    return roster->at != NULL;
+}
+
+bool roster_ask(struct roster *roster, struct client *client, const char *command, struct hearsay_bytes body)
+{
+    struct hearsay_bytes object;
+    if (!client_ask(client, command, body) || !client_next(client, &object, false)) {
+        return false;
+    }
+    if (!read_members(roster, object)) {
+        command_fail("the agent sent an invalid list of members");
+        return false;
+    }
+    return true;
+}
+
+void roster_free(struct roster *roster)
+{
+    for (size_t i = 0; i < roster->count; i++) {
+        struct roster_member *m = &roster->at[i];
+        for (size_t t = 0; t < m->tag_count; t++) {
+            free(m->keys[t]);
+            free(m->values[t]);
+        }
+        free(m->keys);
+        free(m->values);
+        free(m->name);
+        free(m->status);
+        free(m->tags);
+    }
+    free(roster->at);
+    *roster = (struct roster){0};
+}
+
+void roster_print_text(const struct roster *roster, bool is_detailed)
+{
+    struct columns table = {.what = "members", .is_headless = true};
+    for (size_t i = 0; i < roster->count; i++) {
+        const struct roster_member *m = &roster->at[i];
+        char versions[96];
+        snprintf(versions, sizeof versions, "Protocol Version: %u  Available Protocol Range: [%u, %u]", m->protocol[2], m->protocol[0],
+                 m->protocol[1]);
+        columns_add(&table, (const char *[]){m->name, m->address, m->status, m->tags, versions}, is_detailed ? 5 : 4);
+    }
+    columns_print(&table);
+    if (roster->count == 0 && !isatty(STDOUT_FILENO)) {
+        putchar('\n'); /* as serf does */
+    }
+}
+
+void roster_print_json(const struct roster *roster)
+{
+    json_t *members = json_array();
+    for (size_t i = 0; i < roster->count; i++) {
+        const struct roster_member *m = &roster->at[i];
+        json_t *tags = json_object();
+        for (size_t t = 0; t < m->tag_count; t++) {
+            json_object_set_new(tags, m->keys[t], json_string(m->values[t]));
+        }
+        json_array_append_new(members, json_pack("{s:s, s:s, s:i, s:o, s:s, s:{s:i, s:i, s:i}}", "name", m->name, "addr", m->address,
+                                                 "port", (int)m->port, "tags", tags, "status", m->status, "protocol", "max",
+                                                 m->protocol[1], "min", m->protocol[0], "version", m->protocol[2]));
+    }
+    json_t *root = json_pack("{s:o}", "members", members);
+    plain_put_json(stdout, root, JSON_INDENT(2));
+    putchar('\n');
+    json_decref(root);
+}

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See service.h; and the short commands: deregister, prune, maint, pass, warn, fail.
+ */
+#include "cli/service/service.h"
+
+#include "cli/kv/kv.h"
+#include "common/rpc/fields.h"
+
+#include <stdio.h>
+#include <string.h>
+
+const struct command *const service_commands[] = {
+    /* clang-format off */
+    &command_service_checks,
+    &command_service_deregister,
+    &command_service_fail,
+    &command_service_list,
+    &command_service_maint,
+    &command_service_pass,
+    &command_service_prune,
+    &command_service_register,
+    &command_service_warn,
+    &command_service_watch,
+    NULL,
+    /* clang-format on */
+};
+
+int service_run(int argc, char **argv)
+{
+    return command_run_group(service_commands,
+                             "Services and their health: each agent checks the services on its host, and every agent knows the healthy ones.",
+                             "hearsay service register web --port 80; hearsay service list web", argc, argv);
+}
+
+/* ---- asking ------------------------------------------------------------------------------------------------------------------ */
+
+int service_ask(const char *command, const struct writer *body)
+{
+    struct client client;
+    struct hearsay_bytes nothing;
+    if (body->is_full) {
+        return command_fail("the arguments are too long");
+    }
+    if (!client_open(&client)) {
+        return EXIT_FAILED;
+    }
+    bool is_done = kv_ask(&client, command, writer_bytes(body)) && client_next(&client, &nothing, false);
+    client_close(&client);
+    return is_done ? EXIT_DONE : EXIT_FAILED;
+}
+
+json_t *service_next(struct client *client)
+{
+    struct hearsay_bytes object, text = {NULL, 0};
+    json_error_t problem;
+    if (!client_next(client, &object, false)) {
+        return NULL;
+    }
+    struct reader r = reader_of(object);
+    json_t *json = FIELDS_READ(&r, INTO("Services", &text)) ? json_loadb((const char *)text.data, text.size, 0, &problem) : NULL;
+    if (!json_is_array(json_object_get(json, "services"))) {
+        json_decref(json);
+        command_fail("the agent sent an invalid answer");
+        return NULL;
+    }
+    return json;
+}
+
+/* ---- short commands ------------------------------------------------------------------------------------------------------------ */
+
+static const char *reason = "in maintenance", *check = "", *note = "";
+static bool is_off;
+
+static int run_deregister(int count, char **arguments)
+{
+    uint8_t room[4096];
+    struct writer w = writer_of(room, sizeof room);
+    (void)count;
+    fields_write(&w, FIELDS(field_raw("ID", arguments[0])));
+    return service_ask("service-deregister", &w);
+}
+
+static int run_prune(int count, char **arguments)
+{
+    uint8_t room[4096];
+    struct writer w = writer_of(room, sizeof room);
+    struct client client;
+    struct hearsay_bytes answer;
+    uint64_t removed = 0;
+    fields_write(&w, FIELDS(field_raw("Node", count > 0 ? arguments[0] : "")));
+    if (w.is_full || (count > 0 && arguments[0][0] == '\0')) {
+        return command_fail("the name of the node is %s", w.is_full ? "too long" : "empty");
+    }
+    if (!client_open(&client)) {
+        return EXIT_FAILED;
+    }
+    client.unsupported = "this agent cannot prune services: ask a newer one";
+    bool is_done = client_ask(&client, "service-prune", writer_bytes(&w)) && client_next(&client, &answer, false);
+    if (is_done) {
+        struct reader r = reader_of(answer);
+        (void)FIELDS_READ(&r, INTO("Removed", &removed));
+        printf("Removed %llu service%s.\n", (unsigned long long)removed, removed == 1 ? "" : "s");
+    }
+    client_close(&client);
+    return is_done ? EXIT_DONE : EXIT_FAILED;
+}
+
+static int run_maint(int count, char **arguments)
+{
+    uint8_t room[8192];
+    struct writer w = writer_of(room, sizeof room);
+    (void)count;
+    fields_write(&w, FIELDS(field_raw("ID", arguments[0]), field_raw("Reason", reason), field_bool("Off", is_off)));
+    return service_ask("service-maint", &w);
+}
+
+static int report(char **arguments, unsigned state)
+{
+    uint8_t room[16384];
+    struct writer w = writer_of(room, sizeof room);
+    fields_write(&w, FIELDS(field_raw("ID", arguments[0]), field_raw("Check", check), field_raw("Output", note), field_uint("State", state)));
+    return service_ask("service-report", &w);
+}
+
+static int run_pass(int count, char **arguments)
+{
+    (void)count;
+    return report(arguments, 0);
+}
+
+static int run_warn(int count, char **arguments)
+{
+    (void)count;
+    return report(arguments, 1);
+}
+
+static int run_fail(int count, char **arguments)
+{
+    (void)count;
+    return report(arguments, 2);
+}
+
+static const struct flag deregister_flags[] = {COMMAND_RPC_FLAGS, {.name = NULL}};
+
+static const struct flag maint_flags[] = {
+    {"reason", FLAG_TEXT, &reason, "TEXT", "reason, shown to everybody (default \"in maintenance\")"},
+    {"off", FLAG_SWITCH, &is_off, NULL, "end the maintenance"},
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
+
+static const struct flag report_flags[] = {
+    {"check", FLAG_TEXT, &check, "NAME", "name of the check, if the service has several with a ttl"},
+    {"note", FLAG_TEXT, &note, "TEXT", "text that everybody sees"},
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
+
+const struct command command_service_deregister = {
+    .name = "service deregister",
+    .summary = "remove a service",
+    .usage = "service deregister [flags] ID",
+    .text = "  Removes a service that was registered at this agent. Remove services of the configuration there.\n\n"
+            "    hearsay service deregister web\n",
+    .flags = deregister_flags,
+    .least = 1,
+    .most = 1,
+    .flags_anywhere = true,
+    .run = run_deregister,
+};
+
+const struct command command_service_prune = {
+    .name = "service prune",
+    .summary = "remove the services of nodes that are gone",
+    .usage = "service prune [flags] [NODE]",
+    .text = "  Removes the services of a node that is not running, in the whole cluster. Without NODE it removes those of all nodes that this\n"
+            "  agent does not know. A node that returns publishes its services again.\n\n"
+            "    hearsay service prune web-7\n",
+    .flags = deregister_flags,
+    .least = 0,
+    .most = 1,
+    .flags_anywhere = true,
+    .run = run_prune,
+};
+
+const struct command command_service_maint = {
+    .name = "service maint",
+    .summary = "start or end the maintenance of a service",
+    .usage = "service maint [flags] ID",
+    .text =
+        "  From now on the service counts as unhealthy, whatever its checks say, until --off. With --data-dir this survives a restart.\n\n"
+        "    hearsay service maint web --reason 'new disk'; hearsay service maint web --off\n",
+    .flags = maint_flags,
+    .least = 1,
+    .most = 1,
+    .flags_anywhere = true,
+    .run = run_maint,
+};
+
+#define REPORT(verb, sentence)                                                                                                             \
+    {                                                                                                                                      \
+        .name = "service " #verb, .summary = sentence, .usage = "service " #verb " [flags] ID",                                            \
+        .text = "  Reports the result of a check with a ttl. If no report follows within the ttl, the check becomes critical.\n\n"         \
+                "    hearsay service " #verb " web --note 'queue 3'\n",                                                                    \
+        .flags = report_flags, .least = 1, .most = 1, .flags_anywhere = true, .run = run_##verb,                                           \
+    }
+
+const struct command command_service_pass = REPORT(pass, "report the result of a check with a ttl: passing");
+const struct command command_service_warn = REPORT(warn, "report the result of a check with a ttl: warning, still healthy");
+const struct command command_service_fail = REPORT(fail, "report the result of a check with a ttl: critical");

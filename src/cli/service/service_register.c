@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * hearsay service register: a definition made of flags, or read from a file, is handed to the agent, which says what is wrong with it.
+ */
+#include "cli/service/service.h"
+
+#include "cli/kv/kv.h"
+#include "cli/sim/sim.h"
+#include "cli/value.h"
+#include "common/input/document.h"
+#include "common/rpc/fields.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define FILE_BYTES_MAX ((size_t)16 << 20)
+
+static const char *id, *port, *address, *file, *tcp, *http, *ttl, *interval, *timeout, *successes, *failures, *initial, *deregister;
+static struct flag_list tags, meta;
+
+static bool set_text(json_t *object, const char *key, const char *value)
+{
+    if (value == NULL) {
+        return true;
+    }
+    json_t *string = json_string(value);
+    return string != NULL && json_object_set_new(object, key, string) == 0 ? true : command_misused("'%s' is not UTF-8", key);
+}
+
+static bool set_number(json_t *object, const char *key, const char *flag, const char *value, uint64_t least, uint64_t most)
+{
+    uint64_t number;
+    return value == NULL ||
+           (value_number(flag, value, least, most, &number) && json_object_set_new(object, key, json_integer((json_int_t)number)) == 0);
+}
+
+/* The agent wants a unit; behind a flag a number alone is in seconds. */
+static bool set_span(json_t *object, const char *key, const char *flag, const char *value)
+{
+    char text[32];
+    uint64_t ms;
+    if (value == NULL) {
+        return true;
+    }
+    if (!value_span(flag, value, &ms)) {
+        return false;
+    }
+    snprintf(text, sizeof text, "%llums", (unsigned long long)ms);
+    return set_text(object, key, text);
+}
+
+/* The check that the flags name, if any. */
+static bool add_check(json_t *object)
+{
+    json_t *check = json_object(), *list = json_array();
+    bool is_any = tcp != NULL || http != NULL || ttl != NULL;
+    if (!is_any && (interval != NULL || timeout != NULL || successes != NULL || failures != NULL || initial != NULL || deregister != NULL)) {
+        json_decref(check);
+        json_decref(list);
+        return command_misused("these flags need a check: add --tcp, --http or --ttl");
+    }
+    bool is_set = set_text(check, "tcp", tcp) && set_text(check, "http", http) && set_span(check, "ttl", "ttl", ttl) &&
+                  set_span(check, "interval", "interval", interval) && set_span(check, "timeout", "timeout", timeout) &&
+                  set_span(check, "deregister_critical_service_after", "deregister-critical-service-after", deregister) &&
+                  set_text(check, "initial", initial) &&
+                  set_number(check, "success_threshold", "success-threshold", successes, 1, 1000) &&
+                  set_number(check, "failure_threshold", "failure-threshold", failures, 1, 1000);
+    json_array_append_new(list, check);
+    if (is_any && is_set) {
+        json_object_set(object, "checks", list);
+    }
+    json_decref(list);
+    return is_set;
+}
+
+static bool add_lists(json_t *object)
+{
+    json_t *words = json_array(), *pairs = json_object();
+    bool is_fine = true;
+    for (size_t i = 0; i < tags.count; i++) {
+        is_fine = is_fine && json_array_append_new(words, json_string(tags.at[i])) == 0;
+    }
+    for (size_t i = 0; i < meta.count && is_fine; i++) {
+        const char *equals = strchr(meta.at[i], '=');
+        if (equals == NULL || equals == meta.at[i]) {
+            is_fine = command_misused("--meta %s: give it as KEY=VALUE", meta.at[i]);
+            break;
+        }
+        json_t *value = json_string(equals + 1);
+        is_fine = value != NULL && json_object_setn_new(pairs, meta.at[i], (size_t)(equals - meta.at[i]), value) == 0;
+    }
+    json_object_set_new(object, "tags", words);
+    json_object_set_new(object, "meta", pairs);
+    return is_fine;
+}
+
+/* has_more: the agent need not wait for its disk yet. False after saying why. */
+static bool send_definition(struct client *client, const json_t *object, bool has_more)
+{
+    char *text = json_dumps(object, JSON_COMPACT | JSON_ENCODE_ANY);
+    struct hearsay_bytes nothing;
+    struct writer w;
+    if (text == NULL || !client_writer(&w, strlen(text))) {
+        free(text);
+        command_fail("out of memory");
+        return false;
+    }
+    fields_write(&w, FIELDS(field_raw("Definition", text), field_bool("More", has_more)));
+    bool is_taken = kv_ask(client, "service-register", writer_bytes(&w));
+    free(w.data);
+    free(text);
+    return is_taken && client_next(client, &nothing, false);
+}
+
+static int register_one(const json_t *object)
+{
+    struct client client;
+    if (!client_open(&client)) {
+        return EXIT_FAILED;
+    }
+    bool is_done = send_definition(&client, object, false);
+    client_close(&client);
+    return is_done ? EXIT_DONE : EXIT_FAILED;
+}
+
+/* Over one connection, up to the first that is refused. */
+static int register_all(const struct document *document, const struct document_path *path, const json_t *list)
+{
+    struct client client;
+    size_t count = json_array_size(list);
+    if (!client_open(&client)) {
+        return EXIT_FAILED;
+    }
+    unsigned *lines = calloc(count, sizeof *lines);
+    if (lines == NULL) {
+        client_close(&client);
+        return command_fail("out of memory");
+    }
+    document_lines(document->text, path, lines, count);
+    bool is_done = true;
+    for (size_t i = 0; i < count && is_done; i++) {
+        command_at(file, lines[i]);
+        is_done = send_definition(&client, json_array_get(list, i), i + 1 < count);
+    }
+    free(lines);
+    client_close(&client);
+    return is_done ? EXIT_DONE : EXIT_FAILED;
+}
+
+static int register_file(void)
+{
+    struct document document;
+    struct document_path path = {""};
+    char error[400];
+    if (!document_read(&document, file, FILE_BYTES_MAX, JSON_REJECT_DUPLICATES, error, sizeof error)) {
+        return command_fail("%s", error);
+    }
+    int result = EXIT_DONE;
+    const json_t *list = json_object_get(document.root, "services"); /* as in a configuration */
+    if (list != NULL) {
+        document_down(&path, "services");
+    }
+    list = json_is_array(document.root) ? document.root : list;
+    if (list == NULL) {
+        command_at(file, 1);
+        result = register_one(document.root);
+    } else if (!json_is_array(list)) {
+        command_at(file, document_line(document.text, &path));
+        result = command_fail("'services' must be an array of objects");
+    } else if (json_array_size(list) > 0) {
+        result = register_all(&document, &path, list);
+    }
+    command_at(NULL, 0);
+    document_close(&document);
+    return result;
+}
+
+static int run(int count, char **arguments)
+{
+    if ((count > 0) == (file != NULL)) {
+        (void)command_misused("give the NAME of a service and flags, or --file FILE");
+        return EXIT_USAGE;
+    }
+    if (file != NULL) {
+        return register_file();
+    }
+    json_t *object = json_object();
+    bool is_made = set_text(object, "name", arguments[0]) && set_text(object, "id", id) && set_text(object, "address", address) &&
+                   set_number(object, "port", "port", port, 1, 65535) && add_lists(object) && add_check(object);
+    int result = is_made ? register_one(object) : EXIT_FAILED;
+    json_decref(object);
+    return result;
+}
+
+static const struct flag flags[] = {
+    {"id", FLAG_TEXT, &id, "ID", "distinguishes instances on one agent (default: the name)"},
+    {"port", FLAG_TEXT, &port, "PORT", "port of the service"},
+    {"address", FLAG_TEXT, &address, "IP", "numeric address (default: the agent's)"},
+    {"tag", FLAG_LIST, &tags, "TAG", "a tag that clients can filter by (repeatable)"},
+    {"meta", FLAG_LIST, &meta, "KEY=VALUE", "other information (repeatable)"},
+    {"tcp", FLAG_TEXT, &tcp, "HOST:PORT", "check: it accepts a connection"},
+    {"http", FLAG_TEXT, &http, "URL", "check: the status is 2xx (429 is a warning)"},
+    {"ttl", FLAG_TEXT, &ttl, "SPAN", "check: hearsay service pass is called at least this often"},
+    {"interval", FLAG_TEXT, &interval, "SPAN", "time between two runs of the check (default 10s)"},
+    {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest run of the check (default 10s)"},
+    {"success-threshold", FLAG_TEXT, &successes, "COUNT", "passing results in a row until it is healthy (default 1)"},
+    {"failure-threshold", FLAG_TEXT, &failures, "COUNT", "failing results in a row until it is unhealthy (default 1)"},
+    {"initial", FLAG_TEXT, &initial, "passing|warning|critical", "state before the first result (default critical)"},
+    {"deregister-critical-service-after", FLAG_TEXT, &deregister, "SPAN", "remove the service when it has been critical for so long"},
+    {"file", FLAG_TEXT, &file, "FILE", "instead of flags: a JSON object, an array of them, or {\"services\": […]}; - is standard input"},
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
+
+const struct command command_service_register = {
+    .name = "service register",
+    .summary = "register a service at this agent",
+    .usage = "service register [flags] [NAME]",
+    .text =
+        "  Registers a service, or replaces the one with its id. NAME is a DNS label. With --data-dir it survives a restart of the agent.\n"
+        "  Scripts as checks come from the agent's configuration only.\n\n"
+        "    hearsay service register web --port 80 --tag v1 --http http://127.0.0.1/health --interval 5s\n",
+    .flags = flags,
+    .least = 0,
+    .most = 1,
+    .flags_anywhere = true,
+    .run = run,
+};

@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * hearsay sim cluster: a whole cluster of the production core in virtual time, a scenario, and what came of it.
+ */
+#include "cli/sim/sim.h"
+#include "cli/value.h"
+
+#include "agent/config/setup.h"
+#include "common/input/file.h"
+#include "sim/world/cipher.h"
+#include "sim/cluster_report.h"
+#include "sim/scenario.h"
+#include "sim/world/warm.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <time.h>
+
+#define MEET_US 600000000u
+#define SPACING_US 20000u
+#define SEGMENT_BYTES 65536u /* as libuv reads */
+#define COORDINATES_MAX 128 /* nobody asks for them here, and those of 10,000 nodes about each other would take 20 GiB */
+#define FILE_BYTES_MAX (1u << 20)
+
+static const char *nodes = "100", *scenario_name = "steady", *duration = "120", *config_file, *seed = "1", *format = "text", *html;
+static bool lists, is_warm;
+
+static const struct flag flags[] = {
+    {"nodes", FLAG_TEXT, &nodes, "N", "size of the cluster (default 100)"},
+    {"scenario", FLAG_TEXT, &scenario_name, "NAME|FILE", "a built-in scenario or a file (default steady)"},
+    {"duration", FLAG_TEXT, &duration, "SPAN", "simulated time after all know each other (default 120)"},
+    {"config-file", FLAG_TEXT, &config_file, "FILE", "the agent's own configuration (default: LAN, compression off)"},
+    {"seed", FLAG_TEXT, &seed, "N", "seed of all random choices (default 1)"},
+    {"format", FLAG_TEXT, &format, "text|json", "default text"},
+    {"html", FLAG_TEXT, &html, "FILE", "also write a page with plots, which needs no network"},
+    {"warm", FLAG_SWITCH, &is_warm, NULL, "all know each other from the start: thousands of nodes need no joining"},
+    {"list", FLAG_SWITCH, &lists, NULL, "list the built-in scenarios"},
+    {.name = NULL}};
+
+struct job {
+    struct scenario scenario;
+    struct cluster_options options;
+    uint32_t nodes;
+    uint64_t seed, duration_us, nonces;
+    bool is_json;
+    struct config config;
+    struct taglist tags;
+    struct cluster_report *report;
+};
+
+static int list_scenarios(void)
+{
+    struct scenario scenario;
+    char error[200];
+    for (const struct scenario_file *file = scenario_files; file->name != NULL; file++) {
+        if (scenario_parse(&scenario, file->text, file->name, 0, error, sizeof error)) {
+            printf("%-20s %s\n", file->name, scenario.description);
+        }
+    }
+    return EXIT_DONE;
+}
+
+static char *read_text(const char *path)
+{
+    char error[400];
+    size_t length;
+    char *text = file_read_text(path, FILE_BYTES_MAX, &length, error, sizeof error);
+    if (text == NULL) {
+        (void)command_misused("--scenario %s: neither a built-in scenario (see --list) nor a file: %s", path, error);
+    }
+    return text;
+}
+
+static bool read_scenario(struct job *job)
+{
+    char error[300], *text;
+    bool is_read;
+    for (const struct scenario_file *file = scenario_files; file->name != NULL; file++) {
+        if (strcmp(file->name, scenario_name) == 0) {
+            return scenario_parse(&job->scenario, file->text, file->name, job->nodes, error, sizeof error) || command_misused("%s", error);
+        }
+    }
+    if ((text = read_text(scenario_name)) == NULL) {
+        return false;
+    }
+    is_read = scenario_parse(&job->scenario, text, scenario_name, job->nodes, error, sizeof error) || command_misused("%s", error);
+    free(text);
+    return is_read;
+}
+
+static bool read_config(struct job *job)
+{
+    struct config given;
+    struct hearsay_uv_options options;
+    char error[400];
+    if (config_file == NULL) {
+        hearsay_options_lan(&job->options.node);
+        job->options.node.compression = 0;
+        job->options.node.coordinates_max = COORDINATES_MAX;
+        return true;
+    }
+    config_init(&given);
+    lists_add_word(&given.files, config_file);
+    bool is_read = setup_gather(&given, &job->config, error, sizeof error) && setup_resolve(&job->config, error, sizeof error) &&
+                   tags_load(&job->config, &job->tags, error, sizeof error) &&
+                   setup_options(&job->config, &job->tags, &options, error, sizeof error);
+    config_deinit(&given);
+    if (is_read) {
+        job->options.node = options.node;
+    }
+    return is_read || command_misused("%s", error);
+}
+
+static bool read_flags(struct job *job)
+{
+    uint64_t count, duration_ms;
+    if (!command_format(format, &job->is_json) || !value_number("nodes", nodes, 2, 100000, &count) ||
+        !value_span_within("duration", duration, 1, 1000000, &duration_ms) || !value_number("seed", seed, 0, UINT64_MAX, &job->seed)) {
+        return false;
+    }
+    job->nodes = (uint32_t)count;
+    if (!read_scenario(job) || !read_config(job)) {
+        return false;
+    }
+    job->duration_us = duration_ms * 1000;
+    return true;
+}
+
+static void on_event(void *context, struct seat *seat, const struct hearsay_event *event)
+{
+    struct job *job = context;
+    if (job->report != NULL) {
+        report_on_event(job->report, seat, event);
+    }
+}
+
+static void on_packet(struct job *job, struct hearsay_bytes bytes)
+{
+    if (job->report != NULL) {
+        report_on_packet(job->report, bytes);
+    }
+}
+
+static void on_packet_of_cluster(void *context, struct host *from, struct host *to, struct hearsay_bytes bytes)
+{
+    struct cluster *cluster = context;
+    (void)from;
+    (void)to;
+    on_packet(cluster->options.context, bytes);
+}
+
+static int tell(const struct job *job)
+{
+    if (job->is_json) {
+        report_json(job->report, scenario_name, job->seed, job->options.node.compression != 0, stdout);
+    } else {
+        printf("%s: %s\n%u nodes, %.10g s, seed %s, compression %s\n\n", scenario_name, job->scenario.description, job->nodes,
+               (double)job->duration_us / 1e6, seed,
+               job->options.node.compression != 0 ? "on" : "off");
+        report_text(job->report, stdout);
+    }
+    if (html == NULL) {
+        return EXIT_DONE;
+    }
+    FILE *file = fopen(html, "w");
+    if (file == NULL) {
+        return command_fail("cannot write %s: %s", html, strerror(errno));
+    }
+    report_page(job->report, scenario_name, job->scenario.description, file);
+    return fclose(file) == 0 ? EXIT_DONE : command_fail("cannot write %s: %s", html, strerror(errno));
+}
+
+/* Of the processor, by this program. */
+static double seconds_spent(void)
+{
+    return (double)clock() / CLOCKS_PER_SEC;
+}
+
+static uint64_t memory_peak(void)
+{
+    struct rusage usage;
+    return getrusage(RUSAGE_SELF, &usage) == 0 ? (uint64_t)usage.ru_maxrss * 1024 : 0;
+}
+
+static bool meet(struct cluster *cluster, uint32_t count)
+{
+    if (is_warm) {
+        return warm_start(cluster, count);
+    }
+    cluster_grow(cluster, count, SPACING_US);
+    return cluster_meet(cluster, MEET_US);
+}
+
+static void warn_of_corrections(const struct hearsay_node *node)
+{
+    const struct hearsay_correction *c;
+    for (size_t i = 0; (c = hearsay_correction_at(node, i)) != NULL; i++) {
+        fprintf(stderr, "warning: %s is %u. It must be %s. The nodes use %u.\n", c->option, c->given, c->rule, c->used);
+    }
+}
+
+static int simulate(struct job *job)
+{
+    int code;
+    job->options.world = world_options_quiet(job->seed);
+    job->options.world.segment_bytes = SEGMENT_BYTES;
+    job->options.world.link = job->scenario.link;
+    job->options.world.timer_grain_us = job->scenario.timer_grain_us;
+    job->options.world.cores = job->scenario.cores;
+    job->options.world.wake_cpu_us = job->scenario.wake_cpu_us;
+    job->options.world.on_packet = on_packet_of_cluster;
+    job->options.node.cipher = cipher_toy(&job->nonces);
+    job->options.on_event = on_event;
+    job->options.context = job;
+    struct cluster *cluster = cluster_create(&job->options);
+    if (meet(cluster, job->nodes)) {
+        warn_of_corrections(cluster->seats[0]->host->node);
+        job->report = report_create(cluster);
+        struct faults *faults = faults_start(cluster, job->scenario.faults, job->scenario.fault_count, NULL, NULL);
+        double met_s = seconds_spent();
+        report_run(job->report, job->duration_us);
+        job->report->cost = (struct report_cost){met_s, seconds_spent() - met_s, memory_peak()};
+        code = tell(job);
+        faults_destroy(faults);
+    } else if (is_warm) {
+        code = command_fail("not all of %u nodes took the list of all: is members_max of the configuration too small?", job->nodes);
+    } else {
+        code = command_fail("%u nodes did not come to know each other within %u s", job->nodes, MEET_US / 1000000);
+    }
+    report_destroy(job->report);
+    cluster_destroy(cluster);
+    return code;
+}
+
+static int run(int count, char **arguments)
+{
+    struct job job = {.report = NULL};
+    (void)count;
+    (void)arguments;
+    if (lists) {
+        return list_scenarios();
+    }
+    config_init(&job.config);
+    int code = read_flags(&job) ? simulate(&job) : EXIT_USAGE;
+    config_deinit(&job.config);
+    return code;
+}
+
+const struct command command_sim_cluster = {
+    .name = "sim cluster",
+    .summary = "run a scenario on a simulated cluster",
+    .usage = "sim cluster [flags]",
+    .text = "  Runs N nodes with the protocol core of the agent in virtual time, and a scenario. Reports when failures are detected, who is\n"
+            "  suspected wrongly, when all members agree again, how fast events spread, and the traffic. Your own scenario is a JSON file with\n"
+            "  times in seconds:\n\n"
+            "    {\"loss\": 0.01, \"faults\": [{\"at\": 10, \"fault\": \"crash\", \"nodes\": 3, \"for\": 20}]}\n\n"
+            "  nodes is a number, \"10%\" or \"5-9\". Faults of nodes are crash, switch_off, leave (for, spacing, keeps_disk), join, freeze, block\n"
+            "  (for, every, until), slow (run, slice), skew (ahead, drift), garbage (rate), event, tags,\n"
+            "  move (starts at once at another address), inherit (at the address of another of them),\n"
+            "  partial_dns (whoever starts is told of these only), bequeath (for; their addresses go to nodes of another cluster).\n"
+            "  Faults of the network:\n\n"
+            "    cut, cut_one_way (others)  packets and connections between them get no answer\n"
+            "    isolate (way)              these nodes receive nothing and reach nobody; way \"out\" or \"in\": only one of the two\n"
+            "    flap (run, slice, way)     the link works for about run seconds of every slice\n"
+            "    reject (others, way)       a firewall: datagrams are lost, new connections refused\n"
+            "    refuse, ignore (the same)  only new connections are refused, or get no answer; datagrams get through\n"
+            "    drop_udp (others, way)     datagrams are lost, connections work\n"
+            "    partition                  these on one side, the others on the other\n"
+            "    link (way)                 loss, duplication, reordering, reorder_by, latency, jitter, burst, burst_every, burst_loss,\n"
+            "                               bytes_per_second\n\n"
+            "  The fields of link can also stand beside faults: they apply to all links from the start. timer_grain (0.001 as in libuv) rounds\n"
+            "  timers. cores and wake_cpu let all nodes share so many cores; each wake-up takes a core for wake_cpu seconds.\n\n"
+            "    hearsay sim cluster --nodes 200 --scenario split-brain --html split.html\n"
+            "    hearsay sim cluster --nodes 10000 --warm --scenario event-and-crash --duration 60\n",
+    .flags = flags,
+    .run = run,
+};

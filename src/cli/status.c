@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * hearsay status: is the cluster healthy? The problems of all members, the members by state, services in trouble and the store.
+ */
+#include "cli/clock.h"
+#include "cli/columns.h"
+#include "cli/plain.h"
+#include "cli/problem_text.h"
+#include "cli/client.h"
+#include "cli/command.h"
+#include "common/rpc/fields.h"
+
+#include <poll.h>
+
+#define LOOK_EVERY_MS 50
+#define WAIT_MS 10000
+#define ROWS_SHOWN 8 /* of each list, unless --all */
+
+static const char *format = "text";
+static bool is_whole;
+
+/* ---- asking: each function returns NULL after saying why ---- */
+
+static json_t *ask_for_json(struct client *client, const char *command, const struct field *fields)
+{
+    uint8_t room[64];
+    struct writer w = writer_of(room, sizeof room);
+    struct hearsay_bytes object, content = {NULL, 0};
+    fields_write(&w, fields);
+    if (!client_ask(client, command, writer_bytes(&w)) || !client_next(client, &object, false)) {
+        return NULL;
+    }
+    struct reader r = reader_of(object);
+    bool is_read = FIELDS_READ(&r, INTO("Content", &content), INTO("Services", &content));
+    json_t *json = is_read ? json_loadb((const char *)content.data, content.size, JSON_ALLOW_NUL, NULL) : NULL;
+    if (json == NULL) {
+        command_fail("the agent sent an invalid answer");
+    }
+    return json;
+}
+
+static json_t *ask_for_problems(struct client *client)
+{
+    uint64_t began_at = clock_now_us();
+    json_t *answer = ask_for_json(client, "problems", FIELDS(field_bool("Fresh", true)));
+    for (uint64_t ms = 0; json_is_true(json_object_get(answer, "asking")) && ms < WAIT_MS; ms = (clock_now_us() - began_at) / 1000) {
+        const json_t *silent = json_object_get(answer, "silent");
+        if (ms > CLIENT_PATIENCE_MS + LOOK_EVERY_MS) {
+            client_say_waiting(client, json_array_size(silent) == 1 ? PROBLEM_FIELD(json_array_get(silent, 0), "name") : "other members");
+        }
+        json_decref(answer);
+        (void)poll(NULL, 0, LOOK_EVERY_MS);
+        answer = ask_for_json(client, "problems", FIELDS(field_bool("Fresh", false)));
+    }
+    return answer;
+}
+
+static json_t *ask_for_status(struct client *client)
+{
+    json_t *all = ask_for_problems(client);
+    json_t *own = all == NULL ? NULL : ask_for_json(client, "document", FIELDS(field_str("Name", "status")));
+    json_t *store = json_object_get(own, "store");
+    json_t *services = json_is_object(store) ? ask_for_json(client, "service-list", FIELDS(field_bool("Unhealthy", true)))
+                                             : json_pack("{s:[]}", "services");
+    json_t *rest = json_pack("{s:O, s:O, s:O}", "members", json_object_get(own, "members"), "unhealthy_services",
+                             json_object_get(services, "services"), "store", store);
+    json_decref(own);
+    json_decref(services);
+    if (json_object_update_new(all, rest) != 0) {
+        json_decref(all);
+        return NULL;
+    }
+    return all;
+}
+
+/* ---- printing ---- */
+
+static long long number_of(const json_t *object, const char *key)
+{
+    return json_integer_value(json_object_get(object, key));
+}
+
+static size_t rows_of(const json_t *list)
+{
+    return is_whole || json_array_size(list) < ROWS_SHOWN ? json_array_size(list) : ROWS_SHOWN;
+}
+
+static void print_rest(const json_t *list)
+{
+    if (json_array_size(list) > rows_of(list)) {
+        printf("and %zu more; --all shows them\n", json_array_size(list) - rows_of(list));
+    }
+}
+
+static size_t count_problems(const json_t *status)
+{
+    return json_array_size(json_object_get(status, "problems")) + json_array_size(json_object_get(status, "silent"));
+}
+
+static void print_problems(const json_t *status)
+{
+    char text[PROBLEM_TEXT], age[16];
+    const json_t *problems = json_object_get(status, "problems"), *silent = json_object_get(status, "silent");
+    for (size_t i = 0; i < rows_of(problems); i++) {
+        const json_t *p = json_array_get(problems, i);
+        printf("%-8s  %s for %s, reported by %s\n", PROBLEM_FIELD(p, "severity"), PROBLEM_FIELD(p, "id"),
+               problem_age(status, p, "since_ms", age), problem_nodes(p, text));
+        printf("          %s\n", PROBLEM_FIELD(p, "text"));
+        if (i + 1 == rows_of(problems) ||
+            !json_equal(json_object_get(p, "remedy"), json_object_get(json_array_get(problems, i + 1), "remedy"))) {
+            printf("          %s\n", PROBLEM_FIELD(p, "remedy"));
+        }
+    }
+    print_rest(problems);
+    if (number_of(status, "omitted") > 0) {
+        printf("%lld more reports did not fit into the list\n", number_of(status, "omitted"));
+    }
+    for (size_t i = 0; i < rows_of(silent); i++) {
+        printf("silent    %s\n", problem_silence(status, json_array_get(silent, i), text));
+    }
+    print_rest(silent);
+    puts(count_problems(status) == 0 ? "No problems.\n" : "");
+}
+
+static void print_services(const json_t *status)
+{
+    const json_t *list = json_object_get(status, "unhealthy_services");
+    struct columns table = {.what = "unhealthy services"};
+    char age[16];
+    if (json_array_size(list) == 0) {
+        puts("services  none in trouble");
+        return;
+    }
+    printf("services  %zu in trouble\n\n", json_array_size(list));
+    COLUMNS_ADD(&table, "NAME", "NODE", "STATE", "SINCE", "OUTPUT");
+    for (size_t i = 0; i < rows_of(list); i++) {
+        const json_t *s = json_array_get(list, i);
+        bool has_failed = strcmp(PROBLEM_FIELD(s, "node_status"), "failed") == 0;
+        COLUMNS_ADD(&table, PROBLEM_FIELD(s, "name"), PROBLEM_FIELD(s, "node"), has_failed ? "node failed" : PROBLEM_FIELD(s, "state"),
+                    problem_age(status, s, "since_ms", age), has_failed ? "" : PROBLEM_FIELD(s, "output"));
+    }
+    columns_print(&table);
+    print_rest(list);
+}
+
+static void print_status(const json_t *status)
+{
+    const json_t *members = json_object_get(status, "members"), *store = json_object_get(status, "store");
+    print_problems(status);
+    printf("agent     %s, %s\n", PROBLEM_FIELD(status, "node"), json_is_true(json_object_get(status, "ready")) ? "ready" : "not ready");
+    printf("members   %lld alive, %lld suspect, %lld failed, %lld left\n", number_of(members, "alive"), number_of(members, "suspect"),
+           number_of(members, "failed"), number_of(members, "left"));
+    if (!json_is_object(store)) {
+        puts("store     off");
+        return;
+    }
+    printf("store     %lld entries, %lld bytes, %s\n", number_of(store, "entries"), number_of(store, "bytes"),
+           json_is_true(json_object_get(store, "durable")) ? "on disk" : "in memory");
+    print_services(status);
+}
+
+static int run_status(int count, char **arguments)
+{
+    struct client client;
+    bool is_json;
+    (void)count;
+    (void)arguments;
+    if (!command_format(format, &is_json) || !client_open(&client)) {
+        return EXIT_FAILED;
+    }
+    client.unsupported = "this agent keeps no list of problems: ask a newer hearsay agent, or run `hearsay doctor`";
+    json_t *status = ask_for_status(&client);
+    client_close(&client);
+    if (status == NULL) {
+        return EXIT_FAILED;
+    }
+    if (is_json) {
+        plain_put_json(stdout, status, JSON_INDENT(2));
+        putchar('\n');
+    } else {
+        print_status(status);
+    }
+    int code = count_problems(status) == 0 ? EXIT_DONE : EXIT_FAILED;
+    json_decref(status);
+    return code;
+}
+
+static const struct flag flags[] = {
+    {"all", FLAG_SWITCH, &is_whole, NULL, "do not shorten long lists"},
+    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
+
+const struct command command_status = {
+    .name = "status",
+    .summary = "show whether the cluster is healthy, and what is wrong",
+    .usage = "status [flags]",
+    .text =
+        "  Asks all members for their problems, and prints each with its remedy. Then it shows the members by state, the store and the\n"
+        "  services in trouble. Exit code 0: no problems, 1: problems, or no answer.\n\n"
+        "    hearsay status\n",
+    .flags = flags,
+    .run = run_status,
+};

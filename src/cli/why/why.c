@@ -1,0 +1,367 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * hearsay why: what the nodes of a cluster heard and did about a member, from their flight recorders, as one timeline with a diagnosis; or,
+ * with --local, what one agent remembers, in full.
+ */
+#include "cli/client.h"
+#include "cli/clock.h"
+#include "cli/columns.h"
+#include "cli/command.h"
+#include "cli/plain.h"
+#include "cli/query.h"
+#include "cli/value.h"
+#include "common/rpc/fields.h"
+#include "common/explain/recall.h"
+#include "core/wire/msgpack.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+static const char *format = "text", *timeout;
+static bool is_local, is_whole;
+
+#define SENTENCE 1024
+#define TOGETHER_MS 1000
+
+struct records {
+    struct story_record *at;
+    size_t count;
+};
+
+static void take_text(char *out, size_t size, struct hearsay_bytes text)
+{
+    plain_into(out, size, text);
+    plain_tame(out);
+}
+
+static void read_cause(struct reader *r, struct story_record *record)
+{
+    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
+        struct hearsay_bytes key = msgpack_get_raw(r);
+        struct story_place place = story_place(record, (const char *)key.data, key.size);
+        if (place.text != NULL) {
+            take_text(place.text, place.size, msgpack_get_raw(r));
+        } else if (place.number != NULL) {
+            *place.number = msgpack_get_uint(r, UINT64_MAX);
+        } else {
+            msgpack_skip(r);
+        }
+    }
+}
+
+static void read_record(struct reader *r, struct story_record *record)
+{
+    struct hearsay_bytes event = {NULL, 0}, name = {NULL, 0};
+    struct reader cause = FIELD_MISSING;
+    (void)FIELDS_READ(r, INTO("AtMs", &record->at_ms), INTO("Event", &event), INTO("Name", &name), INTO("Cause", &cause));
+    take_text(record->event, sizeof record->event, event);
+    take_text(record->name, sizeof record->name, name);
+    read_cause(&cause, record);
+}
+
+static bool read_records(struct hearsay_bytes object, struct records *records)
+{
+    struct reader r = reader_of(object);
+    if (msgpack_get_map(&r) != 1 || !msgpack_is(msgpack_get_raw(&r), "Records")) {
+        return false;
+    }
+    uint32_t count = msgpack_get_array(&r);
+    if (r.is_bad || count > reader_left(&r)) {
+        return false;
+    }
+    records->at = calloc(count + 1, sizeof *records->at);
+    for (uint32_t i = 0; i < count && records->at != NULL; i++) {
+        read_record(&r, &records->at[i]);
+    }
+    records->count = count;
+    return records->at != NULL && !r.is_bad;
+}
+
+static void print_line(const struct story_record *r, const char *text, uint64_t *before, int width, const char *observer)
+{
+    char clock[16];
+    time_t seconds = (time_t)(r->at_ms / 1000);
+    struct tm when;
+    localtime_r(&seconds, &when);
+    strftime(clock, sizeof clock, "%H:%M:%S", &when);
+    printf("%s.%03u  %+9.3f s  ", clock, (unsigned)(r->at_ms % 1000), (double)(r->at_ms - *before) / 1000);
+    if (observer != NULL) {
+        printf("%s%*s  ", observer, width - columns_width(observer), "");
+    }
+    printf("%-15s  %s", r->event, text);
+    *before = r->at_ms;
+}
+
+static void print_text(const struct records *records)
+{
+    char text[1024];
+    uint64_t before = records->at[0].at_ms;
+    for (size_t i = 0; i < records->count; i++) {
+        story_sentence(&records->at[i], text, sizeof text);
+        print_line(&records->at[i], text, &before, 0, NULL);
+        putchar('\n');
+    }
+    story_diagnosis(records->at, records->count, text, sizeof text);
+    printf("\n%s\n", text);
+}
+
+static json_t *record_json(const struct story_record *r)
+{
+    char text[1024];
+    story_sentence(r, text, sizeof text);
+    json_t *o = json_pack("{s:I, s:s, s:s, s:s, s:s}", "time_ms", (json_int_t)r->at_ms, "event", r->event, "name", r->name, "reason",
+                          r->reason, "text", text);
+    const struct {
+        const char *key;
+        uint64_t number;
+    } numbers[] = {{"incarnation", r->incarnation}, {"relays_asked", r->relays_asked}, {"nacks", r->nacks}, {"acks", r->acks},
+                   {"waited_ms", r->waited_ms}, {"confirmations", r->confirmations}, {"confirmations_wanted", r->confirmations_wanted},
+                   {"timer_min_ms", r->timer_min_ms}, {"timer_max_ms", r->timer_max_ms}, {"timer_ran_ms", r->timer_ran_ms},
+                   {"own_health", r->own_health}, {"own_pause_ms", r->own_pause_ms}};
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        if (numbers[i].number > 0) {
+            json_object_set_new(o, numbers[i].key, json_integer((json_int_t)numbers[i].number));
+        }
+    }
+    const char *const words[][2] = {{"accuser", r->accuser}, {"probe_direct", r->direct}, {"probe_indirect", r->indirect},
+                                    {"probe_stream", r->stream}};
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (words[i][1][0] != 0) {
+            json_object_set_new(o, words[i][0], json_string(words[i][1]));
+        }
+    }
+    return o;
+}
+
+static void print_json(const struct records *records)
+{
+    char text[1024];
+    json_t *list = json_array();
+    for (size_t i = 0; i < records->count; i++) {
+        json_array_append_new(list, record_json(&records->at[i]));
+    }
+    story_diagnosis(records->at, records->count, text, sizeof text);
+    json_t *root = json_pack("{s:o, s:s}", "records", list, "diagnosis", text);
+    plain_put_json(stdout, root, JSON_INDENT(2));
+    putchar('\n');
+    json_decref(root);
+}
+
+static int show(struct client *client, const char *name, bool is_json)
+{
+    struct hearsay_bytes object;
+    struct records records = {0};
+    if (!client_next(client, &object, false)) {
+        return EXIT_FAILED;
+    }
+    int result = EXIT_DONE;
+    if (!read_records(object, &records)) {
+        result = command_fail("the agent sent invalid records");
+    } else if (records.count == 0) {
+        result = command_fail("this agent has no record about '%s'; `hearsay members` lists all names", name);
+    } else if (is_json) {
+        print_json(&records);
+    } else {
+        print_text(&records);
+    }
+    free(records.at);
+    return result;
+}
+
+static int ask(struct client *client, const char *name)
+{
+    uint8_t room[512];
+    struct writer w = writer_of(room, sizeof room);
+    fields_write(&w, FIELDS(field_str("Node", name)));
+    if (w.is_full) {
+        return command_fail("%s: this is longer than any member's name", name);
+    }
+    client->unsupported = "this is a Serf agent, which keeps no such record; ask a hearsay agent of the same cluster";
+    return client_ask(client, "why", writer_bytes(&w)) ? EXIT_DONE : EXIT_FAILED;
+}
+
+/* ---- the whole cluster ---------------------------------------------------------------------------------------------------------- */
+
+static bool is_about(const struct recall_record *r, const char *event, const char *reason)
+{
+    return strcmp(r->record.event, event) == 0 && strcmp(r->record.reason, reason) == 0;
+}
+
+/* Does the line of one tell what other would? Who was told of a death heard it from somebody, no matter whom; and a failed probe is part of
+ * the suspicion that it raised. */
+static bool tells_of(const struct recall_record *one, const char *text, const struct recall_record *other, const char *other_text)
+{
+    if (strcmp(one->observer, other->observer) == 0) {
+        return is_about(one, "member-suspect", "probe-failed") && is_about(other, "note", "probe-failed") &&
+               other->record.at_ms - one->record.at_ms <= 1;
+    }
+    return (strcmp(text, other_text) == 0 && strcmp(one->record.event, other->record.event) == 0) ||
+           (is_about(one, "member-failed", "declared-dead") && is_about(other, "member-failed", "declared-dead"));
+}
+
+/* What many say at about the same time is told once: in a large cluster each rumour makes hundreds of equal lines. Answers how many others
+ * say what record i says, and until when; their sentences are emptied, as told. */
+static size_t fold(const struct recall *recall, char (*texts)[SENTENCE], size_t i, uint64_t *last_ms)
+{
+    const struct recall_record *one = &recall->at[i];
+    size_t others = 0;
+    for (size_t k = i + 1; k < recall->count && recall->at[k].record.at_ms - one->record.at_ms <= TOGETHER_MS; k++) {
+        const struct recall_record *other = &recall->at[k];
+        if (texts[k][0] != '\0' && tells_of(one, texts[i], other, texts[k])) {
+            texts[k][0] = '\0';
+            if (strcmp(one->observer, other->observer) != 0) {
+                *last_ms = other->record.at_ms;
+                others++;
+            }
+        }
+    }
+    return others;
+}
+
+static void print_timeline(const struct recall *recall, int width)
+{
+    char(*texts)[SENTENCE] = calloc(recall->count + 1, sizeof *texts);
+    uint64_t before = recall->count > 0 ? recall->at[0].record.at_ms : 0, last_ms = 0;
+    for (size_t i = 0; texts != NULL && i < recall->count; i++) {
+        story_sentence(&recall->at[i].record, texts[i], sizeof texts[i]);
+    }
+    for (size_t i = 0; texts != NULL && i < recall->count; i++) {
+        if (texts[i][0] == '\0') {
+            continue;
+        }
+        size_t others = is_whole ? 0 : fold(recall, texts, i, &last_ms);
+        print_line(&recall->at[i].record, texts[i], &before, width, recall->at[i].observer);
+        if (others > 0) {
+            printf(" [%zu other%s too%s, within %llu ms]", others, others == 1 ? "" : "s",
+                   is_about(&recall->at[i], "member-failed", "declared-dead") ? ", each informed by another node" : "",
+                   (unsigned long long)(last_ms - before));
+        }
+        putchar('\n');
+    }
+    free(texts);
+}
+
+static void print_recall_text(const struct recall *recall, const char *name, const char *silent)
+{
+    char text[2048];
+    int width = 4;
+    for (size_t i = 0; i < recall->count; i++) {
+        int length = columns_width(recall->at[i].observer);
+        width = length > width ? length : width;
+    }
+    print_timeline(recall, width);
+    recall_verdict(recall, name, text, sizeof text);
+    printf("%s%s\n(%zu node%s answered; times are by this agent's clock%s%s)\n", recall->count > 0 ? "\n" : "", text, recall->observer_count,
+           recall->observer_count == 1 ? "" : "s", silent[0] == 0 ? "" : "; no answer from ", silent);
+}
+
+static void print_recall_json(const struct recall *recall, const char *name)
+{
+    char text[2048];
+    json_t *list = json_array(), *observers = json_array();
+    for (size_t i = 0; i < recall->count; i++) {
+        json_t *one = record_json(&recall->at[i].record);
+        json_object_set_new(one, "observer", json_string(recall->at[i].observer));
+        json_array_append_new(list, one);
+    }
+    for (size_t i = 0; i < recall->observer_count; i++) {
+        json_array_append_new(observers, json_string(recall->observers[i]));
+    }
+    recall_verdict(recall, name, text, sizeof text);
+    json_t *root = json_pack("{s:o, s:o, s:s}", "observers", observers, "records", list, "diagnosis", text);
+    plain_put_json(stdout, root, JSON_INDENT(2));
+    putchar('\n');
+    json_decref(root);
+}
+
+struct asking {
+    struct recall *recall;
+    const char *name;
+};
+
+static void on_ack(void *context, struct hearsay_bytes from)
+{
+    const struct asking *asking = context;
+    asking->recall->is_silent &= !msgpack_is(from, asking->name);
+}
+
+static void on_answer(void *context, struct hearsay_bytes from, struct hearsay_bytes payload)
+{
+    const struct asking *asking = context;
+    recall_add(asking->recall, asking->name, from, payload, clock_unix_ms());
+}
+
+static int ask_everybody(struct client *client, const char *name, bool is_json)
+{
+    struct recall recall = {.copy_text = take_text, .is_silent = true};
+    char silent[AWAITED_TEXT];
+    uint64_t timeout_ms = 0;
+    if (timeout != NULL && !value_span("timeout", timeout, &timeout_ms)) {
+        return EXIT_FAILED;
+    }
+    if (timeout_ms > 86400000) {
+        command_misused("--timeout %s: at most 24h", timeout);
+        return EXIT_FAILED;
+    }
+    struct query query = {.name = RECALL_QUERY, .payload = bytes_of_string(name), .timeout_ms = (int64_t)timeout_ms, .wants_acks = true,
+                          .awaits = AWAIT_AGENTS, .silent = silent, .on_ack = on_ack, .on_answer = on_answer,
+                          .context = &(struct asking){&recall, name}};
+    if (!query_send(client, &query) || !query_wait(client, &query)) {
+        recall_free(&recall);
+        return EXIT_FAILED;
+    }
+    recall_finish(&recall, name);
+    int result = EXIT_DONE;
+    if (recall.observer_count == 0) {
+        result = command_fail("no hearsay node answered; Serf agents keep no such record");
+    } else if (is_json) {
+        print_recall_json(&recall, name);
+    } else {
+        print_recall_text(&recall, name, silent);
+    }
+    recall_free(&recall);
+    return recall.count == 0 ? EXIT_FAILED : result;
+}
+
+static int run(int count, char **arguments)
+{
+    (void)count;
+    struct client client;
+    bool is_json;
+    if (!command_format(format, &is_json) || !client_open(&client)) {
+        return EXIT_FAILED;
+    }
+    int result = EXIT_DONE;
+    if (!is_local) {
+        result = ask_everybody(&client, arguments[0], is_json);
+    } else if ((result = ask(&client, arguments[0])) == EXIT_DONE) {
+        result = show(&client, arguments[0], is_json);
+    }
+    client_close(&client);
+    return result;
+}
+
+static const struct flag flags[] = {
+    {"local", FLAG_SWITCH, &is_local, NULL, "only this agent's record, in full"},
+    {"all", FLAG_SWITCH, &is_whole, NULL, "a line for every node, even if many report the same"},
+    {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest wait for the others (default: by cluster size)"},
+    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_RPC_FLAGS,
+    {.name = NULL},
+};
+
+const struct command command_why = {
+    .name = "why",
+    .summary = "explain what happened to a member",
+    .usage = "why [flags] NAME",
+    .text = "  Asks every hearsay node for its record about NAME, and prints one timeline with the evidence and a diagnosis.\n\n"
+            "    hearsay why web-7\n",
+    .flags = flags,
+    .least = 1,
+    .most = 1,
+    .flags_anywhere = true,
+    .run = run,
+};

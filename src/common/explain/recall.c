@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See recall.h. Times are ages, so no two clocks are compared: a record is placed by the asker's clock at the moment its answer came.
+ */
+#include "common/explain/recall.h"
+
+#include "core/wire/msgpack.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define OBSERVERS_MOST 100000
+
+static bool add_observer(struct recall *recall, struct hearsay_bytes from)
+{
+    bool is_full = recall->observer_count >= OBSERVERS_MOST;
+    void *more = is_full ? NULL : realloc(recall->observers, (recall->observer_count + 1) * sizeof *recall->observers);
+    if (more == NULL) {
+        return false;
+    }
+    recall->observers = more;
+    recall->copy_text(recall->observers[recall->observer_count++], sizeof *recall->observers, from);
+    return true;
+}
+
+static void read_evidence(const struct recall *recall, struct reader *r, uint64_t number, struct story_record *s)
+{
+    const char *name = number < RECALL_EVIDENCE_COUNT ? recall_evidence[number] : "";
+    struct story_place place = story_place(s, name, strlen(name));
+    if (place.text != NULL) {
+        recall->copy_text(place.text, place.size, msgpack_get_raw(r));
+    } else if (place.number != NULL) {
+        *place.number = msgpack_get_uint(r, UINT64_MAX);
+    } else {
+        msgpack_skip(r);
+    }
+}
+
+static bool read_record(const struct recall *recall, struct reader *r, struct recall_record *one, const char *name, uint64_t now_ms)
+{
+    struct story_record *s = &one->record;
+    snprintf(s->name, sizeof s->name, "%s", name);
+    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
+        uint64_t field = msgpack_get_uint(r, UINT64_MAX);
+        if (field == RECALL_AGE) {
+            uint64_t age = msgpack_get_uint(r, UINT64_MAX);
+            s->at_ms = age < now_ms ? now_ms - age : 0;
+        } else if (field == RECALL_EVENT) {
+            recall->copy_text(s->event, sizeof s->event, msgpack_get_raw(r));
+        } else if (field == RECALL_NAME) {
+            recall->copy_text(s->name, sizeof s->name, msgpack_get_raw(r));
+        } else {
+            read_evidence(recall, r, field - RECALL_EVIDENCE, s);
+        }
+    }
+    return !r->is_bad;
+}
+
+void recall_add(struct recall *recall, const char *name, struct hearsay_bytes from, struct hearsay_bytes payload, uint64_t now_ms)
+{
+    struct reader r = reader_of(payload);
+    uint32_t count = msgpack_get_array(&r);
+    if (count == 0 || msgpack_get_uint(&r, UINT64_MAX) != RECALL_VERSION || r.is_bad || !add_observer(recall, from)) {
+        return;
+    }
+    recall->is_silent &= !msgpack_is(from, name);
+    for (; count > 1; count--) {
+        if (recall->count == recall->capacity) {
+            size_t capacity = recall->capacity == 0 ? 64 : recall->capacity * 2;
+            void *more = realloc(recall->at, capacity * sizeof *recall->at);
+            if (more == NULL) {
+                return;
+            }
+            recall->at = more;
+            recall->capacity = capacity;
+        }
+        struct recall_record *one = &recall->at[recall->count];
+        *one = (struct recall_record){.place = recall->count};
+        snprintf(one->observer, sizeof one->observer, "%s", recall->observers[recall->observer_count - 1]);
+        if (!read_record(recall, &r, one, name, now_ms)) {
+            return;
+        }
+        recall->count++;
+    }
+}
+
+static int by_time(const void *left, const void *right)
+{
+    const struct recall_record *a = left, *b = right;
+    if (a->record.at_ms != b->record.at_ms) {
+        return a->record.at_ms < b->record.at_ms ? -1 : 1;
+    }
+    int order = strcmp(a->observer, b->observer);
+    return order != 0 ? order : a->place > b->place ? -1 : 1;
+}
+
+void recall_finish(struct recall *recall, const char *name)
+{
+    size_t i = 0;
+    while (i < recall->count && strcmp(recall->at[i].record.name, name) != 0) {
+        i++;
+    }
+    if (i == recall->count) {
+        recall->count = 0;
+    } else {
+        qsort(recall->at, recall->count, sizeof recall->at[0], by_time);
+    }
+}
+
+void recall_free(struct recall *recall)
+{
+    free(recall->at);
+    free(recall->observers);
+}

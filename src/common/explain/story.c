@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See story.h.
+ */
+#include "common/explain/story.h"
+
+#include "common/explain/line.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+static bool is(const char *a, const char *b)
+{
+    return strcmp(a, b) == 0;
+}
+
+/* What was tried before somebody was blamed, behind a colon or a semicolon. */
+static void say_probe(struct line *line, const struct story_record *r, char before)
+{
+    if (r->direct[0] == 0 || is(r->direct, "not-tried")) {
+        return;
+    }
+    line_say(line, "%c no direct answer", before);
+    if (r->relays_asked > 0) {
+        line_say(line, ", %llu relay%s asked", (unsigned long long)r->relays_asked, r->relays_asked == 1 ? "" : "s");
+        if (r->nacks > 0) {
+            line_say(line, " (%llu got no answer either)", (unsigned long long)r->nacks);
+        } else {
+            line_say(line, " (none reported back)");
+        }
+    } else {
+        line_say(line, ", no relay to ask");
+    }
+    if (is(r->stream, "refused")) {
+        line_say(line, ", stream refused");
+    } else if (is(r->stream, "answered")) {
+        line_say(line, ", but a stream was answered");
+    } else if (is(r->stream, "silent")) {
+        line_say(line, ", stream silent");
+    }
+    if (r->waited_ms > 0) {
+        line_say(line, "; waited %llu ms", (unsigned long long)r->waited_ms);
+    }
+}
+
+static void say_timer(struct line *line, const struct story_record *r)
+{
+    if (r->timer_max_ms > 0) {
+        line_say(line, "; it had %.1f s to deny it (%llu of %llu wanted confirmations came)", (double)r->timer_ran_ms / 1000,
+            (unsigned long long)r->confirmations, (unsigned long long)r->confirmations_wanted);
+    }
+}
+
+static void say_own_state(struct line *line, const struct story_record *r)
+{
+    if (r->own_health > 0) {
+        line_say(line, "; our own health was %llu (0 is well)", (unsigned long long)r->own_health);
+    }
+    if (r->own_pause_ms > 0) {
+        line_say(line, "; we ourselves had just been away for %llu ms", (unsigned long long)r->own_pause_ms);
+    }
+}
+
+static const char *by(const struct story_record *r)
+{
+    return r->accuser[0] == 0 ? "somebody" : r->accuser;
+}
+
+static void say_note(struct line *line, const struct story_record *r)
+{
+    if (is(r->reason, "probe-failed")) {
+        line_say(line, is(r->stream, "answered") ? "datagrams to it are lost" : "our probe failed");
+        say_probe(line, r, ':');
+    } else if (is(r->reason, "confirmed")) {
+        line_say(line, "%s suspects it too (confirmation %llu of %llu)", by(r), (unsigned long long)r->confirmations,
+            (unsigned long long)r->confirmations_wanted);
+    } else if (is(r->reason, "refuted")) {
+        line_say(line, "we were accused%s%s and denied it with incarnation %llu", r->accuser[0] == 0 ? "" : " by ", r->accuser,
+            (unsigned long long)r->incarnation);
+    } else if (is(r->reason, "paused")) {
+        line_say(line, "this node was not running for %llu ms; that time is held against nobody", (unsigned long long)r->own_pause_ms);
+        return;
+    } else if (is(r->reason, "leave-intent")) {
+        line_say(line, "leave announced: by force-leave or by the member");
+    } else {
+        line_say(line, "%s", r->reason);
+    }
+    say_own_state(line, r);
+}
+
+static void say_joined(struct line *line, const struct story_record *r)
+{
+    if (is(r->reason, "self")) {
+        line_say(line, "started here");
+    } else if (is(r->reason, "push-pull")) {
+        line_say(line, "joined: it stood in a member list we exchanged%s%s", r->accuser[0] == 0 ? "" : " with ", r->accuser);
+    } else if (is(r->reason, "address-book")) {
+        line_say(line, "joined again: the address book found it");
+    } else if (is(r->reason, "name-reclaimed")) {
+        line_say(line, "came back under its name from another address");
+    } else {
+        line_say(line, "joined: its alive message arrived");
+    }
+    if (r->incarnation > 0) {
+        line_say(line, " (incarnation %llu)", (unsigned long long)r->incarnation);
+    }
+}
+
+static void say_suspected(struct line *line, const struct story_record *r)
+{
+    if (is(r->reason, "probe-failed")) {
+        line_say(line, "suspected by us");
+    } else if (is(r->reason, "declared-dead")) {
+        line_say(line, "suspected: %s calls it dead, so we ask it", by(r));
+    } else if (is(r->reason, "name-reclaimed")) {
+        line_say(line, "suspected: its name is claimed from another address, so we ask at the old one");
+    } else {
+        line_say(line, "suspected: %s accuses it", by(r));
+    }
+}
+
+/* Only others that were refused too are counted: who did not answer in time says nothing. */
+static void say_gone(struct line *line, const struct story_record *r)
+{
+    line_say(line, "failed: its process is gone: connection refused to this node");
+    if (r->nacks > 0) {
+        line_say(line, " and %llu other%s", (unsigned long long)r->nacks, r->nacks == 1 ? "" : "s");
+    }
+    if (r->waited_ms > 0) {
+        line_say(line, " after %llu ms", (unsigned long long)r->waited_ms);
+    }
+}
+
+static void say_failed(struct line *line, const struct story_record *r)
+{
+    if (is(r->reason, "process-gone")) {
+        say_gone(line, r);
+        say_own_state(line, r);
+        return;
+    }
+    if (is(r->reason, "push-pull") && r->accuser[0] == 0) {
+        line_say(line, "failed: so says the list of another member");
+    } else if (is(r->reason, "declared-dead")) {
+        line_say(line, "failed: %s declared it dead", by(r));
+    } else if (is(r->reason, "name-reclaimed")) {
+        line_say(line, "failed: nobody answers at its address, and its name is claimed from another");
+    } else {
+        line_say(line, "failed: nobody heard it deny the suspicion");
+    }
+    say_timer(line, r);
+    say_probe(line, r, ';');
+    say_own_state(line, r);
+}
+
+void story_sentence(const struct story_record *r, char *out, size_t size)
+{
+    struct line line = line_of(out, size);
+    if (is(r->event, "note")) {
+        say_note(&line, r);
+    } else if (is(r->event, "member-join")) {
+        say_joined(&line, r);
+    } else if (is(r->event, "member-suspect")) {
+        say_suspected(&line, r);
+        say_probe(&line, r, ':');
+        say_own_state(&line, r);
+    } else if (is(r->event, "member-alive")) {
+        line_say(&line, is(r->reason, "answered") ? "answered us before the verdict: alive with incarnation %llu"
+                                                  : "denied the suspicion: alive with incarnation %llu", (unsigned long long)r->incarnation);
+    } else if (is(r->event, "member-failed")) {
+        say_failed(&line, r);
+    } else if (is(r->event, "member-leave")) {
+        line_say(&line, is(r->reason, "goodbye")        ? "left: it said goodbye"
+                        : is(r->reason, "leave-intent") ? "left: it was removed after it had failed"
+                                                        : "left: it was declared gone (%s)", r->reason);
+    } else if (is(r->event, "member-update")) {
+        line_say(&line, "changed its tags or address");
+    } else if (is(r->event, "member-learned")) {
+        line_say(&line, "had failed before this node met it, as other members say");
+    } else if (is(r->event, "member-reap")) {
+        line_say(&line, "forgotten: gone for too long, or pruned");
+    } else if (is(r->event, "conflict")) {
+        line_say(&line, "announced at a second address: it has moved, or two nodes share the name");
+    } else if (is(r->event, "foreign-cluster")) {
+        line_say(&line, "its address now belongs to another cluster, which is left alone");
+    } else if (is(r->event, "problem")) {
+        line_say(&line, "has the problem %s now", r->reason);
+    } else if (is(r->event, "isolated")) {
+        line_say(&line, "almost nobody answered this node: it was cut off, and declared nobody dead");
+    } else if (is(r->event, "isolation-over")) {
+        line_say(&line, "enough others answer this node again: it is no longer cut off");
+    } else {
+        line_say(&line, "%s (%s)", r->event, r->reason);
+    }
+}
+
+static const struct story_record *last_of(const struct story_record *records, size_t count, const char *event)
+{
+    for (size_t i = count; i > 0; i--) {
+        if (is(records[i - 1].event, event)) {
+            return &records[i - 1];
+        }
+    }
+    return NULL;
+}
+
+static size_t count_of(const struct story_record *records, size_t count, const char *event)
+{
+    size_t found = 0;
+    for (size_t i = 0; i < count; i++) {
+        found += is(records[i].event, event);
+    }
+    return found;
+}
+
+/* What led to this failure begins after the member was last known to be well. */
+static void diagnose_failure(struct line *line, const struct story_record *records, const struct story_record *failed)
+{
+    const char *newest = "";
+    for (const struct story_record *r = failed; r >= records && !is(r->event, "member-join") && !is(r->event, "member-alive"); r--) {
+        newest = newest[0] == 0 ? r->stream : newest;
+    }
+    bool was_refused = is(failed->reason, "process-gone") || is(newest, "refused");
+    line_say(line, "%s is considered failed", failed->name);
+    if (was_refused) {
+        line_say(line, ": its host answers, but refuses connections, so the process is gone");
+    } else if (failed->own_pause_ms > 0 || failed->own_health > 1) {
+        line_say(line, "; this node was not well itself at the time (health %llu), so ask another one too", (unsigned long long)failed->own_health);
+    } else if (failed->confirmations > 0) {
+        line_say(line, ": %llu other member%s could not reach it either, so the host is down, frozen or cut off",
+            (unsigned long long)failed->confirmations, failed->confirmations == 1 ? "" : "s");
+    } else {
+        line_say(line, ": it was silent and nobody else vouched for it");
+    }
+    line_say(line, ".");
+}
+
+void story_diagnosis(const struct story_record *records, size_t count, char *out, size_t size)
+{
+    struct line line = line_of(out, size);
+    const struct story_record *last = NULL, *failed = last_of(records, count, "member-failed");
+    for (size_t i = count; i > 0 && last == NULL; i--) {
+        last = is(records[i - 1].event, "note") ? NULL : &records[i - 1];
+    }
+    size_t refuted = count_of(records, count, "member-alive");
+    if (last == NULL) {
+        line_say(&line, "Nothing was decided about %s here.", records[0].name);
+    } else if (is(last->event, "member-failed")) {
+        diagnose_failure(&line, records, last);
+    } else if (is(last->event, "member-learned")) {
+        line_say(&line, "%s had failed before this agent met it. Agents that have run longer may know why.", last->name);
+    } else if (is(last->event, "member-suspect")) {
+        line_say(&line, "%s is suspected and may still deny it.", last->name);
+    } else if (is(last->event, "member-leave")) {
+        line_say(&line, is(last->reason, "leave-intent") ? "%s was removed with force-leave." : "%s left; that was intended.", last->name);
+    } else if (refuted > 1) {
+        line_say(&line, "%s is well now, but was suspected wrongly %zu times: look for packet loss or an overloaded host.", last->name, refuted);
+    } else if (failed != NULL) {
+        line_say(&line, "%s failed earlier and is back.", last->name);
+    } else {
+        line_say(&line, "%s is well.", last->name);
+    }
+}
+
+/* ---- evidence by name ---------------------------------------------------------------------------------------------------------- */
+
+struct story_place story_place(struct story_record *r, const char *name, size_t length)
+{
+    const struct {
+        const char *name;
+        struct story_place place;
+    } all[] = {
+        {"reason", {r->reason, sizeof r->reason, NULL}},
+        {"accuser", {r->accuser, sizeof r->accuser, NULL}},
+        {"probe_direct", {r->direct, sizeof r->direct, NULL}},
+        {"probe_indirect", {r->indirect, sizeof r->indirect, NULL}},
+        {"probe_stream", {r->stream, sizeof r->stream, NULL}},
+        {"incarnation", {NULL, 0, &r->incarnation}},
+        {"probe_relays_asked", {NULL, 0, &r->relays_asked}},
+        {"probe_nacks", {NULL, 0, &r->nacks}},
+        {"probe_acks", {NULL, 0, &r->acks}},
+        {"probe_waited_ms", {NULL, 0, &r->waited_ms}},
+        {"confirmations", {NULL, 0, &r->confirmations}},
+        {"confirmations_wanted", {NULL, 0, &r->confirmations_wanted}},
+        {"timer_min_ms", {NULL, 0, &r->timer_min_ms}},
+        {"timer_max_ms", {NULL, 0, &r->timer_max_ms}},
+        {"timer_ran_ms", {NULL, 0, &r->timer_ran_ms}},
+        {"own_health", {NULL, 0, &r->own_health}},
+        {"own_pause_ms", {NULL, 0, &r->own_pause_ms}},
+    };
+    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
+        if (strlen(all[i].name) == length && memcmp(all[i].name, name, length) == 0) {
+            return all[i].place;
+        }
+    }
+    return (struct story_place){NULL, 0, NULL};
+}

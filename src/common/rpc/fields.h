@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The maps of RPC. Whoever writes one lists its fields, and their number follows from the list. Whoever reads one lists where the values
+ * go.
+ */
+#ifndef HEARSAY_RPC_FIELDS_H
+#define HEARSAY_RPC_FIELDS_H
+
+#include "core/base/cursor.h"
+
+enum field_kind {
+    FIELD_END, /* of the list */
+    FIELD_NONE,
+    FIELD_UINT,
+    FIELD_INT,
+    FIELD_BOOL,
+    FIELD_DOUBLE,
+    FIELD_MAP,
+    FIELD_STR, /* this and what follows: bytes */
+    FIELD_RAW,
+    FIELD_BIN,
+    FIELD_ARRAY,
+    FIELD_ENCODED,
+};
+
+struct field {
+    const char *name;
+    uint32_t kind : 4;
+    uint32_t name_size : 28; /* counted where the name is written, which costs nothing */
+    uint32_t count;          /* items of an array */
+    union {
+        uint64_t number;
+        int64_t integer;
+        double real;
+        struct hearsay_bytes bytes;
+        const struct field *fields;
+    };
+};
+
+#define FIELDS(...) ((const struct field[]){__VA_ARGS__, {.kind = FIELD_END}})
+
+#define FIELD_NAME(text) .name = (text), .name_size = (uint32_t)strlen(text) & 0xfffffff
+
+static inline struct field field_none(void) /* is left out: has_name ? field_str("Name", name) : field_none() */
+{
+    return (struct field){.kind = FIELD_NONE};
+}
+
+static inline struct field field_uint(const char *name, uint64_t value)
+{
+    return (struct field){FIELD_NAME(name), .kind = FIELD_UINT, .number = value};
+}
+
+static inline struct field field_int(const char *name, int64_t value)
+{
+    return (struct field){FIELD_NAME(name), .kind = FIELD_INT, .integer = value};
+}
+
+static inline struct field field_bool(const char *name, bool value)
+{
+    return (struct field){FIELD_NAME(name), .kind = FIELD_BOOL, .number = value};
+}
+
+static inline struct field field_double(const char *name, double value)
+{
+    return (struct field){FIELD_NAME(name), .kind = FIELD_DOUBLE, .real = value};
+}
+
+static inline struct field field_text(const char *name, struct hearsay_bytes value)
+{
+    return (struct field){FIELD_NAME(name), .kind = FIELD_STR, .bytes = value};
+}
+
+static inline struct field field_str(const char *name, const char *value)
+{
+    return field_text(name, bytes_of_string(value));
+}
+
+static inline struct field field_raw(const char *name, const char *value) /* a string as gossip has it, never str 8 */
+{
+    return (struct field){FIELD_NAME(name), .kind = FIELD_RAW, .bytes = bytes_of_string(value)};
+}
+
+static inline struct field field_bin(const char *name, struct hearsay_bytes value) /* nil if data is NULL */
+{
+    return (struct field){FIELD_NAME(name), .kind = FIELD_BIN, .bytes = value};
+}
+
+static inline struct field field_map(const char *name, const struct field *fields)
+{
+    return (struct field){FIELD_NAME(name), .kind = FIELD_MAP, .fields = fields};
+}
+
+/* Values that are encoded already. If there are none, the field is the last, and they follow the map. */
+static inline struct field field_encoded(const char *name, struct hearsay_bytes value)
+{
+    return (struct field){FIELD_NAME(name), .kind = FIELD_ENCODED, .bytes = value};
+}
+
+static inline struct field field_array(const char *name, size_t count, struct hearsay_bytes items)
+{
+    return (struct field){FIELD_NAME(name), .kind = FIELD_ARRAY, .count = (uint32_t)count, .bytes = items};
+}
+
+void fields_write(struct writer *w, const struct field *fields);
+/* So many bytes are enough for them. */
+size_t fields_size(const struct field *fields);
+
+/* Where the value of a field goes. */
+struct field_place {
+    const char *name;
+    enum field_kind kind;
+    void *to;
+    size_t size; /* of a number */
+};
+
+static inline struct field_place field_into(const char *name, enum field_kind kind, void *to, size_t size)
+{
+    return (struct field_place){.name = name, .kind = kind, .to = to, .size = size};
+}
+
+/* Reads one map from r. Each INTO("Name", &variable) names a field and where it goes: struct hearsay_bytes (any string), a number, bool, or
+ * struct reader, which will stand at the value. Fields without a place are skipped, and a variable whose field is missing keeps its value.
+ * False if the map makes no sense. */
+#define FIELDS_READ(r, ...) fields_read(r, (const struct field_place[]){__VA_ARGS__, {.name = NULL}})
+/* Where a struct reader stands before: at nil, an empty list or map. */
+#define FIELD_MISSING reader_of(bytes_of("\xc0", 1))
+#define INTO(name, to) field_into(name, INTO_KIND(to), to, sizeof *(to))
+#define INTO_KIND(to)                                                                                                                      \
+    _Generic(to, struct hearsay_bytes * : FIELD_BIN, struct reader * : FIELD_ENCODED, bool * : FIELD_BOOL, double * : FIELD_DOUBLE,         \
+             int64_t * : FIELD_INT, default : FIELD_UINT)
+bool fields_read(struct reader *r, const struct field_place *places);
+
+#endif

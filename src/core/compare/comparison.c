@@ -1,0 +1,441 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See comparison.h.
+ */
+#include "core/compare/comparison.h"
+
+#include "core/compare/row_tree.h"
+#include "core/wire/compare_message.h"
+
+#define LEVELS 17
+#define TURN_NODES 128 /* described in one message; the largest answer then fits into COMPARE_MESSAGE_MAX */
+#define BACKLOG_BYTES (sizeof(uint64_t) * 64 * TURN_NODES) /* for each level: twice what a correct peer can cause */
+#define FOUND_AT_ONCE 1024
+
+enum comparison_phase { COMPARISON_RECEIVES, COMPARISON_ANSWERS, COMPARISON_DESCRIBES, COMPARISON_SENDS, COMPARISON_IS_DONE };
+
+struct hearsay_comparison {
+    struct hearsay_allocator memory;
+    struct row_tree tree;
+    struct walk walk;
+    enum comparison_phase phase;
+    hearsay_err err; /* the first error ends the comparison */
+    bool is_first, is_greeted;
+    struct buffer backlog[LEVELS]; /* by level: the indexes of nodes that we have to describe */
+    uint8_t their_depth;           /* as backlog_depth */
+
+    struct buffer in, out;
+    struct reader unanswered; /* of `in` */
+    uint64_t in_index, out_index;
+    unsigned prints_heard, children_heard, described; /* in this turn */
+
+    struct buffer leaves;                 /* of each PRINTS in our last message: level 1, index 8, count 2, and the positions */
+    struct reader open_leaves;            /* those that were not answered yet */
+    size_t unmatched_said, found_allowed; /* each FOUND of the peer answers an unmatched row of our last message */
+    size_t found_count;
+    struct hearsay_difference found[FOUND_AT_ONCE + 2 * WALK_PRINTS_MAX];
+};
+
+static bool demand(struct hearsay_comparison *c, bool holds, hearsay_err otherwise)
+{
+    if (!holds && c->err == HEARSAY_OK) {
+        c->err = otherwise;
+    }
+    return c->err == HEARSAY_OK;
+}
+
+static void extend(struct hearsay_comparison *c, struct buffer *buffer, const void *data, size_t size)
+{
+    demand(c, buffer_append(buffer, data, size), HEARSAY_ERR_NO_MEMORY);
+}
+
+/* ---- the backlog ---- */
+
+/* 0 if the backlog is empty, else 1 + its deepest level / 4. */
+static uint8_t backlog_depth(const struct hearsay_comparison *c)
+{
+    uint8_t depth = LEVELS;
+    while (depth > 0 && c->backlog[depth - 1].size == 0) {
+        depth--;
+    }
+    return depth;
+}
+
+static void add_to_backlog(struct hearsay_comparison *c, struct walk_node node)
+{
+    struct buffer *level = &c->backlog[node.level / 4];
+    if (!range_is_empty(row_tree_range(&c->tree, node)) && demand(c, level->size < BACKLOG_BYTES, HEARSAY_ERR_MALFORMED)) {
+        extend(c, level, &node.index, sizeof node.index);
+    }
+}
+
+/* ---- writing ---- */
+
+static void begin_reply(struct hearsay_comparison *c)
+{
+    buffer_clear(&c->out);
+    extend(c, &c->out, NULL, COMPARE_MESSAGE_HEAD);
+    c->in_index = c->out_index = 0;
+    c->found_allowed = c->unmatched_said;
+    c->unmatched_said = 0;
+    c->prints_heard = c->children_heard = c->described = 0;
+}
+
+static uint64_t compared_root(const struct hearsay_comparison *c)
+{
+    return sums_around(c->tree.sums, c->tree.range).hash;
+}
+
+static void say_greeting(struct hearsay_comparison *c, uint32_t salt)
+{
+    uint8_t bytes[COMPARE_MESSAGE_GREETING];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    compare_message_put_greeting(&w, &(struct compare_greeting){salt, c->tree.range.first, c->tree.range.last, compared_root(c)});
+    extend(c, &c->out, w.data, w.size);
+}
+
+static void say_item(struct hearsay_comparison *c, const struct compare_item *item)
+{
+    uint8_t bytes[COMPARE_MESSAGE_ITEM_MAX];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    compare_message_put_item(&w, &c->out_index, item);
+    extend(c, &c->out, w.data, w.size);
+}
+
+static void say_children(struct hearsay_comparison *c, struct walk_node node, const struct walk_view *own)
+{
+    struct compare_item item = {.type = COMPARE_CHILDREN, .level = node.level, .index = node.index, .bitmap = own->bitmap};
+    memcpy(item.digests, own->digests, sizeof item.digests);
+    say_item(c, &item);
+}
+
+static void say_prints(struct hearsay_comparison *c, struct walk_node node, const struct walk_view *own)
+{
+    uint8_t prints[4 * WALK_PRINTS_MAX], leaf[11 + 8 * WALK_PRINTS_MAX];
+    leaf[0] = node.level;
+    bytes_put_u64(leaf + 1, node.index);
+    bytes_put_u16(leaf + 9, (uint16_t)own->count);
+    for (size_t i = 0; i < own->count; i++) {
+        bytes_put_u32(prints + 4 * i, own->prints[i]);
+        bytes_put_u64(leaf + 11 + 8 * i, own->rows[i].position);
+    }
+    extend(c, &c->leaves, leaf, 11 + 8 * own->count);
+    say_item(c, &(struct compare_item){COMPARE_PRINTS, node.level, node.index, .numbers = {prints, 4 * own->count}});
+}
+
+static void say_unmatched(struct hearsay_comparison *c, struct walk_node node, struct walk_view *own, struct hearsay_bytes theirs)
+{
+    uint8_t lacking[WALK_PRINTS_MAX], positions[8 * WALK_PRINTS_MAX];
+    struct compare_item item = {COMPARE_UNMATCHED, node.level, node.index, .numbers.data = positions, .lacking.data = lacking};
+    walk_match(own, reader_of(theirs));
+    for (size_t i = 0; i < theirs.size / 4; i++) {
+        if (!walk_has(own, bytes_get_u32(theirs.data + 4 * i))) {
+            lacking[item.lacking.size++] = (uint8_t)i;
+        }
+    }
+    for (size_t i = 0; i < own->count; i++) {
+        if (!own->is_shared[i]) {
+            bytes_put_u64(positions + item.numbers.size, own->rows[i].position);
+            item.numbers.size += 8;
+        }
+    }
+    c->unmatched_said += item.lacking.size + item.numbers.size / 8;
+    say_item(c, &item);
+}
+
+/* ---- answering ---- */
+
+static void note_difference(struct hearsay_comparison *c, uint64_t position, unsigned type)
+{
+    if (demand(c, range_has(c->tree.range, position), HEARSAY_ERR_MALFORMED)) {
+        c->found[c->found_count++] = (struct hearsay_difference){position, (enum hearsay_difference_type)type};
+    }
+}
+
+static void hear_children(struct hearsay_comparison *c, struct walk_node node, const struct compare_item *item)
+{
+    uint16_t differing;
+    if (walk_compare_children(&c->walk, node, item->bitmap, item->digests, &differing) &&
+        demand(c, ++c->children_heard <= 2 * TURN_NODES, HEARSAY_ERR_MALFORMED)) {
+        for (unsigned i = 16; i-- > 0;) { /* the backlog is a stack, and programs list faster in rising order */
+            if ((differing >> i & 1) != 0) {
+                add_to_backlog(c, walk_child(node, i));
+            }
+        }
+    }
+}
+
+static void hear_prints(struct hearsay_comparison *c, struct walk_node node, const struct compare_item *item)
+{
+    struct walk_view own;
+    enum walk_form form = walk_list(&c->walk, node, &own);
+    if (form == WALK_WAITS || !demand(c, ++c->prints_heard <= TURN_NODES, HEARSAY_ERR_MALFORMED)) {
+        return;
+    }
+    if (form == WALK_CHILDREN) {
+        say_children(c, node, &own);
+    } else {
+        say_unmatched(c, node, &own, item->numbers);
+    }
+}
+
+/* The positions behind the prints that we sent for this node. Answers come in the order of the prints. */
+static struct hearsay_bytes take_leaf(struct hearsay_comparison *c, struct walk_node node)
+{
+    struct reader *r = &c->open_leaves;
+    while (demand(c, reader_left(r) > 0, HEARSAY_ERR_MALFORMED)) {
+        uint8_t level = reader_u8(r);
+        uint64_t index = reader_u64(r);
+        struct hearsay_bytes positions = reader_take(r, 8 * (size_t)reader_u16(r));
+        if (level == node.level && index == node.index) {
+            return positions;
+        }
+    }
+    return bytes_of(NULL, 0);
+}
+
+/* Merges the unmatched positions of both sides, which are in rising order. */
+static void hear_unmatched(struct hearsay_comparison *c, struct walk_node node, const struct compare_item *item)
+{
+    struct hearsay_bytes leaf = take_leaf(c, node), ours = item->lacking, theirs = item->numbers;
+    for (size_t i = 0; i < ours.size; i++) {
+        demand(c, ours.data[i] < leaf.size / 8, HEARSAY_ERR_MALFORMED);
+    }
+    for (size_t i = 0, j = 0; c->err == HEARSAY_OK && (i < ours.size || j < theirs.size);) {
+        uint64_t here = i < ours.size ? bytes_get_u64(leaf.data + 8 * (size_t)ours.data[i]) : UINT64_MAX;
+        uint64_t there = j < theirs.size ? bytes_get_u64(theirs.data + j) : UINT64_MAX;
+        bool is_here = i < ours.size && here <= there, is_there = j < theirs.size && there <= here;
+        struct compare_item found = {.type = COMPARE_FOUND, .position = is_here ? here : there};
+        found.difference = (uint8_t)(is_there * HEARSAY_ONLY_HERE | is_here * HEARSAY_ONLY_THERE);
+        say_item(c, &found);
+        note_difference(c, found.position, is_here * HEARSAY_ONLY_HERE | is_there * HEARSAY_ONLY_THERE);
+        i += is_here;
+        j += is_there ? 8 : 0;
+    }
+}
+
+static void hear_item(struct hearsay_comparison *c, const struct compare_item *item)
+{
+    if (item->type == COMPARE_FOUND) {
+        demand(c, c->found_allowed-- > 0, HEARSAY_ERR_MALFORMED);
+        note_difference(c, item->position, item->difference);
+        return;
+    }
+    struct walk_node node = {item->level, item->index};
+    if (!demand(c, !range_is_empty(row_tree_range(&c->tree, node)), HEARSAY_ERR_MALFORMED)) {
+        return;
+    }
+    if (item->type == COMPARE_CHILDREN) {
+        hear_children(c, node, item);
+    } else if (item->type == COMPARE_PRINTS) {
+        hear_prints(c, node, item);
+    } else {
+        hear_unmatched(c, node, item);
+    }
+}
+
+static bool waits_for_rows(const struct hearsay_comparison *c)
+{
+    return c->tree.scan.limit != 0;
+}
+
+/* An item that needs a listing stays unanswered, and is read again afterwards. */
+static void answer_next_item(struct hearsay_comparison *c)
+{
+    struct reader rest = c->unanswered;
+    uint64_t index = c->in_index;
+    struct compare_item item;
+    if (reader_left(&rest) == 0) {
+        buffer_clear(&c->leaves);
+        c->phase = COMPARISON_DESCRIBES;
+    } else if (demand(c, compare_message_get_item(&rest, &index, &item), HEARSAY_ERR_MALFORMED)) {
+        hear_item(c, &item);
+    }
+    if (!waits_for_rows(c)) {
+        c->unanswered = rest;
+        c->in_index = index;
+    }
+}
+
+static void describe_next_node(struct hearsay_comparison *c)
+{
+    uint8_t depth = backlog_depth(c);
+    if (depth == 0 || depth < c->their_depth || c->described == TURN_NODES) {
+        c->phase = COMPARISON_SENDS;
+        return;
+    }
+    struct buffer *level = &c->backlog[depth - 1];
+    struct walk_node node = {.level = (uint8_t)(4 * (depth - 1))};
+    struct walk_view own;
+    memcpy(&node.index, level->data + level->size - sizeof node.index, sizeof node.index);
+    enum walk_form form = walk_describe(&c->walk, node, &own);
+    if (form != WALK_WAITS) {
+        (form == WALK_CHILDREN ? say_children : say_prints)(c, node, &own);
+        level->size -= sizeof node.index;
+        c->described++;
+    }
+}
+
+/* ---- turns ---- */
+
+static void hear_greeting(struct hearsay_comparison *c)
+{
+    struct compare_greeting theirs;
+    c->is_greeted = demand(c, compare_message_get_greeting(&c->unanswered, &theirs), HEARSAY_ERR_MALFORMED);
+    c->tree.range = range_common(c->tree.range, (struct hearsay_range){theirs.first, theirs.last});
+    if (c->is_first) {
+        demand(c, theirs.salt == (uint32_t)~c->walk.salt, HEARSAY_ERR_MALFORMED); /* else both sides are the first */
+        return;
+    }
+    say_greeting(c, ~theirs.salt);
+    c->walk.salt = theirs.salt;
+    if (theirs.root != compared_root(c)) {
+        add_to_backlog(c, row_tree_top(&c->tree));
+    }
+}
+
+static bool is_final(const struct hearsay_comparison *c, const struct buffer *message)
+{
+    return message->size == COMPARE_MESSAGE_HEAD && c->their_depth == 0 && backlog_depth(c) == 0;
+}
+
+static void begin_our_turn(struct hearsay_comparison *c)
+{
+    c->their_depth = c->in.data[4];
+    c->unanswered = reader_of(bytes_of(c->in.data + COMPARE_MESSAGE_HEAD, c->in.size - COMPARE_MESSAGE_HEAD));
+    c->open_leaves = reader_of(buffer_bytes(&c->leaves));
+    c->phase = is_final(c, &c->in) ? COMPARISON_IS_DONE : COMPARISON_ANSWERS;
+    demand(c, c->their_depth <= LEVELS, HEARSAY_ERR_MALFORMED);
+    begin_reply(c);
+    if (!c->is_greeted) {
+        hear_greeting(c);
+    }
+}
+
+static struct hearsay_bytes end_our_turn(struct hearsay_comparison *c)
+{
+    bytes_put_u32(c->out.data, (uint32_t)c->out.size);
+    c->out.data[4] = backlog_depth(c);
+    c->phase = is_final(c, &c->out) ? COMPARISON_IS_DONE : COMPARISON_RECEIVES;
+    buffer_clear(&c->in);
+    return buffer_bytes(&c->out);
+}
+
+static size_t expected_size(const struct hearsay_comparison *c)
+{
+    return c->in.size < COMPARE_MESSAGE_HEAD ? COMPARE_MESSAGE_HEAD : bytes_get_u32(c->in.data);
+}
+
+hearsay_err hearsay_comparison_receive(struct hearsay_comparison *c, const void *data, size_t size)
+{
+    if (data == NULL && size > 0) {
+        return HEARSAY_ERR_NULL;
+    }
+    if (size == 0 || !demand(c, c->phase == COMPARISON_RECEIVES && size <= COMPARE_MESSAGE_MAX - c->in.size, HEARSAY_ERR_MALFORMED)) {
+        return c->err;
+    }
+    extend(c, &c->in, data, size);
+    size_t expected = expected_size(c);
+    if (demand(c, c->in.size <= expected && expected <= COMPARE_MESSAGE_MAX, HEARSAY_ERR_MALFORMED) && c->in.size == expected) {
+        begin_our_turn(c);
+    }
+    return c->err;
+}
+
+hearsay_err hearsay_comparison_list(struct hearsay_comparison *c, const struct hearsay_row *rows, size_t count)
+{
+    return scan_take(&c->tree.scan, rows, count);
+}
+
+bool comparison_is_stale(const struct hearsay_comparison *c, struct hearsay_range *range)
+{
+    *range = c->tree.scan.range;
+    return row_tree_is_stale(&c->tree);
+}
+
+bool comparison_is_done(const struct hearsay_comparison *c)
+{
+    return c->phase == COMPARISON_IS_DONE;
+}
+
+static bool can_work(const struct hearsay_comparison *c)
+{
+    bool is_our_turn = c->phase == COMPARISON_ANSWERS || c->phase == COMPARISON_DESCRIBES;
+    return is_our_turn && c->err == HEARSAY_OK && !waits_for_rows(c) && c->found_count < FOUND_AT_ONCE;
+}
+
+hearsay_err hearsay_comparison_next(struct hearsay_comparison *c, struct hearsay_step *step)
+{
+    if (step == NULL) {
+        return HEARSAY_ERR_NULL;
+    }
+    while (can_work(c)) {
+        (c->phase == COMPARISON_ANSWERS ? answer_next_item : describe_next_node)(c);
+    }
+    if (c->err != HEARSAY_OK) {
+        return c->err;
+    }
+    if (waits_for_rows(c)) {
+        *step = (struct hearsay_step){.type = HEARSAY_STEP_LIST, .range = c->tree.scan.page, .count = c->tree.scan.limit};
+    } else if (c->found_count > 0) {
+        *step = (struct hearsay_step){.type = HEARSAY_STEP_FOUND, .differences = c->found, .count = c->found_count};
+        c->found_count = 0;
+    } else if (c->phase == COMPARISON_SENDS) {
+        *step = (struct hearsay_step){.type = HEARSAY_STEP_SEND, .bytes = end_our_turn(c)};
+    } else if (c->phase == COMPARISON_RECEIVES) {
+        *step = (struct hearsay_step){.type = HEARSAY_STEP_RECEIVE, .count = expected_size(c) - c->in.size};
+    } else {
+        *step = (struct hearsay_step){.type = HEARSAY_STEP_DONE};
+    }
+    return HEARSAY_OK;
+}
+
+/* ---- life ---- */
+
+hearsay_err hearsay_comparison_create(const struct hearsay_sums *sums, struct hearsay_range range, bool is_first, uint32_t salt,
+                                      struct hearsay_comparison **comparison)
+{
+    if (sums == NULL || comparison == NULL) {
+        return HEARSAY_ERR_NULL;
+    }
+    if (range_is_empty(range)) {
+        return HEARSAY_ERR_RANGE;
+    }
+    struct hearsay_comparison *c = memory_zeros(&sums->memory, sizeof *c);
+    if (c == NULL) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    c->memory = sums->memory;
+    c->tree.sums = sums;
+    c->tree.range = range_common(range, sums->range);
+    c->walk = row_tree_walk(&c->tree, salt);
+    c->is_first = is_first;
+    for (size_t i = 0; i < LEVELS; i++) {
+        buffer_init(&c->backlog[i], &c->memory);
+    }
+    buffer_init(&c->in, &c->memory);
+    buffer_init(&c->out, &c->memory);
+    buffer_init(&c->leaves, &c->memory);
+    if (is_first) {
+        begin_reply(c);
+        say_greeting(c, salt);
+        c->phase = COMPARISON_SENDS;
+    }
+    *comparison = c;
+    return HEARSAY_OK;
+}
+
+void hearsay_comparison_destroy(struct hearsay_comparison *c)
+{
+    if (c == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < LEVELS; i++) {
+        buffer_deinit(&c->backlog[i]);
+    }
+    buffer_deinit(&c->in);
+    buffer_deinit(&c->out);
+    buffer_deinit(&c->leaves);
+    struct hearsay_allocator memory = c->memory;
+    memory_free(&memory, c);
+}

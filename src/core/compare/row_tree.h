@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A program's rows as a tree for the walk. The sums answer for nodes above the buckets. For anything else the tree begins a scan and makes
+ * the walk wait.
+ *
+ * Sums may include rows outside the compared range, and scans never do. That is safe: if two such sums are equal, the rows inside the range
+ * are equal too.
+ */
+#ifndef HEARSAY_COMPARE_ROW_TREE_H
+#define HEARSAY_COMPARE_ROW_TREE_H
+
+#include "core/compare/scan.h"
+
+struct row_tree {
+    const struct hearsay_sums *sums;
+    struct hearsay_range range; /* what is compared */
+    struct row_scan scan;
+    struct walk_node scanned;
+    bool has_scan;
+};
+
+/* Only nodes that overlap the tree's range may be walked. */
+struct walk row_tree_walk(struct row_tree *tree, uint32_t salt);
+/* The positions of a node that are compared. */
+struct hearsay_range row_tree_range(const struct row_tree *tree, struct walk_node node);
+/* The smallest node that contains the tree's range. */
+struct walk_node row_tree_top(const struct row_tree *tree);
+/* Has the last scan found other rows than the sums say? */
+bool row_tree_is_stale(const struct row_tree *tree);
+
+#endif

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The walk through two hash trees, for the shared store and for the data of programs. One side describes a node: a large one by the digests
+ * of its 16 children, a small one by a print of each row. The other side compares that with its own node, and describes the children that
+ * differ. Digests and prints are cut to 32 bits and salted anew for each walk, so a difference that one walk misses shows in the next.
+ *
+ * The walk keeps no state. It knows neither where the rows are nor how descriptions travel.
+ */
+#ifndef HEARSAY_COMPARE_WALK_H
+#define HEARSAY_COMPARE_WALK_H
+
+#include "core/base/cursor.h"
+#include "core/base/siphash.h"
+
+#define WALK_PRINTS_MAX 256
+
+/* The positions whose first `level` bits are `index`. */
+struct walk_node {
+    uint8_t level;
+    uint64_t index;
+};
+
+struct walk_row {
+    uint64_t position;
+    struct digest digest;
+    void *owner; /* the tree's own handle for the row */
+};
+
+/* A function returns false if it cannot answer yet. The caller of the walk repeats the step later. */
+struct walk_tree {
+    /* About how many rows the node has. */
+    uint64_t (*estimate)(void *context, struct walk_node node);
+    /* An empty child has the digest 0. */
+    bool (*digests)(void *context, struct walk_node node, struct digest digests[16]);
+    /* A *count above WALK_PRINTS_MAX says that the node has more rows than fit. */
+    bool (*rows)(void *context, struct walk_node node, struct walk_row rows[WALK_PRINTS_MAX], size_t *count);
+    uint8_t level_max;
+    bool prints_positions; /* the upper half of a print is the next 16 bits of the row's position */
+};
+
+struct walk {
+    const struct walk_tree *tree;
+    void *context;
+    uint32_t salt;
+};
+
+enum walk_form { WALK_WAITS, WALK_CHILDREN, WALK_PRINTS };
+
+/* Our description of a node, in one of the two forms. */
+struct walk_view {
+    uint16_t bitmap; /* the children that are not empty */
+    uint32_t digests[16];
+
+    size_t count;
+    struct walk_row rows[WALK_PRINTS_MAX];
+    uint32_t prints[WALK_PRINTS_MAX];
+    bool is_shared[WALK_PRINTS_MAX];     /* after walk_match: the other side has this print too */
+    uint16_t slots[2 * WALK_PRINTS_MAX]; /* after walk_match: a hash table of the prints, with row + 1 */
+};
+
+static inline uint64_t walk_first(struct walk_node node)
+{
+    return node.level == 0 ? 0 : node.index << (64 - node.level);
+}
+
+static inline uint64_t walk_last(struct walk_node node)
+{
+    return walk_first(node) | (node.level == 64 ? 0 : UINT64_MAX >> node.level);
+}
+
+static inline struct walk_node walk_child(struct walk_node node, unsigned child)
+{
+    return (struct walk_node){(uint8_t)(node.level + 4), node.index << 4 | child};
+}
+
+/* Describes a node that differs. */
+enum walk_form walk_describe(const struct walk *walk, struct walk_node node, struct walk_view *own);
+/* Compares their children with ours, and sets a bit in *differing for each that differs. False: the tree cannot answer yet. */
+bool walk_compare_children(const struct walk *walk, struct walk_node node, uint16_t bitmap, const uint32_t digests[16],
+                           uint16_t *differing);
+/* Describes a node by prints, or by children if it has too many rows. */
+enum walk_form walk_list(const struct walk *walk, struct walk_node node, struct walk_view *own);
+/* Describes a node by children. WALK_PRINTS says that it cannot be divided. */
+enum walk_form walk_divide(const struct walk *walk, struct walk_node node, struct walk_view *own);
+/* Compares their prints with ours. */
+void walk_match(struct walk_view *own, struct reader theirs);
+/* After walk_match: do we have this print? */
+bool walk_has(const struct walk_view *own, uint32_t print);
+
+#endif

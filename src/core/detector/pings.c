@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See pings.h.
+ */
+#include "core/detector/pings.h"
+
+#include "core/membership/detection.h"
+#include "core/membership/final_probe.h"
+#include "core/membership/push_pull.h"
+#include "core/membership/recipient.h"
+#include "core/spread/packing.h"
+#include "core/spread/rumors.h"
+#include "core/streams/list_digests.h"
+#include "core/streams/watch_streams.h"
+
+#define RECEIVE_ANSWERS_MAX 8
+#define RECEIVE_SOONER 30 /* times, than exchanges come usually */
+
+bool pings_may_answer(struct arrival *a)
+{
+    if (a->answers >= RECEIVE_ANSWERS_MAX) {
+        a->turn->counters->drop_ack_limit++;
+        return false;
+    }
+    a->answers++;
+    return true;
+}
+
+/* slot: of the member that asks, or MEMBERS_NONE. */
+static struct hearsay_address answer_address(const struct arrival *a, const struct hearsay_address *asked, uint32_t slot)
+{
+    if (asked->size == 0 || asked->port == 0 || address_same_place(asked, a->from)) {
+        return *a->from;
+    }
+    const struct members *m = &a->detector->membership->members;
+    return slot != MEMBERS_NONE && address_same_place(members_address(m, slot), asked) ? *asked : *a->from;
+}
+
+static void learn_abilities(struct arrival *a, uint32_t slot, uint32_t abilities)
+{
+    struct members *m = &a->detector->membership->members;
+    if (slot != MEMBERS_NONE && members_at(m, slot)->identity != NULL && address_same_place(members_address(m, slot), a->from)) {
+        uint32_t fresh = abilities_learn(m, slot, abilities);
+        if ((abilities & HEARSAY_TAKES_OFFERS) == 0) {
+            rumors_on_other_program(a->turn);
+        }
+        a->detector->on_able(a->detector->context, a->turn, slot, abilities, fresh);
+        if ((fresh & HEARSAY_CAN_WATCH) != 0) {
+            watch_on_able(&a->detector->watch, a->turn, slot);
+        }
+    }
+}
+
+static bool is_for_us(struct arrival *a, struct hearsay_bytes name)
+{
+    const struct members *m = &a->detector->membership->members;
+    return name.size == 0 || bytes_equal(name, pool_name(members_at(m, m->self)->identity));
+}
+
+/* Differs: memberlist never tells those who left, so a member that returned after its goodbye with the same incarnation, which some still
+ * hold against it, would never hear of that. Who asks us by name, from its own place, is not gone. The same of those we show as leaving: a
+ * merge may bring an old goodbye with a time above that of the greeting that followed it, and who came back must greet again. */
+static void tell_the_gone(struct arrival *a, uint32_t slot)
+{
+    const struct members *m = &a->detector->membership->members;
+    if (!a->turn->options->healing || slot == MEMBERS_NONE || !address_same_place(members_address(m, slot), a->from)) {
+        return;
+    }
+    const struct member *member = members_at(m, slot);
+    if (slot == m->self || member->is_remembered) {
+        return;
+    }
+    if (member->state == MESSAGE_STATE_LEFT || member->state == MESSAGE_STATE_DEAD) {
+        claims_tell_own_death(a->detector->membership, a->turn, slot);
+    } else if (member->status == MEMBERS_STATUS_LEAVING) {
+        presence_tell_leaving(a->detector->membership, a->turn, slot);
+    }
+}
+
+/* Who speaks? What else is in the packet is believed of members only. Without healing it is believed of anybody, as in memberlist. */
+static enum recipient_speaker speaker_of(struct arrival *a, struct hearsay_bytes name, const struct hearsay_address *address)
+{
+    bool is_trusted = name.size == 0 || !a->turn->options->healing;
+    enum recipient_speaker speaker = is_trusted ? RECIPIENT_OURS : recipient_speaker(a->detector->membership, name, address);
+    if (speaker != RECIPIENT_OURS) {
+        a->turn->counters->drop_not_for_us++;
+        a->is_doubtful = true;
+    }
+    return speaker;
+}
+
+/* The first message of a packet of rumours. Who is alone and just joining a cluster listens to no other. A speaker whom we do not know may
+ * be a new member that the others know already: an exchange with one of them tells us soon. */
+void pings_on_recipient(struct arrival *a, struct hearsay_bytes mark)
+{
+    const struct membership *b = a->detector->membership;
+    enum recipient_speaker speaker = recipient_read(b, mark, a->from);
+    if (speaker == RECIPIENT_OURS && (a->detector->streams->joins == NULL || !recipient_is_alone(b))) {
+        return;
+    }
+    if (speaker == RECIPIENT_UNKNOWN) {
+        streams_push_pull_soon(a->detector->streams, a->turn, push_pull_delay_us(a->turn) / RECEIVE_SOONER);
+    }
+    a->turn->counters->drop_not_for_us++;
+    a->is_doubtful = true;
+}
+
+void pings_on_ping(struct arrival *a, const struct message_ping *ping)
+{
+    if (!is_for_us(a, ping->node)) {
+        a->turn->counters->drop_not_for_us++;
+        a->is_doubtful = true; /* its sender means somebody who had our address before */
+        return;
+    }
+    if (!pings_may_answer(a)) {
+        return;
+    }
+    enum recipient_speaker speaker = speaker_of(a, ping->source_node, &ping->source);
+    if (speaker == RECIPIENT_SOMEBODY || (speaker == RECIPIENT_UNKNOWN && a->is_accusing)) {
+        return; /* another cluster, whose member had our name and address: it shall notice that he is gone */
+    }
+    uint32_t source = members_find(&a->detector->membership->members, ping->source_node);
+    learn_abilities(a, source, ping->abilities);
+    troubles_on_ping(a->detector->membership, a->turn, source, ping, a->from);
+    uint8_t bytes[128 + COORDINATES_WIRE_BYTES], room[COORDINATES_WIRE_BYTES];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct message ack = {.type = MESSAGE_ACK, .ack.sequence = ping->sequence};
+    ack.ack.payload = coordinates_payload(&a->detector->coordinates, room);
+    ack.ack.abilities =
+        a->turn->options->announce_abilities && ping->abilities != 0 ? abilities_own(a->turn->options) | a->turn->abilities : 0;
+    ack.ack.clock_ms =
+        ack.ack.abilities != 0 && (ping->abilities & HEARSAY_ASKS_CLOCK) ? a->detector->read_clock_ms(a->detector->context) : 0;
+    if (ping->events_from != 0 && ack.ack.abilities != 0 && speaker == RECIPIENT_OURS) {
+        list_digests_answer(a->detector->streams, a->turn, ping, &ack.ack);
+    }
+    ack.ack.abilities |= ack.ack.abilities != 0 && a->detector->membership->troubles.complaints.count > 0 ? SURVEY_NO_TCP : 0;
+    message_encode(&w, &ack);
+    struct hearsay_address to = answer_address(a, &ping->source, source);
+    struct hearsay_bytes part = writer_bytes(&w);
+    if ((ping->abilities & SURVEY_UDP_ONLY) != 0) {
+        packing_send_datagram(a->turn, &to, &part, 1, false);
+        return;
+    }
+    if (a->is_accusing && detection_has_final_probe(a->turn->options)) {
+        final_probe_answer(a->detector->membership, a->turn, &to, part);
+    } else {
+        packing_send(a->turn, &to, part, speaker == RECIPIENT_OURS);
+    }
+    tell_the_gone(a, source);
+}
+
+static void on_ack_of_probe(struct arrival *a, const struct probe_flight *probe, const struct message_ack *ack)
+{
+    struct membership *b = a->detector->membership;
+    uint32_t slot = members_find(&b->members, pool_name(probe->target));
+    learn_abilities(a, slot, ack->abilities);
+    if (probe->evidence.probe.indirect == HEARSAY_PATH_NOT_TRIED) {
+        coordinates_on_ack(&a->detector->coordinates, a->turn, pool_name(probe->target), a->turn->now - probe->started_at, ack->payload);
+    }
+    if (slot != MEMBERS_NONE && members_at(&b->members, slot)->state == MESSAGE_STATE_DEAD) {
+        a->is_doubtful = true; /* declared dead meanwhile, so its address may belong to another cluster */
+    } else if (slot != MEMBERS_NONE && (ack->abilities & SURVEY_NO_TCP) != 0) {
+        survey_dial(b, a->turn, slot);
+    }
+}
+
+void pings_on_ack(struct arrival *a, const struct message_ack *ack)
+{
+    struct detector *d = a->detector;
+    const struct probe_flight *probe = probe_find(&d->probe, ack->sequence);
+    bool is_expected = round_trips_on_ack(d->membership, a->turn, ack->sequence, a->from);
+    if (!a->is_tunnelled) {
+        survey_on_udp_ack(d->membership, a->turn, ack->sequence);
+    }
+    if (probe != NULL) {
+        on_ack_of_probe(a, probe, ack);
+    } else {
+        uint32_t asked = abilities_on_ack(d->streams->abilities, ack->sequence);
+        asked = asked != MEMBERS_NONE ? asked : connection_check_pinged(&d->watch.checks, ack->sequence);
+        learn_abilities(a, asked, ack->abilities);
+        is_expected |= asked != MEMBERS_NONE;
+        list_digests_on_ack(d->streams, a->turn, ack);
+    }
+    if (ack->sequence == d->rejoin.sequence) {
+        a->is_doubtful = true; /* somebody answers at a dead member's address: healing looks first whether it is kin */
+    }
+    if (connection_check_on_ack(&d->watch.checks, a->turn, ack, a->from)) {
+        return;
+    }
+    if (probe_on_ack(&d->probe, d->membership, a->turn, ack->sequence, a->from) ||
+        relay_on_ack(&d->relays, a->turn, ack->sequence, &a->is_doubtful)) {
+        return;
+    }
+    a->is_doubtful =
+        a->is_doubtful || (!is_expected && a->turn->options->healing); /* else it was asked for before this address was ours, perhaps */
+    const struct identity *found = rejoin_on_ack(&d->rejoin, a->turn, ack->sequence);
+    if (found != NULL) {
+        streams_heal(d->streams, a->turn, found);
+        rejoin_release(&d->rejoin, d->membership);
+    }
+}
+
+/* It does not say whom it asks: who is alone may have the address of another. */
+void pings_on_indirect_ping(struct arrival *a, const struct message_indirect_ping *request)
+{
+    if (!pings_may_answer(a)) {
+        return;
+    }
+    enum recipient_speaker speaker = speaker_of(a, request->source_node, &request->source);
+    a->is_doubtful = a->is_doubtful || (a->turn->options->healing && recipient_is_alone(a->detector->membership));
+    if (speaker != RECIPIENT_SOMEBODY && !watch_streams_on_request(a->detector->streams, a->turn, request, a->from)) {
+        uint32_t source = members_find(&a->detector->membership->members, request->source_node);
+        struct hearsay_address to = answer_address(a, &request->source, source);
+        relay_on_request(&a->detector->relays, a->detector->membership, a->turn, request, &to, !a->is_doubtful);
+    }
+}
+
+void pings_on_nack(struct arrival *a, uint32_t sequence)
+{
+    a->is_doubtful = !probe_on_nack(&a->detector->probe, sequence) && a->turn->options->healing;
+}
+
+bool pings_is_accusing(const struct packet *packet)
+{
+    return packet->count == 2 && packet->parts[0].data[0] == MESSAGE_PING && packet->parts[1].data[0] == MESSAGE_SUSPECT &&
+           !recipient_is(packet->parts[1]);
+}

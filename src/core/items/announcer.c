@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See announcer.h.
+ */
+#include "core/items/announcer.h"
+
+#include "core/spread/packing.h"
+
+#define INTERVAL_NEWS_US 5000u
+#define INTERVAL_TRAFFIC_US 250000u
+#define INTERVAL_QUIET_US 2000000u
+#define NEWS_TOLD 16
+#define NEWS_FANOUT 2
+#define ENTRIES_MAX 32
+#define HOLDER_KEPT_US 10000000u
+
+static void shorten_interval(struct announcer *a, struct turn *turn, uint64_t interval_us)
+{
+    a->interval_us = interval_us < a->interval_us ? interval_us : a->interval_us;
+    if (!a->round.is_armed || a->round.at > turn->now + interval_us) {
+        timers_set(turn->timers, &a->round, turn->now + interval_us);
+    }
+}
+
+void announcer_start(struct announcer *a, struct turn *turn)
+{
+    a->round.kind = TIMER_SWARM;
+    a->interval_us = INTERVAL_QUIET_US;
+    shorten_interval(a, turn, INTERVAL_TRAFFIC_US);
+}
+
+void announcer_on_news(struct announcer *a, struct turn *turn, struct inventory_item *item)
+{
+    item->news = NEWS_TOLD;
+    shorten_interval(a, turn, INTERVAL_NEWS_US);
+}
+
+void announcer_on_traffic(struct announcer *a, struct turn *turn, struct inventory_item *item)
+{
+    item->news |= NEWS_FANOUT;
+    shorten_interval(a, turn, INTERVAL_TRAFFIC_US);
+}
+
+/* ---- telling ---- */
+
+/* Appends news or the other items, from a random one on, until `chosen` has `most`. Returns the new count. */
+static size_t choose_entries(const struct inventory *v, struct turn *turn, bool wants_news, struct inventory_item **chosen, size_t count,
+                             size_t most)
+{
+    uint32_t first = (uint32_t)rng_below(turn->rng, v->count);
+    for (uint32_t i = 0; i < v->count && count < most; i++) {
+        struct inventory_item *item = v->items[(first + i) % v->count];
+        if (item->state == INVENTORY_ADDED && (item->news > 0 || inventory_missing(item) > 0) == wants_news) {
+            chosen[count++] = item;
+        }
+    }
+    return count;
+}
+
+static void send_entries(struct announcer *a, struct turn *turn, uint32_t slot, uint8_t kind)
+{
+    const struct members *m = &a->membership->members;
+    struct inventory_item *chosen[ENTRIES_MAX];
+    uint8_t bytes[ITEM_MESSAGE_HEAD_BYTES + HEARSAY_NAME_MAX + ENTRIES_MAX * ITEM_MESSAGE_ENTRY_BYTES];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    item_message_encode(&w, &(struct item_message){.kind = kind, .name = bytes_of_string(members_name(m, m->self))});
+    size_t beside = w.size + envelope_overhead(turn->envelope) + 5, most = ENTRIES_MAX;
+    while (most > 1 && beside + most * ITEM_MESSAGE_ENTRY_BYTES > turn->options->packet_bytes_max) {
+        most--;
+    }
+    size_t count = choose_entries(a->inventory, turn, true, chosen, 0, most - most / 4);
+    count = choose_entries(a->inventory, turn, false, chosen, count, most);
+    for (size_t i = 0; i < count; i++) {
+        struct inventory_item *item = chosen[i];
+        writer_put(&w, item->id, sizeof item->id);
+        writer_u8(
+            &w, (uint8_t)((inventory_is_offered(item) ? ITEM_MESSAGE_OFFERS : 0) | (inventory_missing(item) > 0 ? ITEM_MESSAGE_LACKS : 0)));
+        item->news -= item->news > 0;
+    }
+    if (count > 0 || kind == ITEM_MESSAGE_ANNOUNCE) {
+        struct hearsay_bytes message = writer_bytes(&w);
+        packing_send_parts(turn, members_address(m, slot), &message, 1, !envelope_encrypts(turn->envelope));
+        turn->counters->item_bytes_out += message.size;
+    }
+}
+
+static bool takes_items(const struct members *m, uint32_t slot, const void *context)
+{
+    (void)context;
+    const struct member *member = members_at(m, slot);
+    return slot != m->self && member->state == MESSAGE_STATE_ALIVE && (abilities_of(member) & HEARSAY_CAN_ITEMS) != 0;
+}
+
+void announcer_on_round(struct announcer *a, struct turn *turn)
+{
+    uint32_t slots[NEWS_FANOUT];
+    bool is_quiet = a->interval_us == INTERVAL_QUIET_US;
+    uint32_t count = members_choose(&a->membership->members, turn->rng, is_quiet ? 1 : NEWS_FANOUT, takes_items, NULL, slots);
+    for (uint32_t i = 0; i < count; i++) {
+        send_entries(a, turn, slots[i], ITEM_MESSAGE_ANNOUNCE);
+    }
+    if (count == 0 || !is_quiet) {
+        abilities_ask_some(a->abilities, a->membership, turn, false);
+    }
+    inventory_sweep(a->inventory, turn);
+    a->interval_us = 2 * a->interval_us < INTERVAL_QUIET_US ? 2 * a->interval_us : INTERVAL_QUIET_US;
+    timers_set(turn->timers, &a->round, turn->now + a->interval_us);
+}
+
+/* ---- hearing ---- */
+
+static bool hear_entry(struct announcer *a, struct turn *turn, uint32_t slot, const uint8_t *id, uint8_t flags)
+{
+    struct inventory_item *item = inventory_find(a->inventory, id);
+    if (item != NULL && (flags & ITEM_MESSAGE_LACKS) != 0) {
+        item->news |= 1;
+    }
+    if ((flags & ITEM_MESSAGE_OFFERS) == 0 || (item == NULL && (item = inventory_enter(a->inventory, turn, id, slot)) == NULL)) {
+        return false;
+    }
+    if (item->state == INVENTORY_DROPPED && item->retry_at <= turn->now) {
+        item->state = INVENTORY_HEARD;
+        item->progress_at = turn->now;
+    }
+    item->heard_at = turn->now;
+    inventory_note_holder(item, (struct inventory_holder){.until = turn->now + HOLDER_KEPT_US, .slot = slot});
+    return inventory_missing(item) > 0;
+}
+
+bool announcer_on_message(struct announcer *a, struct turn *turn, uint32_t slot, const struct item_message *m)
+{
+    struct members *members = &a->membership->members;
+    struct reader r = reader_of(m->body);
+    bool is_useful = false;
+    if (!members_at(members, slot)->is_asked) {
+        abilities_ask(a->abilities, a->membership, turn, slot);
+    }
+    for (uint32_t i = 0; i < ENTRIES_MAX && reader_left(&r) > 0; i++) {
+        const uint8_t *id = reader_take(&r, ITEM_MESSAGE_ID_BYTES).data;
+        is_useful |= hear_entry(a, turn, slot, id, reader_u8(&r));
+    }
+    if (m->kind == ITEM_MESSAGE_ANNOUNCE) {
+        send_entries(a, turn, slot, ITEM_MESSAGE_ANSWER);
+    }
+    return is_useful;
+}

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See uploads.h.
+ */
+#include "core/items/uploads.h"
+
+#include "core/spread/links.h"
+
+#define OF_ONE_ITEM 8
+#define OF_ONE_MEMBER 4
+#define DEAD_ENDS_MAX 2 /* the sooner they have the item, the sooner they help */
+#define SMALL_PIECES 2  /* an item of this size is sent before a refusal would arrive */
+#define WINDOW_LEAST 2
+#define QUEUE_TARGET_US 10000u
+#define OVERDUE_US 100000u
+#define ROUND_TRIP_MAX_US 400000u
+#define IDLE_US 3000000u
+
+struct upload *uploads_find(struct uploads *s, uint32_t stream)
+{
+    for (struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
+        if (u->item != NULL && u->stream == stream) {
+            return u;
+        }
+    }
+    return NULL;
+}
+
+void uploads_on_closed(struct uploads *s, struct upload *u)
+{
+    u->item = NULL;
+    s->count--;
+}
+
+static void close_upload(struct uploads *s, struct turn *turn, struct upload *u)
+{
+    links_close(turn, u->stream);
+    uploads_on_closed(s, u);
+}
+
+void uploads_end_item(struct uploads *s, struct turn *turn, const struct inventory_item *item)
+{
+    for (struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
+        if (u->item == item) {
+            close_upload(s, turn, u);
+        }
+    }
+}
+
+/* ---- admission ---- */
+
+static uint32_t count_owed(const struct upload *u)
+{
+    return u->wanted_count + u->reading + u->unacked;
+}
+
+static bool is_stale_upload(const struct upload *u, const struct turn *turn)
+{
+    return turn->now - u->active_at > (count_owed(u) == 0 ? IDLE_US : turn_ms(turn->options->stream_timeout_ms));
+}
+
+static bool say_busy(struct turn *turn, uint32_t stream)
+{
+    transfer_send(turn, stream, (struct item_message){.kind = ITEM_MESSAGE_BUSY});
+    return false;
+}
+
+bool uploads_open(struct uploads *s, struct turn *turn, uint32_t stream, const struct identity *member, struct inventory_item *item)
+{
+    struct upload *unused = NULL;
+    uint32_t of_item = 0, of_member = 0;
+    for (struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
+        if (u->item != NULL && (is_stale_upload(u, turn) || (u->item == item && u->member == member))) {
+            close_upload(s, turn, u);
+        }
+        unused = u->item == NULL ? u : unused;
+        of_item += u->item == item;
+        of_member += u->item != NULL && u->member == member;
+    }
+    if (unused == NULL || of_item >= OF_ONE_ITEM || of_member > OF_ONE_MEMBER) {
+        return say_busy(turn, stream);
+    }
+    *unused = (struct upload){.item = item, .member = member, .stream = stream, .active_at = turn->now};
+    s->count++;
+    transfer_send(turn, stream, (struct item_message){.kind = ITEM_MESSAGE_OFFER, .body = {item->stored, inventory_bitmap_bytes(item)}});
+    return true;
+}
+
+/* A slow or silent member does not keep the others waiting. */
+static bool is_overdue(const struct upload *u, const struct turn *turn)
+{
+    return u->unacked > 0 && turn->now - u->sent_at[0] > u->round_trip_us + OVERDUE_US;
+}
+
+static bool admit_dead_end(const struct uploads *s, const struct turn *turn, struct upload *newcomer)
+{
+    uint32_t count = 0;
+    for (const struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
+        count += u->item == newcomer->item && u->is_dead_end && count_owed(u) > 0 && !is_overdue(u, turn);
+    }
+    newcomer->is_dead_end = true;
+    return count < DEAD_ENDS_MAX || newcomer->item->pieces <= SMALL_PIECES;
+}
+
+/* ---- new pieces: an idle member hears of them at once, a busy one with its next piece ---- */
+
+static void send_have(struct turn *turn, struct upload *u)
+{
+    if (u->news_size > 0) {
+        transfer_send(turn, u->stream, (struct item_message){.kind = ITEM_MESSAGE_HAVE, .body = {u->news, u->news_size}});
+        u->news_size = 0;
+    }
+}
+
+void uploads_on_stored(struct uploads *s, struct turn *turn, const struct inventory_item *item, uint32_t piece)
+{
+    for (struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
+        if (u->item != item) {
+            continue;
+        }
+        bytes_put_u16(u->news + u->news_size, (uint16_t)piece);
+        u->news_size += 2;
+        if (u->news_size == sizeof u->news || count_owed(u) == 0) {
+            send_have(turn, u);
+        }
+    }
+}
+
+/* ---- the window ---- */
+
+static void read_next_piece(struct uploads *s, struct turn *turn, struct upload *u)
+{
+    struct transfer_job job = {.item = u->item, .stream = u->stream, .piece = u->wanted[0]};
+    memmove(u->wanted, u->wanted + 1, --u->wanted_count * sizeof u->wanted[0]);
+    u->reading++;
+    if (!transfer_start_job(&s->reads, turn, job, bytes_of(NULL, 0))) {
+        close_upload(s, turn, u);
+    }
+}
+
+/* The next one with the fewest pieces under way, so that a distant member does not take the whole window. */
+static struct upload *choose_upload(struct uploads *s, const struct turn *turn)
+{
+    struct upload *best = NULL;
+    for (uint32_t i = 0; i < UPLOADS_MAX; i++) {
+        struct upload *u = &s->list[(s->next + i) % UPLOADS_MAX];
+        bool is_better = best == NULL || u->reading + u->unacked < best->reading + best->unacked;
+        if (is_better && u->item != NULL && u->wanted_count > 0 && !is_overdue(u, turn) && links_have_room(turn, u->stream)) {
+            best = u;
+        }
+    }
+    return best;
+}
+
+void uploads_serve(struct uploads *s, struct turn *turn)
+{
+    uint32_t in_flight = s->reads.count;
+    for (const struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
+        in_flight += u->item != NULL && !is_overdue(u, turn) ? u->unacked : 0;
+    }
+    for (struct upload *u; in_flight < WINDOW_LEAST + s->extra_window && (u = choose_upload(s, turn)) != NULL; in_flight++) {
+        s->next = (uint32_t)(u - s->list) + 1;
+        read_next_piece(s, turn, u);
+    }
+}
+
+void uploads_on_read(struct uploads *s, struct turn *turn, const struct transfer_job *job, struct hearsay_bytes bytes)
+{
+    struct upload *u = uploads_find(s, job->stream);
+    if (u != NULL && inventory_piece_fits(u->item, job->piece, bytes.size)) {
+        u->reading--;
+        u->sent_at[u->unacked++] = turn->now;
+        send_have(turn, u);
+        transfer_send(turn, u->stream, (struct item_message){.kind = ITEM_MESSAGE_PIECE, .number = (uint16_t)job->piece, .body = bytes});
+    } else if (u != NULL) {
+        close_upload(s, turn, u);
+    }
+    uploads_serve(s, turn);
+}
+
+static void on_piece_acked(struct uploads *s, const struct turn *turn, struct upload *u)
+{
+    uint64_t delay = turn->now - u->sent_at[0] + 1;
+    memmove(u->sent_at, u->sent_at + 1, --u->unacked * sizeof u->sent_at[0]);
+    u->active_at = turn->now;
+    u->round_trip_us = delay < u->round_trip_us ? delay : u->round_trip_us;
+    if (delay > u->round_trip_us + u->round_trip_us / 4 + QUEUE_TARGET_US) {
+        s->extra_window = s->extra_window * 3 / 4;
+    } else if (u->wanted_count > 0 && WINDOW_LEAST + s->extra_window < TRANSFER_REQUESTS_MAX) {
+        s->extra_window++;
+    }
+}
+
+/* A member may request as many pieces as the item has, and the manifest. */
+static bool queue_request(struct upload *u, uint16_t piece)
+{
+    bool is_stored = piece == HEARSAY_PIECE_MANIFEST || (piece < u->item->pieces && inventory_bit(u->item->stored, piece));
+    if (!is_stored || count_owed(u) == TRANSFER_REQUESTS_MAX || u->requests > u->item->pieces) {
+        return false;
+    }
+    u->requests++;
+    u->wanted[u->wanted_count++] = piece;
+    return true;
+}
+
+bool uploads_on_want(struct uploads *s, struct turn *turn, struct upload *u, const struct item_message *m)
+{
+    if (u->round_trip_us == 0) {
+        u->round_trip_us = turn->now - u->active_at < ROUND_TRIP_MAX_US ? turn->now - u->active_at + 1 : ROUND_TRIP_MAX_US;
+    } else if ((m->number & ITEM_MESSAGE_ACKS) != 0 && u->unacked > 0) {
+        on_piece_acked(s, turn, u);
+    }
+    if ((m->number & ITEM_MESSAGE_WITHHOLDS) != 0 && !u->is_dead_end && !admit_dead_end(s, turn, u)) {
+        return say_busy(turn, u->stream);
+    }
+    for (struct reader r = reader_of(m->body); reader_left(&r) > 0;) {
+        if (!queue_request(u, reader_u16(&r))) {
+            turn->counters->drop_malformed++;
+            return false;
+        }
+    }
+    if (count_owed(u) == 0) {
+        send_have(turn, u);
+    }
+    uploads_serve(s, turn);
+    return true;
+}

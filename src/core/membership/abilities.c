@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See abilities.h.
+ */
+#include "core/membership/abilities.h"
+
+#include "core/membership/probe.h"
+
+uint32_t abilities_own(const struct hearsay_options *options)
+{
+    uint32_t own = HEARSAY_WIRE_VERSION | HEARSAY_CAN_FETCH | HEARSAY_CAN_WATCH;
+    if (options->stream_ping && options->surveys) {
+        own |= HEARSAY_CAN_TUNNEL;
+    }
+    if (options->personality == HEARSAY_SERF) {
+        own |= HEARSAY_TAKES_OFFERS;
+    }
+    if (options->store) {
+        own |= HEARSAY_CAN_STORE;
+    }
+    if (options->items) {
+        own |= HEARSAY_CAN_ITEMS;
+    }
+    return options->announce_abilities ? own : 0;
+}
+
+uint32_t abilities_of(const struct member *member)
+{
+    return member->abilities | (member->can_store ? HEARSAY_CAN_STORE : 0) | (member->can_fetch ? HEARSAY_CAN_FETCH : 0) |
+           (member->can_watch ? HEARSAY_CAN_WATCH : 0) | (uint32_t)member->can_more << ABILITIES_MORE_FROM;
+}
+
+uint32_t abilities_learn(struct members *m, uint32_t slot, uint32_t abilities)
+{
+    struct member *member = members_at(m, slot);
+    uint32_t before = abilities_of(member);
+    member->abilities = ((abilities & 0xff) < 3 ? abilities : 3) & 3;
+    member->can_more = abilities >> ABILITIES_MORE_FROM & 0x1f;
+    member->can_store = (abilities & HEARSAY_CAN_STORE) != 0;
+    member->can_fetch = (abilities & HEARSAY_CAN_FETCH) != 0;
+    member->can_watch = (abilities & HEARSAY_CAN_WATCH) != 0;
+    member->can_tunnel = (abilities & HEARSAY_CAN_TUNNEL) != 0;
+    member->is_asked = true;
+    return abilities & (HEARSAY_CAN_STORE | HEARSAY_CAN_FETCH | HEARSAY_CAN_WATCH | ABILITIES_MORE) & ~before;
+}
+
+void abilities_forget_silence(struct members *m)
+{
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        members_at(m, slot)->is_asked &= members_at(m, slot)->can_fetch;
+    }
+}
+
+void abilities_forget(struct members *m, uint32_t slot)
+{
+    struct member *member = members_at(m, slot);
+    member->can_store = false;
+    member->can_fetch = false;
+    member->can_watch = false;
+    member->can_tunnel = false;
+    member->can_more = 0;
+    member->is_asked = false;
+}
+
+uint32_t abilities_expect(struct abilities *a, struct membership *b, uint32_t slot)
+{
+    uint32_t place = a->next++ % ABILITIES_ASKED;
+    members_at(&b->members, slot)->is_asked = true;
+    a->asked[place].sequence = ++b->members.next_sequence;
+    a->asked[place].slot = slot;
+    return a->asked[place].sequence;
+}
+
+void abilities_ask(struct abilities *a, struct membership *b, struct turn *turn, uint32_t slot)
+{
+    const struct identity *target = members_at(&b->members, slot)->identity;
+    probe_send_ping(b, turn, pool_name(target), &target->address, abilities_expect(a, b, slot), false);
+}
+
+static bool is_unknown(const struct members *m, uint32_t slot, const void *context)
+{
+    (void)context;
+    const struct member *member = members_at(m, slot);
+    return slot != m->self && member->state == MESSAGE_STATE_ALIVE && !member->is_asked && !member->can_store && !member->can_fetch;
+}
+
+void abilities_ask_some(struct abilities *a, struct membership *b, struct turn *turn, bool is_anew)
+{
+    struct members *m = &b->members;
+    uint32_t slots[ABILITIES_FEW];
+    for (uint32_t i = 0; i < m->listed && is_anew; i++) {
+        members_at(m, m->list[i])->is_asked = false;
+    }
+    uint32_t count = members_choose(m, turn->rng, ABILITIES_FEW, is_unknown, NULL, slots);
+    for (uint32_t i = 0; i < count; i++) {
+        abilities_ask(a, b, turn, slots[i]);
+    }
+}
+
+uint32_t abilities_on_ack(struct abilities *a, uint32_t sequence)
+{
+    for (uint32_t i = 0; i < ABILITIES_ASKED; i++) {
+        if (a->asked[i].sequence == sequence && sequence != 0) {
+            a->asked[i].sequence = 0;
+            return a->asked[i].slot;
+        }
+    }
+    return MEMBERS_NONE;
+}

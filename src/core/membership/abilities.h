@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What members can do beyond memberlist: learned from their own pings and acks (message.h), never announced through others. Who is of
+ * unknown ability is asked by a ping of its own before anything else is sent to it. doc/wire-policy.md has the rules.
+ */
+#ifndef HEARSAY_MEMBERSHIP_ABILITIES_H
+#define HEARSAY_MEMBERSHIP_ABILITIES_H
+
+#include "core/membership/claims.h"
+
+#define HEARSAY_CAN_WATCH 0x800u /* keeps monitoring connections open, and checks connections for others */
+#define HEARSAY_CAN_TUNNEL 0x40000u /* takes datagrams over TCP */
+
+#define ABILITIES_MORE_FROM 19 /* bits 19 to 23 are kept for each member, whatever they mean */
+#define ABILITIES_MORE (0x1fu << ABILITIES_MORE_FROM)
+#define HEARSAY_TAKES_OFFERS 0x400000u /* asks for offered user events, and needs no repeated copies */
+
+#define ABILITIES_ASKED 32
+
+/* Pings that only ask: the latest of them. */
+struct abilities {
+    struct {
+        uint32_t sequence, slot;
+    } asked[ABILITIES_ASKED];
+    uint32_t next;
+};
+
+#define ABILITIES_FEW 3 /* asked at once */
+
+/* What we say of ourselves; 0 when we keep it to ourselves. */
+uint32_t abilities_own(const struct hearsay_options *options);
+/* What the member said: wire version and abilities, 0 = nothing so far. */
+uint32_t abilities_of(const struct member *member);
+/* A member of memberlist's or Serf's kind, as far as we know: it answered, or did not answer, without a word of hearsay. */
+static inline bool abilities_is_go(const struct member *member)
+{
+    return member->is_asked && member->abilities == 0;
+}
+/* From a packet of slot's own. Answers which of the abilities we did not know of. */
+uint32_t abilities_learn(struct members *m, uint32_t slot, uint32_t abilities);
+/* Our questions may never have arrived: members that showed no ability count as not asked. */
+void abilities_forget_silence(struct members *m);
+/* It came, or came back, perhaps as another program: what it can is not known. */
+void abilities_forget(struct members *m, uint32_t slot);
+/* The sequence of a ping to this member that tells us its abilities, whatever else it is for. */
+uint32_t abilities_expect(struct abilities *a, struct membership *b, uint32_t slot);
+void abilities_ask(struct abilities *a, struct membership *b, struct turn *turn, uint32_t slot);
+/* A few living members of unknown ability are asked; is_anew: those too who did not answer, or were not able. */
+void abilities_ask_some(struct abilities *a, struct membership *b, struct turn *turn, bool is_anew);
+/* The member that was asked with this sequence, or MEMBERS_NONE. */
+uint32_t abilities_on_ack(struct abilities *a, uint32_t sequence);
+
+#endif

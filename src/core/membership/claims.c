@@ -1,0 +1,696 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See claims.h. The numbered comments are the steps of memberlist's aliveNode.
+ *
+ * Differs: a member that was purged from the list keeps its slot (for Serf and for healing); claims treat it as unknown.
+ */
+#include "core/membership/claims.h"
+
+#include "core/spread/packing.h"
+#include "core/turn/recorder.h"
+#include "core/spread/rumors.h"
+#include "core/membership/detection.h"
+#include "core/membership/final_probe.h"
+
+#include "core/base/check.h"
+
+#define CLAIM_PMAX_CRC 5 /* protocol version from which a peer knows checksums */
+
+struct name_text {
+    char text[HEARSAY_NAME_MAX + 1];
+};
+
+static const char *name_text(struct name_text *t, struct hearsay_bytes name)
+{
+    size_t size = name.size > HEARSAY_NAME_MAX ? HEARSAY_NAME_MAX : name.size;
+    bytes_copy(t->text, name.data, size);
+    t->text[size] = 0;
+    return t->text;
+}
+
+static bool is_name(struct hearsay_bytes name)
+{
+    return name.size > 0 && name.size <= HEARSAY_NAME_MAX && memchr(name.data, 0, name.size) == NULL;
+}
+
+static void tell(struct turn *turn, const struct message *message, struct hearsay_bytes subject, const struct claim_source *source,
+                 uint8_t notice)
+{
+    uint8_t bytes[CLAIM_BYTES_MAX];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    if (source->is_silent) {
+        return;
+    }
+    message_encode(&w, message);
+    if (w.is_full) {
+        turn->counters->drop_malformed++;
+        return;
+    }
+    struct rumor_source rumor = {.subject = subject, .from = source->from, .notice = notice, .is_quiet = source->is_quiet,
+                                  .is_greeting = source->is_greeting, .copies = source->copies};
+    rumors_add(turn, RUMOR_MEMBER, writer_bytes(&w), rumor);
+}
+
+static void note(struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_cause *cause)
+{
+    recorder_note(turn->recorder, turn->host_now, HEARSAY_EVENT_COUNT, members_name(&b->members, slot), cause);
+}
+
+static bool is_listed(const struct membership *b, uint32_t slot)
+{
+    return slot != MEMBERS_NONE && members_at(&b->members, slot)->place != MEMBERS_NONE;
+}
+
+static void set_state(struct turn *turn, struct member *member, enum message_state state)
+{
+    if (member->state != state) {
+        member->state = state;
+        members_touch(member, turn);
+    }
+}
+
+bool claims_versions_acceptable(struct hearsay_bytes v)
+{
+    return v.size < 3 || (v.data[0] != 0 && v.data[1] != 0 && v.data[0] <= v.data[1]);
+}
+
+struct message_alive claims_alive_of(const struct membership *b, uint32_t slot)
+{
+    const struct member *member = members_at(&b->members, slot);
+    const struct identity *i = member->identity;
+    return (struct message_alive){.incarnation = member->incarnation, .node = pool_name(i), .address = i->address,
+                                  .meta = i->meta_size == 0 ? bytes_of(NULL, 0) : pool_meta(i), .versions = bytes_of(i->versions, 6)};
+}
+
+static void tell_self(struct membership *b, struct turn *turn)
+{
+    struct claim_source own = {.reason = HEARSAY_BECAUSE_SELF};
+    struct message m = {.type = MESSAGE_ALIVE, .alive = claims_alive_of(b, b->members.self)};
+    tell(turn, &m, m.alive.node, &own, 0);
+}
+
+static void refute(struct membership *b, struct turn *turn, uint32_t accused, struct hearsay_bytes accuser)
+{
+    struct members *m = &b->members;
+    uint32_t incarnation = ++m->next_incarnation;
+    if (accused >= incarnation) {
+        incarnation = m->next_incarnation = accused + 1;
+    }
+    members_at(m, m->self)->incarnation = incarnation;
+    health_change(&b->health, turn, 1);
+    turn->counters->refutations++;
+    struct name_text text;
+    struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_REFUTED, .incarnation = incarnation, .own_health = b->health.score,
+                                  .accuser = accuser.size == 0 ? NULL : name_text(&text, accuser), .own_pause_ms = turn->pause_ms};
+    note(b, turn, m->self, &cause);
+    tell_self(b, turn);
+}
+
+/* Differs: memberlist believes any incarnation, so that one lie with the highest makes every denial too old for good. */
+static bool is_leap(struct turn *turn, const struct member *member, uint32_t incarnation)
+{
+    bool is_leap = detection_has_final_probe(turn->options) && incarnation > member->incarnation &&
+                   incarnation - member->incarnation > DETECTION_LEAP_MAX;
+    turn->counters->drop_leap += is_leap;
+    return is_leap;
+}
+
+/* So that it may deny it. */
+static void tell_death(const struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_address *to)
+{
+    uint8_t bytes[CLAIM_BYTES_MAX];
+    const struct member *member = members_at(&b->members, slot);
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct message m = {.type = MESSAGE_DEAD,
+                        .accusation = {.incarnation = member->incarnation, .node = pool_name(member->identity),
+                                       .from = pool_name(members_at(&b->members, b->members.self)->identity)}};
+    message_encode(&w, &m);
+    struct hearsay_bytes part = writer_bytes(&w);
+    packing_send_parts(turn, to, &part, 1, member->identity->versions[1] >= CLAIM_PMAX_CRC);
+}
+
+/* ---- alive ----------------------------------------------------------------------------------------------------------- */
+
+static bool alive_is_sound(struct turn *turn, const struct message_alive *claim, bool is_known)
+{
+    if ((!is_known && !is_name(claim->node)) || claim->meta.size > HEARSAY_META_MAX) {
+        turn->counters->drop_malformed++;
+        return false;
+    }
+    if (!claims_versions_acceptable(claim->versions)) {
+        turn->counters->drop_versions++;
+        return false;
+    }
+    if (claim->address.size == 0) {
+        turn->counters->drop_address++;
+        return false;
+    }
+    return true;
+}
+
+static void copy_versions(uint8_t to[6], struct hearsay_bytes versions, const uint8_t fallback[6])
+{
+    memcpy(to, versions.size == 6 ? versions.data : fallback, 6);
+}
+
+/* As Serf's validate_node_names. */
+static bool is_plain(struct hearsay_bytes name)
+{
+    bool is_plain = name.size > 0 && name.size <= 128;
+    for (size_t i = 0; is_plain && i < name.size; i++) {
+        uint8_t c = name.data[i], lower = c | 0x20;
+        is_plain = (c >= '0' && c <= '9') || (lower >= 'a' && lower <= 'z') || c == '-' || c == '.';
+    }
+    return is_plain;
+}
+
+/* 2. An unknown node enters as dead with incarnation 0, so that incarnation 0 brings nobody to life. */
+static uint32_t alive_admit(struct membership *b, struct turn *turn, const struct message_alive *claim)
+{
+    static const uint8_t none[6];
+    struct members *m = &b->members;
+    if (claim->incarnation == 0) {
+        return MEMBERS_NONE; /* it would stay dead: no slot for hearsay about nobody */
+    }
+    if (turn->options->plain_names && !is_plain(claim->node)) {
+        turn->counters->drop_name++;
+        return MEMBERS_NONE;
+    }
+    uint32_t slot = members_find(m, claim->node);
+    if (slot == MEMBERS_NONE) {
+        uint8_t versions[6];
+        copy_versions(versions, claim->versions, none);
+        slot = members_add(m, turn, claim->node, &claim->address, claim->meta, versions);
+        if (slot == MEMBERS_NONE) {
+            return slot;
+        }
+        if (!members_enlist(m, turn, slot)) {
+            members_drop(m, slot);
+            return MEMBERS_NONE;
+        }
+        return slot;
+    }
+    struct member *member = members_at(m, slot);
+    if (!members_enlist(m, turn, slot)) {
+        return MEMBERS_NONE;
+    }
+    /* As memberlist, which has forgotten it. To hold the incarnation that the slot still knows against the claim would lock out whoever
+     * restarts, or is found again behind a partition, and is known to others only by a claim that is no newer (a search found such runs). */
+    member->incarnation = 0;
+    member->state = MESSAGE_STATE_DEAD;
+    return slot;
+}
+
+bool claims_is_acceptable(struct turn *turn, const struct message_alive *entry)
+{
+    return alive_is_sound(turn, entry, false) && (!turn->options->plain_names || is_plain(entry->node));
+}
+
+static struct suspicion *accuse(struct membership *b, struct turn *turn, uint32_t slot, const struct message_accusation *claim,
+                                const struct claim_source *source, enum hearsay_reason usual);
+
+/* Differs: memberlist waits until a probe of its own fails, and then for others to confirm that. But those who know where the member lives now
+ * suspect nobody. So a newer claim from another address is reason to ask at the old one, and stands for their confirmations. */
+static void doubt_place(struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim)
+{
+    const struct members *m = &b->members;
+    const struct member *member = members_at(m, slot);
+    if (!detection_has_final_probe(turn->options) || slot == m->self || claim->incarnation <= member->incarnation) {
+        return;
+    }
+    struct suspicion *s = member->state == MESSAGE_STATE_SUSPECT ? suspicion_find(&b->suspicions, slot) : NULL;
+    if (member->state == MESSAGE_STATE_ALIVE) {
+        struct claim_source silent = {.is_silent = true};
+        struct hearsay_bytes us = pool_name(members_at(m, m->self)->identity);
+        struct message_accusation doubt = {.incarnation = member->incarnation, .node = claim->node, .from = us};
+        s = accuse(b, turn, slot, &doubt, &silent, HEARSAY_BECAUSE_NAME_RECLAIMED);
+    }
+    if (s != NULL) {
+        s->is_replaced = true;
+        suspicion_settle(s, turn);
+    }
+}
+
+static void note_move(struct membership *b, uint32_t slot, const struct hearsay_address *address)
+{
+    for (unsigned i = 0; i < CLAIMS_MOVES; i++) {
+        if (b->moves[i].slot == slot && address_same_place(&b->moves[i].address, address)) {
+            return;
+        }
+    }
+    b->moves[b->next_move++ % CLAIMS_MOVES] = (struct move){*address, slot};
+}
+
+/* 3. The name is known elsewhere. True when the newcomer may have it.
+ *
+ * Differs: memberlist takes any claim to the name of a member that left. It may be an old one, from before the goodbye, of a member that had
+ * moved. Who is really back denies the goodbye with a newer incarnation. */
+static bool alive_may_reclaim(struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim)
+{
+    const struct member *member = members_at(&b->members, slot);
+    uint32_t reclaim = turn->options->dead_reclaim_ms;
+    if (turn->options->healing && member->state == MESSAGE_STATE_LEFT && claim->incarnation <= member->incarnation) {
+        tell_death(b, turn, slot, &claim->address);
+        return false;
+    }
+    bool is_free = member->state == MESSAGE_STATE_LEFT ||
+                   (member->state == MESSAGE_STATE_DEAD && reclaim > 0 && members_state_age_ms(member, turn) > reclaim);
+    note_move(b, slot, is_free ? members_address(&b->members, slot) : &claim->address);
+    if (!is_free) {
+        turn->counters->conflicts++;
+        struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_ALIVE_HEARD, .incarnation = claim->incarnation};
+        b->members.on_change(b->members.context, turn, slot, MEMBERS_CONFLICT, &cause, &claim->address);
+        doubt_place(b, turn, slot, claim);
+    }
+    return is_free;
+}
+
+static struct hearsay_cause alive_cause(const struct membership *b, const struct turn *turn, const struct message_alive *claim,
+                                        const struct claim_source *source, bool was_suspect, bool is_reclaim)
+{
+    struct hearsay_cause cause = {.reason = source->reason, .accuser = source->peer, .incarnation = claim->incarnation,
+                                  .own_health = b->health.score, .own_pause_ms = turn->pause_ms};
+    if (is_reclaim) {
+        cause.reason = HEARSAY_BECAUSE_NAME_RECLAIMED;
+    } else if (was_suspect) {
+        cause.reason = HEARSAY_BECAUSE_REFUTED;
+    } else if (cause.reason == HEARSAY_BECAUSE_UNKNOWN) {
+        cause.reason = HEARSAY_BECAUSE_ALIVE_HEARD;
+    }
+    return cause;
+}
+
+/* 7. and 8. Takes the claim over, tells it on and reports what changed. */
+static void alive_apply(struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim,
+                        const struct claim_source *source, bool is_reclaim)
+{
+    struct members *m = &b->members;
+    struct member *member = members_at(m, slot);
+    const struct identity *old = member->identity;
+    enum message_state was = member->state;
+    uint8_t versions[6];
+    copy_versions(versions, claim->versions, old->versions);
+    bool is_updated = !bytes_equal(pool_meta(old), claim->meta) || !address_equal(&old->address, &claim->address);
+    if (!members_change_identity(m, turn, slot, &claim->address, claim->meta, versions)) {
+        return;
+    }
+    struct hearsay_cause cause = alive_cause(b, turn, claim, source, was == MESSAGE_STATE_SUSPECT, is_reclaim);
+    if (was == MESSAGE_STATE_SUSPECT) {
+        suspicion_stop(&b->suspicions, turn, slot);
+    }
+    member->incarnation = claim->incarnation;
+    member->is_remembered = member->is_strange = member->is_foreign = false;
+    set_state(turn, member, MESSAGE_STATE_ALIVE);
+    struct message again = {.type = MESSAGE_ALIVE, .alive = *claim};
+    struct claim_source told = *source;
+    told.is_greeting = was == MESSAGE_STATE_DEAD || was == MESSAGE_STATE_LEFT;
+    tell(turn, &again, claim->node, &told, 0);
+    if (told.is_greeting) {
+        members_report(m, turn, slot, MEMBERS_JOINED, &cause);
+        return;
+    }
+    if (was == MESSAGE_STATE_SUSPECT) {
+        members_report(m, turn, slot, MEMBERS_CLEARED, &cause);
+    }
+    if (is_updated) {
+        members_report(m, turn, slot, MEMBERS_UPDATED, &cause);
+    }
+}
+
+/* 4. and 6. Somebody speaks about us. */
+static void alive_about_self(struct membership *b, struct turn *turn, const struct message_alive *claim)
+{
+    const struct member *self = members_at(&b->members, b->members.self);
+    if (claim->incarnation < self->incarnation) {
+        return;
+    }
+    bool is_same = bytes_equal(pool_meta(self->identity), claim->meta) &&
+                   bytes_equal(bytes_of(self->identity->versions, 6), claim->versions);
+    if (claim->incarnation == self->incarnation && is_same) {
+        return;
+    }
+    refute(b, turn, claim->incarnation, bytes_of(NULL, 0));
+}
+
+/* A member that restarted counts up from 1 again. So two of its lives may have announced different tags with one incarnation. */
+static bool is_rival(const struct member *member, const struct message_alive *claim)
+{
+    return claim->incarnation == member->incarnation && member->state == MESSAGE_STATE_ALIVE &&
+           !bytes_equal(pool_meta(member->identity), claim->meta);
+}
+
+/* Differs: memberlist keeps what it heard first, for good. Only the member knows which one is right: told of both, it announces it anew. */
+static void tell_rivals(const struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim)
+{
+    uint8_t bytes[2][CLAIM_BYTES_MAX];
+    const struct message messages[2] = {{.type = MESSAGE_ALIVE, .alive = *claim}, {.type = MESSAGE_ALIVE, .alive = claims_alive_of(b, slot)}};
+    struct hearsay_bytes parts[2];
+    for (unsigned i = 0; i < 2; i++) {
+        struct writer w = writer_of(bytes[i], CLAIM_BYTES_MAX);
+        message_encode(&w, &messages[i]);
+        parts[i] = writer_bytes(&w);
+    }
+    packing_send_parts(turn, members_address(&b->members, slot), parts, 2, members_at(&b->members, slot)->identity->versions[1] >= CLAIM_PMAX_CRC);
+}
+
+void claims_alive(struct membership *b, struct turn *turn, const struct message_alive *given, const struct claim_source *source)
+{
+    struct members *m = &b->members;
+    struct message_alive claim = *given;
+    uint32_t slot = members_find(m, claim.node);
+    if (!alive_is_sound(turn, &claim, slot != MEMBERS_NONE)) {
+        return;
+    }
+    if (claim.address.port == 0) {
+        claim.address.port = turn->options->advertise.port;
+    }
+    bool is_self = slot != MEMBERS_NONE && slot == m->self;
+    if (is_self && m->is_leaving) {
+        return; /* 1. */
+    }
+    bool is_reclaim = false;
+    if (!is_listed(b, slot)) {
+        slot = alive_admit(b, turn, &claim);
+        if (slot == MEMBERS_NONE) {
+            return;
+        }
+    } else if (!(turn->options->healing ? address_same_place : address_equal)(members_address(m, slot), &claim.address)) {
+        /* Differs: memberlist takes the 4 and the 16 bytes of one IPv4 address for two addresses. */
+        is_reclaim = alive_may_reclaim(b, turn, slot, &claim);
+        if (!is_reclaim) {
+            return;
+        }
+    } else if (is_leap(turn, members_at(m, slot), claim.incarnation)) {
+        return;
+    }
+    if (is_self) {
+        alive_about_self(b, turn, &claim);
+        return;
+    }
+    if (claim.incarnation <= members_at(m, slot)->incarnation && !is_reclaim) {
+        if (turn->options->healing && is_rival(members_at(m, slot), &claim)) {
+            tell_rivals(b, turn, slot, &claim);
+        }
+        return; /* 4. */
+    }
+    alive_apply(b, turn, slot, &claim, source, is_reclaim);
+}
+
+void claims_announce_self(struct membership *b, struct turn *turn)
+{
+    struct members *m = &b->members;
+    members_at(m, m->self)->incarnation = ++m->next_incarnation;
+    tell_self(b, turn);
+}
+
+/* ---- suspect and dead ------------------------------------------------------------------------------------------------- */
+
+static struct hearsay_cause accusation_cause(const struct membership *b, const struct turn *turn, const struct message_accusation *claim,
+                                             const struct claim_source *source, struct name_text *text)
+{
+    struct hearsay_cause cause = {0};
+    if (source->evidence != NULL) {
+        cause = *source->evidence;
+    }
+    cause.reason = source->reason;
+    cause.accuser = source->peer != NULL ? source->peer : name_text(text, claim->from);
+    cause.incarnation = claim->incarnation;
+    cause.own_health = b->health.score;
+    cause.own_pause_ms = turn->pause_ms;
+    return cause;
+}
+
+static void fill_timers(struct hearsay_cause *cause, const struct suspicion *s, const struct turn *turn)
+{
+    cause->timer_min_ms = s->min_ms;
+    cause->timer_max_ms = s->max_ms;
+    cause->timer_ran_ms = suspicion_ran_ms(s, turn);
+    cause->confirmations = (uint8_t)s->confirmed;
+    cause->confirmations_wanted = (uint8_t)s->wanted;
+}
+
+static bool is_current(struct turn *turn, const struct member *member, const struct message_accusation *claim)
+{
+    return claim->incarnation >= member->incarnation && !is_leap(turn, member, claim->incarnation);
+}
+
+static void confirm(struct membership *b, struct turn *turn, struct suspicion *s, const struct message_accusation *claim,
+                    const struct claim_source *source)
+{
+    if (!suspicion_confirm(s, turn, claim->from)) {
+        return;
+    }
+    struct name_text text;
+    struct hearsay_cause cause = accusation_cause(b, turn, claim, source, &text);
+    cause.reason = HEARSAY_BECAUSE_CONFIRMED;
+    fill_timers(&cause, s, turn);
+    note(b, turn, s->timer.number, &cause);
+    struct message again = {.type = MESSAGE_SUSPECT, .accusation = *claim};
+    tell(turn, &again, claim->node, source, 0);
+}
+
+/* It becomes suspect, and has the time of a suspicion to deny it. */
+static struct suspicion *accuse(struct membership *b, struct turn *turn, uint32_t slot, const struct message_accusation *claim,
+                                const struct claim_source *source, enum hearsay_reason usual)
+{
+    struct name_text text;
+    struct hearsay_cause cause = accusation_cause(b, turn, claim, source, &text);
+    if (cause.reason == HEARSAY_BECAUSE_UNKNOWN) {
+        cause.reason = usual;
+    }
+    if (!suspicion_start(&b->suspicions, turn, slot, claim->from, &cause)) {
+        return NULL;
+    }
+    struct suspicion *started = b->suspicions.first;
+    started->far_us = round_trips_far_us(b, turn, slot);
+    suspicion_arm(started, turn);
+    struct member *member = members_at(&b->members, slot);
+    fill_timers(&cause, started, turn);
+    turn->counters->suspicions++;
+    member->incarnation = claim->incarnation;
+    set_state(turn, member, MESSAGE_STATE_SUSPECT);
+    struct message again = {.type = MESSAGE_SUSPECT, .accusation = *claim};
+    if (source->evidence == NULL || !isolation_is_alone(&b->isolation)) { /* else the fault may be ours: no news for others */
+        tell(turn, &again, claim->node, source, 0);
+    }
+    members_report(&b->members, turn, slot, MEMBERS_SUSPECTED, &cause);
+    return started;
+}
+
+void claims_suspect(struct membership *b, struct turn *turn, const struct message_accusation *claim, const struct claim_source *source)
+{
+    struct members *m = &b->members;
+    uint32_t slot = members_find(m, claim->node);
+    if (!is_name(claim->from)) {
+        turn->counters->drop_malformed++;
+        return;
+    }
+    if (slot == m->self) {
+        isolation_on_voice(b, turn);
+    }
+    if (!is_listed(b, slot) || !is_current(turn, members_at(m, slot), claim)) {
+        return;
+    }
+    struct member *member = members_at(m, slot);
+    struct suspicion *running = member->state == MESSAGE_STATE_SUSPECT ? suspicion_find(&b->suspicions, slot) : NULL;
+    if (running != NULL) {
+        confirm(b, turn, running, claim, source);
+    } else if (member->state != MESSAGE_STATE_ALIVE) {
+        return;
+    } else if (slot == m->self) {
+        refute(b, turn, claim->incarnation, claim->from);
+    } else if (!turn->options->suspicion) {
+        claims_dead(b, turn, claim, source); /* SWIM section 3: the first accusation is the verdict */
+    } else {
+        (void)accuse(b, turn, slot, claim, source, HEARSAY_BECAUSE_ACCUSED);
+    }
+}
+
+/* ---- dead ------------------------------------------------------------------------------------------------------------- */
+
+static void dead_about_self(struct membership *b, struct turn *turn, const struct message_accusation *claim, const struct claim_source *source)
+{
+    struct member *self = members_at(&b->members, b->members.self);
+    if (!b->members.is_leaving) {
+        refute(b, turn, claim->incarnation, claim->from);
+        return;
+    }
+    self->incarnation = claim->incarnation;
+    set_state(turn, self, MESSAGE_STATE_LEFT);
+    struct message again = {.type = MESSAGE_DEAD, .accusation = *claim};
+    tell(turn, &again, claim->node, source, RUMOR_NOTICE_DEAD);
+}
+
+/* Differs: memberlist believes whoever declares a member dead. We ask the member first, and pass on only what we found ourselves. */
+static void hear_of_death(struct membership *b, struct turn *turn, uint32_t slot, const struct message_accusation *claim)
+{
+    struct claim_source source = {.is_silent = true};
+    struct suspicion *s = members_at(&b->members, slot)->state == MESSAGE_STATE_SUSPECT ? suspicion_find(&b->suspicions, slot) : NULL;
+    if (s == NULL) {
+        s = accuse(b, turn, slot, claim, &source, HEARSAY_BECAUSE_DECLARED_DEAD);
+    }
+    if (s != NULL) {
+        s->declarer = s->declarer == SUSPICION_UNDECLARED ? members_find(&b->members, claim->from) : s->declarer;
+        suspicion_hasten(s, turn);
+    }
+}
+
+/* A goodbye can be forged too. It is told on at once, also to whom it is about, and counts if that one does not deny it. */
+static void hear_goodbye(struct membership *b, struct turn *turn, uint32_t slot, const struct message_accusation *claim,
+                         const struct claim_source *source)
+{
+    struct claim_source silent = {.reason = HEARSAY_BECAUSE_SAID_GOODBYE, .is_silent = true};
+    struct suspicion *s = members_at(&b->members, slot)->state == MESSAGE_STATE_SUSPECT ? suspicion_find(&b->suspicions, slot) : NULL;
+    if (s == NULL) {
+        s = accuse(b, turn, slot, claim, &silent, HEARSAY_BECAUSE_SAID_GOODBYE);
+    }
+    if (s != NULL && !s->is_goodbye) {
+        struct message again = {.type = MESSAGE_DEAD, .accusation = *claim};
+        tell(turn, &again, claim->node, source, 0);
+        s->is_goodbye = true;
+        s->due_at = turn->now + turn_ms(detection_second_opinion_ms(turn->options));
+        suspicion_arm(s, turn);
+    }
+}
+
+/* Serf's members announce their leaving some time before the goodbye, and would have denied that. */
+static bool is_expected_to_leave(const struct member *member)
+{
+    return member->status == MEMBERS_STATUS_LEAVING;
+}
+
+static void bury(struct membership *b, struct turn *turn, uint32_t slot, const struct message_accusation *claim, const struct claim_source *source)
+{
+    struct members *m = &b->members;
+    struct member *member = members_at(m, slot);
+    bool is_goodbye = bytes_equal(claim->node, claim->from);
+    struct name_text text;
+    struct hearsay_cause cause = accusation_cause(b, turn, claim, source, &text);
+    if (is_goodbye) {
+        cause.reason = HEARSAY_BECAUSE_SAID_GOODBYE;
+    } else if (cause.reason == HEARSAY_BECAUSE_UNKNOWN) {
+        cause.reason = HEARSAY_BECAUSE_DECLARED_DEAD;
+    }
+    const struct suspicion *running = member->state == MESSAGE_STATE_SUSPECT ? suspicion_find(&b->suspicions, slot) : NULL;
+    if (running != NULL) {
+        fill_timers(&cause, running, turn);
+        suspicion_stop(&b->suspicions, turn, slot);
+    }
+    member->incarnation = claim->incarnation;
+    set_state(turn, member, is_goodbye ? MESSAGE_STATE_LEFT : MESSAGE_STATE_DEAD);
+    struct message again = {.type = MESSAGE_DEAD, .accusation = *claim};
+    tell(turn, &again, claim->node, source, 0);
+    members_report(m, turn, slot, MEMBERS_DIED, &cause);
+}
+
+void claims_dead(struct membership *b, struct turn *turn, const struct message_accusation *claim, const struct claim_source *source)
+{
+    struct members *m = &b->members;
+    uint32_t slot = members_find(m, claim->node);
+    if (!is_name(claim->from)) {
+        turn->counters->drop_malformed++;
+        return;
+    }
+    if (slot == m->self) {
+        isolation_on_voice(b, turn);
+    }
+    if (!is_listed(b, slot) || !is_current(turn, members_at(m, slot), claim)) {
+        return;
+    }
+    enum message_state state = members_at(m, slot)->state;
+    if (state == MESSAGE_STATE_DEAD || state == MESSAGE_STATE_LEFT) {
+        return;
+    }
+    if (slot == m->self) {
+        dead_about_self(b, turn, claim, source);
+    } else if (source->is_proven || !detection_has_final_probe(turn->options)) {
+        bury(b, turn, slot, claim, source);
+    } else if (bytes_equal(claim->node, claim->from)) {
+        if (is_expected_to_leave(members_at(m, slot))) {
+            bury(b, turn, slot, claim, source);
+        } else {
+            hear_goodbye(b, turn, slot, claim, source);
+        }
+    } else {
+        hear_of_death(b, turn, slot, claim);
+    }
+}
+
+void claims_tell_own_death(const struct membership *b, struct turn *turn, uint32_t slot)
+{
+    tell_death(b, turn, slot, members_address(&b->members, slot));
+}
+
+void claims_on_timer(struct membership *b, struct turn *turn, uint32_t slot)
+{
+    struct suspicion *s = suspicion_find(&b->suspicions, slot);
+    CHECK(s != NULL);
+    if (!final_probe_is_silent(b, turn, s)) {
+        return;
+    }
+    struct members *m = &b->members;
+    struct hearsay_cause evidence = s->cause;
+    bool is_declared = s->declarer != SUSPICION_UNDECLARED && members_at(m, s->declarer)->identity != NULL;
+    struct name_text accuser; /* whose word began it; the suspicion itself ends below */
+    enum hearsay_reason reason = s->is_replaced ? HEARSAY_BECAUSE_NAME_RECLAIMED : HEARSAY_BECAUSE_TIMER;
+    struct claim_source source = {.reason = is_declared ? HEARSAY_BECAUSE_DECLARED_DEAD : reason, .evidence = &evidence,
+                                  .peer = name_text(&accuser, bytes_of_string(is_declared ? members_name(m, s->declarer) : s->accuser))};
+    struct name_text text; /* a copy: the rumour outlives what the identity may do */
+    name_text(&text, pool_name(members_at(m, slot)->identity));
+    struct message_accusation claim = {.incarnation = members_at(m, slot)->incarnation, .node = bytes_of_string(text.text),
+                                       .from = pool_name(members_at(m, m->self)->identity)};
+    if (s->is_goodbye) {
+        claim.from = claim.node;
+        source = (struct claim_source){.is_silent = true}; /* it was told on when it came */
+    }
+    bury(b, turn, slot, &claim, &source);
+}
+
+bool claims_on_ack(struct membership *b, struct turn *turn, uint32_t sequence)
+{
+    const struct suspicion *s = final_probe_find(&b->suspicions, sequence);
+    if (s == NULL) {
+        return false;
+    }
+    uint32_t slot = s->timer.number;
+    struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_ANSWERED, .incarnation = members_at(&b->members, slot)->incarnation,
+                                  .probe.direct = HEARSAY_PATH_ANSWERED, .own_health = b->health.score, .own_pause_ms = turn->pause_ms};
+    turn->counters->deaths_averted++;
+    suspicion_stop(&b->suspicions, turn, slot);
+    set_state(turn, members_at(&b->members, slot), MESSAGE_STATE_ALIVE);
+    members_report(&b->members, turn, slot, MEMBERS_CLEARED, &cause);
+    return true;
+}
+
+void claims_leave(struct membership *b, struct turn *turn)
+{
+    struct members *m = &b->members;
+    struct hearsay_bytes self = pool_name(members_at(m, m->self)->identity);
+    struct message_accusation claim = {.incarnation = members_at(m, m->self)->incarnation, .node = self, .from = self};
+    struct claim_source source = {.reason = HEARSAY_BECAUSE_SELF};
+    m->is_leaving = true;
+    claims_dead(b, turn, &claim, &source);
+}
+
+void claims_merge(struct membership *b, struct turn *turn, const struct message_alive *entry, enum message_state state,
+                  const struct claim_source *source)
+{
+    struct message_accusation claim = {.incarnation = entry->incarnation, .node = entry->node, .from = entry->node};
+    uint32_t slot = state == MESSAGE_STATE_ALIVE ? MEMBERS_NONE : members_find(&b->members, entry->node);
+    if (slot != MEMBERS_NONE && !address_same_place(members_address(&b->members, slot), &entry->address)) {
+        note_move(b, slot, &entry->address);
+    }
+    switch (state) {
+    case MESSAGE_STATE_ALIVE:
+        claims_alive(b, turn, entry, source);
+        break;
+    case MESSAGE_STATE_LEFT:
+        claims_dead(b, turn, &claim, source);
+        break;
+    case MESSAGE_STATE_DEAD: /* a death we did not hear of ourselves is only a suspicion */
+    case MESSAGE_STATE_SUSPECT:
+        claim.from = pool_name(members_at(&b->members, b->members.self)->identity);
+        claims_suspect(b, turn, &claim, source);
+        break;
+    }
+}

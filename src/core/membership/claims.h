@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Which belief wins: the rules by which an alive, suspect or dead claim about a member is applied, passed on, denied or ignored.
+ * Reference: memberlist state.go (aliveNode, suspectNode, deadNode, refute); SWIM section 4.2. Claims are judged by incarnation
+ * alone; where they came from only enters the recorded cause.
+ */
+#ifndef HEARSAY_MEMBERSHIP_CLAIMS_H
+#define HEARSAY_MEMBERSHIP_CLAIMS_H
+
+#include "core/membership/health.h"
+#include "core/membership/isolation.h"
+#include "core/membership/members.h"
+#include "core/membership/round_trips.h"
+#include "core/membership/survey.h"
+#include "core/membership/suspicion.h"
+#include "core/membership/troubles.h"
+#include "core/membership/tunnels.h"
+
+#define CLAIM_BYTES_MAX (HEARSAY_NAME_MAX * 2 + HEARSAY_META_MAX + 256)
+#define CLAIMS_MOVES 4 /* so many nodes that moved lately are remembered */
+
+/* What this node believes of the cluster and of itself. */
+struct membership {
+    struct members members;
+    struct suspicions suspicions;
+    struct health health;
+    struct isolation isolation;
+    struct round_trips round_trips;
+    struct surveys surveys;
+    struct troubles troubles;
+    struct tunnels tunnels;
+    struct membership_host {
+        void *context;
+        /* Pings over a new connection. An answer goes to probe_on_tcp_ack. */
+        void (*dial)(void *context, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until);
+        /* Handles a datagram that came through a tunnel. */
+        void (*receive)(void *context, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet);
+    } host;
+    struct move {
+        struct hearsay_address address;
+        uint32_t slot;
+    } moves[CLAIMS_MOVES]; /* other addresses of members, told of lately: old or new, since the two sides learn of a move at different times */
+    uint32_t next_move;
+};
+
+/* Where a claim came from. */
+struct claim_source {
+    enum hearsay_reason reason;           /* GOSSIP: ALIVE_HEARD etc. is derived; PUSH_PULL, PROBE_FAILED … are kept */
+    const struct hearsay_address *from;   /* the datagram's or stream's other end, NULL = ourselves */
+    const char *peer;                     /* push/pull: who told, NULL = unknown */
+    const struct hearsay_cause *evidence; /* our own probe, NULL = none */
+    bool is_quiet;                        /* what we just learned is no news to others: no eager copies */
+    bool is_silent;                       /* told to nobody: all whom we know told it to us */
+    bool is_proven;                       /* a death that needs no final probe */
+    uint32_t copies;                      /* wanted at once, if more than usual */
+    bool is_greeting;                     /* told on as the news that somebody joined */
+};
+
+void claims_alive(struct membership *b, struct turn *turn, const struct message_alive *claim, const struct claim_source *source);
+void claims_suspect(struct membership *b, struct turn *turn, const struct message_accusation *claim, const struct claim_source *source);
+void claims_dead(struct membership *b, struct turn *turn, const struct message_accusation *claim, const struct claim_source *source);
+/* One entry of a push/pull: dead and suspect there are suspicions of ours at most. */
+void claims_merge(struct membership *b, struct turn *turn, const struct message_alive *entry, enum message_state state,
+                  const struct claim_source *source);
+/* May a member have this name, address, meta and versions? */
+bool claims_is_acceptable(struct turn *turn, const struct message_alive *entry);
+/* The suspicion timer of slot fired: a final probe or the verdict is due. */
+void claims_on_timer(struct membership *b, struct turn *turn, uint32_t slot);
+/* True when the sequence was a final probe's: whom it asked is alive. */
+bool claims_on_ack(struct membership *b, struct turn *turn, uint32_t sequence);
+/* Our own identity changed (set_tags) or starts: applies and tells it. */
+void claims_announce_self(struct membership *b, struct turn *turn);
+/* Tells a member what we hold it for, dead or left, so that it may deny it. */
+void claims_tell_own_death(const struct membership *b, struct turn *turn, uint32_t slot);
+/* The goodbye: dead about ourselves from ourselves, with RUMOR_NOTICE_DEAD. */
+void claims_leave(struct membership *b, struct turn *turn);
+
+/* The alive message of a known member, borrowed from its identity. */
+struct message_alive claims_alive_of(const struct membership *b, uint32_t slot);
+
+/* Versions that memberlist would refuse: too short is tolerated. */
+bool claims_versions_acceptable(struct hearsay_bytes versions);
+
+#endif

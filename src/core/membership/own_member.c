@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See own_member.h.
+ */
+#include "core/membership/own_member.h"
+
+#include "core/membership/abilities.h"
+#include "core/wire/serf_message.h"
+
+bool own_member_enter(struct membership *b, struct turn *turn, const struct hearsay_options *o)
+{
+    struct members *m = &b->members;
+    uint8_t versions[6] = {1, 5, 2, o->delegate_versions[0], o->delegate_versions[1], o->delegate_versions[2]};
+    uint8_t tags[HEARSAY_META_MAX];
+    struct hearsay_bytes meta = o->meta;
+    if (o->personality == HEARSAY_SERF) {
+        struct writer w = writer_of(tags, sizeof tags);
+        serf_tags_encode(&w, o->tags, o->tag_count);
+        meta = writer_bytes(&w); /* hearsay_options_check saw that it fits */
+    }
+    uint32_t slot = members_add(m, turn, bytes_of_string(o->name), &o->advertise, meta, versions);
+    if (slot == MEMBERS_NONE) {
+        return false;
+    }
+    m->self = slot;
+    members_at(m, slot)->state = MESSAGE_STATE_ALIVE;
+    (void)abilities_learn(m, slot, abilities_own(o));
+    if (!members_enlist(m, turn, slot)) {
+        return false;
+    }
+    struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_SELF, .incarnation = 1};
+    claims_announce_self(b, turn);
+    members_report(m, turn, slot, MEMBERS_JOINED, &cause);
+    return true;
+}
+
+bool own_member_set_meta(struct membership *b, struct turn *turn, struct hearsay_bytes meta)
+{
+    struct members *m = &b->members;
+    const struct identity *self = members_at(m, m->self)->identity;
+    if (!members_change_identity(m, turn, m->self, &self->address, meta, self->versions)) {
+        return false;
+    }
+    claims_announce_self(b, turn);
+    members_report(m, turn, m->self, MEMBERS_UPDATED, &(struct hearsay_cause){.reason = HEARSAY_BECAUSE_SELF});
+    return true;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Whom a packet of rumours is for. An address may belong to a machine of another cluster a second after its last owner died, and rumours
+ * would then join the two clusters. So the first message says who is meant and who speaks. If that is not us, or the speaker is no member
+ * that we know, we do not believe the rest.
+ *
+ * memberlist, Serf and earlier versions read it as a suspicion of a member without a name, and ignore it.
+ */
+#ifndef HEARSAY_MEMBERSHIP_RECIPIENT_H
+#define HEARSAY_MEMBERSHIP_RECIPIENT_H
+
+#include "core/membership/claims.h"
+
+#define RECIPIENT_BYTES_MAX (HEARSAY_NAME_MAX + 16)
+
+/* What we know of a speaker. */
+enum recipient_speaker {
+    RECIPIENT_OURS,    /* a member, at its address */
+    RECIPIENT_UNKNOWN, /* newly come, perhaps */
+    RECIPIENT_SOMEBODY /* the member of this name lives elsewhere, or does not mean us */
+};
+
+/* The mark for packets to the member in slot. */
+struct hearsay_bytes recipient_write(const struct membership *b, uint32_t slot, uint8_t room[RECIPIENT_BYTES_MAX]);
+/* Is this message a mark? Then read says who speaks to us. Who is alone knows nobody, and listens to everybody who means it: the place that
+ * the packet came from is then taken for the speaker's. */
+bool recipient_is(struct hearsay_bytes message);
+enum recipient_speaker recipient_read(const struct membership *b, struct hearsay_bytes mark, const struct hearsay_address *from);
+/* The same of who says in a ping to have this name and address. */
+enum recipient_speaker recipient_speaker(const struct membership *b, struct hearsay_bytes name, const struct hearsay_address *address);
+/* Have we met nobody in this life? */
+bool recipient_is_alone(const struct membership *b);
+
+#endif

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See reputation.h. A full table forgets the member with the fewest strikes.
+ */
+#include "core/membership/reputation.h"
+
+#define STRIKES_BAD 2
+#define STRIKES_MAX 16
+#define STRIKES_LAST_S 600
+
+static uint32_t strikes_of(const struct reputation_row *row, const struct turn *turn)
+{
+    return (uint32_t)(turn->now / 1000000) - row->struck_at_s < STRIKES_LAST_S ? row->strikes : 0;
+}
+
+uint64_t reputation_key(const struct members *m, uint32_t slot)
+{
+    const struct identity *identity = slot == MEMBERS_NONE ? NULL : members_at(m, slot)->identity;
+    return identity == NULL ? 0 : bytes_hash(pool_name(identity), 0) | 1;
+}
+
+void reputation_strike(struct reputation *r, const struct turn *turn, uint64_t member, uint32_t strikes)
+{
+    struct reputation_row *row = r->rows;
+    for (uint32_t i = 1; i < REPUTATION_MEMBERS && row->member != member; i++) {
+        if (r->rows[i].member == member || strikes_of(&r->rows[i], turn) < strikes_of(row, turn)) {
+            row = &r->rows[i];
+        }
+    }
+    strikes += row->member == member ? strikes_of(row, turn) : 0;
+    *row = (struct reputation_row){member, (uint32_t)(turn->now / 1000000), strikes < STRIKES_MAX ? strikes : STRIKES_MAX};
+}
+
+void reputation_credit(struct reputation *r, uint64_t member)
+{
+    for (uint32_t i = 0; i < REPUTATION_MEMBERS; i++) {
+        r->rows[i].strikes -= r->rows[i].member == member && r->rows[i].strikes > 0;
+    }
+}
+
+bool reputation_is_bad(const struct reputation *r, const struct turn *turn, uint64_t member)
+{
+    for (uint32_t i = 0; i < REPUTATION_MEMBERS; i++) {
+        if (r->rows[i].member == member) {
+            return strikes_of(&r->rows[i], turn) >= STRIKES_BAD;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Strikes against members that sent invalid items or wrong bytes. A member with two strikes is distrusted, and the node asks it last. A
+ * valid item removes one strike; ten minutes without a strike remove all. Members are known by a hash of the name, which a restart does not
+ * change.
+ */
+#ifndef HEARSAY_MEMBERSHIP_REPUTATION_H
+#define HEARSAY_MEMBERSHIP_REPUTATION_H
+
+#include "core/membership/members.h"
+
+#define REPUTATION_MEMBERS 64
+#define REPUTATION_WAIT_US 3000000u /* the other members get this long to deliver */
+
+enum { REPUTATION_INVALID = 1, REPUTATION_SLOW = 1, REPUTATION_WRONG_BYTES = 4 };
+
+struct reputation {
+    struct reputation_row {
+        uint64_t member;
+        uint32_t struck_at_s, strikes;
+    } rows[REPUTATION_MEMBERS];
+};
+
+/* 0 if the slot is free. */
+uint64_t reputation_key(const struct members *m, uint32_t slot);
+void reputation_strike(struct reputation *r, const struct turn *turn, uint64_t member, uint32_t strikes);
+void reputation_credit(struct reputation *r, uint64_t member);
+bool reputation_is_bad(const struct reputation *r, const struct turn *turn, uint64_t member);
+
+#endif

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See suspicion.h. Reference: memberlist suspicion.go; A. Dadgar et al., "Lifeguard: Local Health Awareness for More Accurate Failure
+ * Detection" (2017).
+ */
+#include "core/membership/suspicion.h"
+
+#include "core/membership/detection.h"
+
+#include "core/base/logarithm.h"
+#include "core/base/memory.h"
+
+#define SUSPICION_EXACT 1e-9 /* log10(1000) is 3, whatever rounding makes of it */
+
+void suspicions_deinit(struct suspicions *s, const struct hearsay_allocator *memory)
+{
+    while (s->first != NULL) {
+        struct suspicion *next = s->first->next;
+        memory_free(memory, s->first);
+        s->first = next;
+    }
+}
+
+uint32_t suspicion_least_ms(const struct turn *turn)
+{
+    double n = turn->population < 10 ? 10 : turn->population;
+    uint32_t thousandths = (uint32_t)(1000 * (logarithm(n) / LOGARITHM_OF_10) + SUSPICION_EXACT);
+    double ms = turn->options->suspicion_mult * (thousandths / 1000.0) * turn->options->probe_interval_ms;
+    return ms > 4e9 ? UINT32_MAX : (uint32_t)ms;
+}
+
+static uint64_t accuser_hash(struct hearsay_bytes accuser)
+{
+    return bytes_hash(accuser, 7);
+}
+
+bool suspicion_start(struct suspicions *s, struct turn *turn, uint32_t slot, struct hearsay_bytes accuser, const struct hearsay_cause *cause)
+{
+    const struct hearsay_options *o = turn->options;
+    uint32_t wanted = o->suspicion_mult > 2 ? o->suspicion_mult - 2 : 0;
+    if (turn->population < wanted + 2 || !o->lha_suspicion) {
+        wanted = 0;
+    }
+    struct suspicion *n = memory_zeros(turn->memory, sizeof *n + (wanted + 1) * sizeof n->seen[0] + accuser.size + 1);
+    if (n == NULL) {
+        turn->counters->drop_no_memory++;
+        return false;
+    }
+    n->min_ms = suspicion_least_ms(turn);
+    uint64_t max_ms = (uint64_t)n->min_ms * o->suspicion_max_mult;
+    n->max_ms = max_ms > UINT32_MAX ? UINT32_MAX : (uint32_t)max_ms;
+    n->wanted = wanted;
+    n->declarer = SUSPICION_UNDECLARED;
+    n->started_at = turn->now;
+    n->seen[0] = accuser_hash(accuser);
+    n->cause = *cause;
+    n->cause.accuser = NULL;
+    n->accuser = (const char *)(n->seen + wanted + 1);
+    bytes_copy((char *)(n->seen + wanted + 1), accuser.data, accuser.size);
+    n->next = s->first;
+    s->first = n;
+    n->timer.kind = TIMER_SUSPICION;
+    n->timer.number = slot;
+    n->due_at = turn->now + turn_ms(wanted < 1 ? n->min_ms : n->max_ms);
+    suspicion_arm(n, turn);
+    return true;
+}
+
+struct suspicion *suspicion_find(const struct suspicions *s, uint32_t slot)
+{
+    struct suspicion *i = s->first;
+    while (i != NULL && i->timer.number != slot) {
+        i = i->next;
+    }
+    return i;
+}
+
+/* The time to deny a goodbye is fixed. */
+static void hasten(struct suspicion *n, struct turn *turn, uint64_t due_at)
+{
+    if (due_at < n->due_at && !n->is_goodbye) {
+        n->due_at = due_at;
+        suspicion_arm(n, turn);
+    }
+}
+
+bool suspicion_confirm(struct suspicion *n, struct turn *turn, struct hearsay_bytes accuser)
+{
+    if (n->confirmed >= n->wanted) {
+        return false;
+    }
+    uint64_t hash = accuser_hash(accuser);
+    for (uint32_t i = 0; i <= n->confirmed; i++) {
+        if (n->seen[i] == hash) {
+            return false;
+        }
+    }
+    n->seen[++n->confirmed] = hash;
+    double part = logarithm(n->confirmed + 1.0) / logarithm(n->wanted + 1.0);
+    uint32_t ms = (uint32_t)(n->max_ms - ((double)n->max_ms - n->min_ms) * part);
+    uint64_t timeout = turn_ms(ms < n->min_ms ? n->min_ms : ms);
+    hasten(n, turn, n->started_at + timeout);
+    return true;
+}
+
+void suspicion_hasten(struct suspicion *n, struct turn *turn)
+{
+    hasten(n, turn, turn->now);
+}
+
+void suspicion_settle(struct suspicion *n, struct turn *turn)
+{
+    hasten(n, turn, n->started_at + turn_ms(n->min_ms));
+}
+
+/* All who share a suspicion ping the member: the more they are, the less often. */
+static uint64_t repeat_us(const struct turn *turn)
+{
+    return turn_ms(turn->population > 100 ? turn->population * 10 : 1000);
+}
+
+uint64_t suspicion_silence_us(const struct suspicion *n, const struct turn *turn)
+{
+    uint64_t least = turn_ms(detection_second_opinion_ms(turn->options));
+    return n->far_us > least ? n->far_us : least;
+}
+
+static uint64_t lead_us(const struct suspicion *n, const struct turn *turn)
+{
+    uint64_t least = turn_ms(detection_final_probe_ms(turn->options));
+    return n->far_us > least ? n->far_us : least;
+}
+
+/* The first final probe comes before the earliest end that confirmations can bring about, so that a late one finds its answer ready. */
+static uint64_t next_probe_at(const struct suspicion *n, const struct turn *turn)
+{
+    uint64_t lead = lead_us(n, turn), least = turn_ms(n->min_ms), last = n->due_at > lead ? n->due_at - lead : 0;
+    uint64_t next = n->pinged_at != 0 ? n->pinged_at + repeat_us(turn) : n->started_at + (least > lead ? least - lead : 0);
+    return next < last ? next : last;
+}
+
+void suspicion_arm(struct suspicion *n, struct turn *turn)
+{
+    uint64_t at = n->due_at;
+    if (detection_has_final_probe(turn->options) && !n->is_goodbye) {
+        uint64_t silent_at = n->pinged_at == 0 ? 0 : n->pinged_at + suspicion_silence_us(n, turn);
+        bool is_last = n->pinged_at != 0 && n->due_at <= n->pinged_at + lead_us(n, turn);
+        at = is_last ? n->due_at : next_probe_at(n, turn);
+        at = at < silent_at ? silent_at : at;
+    }
+    timers_set(turn->timers, &n->timer, at < turn->now ? turn->now : at);
+}
+
+void suspicion_stop(struct suspicions *s, struct turn *turn, uint32_t slot)
+{
+    for (struct suspicion **at = &s->first; *at != NULL; at = &(*at)->next) {
+        struct suspicion *n = *at;
+        if (n->timer.number == slot) {
+            timers_cancel(turn->timers, &n->timer);
+            *at = n->next;
+            memory_free(turn->memory, n);
+            return;
+        }
+    }
+}
+
+uint32_t suspicion_ran_ms(const struct suspicion *n, const struct turn *turn)
+{
+    return (uint32_t)((turn->now - n->started_at) / 1000);
+}

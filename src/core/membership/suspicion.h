@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Suspicion: the time a member has to refute before it is declared dead, shortened by independent confirmations (Lifeguard, section
+ * IV.B, LHA-Suspicion). One timer per suspected member; claims.c decides what its end means.
+ */
+#ifndef HEARSAY_MEMBERSHIP_SUSPICION_H
+#define HEARSAY_MEMBERSHIP_SUSPICION_H
+
+#include "core/turn/turn.h"
+
+#define SUSPICION_UNDECLARED UINT32_MAX
+
+struct suspicion {
+    struct timer timer;     /* number: the member's slot */
+    uint64_t due_at;        /* no verdict before */
+    uint64_t pinged_at;     /* the last final probe; 0 = none yet */
+    uint64_t far_us;        /* how long the answer of a far member may take; 0 = it is near */
+    uint32_t sequence;      /* its */
+    uint32_t declarer;      /* slot of who declared the member dead meanwhile, or SUSPICION_UNDECLARED */
+    struct suspicion *next;
+    uint64_t started_at;    /* attended time */
+    uint32_t min_ms, max_ms;
+    uint32_t wanted, confirmed; /* k and C of the formula */
+    bool is_replaced;       /* its name is claimed from another address */
+    bool is_goodbye;        /* its time is for denying a goodbye that may be forged; who really leaves still answers pings */
+    struct hearsay_cause cause; /* why it began, or who declared it dead; its accuser is the next field */
+    const char *accuser;    /* behind seen, in the same piece of memory */
+    uint64_t seen[];        /* hashes of accusers, the first included: wanted + 1 places */
+};
+
+struct suspicions {
+    struct suspicion *first;
+};
+
+void suspicions_deinit(struct suspicions *s, const struct hearsay_allocator *memory);
+
+/* Starts one for slot. False when memory is out: then nobody may become suspect. */
+bool suspicion_start(struct suspicions *s, struct turn *turn, uint32_t slot, struct hearsay_bytes accuser, const struct hearsay_cause *cause);
+struct suspicion *suspicion_find(const struct suspicions *s, uint32_t slot);
+/* Does this accuser count as a confirmation? If so the timer is shortened; it may be due at once. */
+bool suspicion_confirm(struct suspicion *suspicion, struct turn *turn, struct hearsay_bytes accuser);
+/* A verdict may be due at once: somebody else has spoken it. */
+void suspicion_hasten(struct suspicion *suspicion, struct turn *turn);
+/* It needs no more confirmations. */
+void suspicion_settle(struct suspicion *suspicion, struct turn *turn);
+/* For how long the member must have been silent to the final probe. */
+uint64_t suspicion_silence_us(const struct suspicion *suspicion, const struct turn *turn);
+/* When to look again: at the next final probe, or at the verdict. */
+void suspicion_arm(struct suspicion *suspicion, struct turn *turn);
+void suspicion_stop(struct suspicions *s, struct turn *turn, uint32_t slot);
+/* The least suspicion time in ms for a cluster of the turn's size. */
+uint32_t suspicion_least_ms(const struct turn *turn);
+uint32_t suspicion_ran_ms(const struct suspicion *suspicion, const struct turn *turn);
+
+#endif

@@ -1,0 +1,63 @@
+# The core, layer by layer; a file includes only from its own layer or below (tests/lint/layers.sh).
+
+core_sources = files(
+  'base/base64.c', 'base/memory.c', 'base/print.c', 'base/rng.c', 'base/siphash.c', 'base/table.c', 'base/timers.c',
+
+  'wire/tunnel_message.c',
+  'wire/crc.c', 'wire/envelope.c', 'wire/event_offer.c', 'wire/frames.c', 'wire/lzw.c', 'wire/message.c', 'wire/msgpack.c', 'wire/packet.c', 'wire/serf_inner.c',
+  'wire/serf_message.c', 'wire/store_message.c', 'wire/stream.c',
+
+  'turn/outbox.c', 'spread/packing.c', 'turn/recorder.c', 'spread/rumors.c',
+
+  'membership/abilities.c', 'membership/claims.c', 'membership/connection_check.c', 'membership/coordinates.c', 'membership/final_probe.c',
+  'membership/gossip.c', 'membership/isolation.c', 'membership/members.c', 'membership/pool.c', 'membership/probe.c',
+  'membership/push_pull.c', 'membership/recipient.c', 'membership/rejoin.c', 'membership/relay.c', 'membership/suspicion.c',
+  'membership/watch.c', 'membership/watch_ring.c', 'membership/witness.c', 'membership/own_member.c',
+  'membership/paths.c', 'membership/round_trips.c', 'membership/survey.c', 'membership/troubles.c', 'membership/tunnels.c',
+
+  'serf/digest.c', 'serf/event_flow.c', 'serf/events.c', 'serf/filters.c', 'serf/keyring.c', 'serf/presence.c', 'serf/queries.c',
+  'serf/leave.c', 'serf/query_routes.c', 'serf/user_messages.c', 'serf/user_state.c',
+  'serf/report.c',
+  'serf/failures.c', 'serf/forgotten.c',
+
+  'store/batches.c', 'store/changes.c', 'store/clock_repair.c', 'store/entry.c', 'store/expiry.c', 'store/hlc.c', 'store/index.c',
+  'store/merkle.c', 'store/order.c', 'store/owned.c', 'store/purge.c', 'store/purged_keys.c', 'store/replica.c', 'store/store.c',
+  'store/sync_points.c', 'store/tombstones.c',
+  'store/notes.c',
+  'replication/handover.c',
+  'replication/pace.c',
+  'replication/standing.c',
+
+  'replication/tree_diff.c', 'replication/copies.c', 'replication/exchange.c', 'replication/hot.c', 'replication/fetch.c',
+  'replication/large_events.c', 'replication/peers.c', 'replication/reconcile.c', 'replication/replication.c', 'replication/talk.c',
+
+  'compare/comparison.c', 'compare/row_tree.c', 'compare/scan.c', 'compare/sums.c', 'compare/walk.c', 'wire/compare_message.c',
+
+  'sets/holders.c', 'sets/rebuild.c', 'sets/recent.c', 'sets/roots.c', 'sets/set_sync.c', 'sets/sets.c', 'sets/shipment.c',
+  'node/set_calls.c', 'wire/set_message.c',
+
+  'items/announcer.c', 'items/downloads.c', 'items/inventory.c', 'items/swarm.c', 'items/transfer.c', 'items/uploads.c',
+  'membership/reputation.c', 'node/item_calls.c', 'wire/item_message.c',
+
+  'services/catalog.c', 'services/value.c',
+
+  'streams/answers.c', 'streams/cluster_check.c', 'streams/conversations.c', 'streams/list_digests.c', 'streams/refusals.c',
+  'streams/join.c', 'streams/mass_join.c', 'streams/link_streams.c', 'streams/stream_slots.c', 'streams/streams.c', 'streams/watch_streams.c',
+
+  'problems/problem_list.c', 'problems/problem_rules.c',
+
+  'inspect/address_text.c', 'inspect/dissect.c', 'inspect/inspect.c',
+
+  'detector/corrections.c', 'detector/detector.c', 'detector/pauses.c', 'detector/pings.c',
+
+  'node/commands.c', 'node/kv.c', 'node/node.c', 'node/options.c', 'node/query_calls.c', 'node/receive.c', 'node/views.c',
+  'node/replication_calls.c', 'node/simulation_calls.c',
+  'node/errors.c', 'node/words.c',
+
+  'abi/boundary.c', 'abi/released.c',
+)
+
+math = cc.find_library('m', required : false)
+core_lib = static_library('hearsay-core', core_sources, include_directories : [public, source], pic : true)
+core = declare_dependency(link_with : core_lib, include_directories : public, dependencies : math)
+core_inside = declare_dependency(link_with : core_lib, include_directories : [public, source], dependencies : math) # tests of parts

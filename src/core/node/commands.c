@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The user's wishes and the world's stream inputs: checks at the door, then one call to the part that does it.
+ */
+#include "core/node/node.h"
+
+#include "core/membership/own_member.h"
+#include "core/serf/user_messages.h"
+#include "core/streams/join.h"
+#include "core/streams/link_streams.h"
+
+static bool is_name(const char *name)
+{
+    size_t size = name == NULL ? 0 : strlen(name);
+    return size > 0 && size <= HEARSAY_NAME_MAX;
+}
+
+static bool is_address(const struct hearsay_address *a)
+{
+    return (a->size == 4 || a->size == 16) && a->port != 0;
+}
+
+/* ---- streams ------------------------------------------------------------------------------------------------------------------- */
+
+uint32_t hearsay_stream_accepted(struct hearsay_node *node, uint64_t now, const struct hearsay_address *from)
+{
+    struct turn *turn = node_begin(node, now);
+    uint32_t id = streams_accept(&node->streams, turn, from);
+    node_end(node);
+    return id;
+}
+
+void hearsay_stream_connected(struct hearsay_node *node, uint64_t now, uint32_t stream)
+{
+    streams_on_connected(&node->streams, node_begin(node, now), stream);
+    node_end(node);
+}
+
+void hearsay_receive_stream(struct hearsay_node *node, uint64_t now, uint32_t stream, const void *data, size_t size)
+{
+    if (data == NULL && size > 0) {
+        node->counters.drop_malformed++;
+        return;
+    }
+    streams_on_bytes(&node->streams, node_begin(node, now), stream, bytes_of(data, size));
+    node_end(node);
+}
+
+void hearsay_stream_unsent(struct hearsay_node *node, uint64_t now, uint32_t stream, uint64_t size)
+{
+    link_streams_on_unsent(&node->streams, node_begin(node, now), stream, size);
+    node_end(node);
+}
+
+void hearsay_stream_closed(struct hearsay_node *node, uint64_t now, uint32_t stream, enum hearsay_close how)
+{
+    streams_on_closed(&node->streams, node_begin(node, now), stream, how);
+    node_end(node);
+}
+
+/* ---- membership ---------------------------------------------------------------------------------------------------------------- */
+
+hearsay_err hearsay_join(struct hearsay_node *node, uint64_t now, const struct hearsay_target *targets, size_t count, bool replay,
+                         uint32_t *ticket)
+{
+    uint32_t unwanted;
+    ticket = ticket == NULL ? &unwanted : ticket;
+    if (targets == NULL && count > 0) {
+        return HEARSAY_ERR_NULL;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (!is_address(&targets[i].address)) {
+            return HEARSAY_ERR_ADDRESS;
+        }
+    }
+    if (node->leave.stage != LEAVE_NOT) {
+        return HEARSAY_ERR_LEFT;
+    }
+    hearsay_err err = join_start(&node->streams, node_begin(node, now), targets, count, replay, ticket);
+    node_end(node);
+    return err;
+}
+
+hearsay_err hearsay_leave(struct hearsay_node *node, uint64_t now)
+{
+    if (node->leave.stage != LEAVE_NOT) {
+        return HEARSAY_ERR_LEFT;
+    }
+    leave_start(&node->leave, node_begin(node, now));
+    node_end(node);
+    return HEARSAY_OK;
+}
+
+hearsay_err hearsay_force_leave(struct hearsay_node *node, uint64_t now, const char *name, bool prune)
+{
+    if (!is_name(name)) {
+        return HEARSAY_ERR_NAME;
+    }
+    if (node->options.personality != HEARSAY_SERF) {
+        return HEARSAY_ERR_PERSONALITY;
+    }
+    struct turn *turn = node_begin(node, now);
+    struct presence *p = &node->serf.presence;
+    struct serf_intent intent = {.ltime = p->clock.time, .node = bytes_of_string(name), .prune = prune};
+    struct hearsay_member view;
+    bool is_known = hearsay_find_member(node, name, &view);
+    presence_tell_intent(p, turn, true, intent.node, prune, 0);
+    (void)presence_on_intent(p, &node->membership, turn, true, &intent);
+    node_end(node);
+    return is_known ? HEARSAY_OK : HEARSAY_ERR_UNKNOWN_MEMBER;
+}
+
+/* ---- where we are ---------------------------------------------------------------------------------------------------------------- */
+
+static hearsay_err move(struct hearsay_node *node, uint64_t now, const struct hearsay_address *address)
+{
+    struct members *m = &node->membership.members;
+    if (node->leave.stage != LEAVE_NOT) {
+        return HEARSAY_ERR_LEFT;
+    }
+    if (!m->is_leaving && address_same_place(members_address(m, m->self), address)) {
+        return HEARSAY_OK;
+    }
+    hearsay_err err = join_from_new_address(&node->streams, node_begin(node, now), address);
+    node->options.advertise = *members_address(m, m->self);
+    node_end(node);
+    return err;
+}
+
+hearsay_err hearsay_remember(struct hearsay_node *node, uint64_t now, const char *name, const struct hearsay_address *address)
+{
+    static const uint8_t none[6];
+    if (!is_name(name)) {
+        return HEARSAY_ERR_NAME;
+    }
+    if (!is_address(address)) {
+        return HEARSAY_ERR_ADDRESS;
+    }
+    struct members *m = &node->membership.members;
+    uint32_t known = members_find(m, bytes_of_string(name));
+    if (known != MEMBERS_NONE) {
+        return known == m->self ? move(node, now, address) : HEARSAY_OK;
+    }
+    struct turn *turn = node_begin(node, now);
+    uint32_t slot = members_add(m, turn, bytes_of_string(name), address, bytes_of(NULL, 0), none);
+    if (slot == MEMBERS_NONE) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    members_at(m, slot)->is_remembered = true;
+    rejoin_on_failure(&node->detector.rejoin, &node->membership, turn);
+    node_end(node);
+    return HEARSAY_OK;
+}
+
+/* ---- what we tell ------------------------------------------------------------------------------------------------------------------ */
+
+hearsay_err hearsay_send_event(struct hearsay_node *node, uint64_t now, const char *name, const void *payload, size_t size, bool coalesce)
+{
+    if (node->options.personality != HEARSAY_SERF) {
+        return HEARSAY_ERR_PERSONALITY;
+    }
+    if (name == NULL) {
+        return HEARSAY_ERR_NAME;
+    }
+    struct hearsay_bytes bytes = size == 0 ? bytes_of(NULL, 0) : bytes_of(payload, size);
+    if (bytes_are_missing(bytes)) {
+        return HEARSAY_ERR_NULL;
+    }
+    hearsay_err err = events_send(&node->serf.events, node_begin(node, now), bytes_of_string(name), bytes, coalesce);
+    node_end(node);
+    if (err == HEARSAY_ERR_TOO_LARGE) {
+        return turn_too_large(&node->turn, "the encoded event", "event_bytes_max", node->options.event_bytes_max, "bytes");
+    }
+    return err;
+}
+
+hearsay_err hearsay_broadcast(struct hearsay_node *node, uint64_t now, const void *data, size_t size)
+{
+    if (node->options.personality != HEARSAY_MEMBERLIST) {
+        return HEARSAY_ERR_PERSONALITY;
+    }
+    if (data == NULL && size > 0) {
+        return HEARSAY_ERR_NULL;
+    }
+    size_t overhead = 3 + envelope_overhead(&node->envelope) + 2;
+    size_t room = node->options.packet_bytes_max > overhead ? node->options.packet_bytes_max - overhead : 0;
+    if (size == 0 || size > room) {
+        return turn_too_large(&node->turn, "the message is empty or", "packet_bytes_max", room, "bytes");
+    }
+    user_messages_receive(&node->serf, &node->membership, node_begin(node, now), bytes_of(data, size), NULL);
+    node_end(node);
+    return HEARSAY_OK;
+}
+
+static hearsay_err change_meta(struct hearsay_node *node, uint64_t now, struct hearsay_bytes meta)
+{
+    if (node->leave.stage != LEAVE_NOT) {
+        return HEARSAY_ERR_LEFT; /* the news would bring us back to life */
+    }
+    bool is_set = own_member_set_meta(&node->membership, node_begin(node, now), meta);
+    node_end(node);
+    return is_set ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
+}
+
+hearsay_err hearsay_set_tags(struct hearsay_node *node, uint64_t now, const struct hearsay_tag *tags, size_t count)
+{
+    uint8_t bytes[HEARSAY_META_MAX];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    if (node->options.personality != HEARSAY_SERF) {
+        return HEARSAY_ERR_PERSONALITY;
+    }
+    if (!serf_tags_complete(tags, count)) {
+        return HEARSAY_ERR_TAG;
+    }
+    serf_tags_encode(&w, tags, count);
+    if (w.is_full) {
+        return turn_too_large(&node->turn, "the encoded list of tags", "HEARSAY_META_MAX", HEARSAY_META_MAX, "bytes");
+    }
+    return change_meta(node, now, writer_bytes(&w));
+}
+
+hearsay_err hearsay_set_meta(struct hearsay_node *node, uint64_t now, struct hearsay_bytes meta)
+{
+    if (node->options.personality != HEARSAY_MEMBERLIST) {
+        return HEARSAY_ERR_PERSONALITY;
+    }
+    if (meta.size > HEARSAY_META_MAX) {
+        return turn_too_large(&node->turn, "the meta", "HEARSAY_META_MAX", HEARSAY_META_MAX, "bytes");
+    }
+    return bytes_are_missing(meta) ? HEARSAY_ERR_NULL : change_meta(node, now, meta);
+}
+
+hearsay_err hearsay_set_report(struct hearsay_node *node, uint64_t now, struct hearsay_bytes report)
+{
+    if (node->options.personality != HEARSAY_SERF) {
+        return HEARSAY_ERR_PERSONALITY;
+    }
+    hearsay_err err = report_set(&node->streams.report, node_begin(node, now), report);
+    node_end(node);
+    return err;
+}
+
+/* ---- keys ---------------------------------------------------------------------------------------------------------------------------- */
+
+hearsay_err hearsay_key_install(struct hearsay_node *node, const struct hearsay_key *key)
+{
+    hearsay_err err = keyring_install(&node->keyring, key);
+    return err != HEARSAY_ERR_TOO_LARGE ? err : turn_too_large(&node->turn, "the keyring", "HEARSAY_KEYRING_MAX", HEARSAY_KEYRING_MAX, "keys");
+}
+
+hearsay_err hearsay_key_use(struct hearsay_node *node, const struct hearsay_key *key)
+{
+    return keyring_use(&node->keyring, key);
+}
+
+hearsay_err hearsay_key_remove(struct hearsay_node *node, const struct hearsay_key *key)
+{
+    return keyring_remove(&node->keyring, key);
+}

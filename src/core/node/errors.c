@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Explains errors with the option and the limit that caused them. A part that refuses a request notes the details in the turn.
+ */
+#include "core/abi/inside.h"
+#include "core/base/print.h"
+#include "core/node/node.h"
+
+const char *hearsay_last_error(const struct hearsay_node *node, hearsay_err err)
+{
+    return err != HEARSAY_OK && err == node->turn.refused ? node->turn.refusal : hearsay_err_text(err);
+}
+
+static const struct hearsay_number *number_called(const char *name)
+{
+    const struct hearsay_number *number;
+    for (size_t i = 0; (number = hearsay_number_at(i)) != NULL; i++) {
+        if (bytes_equal(bytes_of_string(number->name), bytes_of_string(name))) {
+            break;
+        }
+    }
+    return number;
+}
+
+const char *hearsay_options_set_error(const char *name, uint64_t value, char *text, size_t size)
+{
+    struct printer p = print_begin(text, size);
+    const struct hearsay_number *number = number_called(name);
+    if (number == NULL) {
+        print_text(&p, "there is no option \"");
+        print_text(&p, name == NULL ? "" : name);
+        print_text(&p, "\"; hearsay/options.h lists them");
+    } else if (value < number->least || value > number->most) {
+        print_text(&p, "option ");
+        print_text(&p, name);
+        print_text(&p, " is ");
+        print_number(&p, value, 10);
+        print_text(&p, "; choose ");
+        print_number(&p, number->least, 10);
+        print_text(&p, " to ");
+        print_number(&p, number->most, 10);
+        print_text(&p, " ");
+        print_text(&p, number->unit);
+    }
+    return text;
+}
+
+static bool is_field(const char *what, const char *name)
+{
+    return bytes_equal(bytes_of_string(what), bytes_of_string(name));
+}
+
+const char *hearsay_inside_options_error(const struct hearsay_options *options, char *text, size_t size)
+{
+    struct printer p = print_begin(text, size);
+    const char *what;
+    hearsay_err err = hearsay_inside_options_check(options, &what);
+    if (err == HEARSAY_OK) {
+        return text;
+    }
+    if (number_called(what) != NULL) {
+        return hearsay_options_set_error(what, hearsay_inside_options_get(options, what), text, size);
+    }
+    print_text(&p, "option ");
+    print_text(&p, what);
+    if (err == HEARSAY_ERR_TOO_LARGE) {
+        bool is_keys = is_field(what, "keys");
+        print_text(&p, " is too large: the limit is ");
+        print_number(&p, is_keys ? HEARSAY_KEYRING_MAX : is_field(what, "label") ? HEARSAY_LABEL_MAX : HEARSAY_META_MAX, 10);
+        print_text(&p, is_keys ? " keys" : " bytes, as encoded");
+    } else {
+        print_text(&p, " does not fit: ");
+        print_text(&p, is_field(what, "size") ? "fill in the options with a profile first, such as hearsay_options_lan"
+                                              : hearsay_err_text(err));
+    }
+    return text;
+}

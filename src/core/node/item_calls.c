@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The calls of include/hearsay/items.h: each checks its arguments and gives src/core/items a turn.
+ */
+#include "core/items/swarm.h"
+#include "core/node/node.h"
+
+static hearsay_err end_item_turn(struct hearsay_node *node, hearsay_err err)
+{
+    node_end(node);
+    return err;
+}
+
+hearsay_err hearsay_item_add(struct hearsay_node *node, uint64_t now, const char *id, uint64_t size, const void *stored, size_t stored_size,
+                             bool is_withheld)
+{
+    struct hearsay_bytes bitmap = {stored, stored_size};
+    if (bytes_are_missing(bitmap)) {
+        return HEARSAY_ERR_NULL;
+    }
+    struct turn *turn = node_begin(node, now);
+    if (size > HEARSAY_ITEM_MAX) {
+        return end_item_turn(node, turn_too_large(turn, "the item", "HEARSAY_ITEM_MAX", HEARSAY_ITEM_MAX, "bytes"));
+    }
+    return end_item_turn(node, swarm_add(node->swarm, turn, id, (uint32_t)size, bitmap, is_withheld));
+}
+
+hearsay_err hearsay_item_accept(struct hearsay_node *node, uint64_t now, const char *id)
+{
+    return end_item_turn(node, swarm_accept(node->swarm, node_begin(node, now), id));
+}
+
+hearsay_err hearsay_item_drop(struct hearsay_node *node, uint64_t now, const char *id, enum hearsay_drop why)
+{
+    return end_item_turn(node, swarm_drop(node->swarm, node_begin(node, now), id, why));
+}
+
+hearsay_err hearsay_piece_done(struct hearsay_node *node, uint64_t now, uint32_t ticket, bool is_ok, const void *data, size_t size)
+{
+    struct hearsay_bytes piece = {data, size};
+    if (bytes_are_missing(piece)) {
+        return HEARSAY_ERR_NULL;
+    }
+    return end_item_turn(node, swarm_piece_done(node->swarm, node_begin(node, now), ticket, is_ok, piece));
+}
+
+hearsay_err hearsay_item_fallback(struct hearsay_node *node, uint64_t now, const char *name, const void *data, size_t size)
+{
+    struct hearsay_bytes item = {data, size};
+    if (bytes_are_missing(item)) {
+        return HEARSAY_ERR_NULL;
+    }
+    if (node->swarm == NULL) {
+        return HEARSAY_ERR_ITEMS_OFF;
+    }
+    return end_item_turn(node, large_events_send_fallback(&node->replication.items, node_begin(node, now), bytes_of_string(name), item));
+}
+
+uint32_t hearsay_item_pieces(const struct hearsay_node *node, const char *id)
+{
+    return swarm_pieces(node->swarm, id);
+}

@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The shared store at the door: the user's writes and views, and what the host says about clock and disk. What they do is in src/core/store.
+ */
+#include "core/abi/inside.h"
+#include "core/node/node.h"
+
+#include "core/store/owned.h"
+
+/* ---- inputs ------------------------------------------------------------------------------------------------------------ */
+
+void hearsay_set_wall_clock(struct hearsay_node *node, uint64_t now, uint64_t unix_ms)
+{
+    struct turn *turn = node_begin(node, now);
+    node->wall_ms = unix_ms;
+    node->wall_at = turn->host_now;
+    if (node->replica != NULL && unix_ms > 0) {
+        replica_set_wall_clock(node->replica, turn, unix_ms);
+    }
+    node_end(node);
+}
+
+hearsay_err hearsay_store_load(struct hearsay_node *node, const struct hearsay_entry *entry)
+{
+    return node->replica == NULL ? HEARSAY_ERR_STORE_OFF : replica_load(node->replica, &node->turn, entry);
+}
+
+hearsay_err hearsay_store_load_meeting(struct hearsay_node *node, uint64_t now, const struct hearsay_meeting *meeting)
+{
+    if (node->replica == NULL) {
+        return HEARSAY_ERR_STORE_OFF;
+    }
+    hearsay_err err = replica_load_meeting(node->replica, node_begin(node, now), meeting);
+    node_end(node);
+    return err;
+}
+
+void hearsay_store_load_clock(struct hearsay_node *node, uint64_t now, uint64_t clock_hlc, uint64_t steady_hlc)
+{
+    if (node->replica != NULL) {
+        hlc_continue(&node->replica->hlc, node_begin(node, now)->host_now, clock_hlc, steady_hlc);
+        node_end(node);
+    }
+}
+
+void hearsay_store_resumed(struct hearsay_node *node, uint64_t now, uint64_t suspended_ms)
+{
+    if (node->replica != NULL) {
+        replica_on_resumed(node->replica, node_begin(node, now), suspended_ms);
+        node_end(node);
+    }
+}
+
+void hearsay_persisted(struct hearsay_node *node, uint64_t now, uint64_t batch, bool ok)
+{
+    struct turn *turn = node_begin(node, now);
+    if (node->replica != NULL) {
+        replica_on_persisted(node->replica, turn, batch, ok);
+    }
+    node_end(node);
+}
+
+/* ---- wishes ------------------------------------------------------------------------------------------------------------ */
+
+static hearsay_err write(struct hearsay_node *node, uint64_t now, struct hearsay_entry *entry, uint64_t ttl_ms, uint32_t copies,
+                         uint32_t *ticket)
+{
+    if (bytes_are_missing(entry->key) || bytes_are_missing(entry->value)) {
+        return HEARSAY_ERR_NULL;
+    }
+    if (node->replica == NULL) {
+        return HEARSAY_ERR_STORE_OFF;
+    }
+    if (node->leave.stage != LEAVE_NOT) {
+        return HEARSAY_ERR_LEFT; /* there may be nobody left to tell */
+    }
+    if (!owned_may_write(node->replica, &node->membership.members, entry)) {
+        return HEARSAY_ERR_RESERVED;
+    }
+    hearsay_err err = replica_put(node->replica, node_begin(node, now), entry, ttl_ms, copies, ticket);
+    node_end(node);
+    return err;
+}
+
+hearsay_err hearsay_put(struct hearsay_node *node, uint64_t now, struct hearsay_bytes key, struct hearsay_bytes value, uint64_t ttl_ms,
+                        uint32_t copies, uint32_t *ticket)
+{
+    struct hearsay_entry entry = {.key = key, .value = value};
+    return write(node, now, &entry, ttl_ms, copies, ticket);
+}
+
+hearsay_err hearsay_delete(struct hearsay_node *node, uint64_t now, struct hearsay_bytes key, uint32_t copies, uint32_t *ticket)
+{
+    struct hearsay_entry entry = {.key = key, .is_tombstone = true};
+    return write(node, now, &entry, 0, copies, ticket);
+}
+
+/* ---- views ----------------------------------------------------------------------------------------------------------------- */
+
+/* When many expire at once, some wait for their tombstones. */
+static bool is_shown(const struct hearsay_node *node, const struct entry *entry)
+{
+    uint64_t expires = entry_expires(entry);
+    return entry_is_live(entry) && (expires == 0 || expires > hlc_now(&node->replica->hlc, node->turn.host_now));
+}
+
+bool hearsay_get(const struct hearsay_node *node, struct hearsay_bytes key, struct hearsay_entry *entry)
+{
+    if (node->replica == NULL || bytes_are_missing(key)) {
+        return false;
+    }
+    const struct store *s = &node->replica->store;
+    const struct entry *found = store_find(s, entry_place(&s->keys, key), key);
+    if (found == NULL || !is_shown(node, found)) {
+        return false;
+    }
+    *entry = entry_view(found);
+    return true;
+}
+
+static bool begins_with(struct hearsay_bytes key, struct hearsay_bytes prefix)
+{
+    return key.size >= prefix.size && bytes_equal(bytes_of(key.data, prefix.size), prefix);
+}
+
+bool hearsay_next_entry(const struct hearsay_node *node, struct hearsay_bytes prefix, struct hearsay_bytes *after,
+                        struct hearsay_entry *entry)
+{
+    if (node->replica == NULL || bytes_are_missing(prefix) || bytes_are_missing(*after)) {
+        return false;
+    }
+    bool is_start = after->size == 0;
+    for (struct hearsay_bytes at = is_start ? prefix : *after;; is_start = false) {
+        const struct entry *next = order_find(&node->replica->store.order, at, !is_start);
+        if (next == NULL || !begins_with(entry_key(next), prefix)) {
+            return false;
+        }
+        at = entry_key(next);
+        if (is_shown(node, next)) {
+            *after = at;
+            *entry = entry_view(next);
+            return true;
+        }
+    }
+}
+
+static bool is_key_purged(const struct store *s, uint64_t id)
+{
+    struct index_item item;
+    uint64_t at = id >> 32 << 32;
+    unsigned rank = 0;
+    return !index_next(&s->index, &at, &rank, &item) || item.place >> 32 != id >> 32;
+}
+
+enum hearsay_change hearsay_next_change(const struct hearsay_node *node, struct hearsay_bytes prefix, uint64_t *number,
+                                        struct hearsay_entry *entry)
+{
+    if (node->replica == NULL || bytes_are_missing(prefix)) {
+        return HEARSAY_CHANGE_NONE;
+    }
+    const struct store *s = &node->replica->store;
+    if (*number == UINT64_MAX) {
+        *number = s->changes.newest;
+    }
+    if (changes_is_too_old(&s->changes, *number)) {
+        *number = s->changes.newest;
+        return HEARSAY_CHANGE_TOO_OLD;
+    }
+    for (uint64_t id; changes_next(&s->changes, number, &id);) {
+        const struct entry *found = store_find_id(s, id); /* none if the key has changed again */
+        if (found != NULL && begins_with(entry_key(found), prefix)) {
+            *entry = entry_view(found);
+            return HEARSAY_CHANGE_FOUND;
+        }
+        if (found == NULL && is_key_purged(s, id)) { /* the watcher would never hear of the delete */
+            *number = s->changes.newest;
+            return HEARSAY_CHANGE_TOO_OLD;
+        }
+    }
+    return HEARSAY_CHANGE_NONE;
+}
+
+enum hearsay_completeness hearsay_store_completeness(const struct hearsay_node *node)
+{
+    return node->replica == NULL ? HEARSAY_STORE_COMPLETE : standing_judge(node->replication.exchange, &node->turn);
+}
+
+uint64_t hearsay_store_origin(const struct hearsay_node *node, const char *name)
+{
+    return node->replica == NULL || name == NULL ? 0 : siphash_of(&node->replica->store.keys.value, bytes_of_string(name));
+}
+
+static void put_little(uint8_t *p, uint64_t v)
+{
+    for (int i = 0; i < 8; i++) {
+        p[i] = (uint8_t)(v >> 8 * i);
+    }
+}
+
+void hearsay_inside_get_store_stats(const struct hearsay_node *node, struct hearsay_store_stats *stats)
+{
+    *stats = (struct hearsay_store_stats){.is_on = node->replica != NULL};
+    if (node->replica == NULL) {
+        return;
+    }
+    const struct replica *s = node->replica;
+    struct merkle_root root = merkle_root(&s->store.merkle);
+    stats->entries = s->store.live;
+    stats->tombstones = s->store.tombstones;
+    stats->bytes = s->store.bytes;
+    stats->memory = sizeof *s + store_memory(&s->store) + batches_memory(&s->batches);
+    stats->pending = batches_left(&s->batches);
+    stats->unsettled = s->store.merkle.unsettled;
+    stats->root_epoch = root.epoch;
+    stats->root_count = root.count;
+    put_little(stats->root, root.sum.lo);
+    put_little(stats->root + 8, root.sum.hi);
+    stats->hlc = s->hlc.last;
+    stats->purge_hlc = s->tombstones.purge_hlc;
+    stats->change = s->store.changes.newest;
+    stats->clock_ahead_ms = hlc_offset_ms(&s->hlc);
+    stats->is_clock_astray = hlc_is_astray(&s->hlc);
+    stats->is_synchronised = hearsay_store_completeness(node) <= HEARSAY_STORE_BEHIND;
+    stats->is_disk_failing = s->is_disk_failing;
+    stats->refused = s->refused;
+}
+
+bool hearsay_inside_next_store_peer(const struct hearsay_node *node, size_t *position, struct hearsay_store_peer *peer)
+{
+    const struct exchange *x = node->replication.exchange;
+    if (x == NULL || *position >= x->peers.count) {
+        return false;
+    }
+    uint32_t number = (uint32_t)(*position)++;
+    const struct peer *p = &x->peers.list[number];
+    *peer = (struct hearsay_store_peer){.name = p->slot == MEMBERS_NONE ? NULL : members_name(&node->membership.members, p->slot),
+                                        .is_up = peers_is_up(&x->peers, &node->membership.members, number),
+                                        .equal_epoch = p->equal_epoch, .root_epoch = p->beacon.epoch, .root_count = p->beacon.count,
+                                        .sessions = p->sessions, .bytes_in = p->bytes_in, .bytes_out = p->bytes_out,
+                                        .entries_in = p->entries_in, .entries_out = p->entries_out, .is_foreign = p->is_foreign};
+    put_little(peer->root, p->beacon.digest);
+    return true;
+}

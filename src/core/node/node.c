@@ -1,0 +1,368 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Life of a node, its turns and its timers. See node.h.
+ */
+#include "core/abi/inside.h"
+#include "core/items/swarm.h"
+#include "core/streams/answers.h"
+#include "core/replication/replication.h"
+#include "core/serf/query_routes.h"
+#include "core/streams/link_streams.h"
+#include "core/node/node.h"
+
+#include "core/replication/copies.h"
+#include "core/replication/reconcile.h"
+#include "core/membership/gossip.h"
+#include "core/membership/own_member.h"
+#include "core/membership/push_pull.h"
+
+#include "core/base/check.h"
+
+static void on_change(void *context, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause,
+                      const struct hearsay_address *other_address)
+{
+    struct hearsay_node *node = context;
+    presence_on_change(&node->serf.presence, &node->membership, turn, slot, change, cause, other_address);
+    bool is_disputed = change == MEMBERS_CONFLICT && slot == node->membership.members.self;
+    if (is_disputed) {
+        streams_on_rival(&node->streams, turn, &node->serf.presence.rival);
+    }
+    replication_on_change(&node->replication, turn, slot, change);
+    sets_on_member(node->sets, turn, slot, change);
+    detector_on_change(&node->detector, turn, slot, change, cause);
+    if (change == MEMBERS_DIED) {
+        queries_on_member_gone(&node->serf.queries, turn, &node->membership.members);
+    }
+    if (is_disputed) {
+        query_routes_on_conflict(&node->serf, &node->membership, turn);
+    }
+    streams_on_change(&node->streams, turn, slot, change, cause);
+}
+
+static void dial_member(void *context, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until)
+{
+    struct hearsay_node *node = context;
+    streams_ping(&node->streams, turn, target, sequence, until);
+}
+
+static void route_abilities(void *context, struct turn *turn, uint32_t slot, uint32_t abilities, uint32_t fresh)
+{
+    struct hearsay_node *node = context;
+    replication_on_able(&node->replication, turn, slot, fresh);
+    sets_on_able(node->sets, turn, slot, abilities);
+}
+
+static uint64_t clock_of_node(const void *node)
+{
+    return node_wall_ms(node);
+}
+
+/* ---- turns --------------------------------------------------------------------------------------------------------------- */
+
+uint64_t node_wall_ms(const struct hearsay_node *node)
+{
+    uint64_t wall = node->wall_ms == 0 ? 0 : node->wall_ms + (node->turn.host_now - node->wall_at) / 1000;
+    uint64_t written = wall == 0 || node->replica == NULL ? 0 : hlc_ms(hlc_now(&node->replica->hlc, node->turn.host_now));
+    return written > wall + node->options.store_drift_max_ms ? written : wall;
+}
+
+struct turn *node_begin(struct hearsay_node *node, uint64_t now)
+{
+    pauses_set_time(&node->pauses, &node->streams, &node->turn, now);
+    node->turn.answers = node->turn.query_answers = node->turn.offers = 0;
+    return &node->turn;
+}
+
+void node_end(struct hearsay_node *node)
+{
+    connection_checks_flush(&node->detector.watch.checks, &node->turn);
+    gossip_flush(&node->membership, &node->turn);
+    events_flush(&node->serf.events, &node->membership, &node->turn);
+    if (node->leave.stage != LEAVE_NOT) {
+        leave_advance(&node->leave, &node->turn);
+    }
+    keyring_look(&node->keyring, &node->turn);
+    answers_forget_list(&node->streams, &node->turn);
+}
+
+uint64_t hearsay_next_deadline(const struct hearsay_node *node)
+{
+    uint64_t next = timers_next(&node->timers);
+    return next == UINT64_MAX ? next : next + node->pauses.skipped_us;
+}
+
+static void on_data_timer(struct hearsay_node *node, struct turn *turn, const struct timer *timer)
+{
+    switch (timer->kind) {
+    case TIMER_STORE:
+        replica_on_timer(node->replica, turn);
+        break;
+    case TIMER_EXCHANGE:
+        exchange_on_round(node->replication.exchange, turn);
+        break;
+    case TIMER_EXCHANGE_EAGER:
+        exchange_on_eager(node->replication.exchange, turn);
+        break;
+    case TIMER_RECONCILE:
+        reconcile_on_timer(node->replication.exchange, turn, timer->number);
+        break;
+    case TIMER_COPIES:
+        copies_on_timer(node->replication.exchange, turn);
+        break;
+    case TIMER_ITEMS:
+        fetch_on_timer(&node->replication.items, turn);
+        break;
+    case TIMER_LARGE_EVENTS:
+        large_events_on_round(&node->replication.items, turn);
+        break;
+    case TIMER_SWARM:
+        swarm_on_timer(node->swarm, turn, timer);
+        break;
+    case TIMER_SETS:
+        sets_on_timer(node->sets, turn, timer->number);
+        break;
+    default:
+        CHECK(false); /* every kind of timer needs a case */
+    }
+}
+
+static void on_timer(struct hearsay_node *node, struct turn *turn, const struct timer *timer)
+{
+    struct membership *b = &node->membership;
+    switch ((enum timer_kind)timer->kind) {
+    case TIMER_PROBE:
+        detector_on_round(&node->detector, turn);
+        break;
+    case TIMER_PROBE_TIMEOUT:
+        probe_on_timeout(&node->detector.probe.flights[timer->number], b, turn);
+        break;
+    case TIMER_PROBE_END:
+        probe_on_end(&node->detector.probe.flights[timer->number], b, turn);
+        break;
+    case TIMER_RELAY:
+        relay_on_timer(&node->detector.relays, turn, timer->number);
+        break;
+    case TIMER_SUSPICION:
+        claims_on_timer(b, turn, timer->number);
+        break;
+    case TIMER_GOSSIP:
+        gossip_on_tick(b, turn);
+        break;
+    case TIMER_EAGER:
+        gossip_on_eager(b, turn);
+        break;
+    case TIMER_PUSH_PULL:
+        streams_on_round(&node->streams, turn);
+        break;
+    case TIMER_STREAM:
+        streams_on_timer(&node->streams, turn, timer->number);
+        break;
+    case TIMER_LINKS:
+        link_streams_on_timer(&node->streams, turn);
+        break;
+    case TIMER_HEAL:
+        rejoin_on_next(&node->detector.rejoin, b, turn);
+        break;
+    case TIMER_HEAL_PING:
+        rejoin_on_ping_timeout(&node->detector.rejoin, b);
+        break;
+    case TIMER_REAP:
+        presence_on_reap(&node->serf.presence, b, turn);
+        coordinates_sweep(&node->detector.coordinates, &b->members);
+        break;
+    case TIMER_LEAVE:
+        leave_on_timer(&node->leave, turn);
+        break;
+    case TIMER_QUERY:
+        queries_on_timer(&node->serf.queries, turn, timer->number);
+        break;
+    case TIMER_EVENTS:
+    case TIMER_EVENTS_REPEAT:
+        events_on_timer(&node->serf.events, b, turn, timer->kind);
+        break;
+    case TIMER_WATCH:
+        watch_on_timer(&node->detector.watch, turn, timer->number);
+        break;
+    default:
+        on_data_timer(node, turn, timer);
+    }
+}
+
+void hearsay_tick(struct hearsay_node *node, uint64_t now)
+{
+    struct turn *turn = node_begin(node, now);
+    const struct timer *timer;
+    while ((timer = timers_due(&node->timers, turn->now)) != NULL) {
+        on_timer(node, turn, timer);
+    }
+    node_end(node);
+}
+
+bool hearsay_inside_next_output(struct hearsay_node *node, struct hearsay_output *output)
+{
+    if (outbox_next(&node->outbox, output)) {
+        if (output->type == HEARSAY_NOTIFY && output->event.type == HEARSAY_ENTRY_CHANGED) {
+            output->event.change = node->replica->store.changes.newest;
+            node->replica->has_told = false;
+        } else if (output->type == HEARSAY_SEND_STREAM) {
+            link_streams_on_taken(&node->streams, &node->turn, output->stream, output->bytes.size);
+        }
+        return true;
+    }
+    output->type = HEARSAY_PERSIST; /* last of all, so that it collects what the inputs brought */
+    return node->replica != NULL && replica_next_batch(node->replica, &node->turn, &output->persist);
+}
+
+/* ---- life ---------------------------------------------------------------------------------------------------------------- */
+
+struct hearsay_pool *hearsay_pool_create(const struct hearsay_allocator *allocator)
+{
+    return pool_create(allocator == NULL || allocator->resize == NULL ? &memory_system : allocator);
+}
+
+void hearsay_pool_destroy(struct hearsay_pool *pool)
+{
+    pool_destroy(pool);
+}
+
+static void init_envelope(struct hearsay_node *node, const struct hearsay_options *o)
+{
+    struct envelope *e = &node->envelope;
+    e->memory = &node->memory;
+    e->cipher = o->cipher;
+    e->label_size = (uint8_t)bytes_of_string(o->label).size;
+    bytes_copy(e->label, o->label, e->label_size);
+    memcpy(e->keys, o->keys, sizeof e->keys);
+    e->key_count = o->key_count;
+    e->compression = o->compression;
+    e->verify_incoming = o->verify_incoming;
+    e->verify_outgoing = o->verify_outgoing;
+    e->skip_label_check = o->skip_label_check;
+    e->encryption_version = (uint8_t)o->encryption_version;
+    keyring_init(&node->keyring, e, o->key_sealed);
+}
+
+static void init_turn(struct hearsay_node *node, uint64_t now)
+{
+    node->turn = (struct turn){.now = now, .host_now = now, .options = &node->options, .memory = &node->memory,
+                               .counters = &node->counters, .envelope = &node->envelope, .rng = &node->rng, .timers = &node->timers,
+                               .outbox = &node->outbox, .recorder = &node->recorder, .rumors = &node->rumors, .scratch = node->scratch};
+}
+
+static void forget_pointers(struct hearsay_options *o)
+{
+    o->name = NULL;
+    o->label = NULL;
+    o->tags = NULL;
+    o->meta = bytes_of(NULL, 0);
+    memory_wipe(o->keys, sizeof o->keys); /* the envelope has them */
+}
+
+static void init_parts(struct hearsay_node *node, const struct hearsay_options *o)
+{
+    struct turn *turn = &node->turn;
+    buffer_init(&node->scratch[0], &node->memory);
+    buffer_init(&node->scratch[1], &node->memory);
+    buffer_init(&node->opened[0], &node->memory);
+    buffer_init(&node->opened[1], &node->memory);
+    outbox_init(&node->outbox, &node->memory, &node->counters.drop_no_memory);
+    recorder_init(&node->recorder, &node->memory, o->recorder_records);
+    rumors_init(&node->rumors, turn);
+    members_init(&node->membership.members, turn, node->pool);
+    node->membership.members.on_change = on_change;
+    node->membership.members.context = node;
+    node->detector = (struct detector){.membership = &node->membership, .streams = &node->streams, .on_able = route_abilities,
+                                       .read_clock_ms = clock_of_node, .context = node};
+    probe_init(&node->detector.probe, turn);
+    coordinates_init(&node->detector.coordinates, turn);
+    rejoin_init(&node->detector.rejoin);
+    presence_init(&node->serf.presence, turn);
+    events_init(&node->serf.events, turn);
+    watch_init(&node->detector.watch, &node->membership, &node->abilities, o);
+    queries_init(&node->serf.queries, turn);
+    node->serf.keyring = &node->keyring;
+    node->leave = (struct leave){.membership = &node->membership, .presence = &node->serf.presence};
+    node->streams = (struct streams){.pool = node->pool, .membership = &node->membership, .abilities = &node->abilities,
+                                     .probe = &node->detector.probe, .watch = &node->detector.watch, .serf = &node->serf,
+                                     .on_seed = replication_on_seed, .context = &node->replication};
+    streams_start(&node->streams, turn);
+    node->membership.host = (struct membership_host){node, dial_member, receive_tunnelled};
+    tunnels_init(&node->membership, turn);
+}
+
+struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options, uint64_t now, hearsay_err *err)
+{
+    const char *what;
+    hearsay_err ignored, *result = err == NULL ? &ignored : err;
+    *result = hearsay_options_check(options, &what);
+    if (*result != HEARSAY_OK) {
+        return NULL;
+    }
+    const struct hearsay_allocator *memory = options->allocator.resize == NULL ? &memory_system : &options->allocator;
+    *result = HEARSAY_ERR_NO_MEMORY;
+    struct hearsay_node *node = memory_zeros(memory, sizeof *node);
+    if (node == NULL) {
+        return NULL;
+    }
+    node->memory = *memory;
+    node->options = *options;
+    forget_pointers(&node->options);
+    corrections_apply(&node->corrections, &node->options);
+    rng_init(&node->rng, options->seed);
+    node->owns_pool = options->pool == NULL;
+    node->pool = node->owns_pool ? pool_create(&node->memory) : options->pool;
+    if (node->pool == NULL) {
+        memory_free(memory, node);
+        return NULL;
+    }
+    init_envelope(node, options);
+    init_turn(node, now);
+    init_parts(node, options);
+    node->replica = options->store ? replica_create(&node->turn, options) : NULL;
+    node->replication = (struct replication){.membership = &node->membership, .abilities = &node->abilities, .replica = node->replica};
+    if ((options->store && node->replica == NULL) || !replication_init(&node->replication, &node->turn, options) ||
+        !own_member_enter(&node->membership, &node->turn, options)) {
+        hearsay_destroy(node);
+        return NULL;
+    }
+    struct reputation *reputation = &node->replication.items.large_events.reputation;
+    if (options->items && (node->swarm = swarm_create(&node->turn, &node->membership, &node->abilities, reputation)) == NULL) {
+        hearsay_destroy(node);
+        return NULL;
+    }
+    *result = HEARSAY_OK;
+    return node;
+}
+
+void hearsay_destroy(struct hearsay_node *node)
+{
+    if (node == NULL) {
+        return;
+    }
+    struct hearsay_allocator memory = node->memory;
+    replication_deinit(&node->replication, &memory);
+    sets_destroy(node->sets, &memory);
+    swarm_destroy(node->swarm, &memory);
+    detector_deinit(&node->detector, &node->turn);
+    replica_destroy(node->replica, &memory);
+    streams_deinit(&node->streams, &memory);
+    presence_deinit(&node->serf.presence, &memory);
+    events_deinit(&node->serf.events, &memory);
+    queries_deinit(&node->serf.queries, &memory);
+    tunnels_deinit(&node->membership.tunnels, &memory);
+    suspicions_deinit(&node->membership.suspicions, &memory);
+    members_deinit(&node->membership.members, &node->turn);
+    rumors_deinit(&node->rumors, &memory);
+    recorder_deinit(&node->recorder);
+    outbox_deinit(&node->outbox);
+    buffer_deinit(&node->scratch[0]);
+    buffer_deinit(&node->scratch[1]);
+    buffer_deinit(&node->opened[0]);
+    buffer_deinit(&node->opened[1]);
+    if (node->owns_pool) {
+        pool_destroy(node->pool);
+    }
+    memory_free(&memory, node->serf.seen_messages);
+    memory_wipe(&node->envelope, sizeof node->envelope);
+    memory_free(&memory, node);
+}

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The node: the only place that knows all parts. It begins and ends turns, and routes: timers in node.c, datagrams in
+ * receive.c, streams and requests in commands.c. It decides nothing that a part could decide.
+ */
+#ifndef HEARSAY_NODE_NODE_H
+#define HEARSAY_NODE_NODE_H
+
+#include "core/detector/corrections.h"
+#include "core/detector/detector.h"
+#include "core/detector/pauses.h"
+#include "core/serf/leave.h"
+#include "core/streams/streams.h"
+#include "core/streams/watch_streams.h"
+#include "core/serf/keyring.h"
+#include "core/serf/user_state.h"
+#include "core/sets/sets.h"
+#include "core/replication/replication.h"
+#include "core/turn/outbox.h"
+#include "core/turn/recorder.h"
+#include "core/spread/rumors.h"
+#include "core/wire/envelope.h"
+
+struct hearsay_node {
+    struct hearsay_options options; /* pointers in it are not kept */
+    struct hearsay_allocator memory;
+    struct corrections corrections;
+    struct hearsay_counters counters;
+    struct turn turn;
+    struct pauses pauses;
+    struct rng rng;
+    struct timers timers;
+    struct envelope envelope;
+    struct keyring keyring;
+    struct buffer scratch[2]; /* for packing */
+    struct buffer opened[2];  /* the datagram being read: its parts live on while answers are packed */
+    struct outbox outbox;
+    struct recorder recorder;
+    struct rumors rumors;
+
+    struct hearsay_pool *pool;
+    bool owns_pool;
+    struct membership membership;
+    struct detector detector;
+    struct serf serf;
+    struct streams streams;
+    struct leave leave;
+    struct abilities abilities;
+    struct replication replication;
+    struct swarm *swarm; /* NULL without the option `items` */
+    struct replica *replica;     /* NULL: the store is off */
+    struct row_sets *sets;       /* NULL: no set was opened yet */
+
+    uint64_t wall_ms, wall_at;   /* the wall clock showed wall_ms (0 = never told) at this host time */
+};
+
+/* Begins a turn at the host's now; every input and wish does. */
+struct turn *node_begin(struct hearsay_node *node, uint64_t now);
+/* Unix time as the host tells it, 0 = it never did; or as our store writes it, when that is further ahead than others accept. */
+uint64_t node_wall_ms(const struct hearsay_node *node);
+/* Ends it: whatever waited for rumours to be told goes on. */
+void node_end(struct hearsay_node *node);
+/* A datagram came through a tunnel. */
+void receive_tunnelled(void *node, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet);
+
+#endif

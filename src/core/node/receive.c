@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The journey of a received datagram: opened by wire/, then one call per message. Everything that makes no sense is counted and dropped.
+ */
+#include "core/node/node.h"
+
+#include "core/detector/pings.h"
+#include "core/items/swarm.h"
+#include "core/membership/recipient.h"
+#include "core/serf/user_messages.h"
+#include "core/streams/answers.h"
+
+static void on_message(struct hearsay_node *node, struct arrival *a, const struct message *m)
+{
+    struct claim_source source = {.from = a->from};
+    switch (m->type) {
+    case MESSAGE_PING:
+        pings_on_ping(a, &m->ping);
+        break;
+    case MESSAGE_INDIRECT_PING:
+        pings_on_indirect_ping(a, &m->indirect_ping);
+        break;
+    case MESSAGE_ACK:
+        pings_on_ack(a, &m->ack);
+        break;
+    case MESSAGE_NACK:
+        pings_on_nack(a, m->nack_sequence);
+        break;
+    case MESSAGE_SUSPECT:
+        claims_suspect(&node->membership, a->turn, &m->accusation, &source);
+        break;
+    case MESSAGE_ALIVE:
+        claims_alive(&node->membership, a->turn, &m->alive, &source);
+        break;
+    case MESSAGE_DEAD:
+        claims_dead(&node->membership, a->turn, &m->accusation, &source);
+        break;
+    case MESSAGE_USER:
+        user_messages_receive(&node->serf, &node->membership, a->turn, m->user, a->from);
+        break;
+    default:
+        a->turn->counters->drop_unknown_type++;
+    }
+}
+
+static bool is_known_type(uint8_t type)
+{
+    return type <= MESSAGE_DEAD || type == MESSAGE_USER || type == MESSAGE_NACK;
+}
+
+static void receive_packet(struct hearsay_node *node, struct arrival a, const void *data, size_t size)
+{
+    const struct hearsay_address *from = a.from;
+    struct packet packet;
+    a.detector = &node->detector;
+    node->counters.packets_in++;
+    node->counters.bytes_in += size;
+    enum envelope_fault fault = packet_open(&node->envelope, bytes_of(data, size), node->opened, &packet);
+    answers_count_fault(&node->counters, fault);
+    refusals_note(&node->streams.refusals, a.turn, from, fault);
+    node->counters.drop_truncated += fault == ENVELOPE_OK && packet.was_cut;
+    if (fault == ENVELOPE_OK && node->options.personality == HEARSAY_SERF) {
+        events_put_in_order(packet.parts, packet.count);
+    }
+    a.is_accusing = fault == ENVELOPE_OK && pings_is_accusing(&packet);
+    for (unsigned i = 0; fault == ENVELOPE_OK && !a.is_doubtful && i < packet.count; i++) {
+        struct message message;
+        struct event_offer offer;
+        if (packet.parts[i].data[0] == MESSAGE_STORE) {
+            replication_on_packet(&node->replication, a.turn, packet.parts[i], from);
+        } else if (packet.parts[i].data[0] == ITEM_MESSAGE_TYPE) {
+            swarm_on_packet(node->swarm, a.turn, packet.parts[i], from);
+        } else if (recipient_is(packet.parts[i])) {
+            pings_on_recipient(&a, packet.parts[i]);
+        } else if (packet.parts[i].data[0] == MESSAGE_SET) {
+            sets_on_packet(node->sets, a.turn, packet.parts[i], from);
+        } else if (event_offer_decode(packet.parts[i], &offer)) {
+            if (pings_may_answer(&a)) {
+                events_on_offer(&node->serf.events, &node->membership, a.turn, &offer);
+            }
+        } else if (rumors_hear(a.turn, packet.parts[i])) {
+            continue;
+        } else if (message_decode(packet.parts[i], &message)) {
+            on_message(node, &a, &message);
+        } else if (is_known_type(packet.parts[i].data[0])) {
+            node->counters.drop_malformed++;
+        } else {
+            node->counters.drop_unknown_type++;
+        }
+    }
+}
+
+void hearsay_receive_packet(struct hearsay_node *node, uint64_t now, const struct hearsay_address *from, const void *data, size_t size)
+{
+    if (data == NULL && size > 0) {
+        node->counters.drop_malformed++;
+        return;
+    }
+    receive_packet(node, (struct arrival){.turn = node_begin(node, now), .from = from}, data, size);
+    node_end(node);
+}
+
+void receive_tunnelled(void *node, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet)
+{
+    receive_packet(node, (struct arrival){.turn = turn, .from = from, .is_tunnelled = true}, packet.data, packet.size);
+}

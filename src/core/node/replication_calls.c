@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The public calls for repair and large events: each checks its arguments and calls the part that does the work.
+ */
+#include "core/node/node.h"
+
+#include "core/replication/reconcile.h"
+
+hearsay_err hearsay_store_tune(struct hearsay_node *node, uint64_t now, enum hearsay_store_mode mode, uint32_t fanout, uint32_t interval_ms)
+{
+    struct hearsay_options wanted = node->options;
+    if (node->replication.exchange == NULL) {
+        return HEARSAY_ERR_STORE_OFF;
+    }
+    const char *const names[] = {"store_mode", "store_fanout", "store_interval_ms"};
+    const uint64_t values[] = {mode, fanout, interval_ms};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (hearsay_options_set(&wanted, names[i], values[i]) != HEARSAY_OK) {
+            hearsay_options_set_error(names[i], values[i], node->turn.refusal, sizeof node->turn.refusal);
+            return node->turn.refused = HEARSAY_ERR_OPTION;
+        }
+    }
+    struct turn *turn = node_begin(node, now);
+    node->options = wanted;
+    node->replica->delay_for = 0; /* how soon epochs are sealed depends on it */
+    exchange_tune(node->replication.exchange, turn);
+    node_end(node);
+    return HEARSAY_OK;
+}
+
+hearsay_err hearsay_send_large_event(struct hearsay_node *node, uint64_t now, const char *name, const void *payload, size_t size)
+{
+    if (payload == NULL && size > 0) {
+        return HEARSAY_ERR_NULL;
+    }
+    if (!node->options.announce_abilities) {
+        return HEARSAY_ERR_UNANNOUNCED;
+    }
+    struct hearsay_bytes bytes = size == 0 ? bytes_of(NULL, 0) : bytes_of(payload, size);
+    hearsay_err err = large_events_send(&node->replication.items, node_begin(node, now), bytes_of_string(name), bytes);
+    node_end(node);
+    return err;
+}
+
+bool hearsay_judge_event(struct hearsay_node *node, uint64_t now, uint64_t id, bool relay)
+{
+    bool is_known = large_events_judge(&node->replication.items, node_begin(node, now), id, relay);
+    node_end(node);
+    return is_known;
+}
+
+hearsay_err hearsay_repair(struct hearsay_node *node, uint64_t now, const char *member, uint32_t *ticket)
+{
+    struct exchange *x = node->replication.exchange;
+    if (x == NULL) {
+        return HEARSAY_ERR_STORE_OFF;
+    }
+    struct turn *turn = node_begin(node, now);
+    uint32_t peer = PEERS_NONE;
+    if (member == NULL) {
+        (void)peers_choose(&x->peers, &node->membership.members, turn->rng, 1, &peer);
+    } else {
+        uint32_t slot = members_find(&node->membership.members, bytes_of_string(member));
+        peer = slot == MEMBERS_NONE ? PEERS_NONE : peers_find_slot(&x->peers, slot);
+    }
+    hearsay_err err = HEARSAY_ERR_UNKNOWN_MEMBER;
+    if (peer != PEERS_NONE && peers_is_up(&x->peers, &node->membership.members, peer)) {
+        uint32_t number = replica_next_ticket(node->replica);
+        err = reconcile_start(x, turn, peer, number);
+        if (ticket != NULL) {
+            *ticket = number;
+        }
+    }
+    node_end(node);
+    return err;
+}

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The calls of <hearsay/sets.h>: each checks its pointers, finds its set, and hands over to src/core/sets.
+ */
+#include "core/node/node.h"
+
+#include "core/sets/state.h"
+
+/* A host whose clock steps back gets a standstill, as in node_begin. */
+static uint64_t steady_now(const struct hearsay_node *node, uint64_t now)
+{
+    return now > node->turn.host_now ? now : node->turn.host_now;
+}
+
+hearsay_err hearsay_set_open(struct hearsay_node *node, uint64_t now, const struct hearsay_set_options *options, uint32_t *set)
+{
+    if (options == NULL || set == NULL || (options->saved.data == NULL && options->saved.size > 0)) {
+        return HEARSAY_ERR_NULL;
+    }
+    if (!node->options.announce_abilities) {
+        return HEARSAY_ERR_UNANNOUNCED;
+    }
+    if (node->wall_ms == 0) {
+        return HEARSAY_ERR_NO_CLOCK;
+    }
+    struct turn *turn = node_begin(node, now);
+    if (node->sets == NULL) {
+        node->sets = sets_create(turn, &node->membership, &node->abilities, &node->wall_ms, &node->wall_at);
+    }
+    hearsay_err err = node->sets == NULL ? HEARSAY_ERR_NO_MEMORY : sets_open(node->sets, turn, options, set);
+    node_end(node);
+    return err;
+}
+
+hearsay_err hearsay_set_close(struct hearsay_node *node, uint64_t now, uint32_t set)
+{
+    struct row_set *found = sets_find(node->sets, set);
+    if (found == NULL) {
+        return HEARSAY_ERR_UNKNOWN_SET;
+    }
+    sets_close(found, node_begin(node, now));
+    node_end(node);
+    return HEARSAY_OK;
+}
+
+uint64_t hearsay_set_moment(const struct hearsay_node *node, uint64_t now)
+{
+    now = steady_now(node, now);
+    return 1 + (node->sets != NULL ? sets_clock(node->sets, now) : (node->wall_ms + (now - node->wall_at) / 1000) << SETS_COUNTER_BITS);
+}
+
+hearsay_err hearsay_set_change(struct hearsay_node *node, uint64_t now, uint32_t set, uint64_t position, uint64_t before, uint64_t after,
+                               uint64_t moment)
+{
+    struct row_set *found = sets_find(node->sets, set);
+    return found == NULL ? HEARSAY_ERR_UNKNOWN_SET
+                         : sets_change(found, &node->turn, steady_now(node, now), position, before, after, moment);
+}
+
+hearsay_err hearsay_set_rescan(struct hearsay_node *node, uint64_t now, uint32_t set, struct hearsay_range range)
+{
+    struct row_set *found = sets_find(node->sets, set);
+    if (found == NULL || range_is_empty(range)) {
+        return found == NULL ? HEARSAY_ERR_UNKNOWN_SET : HEARSAY_ERR_RANGE;
+    }
+    sets_rescan(found, node_begin(node, now), range);
+    node_end(node);
+    return HEARSAY_OK;
+}
+
+bool hearsay_set_next_request(struct hearsay_node *node, struct hearsay_set_request *request)
+{
+    return request != NULL && sets_next_request(node->sets, request);
+}
+
+hearsay_err hearsay_set_answer(struct hearsay_node *node, uint64_t now, uint32_t set, const struct hearsay_row *rows, size_t count,
+                               bool is_ok)
+{
+    struct row_set *found = sets_find(node->sets, set);
+    if (found == NULL || (rows == NULL && count > 0)) {
+        return found == NULL ? HEARSAY_ERR_UNKNOWN_SET : HEARSAY_ERR_NULL;
+    }
+    hearsay_err err = sets_answer(found, node_begin(node, now), rows, count, is_ok);
+    node_end(node);
+    return err;
+}
+
+hearsay_err hearsay_set_stats(const struct hearsay_node *node, uint32_t set, struct hearsay_set_stats *stats)
+{
+    const struct row_set *found = sets_find(node->sets, set);
+    if (found == NULL || stats == NULL) {
+        return found == NULL ? HEARSAY_ERR_UNKNOWN_SET : HEARSAY_ERR_NULL;
+    }
+    *stats = sets_stats(found);
+    return HEARSAY_OK;
+}
+
+hearsay_err hearsay_set_save(const struct hearsay_node *node, uint32_t set, void *data, size_t capacity, size_t *size)
+{
+    const struct row_set *found = sets_find(node->sets, set);
+    if (found == NULL) {
+        return HEARSAY_ERR_UNKNOWN_SET;
+    }
+    return rebuild_is_ready(&found->rebuild) ? hearsay_sums_save(found->sums, data, capacity, size) : HEARSAY_ERR_BUSY;
+}

@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What users may look at without changing anything: members, tags, counters, figures, the flight recorder, events and how they came.
+ */
+#include "core/abi/inside.h"
+#include "core/node/node.h"
+
+#include "core/wire/msgpack.h"
+
+bool hearsay_inside_next_member(const struct hearsay_node *node, size_t *position, struct hearsay_member *member)
+{
+    const struct members *m = &node->membership.members;
+    if (*position == 0) {
+        *position = 1;
+        return presence_view(&node->membership, m->self, member);
+    }
+    while (*position - 1 < m->used) {
+        uint32_t slot = (uint32_t)(*position)++ - 1;
+        if (slot != m->self && presence_view(&node->membership, slot, member)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool hearsay_inside_find_member(const struct hearsay_node *node, const char *name, struct hearsay_member *member)
+{
+    uint32_t slot = members_find(&node->membership.members, bytes_of_string(name));
+    return slot != MEMBERS_NONE && presence_view(&node->membership, slot, member);
+}
+
+struct hearsay_bytes hearsay_string(const char *text)
+{
+    return bytes_of_string(text);
+}
+
+bool hearsay_find_tag(const struct hearsay_member *member, const char *key, struct hearsay_bytes *value)
+{
+    struct hearsay_bytes next_key, next_value;
+    bool is_found = false;
+    for (size_t position = 0; hearsay_next_tag(member, &position, &next_key, &next_value);) {
+        if (bytes_equal(next_key, bytes_of_string(key))) { /* the last one counts, as in Go's maps */
+            *value = next_value;
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
+bool hearsay_next_tag(const struct hearsay_member *member, size_t *position, struct hearsay_bytes *key, struct hearsay_bytes *value)
+{
+    struct reader r;
+    uint32_t count;
+    if (member->meta.size == 0) {
+        return false;
+    }
+    if (!serf_tags_begin(member->meta, &r, &count)) { /* before protocol 3 the whole meta was the role */
+        *key = bytes_of_string("role");
+        *value = member->meta;
+        return (*position)++ == 0;
+    }
+    if (*position >= count) {
+        return false;
+    }
+    for (size_t i = 0; i <= *position; i++) {
+        *key = msgpack_get_raw(&r);
+        *value = msgpack_get_raw(&r);
+    }
+    ++*position;
+    return !r.is_bad;
+}
+
+bool hearsay_get_coordinate(const struct hearsay_node *node, const char *name, struct hearsay_coordinate *coordinate)
+{
+    const struct members *m = &node->membership.members;
+    if (!node->detector.coordinates.is_on) {
+        return false;
+    }
+    if (bytes_equal(bytes_of_string(name), pool_name(members_at(m, m->self)->identity))) {
+        *coordinate = node->detector.coordinates.own;
+        return true;
+    }
+    return coordinates_of(&node->detector.coordinates, bytes_of_string(name), coordinate);
+}
+
+double hearsay_round_trip(const struct hearsay_coordinate *a, const struct hearsay_coordinate *b)
+{
+    return coordinates_distance(a, b);
+}
+
+bool hearsay_key_at(const struct hearsay_node *node, size_t index, struct hearsay_key *key)
+{
+    bool is_there = index < node->envelope.key_count;
+    if (is_there) {
+        *key = node->envelope.keys[index];
+    }
+    return is_there;
+}
+
+const struct hearsay_counters *hearsay_counters(const struct hearsay_node *node)
+{
+    return &node->counters;
+}
+
+void hearsay_inside_get_stats(const struct hearsay_node *node, struct hearsay_stats *stats)
+{
+    *stats = (struct hearsay_stats){.health_score = node->membership.health.score,
+                                    .member_time = node->serf.presence.clock.time,
+                                    .event_time = node->serf.events.clock.time,
+                                    .query_time = node->serf.queries.clock.time,
+                                    .member_queue = node->rumors.queues[RUMOR_MEMBER].count,
+                                    .intent_queue = node->rumors.queues[RUMOR_INTENT].count,
+                                    .event_queue = node->rumors.queues[RUMOR_EVENT].count + events_waiting(&node->serf.events),
+                                    .query_queue = node->rumors.queues[RUMOR_QUERY].count,
+                                    .streams = node->streams.open_in + node->streams.open_out,
+                                    .coordinate_resets = node->detector.coordinates.resets,
+                                    .sealed = node->keyring.sealed[0],
+                                    .is_encrypted = node->envelope.key_count > 0,
+                                    .is_leaving = node->leave.stage != LEAVE_NOT,
+                                    .isolated_ms = isolation_lasts_ms(&node->membership.isolation, &node->turn)};
+    for (uint32_t slot = 0; slot < node->membership.members.used; slot++) {
+        enum hearsay_status status = presence_status(&node->membership, slot);
+        stats->members += status != HEARSAY_NONE;
+        stats->alive += status == HEARSAY_ALIVE || status == HEARSAY_LEAVING;
+        stats->suspect += status == HEARSAY_SUSPECT;
+        stats->failed += status == HEARSAY_FAILED;
+        stats->left += status == HEARSAY_LEFT;
+    }
+}
+
+uint32_t hearsay_rumors_waiting(const struct hearsay_node *node)
+{
+    return rumors_count(&node->rumors) + events_waiting(&node->serf.events);
+}
+
+bool hearsay_inside_next_record(const struct hearsay_node *node, size_t *position, struct hearsay_record *record)
+{
+    return recorder_next(&node->recorder, position, record);
+}
+
+bool hearsay_inside_next_hearing(const struct hearsay_node *node, uint64_t *position, struct hearsay_hearing *hearing)
+{
+    return events_next(&node->serf.events, position, hearing);
+}
+
+const char *hearsay_name_at(const struct hearsay_node *node, const struct hearsay_address *address)
+{
+    const struct members *m = &node->membership.members;
+    struct hearsay_address wanted = address_normal(address);
+    const char *found = NULL;
+    bool is_alone = true;
+    for (uint32_t slot = 0; slot < m->used && wanted.size > 0; slot++) {
+        if (presence_status(&node->membership, slot) == HEARSAY_NONE) {
+            continue;
+        }
+        struct hearsay_address known = address_normal(members_address(m, slot));
+        if (address_equal(&known, &wanted)) {
+            return members_name(m, slot);
+        }
+        known.port = wanted.port;
+        if (address_equal(&known, &wanted)) {
+            is_alone = found == NULL;
+            found = members_name(m, slot);
+        }
+    }
+    return is_alone ? found : NULL;
+}
+
+void hearsay_each_trouble(const struct hearsay_node *node, hearsay_trouble_visitor *visit, void *context)
+{
+    troubles_each(&node->membership, &node->turn, visit, context);
+}
+
+const struct hearsay_correction *hearsay_correction_at(const struct hearsay_node *node, size_t index)
+{
+    return index < node->corrections.count ? &node->corrections.list[index] : NULL;
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The entries of a list of problems, and what its rules remember. A rule reports a condition for as long as it holds. The entry is shown
+ * once the condition has lasted long enough, and ends when nobody has renewed it.
+ */
+#ifndef HEARSAY_PROBLEMS_PROBLEM_LIST_H
+#define HEARSAY_PROBLEMS_PROBLEM_LIST_H
+
+#include "core/base/memory.h"
+
+#include <hearsay/problems.h>
+
+#define PROBLEM_SECOND UINT64_C(1000000)
+#define PROBLEM_BUCKETS 256
+
+struct problem_entry {
+    struct hearsay_problem problem; /* first */
+    struct problem_entry *next;
+    uint64_t shown_at, ends_at;
+    bool is_shown;
+    char about[HEARSAY_NAME_MAX + 1], text[HEARSAY_PROBLEM_TEXT_MAX + 1];
+};
+
+struct hearsay_problems {
+    struct hearsay_allocator memory;
+    hearsay_problems_observer *observer;
+    void *context;
+    struct problem_entry *first;
+    uint64_t now;
+    uint64_t settled_at[PROBLEM_BUCKETS];  /* by hash of a name: until then, rumours about its former address may arrive */
+    uint64_t events_lost, refused, sealed; /* counters at the last check */
+    uint64_t paused_ms, recent_pause_ms, paused_at;
+};
+
+struct problem_rule {
+    struct hearsay_problem_kind kind;
+    uint64_t after_us; /* the condition must last so long */
+    uint64_t for_us;   /* the problem outlasts it so long; 0 = until the next check */
+};
+
+/* pieces make the text, and end with NULL. */
+void problem_list_put(struct hearsay_problems *list, const struct problem_rule *rule, const char *about, uint64_t since_us,
+                      const char *const *pieces);
+/* Also finds an entry that is not shown yet. */
+struct problem_entry *problem_list_find(const struct hearsay_problems *list, const char *id, const char *about);
+/* Shows and ends what is due. */
+void problem_list_sweep(struct hearsay_problems *list);
+
+#endif

@@ -1,0 +1,386 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Decides what a problem is, from the node's public calls and events. What strangers can cause is never critical, and only a fault of this
+ * node blocks readiness. doc/problems.md lists the kinds.
+ */
+#include "core/base/print.h"
+#include "core/problems/problem_list.h"
+
+#include <hearsay/network.h>
+
+#define REPORT_SINCE(list, rule, about, since, ...) problem_list_put(list, rule, about, since, (const char *const[]){__VA_ARGS__, NULL})
+#define REPORT_PROBLEM(list, rule, about, ...) REPORT_SINCE(list, rule, about, (list)->now, __VA_ARGS__)
+#define NUMBER_PIECE(number) number_piece((char[24]){0}, number)
+#define ADDRESS_PIECE(address) address_piece((char[56]){0}, address)
+
+#define PROBLEM_MINUTE (60 * PROBLEM_SECOND)
+#define STARVED_MS 2000
+#define UNWELL_SCORE 3
+#define CLOCK_TOLERANCE_MS 500
+
+static const char *number_piece(char out[24], uint64_t number)
+{
+    struct printer printer = print_begin(out, 24);
+    print_number(&printer, number, 10);
+    return out;
+}
+
+static const char *address_piece(char out[56], const struct hearsay_address *address)
+{
+    hearsay_address_text(address, out, 56);
+    return out;
+}
+
+/* ---- members ---- */
+
+static const struct problem_rule rule_member_failed = {
+    .kind = {"member-failed", HEARSAY_WARNING, false, "Run `hearsay why NAME`. If it is gone for good, run `hearsay force-leave NAME`."}};
+static const struct problem_rule rule_name_conflict = {.kind = {"name-conflict", HEARSAY_WARNING, false, "Give every node its own name."},
+                                                       .after_us = 8 * PROBLEM_SECOND,
+                                                       .for_us = 120 * PROBLEM_SECOND};
+
+static void report_failed_members(struct hearsay_problems *list, const struct hearsay_node *node)
+{
+    struct hearsay_member m;
+    unsigned reported = 0; /* beyond the limit, only those that are listed need a text */
+    for (size_t position = 0; hearsay_next_member(node, &position, &m);) {
+        if (m.status != HEARSAY_FAILED ||
+            (reported > HEARSAY_PROBLEMS_OF_A_KIND && problem_list_find(list, "member-failed", m.name) == NULL)) {
+            continue;
+        }
+        if (list->now - m.status_since_us > PROBLEM_MINUTE || problem_list_find(list, "member-unstable", m.name) == NULL) {
+            REPORT_SINCE(list, &rule_member_failed, m.name, m.status_since_us, "Member ", m.name, " at ", ADDRESS_PIECE(&m.address),
+                         " has failed.");
+            reported++;
+        }
+    }
+}
+
+/* A member that moves is known at two addresses for a while, too. It is a conflict only if the first address goes on answering. */
+static void follow_name(struct hearsay_problems *list, const struct hearsay_event *event)
+{
+    const struct hearsay_member *m = &event->member;
+    uint64_t *settled_at = &list->settled_at[bytes_hash(bytes_of_string(m->name), 0) % PROBLEM_BUCKETS];
+    if (event->type != HEARSAY_CONFLICT) {
+        *settled_at = list->now + 30 * PROBLEM_SECOND;
+        hearsay_problems_end(list, &rule_name_conflict.kind, m->name);
+        return;
+    }
+    bool is_old_rumour = list->now < *settled_at && (m->is_self || event->cause.incarnation < m->incarnation);
+    if (m->status == HEARSAY_ALIVE && !is_old_rumour) {
+        REPORT_PROBLEM(list, &rule_name_conflict, m->name, "Name conflict: ", m->name, " is at ", ADDRESS_PIECE(&m->address),
+                       ", and is also claimed by ", ADDRESS_PIECE(&event->other_address), ".");
+    }
+}
+
+/* ---- the network and the settings ---- */
+
+static const struct problem_rule rule_udp_blocked = {
+    .kind = {"udp-blocked", HEARSAY_WARNING, false,
+             "Open the port for UDP in both directions. Behind NAT, remove stale entries with `conntrack -D -p udp`."},
+    .for_us = 3 * PROBLEM_SECOND};
+static const struct problem_rule rule_tcp_blocked = {
+    .kind = {"tcp-blocked", HEARSAY_WARNING, false, "Open the port for TCP: joins and repairs need it."}, .for_us = 3 * PROBLEM_SECOND};
+static const struct problem_rule rule_packet_loss = {
+    .kind = {"packet-loss", HEARSAY_WARNING, false, "Look for an overloaded host or link."}, .for_us = 3 * PROBLEM_SECOND};
+static const struct problem_rule rule_member_unstable = {
+    .kind = {"member-unstable", HEARSAY_WARNING, false, "Run `hearsay why NAME`, and check its CPU, its network and its supervisor."},
+    .for_us = 3 * PROBLEM_SECOND};
+static const struct problem_rule rule_address_unreachable = {
+    .kind = {"address-unreachable", HEARSAY_WARNING, false, "Give that agent a reachable address with --advertise (\"advertise\")."},
+    .for_us = 3 * PROBLEM_SECOND};
+static const struct problem_rule rule_setting_corrected = {
+    .kind = {"setting-corrected", HEARSAY_WARNING, false, "Change the setting, and restart."}};
+static const struct problem_rule rule_setting_unsafe = {
+    .kind = {"setting-unsafe", HEARSAY_WARNING, false, "Change the setting, and restart."}};
+
+static void report_trouble(void *context, const struct hearsay_trouble *t)
+{
+    struct hearsay_problems *list = context;
+    const char *about = t->is_self ? "" : t->name, *who = t->is_self ? "this node" : t->name, *where = ADDRESS_PIECE(&t->address);
+    switch (t->kind) {
+    case HEARSAY_TROUBLE_UDP_BLOCKED:
+        REPORT_SINCE(list, &rule_udp_blocked, about, t->since_us, "UDP to or from ", who, " at ", where,
+                     " is blocked; only TCP gets through.");
+        break;
+    case HEARSAY_TROUBLE_TCP_BLOCKED:
+        REPORT_SINCE(list, &rule_tcp_blocked, about, t->since_us, "TCP to or from ", who, " at ", where,
+                     " is blocked; only UDP gets through.");
+        break;
+    case HEARSAY_TROUBLE_LOSSY:
+        REPORT_SINCE(list, &rule_packet_loss, about, t->since_us, NUMBER_PIECE(t->figure), " % of the pings ", t->is_self ? "from " : "to ",
+                     who, " get no answer.");
+        break;
+    case HEARSAY_TROUBLE_UNSTABLE:
+        REPORT_SINCE(list, &rule_member_unstable, about, t->since_us, "Member ", who, " has been unstable since ",
+                     NUMBER_PIECE((list->now - t->since_us) / PROBLEM_SECOND), " s ago, and has failed ", NUMBER_PIECE(t->figure),
+                     " times.");
+        break;
+    case HEARSAY_TROUBLE_ADDRESS:
+        REPORT_SINCE(list, &rule_address_unreachable, about, t->since_us, "Nobody reaches ", who, " at its advertised address ", where,
+                     t->seen_at.size == 0 ? "" : "; its packets come from ", t->seen_at.size == 0 ? "" : ADDRESS_PIECE(&t->seen_at), ".");
+        break;
+    }
+}
+
+static void report_corrections(struct hearsay_problems *list, const struct hearsay_node *node)
+{
+    const struct hearsay_correction *c;
+    for (size_t i = 0; (c = hearsay_correction_at(node, i)) != NULL; i++) {
+        bool is_kept = c->used == c->given;
+        REPORT_PROBLEM(list, is_kept ? &rule_setting_unsafe : &rule_setting_corrected, c->option, "The setting ", c->option, " is ",
+                       NUMBER_PIECE(c->given), ". It must be ", c->rule, is_kept ? "" : ". This node uses ",
+                       is_kept ? "" : NUMBER_PIECE(c->used), ".");
+    }
+}
+
+/* ---- strangers: the node reports each host once a minute ---- */
+
+static const struct problem_rule rule_wrong_key = {
+    .kind = {"wrong-key", HEARSAY_WARNING, false, "If it belongs to this cluster, give it a key from `hearsay keys list`."},
+    .for_us = 100 * PROBLEM_SECOND};
+static const struct problem_rule rule_wrong_label = {
+    .kind = {"wrong-label", HEARSAY_WARNING, false, "If it belongs to this cluster, give it the same --label (\"label\")."},
+    .for_us = 100 * PROBLEM_SECOND};
+static const struct problem_rule rule_foreign_cluster = {
+    .kind = {"foreign-cluster", HEARSAY_WARNING, false, "If the member is gone for good, run `hearsay force-leave NAME`."},
+    .for_us = 600 * PROBLEM_SECOND};
+
+static bool mentions(const char *text, const char *word)
+{
+    for (size_t left = strlen(text), size = strlen(word); left >= size; left--, text++) {
+        if (memcmp(text, word, size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void report_refusal(struct hearsay_problems *list, const struct hearsay_event *event)
+{
+    char host[56];
+    const struct problem_rule *rule = mentions(event->text, "label") ? &rule_wrong_label
+                                      : mentions(event->text, "key") ? &rule_wrong_key
+                                                                     : NULL;
+    size_t colon = strlen(address_piece(host, &event->other_address));
+    while (colon > 0 && host[colon] != ':') {
+        colon--;
+    }
+    host[colon] = '\0'; /* each connection has another port */
+    if (rule != NULL) {
+        REPORT_PROBLEM(list, rule, host, "This node refused traffic from ", host, ": ", event->text, ".");
+    }
+}
+
+/* ---- this node ---- */
+
+static const struct problem_rule rule_isolated = {
+    .kind = {"isolated", HEARSAY_CRITICAL, true, "First check this host's network and firewall."}, .for_us = HEARSAY_UNTIL_ENDED};
+static const struct problem_rule rule_key_worn = {
+    .kind = {"key-worn", HEARSAY_WARNING, false, "Replace it with `hearsay keys rotate` well before 2^32 (4294967296) messages."},
+    .for_us = HEARSAY_UNTIL_ENDED};
+static const struct problem_rule rule_events_lost = {
+    .kind = {"events-lost", HEARSAY_WARNING, false, "Send fewer events at once, or raise event_buffer and queue_max."},
+    .for_us = 300 * PROBLEM_SECOND};
+static const struct problem_rule rule_cpu_starved = {
+    .kind = {"cpu-starved", HEARSAY_WARNING, false, "Look for lack of CPU, a CPU limit, swapping or a paused machine."},
+    .for_us = 60 * PROBLEM_SECOND};
+static const struct problem_rule rule_answers_late = {
+    .kind = {"answers-late", HEARSAY_WARNING, false, "Check this host's CPU and network."}, .after_us = 60 * PROBLEM_SECOND};
+
+static void check_pauses(struct hearsay_problems *list, uint64_t paused_ms)
+{
+    if (paused_ms == list->paused_ms) {
+        return;
+    }
+    if (list->now - list->paused_at > PROBLEM_MINUTE) {
+        list->paused_at = list->now;
+        list->recent_pause_ms = 0;
+    }
+    list->recent_pause_ms += paused_ms - list->paused_ms;
+    list->paused_ms = paused_ms;
+    if (list->recent_pause_ms >= STARVED_MS) {
+        REPORT_PROBLEM(list, &rule_cpu_starved, "", "This process lately did not run for ", NUMBER_PIECE(list->recent_pause_ms / 1000),
+                       " s.");
+    }
+}
+
+static void check_own_health(struct hearsay_problems *list, const struct hearsay_stats *stats, const struct hearsay_counters *counters)
+{
+    uint64_t lost = counters->events_lost + counters->events_untold;
+    if (lost > list->events_lost) {
+        REPORT_PROBLEM(list, &rule_events_lost, "", "This node has missed or not passed on ", NUMBER_PIECE(lost),
+                       " user events since it started.");
+    }
+    if (stats->sealed < list->sealed) { /* another key is in use */
+        hearsay_problems_end(list, &rule_key_worn.kind, "");
+    }
+    if (stats->isolated_ms == 0 && stats->health_score >= UNWELL_SCORE && stats->alive > 1) {
+        REPORT_PROBLEM(list, &rule_answers_late, "", "Answers reach this node late or never; its health score is ",
+                       NUMBER_PIECE(stats->health_score), ".");
+    }
+    list->events_lost = lost;
+    list->sealed = stats->sealed;
+    check_pauses(list, counters->paused_ms);
+}
+
+/* ---- the store ---- */
+
+static const struct problem_rule rule_disk_failing = {
+    .kind = {"disk-failing", HEARSAY_CRITICAL, true, "Check the disk; writing resumes by itself."}};
+static const struct problem_rule rule_store_incomplete = {
+    .kind = {"store-incomplete", HEARSAY_CRITICAL, true, "It catches up by itself. If this lasts, run `hearsay kv status`."},
+    .after_us = 10 * PROBLEM_SECOND};
+static const struct problem_rule rule_store_full = {
+    .kind = {"store-full", HEARSAY_CRITICAL, false, "Delete keys, or raise store_entries_max and store_bytes_max_mib."},
+    .for_us = 60 * PROBLEM_SECOND};
+static const struct problem_rule rule_store_differs = {
+    .kind = {"store-differs", HEARSAY_WARNING, false, "Run `hearsay kv status`, and check the disk and the settings of that member."},
+    .after_us = 60 * PROBLEM_SECOND};
+static const struct problem_rule rule_store_secret_differs = {
+    .kind = {"store-secret-differs", HEARSAY_WARNING, false, "Give all members the same store_secret."}};
+static const struct problem_rule rule_clock_wrong = {
+    .kind = {"clock-wrong", HEARSAY_CRITICAL, true, "Synchronise the clock with NTP; see `timedatectl`."}};
+static const struct problem_rule rule_clock_differs = {
+    .kind = {"clock-differs", HEARSAY_WARNING, false, "Synchronise the clocks with NTP; see `timedatectl`."},
+    .after_us = 30 * PROBLEM_SECOND};
+
+static void check_store_peers(struct hearsay_problems *list, const struct hearsay_node *node, uint64_t epoch)
+{
+    struct hearsay_store_peer peer;
+    for (size_t position = 0; hearsay_next_store_peer(node, &position, &peer);) {
+        if (peer.name == NULL || !peer.is_up) {
+            continue;
+        }
+        if (peer.is_foreign) {
+            REPORT_PROBLEM(list, &rule_store_secret_differs, peer.name, "Member ", peer.name,
+                           " has another store_secret, so the stores cannot be compared.");
+        } else if (peer.root_epoch > peer.equal_epoch && peer.root_epoch + UINT64_C(30) > epoch) { /* an old root proves nothing */
+            REPORT_PROBLEM(list, &rule_store_differs, peer.name, "The store of ", peer.name, " differs, and repair has not made it equal.");
+        }
+    }
+}
+
+static void check_store_health(struct hearsay_problems *list, const struct hearsay_node *node)
+{
+    struct hearsay_store_stats s;
+    hearsay_get_store_stats(node, &s);
+    if (!s.is_on) {
+        return;
+    }
+    uint64_t refused = hearsay_counters(node)->drop_store_full;
+    uint64_t skew_ms = s.clock_ahead_ms < 0 ? 0 - (uint64_t)s.clock_ahead_ms : (uint64_t)s.clock_ahead_ms;
+    if (s.is_disk_failing && problem_list_find(list, "disk-full", "") == NULL) {
+        REPORT_PROBLEM(list, &rule_disk_failing, "", "The store cannot be written.");
+    }
+    if (!s.is_disk_failing && hearsay_store_completeness(node) == HEARSAY_STORE_LACKING) {
+        REPORT_PROBLEM(list, &rule_store_incomplete, "", "The store lacks entries that others have.");
+    }
+    if (!s.is_disk_failing && refused > list->refused && s.pending == 0) { /* a full queue for the disk passes by itself */
+        REPORT_PROBLEM(list, &rule_store_full, "", "The store is full with ", NUMBER_PIECE(s.entries),
+                       " entries, and refuses those of other members.");
+    }
+    if (s.is_clock_astray || skew_ms > CLOCK_TOLERANCE_MS) {
+        REPORT_PROBLEM(list, s.is_clock_astray ? &rule_clock_wrong : &rule_clock_differs, "", "This host's clock is ",
+                       NUMBER_PIECE(skew_ms), s.clock_ahead_ms < 0 ? " ms ahead of" : " ms behind", " the others",
+                       s.is_clock_astray ? ", so the store refuses writes." : ".");
+    }
+    list->refused = refused;
+    check_store_peers(list, node, s.root_epoch);
+}
+
+/* ---- services ---- */
+
+static const struct problem_rule rule_service_down = {
+    .kind = {"service-down", HEARSAY_CRITICAL, false, "Run `hearsay service list NAME`, and `hearsay service checks` on its hosts."},
+    .after_us = 3 * PROBLEM_SECOND};
+
+static bool find_unplanned_outage(void *context, const struct hearsay_service *service)
+{
+    bool *is_found = context;
+    *is_found =
+        service->state != HEARSAY_SERVICE_MAINTENANCE && service->node_status != HEARSAY_LEFT && service->node_status != HEARSAY_LEAVING;
+    return !*is_found;
+}
+
+static void check_service_health(struct hearsay_problems *list, struct hearsay_services *services)
+{
+    struct hearsay_services_name service;
+    (void)hearsay_services_update(services); /* so that looking changes nothing during the walk */
+    for (size_t position = 0; hearsay_services_next_name(services, &position, &service);) {
+        char name[64] = "";
+        bool is_down = false;
+        if (service.healthy == 0 && service.name.size < sizeof name) {
+            bytes_copy(name, service.name.data, service.name.size);
+            (void)hearsay_services_find(services, list->now, &(struct hearsay_services_query){.name = service.name}, find_unplanned_outage,
+                                        &is_down);
+        }
+        if (is_down) {
+            REPORT_PROBLEM(list, &rule_service_down, name, "Service ", name, " has no healthy instance.");
+        }
+    }
+}
+
+/* ---- all rules ---- */
+
+void hearsay_problems_on_event(struct hearsay_problems *list, uint64_t now, const struct hearsay_event *event)
+{
+    const char *name = event->member.name;
+    list->now = now;
+    switch (event->type) {
+    case HEARSAY_MEMBER_JOIN:
+    case HEARSAY_MEMBER_LEAVE:
+        hearsay_problems_end(list, &rule_foreign_cluster.kind, name);
+        follow_name(list, event);
+        break;
+    case HEARSAY_MEMBER_SUSPECT:
+        if (event->cause.reason != HEARSAY_BECAUSE_NAME_RECLAIMED) { /* that one only asks the first address */
+            follow_name(list, event);
+        }
+        break;
+    case HEARSAY_MEMBER_FAILED:
+    case HEARSAY_MEMBER_UPDATE:
+    case HEARSAY_CONFLICT:
+        follow_name(list, event);
+        break;
+    case HEARSAY_REFUSED:
+        report_refusal(list, event);
+        break;
+    case HEARSAY_FOREIGN_CLUSTER:
+        REPORT_PROBLEM(list, &rule_foreign_cluster, name, name, " is a member of another cluster now, at ",
+                       ADDRESS_PIECE(&event->other_address), "; it is ignored.");
+        break;
+    case HEARSAY_ISOLATED:
+        REPORT_PROBLEM(list, &rule_isolated, "", "This node is isolated: ", NUMBER_PIECE(event->answers), " of ",
+                       NUMBER_PIECE(event->members), " other members answer, so it declares nobody dead for now.");
+        break;
+    case HEARSAY_ISOLATION_OVER:
+        hearsay_problems_end(list, &rule_isolated.kind, "");
+        break;
+    case HEARSAY_KEY_WORN:
+        REPORT_PROBLEM(list, &rule_key_worn, "", "In this cluster, the current key has encrypted about ", NUMBER_PIECE(event->messages),
+                       " messages.");
+        list->sealed = event->members == 0 ? 0 : event->messages / event->members;
+        break;
+    default:
+        break;
+    }
+}
+
+void hearsay_problems_check(struct hearsay_problems *list, uint64_t now, const struct hearsay_node *node, struct hearsay_services *services)
+{
+    struct hearsay_stats stats;
+    hearsay_get_stats(node, &stats);
+    list->now = now;
+    check_own_health(list, &stats, hearsay_counters(node));
+    check_store_health(list, node);
+    report_corrections(list, node);
+    hearsay_each_trouble(node, report_trouble, list);
+    if (stats.failed > 0) {
+        report_failed_members(list, node);
+    }
+    if (services != NULL) {
+        check_service_health(list, services);
+    }
+    problem_list_sweep(list);
+}

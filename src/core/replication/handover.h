@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Fetches a peer's notes about deleted keys (store/notes.h), so that they outlive the replacement of all machines. Notes are in no tree.
+ * A peer's standing has their digest. If it differs from ours, we read the peer's notes page by page, in several lanes at once. One
+ * datagram asks and one answers, and the peer keeps no state. Notes expire at slightly different times on each node, so handovers become
+ * rarer the longer a node runs.
+ */
+#ifndef HEARSAY_REPLICATION_HANDOVER_H
+#define HEARSAY_REPLICATION_HANDOVER_H
+
+#include "core/turn/turn.h"
+#include "core/wire/store_message.h"
+
+#define HANDOVER_LANES 16
+
+struct exchange;
+
+struct handover {
+    uint32_t peer;
+    uint32_t cursors[HANDOVER_LANES]; /* the next position to ask for */
+    uint32_t open_lanes;              /* one bit each; 0 = no handover runs */
+    uint32_t silent_rounds;
+    uint32_t count;     /* handovers so far */
+    uint64_t next_at;   /* attended time before which none begins without a special reason */
+    bool is_awaited;    /* we are not complete before it ends */
+    uint64_t written;   /* nor before so many writes have left the queue for the disk */
+    uint64_t second_at; /* since this attended time ... */
+    uint32_t pages;     /* ... we asked for or answered so many pages */
+};
+
+/* The peer has told its standing. is_news: for the first time since it started. is_starting: we have not proved to be complete yet. */
+void handover_on_standing(struct exchange *x, struct turn *turn, uint32_t peer, bool is_news, bool is_starting);
+void handover_on_message(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message *m);
+/* Repeats open questions. */
+void handover_on_round(struct exchange *x, struct turn *turn);
+bool handover_is_awaited(const struct exchange *x);
+
+#endif

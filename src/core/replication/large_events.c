@@ -1,0 +1,426 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See large_events.h. Members that said they fetch are told.
+ */
+#include "core/replication/large_events.h"
+
+#include "core/turn/outbox.h"
+#include "core/spread/packing.h"
+#include "core/spread/rumors.h"
+#include "core/replication/fetch.h"
+
+#define KEPT_MAX 64
+#define KEPT_BYTES_MAX (64u << 20)
+#define SEEN_MAX 1024
+#define BAD_SOURCES_MAX 64
+#define BAD_SOURCES_OF_ONE 3
+#define KEEP_US 300000000u  /* events are kept so long … */
+#define RECENT_US 60000000u /* … and told of so long */
+#define ROUND_US 1000000u
+#define TOLD_PER_ROUND 3
+#define TOLD_AT_ONCE 64
+#define ASK_EVERY_ROUNDS 16 /* who did not answer is asked again what it can */
+#define HEAD_BYTES 9        /* a number that makes it unique 8, size of the name 1 */
+#define FALLBACK_MARK "item\1" /* begins that number */
+#define DELAYED_MAX 64
+
+struct large_event {
+    uint64_t id, came_at;
+    uint32_t from; /* slot; MEMBERS_NONE: it is ours */
+    uint64_t sender; /* reputation key */
+    bool is_judged, is_rejected;
+    uint32_t size;
+    uint8_t *data; /* head, name, payload */
+};
+
+struct large_events_kept {
+    struct large_event list[KEPT_MAX]; /* oldest first */
+    uint32_t count;
+    uint64_t bytes;
+    uint64_t seen[SEEN_MAX];
+    uint32_t seen_next;
+    struct {
+        uint64_t id;
+        uint32_t slot;
+    } bad_sources[BAD_SOURCES_MAX];
+    uint32_t bad_sources_next;
+    struct {
+        uint64_t id, due;
+        uint32_t slot;
+    } delayed[DELAYED_MAX]; /* offers of distrusted members, oldest first */
+    uint32_t delayed_count;
+};
+
+void large_events_deinit(struct large_events *l, const struct hearsay_allocator *memory)
+{
+    for (uint32_t i = 0; l->kept != NULL && i < l->kept->count; i++) {
+        memory_free(memory, l->kept->list[i].data);
+    }
+    memory_free(memory, l->kept);
+    l->kept = NULL;
+}
+
+static bool reserve(struct large_events *l, struct turn *turn)
+{
+    if (l->kept == NULL) {
+        l->kept = memory_zeros(turn->memory, sizeof *l->kept);
+        l->round.kind = TIMER_LARGE_EVENTS;
+    }
+    return l->kept != NULL;
+}
+
+static void forget_event(struct large_events_kept *k, struct turn *turn, uint32_t i)
+{
+    k->bytes -= k->list[i].size;
+    memory_free(turn->memory, k->list[i].data);
+    k->count--;
+    memmove(k->list + i, k->list + i + 1, (k->count - i) * sizeof k->list[0]);
+}
+
+/* A rejected event, so that a flood of them displaces no valid ones; else the oldest. */
+static uint32_t least_needed(const struct large_events_kept *k)
+{
+    for (uint32_t i = 0; i < k->count; i++) {
+        if (k->list[i].is_rejected) {
+            return i;
+        }
+    }
+    return 0;
+}
+
+static bool is_fallback(const uint8_t *event)
+{
+    return memcmp(event, FALLBACK_MARK, sizeof FALLBACK_MARK - 1) == 0;
+}
+
+static bool is_meant_for(const uint8_t *event, const struct member *member)
+{
+    return !is_fallback(event) || (abilities_of(member) & HEARSAY_CAN_ITEMS) == 0;
+}
+
+static bool is_meant_for_us(const struct items *s, const uint8_t *event)
+{
+    return is_meant_for(event, members_at(&s->membership->members, s->membership->members.self));
+}
+
+static struct large_event *find(const struct large_events_kept *k, uint64_t id)
+{
+    for (uint32_t i = 0; k != NULL && i < k->count; i++) {
+        if (k->list[i].id == id) {
+            return (struct large_event *)&k->list[i];
+        }
+    }
+    return NULL;
+}
+
+static bool has_seen(const struct large_events_kept *k, uint64_t id)
+{
+    for (uint32_t i = 0; k != NULL && i < SEEN_MAX; i++) {
+        if (k->seen[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_recent(const struct large_event *e, const struct turn *turn)
+{
+    return e->is_judged && turn->now - e->came_at < RECENT_US;
+}
+
+struct hearsay_bytes large_events_find(const struct items *s, uint64_t id)
+{
+    const struct large_event *e = find(s->large_events.kept, id);
+    return e == NULL || !e->is_judged ? bytes_of(NULL, 0) : bytes_of(e->data, e->size);
+}
+
+/* ---- telling of them ------------------------------------------------------------------------------------------------------- */
+
+static bool is_able(const struct members *m, uint32_t slot, const void *event)
+{
+    const struct member *member = members_at(m, slot);
+    return slot != m->self && member->state == MESSAGE_STATE_ALIVE && member->can_fetch && is_meant_for(event, member);
+}
+
+/* The numbers of what is recent, newest first. */
+static void tell(struct items *s, struct turn *turn, uint32_t slot)
+{
+    const struct large_events_kept *k = s->large_events.kept;
+    const struct members *m = &s->membership->members;
+    uint8_t bytes[STORE_MESSAGE_HEAD_BYTES + 4 + 8 * KEPT_MAX];
+    size_t most = turn->options->packet_bytes_max - envelope_overhead(turn->envelope) - 5;
+    struct writer w = writer_of(bytes, most < sizeof bytes ? most : sizeof bytes);
+    struct store_message_head head = fetch_head(s, turn, STORE_MESSAGE_ANNOUNCE);
+    store_message_put_head(&w, &head);
+    size_t begun = store_message_begin(&w, STORE_MESSAGE_ITEMS);
+    for (uint32_t i = k->count; i-- > 0 && w.capacity - w.size >= 8 + 1;) { /* 1: the length of the section may grow */
+        if (is_recent(&k->list[i], turn) && is_meant_for(k->list[i].data, members_at(m, slot))) {
+            store_message_put_u64(&w, k->list[i].id);
+        }
+    }
+    store_message_end(&w, begun);
+    struct hearsay_bytes message = writer_bytes(&w);
+    packing_send_parts(turn, members_address(m, slot), &message, 1, !envelope_encrypts(turn->envelope));
+}
+
+static void tell_some(struct items *s, struct turn *turn, const uint8_t *event, uint32_t count, uint32_t but)
+{
+    uint32_t slots[TOLD_AT_ONCE];
+    count = members_choose(&s->membership->members, turn->rng, count < TOLD_AT_ONCE ? count : TOLD_AT_ONCE, is_able, event, slots);
+    for (uint32_t i = 0; i < count; i++) {
+        if (slots[i] != but) {
+            tell(s, turn, slots[i]);
+        }
+    }
+}
+
+/* The bytes of a recent event, if possible of one that is meant for all members. NULL if there is none. */
+static const uint8_t *find_recent(const struct items *s, const struct turn *turn)
+{
+    const struct large_events_kept *k = s->large_events.kept;
+    const uint8_t *found = NULL;
+    for (uint32_t i = k == NULL ? 0 : k->count; i-- > 0 && (found == NULL || is_fallback(found));) {
+        found = is_recent(&k->list[i], turn) ? k->list[i].data : found;
+    }
+    return found;
+}
+
+static void rounds_go_on(struct items *s, struct turn *turn)
+{
+    struct large_events *l = &s->large_events;
+    uint64_t at = turn->now + rng_below(turn->rng, ROUND_US) + 1;
+    if (!l->round.is_armed || l->round.at > at) {
+        l->rounds = 1;
+        abilities_ask_some(s->abilities, s->membership, turn, true);
+        timers_set(turn->timers, &l->round, at);
+    }
+}
+
+/* Tells a few at once that we have it; the rounds tell more, and those of whom it is only now learned that they can. */
+static void announce(struct items *s, struct turn *turn, const struct large_event *e)
+{
+    tell_some(s, turn, e->data, (rumors_limit(turn) + 1) / 2, e->from);
+}
+
+/* Asks distrusted members for what no other member has delivered meanwhile. */
+static void want_delayed(struct items *s, struct turn *turn)
+{
+    struct large_events_kept *k = s->large_events.kept;
+    while (k->delayed_count > 0 && k->delayed[0].due <= turn->now) {
+        if (!has_seen(k, k->delayed[0].id)) {
+            fetch_want_event(s, turn, k->delayed[0].slot, k->delayed[0].id);
+        }
+        memmove(k->delayed, k->delayed + 1, --k->delayed_count * sizeof k->delayed[0]);
+    }
+}
+
+void large_events_on_round(struct items *s, struct turn *turn)
+{
+    struct large_events_kept *k = s->large_events.kept;
+    while (k->count > 0 && turn->now - k->list[0].came_at >= KEEP_US) {
+        forget_event(k, turn, 0);
+    }
+    want_delayed(s, turn);
+    const uint8_t *recent = find_recent(s, turn);
+    if (recent != NULL) {
+        abilities_ask_some(s->abilities, s->membership, turn, s->large_events.rounds++ % ASK_EVERY_ROUNDS == 0);
+        tell_some(s, turn, recent, TOLD_PER_ROUND, MEMBERS_NONE);
+    }
+    if (recent != NULL || k->delayed_count > 0) {
+        timers_set(turn->timers, &s->large_events.round, turn->now + ROUND_US);
+    } else if (k->count > 0) {
+        timers_set(turn->timers, &s->large_events.round, k->list[0].came_at + KEEP_US);
+    }
+}
+
+void large_events_on_able(struct items *s, struct turn *turn, uint32_t slot)
+{
+    const uint8_t *recent = find_recent(s, turn);
+    if (recent != NULL && is_able(&s->membership->members, slot, recent)) {
+        tell(s, turn, slot);
+    }
+}
+
+/* ---- taking them ------------------------------------------------------------------------------------------------------------ */
+
+static uint64_t id_of(const struct items *s, struct hearsay_bytes body)
+{
+    uint64_t id = siphash_of(&s->key, body);
+    return id == 0 ? 1 : id;
+}
+
+static void deliver(struct turn *turn, const struct large_event *e)
+{
+    char name[256];
+    size_t size = e->data[8];
+    bytes_copy(name, e->data + HEAD_BYTES, size);
+    name[size] = 0;
+    struct hearsay_event event = {.type = HEARSAY_LARGE_EVENT, .name = name, .change = e->id,
+                                  .payload = bytes_of(e->data + HEAD_BYTES + size, e->size - HEAD_BYTES - size)};
+    outbox_notify(turn->outbox, &event);
+}
+
+/* Keeps, delivers and announces; takes the data over. */
+static void accept(struct items *s, struct turn *turn, uint8_t *data, uint32_t size, uint32_t from)
+{
+    struct large_events_kept *k = s->large_events.kept;
+    while (k->count > 0 && (k->count == KEPT_MAX || k->bytes + size > KEPT_BYTES_MAX)) {
+        forget_event(k, turn, least_needed(k));
+    }
+    struct large_event *e = &k->list[k->count++];
+    *e = (struct large_event){.id = id_of(s, bytes_of(data, size)), .came_at = turn->now, .from = from, .size = size, .data = data,
+                             .is_judged = from == MEMBERS_NONE || !turn->options->judge_events};
+    k->bytes += size;
+    k->seen[k->seen_next++ % SEEN_MAX] = e->id;
+    e->sender = reputation_key(&s->membership->members, from);
+    if (is_meant_for_us(s, data)) {
+        turn->counters->large_events_in++;
+        deliver(turn, e);
+    }
+    rounds_go_on(s, turn);
+    if (e->is_judged) {
+        announce(s, turn, e);
+    }
+}
+
+static hearsay_err send_marked(struct items *s, struct turn *turn, const char *mark, struct hearsay_bytes name, struct hearsay_bytes payload)
+{
+    if (name.size == 0 || name.size > 255) {
+        return HEARSAY_ERR_NAME;
+    }
+    if (payload.size > LARGE_EVENTS_MAX_BYTES) {
+        return turn_too_large(turn, "the payload", "a large event", LARGE_EVENTS_MAX_BYTES, "bytes");
+    }
+    uint32_t size = (uint32_t)(HEAD_BYTES + name.size + payload.size);
+    uint8_t *data = reserve(&s->large_events, turn) ? memory_resize(turn->memory, NULL, size) : NULL;
+    if (data == NULL) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    bytes_put_u64(data, rng_next(turn->rng)); /* the same words twice are two events */
+    bytes_copy(data, mark, strlen(mark));
+    data[8] = (uint8_t)name.size;
+    bytes_copy(data + HEAD_BYTES, name.data, name.size);
+    bytes_copy(data + HEAD_BYTES + name.size, payload.data, payload.size);
+    accept(s, turn, data, size, MEMBERS_NONE);
+    return HEARSAY_OK;
+}
+
+hearsay_err large_events_send(struct items *s, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload)
+{
+    return send_marked(s, turn, "", name, payload);
+}
+
+hearsay_err large_events_send_fallback(struct items *s, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload)
+{
+    return send_marked(s, turn, FALLBACK_MARK, name, payload);
+}
+
+bool large_events_judge(struct items *s, struct turn *turn, uint64_t id, bool is_good)
+{
+    struct large_event *e = find(s->large_events.kept, id);
+    if (e == NULL || e->is_judged) {
+        return false;
+    }
+    if (is_good) {
+        e->is_judged = true;
+        rounds_go_on(s, turn);
+        announce(s, turn, e);
+        reputation_credit(&s->large_events.reputation, e->sender);
+    } else if (!e->is_rejected) {
+        turn->counters->items_rejected++;
+        reputation_strike(&s->large_events.reputation, turn, e->sender, REPUTATION_INVALID);
+    }
+    e->is_rejected = !is_good;
+    return true; /* what is not good is told to nobody, and forgotten in its turn */
+}
+
+/* ---- what others say --------------------------------------------------------------------------------------------------------- */
+
+/* It sent something else under this number: it is not asked for that again. By another secret everybody would: so after three it is given up. */
+static void note_bad_source(struct items *s, struct turn *turn, uint64_t id, uint32_t slot)
+{
+    struct large_events_kept *k = s->large_events.kept;
+    uint32_t count = 1;
+    turn->counters->drop_item_bad++;
+    reputation_strike(&s->large_events.reputation, turn, reputation_key(&s->membership->members, slot), REPUTATION_INVALID);
+    for (uint32_t i = 0; i < BAD_SOURCES_MAX; i++) {
+        count += k->bad_sources[i].id == id;
+    }
+    k->bad_sources[k->bad_sources_next % BAD_SOURCES_MAX].id = id;
+    k->bad_sources[k->bad_sources_next++ % BAD_SOURCES_MAX].slot = slot;
+    if (count >= BAD_SOURCES_OF_ONE) {
+        k->seen[k->seen_next++ % SEEN_MAX] = id;
+    }
+}
+
+static bool has_lied(const struct large_events_kept *k, uint64_t id, uint32_t slot)
+{
+    for (uint32_t i = 0; k != NULL && i < BAD_SOURCES_MAX; i++) {
+        if (k->bad_sources[i].id == id && k->bad_sources[i].slot == slot) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void delay_offer(struct items *s, struct turn *turn, uint32_t slot, uint64_t id)
+{
+    if (!reserve(&s->large_events, turn) || s->large_events.kept->delayed_count == DELAYED_MAX) {
+        turn->counters->drop_items_full++;
+        return;
+    }
+    struct large_events_kept *k = s->large_events.kept;
+    for (uint32_t i = 0; i < k->delayed_count; i++) {
+        if (k->delayed[i].id == id) {
+            return;
+        }
+    }
+    k->delayed[k->delayed_count].id = id;
+    k->delayed[k->delayed_count].slot = slot;
+    k->delayed[k->delayed_count++].due = turn->now + REPUTATION_WAIT_US;
+    rounds_go_on(s, turn);
+}
+
+void large_events_on_ids(struct items *s, struct turn *turn, uint32_t slot, struct reader body)
+{
+    bool is_distrusted = reputation_is_bad(&s->large_events.reputation, turn, reputation_key(&s->membership->members, slot));
+    uint64_t id;
+    while (store_message_next_number(&body, &id) && fetch_take_offer(turn)) {
+        if (id == 0 || has_seen(s->large_events.kept, id) || has_lied(s->large_events.kept, id, slot)) {
+            continue;
+        }
+        if (is_distrusted) {
+            delay_offer(s, turn, slot, id);
+        } else {
+            fetch_want_event(s, turn, slot, id);
+        }
+    }
+}
+
+bool large_events_on_body(struct items *s, struct turn *turn, uint32_t slot, uint64_t id, struct reader body)
+{
+    uint64_t said = reader_u64(&body);
+    uint8_t kind = reader_u8(&body);
+    struct hearsay_bytes bytes = reader_take(&body, reader_left(&body));
+    bool is_sound = said == id && kind == ITEMS_KIND_EVENT && bytes.size >= HEAD_BYTES + 1u && bytes.data[8] > 0 &&
+                    bytes.size >= HEAD_BYTES + (size_t)bytes.data[8] && bytes.size <= HEAD_BYTES + 255u + LARGE_EVENTS_MAX_BYTES;
+    if (!reserve(&s->large_events, turn)) {
+        turn->counters->drop_no_memory++;
+        return true;
+    }
+    if (!is_sound || id_of(s, bytes) != id) {
+        note_bad_source(s, turn, id, slot);
+        return has_seen(s->large_events.kept, id);
+    }
+    if (!is_meant_for_us(s, bytes.data)) { /* older members offer it to everybody */
+        s->large_events.kept->seen[s->large_events.kept->seen_next++ % SEEN_MAX] = id;
+    }
+    uint8_t *data = has_seen(s->large_events.kept, id) ? NULL : memory_resize(turn->memory, NULL, bytes.size);
+    if (data != NULL) {
+        memcpy(data, bytes.data, bytes.size);
+        accept(s, turn, data, (uint32_t)bytes.size, slot);
+    } else if (!has_seen(s->large_events.kept, id)) {
+        turn->counters->drop_no_memory++;
+    }
+    return true;
+}

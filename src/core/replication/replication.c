@@ -1,0 +1,345 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See replication.h.
+ */
+#include "core/replication/replication.h"
+
+#include "core/replication/copies.h"
+#include "core/replication/fetch.h"
+#include "core/store/purge.h"
+#include "core/replication/reconcile.h"
+#include "core/replication/talk.h"
+
+/* ---- who speaks ------------------------------------------------------------------------------------------------------------- */
+
+static bool is_alive(const struct members *m, uint32_t slot)
+{
+    return slot != MEMBERS_NONE && slot != m->self && members_at(m, slot)->state == MESSAGE_STATE_ALIVE;
+}
+
+/* The living member at this address. */
+static uint32_t who_is_at(const struct replication *r, const struct hearsay_address *from)
+{
+    const struct members *m = &r->membership->members;
+    const struct exchange *x = r->exchange;
+    uint32_t peer = x == NULL ? PEERS_NONE : peers_find(&x->peers, from);
+    if (peer != PEERS_NONE && peers_is_up(&x->peers, m, peer)) {
+        return x->peers.list[peer].slot;
+    }
+    for (uint32_t i = 0; i < m->listed; i++) {
+        if (is_alive(m, m->list[i]) && address_same_place(members_address(m, m->list[i]), from)) {
+            return m->list[i];
+        }
+    }
+    return MEMBERS_NONE;
+}
+
+/* Of a stream: who says this name, from the machine where that member is. */
+static uint32_t who_is_named(const struct replication *r, const struct store_message *hello, const struct hearsay_address *from)
+{
+    const struct members *m = &r->membership->members;
+    struct reader sections = hello->sections, body;
+    enum store_message_section_type type;
+    while (store_message_next_section(&sections, &type, &body)) {
+        uint32_t slot = type == STORE_MESSAGE_NAME ? members_find(m, bytes_of(body.at, reader_left(&body))) : MEMBERS_NONE;
+        if (!is_alive(m, slot)) {
+            continue;
+        }
+        struct hearsay_address host = *members_address(m, slot);
+        host.port = from->port;
+        if (address_same_place(&host, from)) {
+            return slot;
+        }
+    }
+    return MEMBERS_NONE;
+}
+
+/* The message is its sender's word for what it can. */
+static void learn(struct replication *r, struct turn *turn, uint32_t slot, uint32_t ability)
+{
+    struct members *m = &r->membership->members;
+    uint32_t fresh = abilities_learn(m, slot, abilities_of(members_at(m, slot)) | HEARSAY_WIRE_VERSION | ability);
+    replication_on_able(r, turn, slot, fresh);
+}
+
+/* The member as one who holds the store; PEERS_NONE when it does not, or we do not. is_word: only who holds it says such things. */
+static uint32_t peer_of(struct replication *r, struct turn *turn, uint32_t slot, bool is_word)
+{
+    const struct members *m = &r->membership->members;
+    if (r->exchange == NULL) {
+        return PEERS_NONE;
+    }
+    if (is_word && !members_at(m, slot)->can_store) {
+        learn(r, turn, slot, HEARSAY_CAN_STORE | HEARSAY_CAN_FETCH); /* who holds the store fetches, too */
+    }
+    return members_at(m, slot)->can_store ? peers_find(&r->exchange->peers, members_address(m, slot)) : PEERS_NONE;
+}
+
+/* ---- messages --------------------------------------------------------------------------------------------------------------- */
+
+/* Does only who holds the store say this? A fetch may be of a value, or of an event. */
+static bool is_of_store(const struct store_message *m)
+{
+    struct reader sections = m->sections, body;
+    enum store_message_section_type type;
+    bool wants_value = false;
+    while (m->head.kind == STORE_MESSAGE_FETCH && store_message_next_section(&sections, &type, &body)) {
+        wants_value = wants_value || type == STORE_MESSAGE_WANTED_KEYS;
+    }
+    return wants_value || (m->head.kind != STORE_MESSAGE_FETCH && m->head.kind != STORE_MESSAGE_ITEM && m->head.kind != STORE_MESSAGE_ANNOUNCE);
+}
+
+/* Its clocks, and what it says about what may be purged. False: its moment is too far ahead. */
+static bool hear_head(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message_head *head)
+{
+    struct peer *p = &x->peers.list[peer];
+    if (!replica_hear_clock(x->replica, turn, p->digest, head->hlc, head->wall_ms)) {
+        return false;
+    }
+    p->purge_hlc = hlc_of_ms((uint64_t)head->purge_minute * TOMBSTONES_MINUTE_MS);
+    purge_see(x->replica, turn, p->digest);
+    purge_hear(x->replica, turn, p->digest, p->purge_hlc);
+    return true;
+}
+
+static void hear_announcement(struct replication *r, struct turn *turn, uint32_t slot, const struct store_message *m)
+{
+    struct reader sections = m->sections, body;
+    enum store_message_section_type type;
+    if (!members_at(&r->membership->members, slot)->can_fetch) {
+        learn(r, turn, slot, HEARSAY_CAN_FETCH);
+    }
+    while (store_message_next_section(&sections, &type, &body)) {
+        if (type == STORE_MESSAGE_ITEMS) {
+            large_events_on_ids(&r->items, turn, slot, body);
+        }
+    }
+}
+
+static void route(struct replication *r, struct turn *turn, uint32_t slot, uint32_t stream, const struct store_message *m, size_t size)
+{
+    struct exchange *x = r->exchange;
+    bool is_word = is_of_store(m);
+    uint32_t peer = peer_of(r, turn, slot, is_word);
+    if (is_word && peer == PEERS_NONE) {
+        turn->counters->drop_store_stranger++;
+        return;
+    }
+    if (peer != PEERS_NONE && !hear_head(x, turn, peer, &m->head)) {
+        return;
+    }
+    switch (m->head.kind) {
+    case STORE_MESSAGE_PUSH:
+    case STORE_MESSAGE_PULL:
+    case STORE_MESSAGE_PUSH_PULL:
+    case STORE_MESSAGE_ACK:
+    case STORE_MESSAGE_ACK2:
+        exchange_on_message(x, turn, peer, m);
+        break;
+    case STORE_MESSAGE_ASK:
+        reconcile_on_ask(x, turn, peer, stream, m);
+        break;
+    case STORE_MESSAGE_TELL:
+        reconcile_on_tell(x, turn, peer, m, size);
+        break;
+    case STORE_MESSAGE_RECEIPT:
+        copies_on_receipt(x, turn, peer, m);
+        break;
+    case STORE_MESSAGE_FETCH:
+        fetch_on_fetch(&r->items, turn, peer, stream, m);
+        break;
+    case STORE_MESSAGE_ITEM:
+        fetch_on_item(&r->items, turn, stream, m);
+        break;
+    case STORE_MESSAGE_ANNOUNCE:
+        hear_announcement(r, turn, slot, m);
+        break;
+    default:
+        break;
+    }
+}
+
+static void dispatch(struct replication *r, struct turn *turn, uint32_t slot, uint32_t stream, const struct store_message *m, size_t size)
+{
+    turn->is_answering = true;
+    route(r, turn, slot, stream, m, size);
+    turn->is_answering = false;
+}
+
+static bool decode(struct turn *turn, struct hearsay_bytes message, struct store_message *m)
+{
+    uint8_t version = 0;
+    if (store_message_decode(message, m, &version) && (message.size <= TALK_FRAME_MAX || m->head.kind == STORE_MESSAGE_ITEM)) {
+        return true;
+    }
+    *(version != STORE_MESSAGE_VERSION ? &turn->counters->drop_versions : &turn->counters->drop_malformed) += 1;
+    return false;
+}
+
+void replication_on_packet(struct replication *r, struct turn *turn, struct hearsay_bytes message, const struct hearsay_address *from)
+{
+    struct store_message m;
+    uint32_t slot = r->is_on ? who_is_at(r, from) : MEMBERS_NONE;
+    if (slot == MEMBERS_NONE) {
+        turn->counters->drop_store_stranger++;
+    } else if (decode(turn, message, &m)) {
+        dispatch(r, turn, slot, 0, &m, message.size);
+    }
+}
+
+static bool on_frame(void *context, struct turn *turn, uint32_t stream, const struct identity **who,
+                        const struct hearsay_address *from, struct hearsay_bytes message)
+{
+    struct replication *r = context;
+    const struct members *members = &r->membership->members;
+    struct store_message m;
+    if (!decode(turn, message, &m)) {
+        return false;
+    }
+    bool is_hello = m.head.kind == STORE_MESSAGE_HELLO;
+    uint32_t slot = is_hello ? who_is_named(r, &m, from) : *who == NULL ? MEMBERS_NONE : members_find(members, pool_name(*who));
+    if (slot == MEMBERS_NONE) {
+        turn->counters->drop_store_stranger++;
+        return false;
+    }
+    if (is_hello) {
+        pool_release(members->pool, *who);
+        *who = pool_hold(members_at(members, slot)->identity);
+    } else {
+        dispatch(r, turn, slot, stream, &m, message.size);
+    }
+    return true;
+}
+
+/* ---- streams and members ------------------------------------------------------------------------------------------------------ */
+
+static void on_connected(void *context, struct turn *turn, uint32_t stream)
+{
+    struct replication *r = context;
+    uint8_t bytes[64 + HEARSAY_NAME_MAX];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct store_message_head head = fetch_head(&r->items, turn, STORE_MESSAGE_HELLO);
+    struct hearsay_bytes name = pool_name(members_at(&r->membership->members, r->membership->members.self)->identity);
+    store_message_put_head(&w, &head);
+    size_t begun = store_message_begin(&w, STORE_MESSAGE_NAME);
+    writer_put(&w, name.data, name.size);
+    store_message_end(&w, begun);
+    links_send(turn, stream, writer_bytes(&w));
+    bool is_repair = r->exchange != NULL && reconcile_on_connected(r->exchange, turn, stream);
+    if (!is_repair && !fetch_on_connected(&r->items, turn, stream)) {
+        links_close(turn, stream);
+    }
+}
+
+static void on_closed(void *context, struct turn *turn, uint32_t stream)
+{
+    struct replication *r = context;
+    bool is_repair = r->exchange != NULL && reconcile_on_closed(r->exchange, turn, stream);
+    (void)(is_repair || fetch_on_closed(&r->items, turn, stream));
+}
+
+void replication_on_able(struct replication *r, struct turn *turn, uint32_t slot, uint32_t abilities)
+{
+    if (slot == r->membership->members.self || abilities == 0) {
+        return;
+    }
+    if (r->exchange != NULL && (abilities & HEARSAY_CAN_STORE) != 0) {
+        (void)exchange_on_able(r->exchange, turn, slot);
+    }
+    large_events_on_able(&r->items, turn, slot);
+}
+
+/* Whoever is gone may come back with nothing, and may ask us before we hear that it lives. */
+static void expect_birth(struct replication *r, uint32_t slot)
+{
+    uint32_t peer = r->exchange == NULL ? PEERS_NONE : peers_find_slot(&r->exchange->peers, slot);
+    if (peer != PEERS_NONE) {
+        purge_on_absence(r->replica, r->exchange->peers.list[peer].digest);
+    }
+}
+
+/* Who came is asked at once whether it holds the store, if it did so far, or in a small cluster; in a crowd of newcomers the rounds ask, a few
+ * at a time. Without the store it is enough to know when there is something to tell. */
+static void meet(struct replication *r, struct turn *turn, uint32_t slot)
+{
+    bool is_back = r->exchange != NULL && peers_find_slot(&r->exchange->peers, slot) != PEERS_NONE;
+    expect_birth(r, slot);
+    abilities_forget(&r->membership->members, slot);
+    if (r->exchange != NULL && (is_back || turn->population <= ABILITIES_FEW + 1)) {
+        abilities_ask(r->abilities, r->membership, turn, slot);
+    }
+}
+
+void replication_on_seed(void *context, const struct hearsay_address *address)
+{
+    struct replication *r = context;
+    if (r->exchange != NULL) {
+        exchange_note_seed(r->exchange, address);
+    }
+}
+
+void replication_on_change(struct replication *r, struct turn *turn, uint32_t slot, enum member_change change)
+{
+    struct exchange *x = r->exchange;
+    if (slot == r->membership->members.self) {
+        return;
+    }
+    if (change == MEMBERS_JOINED) {
+        meet(r, turn, slot);
+    } else if (change == MEMBERS_UPDATED && x != NULL && members_at(&r->membership->members, slot)->can_store) {
+        (void)peers_enter(&x->peers, turn, &r->membership->members, slot);
+    } else if (change == MEMBERS_DIED) {
+        expect_birth(r, slot);
+    } else if (change == MEMBERS_PURGED) {
+        fetch_forget_slot(&r->items, turn, slot);
+        if (x != NULL) {
+            peers_forget_slot(&x->peers, slot);
+        }
+    }
+}
+
+/* ---- life ------------------------------------------------------------------------------------------------------------------ */
+
+static bool on_durable(void *context, struct turn *turn, const struct pending *write, enum store_verdict verdict)
+{
+    return exchange_on_durable(context, turn, write, verdict);
+}
+
+static size_t write_rider(void *context, const struct turn *turn, uint8_t *bytes, size_t capacity)
+{
+    struct replication *r = context;
+    return r->exchange->hot.count > 0 ? 0 : exchange_write_beacon(r->exchange, turn, bytes, capacity);
+}
+
+bool replication_init(struct replication *r, struct turn *turn, const struct hearsay_options *options)
+{
+    fetch_init(&r->items, options, r->membership, r->abilities);
+    r->is_on = r->replica != NULL || options->announce_abilities;
+    if (r->is_on) {
+        links_listen(turn, &(struct link_listener){MESSAGE_STORE, r, on_connected, on_frame, NULL, on_closed});
+    }
+    if (r->replica == NULL) {
+        return true;
+    }
+    r->exchange = memory_zeros(turn->memory, sizeof *r->exchange);
+    if (r->exchange == NULL) {
+        return false;
+    }
+    exchange_init(r->exchange, turn, r->replica, &r->items);
+    r->items.exchange = r->exchange;
+    r->replica->listener.context = r->exchange;
+    r->replica->listener.on_durable = on_durable;
+    turn->write_rider = write_rider;
+    turn->rider = r;
+    return true;
+}
+
+void replication_deinit(struct replication *r, const struct hearsay_allocator *memory)
+{
+    fetch_deinit(&r->items, memory);
+    if (r->exchange != NULL) {
+        exchange_deinit(r->exchange, memory);
+        memory_free(memory, r->exchange);
+        r->exchange = NULL;
+    }
+}

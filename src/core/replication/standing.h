@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Decides whether this node has all entries of the cluster. Being equal with some peer is not enough, because both may have new or restored
+ * disks. Therefore each node tells its standing, above all since when its entries have been held by running nodes without a break. That is
+ * its own start at first. A node takes over the earlier time of a senior peer when it has become equal with that peer. Until then it is not
+ * complete. A peer that has more keys than we ever heard of is evidence too.
+ */
+#ifndef HEARSAY_REPLICATION_STANDING_H
+#define HEARSAY_REPLICATION_STANDING_H
+
+#include "core/turn/turn.h"
+#include "core/wire/store_message.h"
+
+#include <hearsay/store.h>
+
+struct exchange;
+struct talk;
+
+/* Times that end in _at are attended times. */
+struct standing {
+    uint64_t since_ms;   /* since 1970 */
+    bool is_inherited;   /* since_ms is that of a senior peer */
+    bool is_vouched_for; /* we were equal with an established, complete peer */
+    uint64_t company_at; /* when we first saw another member; 0 = not yet */
+    uint64_t gained_at;  /* when repair last brought an entry; 0 if we were equal with a peer since */
+    uint64_t asked_at;   /* when that made us ask for a standing; 0 once it has come */
+};
+
+/* What we know about one peer since it last came up. */
+struct standing_peer {
+    struct store_message_standing told; /* since_ms 0: nothing yet, or an older version */
+    uint32_t told_epoch;                /* when it first told this since_ms */
+    uint64_t sealed_keys;               /* of its last beacon */
+    uint64_t doubt_at;                  /* when we began to doubt that we have its entries, or last received one by repair */
+    uint64_t greeted_at;
+    bool is_heard, was_equal;
+};
+
+enum hearsay_completeness standing_judge(const struct exchange *x, const struct turn *turn);
+
+/* Adds our standing to the first message for a peer that has come up, and asks for its own. */
+void standing_greet(struct talk *t);
+void standing_on_round(struct exchange *x, struct turn *turn);
+/* Reads beacon and standing of a message, after everything else in it. */
+void standing_on_message(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message *m);
+/* The peer's root of this epoch equals ours. */
+void standing_on_equal(struct exchange *x, const struct turn *turn, uint32_t peer, uint32_t epoch);
+/* An entry that repair brought from this peer counts now. */
+void standing_on_repaired(struct exchange *x, struct turn *turn, uint32_t peer);
+
+#endif

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See digest.h. A sum of hashes, because each node has its own order. Failed members count by name (failures.h). Those that
+ * left do not count, since a newcomer never learns of them.
+ */
+#include "core/serf/digest.h"
+
+static uint64_t member_hash(const struct member *member)
+{
+    uint64_t h = bytes_mix(member->identity->fingerprint, (uint64_t)member->state << 32 | member->incarnation);
+    return bytes_mix(h, member->status_ltime << 1 | (member->status == MEMBERS_STATUS_LEAVING));
+}
+
+static uint64_t events_hash(const struct events *e, uint64_t from)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; e->slots != NULL && i < e->slot_count; i++) {
+        struct serf_user_event event;
+        for (size_t offset = 0; e->slots[i].ltime >= from && events_next_in_slot(&e->slots[i], &offset, &event);) {
+            sum += bytes_hash(event.payload, bytes_hash(event.name, event.ltime));
+        }
+    }
+    return sum;
+}
+
+uint64_t digest_of(const struct serf *s, const struct membership *b, uint64_t events_from)
+{
+    const struct members *m = &b->members;
+    uint64_t sum = events_hash(&s->events, events_from) + (s->presence.wants_list ? m->life : 0);
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        const struct member *member = members_at(m, slot);
+        members_fetch_next(m, slot);
+        if (member->identity != NULL && member->place != MEMBERS_NONE && member->state <= MESSAGE_STATE_SUSPECT) {
+            sum += member_hash(member);
+        } else if (member->status == MEMBERS_STATUS_FAILED && member->identity != NULL && s->has_merged) {
+            sum += forgotten_hash(pool_name(member->identity));
+        }
+    }
+    uint64_t digest = bytes_mix(bytes_mix(sum, s->events.clock.time), s->queries.clock.time);
+    return digest == 0 ? 1 : digest;
+}

@@ -1,0 +1,484 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See event_flow.h.
+ * Differs: memberlist has one queue for everything, the newest first, and fills packets with news of members before events.
+ */
+#include "core/serf/event_flow.h"
+
+#include "core/spread/packing.h"
+#include "core/spread/rumors.h"
+#include "core/membership/abilities.h"
+#include "core/membership/recipient.h"
+#include "core/wire/packet.h"
+
+#define BYTES_MAX ((size_t)8 << 20) /* of events that wait or are repeated */
+#define CHOSEN_US 100000u           /* the orders of all members are looked at no more often */
+#define RIDE_US 20000u              /* what left so shortly before travels again, in case it was lost or overtaken */
+#define BURST_US 250000u            /* so much of the rate may leave at once */
+#define PMAX_CRC 5                  /* protocol version from which a peer knows checksums */
+#define SHARED_ORDER 11             /* salt of the hash that puts members into the first order that all share */
+#define WANTED_PACKETS 8            /* in answer to one input; later offers bring the rest */
+#define OFFERS_LEAST 12             /* offers are cheap; a member whose three tellers crashed depends on them */
+#define ORDERS (EVENT_FLOW_LINKS_MAX / 2)
+
+struct flowing_event {
+    struct flowing_event *next, *previous;
+    struct hearsay_address from; /* size 0 = ours */
+    uint64_t ltime, sent_at;     /* sent_at 0 = not yet */
+    uint32_t size;
+    uint32_t repeats;
+    uint8_t id[EVENT_ID_BYTES];
+    uint8_t bytes[];
+};
+
+void event_flow_init(struct event_flow *f)
+{
+    *f = (struct event_flow){.timer.kind = TIMER_EVENTS, .repeat.kind = TIMER_EVENTS_REPEAT};
+}
+
+void event_flow_deinit(struct event_flow *f, const struct hearsay_allocator *memory)
+{
+    for (struct flowing_event *e = f->first, *next; e != NULL; e = next) {
+        next = e->next;
+        memory_free(memory, e);
+    }
+}
+
+/* ---- the queue -------------------------------------------------------------------------------------------------------------------- */
+
+static void drop(struct event_flow *f, struct turn *turn, struct flowing_event *e)
+{
+    *(e->previous == NULL ? &f->first : &e->previous->next) = e->next;
+    *(e->next == NULL ? &f->last : &e->next->previous) = e->previous;
+    f->unsent = f->unsent == e ? e->next : f->unsent;
+    f->repeated = f->repeated == e ? e->next : f->repeated;
+    f->count--;
+    f->bytes -= sizeof *e + e->size;
+    memory_free(turn->memory, e);
+}
+
+/* Repetitions give way to what nobody has heard. */
+static bool make_room(struct event_flow *f, struct turn *turn, size_t size)
+{
+    while (f->count >= turn->options->queue_max || f->bytes + size > BYTES_MAX) {
+        if (f->first == NULL || f->first == f->unsent) {
+            return false;
+        }
+        turn->counters->drop_queue_full++;
+        drop(f, turn, f->first);
+    }
+    return true;
+}
+
+static void arm_repeat(struct event_flow *f, struct turn *turn)
+{
+    uint64_t interval = turn_ms(turn->options->gossip_interval_ms);
+    if (!f->repeat.is_armed && interval > 0 && turn->options->gossip_nodes > 0) {
+        timers_set(turn->timers, &f->repeat, turn->now + interval / 2 + rng_below(turn->rng, interval / 2 + 1));
+    }
+}
+
+void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_user_event *event, struct hearsay_bytes message,
+                    const struct hearsay_address *from)
+{
+    if (turn->population <= 1) {
+        return; /* whoever comes gets our state */
+    }
+    if (!make_room(f, turn, message.size)) {
+        turn->counters->drop_queue_full++;
+        turn->counters->events_untold++;
+        return;
+    }
+    struct flowing_event *e = memory_zeros(turn->memory, sizeof *e + message.size);
+    if (e == NULL) {
+        turn->counters->drop_no_memory++;
+        return;
+    }
+    e->ltime = event->ltime;
+    bytes_put_u64(e->id, event->ltime);
+    bytes_put_u32(e->id + 8, event_offer_hash(event));
+    e->size = (uint32_t)message.size;
+    bytes_copy(e->bytes, message.data, message.size);
+    if (from != NULL) {
+        e->from = *from;
+    }
+    e->previous = f->last;
+    *(f->last == NULL ? &f->first : &f->last->next) = e;
+    f->last = e;
+    f->count++;
+    f->bytes += sizeof *e + e->size;
+    if (turn->options->eager) {
+        f->unsent = f->unsent == NULL ? e : f->unsent;
+        f->own_unsent += from == NULL;
+        uint64_t spaced =
+            f->sent_at + turn->options->eager_delay_us; /* the first leaves with this turn; what follows soon travels together */
+        if (!f->timer.is_armed) {
+            timers_set(turn->timers, &f->timer, f->sent_at == 0 || spaced < turn->now ? turn->now : spaced);
+        }
+    } else {
+        e->sent_at = 1; /* there are repetitions only */
+    }
+    arm_repeat(f, turn);
+}
+
+/* ---- whom we tell first ------------------------------------------------------------------------------------------------------------- */
+
+static bool is_alive(const struct members *m, uint32_t slot, const void *context)
+{
+    (void)context;
+    const struct member *member = members_at(m, slot);
+    return slot != m->self && member->identity != NULL && member->place != MEMBERS_NONE && member->state == MESSAGE_STATE_ALIVE;
+}
+
+/* Who is suspected may be healthy, and then misses nothing. */
+static bool may_be_alive(const struct members *m, uint32_t slot, const void *context)
+{
+    const struct member *member = members_at(m, slot);
+    bool is_suspected =
+        slot != m->self && member->identity != NULL && member->place != MEMBERS_NONE && member->state == MESSAGE_STATE_SUSPECT;
+    return is_suspected || is_alive(m, slot, context);
+}
+
+static void link_to(struct event_flow *f, uint32_t slot)
+{
+    for (uint32_t i = 0; i < f->link_count; i++) {
+        if (f->links[i] == slot) {
+            return;
+        }
+    }
+    if (slot != MEMBERS_NONE) {
+        f->links[f->link_count++] = slot;
+    }
+}
+
+/* Passes events on at once, as far as we know. */
+static bool is_relay(const struct members *m, uint32_t slot)
+{
+    return is_alive(m, slot, NULL) && !abilities_is_go(members_at(m, slot));
+}
+
+/* The next member in one of the orders that all nodes share. If it is suspected or waits for its ticks, the next that passes events on,
+ * too. */
+static void link_next(struct event_flow *f, const struct members *m, uint32_t order)
+{
+    uint64_t own = bytes_hash(pool_name(members_at(m, m->self)->identity), order), nearest = UINT64_MAX, nearest_relay = UINT64_MAX;
+    uint32_t next = MEMBERS_NONE, next_relay = MEMBERS_NONE;
+    for (uint32_t i = 0; i < m->listed; i++) {
+        members_fetch_listed(m, i);
+        uint32_t slot = m->list[i];
+        if (!may_be_alive(m, slot, NULL)) {
+            continue;
+        }
+        uint64_t distance = bytes_hash(pool_name(members_at(m, slot)->identity), order) - own;
+        if (distance < nearest) {
+            nearest = distance;
+            next = slot;
+        }
+        if (distance < nearest_relay && is_relay(m, slot)) {
+            nearest_relay = distance;
+            next_relay = slot;
+        }
+    }
+    link_to(f, next);
+    link_to(f, next_relay);
+}
+
+/* The member before us in one of these orders: we are next for it. */
+static uint32_t find_previous(const struct members *m, uint32_t order)
+{
+    uint64_t own = bytes_hash(pool_name(members_at(m, m->self)->identity), order), nearest = UINT64_MAX;
+    uint32_t previous = MEMBERS_NONE;
+    for (uint32_t i = 0; i < m->listed; i++) {
+        members_fetch_listed(m, i);
+        uint32_t slot = m->list[i];
+        uint64_t distance = own - bytes_hash(pool_name(members_at(m, slot)->identity), order);
+        if (distance < nearest && is_relay(m, slot)) {
+            nearest = distance;
+            previous = slot;
+        }
+    }
+    return previous;
+}
+
+void event_flow_greet(const struct membership *b, struct turn *turn)
+{
+    const struct members *m = &b->members;
+    uint8_t mark[RECIPIENT_BYTES_MAX], bytes[1024];
+    struct message alive = {.type = MESSAGE_ALIVE, .alive = claims_alive_of(b, m->self)};
+    struct writer w = writer_of(bytes, sizeof bytes);
+    message_encode(&w, &alive);
+    for (uint32_t i = 0; i < ORDERS && !w.is_full; i++) {
+        uint32_t slot = find_previous(m, SHARED_ORDER + i);
+        if (slot != MEMBERS_NONE) {
+            struct hearsay_bytes parts[2] = {recipient_write(b, slot, mark), writer_bytes(&w)};
+            packing_send_parts(turn, &members_at(m, slot)->identity->address, parts, 2,
+                               members_at(m, slot)->identity->versions[1] >= PMAX_CRC);
+        }
+    }
+}
+
+/* Somebody tells each member, whoever else is gone. While the members stay the links stay, so that each of them hears everything in order.
+ */
+void event_flow_choose_links(struct event_flow *f, const struct members *m, struct turn *turn)
+{
+    bool is_stale = f->link_count == 0 || (f->population != turn->population && turn->now > f->chosen_at + CHOSEN_US);
+    for (uint32_t i = 0; i < f->link_count; i++) {
+        is_stale |= !is_alive(m, f->links[i], NULL);
+    }
+    if (!is_stale) {
+        return;
+    }
+    f->population = turn->population;
+    f->chosen_at = turn->now;
+    f->link_count = 0;
+    for (uint32_t i = 0; i < ORDERS; i++) {
+        link_next(f, m, SHARED_ORDER + i);
+    }
+}
+
+/* ---- telling ---------------------------------------------------------------------------------------------------------------------- */
+
+/* For events; with healing on, a mark stands before them (recipient.h). */
+static size_t space_of(const struct membership *b, const struct turn *turn)
+{
+    size_t mark = turn->options->healing ? pool_name(members_at(&b->members, b->members.self)->identity).size + 18u : 0;
+    size_t taken = envelope_overhead(turn->envelope) + 2 + mark;
+    return turn->options->packet_bytes_max > taken ? turn->options->packet_bytes_max - taken : 0;
+}
+
+/* Events that travel together: up to end, which is not among them. One that is larger than a packet travels alone, in one that is as large.
+ */
+struct load {
+    struct flowing_event *first, *fresh, *end;
+};
+
+static struct load load_from(struct flowing_event *fresh, const struct membership *b, const struct turn *turn, uint64_t not_after)
+{
+    struct load load = {fresh, fresh, fresh};
+    size_t space = space_of(b, turn), size = 0;
+    uint32_t count = 1; /* the mark */
+    while (load.end != NULL && load.end->sent_at <= not_after && count < PACKET_PARTS_MAX &&
+           (count == 1 || size + load.end->size + 2 <= space)) {
+        size += load.end->size + 2;
+        count++;
+        load.end = load.end->next;
+    }
+    for (struct flowing_event *e = fresh->previous; e != NULL && e->sent_at + RIDE_US > turn->now && count < PACKET_PARTS_MAX;
+         e = e->previous) {
+        size += e->size + 2;
+        if (size > space) {
+            break;
+        }
+        count++;
+        load.first = e;
+    }
+    return load;
+}
+
+static void turn_around(struct hearsay_bytes *parts, unsigned count)
+{
+    for (unsigned i = 0; i < count / 2; i++) {
+        struct hearsay_bytes part = parts[i];
+        parts[i] = parts[count - 1 - i];
+        parts[count - 1 - i] = part;
+    }
+}
+
+static void send(const struct load *load, const struct membership *b, struct turn *turn, uint32_t slot)
+{
+    struct hearsay_bytes parts[PACKET_PARTS_MAX];
+    uint8_t mark[RECIPIENT_BYTES_MAX];
+    const struct member *member = members_at(&b->members, slot);
+    const struct hearsay_address *to = &member->identity->address;
+    unsigned first = 0, count = 0;
+    bool is_news = false, is_fresh = false;
+    if (turn->options->healing) {
+        parts[first++] = recipient_write(b, slot, mark);
+    }
+    for (struct flowing_event *e = load->first; e != load->end; e = e->next) {
+        is_fresh |= e == load->fresh;
+        if (!address_same_place(&e->from, to)) {
+            parts[first + count++] = bytes_of(e->bytes, e->size);
+            is_news |= is_fresh;
+        }
+    }
+    if (is_news) {
+        if (member->abilities == 0) { /* memberlist stacks what a packet brings, and takes the last part first */
+            turn_around(parts + first, count);
+        }
+        packing_send_parts(turn, to, parts, first + count, member->identity->versions[1] >= PMAX_CRC);
+    }
+}
+
+/* So many packets, or the instant from which on they may leave. */
+static uint64_t wait_for_tokens(struct event_flow *f, const struct turn *turn, uint32_t packets)
+{
+    uint64_t cost = (uint64_t)packets * 1000000 / turn->options->eager_packets_per_second;
+    uint64_t from = f->tokens_at > turn->now ? f->tokens_at : turn->now;
+    if (from > turn->now + BURST_US) {
+        return from - BURST_US;
+    }
+    f->tokens_at = from + cost;
+    return 0;
+}
+
+void event_flow_on_timer(struct event_flow *f, const struct membership *b, struct turn *turn)
+{
+    event_flow_choose_links(f, &b->members, turn);
+    while (f->unsent != NULL) {
+        uint64_t later = wait_for_tokens(f, turn, f->link_count);
+        if (later != 0) {
+            timers_set(turn->timers, &f->timer, later);
+            return;
+        }
+        struct load load = load_from(f->unsent, b, turn, 0);
+        for (uint32_t i = 0; i < f->link_count; i++) {
+            send(&load, b, turn, f->links[i]);
+        }
+        for (struct flowing_event *e = load.fresh; e != load.end; e = e->next) {
+            e->sent_at = turn->now;
+            f->own_unsent -= e->from.size == 0;
+        }
+        f->unsent = load.end;
+        f->sent_at = turn->now;
+    }
+}
+
+/* ---- offering ---- */
+
+static bool makes_offers(const struct hearsay_options *o)
+{
+    return o->eager && o->healing && o->announce_abilities;
+}
+
+static bool only_offers(const struct turn *turn)
+{
+    return makes_offers(turn->options) && !rumors_reach_other_programs(turn) && turn->population > RUMORS_SMALL_CLUSTER;
+}
+
+static bool takes_offers(const struct members *m, uint32_t slot)
+{
+    return (abilities_of(members_at(m, slot)) & HEARSAY_TAKES_OFFERS) != 0;
+}
+
+void event_flow_send_offer(const struct membership *b, struct turn *turn, uint32_t slot, enum event_offer_kind kind,
+                           struct hearsay_bytes ids)
+{
+    const struct members *m = &b->members;
+    uint8_t mark[RECIPIENT_BYTES_MAX], bytes[EVENT_OFFER_HEAD_BYTES + HEARSAY_NAME_MAX + EVENT_OFFER_IDS_MAX];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    event_offer_encode(&w, &(struct event_offer){kind, pool_name(members_at(m, m->self)->identity), ids});
+    struct hearsay_bytes parts[2] = {recipient_write(b, slot, mark), writer_bytes(&w)};
+    packing_send_parts(turn, members_address(m, slot), parts, 2, members_at(m, slot)->identity->versions[1] >= PMAX_CRC);
+}
+
+/* An id is less than half as large as any event, so those of one load fit into a packet. */
+static void offer(const struct load *load, const struct membership *b, struct turn *turn, uint32_t slot, enum event_offer_kind kind)
+{
+    uint8_t ids[EVENT_OFFER_IDS_MAX];
+    size_t size = 0;
+    for (const struct flowing_event *e = load->fresh; e != load->end; e = e->next) {
+        memcpy(ids + size, e->id, EVENT_ID_BYTES);
+        size += EVENT_ID_BYTES;
+        if (size == sizeof ids || e->next == load->end) {
+            event_flow_send_offer(b, turn, slot, kind, bytes_of(ids, size));
+            size = 0;
+        }
+    }
+}
+
+static bool is_wanted(const struct flowing_event *e, struct hearsay_bytes ids)
+{
+    for (size_t at = 0; at < ids.size; at += EVENT_ID_BYTES) {
+        if (memcmp(ids.data + at, e->id, EVENT_ID_BYTES) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void event_flow_on_wanted(struct event_flow *f, const struct membership *b, struct turn *turn, uint32_t slot, struct hearsay_bytes ids)
+{
+    for (struct flowing_event *e = f->first; e != f->unsent && turn->answers < WANTED_PACKETS;) {
+        if (is_wanted(e, ids)) { /* those that follow it fill the packet */
+            struct load load = load_from(e, b, turn, turn->now);
+            send(&load, b, turn, slot);
+            turn->answers++;
+            while (e != load.end && e != f->unsent) {
+                e = e->next;
+            }
+        } else {
+            e = e->next;
+        }
+    }
+}
+
+/* ---- repeating -------------------------------------------------------------------------------------------------------------------- */
+
+static void drop_told(struct event_flow *f, struct turn *turn, uint64_t clock)
+{
+    uint32_t limit = rumors_limit(turn);
+    if (limit < OFFERS_LEAST && only_offers(turn)) {
+        limit = OFFERS_LEAST;
+    }
+    for (struct flowing_event *e = f->first, *next; e != NULL && e->sent_at > 0; e = next) {
+        next = e->next;
+        if (e->repeats >= limit || e->ltime + turn->options->event_buffer < clock) {
+            drop(f, turn, e);
+        }
+    }
+}
+
+/* In a large cluster few nodes know that a member takes no offers. So those that link to it find out, and send it the copies. */
+static void repeat_to_links(struct event_flow *f, const struct load *load, const struct membership *b, struct turn *turn)
+{
+    event_flow_choose_links(f, &b->members, turn);
+    for (uint32_t i = 0; i < f->link_count; i++) {
+        if (takes_offers(&b->members, f->links[i])) {
+            continue;
+        }
+        if (load->fresh->repeats == 0) {
+            offer(load, b, turn, f->links[i], EVENT_OFFER_ASKING);
+        } else {
+            send(load, b, turn, f->links[i]);
+        }
+    }
+}
+
+static bool needs_copies(const struct members *m, const struct turn *turn, uint32_t slot)
+{
+    return !makes_offers(turn->options) || (!only_offers(turn) && !takes_offers(m, slot));
+}
+
+void event_flow_on_repeat(struct event_flow *f, const struct membership *b, struct turn *turn, uint64_t clock)
+{
+    uint32_t slots[255];
+    uint64_t interval = turn_ms(turn->options->gossip_interval_ms);
+    uint64_t settled =
+        turn->now > interval / 4 ? turn->now - interval / 4 : 0; /* those who were told first pass it on meanwhile, in order */
+    uint32_t count = members_choose(&b->members, turn->rng, turn->options->gossip_nodes, may_be_alive, NULL, slots);
+    drop_told(f, turn, clock); /* only now, since a member may have asked for what the last round offered */
+    for (uint32_t i = 0; i < count; i++) {
+        struct flowing_event *from =
+            f->repeated != NULL && f->repeated->sent_at > 0 && f->repeated->sent_at <= settled ? f->repeated : f->first;
+        if (from == NULL || from->sent_at == 0 || from->sent_at > settled) {
+            break;
+        }
+        struct load load = load_from(from, b, turn, settled);
+        if (needs_copies(&b->members, turn, slots[i])) {
+            send(&load, b, turn, slots[i]);
+        } else {
+            offer(&load, b, turn, slots[i], EVENT_OFFER_PLAIN);
+        }
+        if (i == 0 && makes_offers(turn->options) && turn->population > RUMORS_SMALL_CLUSTER) {
+            repeat_to_links(f, &load, b, turn);
+        }
+        for (struct flowing_event *e = load.fresh; e != load.end; e = e->next) {
+            e->repeats++;
+        }
+        f->repeated = load.end;
+    }
+    if (f->first != NULL && turn->population > 1) {
+        timers_set(turn->timers, &f->repeat, turn->now + interval);
+    }
+}

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See failures.h. Both fields are flat arrays with three values for each member; doc/wire-policy.md lists them.
+ */
+#include "core/serf/failures.h"
+
+#define FAILURES_TOLD_MAX 10000 /* keeps the state below memberlist's limit of 20 MiB */
+#define FAILURE_FIXED_BYTES 160u
+#define PRUNED_BYTES 23u
+#define FAILURE_VALUES 3
+#define SAME_VERDICT_MS 1000 /* nodes reach one verdict within this */
+
+static bool has_failed(const struct member *member)
+{
+    return member->identity != NULL && member->status == MEMBERS_STATUS_FAILED;
+}
+
+size_t failures_bytes(const struct presence *p, const struct members *m)
+{
+    size_t bytes = FAILURE_FIXED_BYTES + (size_t)p->forgotten.count * PRUNED_BYTES;
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        const struct member *member = members_at(m, slot);
+        bytes += has_failed(member) ? FAILURE_FIXED_BYTES + member->identity->name_size + member->identity->meta_size : 0;
+    }
+    return bytes;
+}
+
+static void begin_field(struct msgpack_map state, const char *name, uint32_t count)
+{
+    if (count > 0) {
+        msgpack_add(state, name);
+        msgpack_put_array(state.w, count * FAILURE_VALUES);
+    }
+}
+
+static void put_age(struct writer *w, uint64_t ms)
+{
+    msgpack_put_uint(w, ms < UINT32_MAX ? ms : UINT32_MAX);
+}
+
+static void write_failed(const struct membership *b, const struct turn *turn, struct msgpack_map state)
+{
+    const struct members *m = &b->members;
+    uint32_t count = 0;
+    for (uint32_t slot = 0; slot < m->used && count < FAILURES_TOLD_MAX; slot++) {
+        count += has_failed(members_at(m, slot));
+    }
+    begin_field(state, "Failed", count);
+    for (uint32_t slot = 0; count > 0; slot++) {
+        const struct member *member = members_at(m, slot);
+        if (has_failed(member)) {
+            struct message_alive entry = claims_alive_of(b, slot);
+            put_age(state.w, members_state_age_ms(member, turn));
+            msgpack_put_uint(state.w, member->status_ltime);
+            message_encode_push_pull_entry(state.w, &entry, MESSAGE_STATE_DEAD);
+            count--;
+        }
+    }
+}
+
+static void write_pruned(const struct forgotten *f, const struct turn *turn, struct msgpack_map state)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < f->count; i++) {
+        count += f->list[i].is_pruned;
+    }
+    begin_field(state, "Pruned", count);
+    for (uint32_t i = 0; i < f->count; i++) {
+        if (f->list[i].is_pruned) {
+            put_age(state.w, (turn->host_now - f->list[i].at) / 1000);
+            msgpack_put_uint(state.w, f->list[i].ltime);
+            msgpack_put_uint(state.w, f->list[i].hash);
+        }
+    }
+}
+
+void failures_write(const struct presence *p, const struct membership *b, const struct turn *turn, struct msgpack_map state)
+{
+    write_failed(b, turn, state);
+    write_pruned(&p->forgotten, turn, state);
+}
+
+/* ---- merging ---- */
+
+struct failure {
+    struct message_alive entry;
+    uint64_t ltime;
+    uint32_t age_ms;
+};
+
+/* The slot stays outside the list, so that any alive claim revives the member. Half of all slots are kept for the living. */
+static uint32_t enter_failed(struct members *m, struct turn *turn, const struct message_alive *entry)
+{
+    if (!claims_is_acceptable(turn, entry) || entry->versions.size != 6 || m->names.count >= turn->options->members_max / 2) {
+        return MEMBERS_NONE;
+    }
+    uint32_t slot = members_find(m, entry->node);
+    if (slot == MEMBERS_NONE) {
+        return members_add(m, turn, entry->node, &entry->address, entry->meta, entry->versions.data);
+    }
+    return members_change_identity(m, turn, slot, &entry->address, entry->meta, entry->versions.data) ? slot : MEMBERS_NONE;
+}
+
+static void learn_failure(struct presence *p, struct membership *b, struct turn *turn, const struct failure *f)
+{
+    const struct forgotten_member *gone = forgotten_find(&p->forgotten, f->entry.node);
+    if (f->age_ms >= turn->options->reconnect_timeout_ms || (gone != NULL && gone->ltime >= f->ltime)) {
+        return;
+    }
+    uint32_t slot = enter_failed(&b->members, turn, &f->entry);
+    if (slot != MEMBERS_NONE) {
+        struct member *member = members_at(&b->members, slot);
+        struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .incarnation = f->entry.incarnation};
+        member->is_remembered = false;
+        member->status = MEMBERS_STATUS_FAILED;
+        member->status_ltime = f->ltime;
+        members_set_state_age(member, turn, f->age_ms);
+        members_report(&b->members, turn, slot, MEMBERS_LEARNED, &cause);
+    }
+}
+
+static void merge_failure(struct presence *p, struct membership *b, struct turn *turn, const struct failure *f)
+{
+    uint32_t slot = members_find(&b->members, f->entry.node);
+    struct member *member = slot == MEMBERS_NONE ? NULL : members_at(&b->members, slot);
+    if (member == NULL || member->is_remembered) {
+        learn_failure(p, b, turn, f);
+        return;
+    }
+    uint64_t age_ms = has_failed(member) ? members_state_age_ms(member, turn) : 0;
+    bool is_earlier = f->ltime == member->status_ltime && f->age_ms > age_ms + SAME_VERDICT_MS;
+    if (member->place != MEMBERS_NONE) { /* while it is listed, its age decides about claims */
+        p->is_late |= is_earlier;
+    } else if (has_failed(member) && (is_earlier || f->ltime > member->status_ltime)) {
+        members_set_state_age(member, turn, f->age_ms);
+        presence_plan_reap(p, member, turn);
+    }
+}
+
+/* A member that lives announces itself anew when it hears that it was pruned. */
+static void apply_prunes(struct presence *p, struct membership *b, struct turn *turn)
+{
+    for (uint32_t slot = 0; slot < b->members.used; slot++) {
+        const struct member *member = members_at(&b->members, slot);
+        bool may_apply = has_failed(member) || member->status == MEMBERS_STATUS_LEFT || slot == b->members.self;
+        const struct forgotten_member *gone = may_apply ? forgotten_find(&p->forgotten, pool_name(member->identity)) : NULL;
+        if (gone != NULL && gone->is_pruned && (slot != b->members.self || gone->ltime >= p->announced)) {
+            struct serf_intent prune = {.node = pool_name(member->identity), .ltime = gone->ltime, .prune = true};
+            (void)presence_on_intent(p, b, turn, true, &prune);
+        }
+    }
+}
+
+static uint32_t count_members(struct reader *r, uint32_t most)
+{
+    uint32_t count = reader_left(r) == 0 ? 0 : msgpack_get_array(r) / FAILURE_VALUES;
+    return count < most ? count : most;
+}
+
+void failures_merge(struct presence *p, struct membership *b, struct turn *turn, const struct serf_state *theirs)
+{
+    struct reader pruned = theirs->pruned, failed = theirs->failed;
+    p->is_late &= !p->wants_list;
+    p->wants_list = false;
+    for (uint32_t n = count_members(&pruned, FORGOTTEN_MAX); n > 0 && !pruned.is_bad; n--) {
+        struct forgotten_member gone = {.at = turn->host_now - turn_ms(msgpack_get_uint(&pruned, UINT32_MAX)), .is_pruned = true};
+        gone.ltime = msgpack_get_uint(&pruned, theirs->ltime);
+        gone.hash = msgpack_get_uint(&pruned, UINT64_MAX);
+        if (!pruned.is_bad) {
+            forgotten_add(&p->forgotten, turn, &gone);
+        }
+    }
+    if (p->forgotten.count > 0) {
+        apply_prunes(p, b, turn);
+    }
+    for (uint32_t n = count_members(&failed, FAILURES_TOLD_MAX); n > 0 && !failed.is_bad; n--) {
+        struct failure f = {.age_ms = (uint32_t)msgpack_get_uint(&failed, UINT32_MAX)};
+        enum message_state state;
+        f.ltime = msgpack_get_uint(&failed, theirs->ltime);
+        if (message_decode_push_pull_entry(&failed, &f.entry, &state) && !failed.is_bad) {
+            merge_failure(p, b, turn, &f);
+        }
+    }
+    turn->counters->drop_malformed += pruned.is_bad || failed.is_bad;
+}

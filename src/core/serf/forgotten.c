@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See forgotten.h.
+ */
+#include "core/serf/forgotten.h"
+
+#define FORGOTTEN_SEED 17 /* part of the wire format */
+
+uint64_t forgotten_hash(struct hearsay_bytes name)
+{
+    return bytes_hash(name, FORGOTTEN_SEED);
+}
+
+static uint32_t forgotten_place(const struct forgotten *f, uint64_t hash)
+{
+    uint32_t at = 0;
+    for (uint32_t step = FORGOTTEN_MAX; step > 0; step /= 2) {
+        at += at + step <= f->count && f->list[at + step - 1].hash < hash ? step : 0;
+    }
+    return at;
+}
+
+const struct forgotten_member *forgotten_find(const struct forgotten *f, struct hearsay_bytes name)
+{
+    uint64_t hash = forgotten_hash(name);
+    uint32_t at = forgotten_place(f, hash);
+    return at < f->count && f->list[at].hash == hash ? &f->list[at] : NULL;
+}
+
+static void keep_younger(struct forgotten *f, const struct turn *turn, uint64_t age_us)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < f->count; i++) {
+        if (turn->host_now - f->list[i].at < age_us) {
+            f->list[kept++] = f->list[i];
+        }
+    }
+    f->count = kept;
+}
+
+void forgotten_expire(struct forgotten *f, const struct turn *turn)
+{
+    keep_younger(f, turn, turn_ms(turn->options->reconnect_timeout_ms));
+}
+
+static bool forgotten_reserve(struct forgotten *f, struct turn *turn)
+{
+    for (uint64_t age = turn_ms(turn->options->reconnect_timeout_ms); f->count == FORGOTTEN_MAX; age /= 2) {
+        keep_younger(f, turn, age);
+    }
+    if (f->count < f->capacity) {
+        return true;
+    }
+    uint32_t capacity = f->capacity == 0 ? 8 : 2 * f->capacity;
+    struct forgotten_member *list = memory_resize(turn->memory, f->list, capacity * sizeof *list);
+    if (list == NULL) {
+        turn->counters->drop_no_memory++;
+        return false;
+    }
+    f->list = list;
+    f->capacity = capacity;
+    return true;
+}
+
+void forgotten_add(struct forgotten *f, struct turn *turn, const struct forgotten_member *member)
+{
+    uint32_t at = forgotten_place(f, member->hash);
+    if (at < f->count && f->list[at].hash == member->hash) {
+        if (member->ltime > f->list[at].ltime) {
+            f->list[at] = *member;
+        }
+    } else if (turn->host_now - member->at < turn_ms(turn->options->reconnect_timeout_ms) && forgotten_reserve(f, turn)) {
+        at = forgotten_place(f, member->hash);
+        memmove(f->list + at + 1, f->list + at, (f->count++ - at) * sizeof *f->list);
+        f->list[at] = *member;
+    }
+}

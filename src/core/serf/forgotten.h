@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Members that this node has reaped or pruned. A node that missed it still tells of their failure (failures.h), and that must not bring
+ * them back. Each is kept for reconnect_timeout_ms; by then every other node has reaped it too.
+ */
+#ifndef HEARSAY_SERF_FORGOTTEN_H
+#define HEARSAY_SERF_FORGOTTEN_H
+
+#include "core/turn/turn.h"
+
+#define FORGOTTEN_MAX 4096 /* the oldest makes room */
+
+struct forgotten {
+    struct forgotten_member {
+        uint64_t hash;  /* of its name */
+        uint64_t ltime; /* of its last intent; a later life has a later one */
+        uint64_t at;    /* host time; may lie before zero */
+        bool is_pruned;
+    } * list; /* ordered by hash */
+    uint32_t count, capacity;
+};
+
+uint64_t forgotten_hash(struct hearsay_bytes name);
+const struct forgotten_member *forgotten_find(const struct forgotten *f, struct hearsay_bytes name);
+void forgotten_add(struct forgotten *f, struct turn *turn, const struct forgotten_member *member);
+void forgotten_expire(struct forgotten *f, const struct turn *turn);
+
+#endif

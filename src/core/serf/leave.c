@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See leave.h.
+ */
+#include "core/serf/leave.h"
+
+#include "core/turn/outbox.h"
+#include "core/spread/rumors.h"
+
+static void enter(struct leave *l, struct turn *turn, enum leave_stage stage)
+{
+    struct membership *b = l->membership;
+    struct hearsay_bytes self = pool_name(members_at(&b->members, b->members.self)->identity);
+    l->stage = stage;
+    l->timer.kind = TIMER_LEAVE;
+    timers_cancel(turn->timers, &l->timer);
+    switch (stage) {
+    case LEAVE_TELLING_INTENT:
+        members_at(&b->members, b->members.self)->status = MEMBERS_STATUS_LEAVING;
+        members_at(&b->members, b->members.self)->status_ltime = l->presence->clock.time;
+        presence_tell_intent(l->presence, turn, true, self, false, RUMOR_NOTICE_INTENT);
+        timers_set(turn->timers, &l->timer, turn->now + turn_ms(turn->options->broadcast_timeout_ms));
+        break;
+    case LEAVE_SPREADING_INTENT: {
+        uint64_t ticks = 2 * rumors_limit(turn) / turn->options->retransmit_mult;
+        timers_set(turn->timers, &l->timer, turn->now + ticks * turn_ms(turn->options->gossip_interval_ms));
+        break;
+    }
+    case LEAVE_TELLING_GOODBYE:
+        claims_leave(b, turn);
+        timers_set(turn->timers, &l->timer, turn->now + turn_ms(turn->options->broadcast_timeout_ms));
+        break;
+    case LEAVE_LINGERING:
+        timers_set(turn->timers, &l->timer, turn->now + turn_ms(turn->options->leave_propagate_ms));
+        break;
+    case LEAVE_DONE: {
+        members_at(&b->members, b->members.self)->status = MEMBERS_STATUS_LEFT;
+        struct hearsay_event event = {.type = HEARSAY_LEAVE_DONE};
+        outbox_notify(turn->outbox, &event);
+        break;
+    }
+    case LEAVE_NOT:
+        break;
+    }
+}
+
+/* Serf calls failed whoever says goodbye before its leave intent arrives. */
+static bool has_strangers(const struct members *m)
+{
+    for (uint32_t i = 0; i < m->listed; i++) {
+        const struct member *member = members_at(m, m->list[i]);
+        if (member->state == MESSAGE_STATE_ALIVE && member->abilities == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Differs: Serf says goodbye as soon as the intent has left; our goodbye travels faster than others relay the intent, so it waits for them. */
+static enum leave_stage after(const struct leave *l, enum leave_stage stage)
+{
+    const struct members *m = &l->membership->members;
+    bool is_alone = members_count_others(m, true) == 0;
+    if (stage == LEAVE_TELLING_INTENT && (is_alone || !has_strangers(m))) {
+        return LEAVE_TELLING_GOODBYE;
+    }
+    return stage == LEAVE_TELLING_GOODBYE && is_alone ? LEAVE_DONE : (enum leave_stage)(stage + 1);
+}
+
+void leave_start(struct leave *l, struct turn *turn)
+{
+    bool has_intents = turn->options->personality == HEARSAY_SERF;
+    l->membership->members.is_leaving = true;
+    enter(l, turn, has_intents ? LEAVE_TELLING_INTENT : LEAVE_TELLING_GOODBYE);
+    leave_advance(l, turn);
+}
+
+void leave_advance(struct leave *l, struct turn *turn)
+{
+    for (;;) {
+        enum leave_stage stage = l->stage;
+        uint8_t told = turn->rumors->told;
+        bool is_alone = members_count_others(&l->membership->members, true) == 0;
+        bool goes_on = (stage == LEAVE_TELLING_INTENT && (is_alone || (told & RUMOR_NOTICE_INTENT))) ||
+                       (stage == LEAVE_TELLING_GOODBYE && (is_alone || (told & RUMOR_NOTICE_DEAD)));
+        if (!goes_on) {
+            return;
+        }
+        enter(l, turn, after(l, stage));
+    }
+}
+
+void leave_on_timer(struct leave *l, struct turn *turn)
+{
+    enter(l, turn, after(l, l->stage));
+    leave_advance(l, turn);
+}

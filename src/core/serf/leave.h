@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Parting politely: Serf's leave intent, then memberlist's goodbye, each given time to be told, then a moment for others to hear. Reference:
+ * serf.go (Leave), memberlist.go (Leave).
+ */
+#ifndef HEARSAY_SERF_LEAVE_H
+#define HEARSAY_SERF_LEAVE_H
+
+#include "core/serf/presence.h"
+
+enum leave_stage { LEAVE_NOT, LEAVE_TELLING_INTENT, LEAVE_SPREADING_INTENT, LEAVE_TELLING_GOODBYE, LEAVE_LINGERING, LEAVE_DONE };
+
+struct leave {
+    struct membership *membership;
+    struct presence *presence;
+    struct timer timer;
+    enum leave_stage stage;
+};
+
+void leave_start(struct leave *l, struct turn *turn);
+/* Goes on when what it waits for has been told. */
+void leave_advance(struct leave *l, struct turn *turn);
+void leave_on_timer(struct leave *l, struct turn *turn);
+
+#endif

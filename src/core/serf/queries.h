@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Queries: each heard once, told on whatever its filters say, acknowledged and handed to the host if they mean us; what we answer, straight to who
+ * asks and through relays; and queries of our own, with who has acknowledged and who has answered, each once, until the time is over. There are
+ * three kinds of those: the user's, those about keys (over as soon as everybody has answered), and the one that decides to whom a disputed name
+ * belongs. A ring of the last event_buffer Lamport times recognises what was heard before.
+ * Reference: serf serf.go (Query, handleQuery, resolveNodeConflict), query.go, keymanager.go.
+ */
+#ifndef HEARSAY_SERF_QUERIES_H
+#define HEARSAY_SERF_QUERIES_H
+
+#include "core/serf/lamport.h"
+#include "core/membership/claims.h"
+#include "core/wire/serf_message.h"
+#include <hearsay/hearsay.h>
+
+enum query_kind { QUERY_USER, QUERY_KEYS, QUERY_CONFLICT };
+
+struct own_query;
+struct kept_query;
+
+struct query_slot {
+    uint64_t ltime;
+    uint32_t *ids;
+    uint32_t count, capacity;
+};
+
+struct queries {
+    struct lamport clock;
+    uint64_t least;
+    struct query_slot *slots; /* NULL until the first query */
+    uint32_t slot_count;
+    uint32_t own_count, last_ticket;
+    struct own_query *own; /* under way */
+    /* Our name, while somebody else has it too: streams/streams.c finds out. */
+    struct {
+        bool is_there;    /* it answers to our name */
+        uint32_t against; /* members in whose lists our name is the other's: votes, too, since not all may answer who is no member */
+    } rival;
+    struct kept_query *kept; /* of others, which the host may answer until their time is over */
+    uint32_t kept_count;
+    uint64_t last_handle;
+};
+
+void queries_init(struct queries *q, struct turn *turn);
+void queries_deinit(struct queries *q, const struct hearsay_allocator *memory);
+
+/* True when the query is new. *is_for_us: its filters mean us; then its receipt is acknowledged, if it asks for that. */
+bool queries_receive(struct queries *q, struct turn *turn, const struct membership *b, const struct serf_query *query, bool *is_for_us);
+/* Hands it to the host. */
+void queries_deliver(struct queries *q, struct turn *turn, const struct serf_query *query);
+/* Keeps a query that the host may answer; 0 when there is no room. */
+uint64_t queries_keep(struct queries *q, struct turn *turn, const struct serf_query *query);
+/* The host's answer. */
+hearsay_err queries_respond(struct queries *q, const struct membership *b, struct turn *turn, uint64_t handle, struct hearsay_bytes payload);
+/* Sends an ack (flags SERF_QUERY_ACK) or an answer; what we ask ourselves is heard at once. False when it is larger than allowed. */
+bool queries_answer(struct queries *q, const struct membership *b, struct turn *turn, const struct serf_query *query, uint32_t flags,
+                    struct hearsay_bytes payload);
+/* Passes an answer on to the member it is for. Relays to strangers are dropped: nobody is to be flooded through us. */
+void queries_relay(const struct membership *b, struct turn *turn, const struct serf_relay *relay);
+
+/* Prepares a query of ours: *query gets its time, number, place and timeout; its name, payload and filters point into the question and room.
+ * *ticket names it from now on. HEARSAY_ERR_TOO_LARGE and others: nothing was begun. */
+hearsay_err queries_ask(struct queries *q, struct turn *turn, const struct membership *b, enum query_kind kind,
+                        const struct hearsay_question *question, struct buffer *room, struct serf_query *query, uint32_t *ticket);
+bool queries_is_asking(const struct queries *q, enum query_kind kind);
+/* An ack or an answer came. place: ours among the members. */
+void queries_on_response(struct queries *q, struct turn *turn, const struct hearsay_address *place, const struct serf_response *response);
+/* The time of one is over. */
+void queries_on_timer(struct queries *q, struct turn *turn, uint32_t ticket);
+/* Queries about keys no longer wait for a member that has failed or left. They still count it as missing. */
+void queries_on_member_gone(struct queries *q, struct turn *turn, const struct members *m);
+
+#endif

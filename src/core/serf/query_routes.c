@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See query_routes.h. Reference: serf internal_query.go, keymanager.go, serf.go (resolveNodeConflict).
+ */
+#include "core/serf/query_routes.h"
+
+#include "core/serf/keyring.h"
+#include "core/turn/outbox.h"
+#include "core/wire/serf_inner.h"
+
+#define ANSWER_BYTES 4096
+
+bool query_routes_is_internal(struct hearsay_bytes name)
+{
+    static const size_t size = sizeof SERF_INNER_PREFIX - 1;
+    return name.size >= size && memcmp(name.data, SERF_INNER_PREFIX, size) == 0;
+}
+
+/* ---- heard --------------------------------------------------------------------------------------------------------------------- */
+
+/* Who is it that has this name? Nobody judges its own case. */
+static bool answer_conflict(const struct membership *b, struct hearsay_bytes name, struct writer *w)
+{
+    const struct members *m = &b->members;
+    struct hearsay_member member;
+    if (bytes_equal(name, pool_name(members_at(m, m->self)->identity))) {
+        return false;
+    }
+    uint32_t slot = members_find(m, name);
+    serf_inner_put_conflict(w, slot != MEMBERS_NONE && presence_view(b, slot, &member) ? &member : NULL);
+    return true;
+}
+
+/* Gossip repeats queries for a while, in any order. Differs: Serf carries out changes of keys from before its join. That brings
+ * removed keys back, or makes one the primary key. The latest query still counts: it may be under way, and no later one has undone it. */
+static bool is_outdated(const struct serf *s, const struct members *m, const struct serf_query *query)
+{
+    if (s->has_merged) {
+        return query->ltime < s->join_query_time && query->ltime + 1 < s->queries.clock.time;
+    }
+    uint32_t asker = members_find(m, query->source_node);
+    return asker == MEMBERS_NONE || !members_is_living(m, asker);
+}
+
+static void on_inner(struct serf *s, struct membership *b, struct turn *turn, const struct serf_query *query)
+{
+    uint8_t bytes[ANSWER_BYTES];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    const struct members *m = &b->members;
+    size_t head = 64 + pool_name(members_at(m, m->self)->identity).size; /* of the answer around it */
+    head += query->relay_factor == 0 ? 0 : 64 + query->source_node.size;
+    size_t limit = turn->options->response_bytes_max > head ? turn->options->response_bytes_max - head : 0;
+    bool is_changed = false;
+    if (msgpack_is(query->name, SERF_INNER_PREFIX "conflict")) {
+        if (!answer_conflict(b, query->payload, &w)) {
+            return;
+        }
+    } else if (keyring_is_change(query->name) && is_outdated(s, m, query)) {
+        serf_inner_put_keys(&w, false, "This member joined after the request was sent; run the command again", NULL, 0);
+    } else if (!keyring_answer(s->keyring, turn->options, query->name, query->payload, limit, &w, &is_changed)) {
+        return; /* a ping, which its ack has answered, or something newer than we are */
+    }
+    struct hearsay_event event = {.type = HEARSAY_KEYRING_CHANGED};
+    if (is_changed && turn->options->keyring_durable) {
+        event.query = queries_keep(&s->queries, turn, query);
+    }
+    if (!w.is_full && event.query == 0) {
+        (void)queries_answer(&s->queries, b, turn, query, 0, writer_bytes(&w));
+    }
+    memory_wipe(bytes, w.size);
+    if (is_changed) {
+        outbox_notify(turn->outbox, &event);
+    }
+}
+
+bool query_routes_receive(struct serf *s, struct membership *b, struct turn *turn, const struct serf_query *query)
+{
+    bool is_for_us;
+    if (!queries_receive(&s->queries, turn, b, query, &is_for_us)) {
+        return false;
+    }
+    if (is_for_us && query_routes_is_internal(query->name)) {
+        on_inner(s, b, turn, query);
+    } else if (is_for_us) {
+        queries_deliver(&s->queries, turn, query);
+    }
+    return (query->flags & SERF_QUERY_NO_BROADCAST) == 0;
+}
+
+/* ---- asked ----------------------------------------------------------------------------------------------------------------------- */
+
+hearsay_err query_routes_ask(struct serf *s, struct membership *b, struct turn *turn, enum query_kind kind,
+                             const struct hearsay_question *question, uint32_t *ticket)
+{
+    struct buffer room;
+    struct serf_query query;
+    buffer_init(&room, turn->memory);
+    hearsay_err err = queries_ask(&s->queries, turn, b, kind, question, &room, &query, ticket);
+    if (err == HEARSAY_OK) {
+        (void)query_routes_receive(s, b, turn, &query); /* we are asked too */
+    }
+    buffer_deinit(&room);
+    return err;
+}
+
+void query_routes_on_conflict(struct serf *s, struct membership *b, struct turn *turn)
+{
+    const struct members *m = &b->members;
+    uint32_t ticket;
+    if (turn->options->personality != HEARSAY_SERF || !turn->options->name_conflicts || queries_is_asking(&s->queries, QUERY_CONFLICT)) {
+        return;
+    }
+    struct hearsay_question question = {.name = SERF_INNER_PREFIX "conflict", .payload = pool_name(members_at(m, m->self)->identity)};
+    (void)query_routes_ask(s, b, turn, QUERY_CONFLICT, &question, &ticket);
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What the host wants to tell those who inspect this node from outside. It is the field "Report" of Serf's state, in the answer to an
+ * exchange that brought no members. Serf skips fields that it does not know.
+ */
+#ifndef HEARSAY_SERF_REPORT_H
+#define HEARSAY_SERF_REPORT_H
+
+#include "core/turn/turn.h"
+
+hearsay_err report_set(struct buffer *kept, struct turn *turn, struct hearsay_bytes report);
+/* Adds the field to what user_state_write wrote, unless the report is empty. False if memory is out. */
+bool report_append(struct buffer *state, struct hearsay_bytes report);
+
+#endif

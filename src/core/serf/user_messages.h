@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * memberlist's user messages, from datagrams and streams. They hold Serf's messages, or with the plain personality the application's
+ * own bytes. A new one is delivered and gossiped on.
+ */
+#ifndef HEARSAY_SERF_USER_MESSAGES_H
+#define HEARSAY_SERF_USER_MESSAGES_H
+
+#include "core/serf/user_state.h"
+
+/* payload: the bytes after the type. from is NULL for a message of this node. */
+void user_messages_receive(struct serf *s, struct membership *b, struct turn *turn, struct hearsay_bytes payload,
+                           const struct hearsay_address *from);
+
+#endif

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Serf's share of a push/pull: clocks, who left, the times of everybody's last intent, recent events. Reference: serf delegate.go
+ * (LocalState, MergeRemoteState).
+ */
+#ifndef HEARSAY_SERF_USER_STATE_H
+#define HEARSAY_SERF_USER_STATE_H
+
+#include "core/serf/events.h"
+#include "core/serf/presence.h"
+#include "core/serf/queries.h"
+
+struct serf {
+    struct presence presence;
+    struct events events;
+    struct queries queries;
+    struct keyring *keyring;
+    uint64_t *seen_messages; /* plain personality: hashes of the last raw messages */
+    uint32_t seen_next;
+    bool has_merged; /* the state of another node, in this life */
+    uint64_t join_query_time; /* the query clock after the first merge */
+};
+
+/* Appends our state. False when memory is out. */
+bool user_state_write(const struct serf *s, const struct membership *b, const struct turn *turn, struct buffer *out);
+/* Merges theirs, who came from there. ignore_old: events from before now are none of our business. False when malformed (nothing was merged). */
+bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, struct hearsay_bytes state,
+                      const struct hearsay_address *from, bool ignore_old);
+
+#endif

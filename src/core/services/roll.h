@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Things by name: a dense array for walking, and a table into it. The owner reserves the room.
+ */
+#ifndef HEARSAY_SERVICES_ROLL_H
+#define HEARSAY_SERVICES_ROLL_H
+
+#include "core/base/table.h"
+
+struct roll {
+    void **at;
+    uint32_t count, capacity;
+    struct table names;
+};
+
+/* Room is reserved. */
+static inline void roll_add(struct roll *roll, void *thing)
+{
+    roll->at[roll->count] = thing;
+    table_insert(&roll->names, roll->count++);
+}
+
+static inline void *roll_find(const struct roll *roll, struct hearsay_bytes name)
+{
+    if (bytes_are_missing(name)) {
+        return NULL;
+    }
+    uint32_t number = table_find(&roll->names, name);
+    return number == TABLE_NONE ? NULL : roll->at[number];
+}
+
+/* The last one takes its place. */
+static inline void roll_remove(struct roll *roll, struct hearsay_bytes name)
+{
+    uint32_t number = table_find(&roll->names, name), last = roll->count - 1;
+    table_remove(&roll->names, number);
+    if (number != last) {
+        table_remove(&roll->names, last);
+        roll->at[number] = roll->at[last];
+        table_insert(&roll->names, number);
+    }
+    roll->count--;
+}
+
+#endif

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The other holders of a set, and the moment up to which all have everything.
+ *
+ * A moment settles in two rounds. In the first we are in sync with each holder, by equal roots or a complete comparison. So we have all
+ * writes up to the oldest of their cuts, the candidate. In the second round we are in sync with each again, so they have those writes too.
+ * Each cut comes from the clock of the holder whose writes it covers, so clocks need not agree.
+ */
+#ifndef HEARSAY_SETS_HOLDERS_H
+#define HEARSAY_SETS_HOLDERS_H
+
+#include "core/compare/sums.h"
+#include "core/membership/members.h"
+
+/* A common range may end inside one of our buckets. The rest of that bucket is a margin, which the root for this holder leaves out. */
+struct set_margin {
+    struct hearsay_range range; /* may be empty */
+    uint64_t hash;
+    bool is_unknown, needs_scan;
+};
+
+struct set_holder {
+    uint32_t id;
+    const struct identity *who; /* held, for its name */
+    struct hearsay_range common;
+    struct set_margin margins[2];
+    uint64_t heard_at; /* host time */
+    uint64_t cut;      /* of its sync in this round; 0 = none yet */
+    bool is_due;       /* it gets our root soon */
+    bool is_equal;     /* its last root was equal to ours */
+    bool is_wanted;    /* it was not, and we have not called it since */
+};
+
+struct set_holders {
+    const struct hearsay_sums *sums;
+    struct members *members;
+    struct set_holder *all;
+    uint32_t count, last_id;
+    bool has_margins;
+    uint32_t round;
+    uint64_t candidate, settled;
+};
+
+void holders_deinit(struct set_holders *h);
+/* Pointers to holders are valid until one is added or removed. */
+struct set_holder *holders_find(const struct set_holders *h, uint32_t id);
+bool holders_include(const struct set_holders *h, uint32_t slot);
+/* The member says that it holds this range, which overlaps ours. NULL when memory is out. */
+struct set_holder *holders_note(struct set_holders *h, struct turn *turn, uint32_t slot, struct hearsay_range range);
+/* The member says that it holds nothing of this range. */
+void holders_remove(struct set_holders *h, uint32_t slot, struct hearsay_range range);
+/* Removes those that left, or were silent for forget_after_ms. */
+void holders_expire(struct set_holders *h, const struct turn *turn);
+/* The member, if it is alive and takes messages of sets; else NULL. */
+const struct identity *holders_reach(const struct set_holders *h, const struct set_holder *holder);
+
+void holders_on_change(struct set_holders *h, uint64_t position, uint64_t hash);
+/* A write with this moment has arrived. If the candidate should have covered it, the round begins again. */
+void holders_on_write(struct set_holders *h, uint64_t moment);
+void holders_begin_round(struct set_holders *h);
+/* We are in sync with the holder up to its cut, as a check has shown that began in this round. */
+void holders_on_sync(const struct set_holders *h, struct set_holder *holder, uint32_t round, uint64_t cut);
+/* Ends the round if all are in sync and each position has so many replicas. */
+void holders_settle(struct set_holders *h, uint32_t replicas, uint64_t own_cut);
+
+#endif

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See recent.h.
+ */
+#include "core/sets/recent.h"
+
+#define CHANGES_MIN 64
+#define CHANGES_MAX 65536
+
+static struct recent_change *nth_change(const struct recent_changes *r, uint32_t n)
+{
+    return &r->ring[(r->first + n) & (r->capacity - 1)];
+}
+
+static void drop_oldest_change(struct recent_changes *r)
+{
+    r->first = (r->first + 1) & (r->capacity - 1);
+    r->count--;
+}
+
+static bool widen_ring(struct recent_changes *r, const struct hearsay_allocator *memory)
+{
+    uint32_t capacity = r->capacity == 0 ? CHANGES_MIN : 2 * r->capacity;
+    struct recent_change *ring = capacity > CHANGES_MAX ? NULL : memory_resize(memory, r->ring, capacity * sizeof *ring);
+    if (ring == NULL) {
+        return false;
+    }
+    memcpy(ring + r->capacity, ring, r->first * sizeof *ring);
+    r->ring = ring;
+    r->capacity = capacity;
+    return true;
+}
+
+void recent_add(struct recent_changes *r, const struct hearsay_allocator *memory, const struct recent_change *change)
+{
+    if (r->count == r->capacity && !widen_ring(r, memory)) {
+        if (r->count == 0) {
+            return;
+        }
+        drop_oldest_change(r);
+    }
+    *nth_change(r, r->count++) = *change;
+}
+
+void recent_expire(struct recent_changes *r, const struct hearsay_allocator *memory, uint64_t now)
+{
+    while (r->count > 0 && nth_change(r, 0)->expires_at <= now) {
+        drop_oldest_change(r);
+    }
+    if (r->count == 0) {
+        memory_free(memory, r->ring);
+        *r = (struct recent_changes){0};
+    }
+}
+
+uint64_t recent_after(const struct recent_changes *r, struct hearsay_range range, uint64_t cut)
+{
+    uint64_t hash = 0;
+    for (uint32_t i = 0; i < r->count; i++) {
+        const struct recent_change *change = nth_change(r, i);
+        hash += change->moment > cut && range_has(range, change->position) ? change->hash : 0;
+    }
+    return hash;
+}

@@ -1,0 +1,415 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See sets.h.
+ */
+#include "core/sets/sets.h"
+
+#include "core/sets/roots.h"
+#include "core/sets/set_sync.h"
+#include "core/spread/links.h"
+
+#define INTERVAL_MS 1000
+#define DELAY_MS 1000
+#define RESCAN_MS (UINT64_C(7) * 24 * 3600 * 1000)
+#define CHORES_US 1000000u
+#define LAG_MS 2000 /* a peer's cut may lie so far behind ours */
+
+/* ---- requests ---- */
+
+static void offer_request(struct row_set *set, const struct turn *turn, enum set_asker asker, struct hearsay_set_request request)
+{
+    set->request = request;
+    set->request.set = set->timer.number;
+    set->asker = asker;
+    set->asked_at = turn->now;
+    set->is_offered = true;
+    set->all->offered++;
+}
+
+static void withdraw_request(struct row_set *set)
+{
+    set->all->offered -= set->is_offered;
+    set->is_offered = false;
+}
+
+static void choose_request(struct row_set *set, const struct turn *turn)
+{
+    const struct row_scan *scan = &set->rebuild.scan;
+    if (set->asker != SET_ASKER_NONE) {
+        return;
+    }
+    if (set_sync_request(set) != NULL) {
+        offer_request(set, turn, SET_ASKER_SYNC, *set_sync_request(set));
+    } else if (turn->now >= set->rests_until && rebuild_advance(&set->rebuild)) {
+        offer_request(set, turn, SET_ASKER_REBUILD,
+                      (struct hearsay_set_request){.type = HEARSAY_SET_LIST, .range = scan->page, .count = scan->limit});
+    }
+}
+
+/* A moment settles only between syncs. A row that a sync has read before could otherwise arrive after its tombstone is gone. */
+static void try_to_settle(struct row_set *set, const struct turn *turn)
+{
+    uint64_t before = set->holders.settled;
+    if (!set->may_settle || set->sync != NULL || set->asker != SET_ASKER_NONE) {
+        return;
+    }
+    set->may_settle = false;
+    holders_settle(&set->holders, set->options.replicas, set_cut(set, turn));
+    if (set->holders.settled > before) {
+        offer_request(set, turn, SET_ASKER_SETTLING,
+                      (struct hearsay_set_request){.type = HEARSAY_SET_SETTLED, .moment = set->holders.settled});
+    }
+}
+
+/* Ends each input of a set. */
+static void serve_set(struct row_set *set, const struct turn *turn)
+{
+    try_to_settle(set, turn);
+    choose_request(set, turn);
+}
+
+bool sets_next_request(struct row_sets *all, struct hearsay_set_request *request)
+{
+    if (all == NULL || all->offered == 0) {
+        return false;
+    }
+    struct row_set *set = all->first;
+    while (!set->is_offered) {
+        set = set->next;
+    }
+    withdraw_request(set);
+    *request = set->request;
+    return true;
+}
+
+hearsay_err sets_answer(struct row_set *set, struct turn *turn, const struct hearsay_row *rows, size_t count, bool is_ok)
+{
+    hearsay_err err = set->asker == SET_ASKER_NONE ? HEARSAY_ERR_NOT_ASKED : HEARSAY_OK;
+    if (set->asker == SET_ASKER_SYNC) {
+        err = set_sync_answer(set, turn, rows, count, is_ok);
+    } else if (set->asker == SET_ASKER_REBUILD && is_ok) {
+        err = rebuild_take(&set->rebuild, rows, count);
+    }
+    if (err != HEARSAY_OK) {
+        return err == HEARSAY_ERR_TOO_LARGE ? turn_too_large(turn, "the row", "HEARSAY_ROW_MAX", HEARSAY_ROW_MAX, "bytes") : err;
+    }
+    if (!is_ok && set->asker == SET_ASKER_REBUILD) {
+        set->rests_until = turn->now + CHORES_US;
+    }
+    set->may_settle &= set->asker != SET_ASKER_SETTLING; /* a slow program gets other requests in between */
+    set->stats.requests_failed += !is_ok;
+    set->asker = SET_ASKER_NONE;
+    withdraw_request(set);
+    serve_set(set, turn);
+    return HEARSAY_OK;
+}
+
+/* ---- the program's changes ---- */
+
+hearsay_err sets_change(struct row_set *set, const struct turn *turn, uint64_t host_now, uint64_t position, uint64_t before, uint64_t after,
+                        uint64_t moment)
+{
+    if (!range_has(set->sums->range, position)) {
+        return HEARSAY_ERR_RANGE;
+    }
+    struct row_sum change = sums_minus(sums_of_row(position, after), sums_of_row(position, before));
+    uint64_t kept_ms = (uint64_t)set->options.delay_ms + LAG_MS;
+    sums_add(set->sums, sums_bucket_of(set->sums, position), change);
+    holders_on_change(&set->holders, position, change.hash);
+    holders_on_write(&set->holders, after == 0 ? 0 : moment);
+    sets_witness(set->all, turn, host_now, moment);
+    if ((moment >> SETS_COUNTER_BITS) + kept_ms > sets_clock(set->all, host_now) >> SETS_COUNTER_BITS) {
+        recent_add(&set->recent, turn->memory, &(struct recent_change){position, change.hash, moment, host_now + turn_ms(kept_ms)});
+    }
+    return HEARSAY_OK;
+}
+
+void sets_rescan(struct row_set *set, struct turn *turn, struct hearsay_range range)
+{
+    rebuild_mark(&set->rebuild, range, REBUILD_FIRST);
+    holders_begin_round(&set->holders);
+    serve_set(set, turn);
+}
+
+struct hearsay_set_stats sets_stats(const struct row_set *set)
+{
+    struct hearsay_set_stats stats = set->stats;
+    stats.rows = hearsay_sums_rows(set->sums);
+    stats.root = hearsay_sums_root(set->sums);
+    stats.settled = set->holders.settled;
+    stats.peers = set->holders.count;
+    stats.buckets_corrected = set->rebuild.corrected;
+    stats.is_ready = rebuild_is_ready(&set->rebuild);
+    for (uint32_t i = 0; i < set->holders.count; i++) {
+        stats.peers_equal += set->holders.all[i].is_equal;
+    }
+    return stats;
+}
+
+/* ---- time ---- */
+
+static void begin_set_round(struct row_set *set, struct turn *turn)
+{
+    uint64_t interval = turn_ms(set->options.interval_ms), elapsed_ms = (turn->now - set->patrolled_at) / 1000;
+    set->round_at = turn->now + interval * 3 / 4 + rng_below(turn->rng, interval / 2);
+    set->patrolled_at += turn_ms(elapsed_ms);
+    set->may_settle = true;
+    rebuild_patrol(&set->rebuild, elapsed_ms, set->options.rescan_ms);
+    holders_expire(&set->holders, turn);
+    roots_begin_round(set);
+}
+
+void sets_on_timer(struct row_sets *all, struct turn *turn, uint32_t number)
+{
+    struct row_set *set = sets_find(all, number);
+    if (set == NULL) {
+        roots_on_search(all, turn);
+        return;
+    }
+    all->newest_moment = sets_clock(all, turn->host_now);
+    recent_expire(&set->recent, turn->memory, turn->host_now);
+    if (turn->now >= set->round_at) {
+        begin_set_round(set, turn);
+    }
+    roots_send(set, turn);
+    set_sync_on_timer(set, turn);
+    serve_set(set, turn);
+    set_wake(set, turn, set->round_at - turn->now < CHORES_US ? set->round_at - turn->now : CHORES_US);
+}
+
+/* ---- the network ---- */
+
+/* The living member of this name on this host, or MEMBERS_NONE. Its message shows that it takes ours. */
+static uint32_t find_sender(struct row_sets *all, struct turn *turn, const struct set_message *m, const struct hearsay_address *from)
+{
+    struct members *members = &all->membership->members;
+    uint32_t slot = members_find(members, m->sender);
+    struct member *member = slot == MEMBERS_NONE || slot == members->self ? NULL : members_at(members, slot);
+    bool (*is_its)(const struct hearsay_address *, const struct hearsay_address *) =
+        m->kind == SET_MESSAGE_OPEN ? address_same_host : address_same_place;
+    if (member == NULL || member->state != MESSAGE_STATE_ALIVE || !is_its(&member->identity->address, from)) {
+        turn->counters->drop_set_stranger++;
+        return MEMBERS_NONE;
+    }
+    member->can_more |= HEARSAY_CAN_SETS >> ABILITIES_MORE_FROM;
+    return slot;
+}
+
+static bool is_first_in_packet(struct row_sets *all, const struct turn *turn)
+{
+    bool is_first = all->last_packet != turn->counters->packets_in;
+    all->last_packet = turn->counters->packets_in;
+    return is_first;
+}
+
+void sets_on_packet(struct row_sets *all, struct turn *turn, struct hearsay_bytes message, const struct hearsay_address *from)
+{
+    struct set_message m;
+    if (all == NULL) {
+        turn->counters->drop_set_stranger++;
+    } else if (!is_first_in_packet(all, turn) || !set_message_decode(message, &m)) {
+        turn->counters->drop_malformed++;
+    } else if (m.kind < SET_MESSAGE_OFFER || m.kind > SET_MESSAGE_NONE) {
+        turn->counters->drop_unknown_type++;
+    } else {
+        uint32_t slot = find_sender(all, turn, &m, from);
+        if (slot != MEMBERS_NONE) {
+            roots_on_message(all, turn, slot, &m);
+        }
+    }
+}
+
+void sets_on_able(struct row_sets *all, struct turn *turn, uint32_t slot, uint32_t abilities)
+{
+    if (all != NULL && (abilities & HEARSAY_CAN_SETS) != 0 && is_first_in_packet(all, turn)) {
+        roots_offer(all, turn, slot);
+    }
+}
+
+void sets_on_member(struct row_sets *all, struct turn *turn, uint32_t slot, enum member_change change)
+{
+    if (all != NULL && all->count > 0 && change == MEMBERS_JOINED) {
+        roots_search(all, turn, slot, slot + 1);
+    }
+}
+
+static bool on_set_frame(void *context, struct turn *turn, uint32_t stream, const struct identity **who, const struct hearsay_address *from,
+                         struct hearsay_bytes message)
+{
+    struct row_sets *all = context;
+    struct row_set *set = set_sync_find(all, stream);
+    struct set_holder *holder;
+    struct set_message m;
+    if (!set_message_decode(message, &m) || (set == NULL && (m.kind != SET_MESSAGE_OPEN || *who != NULL))) {
+        turn->counters->drop_malformed++;
+        return false;
+    }
+    if (set != NULL) {
+        bool goes_on = set_sync_on_message(set, turn, &m);
+        serve_set(set, turn);
+        return goes_on;
+    }
+    uint32_t slot = find_sender(all, turn, &m, from);
+    if (slot == MEMBERS_NONE) {
+        return false;
+    }
+    *who = pool_hold(members_at(&all->membership->members, slot)->identity);
+    set = roots_find_set(all, turn, slot, &m, &holder);
+    if (set == NULL || !set_sync_on_open(set, turn, holder, stream, m.cut)) {
+        links_close(turn, stream);
+    }
+    return true;
+}
+
+static void on_set_connected(void *context, struct turn *turn, uint32_t stream)
+{
+    struct row_set *set = set_sync_find(context, stream);
+    if (set != NULL) {
+        set_sync_on_connected(set, turn);
+    }
+}
+
+static void on_set_closed(void *context, struct turn *turn, uint32_t stream)
+{
+    struct row_set *set = set_sync_find(context, stream);
+    if (set != NULL) {
+        set_sync_on_closed(set, turn);
+    }
+}
+
+/* ---- life ---- */
+
+struct row_sets *sets_create(struct turn *turn, struct membership *membership, struct abilities *abilities, const uint64_t *wall_ms,
+                             const uint64_t *wall_at)
+{
+    struct row_sets *all = memory_zeros(turn->memory, sizeof *all);
+    if (all != NULL) {
+        *all = (struct row_sets){membership, abilities, wall_ms, wall_at, .search.kind = TIMER_SETS};
+        links_listen(turn, &(struct link_listener){MESSAGE_SET, all, on_set_connected, on_set_frame, NULL, on_set_closed});
+    }
+    return all;
+}
+
+static void free_set(struct row_set *set, const struct hearsay_allocator *memory)
+{
+    set_sync_destroy(set);
+    rebuild_deinit(&set->rebuild);
+    holders_deinit(&set->holders);
+    recent_expire(&set->recent, memory, UINT64_MAX);
+    hearsay_sums_destroy(set->sums);
+    memory_free(memory, set);
+}
+
+void sets_destroy(struct row_sets *all, const struct hearsay_allocator *memory)
+{
+    while (all != NULL && all->first != NULL) {
+        struct row_set *set = all->first;
+        all->first = set->next;
+        free_set(set, memory);
+    }
+    memory_free(memory, all);
+}
+
+struct row_set *sets_find(const struct row_sets *all, uint32_t id)
+{
+    struct row_set *set = all == NULL ? NULL : all->by_id[id % HEARSAY_SETS_MAX];
+    return set != NULL && set->timer.number == id ? set : NULL;
+}
+
+static struct set_shard shard_of(const struct hearsay_set_options *o)
+{
+    static const struct siphash_key zeros = {{0, 0}};
+    return (struct set_shard){siphash_of(&zeros, bytes_of_string(o->name)), o->range.first, o->range.last};
+}
+
+static hearsay_err check_set_options(const struct row_sets *all, struct turn *turn, const struct hearsay_set_options *o)
+{
+    size_t name_size = bytes_of_string(o->name).size;
+    if (name_size == 0 || name_size > HEARSAY_NAME_MAX) {
+        return HEARSAY_ERR_NAME;
+    }
+    if (all->count == HEARSAY_SETS_MAX) {
+        return turn_too_large(turn, "the number of open sets", "HEARSAY_SETS_MAX", HEARSAY_SETS_MAX, "sets");
+    }
+    if (o->replicas > HEARSAY_REPLICAS_MAX) {
+        return turn_too_large(turn, "the option replicas", "HEARSAY_REPLICAS_MAX", HEARSAY_REPLICAS_MAX, "replicas");
+    }
+    struct set_shard shard = shard_of(o);
+    for (const struct row_set *set = all->first; set != NULL; set = set->next) {
+        if (set_shares(set, &shard)) {
+            return HEARSAY_ERR_RANGE;
+        }
+    }
+    return HEARSAY_OK;
+}
+
+static hearsay_err make_sums(const struct turn *turn, const struct hearsay_set_options *o, struct hearsay_sums **sums)
+{
+    if (o->saved.size == 0) {
+        return hearsay_sums_create(o->range, o->expected_rows, turn->memory, sums);
+    }
+    hearsay_err err = hearsay_sums_load(o->saved.data, o->saved.size, turn->memory, sums);
+    if (err == HEARSAY_OK && !range_equal((*sums)->range, o->range)) {
+        hearsay_sums_destroy(*sums);
+        return HEARSAY_ERR_RANGE;
+    }
+    return err;
+}
+
+static void start_set(struct row_sets *all, struct turn *turn, struct row_set *set, const struct hearsay_set_options *o)
+{
+    do {
+        all->last_id++;
+    } while (all->last_id == 0 || all->by_id[all->last_id % HEARSAY_SETS_MAX] != NULL);
+    set->all = all;
+    set->next = all->first;
+    set->timer = (struct timer){.kind = TIMER_SETS, .number = all->last_id};
+    set->shard = shard_of(o);
+    set->options.replicas = o->replicas;
+    set->options.rescan_ms = o->rescan_ms == 0 ? RESCAN_MS : o->rescan_ms;
+    set->options.interval_ms = o->interval_ms == 0 ? INTERVAL_MS : o->interval_ms;
+    set->options.delay_ms = o->delay_ms == 0 ? DELAY_MS : o->delay_ms;
+    set->holders = (struct set_holders){.sums = set->sums, .members = &all->membership->members};
+    set->patrolled_at = turn->now;
+    all->first = all->by_id[all->last_id % HEARSAY_SETS_MAX] = set;
+    all->count++;
+    turn->abilities |= HEARSAY_CAN_SETS;
+    roots_search(all, turn, 0, all->membership->members.used);
+    set_wake(set, turn, 0);
+    serve_set(set, turn);
+}
+
+hearsay_err sets_open(struct row_sets *all, struct turn *turn, const struct hearsay_set_options *options, uint32_t *id)
+{
+    struct hearsay_sums *sums = NULL;
+    hearsay_err err = check_set_options(all, turn, options);
+    err = err == HEARSAY_OK ? make_sums(turn, options, &sums) : err;
+    if (err != HEARSAY_OK) {
+        return err;
+    }
+    struct row_set *set = memory_zeros(turn->memory, sizeof *set);
+    if (set == NULL || !rebuild_init(&set->rebuild, turn, sums, &set->holders, options->saved.size > 0)) {
+        memory_free(turn->memory, set);
+        hearsay_sums_destroy(sums);
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    set->sums = sums;
+    start_set(all, turn, set, options);
+    *id = set->timer.number;
+    return HEARSAY_OK;
+}
+
+void sets_close(struct row_set *set, struct turn *turn)
+{
+    struct row_set **place = &set->all->first;
+    while (*place != set) {
+        place = &(*place)->next;
+    }
+    *place = set->next;
+    set->all->by_id[set->timer.number % HEARSAY_SETS_MAX] = NULL;
+    set->all->count--;
+    set_sync_end(set, turn);
+    withdraw_request(set);
+    timers_cancel(turn->timers, &set->timer);
+    free_set(set, turn->memory);
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Rows on their way to a peer: positions that the program has to read, and rows that wait to be sent. The program reads in batches whose
+ * size follows the size of its rows.
+ */
+#ifndef HEARSAY_SETS_SHIPMENT_H
+#define HEARSAY_SETS_SHIPMENT_H
+
+#include "core/base/cursor.h"
+#include "core/base/memory.h"
+#include <hearsay/sets.h>
+
+#define SHIPMENT_ROWS 1024 /* in one message, and in one request */
+
+struct shipment {
+    struct buffer positions; /* uint64_t, rising */
+    size_t done, batch;      /* how many of them were read, and how many to read at once */
+    struct buffer rows;      /* as in a message */
+    struct reader unsent;
+};
+
+void shipment_init(struct shipment *s, const struct hearsay_allocator *memory);
+void shipment_deinit(struct shipment *s);
+/* Begins with the differences of which we have rows. False when memory is out. */
+bool shipment_begin(struct shipment *s, const struct hearsay_difference *differences, size_t count);
+/* The positions to read next. Returns their number, or 0 when all are read. */
+size_t shipment_wanted(const struct shipment *s, const uint64_t **positions);
+/* Takes the rows at those positions. An error changes nothing. */
+hearsay_err shipment_take(struct shipment *s, const struct hearsay_row *rows, size_t count);
+/* The body of the next message. Returns its number of rows, or 0 when all are sent. */
+size_t shipment_next(struct shipment *s, struct hearsay_bytes *body);
+
+#endif

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Links: streams for the parts of a node. src/core/streams implements them, and each part reaches them through its turn. A link of frames
+ * belongs to the listener for the type of its first message. No call here calls a listener back.
+ *
+ * Flow control: a link is full while LINKS_WINDOW bytes wait to be sent. A full link delivers no frames. The answer to one frame must be
+ * bounded; a part with more to say sends while links_have_room and continues in on_room.
+ */
+#ifndef HEARSAY_SPREAD_LINKS_H
+#define HEARSAY_SPREAD_LINKS_H
+
+#include "core/turn/turn.h"
+
+#define LINKS_WINDOW (1u << 20)
+
+struct identity;
+
+/* The kind of a link of frames is the type of its messages. These two kinds carry one ping, and membership/watch.h hears of them. */
+enum { LINK_CHECK, LINK_HELD };
+
+struct link_listener {
+    uint8_t type;
+    void *context;
+    /* A link that we opened can carry messages now. */
+    void (*on_connected)(void *context, struct turn *turn, uint32_t stream);
+    /* *who: the other side, held by the link and valid until it closes. It is NULL on an inbound link until the listener sets it. False
+     * ends the link, and on_closed follows. */
+    bool (*on_frame)(void *context, struct turn *turn, uint32_t stream, const struct identity **who, const struct hearsay_address *from,
+                     struct hearsay_bytes message);
+    /* A link that was full has room again. May be NULL. */
+    void (*on_room)(void *context, struct turn *turn, uint32_t stream);
+    /* The link ended, but not by links_close. */
+    void (*on_closed)(void *context, struct turn *turn, uint32_t stream);
+};
+
+struct links {
+    void *context;
+    void (*listen)(void *context, const struct link_listener *listener);
+    uint32_t (*open)(void *context, struct turn *turn, uint8_t kind, const struct identity *target);
+    void (*send)(void *context, struct turn *turn, uint32_t stream, struct hearsay_bytes message);
+    bool (*has_room)(void *context, uint32_t stream);
+    void (*close)(void *context, struct turn *turn, uint32_t stream);
+};
+
+/* Copies the listener. */
+static inline void links_listen(struct turn *turn, const struct link_listener *listener)
+{
+    turn->links->listen(turn->links->context, listener);
+}
+
+/* Returns the id of a stream that will be reported as connected or closed, or 0 if too many are open. */
+static inline uint32_t links_open(struct turn *turn, uint8_t kind, const struct identity *target)
+{
+    return turn->links->open(turn->links->context, turn, kind, target);
+}
+
+/* Sends a message of at most STORE_MESSAGE_MAX bytes that begins with its type. A full link takes it too. */
+static inline void links_send(struct turn *turn, uint32_t stream, struct hearsay_bytes message)
+{
+    turn->links->send(turn->links->context, turn, stream, message);
+}
+
+/* False also if the link is not connected. */
+static inline bool links_have_room(const struct turn *turn, uint32_t stream)
+{
+    return turn->links->has_room(turn->links->context, stream);
+}
+
+/* Messages that wait are still sent. */
+static inline void links_close(struct turn *turn, uint32_t stream)
+{
+    turn->links->close(turn->links->context, turn, stream);
+}
+
+#endif

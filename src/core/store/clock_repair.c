@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See clock_repair.h.
+ */
+#include "core/store/clock_repair.h"
+
+#define CLOCK_REPAIR_AT_ONCE 1024
+
+/* The entry as it would be had the clock been right. False when memory is out; then it is as before. */
+static bool move_back(struct replica *s, struct turn *turn, uint64_t place, struct entry *old)
+{
+    struct hearsay_entry view = entry_view(old);
+    uint64_t by = s->moving.by;
+    view.version.hlc -= by;
+    view.expires_hlc -= view.expires_hlc > by ? by : 0;
+    struct entry *next = entry_create(turn->memory, &s->store.keys, place, &view);
+    struct pending write = {.place = place};
+    if (next != NULL && turn->options->store_durable) {
+        write.entry = entry_create(turn->memory, &s->store.keys, place, &view);
+        if (write.entry == NULL || !batches_add(&s->batches, &write)) {
+            memory_free(turn->memory, write.entry);
+            memory_free(turn->memory, next);
+            next = NULL;
+        }
+    }
+    if (next == NULL) {
+        return false;
+    }
+    store_remove(&s->store, place, old);
+    return store_commit(&s->store, place, next) != STORE_NO_MEMORY; /* there is room where the old one was */
+}
+
+/* Where the tree stood by the wrong clock means nothing. What waits in it is sealed first, since to take that out one by one takes long. */
+static void step_back(struct replica *s, uint32_t epoch)
+{
+    merkle_seal(&s->store.merkle, merkle_epoch_of(s->hlc.last));
+    s->passed_epoch = epoch;
+    s->passed_count = 0;
+    merkle_step_back(&s->store.merkle, epoch);
+    merkle_forget_roots(&s->store.merkle);
+}
+
+/* The true time may have overtaken entries of the wrong clock. Ours still have to move if we wrote them after that clock's last jump, and
+ * they stay newer than everything that we shared with a peer. */
+static uint64_t first_unshared(const struct replica *s, uint64_t ms)
+{
+    uint64_t shared = hlc_of_ms(((uint64_t)s->tombstones.met_most + 1) * MERKLE_EPOCH_MS);
+    return (shared > s->hlc.steady_since ? shared : s->hlc.steady_since) + hlc_of_ms(ms);
+}
+
+bool clock_repair_mend(struct replica *s, struct turn *turn)
+{
+    uint64_t ms = hlc_excess_ms(&s->hlc, turn->host_now), wall = hlc_wall_ms(&s->hlc, turn->host_now);
+    uint64_t limit = hlc_of_ms(wall + turn->options->store_drift_max_ms);
+    if (ms == 0) {
+        return true;
+    }
+    if (clock_repair_is_moving(s) || s->batches.is_out || batches_left(&s->batches) > 0) {
+        return false;
+    }
+    s->moving.own_limit = s->own_oldest <= limit && first_unshared(s, ms) < limit ? first_unshared(s, ms) : limit;
+    ms = (ms + MERKLE_EPOCH_MS - 1) / MERKLE_EPOCH_MS * MERKLE_EPOCH_MS; /* others that were ahead as well shall come to the same moments */
+    step_back(s, merkle_epoch_of(hlc_of_ms(wall)) - 1);
+    tombstones_move_back(&s->tombstones, limit, ms);
+    hlc_move_back(&s->hlc, turn->host_now, ms);
+    s->moving.by = hlc_of_ms(ms);
+    s->moving.limit = limit;
+    s->moving.at = 0;
+    s->moving.rank = 0;
+    clock_repair_go_on(s, turn);
+    return true;
+}
+
+void clock_repair_go_on(struct replica *s, struct turn *turn)
+{
+    struct index_item item;
+    for (unsigned i = 0; i < CLOCK_REPAIR_AT_ONCE && !batches_is_full(&s->batches); i++) {
+        if (!index_next(&s->store.index, &s->moving.at, &s->moving.rank, &item)) {
+            s->moving.by = 0;
+            merkle_forget_roots(&s->store.merkle); /* those were of a part */
+            return;
+        }
+        uint64_t limit = item.entry->origin == s->origin ? s->moving.own_limit : s->moving.limit;
+        if (item.entry->hlc > limit && !move_back(s, turn, item.place, item.entry)) {
+            s->moving.rank--;
+            return; /* the rest follows when there is memory */
+        }
+    }
+}
+
+bool clock_repair_reach(struct replica *s, struct turn *turn, uint64_t place, struct hearsay_bytes key)
+{
+    if (clock_repair_is_moving(s) && s->moving.own_limit < s->moving.limit) {
+        return place < s->moving.at; /* only the walk knows which of these entries have moved */
+    }
+    struct entry *entry = clock_repair_is_moving(s) ? store_find(&s->store, place, key) : NULL;
+    return entry == NULL || entry->hlc <= s->moving.limit || move_back(s, turn, place, entry);
+}

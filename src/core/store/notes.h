@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Notes about deleted keys that come from other nodes. A note (purged_keys.h) has only the hash of its key. It goes to the disk as a purged
+ * tombstone with a reserved key that spells the hash. Hosts therefore keep and drop it like any purged tombstone, and older versions load
+ * it without harm.
+ */
+#ifndef HEARSAY_STORE_NOTES_H
+#define HEARSAY_STORE_NOTES_H
+
+#include "core/store/replica.h"
+
+/* Notes up to this moment have expired. */
+uint64_t notes_floor(const struct replica *s, const struct turn *turn);
+/* False if the key has a value here. That happens when a clock was ahead at the delete. */
+bool notes_may_tell(const struct replica *s, const struct purged_key *note);
+/* Takes over a peer's note, and deletes an older value of its key. Returns false if there is no room now. */
+bool notes_take(struct replica *s, struct turn *turn, const struct purged_key *note);
+/* If this entry from the disk stands for a note, remembers the note and returns true. */
+bool notes_absorb(struct replica *s, const struct entry *entry);
+
+#endif

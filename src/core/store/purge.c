@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See purge.h.
+ */
+#include "core/store/purge.h"
+
+#include "core/store/notes.h"
+
+#define HERE_US 30000000u /* seen since */
+#define CROWDED_PERCENT 25 /* of store_entries_max may be tombstones while somebody is away */
+
+static uint64_t end_of(uint32_t epoch)
+{
+    return hlc_of_ms(((uint64_t)epoch + 1) * MERKLE_EPOCH_MS) - 1;
+}
+
+uint64_t purge_told(const struct replica *s)
+{
+    return s->is_new ? 0 : s->tombstones.purge_hlc;
+}
+
+void purge_see(struct replica *s, const struct turn *turn, uint64_t peer)
+{
+    tombstones_see(&s->tombstones, peer, turn->host_now);
+}
+
+/* Up to this moment both of us had the same; 0 = nobody knows. */
+static uint64_t both_had(const struct replica *s, uint64_t peer)
+{
+    const struct tombstones_row *row = tombstones_row(&s->tombstones, peer);
+    return row == NULL || row->met == 0 ? 0 : end_of(row->met);
+}
+
+/* And the peer still had it, by its own word: it has not come with nothing since, nor with an older disk, which remembers less. */
+static uint64_t it_had(const struct replica *s, uint64_t peer)
+{
+    const struct tombstones_row *row = tombstones_row(&s->tombstones, peer);
+    return row == NULL || !row->is_current || row->met <= row->born || row->said == 0 ? 0 : end_of(row->said < row->met ? row->said : row->met);
+}
+
+/* Is our own disk an old one, or was nothing written since? The peer had the same as we after it ends: so what we lack, it was not we who deleted it.
+ * What was deleted here in this life has a tombstone still, or a grave. */
+static bool is_ahead(const struct replica *s, const struct turn *turn, uint64_t peer)
+{
+    const struct tombstones *t = &s->tombstones;
+    const struct tombstones_row *row = tombstones_row(t, peer);
+    return row != NULL && row->said != 0 && row->said >= s->loaded_epoch && turn->host_now - t->started_at < turn_ms(turn->options->forget_after_ms);
+}
+
+bool purge_was_away(const struct replica *s, uint64_t peer)
+{
+    uint64_t moment = both_had(s, peer);
+    return moment != 0 && moment < s->tombstones.purge_hlc;
+}
+
+bool purge_must_say(const struct replica *s, uint64_t peer)
+{
+    return both_had(s, peer) == 0 || purge_was_away(s, peer);
+}
+
+void purge_on_absence(struct replica *s, uint64_t peer)
+{
+    tombstones_on_birth(&s->tombstones, peer, TOMBSTONES_UNBORN);
+}
+
+/* Some tombstones go, and the rest in turns to come. */
+static void go_on(struct replica *s)
+{
+    uint64_t before = s->store.tombstones;
+    bool has_more = store_purge(&s->store, s->purging, PURGE_AT_ONCE);
+    s->tombstones.has_purged = s->tombstones.has_purged || s->store.tombstones < before;
+    if (!has_more) {
+        s->purging = 0;
+        merkle_forget_roots(&s->store.merkle); /* those were with tombstones */
+    }
+}
+
+static void purge_up_to(struct replica *s, uint64_t hlc)
+{
+    s->purging = hlc > s->purging ? hlc : s->purging;
+    go_on(s);
+}
+
+void purge_hear(struct replica *s, struct turn *turn, uint64_t peer, uint64_t line)
+{
+    tombstones_on_line(&s->tombstones, peer, line);
+    if (line > hlc_now(&s->hlc, turn->host_now) || !tombstones_adopt(&s->tombstones, line)) {
+        return;
+    }
+    const struct tombstones_row *row = tombstones_row(&s->tombstones, peer);
+    uint64_t known = row == NULL || row->epoch == 0 ? 0 : end_of(row->epoch); /* what came later, here alone, is still to be told */
+    purge_up_to(s, s->is_new || line < known ? line : known);
+}
+
+void purge_on_equal(struct replica *s, const struct turn *turn, uint64_t peer, uint32_t epoch)
+{
+    uint32_t latest = merkle_epoch_of(hlc_now(&s->hlc, turn->host_now) + hlc_of_ms(s->hlc.drift_max_ms));
+    s->refused_epoch = s->refused_epoch < latest ? s->refused_epoch : latest; /* an entry of a clock far ahead has moved back since */
+    if (epoch >= s->refused_epoch) {
+        s->refused = s->refused_epoch = 0;
+    }
+    s->equal_at = turn->now;
+    tombstones_on_equal(&s->tombstones, peer, epoch);
+    s->is_new = false;
+}
+
+void purge_on_row(struct replica *s, uint64_t peer, uint32_t equal, uint64_t member, uint32_t epoch)
+{
+    if (member == peer) {
+        tombstones_on_birth(&s->tombstones, peer, epoch);
+    } else if (member == s->origin) { /* only if we have forgotten it, else we know better what came late here; and not of a life before this one */
+        tombstones_remind(&s->tombstones, peer, s->is_new || epoch <= s->born ? 0 : epoch, s->loaded_epoch == 0 ? UINT32_MAX : s->loaded_epoch);
+    } else if (equal > 0) {
+        tombstones_on_row(&s->tombstones, equal, member, epoch);
+    }
+}
+
+/* The moment from which a received entry counts. */
+static uint64_t moment_of(const struct hearsay_entry *entry)
+{
+    return entry->is_tombstone && entry->expires_hlc != 0 ? entry->expires_hlc : entry->version.hlc;
+}
+
+/* Does it know of us that this came there after we were last equal? Our own memory may be of later, and cannot tell what came late there. */
+static bool knows_better(const struct replica *s, uint64_t peer, uint64_t moment)
+{
+    const struct tombstones_row *row = tombstones_row(&s->tombstones, peer);
+    return row != NULL && row->said != 0 && moment > end_of(row->said);
+}
+
+/* Is anybody here who was away, and who remembers us or has yet to say so? */
+static bool is_remembered(const struct replica *s, const struct turn *turn)
+{
+    const struct tombstones *t = &s->tombstones;
+    for (uint32_t i = 0; i < t->count; i++) {
+        const struct tombstones_row *row = &t->rows[i];
+        bool was_here = turn->host_now - row->alive_at < HERE_US, was_gone = row->met != 0 && end_of(row->met) < t->purge_hlc;
+        if (was_here && was_gone && (row->said != 0 || row->born == TOMBSTONES_UNBORN)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool purge_was_deleted(struct replica *s, struct turn *turn, uint64_t place, const struct hearsay_entry *entry)
+{
+    uint64_t deleted = purged_keys_find(&s->store.purged_keys, place);
+    if (deleted < entry->version.hlc || entry->is_tombstone || !hlc_is_plausible(&s->hlc, turn->host_now, deleted)) {
+        return false;
+    }
+    const struct entry *present = store_find(&s->store, place, entry->key);
+    if (present != NULL && (entry_is_live(present) || present->hlc >= deleted)) {
+        return false; /* or what we have decides, as ever */
+    }
+    (void)replica_dig_up(s, turn, place, entry->key, deleted); /* when that must wait, the entry comes again */
+    turn->counters->drop_entry_purged++;
+    return true;
+}
+
+bool purge_may_take(struct replica *s, struct turn *turn, uint64_t peer, uint64_t line, uint64_t place, const struct hearsay_entry *entry)
+{
+    uint64_t moment = moment_of(entry);
+    if (purge_was_deleted(s, turn, place, entry)) {
+        return false;
+    }
+    if (moment > s->tombstones.purge_hlc || s->is_new || store_find(&s->store, place, entry->key) != NULL) {
+        return true; /* the newer version wins, as ever */
+    }
+    if (entry->is_tombstone && line == 0) {
+        return true; /* a new node may have made it from a note; it tells no line before we are equal, which needs this tombstone */
+    }
+    bool is_behind = entry->is_tombstone ? line < s->tombstones.purge_hlc : purge_was_away(s, peer);
+    bool is_gone = is_behind && moment <= both_had(s, peer);
+    if (is_gone && !entry->is_tombstone) {
+        is_gone = !knows_better(s, peer, moment) && !is_ahead(s, turn, peer) && is_remembered(s, turn);
+    }
+    turn->counters->drop_entry_purged += is_gone;
+    return !is_gone;
+}
+
+bool purge_may_send(struct replica *s, struct turn *turn, uint64_t peer, uint64_t line, uint64_t place, const struct entry *entry, bool is_lacking)
+{
+    uint64_t moment = entry_moment(entry);
+    if (!entry_is_live(entry) || moment > line || !purge_was_away(s, peer) || moment > it_had(s, peer)) {
+        return true;
+    }
+    if (is_lacking && replica_bury(s, turn, place, entry)) {
+        turn->counters->drop_entry_purged++;
+    }
+    return false;
+}
+
+/* Is anybody here who came before us? Only who was here all the time knows of all who are away, and may move the line. */
+static bool is_led(const struct replica *s, const struct turn *turn)
+{
+    const struct tombstones *t = &s->tombstones;
+    uint32_t i = 0;
+    while (i < t->count && (turn->host_now - t->rows[i].alive_at >= HERE_US || t->rows[i].born >= s->born)) {
+        i++;
+    }
+    return i < t->count;
+}
+
+void purge_advance(struct replica *s, struct turn *turn)
+{
+    const struct hearsay_options *o = turn->options;
+    if (s->purging != 0) {
+        go_on(s);
+    }
+    struct tombstones_terms terms = {.now = turn->host_now, .grace_us = turn_ms(o->tombstone_grace_ms),
+                                     .forget_us = turn_ms(o->forget_after_ms), .horizon = s->store.merkle.horizon, .is_led = is_led(s, turn),
+                                     .is_crowded = s->store.tombstones > (uint64_t)o->store_entries_max * CROWDED_PERCENT / 100};
+    if (tombstones_advance(&s->tombstones, &terms)) {
+        purge_up_to(s, s->tombstones.purge_hlc);
+    }
+    purged_keys_tidy(&s->store.purged_keys, notes_floor(s, turn));
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See purged_keys.h. Open addressing with linear probing, at most four fifths full, growing by a third: so a grave costs 20 to 27 bytes.
+ */
+#include "core/store/purged_keys.h"
+
+void purged_keys_init(struct purged_keys *g, const struct hearsay_allocator *memory, uint64_t most)
+{
+    uint64_t each = most / PURGED_KEYS_BUCKETS + 16;
+    *g = (struct purged_keys){.memory = memory, .most = each > UINT32_MAX / 2 ? UINT32_MAX / 2 : (uint32_t)each};
+}
+
+void purged_keys_deinit(struct purged_keys *g)
+{
+    for (unsigned i = 0; i < PURGED_KEYS_BUCKETS; i++) {
+        memory_free(g->memory, g->yards[i].list);
+    }
+    *g = (struct purged_keys){.memory = g->memory};
+}
+
+static struct purged_keys_bucket *yard_of(const struct purged_keys *g, uint64_t place)
+{
+    return (struct purged_keys_bucket *)&g->yards[place >> 56];
+}
+
+/* 0 for a free slot. */
+static uint64_t digest_of_note(const struct purged_key *note)
+{
+    return (note->place | 1) * (note->hlc ^ note->hlc >> 16);
+}
+
+/* Where this place stands, or would. The yard has free ones. */
+static struct purged_key *find(const struct purged_keys_bucket *y, uint64_t place)
+{
+    uint32_t at = (uint32_t)((place >> 24 & UINT32_MAX) * y->capacity >> 32);
+    while (y->list[at].hlc != 0 && y->list[at].place != place) {
+        at = at + 1 == y->capacity ? 0 : at + 1;
+    }
+    return &y->list[at];
+}
+
+/* Moves those that are newer than hlc into a list of this size. Without memory nothing changes. */
+static void move(struct purged_keys *g, struct purged_keys_bucket *y, uint32_t capacity, uint64_t hlc)
+{
+    struct purged_keys_bucket next = {.list = capacity == 0 ? NULL : memory_zeros(g->memory, capacity * sizeof *next.list),
+                                      .capacity = capacity};
+    if (next.list == NULL && capacity > 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < y->capacity; i++) {
+        if (y->list[i].hlc > hlc) {
+            *find(&next, y->list[i].place) = y->list[i];
+            next.count++;
+        } else {
+            g->digest -= digest_of_note(&y->list[i]);
+        }
+    }
+    memory_free(g->memory, y->list);
+    g->count -= y->count - next.count;
+    *y = next;
+}
+
+static uint32_t count_newer(const struct purged_keys_bucket *y, uint64_t hlc)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < y->capacity; i++) {
+        count += y->list[i].hlc > hlc;
+    }
+    return count;
+}
+
+/* With as many as there may be, the older half goes: what is not newer than the mean. */
+static uint64_t middle(const struct purged_keys_bucket *y)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < y->capacity; i++) {
+        sum += y->list[i].hlc / (y->count + 1);
+    }
+    return sum;
+}
+
+void purged_keys_add(struct purged_keys *g, uint64_t place, uint64_t hlc)
+{
+    struct purged_keys_bucket *y = yard_of(g, place);
+    if (y->count >= g->most) {
+        move(g, y, y->capacity, middle(y));
+    } else if (y->count >= y->capacity / 5 * 4) {
+        move(g, y, y->capacity + y->capacity / 3 + 10, 0);
+    }
+    if (y->count >= g->most || y->count + 1 >= y->capacity) {
+        return; /* all of one moment; or memory is out */
+    }
+    struct purged_key *grave = find(y, place);
+    y->count += grave->hlc == 0;
+    g->count += grave->hlc == 0;
+    g->digest -= digest_of_note(grave);
+    *grave = (struct purged_key){place, hlc > grave->hlc ? hlc : grave->hlc};
+    g->digest += digest_of_note(grave);
+}
+
+uint64_t purged_keys_find(const struct purged_keys *g, uint64_t place)
+{
+    const struct purged_keys_bucket *y = yard_of(g, place);
+    return y->count == 0 ? 0 : find(y, place)->hlc;
+}
+
+void purged_keys_tidy(struct purged_keys *g, uint64_t hlc)
+{
+    struct purged_keys_bucket *y = &g->yards[g->tidied++ % PURGED_KEYS_BUCKETS];
+    uint32_t left = count_newer(y, hlc);
+    if (left < y->count) {
+        move(g, y, left == 0 ? 0 : left + left / 3 + 10, hlc);
+    }
+}
+
+void purged_keys_supersede(struct purged_keys *g, uint64_t place, uint64_t hlc)
+{
+    struct purged_keys_bucket *y = yard_of(g, place);
+    struct purged_key *note = y->count == 0 ? NULL : find(y, place);
+    if (note == NULL || note->hlc == 0 || note->hlc >= hlc) {
+        return;
+    }
+    g->digest -= digest_of_note(note);
+    g->count--;
+    y->count--;
+    note->hlc = 0;
+    for (uint32_t at = (uint32_t)(note - y->list + 1) % y->capacity; y->list[at].hlc != 0; at = (at + 1) % y->capacity) {
+        struct purged_key follower = y->list[at]; /* the gap must not hide it */
+        y->list[at].hlc = 0;
+        *find(y, follower.place) = follower;
+    }
+}
+
+bool purged_keys_wants(const struct purged_keys *g, uint64_t place, uint64_t hlc)
+{
+    return yard_of(g, place)->count < g->most && purged_keys_find(g, place) < hlc;
+}
+
+#define PURGED_KEYS_LOW 0xffffffU
+
+static uint32_t position_of_note(const struct purged_key *note)
+{
+    return (uint32_t)(note->place >> 56 << 24 | (note->place & PURGED_KEYS_LOW));
+}
+
+/* Returns false if the page is too small for its positions. */
+static bool fill_page(const struct purged_keys_bucket *y, struct purged_keys_page *page)
+{
+    page->count = 0;
+    for (uint32_t i = 0; i < y->capacity; i++) {
+        if (position_of_note(&y->list[i]) - page->first <= page->last - page->first && y->list[i].hlc > page->after_hlc) {
+            if (page->count == page->most) {
+                return false;
+            }
+            page->notes[page->count++] = y->list[i];
+        }
+    }
+    return true;
+}
+
+void purged_keys_read_page(const struct purged_keys *g, struct purged_keys_page *page)
+{
+    page->last = page->first | PURGED_KEYS_LOW;
+    while (!fill_page(&g->yards[page->first >> 24], page) && page->last > page->first) {
+        page->last = page->first + (page->last - page->first) / 2;
+    }
+    while ((page->last & PURGED_KEYS_LOW) == PURGED_KEYS_LOW && page->last != UINT32_MAX && g->yards[(page->last >> 24) + 1].count == 0) {
+        page->last += PURGED_KEYS_LOW + 1;
+    }
+}
+
+uint64_t purged_keys_digest_from(const struct purged_keys *g, uint32_t first, uint64_t after_hlc)
+{
+    const struct purged_keys_bucket *y = &g->yards[first >> 24];
+    uint64_t digest = 0;
+    for (uint32_t i = 0; i < y->capacity; i++) {
+        digest += digest_of_note(&y->list[i]) * (y->list[i].hlc > after_hlc) * (position_of_note(&y->list[i]) >= first);
+    }
+    return digest;
+}
+
+uint64_t purged_keys_memory(const struct purged_keys *g)
+{
+    uint64_t places = 0;
+    for (unsigned i = 0; i < PURGED_KEYS_BUCKETS; i++) {
+        places += g->yards[i].capacity;
+    }
+    return places * sizeof(struct purged_key);
+}

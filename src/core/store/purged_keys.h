@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What remains of tombstones that every member has: the place of the key and the moment of the delete, 16 bytes each. They are in no tree
+ * and no list. They are there for the day on which somebody returns with an older disk (a restored backup, a snapshot of a machine): what
+ * it brings back and was deleted since, is recognised, and its tombstone is made again (purge.c). After `forget_after_ms` they go.
+ */
+#ifndef HEARSAY_STORE_PURGED_KEYS_H
+#define HEARSAY_STORE_PURGED_KEYS_H
+
+#include "core/base/memory.h"
+
+#define PURGED_KEYS_MOST 4000000 /* 80 to 110 MB */
+#define PURGED_KEYS_BUCKETS 256
+
+struct purged_key {
+    uint64_t place, hlc; /* hlc 0 = free */
+};
+
+/* Those whose places begin with the same eight bits: small enough to be tidied at once. */
+struct purged_keys_bucket {
+    struct purged_key *list; /* near their places, which are spread evenly */
+    uint32_t count, capacity;
+};
+
+struct purged_keys {
+    const struct hearsay_allocator *memory;
+    struct purged_keys_bucket yards[PURGED_KEYS_BUCKETS];
+    uint64_t count;
+    uint64_t digest; /* the sum over all notes */
+    uint32_t most;   /* in one yard */
+    uint32_t tidied; /* yards, ever */
+};
+
+/* most: in all, about. */
+void purged_keys_init(struct purged_keys *g, const struct hearsay_allocator *memory, uint64_t most);
+void purged_keys_deinit(struct purged_keys *g);
+/* Without memory, or beyond the limit, the oldest are forgotten. */
+void purged_keys_add(struct purged_keys *g, uint64_t place, uint64_t hlc);
+/* The newest delete at this place; 0 = none is known. */
+uint64_t purged_keys_find(const struct purged_keys *g, uint64_t place);
+/* Forgets what is not newer than hlc in one yard, the next one each time. */
+void purged_keys_tidy(struct purged_keys *g, uint64_t hlc);
+/* The key has a newer entry, which makes its note needless. */
+void purged_keys_supersede(struct purged_keys *g, uint64_t place, uint64_t hlc);
+/* Is this note new, and is there room for it without forgetting others? */
+bool purged_keys_wants(const struct purged_keys *g, uint64_t place, uint64_t hlc);
+
+/* Other nodes read notes by position: the bucket, then the lowest 24 bits of the place. In the order of their places they would all land at
+ * one end of the receiver's growing table. */
+struct purged_keys_page {
+    uint32_t first, last; /* positions; last is a result */
+    uint64_t after_hlc;   /* only newer notes count */
+    struct purged_key *notes;
+    uint32_t most, count;
+};
+void purged_keys_read_page(const struct purged_keys *g, struct purged_keys_page *page);
+/* The digest of the notes from this position to the end of its bucket. */
+uint64_t purged_keys_digest_from(const struct purged_keys *g, uint32_t first, uint64_t after_hlc);
+
+uint64_t purged_keys_memory(const struct purged_keys *g);
+
+#endif

@@ -1,0 +1,614 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See replica.h.
+ */
+#include "core/store/replica.h"
+
+#include "core/base/logarithm.h"
+#include "core/turn/outbox.h"
+#include "core/store/clock_repair.h"
+#include "core/store/notes.h"
+#include "core/store/purge.h"
+
+#define SEAL_DELAY_MS 2000
+#define PURGE_EVERY_US 2000
+#define COMMITS_AT_ONCE 4096 /* of what has come to the disk at once: then others get their turn */
+#define COMMITS_EVERY_US 500
+#define EXPIRED_AT_ONCE 1024 /* the same for those that expire in one moment; until then they are shown no more, and no epoch is sealed */
+
+struct replica *replica_create(struct turn *turn, const struct hearsay_options *options)
+{
+    struct replica *s = memory_zeros(turn->memory, sizeof *s);
+    if (s == NULL) {
+        return NULL;
+    }
+    if (!store_init(&s->store, turn->memory, options->store_secret, options->store_changes)) {
+        replica_destroy(s, turn->memory);
+        return NULL;
+    }
+    hlc_init(&s->hlc, options->store_drift_max_ms, options->store_hlc_mark);
+    batches_init(&s->batches, turn->memory);
+    s->origin = siphash_of(&s->store.keys.value, bytes_of_string(options->name));
+    s->is_new = options->store_hlc_mark == 0;
+    s->own_oldest = UINT64_MAX;
+    tombstones_init(&s->tombstones, turn->memory, options->store_purge_hlc, turn->host_now);
+    s->timer.kind = TIMER_STORE;
+    s->passed_epoch = s->loaded_epoch = merkle_epoch_of(options->store_hlc_mark);
+    merkle_start_at(&s->store.merkle, s->passed_epoch);
+    return s;
+}
+
+void replica_destroy(struct replica *s, const struct hearsay_allocator *memory)
+{
+    if (s != NULL) {
+        if (s->batches.memory != NULL) {
+            batches_deinit(&s->batches);
+        }
+        if (s->tombstones.memory != NULL) {
+            tombstones_deinit(&s->tombstones);
+        }
+        sync_points_deinit(&s->sync_points, memory);
+        store_deinit(&s->store);
+        memory_free(memory, s);
+    }
+}
+
+/* ---- epochs and expiry ------------------------------------------------------------------------------------------------------ */
+
+/* A write reaches everybody within about log_{f+1}(n) + ln(n)/f rounds of fan-out f (Pittel 1987), and a few more with some loss. */
+uint64_t replica_seal_delay_us(const struct turn *turn)
+{
+    double n = turn->population < 2 ? 2 : turn->population, f = turn->options->store_fanout;
+    double rounds = logarithm(n) / logarithm(f + 1) + logarithm(n) / f + 3;
+    uint64_t ms = (uint64_t)rounds * turn->options->store_interval_ms;
+    return turn_ms(ms < SEAL_DELAY_MS ? SEAL_DELAY_MS : ms);
+}
+
+static uint64_t seal_delay(struct replica *s, const struct turn *turn)
+{
+    if (s->seal_delay_us == 0 || s->delay_for != turn->population) {
+        s->delay_for = turn->population;
+        s->seal_delay_us = replica_seal_delay_us(turn);
+    }
+    return s->seal_delay_us;
+}
+
+static void note_passed(struct replica *s, struct turn *turn)
+{
+    uint32_t epoch = merkle_epoch_of(hlc_now(&s->hlc, turn->host_now));
+    if (epoch == 0 || epoch - 1 <= s->passed_epoch) {
+        return;
+    }
+    s->passed_epoch = epoch - 1;
+    if (s->passed_count == SYNC_PASSED_MAX) {
+        s->passed_count--; /* the newest two are sealed together, later */
+    }
+    s->passed[s->passed_count].epoch = epoch - 1;
+    s->passed[s->passed_count++].at = turn->now;
+}
+
+static bool is_expiring(const struct replica *s, const struct turn *turn)
+{
+    const struct entry *first = expiry_first(&s->store.expiry);
+    return first != NULL && entry_expires(first) <= hlc_now(&s->hlc, turn->host_now);
+}
+
+static void seal(struct replica *s, struct turn *turn)
+{
+    uint64_t delay = seal_delay(s, turn);
+    unsigned due = 0;
+    while (!is_expiring(s, turn) && due < s->passed_count && s->passed[due].at + delay <= turn->now && s->hold_until <= turn->now) {
+        merkle_seal(&s->store.merkle, s->passed[due++].epoch);
+    }
+    s->passed_count -= due;
+    memmove(s->passed, s->passed + due, s->passed_count * sizeof s->passed[0]);
+}
+
+static void commit_done(struct replica *s, struct turn *turn, uint32_t most);
+
+static void tell_change(struct replica *s, struct turn *turn)
+{
+    uint64_t lost = turn->counters->drop_no_memory;
+    if (!s->has_told) {
+        outbox_notify(turn->outbox, &(struct hearsay_event){.type = HEARSAY_ENTRY_CHANGED, .change = s->store.changes.newest});
+        s->has_told = turn->counters->drop_no_memory == lost;
+    }
+}
+
+static void expire(struct replica *s, struct turn *turn)
+{
+    uint64_t now = hlc_now(&s->hlc, turn->host_now);
+    unsigned count = 0;
+    for (; count < EXPIRED_AT_ONCE && store_expire(&s->store, now); count++) {
+        turn->counters->entries_expired++;
+        tell_change(s, turn);
+    }
+    s->is_stuck = count < EXPIRED_AT_ONCE && is_expiring(s, turn);
+}
+
+/* The timer fires every second, so a longer gap means that the process did not run. */
+static void notice_pause(struct replica *s, const struct turn *turn)
+{
+    if (s->ran_at != 0 && turn->host_now - s->ran_at > turn_ms(3 * MERKLE_EPOCH_MS)) {
+        s->backlog_until = turn->host_now + turn_ms(MERKLE_EPOCH_MS);
+    }
+    s->ran_at = turn->host_now;
+}
+
+static uint64_t earlier(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static void set_timer(struct replica *s, struct turn *turn)
+{
+    uint64_t next_epoch = hlc_of_ms(((uint64_t)s->passed_epoch + 2) * MERKLE_EPOCH_MS);
+    uint64_t wait = hlc_us_until(&s->hlc, turn->host_now, next_epoch), at = wait == UINT64_MAX ? wait : turn->now + wait;
+    const struct entry *first = expiry_first(&s->store.expiry);
+    if (first != NULL) {
+        wait = hlc_us_until(&s->hlc, turn->host_now, entry_expires(first));
+        at = wait == UINT64_MAX ? at : earlier(at, turn->now + (wait > 0 ? wait : s->is_stuck ? turn_ms(MERKLE_EPOCH_MS) : COMMITS_EVERY_US));
+    }
+    if (s->passed_count > 0) {
+        uint64_t due = s->passed[0].at + seal_delay(s, turn);
+        at = earlier(at, due < s->hold_until ? s->hold_until : due);
+    }
+    if (s->batches.done > 0) {
+        at = earlier(at, turn->now + COMMITS_EVERY_US);
+    }
+    if (s->purging > 0) {
+        at = earlier(at, turn->now + PURGE_EVERY_US);
+    }
+    if (clock_repair_is_moving(s)) {
+        at = earlier(at, turn->now + COMMITS_EVERY_US);
+    }
+    if (at == UINT64_MAX) {
+        timers_cancel(turn->timers, &s->timer);
+    } else if (!s->timer.is_armed || s->timer.at != at) {
+        timers_set(turn->timers, &s->timer, at);
+    }
+}
+
+void replica_advance(struct replica *s, struct turn *turn)
+{
+    notice_pause(s, turn);
+    commit_done(s, turn, COMMITS_AT_ONCE);
+    note_passed(s, turn);
+    expire(s, turn);
+    seal(s, turn);
+    if (s->store.merkle.late_epoch != 0) {
+        tombstones_on_late(&s->tombstones, s->store.merkle.late_epoch);
+        s->store.merkle.late_epoch = 0;
+    }
+    set_timer(s, turn);
+}
+
+void replica_on_timer(struct replica *s, struct turn *turn)
+{
+    if (clock_repair_is_moving(s)) {
+        clock_repair_go_on(s, turn);
+    } else {
+        purge_advance(s, turn);
+    }
+    replica_advance(s, turn);
+}
+
+void replica_hold(struct replica *s, struct turn *turn, uint32_t ms)
+{
+    s->hold_until = turn->now + turn_ms(ms > SYNC_HOLD_MAX_MS ? SYNC_HOLD_MAX_MS : ms);
+    set_timer(s, turn);
+}
+
+/* ---- clocks ------------------------------------------------------------------------------------------------------------------- */
+
+/* What we sealed by a clock that was far ahead is not sealed: or nobody could compare with us until the time comes. */
+static void step_back(struct replica *s, struct turn *turn)
+{
+    uint32_t epoch = merkle_epoch_of(hlc_now(&s->hlc, turn->host_now));
+    bool has_followed_others = s->passed_epoch > epoch + s->hlc.drift_max_ms / MERKLE_EPOCH_MS; /* whose clocks were ahead */
+    if ((hlc_is_astray(&s->hlc) || has_followed_others) && epoch > 0 && s->passed_epoch >= epoch) {
+        s->passed_epoch = epoch - 1;
+        s->passed_count = 0;
+        merkle_step_back(&s->store.merkle, epoch - 1);
+    }
+}
+
+void replica_set_wall_clock(struct replica *s, struct turn *turn, uint64_t unix_ms)
+{
+    bool is_first = hlc_wall_ms(&s->hlc, turn->host_now) == 0;
+    hlc_set_wall_clock(&s->hlc, turn->host_now, unix_ms);
+    uint64_t now = hlc_now(&s->hlc, turn->host_now);
+    if (is_first) {
+        changes_start_at(&s->store.changes, hlc_ms(now) << CHANGES_MS_BITS);
+    }
+    if (is_first && s->is_new) {
+        s->born = merkle_epoch_of(now);
+        sync_points_on_birth(&s->sync_points, s->origin, s->born, unix_ms);
+    }
+    if (s->passed_epoch == 0 && merkle_epoch_of(now) > 0) { /* nothing is older than we are */
+        s->passed_epoch = merkle_epoch_of(now) - 1;
+        merkle_start_at(&s->store.merkle, s->passed_epoch);
+    }
+    step_back(s, turn);
+    (void)clock_repair_mend(s, turn);
+    replica_advance(s, turn);
+}
+
+void replica_on_resumed(struct replica *s, struct turn *turn, uint64_t suspended_ms)
+{
+    hlc_skip(&s->hlc, suspended_ms);
+    s->backlog_until = turn->host_now + turn_ms(MERKLE_EPOCH_MS);
+    replica_advance(s, turn);
+}
+
+bool replica_hear_clock(struct replica *s, struct turn *turn, uint64_t peer, uint64_t hlc, uint64_t wall_ms)
+{
+    notice_pause(s, turn);
+    if (turn->host_now >= s->backlog_until || wall_ms + MERKLE_EPOCH_MS >= hlc_wall_ms(&s->hlc, turn->host_now)) {
+        hlc_hear_wall_clock(&s->hlc, turn->host_now, peer, wall_ms);
+    }
+    step_back(s, turn);
+    (void)clock_repair_mend(s, turn);
+    if (!hlc_witness(&s->hlc, turn->host_now, hlc)) {
+        turn->counters->drop_entry_clock++;
+        return false;
+    }
+    replica_advance(s, turn);
+    return true;
+}
+
+/* ---- writes ---------------------------------------------------------------------------------------------------------------------- */
+
+void replica_report(struct turn *turn, uint32_t ticket, const struct hearsay_entry_version *version, uint32_t copies, bool is_ok,
+                 const char *text)
+{
+    outbox_notify(turn->outbox, &(struct hearsay_event){.type = HEARSAY_PUT_DONE,
+                                                        .ticket = ticket,
+                                                        .copies = copies,
+                                                        .hlc = version->hlc,
+                                                        .origin = version->origin,
+                                                        .is_ok = is_ok,
+                                                        .text = text});
+}
+
+/* The entry counts from now on. */
+static void commit(struct replica *s, struct turn *turn, struct pending *write)
+{
+    if (notes_absorb(s, write->entry)) {
+        memory_free(turn->memory, write->entry);
+        return;
+    }
+    write->version = (struct hearsay_entry_version){write->entry->hlc, write->entry->origin};
+    enum store_verdict verdict = store_commit(&s->store, write->place, write->entry);
+    write->entry = verdict == STORE_NEWER ? s->store.latest : NULL; /* it may have been copied over the old one */
+    if (verdict == STORE_NO_MEMORY) {
+        turn->counters->drop_no_memory++;
+        if (write->ticket != 0) {
+            replica_report(turn, write->ticket, &write->version, 0, false, "out of memory");
+        }
+        return;
+    }
+    if (verdict == STORE_NEWER) {
+        uint32_t epoch = merkle_epoch_of(write->version.hlc);
+        tombstones_note(&s->tombstones, epoch);
+        if (epoch <= s->store.merkle.horizon && entry_is_live(write->entry)) {
+            tombstones_on_late_value(&s->tombstones, epoch);
+        }
+        tell_change(s, turn);
+    }
+    bool is_theirs = s->listener.on_durable != NULL && s->listener.on_durable(s->listener.context, turn, write, verdict);
+    if (write->ticket != 0 && !is_theirs) {
+        replica_report(turn, write->ticket, &write->version, 1, true, NULL);
+    }
+}
+
+static void commit_done(struct replica *s, struct turn *turn, uint32_t most)
+{
+    struct pending write;
+    while (most-- > 0 && batches_take(&s->batches, &write)) {
+        commit(s, turn, &write);
+    }
+}
+
+/* Owns the entry from here on. */
+static bool accept(struct replica *s, struct turn *turn, struct pending *write)
+{
+    if (turn->options->store_durable) {
+        if (!batches_add(&s->batches, write)) {
+            memory_free(turn->memory, write->entry);
+            return false;
+        }
+        return true;
+    }
+    commit(s, turn, write);
+    return true;
+}
+
+/* Writes a tombstone of a version that is not ours. */
+static bool put_tombstone(struct replica *s, struct turn *turn, uint64_t place, struct hearsay_bytes key, struct hearsay_entry_version version)
+{
+    struct hearsay_entry view = {.key = key, .version = version, .is_tombstone = true};
+    struct pending write = {.place = place, .entry = entry_create(turn->memory, &s->store.keys, place, &view)};
+    if (write.entry == NULL || batches_find(&s->batches, place, key) != NULL) {
+        memory_free(turn->memory, write.entry);
+        return false;
+    }
+    if (!turn->options->store_durable) {
+        commit(s, turn, &write); /* and nothing else: the caller is looking at entries */
+        return true;
+    }
+    return accept(s, turn, &write);
+}
+
+bool replica_bury(struct replica *s, struct turn *turn, uint64_t place, const struct entry *entry)
+{
+    return put_tombstone(s, turn, place, entry_key(entry), (struct hearsay_entry_version){entry->hlc, entry->origin});
+}
+
+bool replica_dig_up(struct replica *s, struct turn *turn, uint64_t place, struct hearsay_bytes key, uint64_t hlc)
+{
+    return put_tombstone(s, turn, place, key, (struct hearsay_entry_version){hlc, UINT64_MAX}); /* the same wherever it is done */
+}
+
+/* Is there room for it, or does it replace something? */
+static bool has_room(const struct replica *s, const struct turn *turn, const struct hearsay_entry *entry, const struct entry *present)
+{
+    const struct store *st = &s->store;
+    uint64_t most = (uint64_t)turn->options->store_bytes_max_mib << 20;
+    uint64_t before = present == NULL ? 0 : present->key_size + (uint64_t)present->value_size;
+    if (entry->is_tombstone && present != NULL) {
+        return true;
+    }
+    return (present != NULL || st->live + st->tombstones + batches_left(&s->batches) < turn->options->store_entries_max) &&
+           st->bytes + s->batches.bytes - before + entry->key.size + entry->value.size <= most;
+}
+
+static hearsay_err check_size(struct turn *turn, const struct hearsay_entry *entry)
+{
+    if (bytes_are_missing(entry->key) || bytes_are_missing(entry->value)) {
+        return HEARSAY_ERR_NULL;
+    }
+    if (entry->key.size == 0 || entry->key.size > HEARSAY_KEY_MAX) {
+        return HEARSAY_ERR_ENTRY_KEY;
+    }
+    uint32_t most = turn->options->store_value_max;
+    return entry->value.size > most ? turn_too_large(turn, "the value", "store_value_max", most, "bytes") : HEARSAY_OK;
+}
+
+uint32_t replica_next_ticket(struct replica *s)
+{
+    s->next_ticket += s->next_ticket == UINT32_MAX ? 2 : 1;
+    return s->next_ticket;
+}
+
+hearsay_err replica_put(struct replica *s, struct turn *turn, struct hearsay_entry *entry, uint64_t ttl_ms, uint32_t copies, uint32_t *ticket)
+{
+    hearsay_err err = check_size(turn, entry);
+    if (err != HEARSAY_OK) {
+        return err;
+    }
+    if (hlc_wall_ms(&s->hlc, turn->host_now) == 0) {
+        return HEARSAY_ERR_NO_CLOCK;
+    }
+    if (hlc_is_astray(&s->hlc)) {
+        return HEARSAY_ERR_CLOCK_ASTRAY;
+    }
+    if (!clock_repair_mend(s, turn)) {
+        return HEARSAY_ERR_BUSY; /* for a moment: others would refuse it */
+    }
+    uint64_t place = entry_place(&s->store.keys, entry->key);
+    if (batches_is_full(&s->batches) || !clock_repair_reach(s, turn, place, entry->key)) {
+        return HEARSAY_ERR_BUSY;
+    }
+    if (!has_room(s, turn, entry, store_find(&s->store, place, entry->key))) {
+        return HEARSAY_ERR_STORE_FULL;
+    }
+    entry->version = (struct hearsay_entry_version){hlc_next(&s->hlc, turn->host_now), s->origin};
+    s->own_oldest = earlier(s->own_oldest, entry->version.hlc);
+    uint64_t forever = hlc_ms(UINT64_MAX) - hlc_ms(entry->version.hlc);
+    entry->expires_hlc = ttl_ms == 0 || ttl_ms >= forever ? 0 : entry->version.hlc + hlc_of_ms(ttl_ms);
+    struct pending write = {.place = place, .copies = copies == 0 ? 1 : copies};
+    write.entry = entry_create(turn->memory, &s->store.keys, place, entry);
+    write.ticket = replica_next_ticket(s);
+    if (write.entry == NULL || !accept(s, turn, &write)) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    replica_advance(s, turn);
+    if (ticket != NULL) {
+        *ticket = write.ticket;
+    }
+    return HEARSAY_OK;
+}
+
+/* The newest version of the key here, durable or not; NULL when it is unknown. */
+static const struct entry *newest(const struct replica *s, uint64_t place, struct hearsay_bytes key)
+{
+    const struct entry *waiting = batches_find(&s->batches, place, key), *present = store_find(&s->store, place, key);
+    return waiting == NULL || (present != NULL && entry_compare(present, waiting) > 0) ? present : waiting;
+}
+
+bool replica_wants(const struct replica *s, struct hearsay_bytes key, const struct hearsay_entry_version *version)
+{
+    const struct entry *known = newest(s, entry_place(&s->store.keys, key), key);
+    return known == NULL || entry_compare_versions(known->hlc, known->origin, version->hlc, version->origin) < 0;
+}
+
+static bool is_sound(const struct hearsay_entry *entry)
+{
+    uint64_t last = entry->is_tombstone && entry->expires_hlc != 0 ? entry->expires_hlc : entry->version.hlc;
+    return entry->version.hlc != 0 && hlc_ms(last) / MERKLE_EPOCH_MS < UINT32_MAX &&
+           (entry->expires_hlc == 0 || entry->expires_hlc > entry->version.hlc) && (!entry->is_tombstone || entry->value.size == 0);
+}
+
+/* Counts what is refused. */
+static bool may_receive(struct replica *s, struct turn *turn, const struct hearsay_entry *entry)
+{
+    struct hearsay_counters *c = turn->counters;
+    if (!is_sound(entry) || entry->key.size == 0 || entry->key.size > HEARSAY_KEY_MAX) {
+        c->drop_entry_bad++;
+        return false;
+    }
+    if (entry->value.size > turn->options->store_value_max) {
+        c->drop_entry_large++;
+        return false;
+    }
+    if (!hlc_is_plausible(&s->hlc, turn->host_now, entry->version.hlc) ||
+        (entry->is_tombstone && !hlc_is_plausible(&s->hlc, turn->host_now, entry->expires_hlc))) {
+        c->drop_entry_clock++;
+        return false;
+    }
+    return true;
+}
+
+uint64_t replica_expect(const struct replica *s, struct hearsay_bytes key)
+{
+    uint64_t place = entry_place(&s->store.keys, key);
+    batches_fetch(&s->batches, place);
+    return place;
+}
+
+void replica_on_refused(struct replica *s, uint64_t hlc)
+{
+    uint32_t epoch = merkle_epoch_of(hlc);
+    s->refused++;
+    s->refused_epoch = epoch > s->refused_epoch ? epoch : s->refused_epoch;
+}
+
+enum replica_verdict replica_receive(struct replica *s, struct turn *turn, uint64_t place, const struct hearsay_entry *entry, uint64_t source)
+{
+    if (!may_receive(s, turn, entry)) {
+        return SYNC_REFUSED;
+    }
+    (void)hlc_witness(&s->hlc, turn->host_now, entry->version.hlc);
+    if (!clock_repair_reach(s, turn, place, entry->key)) {
+        turn->counters->drop_entry_clock++;
+        return SYNC_REFUSED;
+    }
+    const struct entry *known = newest(s, place, entry->key);
+    if (known != NULL && known == store_find(&s->store, place, entry->key) && merkle_is_settled(known) &&
+        entry_compare_versions(known->hlc, known->origin, entry->version.hlc, entry->version.origin) > 0) {
+        return SYNC_OUTDATED; /* the common way out, without a copy */
+    }
+    struct pending write = {.place = place, .source = source, .entry = entry_create(turn->memory, &s->store.keys, place, entry)};
+    if (write.entry == NULL) {
+        turn->counters->drop_no_memory++;
+        return SYNC_REFUSED;
+    }
+    int order = known == NULL ? 1 : entry_compare(write.entry, known);
+    if (order <= 0) {
+        turn->counters->entries_conflicting += entry_is_conflict(write.entry, known);
+        store_drop_loser(&s->store, place, write.entry);
+        return order == 0 ? SYNC_KNOWN : SYNC_OUTDATED;
+    }
+    if (batches_is_full(&s->batches) || !has_room(s, turn, entry, known)) {
+        turn->counters->drop_store_full++;
+        replica_on_refused(s, entry->version.hlc);
+        memory_free(turn->memory, write.entry);
+        return SYNC_REFUSED;
+    }
+    turn->counters->entries_conflicting += known != NULL && entry_is_conflict(write.entry, known);
+    if (!accept(s, turn, &write)) {
+        turn->counters->drop_no_memory++;
+        return SYNC_REFUSED;
+    }
+    turn->counters->entries_received++;
+    return SYNC_TAKEN;
+}
+
+hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hearsay_entry *entry)
+{
+    hearsay_err err = check_size(turn, entry);
+    if (err != HEARSAY_OK) {
+        return err;
+    }
+    if (!is_sound(entry)) {
+        return HEARSAY_ERR_ENTRY_KEY;
+    }
+    uint64_t place = entry_place(&s->store.keys, entry->key);
+    struct entry *packed = entry_create(turn->memory, &s->store.keys, place, entry);
+    if (packed == NULL) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    uint64_t moment = entry_moment(packed), due = entry_due(packed);
+    s->is_new = false;
+    s->born = 0;
+    if (notes_absorb(s, packed)) {
+        memory_free(turn->memory, packed);
+        return HEARSAY_OK;
+    }
+    if (due != 0 && due <= s->tombstones.purge_hlc) { /* purged */
+        purged_keys_add(&s->store.purged_keys, place, packed->hlc);
+        memory_free(turn->memory, packed);
+        return HEARSAY_OK;
+    }
+    if (merkle_epoch_of(moment) > s->passed_epoch) { /* what was on the disk is settled */
+        s->passed_epoch = merkle_epoch_of(moment);
+        merkle_start_at(&s->store.merkle, s->passed_epoch);
+    }
+    s->hlc.last = moment > s->hlc.last ? moment : s->hlc.last;
+    s->own_oldest = packed->origin == s->origin ? earlier(s->own_oldest, packed->hlc) : s->own_oldest;
+    tombstones_note(&s->tombstones, merkle_epoch_of(packed->hlc));
+    return store_commit(&s->store, place, packed) == STORE_NO_MEMORY ? HEARSAY_ERR_NO_MEMORY : HEARSAY_OK;
+}
+
+hearsay_err replica_load_meeting(struct replica *s, struct turn *turn, const struct hearsay_meeting *meeting)
+{
+    hearsay_err err = HEARSAY_OK;
+    if (meeting->member == s->origin) {
+        s->born = meeting->epoch;
+    } else {
+        err = sync_points_load(&s->tombstones, &s->hlc, turn, meeting);
+    }
+    s->is_new = s->born != 0 && s->tombstones.met_most <= s->born;
+    return err;
+}
+
+/* ---- the disk -------------------------------------------------------------------------------------------------------------------- */
+
+bool replica_next_batch(struct replica *s, struct turn *turn, struct hearsay_persist *persist)
+{
+    bool is_due = turn->options->store_durable && sync_points_are_due(&s->sync_points, &s->tombstones, turn->host_now);
+    if (!batches_start(&s->batches, is_due)) {
+        return false;
+    }
+    *persist = (struct hearsay_persist){.batch = s->batches.batch,
+                                        .entries = s->batches.views,
+                                        .count = s->batches.out,
+                                        .hlc_mark = hlc_next_mark(&s->hlc, turn->host_now)};
+    sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, turn, persist);
+    return true;
+}
+
+bool replica_on_persisted(struct replica *s, struct turn *turn, uint64_t batch, bool is_ok)
+{
+    struct pending write;
+    if (batch == 0 && !is_ok) {
+        s->is_disk_failing = true;
+        s->sync_points.failed_until = turn->host_now + 1;
+    }
+    if (!s->batches.is_out || batch != s->batches.batch) {
+        return false;
+    }
+    sync_points_end(&s->sync_points, &s->tombstones, turn->host_now, is_ok);
+    s->is_disk_failing = !is_ok;
+    if (!is_ok) {
+        commit_done(s, turn, UINT32_MAX); /* those before it */
+    }
+    batches_end(&s->batches);
+    if (is_ok && s->batches.done > COMMITS_AT_ONCE) {
+        set_timer(s, turn); /* the host need not wait for that to write on */
+        return true;
+    }
+    while (!is_ok && batches_take(&s->batches, &write)) {
+        uint64_t hlc = write.entry->hlc;
+        memory_free(turn->memory, write.entry);
+        if (write.ticket != 0) {
+            replica_report(turn, write.ticket, &write.version, 0, false, "the storage could not write it");
+        } else {
+            turn->counters->drop_not_durable++;
+            replica_on_refused(s, hlc);
+        }
+    }
+    replica_advance(s, turn);
+    return true;
+}

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See sync_points.h.
+ */
+#include "core/store/sync_points.h"
+
+#define REST_US 5000000u
+
+void sync_points_deinit(struct sync_points *m, const struct hearsay_allocator *memory)
+{
+    memory_free(memory, m->list);
+    *m = (struct sync_points){.list = NULL};
+}
+
+void sync_points_on_birth(struct sync_points *m, uint64_t self, uint32_t epoch, uint64_t wall_ms)
+{
+    m->birth = (struct hearsay_meeting){self, epoch, wall_ms};
+    m->has_birth = true;
+}
+
+bool sync_points_are_due(const struct sync_points *m, const struct tombstones *t, uint64_t host_now)
+{
+    return m->failed_until <= host_now && (m->failed_until != 0 || t->has_purged || (t->has_news && m->rest_until <= host_now));
+}
+
+static uint64_t seen_ms(const struct hlc *h, const struct turn *turn, const struct tombstones_row *row)
+{
+    uint64_t wall = hlc_wall_ms(h, turn->host_now), away = (turn->host_now - row->alive_at) / 1000;
+    return wall > away ? wall - away : 0;
+}
+
+/* Room for so many, or for some. */
+static void reserve(struct sync_points *m, struct turn *turn, uint32_t count)
+{
+    struct hearsay_meeting *list = count <= m->capacity ? NULL : memory_resize(turn->memory, m->list, count * sizeof *list);
+    if (list != NULL) {
+        m->list = list;
+        m->capacity = count;
+    }
+}
+
+void sync_points_start(struct sync_points *m, struct tombstones *t, const struct hlc *h, struct turn *turn, struct hearsay_persist *persist)
+{
+    bool are_due = sync_points_are_due(m, t, turn->host_now);
+    m->count = 0;
+    if (are_due || m->has_birth) {
+        reserve(m, turn, t->count + 1);
+    }
+    m->tells_birth = m->has_birth && m->capacity > 0;
+    if (m->tells_birth) {
+        m->list[m->count++] = m->birth;
+        m->has_birth = false;
+    }
+    if (are_due) {
+        for (uint32_t i = 0; i < t->count && m->count < m->capacity; i++) {
+            struct tombstones_row *row = &t->rows[i];
+            if (row->met != row->kept) {
+                m->list[m->count++] = (struct hearsay_meeting){row->member, row->met, seen_ms(h, turn, row)};
+                row->kept = row->met;
+            }
+        }
+        t->has_news = false;
+    }
+    m->has_purged = t->has_purged;
+    t->has_purged = false;
+    persist->purge_hlc = t->purge_hlc;
+    persist->meetings = m->list;
+    persist->meeting_count = m->count;
+}
+
+void sync_points_end(struct sync_points *m, struct tombstones *t, uint64_t host_now, bool is_ok)
+{
+    for (uint32_t i = 0; i < t->count && m->count > 0 && !is_ok; i++) {
+        t->rows[i].kept = 0; /* all of them again */
+    }
+    m->has_birth = m->has_birth || (m->tells_birth && !is_ok);
+    t->has_news = t->has_news || (m->count > 0 && !is_ok);
+    t->has_purged = t->has_purged || (m->has_purged && !is_ok);
+    m->rest_until = m->count > 0 ? host_now + REST_US : m->rest_until;
+    m->failed_until = is_ok ? 0 : host_now + REST_US;
+    m->count = 0;
+}
+
+hearsay_err sync_points_load(struct tombstones *t, const struct hlc *h, const struct turn *turn, const struct hearsay_meeting *meeting)
+{
+    uint64_t wall = hlc_wall_ms(h, turn->host_now), away = wall > meeting->seen_ms ? wall - meeting->seen_ms : 0;
+    bool is_known = tombstones_recall(t, meeting->member, meeting->epoch, turn->host_now - away * 1000);
+    return is_known ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
+}

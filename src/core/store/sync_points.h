@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What a next life must know besides entries: up to which epoch others had what we had, and the purge line. Without it, two that were both
+ * started anew while they were apart for longer than anybody waits could not tell what was deleted meanwhile from what is news. It goes to the
+ * disk with the next batch, or in one without entries: at once when tombstones went, and some seconds after somebody was found to have the
+ * newest entry. An idle cluster writes nothing. When this node came with nothing is a row like the others, of itself: started anew before it was
+ * filled, it has a store, and still lacks what it never had. Which entries a batch has is batches.h's business.
+ */
+#ifndef HEARSAY_STORE_SYNC_POINTS_H
+#define HEARSAY_STORE_SYNC_POINTS_H
+
+#include "core/turn/turn.h"
+#include "core/store/hlc.h"
+#include "core/store/tombstones.h"
+
+#include <hearsay/store.h>
+
+struct sync_points {
+    struct hearsay_meeting *list; /* of the batch that is out */
+    uint32_t count, capacity;
+    bool has_purged;              /* that tells that tombstones went */
+    struct hearsay_meeting birth; /* when we came with nothing … */
+    bool has_birth, tells_birth;  /* … which the disk does not know yet; which the batch that is out tells */
+    uint64_t rest_until;          /* host time: meetings are written some seconds apart … */
+    uint64_t failed_until;        /* … and a disk that fails is not asked again at once */
+};
+
+/* We came with nothing. */
+void sync_points_on_birth(struct sync_points *m, uint64_t self, uint32_t epoch, uint64_t wall_ms);
+void sync_points_deinit(struct sync_points *m, const struct hearsay_allocator *memory);
+/* Is there something that must not wait for an entry to be written? */
+bool sync_points_are_due(const struct sync_points *m, const struct tombstones *t, uint64_t host_now);
+/* A batch starts: adds what is new. Without memory some wait for the next. */
+void sync_points_start(struct sync_points *m, struct tombstones *t, const struct hlc *h, struct turn *turn, struct hearsay_persist *persist);
+/* The batch is on disk, or is not. */
+void sync_points_end(struct sync_points *m, struct tombstones *t, uint64_t host_now, bool is_ok);
+hearsay_err sync_points_load(struct tombstones *t, const struct hlc *h, const struct turn *turn, const struct hearsay_meeting *meeting);
+
+#endif

@@ -1,0 +1,345 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See answers.h.
+ */
+#include "core/streams/answers.h"
+
+#include "core/serf/user_messages.h"
+#include "core/turn/outbox.h"
+#include "core/spread/rumors.h"
+#include "core/wire/stream.h"
+
+#define HANDOUT_US 100000u /* how old the list may be that a newcomer gets; it hears soon of those who came since */
+#define ANSWERS_TOLD_BY_NEWCOMERS 256 /* entries of a list that whoever was alone tells on */
+
+static void send(struct turn *turn, uint32_t stream, bool is_outbound, struct hearsay_bytes message)
+{
+    struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
+    if (out == NULL) {
+        return;
+    }
+    if (stream_seal(turn->envelope, is_outbound, message, out)) {
+        outbox_end(turn->outbox);
+    } else {
+        outbox_abort(turn->outbox);
+    }
+}
+
+/* What is packed already, or better goes out as it is. */
+static void send_packed(struct turn *turn, uint32_t stream, bool is_outbound, struct hearsay_bytes packed)
+{
+    struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
+    if (out == NULL) {
+        return;
+    }
+    if (stream_seal_packed(turn->envelope, is_outbound, packed, out)) {
+        outbox_end(turn->outbox);
+    } else {
+        outbox_abort(turn->outbox);
+    }
+}
+
+/* Only who asks may get less than a whole list. */
+static struct message_push_pull_header header_of(const struct turn *turn, bool is_outbound, bool is_join)
+{
+    return (struct message_push_pull_header){.is_join = is_join, .wants_news = is_outbound && turn->options->announce_abilities};
+}
+
+static void send_list(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look,
+                      struct hearsay_bytes user_state)
+{
+    struct buffer body = {.memory = turn->memory};
+    if (!push_pull_write(s->membership, header_of(turn, is_outbound, is_join), is_look, user_state, &body)) {
+        turn->counters->drop_no_memory++;
+    } else if (is_outbound && !is_join && rumors_are_of_a_crowd(turn)) { /* to pack it would take longer than to send it */
+        send_packed(turn, stream, is_outbound, buffer_bytes(&body));
+    } else {
+        send(turn, stream, is_outbound, buffer_bytes(&body));
+    }
+    buffer_deinit(&body);
+}
+
+/* The same without a copy: straight into the outbox. */
+static void send_list_plainly(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look,
+                              struct hearsay_bytes user_state)
+{
+    struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
+    if (out == NULL) {
+        return;
+    }
+    if (stream_begin(turn->envelope, is_outbound, out) &&
+        push_pull_write(s->membership, header_of(turn, is_outbound, is_join), is_look, user_state, out)) {
+        outbox_end(turn->outbox);
+    } else {
+        outbox_abort(turn->outbox);
+    }
+}
+
+static void send_state(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look,
+                       struct hearsay_bytes report)
+{
+    struct buffer user = {.memory = turn->memory};
+    bool ok = true;
+    if (turn->options->personality == HEARSAY_SERF && !is_look) {
+        ok = user_state_write(s->serf, s->membership, turn, &user);
+    }
+    if (!ok || !report_append(&user, report)) {
+        turn->counters->drop_no_memory++;
+    } else if (stream_is_plain(turn->envelope)) {
+        send_list_plainly(s, turn, stream, is_outbound, is_join, is_look, buffer_bytes(&user));
+    } else {
+        send_list(s, turn, stream, is_outbound, is_join, is_look, buffer_bytes(&user));
+    }
+    buffer_deinit(&user);
+}
+
+void answers_send_push_pull(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look)
+{
+    send_state(s, turn, stream, is_outbound, is_join, is_look, bytes_of(NULL, 0));
+}
+
+void answers_ask_for_list(struct streams *s, struct turn *turn, uint32_t stream)
+{
+    struct buffer body = {.memory = turn->memory};
+    push_pull_mark_others(s->membership);
+    if (push_pull_write(s->membership, header_of(turn, false, true), false, bytes_of(NULL, 0), &body)) {
+        send(turn, stream, true, buffer_bytes(&body));
+    } else {
+        turn->counters->drop_no_memory++;
+    }
+    push_pull_unmark(s->membership);
+    buffer_deinit(&body);
+}
+
+/* Those who join a large cluster at the same time get the same list, which is made ten times a second at most. To make and pack one for each
+ * would cost most of the time of the member through which all join. */
+static void hand_out_list(struct streams *s, struct turn *turn, uint32_t stream)
+{
+    if (turn->now >= s->handout_until || s->handout_event_time != s->serf->events.clock.time) {
+        struct buffer user = {.memory = turn->memory}, body = {.memory = turn->memory};
+        struct message_push_pull_header header = {.is_join = true, .is_crowded = mass_join_is_under_way(&s->mass_join, turn)};
+        buffer_deinit(&s->handout);
+        s->handout = (struct buffer){.memory = turn->memory};
+        bool is_made = (turn->options->personality != HEARSAY_SERF || user_state_write(s->serf, s->membership, turn, &user)) &&
+                       push_pull_write(s->membership, header, false, buffer_bytes(&user), &body) &&
+                       stream_pack(turn->envelope, buffer_bytes(&body), &s->handout);
+        s->handout_until = is_made ? turn->now + HANDOUT_US : 0;
+        s->handout_event_time = s->serf->events.clock.time;
+        buffer_deinit(&user);
+        buffer_deinit(&body);
+    }
+    if (s->handout_until == 0) {
+        turn->counters->drop_no_memory++;
+    } else {
+        send_packed(turn, stream, false, buffer_bytes(&s->handout));
+    }
+}
+
+void answers_forget_list(struct streams *s, const struct turn *turn)
+{
+    if (s->handout.data != NULL && turn->now >= s->handout_until) {
+        buffer_deinit(&s->handout);
+    }
+}
+
+void answers_send_ping(struct streams *s, struct turn *turn, uint32_t stream, const struct identity *target, uint32_t sequence,
+                       uint32_t abilities)
+{
+    uint8_t bytes[1024];
+    const struct identity *self = members_at(&s->membership->members, s->membership->members.self)->identity;
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct message ping = {.type = MESSAGE_PING, .ping = {.node = pool_name(target), .sequence = sequence, .source = self->address,
+                                                          .source_node = pool_name(self), .abilities = abilities}};
+    message_encode(&w, &ping);
+    send_packed(turn, stream, true, writer_bytes(&w));
+}
+
+void answers_send_ack(struct turn *turn, uint32_t stream, uint32_t sequence, uint32_t abilities)
+{
+    uint8_t bytes[64];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct message ack = {.type = MESSAGE_ACK, .ack = {.sequence = sequence, .abilities = abilities}};
+    message_encode(&w, &ack);
+    send_packed(turn, stream, false, writer_bytes(&w));
+}
+
+/* Differs: who comes alone into a large cluster does not tell the cluster about itself, nor ask it again before its turn. In memberlist each
+ * newcomer among 10,000 tells what all others told it: 200,000 copies of what everybody knows. In a small cluster these copies cost
+ * little, and help those who come at the same time. */
+static bool is_newcomer(const struct streams *s, const struct turn *turn, const struct push_pull *theirs)
+{
+    return turn->options->healing && s->membership->members.listed == 1 && theirs->header.nodes > ANSWERS_TOLD_BY_NEWCOMERS;
+}
+
+bool answers_merge(struct streams *s, struct turn *turn, const struct push_pull *theirs,
+                   const struct claim_source *given, bool ignore_old)
+{
+    struct claim_source source = *given;
+    if (!push_pull_versions_fit(s->membership, theirs)) {
+        turn->counters->drop_versions++;
+        return false;
+    }
+    source.is_silent = is_newcomer(s, turn, theirs);
+    push_pull_merge(s->membership, turn, theirs, &source);
+    if (source.is_silent) {
+        streams_on_first_list(s, turn);
+    }
+    if (theirs->user_state.size > 0 && turn->options->personality == HEARSAY_SERF) {
+        (void)user_state_merge(s->serf, s->membership, turn, theirs->user_state, given->from, ignore_old);
+    }
+    return true;
+}
+
+static void answer_push_pull(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes body,
+                             const struct hearsay_address *from)
+{
+    struct push_pull theirs;
+    if (!push_pull_read(body, &theirs)) {
+        turn->counters->drop_malformed++;
+        return;
+    }
+    bool is_alone = theirs.header.is_join && theirs.header.nodes == 1;
+    if (is_alone && theirs.header.origin != 0) {
+        mass_join_on_request(&s->mass_join, turn);
+    }
+    if (turn->options->healing && is_alone && s->membership->members.listed > RUMORS_SMALL_CLUSTER) {
+        hand_out_list(s, turn, stream);
+    } else if (theirs.header.nodes == 0) { /* somebody only looks */
+        send_state(s, turn, stream, false, theirs.header.is_join, false, buffer_bytes(&s->report));
+    } else {
+        if (theirs.header.wants_news) {
+            push_pull_mark_known(s->membership, &theirs);
+        }
+        answers_send_push_pull(s, turn, stream, false, theirs.header.is_join, false); /* before merging, as memberlist does */
+        if (theirs.header.wants_news) {
+            push_pull_unmark(s->membership);
+        }
+    }
+    if (theirs.header.nodes > 0) {
+        struct claim_source source = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .from = from};
+        if (!answers_merge(s, turn, &theirs, &source, false)) {
+            refusals_note_text(&s->refusals, turn, from, "its protocol versions do not fit ours");
+        }
+    }
+}
+
+static void answer_ping(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes body)
+{
+    struct message m;
+    if (!message_decode(body, &m)) {
+        turn->counters->drop_malformed++;
+        return;
+    }
+    const struct identity *self = members_at(&s->membership->members, s->membership->members.self)->identity;
+    if (m.ping.node.size > 0 && !bytes_equal(m.ping.node, pool_name(self))) {
+        turn->counters->drop_not_for_us++;
+        return;
+    }
+    answers_send_ack(turn, stream, m.ping.sequence, probe_on_tcp_ping(s->membership, turn, &m.ping));
+}
+
+void answers_to(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes body, const struct hearsay_address *from)
+{
+    struct reader r = reader_of(body);
+    struct hearsay_bytes payload;
+    switch (reader_u8(&r)) {
+    case MESSAGE_PUSH_PULL:
+        answer_push_pull(s, turn, stream, body, from);
+        break;
+    case MESSAGE_PING:
+        answer_ping(s, turn, stream, body);
+        break;
+    case MESSAGE_USER:
+        if (message_decode_user_stream(&r, &payload)) {
+            user_messages_receive(s->serf, s->membership, turn, payload, from);
+        } else {
+            turn->counters->drop_malformed++;
+        }
+        break;
+    default:
+        turn->counters->drop_unknown_type++;
+    }
+}
+
+const char *answers_fault_text(enum envelope_fault fault)
+{
+    switch (fault) {
+    case ENVELOPE_PLAINTEXT:
+        return "encryption is configured but remote state is not encrypted";
+    case ENVELOPE_CIPHER:
+        return "no installed keys could decrypt the message";
+    case ENVELOPE_LZW:
+        return "remote state could not be decompressed";
+    case ENVELOPE_LABEL:
+        return "another label";
+    case ENVELOPE_NO_MEMORY:
+        return "out of memory";
+    default:
+        return "remote state is malformed";
+    }
+}
+
+void answers_refuse(struct turn *turn, uint32_t stream, enum envelope_fault fault, bool was_encrypted)
+{
+    uint8_t bytes[160];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    if (fault != ENVELOPE_PLAINTEXT && fault != ENVELOPE_CIPHER && fault != ENVELOPE_LZW) {
+        return;
+    }
+    bool has_no_key = fault == ENVELOPE_CIPHER && was_encrypted && turn->envelope->key_count == 0;
+    const char *text = has_no_key ? "remote state is encrypted and encryption is not configured" : answers_fault_text(fault);
+    struct message m = {.type = MESSAGE_ERROR, .error = bytes_of_string(text)};
+    message_encode(&w, &m);
+    send(turn, stream, false, writer_bytes(&w));
+}
+
+bool answers_is_member_host(const struct members *m, const struct hearsay_address *from)
+{
+    struct hearsay_address host = address_normal(from);
+    for (uint32_t i = 0; i < m->listed; i++) {
+        struct hearsay_address known = address_normal(members_address(m, m->list[i]));
+        known.port = host.port;
+        if (address_equal(&known, &host)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void answers_count_fault(struct hearsay_counters *c, enum envelope_fault fault)
+{
+    switch (fault) {
+    case ENVELOPE_OK:
+        break;
+    case ENVELOPE_LABEL:
+        c->drop_label++;
+        break;
+    case ENVELOPE_PLAINTEXT:
+        c->drop_plaintext++;
+        break;
+    case ENVELOPE_CIPHER:
+        c->drop_cipher++;
+        break;
+    case ENVELOPE_CRC:
+        c->drop_crc++;
+        break;
+    case ENVELOPE_LZW:
+        c->drop_lzw++;
+        break;
+    case ENVELOPE_NESTED:
+        c->drop_nested++;
+        break;
+    case ENVELOPE_TRUNCATED:
+        c->drop_truncated++;
+        break;
+    case ENVELOPE_MALFORMED:
+        c->drop_malformed++;
+        break;
+    case ENVELOPE_UNKNOWN_TYPE:
+        c->drop_unknown_type++;
+        break;
+    case ENVELOPE_NO_MEMORY:
+        c->drop_no_memory++;
+        break;
+    }
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See cluster_check.h.
+ */
+#include "core/streams/cluster_check.h"
+
+#include "core/turn/outbox.h"
+#include "core/membership/recipient.h"
+#include "core/wire/stream.h"
+
+bool cluster_check_is_family(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes name)
+{
+    return push_pull_names(theirs, name) && push_pull_is_kin(s->membership, theirs, name);
+}
+
+static void refuse(struct turn *turn, uint32_t stream, const char *text)
+{
+    uint8_t bytes[64];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct message m = {.type = MESSAGE_ERROR, .error = bytes_of_string(text)};
+    struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
+    message_encode(&w, &m);
+    if (out != NULL && stream_seal(turn->envelope, false, writer_bytes(&w), out)) {
+        outbox_end(turn->outbox);
+    } else if (out != NULL) {
+        outbox_abort(turn->outbox);
+    }
+}
+
+bool cluster_check_is_welcome(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes request)
+{
+    const struct members *m = &s->membership->members;
+    struct push_pull theirs;
+    if (push_pull_is_own(s->membership, request)) {
+        refuse(turn, stream, CLUSTER_CHECK_OWN);
+        return false;
+    }
+    if (!turn->options->healing || request.data[0] != MESSAGE_PUSH_PULL || !push_pull_read(request, &theirs) || theirs.header.is_join ||
+        theirs.header.nodes == 0) { /* who only looks sends no list */
+        return true;
+    }
+    bool is_joining = s->joins != NULL && recipient_is_alone(s->membership); /* and listens to nobody else */
+    if (!is_joining && cluster_check_is_family(s, &theirs, pool_name(members_at(m, m->self)->identity))) {
+        return true;
+    }
+    turn->counters->drop_foreign++;
+    refuse(turn, stream, "this is another cluster");
+    return false;
+}
+
+/* One of ours lives there by now, perhaps this node itself: addresses are given out again. */
+static bool is_inherited(const struct members *m, uint32_t slot)
+{
+    for (uint32_t i = 0; i < m->listed; i++) {
+        uint32_t other = m->list[i];
+        if (other != slot && members_at(m, other)->state == MESSAGE_STATE_ALIVE &&
+            address_same_place(members_address(m, other), members_address(m, slot))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const struct identity *cluster_check_former(const struct members *m, const struct hearsay_address *address)
+{
+    const struct identity *former = NULL;
+    for (uint32_t slot = 0; slot < m->used; slot++) { /* also those that are not listed any more: seeds are asked again for days */
+        const struct member *member = members_at(m, slot);
+        if (member->identity != NULL && !member->is_remembered && address_same_place(&member->identity->address, address)) {
+            if (member->state == MESSAGE_STATE_ALIVE || member->state == MESSAGE_STATE_SUSPECT) {
+                return NULL;
+            }
+            former = member->identity;
+        }
+    }
+    return former;
+}
+
+/* Who starts with a snapshot remembers others, but they may all have changed places since. */
+static bool has_known_name(const struct members *m, const struct push_pull *theirs)
+{
+    struct reader r = theirs->entries;
+    struct message_alive e;
+    enum message_state state;
+    for (uint32_t i = 0; i < theirs->header.nodes && message_decode_push_pull_entry(&r, &e, &state); i++) {
+        if (members_find(m, e.node) != MEMBERS_NONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool cluster_check_is_heir(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former)
+{
+    const struct members *m = &s->membership->members;
+    if (recipient_is_alone(s->membership)) { /* a stranger who is alone, too, may find its own cluster a moment later */
+        bool remembers_nobody = m->used <= 1;
+        return (theirs->header.nodes <= 1 && remembers_nobody) || push_pull_names(theirs, former) || has_known_name(m, theirs);
+    }
+    return push_pull_is_kin(s->membership, theirs, former);
+}
+
+bool cluster_check_is_lone_stranger(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former)
+{
+    return theirs->header.nodes <= 1 && !push_pull_names(theirs, former) && !recipient_is_alone(s->membership);
+}
+
+void cluster_check_note_foreign(struct streams *s, struct turn *turn, const struct identity *member)
+{
+    struct members *m = &s->membership->members;
+    struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_PUSH_PULL};
+    uint32_t slot = members_find(m, pool_name(member));
+    turn->counters->drop_foreign++;
+    if (slot == MEMBERS_NONE) {
+        return;
+    }
+    if (!is_inherited(m, slot)) {
+        presence_notify(s->membership, turn, slot, HEARSAY_FOREIGN_CLUSTER, &cause, &member->address);
+    }
+    struct claim_source source = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .is_proven = true}; /* who answers there is somebody else */
+    struct message_accusation claim = {
+        .incarnation = members_at(m, slot)->incarnation, .node = pool_name(member), .from = pool_name(members_at(m, m->self)->identity)};
+    claims_dead(s->membership, turn, &claim, &source);
+}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See conversations.h. One without a stream yet is waiting for its timer: that is how busy peers are tried again and how the second healing
+ * exchange follows the first.
+ */
+#include "core/streams/conversations.h"
+
+#include "core/turn/outbox.h"
+
+#define CROWDED_US 100000u /* too many streams are open: a join waits and tries again */
+
+void conversations_deinit(struct streams *s, struct hearsay_pool *pool, const struct hearsay_allocator *memory)
+{
+    while (s->first != NULL) {
+        struct conversation *c = s->first;
+        s->first = c->next;
+        stream_reader_deinit(&c->reader);
+        if (c->has_frames) {
+            frames_deinit(&c->frames);
+        }
+        pool_release(pool, c->target);
+        memory_free(memory, c);
+    }
+}
+
+struct conversation *conversation_find(struct streams *s, uint32_t id)
+{
+    struct conversation *c = s->first;
+    while (c != NULL && c->timer.number != id) {
+        c = c->next;
+    }
+    return c;
+}
+
+struct conversation *conversation_add(struct streams *s, struct turn *turn, enum purpose purpose, const struct hearsay_address *address)
+{
+    struct conversation *c = memory_zeros(turn->memory, sizeof *c);
+    if (c == NULL) {
+        turn->counters->drop_no_memory++;
+        return NULL;
+    }
+    s->last_id += 1 + (s->last_id == UINT32_MAX);
+    c->purpose = purpose;
+    c->address = *address;
+    c->timer.kind = TIMER_STREAM;
+    c->timer.number = s->last_id;
+    stream_reader_init(&c->reader, turn->envelope, purpose == PURPOSE_ANSWER);
+    c->next = s->first;
+    s->first = c;
+    return c;
+}
+
+/* The stream is done with: by us (has_stream: tell the host to close it) or by the host. */
+static void hang_up(struct streams *s, struct turn *turn, struct conversation *c, bool has_stream)
+{
+    if (c->is_open) {
+        *(c->purpose == PURPOSE_ANSWER ? &s->open_in : &s->open_out) -= !c->is_held;
+        if (has_stream) {
+            outbox_close_stream(turn->outbox, c->timer.number);
+        }
+    }
+    c->is_open = false;
+    timers_cancel(turn->timers, &c->timer);
+    stream_reader_deinit(&c->reader);
+    if (c->has_frames) {
+        frames_deinit(&c->frames);
+    }
+}
+
+void conversation_drop(struct streams *s, struct turn *turn, struct conversation *c, bool has_stream)
+{
+    hang_up(s, turn, c, has_stream);
+    struct conversation **at = &s->first;
+    while (*at != c) {
+        at = &(*at)->next;
+    }
+    *at = c->next;
+    pool_release(s->pool, c->target);
+    memory_free(turn->memory, c);
+}
+
+void conversation_again(struct streams *s, struct turn *turn, struct conversation *c, uint64_t delay, bool has_stream)
+{
+    hang_up(s, turn, c, has_stream);
+    s->last_id += 1 + (s->last_id == UINT32_MAX);
+    c->timer.number = s->last_id;
+    c->stage = STAGE_WAITING;
+    stream_reader_init(&c->reader, turn->envelope, false);
+    timers_set(turn->timers, &c->timer, turn->now + delay);
+}
+
+void conversation_begin(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    if (s->open_in + s->open_out >= turn->options->streams_max) {
+        turn->counters->drop_stream_limit++;
+        if (c->purpose == PURPOSE_JOIN) {
+            conversation_again(s, turn, c, CROWDED_US, false);
+        } else {
+            conversation_drop(s, turn, c, false);
+        }
+        return;
+    }
+    struct hearsay_address place = address_normal(&c->address);
+    c->stage = STAGE_CONNECTING;
+    c->is_open = true;
+    s->open_out++;
+    turn->counters->streams_out++;
+    if (c->purpose != PURPOSE_PING) {
+        bool is_check = c->purpose == PURPOSE_WATCH && !c->holds;
+        uint32_t patience_ms = is_check ? turn->options->probe_timeout_ms : turn->options->stream_timeout_ms;
+        timers_set(turn->timers, &c->timer, turn->now + turn_ms(patience_ms) + round_trips_far_us(s->membership, turn, MEMBERS_NONE));
+    }
+    outbox_open_stream(turn->outbox, &place, c->timer.number);
+}

@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See join.h.
+ */
+#include "core/streams/join.h"
+
+#include "core/turn/outbox.h"
+#include "core/spread/packing.h"
+#include "core/spread/rumors.h"
+#include "core/streams/cluster_check.h"
+#include "core/streams/conversations.h"
+
+#define JOIN_PARALLEL 32         /* addresses of one join that are tried at once */
+#define JOIN_ATTEMPTS 4          /* a peer that refuses, resets or closes without a word may be busy, or about to start */
+#define JOIN_BACKOFF_US 100000u  /* and so all is over within 1.1 s, before whoever waits for the result gives up */
+#define JOIN_EXCHANGE_US 500000u /* the next exchange follows a join after once to twice this */
+
+struct join {
+    struct join *next;
+    uint32_t ticket;
+    size_t count, next_place, open, contacted; /* open: addresses that are being tried */
+    bool replay;
+    struct join_target {
+        struct hearsay_address address;
+        const struct identity *former; /* held: who was there, if the user says so; or NULL */
+    } targets[];
+};
+
+static void join_more(struct streams *s, struct turn *turn, struct join *join);
+
+static void free_join(struct join *join, struct hearsay_pool *pool, const struct hearsay_allocator *memory)
+{
+    for (size_t i = 0; i < join->count; i++) {
+        pool_release(pool, join->targets[i].former);
+    }
+    memory_free(memory, join);
+}
+
+static struct join *find_join(struct streams *s, uint32_t ticket)
+{
+    struct join *j = s->joins;
+    while (j != NULL && j->ticket != ticket) {
+        j = j->next;
+    }
+    return j;
+}
+
+static bool is_over(const struct join *join)
+{
+    return join->next_place == join->count && join->open == 0;
+}
+
+static void join_result(struct turn *turn, const struct join *j, size_t place, const char *text)
+{
+    struct hearsay_event event = {.type = HEARSAY_JOIN_RESULT,
+                                  .ticket = j->ticket,
+                                  .other_address = j->targets[place].address,
+                                  .contacted = text == NULL,
+                                  .text = text,
+                                  .is_last = is_over(j)};
+    outbox_notify(turn->outbox, &event);
+}
+
+static void join_finished(struct streams *s, struct turn *turn, struct join *join)
+{
+    if (join->contacted > 0 && turn->options->personality == HEARSAY_SERF) {
+        struct hearsay_bytes self = bytes_of_string(members_name(&s->membership->members, s->membership->members.self));
+        presence_tell_intent(&s->serf->presence, turn, false, self, false, 0);
+    }
+    if (join->contacted > 0 && rumors_are_in_lull(turn)) { /* the seed's list passes our intent on */
+        (void)packing_send_rumors(turn, &s->door, bytes_of(NULL, 0), false);
+    }
+    bool is_back = members_at(&s->membership->members, s->membership->members.self)->incarnation > 1; /* it had to deny its death */
+    if (join->contacted > 0 && is_back && turn->options->healing && turn->options->eager) {
+        event_flow_greet(s->membership, turn);
+    }
+    if (join->contacted > 0) {
+        /* Differs: who joins in a crowd may miss others that come at the same time, since nobody knows yet how often to tell it. So the
+         * next exchange is brought forward; memberlist leaves it to the usual interval. */
+        streams_push_pull_soon(s, turn, JOIN_EXCHANGE_US);
+    }
+    struct join **at = &s->joins;
+    while (*at != join) {
+        at = &(*at)->next;
+    }
+    *at = join->next;
+    free_join(join, s->pool, turn->memory);
+}
+
+void join_done(struct streams *s, struct turn *turn, uint32_t ticket, size_t place, const char *text)
+{
+    struct join *join = find_join(s, ticket);
+    if (join == NULL) {
+        return;
+    }
+    join->open--;
+    join->contacted += text == NULL;
+    if (text == NULL) {
+        s->door = join->targets[place].address;
+        s->on_seed(s->context, &join->targets[place].address);
+    }
+    join_result(turn, join, place, text);
+    join_more(s, turn, join);
+}
+
+/* Nobody joins itself. */
+static const char *try_address(struct streams *s, struct turn *turn, struct join *join, size_t place)
+{
+    const struct members *m = &s->membership->members;
+    if (address_same_place(&join->targets[place].address, members_address(m, m->self))) {
+        return "this is our own address";
+    }
+    struct conversation *c = conversation_add(s, turn, PURPOSE_JOIN, &join->targets[place].address);
+    if (c == NULL) {
+        return "out of memory";
+    }
+    if (turn->options->healing && turn->envelope->label_size == 0) {
+        const struct identity *former =
+            join->targets[place].former != NULL ? join->targets[place].former : cluster_check_former(m, &c->address);
+        c->target = former == NULL ? NULL : pool_hold(former);
+    }
+    c->ticket = join->ticket;
+    c->place = place;
+    join->open++;
+    conversation_begin(s, turn, c);
+    return NULL;
+}
+
+/* As many addresses as may be tried at once; the end when there is none left. */
+static void join_more(struct streams *s, struct turn *turn, struct join *join)
+{
+    while (join->next_place < join->count && join->open < JOIN_PARALLEL) {
+        size_t place = join->next_place++;
+        const char *problem = try_address(s, turn, join, place);
+        if (problem != NULL) {
+            join_result(turn, join, place, problem);
+        }
+    }
+    if (is_over(join)) {
+        join_finished(s, turn, join);
+    }
+}
+
+hearsay_err join_start(struct streams *s, struct turn *turn, const struct hearsay_target *targets, size_t count, bool replay,
+                       uint32_t *ticket)
+{
+    static const uint8_t none[6];
+    if (count == 0) {
+        return HEARSAY_ERR_ADDRESS;
+    }
+    struct join *join = count > 65536 ? NULL : memory_zeros(turn->memory, sizeof *join + count * sizeof join->targets[0]);
+    if (join == NULL) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    join->count = count;
+    join->replay = replay;
+    for (size_t i = 0; i < count; i++) {
+        struct hearsay_bytes name = bytes_of_string(targets[i].name);
+        join->targets[i].address = targets[i].address;
+        if (name.size > 0 && name.size <= HEARSAY_NAME_MAX) {
+            join->targets[i].former = pool_intern(s->pool, name, &targets[i].address, bytes_of(NULL, 0), none);
+            if (join->targets[i].former == NULL) {
+                free_join(join, s->pool, turn->memory);
+                return HEARSAY_ERR_NO_MEMORY;
+            }
+        }
+    }
+    join->ticket = ++s->last_ticket;
+    join->next = s->joins;
+    s->joins = join;
+    *ticket = join->ticket;
+    join_more(s, turn, join);
+    return HEARSAY_OK;
+}
+
+bool join_retry(struct streams *s, struct turn *turn, struct conversation *c, enum hearsay_close how, bool has_stream)
+{
+    if (how == HEARSAY_CLOSE_TIMEOUT || ++c->attempts >= JOIN_ATTEMPTS) {
+        return false;
+    }
+    uint64_t backoff = (uint64_t)JOIN_BACKOFF_US << (c->attempts - 1);
+    conversation_again(s, turn, c, backoff / 2 + rng_below(turn->rng, backoff), has_stream);
+    return true;
+}
+
+bool join_wants_replay(struct streams *s, uint32_t ticket)
+{
+    const struct join *join = find_join(s, ticket);
+    return join != NULL && join->replay;
+}
+
+void join_forget_all(struct streams *s, const struct hearsay_allocator *memory)
+{
+    while (s->joins != NULL) {
+        struct join *next = s->joins->next;
+        free_join(s->joins, s->pool, memory);
+        s->joins = next;
+    }
+}
+
+#define MOVE_TELLS 3 /* members that hear of the new address by an exchange: they tell the others */
+
+static bool is_alive(const struct members *m, uint32_t slot, const void *context)
+{
+    (void)context;
+    return slot != m->self && members_at(m, slot)->state == MESSAGE_STATE_ALIVE;
+}
+
+hearsay_err join_from_new_address(struct streams *s, struct turn *turn, const struct hearsay_address *address)
+{
+    if (!s->membership->members.is_leaving && members_count_others(&s->membership->members, true) > 0) {
+        claims_leave(s->membership, turn); /* memberlist lets only a member that has left change its address */
+        return HEARSAY_ERR_BUSY;
+    }
+    struct members *m = &s->membership->members;
+    const struct identity *self = members_at(m, m->self)->identity;
+    struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_SELF};
+    struct hearsay_target targets[MOVE_TELLS] = {0};
+    uint32_t slots[MOVE_TELLS], ticket;
+    uint8_t versions[6];
+    memcpy(versions, self->versions, sizeof versions);
+    if (!members_change_identity(m, turn, m->self, address, pool_meta(self), versions)) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    m->is_leaving = false;
+    members_at(m, m->self)->state = MESSAGE_STATE_ALIVE;
+    claims_announce_self(s->membership, turn);
+    members_report(m, turn, m->self, MEMBERS_UPDATED, &cause);
+    uint32_t count = members_choose(m, turn->rng, MOVE_TELLS, is_alive, NULL, slots);
+    for (uint32_t i = 0; i < count; i++) {
+        targets[i].address = *members_address(m, slots[i]);
+    }
+    return count == 0 ? HEARSAY_OK : join_start(s, turn, targets, count, false, &ticket);
+}

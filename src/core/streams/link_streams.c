@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See link_streams.h. A listener may close any link, so a conversation is looked up again after each call of a listener.
+ */
+#include "core/streams/link_streams.h"
+
+#include "core/base/check.h"
+#include "core/turn/outbox.h"
+#include "core/streams/answers.h"
+#include "core/streams/conversations.h"
+
+#define LINK_IDLE_LEAST_MS 30000 /* a link without progress for this long is closed */
+
+static const struct link_listener *find_listener(const struct streams *s, uint8_t type)
+{
+    for (uint32_t i = 0; i < s->listener_count; i++) {
+        if (s->listeners[i].type == type) {
+            return &s->listeners[i];
+        }
+    }
+    return NULL;
+}
+
+static struct conversation *find_link(struct streams *s, uint32_t stream)
+{
+    struct conversation *c = conversation_find(s, stream);
+    return c != NULL && c->has_frames && c->stage == STAGE_TALKING ? c : NULL;
+}
+
+static bool is_full(const struct conversation *c)
+{
+    return c->unsent >= LINKS_WINDOW || c->queued + c->unsent >= LINKS_WINDOW;
+}
+
+static void keep_open(struct turn *turn, struct conversation *c)
+{
+    uint64_t idle = turn->options->stream_timeout_ms < LINK_IDLE_LEAST_MS ? LINK_IDLE_LEAST_MS : turn->options->stream_timeout_ms;
+    timers_set(turn->timers, &c->timer, turn->now + turn_ms(idle));
+}
+
+/* ---- what the parts call ---- */
+
+static void add_listener(void *context, const struct link_listener *listener)
+{
+    struct streams *s = context;
+    CHECK(s->listener_count < STREAMS_LISTENERS);
+    s->listeners[s->listener_count++] = *listener;
+}
+
+static uint32_t open_link(void *context, struct turn *turn, uint8_t kind, const struct identity *target)
+{
+    struct streams *s = context;
+    bool is_watch = kind == LINK_CHECK || kind == LINK_HELD;
+    const struct link_listener *listener = find_listener(s, kind);
+    struct conversation *c =
+        is_watch || listener != NULL ? conversation_add(s, turn, is_watch ? PURPOSE_WATCH : PURPOSE_LINK, &target->address) : NULL;
+    if (c == NULL) {
+        return 0;
+    }
+    uint32_t id = c->timer.number;
+    c->target = pool_hold(target);
+    if (is_watch) {
+        c->sequence = ++s->membership->members.next_sequence;
+        c->holds = kind == LINK_HELD;
+    } else {
+        c->has_frames = true;
+        c->listener = listener;
+        frames_init(&c->frames, turn->envelope);
+    }
+    conversation_begin(s, turn, c);
+    return conversation_find(s, id) == NULL ? 0 : id;
+}
+
+static void send_frame(void *context, struct turn *turn, uint32_t stream, struct hearsay_bytes message)
+{
+    struct conversation *c = find_link(context, stream);
+    struct buffer *out = c == NULL ? NULL : outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
+    if (out == NULL) {
+        return;
+    }
+    if ((c->has_spoken || frames_open(turn->envelope, out)) && frames_seal(turn->envelope, message, out)) {
+        c->has_spoken = true;
+        c->queued += outbox_end(turn->outbox);
+        c->was_full |= is_full(c);
+    } else {
+        outbox_abort(turn->outbox);
+    }
+}
+
+static bool link_has_room(void *context, uint32_t stream)
+{
+    const struct conversation *c = find_link(context, stream);
+    return c != NULL && !is_full(c);
+}
+
+static void close_link(void *context, struct turn *turn, uint32_t stream)
+{
+    struct conversation *c = conversation_find(context, stream);
+    if (c == NULL) {
+        return;
+    }
+    if (!c->has_frames) {
+        answers_send_ack(turn, stream, 0, 0); /* the watcher must not take the close for a crash */
+    }
+    conversation_drop(context, turn, c, true);
+}
+
+void link_streams_init(struct streams *s, struct turn *turn)
+{
+    s->links = (struct links){s, add_listener, open_link, send_frame, link_has_room, close_link};
+    s->resume.kind = TIMER_LINKS;
+    turn->links = &s->links;
+}
+
+/* ---- receiving ---- */
+
+static void break_link(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    const struct link_listener *listener = c->listener;
+    uint32_t id = c->timer.number;
+    conversation_drop(s, turn, c, true);
+    if (listener != NULL) {
+        listener->on_closed(listener->context, turn, id);
+    }
+}
+
+static bool deliver_frame(const struct streams *s, struct turn *turn, struct conversation *c, struct hearsay_bytes message)
+{
+    struct hearsay_address from = c->address;
+    c->listener = c->listener != NULL ? c->listener : find_listener(s, message.data[0]);
+    if (c->listener == NULL) {
+        turn->counters->drop_unknown_type++;
+        return false;
+    }
+    return c->listener->on_frame(c->listener->context, turn, c->timer.number, &c->target, &from, message);
+}
+
+/* A message may end the conversation, so this function owns the frames meanwhile. */
+static void hear_frames(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    uint32_t id = c->timer.number;
+    struct frames frames = c->frames;
+    struct hearsay_bytes message;
+    enum stream_status status = STREAM_MORE;
+    bool is_good = true;
+    frames_init(&c->frames, turn->envelope);
+    keep_open(turn, c);
+    while (c != NULL && is_good && !is_full(c) && (status = frames_next(&frames, &message)) == STREAM_WHOLE) {
+        is_good = deliver_frame(s, turn, c, message);
+        c = conversation_find(s, id);
+    }
+    frames_return(&frames);
+    if (c != NULL && is_good && status != STREAM_BAD) {
+        c->frames = frames;
+        return;
+    }
+    if (status == STREAM_BAD) {
+        turn->counters->drop_stream_bad++;
+        answers_count_fault(turn->counters, frames.fault);
+    }
+    frames_deinit(&frames);
+    if (c != NULL) {
+        break_link(s, turn, c);
+    }
+}
+
+void link_streams_accept(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    c->has_frames = true;
+    c->has_spoken = true; /* only the side that dials sends the label */
+    frames_init(&c->frames, turn->envelope);
+    frames_inherit(&c->frames, &c->reader);
+    hear_frames(s, turn, c);
+}
+
+void link_streams_on_connected(struct turn *turn, struct conversation *c)
+{
+    keep_open(turn, c);
+    c->listener->on_connected(c->listener->context, turn, c->timer.number);
+}
+
+void link_streams_on_bytes(struct streams *s, struct turn *turn, struct conversation *c, struct hearsay_bytes bytes)
+{
+    if (!frames_feed(&c->frames, bytes)) {
+        turn->counters->drop_no_memory++;
+        break_link(s, turn, c);
+    } else if (!is_full(c)) {
+        hear_frames(s, turn, c);
+    }
+}
+
+/* ---- flow control ---- */
+
+static bool can_resume(const struct conversation *c)
+{
+    return c->was_full && !is_full(c);
+}
+
+static void plan_resume(struct streams *s, struct turn *turn, const struct conversation *c)
+{
+    if (can_resume(c) && !s->resume.is_armed) {
+        timers_set(turn->timers, &s->resume, turn->now + 1);
+    }
+}
+
+void link_streams_on_taken(struct streams *s, struct turn *turn, uint32_t stream, size_t size)
+{
+    struct conversation *c = find_link(s, stream);
+    if (c != NULL) {
+        c->queued -= size;
+        plan_resume(s, turn, c);
+    }
+}
+
+void link_streams_on_unsent(struct streams *s, struct turn *turn, uint32_t stream, uint64_t size)
+{
+    struct conversation *c = find_link(s, stream);
+    if (c == NULL) {
+        return;
+    }
+    if (size < c->unsent) {
+        keep_open(turn, c);
+    }
+    c->unsent = size;
+    c->was_full |= is_full(c);
+    plan_resume(s, turn, c);
+}
+
+/* One link continues in a turn: the one that has waited longest. */
+void link_streams_on_timer(struct streams *s, struct turn *turn)
+{
+    struct conversation *next = NULL;
+    for (struct conversation *c = s->first; c != NULL; c = c->next) {
+        if (can_resume(c) && (next == NULL || c->timer.at < next->timer.at)) {
+            next = c;
+        }
+    }
+    if (next == NULL) {
+        return;
+    }
+    uint32_t id = next->timer.number;
+    const struct link_listener *listener = next->listener;
+    timers_set(turn->timers, &s->resume, turn->now + 1);
+    next->was_full = false;
+    hear_frames(s, turn, next);
+    if (listener != NULL && listener->on_room != NULL && link_has_room(s, id)) {
+        listener->on_room(listener->context, turn, id);
+    }
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See mass_join.h.
+ */
+#include "core/streams/mass_join.h"
+
+#include "core/spread/rumors.h"
+
+#define JOINS_ENOUGH 32u /* within the next time begin a mass join */
+#define JOINS_WINDOW_US 300000u
+#define JOINS_OVER_US 400000u /* without a join end it, and for each member so much more: */
+#define JOINS_MEMBER_US UINT64_C(1200)
+#define LULL_US 5000000u /* after the last word of the seed */
+#define LULL_MOST_US 20000000u
+
+void mass_join_on_request(struct mass_join *m, const struct turn *turn)
+{
+    if (!mass_join_is_under_way(m, turn) && turn->now - m->began_at > JOINS_WINDOW_US) {
+        m->began_at = turn->now;
+        m->joins = 0;
+    }
+    m->joins++;
+    m->joined_at = turn->now;
+}
+
+bool mass_join_is_under_way(const struct mass_join *m, const struct turn *turn)
+{
+    return m->joins >= JOINS_ENOUGH && turn->now - m->joined_at < JOINS_OVER_US + turn->population * JOINS_MEMBER_US &&
+           turn->now - m->began_at < LULL_MOST_US && !rumors_reach_other_programs(turn);
+}
+
+static void extend_lull(const struct mass_join *m, struct turn *turn)
+{
+    uint64_t until = turn->now + LULL_US;
+    turn->rumors->lull_until = until < m->lull_limit_at ? until : m->lull_limit_at;
+}
+
+void mass_join_begin_lull(struct mass_join *m, struct turn *turn)
+{
+    const struct hearsay_options *o = turn->options;
+    if (m->lull_limit_at == 0 && turn->population == 1 && o->healing && o->announce_abilities && o->push_pull_interval_ms > 0) {
+        m->lull_limit_at = turn->now + LULL_MOST_US;
+        extend_lull(m, turn);
+    }
+}
+
+void mass_join_prolong_lull(const struct mass_join *m, struct turn *turn)
+{
+    if (rumors_are_in_lull(turn)) {
+        extend_lull(m, turn);
+    }
+}
+
+bool mass_join_was_lately(const struct turn *turn)
+{
+    return turn->rumors->lull_until != 0 && turn->now < turn->rumors->lull_until + LULL_MOST_US;
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See refusals.h.
+ */
+#include "core/streams/refusals.h"
+
+#include "core/turn/outbox.h"
+
+#define REFUSALS_PAUSE_US 60000000u
+
+void refusals_note_text(struct refusals *r, struct turn *turn, const struct hearsay_address *from, const char *text)
+{
+    unsigned place = REFUSALS_MAX;
+    for (unsigned i = 0; i < REFUSALS_MAX; i++) {
+        bool is_fresh = r->told[i].at != 0 && turn->now - r->told[i].at < REFUSALS_PAUSE_US;
+        if (is_fresh && address_same_host(&r->told[i].from, from)) {
+            return;
+        }
+        place = is_fresh ? place : i;
+    }
+    if (place == REFUSALS_MAX) {
+        return;
+    }
+    r->told[place].from = *from;
+    r->told[place].at = turn->now;
+    struct hearsay_event event = {.type = HEARSAY_REFUSED, .other_address = *from, .text = text};
+    outbox_notify(turn->outbox, &event);
+}
+
+void refusals_note(struct refusals *r, struct turn *turn, const struct hearsay_address *from, enum envelope_fault fault)
+{
+    bool has_keys = turn->envelope->key_count > 0;
+    switch (fault) {
+    case ENVELOPE_OK:
+    case ENVELOPE_NO_MEMORY:
+        return;
+    case ENVELOPE_LABEL:
+        refusals_note_text(r, turn, from, "its label differs from ours or is missing");
+        return;
+    case ENVELOPE_PLAINTEXT:
+        refusals_note_text(r, turn, from, "it is not encrypted, but this node has a key");
+        return;
+    case ENVELOPE_CIPHER:
+        refusals_note_text(r, turn, from,
+                           has_keys ? "none of our keys can decrypt it: it was encrypted with another key"
+                                    : "it is encrypted, but this node has no key");
+        return;
+    default:
+        refusals_note_text(r, turn, from, "it cannot be decoded: an incompatible version, or not gossip");
+    }
+}

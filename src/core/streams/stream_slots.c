@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See stream_slots.h.
+ */
+#include "core/streams/stream_slots.h"
+
+#include "core/streams/answers.h"
+#include "core/streams/conversations.h"
+
+#define ASKS_US 1000000u /* who connected so long ago had time to ask */
+
+static bool is_of_stranger(const struct conversation *c)
+{
+    return c->purpose == PURPOSE_ANSWER && !c->is_held && !c->has_frames && !c->is_member;
+}
+
+static struct conversation *find_oldest(const struct streams *s)
+{
+    struct conversation *oldest = NULL;
+    for (struct conversation *c = s->first; c != NULL; c = c->next) {
+        if (is_of_stranger(c) && (oldest == NULL || c->timer.at < oldest->timer.at)) {
+            oldest = c;
+        }
+    }
+    return oldest;
+}
+
+static uint32_t count_from(const struct streams *s, const struct hearsay_address *host)
+{
+    uint32_t count = 0;
+    for (const struct conversation *c = s->first; c != NULL; c = c->next) {
+        count += is_of_stranger(c) && address_same_host(&c->address, host);
+    }
+    return count;
+}
+
+static bool make_room(struct streams *s, struct turn *turn, const struct hearsay_address *from)
+{
+    struct conversation *oldest = find_oldest(s);
+    while (oldest != NULL && answers_is_member_host(&s->membership->members, &oldest->address)) {
+        oldest->is_member = true; /* looked up once */
+        oldest = find_oldest(s);
+    }
+    if (oldest == NULL) {
+        return false;
+    }
+    bool had_time = oldest->timer.at + ASKS_US <= turn->now + turn_ms(turn->options->stream_timeout_ms);
+    if (!had_time && count_from(s, &oldest->address) <= count_from(s, from) + 1) {
+        return false;
+    }
+    turn->counters->drop_stream_limit++;
+    conversation_drop(s, turn, oldest, true);
+    return true;
+}
+
+bool stream_slots_have_room(struct streams *s, struct turn *turn, const struct hearsay_address *from)
+{
+    uint32_t most = turn->options->push_pulls_max, taken = s->open_in;
+    if (taken < most - most / 8) {
+        return true;
+    }
+    return answers_is_member_host(&s->membership->members, from) ? taken < most : make_room(s, turn, from);
+}
+
+static size_t bytes_held(const struct conversation *c)
+{
+    return c->reader.raw.size + c->frames.raw.size;
+}
+
+struct conversation *stream_slots_over_budget(const struct streams *s)
+{
+    struct conversation *largest = s->first;
+    size_t all = 0;
+    for (struct conversation *c = s->first; c != NULL; c = c->next) {
+        all += bytes_held(c);
+        largest = bytes_held(c) > bytes_held(largest) ? c : largest;
+    }
+    return all > STREAM_SLOTS_BYTES_MAX ? largest : NULL;
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Conversations over streams: joins, periodic exchanges, healing, stream pings, and answering all of these. Each carries one message each
+ * way and has one deadline per phase; links (link_streams.h) carry frames both ways for as long as somebody says something. Bytes are
+ * stream.h's, meaning is push_pull.h's; here is who says what when.
+ */
+#ifndef HEARSAY_STREAMS_STREAMS_H
+#define HEARSAY_STREAMS_STREAMS_H
+
+#include "core/streams/mass_join.h"
+#include "core/streams/refusals.h"
+#include "core/membership/probe.h"
+#include "core/membership/watch.h"
+#include "core/serf/report.h"
+#include "core/serf/user_state.h"
+#include "core/spread/links.h"
+#include "core/wire/frames.h"
+#include <hearsay/hearsay.h>
+
+#define STREAMS_LISTENERS (FRAMES_TYPE_LAST - MESSAGE_STORE + 1)
+
+struct conversation;
+struct join;
+
+struct streams {
+    struct hearsay_pool *pool;
+    struct membership *membership;
+    struct abilities *abilities;
+    struct probe *probe;
+    struct watch *watch;
+    struct serf *serf;
+    void (*on_seed)(void *context, const struct hearsay_address *address); /* we joined through this address */
+    void *context;
+
+    struct links links;
+    struct link_listener listeners[STREAMS_LISTENERS];
+    uint32_t listener_count;
+    struct timer resume;    /* a full link has room again */
+    struct timer push_pull; /* the next periodic exchange */
+    struct conversation *first;
+    uint32_t open_in, open_out; /* conversations with a stream */
+    uint32_t last_id;
+    struct join *joins;
+    uint32_t last_ticket;
+    struct mass_join mass_join;
+    struct refusals refusals;
+    struct hearsay_address door; /* through which we joined; size 0: we have heard from there who came with us */
+    uint32_t door_failures;
+    struct buffer report; /* for those who inspect this node */
+    struct buffer handout; /* the packed list for those who join in a crowd */
+    uint64_t handout_until, handout_event_time; /* … which ends with the next event: nobody else may tell them */
+    uint32_t unequal; /* comparisons in a row that found a difference */
+    const struct hearsay_address *teller; /* whose list is being merged, while we merge one that we asked for */
+};
+
+/* The caller has set the pointers at the top of the struct. */
+void streams_start(struct streams *s, struct turn *turn);
+void streams_deinit(struct streams *s, const struct hearsay_allocator *memory);
+
+uint32_t streams_accept(struct streams *s, struct turn *turn, const struct hearsay_address *from);
+void streams_on_connected(struct streams *s, struct turn *turn, uint32_t id);
+void streams_on_bytes(struct streams *s, struct turn *turn, uint32_t id, struct hearsay_bytes bytes);
+void streams_on_closed(struct streams *s, struct turn *turn, uint32_t id, enum hearsay_close how);
+void streams_on_timer(struct streams *s, struct turn *turn, uint32_t id);
+void streams_on_round(struct streams *s, struct turn *turn);
+
+/* The periodic exchange with a random member. */
+void streams_push_pull(struct streams *s, struct turn *turn);
+/* This node has just learned of a large cluster: its next exchange comes at a random time of the longer interval. */
+void streams_on_first_list(struct streams *s, struct turn *turn);
+/* The next one comes after once to twice this, unless it comes earlier anyway. */
+void streams_push_pull_soon(struct streams *s, struct turn *turn, uint64_t after_us);
+/* Lists are exchanged soon when many members join, or a name is about to change hands. */
+void streams_on_change(struct streams *s, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause);
+/* The probe's last resort: a ping over a stream, until the instant `until`. */
+void streams_ping(struct streams *s, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until);
+/* Healing found that this name answers: look whether it is kin, then exchange twice. */
+void streams_heal(struct streams *s, struct turn *turn, const struct identity *target);
+/* Somebody else has our name, at this address: is it there? */
+void streams_on_rival(struct streams *s, struct turn *turn, const struct hearsay_address *rival);
+
+#endif

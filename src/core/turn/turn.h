@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A turn: what a part may use while it handles one input. Parts own their struct and receive a turn, never the node.
+ * It also names the kinds of timers; node/ routes each kind to its part.
+ */
+#ifndef HEARSAY_TURN_TURN_H
+#define HEARSAY_TURN_TURN_H
+
+#include "core/base/print.h"
+#include "core/base/rng.h"
+#include "core/base/timers.h"
+#include "core/wire/envelope.h"
+#include <hearsay/options.h>
+
+struct links;
+struct outbox;
+struct recorder;
+struct rumors;
+
+struct turn {
+    uint64_t now;      /* attended time: stands still while this node is not running; all timers use it */
+    uint64_t host_now; /* the host's clock, for what people read and for ages in minutes and hours */
+    const struct hearsay_options *options;
+    const struct hearsay_allocator *memory;
+    struct hearsay_counters *counters;
+    const struct envelope *envelope;
+    struct rng *rng;
+    struct timers *timers;
+    struct outbox *outbox;
+    struct recorder *recorder;
+    struct rumors *rumors;
+    const struct links *links;
+    struct buffer *scratch;    /* two buffers, free between calls */
+    /* What rides with a ping to a member that holds the store: answers its size, 0 = nothing now. NULL = we hold none. */
+    size_t (*write_rider)(void *context, const struct turn *turn, uint8_t *bytes, size_t capacity);
+    void *rider;
+    /* Sees each packet that leaves, and may send it over TCP too. May be NULL. */
+    void (*copy_packet)(void *context, struct turn *turn, const struct hearsay_address *to, const struct hearsay_bytes *parts, unsigned count);
+    void *copier;
+    uint32_t population;       /* members in the list, ourselves included: the n of all formulas */
+    bool is_answering;         /* a message of the store is being handled */
+    uint32_t answers;          /* datagrams with entries or events that this input has asked for */
+    uint32_t query_answers;    /* the same for answers to queries, relayed ones included */
+    uint32_t offers;           /* large events and values that this input has offered */
+    uint32_t abilities;        /* that this node has gained since its start */
+    uint32_t pause_ms;         /* how long this node was away just before this turn */
+    hearsay_err refused;       /* the last error that has details, for hearsay_last_error */
+    char refusal[128];
+};
+
+enum timer_kind {
+    TIMER_PROBE,
+    TIMER_PROBE_TIMEOUT,
+    TIMER_PROBE_END,
+    TIMER_RELAY,     /* number: which indirect probe we relay */
+    TIMER_SUSPICION, /* number: member slot */
+    TIMER_GOSSIP,
+    TIMER_EAGER,
+    TIMER_PUSH_PULL,
+    TIMER_STREAM,    /* number: which conversation */
+    TIMER_LINKS,
+    TIMER_HEAL,
+    TIMER_HEAL_PING,
+    TIMER_REAP,
+    TIMER_LEAVE,
+    TIMER_QUERY,     /* number: ticket of a question of ours */
+    TIMER_STORE,
+    TIMER_EXCHANGE,
+    TIMER_EXCHANGE_EAGER,
+    TIMER_RECONCILE, /* number: which repair */
+    TIMER_COPIES,
+    TIMER_SETS,      /* number: which set, 0 = the search for holders */
+    TIMER_ITEMS,
+    TIMER_LARGE_EVENTS,
+    TIMER_SWARM,
+    TIMER_EVENTS,
+    TIMER_EVENTS_REPEAT,
+    TIMER_WATCH      /* number: which check, 0 = the round */
+};
+
+/* Milliseconds to the clock's microseconds. */
+static inline uint64_t turn_ms(uint64_t ms)
+{
+    return ms * 1000;
+}
+
+/* Refuses a request of the application, and notes which limit it exceeds. */
+static inline hearsay_err turn_too_large(struct turn *turn, const char *what, const char *limit_name, uint64_t limit, const char *unit)
+{
+    struct printer p = print_begin(turn->refusal, sizeof turn->refusal);
+    print_limit(&p, what, limit_name, limit, unit);
+    return turn->refused = HEARSAY_ERR_TOO_LARGE;
+}
+
+#endif

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See serf_inner.h. Same dialect and habits as serf_message.c.
+ */
+#include "core/wire/serf_inner.h"
+
+#include "core/base/base64.h"
+#include "core/wire/msgpack.h"
+#include "core/wire/serf_message.h"
+
+/* ---- keys ---------------------------------------------------------------------------------------------------------------------- */
+
+bool serf_inner_parse_key(struct hearsay_bytes base64, struct hearsay_key *key)
+{
+    *key = (struct hearsay_key){.size = 0};
+    int size = base64_decode(base64, key->bytes, sizeof key->bytes);
+    bool is_key = (size == 16 || size == 24 || size == 32) && base64.size == ((size_t)size + 2) / 3 * 4; /* Serf writes no blanks */
+    key->size = is_key ? (uint8_t)size : 0;
+    return is_key;
+}
+
+void serf_inner_put_key_request(struct writer *w, struct hearsay_bytes key)
+{
+    writer_u8(w, SERF_KEY_REQUEST);
+    msgpack_add_raw(msgpack_begin_map(w), "Key", key);
+}
+
+bool serf_inner_read_key_request(struct hearsay_bytes in, struct hearsay_bytes *key)
+{
+    struct reader r = reader_of(in);
+    *key = bytes_of(NULL, 0);
+    if (reader_u8(&r) != SERF_KEY_REQUEST) {
+        return false;
+    }
+    for (uint32_t n = msgpack_get_map(&r); n > 0 && !r.is_bad; n--) {
+        if (msgpack_is(msgpack_get_raw(&r), "Key")) {
+            *key = msgpack_get_raw(&r);
+        } else {
+            msgpack_skip(&r);
+        }
+    }
+    return !r.is_bad;
+}
+
+static void put_base64(struct writer *w, const struct hearsay_key *key)
+{
+    char text[45];
+    base64_encode(text, key->bytes, key->size);
+    msgpack_put_text(w, text);
+}
+
+static struct msgpack_map put_keys(struct writer *w, bool is_ok, const char *message, const struct hearsay_key *keys, size_t key_count)
+{
+    writer_u8(w, SERF_KEY_RESPONSE);
+    struct msgpack_map map = msgpack_begin_map(w);
+    msgpack_add(map, "Keys");
+    if (keys == NULL) {
+        msgpack_put_nil(w);
+    } else {
+        msgpack_put_array(w, (uint32_t)key_count);
+        for (size_t i = 0; i < key_count; i++) {
+            put_base64(w, &keys[i]);
+        }
+    }
+    msgpack_add_text(map, "Message", message);
+    msgpack_add(map, "PrimaryKey");
+    if (key_count > 0) {
+        put_base64(w, &keys[0]);
+    } else {
+        msgpack_put_text(w, "");
+    }
+    msgpack_add_bool(map, "Result", is_ok);
+    return map;
+}
+
+void serf_inner_put_keys(struct writer *w, bool is_ok, const char *message, const struct hearsay_key *keys, size_t key_count)
+{
+    (void)put_keys(w, is_ok, message, keys, key_count);
+}
+
+void serf_inner_put_key_list(struct writer *w, const char *message, const struct hearsay_key *keys, size_t key_count,
+                             enum serf_inner_keeping keeping)
+{
+    msgpack_add_bool(put_keys(w, true, message, keys, key_count), "Kept", keeping == SERF_INNER_KEPT);
+}
+
+static struct reader get_keys(struct reader *r)
+{
+    struct reader keys = *r;
+    for (uint32_t n = msgpack_get_array(r); n > 0 && !r->is_bad; n--) {
+        (void)msgpack_get_raw(r);
+    }
+    return keys;
+}
+
+bool serf_inner_read_keys(struct hearsay_bytes in, struct serf_inner_keys *out)
+{
+    struct reader r = reader_of(in);
+    *out = (struct serf_inner_keys){.is_ok = false};
+    if (reader_u8(&r) != SERF_KEY_RESPONSE) {
+        return false;
+    }
+    for (uint32_t n = msgpack_get_map(&r); n > 0 && !r.is_bad; n--) {
+        struct hearsay_bytes key = msgpack_get_raw(&r);
+        if (msgpack_is(key, "Result")) {
+            out->is_ok = msgpack_get_bool(&r);
+        } else if (msgpack_is(key, "Message")) {
+            out->message = msgpack_get_raw(&r);
+        } else if (msgpack_is(key, "PrimaryKey")) {
+            out->primary = msgpack_get_raw(&r);
+        } else if (msgpack_is(key, "Keys")) {
+            out->keys = get_keys(&r);
+        } else if (msgpack_is(key, "Kept")) {
+            out->keeping = msgpack_get_bool(&r) ? SERF_INNER_KEPT : SERF_INNER_NOT_KEPT;
+        } else {
+            msgpack_skip(&r);
+        }
+    }
+    return !r.is_bad;
+}
+
+/* ---- a disputed name ------------------------------------------------------------------------------------------------------------- */
+
+/* Serf's numbers: 0 none, 1 alive, 2 leaving, 3 left, 4 failed. */
+static uint64_t number_of(enum hearsay_status status)
+{
+    switch (status) {
+    case HEARSAY_ALIVE:
+    case HEARSAY_SUSPECT: return 1;
+    case HEARSAY_LEAVING: return 2;
+    case HEARSAY_LEFT: return 3;
+    case HEARSAY_FAILED: return 4;
+    default: return 0;
+    }
+}
+
+static void put_tags(struct writer *w, struct hearsay_bytes meta)
+{
+    struct reader r;
+    uint32_t count = 0;
+    if (meta.size > 0 && !serf_tags_begin(meta, &r, &count)) {
+        msgpack_add_raw(msgpack_begin_map(w), "role", meta);
+        return;
+    }
+    msgpack_put_map(w, count);
+    for (; count > 0; count--) {
+        msgpack_put_raw(w, msgpack_get_raw(&r));
+        msgpack_put_raw(w, msgpack_get_raw(&r));
+    }
+}
+
+void serf_inner_put_conflict(struct writer *w, const struct hearsay_member *m)
+{
+    writer_u8(w, SERF_CONFLICT_RESPONSE);
+    if (m == NULL) {
+        msgpack_put_nil(w);
+        return;
+    }
+    struct msgpack_map map = msgpack_begin_map(w);
+    msgpack_add_address(map, "Addr", &m->address);
+    msgpack_add_uint(map, "DelegateCur", m->versions[5]);
+    msgpack_add_uint(map, "DelegateMax", m->versions[4]);
+    msgpack_add_uint(map, "DelegateMin", m->versions[3]);
+    msgpack_add_text(map, "Name", m->name);
+    msgpack_add_uint(map, "Port", m->address.port);
+    msgpack_add_uint(map, "ProtocolCur", m->versions[2]);
+    msgpack_add_uint(map, "ProtocolMax", m->versions[1]);
+    msgpack_add_uint(map, "ProtocolMin", m->versions[0]);
+    msgpack_add_uint(map, "Status", number_of(m->status));
+    msgpack_add(map, "Tags");
+    put_tags(w, m->meta);
+}
+
+bool serf_inner_agrees(struct hearsay_bytes in, const struct hearsay_address *address)
+{
+    struct reader r = reader_of(in);
+    struct hearsay_address said = {.size = 0};
+    if (reader_u8(&r) != SERF_CONFLICT_RESPONSE) {
+        return false;
+    }
+    for (uint32_t n = msgpack_get_map(&r); n > 0 && !r.is_bad; n--) {
+        struct hearsay_bytes key = msgpack_get_raw(&r);
+        if (msgpack_is(key, "Addr")) {
+            msgpack_get_address(&r, &said);
+        } else if (msgpack_is(key, "Port")) {
+            said.port = (uint16_t)msgpack_get_uint(&r, UINT16_MAX);
+        } else {
+            msgpack_skip(&r);
+        }
+    }
+    return !r.is_bad && said.size > 0 && address_same_place(&said, address);
+}

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The calls of hearsay_uv.h that are inputs of the node.
+ */
+#include "driver/driver.h"
+#include "driver/inside.h"
+
+void hearsay_uv_join(struct hearsay_uv *uv, const char *const *peers, size_t count, bool replay, hearsay_uv_joined done, void *user)
+{
+    if (!uv->door.is_stopping && (peers != NULL || count == 0)) {
+        joins_begin(&uv->joins, peers, count, replay, JOINS_WISH, done, user);
+    } else if (done != NULL) {
+        done(uv, 0, uv->door.is_stopping ? "cannot join: the node was stopped" : "cannot join: peers is NULL", user);
+    }
+}
+
+void hearsay_uv_retry_join(struct hearsay_uv *uv, uint32_t retry_join_ms)
+{
+    uv->joins.retry_ms = retry_join_ms;
+}
+
+hearsay_err hearsay_uv_leave(struct hearsay_uv *uv)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_LEAVE}, NULL);
+}
+
+hearsay_err hearsay_uv_force_leave(struct hearsay_uv *uv, const char *name, bool prune)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_FORCE_LEAVE, .text = name, .flag = prune}, NULL);
+}
+
+hearsay_err hearsay_uv_send_event(struct hearsay_uv *uv, const char *name, const void *payload, size_t size, bool coalesce)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_EVENT, .text = name, .bytes = {payload, size}, .flag = coalesce}, NULL);
+}
+
+bool hearsay_uv_judge_event(struct hearsay_uv *uv, uint64_t id, bool relay)
+{
+    uint32_t is_known;
+    (void)door_call(&uv->door, &(struct input){.kind = INPUT_JUDGE, .number = id, .flag = relay}, &is_known);
+    return is_known != 0;
+}
+
+hearsay_err hearsay_uv_send_large_event(struct hearsay_uv *uv, const char *name, const void *payload, size_t size)
+{
+    door_tell_clock(&uv->door);
+    return door_call(&uv->door, &(struct input){.kind = INPUT_LARGE_EVENT, .text = name, .bytes = {payload, size}}, NULL);
+}
+
+hearsay_err hearsay_uv_broadcast(struct hearsay_uv *uv, const void *data, size_t size)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_BROADCAST, .bytes = {data, size}}, NULL);
+}
+
+hearsay_err hearsay_uv_set_tags(struct hearsay_uv *uv, const struct hearsay_tag *tags, size_t count)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_TAGS, .tags = tags, .tag_count = count}, NULL);
+}
+
+hearsay_err hearsay_uv_set_meta(struct hearsay_uv *uv, struct hearsay_bytes meta)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_META, .bytes = meta}, NULL);
+}
+
+hearsay_err hearsay_uv_set_report(struct hearsay_uv *uv, struct hearsay_bytes report)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_REPORT, .bytes = report}, NULL);
+}
+
+hearsay_err hearsay_uv_remember(struct hearsay_uv *uv, const char *name, const struct hearsay_address *address)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_REMEMBER, .text = name, .address = *address}, NULL);
+}
+
+hearsay_err hearsay_inside_uv_query(struct hearsay_uv *uv, const struct hearsay_question *question, uint32_t *ticket)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_QUERY, .question = *question}, ticket);
+}
+
+hearsay_err hearsay_uv_respond(struct hearsay_uv *uv, uint64_t query, const void *payload, size_t size)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_RESPOND, .number = query, .bytes = {payload, size}}, NULL);
+}
+
+hearsay_err hearsay_uv_query_keys(struct hearsay_uv *uv, enum hearsay_key_wish wish, const struct hearsay_key *key, uint8_t relay_factor,
+                                  uint32_t *ticket)
+{
+    struct input input = {.kind = INPUT_KEYS, .keys = {wish, relay_factor, wish == HEARSAY_KEYS_LIST ? NULL : key}};
+    return door_call(&uv->door, &input, ticket);
+}
+
+hearsay_err hearsay_uv_keyring_kept(struct hearsay_uv *uv, uint64_t query, const char *problem)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_KEPT, .number = query, .text = problem}, NULL);
+}
+
+hearsay_err hearsay_uv_put(struct hearsay_uv *uv, struct hearsay_bytes key, struct hearsay_bytes value, uint64_t ttl_ms, uint32_t copies,
+                           uint32_t *ticket)
+{
+    door_tell_clock(&uv->door);
+    struct input input = {.kind = INPUT_PUT, .entry = {.key = key, .value = value}, .number = ttl_ms, .copies = copies};
+    return door_apply(&uv->door, &input, ticket);
+}
+
+hearsay_err hearsay_uv_delete(struct hearsay_uv *uv, struct hearsay_bytes key, uint32_t copies, uint32_t *ticket)
+{
+    door_tell_clock(&uv->door);
+    return door_apply(&uv->door, &(struct input){.kind = INPUT_DELETE, .entry.key = key, .copies = copies}, ticket);
+}
+
+hearsay_err hearsay_uv_repair(struct hearsay_uv *uv, const char *member, uint32_t *ticket)
+{
+    return door_apply(&uv->door, &(struct input){.kind = INPUT_REPAIR, .text = member}, ticket);
+}
+
+hearsay_err hearsay_uv_store_tune(struct hearsay_uv *uv, enum hearsay_store_mode mode, uint32_t fanout, uint32_t interval_ms)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_TUNE, .tune = {mode, fanout, interval_ms}}, NULL);
+}
+
+hearsay_err hearsay_uv_store_load(struct hearsay_uv *uv, const struct hearsay_entry *entry)
+{
+    return door_apply(&uv->door, &(struct input){.kind = INPUT_LOAD, .entry = *entry}, NULL);
+}
+
+hearsay_err hearsay_uv_store_load_meeting(struct hearsay_uv *uv, const struct hearsay_meeting *meeting)
+{
+    door_tell_clock(&uv->door);
+    return door_apply(&uv->door, &(struct input){.kind = INPUT_MEETING, .meeting = *meeting}, NULL);
+}
+
+void hearsay_uv_store_load_clock(struct hearsay_uv *uv, uint64_t clock_hlc, uint64_t steady_hlc)
+{
+    door_tell_clock(&uv->door);
+    (void)door_apply(&uv->door, &(struct input){.kind = INPUT_LOAD_CLOCK, .number = clock_hlc, .entry.version.hlc = steady_hlc}, NULL);
+}
+
+void hearsay_uv_persisted(struct hearsay_uv *uv, uint64_t batch, bool ok)
+{
+    if (!uv->door.is_stopping) {
+        (void)door_call(&uv->door, &(struct input){.kind = INPUT_PERSISTED, .number = batch, .flag = ok}, NULL);
+    }
+}

@@ -1,0 +1,527 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The owner of the parts: start and stop, the node's outputs, the one timer. Before a tick everything that has arrived is read: after a
+ * pause libuv would fire the timer first, and the node would give up on answers that lie in the socket.
+ */
+#include "driver/driver.h"
+#include "driver/inside.h"
+
+#include "common/address.h"
+#include "common/expression.h"
+#include "driver/items/item_host.h"
+#include "driver/net/names.h"
+#include "driver/net/sockets.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+#define ON_TIME_US 5000u
+#define NEVER UINT64_MAX
+#define DEFAULT_BIND "0.0.0.0:7946"
+
+static uint64_t now_of(void *owner)
+{
+    (void)owner;
+    return door_now();
+}
+
+/* ---- the timer ---- */
+
+static void settle(void *owner);
+
+static void drain(struct hearsay_uv *uv)
+{
+    struct pollfd ready[2] = {{.fd = uv->packets.fd, .events = POLLIN}, {.fd = uv->connections.listener, .events = POLLIN}};
+    if (poll(ready, 2, 0) > 0) {
+        if (ready[0].revents != 0) {
+            packets_drain(&uv->packets);
+        }
+        if (ready[1].revents != 0) {
+            connections_accept(&uv->connections);
+        }
+    }
+    connections_drain(&uv->connections);
+}
+
+/* Asking the loop's own descriptor is cheaper than asking each socket. After a delay it may not know the newest sockets yet. */
+static bool may_have_input(const struct hearsay_uv *uv)
+{
+    struct pollfd loop = {.fd = uv_backend_fd(uv->door.loop), .events = POLLIN};
+    return door_now() > uv->armed_for + ON_TIME_US || poll(&loop, 1, 0) != 0;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct hearsay_uv *uv = timer->data;
+    bool must_drain = may_have_input(uv);
+    uv->armed_for = NEVER;
+    door_check_thread(&uv->door, true);
+    if (must_drain) {
+        drain(uv);
+    }
+    uint64_t now = door_now();
+    if (!uv->door.is_stopping) {
+        connections_expire(&uv->connections, now);
+        joins_expire(&uv->joins, now);
+    }
+    if (!uv->door.is_stopping) {
+        roaming_expire(&uv->roaming, now);
+    }
+    if (!uv->door.is_stopping && hearsay_next_deadline(uv->door.node) <= now) {
+        door_receive(&uv->door, &(struct input){.kind = INPUT_TICK});
+    }
+    settle(uv);
+}
+
+static void arm(struct hearsay_uv *uv)
+{
+    if (uv->door.is_stopping) {
+        return;
+    }
+    uint64_t deadline = hearsay_next_deadline(uv->door.node);
+    deadline = uv->connections.deadline < deadline ? uv->connections.deadline : deadline;
+    deadline = uv->joins.deadline < deadline ? uv->joins.deadline : deadline;
+    deadline = uv->roaming.deadline < deadline ? uv->roaming.deadline : deadline;
+    if (deadline == uv->armed_for) {
+        return;
+    }
+    uv->armed_for = deadline;
+    if (deadline == NEVER) {
+        uv_timer_stop(&uv->timer);
+        return;
+    }
+    /* The loop counts the same clock, in milliseconds. At least one, so that a node that is late leaves time for others. */
+    uint64_t due_ms = deadline / 1000 + (deadline % 1000 != 0), now_ms = uv_now(uv->door.loop);
+    uv_timer_start(&uv->timer, on_timer, due_ms > now_ms ? due_ms - now_ms : 1, 0);
+}
+
+/* ---- outputs ---- */
+
+static void deliver(struct hearsay_uv *uv, const struct event_copy *told)
+{
+    const struct hearsay_event *event = &told->copy;
+    if (uv->on_event != NULL) {
+        uv->on_event(uv, event, uv->user);
+    }
+    if (event->type == HEARSAY_JOIN_RESULT && !uv->door.is_stopping) {
+        joins_on_result(&uv->joins, event);
+    } else if (event->type == HEARSAY_LEAVE_DONE && uv->on_left != NULL) {
+        uv->on_left(uv->left_context);
+    }
+    event_copy_spoil(told);
+}
+
+static void deliver_later(struct hearsay_uv *uv, void *data)
+{
+    struct event_copy *told = data;
+    uv->events_waiting--;
+    if (!uv->door.is_stopping) {
+        deliver(uv, told);
+    }
+    event_copy_deinit(told);
+    free(told);
+}
+
+/* Events that come out of a call of the user's wait until it has returned, and so do those behind them. */
+static void tell(struct hearsay_uv *uv, const struct hearsay_event *event)
+{
+    if (item_host_on_event(uv->items, event)) {
+        return;
+    }
+    if (uv->older.hears_at_once || (!uv->door.is_called && uv->events_waiting == 0)) {
+        if (event_copy_make(&uv->event_copy, event) != NULL) {
+            deliver(uv, &uv->event_copy);
+        }
+        return;
+    }
+    struct event_copy *told = calloc(1, sizeof *told);
+    if (told != NULL && event_copy_make(told, event) != NULL && postbox_put(&uv->postbox, deliver_later, told)) {
+        uv->events_waiting++;
+    } else if (told != NULL) { /* out of memory */
+        event_copy_deinit(told);
+        free(told);
+    }
+}
+
+static void persist(struct hearsay_uv *uv, const struct hearsay_persist *batch)
+{
+    if (uv->durable.commits != NULL) {
+        durable_persist(&uv->durable, batch);
+    } else if (uv->on_persist != NULL) {
+        uv->on_persist(uv, batch, uv->user);
+    } else {
+        hearsay_uv_persisted(uv, batch->batch, false);
+    }
+}
+
+static void carry_out(struct hearsay_uv *uv, const struct hearsay_output *output)
+{
+    switch (output->type) {
+    case HEARSAY_SEND_PACKET: packets_send(&uv->packets, &output->address, output->bytes); break;
+    case HEARSAY_OPEN_STREAM: connections_open(&uv->connections, output->stream, &output->address); break;
+    case HEARSAY_SEND_STREAM: connections_send(&uv->connections, output->stream, output->bytes); break;
+    case HEARSAY_CLOSE_STREAM: connections_close(&uv->connections, output->stream); break;
+    case HEARSAY_NOTIFY: tell(uv, &output->event); break;
+    case HEARSAY_PERSIST: persist(uv, &output->persist); break;
+    }
+}
+
+static void settle(void *owner)
+{
+    struct hearsay_uv *uv = owner;
+    struct hearsay_output output;
+    door_check_thread(&uv->door, false);
+    if (uv->is_settling) {
+        return; /* an output led to another input: the loop below comes to what it brought */
+    }
+    uv->is_settling = true;
+    door_tell_clock(&uv->door);
+    while (!uv->door.is_stopping) {
+        bool is_there = hearsay_next_output(uv->door.node, &output);
+        if (uv->door.tape != NULL) {
+            tape_output(uv->door.tape, is_there ? &output : NULL);
+        }
+        if (!is_there) {
+            break;
+        }
+        carry_out(uv, &output);
+    }
+    uv->is_settling = false;
+    uv_sets_settle(&uv->sets, &uv->door);
+    arm(uv);
+}
+
+/* ---- start ---- */
+
+/* A host's name may stand for ::1 or an address of the other family first. */
+static int worth_advertising(const struct hearsay_address *address, const struct hearsay_address *bound)
+{
+    bool is_heard = address_is_any(bound) || address_family(address) == address_family(bound);
+    return 2 * is_heard + !address_is_loopback(address);
+}
+
+/* what is "bind", with bound NULL, or "advertise". */
+static bool resolve_own(const char *what, const char *place, const struct hearsay_address *bound, struct hearsay_address *address, char *error,
+                        size_t size)
+{
+    char host[ADDRESS_HOST_MAX];
+    uint16_t port;
+    if (hearsay_address_parse(place, ADDRESS_DEFAULT_PORT, address)) {
+        return true;
+    }
+    if (!address_split(place, ADDRESS_DEFAULT_PORT, host, &port)) {
+        snprintf(error, size, "%s address \"%s\" is malformed; %s", what, place, address_fault(place));
+        return false;
+    }
+    if (host[0] == '\0') { /* ":7946" */
+        *address = (struct hearsay_address){.size = 4, .port = port};
+        return true;
+    }
+    struct addrinfo *list;
+    int err = names_resolve(host, NULL, &list);
+    if (err != 0) {
+        snprintf(error, size, "%s address \"%s\" cannot be resolved: %s; write an IP address", what, place, gai_strerror(err));
+        return false;
+    }
+    address_from_system(list->ai_addr, address);
+    for (const struct addrinfo *i = list; bound != NULL && i != NULL; i = i->ai_next) {
+        struct hearsay_address other;
+        address_from_system(i->ai_addr, &other);
+        if (other.size > 0 && worth_advertising(&other, bound) > worth_advertising(address, bound)) {
+            *address = other;
+        }
+    }
+    freeaddrinfo(list);
+    address->port = port;
+    return true;
+}
+
+static bool find_bind(const struct hearsay_uv_options *options, struct hearsay_address *address, char *error, size_t size)
+{
+    if (!resolve_own("bind", options->bind == NULL ? DEFAULT_BIND : options->bind, NULL, address, error, size)) {
+        return false;
+    }
+    if (options->interface != NULL && !sockets_interface_address(options->interface, address)) {
+        snprintf(error, size, "interface \"%s\" does not exist or has no address; look at `ip address`", options->interface);
+        return false;
+    }
+    return true;
+}
+
+static bool is_chosen(const struct hearsay_options *node)
+{
+    return node->advertise.size > 0 && !address_is_any(&node->advertise);
+}
+
+static void choose_advertise(struct hearsay_uv *uv, struct hearsay_options *node)
+{
+    uint16_t port = node->advertise.port;
+    if (!is_chosen(node)) {
+        sockets_advertise(&uv->bound, uv->packets.family, &node->advertise);
+    }
+    node->advertise.port = port == 0 ? uv->bound.port : port;
+    uv->advertised = node->advertise;
+}
+
+static bool create_node(struct hearsay_uv *uv, struct hearsay_options *node, char *error, size_t size)
+{
+    const char *what = NULL;
+    uint64_t now = door_now();
+    hearsay_err err;
+    choose_advertise(uv, node);
+    while (node->seed == 0) {
+        if (getrandom(&node->seed, sizeof node->seed, 0) < 0 && errno != EINTR) {
+            node->seed = now ^ (uint64_t)(uintptr_t)uv;
+        }
+    }
+    if (node->cipher.seal == NULL && hearsay_cipher_nettle(&uv->cipher)) {
+        node->cipher = uv->cipher;
+    }
+    if (node->matcher.match == NULL) {
+        node->matcher.match = expression_match;
+    }
+    if (uv->door.tape != NULL) {
+        tape_watch(uv->door.tape, &node->matcher);
+    }
+    if (uv->door.tape != NULL && node->cipher.seal != NULL) {
+        tape_listen(uv->door.tape, &node->cipher);
+    }
+    err = hearsay_options_check(node, &what);
+    if (err != HEARSAY_OK) {
+        hearsay_options_error(node, error, size);
+        return false;
+    }
+    if (uv->door.tape != NULL) {
+        tape_options(uv->door.tape, now, node);
+    }
+    uv->door.node = hearsay_create(node, now, &err);
+    if (uv->door.node == NULL) {
+        snprintf(error, size, "cannot create node \"%s\": %s", node->name, hearsay_err_text(err));
+        return false;
+    }
+    return true;
+}
+
+static void release(struct hearsay_uv *uv)
+{
+    hearsay_destroy(uv->door.node);
+    item_host_free(uv->items);
+    durable_close(&uv->durable);
+    tape_close(uv->door.tape);
+    hearsay_cipher_nettle_free(&uv->cipher);
+    event_copy_deinit(&uv->event_copy);
+    free(uv);
+}
+
+static void on_released(void *owner)
+{
+    struct hearsay_uv *uv = owner;
+    void (*on_stopped)(void *user) = uv->on_stopped;
+    void *user = uv->stopped_user;
+    release(uv);
+    if (on_stopped != NULL) {
+        on_stopped(user);
+    }
+}
+
+/* The sockets come last, since taking them over is hard to undo. */
+static bool open_parts(struct hearsay_uv *uv, const struct hearsay_options *node, struct sockets *sockets, char *error, size_t size)
+{
+    joins_init(&uv->joins, &uv->door, uv, 0);
+    if (!postbox_open(&uv->postbox, &uv->door)) {
+        snprintf(error, size, "the loop has no descriptor left for calls from other threads");
+        return false;
+    }
+    if (!packets_start(&uv->packets, &uv->door, sockets->udp, sockets->family)) {
+        postbox_close(&uv->postbox);
+        snprintf(error, size, "the loop does not take the UDP socket");
+        return false;
+    }
+    if (!connections_start(&uv->connections, &uv->door, sockets->tcp, &uv->bound, node->streams_max, node->stream_timeout_ms)) {
+        packets_stop(&uv->packets);
+        postbox_close(&uv->postbox);
+        sockets->udp = -1;
+        snprintf(error, size, "the loop does not take the TCP socket");
+        return false;
+    }
+    uv_timer_init(uv->door.loop, &uv->timer);
+    uv->timer.data = uv;
+    door_hold(&uv->door);
+    return true;
+}
+
+void hearsay_inside_uv_options(struct hearsay_uv_options *options)
+{
+    *options = (struct hearsay_uv_options){.bind = NULL};
+    hearsay_options_lan(&options->node);
+}
+
+static bool open_tape(struct hearsay_uv *uv, const char *path, char *error, size_t size)
+{
+    if (path == NULL) {
+        return true;
+    }
+    uv->door.tape = tape_open(path);
+    if (uv->door.tape == NULL) {
+        snprintf(error, size, "cannot write tape \"%s\": %s; choose a file that can be written", path, strerror(errno));
+    }
+    return uv->door.tape != NULL;
+}
+
+static bool rebind(void *owner, const struct hearsay_address *address)
+{
+    struct hearsay_uv *uv = owner;
+    struct sockets sockets;
+    char error[200];
+    if (!sockets_open(&sockets, address, error, sizeof error)) {
+        return false;
+    }
+    packets_move(&uv->packets, sockets.udp, sockets.family);
+    connections_move(&uv->connections, sockets.tcp, &sockets.bound);
+    uv->bound = sockets.bound;
+    return true;
+}
+
+struct hearsay_uv *hearsay_inside_uv_start(uv_loop_t *loop, const struct hearsay_uv_options *options, char *error, size_t size)
+{
+    struct hearsay_options node = options->node;
+    struct hearsay_address bind;
+    struct sockets sockets;
+    char ignored[8];
+    if (error == NULL || size == 0) {
+        error = ignored;
+        size = sizeof ignored;
+    }
+    if (!find_bind(options, &bind, error, size) ||
+        (options->advertise != NULL && !resolve_own("advertise", options->advertise, &bind, &node.advertise, error, size))) {
+        return NULL;
+    }
+    struct hearsay_address chosen = is_chosen(&node) ? node.advertise : (struct hearsay_address){.size = 0};
+    if (!sockets_open(&sockets, &bind, error, size)) {
+        return NULL;
+    }
+    struct hearsay_uv *uv = malloc(sizeof *uv); /* the buffer's pages stay untouched until used */
+    if (uv == NULL) {
+        snprintf(error, size, "out of memory");
+        sockets_close(&sockets);
+        return NULL;
+    }
+    memset(uv, 0, offsetof(struct hearsay_uv, buffer));
+    uv->door = (struct door){.loop = loop, .owner = uv, .now = now_of, .settle = settle, .released = on_released, .buffer = uv->buffer};
+    uv->bound = sockets.bound;
+    uv->packets.family = sockets.family;
+    uv->on_event = options->on_event;
+    uv->on_persist = options->on_persist;
+    uv->user = options->user;
+    uv->armed_for = NEVER;
+    node.items = options->items_dir != NULL;
+    uv->durable = (struct durable){.door = &uv->door, .on_fault = options->on_disk_fault};
+    if (!durable_open(&uv->durable, options->data_dir, &node, error, size) || !open_tape(uv, options->tape, error, size) ||
+        !create_node(uv, &node, error, size) || !durable_load(&uv->durable, error, size) || !item_host_open(uv, options, error, size) ||
+        !open_parts(uv, &node, &sockets, error, size)) {
+        sockets_close(&sockets);
+        if (uv->door.holds == 0) {
+            release(uv);
+        } else {
+            uv->door.is_stopping = true; /* a handle is still closing: its end releases the memory */
+        }
+        return NULL;
+    }
+    uv->roaming = (struct roaming){.door = &uv->door,
+                                   .bound = &uv->bound,
+                                   .family = sockets.family,
+                                   .advertised = &uv->advertised,
+                                   .is_chosen = chosen.size > 0,
+                                   .rebind = rebind};
+    if (options->interface != NULL) {
+        snprintf(uv->roaming.interface, sizeof uv->roaming.interface, "%s", options->interface);
+    }
+    roaming_start(&uv->roaming);
+    item_host_start(uv->items);
+    uv->joins.retry_ms = options->retry_join_ms;
+    uv->armed_for = 0; /* the first outputs come from the loop, when the caller knows what we answered */
+    uv_timer_start(&uv->timer, on_timer, 0, 0);
+    durable_start(&uv->durable);
+    return uv;
+}
+
+/* ---- stop ---- */
+
+static void on_timer_released(uv_handle_t *handle)
+{
+    struct hearsay_uv *uv = handle->data;
+    door_release(&uv->door);
+}
+
+void hearsay_uv_stop(struct hearsay_uv *uv, void (*on_stopped)(void *user), void *user)
+{
+    if (uv->door.is_stopping) {
+        return;
+    }
+    uv->door.is_stopping = true;
+    uv->on_stopped = on_stopped;
+    uv->stopped_user = user;
+    postbox_close(&uv->postbox);
+    packets_stop(&uv->packets);
+    connections_stop(&uv->connections);
+    uv_close((uv_handle_t *)&uv->timer, on_timer_released);
+    joins_stop(&uv->joins);
+    roaming_stop(&uv->roaming);
+    uv_sets_stop(&uv->sets);
+    item_host_stop(uv->items);
+    durable_stop(&uv->durable);
+}
+
+/* ---- small questions ---- */
+
+struct hearsay_node *hearsay_uv_node(struct hearsay_uv *uv)
+{
+    door_check_thread(&uv->door, false);
+    return uv->door.node;
+}
+
+uint64_t hearsay_uv_now(struct hearsay_uv *uv)
+{
+    return uv->door.now(uv->door.owner);
+}
+
+void hearsay_uv_flush(struct hearsay_uv *uv)
+{
+    door_settle_call(&uv->door);
+}
+
+bool hearsay_uv_post(struct hearsay_uv *uv, void (*function)(struct hearsay_uv *uv, void *data), void *data)
+{
+    return postbox_put(&uv->postbox, function, data);
+}
+
+void hearsay_inside_uv_counters(const struct hearsay_uv *uv, struct hearsay_uv_counters *counters)
+{
+    counters->packets_unsent = uv->packets.unsent;
+    counters->streams_unaccepted = uv->connections.unaccepted;
+}
+
+size_t hearsay_uv_disk_waiting(const struct hearsay_uv *uv)
+{
+    return durable_waiting(&uv->durable);
+}
+
+void *hearsay_uv_user(struct hearsay_uv *uv)
+{
+    return uv->user;
+}
+
+void hearsay_uv_bound(const struct hearsay_uv *uv, struct hearsay_address *bound, struct hearsay_address *advertised)
+{
+    if (bound != NULL) {
+        *bound = uv->bound;
+    }
+    if (advertised != NULL) {
+        *advertised = uv->advertised;
+    }
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The whole driver, for the files that put it together: driver.c (life, outputs, the timer), calls.c and run.c.
+ */
+#ifndef HEARSAY_DRIVER_DRIVER_H
+#define HEARSAY_DRIVER_DRIVER_H
+
+#include "driver/event_copy.h"
+#include "driver/joins.h"
+#include "driver/net/roaming.h"
+#include "driver/net/packets.h"
+#include "driver/postbox.h"
+#include "driver/storage/durable.h"
+#include "driver/uv_sets.h"
+#include "driver/net/connections.h"
+
+struct hearsay_uv {
+    struct door door;
+    struct packets packets;
+    struct connections connections;
+    struct joins joins;
+    struct roaming roaming;
+    struct durable durable;
+    struct item_host *items; /* NULL without items_dir */
+    struct event_copy event_copy;
+    struct postbox postbox;
+    struct uv_sets sets;
+    unsigned events_waiting;  /* in the postbox */
+    struct {
+        const struct hearsay_layout *layout;
+        void (*on_event)(struct hearsay_uv *uv, const struct hearsay_event *event, void *user);
+        bool hears_at_once;   /* programs of the first release are told of events inside their calls */
+    } older;                  /* boundary.c: the user, when events were different as he was compiled */
+    uv_timer_t timer;
+    uint64_t armed_for;       /* instant of the node's clock the timer is set to; UINT64_MAX = not set */
+    bool is_settling;
+    struct hearsay_address bound, advertised;
+    struct hearsay_cipher cipher; /* nettle's, if the user gave none */
+    void (*on_event)(struct hearsay_uv *uv, const struct hearsay_event *event, void *user);
+    void (*on_persist)(struct hearsay_uv *uv, const struct hearsay_persist *persist, void *user);
+    void *user;
+    void (*on_left)(void *context); /* run.c waits for HEARSAY_LEAVE_DONE */
+    void *left_context;
+    void (*on_stopped)(void *user);
+    void *stopped_user;
+    uint8_t buffer[DOOR_BUFFER_SIZE];
+};
+
+#endif

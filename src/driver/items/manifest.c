@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See manifest.h.
+ */
+#include "driver/items/manifest.h"
+
+#include "core/base/cursor.h"
+#include "common/nettle_digest.h"
+
+#include <nettle/base16.h>
+#include <nettle/sha2.h>
+
+#define MANIFEST_VERSION 1
+#define FIXED_BYTES 19
+
+bool hearsay_item_name_is_valid(const char *name)
+{
+    struct hearsay_bytes b = bytes_of_string(name);
+    for (size_t i = 0; i < b.size; i++) {
+        if (b.data[i] == '/' || b.data[i] < ' ' || b.data[i] == 0x7f) {
+            return false;
+        }
+    }
+    return b.size > 0 && b.size <= 255 && name[0] != '.';
+}
+
+void manifest_hash(struct hearsay_bytes bytes, uint8_t hash[MANIFEST_HASH_BYTES])
+{
+    struct sha256_ctx context;
+    sha256_init(&context);
+    sha256_update(&context, bytes.size, bytes.data);
+    WHOLE_DIGEST(sha256, &context, SHA256_DIGEST_SIZE, hash);
+}
+
+uint32_t manifest_pieces(const struct manifest *m)
+{
+    return (uint32_t)((m->size + HEARSAY_PIECE_BYTES - 1) / HEARSAY_PIECE_BYTES);
+}
+
+size_t manifest_piece_size(const struct manifest *m, uint32_t piece)
+{
+    if (piece == HEARSAY_PIECE_MANIFEST) {
+        return manifest_size(m);
+    }
+    return piece + 1 < manifest_pieces(m) ? HEARSAY_PIECE_BYTES : (size_t)(m->size - (uint64_t)piece * HEARSAY_PIECE_BYTES);
+}
+
+size_t manifest_hash_at(const struct manifest *m, uint32_t piece)
+{
+    return FIXED_BYTES + strlen(m->name) + strlen(m->from) + (size_t)piece * MANIFEST_HASH_BYTES;
+}
+
+size_t manifest_size(const struct manifest *m)
+{
+    return manifest_hash_at(m, manifest_pieces(m));
+}
+
+static void set_manifest_id(struct manifest *m, struct hearsay_bytes bytes)
+{
+    uint8_t hash[MANIFEST_HASH_BYTES];
+    manifest_hash(bytes, hash);
+    base16_encode_update(m->id, sizeof hash, hash);
+    m->id[HEARSAY_ITEM_ID_DIGITS] = '\0';
+}
+
+static void put_short_text(struct writer *w, const char *text)
+{
+    writer_u8(w, (uint8_t)strlen(text));
+    writer_put(w, text, strlen(text));
+}
+
+void manifest_finish(struct manifest *m, uint8_t *bytes)
+{
+    uint8_t numbers[17] = {MANIFEST_VERSION};
+    struct writer w = writer_of(bytes, manifest_hash_at(m, 0));
+    bytes_put_u64(numbers + 1, m->size);
+    bytes_put_u64(numbers + 9, m->sent_ms);
+    writer_put(&w, numbers, sizeof numbers);
+    put_short_text(&w, m->name);
+    put_short_text(&w, m->from);
+    set_manifest_id(m, bytes_of(bytes, manifest_size(m)));
+}
+
+static void take_short_text(struct reader *r, char text[256])
+{
+    struct hearsay_bytes b = reader_take(r, reader_u8(r));
+    bytes_copy(text, b.data, b.size);
+    text[b.size] = '\0';
+    r->is_bad = r->is_bad || strlen(text) != b.size;
+}
+
+bool manifest_decode(struct hearsay_bytes bytes, struct manifest *m)
+{
+    struct reader r = reader_of(bytes);
+    uint8_t version = reader_u8(&r);
+    m->size = reader_u64(&r);
+    m->sent_ms = reader_u64(&r);
+    take_short_text(&r, m->name);
+    take_short_text(&r, m->from);
+    set_manifest_id(m, bytes);
+    return !r.is_bad && version == MANIFEST_VERSION && m->size <= HEARSAY_ITEM_MAX && m->sent_ms <= INT64_MAX &&
+           bytes.size == manifest_size(m) && hearsay_item_name_is_valid(m->name);
+}
+
+bool manifest_is_newer(const struct manifest *a, const struct manifest *b)
+{
+    return a->sent_ms != b->sent_ms ? a->sent_ms > b->sent_ms : strcmp(a->id, b->id) > 0;
+}

@@ -1,0 +1,67 @@
+# The libuv host, and the library as it is shipped: core and driver in one, exporting hearsay_* only.
+
+uv_dep = dependency('libuv')
+nettle_dep = dependency('nettle')
+program_nettle_dep = get_option('bundle') and get_option('agent') and not meson.is_subproject() ? dependency('nettle', static : true) : nettle_dep
+# c-ares' header only: the library is looked for when somebody asks for SRV records (srv.c).
+cares_dep = dependency('libcares', required : get_option('srv'))
+srv_arguments = cares_dep.found() ? ['-DHEARSAY_HAS_ARES'] : []
+driver_arguments = ['-D_GNU_SOURCE'] + srv_arguments + (get_option('buildtype') == 'debug' ? ['-DHEARSAY_DEBUG'] : [])
+dl_dep = dependency('dl')
+math_dep = cc.find_library('m', required : false)
+
+driver_sources = files('../common/address.c', 'bindings.c', 'boundary.c', 'cipher_nettle.c', 'net/connections.c', 'net/dial.c', 'door.c', 'driver.c', 'calls.c', 'event_copy.c',
+  'storage/commits.c', 'storage/database.c', 'storage/durable.c', 'storage/pack.c', 'storage/rows.c', 'storage/sqlite.c', 'storage/storage.c',
+  'storage/uptime.c', '../common/text.c',
+  '../common/expression.c', '../common/expression_parse.c',
+  'uv_sets.c',
+  'items/item_files.c', 'items/item_host.c', 'items/item_list.c', 'items/manifest.c', 'worker.c',
+  'tape/inputs.c', 'joins.c', 'net/lookup.c', 'net/machine.c', 'net/names.c', 'net/packets.c', 'postbox.c', 'released.c', 'tape/replay.c', 'net/roaming.c', 'run.c', 'net/sockets.c', 'tape/tape.c')
+
+driver_lib = static_library('hearsay-driver', driver_sources, include_directories : [public, source], c_args : driver_arguments,
+  override_options : ['c_std=gnu17'], dependencies : [uv_dep, nettle_dep, cares_dep.partial_dependency(compile_args : true, includes : true), dl_dep],
+  pic : true)
+
+is_shipped = not meson.is_subproject() or get_option('default_library') == 'shared'
+hearsay_shared = shared_library('hearsay', link_whole : [driver_lib, core_lib], build_by_default : is_shipped,
+  dependencies : [uv_dep, nettle_dep, math_dep], version : meson.project_version(), soversion : '0', install : is_shipped)
+
+# Programs of this tree take the archives: they need no library path and dirty fewer pages than the shared library.
+hearsay_dep = declare_dependency(link_with : [driver_lib, core_lib], include_directories : public,
+  dependencies : [uv_dep, program_nettle_dep, math_dep])
+hearsay_shared_dep = declare_dependency(link_with : hearsay_shared, include_directories : public, dependencies : uv_dep)
+
+# The archive for others holds two objects, so that the core can be linked without libuv, and shows no name but hearsay_*.
+hearsay_archive = custom_target('archive', output : 'libhearsay.a', input : [core_lib, driver_lib], install : not meson.is_subproject(),
+  install_dir : get_option('libdir'), build_by_default : not meson.is_subproject(), command : archive)
+
+if meson.is_subproject()
+  meson.override_dependency('hearsay', get_option('default_library') == 'shared' ? hearsay_shared_dep : declare_dependency(
+    link_with : hearsay_archive, include_directories : public, dependencies : [uv_dep, nettle_dep, dl_dep, math_dep]))
+  subdir_done()
+endif
+
+install_subdir('../../include/hearsay', install_dir : get_option('includedir'))
+
+# The archive of libuv is libuv.a since 1.45, and was libuv_a.a before. Some systems have none.
+uv_archive = ''
+foreach name : ['uv_a', 'uv']
+  uv_archive = cc.find_library(name, static : true, required : false).found() ? 'lib' + name + '.a' : uv_archive
+endforeach
+
+# The flag -luv does not find libuv_a.a when a program is linked with -static. `pkg-config --static` adds a folder that has it under both names.
+static_flags = ['-lm']
+if uv_archive == 'libuv_a.a'
+  foreach name, library : {'libuv.a' : '-luv_a', 'libuv.so' : 'libuv.so.1'}
+    configure_file(input : 'libuv.ld.in', output : name, configuration : {'library' : library}, install : true,
+      install_dir : get_option('libdir') / 'hearsay/static')
+  endforeach
+  static_flags += '-L${libdir}/hearsay/static'
+endif
+import('pkgconfig').generate(hearsay_shared,
+  name : 'hearsay',
+  filebase : 'hearsay',
+  description : 'Cluster membership by gossip, compatible with memberlist and Serf',
+  requires : 'libuv',
+  requires_private : 'nettle',
+  libraries_private : static_flags)

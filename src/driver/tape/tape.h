@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The tape: every input of a node in a file, and what came out of it, so that replay.c can live the same life again. It keeps no
+ * keys: packets stand on it as they were received, and the key of a wish is sealed with the first key of the options, as its query is on the
+ * wire (in clear where all of that is).
+ *
+ * Format: "hearsay-tape", a version byte, then records: one byte of kind and its fields. The kinds are the inputs of inputs.h, and those below.
+ * Numbers are LEB128; bytes and texts are a number, 0 for NULL and else one more than their size, and the bytes; an address is its size (one
+ * byte), its bytes, its port; a list is the number of its items and what each consists of; a key is bytes, which are 12 of nonce and the
+ * sealed key. Each input begins with `when`: microseconds since the last `when`.
+ */
+#ifndef HEARSAY_DRIVER_TAPE_H
+#define HEARSAY_DRIVER_TAPE_H
+
+#include "driver/tape/inputs.h"
+
+#include <hearsay/hearsay_uv.h>
+
+#define TAPE_MAGIC "hearsay-tape"
+#define TAPE_VERSION 3
+
+enum tape_kind {
+    TAPE_OPTIONS = 1, /* when, option_fields, numbers (how many, then name and value each) */
+    TAPE_TAKEN = 16,  /* outputs taken since the last record, 1 if then there were none left, digest of all so far (8 bytes) */
+    TAPE_NONCE = 17,  /* 12 bytes that the cipher drew */
+    TAPE_MATCH = 20   /* 1 if the matcher found a match, else 0 */
+};
+
+/* Folds an output into a digest of all outputs before it. Starts with TAPE_DIGEST_START. */
+#define TAPE_DIGEST_START 0xcbf29ce484222325u
+uint64_t tape_digest(uint64_t digest, const struct hearsay_output *output);
+
+struct tape;
+
+/* Truncates the file. NULL on failure, with errno set. */
+struct tape *tape_open(const char *path);
+void tape_close(struct tape *tape);
+/* Puts a cipher in front of *cipher that records the nonces. *cipher must outlive the node. */
+void tape_listen(struct tape *tape, struct hearsay_cipher *cipher);
+/* The same for a matcher: what it answers is recorded. */
+void tape_watch(struct tape *tape, struct hearsay_matcher *matcher);
+/* Records what the node is created with. First of all records. */
+void tape_options(struct tape *tape, uint64_t now, const struct hearsay_options *options);
+
+/* What is buffered goes to the system once a second. */
+void tape_input(struct tape *tape, uint64_t now, const struct input *input);
+/* The node gave this output; NULL = it had none. */
+void tape_output(struct tape *tape, const struct hearsay_output *output);
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Carries the requests of replicated sets to the program's callbacks, and its answers and changes back from any thread. A set handles one
+ * request in each iteration of the loop, so gossip goes on while a program lists all its rows.
+ */
+#ifndef HEARSAY_DRIVER_UV_SETS_H
+#define HEARSAY_DRIVER_UV_SETS_H
+
+#include "driver/door.h"
+
+struct hearsay_uv_set;
+
+struct uv_sets {
+    struct hearsay_uv_set *first;
+    _Atomic uint64_t moment; /* the newest that was handed out, or shown by the node's clock */
+};
+
+/* After inputs: takes the node's requests. */
+void uv_sets_settle(struct uv_sets *sets, struct door *door);
+void uv_sets_stop(struct uv_sets *sets);
+
+#endif

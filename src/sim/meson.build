@@ -1,0 +1,18 @@
+# The virtual world: a host of the core without sockets or time of its own. Stories and the simulator stand on it.
+
+sim_sources = files('search/checkers.c', 'world/cipher.c', 'cluster.c', 'cluster_page.c', 'cluster_report.c', 'crew.c', 'world/disk.c', 'search/fault_draw.c', 'faults.c', 'world/heap.c',
+  'world/host.c', 'world/network.c', 'paper/paper.c', 'paper/paper_chain.c', 'paper/paper_crash.c', 'paper/paper_demers.c', 'paper/paper_lifeguard.c', 'paper/paper_rapid.c', 'paper/paper_rounds.c', 'paper/paper_spread.c',
+  'paper/paper_store.c', 'paper/paper_swim.c', 'world/parcel.c', 'world/pipe.c', 'scenario.c', 'search/search.c', 'model/spread_advice.c', 'model/spread_model.c', 'model/spread_plot.c', 'model/spread_report.c',
+  'model/spread_theory.c', 'model/spread_trial.c', 'store_faults.c', 'search/store_lists.c', 'search/store_watch.c', 'trouble_report.c', 'world/warm.c', 'world/world.c')
+sim_sources += files('item_cluster.c')
+scenarios = []
+foreach name : ['blocked-udp', 'event-and-crash', 'far-members',
+    'firewall', 'flapping-link', 'garbage', 'growth', 'isolated-node', 'lifeguard-interval', 'mass-crash', 'one-way-loss', 'rolling-restart', 'slow-nodes',
+    'split-brain', 'steady']
+  scenarios += files('scenarios' / name + '.json')
+endforeach
+sim_sources += custom_target('scenarios', output : 'scenario_files.c', input : scenarios, capture : true,
+  command : [find_program('scenarios/embed.sh'), '@INPUT@'])
+sim_lib = static_library('hearsay-sim', sim_sources, include_directories : source, c_args : '-D_GNU_SOURCE',
+  override_options : ['c_std=gnu17'], dependencies : [core, dependency('jansson', static : get_option('bundle')), dependency('threads')])
+sim = declare_dependency(link_with : sim_lib, include_directories : source, dependencies : core)

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Addresses: any text is one, a name, or refused with a cause; what is an address is written and read again as the same.
+ */
+#include "fuzz.h"
+
+#include "common/address.h"
+
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct hearsay_address address, again;
+    char host[ADDRESS_HOST_MAX], written[ADDRESS_TEXT_MAX], *text = calloc(1, size + 1);
+    uint16_t port;
+    if (text == NULL) {
+        return 0;
+    }
+    memcpy(text, data, size);
+    bool is_split = address_split(text, 7946, host, &port);
+    FUZZ_CHECK(is_split == (address_fault(text) == NULL));
+    FUZZ_CHECK(!is_split || strlen(host) <= size);
+    if (hearsay_address_parse(text, 7946, &address)) {
+        FUZZ_CHECK(is_split && address.port == port);
+        hearsay_address_text(&address, written, sizeof written);
+        FUZZ_CHECK(hearsay_address_parse(written, 1, &again) && address_is_same(&address, &again));
+        FUZZ_CHECK(address_listen(text, "127.0.0.1", 7946, &again) && address_is_same(&address, &again));
+    }
+    free(text);
+    return 0;
+}

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What agents send each other about their problems. The same bytes are read as a question for a page, as each page of an answer, as a list
+ * of problems and as the records for a diagnosis. A fetch always ends exactly once.
+ */
+#include "fuzz.h"
+
+#include "agent/peers/documents.h"
+#include "agent/peers/query.h"
+#include "common/explain/problem_set.h"
+#include "common/explain/recall.h"
+#include "tests/agent/small_world.h"
+
+static struct small_world world;
+
+static void write_document(void *bytes, struct text *out)
+{
+    memset(text_extend(out, *(size_t *)bytes), 'x', *(size_t *)bytes);
+}
+
+static void count_end(void *ends, struct hearsay_bytes content, const char *error)
+{
+    FUZZ_CHECK(content.size <= DOCUMENT_BYTES_MAX && (error == NULL || content.size == 0));
+    ++*(int *)ends;
+}
+
+static void as_pages(struct hearsay_bytes bytes)
+{
+    uint8_t page[200];
+    size_t length = bytes.size * 47;
+    int ends = 0;
+    small_world_open(&world);
+    struct agent *agent = &small_world_add(&world, "n1", 1, "", NULL, false)->agent;
+    small_world_add(&world, "n2", 2, "", NULL, true);
+    documents_offer(agent, "log", write_document, &length);
+    for (size_t at = 0; at < bytes.size && at < 64; at++) {
+        FUZZ_CHECK(documents_answer(agent, bytes_of(bytes.data + at, bytes.size - at), page, sizeof page) <= sizeof page);
+    }
+    documents_fetch(agent, "n2", "log", count_end, &ends);
+    for (int i = 0; i < 4 && agent->queries != NULL; i++) {
+        agent_hear(agent, &(struct hearsay_event){
+                              .type = HEARSAY_QUERY_RESPONSE, .ticket = agent->queries->ticket, .from = "n2", .payload = bytes});
+    }
+    small_world_pass(&world, bytes.size % 2 * 5000);
+    small_world_close(&world);
+    FUZZ_CHECK(ends == 1);
+}
+
+static void as_list(struct hearsay_bytes bytes)
+{
+    json_t *set = json_object();
+    FUZZ_CHECK(problem_set_add(set, "n1", bytes, 1000) == problem_set_add(set, "\xff", bytes, 1000));
+    json_t *list = problem_set_list(set);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        FUZZ_CHECK(json_array_size(json_object_get(json_array_get(list, i), "nodes")) >= 2);
+    }
+    json_decref(list);
+    json_decref(set);
+}
+
+static void copy_text(char *out, size_t size, struct hearsay_bytes text)
+{
+    memset(out, 0, size);
+    bytes_copy(out, text.data, text.size < size ? text.size : size - 1);
+}
+
+static void as_records(struct hearsay_bytes bytes)
+{
+    char verdict[2048];
+    struct recall recall = {.copy_text = copy_text};
+    recall_add(&recall, "n2", bytes_of_string("n1"), bytes, 1000000);
+    recall_finish(&recall, "n2");
+    recall_verdict(&recall, "n2", verdict, sizeof verdict);
+    FUZZ_CHECK(verdict[0] != '\0');
+    recall_free(&recall);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    as_pages(bytes_of(data, size));
+    as_list(bytes_of(data, size));
+    as_records(bytes_of(data, size));
+    return 0;
+}

@@ -1,0 +1,59 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# The documents tell the truth about names: documents.sh ROOT. Every path and every C name between backticks exists in the tree, every link
+# leads to a file, every `./dev COMMAND` and benchmark is one, every Debian package of ./dev is explained, and the README's figures are those of
+# doc/performance.md. Every source file that a comment names exists too.
+# shellcheck disable=SC2086,SC2013,SC2016 # lists of files, of words without blanks; backticks of Markdown
+set -eu
+cd "$1"
+pages='README.md ARCHITECTURE.md HACKING.md CHANGELOG.md SECURITY.md doc/*.md'
+code='src include tests/lib examples bench'
+status=0
+complain() {
+    echo "$1"
+    status=1
+}
+
+# Conventions and placeholders, not names in the tree.
+is_pattern() {
+    case $1 in
+    hearsay_verb | file_verb | _ms | _at | is_ | has_ | can_ | *NAME* | *TOPIC* | *FOLDER* | build*) return 0 ;;
+    esac
+    return 1
+}
+
+for name in $(grep -oh '`[a-z][a-z0-9]*_[a-z0-9_]*`' $pages | tr -d '`' | sort -u); do
+    case $name in hearsay_*_total) name=${name#hearsay_} name=${name%_total} ;; esac # a metric of a counter
+    is_pattern "$name" || grep -rqw -e "$name" $code || complain "no such name: $name ($(grep -l -e "\`$name\`" $pages | tr '\n' ' '))"
+done
+for path in $(grep -oh '`[a-z][a-z]*/[A-Za-z0-9_./-]*`\|([a-z]*/[a-z0-9_./]*\.[ch])' $pages | tr -d '`()' | sort -u); do
+    is_pattern "$path" || [ -e "$path" ] || complain "no such path: $path ($(grep -lF -e "$path" $pages | tr '\n' ' '))"
+done
+for page in $pages; do # a link is relative to its page
+    for link in $(grep -o '](\([^)#]*\))' "$page" | sed 's/](\(.*\))/\1/' | grep -v '^http' | sort -u); do
+        [ -e "$(dirname "$page")/$link" ] || complain "a link leads nowhere: $link in $page"
+    done
+done
+sources=$(find $code tests -name '*.[ch]')
+for file in $(grep -rhE --include='*.[ch]' '^ \* |/\* ' $code | grep -oE '[ (][a-z][a-z0-9_/]*\.[ch]\b' | tr -d ' (' | sort -u); do
+    case /$sources in *[!a-z_]"$file"*) ;; *) complain "a comment names no file: $file ($(grep -rlwF -e "$file" $code | tr '\n' ' '))" ;; esac
+done
+help=$(./dev help)
+for command in $(grep -oh '\./dev [a-z][a-z-]*' $pages | sed 's/.* //' | sort -u); do
+    echo "$help" | grep -q -e "^  $command " || complain "no such command: ./dev $command"
+done
+for command in $(echo "$help" | sed -n 's/^  \([a-z-]*\) .*/\1/p'); do
+    grep -q -e "^$command)\|^$command |" dev || complain "./dev help speaks of $command, which is not there"
+done
+benchmarks="$(sed -n "s/^all='\(.*\)'/\1/p" bench/run.sh) switch blocked-udp"
+for name in $(grep -oh '\./dev bench [a-z -]*' $pages | sed 's/.* bench //;s/--.*//'); do
+    echo " $benchmarks " | grep -q -F -e " $name " || complain "no such benchmark: ./dev bench $name"
+done
+for package in $(sed -n "/^packages='/,/'\$/p" dev | sed "s/^packages='//;s/'\$//"); do
+    grep -q -w -e "$package" HACKING.md || complain "HACKING.md does not explain the package $package"
+done
+rows=$(sed -n '/^## What it costs/,/^## Limits/{/^|/p}' README.md)
+[ -n "$rows" ] || complain 'README.md has no figures'
+echo "$rows" | grep -vxF -f doc/performance.md && complain 'README.md has these rows of figures, and doc/performance.md has not'
+exit $status

@@ -1,0 +1,119 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# Includes point down only: each folder may include what stands in its line, and itself. A folder of the product without a line fails.
+set -eu
+cd "$1/src"
+
+turn='core/turn core/wire core/base hearsay'
+members="core/membership core/spread $turn"
+program='common core/base core/wire/msgpack.h hearsay uv.h system'
+logs="agent/log agent/base $program"
+dial='driver/net/dial.h driver/net/lookup.h'
+
+rules() {
+    cat <<END
+core/base        hearsay/types.h
+core/wire        core/base hearsay/types.h
+core/turn        core/wire core/base hearsay
+core/spread      $turn
+core/compare     core/wire core/base hearsay
+core/membership  core/spread $turn
+core/sets        core/compare $members
+core/serf        $members
+core/store       $members
+core/items       $members
+core/replication core/compare core/store $members
+core/streams     core/serf $members
+core/detector    core/streams core/serf $members
+core/abi         core/base hearsay
+core/services    core/abi core/wire core/base hearsay
+core/problems    core/base hearsay
+core/inspect     core/abi core/wire core/base hearsay
+core/node        core hearsay
+common           core/base hearsay uv.h system
+common/input     core/base hearsay system
+common/rpc       common/input common/address.h core/base core/wire/msgpack.h hearsay system
+common/explain   common core/base core/wire/msgpack.h hearsay system
+driver           common/nettle_digest.h common/address.h common/expression.h common/text.h core/abi core/base/bytes.h core/base/cursor.h core/base/prefetch.h hearsay uv.h system
+sim              core/base hearsay system
+agent            driver/input_limit.h driver/seek.h $dial $program
+agent/base       driver/input_limit.h $program
+agent/log        agent/base $dial $program
+agent/config     $logs
+agent/storage    agent/config $logs
+agent/handlers   $logs
+agent/items      agent/agent.h agent/handlers agent/config $logs
+agent/services   agent/agent.h agent/handlers agent/config $dial $logs
+agent/peers      agent/agent.h $logs
+agent/dns        agent/agent.h $logs
+agent/views      agent/agent.h agent/rpc/fields.h agent/rpc/kv_state.h agent/storage agent/peers agent/handlers $logs
+agent/rpc        agent/agent.h agent/items agent/views agent/storage/store.h agent/services agent/peers agent/handlers agent/config $logs
+agent/web        agent/agent.h agent/views agent/rpc agent/peers agent/dns agent/config agent/http/http.h $logs
+agent/http       common/input/lines.h files_table.h hearsay uv.h system
+cli              sim agent/process.h agent/base/text.h agent/config/setup.h agent/preflight.h driver/net/names.h $program
+../include       hearsay uv.h features.h
+../examples      plain_sockets.h hearsay uv.h system
+END
+}
+
+# Each part has a line, and so has each folder of core, common and agent. Tests may include anything.
+folders() {
+    find core common agent -mindepth 1 -maxdepth 1 -type d
+    find . -mindepth 1 -maxdepth 1 -type d ! -name core | sed 's|^..||'
+}
+
+unchecked=$(folders | sort -u | while read -r folder; do
+    rules | grep -q "^$folder " || echo "$folder has no line in tests/lint/layers.sh: say what it may include"
+done)
+[ -z "$unchecked" ] || {
+    echo "$unchecked"
+    exit 1
+}
+
+drawn=$(sed -n '/^## Layers/,/^## A/{s|^src/\([a-z]*\)/ .*|\1|p;s|^    \([a-z]*\)/ .*|core/\1|p}' ../ARCHITECTURE.md | sort)
+[ "$drawn" = "$(find [a-z]* -maxdepth 1 -type d \( ! -path '*/*' -o -path 'core/*' \) | sort)" ] || {
+    echo 'the diagram in ARCHITECTURE.md does not show exactly the folders of src/ and src/core/'
+    exit 1
+}
+
+twice=$({
+    find core -name '*.[ch]' | sed 's|.*/||'
+    grep -rhoE '^(struct|enum|union) [a-z_0-9]+ \{' core
+} | sort | uniq -d)
+[ -z "$twice" ] || {
+    echo "names of files and types must be unique in src/core/: $twice"
+    exit 1
+}
+
+# The core may ask the C library for this and nothing else.
+core_headers='stdbool.h stddef.h stdint.h string.h math.h'
+
+rules | while read -r folder allowed; do
+    [ -d "$folder" ] || continue
+    grep -rHo --include='*.[ch]' '^[[:space:]]*#[[:space:]]*include[[:space:]]*[<"][^>"]*' "$folder" | sed 's/:[^<"]*/ /' |
+        while read -r file include; do
+            path=${include#?}
+            case $folder:$file in common:common/*/* | agent:agent/*/*) continue ;; esac # these have lines of their own
+            for allowance in $folder $allowed; do
+                case $path in
+                "$allowance" | "$allowance"/*) continue 2 ;;
+                esac
+                case $allowance in
+                system) case $include in '<'*) case $path in uv.h | hearsay/*) ;; *) continue 2 ;; esac ;; esac ;;
+                esac
+            done
+            case " $core_headers " in *" $path "*) continue ;; esac
+            case "$file $path" in
+            'core/base/memory.c stdlib.h' | 'core/abi/released.c stdatomic.h') continue ;;
+            esac
+            echo "$file includes $path: $folder may include only: $allowed"
+        done
+done >"${TMPDIR:-/tmp}/layers.$$"
+
+if [ -s "${TMPDIR:-/tmp}/layers.$$" ]; then
+    cat "${TMPDIR:-/tmp}/layers.$$"
+    rm "${TMPDIR:-/tmp}/layers.$$"
+    exit 1
+fi
+rm "${TMPDIR:-/tmp}/layers.$$"
