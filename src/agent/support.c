@@ -10,6 +10,7 @@
 #include "agent/rpc/catalog.h"
 #include "agent/views/view.h"
 #include "agent/web/web.h"
+#include "common/rpc/json.h"
 
 #define WHOLE_LINE_BYTES 1000
 
@@ -98,7 +99,7 @@ static void put_setting(struct text *out, const struct config *config, const str
     if (field->key == NULL || !(is_text || is_number || kind == CONFIG_WORDS || kind == CONFIG_SERVICES)) {
         return;
     }
-    text_printf(out, "\"%s\":", field->key);
+    json_key(out, field->key, "");
     if (is_text) {
         text_json_c(out, kind == CONFIG_SECRET ? "(hidden)" : *(char *const *)value);
     } else if (kind == CONFIG_SWITCH) {
@@ -118,9 +119,9 @@ static void write_settings(void *part, struct text *out)
     for (size_t i = 0; i < config_field_count; i++) {
         put_setting(out, config, &config_fields[i]);
     }
-    text_puts(out, "\"numbers\":{");
+    json_key(out, "numbers", "{");
     for (size_t i = 0; i < config->number_count; i++) {
-        text_printf(out, "%s\"%s\":%llu", i == 0 ? "" : ",", config->numbers[i].name, (unsigned long long)config->numbers[i].value);
+        json_add(out, FIELDS(field_uint(config->numbers[i].name, config->numbers[i].value)));
     }
     text_puts(out, "}}\n");
 }

@@ -9,6 +9,7 @@
 #include "cli/plain.h"
 #include "cli/value.h"
 #include "common/rpc/fields.h"
+#include "common/rpc/json.h"
 
 #include <errno.h>
 #include <hearsay/items_uv.h>
@@ -161,6 +162,17 @@ static int follow(struct sending *s)
     }
 }
 
+static void print_id(const struct sending *s)
+{
+    struct text json = {0};
+    json_open(&json, NULL);
+    json_key(&json, "item", " ");
+    text_json_c(&json, s->id);
+    text_puts(&json, "}");
+    puts(s->is_json ? json.data : s->id);
+    text_deinit(&json);
+}
+
 static int run_send(int count, char **arguments)
 {
     struct sending s = {.path = arguments[0]};
@@ -185,7 +197,7 @@ static int run_send(int count, char **arguments)
     }
     int result = upload(&s);
     if (result == EXIT_DONE && is_not_waiting) {
-        printf(s.is_json ? "{\"item\": \"%s\"}\n" : "%s\n", s.id);
+        print_id(&s);
     } else if (result == EXIT_DONE) {
         result = follow(&s);
     }

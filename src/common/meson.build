@@ -2,6 +2,6 @@
 
 subdir('input')
 
-rpc_lib = static_library('hearsay-rpc', 'rpc/fields.c', 'explain/problem_set.c', 'explain/recall.c', 'explain/recall_verdict.c', 'rpc/rpc.c', 'explain/story.c', dependencies : input_dep,
+rpc_lib = static_library('hearsay-rpc', 'escape.c', 'rpc/fields.c', 'rpc/json.c', 'explain/problem_set.c', 'explain/recall.c', 'explain/recall_verdict.c', 'rpc/rpc.c', 'explain/story.c', dependencies : input_dep,
   include_directories : [public, source])
 rpc_dep = declare_dependency(link_with : rpc_lib, dependencies : input_dep, include_directories : source)

@@ -33,7 +33,7 @@ core/inspect     core/abi core/wire core/base hearsay
 core/node        core hearsay
 common           core/base hearsay uv.h system
 common/input     core/base hearsay system
-common/rpc       common/input common/address.h core/base core/wire/msgpack.h hearsay system
+common/rpc       common/input common/address.h common/escape.h core/base core/wire/msgpack.h hearsay system
 common/explain   common core/base core/wire/msgpack.h hearsay system
 driver           common/nettle_digest.h common/address.h common/expression.h common/text.h core/abi core/base/bytes.h core/base/cursor.h core/base/prefetch.h hearsay uv.h system
 sim              core/base hearsay system

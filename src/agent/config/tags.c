@@ -8,6 +8,7 @@
 #include "core/base/bytes.h"
 #include "common/input/document.h"
 #include "common/input/file.h"
+#include "common/rpc/json.h"
 
 #include <limits.h>
 #include <unistd.h>
@@ -167,9 +168,11 @@ void tags_save(struct disk_queue *disk, const struct config *config, const struc
         lists_tags_json(tags, &file.content);
     } else {
         file.path = runtime_path(config, path);
-        text_puts(&file.content, "{\"configured\": ");
+        json_open(&file.content, NULL);
+        json_key(&file.content, "configured", " ");
         lists_tags_json(&config->tags, &file.content);
-        text_puts(&file.content, ", \"tags\": ");
+        json_next(&file.content, " ");
+        json_key(&file.content, "tags", " ");
         lists_tags_json(tags, &file.content);
         text_puts(&file.content, "}\n");
     }

@@ -7,6 +7,7 @@
 #include "agent/handlers/handlers.h"
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
+#include "agent/log/eventlog.h"
 
 #include <hearsay/items_uv.h>
 #include <malloc.h>
@@ -19,18 +20,11 @@ static const struct hearsay_problem_kind not_stored = {"item-not-stored", HEARSA
 
 static void note_item(struct agent *agent, const char *word, const struct hearsay_event *event)
 {
-    const char *const fields[][2] = {
-        {"item", event->item}, {"name", event->name}, {"from", event->from}, {"path", event->path}, {"text", event->text}};
     struct text line = {0};
-    text_printf(&line, "{\"schema\":1,\"time_ms\":%llu,\"event\":\"%s\",\"size\":%llu", (unsigned long long)agent_unix_ms(agent), word,
-                (unsigned long long)event->bytes);
-    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
-        if (fields[i][1] != NULL) {
-            text_printf(&line, ",\"%s\":", fields[i][0]);
-            text_json_c(&line, fields[i][1]);
-        }
-    }
-    text_puts(&line, "}\n");
+    eventlog_note(&line, word, agent_unix_ms(agent),
+                  FIELDS(field_uint("size", event->bytes), field_str_if_any("item", event->item), field_str_if_any("name", event->name),
+                         field_str_if_any("from", event->from), field_str_if_any("path", event->path),
+                         field_str_if_any("text", event->text)));
     agent_note(agent, line.data);
     text_deinit(&line);
 }

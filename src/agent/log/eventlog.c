@@ -6,6 +6,7 @@
 
 #include "common/address.h"
 #include "common/explain/story.h"
+#include "common/rpc/json.h"
 
 #include <sys/stat.h>
 #include <time.h>
@@ -60,7 +61,7 @@ void eventlog_visit_cause(const struct hearsay_cause *cause, eventlog_visit visi
 
 struct cause_writer {
     struct text *out;
-    bool has_any, is_in_probe;
+    bool is_in_probe;
 };
 
 /* The probe_… pieces follow each other, so they can go into an object of their own while they last. */
@@ -70,26 +71,18 @@ static void write_piece(void *context, const char *key, const char *text, uint64
     bool is_probe = strncmp(key, "probe_", 6) == 0;
     if (w->is_in_probe && !is_probe) {
         text_puts(w->out, "}");
-        w->is_in_probe = false;
+    } else if (is_probe && !w->is_in_probe) {
+        json_key(w->out, "probe", "{");
     }
-    text_puts(w->out, w->has_any ? "," : "");
-    if (is_probe && !w->is_in_probe) {
-        text_puts(w->out, "\"probe\":{");
-        w->is_in_probe = true;
-    }
-    w->has_any = true;
-    text_printf(w->out, "\"%s\":", is_probe ? key + 6 : key);
-    if (text != NULL) {
-        text_json_c(w->out, text);
-    } else {
-        text_printf(w->out, "%llu", (unsigned long long)number);
-    }
+    w->is_in_probe = is_probe;
+    key += is_probe ? 6 : 0;
+    json_add(w->out, FIELDS(text != NULL ? field_str(key, text) : field_uint(key, number)));
 }
 
 static void put_cause(struct text *out, const struct hearsay_cause *cause)
 {
-    struct cause_writer w = {out, false, false};
-    text_puts(out, ",\"cause\":{");
+    struct cause_writer w = {out, false};
+    json_key(out, "cause", "{");
     eventlog_visit_cause(cause, write_piece, &w);
     text_puts(out, w.is_in_probe ? "}}" : "}");
 }
@@ -117,39 +110,32 @@ static void put_place(struct text *out, const struct hearsay_address *address)
 {
     char ip[46];
     address_host_text(address, ip);
-    text_printf(out, "\"addr\":\"%s\",\"port\":%u", ip, (unsigned)address->port);
-}
-
-static void put_tags(struct text *out, const struct hearsay_member *member)
-{
-    struct hearsay_bytes key, value;
-    const char *comma = "";
-    text_puts(out, "{");
-    for (size_t position = 0; hearsay_next_tag(member, &position, &key, &value); comma = ",") {
-        text_puts(out, comma);
-        text_json(out, key);
-        text_puts(out, ":");
-        text_json(out, value);
-    }
-    text_puts(out, "}");
+    json_add(out, FIELDS(field_str("addr", ip), field_uint("port", address->port)));
 }
 
 static void put_member(struct text *out, const struct hearsay_member *member)
 {
-    text_puts(out, ",\"member\":{\"name\":");
-    text_json_c(out, member->name == NULL ? "" : member->name);
-    text_puts(out, ",");
+    struct hearsay_bytes key, value;
+    json_key(out, "member", "");
+    json_open(out, FIELDS(field_str("name", member->name == NULL ? "" : member->name)));
     put_place(out, &member->address);
-    text_puts(out, ",\"tags\":");
-    put_tags(out, member);
-    text_puts(out, "}");
+    json_key(out, "tags", "{");
+    for (size_t position = 0; hearsay_next_tag(member, &position, &key, &value);) {
+        json_pair(out, key, value);
+    }
+    text_puts(out, "}}");
 }
 
-static void put_payload(struct text *out, const struct hearsay_event *event)
+static void begin_line(struct text *out, const char *event, uint64_t unix_ms)
 {
-    text_puts(out, ",\"payload\":\"");
-    text_base64(out, event->payload);
-    text_puts(out, "\"");
+    json_open(out, FIELDS(field_uint("schema", 1), field_uint("time_ms", unix_ms), field_str("event", event)));
+}
+
+void eventlog_note(struct text *out, const char *event, uint64_t unix_ms, const struct field *fields)
+{
+    begin_line(out, event, unix_ms);
+    json_add(out, fields);
+    text_puts(out, "}\n");
 }
 
 /* Answers to what was asked go to who asked; strangers that are refused are for the agent's log only. */
@@ -166,28 +152,23 @@ bool eventlog_line(struct text *out, const struct hearsay_event *event, uint64_t
     }
     bool is_user = event->type == HEARSAY_USER_EVENT || event->type == HEARSAY_LARGE_EVENT || event->type == HEARSAY_QUERY,
          is_message = event->type == HEARSAY_MESSAGE;
-    text_printf(out, "{\"schema\":1,\"time_ms\":%llu,\"event\":\"%s\"", (unsigned long long)unix_ms, hearsay_event_text(event->type));
+    const char *word = hearsay_event_text(event->type);
+    begin_line(out, word, unix_ms);
     if (is_user) {
-        text_puts(out, ",\"name\":");
-        text_json_c(out, event->name == NULL ? "" : event->name);
-        text_printf(out, ",\"ltime\":%llu", (unsigned long long)event->ltime);
-        if (event->type == HEARSAY_QUERY) {
-            text_puts(out, ",\"from\":");
-            text_json_c(out, event->from == NULL ? "" : event->from);
-        }
+        json_add(out, FIELDS(field_str("name", event->name == NULL ? "" : event->name), field_uint("ltime", event->ltime),
+                             FIELD_IF(event->type == HEARSAY_QUERY, field_str("from", event->from == NULL ? "" : event->from))));
     }
     if (is_user || is_message) {
-        put_payload(out, event);
+        json_add(out, FIELDS(field_base64("payload", event->payload)));
     } else {
         put_member(out, &event->member);
         if (event->type == HEARSAY_CONFLICT || event->type == HEARSAY_FOREIGN_CLUSTER) {
-            text_puts(out, ",\"other\":{");
+            json_key(out, "other", "{");
             put_place(out, &event->other_address);
             text_puts(out, "}");
         }
         put_cause(out, &event->cause);
-        text_puts(out, ",\"text\":");
-        text_json_c(out, eventlog_sentence((char[EVENTLOG_SENTENCE]){0}, hearsay_event_text(event->type), &event->cause));
+        json_add(out, FIELDS(field_str("text", eventlog_sentence((char[EVENTLOG_SENTENCE]){0}, word, &event->cause))));
     }
     text_puts(out, "}\n");
     return true;
@@ -195,13 +176,10 @@ bool eventlog_line(struct text *out, const struct hearsay_event *event, uint64_t
 
 void eventlog_ready(struct text *out, const char *name, const struct hearsay_address *address, const char *rpc_addr, int pid)
 {
-    text_puts(out, "{\"schema\":1,\"event\":\"ready\",\"name\":");
-    text_json_c(out, name);
-    text_puts(out, ",");
+    json_open(out, FIELDS(field_uint("schema", 1), field_str("event", "ready"), field_str("name", name)));
     put_place(out, address);
-    text_puts(out, ",\"rpc_addr\":");
-    text_json_c(out, rpc_addr);
-    text_printf(out, ",\"pid\":%d}\n", pid);
+    json_add(out, FIELDS(field_str("rpc_addr", rpc_addr), field_int("pid", pid)));
+    text_puts(out, "}\n");
 }
 
 /* In the place of lines that a slow reader missed. */
@@ -209,8 +187,7 @@ static void put_gap(struct text *out, uint64_t lines)
 {
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
-    text_printf(out, "{\"schema\":1,\"time_ms\":%llu,\"event\":\"dropped\",\"lines\":%llu}\n",
-                (unsigned long long)now.tv_sec * 1000 + (unsigned long long)now.tv_nsec / 1000000, (unsigned long long)lines);
+    eventlog_note(out, "dropped", (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000, FIELDS(field_uint("lines", lines)));
 }
 
 /* A pipe in the file system may have no reader for days, and what waited for one would be old news. */

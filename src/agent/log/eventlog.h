@@ -6,11 +6,14 @@
 #define HEARSAY_AGENT_EVENTLOG_H
 
 #include "agent/log/sink.h"
+#include "common/rpc/json.h"
 
 #include <hearsay/hearsay.h>
 
 /* Appends the line of event, newline included. False (nothing appended) for events that are answers to our own wishes. */
 bool eventlog_line(struct text *out, const struct hearsay_event *event, uint64_t unix_ms);
+/* Appends a line about an event of the agent itself, newline included. */
+void eventlog_note(struct text *out, const char *event, uint64_t unix_ms, const struct field *fields);
 /* The first line, once the sockets are open. */
 void eventlog_ready(struct text *out, const char *name, const struct hearsay_address *address, const char *rpc_addr, int pid);
 

@@ -8,28 +8,26 @@
 #include "agent/services/instances.h"
 #include "core/base/bytes.h"
 #include "common/address.h"
+#include "common/rpc/json.h"
 
 struct writing {
     const struct agent *agent;
     const struct catalog_query *query;
     struct text *out;
-    const char *comma;
 };
 
 static void put_tags(const struct hearsay_service *service, struct text *out)
 {
     struct hearsay_bytes key, value;
-    text_puts(out, ",\"tags\":[");
+    json_key(out, "tags", "[");
     for (size_t position = 0; hearsay_service_next_tag(service, &position, &value);) {
-        text_puts(out, position > 1 ? "," : "");
+        json_next(out, "");
         text_json(out, value);
     }
-    text_puts(out, "],\"meta\":{");
+    text_puts(out, "]");
+    json_key(out, "meta", "{");
     for (size_t position = 0; hearsay_service_next_meta(service, &position, &key, &value);) {
-        text_puts(out, position > 1 ? "," : "");
-        text_json(out, key);
-        text_puts(out, ":");
-        text_json(out, value);
+        json_pair(out, key, value);
     }
     text_puts(out, "}");
 }
@@ -44,26 +42,15 @@ static bool put_instance(void *context, const struct hearsay_service *service)
     }
     struct hearsay_service_detail detail = instances_detail(w->agent, service);
     address_host_text(&service->address, ip);
-    text_puts(w->out, w->comma);
-    text_puts(w->out, "\n {\"name\":");
-    text_json(w->out, service->name);
-    text_puts(w->out, ",\"node\":");
-    text_json_c(w->out, service->node);
-    text_puts(w->out, ",\"id\":");
-    text_json(w->out, service->id);
-    text_printf(w->out, ",\"address\":\"%s\",\"port\":%u,\"healthy\":%s,\"state\":\"%s\",\"node_status\":\"%s\"", ip, service->address.port,
-                service->is_healthy ? "true" : "false", hearsay_service_state_text(service->state),
-                hearsay_status_text(service->node_status));
-    if (service->rtt >= 0) {
-        text_printf(w->out, ",\"rtt_ms\":%.3f", service->rtt * 1000);
-    }
+    json_next(w->out, "\n ");
+    json_open(w->out, FIELDS(field_text("name", service->name), field_str("node", service->node), field_text("id", service->id),
+                             field_str("address", ip), field_uint("port", service->address.port), field_bool("healthy", service->is_healthy),
+                             field_str("state", hearsay_service_state_text(service->state)),
+                             field_str("node_status", hearsay_status_text(service->node_status)),
+                             FIELD_IF(service->rtt >= 0, field_fixed("rtt_ms", service->rtt * 1000, 3))));
     put_tags(service, w->out);
-    text_puts(w->out, ",\"output\":");
-    text_json(w->out, service->output);
-    text_printf(w->out, ",\"since_ms\":%llu,\"check\":", (unsigned long long)detail.since_ms);
-    text_json(w->out, detail.check);
+    json_add(w->out, FIELDS(field_text("output", service->output), field_uint("since_ms", detail.since_ms), field_text("check", detail.check)));
     text_puts(w->out, "}");
-    w->comma = ",";
     return true;
 }
 
@@ -92,10 +79,9 @@ static void put_name(struct writing *w, const struct hearsay_services_name *name
     struct hearsay_services_query q = {.name = name->name, .is_healthy_only = true};
     unsigned warnings = 0;
     (void)hearsay_services_find(w->agent->catalog, hearsay_uv_now(w->agent->uv), &q, count_warning, &warnings);
-    text_printf(w->out, "%s\n {\"name\":", w->comma);
-    text_json(w->out, name->name);
-    text_printf(w->out, ",\"instances\":%u,\"healthy\":%u,\"warning\":%u}", name->instances, name->healthy, warnings);
-    w->comma = ",";
+    json_next(w->out, "\n ");
+    json_put(w->out, FIELDS(field_text("name", name->name), field_uint("instances", name->instances), field_uint("healthy", name->healthy),
+                            field_uint("warning", warnings)));
 }
 
 bool catalog_wants_instances(const struct catalog_query *query)
@@ -133,8 +119,9 @@ uint64_t catalog_index(const struct agent *agent, struct hearsay_bytes name)
 
 void catalog_json(const struct agent *agent, const struct catalog_query *query, struct text *out)
 {
-    struct writing writing = {agent, query, out, ""};
-    text_printf(out, "{\"index\":%llu,\"services\":[", (unsigned long long)catalog_index(agent, query->name));
+    struct writing writing = {agent, query, out};
+    json_open(out, FIELDS(field_uint("index", catalog_index(agent, query->name))));
+    json_key(out, "services", "[");
     if (query->name.size == 0) {
         put_all(&writing);
     } else {
@@ -143,8 +130,7 @@ void catalog_json(const struct agent *agent, const struct catalog_query *query, 
     const char *gap = kv_state(agent).gap;
     text_puts(out, "]");
     if (gap != NULL) {
-        text_puts(out, ",\"complete\":false,\"warning\":");
-        text_json_c(out, gap);
+        json_add(out, FIELDS(field_bool("complete", false), field_str("warning", gap)));
     }
     text_puts(out, "}\n");
 }

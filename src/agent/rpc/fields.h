@@ -6,7 +6,7 @@
 #define HEARSAY_AGENT_FIELDS_H
 
 #include "agent/base/lists.h"
-#include "common/rpc/fields.h"
+#include "common/rpc/json.h"
 #include "core/wire/msgpack.h"
 
 /* A string with a NUL behind it, to be freed. */
@@ -21,21 +21,6 @@ static inline struct field field_payload(const char *name, struct hearsay_bytes 
     return field_bin(name, value.size == 0 ? bytes_of(NULL, 0) : value);
 }
 
-static inline struct field field_str_if_any(const char *name, const char *text)
-{
-    return text == NULL ? field_none() : field_str(name, text);
-}
-
-static inline struct field field_nil(const char *name)
-{
-    return field_bin(name, bytes_of(NULL, 0));
-}
-
-static inline struct field field_str_or_nil(const char *name, const char *text)
-{
-    return text == NULL ? field_nil(name) : field_str(name, text);
-}
-
 /* The same as FIELDS_READ, of a whole request. */
 #define BODY_READ(body, ...) FIELDS_READ((struct reader[]){reader_of(body)}, __VA_ARGS__)
 
@@ -45,9 +30,5 @@ bool fields_read_tags(struct reader r, struct taglist *tags, size_t most);
 
 /* Appends a map. */
 void fields_put(struct text *out, const struct field *fields);
-/* Appends the same map as a JSON object in one line. Binary values become base64. */
-void fields_json(struct text *out, const struct field *fields);
-/* Appends one value that this agent has encoded, as JSON with a line for each object of a list. */
-void fields_to_json(struct text *out, struct hearsay_bytes encoded);
 
 #endif

@@ -25,14 +25,14 @@ static void write_entry(struct text *out, enum face face, struct agent *agent, c
     }
     const struct field *fields =
         FIELDS(field_str_if_any("Event", event), event == NULL ? field_none() : field_uint("Change", change),
-               face == FACE_HTTP && text_is_utf8(entry->key) ? field_text("key", entry->key) : field_bin(NAMED("Key", "key_base64"), entry->key),
+               NAMED(field_bin("Key", entry->key), field_key(entry->key)),
                has_value ? field_bin(NAMED("Value", "value"), entry->value.size > 0 ? entry->value : bytes_of("", 0)) : field_none(),
                NAMED(field_uint("Hlc", entry->version.hlc), field_str("version", version)), FOR_RPC(field_uint("Origin", entry->version.origin)),
                field_uint(NAMED("Size", "size"), entry->value.size),
                NAMED(field_uint("TTL", ttl_ms), ttl_ms == 0 ? field_none() : field_double("ttl_s", (double)ttl_ms / 1000)),
                NAMED(field_str_if_any("Writer", writer), field_str_or_nil("writer", writer)),
                FOR_HTTP(field_uint("written_ms", entry->version.hlc >> 16)));
-    NAMED(fields_put, fields_json)(out, fields);
+    NAMED(fields_put, json_put)(out, fields);
 }
 
 void kv_write_entry(struct text *out, enum face face, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value)

@@ -6,6 +6,7 @@
 #include "agent/services/instances.h"
 
 #include "core/base/bytes.h"
+#include "agent/log/eventlog.h"
 
 #define PORTION 128
 #define PORTION_MS 10
@@ -46,37 +47,38 @@ static void put_sentence(struct text *out, const struct hearsay_service *service
 {
     static const char *const verbs[] = {"is passing", "has a warning", "is critical", "is in maintenance"};
     if (service == NULL || service->node_status == HEARSAY_FAILED) {
-        text_json_c(out, service == NULL ? "was removed" : "is down: its node has failed");
+        text_puts(out, service == NULL ? "was removed" : "is down: its node has failed");
         return;
     }
-    struct text sentence = {0};
-    text_puts(&sentence, verbs[service->state]);
+    text_puts(out, verbs[service->state]);
     if (check.size > 0) {
-        text_printf(&sentence, ": check %.*s", (int)check.size, (const char *)check.data);
+        text_printf(out, ": check %.*s", (int)check.size, (const char *)check.data);
     }
     if (service->output.size > 0) {
-        text_printf(&sentence, ": %.*s", (int)service->output.size, (const char *)service->output.data);
+        text_printf(out, ": %.*s", (int)service->output.size, (const char *)service->output.data);
     }
-    text_json(out, bytes_of(sentence.data, strcspn(sentence.data, "\r\n")));
-    text_deinit(&sentence);
+    out->size = strcspn(out->data, "\r\n");
+}
+
+static void add_line(struct instances *all, const char *event, const struct field *fields)
+{
+    eventlog_note(&all->lines, event, agent_unix_ms(all->agent), fields);
+    text_put(&all->lines, "", 1);
 }
 
 static void put_event(struct instances *all, const struct hearsay_service *before, const struct hearsay_service *after,
                       struct hearsay_bytes check)
 {
     const struct hearsay_service *service = after != NULL ? after : before;
-    struct text *out = &all->lines;
-    text_printf(out, "{\"schema\":1,\"time_ms\":%llu,\"event\":\"service-%s\",\"service\":{\"name\":",
-                (unsigned long long)agent_unix_ms(all->agent), word_of(after));
-    text_json(out, service->name);
-    text_puts(out, ",\"node\":");
-    text_json_c(out, service->node);
-    text_puts(out, ",\"id\":");
-    text_json(out, service->id);
-    text_printf(out, "},\"healthy\":%s,\"was\":\"%s\",\"text\":", after != NULL && after->is_healthy ? "true" : "false",
-                before == NULL ? "" : word_of(before));
-    put_sentence(out, after, check);
-    text_put(out, "}\n", sizeof "}\n");
+    const struct field *instance = FIELDS(field_text("name", service->name), field_str("node", service->node), field_text("id", service->id));
+    struct text sentence = {0};
+    char event[32];
+    snprintf(event, sizeof event, "service-%s", word_of(after));
+    put_sentence(&sentence, after, check);
+    add_line(all, event,
+             FIELDS(field_map("service", instance), field_bool("healthy", after != NULL && after->is_healthy),
+                    field_str("was", before == NULL ? "" : word_of(before)), field_text("text", text_bytes(&sentence))));
+    text_deinit(&sentence);
 }
 
 static void tell(void *part)
@@ -90,8 +92,7 @@ static void tell(void *part)
     if (all->told < all->lines.size) {
         agent_later(all->agent, PORTION_MS, tell, all);
     } else if (all->dropped > 0) {
-        text_printf(&all->lines, "{\"schema\":1,\"time_ms\":%llu,\"event\":\"dropped\",\"lines\":%zu}\n%c",
-                    (unsigned long long)agent_unix_ms(all->agent), all->dropped, '\0');
+        add_line(all, "dropped", FIELDS(field_uint("lines", all->dropped)));
         all->dropped = 0;
         agent_later(all->agent, 0, tell, all);
     } else {

@@ -6,6 +6,7 @@
 
 #include "agent/config/config.h"
 #include "agent/log/log.h"
+#include "common/rpc/json.h"
 
 #include <jansson.h>
 
@@ -294,31 +295,25 @@ const char *registry_report(struct registry *r, const char *id, const char *chec
 static void put_check(const struct registry *r, const struct check *check, struct text *out)
 {
     const struct check_definition *d = check->definition;
-    text_puts(out, "{\"name\":");
-    text_json_c(out, d->name);
-    text_printf(out, ",\"kind\":\"%s\",\"state\":\"%s\",\"since_s\":%.1f,\"output\":", definition_kind_word(d->kind),
-                hearsay_service_state_text(check->state), (double)((int64_t)uv_now(r->checks.loop) - check->since_ms) / 1000);
-    text_json(out, (struct hearsay_bytes){(const uint8_t *)check->output, check->output_size});
-    text_puts(out, "}");
+    json_put(out, FIELDS(field_str("name", d->name), field_str("kind", definition_kind_word(d->kind)),
+                         field_str("state", hearsay_service_state_text(check->state)),
+                         field_fixed("since_s", (double)((int64_t)uv_now(r->checks.loop) - check->since_ms) / 1000, 1),
+                         field_text("output", bytes_of(check->output, check->output_size))));
 }
 
 void registry_json(const struct registry *r, struct text *out)
 {
-    text_puts(out, "{\"services\":[");
+    json_open(out, NULL);
+    json_key(out, "services", "[");
     for (const struct own *own = r->first; own != NULL; own = own->next) {
-        text_puts(out, own == r->first ? "{\"id\":" : ",{\"id\":");
-        text_json_c(out, own->d.id);
-        text_puts(out, ",\"name\":");
-        text_json_c(out, own->d.name);
-        text_printf(out, ",\"state\":\"%s\",\"from\":\"%s\"", hearsay_service_state_text(registry_state(own)),
-                    own->is_configured ? "configuration" : "request");
-        if (own->maintenance != NULL) {
-            text_puts(out, ",\"maintenance\":");
-            text_json_c(out, own->maintenance);
-        }
-        text_puts(out, ",\"checks\":[");
+        json_next(out, "");
+        json_open(out, FIELDS(field_str("id", own->d.id), field_str("name", own->d.name),
+                              field_str("state", hearsay_service_state_text(registry_state(own))),
+                              field_str("from", own->is_configured ? "configuration" : "request"),
+                              field_str_if_any("maintenance", own->maintenance)));
+        json_key(out, "checks", "[");
         for (size_t i = 0; i < own->d.check_count; i++) {
-            text_puts(out, i == 0 ? "" : ",");
+            json_next(out, "");
             put_check(r, own->checks[i], out);
         }
         text_puts(out, "]}");

@@ -8,6 +8,7 @@
 #include "agent/base/disk.h"
 #include "agent/log/log.h"
 #include "common/input/document.h"
+#include "common/rpc/json.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -16,13 +17,11 @@
 
 static void put_results(const struct registry *r, struct text *json)
 {
-    const char *comma = "";
     for (const struct own *own = r->first; own != NULL; own = own->next) {
         for (size_t i = 0; i < own->d.check_count; i++) {
             if (own->checks[i]->has_result) {
-                text_printf(json, "%s\n  ", comma);
+                json_next(json, "\n  ");
                 registry_put_result(own, own->checks[i], json);
-                comma = ",";
             }
         }
     }
@@ -31,27 +30,21 @@ static void put_results(const struct registry *r, struct text *json)
 void registry_describe(void *registry, struct text *json)
 {
     const struct registry *r = registry;
-    const char *comma = "";
-    text_puts(json, "{\"services\":[");
+    json_open(json, NULL);
+    json_key(json, "services", "[");
     for (const struct own *own = r->first; own != NULL; own = own->next) {
         if (!own->is_configured) {
-            text_printf(json, "%s\n  ", comma);
+            json_next(json, "\n  ");
             text_puts(json, own->json);
-            comma = ",";
         }
     }
-    text_puts(json, "],\n \"maintenance\":{");
-    comma = "";
+    text_puts(json, "],\n ");
+    json_key(json, "maintenance", "{");
     for (const struct own *own = r->first; own != NULL; own = own->next) {
-        if (own->maintenance != NULL) {
-            text_puts(json, comma);
-            text_json_c(json, own->d.id);
-            text_puts(json, ":");
-            text_json_c(json, own->maintenance);
-            comma = ",";
-        }
+        json_add(json, FIELDS(field_str_if_any(own->d.id, own->maintenance)));
     }
-    text_puts(json, "},\n \"results\":[");
+    text_puts(json, "},\n ");
+    json_key(json, "results", "[");
     put_results(r, json);
     text_puts(json, "]}\n");
 }

@@ -8,45 +8,31 @@
 
 #include "agent/log/log.h"
 #include "common/input/lines.h"
+#include "common/rpc/json.h"
 
 #include <unistd.h>
 
-/* Takes the line over. */
-static void keep(struct registry *r, struct text *line)
+static void keep(struct registry *r, const struct field *change)
 {
-    text_puts(line, "}\n");
-    journal_add(&r->journal, line, REGISTRY_BATCH_MS);
-    text_deinit(line);
+    struct text line = {0};
+    json_line(&line, change);
+    journal_add(&r->journal, &line, REGISTRY_BATCH_MS);
+    text_deinit(&line);
 }
 
 void registry_keep_service(struct registry *r, const struct own *own)
 {
-    struct text line = {0};
-    text_puts(&line, "{\"register\":");
-    text_puts(&line, own->json);
-    keep(r, &line);
+    keep(r, FIELDS(field_json("register", own->json)));
 }
 
 void registry_keep_removal(struct registry *r, const char *id)
 {
-    struct text line = {0};
-    text_puts(&line, "{\"deregister\":");
-    text_json_c(&line, id);
-    keep(r, &line);
+    keep(r, FIELDS(field_str("deregister", id)));
 }
 
 void registry_keep_maintenance(struct registry *r, const struct own *own)
 {
-    struct text line = {0};
-    text_puts(&line, "{\"maintenance\":");
-    text_json_c(&line, own->d.id);
-    text_puts(&line, ",\"reason\":");
-    if (own->maintenance == NULL) {
-        text_puts(&line, "null");
-    } else {
-        text_json_c(&line, own->maintenance);
-    }
-    keep(r, &line);
+    keep(r, FIELDS(field_str("maintenance", own->d.id), field_str_or_nil("reason", own->maintenance)));
 }
 
 /* ---- the next life ------------------------------------------------------------------------------------------------------------------ */

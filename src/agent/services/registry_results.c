@@ -8,6 +8,7 @@
 #include "agent/services/own.h"
 
 #include "core/base/bytes.h"
+#include "common/rpc/json.h"
 
 #define RECENT_MS 300000 /* after the next run would have been due */
 #define REFRESH_MS 60000 /* a result that stays the same is written this often, in case the agent crashes */
@@ -21,20 +22,18 @@ static int64_t unix_offset(const struct agent *agent)
 
 void registry_put_result(const struct own *own, const struct check *check, struct text *out)
 {
-    long long offset = unix_offset(own->registry->agent);
-    text_puts(out, "{\"id\":");
-    text_json_c(out, own->d.id);
-    text_printf(out, ",\"check\":\"%016llx\",\"state\":\"%s\",\"since_ms\":%lld,\"at_ms\":%lld,\"output\":",
-                (unsigned long long)check->definition->digest, hearsay_service_state_text(check->state), check->since_ms + offset,
-                check->result_ms + offset);
-    text_json(out, bytes_of(check->output, strnlen(check->output, OUTPUT_BYTES))); /* the reader of JSON refuses a NUL */
-    text_puts(out, "}");
+    int64_t offset = unix_offset(own->registry->agent);
+    struct hearsay_bytes output = bytes_of(check->output, strnlen(check->output, OUTPUT_BYTES)); /* the reader of JSON refuses a NUL */
+    json_put(out, FIELDS(field_str("id", own->d.id), field_hex("check", check->definition->digest),
+                         field_str("state", hearsay_service_state_text(check->state)), field_int("since_ms", check->since_ms + offset),
+                         field_int("at_ms", check->result_ms + offset), field_text("output", output)));
 }
 
 static void keep_within(const struct own *own, struct check *check, uint64_t ms)
 {
     struct text line = {0};
-    text_puts(&line, "{\"result\":");
+    json_open(&line, NULL);
+    json_key(&line, "result", "");
     registry_put_result(own, check, &line);
     text_puts(&line, "}\n");
     journal_add(&own->registry->journal, &line, ms);

@@ -9,6 +9,7 @@
 #include "agent/peers/documents.h"
 #include "agent/rpc/fields.h"
 #include "agent/rpc/kv_state.h"
+#include "agent/log/eventlog.h"
 
 #define DROPS_SHOWN_MS 300000
 #define REPORT_EVERY_MS 30000
@@ -97,8 +98,8 @@ void health_json(struct agent *agent, struct text *out)
         put_problem(&items, agent, p);
         count++;
     }
-    fields_json(out, FIELDS(field_str("node", agent->name), field_uint("time_ms", agent_unix_ms(agent)), field_bool("ready", is_ready),
-                            field_array("problems", count, text_bytes(&items))));
+    json_put(out, FIELDS(field_str("node", agent->name), field_uint("time_ms", agent_unix_ms(agent)), field_bool("ready", is_ready),
+                         field_array("problems", count, text_bytes(&items))));
     text_puts(out, "\n");
     text_deinit(&items);
     text_deinit(&why);
@@ -127,10 +128,8 @@ static void note_problem(void *context, const struct hearsay_problem *p, bool ha
         return;
     }
     put_problem(&problem, agent, p);
-    fields_json(&line, FIELDS(field_uint("schema", 1), field_uint("time_ms", agent_unix_ms(agent)),
-                              field_str("event", has_ended ? "problem-end" : "problem-begin"),
-                              field_encoded("problem", text_bytes(&problem)), field_str("text", p->text)));
-    text_puts(&line, "\n");
+    eventlog_note(&line, has_ended ? "problem-end" : "problem-begin", agent_unix_ms(agent),
+                  FIELDS(field_encoded("problem", text_bytes(&problem)), field_str("text", p->text)));
     agent_note(agent, line.data);
     agent_later(agent, 0, publish_list, agent);
     text_deinit(&problem);

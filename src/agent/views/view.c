@@ -14,7 +14,7 @@ void view_json(const struct agent *agent, view *write, struct text *out)
 {
     struct text encoded = {0};
     write(agent, FACE_HTTP, &encoded);
-    fields_to_json(out, text_bytes(&encoded));
+    json_from_msgpack(out, text_bytes(&encoded));
     text_deinit(&encoded);
 }
 

@@ -20,8 +20,10 @@ static void end_burst(void *part)
     for (const struct timeline_count *kind = t->counts; kind < t->counts + TIMELINE_KINDS; kind++) {
         if (kind->count > BURST_LINES) {
             struct text line = {0};
-            text_printf(&line, "{\"schema\":1,\"time_ms\":%llu,\"event\":\"%s-burst\",\"text\":\"%u more events: %s, within %d s\"}",
-                        (unsigned long long)agent_unix_ms(t->agent), kind->event, kind->count - BURST_LINES, kind->event, BURST_MS / 1000);
+            char event[40], sentence[80];
+            snprintf(event, sizeof event, "%.23s-burst", kind->event);
+            snprintf(sentence, sizeof sentence, "%u more events: %.23s, within %d s", kind->count - BURST_LINES, kind->event, BURST_MS / 1000);
+            eventlog_note(&line, event, agent_unix_ms(t->agent), FIELDS(field_str("text", sentence)));
             backlog_put(&t->lines, line.data, line.size);
             text_deinit(&line);
         }
@@ -57,17 +59,23 @@ static void keep_event(void *part, const struct hearsay_event *event)
     text_deinit(&line);
 }
 
-/* The value of a field near the beginning of a line that this agent wrote. */
-static const char *value_of(const char *line, const char *field)
+/* The name of a line's event. It ends at a quote. */
+static const char *event_of(const char *line)
 {
-    const char *at = strstr(line, field);
-    return at == NULL ? "" : at + strlen(field);
+    const char *value = json_find(line, "event");
+    return value + (value[0] == '"');
+}
+
+static bool is_event(const char *line, const char *name)
+{
+    const char *event = event_of(line);
+    return strncmp(event, name, strlen(name)) == 0 && event[strlen(name)] == '"';
 }
 
 static void keep_note(void *part)
 {
     struct timeline *t = part;
-    if (admit(t, value_of(t->agent->note, "\"event\":\""))) {
+    if (admit(t, event_of(t->agent->note))) {
         backlog_put(&t->lines, t->agent->note, strlen(t->agent->note));
     }
 }
@@ -83,7 +91,7 @@ static void offer_lines(void *part, struct text *out)
     for (size_t i = 0; i < 2; i++) {
         uint64_t cursor = 0, lost;
         for (const char *line; (line = backlog_next(both[i], &cursor, &lost)) != NULL; left -= strlen(line) + 1) {
-            if (left <= OFFERED_BYTES && strstr(line, "\"event\":\"query\"") == NULL && strstr(line, "\"event\":\"message\"") == NULL) {
+            if (left <= OFFERED_BYTES && !is_event(line, "query") && !is_event(line, "message")) {
                 text_puts(out, line);
                 text_puts(out, "\n");
             }
@@ -95,7 +103,7 @@ static void offer_start(void *part, struct text *out)
 {
     struct text lines = {0};
     offer_lines(part, &lines);
-    text_printf(out, "%llu", lines.size == 0 ? 0 : strtoull(value_of(lines.data, "\"time_ms\":"), NULL, 10));
+    text_printf(out, "%llu", lines.size == 0 ? 0 : strtoull(json_find(lines.data, "time_ms"), NULL, 10));
     text_deinit(&lines);
 }
 

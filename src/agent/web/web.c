@@ -178,7 +178,9 @@ static bool next_line(struct web *web, struct web_talk *talk)
     }
     text_clear(&web->chunk);
     if (lost > 0) {
-        text_printf(&web->chunk, "event: lost\ndata: {\"lost\":%llu}\n\n", (unsigned long long)lost);
+        text_puts(&web->chunk, "event: lost\ndata: ");
+        json_line(&web->chunk, FIELDS(field_uint("lost", lost)));
+        text_puts(&web->chunk, "\n");
     }
     text_printf(&web->chunk, "id: %llu-%llu\ndata: ", (unsigned long long)web->epoch, (unsigned long long)talk->number);
     text_puts(&web->chunk, line);

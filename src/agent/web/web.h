@@ -14,6 +14,7 @@
 
 #include "agent/http/http.h"
 #include "common/rpc/switch.h"
+#include "common/rpc/json.h"
 
 /* What a request keeps from one try to the next, and a stream from one chunk to the next. */
 struct web_talk {

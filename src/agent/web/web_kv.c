@@ -122,28 +122,10 @@ static const char *read_wish(const struct http_request *request, struct wish *wi
 
 /* ---- entries as JSON ------------------------------------------------------------------------------------------------------------ */
 
-static void put_version(struct text *out, const struct hearsay_entry_version *version)
-{
-    text_printf(out, ",\"version\":\"%016llx-%016llx\"", (unsigned long long)version->hlc, (unsigned long long)version->origin);
-}
-
-static void put_key(struct text *out, struct hearsay_bytes key)
-{
-    if (text_is_utf8(key)) {
-        text_puts(out, "{\"key\":");
-        text_json(out, key);
-    } else {
-        text_puts(out, "{\"key_base64\":\"");
-        text_base64(out, key);
-        text_puts(out, "\"");
-    }
-}
-
 static void put_gap(struct text *out, const char *gap)
 {
     if (gap != NULL) {
-        text_puts(out, ",\"complete\":false,\"warning\":");
-        text_json_c(out, gap);
+        json_add(out, FIELDS(field_bool("complete", false), field_str("warning", gap)));
     }
 }
 
@@ -232,7 +214,7 @@ static void put_page(struct text *body, struct agent *agent, const struct wish *
     uint64_t unix_ms = agent_unix_ms(agent), count = 0;
     size_t work = 0;
     bool is_more;
-    text_puts(body, ",\"entries\":[");
+    json_key(body, "entries", "[");
     while ((is_more = hearsay_next_entry(agent->node, wish->key, &after, &entry)) && count < wish->limit && body->size < PAGE_BYTES &&
            work < SEARCH_BYTES) {
         if (wish->match[0] == '\0' || has_words(entry.key, wish->match, &work)) {
@@ -241,12 +223,8 @@ static void put_page(struct text *body, struct agent *agent, const struct wish *
         }
         last = entry.key;
     }
-    text_printf(body, "\n],\"more\":%s", is_more ? "true" : "false");
-    if (is_more) {
-        text_puts(body, ",\"next\":\"");
-        text_base64(body, last);
-        text_puts(body, "\"");
-    }
+    text_puts(body, "\n]");
+    json_add(body, FIELDS(field_bool("more", is_more), FIELD_IF(is_more, field_base64("next", last))));
 }
 
 static void answer_list(struct web *web, const struct wish *wish, struct http_answer *answer)
@@ -254,7 +232,7 @@ static void answer_list(struct web *web, const struct wish *wish, struct http_an
     struct kv_state state = kv_state(web->agent);
     struct text body = {0};
     if (wish->is_partial || is_gap_small(&state)) {
-        text_printf(&body, "{\"index\":%llu", (unsigned long long)newest_change(web));
+        json_open(&body, FIELDS(field_uint("index", newest_change(web))));
         put_page(&body, web->agent, wish);
         put_gap(&body, state.gap);
         text_puts(&body, "}\n");
@@ -318,9 +296,9 @@ static void answer_written(const struct web_talk *talk, const struct wish *wish,
         web_complain(answer, 503, talk->error);
         return;
     }
-    put_key(&body, wish->key);
-    put_version(&body, &(struct hearsay_entry_version){talk->hlc, talk->origin});
-    text_printf(&body, ",\"copies\":%u}\n", talk->copies);
+    char version[34];
+    snprintf(version, sizeof version, "%016llx-%016llx", (unsigned long long)talk->hlc, (unsigned long long)talk->origin);
+    json_line(&body, FIELDS(field_key(wish->key), field_str("version", version), field_uint("copies", talk->copies)));
     web_give(answer, 200, &body);
 }
 
@@ -414,7 +392,7 @@ static void put_frame(struct web *web, const char *kind, uint64_t number, const 
     }
     text_printf(out, "event: %s\ndata: ", kind);
     if (entry == NULL) {
-        text_printf(out, "{\"index\":%llu", (unsigned long long)number);
+        json_open(out, FIELDS(field_uint("index", number)));
         put_gap(out, kv_state(web->agent).gap);
         text_puts(out, "}");
     } else {

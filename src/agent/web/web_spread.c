@@ -24,9 +24,9 @@ static void answer_list(struct web *web, struct http_answer *answer)
     for (size_t i = 0; i < count && i < LISTED_MOST; i++) {
         const struct hearsay_hearing *one = &last[(count - 1 - i) % LISTED_MOST];
         text_puts(&body, i == 0 ? "\n" : ",\n");
-        fields_json(&body, FIELDS(field_text("name", one->name), field_uint("ltime", one->ltime),
-                                  field_uint("heard_ms", unix_ms - agent_ago_ms(agent, one->at_us)), field_str("how", spreads_how(one->how)),
-                                  field_str_or_nil("from", hearsay_name_at(agent->node, &one->from))));
+        json_put(&body, FIELDS(field_text("name", one->name), field_uint("ltime", one->ltime),
+                               field_uint("heard_ms", unix_ms - agent_ago_ms(agent, one->at_us)), field_str("how", spreads_how(one->how)),
+                               field_str_or_nil("from", hearsay_name_at(agent->node, &one->from))));
     }
     text_puts(&body, "\n]\n");
     web_give(answer, 200, &body);
@@ -36,7 +36,7 @@ static void answer_one(const struct spreading *s, struct http_answer *answer)
 {
     struct text encoded = {0}, body = {0};
     spreads_view(s, FACE_HTTP, &encoded);
-    fields_to_json(&body, text_bytes(&encoded));
+    json_from_msgpack(&body, text_bytes(&encoded));
     text_deinit(&encoded);
     web_give(answer, 200, &body);
 }

@@ -18,9 +18,7 @@ void web_give(struct http_answer *answer, int status, struct text *body)
 void web_complain(struct http_answer *answer, int status, const char *what)
 {
     struct text body = {0};
-    text_puts(&body, "{\"error\":");
-    text_json_c(&body, what);
-    text_puts(&body, "}\n");
+    json_line(&body, FIELDS(field_str("error", what)));
     web_give(answer, status, &body);
 }
 

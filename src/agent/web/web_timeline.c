@@ -8,14 +8,15 @@
 static void give_events(struct http_answer *answer, struct text *body, const struct backlog *lines, uint64_t cursor)
 {
     uint64_t lost, all_lost = 0;
-    const char *comma = "\n";
-    text_puts(body, ",\"events\":[");
-    for (const char *line; (line = backlog_next(lines, &cursor, &lost)) != NULL; comma = ",\n") {
-        text_puts(body, comma);
+    json_key(body, "events", "[");
+    for (const char *line; (line = backlog_next(lines, &cursor, &lost)) != NULL;) {
+        json_next(body, "\n");
         text_puts(body, line);
         all_lost += lost;
     }
-    text_printf(body, "],\"lost\":%llu}\n", (unsigned long long)all_lost);
+    text_puts(body, "]");
+    json_add(body, FIELDS(field_uint("lost", all_lost)));
+    text_puts(body, "}\n");
     web_give(answer, 200, body);
 }
 
@@ -31,8 +32,9 @@ void web_timeline(struct web *web, const struct http_request *request, struct ht
     char *end;
     bool is_ours = strtoull(since + strlen("since="), &end, 10) == t->started_ms && *end == '-';
     struct text body = {0};
-    text_printf(&body, "{\"started_ms\":%llu,\"last\":\"%llu-%llu\"", (unsigned long long)t->started_ms, (unsigned long long)t->started_ms,
-                (unsigned long long)t->lines.newest);
+    char last[48];
+    snprintf(last, sizeof last, "%llu-%llu", (unsigned long long)t->started_ms, (unsigned long long)t->lines.newest);
+    json_open(&body, FIELDS(field_uint("started_ms", t->started_ms), field_str("last", last)));
     give_events(answer, &body, &t->lines, is_ours ? strtoull(end + 1, NULL, 10) : 0);
 }
 
@@ -42,8 +44,7 @@ void web_timeline_earlier(struct web *web, const struct http_request *request, s
     struct text body = {0};
     (void)request;
     timeline_want_earlier(&web->timeline);
-    text_printf(&body, "{\"asking\":%s,\"complete\":%s,\"observer\":", earlier->is_asking ? "true" : "false",
-                earlier->is_complete ? "true" : "false");
-    text_json_c(&body, earlier->observer);
+    json_open(&body, FIELDS(field_bool("asking", earlier->is_asking), field_bool("complete", earlier->is_complete),
+                            field_str("observer", earlier->observer)));
     give_events(answer, &body, &earlier->lines, 0);
 }

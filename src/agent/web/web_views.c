@@ -15,7 +15,7 @@ static void put_why(const struct agent *agent, const char *name, const char *dia
     uint32_t count = view_records(agent, FACE_HTTP, bytes_of_string(name), SIZE_MAX, &records);
     fields_put(&encoded, FIELDS(field_str("name", name), field_str("observer", agent->name), field_str_if_any("diagnosis", diagnosis),
                                 field_array("records", count, text_bytes(&records))));
-    fields_to_json(out, text_bytes(&encoded));
+    json_from_msgpack(out, text_bytes(&encoded));
     text_deinit(&encoded);
     text_deinit(&records);
 }
@@ -36,7 +36,7 @@ void web_answer_health(struct web *web, const struct http_request *request, stru
     struct text body = {0};
     (void)request;
     hearsay_get_stats(web->agent->node, &stats);
-    text_printf(&body, "{\"status\":\"alive\",\"health_score\":%u}\n", stats.health_score);
+    json_line(&body, FIELDS(field_str("status", "alive"), field_uint("health_score", stats.health_score)));
     web_give(answer, 200, &body);
 }
 
@@ -99,7 +99,7 @@ void web_answer_ready(struct web *web, const struct http_request *request, struc
     struct text body = {0}, why = {0};
     bool is_ready = health_is_ready(web->agent, &why);
     (void)request;
-    fields_json(&body, FIELDS(field_bool("ready", is_ready), field_text("why", text_bytes(&why))));
+    json_put(&body, FIELDS(field_bool("ready", is_ready), field_text("why", text_bytes(&why))));
     text_puts(&body, "\n");
     text_deinit(&why);
     web_give(answer, is_ready ? 200 : 503, &body);

@@ -6,11 +6,9 @@
 
 #include "agent/config/setup.h"
 #include "cli/plain.h"
-#include "core/base/base64.h"
 #include "common/rpc/fields.h"
 
 #include <inttypes.h>
-#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -85,43 +83,19 @@ char *kv_key_text(struct hearsay_bytes key)
     return text;
 }
 
-static void put_base64(FILE *out, struct hearsay_bytes bytes)
+struct field kv_field_key(struct hearsay_bytes key)
 {
-    char text[4 * 3072 / 3 + 1];
-    for (size_t at = 0; at < bytes.size; at += 3072) { /* a multiple of three, so that the pieces join */
-        base64_encode(text, bytes.data + at, bytes.size - at < 3072 ? bytes.size - at : 3072);
-        fputs(text, out);
-    }
+    return field_styled(field_key(key), JSON_STYLE_SHORT);
 }
 
-void kv_json_value(FILE *out, struct hearsay_bytes value)
+struct field kv_field_ttl(const struct kv_item *item)
 {
-    fputs("\"value\":\"", out);
-    put_base64(out, value);
-    fputc('"', out);
+    return FIELD_IF(item->ttl_ms > 0, field_fixed("ttl_s", (double)item->ttl_ms / 1000, 3));
 }
 
-void kv_json_key(FILE *out, struct hearsay_bytes key)
+struct field kv_field_writer(const struct kv_item *item)
 {
-    json_t *string = json_stringn((const char *)key.data, key.size);
-    if (string == NULL) {
-        fputs("\"key_base64\":\"", out);
-        put_base64(out, key);
-        fputc('"', out);
-        return;
-    }
-    fputs("\"key\":", out);
-    plain_put_json(out, string, JSON_ENCODE_ANY);
-    json_decref(string);
-}
-
-void kv_json_writer(FILE *out, const struct kv_item *item)
-{
-    json_t *name = item->writer.size == 0 ? NULL : json_stringn((const char *)item->writer.data, item->writer.size);
-    fputs(",\"writer\":", out);
-    plain_put_json(out, name == NULL ? json_null() : name, JSON_ENCODE_ANY);
-    fprintf(out, ",\"written_ms\":%" PRIu64, item->hlc >> 16);
-    json_decref(name);
+    return item->writer.size == 0 ? field_nil("writer") : field_styled(field_text("writer", item->writer), JSON_STYLE_SHORT);
 }
 
 char *kv_writer_text(const struct kv_item *item)

@@ -9,6 +9,7 @@
 #include "cli/client.h"
 #include "cli/command.h"
 #include "common/input/lines.h"
+#include "common/rpc/json.h"
 
 #include <stdio.h>
 
@@ -42,12 +43,10 @@ bool kv_next_item(struct client *client, struct kv_item *item);
 void kv_version(const struct kv_item *item, char out[34]);
 /* Key for people: nothing in it steers the terminal. To be freed. */
 char *kv_key_text(struct hearsay_bytes key);
-/* "key":"…", or "key_base64":"…" when it is not UTF-8. */
-void kv_json_key(FILE *out, struct hearsay_bytes key);
-/* "value":"…" in base64. */
-void kv_json_value(FILE *out, struct hearsay_bytes value);
-/* ,"writer":"…","written_ms":… */
-void kv_json_writer(FILE *out, const struct kv_item *item);
+/* Fields for JSON: "key" or "key_base64"; "ttl_s" if the entry expires; "writer", which is null if it is unknown. */
+struct field kv_field_key(struct hearsay_bytes key);
+struct field kv_field_ttl(const struct kv_item *item);
+struct field kv_field_writer(const struct kv_item *item);
 /* The writer's name for people, or "unknown". To be freed. */
 char *kv_writer_text(const struct kv_item *item);
 /* The time of the write in UTC. Returns out. */

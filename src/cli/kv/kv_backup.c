@@ -35,11 +35,11 @@ static bool write_all(FILE *out, uint64_t *count)
     time_t now = time(NULL);
     struct tm utc;
     strftime(at, sizeof at, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &utc));
-    fprintf(out, "{\"backup\":%d,\"at\":\"%s\"}\n", BACKUP_VERSION, at);
+    json_print(out, FIELDS(field_uint("backup", BACKUP_VERSION), field_str("at", at)));
     if (!kv_export(out, count)) {
         return false;
     }
-    fprintf(out, "{\"entries\":%llu}\n", (unsigned long long)*count);
+    json_print(out, FIELDS(field_uint("entries", *count)));
     if (fflush(out) != 0 || ferror(out) || (fsync(fileno(out)) != 0 && errno != EINVAL)) { /* pipes cannot */
         command_fail("cannot write the backup: %s", strerror(errno));
         return false;

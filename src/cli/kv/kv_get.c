@@ -18,16 +18,9 @@ static void print_json(const struct kv_item *item)
 {
     char version[34];
     kv_version(item, version);
-    putchar('{');
-    kv_json_key(stdout, item->key);
-    putchar(',');
-    kv_json_value(stdout, item->value);
-    printf(",\"version\":\"%s\",\"size\":%zu", version, item->value.size);
-    if (item->ttl_ms > 0) {
-        printf(",\"ttl_s\":%.3f", (double)item->ttl_ms / 1000);
-    }
-    kv_json_writer(stdout, item);
-    puts("}");
+    json_print(stdout, FIELDS(kv_field_key(item->key), field_base64("value", item->value), field_str("version", version),
+                              field_uint("size", item->value.size), kv_field_ttl(item), kv_field_writer(item),
+                              field_uint("written_ms", item->hlc >> 16)));
 }
 
 static void print_details(const struct kv_item *item)

@@ -53,14 +53,10 @@ static void print_json(const struct listing *l, const struct kv_item *item)
 {
     char version[34];
     kv_version(item, version);
-    fputs(l->count == 0 ? "[{" : ",\n {", stdout);
-    kv_json_key(stdout, item->key);
-    printf(",\"version\":\"%s\",\"size\":%llu", version, (unsigned long long)item->size);
-    if (item->ttl_ms > 0) {
-        printf(",\"ttl_s\":%.3f", (double)item->ttl_ms / 1000);
-    }
-    kv_json_writer(stdout, item);
-    putchar('}');
+    json_print_between(stdout, l->count == 0 ? "[" : ",\n ",
+                       FIELDS(kv_field_key(item->key), field_str("version", version), field_uint("size", item->size), kv_field_ttl(item),
+                              kv_field_writer(item), field_uint("written_ms", item->hlc >> 16)),
+                       "");
 }
 
 /* ---- a page ---- */

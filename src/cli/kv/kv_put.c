@@ -58,10 +58,8 @@ static int show(struct client *client, struct hearsay_bytes key, bool is_json)
         return EXIT_FAILED;
     }
     if (is_json) {
-        putchar('{');
-        kv_json_key(stdout, key);
         kv_version(&item, version);
-        printf(",\"version\":\"%s\",\"copies\":%llu}\n", version, (unsigned long long)item.copies);
+        json_print(stdout, FIELDS(kv_field_key(key), field_str("version", version), field_uint("copies", item.copies)));
     }
     return EXIT_DONE;
 }

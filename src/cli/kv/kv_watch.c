@@ -35,25 +35,13 @@ static void print_text(const struct kv_item *item)
 static void print_json(const struct kv_item *item)
 {
     char version[34];
-    bool is_put = msgpack_is(item->event, "put");
-    printf("{\"event\":\"%.*s\",\"change\":%llu", (int)item->event.size, (const char *)item->event.data, (unsigned long long)item->change);
-    if (is_put || msgpack_is(item->event, "delete")) {
-        kv_version(item, version);
-        putchar(',');
-        kv_json_key(stdout, item->key);
-        printf(",\"version\":\"%s\"", version);
-    }
-    if (is_put) {
-        putchar(',');
-        kv_json_value(stdout, item->value);
-        if (item->ttl_ms > 0) {
-            printf(",\"ttl_s\":%.3f", (double)item->ttl_ms / 1000);
-        }
-    }
-    if (item->key.size > 0) {
-        kv_json_writer(stdout, item);
-    }
-    puts(item->gap.size > 0 ? ",\"complete\":false}" : "}");
+    bool is_put = msgpack_is(item->event, "put"), is_change = is_put || msgpack_is(item->event, "delete");
+    kv_version(item, version);
+    json_print(stdout, FIELDS(field_text("event", item->event), field_uint("change", item->change), FIELD_IF(is_change, kv_field_key(item->key)),
+                              FIELD_IF(is_change, field_str("version", version)), FIELD_IF(is_put, field_base64("value", item->value)),
+                              FIELD_IF(is_put, kv_field_ttl(item)), FIELD_IF(item->key.size > 0, kv_field_writer(item)),
+                              FIELD_IF(item->key.size > 0, field_uint("written_ms", item->hlc >> 16)),
+                              FIELD_IF(item->gap.size > 0, field_bool("complete", false))));
 }
 
 static bool is_known(struct hearsay_bytes event)

@@ -112,13 +112,6 @@ const char *line_read(struct line *line, const json_t *object, uint8_t *room)
 
 void line_write(FILE *out, const struct kv_item *item)
 {
-    fputc('{', out);
-    kv_json_key(out, item->key);
-    fputc(',', out);
-    kv_json_value(out, item->value);
-    if (item->ttl_ms > 0) {
-        unsigned long long end = unix_ms() + item->ttl_ms;
-        fprintf(out, ",\"ttl_s\":%.3f,\"expires_ms\":%llu", (double)item->ttl_ms / 1000, end);
-    }
-    fputs("}\n", out);
+    json_print(out, FIELDS(kv_field_key(item->key), field_base64("value", item->value), kv_field_ttl(item),
+                           FIELD_IF(item->ttl_ms > 0, field_uint("expires_ms", unix_ms() + item->ttl_ms))));
 }

@@ -7,6 +7,7 @@
 
 #include "sim/model/spread_advice.h"
 #include "sim/model/spread_report.h"
+#include "common/rpc/json.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -73,16 +74,20 @@ static void print_text(const struct spread_need *need, const struct spread_advic
 
 static void print_json(const struct spread_need *need, const struct spread_advice *advice, size_t count)
 {
-    printf("{\"nodes\":%u,\"loss\":%g,\"within_ms\":%g,\"rumor_bytes\":%u,\"rumors_per_s\":%g,\"ways\":[", need->nodes, need->loss, need->within_ms,
-           need->rumor_bytes, need->rumors_per_s);
-    for (size_t i = 0; i < count; i++) {
-        const struct spread_advice *a = &advice[i];
-        printf("%s{\"mode\":\"%s\",\"fanout\":%u,\"interval_ms\":%.0f,\"copies\":%u,\"periods_p99\":%.4g,\"complete\":%g,\"idle_bytes_per_s\":%.6g,"
-               "\"bytes_per_rumor\":%.6g,\"bytes_per_s\":%.6g,\"possible\":%s}", i > 0 ? "," : "", spread_report_mode(a->mode), a->fanout,
-               a->interval_ms, a->copies, a->periods, a->complete, a->idle_bytes_per_s, a->rumor_bytes, a->bytes_per_s,
-               a->is_possible ? "true" : "false");
+    struct text json = {0};
+    json_open(&json, FIELDS(field_uint("nodes", need->nodes), field_rounded("loss", need->loss, 6), field_rounded("within_ms", need->within_ms, 6),
+                            field_uint("rumor_bytes", need->rumor_bytes), field_rounded("rumors_per_s", need->rumors_per_s, 6)));
+    json_key(&json, "ways", "[");
+    for (const struct spread_advice *a = advice; a < advice + count; a++) {
+        json_next(&json, "");
+        json_put(&json, FIELDS(field_str("mode", spread_report_mode(a->mode)), field_uint("fanout", a->fanout),
+                               field_fixed("interval_ms", a->interval_ms, 0), field_uint("copies", a->copies),
+                               field_rounded("periods_p99", a->periods, 4), field_rounded("complete", a->complete, 6),
+                               field_rounded("idle_bytes_per_s", a->idle_bytes_per_s, 6), field_rounded("bytes_per_rumor", a->rumor_bytes, 6),
+                               field_rounded("bytes_per_s", a->bytes_per_s, 6), field_bool("possible", a->is_possible)));
     }
-    puts("]}");
+    printf("%s]}\n", json.data);
+    text_deinit(&json);
 }
 
 static int run(int count, char **arguments)

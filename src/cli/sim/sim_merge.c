@@ -6,6 +6,7 @@
 
 #include "common/input/document.h"
 #include "common/input/lines.h"
+#include "common/rpc/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -90,8 +91,8 @@ static void tell(const struct merge *merge, bool is_json)
         }
     }
     if (is_json) {
-        printf("{\"seeds\":%zu,\"failed\":%zu,\"parted\":%zu,\"inputs\":%lld}\n", json_object_size(merge->by_seed), merge->failed,
-               merge->parted, (long long)merge->inputs);
+        json_print(stdout, FIELDS(field_uint("seeds", json_object_size(merge->by_seed)), field_uint("failed", merge->failed),
+                                  field_uint("parted", merge->parted), field_int("inputs", merge->inputs)));
     } else {
         printf("%zu seeds, %zu failed, %lld inputs\n", json_object_size(merge->by_seed), merge->failed, (long long)merge->inputs);
     }

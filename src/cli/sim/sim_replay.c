@@ -8,6 +8,7 @@
 #include "agent/config/setup.h"
 #include "core/base/memory.h"
 #include "common/input/secret.h"
+#include "common/rpc/json.h"
 
 #include <hearsay/hearsay_uv.h>
 
@@ -43,12 +44,9 @@ static int tell(const struct hearsay_tape_result *result, bool is_json, uint64_t
 {
     bool is_same = result->diverged_at == 0;
     if (is_json) {
-        printf("{\"same\":%s,\"inputs\":%" PRIu64 ",\"outputs\":%" PRIu64 ",\"digest\":\"%016" PRIx64 "\"", is_same ? "true" : "false",
-               result->inputs, result->outputs, result->digest);
-        if (!is_same) {
-            printf(",\"diverged_at_input\":%" PRIu64 ",\"diverged_at_byte\":%" PRIu64, result->diverged_at, result->diverged_at_byte);
-        }
-        printf("}\n");
+        json_print(stdout, FIELDS(field_bool("same", is_same), field_uint("inputs", result->inputs), field_uint("outputs", result->outputs),
+                                  field_hex("digest", result->digest), FIELD_IF(!is_same, field_uint("diverged_at_input", result->diverged_at)),
+                                  FIELD_IF(!is_same, field_uint("diverged_at_byte", result->diverged_at_byte))));
     } else if (is_same) {
         printf("the same: %" PRIu64 " inputs, %" PRIu64 " outputs, digest %016" PRIx64 "\n", result->inputs, result->outputs, result->digest);
     } else {

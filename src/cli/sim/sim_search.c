@@ -7,6 +7,7 @@
 #include "cli/value.h"
 
 #include "sim/search/search.h"
+#include "common/rpc/json.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -54,42 +55,38 @@ struct search {
 
 /* ---- telling --------------------------------------------------------------------------------------------------------------------------- */
 
-static void tell_kept(const struct search_result *result)
+#define KEPT_BYTES (3 * SEARCH_FAULTS_MAX + 1)
+
+/* The faults that took place, as --faults takes them. Returns out. */
+static const char *kept_text(const struct search_result *result, char out[KEPT_BYTES])
 {
-    const char *comma = "";
-    if (result->kept == 0) {
-        printf("none");
-    }
+    size_t used = 0;
+    snprintf(out, KEPT_BYTES, "none");
     for (unsigned i = 0; i < SEARCH_FAULTS_MAX; i++) {
         if ((result->kept >> i & 1) != 0) {
-            printf("%s%u", comma, i);
-            comma = ",";
+            used += (size_t)snprintf(out + used, KEPT_BYTES - used, used == 0 ? "%u" : ",%u", i);
         }
     }
+    return out;
 }
 
 static void tell_json(const struct search_result *r)
 {
-    printf("{\"seed\":%" PRIu64 ",\"ok\":%s,\"digest\":\"%016" PRIx64 "\",\"nodes\":%u,\"faults\":%u,\"inputs\":%" PRIu64
-           ",\"converged_s\":%.3f,\"bytes_peak\":%zu",
-           r->seed, r->claim[0] == 0 ? "true" : "false", r->digest, r->nodes, r->faults, r->inputs, r->converged_s, r->bytes_peak);
+    struct text json = {0};
+    json_open(&json, FIELDS(field_uint("seed", r->seed), field_bool("ok", r->claim[0] == 0), field_hex("digest", r->digest),
+                            field_uint("nodes", r->nodes), field_uint("faults", r->faults), field_uint("inputs", r->inputs),
+                            field_fixed("converged_s", r->converged_s, 3), field_uint("bytes_peak", r->bytes_peak)));
     if (with_store) {
-        printf(",\"writes\":%" PRIu64 ",\"deletes\":%" PRIu64 ",\"acknowledged\":%" PRIu64 ",\"only_on_lost_disks\":%" PRIu64, r->store.writes,
-               r->store.deletes, r->store.acknowledged, r->store.excused);
+        json_add(&json, FIELDS(field_uint("writes", r->store.writes), field_uint("deletes", r->store.deletes),
+                               field_uint("acknowledged", r->store.acknowledged), field_uint("only_on_lost_disks", r->store.excused)));
     }
-    if (r->failed_allocations > 0) {
-        printf(",\"failed_allocations\":%" PRIu64, r->failed_allocations);
-    }
+    json_add(&json, FIELDS(FIELD_IF(r->failed_allocations > 0, field_uint("failed_allocations", r->failed_allocations))));
     if (r->claim[0] != 0) {
-        printf(",\"failed_at_s\":%.3f,\"kept\":\"", r->failed_at_s);
-        tell_kept(r);
-        printf("\",\"claim\":\"");
-        for (const char *at = r->claim; *at != 0; at++) {
-            printf(*at == '"' || *at == '\\' ? "\\%c" : "%c", *at);
-        }
-        printf("\"");
+        json_add(&json, FIELDS(field_fixed("failed_at_s", r->failed_at_s, 3), field_str("kept", kept_text(r, (char[KEPT_BYTES]){0})),
+                               field_str("claim", r->claim)));
     }
-    printf("}\n");
+    printf("%s}\n", json.data);
+    text_deinit(&json);
 }
 
 static void tell_faults(const struct search *search, const struct search_result *r)
@@ -115,7 +112,7 @@ static void tell_text(const struct search *search, const struct search_result *r
     printf("seed %-8" PRIu64 " FAILS %3u nodes, at %.3f s: %s\n", r->seed, r->nodes, r->failed_at_s, r->claim);
     tell_faults(search, r);
     printf("  again: hearsay sim search --seed %" PRIu64 " --faults ", r->seed);
-    tell_kept(r);
+    fputs(kept_text(r, (char[KEPT_BYTES]){0}), stdout);
     const char *texts[] = {"--nodes", nodes, "--duration", duration, "--bound", bound, "--allocation-failures", failures, "--writes", writes};
     const char *defaults[] = {"30..100", "600", "180", "0", "5"};
     for (size_t i = 0; i < 5; i++) {

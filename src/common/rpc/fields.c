@@ -53,6 +53,7 @@ static void put_value(struct writer *w, const struct field *field)
     case FIELD_ENCODED:
         writer_put(w, field->bytes.data, field->bytes.size);
         break;
+    case FIELD_JSON:
     case FIELD_NONE:
     case FIELD_END:
         break;

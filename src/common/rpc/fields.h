@@ -21,13 +21,14 @@ enum field_kind {
     FIELD_BIN,
     FIELD_ARRAY,
     FIELD_ENCODED,
+    FIELD_JSON, /* for json.h only */
 };
 
 struct field {
     const char *name;
     uint32_t kind : 4;
     uint32_t name_size : 28; /* counted where the name is written, which costs nothing */
-    uint32_t count;          /* items of an array */
+    uint32_t count;          /* items of an array; otherwise how json.h spells the value */
     union {
         uint64_t number;
         int64_t integer;
@@ -45,6 +46,8 @@ static inline struct field field_none(void) /* is left out: has_name ? field_str
 {
     return (struct field){.kind = FIELD_NONE};
 }
+
+#define FIELD_IF(condition, field) ((condition) ? (field) : field_none())
 
 static inline struct field field_uint(const char *name, uint64_t value)
 {
@@ -84,6 +87,21 @@ static inline struct field field_raw(const char *name, const char *value) /* a s
 static inline struct field field_bin(const char *name, struct hearsay_bytes value) /* nil if data is NULL */
 {
     return (struct field){FIELD_NAME(name), .kind = FIELD_BIN, .bytes = value};
+}
+
+static inline struct field field_str_if_any(const char *name, const char *text)
+{
+    return text == NULL ? field_none() : field_str(name, text);
+}
+
+static inline struct field field_nil(const char *name)
+{
+    return field_bin(name, bytes_of(NULL, 0));
+}
+
+static inline struct field field_str_or_nil(const char *name, const char *text)
+{
+    return text == NULL ? field_nil(name) : field_str(name, text);
 }
 
 static inline struct field field_map(const char *name, const struct field *fields)

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See escape.h.
+ */
+#include "common/escape.h"
+
+#include "core/base/base64.h"
+
+/* Length of the well-formed UTF-8 sequence at p, or 0. */
+static size_t utf8_size(const uint8_t *p, size_t left)
+{
+    uint8_t c = p[0];
+    size_t size = c < 0x80 ? 1 : c >= 0xc2 && c < 0xe0 ? 2 : c >= 0xe0 && c < 0xf0 ? 3 : c >= 0xf0 && c < 0xf5 ? 4 : 0;
+    if (size == 0 || size > left) {
+        return 0;
+    }
+    for (size_t i = 1; i < size; i++) {
+        if ((p[i] & 0xc0) != 0x80) {
+            return 0;
+        }
+    }
+    bool is_overlong = (c == 0xe0 && p[1] < 0xa0) || (c == 0xf0 && p[1] < 0x90);
+    bool is_outside = (c == 0xed && p[1] >= 0xa0) || (c == 0xf4 && p[1] >= 0x90);
+    return is_overlong || is_outside ? 0 : size;
+}
+
+bool text_is_utf8(struct hearsay_bytes string)
+{
+    size_t size = 1;
+    for (size_t i = 0; i < string.size && size > 0; i += size) {
+        size = utf8_size(string.data + i, string.size - i);
+    }
+    return size > 0;
+}
+
+static void put_json_control(struct text *t, uint8_t c, bool is_short)
+{
+    static const char controls[] = "\b\f\n\r\t", letters[] = "bfnrt";
+    const char *known = is_short && c != 0 ? strchr(controls, c) : NULL;
+    if (known != NULL) {
+        text_printf(t, "\\%c", letters[known - controls]);
+    } else {
+        text_printf(t, is_short && c < 0x20 ? "\\u%04X" : "\\u%04x", c);
+    }
+}
+
+void text_json_as(struct text *t, struct hearsay_bytes string, bool is_short)
+{
+    text_put(t, "\"", 1);
+    for (size_t i = 0; i < string.size;) {
+        const uint8_t *p = string.data + i;
+        size_t size = utf8_size(p, string.size - i);
+        if (size == 0) {
+            text_puts(t, "\\ufffd");
+        } else if (p[0] == '"' || p[0] == '\\') {
+            text_printf(t, "\\%c", p[0]);
+        } else if (p[0] < 0x20 || p[0] == 0x7f || (p[0] == 0xc2 && p[1] < 0xa0)) { /* U+0080 to U+009F steer terminals too */
+            put_json_control(t, p[size - 1], is_short);
+        } else {
+            text_put(t, p, size);
+        }
+        i += size == 0 ? 1 : size;
+    }
+    text_put(t, "\"", 1);
+}
+
+void text_json(struct text *t, struct hearsay_bytes string)
+{
+    text_json_as(t, string, false);
+}
+
+void text_json_c(struct text *t, const char *string)
+{
+    text_json(t, (struct hearsay_bytes){(const uint8_t *)string, strlen(string)});
+}
+
+void text_base64(struct text *t, struct hearsay_bytes bytes)
+{
+    base64_encode(text_extend(t, 4 * ((bytes.size + 2) / 3)), bytes.data, bytes.size);
+}

@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See json.h.
+ */
+#include "common/rpc/json.h"
+
+#include "core/base/check.h"
+#include "core/wire/msgpack.h"
+
+#include <math.h>
+
+#define DIGITS 13
+
+static void put_base64(struct text *out, struct hearsay_bytes bytes)
+{
+    text_puts(out, "\"");
+    text_base64(out, bytes);
+    text_puts(out, "\"");
+}
+
+/* JSON has no infinity and no NaN. */
+static void put_real(struct text *out, double real, uint32_t style)
+{
+    text_printf(out, (style & JSON_STYLE_FIXED) != 0 ? "%.*f" : "%.*g", style == 0 ? DIGITS : (uint8_t)style, isfinite(real) ? real : 0);
+}
+
+/* ---- from MessagePack ---- */
+
+static void put_encoded(struct text *out, struct reader *r, const char *newline);
+
+static bool begins_map(uint8_t first)
+{
+    return (first & 0xf0) == 0x80 || first == 0xde || first == 0xdf;
+}
+
+static void put_items(struct text *out, struct reader *r, bool is_map, uint32_t count, const char *newline)
+{
+    text_puts(out, is_map ? "{" : "[");
+    for (uint32_t i = 0; i < count; i++) {
+        text_puts(out, i == 0 ? "" : ",");
+        if (is_map) {
+            text_json(out, msgpack_get_raw(r));
+            text_puts(out, ":");
+        } else if (begins_map(*r->at)) {
+            text_puts(out, newline);
+        }
+        put_encoded(out, r, newline);
+    }
+    text_puts(out, is_map ? "}" : "]");
+}
+
+/* The first byte says what a value is: see the table of formats in msgpack's specification. */
+static void put_encoded(struct text *out, struct reader *r, const char *newline)
+{
+    CHECK(!r->is_bad && reader_left(r) > 0);
+    uint8_t first = *r->at;
+    if (first < 0x80 || (first >= 0xcc && first <= 0xcf)) {
+        text_printf(out, "%llu", (unsigned long long)msgpack_get_uint(r, UINT64_MAX));
+    } else if (first >= 0xe0 || (first >= 0xd0 && first <= 0xd3)) {
+        text_printf(out, "%lld", (long long)msgpack_get_int(r));
+    } else if (first < 0xa0 || first >= 0xdc) {
+        put_items(out, r, begins_map(first), begins_map(first) ? msgpack_get_map(r) : msgpack_get_array(r), newline);
+    } else if (first < 0xc0 || first >= 0xd9) {
+        text_json(out, msgpack_get_raw(r));
+    } else if (first <= 0xc3) {
+        text_puts(out, first == 0xc0 ? "null" : first == 0xc2 ? "false" : "true");
+        msgpack_skip(r);
+    } else if (first <= 0xc6) {
+        put_base64(out, msgpack_get_raw(r));
+    } else {
+        put_real(out, msgpack_get_double(r), 0);
+    }
+}
+
+void json_from_msgpack(struct text *out, struct hearsay_bytes encoded)
+{
+    struct reader r = reader_of(encoded);
+    put_encoded(out, &r, "\n");
+    text_puts(out, "\n");
+}
+
+/* ---- from fields ---- */
+
+static void put_value(struct text *out, const struct field *field)
+{
+    switch (field->kind) {
+    case FIELD_UINT:
+        text_printf(out, field->count == JSON_STYLE_HEX ? "\"%016llx\"" : "%llu", (unsigned long long)field->number);
+        break;
+    case FIELD_INT:
+        text_printf(out, "%lld", (long long)field->integer);
+        break;
+    case FIELD_BOOL:
+        text_puts(out, field->number != 0 ? "true" : "false");
+        break;
+    case FIELD_DOUBLE:
+        put_real(out, field->real, field->count);
+        break;
+    case FIELD_STR:
+    case FIELD_RAW:
+        text_json_as(out, field->bytes, field->count == JSON_STYLE_SHORT);
+        break;
+    case FIELD_BIN:
+        if (field->bytes.data == NULL) {
+            text_puts(out, "null");
+        } else {
+            put_base64(out, field->bytes);
+        }
+        break;
+    case FIELD_MAP:
+        json_put(out, field->fields);
+        break;
+    case FIELD_ARRAY:
+        put_items(out, (struct reader[]){reader_of(field->bytes)}, false, field->count, "");
+        break;
+    case FIELD_ENCODED:
+        put_encoded(out, (struct reader[]){reader_of(field->bytes)}, "");
+        break;
+    default:
+        text_put(out, field->bytes.data, field->bytes.size);
+    }
+}
+
+void json_next(struct text *out, const char *space)
+{
+    size_t end = out->size;
+    while (end > 0 && (out->data[end - 1] == ' ' || out->data[end - 1] == '\n')) {
+        end--;
+    }
+    if (end > 0 && strchr("{[,", out->data[end - 1]) == NULL) {
+        text_puts(out, ",");
+    }
+    text_puts(out, space);
+}
+
+void json_key(struct text *out, const char *name, const char *start)
+{
+    json_next(out, "");
+    text_json_c(out, name);
+    text_puts(out, ":");
+    text_puts(out, start);
+}
+
+void json_pair(struct text *out, struct hearsay_bytes key, struct hearsay_bytes value)
+{
+    json_next(out, "");
+    text_json(out, key);
+    text_puts(out, ":");
+    text_json(out, value);
+}
+
+void json_add(struct text *out, const struct field *fields)
+{
+    for (const struct field *field = fields; field != NULL && field->kind != FIELD_END; field++) {
+        if (field->kind != FIELD_NONE) {
+            json_key(out, field->name, "");
+            put_value(out, field);
+        }
+    }
+}
+
+void json_open(struct text *out, const struct field *fields)
+{
+    text_puts(out, "{");
+    json_add(out, fields);
+}
+
+void json_put(struct text *out, const struct field *fields)
+{
+    json_open(out, fields);
+    text_puts(out, "}");
+}
+
+void json_line(struct text *out, const struct field *fields)
+{
+    json_open(out, fields);
+    text_puts(out, "}\n");
+}
+
+void json_print_between(FILE *out, const char *before, const struct field *fields, const char *after)
+{
+    struct text json = {0};
+    json_put(&json, fields);
+    fprintf(out, "%s%s%s", before, json.data, after);
+    text_deinit(&json);
+}
+
+void json_print(FILE *out, const struct field *fields)
+{
+    json_print_between(out, "", fields, "\n");
+}
+
+const char *json_find(const char *line, const char *name)
+{
+    char key[64];
+    snprintf(key, sizeof key, "\"%s\":", name);
+    const char *at = strstr(line, key);
+    return at == NULL ? "" : at + strlen(key);
+}
