@@ -27,7 +27,7 @@ failures() {
 }
 
 http=
-[ ! -e "$(dirname "$program")/http/hearsay-http.so" ] || http=yes
+[ ! -e "$(dirname "$program")/src/agent/http/hearsay-http.so" ] || http=yes
 begin() {
     number=$1
     shift

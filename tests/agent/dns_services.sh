@@ -34,7 +34,7 @@ local_agent() { # NUMBER FLAGS…
 }
 
 http=
-[ ! -e "$(dirname "$1")/http/hearsay-http.so" ] || http="--http-addr $net.4:7380"
+[ ! -e "$(dirname "$1")/src/agent/http/hearsay-http.so" ] || http="--http-addr $net.4:7380"
 local_agent 1
 local_agent 2
 local_agent 3

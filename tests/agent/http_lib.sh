@@ -3,7 +3,7 @@
 # For tests of HTTP: questions by curl, and bytes as they are. $net.1:7380 is the agent that is asked raw.
 
 need_http() { # PROGRAM
-    [ -e "$(dirname "$1")/http/hearsay-http.so" ] || {
+    [ -e "$(dirname "$1")/src/agent/http/hearsay-http.so" ] || {
         echo 'skipped: built without libmicrohttpd'
         exit 77
     }

@@ -211,7 +211,7 @@ static const struct http_module *load(char *error, size_t size)
     char *slash = strrchr(path, '/');
     void *library = NULL;
     if (slash != NULL) {
-        strcpy(slash, "/http/" MODULE);
+        strcpy(slash, "/src/agent/http/" MODULE);
         library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
     }
     library = library != NULL ? library : dlopen(HEARSAY_MODULES "/" MODULE, RTLD_NOW | RTLD_LOCAL);
