@@ -1,4 +1,4 @@
-# Programs that were built with the first release run with the library of today, and with the next one.
+# Programs that were built with a release run with the library of today, and with the next one.
 
 exe = executable('abi_newer_library_test', 'newer_library_test.c', dependencies : [hearsay_dep, dependency('cmocka')], c_args : '-D_GNU_SOURCE',
   override_options : test_options)

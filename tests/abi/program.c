@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * A program of a release: compiled against tests/abi/released or released_2, run with the library of today. Everything that the library
- * fills in has bytes behind it that must stay as they are. RELEASE is 1 or 2; 3 are the headers of today.
+ * fills in has bytes behind it that must stay as they are. RELEASE is 1, 2 or 3; 4 are the headers of today.
  */
 #include <hearsay/hearsay_uv.h>
 #if RELEASE > 1

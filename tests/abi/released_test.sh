@@ -16,7 +16,7 @@ watch=
 command -v valgrind >/dev/null && watch='valgrind --quiet --error-exitcode=9 --leak-check=full'
 
 release=0
-for headers in tests/abi/released tests/abi/released_2 include; do
+for headers in tests/abi/released tests/abi/released_2 tests/abi/released_3 include; do
     release=$((release + 1))
     # shellcheck disable=SC2046 # a list of flags
     gcc -std=gnu11 -g -O2 -fstack-protector-strong -DRELEASE=$release -I"$root/$headers" "$root/tests/abi/program.c" "$library" \
@@ -31,7 +31,10 @@ command -v abidiff >/dev/null || {
     echo 'the types are not compared: abidiff is missing (Debian package abigail-tools)'
     exit 0
 }
-abidiff --no-added-syms --leaf-changes-only --suppressions "$root/tests/abi/may_grow.ini" "$root/tests/abi/released.abi" "$work/grown/libhearsay.so.0" || {
-    echo 'A frozen struct has changed: include/hearsay/compat.h says what may grow.'
-    exit 1
-}
+# Made by abidw --exported-interfaces-only --headers-dir include/hearsay --drop-private-types, with all its --no-… flags for paths and locations.
+for types in "$root"/tests/abi/released*.abi; do
+    abidiff --no-added-syms --leaf-changes-only --suppressions "$root/tests/abi/may_grow.ini" "$types" "$work/grown/libhearsay.so.0" || {
+        echo "A frozen struct of ${types##*/} has changed: include/hearsay/compat.h says what may grow."
+        exit 1
+    }
+done
