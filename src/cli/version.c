@@ -7,7 +7,7 @@
 #include <hearsay/hearsay.h>
 #include <stdio.h>
 
-/* The program replaces this with the value in commit.c.in. A new commit thus changes no library. */
+/* The program replaces this with a value from a generated file of its own. A new commit thus changes no library. */
 __attribute__((weak)) const char *version_commit = "";
 
 static int run(int count, char **arguments)

@@ -404,8 +404,8 @@ TESTS = [
 if os.environ.get("HEARSAY_OWN_NET"):
     shell("ip", "link", "set", "lo", "up")
     play(TESTS)
-elif subprocess.run(["unshare", "-n", "-m", "nft", "list", "tables"], capture_output=True).returncode != 0:
-    print("skipped: needs network namespaces and nftables")
+elif subprocess.run(["unshare", "-n", "-m", "faketime", "now", "nft", "list", "tables"], capture_output=True).returncode != 0:
+    print("skipped: needs network namespaces, nftables and faketime")
     sys.exit(77)
 else:
     command = ["unshare", "-n", "-m", "env", "HEARSAY_OWN_NET=1", sys.executable, "-B", *sys.argv[:2]]

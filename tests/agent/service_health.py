@@ -243,6 +243,9 @@ def a_file_takes_one_connection_and_names_a_wrong_line(stage: Stage) -> None:
     assert len(checks(a.start())) == 100
 
 
+if shutil.which("faketime") is None:
+    print("skipped: faketime is not installed")
+    raise SystemExit(77)
 play([five_hundred_services_keep_their_health, results_last_only_while_they_are_true, stored_samples_open, services_go_with_their_node,
       a_node_that_returns_publishes_again, an_agent_that_knows_nobody_denies_nothing, one_command_says_what_is_down_and_why,
       a_file_takes_one_connection_and_names_a_wrong_line])

@@ -6,6 +6,7 @@
 AGENT="$1 agent"
 hold=$2
 . "$(dirname "$0")/lib.sh"
+need_serf
 
 start d1 1
 first=$pid

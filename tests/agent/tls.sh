@@ -5,10 +5,9 @@
 AGENT="$1 agent"
 # shellcheck source=tests/agent/lib.sh
 . "$(dirname "$0")/lib.sh"
-if ! command -v openssl >/dev/null; then
-    echo 'skipped: openssl is not installed'
-    exit 77
-fi
+for tool in openssl faketime; do
+    command -v $tool >/dev/null || skip "$tool is not installed"
+done
 
 certify() {
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout "$work/$1.key" -out "$work/$1.crt" -days 2 -subj "/CN=$1" -addext "subjectAltName=IP:$net.1" 2>/dev/null

@@ -4,6 +4,7 @@
 # The Python package is installed by pip, without a network, from a git URL and from a source archive, and works; its types are right. Argument: this tree.
 set -eu
 root=$1
+command -v mypy >/dev/null || { echo 'skipped: mypy is not installed' && exit 77; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/hearsay"
@@ -22,7 +23,8 @@ cp "$root"/bindings/python/test_*.py "$work/"
 venv/bin/python3 -B "$work/test_hearsay.py"
 venv/bin/python3 -B "$work/test_items.py"
 
-(cd "$root/bindings/python" && mypy --strict --cache-dir=/dev/null hearsay test_*.py ../../examples/table.py build_backend.py)
+# Versions of mypy differ in which lines need a `type: ignore`.
+(cd "$root/bindings/python" && mypy --strict --no-warn-unused-ignores --cache-dir=/dev/null hearsay test_*.py ../../examples/table.py build_backend.py)
 
 # A source archive has all that is needed.
 (cd hearsay/bindings/python && python3 -B -c "import build_backend; print(build_backend.build_sdist('$work'))")

@@ -6,6 +6,7 @@
 set -eu
 root=$1
 tool=$2
+command -v "$tool" >/dev/null || { echo "skipped: $tool is not installed" && exit 77; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$work/subprojects/hearsay"

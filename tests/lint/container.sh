@@ -24,6 +24,7 @@ done
 [ "$(packages 1 | wc -l)" -ge 12 ] && [ "$(packages 2 | wc -l)" -ge 6 ] || complain "the packages could not be read: $(packages 1) / $(packages 2)"
 for package in $(packages 1); do
     case $package in libcmocka-dev | libgif-dev | libc6-dev) continue ;; *-dev) ;; *) continue ;; esac
+    grep -qs '^VERSION_ID="12"' /etc/os-release || break # other releases have other names for their libraries
     depends=$(dpkg-query -W -f '${Depends}' "$package" 2>/dev/null) || continue # not Debian
     found=no
     for library in $(packages 2); do

@@ -16,6 +16,11 @@ if ! git cat-file -e "$released^{commit}" 2>/dev/null; then
     exit 77
 fi
 
+# Other versions format differently and have other checks.
+for tool in clang-format clang-tidy; do
+    $tool --version 2>/dev/null | grep -q 'version 14\.' || { echo "skipped: needs $tool 14, as in Debian 12" && exit 77; }
+done
+
 # Does a file of the release that is no longer in its place have this name? Then it was moved, however much it changed.
 moved=$(git ls-tree -r --name-only "$released" | while read -r old; do [ -e "$old" ] || printf ' %s ' "${old##*/}"; done)
 is_moved() {

@@ -8,6 +8,7 @@ set -eu
 root=$1
 digests=$2
 story=$3
+command -v clang >/dev/null || { echo 'skipped: clang is not installed' && exit 77; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
