@@ -1,8 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Follows the README in a new minimal Debian 12: the demo, the installation, and the program. fresh.sh [--privileged] [COMMAND] then runs
-# COMMAND there too, for example './dev test'. Without --privileged, the commands have only the capabilities of an ordinary container.
+# Follows the README in a new minimal Debian: the demo, the installation, and the program. fresh.sh [--privileged] [12|13] [COMMAND] then
+# runs COMMAND there too, for example './dev test'. The default is Debian 13.
+# Without --privileged, the commands have only the capabilities of an ordinary container.
 # At the end it uninstalls hearsay, and no file may stay.
 # The script needs root, and takes packages from this machine's sources.
 set -eu
@@ -12,6 +13,11 @@ if [ "${1:-}" = --privileged ]; then
     confine=''
     shift
 fi
+release=trixie
+case ${1:-} in
+12) release=bookworm && shift ;;
+13) shift ;;
+esac
 work=$(mktemp -d)
 trap 'rm -rf --one-file-system "$work"' EXIT
 chmod 755 "$work"
@@ -39,5 +45,7 @@ exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root CFLAGS="\${CFLAGS:
 END
 sources=/etc/apt/sources.list.d/debian.sources
 [ -e $sources ] || sources=/etc/apt/sources.list
+# shellcheck disable=SC1091 # a file of the system
+sed -E "s/\\b($(. /etc/os-release && echo "$VERSION_CODENAME")|stable)\\b/$release/g" $sources >"$work/${sources##*/}"
 unshare -m mmdebstrap --variant=minbase --format=null --customize-hook="copy-in $work/hearsay /" \
-    --customize-hook="unshare -m sh $work/enter \"\$1\"" bookworm /dev/null $sources
+    --customize-hook="unshare -m sh $work/enter \"\$1\"" $release /dev/null "$work/${sources##*/}"

@@ -25,6 +25,7 @@ haproxy haproxy
 iproute2 ip|ss
 libclang-rt-dev clang
 mandoc mandoc
+musl-tools musl-gcc
 mypy mypy
 nftables nft
 openssh-server systemd-nspawn

@@ -63,6 +63,8 @@ is somebody active enabled
 
 quietly /install.sh haproxy no-such-package && fail 'a package that does not exist was installed'
 [ ! -e "$policy" ] || fail 'the policy is still there after a failure'
+quietly /install.sh --if-offered no-such-package haproxy || fail "a package that is not offered stops the others: $(cat "$work/out")"
+[ "$(grep 'does not offer' "$work/out" | cut -d ' ' -f 7)" = 'no-such-package;' ] || fail "what was left out is not named: $(cat "$work/out")"
 
 printf '#!/bin/sh\nexit 0\n' >"$policy" # somebody else's, which allows everything
 chmod 755 "$policy"

@@ -12,6 +12,9 @@ exe = executable('embed_calls_test', 'calls_test.c', '../../src/driver/door.c', 
 test('embed calls', exe, suite : 'embed', timeout : 120)
 
 test('embed guide', find_program('guide_test.sh'), suite : 'embed', args : meson.project_source_root())
+test('dev without apt', find_program('dev_test.sh'), suite : 'embed', timeout : 120, args : meson.project_source_root())
+test('portable', find_program('portable_test.sh'), suite : 'embed', timeout : 600,
+  args : [meson.project_source_root(), executable('portable', 'portable.c', dependencies : sim, override_options : test_options)])
 test('embed examples', find_program('examples_test.sh'), suite : 'embed', timeout : 300, args : [example_leader, example_cache])
 
 if get_option('b_sanitize') == 'none'
