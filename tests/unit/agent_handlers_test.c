@@ -226,10 +226,43 @@ static void judges_decide_by_their_exit_code(void **state)
     assert_false(set((const char *const[]){"judge=", NULL}));
 }
 
+static char item_result[600];
+
+static void item_handled(void *context, const char *id, const char *failure)
+{
+    (void)context;
+    snprintf(item_result, sizeof item_result, "%s: %s", id, failure == NULL ? "done" : failure);
+}
+
+static void item_judged(void *context, const char *id, bool is_good)
+{
+    item_handled(context, id, is_good ? NULL : "rejected");
+}
+
+static void items_report_their_result_and_judges_can_be_cancelled(void **state)
+{
+    struct hearsay_event item = {.type = HEARSAY_ITEM_CHECK, .name = "app", .item = "old", .from = "n2", .path = "/dev/null"};
+    (void)state;
+    handlers.item_handled = item_handled;
+    handlers.item_judged = item_judged;
+    set((const char *const[]){"judge=[ $HEARSAY_ITEM_ID = new ] || sleep 100", "item=true", "item=echo one; echo two; exit 3", NULL});
+    assert_true(handlers_judge(&handlers, &item) && handlers_judge(&handlers, &item));
+    item.item = "new";
+    assert_true(handlers_judge(&handlers, &item));
+    handlers_cancel_judges(&handlers, "old");
+    assert_string_equal(item_result, "");
+    until_ran(1);
+    assert_string_equal(item_result, "new: done");
+    handlers_item(&handlers, &item);
+    until_ran(3);
+    assert_string_equal(item_result, "new: the handler ended with exit status 3: one");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         WITH_LOOP(a_slow_handler_keeps_a_bounded_number_of_events),
+        WITH_LOOP(items_report_their_result_and_judges_can_be_cancelled),
         WITH_LOOP(judges_decide_by_their_exit_code),
         WITH_LOOP(handlers_take_turns_and_few_run_at_once),
         WITH_LOOP(only_a_good_end_answers_a_query),

@@ -20,10 +20,12 @@ struct errand {
     struct text input;
     uint64_t query;
     bool is_query;
-    struct handlers *h; /* of a large event that is judged; else NULL */
+    struct handlers *h; /* is told the result for an item or a judged large event; else NULL */
     uint64_t item;
-    char *file_id; /* of an item that is judged; else NULL */
+    char *file_id; /* of an item; else NULL */
+    bool is_install; /* the item is handled, not judged */
     uint32_t judges, approvals;
+    char *failure; /* of the first script that failed to install the item */
 };
 
 struct waiting {
@@ -50,14 +52,25 @@ struct handler {
 
 /* ---- errands ---- */
 
+static void tell_result(const struct handlers *h, const struct errand *e)
+{
+    bool is_good = e->approvals == e->judges;
+    if (e->is_install && h->item_handled != NULL) {
+        h->item_handled(h->item_context, e->file_id, is_good ? NULL : e->failure != NULL ? e->failure : "the handler could not be started");
+    } else if (!e->is_install && e->file_id != NULL && h->item_judged != NULL) {
+        h->item_judged(h->item_context, e->file_id, is_good);
+    } else if (e->file_id == NULL && h->judged != NULL) {
+        h->judged(h->context, e->item, is_good);
+    }
+}
+
 static void release(struct errand *e)
 {
     if (--e->owners == 0) {
-        if (e->file_id != NULL && e->h->item_judged != NULL) {
-            e->h->item_judged(e->h->item_context, e->file_id, e->approvals == e->judges);
-        } else if (e->h != NULL && e->h->judged != NULL) {
-            e->h->judged(e->h->context, e->item, e->approvals == e->judges);
+        if (e->h != NULL) {
+            tell_result(e->h, e);
         }
+        free(e->failure);
         lists_free_words(&e->variables);
         text_deinit(&e->input);
         free(e->event);
@@ -144,6 +157,21 @@ static void answer(struct handlers *h, const struct errand *e, struct hearsay_by
     }
 }
 
+/* Other nodes see this text, so it leaves out the command, which may contain a password. */
+static char *describe_failure(const struct script_result *result)
+{
+    struct text text = {0};
+    if (result->was_stopped) {
+        text_puts(&text, "the handler exceeded handler_timeout");
+    } else if (result->signal != 0) {
+        text_printf(&text, "the handler was ended by signal %d", result->signal);
+    } else {
+        text_printf(&text, "the handler ended with exit status %d", result->exit_code);
+    }
+    text_printf(&text, "%s%s", result->summary[0] == '\0' ? "" : ": ", result->summary);
+    return text.data;
+}
+
 static void on_end(void *user, const struct script_result *result)
 {
     struct handler *r = user;
@@ -165,7 +193,7 @@ static void on_end(void *user, const struct script_result *result)
                 (unsigned long long)h->limit_ms / 1000);
     } else if (result->signal != 0) {
         log_put(LOG_ERR, "agent: Error invoking script '%s': signal: %s", r->script, strsignal(result->signal));
-    } else if (result->exit_code != 0 && e->file_id != NULL) {
+    } else if (result->exit_code != 0 && e->file_id != NULL && r->is_judge) {
         log_put(LOG_WARN, "agent: Script '%s' judged item '%s': exit status %d, so the item is rejected", r->script, e->name, result->exit_code);
     } else if (result->exit_code != 0 && r->is_judge) {
         log_put(LOG_INFO, "agent: Script '%s' judged large event '%s': exit status %d, so the event is not passed on",
@@ -176,6 +204,9 @@ static void on_end(void *user, const struct script_result *result)
     } else {
         e->approvals++;
         answer(h, e, result->output);
+    }
+    if (e->is_install && e->failure == NULL && (result->was_stopped || result->signal != 0 || result->exit_code != 0)) {
+        e->failure = describe_failure(result);
     }
     release(e);
     if (r->is_gone) {
@@ -206,9 +237,14 @@ static void start_one(struct handler *r)
     char error[200];
     struct errand *e = take(r);
     struct text command = {0};
-    text_printf(&command, "%s%s", e->file_id == NULL ? "" : "exec <\"$HEARSAY_ITEM_PATH\"; ", r->script); /* a judge reads the bytes */
+    int lock = e->is_install ? r->h->item_lock : 0;
+    if (lock > 0) { /* a daemon that the script starts must not inherit the lock */
+        text_printf(&command, "( :; %s\n) 3<&-; exit", r->script);
+    } else { /* a judge reads the bytes */
+        text_printf(&command, "%s%s", e->file_id != NULL && r->is_judge ? "exec <\"$HEARSAY_ITEM_PATH\"; " : "", r->script);
+    }
     struct script_order order = {.command = command.data, .added = &e->variables, .limit_ms = r->h->limit_ms, .on_slow = on_slow,
-                                 .on_end = on_end, .user = r, .input = {(const uint8_t *)e->input.data, e->input.size}};
+                                 .on_end = on_end, .user = r, .lock = lock, .input = {(const uint8_t *)e->input.data, e->input.size}};
     if (r->dropped > 0) {
         log_put(LOG_WARN, "agent: Script '%s' is too slow: %llu events were dropped", r->script, (unsigned long long)r->dropped);
         r->dropped = 0;
@@ -267,6 +303,7 @@ static void hand_out(struct handlers *h, struct errand *e)
 {
     for (struct handler *r = h->first; r != NULL; r = r->next) {
         if (filter_wants(&r->filter, e->event, e->name)) {
+            e->judges++;
             enqueue(r, e);
         }
     }
@@ -331,11 +368,22 @@ static void put_payload(struct errand *e, struct hearsay_bytes payload)
 
 static void add_item(struct errand *e, const struct hearsay_event *event)
 {
+    e->file_id = must(strdup(event->item));
     add_variable(e, "HEARSAY_ITEM_PATH=%s", event->path);
     add_variable(e, "HEARSAY_ITEM_NAME=%s", event->name);
     add_variable(e, "HEARSAY_ITEM_ID=%s", event->item);
     add_variable(e, "HEARSAY_ITEM_SIZE=%llu", (unsigned long long)event->bytes);
     add_variable(e, "HEARSAY_ITEM_FROM=%s", event->from);
+}
+
+void handlers_item(struct handlers *h, const struct hearsay_event *event)
+{
+    struct errand *e = errand_of(h, "item", event->name);
+    e->h = h;
+    e->is_install = true;
+    add_item(e, event);
+    text_printf(&e->input, "%s\n", event->path);
+    hand_out(h, e);
 }
 
 void handlers_event(struct handlers *h, const struct hearsay_event *event)
@@ -355,13 +403,9 @@ void handlers_event(struct handlers *h, const struct hearsay_event *event)
         h->member_type = event->type;
         put_member(&h->members, &event->member);
         break;
-    case HEARSAY_ITEM: {
-        struct errand *e = errand_of(h, "item", event->name);
-        add_item(e, event);
-        text_printf(&e->input, "%s\n", event->path);
-        hand_out(h, e);
+    case HEARSAY_ITEM:
+        handlers_item(h, event);
         break;
-    }
     case HEARSAY_USER_EVENT: {
         handlers_flush(h);
         struct errand *e = errand_of(h, "user", event->name);
@@ -419,7 +463,6 @@ bool handlers_judge(struct handlers *h, const struct hearsay_event *event)
             add_variable(e, "SERF_USER_EVENT=%s", event->name);
             text_put(&e->input, event->payload.data, event->payload.size); /* as it is: a checksum may be of every byte */
             if (event->type == HEARSAY_ITEM_CHECK) {
-                e->file_id = must(strdup(event->item));
                 add_item(e, event);
             }
         }
@@ -432,6 +475,36 @@ bool handlers_judge(struct handlers *h, const struct hearsay_event *event)
     release(e);
     start_some(h);
     return true;
+}
+
+static bool cancel_if_about(struct errand *e, const char *id)
+{
+    if (e->file_id == NULL || strcmp(e->file_id, id) != 0) {
+        return false;
+    }
+    e->h = NULL;
+    release(e);
+    return true;
+}
+
+void handlers_cancel_judges(struct handlers *h, const char *id)
+{
+    for (struct handler *r = h->first; r != NULL; r = r->next) {
+        for (uint32_t left = r->is_judge ? r->count : 0; left > 0; left--) {
+            struct errand *e = take(r);
+            if (!cancel_if_about(e, id)) {
+                enqueue(r, e);
+                release(e);
+            }
+        }
+        if (r->is_judge && r->running != NULL && cancel_if_about(r->errand, id)) {
+            script_stop(r->running);
+            r->running = NULL;
+            r->errand = NULL;
+            h->running--;
+        }
+    }
+    start_some(h);
 }
 
 /* ---- configuration ---- */
@@ -545,6 +618,7 @@ void handlers_close(struct handlers *h)
 {
     h->judged = NULL; /* there is nobody left to be told */
     h->item_judged = NULL;
+    h->item_handled = NULL;
     forget_all(h->first);
     forget_all(h->gone);
     h->first = h->gone = NULL;

@@ -32,7 +32,10 @@ struct handlers {
     void *context;
     /* As judged, for an item. */
     void (*item_judged)(void *item_context, const char *id, bool is_good);
+    /* All handlers of an item have ended. failure describes the first that failed, or is NULL. */
+    void (*item_handled)(void *item_context, const char *id, const char *failure);
     void *item_context;
+    int item_lock;         /* the shell of an item's handler keeps this descriptor open, even if the agent ends; 0 = none */
     struct handler *first; /* in the order of the configuration */
     struct handler *gone;  /* of older configurations, while their scripts run */
     uint32_t turn;         /* whose turn it is to start */
@@ -51,6 +54,10 @@ void handlers_event(struct handlers *h, const struct hearsay_event *event);
 void handlers_flush(struct handlers *h);
 /* query is what respond gets. */
 void handlers_query(struct handlers *h, const char *name, uint64_t ltime, struct hearsay_bytes payload, uint64_t query);
+/* Runs the handlers of an item. item_handled follows, perhaps at once. */
+void handlers_item(struct handlers *h, const struct hearsay_event *event);
+/* Stops the judges of this item, running or waiting. No verdict follows. */
+void handlers_cancel_judges(struct handlers *h, const char *id);
 bool handlers_have_judge(const struct handlers *h, const char *name);
 /* Shall this large event or item be told on? False: nobody wants to judge it. Else judged follows, perhaps at once. */
 bool handlers_judge(struct handlers *h, const struct hearsay_event *event);

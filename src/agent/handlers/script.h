@@ -26,6 +26,7 @@ struct script_order {
     const struct words *added; /* to the environment: "NAME=value" */
     struct hearsay_bytes input; /* copied */
     uint64_t limit_ms;         /* 0 = none */
+    int lock;                  /* the shell inherits this descriptor as number 3; 0 = none */
     void (*on_slow)(void *user); /* once, after a second */
     /* Once, when the shell has ended; result is borrowed. */
     void (*on_end)(void *user, const struct script_result *result);
