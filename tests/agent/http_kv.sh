@@ -139,7 +139,7 @@ says '400' "${put}Content-Length: 3, 3\r\n\r\nabc$hidden"
 says '400' "${put}Content-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n$hidden"
 says '400' "${put}Content-Length: +3\r\n\r\nabc$hidden"
 says '400' "${put}Content-Length: 0x3\r\n\r\nabc$hidden"
-says '413' "${put}Content-Length: 99999999999999999999999\r\n\r\nabc$hidden"
+says '(400|413)' "${put}Content-Length: 99999999999999999999999\r\n\r\nabc$hidden" # libmicrohttpd answers, and its versions differ
 says '413' "${put}Content-Length: 9999999999\r\n\r\nabc$hidden"
 says '40[13]' "PUT /v1/kv/smuggled HTTP/1.1\r\nHost: rebound.example\r\nContent-Length: ${#hidden}\r\n\r\n$hidden"
 says '400' "${put}Content-Length : 3\r\n\r\nabc$hidden"
