@@ -33,7 +33,8 @@ subdir('src/common')    # what agent and command line share
 subdir('src/agent')
 subdir('src/cli')
 if is_variable('http_module') # the program looks for the module in a folder beside itself
-  custom_target('http folder', output : 'http', command : ['ln', '-sfn', 'src/agent/http', '@OUTPUT@'], depends : http_module, build_by_default : true)
+  custom_target('http folder', output : 'http', command : ['sh', '-c', 'rm -rf http && ln -s src/agent/http http'],
+    depends : http_module, build_by_default : true)
 endif
 bundled = []
 if get_option('bundle') and uv_archive != '' # the whole of libuv, and for the HTTP module too: there must not be two of it

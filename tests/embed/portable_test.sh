@@ -37,7 +37,7 @@ set -- -fsyntax-only -Werror=implicit-function-declaration -Werror=incompatible-
     -idirafter /usr/include -idirafter "/usr/include/$(cc -print-multiarch)"
 musl-gcc -std=c17 "$@" hearsay_uv.c || fail 'the driver does not compile with musl'
 # shellcheck disable=SC2086 # names without blanks
-musl-gcc -std=gnu17 -D_GNU_SOURCE -DHEARSAY_MODULES='""' -I"$root/include" -I"$root/src" "$@" $sources || fail 'the agent does not compile with musl'
+musl-gcc -std=gnu17 -D_GNU_SOURCE -DHEARSAY_GUARD -DHEARSAY_MODULES='""' -I"$root/include" -I"$root/src" "$@" $sources || fail 'the agent does not compile with musl'
 
 [ -n "${HEARSAY_LONG:-}" ] || exit 0
 "$program" >here

@@ -4,6 +4,8 @@
  */
 #include "agent/base/places.h"
 
+#include "agent/base/tree_walk.h"
+
 #include <hearsay/hearsay_uv.h>
 #include <search.h>
 
@@ -89,7 +91,7 @@ static void visit_node(const void *node, VISIT order, void *context)
 void places_visit(const struct places *places, void (*visit)(void *context, struct place *place), void *context)
 {
     struct visit v = {visit, context};
-    twalk_r(places->tree, visit_node, &v);
+    tree_walk(places->tree, visit_node, &v);
 }
 
 bool places_parse(const char *text, size_t size, struct hearsay_address *address)

@@ -6,6 +6,7 @@
 #include "agent/handlers/coalesce.h"
 
 #include "agent/base/text.h"
+#include "agent/base/tree_walk.h"
 
 #include <search.h>
 
@@ -116,7 +117,7 @@ static void tell_members(struct coalesce *c)
     static const enum hearsay_event_type order[] = {HEARSAY_MEMBER_JOIN, HEARSAY_MEMBER_UPDATE, HEARSAY_MEMBER_LEAVE, HEARSAY_MEMBER_FAILED};
     for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
         struct round round = {c, order[i]};
-        twalk_r(c->members.tree, tell_member, &round);
+        tree_walk(c->members.tree, tell_member, &round);
     }
     c->members.waiting = 0;
 }
