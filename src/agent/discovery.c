@@ -197,14 +197,13 @@ static void hear(struct discovery *d, uv_udp_t *socket, struct hearsay_bytes mes
     uint8_t room[MDNS_BYTES];
     bool is_for_all;
     follow_address(d);
-    struct hearsay_bytes answer = mdns_answer(&d->mdns, message, room, &is_for_all);
+    struct hearsay_bytes answer = mdns_answer(&d->mdns, message, port_of(from) != PORT, room, &is_for_all);
     if (answer.size == 0) {
         hear_answer(d, message);
     } else if (may_answer(d)) {
         struct sockaddr_storage group;
         group_of(from->sa_family == AF_INET6, &group);
-        bool is_full = port_of(from) == PORT; /* a querier that hears everybody; others hear only what is sent to them */
-        send_to(socket, answer, is_full && is_for_all ? (const struct sockaddr *)&group : from);
+        send_to(socket, answer, is_for_all ? (const struct sockaddr *)&group : from);
     }
 }
 

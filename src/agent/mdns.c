@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define TTL_S 120
+#define PLAIN_TTL_S 10 /* a plain resolver does not hear of changes */
 #define RECORDS_MOST 64 /* looked at in one message */
 #define AGENTS_MOST 32  /* told of in one message */
 
@@ -51,36 +52,37 @@ struct hearsay_bytes mdns_question(const struct mdns *m, uint8_t room[MDNS_BYTES
     return dns_finish(&w);
 }
 
-static bool put_kind(const struct mdns *m, struct dns_writer *w)
+static bool put_kind(const struct mdns *m, struct dns_writer *w, uint32_t ttl)
 {
-    struct dns_record kind = {.name = &m->all, .target = &m->service, .type = DNS_PTR, .class = DNS_IN, .ttl = TTL_S};
+    struct dns_record kind = {.name = &m->all, .target = &m->service, .type = DNS_PTR, .class = DNS_IN, .ttl = ttl};
     return dns_put_record(w, DNS_ANSWER, &kind);
 }
 
-static bool put_agent(const struct mdns *m, struct dns_writer *w)
+static bool put_agent(const struct mdns *m, struct dns_writer *w, uint32_t ttl)
 {
-    struct dns_record pointer = {.name = &m->service, .target = &m->instance, .type = DNS_PTR, .class = DNS_IN, .ttl = TTL_S};
-    struct dns_record service = {.name = &m->instance, .target = &m->instance, .type = DNS_SRV, .class = DNS_IN, .ttl = TTL_S, .priority = 10,
+    struct dns_record pointer = {.name = &m->service, .target = &m->instance, .type = DNS_PTR, .class = DNS_IN, .ttl = ttl};
+    struct dns_record service = {.name = &m->instance, .target = &m->instance, .type = DNS_SRV, .class = DNS_IN, .ttl = ttl, .priority = 10,
                                  .weight = 1, .port = m->address.port};
-    struct dns_record address = {.name = &m->instance, .type = m->address.size == 4 ? DNS_A : DNS_AAAA, .class = DNS_IN, .ttl = TTL_S,
+    struct dns_record address = {.name = &m->instance, .type = m->address.size == 4 ? DNS_A : DNS_AAAA, .class = DNS_IN, .ttl = ttl,
                                  .address = m->address};
-    struct dns_record text = {.name = &m->instance, .type = DNS_TXT, .class = DNS_IN, .ttl = TTL_S,
+    struct dns_record text = {.name = &m->instance, .type = DNS_TXT, .class = DNS_IN, .ttl = ttl,
                               .data = {(const uint8_t *)m->text, 1 + (size_t)(uint8_t)m->text[0]}};
     return dns_put_record(w, DNS_ANSWER, &pointer) && dns_put_record(w, DNS_ANSWER, &service) && dns_put_record(w, DNS_ANSWER, &address)
            && dns_put_record(w, DNS_ANSWER, &text);
 }
 
-struct hearsay_bytes mdns_answer(const struct mdns *m, struct hearsay_bytes asked, uint8_t room[MDNS_BYTES], bool *is_for_all)
+struct hearsay_bytes mdns_answer(const struct mdns *m, struct hearsay_bytes asked, bool is_plain, uint8_t room[MDNS_BYTES], bool *is_for_all)
 {
     struct dns_reader r;
     struct dns_header header;
     struct dns_question question;
     struct dns_writer w;
     bool wants_kind = false, wants_agent = false;
-    *is_for_all = true;
+    *is_for_all = !is_plain;
     if (!dns_read(&r, asked, &header) || (header.flags & (DNS_QR | DNS_OPCODE | DNS_CODE)) != 0) {
         return (struct hearsay_bytes){NULL, 0};
     }
+    struct dns_reader again = r;
     for (unsigned i = 0; i < header.counts[DNS_QUESTION] && i < RECORDS_MOST && dns_read_question(&r, &question); i++) {
         bool is_list = question.type == DNS_PTR || question.type == DNS_ANY, is_kind = is_list && dns_name_equal(&question.name, &m->all);
         bool is_agent = (is_list && dns_name_equal(&question.name, &m->service)) || dns_name_equal(&question.name, &m->instance);
@@ -88,8 +90,13 @@ struct hearsay_bytes mdns_answer(const struct mdns *m, struct hearsay_bytes aske
         wants_agent |= is_agent;
         *is_for_all &= !(is_kind || is_agent) || (question.class & DNS_TOP_BIT) == 0;
     }
-    dns_write(&w, room, MDNS_BYTES, header.id, DNS_QR | DNS_AA);
-    bool is_put = (wants_kind || wants_agent) && (!wants_kind || put_kind(m, &w)) && (!wants_agent || put_agent(m, &w));
+    uint32_t ttl = is_plain ? PLAIN_TTL_S : TTL_S;
+    bool is_put = wants_kind || wants_agent;
+    dns_write(&w, room, MDNS_BYTES, *is_for_all ? 0 : header.id, DNS_QR | DNS_AA | (is_plain ? header.flags & DNS_RD : 0));
+    for (unsigned i = 0; is_plain && is_put && i < header.counts[DNS_QUESTION]; i++) {
+        is_put = dns_read_question(&again, &question) && dns_put_question(&w, &question);
+    }
+    is_put = is_put && (!wants_kind || put_kind(m, &w, ttl)) && (!wants_agent || put_agent(m, &w, ttl));
     return is_put ? dns_finish(&w) : (struct hearsay_bytes){NULL, 0};
 }
 

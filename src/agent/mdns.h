@@ -22,8 +22,9 @@ struct mdns {
 bool mdns_init(struct mdns *m, const char *cluster, const char *node, const struct hearsay_address *address);
 /* The question for everybody. */
 struct hearsay_bytes mdns_question(const struct mdns *m, uint8_t room[MDNS_BYTES]);
-/* The answer to a message, when it asks for us; empty when it does not. *is_for_all: it may as well go to everybody. */
-struct hearsay_bytes mdns_answer(const struct mdns *m, struct hearsay_bytes asked, uint8_t room[MDNS_BYTES], bool *is_for_all);
+/* The answer to a message, when it asks for us; empty when it does not. is_plain: it came from another port than 5353, so from a plain
+ * resolver (RFC 6762, 6.7). *is_for_all: the answer goes to the group. */
+struct hearsay_bytes mdns_answer(const struct mdns *m, struct hearsay_bytes asked, bool is_plain, uint8_t room[MDNS_BYTES], bool *is_for_all);
 /* Where the agents are of whom a message tells: at most most addresses, ours left out. */
 size_t mdns_read(const struct mdns *m, struct hearsay_bytes told, struct hearsay_address *found, size_t most);
 

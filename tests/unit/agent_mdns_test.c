@@ -29,8 +29,8 @@ static void who_is_asked_tells_where_it_is(void **state)
     bool is_for_all;
     (void)state;
     struct hearsay_bytes asked = mdns_question(&asks, question);
-    assert_int_equal(mdns_answer(&other, asked, answer, &is_for_all).size, 0);
-    struct hearsay_bytes told = mdns_answer(&answers, asked, answer, &is_for_all);
+    assert_int_equal(mdns_answer(&other, asked, false, answer, &is_for_all).size, 0);
+    struct hearsay_bytes told = mdns_answer(&answers, asked, false, answer, &is_for_all);
     assert_true(told.size > 0 && is_for_all);
     assert_int_equal(mdns_read(&asks, told, found, 4), 1);
     assert_int_equal(found[0].port, 7000);
@@ -39,7 +39,31 @@ static void who_is_asked_tells_where_it_is(void **state)
     assert_int_equal(mdns_read(&answers, told, found, 4), 0); /* itself */
     assert_int_equal(mdns_read(&other, told, found, 4), 0);   /* of another name */
     assert_int_equal(mdns_read(&asks, asked, found, 4), 0);   /* a question tells of nobody */
-    assert_int_equal(mdns_answer(&answers, told, question, &is_for_all).size, 0); /* and an answer asks for nothing */
+    assert_int_equal(mdns_answer(&answers, told, false, question, &is_for_all).size, 0); /* and an answer asks for nothing */
+}
+
+static void a_plain_resolver_gets_its_question_back(void **state)
+{
+    struct mdns answers = agent("prod", "n2", &two);
+    struct dns_writer w;
+    struct dns_reader r;
+    struct dns_header header;
+    struct dns_question question = {.name = answers.service, .type = DNS_PTR, .class = DNS_IN};
+    struct dns_record record;
+    struct hearsay_address found;
+    struct mdns asks = agent("prod", "n1", &one);
+    uint8_t room[MDNS_BYTES], answer[MDNS_BYTES];
+    bool is_for_all;
+    (void)state;
+    dns_write(&w, room, sizeof room, 77, 0);
+    dns_put_question(&w, &question);
+    struct hearsay_bytes asked = dns_finish(&w), told = mdns_answer(&answers, asked, true, answer, &is_for_all);
+    assert_true(!is_for_all && dns_read(&r, told, &header) && header.id == 77 && header.counts[DNS_QUESTION] == 1);
+    assert_true(dns_read_question(&r, &question) && dns_name_equal(&question.name, &answers.service));
+    assert_true(dns_read_record(&r, &record) && record.ttl == 10);
+    assert_int_equal(mdns_read(&asks, told, &found, 1), 1);
+    told = mdns_answer(&answers, asked, false, answer, &is_for_all);
+    assert_true(is_for_all && dns_read(&r, told, &header) && header.id == 0 && header.counts[DNS_QUESTION] == 0);
 }
 
 static void browsers_find_the_kind_of_service(void **state)
@@ -55,7 +79,7 @@ static void browsers_find_the_kind_of_service(void **state)
     (void)state;
     dns_write(&w, asked, sizeof asked, 0, 0);
     dns_put_question(&w, &question);
-    struct hearsay_bytes told = mdns_answer(&answers, dns_finish(&w), answer, &is_for_all);
+    struct hearsay_bytes told = mdns_answer(&answers, dns_finish(&w), false, answer, &is_for_all);
     assert_true(dns_read(&r, told, &header) && header.counts[DNS_ANSWER] == 1 && dns_read_record(&r, &record));
     assert_int_equal(record.type, DNS_PTR);
     assert_true(dns_name_equal(record.target, &answers.service));
@@ -69,7 +93,7 @@ static void an_address_of_ipv6_goes_as_aaaa(void **state)
     struct hearsay_address found[4];
     bool is_for_all;
     (void)state;
-    struct hearsay_bytes told = mdns_answer(&answers, mdns_question(&asks, question), answer, &is_for_all);
+    struct hearsay_bytes told = mdns_answer(&answers, mdns_question(&asks, question), false, answer, &is_for_all);
     assert_int_equal(mdns_read(&asks, told, found, 4), 1);
     assert_int_equal(found[0].size, 16);
     assert_memory_equal(found[0].bytes, six.bytes, 16);
@@ -106,7 +130,7 @@ static void who_wants_it_alone_gets_it_alone(void **state)
     struct dns_question asked = {.name = m.service, .type = DNS_PTR, .class = DNS_IN | DNS_TOP_BIT};
     dns_write(&w, question, sizeof question, 7, 0);
     assert_true(dns_put_question(&w, &asked));
-    assert_true(mdns_answer(&m, dns_finish(&w), answer, &is_for_all).size > 0);
+    assert_true(mdns_answer(&m, dns_finish(&w), false, answer, &is_for_all).size > 0);
     assert_false(is_for_all);
     assert_true(answer[0] == 0 && answer[1] == 7); /* the number of the question */
 }
@@ -134,7 +158,7 @@ static void damaged_messages_do_no_harm(void **state)
     struct hearsay_address found[4];
     bool is_for_all;
     (void)state;
-    struct hearsay_bytes told = mdns_answer(&answers, mdns_question(&asks, question), answer, &is_for_all);
+    struct hearsay_bytes told = mdns_answer(&answers, mdns_question(&asks, question), false, answer, &is_for_all);
     for (size_t size = 0; size <= told.size; size++) {
         uint8_t *exact = malloc(size + 1); /* so that the sanitizers see a byte too far */
         memcpy(exact, answer, size);
@@ -143,7 +167,7 @@ static void damaged_messages_do_no_harm(void **state)
             for (unsigned bit = 0; bit < 8; bit++) {
                 exact[i] ^= (uint8_t)(1u << bit);
                 assert_true(mdns_read(&asks, (struct hearsay_bytes){exact, size}, found, 4) <= 4);
-                (void)mdns_answer(&answers, (struct hearsay_bytes){exact, size}, again, &is_for_all);
+                (void)mdns_answer(&answers, (struct hearsay_bytes){exact, size}, false, again, &is_for_all);
                 exact[i] ^= (uint8_t)(1u << bit);
             }
         }
@@ -154,6 +178,7 @@ static void damaged_messages_do_no_harm(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_plain_resolver_gets_its_question_back),
         cmocka_unit_test(browsers_find_the_kind_of_service),
         cmocka_unit_test(who_is_asked_tells_where_it_is),  cmocka_unit_test(an_address_of_ipv6_goes_as_aaaa),
         cmocka_unit_test(what_serf_answers_is_understood), cmocka_unit_test(who_wants_it_alone_gets_it_alone),
