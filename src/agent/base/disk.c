@@ -37,16 +37,41 @@ void disk_sync_folder(const char *path)
     free(copy);
 }
 
-bool disk_replace(const char *path, const void *data, size_t length, unsigned mode, bool is_durable, char *error, size_t size)
+#define PAGE_BYTES 4096 /* one write of this size is not torn */
+
+/* The functions below return 0 or an errno. */
+
+/* Blanks cover the rest of a longer old content until it is cut off, so that JSON is valid at every moment. */
+static int write_in_place(const char *path, const void *data, size_t length, mode_t mode, bool is_durable)
+{
+    struct stat old;
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, mode);
+    if (fd < 0) {
+        return errno;
+    }
+    size_t size = fstat(fd, &old) == 0 && (size_t)old.st_size > length ? (size_t)old.st_size : length;
+    char *padded = must(malloc(size + 1));
+    memset(padded, ' ', size);
+    memcpy(padded, data == NULL ? "" : data, length);
+    (void)fchmod(fd, mode); /* fails unless we own it */
+    int error = size > 0 && fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, (off_t)size) != 0 && (errno == ENOSPC || errno == EDQUOT) ? errno : 0;
+    if (error == 0 && (!write_all(fd, padded, size) || ftruncate(fd, (off_t)length) != 0 || (is_durable && fsync(fd) != 0))) {
+        error = errno;
+    }
+    file_forget(padded, size);
+    close(fd);
+    return error;
+}
+
+/* like has the mode, and the owner or -1. */
+static int write_and_rename(const char *path, const void *data, size_t length, const struct stat *like, bool is_durable)
 {
     struct text name = {0};
     text_printf(&name, "%s.new", path);
-    int fd = open(name.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, mode);
-    bool is_done = fd >= 0 && fchmod(fd, mode) == 0 && write_all(fd, data, length);
-    is_done = is_done && (!is_durable || fsync(fd) == 0) && rename(name.data, path) == 0;
-    if (!is_done) {
-        snprintf(error, size, "cannot write %s: %s", path, strerror(errno));
-    }
+    int fd = open(name.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    bool is_done = fd >= 0 && (like->st_uid == (uid_t)-1 || fchown(fd, like->st_uid, like->st_gid) == 0) && fchmod(fd, like->st_mode) == 0 &&
+                   write_all(fd, data, length) && (!is_durable || fsync(fd) == 0) && rename(name.data, path) == 0;
+    int error = is_done ? 0 : errno;
     if (fd >= 0) {
         close(fd);
     }
@@ -56,5 +81,40 @@ bool disk_replace(const char *path, const void *data, size_t length, unsigned mo
         (void)unlink(name.data);
     }
     text_deinit(&name);
-    return is_done;
+    return error;
+}
+
+static int replace_existing(const char *path, const void *data, size_t length, struct stat *old, bool is_durable)
+{
+    if (old->st_nlink > 1 && length <= PAGE_BYTES && write_in_place(path, data, length, old->st_mode, is_durable) == 0) {
+        return 0;
+    }
+    int error = write_and_rename(path, data, length, old, is_durable);
+    bool is_refused = error == EBUSY || error == EACCES || error == EPERM || error == EROFS || error == EINVAL;
+    error = is_refused ? write_in_place(path, data, length, old->st_mode, is_durable) : error;
+    if (!is_refused || error != EACCES) {
+        return error;
+    }
+    old->st_uid = (uid_t)-1; /* a file of somebody else in a folder of ours */
+    return write_and_rename(path, data, length, old, is_durable) == 0 ? 0 : error;
+}
+
+bool disk_replace(const char *path, const void *data, size_t length, unsigned mode, bool is_durable, char *error, size_t size)
+{
+    struct stat old;
+    char *target = realpath(path, NULL);
+    int problem;
+    if (target != NULL && stat(target, &old) == 0 && S_ISREG(old.st_mode)) {
+        old.st_mode &= (mode & DISK_NO_SECRET) != 0 || (old.st_mode & 0007 & ~mode) == 0 ? 0777 : mode;
+        problem = replace_existing(target, data, length, &old, is_durable);
+    } else if (lstat(path, &old) == 0 && S_ISLNK(old.st_mode)) { /* its target does not exist yet */
+        problem = write_in_place(path, data, length, mode & 0777, is_durable);
+    } else {
+        problem = write_and_rename(path, data, length, &(struct stat){.st_mode = mode & 0777, .st_uid = (uid_t)-1}, is_durable);
+    }
+    if (problem != 0) {
+        snprintf(error, size, "cannot write %s: %s", path, strerror(problem));
+    }
+    free(target);
+    return problem == 0;
 }

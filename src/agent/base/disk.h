@@ -13,8 +13,11 @@ static inline char *disk_read(const char *path, size_t most, size_t *length, cha
 {
     return file_read(path, most, length, error, size);
 }
-/* Writes path.new and renames it onto path, so that a reader sees the old or the new content; mode is of the new file.
+/* Writes path.new and renames it onto path, so that a reader sees the old or the new content. Links to the file, its owner and its mode stay
+ * as they are. Where only writing in place achieves that, or the folder allows no rename, it writes in place, as Serf does.
+ * mode is for a new file. It also replaces a mode that gives all users more, unless it includes DISK_NO_SECRET.
  * is_durable: also waits for the disk, which may take long. */
+#define DISK_NO_SECRET 010000u
 bool disk_replace(const char *path, const void *data, size_t length, unsigned mode, bool is_durable, char *error, size_t size);
 /* Makes a rename or a new file in the folder of path durable. */
 void disk_sync_folder(const char *path);

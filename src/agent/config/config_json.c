@@ -277,14 +277,21 @@ static bool is_repeated(const json_t *object, const char *key)
     return false;
 }
 
+/* Serf's decoder takes any case. Where Serf gives a key no name of its own, the key is the name of the Go field. */
+static bool is_key_of(const struct config_field *field, const char *key)
+{
+    key = strcasecmp(key, "MsgpackUseNewTimeFormat") == 0 ? "msgpack_use_new_time_format" : key;
+    return field->key != NULL && strcasecmp(field->key, key) == 0;
+}
+
 static bool set_object(struct config *config, const json_t *object, const struct place *at)
 {
     const char *key;
     json_t *value;
     json_object_foreach((json_t *)object, key, value) {
         size_t i = 0;
-        while (i < config_field_count && (config_fields[i].key == NULL || strcasecmp(config_fields[i].key, key) != 0)) {
-            i++; /* Serf's decoder takes any case, too */
+        while (i < config_field_count && !is_key_of(&config_fields[i], key)) {
+            i++;
         }
         struct place here = member(at, key);
         if (i == config_field_count) {
