@@ -37,6 +37,7 @@ prometheus-alertmanager prometheus-alertmanager|amtool
 python3-venv venv
 serf serf
 shellcheck shellcheck
+strace strace
 systemd-container systemd-nspawn
 valgrind valgrind
 zsh zsh

@@ -26,9 +26,14 @@ struct listener {
 
 /* ---- events and notices ---- */
 
+static struct listener **list_for(struct agent *agent, enum agent_notice notice)
+{
+    return notice == AGENT_READING ? &agent->readers : &agent->listeners;
+}
+
 static void add_listener(struct agent *agent, struct listener listener)
 {
-    struct listener **end = &agent->listeners;
+    struct listener **end = list_for(agent, listener.notice);
     while (*end != NULL) {
         end = &(*end)->next;
     }
@@ -90,7 +95,7 @@ void agent_hear(struct agent *agent, const struct hearsay_event *event)
 
 void agent_notify(struct agent *agent, enum agent_notice notice)
 {
-    for (const struct listener *l = agent->listeners; l != NULL; l = l->next) {
+    for (const struct listener *l = *list_for(agent, notice); l != NULL; l = l->next) {
         if (l->run != NULL && l->notice == notice) {
             l->run(l->part);
         }
@@ -235,12 +240,18 @@ void agent_close(struct agent *agent)
     }
 }
 
+static void free_listeners(struct listener **list)
+{
+    for (struct listener *next; *list != NULL; *list = next) {
+        next = (*list)->next;
+        free(*list);
+    }
+}
+
 void agent_deinit(struct agent *agent)
 {
-    for (struct listener *next; agent->listeners != NULL; agent->listeners = next) {
-        next = agent->listeners->next;
-        free(agent->listeners);
-    }
+    free_listeners(&agent->listeners);
+    free_listeners(&agent->readers);
     for (struct task *next; agent->tasks != NULL; agent->tasks = next) {
         next = agent->tasks->next;
         free(agent->tasks);

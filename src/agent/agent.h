@@ -44,7 +44,8 @@ enum agent_notice {
     AGENT_CHECK,    /* every one to three seconds: look for problems */
     AGENT_CHANGED,  /* something changed that a client may be waiting for */
     AGENT_NOTED,    /* agent->note is a line for the event log and the timeline */
-    AGENT_HANGUP,   /* SIGHUP, before the configuration is read */
+    AGENT_READING,  /* SIGHUP, on the thread of the disk queue: open files again; of the agent, use only the log */
+    AGENT_HANGUP,   /* then on the loop, also if the configuration is wrong */
     AGENT_RELOADED, /* agent->reloaded is what the files say now */
     AGENT_LEAVING,  /* the node is about to say goodbye */
     AGENT_STOPPING, /* the node is about to stop */
@@ -57,12 +58,13 @@ struct agent {
     bool has_left;
     bool is_seeking; /* it was told to join, has met nobody yet, and is not the first of its cluster */
     int exit_code;
-    struct listener *listeners;
+    struct listener *listeners, *readers; /* the latter hear AGENT_READING, and none is added after the start */
     struct task *tasks; /* the earliest first */
     uv_timer_t timer;   /* one for all tasks, so that an idle agent sleeps */
     const struct config *reloaded;
     const char *note;
     uint64_t event_lines_dropped;
+    uint64_t tag_changes; /* by clients, so far */
     struct hearsay_node *node;
     struct hearsay_uv *uv;           /* inputs go through it, so that they stand on its tape; it has the time */
     const struct handlers *handlers; /* for stats; NULL = none */

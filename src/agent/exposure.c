@@ -31,15 +31,25 @@ static bool is_in_private_folder(const char *path)
     return is_private;
 }
 
-static void report_secrets(const struct words *files)
+void exposure_sift(struct config *config)
 {
-    for (size_t i = 0; i < files->count; i++) {
-        const char *path = files->at[i];
+    struct words exposed = {0};
+    for (size_t i = 0; i < config->readable_secrets.count; i++) {
+        const char *path = config->readable_secrets.at[i];
         if (is_in_private_folder(path)) {
             log_put(LOG_WARN, "agent: %s holds a secret and is readable by others; only its folder protects it: chmod 600 it", path);
         } else {
-            problem_begin(&secret_readable, path, "%s holds a secret and is readable by all other users.", path);
+            lists_add_word(&exposed, path);
         }
+    }
+    lists_free_words(&config->readable_secrets);
+    config->readable_secrets = exposed;
+}
+
+static void report_secrets(const struct words *files)
+{
+    for (size_t i = 0; i < files->count; i++) {
+        problem_begin(&secret_readable, files->at[i], "%s holds a secret and is readable by all other users.", files->at[i]);
     }
 }
 

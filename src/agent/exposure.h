@@ -7,6 +7,9 @@
 
 #include "agent/config/config.h"
 
+/* Looks on the disk. Logs the readable secrets that lie in a private folder, and removes them from the list. */
+void exposure_sift(struct config *config);
+/* After exposure_sift. */
 void exposure_report(const struct config *config);
 /* After a reload: the readable secrets of fresh replace those of config. */
 void exposure_update(struct config *config, struct config *fresh);

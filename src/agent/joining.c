@@ -105,7 +105,7 @@ static void on_start_joined(struct hearsay_uv *uv, size_t contacted, const char 
         }
         return;
     }
-    fprintf(stderr, "agent: failed to join: %s (use --retry-join to keep trying)\n", reason);
+    log_failure("failed to join: %s (use --retry-join to keep trying)", reason);
     agent_fail(agent);
 }
 
@@ -149,7 +149,7 @@ static void on_retry_joined(struct hearsay_uv *uv, size_t contacted, const char 
     snprintf(joining->failure, sizeof joining->failure, "%s", reason);
     if (!seek_found_self(uv) && agent->config->retry_max > 0 && !joining->has_met && joining->attempts > agent->config->retry_max) {
         log_put(LOG_ERR, "agent: maximum retry join attempts made, exiting: %s", reason);
-        fprintf(stderr, "agent: failed to join after %lld attempts: %s\n", (long long)joining->attempts, reason);
+        log_failure("failed to join after %lld attempts: %s", (long long)joining->attempts, reason);
         agent_fail(agent);
         return;
     }

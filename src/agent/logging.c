@@ -128,7 +128,7 @@ static void report_dropped(void *part)
     if (logging->events.sink.dropped > logging->lines_reported) {
         log_put(LOG_WARN, "agent: event log: %llu lines were dropped because %s",
                 (unsigned long long)(logging->events.sink.dropped - logging->lines_reported),
-                logging->events.sink.is_broken ? "nobody reads it any more" : "the reader is too slow");
+                sink_trouble(&logging->events.sink));
         logging->agent->event_lines_dropped = logging->lines_reported = logging->events.sink.dropped;
     }
 }
@@ -159,10 +159,11 @@ static void write_note(void *part)
     write_line(logging);
 }
 
-static void reopen_event_log(void *events)
+static void reopen_event_log(void *part)
 {
+    struct logging *logging = part;
     char error[512];
-    if (!eventlog_reopen(events, error, sizeof error)) {
+    if (!sink_reopen(&logging->events.sink, logging->events.path, error, sizeof error)) {
         log_put(LOG_ERR, "agent: %s; events still go to the old file", error);
     }
 }
@@ -177,7 +178,9 @@ void logging_ready(struct logging *logging, const struct hearsay_address *advert
     write_line(logging);
     agent_listen(agent, EVENTS_NEWS | EVENT(HEARSAY_LARGE_EVENT), write_event, logging);
     agent_on(agent, AGENT_NOTED, write_note, logging);
-    agent_on(agent, AGENT_HANGUP, reopen_event_log, &logging->events);
+    if (strcmp(logging->events.path, "-") != 0) {
+        agent_on(agent, AGENT_READING, reopen_event_log, logging);
+    }
 }
 
 /* ---- statsd ---- */

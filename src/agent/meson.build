@@ -20,6 +20,7 @@ agent_sources = files(
   'reload.c',
   'support.c',
   'system.c',
+  'base/acceptor.c',
   'base/disk.c',
   'base/disk_queue.c',
   'base/lists.c',

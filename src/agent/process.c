@@ -38,7 +38,7 @@
 #include <signal.h>
 #include <unistd.h>
 
-#define SIGNAL_COUNT 3
+#define SIGNAL_COUNT 4
 #define CHECK_EVERY_MS 950
 #define CHECK_QUIET_MS 2950 /* without problems, queries and a store; events and readers of the list cause checks of their own */
 #define CHECK_LATEST_MS 10000
@@ -61,6 +61,7 @@ struct process {
     struct dispatch dispatch;
     struct autosave autosave;
     struct joining joining;
+    struct reload reload;
     struct server server;
     struct web web;
     struct dns dns;
@@ -164,16 +165,23 @@ static void free_parts(struct process *p)
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct process *p = handle->data;
+    if (number == SIGUSR1) {
+        struct text lines = {0};
+        metrics_dump(&lines, p->agent.node, p->agent.accepted, p->agent.commands);
+        log_dump(&lines);
+        text_deinit(&lines);
+        return;
+    }
     if (number == SIGHUP) {
         log_banner("==> Caught signal: hangup");
         if (p->agent.state == AGENT_IS_RUNNING) {
-            reload_now(&p->agent, p->flags);
+            reload_start(&p->reload, &p->agent, p->flags);
         }
         return;
     }
     log_banner("==> Caught signal: %s", number == SIGINT ? "interrupt" : "terminated");
     if (p->agent.state == AGENT_IS_LEAVING) {
-        fputs("agent: interrupted again while leaving: stopping at once\n", stderr);
+        log_failure("interrupted again while leaving: stopping at once");
         agent_stop(&p->agent, 1);
         return;
     }
@@ -190,7 +198,7 @@ static void on_signal(uv_signal_t *handle, int number)
 
 static void open_loop(struct process *p)
 {
-    static const int numbers[SIGNAL_COUNT] = {SIGHUP, SIGINT, SIGTERM};
+    static const int numbers[SIGNAL_COUNT] = {SIGHUP, SIGINT, SIGTERM, SIGUSR1};
     uv_loop_init(&p->loop);
     p->agent = (struct agent){.config = &p->config, .name = p->config.node_name, .disk = &p->disk};
     agent_open(&p->agent, &p->loop);
@@ -307,13 +315,18 @@ static bool open_discovery(struct process *p, char *error, size_t size)
     return discovery_open(&p->discovery, &p->loop, &p->agent, &p->config, &advertised, error, size);
 }
 
-static void show_banner(struct process *p, const char *bound, bool is_encrypted)
+static void show_banner(struct process *p, const char *bound, const struct hearsay_address *advertised, bool is_encrypted)
 {
     char rpc[56];
     hearsay_address_text(&p->rpc, rpc, sizeof rpc);
     log_banner("==> hearsay agent running!");
     log_banner("                      Node name: '%s'", p->config.node_name);
     log_banner("                      Bind addr: '%s'", bound);
+    if (p->config.advertise != NULL) {
+        char place[56];
+        hearsay_address_text(advertised, place, sizeof place);
+        log_banner("                 Advertise addr: '%s'", place);
+    }
     log_banner("                       RPC addr: '%s'", rpc);
     if (p->web.http != NULL) {
         char place[56];
@@ -329,6 +342,9 @@ static void show_banner(struct process *p, const char *bound, bool is_encrypted)
     log_banner("                       Snapshot: %s", p->config.snapshot_path != NULL ? "true" : "false");
     log_banner("                        Profile: %s", p->config.profile);
     log_banner("    Message Compression Enabled: %s", p->config.is_compressing ? "true" : "false");
+    if (p->config.discover != NULL) {
+        log_banner("                   mDNS cluster: %s", p->config.discover);
+    }
     log_banner("%s", "");
     log_banner("==> Log data will now stream in as it occurs:");
     log_banner("%s", "");
@@ -344,7 +360,7 @@ static void say_ready(struct process *p)
     hearsay_address_text(&bound, bind, sizeof bind);
     hearsay_address_text(&p->rpc, rpc, sizeof rpc);
     log_hold();
-    show_banner(p, bind, stats.is_encrypted);
+    show_banner(p, bind, &advertised, stats.is_encrypted);
     log_put(LOG_INFO, "agent: hearsay agent starting");
     if (!stats.is_encrypted) {
         log_put(LOG_WARN,
@@ -399,6 +415,7 @@ static void start(struct process *p)
 {
     struct agent *agent = &p->agent;
     say_ready(p);
+    exposure_sift(&p->config);
     exposure_report(&p->config);
     agent_flush(agent);
     persist_remember(&p->autosave.persist, agent->uv);
@@ -407,6 +424,10 @@ static void start(struct process *p)
     p->watchdog_ms = notify_watchdog_ms();
     if (p->watchdog_ms > 0) {
         agent_later(agent, p->watchdog_ms, feed_watchdog, p);
+    }
+    if (p->flags->files.count > 0 || p->config.data_dir != NULL || p->config.tags_file != NULL || p->config.keyring_file != NULL ||
+        p->config.items_dir != NULL || p->config.event_log != NULL) {
+        disk_queue_warm(&p->disk);
     }
     agent_trim(agent, 3000);
     p->checked_ms = uv_now(&p->loop);
@@ -438,7 +459,7 @@ static int run_process(struct process *p)
     size_t size = sizeof error;
     if (!setup_gather(p->flags, &p->config, error, size) || !setup_resolve(&p->config, error, size) || !open_log(p, error, size)) {
         credentials_name_originals(error, size);
-        log_failure(error);
+        log_failure("%s", error);
         return 1;
     }
     log_banner("==> Starting hearsay agent...");
@@ -449,10 +470,12 @@ static int run_process(struct process *p)
         run_loop(p);
         persist_abandon(&p->autosave.persist);
         free_parts(p);
-        log_failure(error);
+        log_failure("%s", error);
         return 1;
     }
     start(p);
+    log_detach();
+    sink_detach(&p->logging.events.sink);
     run_loop(p);
     free_parts(p);
     log_put(LOG_INFO, "agent: shutdown complete");
@@ -471,6 +494,29 @@ static void keep_memory_small(void)
 #endif
 }
 
+static void do_nothing(int number)
+{
+    (void)number;
+}
+
+/* Go programs survive all of these, and so Serf does. Without SIGXFSZ, a file that reaches `ulimit -f` fails like a full disk. A handler is
+ * not inherited by scripts, unlike SIG_IGN. A profiler's handler stays. */
+static void ignore_signals(void)
+{
+    static const int numbers[] = {SIGPIPE, SIGXFSZ, SIGUSR1, SIGUSR2, SIGALRM, SIGXCPU, SIGVTALRM, SIGPROF, SIGIO, SIGPWR};
+    const struct sigaction ignoring = {.sa_handler = do_nothing, .sa_flags = SA_RESTART};
+    for (int number = 1; number <= SIGRTMAX; number++) {
+        struct sigaction before;
+        bool is_harmless = number >= SIGRTMIN;
+        for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+            is_harmless |= numbers[i] == number;
+        }
+        if (is_harmless && sigaction(number, NULL, &before) == 0 && before.sa_handler == SIG_DFL) {
+            sigaction(number, &ignoring, NULL);
+        }
+    }
+}
+
 static bool asks_for_numbers(int argc, char **argv)
 {
     return argc == 3 && (strcmp(argv[1], "--set") == 0 || strcmp(argv[1], "-set") == 0) && strcmp(argv[2], "help") == 0;
@@ -485,8 +531,7 @@ int agent_main(int argc, char **argv)
         return 0;
     }
     keep_memory_small();
-    signal(SIGPIPE, SIG_IGN);
-    signal(SIGXFSZ, SIG_IGN); /* a file that reaches `ulimit -f` fails like a full disk */
+    ignore_signals();
     config_init(&flags);
     enum flags_result result = flags_parse(&flags, argc, argv, error, sizeof error);
     int code = result == FLAGS_WRONG ? 2 : 0;

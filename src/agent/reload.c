@@ -18,7 +18,7 @@ static const struct hearsay_problem_kind restart_needed = {"restart-needed", HEA
 static const struct hearsay_problem_kind config_invalid = {
     "config-invalid", HEARSAY_WARNING, false, "Correct it and reload; until then the agent cannot start again."};
 
-static void apply(struct agent *agent, const struct config *fresh, const struct taglist *tags)
+static void apply(struct agent *agent, const struct config *fresh, const struct taglist *tags, bool has_runtime_tags)
 {
     enum log_level level;
     if (log_parse_level(fresh->log_level, &level)) {
@@ -39,7 +39,9 @@ static void apply(struct agent *agent, const struct config *fresh, const struct 
     } else {
         lists_free_tags(&agent->config->tags);
         lists_copy_tags(&agent->config->tags, &fresh->tags);
-        tags_confirm(agent->disk, agent->config, tags);
+        if (has_runtime_tags) {
+            tags_save(agent->disk, agent->config, tags, NULL, NULL);
+        }
     }
     hearsay_uv_flush(agent->uv);
 }
@@ -109,12 +111,10 @@ static bool is_key_in_use(const struct agent *agent, const char *base64)
 }
 
 /* Files say it to an agent that runs; it was started with something else. */
-static void say_waiting(struct agent *agent, struct config *fresh)
+static void say_waiting(struct agent *agent, struct config *fresh, bool has_secrets, const char *error)
 {
     const struct config *now = agent->config;
     struct text names = {0};
-    char error[512];
-    bool has_secrets = preflight_all(fresh, error, sizeof error);
     if (!has_secrets) {
         problem_begin(&config_invalid, "", "With this configuration the next start will fail: %s.", error);
     } else {
@@ -146,26 +146,77 @@ static void say_waiting(struct agent *agent, struct config *fresh)
     text_deinit(&names);
 }
 
-void reload_now(struct agent *agent, const struct config *flags)
+/* On the thread of the disk queue. */
+static bool read_files(struct disk_job *job)
 {
-    char error[512], state[64];
-    struct config fresh;
-    struct taglist tags = {0};
+    struct reload *r = (struct reload *)job;
+    log_collect(&r->lines);
+    agent_notify(r->agent, AGENT_READING);
+    bool is_read = setup_gather(r->flags, &r->fresh, r->error, sizeof r->error) && tags_load(&r->fresh, &r->tags, r->error, sizeof r->error);
+    r->can_start = is_read && preflight_all(&r->fresh, r->error, sizeof r->error);
+    r->has_runtime_tags = tags_have_runtime_file(r->agent->config);
+    exposure_sift(&r->fresh);
+    log_collect(NULL);
+    return is_read;
+}
+
+static void use_files(struct reload *r)
+{
+    struct agent *agent = r->agent;
+    agent_notify(agent, AGENT_HANGUP);
+    if (!r->job.is_fine) {
+        log_put(LOG_ERR, "agent: Failed to reload: %s", r->error);
+        problem_begin(&config_invalid, "", "The configuration cannot be read: %s.", r->error);
+        return;
+    }
+    apply(agent, &r->fresh, &r->tags, r->has_runtime_tags);
+    agent->reloaded = &r->fresh;
+    agent_notify(agent, AGENT_RELOADED);
+    agent->reloaded = NULL;
+    say_waiting(agent, &r->fresh, r->can_start, r->error);
+}
+
+static void start_reading(struct reload *r);
+
+static void on_files_read(struct disk_job *job)
+{
+    struct reload *r = (struct reload *)job;
+    bool is_running = r->agent->state == AGENT_IS_RUNNING;
+    bool is_stale = r->tag_changes != r->agent->tag_changes; /* the files would undo that change */
+    log_replay(&r->lines);
+    if (is_running && !is_stale) {
+        use_files(r);
+    }
+    config_deinit(&r->fresh);
+    lists_free_tags(&r->tags);
+    r->is_reading = false;
+    if (is_running && (is_stale || r->is_due_again)) {
+        start_reading(r);
+    } else if (is_running) {
+        notify_send("READY=1");
+    }
+}
+
+static void start_reading(struct reload *r)
+{
+    *r = (struct reload){.job = {.run = read_files, .done = on_files_read},
+                         .agent = r->agent,
+                         .flags = r->flags,
+                         .is_reading = true,
+                         .tag_changes = r->agent->tag_changes};
+    disk_queue_put(r->agent->disk, &r->job);
+}
+
+void reload_start(struct reload *r, struct agent *agent, const struct config *flags)
+{
+    char state[64];
     snprintf(state, sizeof state, "RELOADING=1\nMONOTONIC_USEC=%llu", (unsigned long long)(uv_hrtime() / 1000));
     notify_send(state);
     log_put(LOG_INFO, "agent: Reloading configuration...");
-    agent_notify(agent, AGENT_HANGUP);
-    if (!setup_gather(flags, &fresh, error, sizeof error) || !tags_load(&fresh, &tags, error, sizeof error)) {
-        log_put(LOG_ERR, "agent: Failed to reload: %s", error);
-        problem_begin(&config_invalid, "", "The configuration cannot be read: %s.", error);
-    } else {
-        apply(agent, &fresh, &tags);
-        agent->reloaded = &fresh;
-        agent_notify(agent, AGENT_RELOADED);
-        agent->reloaded = NULL;
-        say_waiting(agent, &fresh);
+    r->is_due_again = r->is_reading;
+    if (!r->is_reading) {
+        r->agent = agent;
+        r->flags = flags;
+        start_reading(r);
     }
-    config_deinit(&fresh);
-    lists_free_tags(&tags);
-    notify_send("READY=1");
 }

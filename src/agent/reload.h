@@ -1,13 +1,29 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the configuration again and tells the parts.
+ * Reads the configuration again and tells the parts. The disk queue reads the files, so that a disk that hangs stops no gossip.
  */
 #ifndef HEARSAY_AGENT_RELOAD_H
 #define HEARSAY_AGENT_RELOAD_H
 
 #include "agent/agent.h"
+#include "agent/base/disk_queue.h"
+#include "agent/config/config.h"
+
+struct reload {
+    struct disk_job job; /* first */
+    struct agent *agent;
+    const struct config *flags;
+    bool is_reading, is_due_again;
+    uint64_t tag_changes; /* the agent's, when the reading began */
+    /* What the job has found. */
+    struct config fresh;
+    struct taglist tags;
+    struct text lines; /* for the log */
+    char error[512];
+    bool can_start, has_runtime_tags;
+};
 
 /* flags: as they were given at the start. */
-void reload_now(struct agent *agent, const struct config *flags);
+void reload_start(struct reload *r, struct agent *agent, const struct config *flags);
 
 #endif

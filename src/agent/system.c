@@ -24,6 +24,7 @@ void agent_flush(struct agent *agent)
 
 void agent_save_tags(struct agent *agent, const struct taglist *tags, agent_kept kept, void *user)
 {
+    agent->tag_changes++;
     tags_save(agent->disk, agent->config, tags, kept, user);
 }
 

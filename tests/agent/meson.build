@@ -32,6 +32,7 @@ if mhd_dep.found()
   test('agent kv_chaos', files('kv_chaos.py'), args : [program, '--rounds', '2', '--seconds', '4'], depends : [program, http_module],
     timeout : 600, suite : 'agent')
 endif
+test('agent like serf', files('like_serf.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
 test('agent cut links', files('cut_links.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
 test('agent migrate_check', files('migrate_check.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
 test('agent networks', files('networks.sh'), args : program, depends : program, timeout : 300, suite : 'agent')
@@ -39,6 +40,7 @@ test('agent networks', files('networks.sh'), args : program, depends : program, 
 # These need the whole program, with the module beside it.
 if mhd_dep.found()
   test('agent problems everywhere', files('problems.py'), args : program, depends : [program, http_module], timeout : 400, priority : 10, suite : 'agent')
+  test('agent host trouble', files('host_trouble.py'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
   test('agent service health', files('service_health.py'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
   test('agent ui', files('ui.py'), args : program, depends : [program, http_module], timeout : 600, priority : 20, suite : 'agent')
   foreach name : ['http', 'http_kv', 'http_services', 'isolated', 'spread', 'tls']

@@ -39,7 +39,7 @@ driver           common/nettle_digest.h common/address.h common/expression.h com
 sim              core/base hearsay system
 agent            driver/input_limit.h driver/seek.h $dial $program
 agent/base       driver/input_limit.h $program
-agent/log        agent/base $dial $program
+agent/log        agent/base driver/appender.h $dial $program
 agent/config     $logs
 agent/storage    agent/config $logs
 agent/handlers   $logs
@@ -50,7 +50,7 @@ agent/dns        agent/agent.h $logs
 agent/views      agent/agent.h agent/rpc/fields.h agent/rpc/kv_state.h agent/storage agent/peers agent/handlers $logs
 agent/rpc        agent/agent.h agent/items agent/views agent/storage/store.h agent/services agent/peers agent/handlers agent/config $logs
 agent/web        agent/agent.h agent/views agent/rpc agent/peers agent/dns agent/config agent/http/http.h $logs
-agent/http       common/input/lines.h files_table.h hearsay uv.h system
+agent/http       agent/base/acceptor.h common/input/lines.h files_table.h hearsay uv.h system
 cli              sim agent/process.h agent/base/text.h agent/config/setup.h agent/preflight.h driver/net/names.h $program
 ../include       hearsay uv.h features.h
 ../examples      plain_sockets.h hearsay uv.h system

@@ -328,7 +328,7 @@ static void a_log_file_is_appended_and_reopened(void **state)
     (void)eventlog_write(&log);
     assert_int_equal(stat(moved, &facts), 0);
     assert_int_equal(facts.st_size, 6);
-    assert_true(eventlog_reopen(&log, error, sizeof error));
+    assert_true(sink_reopen(&log.sink, path, error, sizeof error));
     text_puts(&log.line, "{}\n");
     (void)eventlog_write(&log);
     assert_int_equal(stat(path, &facts), 0);

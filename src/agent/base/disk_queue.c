@@ -51,6 +51,24 @@ void disk_queue_put(struct disk_queue *queue, struct disk_job *job)
     }
 }
 
+static bool run_nothing(struct disk_job *job)
+{
+    (void)job;
+    return true;
+}
+
+static void free_job(struct disk_job *job)
+{
+    free(job);
+}
+
+void disk_queue_warm(struct disk_queue *queue)
+{
+    struct disk_job *job = must(malloc(sizeof *job));
+    *job = (struct disk_job){.run = run_nothing, .done = free_job};
+    disk_queue_put(queue, job);
+}
+
 bool disk_queue_is_idle(const struct disk_queue *queue)
 {
     return queue->oldest == NULL;

@@ -27,6 +27,8 @@ struct disk_queue {
 };
 
 void disk_queue_init(struct disk_queue *queue, uv_loop_t *loop);
+/* Starts the threads now. libuv starts them with the first job, and aborts if the host has none left by then. */
+void disk_queue_warm(struct disk_queue *queue);
 /* The loop does not end before the job is done. */
 void disk_queue_put(struct disk_queue *queue, struct disk_job *job);
 bool disk_queue_is_idle(const struct disk_queue *queue);

@@ -4,6 +4,7 @@
  */
 #include "agent/config/tags.h"
 
+#include "agent/base/disk.h"
 #include "agent/log/log.h"
 #include "core/base/bytes.h"
 #include "common/input/document.h"
@@ -68,7 +69,7 @@ static const char *runtime_path(const struct config *config, char path[PATH_MAX]
     return path;
 }
 
-static bool has_runtime_file(const struct config *config)
+bool tags_have_runtime_file(const struct config *config)
 {
     char path[PATH_MAX];
     return config->tags_file == NULL && config->data_dir != NULL && strcmp(config->personality, "serf") == 0 &&
@@ -138,7 +139,7 @@ static bool read_runtime_tags(const struct config *config, struct taglist *tags)
 bool tags_load(const struct config *config, struct taglist *tags, char *error, size_t size)
 {
     if (config->tags_file == NULL) {
-        if (!has_runtime_file(config) || !read_runtime_tags(config, tags)) {
+        if (!tags_have_runtime_file(config) || !read_runtime_tags(config, tags)) {
             lists_copy_tags(tags, &config->tags);
         }
         return true;
@@ -159,7 +160,7 @@ bool tags_are_kept(const struct config *config)
 void tags_save(struct disk_queue *disk, const struct config *config, const struct taglist *tags, disk_told told, void *user)
 {
     char path[PATH_MAX];
-    struct disk_file file = {.path = config->tags_file, .mode = 0600, .is_durable = true};
+    struct disk_file file = {.path = config->tags_file, .mode = 0600 | DISK_NO_SECRET, .is_durable = true};
     if (!tags_are_kept(config)) {
         told(user, NULL);
         return;
@@ -181,7 +182,7 @@ void tags_save(struct disk_queue *disk, const struct config *config, const struc
 
 void tags_confirm(struct disk_queue *disk, const struct config *config, const struct taglist *tags)
 {
-    if (has_runtime_file(config)) {
+    if (tags_have_runtime_file(config)) {
         tags_save(disk, config, tags, NULL, NULL); /* if this fails, the old file gives the same tags */
     }
 }

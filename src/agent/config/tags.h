@@ -16,6 +16,8 @@ bool tags_load(const struct config *config, struct taglist *tags, char *error, s
 bool tags_are_kept(const struct config *config);
 /* told is called when they are on disk, or at once if they are not kept. */
 void tags_save(struct disk_queue *disk, const struct config *config, const struct taglist *tags, disk_told told, void *user);
+/* Looks on the disk, as tags_confirm does. */
+bool tags_have_runtime_file(const struct config *config);
 /* The node took what tags_load gave. Notes which configuration they now belong to. */
 void tags_confirm(struct disk_queue *disk, const struct config *config, const struct taglist *tags);
 

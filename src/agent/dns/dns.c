@@ -4,30 +4,21 @@
  */
 #include "agent/dns/dns.h"
 
+#include "agent/base/acceptor.h"
 #include "agent/base/places.h"
 #include "agent/log/log.h"
 #include "common/address.h"
 
-/* ---- the first moments: an agent that restarted has the services of others, but would deny them until it knows their nodes ---- */
+#include <errno.h>
 
-static void on_caller(uv_stream_t *listener, int status)
-{
-    struct dns *dns = listener->data;
-    if (dns->is_held) {
-        dns->has_caller |= status == 0; /* libuv offers no other until this one is accepted */
-    } else {
-        dns_on_connection(listener, status);
-    }
-}
+/* ---- the first moments: an agent that restarted has the services of others, but would deny them until it knows their nodes ---- */
 
 static void on_released(uv_timer_t *timer)
 {
     struct dns *dns = timer->data;
     dns->is_held = false;
     dns_udp_start(dns);
-    if (dns->has_caller) {
-        dns_on_connection((uv_stream_t *)&dns->listener, 0);
-    }
+    acceptor_resume(dns->acceptor);
 }
 
 static void on_member(void *part, const struct hearsay_event *event)
@@ -74,14 +65,12 @@ static bool read_address(const char *text, struct hearsay_address *address, char
 static int listen_on(struct dns *dns, uv_loop_t *loop)
 {
     struct sockaddr_storage place;
-    uv_tcp_init(loop, &dns->listener);
     uv_timer_init(loop, &dns->idle);
     uv_idle_init(loop, &dns->again);
-    dns->listener.data = dns->idle.data = dns->again.data = dns;
+    dns->idle.data = dns->again.data = dns;
     (void)address_to_system(&dns->bound, address_family(&dns->bound), &place);
-    int problem = uv_tcp_bind(&dns->listener, (struct sockaddr *)&place, 0);
-    problem = problem != 0 ? problem : uv_listen((uv_stream_t *)&dns->listener, 128, on_caller);
-    return problem != 0 ? problem : dns_udp_open(dns, loop);
+    dns->acceptor = acceptor_open(loop, &place, 128, dns_on_connection, dns);
+    return dns->acceptor == NULL ? uv_translate_sys_error(errno) : dns_udp_open(dns, loop);
 }
 
 static bool open_responder(struct dns *dns, const struct dns_settings *settings, char *error, size_t size)
@@ -145,11 +134,11 @@ bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struc
 
 void dns_close(struct dns *dns)
 {
-    if (dns->responder == NULL || dns->listener.data == NULL || uv_is_closing((uv_handle_t *)&dns->listener)) {
+    if (dns->responder == NULL || dns->idle.data == NULL || uv_is_closing((uv_handle_t *)&dns->idle)) {
         return;
     }
     dns_udp_close(dns);
-    uv_close((uv_handle_t *)&dns->listener, NULL);
+    acceptor_close(dns->acceptor);
     uv_close((uv_handle_t *)&dns->idle, NULL);
     uv_close((uv_handle_t *)&dns->again, NULL);
     dns_end_connections(dns);

@@ -41,7 +41,7 @@ struct dns {
     struct hearsay_address bound;
     uv_poll_t udp;
     int udp_socket;
-    uv_tcp_t listener;
+    struct acceptor *acceptor;
     uv_timer_t idle;
     uv_idle_t again; /* runs while questions of connections wait for their turn */
     struct dns_connection *connections;
@@ -50,7 +50,7 @@ struct dns {
     uint32_t turn, answers;             /* answers by TCP since answers_ms */
     uint64_t answers_ms;
     bool is_timing;
-    bool is_held, has_caller; /* questions wait for the list of members; so does a connection */
+    bool is_held; /* questions and connections wait for the list of members */
     uint8_t *room; /* a question by UDP, then an answer */
 };
 
@@ -69,7 +69,7 @@ void dns_deinit(struct dns *dns);
 struct dns_zone dns_zone_of(struct dns *dns);
 void dns_zone_deinit(struct dns *dns);
 /* dns_tcp.c: connections. */
-void dns_on_connection(uv_stream_t *listener, int status);
+void dns_on_connection(void *user, int fd, const struct sockaddr_storage *from);
 void dns_end_connections(struct dns *dns);
 /* dns_udp.c: 0 or an error of libuv's. */
 int dns_udp_open(struct dns *dns, uv_loop_t *loop);

@@ -5,6 +5,8 @@
  */
 #include "agent/dns/dns.h"
 
+#include <unistd.h>
+
 #define FRAME 2u /* the length before each message */
 
 struct dns_connection {
@@ -202,19 +204,17 @@ static void make_room(struct dns *dns)
     end(idle);
 }
 
-void dns_on_connection(uv_stream_t *listener, int status)
+void dns_on_connection(void *user, int fd, const struct sockaddr_storage *from)
 {
-    struct dns *dns = listener->data;
-    if (status < 0) {
-        return;
-    }
+    struct dns *dns = user;
     struct dns_connection *c = must(calloc(1, sizeof *c));
-    int length = sizeof c->from;
     c->dns = dns;
-    c->used_ms = uv_now(listener->loop);
-    uv_tcp_init(listener->loop, &c->tcp);
+    c->from = *from;
+    c->used_ms = uv_now(dns->idle.loop);
+    uv_tcp_init(dns->idle.loop, &c->tcp);
     c->tcp.data = c;
-    if (uv_accept(listener, (uv_stream_t *)&c->tcp) != 0 || uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&c->from, &length) != 0) {
+    if (uv_tcp_open(&c->tcp, fd) != 0) {
+        close(fd);
         c->is_over = true;
         uv_close((uv_handle_t *)&c->tcp, on_closed);
         return;
@@ -222,7 +222,6 @@ void dns_on_connection(uv_stream_t *listener, int status)
     if (dns->count >= DNS_CONNECTIONS) {
         make_room(dns);
     }
-    uv_tcp_nodelay(&c->tcp, 1);
     dns->accepted++;
     c->next = dns->connections;
     dns->connections = c;

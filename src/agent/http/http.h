@@ -10,7 +10,7 @@
 #include <hearsay/types.h>
 #include <uv.h>
 
-#define HTTP_DOOR 6u /* changes when this header does */
+#define HTTP_DOOR 7u /* changes when this header does */
 #define HTTP_ARGUMENTS 16
 #define HTTP_BODY_MAX (1u << 20)
 
@@ -63,6 +63,7 @@ struct http_file {
 };
 
 struct http;
+struct tls_pair;
 
 /* When a certificate is valid, in Unix seconds. */
 struct http_validity {
@@ -79,8 +80,10 @@ struct http_module {
     void (*close)(struct http *http);
     /* NULL when there is none of that path. */
     const struct http_file *(*file)(const char *path);
-    /* Reads a certificate and its key; new connections of http get them. With http NULL it only checks them. False changes nothing. */
-    bool (*certify)(struct http *http, const char *certificate, const char *key, char *error, size_t size);
+    /* Reads a certificate and its key, on any thread. NULL with a line in error. */
+    struct tls_pair *(*read_pair)(const char *certificate, const char *key, char *error, size_t size);
+    /* New connections of http get this pair. With http NULL it is freed. */
+    void (*use_pair)(struct http *http, struct tls_pair *pair);
     /* Of the certificate in use. */
     struct http_validity (*validity)(const struct http *http);
 };

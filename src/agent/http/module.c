@@ -3,6 +3,7 @@
  * See http.h: HTTP/1.1 by libmicrohttpd on the agent's own loop. Every connection has a time limit at every stage, bodies are bounded, and a
  * reader that is too slow for its stream is cut off. It decides nothing about content.
  */
+#include "agent/base/acceptor.h"
 #include "agent/http/files.h"
 #include "agent/http/target.h"
 #include "agent/http/tls.h"
@@ -65,6 +66,7 @@ struct conversation {
 struct http {
     struct http_host host;
     struct MHD_Daemon *daemon;
+    struct acceptor *acceptor;
     struct tls_pair *pair; /* for new connections; NULL = no TLS */
     uv_poll_t poll;
     uv_timer_t timer;
@@ -556,39 +558,40 @@ static void http_close(struct http *http)
     }
     uv_close((uv_handle_t *)&http->poll, on_handle_closed);
     uv_close((uv_handle_t *)&http->timer, on_handle_closed);
+    acceptor_close(http->acceptor);
     MHD_stop_daemon(http->daemon);
     tls_release(http->pair);
 }
 
-/* -1 with errno. */
-static int listen_at(const char *address, int *port)
+static void on_client(void *user, int fd, const struct sockaddr_storage *from)
+{
+    struct http *http = user;
+    socklen_t size = from->ss_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
+    (void)MHD_add_connection(http->daemon, fd, (const struct sockaddr *)from, size); /* which closes fd if it fails */
+    if (http->connections >= CONNECTIONS_HARD) {
+        acceptor_pause(http->acceptor);
+    }
+    look_again(http, 0);
+}
+
+/* NULL with errno. */
+static struct acceptor *listen_at(struct http *http, uv_loop_t *loop, const char *address, int *port)
 {
     struct sockaddr_storage place = {.ss_family = strchr(address, ':') != NULL ? AF_INET6 : AF_INET};
     struct sockaddr_in *four = (struct sockaddr_in *)&place;
     struct sockaddr_in6 *six = (struct sockaddr_in6 *)&place;
     bool is_six = place.ss_family == AF_INET6;
-    socklen_t size = is_six ? sizeof *six : sizeof *four;
-    int fd = socket(place.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), yes = 1, no = 0;
-    if (fd < 0 && errno == EAFNOSUPPORT && strcmp(address, "::") == 0) { /* all addresses of a kernel without IPv6 */
-        return listen_at("0.0.0.0", port);
-    }
     *(is_six ? &six->sin6_port : &four->sin_port) = htons((uint16_t)*port);
     inet_pton(place.ss_family, address, is_six ? (void *)&six->sin6_addr : &four->sin_addr);
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-    if (is_six) {
-        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof no);
-    }
-    if (fd < 0 || bind(fd, (struct sockaddr *)&place, size) != 0 || listen(fd, 511) != 0 || getsockname(fd, (struct sockaddr *)&place, &size) != 0) {
-        int error = errno;
-        close(fd);
-        errno = error;
-        return -1;
+    struct acceptor *acceptor = acceptor_open(loop, &place, 511, on_client, http);
+    if (acceptor == NULL && errno == EAFNOSUPPORT && strcmp(address, "::") == 0) { /* all addresses of a kernel without IPv6 */
+        return listen_at(http, loop, "0.0.0.0", port);
     }
     *port = ntohs(is_six ? six->sin6_port : four->sin_port);
-    return fd;
+    return acceptor;
 }
 
-static struct MHD_Daemon *start(struct http *http, int fd)
+static struct MHD_Daemon *start(struct http *http)
 {
     const struct tls_pair *pair = http->pair != NULL ? http->pair : &(struct tls_pair){0};
     struct MHD_OptionItem tls[] = {
@@ -596,7 +599,7 @@ static struct MHD_Daemon *start(struct http *http, int fd)
     struct MHD_OptionItem none[] = {{MHD_OPTION_END, 0, NULL}};
     bool is_secret = http->host.certificate != NULL;
     return MHD_start_daemon(
-        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (is_secret ? MHD_USE_TLS : 0), 0, NULL, NULL, on_request, http, MHD_OPTION_LISTEN_SOCKET, fd,
+        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME | (is_secret ? MHD_USE_TLS : 0), 0, NULL, NULL, on_request, http,
         MHD_OPTION_URI_LOG_CALLBACK, on_target, http, MHD_OPTION_NOTIFY_COMPLETED, on_completed, http, MHD_OPTION_NOTIFY_CONNECTION, on_connection,
         http, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_HARD, MHD_OPTION_CONNECTION_TIMEOUT, PATIENCE, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
         (size_t)(HEAD_MAX + 32768), MHD_OPTION_STRICT_FOR_CLIENT, 1, MHD_OPTION_ARRAY, is_secret ? tls : none, MHD_OPTION_END);
@@ -610,8 +613,7 @@ static struct http *http_open(const struct http_host *host, int *port, char *err
     }
     struct http *http = calloc(1, sizeof *http);
     *port = host->port;
-    int fd = http == NULL ? -1 : listen_at(host->address, port);
-    if (fd < 0) {
+    if (http == NULL || (http->acceptor = listen_at(http, host->loop, host->address, port)) == NULL) {
         snprintf(error, size, "HTTP cannot listen on %s port %d: %s", host->address, host->port, strerror(errno));
         free(http);
         tls_release(pair);
@@ -619,11 +621,11 @@ static struct http *http_open(const struct http_host *host, int *port, char *err
     }
     http->host = *host;
     http->pair = pair;
-    http->daemon = start(http, fd);
+    http->daemon = start(http);
     if (http->daemon == NULL) {
         snprintf(error, size, "HTTP on %s port %d cannot start%s", host->address, host->port,
                  host->certificate != NULL ? ": is the certificate that of the key?" : ": out of memory or descriptors");
-        close(fd);
+        acceptor_close(http->acceptor);
         free(http);
         tls_release(pair);
         return NULL;
@@ -634,20 +636,16 @@ static struct http *http_open(const struct http_host *host, int *port, char *err
     uv_timer_init(host->loop, &http->timer);
     uv_poll_init(host->loop, &http->poll, info->epoll_fd);
     uv_poll_start(&http->poll, UV_READABLE, on_events);
+    acceptor_resume(http->acceptor);
     return http;
 }
 
-static bool http_certify(struct http *http, const char *certificate, const char *key, char *error, size_t size)
+static void http_use_pair(struct http *http, struct tls_pair *pair)
 {
-    struct tls_pair *pair = tls_read(certificate, key, error, size);
-    if (pair == NULL) {
-        return false;
-    }
     tls_release(http == NULL ? pair : http->pair);
     if (http != NULL) {
         http->pair = pair;
     }
-    return true;
 }
 
 static struct http_validity http_validity(const struct http *http)
@@ -656,4 +654,4 @@ static struct http_validity http_validity(const struct http *http)
 }
 
 __attribute__((visibility("default")))
-const struct http_module hearsay_http_module = {HTTP_DOOR, http_open, http_wake, http_close, files_find, http_certify, http_validity};
+const struct http_module hearsay_http_module = {HTTP_DOOR, http_open, http_wake, http_close, files_find, tls_read, http_use_pair, http_validity};

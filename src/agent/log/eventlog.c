@@ -12,7 +12,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define EVENTLOG_BYTES_MAX ((size_t)4 << 20) /* about 10,000 lines that a slow reader has not taken yet */
 #define EVENTLOG_PATIENCE_MS 500
 
 static void visit_number(eventlog_visit visit, void *context, const char *key, uint64_t number)
@@ -195,7 +194,7 @@ static void buffer_bursts(struct sink *sink, const char *path)
 {
     struct stat facts;
     bool is_named_pipe = path != NULL && strcmp(path, "-") != 0 && stat(path, &facts) == 0 && S_ISFIFO(facts.st_mode);
-    sink->most = is_named_pipe ? 0 : EVENTLOG_BYTES_MAX;
+    sink->most = is_named_pipe ? 0 : SINK_BYTES_MAX;
     sink->put_gap = put_gap;
 }
 
@@ -210,23 +209,6 @@ bool eventlog_open(struct eventlog *log, const char *path, char *error, size_t s
     }
     buffer_bursts(&log->sink, path);
     return is_open;
-}
-
-bool eventlog_reopen(struct eventlog *log, char *error, size_t size)
-{
-    if (log->path == NULL || strcmp(log->path, "-") == 0) {
-        return true;
-    }
-    struct sink fresh;
-    if (!sink_open(&fresh, log->path, error, size)) {
-        return false;
-    }
-    buffer_bursts(&fresh, log->path);
-    sink_finish(&log->sink, 0);
-    fresh.dropped = fresh.said = log->sink.dropped;
-    sink_deinit(&log->sink);
-    log->sink = fresh;
-    return true;
 }
 
 void eventlog_close(struct eventlog *log)

@@ -33,8 +33,6 @@ struct eventlog {
 };
 
 bool eventlog_open(struct eventlog *log, const char *path, char *error, size_t size);
-/* Closes and opens the same path, for log rotation. The old file stays if that fails. */
-bool eventlog_reopen(struct eventlog *log, char *error, size_t size);
 void eventlog_close(struct eventlog *log);
 /* Writes log->line and clears it. Answers whether something is left over (sink_retry). */
 bool eventlog_write(struct eventlog *log);

@@ -13,15 +13,17 @@
 #define LINE_MAX_BYTES 1024
 
 static struct {
-    struct sink sink;
+    struct sink sink, errors; /* errors is stderr, unless that is the same file */
     struct text held; /* lines that go out together */
     bool is_holding;
-    bool is_journal;
+    bool is_journal, is_detached;
     enum log_level level;
     char *lines[LOG_RING]; /* the level as a letter, then the line */
     uint64_t count;        /* lines so far; that of number n is at n % LOG_RING */
     void (*copy)(enum log_level level, const char *line);
-} journal = {.sink = {.fd = -1}, .level = LOG_INFO};
+} journal = {.sink = {.fd = -1}, .errors = {.fd = -1}, .level = LOG_INFO};
+
+static _Thread_local struct text *collected; /* for each line the level as a letter, the text and a NUL */
 
 static const char *const names[LOG_LEVELS] = {"TRACE", "DEBUG", "INFO", "WARN", "ERR"};
 static const char *const in_journal[LOG_LEVELS] = {"<7>    ", "<7>    ", "<6>    ", "<4>    ", "<3>    "};
@@ -46,13 +48,27 @@ void log_start(int fd)
     journal.is_journal = is_journal(fd);
 }
 
+void log_detach(void)
+{
+    struct stat log, errors;
+    if (fstat(journal.sink.fd, &log) != 0 || fstat(STDERR_FILENO, &errors) != 0 || log.st_dev != errors.st_dev || log.st_ino != errors.st_ino) {
+        sink_init(&journal.errors, STDERR_FILENO);
+        sink_detach(&journal.errors);
+    }
+    sink_detach(&journal.sink);
+    journal.is_detached = true;
+}
+
 void log_stop(void)
 {
     for (unsigned i = 0; i < LOG_RING; i++) {
         free(journal.lines[i]);
         journal.lines[i] = NULL;
     }
+    sink_finish(&journal.sink, 0);
     sink_deinit(&journal.sink);
+    sink_finish(&journal.errors, 0);
+    sink_deinit(&journal.errors);
 }
 
 bool log_parse_level(const char *name, enum log_level *level)
@@ -129,11 +145,15 @@ void log_put(enum log_level level, const char *format, ...)
 {
     char line[LINE_MAX_BYTES];
     line[0] = (char)('0' + level);
-    size_t size = (size_t)(stpcpy(stpcpy(stpcpy(line + 1, time_stamp()), names[level]), "] ") - line);
+    size_t size = collected != NULL ? 1 : (size_t)(stpcpy(stpcpy(stpcpy(line + 1, time_stamp()), names[level]), "] ") - line);
     va_list list;
     va_start(list, format);
     vsnprintf(line + size, sizeof line - size, format, list);
     va_end(list);
+    if (collected != NULL) {
+        text_put(collected, line, strlen(line) + 1);
+        return;
+    }
     clean(line + size);
     if (level >= journal.level) {
         put_line(journal.is_journal ? in_journal[level] : "    ", line + 1);
@@ -156,9 +176,39 @@ void log_banner(const char *format, ...)
     put_line("", line);
 }
 
-void log_failure(const char *error)
+void log_dump(const struct text *lines)
 {
-    fprintf(stderr, "%sagent: %s\n", is_journal(STDERR_FILENO) ? "<3>" : "", error);
+    if (journal.is_detached) {
+        (void)sink_put(journal.errors.fd < 0 ? &journal.sink : &journal.errors, lines->data, lines->size);
+    } else {
+        fputs(lines->data, stderr);
+    }
+}
+
+void log_failure(const char *format, ...)
+{
+    char reason[LINE_MAX_BYTES];
+    struct text line = {0};
+    va_list list;
+    va_start(list, format);
+    vsnprintf(reason, sizeof reason, format, list);
+    va_end(list);
+    text_printf(&line, "%sagent: %s\n", is_journal(STDERR_FILENO) ? "<3>" : "", reason);
+    log_dump(&line);
+    text_deinit(&line);
+}
+
+void log_collect(struct text *lines)
+{
+    collected = lines;
+}
+
+void log_replay(struct text *lines)
+{
+    for (size_t at = 0; at < lines->size; at += strlen(lines->data + at) + 1) {
+        log_put((enum log_level)(lines->data[at] - '0'), "%s", lines->data + at + 1);
+    }
+    text_deinit(lines);
 }
 
 const char *log_read(struct log_reader *reader, uint64_t *lost)

@@ -20,6 +20,8 @@ struct log_reader {
 
 /* Lines go to fd; indented as Serf does after its banner. If that is systemd's journal, each line says its priority. */
 void log_start(int fd);
+/* From now on no disk or terminal makes the caller wait. log_stop writes what is left. */
+void log_detach(void);
 void log_stop(void);
 /* Case does not matter. False if there is no such level. */
 bool log_parse_level(const char *name, enum log_level *level);
@@ -30,7 +32,12 @@ void log_put(enum log_level level, const char *format, ...) __attribute__((forma
 /* A line of the banner, outside the log. */
 void log_banner(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Why the agent ends, on stderr: the log may not be open. */
-void log_failure(const char *error);
+void log_failure(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Writes whole lines to stderr. */
+void log_dump(const struct text *lines);
+/* For other threads than the loop's: this thread's lines are collected in *lines, until it passes NULL. log_replay logs and frees them. */
+void log_collect(struct text *lines);
+void log_replay(struct text *lines);
 /* Lines put from here on are written at log_release, all at once: some of the start's many are no reason for a call of the system each. */
 void log_hold(void);
 void log_release(void);

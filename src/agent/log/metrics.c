@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <sys/socket.h>
+#include <time.h>
 #include <unistd.h>
 
 #define PACKET_BYTES 1400
@@ -210,11 +211,18 @@ static void put_line(struct metrics *m, bool has_host, const char *prefix, const
     }
     text_puts(&line, prefix);
     put_name(&line, name);
-    text_printf(&line, ":%f|%s\n", value, type);
-    if (m->lines.size + line.size > PACKET_BYTES) {
-        send_lines(m);
+    if (m->dumped_at == NULL) {
+        text_printf(&line, ":%f|%s\n", value, type);
+        if (m->lines.size + line.size > PACKET_BYTES) {
+            send_lines(m);
+        }
+        text_put(&m->lines, line.data, line.size);
+    } else if (type[0] == 'g') {
+        text_printf(&m->lines, "[%s][G] '%s': %.3f\n", m->dumped_at, line.data, value);
+    } else {
+        text_printf(&m->lines, "[%s][%c] '%s': Count: 1 Sum: %.3f LastUpdated: %s\n", m->dumped_at, type[0] == 'c' ? 'C' : 'S', line.data,
+                    value, m->dumped_at);
     }
-    text_put(&m->lines, line.data, line.size);
     text_deinit(&line);
 }
 
@@ -313,12 +321,9 @@ void metrics_script(struct metrics *m, const char *script, uint64_t ms)
 
 /* ---- what the node counted ---- */
 
-void metrics_tick(struct metrics *m, const struct hearsay_node *node, uint64_t accepted, uint64_t commands)
+static void put_changes(struct metrics *m, const struct hearsay_node *node, uint64_t accepted, uint64_t commands)
 {
     struct hearsay_stats stats;
-    if (!m->is_on) {
-        return;
-    }
     struct hearsay_counters now = *hearsay_counters(node);
     hearsay_get_stats(node, &stats);
     count(m, "memberlist.udp.sent", now.bytes_out - m->before.bytes_out);
@@ -340,6 +345,28 @@ void metrics_tick(struct metrics *m, const struct hearsay_node *node, uint64_t a
     m->accepted_before = accepted;
     m->commands_before = commands;
     m->score_before = stats.health_score;
+}
+
+void metrics_dump(struct text *out, const struct hearsay_node *node, uint64_t accepted, uint64_t commands)
+{
+    char when[64] = "";
+    struct tm parts;
+    time_t now = time(NULL);
+    struct metrics all = {.lines = *out, .dumped_at = when, .score_before = UINT32_MAX};
+    if (localtime_r(&now, &parts) != NULL) {
+        strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S %z %Z", &parts);
+    }
+    (void)gethostname(all.host, sizeof all.host - 1);
+    put_changes(&all, node, accepted, commands);
+    *out = all.lines;
+}
+
+void metrics_tick(struct metrics *m, const struct hearsay_node *node, uint64_t accepted, uint64_t commands)
+{
+    if (!m->is_on) {
+        return;
+    }
+    put_changes(m, node, accepted, commands);
     send_lines(m);
     for (size_t i = 0; i < 2; i++) {
         m->sinks[i].sent = 0;

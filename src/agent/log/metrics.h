@@ -51,6 +51,7 @@ struct metrics {
     } gone[METRICS_FLAPS];
     uint32_t gone_next;
     uint64_t dropped;
+    const char *dumped_at; /* in metrics_dump: the time, as text */
     bool is_on;
 };
 
@@ -64,5 +65,7 @@ void metrics_event(struct metrics *m, const struct hearsay_event *event);
 void metrics_script(struct metrics *m, const char *script, uint64_t ms);
 /* Once per interval, when is_on: what changed in the node, connections and requests of RPC so far; and everything is sent. */
 void metrics_tick(struct metrics *m, const struct hearsay_node *node, uint64_t accepted, uint64_t commands);
+/* Appends the same figures in the lines that Serf prints on SIGUSR1. Differs: counters are sums since the start. */
+void metrics_dump(struct text *out, const struct hearsay_node *node, uint64_t accepted, uint64_t commands);
 
 #endif

@@ -22,11 +22,11 @@ void notify_send(const char *state)
     if (path[0] == '@') {
         to.sun_path[0] = '\0'; /* an abstract name */
     }
-    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    static int fd = -1; /* stays open: the watchdog must be fed also while the system has no descriptors left */
+    fd = fd >= 0 ? fd : socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd >= 0) {
         socklen_t size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + strlen(path));
         (void)!sendto(fd, state, strlen(state), MSG_NOSIGNAL, (struct sockaddr *)&to, size);
-        close(fd);
     }
 }
 

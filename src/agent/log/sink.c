@@ -5,6 +5,8 @@
  */
 #include "agent/log/sink.h"
 
+#include "driver/appender.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -34,9 +36,43 @@ bool sink_open(struct sink *sink, const char *path, char *error, size_t size)
     return true;
 }
 
+bool sink_reopen(const struct sink *sink, const char *path, char *error, size_t size)
+{
+    struct sink fresh;
+    if (!sink_open(&fresh, path, error, size)) {
+        return false;
+    }
+    bool is_moved = dup3(fresh.fd, sink->fd, O_CLOEXEC) >= 0;
+    if (!is_moved) {
+        snprintf(error, size, "cannot open %s: %s", path, strerror(errno));
+    }
+    close(fresh.fd);
+    return is_moved;
+}
+
+void sink_detach(struct sink *sink)
+{
+    struct stat facts;
+    if (sink->fd >= 0 && fstat(sink->fd, &facts) == 0 && (S_ISREG(facts.st_mode) || isatty(sink->fd))) {
+        sink->appender = appender_open(sink->fd); /* without a thread, we write ourselves */
+    }
+}
+
+const char *sink_trouble(const struct sink *sink)
+{
+    if (sink->appender == NULL) {
+        return sink->is_broken ? "nobody reads it any more" : "the reader is too slow";
+    }
+    int error = appender_error(sink->appender);
+    return error == 0 ? "its disk is too slow" : error == ENOSPC || error == EDQUOT ? "its disk is full" : "its file cannot be written";
+}
+
 void sink_deinit(struct sink *sink)
 {
-    if (sink->fd > STDERR_FILENO) {
+    if (sink->appender != NULL) {
+        appender_close(sink->appender);
+        sink->appender = NULL;
+    } else if (sink->fd > STDERR_FILENO) {
         close(sink->fd);
     }
     text_deinit(&sink->rest);
@@ -48,6 +84,9 @@ static ssize_t write_some(struct sink *sink, const char *data, size_t size)
 {
     struct pollfd ready = {.fd = sink->fd, .events = POLLOUT};
     ssize_t put;
+    if (sink->appender != NULL) {
+        return appender_waiting(sink->appender) < SINK_BYTES_MAX && appender_put(sink->appender, data, size) ? (ssize_t)size : 0;
+    }
     if (sink->is_socket) {
         put = send(sink->fd, data, size, MSG_DONTWAIT | MSG_NOSIGNAL);
     } else if (poll(&ready, 1, 0) != 1 || (ready.revents & (POLLOUT | POLLERR)) == 0) {
@@ -138,6 +177,13 @@ void sink_finish(struct sink *sink, int patience_ms)
 {
     struct pollfd ready = {.fd = sink->fd, .events = POLLOUT};
     size_t before = SIZE_MAX;
+    if (sink->appender != NULL) {
+        appender_finish(sink->appender);
+        if (sink->rest.size > 0 && !sink_retry(sink)) {
+            appender_finish(sink->appender);
+        }
+        return;
+    }
     while (sink_retry(sink) && waiting(sink) < before && poll(&ready, 1, patience_ms) == 1) {
         before = waiting(sink);
     }

@@ -24,11 +24,16 @@ static struct {
 /* In syslog's numbers. */
 static const int severities[LOG_LEVELS] = {7, 7, 6, 4, 3};
 
-static bool connect_now(void)
+static const char *socket_path(void)
 {
     const char *path = getenv("HEARSAY_SYSLOG_SOCKET"); /* for tests, and for chroots */
+    return path == NULL ? "/dev/log" : path;
+}
+
+static bool connect_now(void)
+{
+    const char *path = socket_path();
     struct sockaddr_un to = {.sun_family = AF_UNIX};
-    path = path == NULL ? "/dev/log" : path;
     if (strlen(path) >= sizeof to.sun_path) {
         return false;
     }
@@ -51,8 +56,8 @@ static void put_line(enum log_level level, const char *line)
     int size = snprintf(out, sizeof out, "<%d>%s hearsay[%d]: %s", state.facility * 8 + severities[level], date, (int)getpid(),
                         text == NULL ? line : text + 2);
     size_t length = (size_t)size < sizeof out ? (size_t)size : sizeof out - 1;
-    if (send(state.fd, out, length, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && (errno == ECONNREFUSED || errno == ENOTCONN) && connect_now()) {
-        (void)!send(state.fd, out, length, MSG_DONTWAIT | MSG_NOSIGNAL); /* the logger was started anew */
+    if (send(state.fd, out, length, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && errno != EAGAIN && connect_now()) {
+        (void)!send(state.fd, out, length, MSG_DONTWAIT | MSG_NOSIGNAL); /* the logger has just been started */
     }
 }
 
@@ -76,8 +81,7 @@ bool syslog_open(const char *facility, char *error, size_t size)
         return false;
     }
     if (!connect_now()) {
-        snprintf(error, size, "cannot reach the system's log at /dev/log: %s", strerror(errno));
-        return false;
+        log_put(LOG_WARN, "agent: cannot reach the system's log at %s: %s; it gets the lines from when it runs", socket_path(), strerror(errno));
     }
     state.least = log_get_level();
     log_copy_to(put_line);
@@ -91,8 +95,8 @@ void syslog_set_level(enum log_level level)
 
 void syslog_close(void)
 {
+    log_copy_to(NULL);
     if (state.fd >= 0) {
-        log_copy_to(NULL);
         close(state.fd);
         state.fd = -1;
     }

@@ -7,7 +7,7 @@
 
 #include "agent/log/log.h"
 
-/* facility is "LOCAL0", "DAEMON", …, as Serf takes them. False with a line in error. */
+/* facility is "LOCAL0", "DAEMON", …, as Serf takes them. False with a line in error. The logger may start later. */
 bool syslog_open(const char *facility, char *error, size_t size);
 /* The number of a facility, or -1 with a line in error. */
 int syslog_facility(const char *facility, char *error, size_t size);

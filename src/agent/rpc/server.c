@@ -4,6 +4,7 @@
  */
 #include "agent/rpc/server.h"
 
+#include "agent/base/acceptor.h"
 #include "agent/base/places.h"
 #include "agent/peers/query.h"
 #include "agent/rpc/peer.h"
@@ -11,12 +12,14 @@
 #include "agent/rpc/session.h"
 #include "common/address.h"
 
+#include <errno.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #define READ_BYTES ((size_t)16384)
 #define QUEUE_PAUSE ((size_t)256 << 10) /* no further request is begun above this */
 #define QUEUE_CUT ((size_t)4 << 20)     /* a stream whose reader is this far behind is cut */
-/* After a restart all clients call at once, and libuv 1.45 and later accepts one in each turn of the loop. */
+/* After a restart all clients call at once. */
 #define BACKLOG (SESSION_FOLLOWERS + SERVER_CONNECTIONS)
 
 struct connection {
@@ -305,12 +308,11 @@ static uint32_t count_others(const struct server *server)
     return count;
 }
 
-static void on_connection(uv_stream_t *listener, int status)
+static void on_connection(void *user, int fd, const struct sockaddr_storage *from)
 {
-    struct server *server = listener->data;
-    if (status < 0) {
-        return;
-    }
+    struct server *server = user;
+    uv_loop_t *loop = server->greeting.loop;
+    (void)from;
     uint32_t others = count_others(server);
     struct connection *idle = others >= SERVER_CONNECTIONS ? most_idle(server) : NULL;
     if (idle != NULL) {
@@ -319,15 +321,15 @@ static void on_connection(uv_stream_t *listener, int status)
     }
     struct connection *c = must(calloc(1, sizeof *c));
     c->server = server;
-    c->since_ms = c->used_ms = uv_now(listener->loop);
-    uv_tcp_init(listener->loop, &c->tcp);
+    c->since_ms = c->used_ms = uv_now(loop);
+    uv_tcp_init(loop, &c->tcp);
     c->tcp.data = c;
-    if (uv_accept(listener, (uv_stream_t *)&c->tcp) != 0 || others >= SERVER_CONNECTIONS + SERVER_REFUSED) {
+    if (others >= SERVER_CONNECTIONS + SERVER_REFUSED || uv_tcp_open(&c->tcp, fd) != 0) {
+        close(fd);
         c->is_over = true;
         uv_close((uv_handle_t *)&c->tcp, on_closed);
         return;
     }
-    uv_tcp_nodelay(&c->tcp, 1);
     server->agent->accepted++;
     session_init(&c->session, server->agent);
     c->session.owner = c;
@@ -359,11 +361,8 @@ static bool listen_on(struct server *server, uv_loop_t *loop, struct hearsay_add
 {
     struct sockaddr_storage place;
     char text[56];
-    int length = sizeof place;
     (void)address_to_system(address, address_family(address), &place);
     hearsay_address_text(address, text, sizeof text);
-    uv_tcp_init(loop, &server->listener);
-    server->listener.data = server;
     server->is_open = true;
     uv_timer_init(loop, &server->greeting);
     uv_idle_init(loop, &server->turn);
@@ -372,14 +371,14 @@ static bool listen_on(struct server *server, uv_loop_t *loop, struct hearsay_add
     server->has_turns = true;
     uv_prepare_start(&server->reading, on_reading);
     uv_unref((uv_handle_t *)&server->reading);
-    int problem = uv_tcp_bind(&server->listener, (struct sockaddr *)&place, 0);
-    problem = problem != 0 ? problem : uv_listen((uv_stream_t *)&server->listener, BACKLOG, on_connection);
-    if (problem != 0) {
+    server->acceptor = acceptor_open(loop, &place, BACKLOG, on_connection, server);
+    if (server->acceptor == NULL) {
+        int problem = uv_translate_sys_error(errno);
         snprintf(error, size, "cannot listen for RPC on %s: %s%s", text, uv_strerror(problem),
                  problem == UV_EADDRINUSE ? "; is another agent running? choose another --rpc-addr" : "");
         return false;
     }
-    uv_tcp_getsockname(&server->listener, (struct sockaddr *)&place, &length);
+    acceptor_resume(server->acceptor);
     address_from_system((struct sockaddr *)&place, address);
     return true;
 }
@@ -414,7 +413,7 @@ void server_close(struct server *server, bool at_once)
 {
     if (server->is_open) {
         server->is_open = false;
-        uv_close((uv_handle_t *)&server->listener, NULL);
+        acceptor_close(server->acceptor);
         uv_close((uv_handle_t *)&server->greeting, NULL);
     }
     for (struct connection *c = server->connections, *next; c != NULL; c = next) {

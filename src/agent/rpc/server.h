@@ -17,7 +17,7 @@
 
 struct server {
     struct agent *agent;
-    uv_tcp_t listener;
+    struct acceptor *acceptor;
     uv_timer_t greeting;
     uv_idle_t turn;       /* runs when a session is to go on */
     uv_prepare_t reading; /* before the loop waits: has the log news for those who monitor it? */

@@ -57,26 +57,34 @@ static void on_file_changed(uv_fs_poll_t *watch, int status, const uv_stat_t *be
     }
 }
 
-static void note_mtime(struct certificate *c)
+static struct timespec mtime_of(const char *path)
 {
     struct stat facts;
-    if (stat(c->path, &facts) == 0) {
-        c->mtime = facts.st_mtim;
-    }
+    return stat(path, &facts) == 0 ? facts.st_mtim : (struct timespec){0};
 }
 
-static void reload_certificate(void *part)
+static void read_certificate(void *part)
 {
     struct certificate *c = part;
     const struct config *config = c->agent->config;
-    char error[512], when[32];
-    note_mtime(c);
-    if (c->module->certify(c->http, config->http_tls_cert, config->http_tls_key, error, sizeof error)) {
+    c->module->use_pair(NULL, c->fresh);
+    c->fresh_mtime = mtime_of(c->path);
+    c->fresh = c->module->read_pair(config->http_tls_cert, config->http_tls_key, c->error, sizeof c->error);
+}
+
+static void use_certificate(void *part)
+{
+    struct certificate *c = part;
+    char when[32];
+    c->mtime = c->fresh_mtime;
+    if (c->fresh != NULL) {
+        c->module->use_pair(c->http, c->fresh);
+        c->fresh = NULL;
         log_put(LOG_INFO, "agent: loaded the certificate %s, which is valid until %s", c->path, expiry_text(c, when));
         problem_end(&not_loaded, c->path);
     } else {
-        credentials_name_originals(error, sizeof error);
-        problem_begin(&not_loaded, c->path, "The old certificate is still served: %s.", error);
+        credentials_name_originals(c->error, sizeof c->error);
+        problem_begin(&not_loaded, c->path, "The old certificate is still served: %s.", c->error);
     }
 }
 
@@ -86,18 +94,26 @@ void certificate_open(struct certificate *c, struct agent *agent, const struct h
     snprintf(path, sizeof path, "%s", agent->config->http_tls_cert);
     credentials_name_originals(path, sizeof path);
     *c = (struct certificate){.agent = agent, .module = module, .http = http, .path = must(strdup(path))};
-    note_mtime(c);
+    c->mtime = mtime_of(c->path);
     uv_fs_poll_init(agent->loop, &c->watch);
     c->watch.data = c;
     uv_fs_poll_start(&c->watch, on_file_changed, path, WATCH_MS);
     agent_on(agent, AGENT_CHECK, check_expiry, c);
-    agent_on(agent, AGENT_HANGUP, reload_certificate, c);
+    agent_on(agent, AGENT_READING, read_certificate, c);
+    agent_on(agent, AGENT_HANGUP, use_certificate, c);
 }
 
 void certificate_close(struct certificate *c)
 {
     if (c->agent != NULL) {
         uv_close((uv_handle_t *)&c->watch, NULL);
+    }
+}
+
+void certificate_deinit(struct certificate *c)
+{
+    if (c->agent != NULL) {
+        c->module->use_pair(NULL, c->fresh);
         free(c->path);
     }
 }

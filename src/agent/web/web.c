@@ -256,7 +256,13 @@ bool web_check(const struct config *c, char *error, size_t size)
         return true;
     }
     const struct http_module *module = check(c, &address, error, size) ? load(error, size) : NULL;
-    return module != NULL && (c->http_tls_cert == NULL || module->certify(NULL, c->http_tls_cert, c->http_tls_key, error, size));
+    if (module == NULL || c->http_tls_cert == NULL) {
+        return module != NULL;
+    }
+    struct tls_pair *pair = module->read_pair(c->http_tls_cert, c->http_tls_key, error, size);
+    bool is_read = pair != NULL;
+    module->use_pair(NULL, pair);
+    return is_read;
 }
 
 bool web_open(struct web *web, struct agent *agent, char *error, size_t size)
@@ -306,6 +312,7 @@ void web_close(struct web *web)
 
 void web_deinit(struct web *web)
 {
+    certificate_deinit(&web->certificate);
     backlog_deinit(&web->backlog);
     timeline_deinit(&web->timeline);
     text_deinit(&web->chunk);

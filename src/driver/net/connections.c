@@ -454,9 +454,9 @@ void connections_accept(struct connections *s)
             welcome(s, fd, &from);
         } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
             return;
-        } else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
+        } else if (errno != ECONNABORTED) { /* that is a connection that died while it waited */
             pause_accepting(s);
-        } /* else: a connection that died while it waited */
+        }
     }
 }
 

@@ -5,9 +5,8 @@
 #include "driver/net/lookup.h"
 
 #include "driver/net/names.h"
+#include "driver/thread.h"
 
-#include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -74,22 +73,6 @@ static void *work(void *argument)
     return NULL;
 }
 
-/* Signals are for the threads that expect them. */
-static bool start_thread(struct lookup *lookup)
-{
-    sigset_t all, before;
-    pthread_attr_t detached;
-    pthread_t thread;
-    sigfillset(&all);
-    pthread_attr_init(&detached);
-    pthread_attr_setdetachstate(&detached, PTHREAD_CREATE_DETACHED);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int err = pthread_create(&thread, &detached, work, lookup);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    pthread_attr_destroy(&detached);
-    return err == 0;
-}
-
 /* ---- on the loop -------------------------------------------------------------------------------------------------------------------- */
 
 static void on_closed(uv_handle_t *handle)
@@ -154,7 +137,7 @@ static struct lookup *start(uv_loop_t *loop, const char *name, uint16_t port, bo
     lookup->is_service = is_service;
     memcpy(lookup->name, name, size);
     pthread_mutex_lock(&lock);
-    if (threads < THREADS_MAX && start_thread(lookup)) {
+    if (threads < THREADS_MAX && thread_start(work, lookup) == 0) {
         threads++;
     } else if (threads > 0) {
         *last_waiting = lookup;

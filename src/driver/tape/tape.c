@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
  * See tape.h. Outputs are only counted and digested; the count is written when the next record begins, so that the order of inputs
- * and takings is kept exactly. A disk that fails ends the recording, not the node.
+ * and takings is kept exactly. A disk that falls too far behind ends the recording, not the node.
  */
 #include "driver/tape/tape.h"
+
+#include "driver/appender.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -12,9 +14,12 @@
 #include <unistd.h>
 
 #define SAVE_INTERVAL_US 1000000
+#define WAITING_BYTES_MAX ((size_t)64 << 20)
 
 struct tape {
-    FILE *file;
+    FILE *file; /* only a buffer in front of the appender */
+    struct appender *appender;
+    bool is_cut;
     uint64_t last, saved_at;
     uint64_t digest;
     uint64_t taken; /* outputs not yet written */
@@ -116,6 +121,13 @@ uint64_t tape_digest(uint64_t digest, const struct hearsay_output *output)
     return digest;
 }
 
+static ssize_t pass_on(void *cookie, const char *data, size_t size)
+{
+    struct tape *tape = cookie;
+    tape->is_cut = tape->is_cut || appender_waiting(tape->appender) > WAITING_BYTES_MAX || !appender_put(tape->appender, data, size);
+    return (ssize_t)size;
+}
+
 struct tape *tape_open(const char *path)
 {
     struct tape *tape = calloc(1, sizeof *tape);
@@ -123,9 +135,12 @@ struct tape *tape_open(const char *path)
         return NULL;
     }
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    tape->file = fd < 0 ? NULL : fdopen(fd, "wb");
+    tape->appender = fd < 0 ? NULL : appender_open(fd);
+    tape->file = tape->appender == NULL ? NULL : fopencookie(tape, "w", (cookie_io_functions_t){.write = pass_on});
     if (tape->file == NULL) {
-        if (fd >= 0) {
+        if (tape->appender != NULL) {
+            appender_close(tape->appender);
+        } else if (fd >= 0) {
             close(fd);
         }
         free(tape);
@@ -174,6 +189,8 @@ void tape_close(struct tape *tape)
     if (tape != NULL) {
         write_taken(tape);
         fclose(tape->file);
+        appender_finish(tape->appender);
+        appender_close(tape->appender);
         explicit_bzero(&tape->key, sizeof tape->key);
         free(tape);
     }

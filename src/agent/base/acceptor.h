@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Accepts the TCP connections of RPC, DNS and HTTP. While accept fails, clients wait in the backlog and the loop goes on: libuv and
+ * libmicrohttpd would both spin when the system has no descriptors left. TCP keepalive ends connections whose host has vanished.
+ */
+#ifndef HEARSAY_AGENT_ACCEPTOR_H
+#define HEARSAY_AGENT_ACCEPTOR_H
+
+#include <uv.h>
+
+struct acceptor;
+
+/* The callee owns fd, which is non-blocking. */
+typedef void (*acceptor_take)(void *user, int fd, const struct sockaddr_storage *from);
+
+/* Listens at *place, and stores the bound address there. Accepts nothing before acceptor_resume. Returns NULL with errno. */
+struct acceptor *acceptor_open(uv_loop_t *loop, struct sockaddr_storage *place, int backlog, acceptor_take take, void *user);
+void acceptor_resume(struct acceptor *a);
+/* Accepts nothing for a moment. */
+void acceptor_pause(struct acceptor *a);
+/* The loop must run once more. a may be NULL. */
+void acceptor_close(struct acceptor *a);
+
+#endif
