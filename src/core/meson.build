@@ -25,7 +25,9 @@ core_sources = files(
   'store/sync_points.c', 'store/tombstones.c',
   'store/notes.c',
   'replication/handover.c',
+  'replication/intake.c',
   'replication/pace.c',
+  'replication/store_gossip.c',
   'replication/standing.c',
 
   'replication/tree_diff.c', 'replication/copies.c', 'replication/exchange.c', 'replication/hot.c', 'replication/fetch.c',

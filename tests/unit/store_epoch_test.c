@@ -9,6 +9,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
+#include "core/store/purge.h"
 #include "core/turn/outbox.h"
 #include "core/store/replica.h"
 
@@ -55,7 +56,7 @@ static void advance_to(struct node *n, uint64_t now)
     while (timers_next(&n->timers) <= now) {
         n->turn.now = n->turn.host_now = timers_next(&n->timers);
         assert_non_null(timers_due(&n->timers, n->turn.now));
-        replica_on_timer(n->replica, &n->turn);
+        purge_on_timer(n->replica, &n->turn);
     }
     n->turn.now = n->turn.host_now = now;
     while (outbox_next(&n->outbox, &output)) {

@@ -219,7 +219,7 @@ static void tick(struct cluster *c)
                 purge_see(n->replica, &n->turn, c->nodes[k].replica->origin);
             }
         }
-        replica_on_timer(n->replica, &n->turn);
+        purge_on_timer(n->replica, &n->turn);
         while (outbox_next(&n->outbox, &output)) {
             n->replica->has_told = false;
         }

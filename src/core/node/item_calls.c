@@ -53,7 +53,8 @@ hearsay_err hearsay_item_fallback(struct hearsay_node *node, uint64_t now, const
     if (node->swarm == NULL) {
         return HEARSAY_ERR_ITEMS_OFF;
     }
-    return end_item_turn(node, large_events_send_fallback(&node->replication.items, node_begin(node, now), bytes_of_string(name), item));
+    struct large_events *events = &node->replication.large_events;
+    return end_item_turn(node, large_events_send_fallback(events, node_begin(node, now), bytes_of_string(name), item));
 }
 
 uint32_t hearsay_item_pieces(const struct hearsay_node *node, const char *id)

@@ -182,7 +182,7 @@ enum hearsay_change hearsay_next_change(const struct hearsay_node *node, struct 
 
 enum hearsay_completeness hearsay_store_completeness(const struct hearsay_node *node)
 {
-    return node->replica == NULL ? HEARSAY_STORE_COMPLETE : standing_judge(node->replication.exchange, &node->turn);
+    return node->replica == NULL ? HEARSAY_STORE_COMPLETE : standing_judge(&node->replication.store->standing, &node->turn);
 }
 
 uint64_t hearsay_store_origin(const struct hearsay_node *node, const char *name)
@@ -227,7 +227,7 @@ void hearsay_inside_get_store_stats(const struct hearsay_node *node, struct hear
 
 bool hearsay_inside_next_store_peer(const struct hearsay_node *node, size_t *position, struct hearsay_store_peer *peer)
 {
-    const struct exchange *x = node->replication.exchange;
+    const struct exchange *x = node->replica == NULL ? NULL : &node->replication.store->exchange;
     if (x == NULL || *position >= x->peers.count) {
         return false;
     }

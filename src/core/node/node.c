@@ -10,13 +10,9 @@
 #include "core/streams/link_streams.h"
 #include "core/node/node.h"
 
-#include "core/replication/copies.h"
-#include "core/replication/reconcile.h"
 #include "core/membership/gossip.h"
 #include "core/membership/own_member.h"
 #include "core/membership/push_pull.h"
-
-#include "core/base/check.h"
 
 static void on_change(void *context, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause,
                       const struct hearsay_address *other_address)
@@ -94,27 +90,6 @@ uint64_t hearsay_next_deadline(const struct hearsay_node *node)
 static void on_data_timer(struct hearsay_node *node, struct turn *turn, const struct timer *timer)
 {
     switch (timer->kind) {
-    case TIMER_STORE:
-        replica_on_timer(node->replica, turn);
-        break;
-    case TIMER_EXCHANGE:
-        exchange_on_round(node->replication.exchange, turn);
-        break;
-    case TIMER_EXCHANGE_EAGER:
-        exchange_on_eager(node->replication.exchange, turn);
-        break;
-    case TIMER_RECONCILE:
-        reconcile_on_timer(node->replication.exchange, turn, timer->number);
-        break;
-    case TIMER_COPIES:
-        copies_on_timer(node->replication.exchange, turn);
-        break;
-    case TIMER_ITEMS:
-        fetch_on_timer(&node->replication.items, turn);
-        break;
-    case TIMER_LARGE_EVENTS:
-        large_events_on_round(&node->replication.items, turn);
-        break;
     case TIMER_SWARM:
         swarm_on_timer(node->swarm, turn, timer);
         break;
@@ -122,7 +97,7 @@ static void on_data_timer(struct hearsay_node *node, struct turn *turn, const st
         sets_on_timer(node->sets, turn, timer->number);
         break;
     default:
-        CHECK(false); /* every kind of timer needs a case */
+        replication_on_timer(&node->replication, turn, timer);
     }
 }
 
@@ -198,12 +173,21 @@ void hearsay_tick(struct hearsay_node *node, uint64_t now)
     node_end(node);
 }
 
+void hearsay_receive_packet(struct hearsay_node *node, uint64_t now, const struct hearsay_address *from, const void *data, size_t size)
+{
+    if (data == NULL && size > 0) {
+        node->counters.drop_malformed++;
+        return;
+    }
+    receive_packet(node, (struct arrival){.turn = node_begin(node, now), .from = from}, data, size);
+    node_end(node);
+}
+
 bool hearsay_inside_next_output(struct hearsay_node *node, struct hearsay_output *output)
 {
     if (outbox_next(&node->outbox, output)) {
         if (output->type == HEARSAY_NOTIFY && output->event.type == HEARSAY_ENTRY_CHANGED) {
-            output->event.change = node->replica->store.changes.newest;
-            node->replica->has_told = false;
+            output->event.change = replica_take_change(node->replica);
         } else if (output->type == HEARSAY_SEND_STREAM) {
             link_streams_on_taken(&node->streams, &node->turn, output->stream, output->bytes.size);
         }
@@ -294,7 +278,7 @@ struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options
 {
     const char *what;
     hearsay_err ignored, *result = err == NULL ? &ignored : err;
-    *result = hearsay_options_check(options, &what);
+    *result = hearsay_inside_options_check(options, &what);
     if (*result != HEARSAY_OK) {
         return NULL;
     }
@@ -319,13 +303,13 @@ struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options
     init_turn(node, now);
     init_parts(node, options);
     node->replica = options->store ? replica_create(&node->turn, options) : NULL;
-    node->replication = (struct replication){.membership = &node->membership, .abilities = &node->abilities, .replica = node->replica};
-    if ((options->store && node->replica == NULL) || !replication_init(&node->replication, &node->turn, options) ||
+    node->replication = (struct replication){.membership = &node->membership, .abilities = &node->abilities};
+    if ((options->store && node->replica == NULL) || !replication_init(&node->replication, &node->turn, node->replica) ||
         !own_member_enter(&node->membership, &node->turn, options)) {
         hearsay_destroy(node);
         return NULL;
     }
-    struct reputation *reputation = &node->replication.items.large_events.reputation;
+    struct reputation *reputation = &node->replication.large_events.reputation;
     if (options->items && (node->swarm = swarm_create(&node->turn, &node->membership, &node->abilities, reputation)) == NULL) {
         hearsay_destroy(node);
         return NULL;

@@ -9,6 +9,7 @@
 #include "core/detector/corrections.h"
 #include "core/detector/detector.h"
 #include "core/detector/pauses.h"
+#include "core/detector/pings.h"
 #include "core/serf/leave.h"
 #include "core/streams/streams.h"
 #include "core/streams/watch_streams.h"
@@ -60,6 +61,8 @@ struct turn *node_begin(struct hearsay_node *node, uint64_t now);
 uint64_t node_wall_ms(const struct hearsay_node *node);
 /* Ends it: whatever waited for rumours to be told goes on. */
 void node_end(struct hearsay_node *node);
+/* Opens a datagram and routes its messages. */
+void receive_packet(struct hearsay_node *node, struct arrival a, const void *data, size_t size);
 /* A datagram came through a tunnel. */
 void receive_tunnelled(void *node, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet);
 

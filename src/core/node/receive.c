@@ -48,7 +48,7 @@ static bool is_known_type(uint8_t type)
     return type <= MESSAGE_DEAD || type == MESSAGE_USER || type == MESSAGE_NACK;
 }
 
-static void receive_packet(struct hearsay_node *node, struct arrival a, const void *data, size_t size)
+void receive_packet(struct hearsay_node *node, struct arrival a, const void *data, size_t size)
 {
     const struct hearsay_address *from = a.from;
     struct packet packet;
@@ -88,16 +88,6 @@ static void receive_packet(struct hearsay_node *node, struct arrival a, const vo
             node->counters.drop_unknown_type++;
         }
     }
-}
-
-void hearsay_receive_packet(struct hearsay_node *node, uint64_t now, const struct hearsay_address *from, const void *data, size_t size)
-{
-    if (data == NULL && size > 0) {
-        node->counters.drop_malformed++;
-        return;
-    }
-    receive_packet(node, (struct arrival){.turn = node_begin(node, now), .from = from}, data, size);
-    node_end(node);
 }
 
 void receive_tunnelled(void *node, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet)

@@ -9,7 +9,7 @@
 hearsay_err hearsay_store_tune(struct hearsay_node *node, uint64_t now, enum hearsay_store_mode mode, uint32_t fanout, uint32_t interval_ms)
 {
     struct hearsay_options wanted = node->options;
-    if (node->replication.exchange == NULL) {
+    if (node->replica == NULL) {
         return HEARSAY_ERR_STORE_OFF;
     }
     const char *const names[] = {"store_mode", "store_fanout", "store_interval_ms"};
@@ -22,8 +22,8 @@ hearsay_err hearsay_store_tune(struct hearsay_node *node, uint64_t now, enum hea
     }
     struct turn *turn = node_begin(node, now);
     node->options = wanted;
-    node->replica->delay_for = 0; /* how soon epochs are sealed depends on it */
-    exchange_tune(node->replication.exchange, turn);
+    replica_on_tuned(node->replica);
+    store_gossip_tune(&node->replication.store->gossip, turn);
     node_end(node);
     return HEARSAY_OK;
 }
@@ -37,36 +37,36 @@ hearsay_err hearsay_send_large_event(struct hearsay_node *node, uint64_t now, co
         return HEARSAY_ERR_UNANNOUNCED;
     }
     struct hearsay_bytes bytes = size == 0 ? bytes_of(NULL, 0) : bytes_of(payload, size);
-    hearsay_err err = large_events_send(&node->replication.items, node_begin(node, now), bytes_of_string(name), bytes);
+    hearsay_err err = large_events_send(&node->replication.large_events, node_begin(node, now), bytes_of_string(name), bytes);
     node_end(node);
     return err;
 }
 
 bool hearsay_judge_event(struct hearsay_node *node, uint64_t now, uint64_t id, bool relay)
 {
-    bool is_known = large_events_judge(&node->replication.items, node_begin(node, now), id, relay);
+    bool is_known = large_events_judge(&node->replication.large_events, node_begin(node, now), id, relay);
     node_end(node);
     return is_known;
 }
 
 hearsay_err hearsay_repair(struct hearsay_node *node, uint64_t now, const char *member, uint32_t *ticket)
 {
-    struct exchange *x = node->replication.exchange;
-    if (x == NULL) {
+    if (node->replica == NULL) {
         return HEARSAY_ERR_STORE_OFF;
     }
+    struct exchange *x = &node->replication.store->exchange;
     struct turn *turn = node_begin(node, now);
     uint32_t peer = PEERS_NONE;
     if (member == NULL) {
-        (void)peers_choose(&x->peers, &node->membership.members, turn->rng, 1, &peer);
+        (void)exchange_choose(x, turn, 1, &peer);
     } else {
         uint32_t slot = members_find(&node->membership.members, bytes_of_string(member));
         peer = slot == MEMBERS_NONE ? PEERS_NONE : peers_find_slot(&x->peers, slot);
     }
     hearsay_err err = HEARSAY_ERR_UNKNOWN_MEMBER;
-    if (peer != PEERS_NONE && peers_is_up(&x->peers, &node->membership.members, peer)) {
+    if (peer != PEERS_NONE && exchange_is_up(x, peer)) {
         uint32_t number = replica_next_ticket(node->replica);
-        err = reconcile_start(x, turn, peer, number);
+        err = reconcile_start(&node->replication.store->repair, turn, peer, number);
         if (ticket != NULL) {
             *ticket = number;
         }

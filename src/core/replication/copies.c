@@ -23,14 +23,19 @@ static uint64_t receipt_of(uint64_t place, uint64_t hlc)
     return place ^ hlc * 0x9e3779b97f4a7c15u;
 }
 
-void copies_deinit(struct exchange *x, const struct hearsay_allocator *memory)
+void copies_init(struct copies *copies, struct exchange *exchange)
 {
-    for (uint32_t i = 0; i < x->copy_count; i++) {
-        memory_free(memory, x->copies[i].acked);
+    *copies = (struct copies){.exchange = exchange, .replica = exchange->replica, .peers = &exchange->peers, .timer.kind = TIMER_COPIES};
+}
+
+void copies_deinit(struct copies *copies, const struct hearsay_allocator *memory)
+{
+    for (uint32_t i = 0; i < copies->count; i++) {
+        memory_free(memory, copies->list[i].acked);
     }
-    memory_free(memory, x->copies);
-    x->copies = NULL;
-    x->copy_count = x->copy_capacity = 0;
+    memory_free(memory, copies->list);
+    copies->list = NULL;
+    copies->count = copies->capacity = 0;
 }
 
 static bool has_acked(const struct copy *c, uint32_t peer)
@@ -43,13 +48,13 @@ static bool has_acked(const struct copy *c, uint32_t peer)
     return false;
 }
 
-static const struct entry *entry_of(const struct exchange *x, const struct copy *c)
+static const struct entry *entry_of(const struct copies *copies, const struct copy *c)
 {
     uint64_t at = c->place;
     unsigned rank = 0;
     struct index_item item;
-    while (index_next(&x->replica->store.index, &at, &rank, &item) && item.place == c->place) {
-        if (item.entry->hlc == c->hlc && item.entry->origin == x->replica->origin) {
+    while (index_next(&copies->replica->store.index, &at, &rank, &item) && item.place == c->place) {
+        if (item.entry->hlc == c->hlc && item.entry->origin == copies->replica->origin) {
             return item.entry;
         }
     }
@@ -57,111 +62,111 @@ static const struct entry *entry_of(const struct exchange *x, const struct copy 
 }
 
 /* A node with a disk counts only disks. */
-static bool counts_as_copy(const struct exchange *x, const struct turn *turn, uint32_t peer)
+static bool counts_as_copy(const struct copies *copies, const struct turn *turn, uint32_t peer)
 {
-    return !turn->options->store_durable || !x->peers.list[peer].is_in_memory;
+    return !turn->options->store_durable || !copies->peers->list[peer].is_in_memory;
 }
 
-static uint32_t peers_without_disk(const struct exchange *x, const struct turn *turn)
+static uint32_t peers_without_disk(const struct copies *copies, const struct turn *turn)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < x->peers.count; i++) {
-        count += !counts_as_copy(x, turn, i);
+    for (uint32_t i = 0; i < copies->peers->count; i++) {
+        count += !counts_as_copy(copies, turn, i);
     }
     return count;
 }
 
 /* To as many peers as are missing that have not confirmed it yet. */
-static void tell(struct exchange *x, struct turn *turn, struct copy *c, const struct entry *entry)
+static void tell(struct copies *copies, struct turn *turn, struct copy *c, const struct entry *entry)
 {
     uint32_t chosen[TOLD_MAX], missing = c->wanted - 1 - c->count, told = 0;
-    uint64_t needed = (uint64_t)c->count + missing + peers_without_disk(x, turn);
+    uint64_t needed = (uint64_t)c->count + missing + peers_without_disk(copies, turn);
     uint32_t most = needed < TOLD_MAX ? (uint32_t)needed : TOLD_MAX; /* others at the next occasion */
-    uint32_t count = peers_choose(&x->peers, &x->membership->members, turn->rng, most, chosen);
+    uint32_t count = exchange_choose(copies->exchange, turn, most, chosen);
     struct talk t;
     for (uint32_t i = 0; i < count && told < missing; i++) {
-        if (!has_acked(c, chosen[i]) && talk_begin(&t, x, turn, chosen[i], 0, STORE_MESSAGE_PUSH, NULL)) {
+        if (!has_acked(c, chosen[i]) && talk_begin(&t, copies->exchange, turn, chosen[i], 0, STORE_MESSAGE_PUSH, NULL)) {
             (void)talk_entry(&t, entry, STORE_MESSAGE_ENTRY_RECEIPT);
             talk_end(&t, false);
-            told += counts_as_copy(x, turn, chosen[i]); /* the others may have restarted with a disk */
+            told += counts_as_copy(copies, turn, chosen[i]); /* the others may have restarted with a disk */
         }
     }
     c->retry_at = turn->now + turn_ms(RETRY_MS);
 }
 
-static void report(struct exchange *x, struct turn *turn, uint32_t number, const char *text)
+static void report(struct copies *copies, struct turn *turn, uint32_t number, const char *text)
 {
-    struct copy *c = &x->copies[number];
-    replica_report(turn, c->ticket, &(struct hearsay_entry_version){c->hlc, x->replica->origin}, c->count + 1, text == NULL, text);
+    struct copy *c = &copies->list[number];
+    replica_report(turn, c->ticket, &(struct hearsay_entry_version){c->hlc, copies->replica->origin}, c->count + 1, text == NULL, text);
     memory_free(turn->memory, c->acked);
-    *c = x->copies[--x->copy_count];
+    *c = copies->list[--copies->count];
 }
 
-static void arm(struct exchange *x, struct turn *turn)
+static void arm(struct copies *copies, struct turn *turn)
 {
     uint64_t at = UINT64_MAX;
-    for (uint32_t i = 0; i < x->copy_count; i++) {
-        at = x->copies[i].retry_at < at ? x->copies[i].retry_at : at;
-        at = x->copies[i].deadline < at ? x->copies[i].deadline : at;
+    for (uint32_t i = 0; i < copies->count; i++) {
+        at = copies->list[i].retry_at < at ? copies->list[i].retry_at : at;
+        at = copies->list[i].deadline < at ? copies->list[i].deadline : at;
     }
     if (at == UINT64_MAX) {
-        timers_cancel(turn->timers, &x->copy_timer);
+        timers_cancel(turn->timers, &copies->timer);
     } else {
-        timers_set(turn->timers, &x->copy_timer, at > turn->now ? at : turn->now + 1);
+        timers_set(turn->timers, &copies->timer, at > turn->now ? at : turn->now + 1);
     }
 }
 
-static bool reserve(struct exchange *x, struct turn *turn)
+static bool reserve(struct copies *copies, struct turn *turn)
 {
-    if (x->copy_count < x->copy_capacity) {
+    if (copies->count < copies->capacity) {
         return true;
     }
-    uint32_t capacity = x->copy_capacity == 0 ? 16 : x->copy_capacity * 2;
-    struct copy *copies = capacity > WAITING_MAX ? NULL : memory_resize(turn->memory, x->copies, capacity * sizeof *copies);
-    if (copies == NULL) {
+    uint32_t capacity = copies->capacity == 0 ? 16 : copies->capacity * 2;
+    struct copy *list = capacity > WAITING_MAX ? NULL : memory_resize(turn->memory, copies->list, capacity * sizeof *list);
+    if (list == NULL) {
         return false;
     }
-    x->copies = copies;
-    x->copy_capacity = capacity;
+    copies->list = list;
+    copies->capacity = capacity;
     return true;
 }
 
-bool copies_on_durable(struct exchange *x, struct turn *turn, const struct pending *write, enum store_verdict verdict)
+bool copies_on_durable(struct copies *copies, struct turn *turn, const struct pending *write, enum store_verdict verdict)
 {
     if (write->ticket == 0 || write->copies <= 1) {
         return false;
     }
     const char *text = verdict != STORE_NEWER ? "a newer write came before it was told"
-                       : !reserve(x, turn)    ? "too many writes wait for copies"
+                       : !reserve(copies, turn)    ? "too many writes wait for copies"
                                               : NULL;
     if (text != NULL) {
         replica_report(turn, write->ticket, &write->version, 1, false, text);
         return true;
     }
-    struct copy *c = &x->copies[x->copy_count++];
+    struct copy *c = &copies->list[copies->count++];
     *c = (struct copy){.place = write->place, .hlc = write->version.hlc, .ticket = write->ticket, .wanted = write->copies,
                        .deadline = turn->now + turn_ms(turn->options->copies_timeout_ms)};
-    tell(x, turn, c, write->entry);
-    arm(x, turn);
+    tell(copies, turn, c, write->entry);
+    arm(copies, turn);
     return true;
 }
 
-void copies_on_timer(struct exchange *x, struct turn *turn)
+void copies_on_timer(struct copies *copies, struct turn *turn)
 {
-    for (uint32_t i = x->copy_count; i-- > 0;) {
-        struct copy *c = &x->copies[i];
-        const struct entry *entry = entry_of(x, c);
+    for (uint32_t i = copies->count; i-- > 0;) {
+        struct copy *c = &copies->list[i];
+        const struct entry *entry = entry_of(copies, c);
         if (entry == NULL) {
-            report(x, turn, i, "a newer write came before enough copies were confirmed");
+            report(copies, turn, i, "a newer write came before enough copies were confirmed");
         } else if (c->deadline <= turn->now) {
-            report(x, turn, i,
-                   peers_without_disk(x, turn) > 0 ? "fewer nodes confirmed it in time; nodes without a disk do not count"
+            report(copies, turn, i,
+                   peers_without_disk(copies, turn) > 0 ? "fewer nodes confirmed it in time; nodes without a disk do not count"
                                                    : "fewer nodes confirmed it in time");
         } else if (c->retry_at <= turn->now) {
-            tell(x, turn, c, entry);
+            tell(copies, turn, c, entry);
         }
     }
-    arm(x, turn);
+    arm(copies, turn);
 }
 
 static void note_ack(struct turn *turn, struct copy *c, uint32_t peer)
@@ -175,38 +180,38 @@ static void note_ack(struct turn *turn, struct copy *c, uint32_t peer)
     acked[c->count++] = peer;
 }
 
-void copies_on_receipt(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message *m)
+void copies_on_receipt(struct copies *copies, struct turn *turn, uint32_t peer, const struct store_message *m)
 {
     struct reader sections = m->sections, body;
     enum store_message_section_type type;
     uint64_t receipt;
-    x->peers.list[peer].is_in_memory = m->is_in_memory;
-    while (counts_as_copy(x, turn, peer) && store_message_next_section(&sections, &type, &body)) {
+    copies->peers->list[peer].is_in_memory = m->is_in_memory;
+    while (counts_as_copy(copies, turn, peer) && store_message_next_section(&sections, &type, &body)) {
         while (type == STORE_MESSAGE_IDS && store_message_next_number(&body, &receipt)) {
-            for (uint32_t i = x->copy_count; i-- > 0;) {
-                struct copy *c = &x->copies[i];
+            for (uint32_t i = copies->count; i-- > 0;) {
+                struct copy *c = &copies->list[i];
                 if (receipt_of(c->place, c->hlc) == receipt && !has_acked(c, peer)) {
                     note_ack(turn, c, peer);
                     if (c->count + 1 >= c->wanted) {
-                        report(x, turn, i, NULL);
+                        report(copies, turn, i, NULL);
                     }
                 }
             }
         }
     }
-    arm(x, turn);
+    arm(copies, turn);
 }
 
-void copies_confirm(struct exchange *x, struct turn *turn, uint32_t peer, uint64_t place, const struct hearsay_entry_version *version)
+void copies_confirm(struct copies *copies, struct turn *turn, uint32_t peer, uint64_t place, const struct hearsay_entry_version *version)
 {
     uint64_t at = place;
     unsigned rank = 0;
     struct index_item item;
     struct talk t;
-    while (index_next(&x->replica->store.index, &at, &rank, &item) && item.place == place) {
+    while (index_next(&copies->replica->store.index, &at, &rank, &item) && item.place == place) {
         const struct entry *e = item.entry;
         if (entry_compare_versions(e->hlc, e->origin, version->hlc, version->origin) >= 0 &&
-            talk_begin(&t, x, turn, peer, 0, STORE_MESSAGE_RECEIPT, NULL)) {
+            talk_begin(&t, copies->exchange, turn, peer, 0, STORE_MESSAGE_RECEIPT, NULL)) {
             if (!turn->options->store_durable) {
                 store_message_end(&t.w, store_message_begin(&t.w, STORE_MESSAGE_IN_MEMORY));
             }

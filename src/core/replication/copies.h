@@ -8,12 +8,24 @@
 
 #include "core/replication/exchange.h"
 
+struct copy;
+
+struct copies {
+    struct exchange *exchange;
+    struct replica *replica;
+    struct peers *peers;
+    struct copy *list; /* writes that wait for receipts */
+    uint32_t count, capacity;
+    struct timer timer;
+};
+
+void copies_init(struct copies *copies, struct exchange *exchange);
 /* A write of ours is durable here. False: it does not need more copies. */
-bool copies_on_durable(struct exchange *x, struct turn *turn, const struct pending *write, enum store_verdict verdict);
-void copies_on_receipt(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message *m);
-void copies_on_timer(struct exchange *x, struct turn *turn);
+bool copies_on_durable(struct copies *copies, struct turn *turn, const struct pending *write, enum store_verdict verdict);
+void copies_on_receipt(struct copies *copies, struct turn *turn, uint32_t peer, const struct store_message *m);
+void copies_on_timer(struct copies *copies, struct turn *turn);
 /* The peer wants to hear that this version, or a newer one, is durable here; if it is not yet, nothing is said. */
-void copies_confirm(struct exchange *x, struct turn *turn, uint32_t peer, uint64_t place, const struct hearsay_entry_version *version);
-void copies_deinit(struct exchange *x, const struct hearsay_allocator *memory);
+void copies_confirm(struct copies *copies, struct turn *turn, uint32_t peer, uint64_t place, const struct hearsay_entry_version *version);
+void copies_deinit(struct copies *copies, const struct hearsay_allocator *memory);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See items.h. Wants lie in a list; a few lines (streams to holders) each fetch one after the other of what their holder has.
+ * See fetch.h. Wants lie in a list; a few lines (streams to holders) each fetch one after the other of what their holder has.
  */
 #include "core/replication/fetch.h"
 
@@ -13,7 +13,7 @@
 #define BUSY_US 300000u
 #define BUSY_TIMES 40
 
-struct items_want {
+struct fetch_want {
     uint64_t id;
     uint64_t retry_at;
     uint32_t holders[HOLDERS_MAX]; /* slots */
@@ -24,31 +24,24 @@ struct items_want {
     unsigned how;
 };
 
-static void work(struct items *s, struct turn *turn);
+static void work(struct fetch *s, struct turn *turn);
 
-void fetch_init(struct items *s, const struct hearsay_options *options, struct membership *membership, struct abilities *abilities)
+void fetch_init(struct fetch *s, struct membership *membership, struct exchange *exchange, const struct fetch_listener *listener,
+                void *context)
 {
-    struct entry_keys keys;
-    entry_keys_init(&keys, options->store_secret);
-    *s = (struct items){.membership = membership, .abilities = abilities, .key = keys.value, .timer.kind = TIMER_ITEMS};
+    *s = (struct fetch){.membership = membership, .exchange = exchange, .listener = listener, .context = context, .timer.kind = TIMER_ITEMS};
 }
 
-void fetch_deinit(struct items *s, const struct hearsay_allocator *memory)
+void fetch_deinit(struct fetch *s, const struct hearsay_allocator *memory)
 {
-    large_events_deinit(&s->large_events, memory);
     memory_free(memory, s->wants);
     s->wants = NULL;
     s->want_count = s->want_capacity = 0;
 }
 
-struct store_message_head fetch_head(const struct items *s, const struct turn *turn, enum store_message_kind kind)
-{
-    return s->exchange != NULL ? exchange_head(s->exchange, turn, kind) : (struct store_message_head){.kind = kind};
-}
-
 /* ---- wanting ------------------------------------------------------------------------------------------------------------------ */
 
-static struct items_want *find_want(struct items *s, uint64_t id)
+static struct fetch_want *find_want(struct fetch *s, uint64_t id)
 {
     for (uint32_t i = 0; i < s->want_count; i++) {
         if (s->wants[i].id == id) {
@@ -58,11 +51,11 @@ static struct items_want *find_want(struct items *s, uint64_t id)
     return NULL;
 }
 
-static struct items_want *add_want(struct items *s, struct turn *turn, uint64_t id, bool is_event)
+static struct fetch_want *add_want(struct fetch *s, struct turn *turn, uint64_t id, bool is_event)
 {
     if (s->want_count == s->want_capacity) {
         uint32_t capacity = s->want_capacity == 0 ? 16 : s->want_capacity * 2;
-        struct items_want *wants = capacity > WANTS_MAX ? NULL : memory_resize(turn->memory, s->wants, capacity * sizeof *wants);
+        struct fetch_want *wants = capacity > WANTS_MAX ? NULL : memory_resize(turn->memory, s->wants, capacity * sizeof *wants);
         if (wants == NULL) {
             turn->counters->drop_items_full++;
             return NULL;
@@ -70,13 +63,13 @@ static struct items_want *add_want(struct items *s, struct turn *turn, uint64_t 
         s->wants = wants;
         s->want_capacity = capacity;
     }
-    s->wants[s->want_count] = (struct items_want){.id = id, .is_event = is_event};
+    s->wants[s->want_count] = (struct fetch_want){.id = id, .is_event = is_event};
     return &s->wants[s->want_count++];
 }
 
-static void want(struct items *s, struct turn *turn, uint32_t slot, uint64_t id, bool is_event, unsigned how)
+static void want(struct fetch *s, struct turn *turn, uint32_t slot, uint64_t id, bool is_event, unsigned how)
 {
-    struct items_want *w = find_want(s, id);
+    struct fetch_want *w = find_want(s, id);
     w = w == NULL ? add_want(s, turn, id, is_event) : w;
     if (w == NULL) {
         return;
@@ -105,29 +98,29 @@ bool fetch_take_offer(struct turn *turn)
     return has_room;
 }
 
-static void drop_want(struct items *s, const struct items_want *w)
+static void drop_want(struct fetch *s, const struct fetch_want *w)
 {
     s->wants[w - s->wants] = s->wants[--s->want_count];
 }
 
-void fetch_on_offer(struct items *s, struct turn *turn, uint32_t slot, uint64_t place, unsigned how)
+void fetch_on_offer(struct fetch *s, struct turn *turn, uint32_t slot, uint64_t place, unsigned how)
 {
     if (fetch_take_offer(turn)) {
         want(s, turn, slot, place, false, how);
     }
 }
 
-void fetch_want_event(struct items *s, struct turn *turn, uint32_t slot, uint64_t id)
+void fetch_want_event(struct fetch *s, struct turn *turn, uint32_t slot, uint64_t id)
 {
     want(s, turn, slot, id, true, 0);
 }
 
-static const struct member *holder(const struct items *s, uint32_t slot)
+static const struct member *holder(const struct fetch *s, uint32_t slot)
 {
     return slot == MEMBERS_NONE || slot == s->membership->members.self ? NULL : members_at(&s->membership->members, slot);
 }
 
-static bool is_up(const struct items *s, uint32_t slot)
+static bool is_up(const struct fetch *s, uint32_t slot)
 {
     const struct member *member = holder(s, slot);
     return member != NULL && member->identity != NULL && member->state == MESSAGE_STATE_ALIVE;
@@ -135,7 +128,7 @@ static bool is_up(const struct items *s, uint32_t slot)
 
 /* ---- fetching ------------------------------------------------------------------------------------------------------------------------ */
 
-static struct items_want *want_of_line(struct items *s, uint32_t number)
+static struct fetch_want *want_of_line(struct fetch *s, uint32_t number)
 {
     for (uint32_t i = 0; i < s->want_count; i++) {
         if (s->wants[i].line == number + 1) {
@@ -146,10 +139,10 @@ static struct items_want *want_of_line(struct items *s, uint32_t number)
 }
 
 /* Something that this member has, that nobody fetches, and whose time has come. */
-static struct items_want *next_for(struct items *s, const struct turn *turn, uint32_t slot)
+static struct fetch_want *next_for(struct fetch *s, const struct turn *turn, uint32_t slot)
 {
     for (uint32_t i = 0; i < s->want_count; i++) {
-        struct items_want *w = &s->wants[i];
+        struct fetch_want *w = &s->wants[i];
         for (uint8_t h = 0; h < w->holder_count && w->line == 0 && w->retry_at <= turn->now; h++) {
             if (w->holders[h] == slot && (w->tried >> h & 1) == 0) {
                 return w;
@@ -159,12 +152,12 @@ static struct items_want *next_for(struct items *s, const struct turn *turn, uin
     return NULL;
 }
 
-static void ask(struct items *s, struct turn *turn, uint32_t number, struct items_want *wanted)
+static void ask(struct fetch *s, struct turn *turn, uint32_t number, struct fetch_want *wanted)
 {
-    struct items_line *l = &s->lines[number];
+    struct fetch_line *l = &s->lines[number];
     uint8_t bytes[STORE_MESSAGE_HEAD_BYTES + 16];
     struct writer w = writer_of(bytes, sizeof bytes);
-    struct store_message_head head = fetch_head(s, turn, STORE_MESSAGE_FETCH);
+    struct store_message_head head = exchange_head(s->exchange, turn, STORE_MESSAGE_FETCH);
     wanted->line = (uint8_t)(number + 1);
     l->is_asking = true;
     l->due = turn->now + turn_ms(turn->options->stream_timeout_ms);
@@ -174,7 +167,7 @@ static void ask(struct items *s, struct turn *turn, uint32_t number, struct item
 }
 
 /* This holder will not do (for now): the next one, or later, or never. */
-static void pass_over(struct items *s, const struct turn *turn, struct items_want *w, uint32_t slot, bool is_busy)
+static void pass_over(struct fetch *s, const struct turn *turn, struct fetch_want *w, uint32_t slot, bool is_busy)
 {
     w->line = 0;
     for (uint8_t h = 0; h < w->holder_count; h++) {
@@ -192,33 +185,33 @@ static void pass_over(struct items *s, const struct turn *turn, struct items_wan
     }
 }
 
-static void hang_up(struct items *s, struct turn *turn, uint32_t number, bool tells_node)
+static void hang_up(struct fetch *s, struct turn *turn, uint32_t number, bool tells_node)
 {
-    struct items_line *l = &s->lines[number];
-    struct items_want *w = want_of_line(s, number);
+    struct fetch_line *l = &s->lines[number];
+    struct fetch_want *w = want_of_line(s, number);
     if (w != NULL) {
         pass_over(s, turn, w, l->slot, false);
     }
     if (tells_node) {
         links_close(turn, l->stream);
     }
-    *l = (struct items_line){.stream = 0};
+    *l = (struct fetch_line){.stream = 0};
 }
 
-static void dial(struct items *s, struct turn *turn, struct items_line *l)
+static void dial(struct fetch *s, struct turn *turn, struct fetch_line *l)
 {
     for (uint32_t i = 0; i < s->want_count; i++) {
-        struct items_want *w = &s->wants[i];
+        struct fetch_want *w = &s->wants[i];
         for (uint8_t h = 0; h < w->holder_count && w->line == 0 && w->retry_at <= turn->now; h++) {
             bool has_line = false;
-            for (uint32_t k = 0; k < ITEMS_LINES; k++) {
+            for (uint32_t k = 0; k < FETCH_LINES; k++) {
                 has_line = has_line || (s->lines[k].stream != 0 && s->lines[k].slot == w->holders[h]);
             }
             const struct member *member = holder(s, w->holders[h]);
             if (has_line || (w->tried >> h & 1) != 0 || member == NULL || member->identity == NULL) {
                 continue;
             }
-            *l = (struct items_line){.slot = w->holders[h], .due = turn->now + turn_ms(turn->options->stream_timeout_ms)};
+            *l = (struct fetch_line){.slot = w->holders[h], .due = turn->now + turn_ms(turn->options->stream_timeout_ms)};
             l->stream = links_open(turn, MESSAGE_STORE, member->identity);
             return;
         }
@@ -226,16 +219,16 @@ static void dial(struct items *s, struct turn *turn, struct items_line *l)
 }
 
 /* Every line that is free fetches on or hangs up, every unused one is dialled if it would help. */
-static void work(struct items *s, struct turn *turn)
+static void work(struct fetch *s, struct turn *turn)
 {
     uint64_t at = UINT64_MAX;
-    for (uint32_t i = 0; i < ITEMS_LINES; i++) {
-        struct items_line *l = &s->lines[i];
+    for (uint32_t i = 0; i < FETCH_LINES; i++) {
+        struct fetch_line *l = &s->lines[i];
         if (l->stream != 0 && l->due <= turn->now) {
             hang_up(s, turn, i, true);
         }
         if (l->stream != 0 && l->is_connected && !l->is_asking) {
-            struct items_want *w = next_for(s, turn, l->slot);
+            struct fetch_want *w = next_for(s, turn, l->slot);
             if (w != NULL) {
                 ask(s, turn, i, w);
             } else {
@@ -258,10 +251,10 @@ static void work(struct items *s, struct turn *turn)
     }
 }
 
-void fetch_on_timer(struct items *s, struct turn *turn)
+void fetch_on_timer(struct fetch *s, struct turn *turn)
 {
     for (uint32_t i = s->want_count; i-- > 0;) { /* holders that are gone */
-        struct items_want *w = &s->wants[i];
+        struct fetch_want *w = &s->wants[i];
         bool is_hopeless = w->line == 0;
         for (uint8_t h = 0; h < w->holder_count; h++) {
             is_hopeless = is_hopeless && !is_up(s, w->holders[h]);
@@ -273,19 +266,19 @@ void fetch_on_timer(struct items *s, struct turn *turn)
     work(s, turn);
 }
 
-static uint32_t line_of(const struct items *s, uint32_t stream)
+static uint32_t line_of(const struct fetch *s, uint32_t stream)
 {
     uint32_t i = 0;
-    while (i < ITEMS_LINES && (stream == 0 || s->lines[i].stream != stream)) {
+    while (i < FETCH_LINES && (stream == 0 || s->lines[i].stream != stream)) {
         i++;
     }
     return i;
 }
 
-bool fetch_on_connected(struct items *s, struct turn *turn, uint32_t stream)
+bool fetch_on_connected(struct fetch *s, struct turn *turn, uint32_t stream)
 {
     uint32_t number = line_of(s, stream);
-    if (number == ITEMS_LINES) {
+    if (number == FETCH_LINES) {
         return false;
     }
     s->lines[number].is_connected = true;
@@ -293,17 +286,17 @@ bool fetch_on_connected(struct items *s, struct turn *turn, uint32_t stream)
     return true;
 }
 
-bool fetch_on_closed(struct items *s, struct turn *turn, uint32_t stream)
+bool fetch_on_closed(struct fetch *s, struct turn *turn, uint32_t stream)
 {
     uint32_t number = line_of(s, stream);
-    for (uint32_t i = 0; i < ITEMS_UPLOADS; i++) {
+    for (uint32_t i = 0; i < FETCH_UPLOADS; i++) {
         s->uploads[i].stream = s->uploads[i].stream == stream ? 0 : s->uploads[i].stream;
     }
-    if (number == ITEMS_LINES) {
+    if (number == FETCH_LINES) {
         return false;
     }
-    struct items_line *l = &s->lines[number];
-    struct items_want *w = l->is_asking ? NULL : next_for(s, turn, l->slot);
+    struct fetch_line *l = &s->lines[number];
+    struct fetch_want *w = l->is_asking ? NULL : next_for(s, turn, l->slot);
     if (w != NULL) { /* it cannot even be reached */
         pass_over(s, turn, w, l->slot, false);
     }
@@ -313,17 +306,17 @@ bool fetch_on_closed(struct items *s, struct turn *turn, uint32_t stream)
 }
 
 /* Values of the store, from one that holds it too. */
-static void hear_entries(struct items *s, struct turn *turn, uint32_t slot, struct reader body, unsigned how)
+static void hear_entries(struct fetch *s, struct turn *turn, uint32_t slot, struct reader body, unsigned how)
 {
     const struct member *member = s->exchange == NULL ? NULL : holder(s, slot);
     uint32_t peer = member == NULL || member->identity == NULL ? PEERS_NONE : peers_find(&s->exchange->peers, &member->identity->address);
     if (peer != PEERS_NONE) {
-        (void)exchange_receive(s->exchange, turn, peer, body, how);
+        s->listener->on_entries(s->context, turn, peer, body, how);
     }
 }
 
 /* What was sent is heard; afterwards the wish is fulfilled, or somebody else is asked. */
-static void hear_item(struct items *s, struct turn *turn, uint32_t slot, struct items_want w, const struct store_message *m)
+static void hear_item(struct fetch *s, struct turn *turn, uint32_t slot, struct fetch_want w, const struct store_message *m)
 {
     struct reader sections = m->sections, body;
     enum store_message_section_type type;
@@ -335,7 +328,7 @@ static void hear_item(struct items *s, struct turn *turn, uint32_t slot, struct 
         if (type == STORE_MESSAGE_ENTRIES && !w.is_event) {
             hear_entries(s, turn, slot, body, w.how);
         } else if (type == STORE_MESSAGE_BODY && w.is_event) {
-            is_sound = large_events_on_body(s, turn, slot, w.id, body);
+            is_sound = s->listener->on_event(s->context, turn, slot, w.id, body);
         }
     }
     if (w.is_event && is_sound) {
@@ -345,14 +338,14 @@ static void hear_item(struct items *s, struct turn *turn, uint32_t slot, struct 
     }
 }
 
-void fetch_on_item(struct items *s, struct turn *turn, uint32_t stream, const struct store_message *m)
+void fetch_on_item(struct fetch *s, struct turn *turn, uint32_t stream, const struct store_message *m)
 {
     uint32_t number = line_of(s, stream);
-    if (number == ITEMS_LINES || !s->lines[number].is_asking) {
+    if (number == FETCH_LINES || !s->lines[number].is_asking) {
         return;
     }
-    struct items_line *l = &s->lines[number];
-    struct items_want *w = want_of_line(s, number);
+    struct fetch_line *l = &s->lines[number];
+    struct fetch_want *w = want_of_line(s, number);
     l->is_asking = false;
     if (w != NULL && m->has_status) {
         pass_over(s, turn, w, l->slot, m->status == STORE_MESSAGE_BUSY);
@@ -362,14 +355,14 @@ void fetch_on_item(struct items *s, struct turn *turn, uint32_t stream, const st
     work(s, turn);
 }
 
-void fetch_forget_slot(struct items *s, struct turn *turn, uint32_t slot)
+void fetch_forget_slot(struct fetch *s, struct turn *turn, uint32_t slot)
 {
     for (uint32_t i = 0; i < s->want_count; i++) {
         for (uint8_t h = 0; h < s->wants[i].holder_count; h++) {
             s->wants[i].holders[h] = s->wants[i].holders[h] == slot ? MEMBERS_NONE : s->wants[i].holders[h];
         }
     }
-    for (uint32_t i = 0; i < ITEMS_LINES; i++) {
+    for (uint32_t i = 0; i < FETCH_LINES; i++) {
         if (s->lines[i].stream != 0 && s->lines[i].slot == slot) {
             hang_up(s, turn, i, true);
         }
@@ -379,18 +372,18 @@ void fetch_forget_slot(struct items *s, struct turn *turn, uint32_t slot)
 /* ---- uploading ----------------------------------------------------------------------------------------------------------------------- */
 
 /* Notes the upload that begins on this stream. False: as many get this already as may. An upload lasts until the next on its stream. */
-static bool may_upload(struct items *s, uint32_t stream, uint64_t id)
+static bool may_upload(struct fetch *s, uint32_t stream, uint64_t id)
 {
-    uint32_t free_place = ITEMS_UPLOADS, count = 0;
-    for (uint32_t i = 0; i < ITEMS_UPLOADS; i++) {
+    uint32_t free_place = FETCH_UPLOADS, count = 0;
+    for (uint32_t i = 0; i < FETCH_UPLOADS; i++) {
         if (s->uploads[i].stream == stream || s->uploads[i].stream == 0) {
-            free_place = s->uploads[i].stream == stream || free_place == ITEMS_UPLOADS ? i : free_place;
+            free_place = s->uploads[i].stream == stream || free_place == FETCH_UPLOADS ? i : free_place;
             s->uploads[i].stream = 0;
         } else {
             count += s->uploads[i].id == id;
         }
     }
-    if (free_place == ITEMS_UPLOADS || count >= UPLOADS_OF_ONE) {
+    if (free_place == FETCH_UPLOADS || count >= UPLOADS_OF_ONE) {
         return false;
     }
     s->uploads[free_place].id = id;
@@ -398,19 +391,19 @@ static bool may_upload(struct items *s, uint32_t stream, uint64_t id)
     return true;
 }
 
-static void refuse(struct items *s, struct turn *turn, uint32_t stream, enum store_message_status status)
+static void refuse(struct fetch *s, struct turn *turn, uint32_t stream, enum store_message_status status)
 {
     uint8_t bytes[STORE_MESSAGE_HEAD_BYTES + 16];
     struct writer w = writer_of(bytes, sizeof bytes);
-    struct store_message_head head = fetch_head(s, turn, STORE_MESSAGE_ITEM);
+    struct store_message_head head = exchange_head(s->exchange, turn, STORE_MESSAGE_ITEM);
     store_message_put_head(&w, &head);
     store_message_put_status(&w, status, status == STORE_MESSAGE_BUSY ? BUSY_US / 1000 : 0);
     links_send(turn, stream, writer_bytes(&w));
 }
 
-static void upload_event(struct items *s, struct turn *turn, uint32_t stream, uint64_t id, struct hearsay_bytes event)
+static void upload_event(struct fetch *s, struct turn *turn, uint32_t stream, uint64_t id, struct hearsay_bytes event)
 {
-    struct store_message_head head = fetch_head(s, turn, STORE_MESSAGE_ITEM);
+    struct store_message_head head = exchange_head(s->exchange, turn, STORE_MESSAGE_ITEM);
     struct buffer bytes;
     buffer_init(&bytes, turn->memory);
     if (buffer_reserve(&bytes, STORE_MESSAGE_HEAD_BYTES + 32 + event.size)) {
@@ -418,7 +411,7 @@ static void upload_event(struct items *s, struct turn *turn, uint32_t stream, ui
         store_message_put_head(&w, &head);
         size_t begun = store_message_begin(&w, STORE_MESSAGE_BODY);
         store_message_put_u64(&w, id);
-        writer_u8(&w, ITEMS_KIND_EVENT);
+        writer_u8(&w, FETCH_KIND_EVENT);
         writer_put(&w, event.data, event.size);
         store_message_end(&w, begun);
         links_send(turn, stream, writer_bytes(&w));
@@ -428,7 +421,7 @@ static void upload_event(struct items *s, struct turn *turn, uint32_t stream, ui
     buffer_deinit(&bytes);
 }
 
-static void upload_entry(struct items *s, struct turn *turn, uint32_t peer, uint32_t stream, const struct entry *entry)
+static void upload_entry(struct fetch *s, struct turn *turn, uint32_t peer, uint32_t stream, const struct entry *entry)
 {
     struct talk t;
     if (talk_begin(&t, s->exchange, turn, peer, stream, STORE_MESSAGE_ITEM, NULL) && talk_make_whole(&t)) {
@@ -437,7 +430,7 @@ static void upload_entry(struct items *s, struct turn *turn, uint32_t peer, uint
     }
 }
 
-static const struct entry *find_entry(const struct items *s, uint32_t peer, uint64_t place)
+static const struct entry *find_entry(const struct fetch *s, uint32_t peer, uint64_t place)
 {
     uint64_t at = place;
     unsigned rank = 0;
@@ -446,7 +439,7 @@ static const struct entry *find_entry(const struct items *s, uint32_t peer, uint
     return is_there && item.place == place ? item.entry : NULL;
 }
 
-void fetch_on_fetch(struct items *s, struct turn *turn, uint32_t peer, uint32_t stream, const struct store_message *m)
+void fetch_on_fetch(struct fetch *s, struct turn *turn, uint32_t peer, uint32_t stream, const struct store_message *m)
 {
     struct reader sections = m->sections, body;
     enum store_message_section_type type;
@@ -459,7 +452,7 @@ void fetch_on_fetch(struct items *s, struct turn *turn, uint32_t peer, uint32_t 
             continue;
         }
         const struct entry *entry = type == STORE_MESSAGE_IDS ? NULL : find_entry(s, peer, id);
-        struct hearsay_bytes event = type == STORE_MESSAGE_IDS ? large_events_find(s, id) : bytes_of(NULL, 0);
+        struct hearsay_bytes event = type == STORE_MESSAGE_IDS ? s->listener->find_event(s->context, id) : bytes_of(NULL, 0);
         if (entry == NULL && event.size == 0) {
             refuse(s, turn, stream, STORE_MESSAGE_NOT_FOUND);
         } else if (!may_upload(s, stream, id)) {

@@ -14,6 +14,11 @@
 #define HANDOVER_SILENT_ROUNDS 5
 #define HANDOVER_DOUBLINGS 12 /* of the pause between two: from a second to about an hour */
 
+void handover_init(struct handover *h, struct exchange *exchange)
+{
+    *h = (struct handover){.exchange = exchange, .replica = exchange->replica, .peers = &exchange->peers};
+}
+
 static bool may_handle_page(struct handover *h, const struct turn *turn)
 {
     if (turn->now - h->second_at >= turn_ms(1000)) {
@@ -23,31 +28,30 @@ static bool may_handle_page(struct handover *h, const struct turn *turn)
     return h->pages++ < HANDOVER_PAGES_PER_SECOND;
 }
 
-static void ask_for_page(struct exchange *x, struct turn *turn, uint32_t first)
+static void ask_for_page(struct handover *h, struct turn *turn, uint32_t first)
 {
     struct talk t;
-    if (x->replica->batches.count > BATCHES_ONE_MAX || !may_handle_page(&x->handover, turn) ||
-        !talk_begin(&t, x, turn, x->handover.peer, 0, STORE_MESSAGE_PUSH, NULL)) {
+    if (h->replica->batches.count > BATCHES_ONE_MAX || !may_handle_page(h, turn) ||
+        !talk_begin(&t, h->exchange, turn, h->peer, 0, STORE_MESSAGE_PUSH, NULL)) {
         return; /* the next round asks */
     }
-    struct store_message_wanted_notes wanted = {.first = first, .after_hlc = notes_floor(x->replica, turn)};
-    wanted.digest = purged_keys_digest_from(&x->replica->store.purged_keys, first, wanted.after_hlc);
+    struct store_message_wanted_notes wanted = {.first = first, .after_hlc = notes_floor(h->replica, turn)};
+    wanted.digest = purged_keys_digest_from(&h->replica->store.purged_keys, first, wanted.after_hlc);
     store_message_put_wanted_notes(&t.w, &wanted);
     talk_end(&t, true);
 }
 
-static void ask_in_open_lanes(struct exchange *x, struct turn *turn)
+static void ask_in_open_lanes(struct handover *h, struct turn *turn)
 {
     for (uint32_t lane = 0; lane < HANDOVER_LANES; lane++) {
-        if ((x->handover.open_lanes >> lane & 1) != 0) {
-            ask_for_page(x, turn, x->handover.cursors[lane]);
+        if ((h->open_lanes >> lane & 1) != 0) {
+            ask_for_page(h, turn, h->cursors[lane]);
         }
     }
 }
 
-static void begin_handover(struct exchange *x, struct turn *turn, uint32_t peer)
+static void begin_handover(struct handover *h, struct turn *turn, uint32_t peer)
 {
-    struct handover *h = &x->handover;
     h->peer = peer;
     h->open_lanes = (1U << HANDOVER_LANES) - 1;
     h->silent_rounds = 0;
@@ -56,52 +60,50 @@ static void begin_handover(struct exchange *x, struct turn *turn, uint32_t peer)
     for (uint32_t lane = 0; lane < HANDOVER_LANES; lane++) {
         h->cursors[lane] = lane << HANDOVER_LANE_SHIFT;
     }
-    ask_in_open_lanes(x, turn);
+    ask_in_open_lanes(h, turn);
 }
 
-void handover_on_standing(struct exchange *x, struct turn *turn, uint32_t peer, bool is_news, bool is_starting)
+void handover_on_standing(struct handover *h, struct turn *turn, uint32_t peer, bool is_news, bool is_starting)
 {
-    struct handover *h = &x->handover;
-    const struct store_message_standing *told = &x->peers.list[peer].standing.told;
-    const struct purged_keys *ours = &x->replica->store.purged_keys;
+    const struct store_message_standing *told = &h->peers->list[peer].standing.told;
+    const struct purged_keys *ours = &h->replica->store.purged_keys;
     if (told->notes == 0 || told->notes_digest == ours->digest) {
         return;
     }
-    uint64_t expected = h->open_lanes == 0 ? ours->count : x->peers.list[h->peer].standing.told.notes;
+    uint64_t expected = h->open_lanes == 0 ? ours->count : h->peers->list[h->peer].standing.told.notes;
     bool is_urgent = is_news && told->notes > expected + expected / 64;
     if (is_urgent || (h->open_lanes == 0 && turn->now >= h->next_at)) {
         h->is_awaited = is_starting || (h->is_awaited && h->open_lanes != 0);
-        begin_handover(x, turn, peer);
+        begin_handover(h, turn, peer);
     }
 }
 
-void handover_on_round(struct exchange *x, struct turn *turn)
+void handover_on_round(struct handover *h, struct turn *turn)
 {
-    struct handover *h = &x->handover;
     if (h->open_lanes == 0 || ++h->silent_rounds <= HANDOVER_SILENT_ROUNDS) {
-        ask_in_open_lanes(x, turn);
+        ask_in_open_lanes(h, turn);
         return;
     }
     h->open_lanes = 0;
-    for (uint32_t i = 1; i < x->peers.count && h->open_lanes == 0; i++) { /* another peer may have them too */
-        uint32_t peer = (h->peer + i) % x->peers.count;
-        if (peers_is_up(&x->peers, &x->membership->members, peer) && x->peers.list[peer].standing.told.notes > 0) {
-            begin_handover(x, turn, peer);
+    for (uint32_t i = 1; i < h->peers->count && h->open_lanes == 0; i++) { /* another peer may have them too */
+        uint32_t peer = (h->peer + i) % h->peers->count;
+        if (exchange_is_up(h->exchange, peer) && h->peers->list[peer].standing.told.notes > 0) {
+            begin_handover(h, turn, peer);
         }
     }
 }
 
-bool handover_is_awaited(const struct exchange *x)
+bool handover_is_awaited(const struct handover *h)
 {
-    return x->handover.is_awaited && (x->handover.open_lanes != 0 || x->handover.written > x->replica->batches.gone);
+    return h->is_awaited && (h->open_lanes != 0 || h->written > h->replica->batches.gone);
 }
 
-static void answer_page(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message_wanted_notes *wanted)
+static void answer_page(struct handover *h, struct turn *turn, uint32_t peer, const struct store_message_wanted_notes *wanted)
 {
-    const struct purged_keys *ours = &x->replica->store.purged_keys;
+    const struct purged_keys *ours = &h->replica->store.purged_keys;
     struct purged_key notes[HANDOVER_PAGE_NOTES];
     struct talk t;
-    if (!may_handle_page(&x->handover, turn) || !talk_begin(&t, x, turn, peer, 0, STORE_MESSAGE_PUSH, NULL)) {
+    if (!may_handle_page(h, turn) || !talk_begin(&t, h->exchange, turn, peer, 0, STORE_MESSAGE_PUSH, NULL)) {
         return;
     }
     size_t room = (t.w.capacity - t.w.size - HANDOVER_PAGE_HEAD_BYTES) / sizeof notes[0];
@@ -115,7 +117,7 @@ static void answer_page(struct exchange *x, struct turn *turn, uint32_t peer, co
     writer_u32(&t.w, page.first);
     writer_u32(&t.w, page.last);
     for (uint32_t i = 0; i < page.count; i++) {
-        if (notes_may_tell(x->replica, &notes[i])) {
+        if (notes_may_tell(h->replica, &notes[i])) {
             store_message_put_u64(&t.w, notes[i].place);
             store_message_put_u64(&t.w, notes[i].hlc);
         }
@@ -124,9 +126,8 @@ static void answer_page(struct exchange *x, struct turn *turn, uint32_t peer, co
     talk_end(&t, true);
 }
 
-static void take_page(struct exchange *x, struct turn *turn, uint32_t peer, struct store_message_notes page)
+static void take_page(struct handover *h, struct turn *turn, uint32_t peer, struct store_message_notes page)
 {
-    struct handover *h = &x->handover;
     struct purged_key note;
     uint32_t lane = page.first >> HANDOVER_LANE_SHIFT;
     if (peer != h->peer || (h->open_lanes >> lane & 1) == 0 || page.first != h->cursors[lane]) {
@@ -134,24 +135,24 @@ static void take_page(struct exchange *x, struct turn *turn, uint32_t peer, stru
     }
     h->silent_rounds = 0;
     while (store_message_next_number(&page.notes, &note.place) && store_message_next_number(&page.notes, &note.hlc)) {
-        if (!notes_take(x->replica, turn, &note)) {
+        if (!notes_take(h->replica, turn, &note)) {
             return; /* the next round asks again */
         }
-        h->written = batches_newest(&x->replica->batches);
+        h->written = batches_newest(&h->replica->batches);
     }
     if (((uint64_t)page.last + 1) >> HANDOVER_LANE_SHIFT == lane) {
         h->cursors[lane] = page.last + 1;
-        ask_for_page(x, turn, h->cursors[lane]);
+        ask_for_page(h, turn, h->cursors[lane]);
     } else {
         h->open_lanes &= ~(1U << lane);
     }
 }
 
-void handover_on_message(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message *m)
+void handover_on_message(struct handover *h, struct turn *turn, uint32_t peer, const struct store_message *m)
 {
     if (m->has_wanted_notes) {
-        answer_page(x, turn, peer, &m->wanted_notes);
+        answer_page(h, turn, peer, &m->wanted_notes);
     } else if (m->has_notes) {
-        take_page(x, turn, peer, m->notes);
+        take_page(h, turn, peer, m->notes);
     }
 }

@@ -8,14 +8,14 @@
 #ifndef HEARSAY_REPLICATION_HANDOVER_H
 #define HEARSAY_REPLICATION_HANDOVER_H
 
-#include "core/turn/turn.h"
-#include "core/wire/store_message.h"
+#include "core/replication/exchange.h"
 
 #define HANDOVER_LANES 16
 
-struct exchange;
-
 struct handover {
+    struct exchange *exchange;
+    struct replica *replica;
+    struct peers *peers;
     uint32_t peer;
     uint32_t cursors[HANDOVER_LANES]; /* the next position to ask for */
     uint32_t open_lanes;              /* one bit each; 0 = no handover runs */
@@ -28,11 +28,12 @@ struct handover {
     uint32_t pages;     /* ... we asked for or answered so many pages */
 };
 
+void handover_init(struct handover *h, struct exchange *exchange);
 /* The peer has told its standing. is_news: for the first time since it started. is_starting: we have not proved to be complete yet. */
-void handover_on_standing(struct exchange *x, struct turn *turn, uint32_t peer, bool is_news, bool is_starting);
-void handover_on_message(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message *m);
+void handover_on_standing(struct handover *h, struct turn *turn, uint32_t peer, bool is_news, bool is_starting);
+void handover_on_message(struct handover *h, struct turn *turn, uint32_t peer, const struct store_message *m);
 /* Repeats open questions. */
-void handover_on_round(struct exchange *x, struct turn *turn);
-bool handover_is_awaited(const struct exchange *x);
+void handover_on_round(struct handover *h, struct turn *turn);
+bool handover_is_awaited(const struct handover *h);
 
 #endif

@@ -10,7 +10,6 @@
 void hot_deinit(struct hot *h, const struct hearsay_allocator *memory)
 {
     memory_free(memory, h->list);
-    memory_free(memory, h->wanted);
     *h = (struct hot){.list = NULL};
 }
 
@@ -54,7 +53,7 @@ bool hot_add(struct hot *h, const struct hearsay_allocator *memory, const struct
 }
 
 /* Where this id stands, or may stand: the first of some places that is its own or that nobody needs any more, else the last of them. */
-static struct hot_wanted *find_wanted(const struct hot *h, uint64_t id, uint64_t now)
+static struct hot_wanted *find_wanted(const struct hot_requests *h, uint64_t id, uint64_t now)
 {
     size_t home = (size_t)((id ^ id >> 32) * 0x9e3779b97f4a7c15u >> 40);
     struct hot_wanted *w = NULL, *idle = NULL;
@@ -69,7 +68,7 @@ static struct hot_wanted *find_wanted(const struct hot *h, uint64_t id, uint64_t
 }
 
 /* Twice as many places, or the first. False when memory is out, or there are enough: then what was asked for first is forgotten. */
-static bool grow_wanted(struct hot *h, const struct hearsay_allocator *memory, uint64_t now)
+static bool grow_wanted(struct hot_requests *h, const struct hearsay_allocator *memory, uint64_t now)
 {
     uint32_t capacity = h->wanted_capacity == 0 ? HOT_WANTED_LEAST : h->wanted_capacity * 2, before = h->wanted_capacity;
     struct hot_wanted *old = h->wanted, *wanted = capacity > HOT_WANTED_MOST ? NULL : memory_zeros(memory, capacity * sizeof *wanted);
@@ -87,7 +86,13 @@ static bool grow_wanted(struct hot *h, const struct hearsay_allocator *memory, u
     return true;
 }
 
-bool hot_want(struct hot *h, const struct hearsay_allocator *memory, uint64_t id, uint32_t from, uint64_t now, uint64_t until)
+void hot_requests_deinit(struct hot_requests *h, const struct hearsay_allocator *memory)
+{
+    memory_free(memory, h->wanted);
+    *h = (struct hot_requests){.wanted = NULL};
+}
+
+bool hot_request(struct hot_requests *h, const struct hearsay_allocator *memory, uint64_t id, uint32_t from, uint64_t now, uint64_t until)
 {
     if (h->wanted == NULL && !grow_wanted(h, memory, now)) {
         return true; /* perhaps twice, then */

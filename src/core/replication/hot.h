@@ -2,7 +2,7 @@
  *
  * What is fresh enough to be told: the hot entries, newest last, and how often or since when each was told; and for a short while which ids
  * somebody was already asked for, so that no value comes twice. It knows entries by their eight-byte ids only. When an entry cools is the rule of
- * the table in exchange.h.
+ * the table in store_gossip.h.
  */
 #ifndef HEARSAY_REPLICATION_HOT_H
 #define HEARSAY_REPLICATION_HOT_H
@@ -32,6 +32,9 @@ struct hot {
     struct hot_entry *list; /* oldest first */
     uint32_t count, capacity;
     uint32_t eager_count;   /* entries that are owed eager copies */
+};
+
+struct hot_requests {
     struct hot_wanted *wanted;
     uint32_t wanted_capacity;
 };
@@ -41,7 +44,9 @@ void hot_deinit(struct hot *h, const struct hearsay_allocator *memory);
 bool hot_add(struct hot *h, const struct hearsay_allocator *memory, const struct hot_entry *entry);
 /* Removes those marked by id 0. */
 void hot_sweep(struct hot *h);
+
+void hot_requests_deinit(struct hot_requests *h, const struct hearsay_allocator *memory);
 /* May this peer be asked for it now? Then it counts as asked for until `until`, and nobody else is. */
-bool hot_want(struct hot *h, const struct hearsay_allocator *memory, uint64_t id, uint32_t from, uint64_t now, uint64_t until);
+bool hot_request(struct hot_requests *h, const struct hearsay_allocator *memory, uint64_t id, uint32_t from, uint64_t now, uint64_t until);
 
 #endif

@@ -7,7 +7,6 @@
 #include "core/turn/outbox.h"
 #include "core/spread/packing.h"
 #include "core/spread/rumors.h"
-#include "core/replication/fetch.h"
 
 #define KEPT_MAX 64
 #define KEPT_BYTES_MAX (64u << 20)
@@ -50,6 +49,11 @@ struct large_events_kept {
     } delayed[DELAYED_MAX]; /* offers of distrusted members, oldest first */
     uint32_t delayed_count;
 };
+
+void large_events_init(struct large_events *l, struct fetch *fetch, struct abilities *abilities)
+{
+    *l = (struct large_events){.abilities = abilities, .fetch = fetch};
+}
 
 void large_events_deinit(struct large_events *l, const struct hearsay_allocator *memory)
 {
@@ -98,9 +102,9 @@ static bool is_meant_for(const uint8_t *event, const struct member *member)
     return !is_fallback(event) || (abilities_of(member) & HEARSAY_CAN_ITEMS) == 0;
 }
 
-static bool is_meant_for_us(const struct items *s, const uint8_t *event)
+static bool is_meant_for_us(const struct large_events *l, const uint8_t *event)
 {
-    return is_meant_for(event, members_at(&s->membership->members, s->membership->members.self));
+    return is_meant_for(event, members_at(&l->fetch->membership->members, l->fetch->membership->members.self));
 }
 
 static struct large_event *find(const struct large_events_kept *k, uint64_t id)
@@ -128,9 +132,9 @@ static bool is_recent(const struct large_event *e, const struct turn *turn)
     return e->is_judged && turn->now - e->came_at < RECENT_US;
 }
 
-struct hearsay_bytes large_events_find(const struct items *s, uint64_t id)
+struct hearsay_bytes large_events_find(const struct large_events *l, uint64_t id)
 {
-    const struct large_event *e = find(s->large_events.kept, id);
+    const struct large_event *e = find(l->kept, id);
     return e == NULL || !e->is_judged ? bytes_of(NULL, 0) : bytes_of(e->data, e->size);
 }
 
@@ -143,14 +147,14 @@ static bool is_able(const struct members *m, uint32_t slot, const void *event)
 }
 
 /* The numbers of what is recent, newest first. */
-static void tell(struct items *s, struct turn *turn, uint32_t slot)
+static void tell(struct large_events *l, struct turn *turn, uint32_t slot)
 {
-    const struct large_events_kept *k = s->large_events.kept;
-    const struct members *m = &s->membership->members;
+    const struct large_events_kept *k = l->kept;
+    const struct members *m = &l->fetch->membership->members;
     uint8_t bytes[STORE_MESSAGE_HEAD_BYTES + 4 + 8 * KEPT_MAX];
     size_t most = turn->options->packet_bytes_max - envelope_overhead(turn->envelope) - 5;
     struct writer w = writer_of(bytes, most < sizeof bytes ? most : sizeof bytes);
-    struct store_message_head head = fetch_head(s, turn, STORE_MESSAGE_ANNOUNCE);
+    struct store_message_head head = exchange_head(l->fetch->exchange, turn, STORE_MESSAGE_ANNOUNCE);
     store_message_put_head(&w, &head);
     size_t begun = store_message_begin(&w, STORE_MESSAGE_ITEMS);
     for (uint32_t i = k->count; i-- > 0 && w.capacity - w.size >= 8 + 1;) { /* 1: the length of the section may grow */
@@ -163,21 +167,21 @@ static void tell(struct items *s, struct turn *turn, uint32_t slot)
     packing_send_parts(turn, members_address(m, slot), &message, 1, !envelope_encrypts(turn->envelope));
 }
 
-static void tell_some(struct items *s, struct turn *turn, const uint8_t *event, uint32_t count, uint32_t but)
+static void tell_some(struct large_events *l, struct turn *turn, const uint8_t *event, uint32_t count, uint32_t but)
 {
     uint32_t slots[TOLD_AT_ONCE];
-    count = members_choose(&s->membership->members, turn->rng, count < TOLD_AT_ONCE ? count : TOLD_AT_ONCE, is_able, event, slots);
+    count = members_choose(&l->fetch->membership->members, turn->rng, count < TOLD_AT_ONCE ? count : TOLD_AT_ONCE, is_able, event, slots);
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] != but) {
-            tell(s, turn, slots[i]);
+            tell(l, turn, slots[i]);
         }
     }
 }
 
 /* The bytes of a recent event, if possible of one that is meant for all members. NULL if there is none. */
-static const uint8_t *find_recent(const struct items *s, const struct turn *turn)
+static const uint8_t *find_recent(const struct large_events *l, const struct turn *turn)
 {
-    const struct large_events_kept *k = s->large_events.kept;
+    const struct large_events_kept *k = l->kept;
     const uint8_t *found = NULL;
     for (uint32_t i = k == NULL ? 0 : k->count; i-- > 0 && (found == NULL || is_fallback(found));) {
         found = is_recent(&k->list[i], turn) ? k->list[i].data : found;
@@ -185,67 +189,68 @@ static const uint8_t *find_recent(const struct items *s, const struct turn *turn
     return found;
 }
 
-static void rounds_go_on(struct items *s, struct turn *turn)
+static void rounds_go_on(struct large_events *l, struct turn *turn)
 {
-    struct large_events *l = &s->large_events;
     uint64_t at = turn->now + rng_below(turn->rng, ROUND_US) + 1;
     if (!l->round.is_armed || l->round.at > at) {
         l->rounds = 1;
-        abilities_ask_some(s->abilities, s->membership, turn, true);
+        abilities_ask_some(l->abilities, l->fetch->membership, turn, true);
         timers_set(turn->timers, &l->round, at);
     }
 }
 
 /* Tells a few at once that we have it; the rounds tell more, and those of whom it is only now learned that they can. */
-static void announce(struct items *s, struct turn *turn, const struct large_event *e)
+static void announce(struct large_events *l, struct turn *turn, const struct large_event *e)
 {
-    tell_some(s, turn, e->data, (rumors_limit(turn) + 1) / 2, e->from);
+    tell_some(l, turn, e->data, (rumors_limit(turn) + 1) / 2, e->from);
 }
 
 /* Asks distrusted members for what no other member has delivered meanwhile. */
-static void want_delayed(struct items *s, struct turn *turn)
+static void want_delayed(struct large_events *l, struct turn *turn)
 {
-    struct large_events_kept *k = s->large_events.kept;
+    struct large_events_kept *k = l->kept;
     while (k->delayed_count > 0 && k->delayed[0].due <= turn->now) {
         if (!has_seen(k, k->delayed[0].id)) {
-            fetch_want_event(s, turn, k->delayed[0].slot, k->delayed[0].id);
+            fetch_want_event(l->fetch, turn, k->delayed[0].slot, k->delayed[0].id);
         }
         memmove(k->delayed, k->delayed + 1, --k->delayed_count * sizeof k->delayed[0]);
     }
 }
 
-void large_events_on_round(struct items *s, struct turn *turn)
+void large_events_on_round(struct large_events *l, struct turn *turn)
 {
-    struct large_events_kept *k = s->large_events.kept;
+    struct large_events_kept *k = l->kept;
     while (k->count > 0 && turn->now - k->list[0].came_at >= KEEP_US) {
         forget_event(k, turn, 0);
     }
-    want_delayed(s, turn);
-    const uint8_t *recent = find_recent(s, turn);
+    want_delayed(l, turn);
+    const uint8_t *recent = find_recent(l, turn);
     if (recent != NULL) {
-        abilities_ask_some(s->abilities, s->membership, turn, s->large_events.rounds++ % ASK_EVERY_ROUNDS == 0);
-        tell_some(s, turn, recent, TOLD_PER_ROUND, MEMBERS_NONE);
+        abilities_ask_some(l->abilities, l->fetch->membership, turn, l->rounds++ % ASK_EVERY_ROUNDS == 0);
+        tell_some(l, turn, recent, TOLD_PER_ROUND, MEMBERS_NONE);
     }
     if (recent != NULL || k->delayed_count > 0) {
-        timers_set(turn->timers, &s->large_events.round, turn->now + ROUND_US);
+        timers_set(turn->timers, &l->round, turn->now + ROUND_US);
     } else if (k->count > 0) {
-        timers_set(turn->timers, &s->large_events.round, k->list[0].came_at + KEEP_US);
+        timers_set(turn->timers, &l->round, k->list[0].came_at + KEEP_US);
     }
 }
 
-void large_events_on_able(struct items *s, struct turn *turn, uint32_t slot)
+void large_events_on_able(struct large_events *l, struct turn *turn, uint32_t slot)
 {
-    const uint8_t *recent = find_recent(s, turn);
-    if (recent != NULL && is_able(&s->membership->members, slot, recent)) {
-        tell(s, turn, slot);
+    const uint8_t *recent = find_recent(l, turn);
+    if (recent != NULL && is_able(&l->fetch->membership->members, slot, recent)) {
+        tell(l, turn, slot);
     }
 }
 
 /* ---- taking them ------------------------------------------------------------------------------------------------------------ */
 
-static uint64_t id_of(const struct items *s, struct hearsay_bytes body)
+static uint64_t id_of(const struct turn *turn, struct hearsay_bytes body)
 {
-    uint64_t id = siphash_of(&s->key, body);
+    struct entry_keys keys;
+    entry_keys_init(&keys, turn->options->store_secret);
+    uint64_t id = siphash_of(&keys.value, body);
     return id == 0 ? 1 : id;
 }
 
@@ -261,29 +266,29 @@ static void deliver(struct turn *turn, const struct large_event *e)
 }
 
 /* Keeps, delivers and announces; takes the data over. */
-static void accept(struct items *s, struct turn *turn, uint8_t *data, uint32_t size, uint32_t from)
+static void accept(struct large_events *l, struct turn *turn, uint8_t *data, uint32_t size, uint32_t from)
 {
-    struct large_events_kept *k = s->large_events.kept;
+    struct large_events_kept *k = l->kept;
     while (k->count > 0 && (k->count == KEPT_MAX || k->bytes + size > KEPT_BYTES_MAX)) {
         forget_event(k, turn, least_needed(k));
     }
     struct large_event *e = &k->list[k->count++];
-    *e = (struct large_event){.id = id_of(s, bytes_of(data, size)), .came_at = turn->now, .from = from, .size = size, .data = data,
+    *e = (struct large_event){.id = id_of(turn, bytes_of(data, size)), .came_at = turn->now, .from = from, .size = size, .data = data,
                              .is_judged = from == MEMBERS_NONE || !turn->options->judge_events};
     k->bytes += size;
     k->seen[k->seen_next++ % SEEN_MAX] = e->id;
-    e->sender = reputation_key(&s->membership->members, from);
-    if (is_meant_for_us(s, data)) {
+    e->sender = reputation_key(&l->fetch->membership->members, from);
+    if (is_meant_for_us(l, data)) {
         turn->counters->large_events_in++;
         deliver(turn, e);
     }
-    rounds_go_on(s, turn);
+    rounds_go_on(l, turn);
     if (e->is_judged) {
-        announce(s, turn, e);
+        announce(l, turn, e);
     }
 }
 
-static hearsay_err send_marked(struct items *s, struct turn *turn, const char *mark, struct hearsay_bytes name, struct hearsay_bytes payload)
+static hearsay_err send_marked(struct large_events *l, struct turn *turn, const char *mark, struct hearsay_bytes name, struct hearsay_bytes payload)
 {
     if (name.size == 0 || name.size > 255) {
         return HEARSAY_ERR_NAME;
@@ -292,7 +297,7 @@ static hearsay_err send_marked(struct items *s, struct turn *turn, const char *m
         return turn_too_large(turn, "the payload", "a large event", LARGE_EVENTS_MAX_BYTES, "bytes");
     }
     uint32_t size = (uint32_t)(HEAD_BYTES + name.size + payload.size);
-    uint8_t *data = reserve(&s->large_events, turn) ? memory_resize(turn->memory, NULL, size) : NULL;
+    uint8_t *data = reserve(l, turn) ? memory_resize(turn->memory, NULL, size) : NULL;
     if (data == NULL) {
         return HEARSAY_ERR_NO_MEMORY;
     }
@@ -301,34 +306,34 @@ static hearsay_err send_marked(struct items *s, struct turn *turn, const char *m
     data[8] = (uint8_t)name.size;
     bytes_copy(data + HEAD_BYTES, name.data, name.size);
     bytes_copy(data + HEAD_BYTES + name.size, payload.data, payload.size);
-    accept(s, turn, data, size, MEMBERS_NONE);
+    accept(l, turn, data, size, MEMBERS_NONE);
     return HEARSAY_OK;
 }
 
-hearsay_err large_events_send(struct items *s, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload)
+hearsay_err large_events_send(struct large_events *l, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload)
 {
-    return send_marked(s, turn, "", name, payload);
+    return send_marked(l, turn, "", name, payload);
 }
 
-hearsay_err large_events_send_fallback(struct items *s, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload)
+hearsay_err large_events_send_fallback(struct large_events *l, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload)
 {
-    return send_marked(s, turn, FALLBACK_MARK, name, payload);
+    return send_marked(l, turn, FALLBACK_MARK, name, payload);
 }
 
-bool large_events_judge(struct items *s, struct turn *turn, uint64_t id, bool is_good)
+bool large_events_judge(struct large_events *l, struct turn *turn, uint64_t id, bool is_good)
 {
-    struct large_event *e = find(s->large_events.kept, id);
+    struct large_event *e = find(l->kept, id);
     if (e == NULL || e->is_judged) {
         return false;
     }
     if (is_good) {
         e->is_judged = true;
-        rounds_go_on(s, turn);
-        announce(s, turn, e);
-        reputation_credit(&s->large_events.reputation, e->sender);
+        rounds_go_on(l, turn);
+        announce(l, turn, e);
+        reputation_credit(&l->reputation, e->sender);
     } else if (!e->is_rejected) {
         turn->counters->items_rejected++;
-        reputation_strike(&s->large_events.reputation, turn, e->sender, REPUTATION_INVALID);
+        reputation_strike(&l->reputation, turn, e->sender, REPUTATION_INVALID);
     }
     e->is_rejected = !is_good;
     return true; /* what is not good is told to nobody, and forgotten in its turn */
@@ -337,12 +342,12 @@ bool large_events_judge(struct items *s, struct turn *turn, uint64_t id, bool is
 /* ---- what others say --------------------------------------------------------------------------------------------------------- */
 
 /* It sent something else under this number: it is not asked for that again. By another secret everybody would: so after three it is given up. */
-static void note_bad_source(struct items *s, struct turn *turn, uint64_t id, uint32_t slot)
+static void note_bad_source(struct large_events *l, struct turn *turn, uint64_t id, uint32_t slot)
 {
-    struct large_events_kept *k = s->large_events.kept;
+    struct large_events_kept *k = l->kept;
     uint32_t count = 1;
     turn->counters->drop_item_bad++;
-    reputation_strike(&s->large_events.reputation, turn, reputation_key(&s->membership->members, slot), REPUTATION_INVALID);
+    reputation_strike(&l->reputation, turn, reputation_key(&l->fetch->membership->members, slot), REPUTATION_INVALID);
     for (uint32_t i = 0; i < BAD_SOURCES_MAX; i++) {
         count += k->bad_sources[i].id == id;
     }
@@ -363,13 +368,13 @@ static bool has_lied(const struct large_events_kept *k, uint64_t id, uint32_t sl
     return false;
 }
 
-static void delay_offer(struct items *s, struct turn *turn, uint32_t slot, uint64_t id)
+static void delay_offer(struct large_events *l, struct turn *turn, uint32_t slot, uint64_t id)
 {
-    if (!reserve(&s->large_events, turn) || s->large_events.kept->delayed_count == DELAYED_MAX) {
+    if (!reserve(l, turn) || l->kept->delayed_count == DELAYED_MAX) {
         turn->counters->drop_items_full++;
         return;
     }
-    struct large_events_kept *k = s->large_events.kept;
+    struct large_events_kept *k = l->kept;
     for (uint32_t i = 0; i < k->delayed_count; i++) {
         if (k->delayed[i].id == id) {
             return;
@@ -378,48 +383,48 @@ static void delay_offer(struct items *s, struct turn *turn, uint32_t slot, uint6
     k->delayed[k->delayed_count].id = id;
     k->delayed[k->delayed_count].slot = slot;
     k->delayed[k->delayed_count++].due = turn->now + REPUTATION_WAIT_US;
-    rounds_go_on(s, turn);
+    rounds_go_on(l, turn);
 }
 
-void large_events_on_ids(struct items *s, struct turn *turn, uint32_t slot, struct reader body)
+void large_events_on_ids(struct large_events *l, struct turn *turn, uint32_t slot, struct reader body)
 {
-    bool is_distrusted = reputation_is_bad(&s->large_events.reputation, turn, reputation_key(&s->membership->members, slot));
+    bool is_distrusted = reputation_is_bad(&l->reputation, turn, reputation_key(&l->fetch->membership->members, slot));
     uint64_t id;
     while (store_message_next_number(&body, &id) && fetch_take_offer(turn)) {
-        if (id == 0 || has_seen(s->large_events.kept, id) || has_lied(s->large_events.kept, id, slot)) {
+        if (id == 0 || has_seen(l->kept, id) || has_lied(l->kept, id, slot)) {
             continue;
         }
         if (is_distrusted) {
-            delay_offer(s, turn, slot, id);
+            delay_offer(l, turn, slot, id);
         } else {
-            fetch_want_event(s, turn, slot, id);
+            fetch_want_event(l->fetch, turn, slot, id);
         }
     }
 }
 
-bool large_events_on_body(struct items *s, struct turn *turn, uint32_t slot, uint64_t id, struct reader body)
+bool large_events_on_body(struct large_events *l, struct turn *turn, uint32_t slot, uint64_t id, struct reader body)
 {
     uint64_t said = reader_u64(&body);
     uint8_t kind = reader_u8(&body);
     struct hearsay_bytes bytes = reader_take(&body, reader_left(&body));
-    bool is_sound = said == id && kind == ITEMS_KIND_EVENT && bytes.size >= HEAD_BYTES + 1u && bytes.data[8] > 0 &&
+    bool is_sound = said == id && kind == FETCH_KIND_EVENT && bytes.size >= HEAD_BYTES + 1u && bytes.data[8] > 0 &&
                     bytes.size >= HEAD_BYTES + (size_t)bytes.data[8] && bytes.size <= HEAD_BYTES + 255u + LARGE_EVENTS_MAX_BYTES;
-    if (!reserve(&s->large_events, turn)) {
+    if (!reserve(l, turn)) {
         turn->counters->drop_no_memory++;
         return true;
     }
-    if (!is_sound || id_of(s, bytes) != id) {
-        note_bad_source(s, turn, id, slot);
-        return has_seen(s->large_events.kept, id);
+    if (!is_sound || id_of(turn, bytes) != id) {
+        note_bad_source(l, turn, id, slot);
+        return has_seen(l->kept, id);
     }
-    if (!is_meant_for_us(s, bytes.data)) { /* older members offer it to everybody */
-        s->large_events.kept->seen[s->large_events.kept->seen_next++ % SEEN_MAX] = id;
+    if (!is_meant_for_us(l, bytes.data)) { /* older members offer it to everybody */
+        l->kept->seen[l->kept->seen_next++ % SEEN_MAX] = id;
     }
-    uint8_t *data = has_seen(s->large_events.kept, id) ? NULL : memory_resize(turn->memory, NULL, bytes.size);
+    uint8_t *data = has_seen(l->kept, id) ? NULL : memory_resize(turn->memory, NULL, bytes.size);
     if (data != NULL) {
         memcpy(data, bytes.data, bytes.size);
-        accept(s, turn, data, (uint32_t)bytes.size, slot);
-    } else if (!has_seen(s->large_events.kept, id)) {
+        accept(l, turn, data, (uint32_t)bytes.size, slot);
+    } else if (!has_seen(l->kept, id)) {
         turn->counters->drop_no_memory++;
     }
     return true;

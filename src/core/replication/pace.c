@@ -6,29 +6,29 @@
 
 #define WORK_US 1 /* what one node or entry is taken to cost */
 
-/* Books what was sent, heard or done; the debt is over at x->repair_free_at. */
-void pace_charge(struct exchange *x, struct turn *turn, uint64_t bytes, uint64_t work)
+/* Books what was sent, heard or done; the debt is over at pace->free_at. */
+void pace_charge(struct pace *pace, struct turn *turn, uint64_t bytes, uint64_t work)
 {
-    uint64_t from = x->repair_free_at > turn->now ? x->repair_free_at : turn->now;
+    uint64_t from = pace->free_at > turn->now ? pace->free_at : turn->now;
     uint64_t for_bytes = bytes * 1000000 / turn->options->repair_bytes_per_second;
     uint64_t for_work = work * WORK_US * 1000 / turn->options->repair_cpu_permille;
-    x->repair_free_at = from + (for_bytes > for_work ? for_bytes : for_work);
+    pace->free_at = from + (for_bytes > for_work ? for_bytes : for_work);
 }
 
 /* A little debt does not matter, so that timers need not fire for every packet. */
-bool pace_may_go_on(const struct exchange *x, const struct turn *turn)
+bool pace_may_go_on(const struct pace *pace, const struct turn *turn)
 {
-    return x->repair_free_at <= turn->now + 20000;
+    return pace->free_at <= turn->now + 20000;
 }
 
 /* Who answers does not know when the last question has come, and holds its tree from one to the next only. */
-void pace_hold_tree(struct exchange *x, struct turn *turn, uint64_t span_us)
+void pace_hold_tree(struct pace *pace, struct replica *replica, struct turn *turn, uint64_t span_us)
 {
-    if (turn->now - x->hold_began > 2 * PACE_HOLD_US || x->hold_began == 0) {
-        x->hold_began = turn->now;
+    if (turn->now - pace->hold_began > 2 * PACE_HOLD_US || pace->hold_began == 0) {
+        pace->hold_began = turn->now;
     }
-    if (turn->now - x->hold_began < PACE_HOLD_US) {
-        uint64_t left = PACE_HOLD_US - (turn->now - x->hold_began);
-        replica_hold(x->replica, turn, (uint32_t)((left < span_us ? left : span_us) / 1000));
+    if (turn->now - pace->hold_began < PACE_HOLD_US) {
+        uint64_t left = PACE_HOLD_US - (turn->now - pace->hold_began);
+        replica_hold(replica, turn, (uint32_t)((left < span_us ? left : span_us) / 1000));
     }
 }

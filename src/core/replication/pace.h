@@ -5,12 +5,17 @@
 #ifndef HEARSAY_REPLICATION_PACE_H
 #define HEARSAY_REPLICATION_PACE_H
 
-#include "core/replication/exchange.h"
+#include "core/store/replica.h"
 
 #define PACE_HOLD_US UINT64_C(2000000)
 
-void pace_charge(struct exchange *x, struct turn *turn, uint64_t bytes, uint64_t work);
-bool pace_may_go_on(const struct exchange *x, const struct turn *turn);
-void pace_hold_tree(struct exchange *x, struct turn *turn, uint64_t span_us);
+struct pace {
+    uint64_t free_at;    /* until then repair has cost more than it may */
+    uint64_t hold_began; /* when a repair last began to hold the tree still */
+};
+
+void pace_charge(struct pace *pace, struct turn *turn, uint64_t bytes, uint64_t work);
+bool pace_may_go_on(const struct pace *pace, const struct turn *turn);
+void pace_hold_tree(struct pace *pace, struct replica *replica, struct turn *turn, uint64_t span_us);
 
 #endif

@@ -14,6 +14,7 @@
 
 #define PEERS_NONE UINT32_MAX
 
+/* Each column has one writer: `standing` is written by standing.c, is_in_memory by copies.c, and the last two lines by reconcile.c. */
 struct peer {
     struct hearsay_address address; /* normal, unused bytes zero */
     uint32_t slot;                  /* of the member; MEMBERS_NONE when it is forgotten */

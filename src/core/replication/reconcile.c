@@ -8,7 +8,6 @@
 #include "core/turn/outbox.h"
 #include "core/spread/packing.h"
 #include "core/replication/tree_diff.h"
-#include "core/replication/pace.h"
 #include "core/store/purge.h"
 
 #define WINDOW_PACKETS 8
@@ -48,7 +47,7 @@ struct question {
 
 struct session {
     struct session *next;
-    struct exchange *x;
+    struct reconcile *repair;
     struct timer timer;
     uint32_t peer, stream, dials, ticket;
     bool is_connected, is_filling, is_over_packets_only;
@@ -81,27 +80,32 @@ static void destroy(struct session *s, const struct hearsay_allocator *memory)
     memory_free(memory, s);
 }
 
-void reconcile_deinit(struct exchange *x, const struct hearsay_allocator *memory)
+void reconcile_init(struct reconcile *repair, struct exchange *exchange, struct intake *intake)
 {
-    while (x->sessions != NULL) {
-        struct session *next = x->sessions->next;
-        destroy(x->sessions, memory);
-        x->sessions = next;
+    *repair = (struct reconcile){.exchange = exchange, .replica = exchange->replica, .peers = &exchange->peers, .intake = intake};
+}
+
+void reconcile_deinit(struct reconcile *repair, const struct hearsay_allocator *memory)
+{
+    while (repair->sessions != NULL) {
+        struct session *next = repair->sessions->next;
+        destroy(repair->sessions, memory);
+        repair->sessions = next;
     }
 }
 
-static struct session *find_peer(const struct exchange *x, uint32_t peer)
+static struct session *find_peer(const struct reconcile *repair, uint32_t peer)
 {
-    struct session *s = x->sessions;
+    struct session *s = repair->sessions;
     while (s != NULL && s->peer != peer) {
         s = s->next;
     }
     return s;
 }
 
-static struct session *find_stream(const struct exchange *x, uint32_t stream)
+static struct session *find_stream(const struct reconcile *repair, uint32_t stream)
 {
-    struct session *s = x->sessions;
+    struct session *s = repair->sessions;
     while (s != NULL && (stream == 0 || s->stream != stream)) {
         s = s->next;
     }
@@ -111,8 +115,8 @@ static struct session *find_stream(const struct exchange *x, uint32_t stream)
 /* What they noticed first comes without being asked for; what is newer somewhere is asked for and does not come. */
 static void report(const struct session *s, struct turn *turn, const char *text)
 {
-    const struct members *m = &s->x->membership->members;
-    uint32_t slot = s->x->peers.list[s->peer].slot;
+    const struct members *m = &s->repair->exchange->membership->members;
+    uint32_t slot = s->repair->peers->list[s->peer].slot;
     uint64_t lacked = s->moved_in > s->tally.asked ? s->moved_in : s->tally.asked;
     struct hearsay_event event = {.type = HEARSAY_REPAIR_DONE, .ticket = s->ticket, .is_ok = text == NULL, .text = text,
                                   .member.name = slot == MEMBERS_NONE ? NULL : members_at(m, slot)->identity->name,
@@ -123,20 +127,20 @@ static void report(const struct session *s, struct turn *turn, const char *text)
 /* Over. text NULL: everything that was asked was answered. */
 static void finish(struct session *s, struct turn *turn, const char *text)
 {
-    struct exchange *x = s->x;
-    struct peer *p = &x->peers.list[s->peer];
-    struct session **at = &x->sessions;
+    struct reconcile *repair = s->repair;
+    struct peer *p = &repair->peers->list[s->peer];
+    struct session **at = &repair->sessions;
     while (*at != s) {
         at = &(*at)->next;
     }
     *at = s->next;
-    x->session_count--;
+    repair->session_count--;
     timers_cancel(turn->timers, &s->timer);
     if (s->stream != 0) {
         links_close(turn, s->stream);
     }
-    if (x->session_count == 0) {
-        replica_hold(x->replica, turn, 0);
+    if (repair->session_count == 0) {
+        replica_hold(repair->replica, turn, 0);
     }
     p->busy_until = turn->now + PAUSE_US;
     turn->counters->repairs_broken += text != NULL;
@@ -150,8 +154,9 @@ static void finish(struct session *s, struct turn *turn, const char *text)
 
 /* ---- asking ------------------------------------------------------------------------------------------------------------- */
 
-void reconcile_queue(struct session *s, struct turn *turn, struct hearsay_bytes message, size_t session_end)
+static void queue_question(void *session, struct turn *turn, struct hearsay_bytes message, size_t session_end)
 {
+    struct session *s = session;
     if (s->asked_bytes > ASKED_BYTES_MAX) { /* the next repair asks it */
         turn->counters->drop_answer_limit++;
         return;
@@ -161,7 +166,7 @@ void reconcile_queue(struct session *s, struct turn *turn, struct hearsay_bytes 
         turn->counters->drop_no_memory++;
         return;
     }
-    a->sequence = ++s->x->repair_sequence;
+    a->sequence = ++s->repair->sequence;
     a->last = PARTS_UNKNOWN;
     a->size = (uint32_t)message.size;
     s->asked_bytes += a->size;
@@ -175,10 +180,10 @@ void reconcile_queue(struct session *s, struct turn *turn, struct hearsay_bytes 
 static bool begin_asks(struct talk *t, struct session *s, struct turn *turn, struct store_message_session *session)
 {
     *session = (struct store_message_session){.epoch = s->epoch, .salt = s->salt};
-    if (!talk_begin(t, s->x, turn, s->peer, s->is_connected ? s->stream : 0, STORE_MESSAGE_ASK, session)) {
+    if (!talk_begin(t, s->repair->exchange, turn, s->peer, s->is_connected ? s->stream : 0, STORE_MESSAGE_ASK, session)) {
         return false;
     }
-    t->asks = s;
+    talk_divert(t, queue_question, s);
     return true;
 }
 
@@ -190,30 +195,30 @@ static bool fits_packet(const struct turn *turn, const struct question *a)
 
 static void transmit(struct session *s, struct turn *turn, struct question *a)
 {
-    struct exchange *x = s->x;
+    struct reconcile *repair = s->repair;
     struct hearsay_bytes message = bytes_of(a->data, a->size);
     a->attempts++;
     if (s->is_connected) {
         links_send(turn, s->stream, message);
         a->due = turn->now + PATIENCE_FRAME_US;
     } else {
-        packing_send_parts(turn, &x->peers.list[s->peer].address, &message, 1, !envelope_encrypts(turn->envelope));
+        packing_send_parts(turn, &repair->peers->list[s->peer].address, &message, 1, !envelope_encrypts(turn->envelope));
         a->due = turn->now + ((uint64_t)PATIENCE_PACKET_US << (a->attempts - 1));
     }
     s->bytes += a->size;
-    x->peers.list[s->peer].bytes_out += a->size;
+    repair->peers->list[s->peer].bytes_out += a->size;
     turn->counters->repair_bytes_out += a->size;
-    pace_charge(x, turn, a->size, 0);
+    pace_charge(&repair->pace, turn, a->size, 0);
 }
 
 static void dial(struct session *s, struct turn *turn)
 {
-    struct exchange *x = s->x;
-    uint32_t slot = x->peers.list[s->peer].slot;
+    struct reconcile *repair = s->repair;
+    uint32_t slot = repair->peers->list[s->peer].slot;
     if (s->stream != 0 || s->is_over_packets_only || slot == MEMBERS_NONE) {
         return;
     }
-    s->stream = s->dials++ < DIALS_MAX ? links_open(turn, MESSAGE_STORE, members_at(&x->membership->members, slot)->identity) : 0;
+    s->stream = s->dials++ < DIALS_MAX ? links_open(turn, MESSAGE_STORE, members_at(&repair->exchange->membership->members, slot)->identity) : 0;
     s->is_over_packets_only = s->stream == 0;
 }
 
@@ -233,15 +238,9 @@ static bool repeat_late(struct session *s, struct turn *turn)
     return true;
 }
 
-/* What repair brought waits for the disk: until then our tree is behind, and comparing it would find the same again. */
-static bool is_digesting(const struct exchange *x)
+static bool is_filling(const struct reconcile *repair)
 {
-    return x->repaired > x->replica->batches.gone;
-}
-
-static bool is_filling(const struct exchange *x)
-{
-    const struct session *s = x->sessions;
+    const struct session *s = repair->sessions;
     while (s != NULL && !s->is_filling) {
         s = s->next;
     }
@@ -250,10 +249,11 @@ static bool is_filling(const struct exchange *x)
 
 static bool must_wait(const struct session *s, const struct turn *turn)
 {
-    if (s->is_filling ? s->x->replica->batches.count > FILL_PENDING_MAX : s->ticket != 0 && (is_filling(s->x) || is_digesting(s->x))) {
+    if (s->is_filling ? s->repair->replica->batches.count > FILL_PENDING_MAX
+                      : s->ticket != 0 && (is_filling(s->repair) || intake_is_digesting(s->repair->intake))) {
         return true; /* a wish to compare can wait until there is something to compare */
     }
-    return s->paused_until > turn->now || purge_is_under_way(s->x->replica) || !pace_may_go_on(s->x, turn);
+    return s->paused_until > turn->now || purge_is_under_way(s->repair->replica) || !pace_may_go_on(&s->repair->pace, turn);
 }
 
 static void send_waiting(struct session *s, struct turn *turn)
@@ -280,7 +280,7 @@ static void arm(struct session *s, struct turn *turn)
         at = a->due < at ? a->due : at;
     }
     if (s->waiting != NULL && must_wait(s, turn)) {
-        uint64_t free_at = s->x->repair_free_at > s->paused_until ? s->x->repair_free_at : s->paused_until;
+        uint64_t free_at = s->repair->pace.free_at > s->paused_until ? s->repair->pace.free_at : s->paused_until;
         free_at = free_at > turn->now + 1000 ? free_at : turn->now + 5000; /* the disk is behind: look again */
         at = free_at < at ? free_at : at;
     }
@@ -306,27 +306,27 @@ static void advance(struct session *s, struct turn *turn)
     }
 }
 
-static struct session *create(struct exchange *x, struct turn *turn, uint32_t peer, uint32_t ticket)
+static struct session *create(struct reconcile *repair, struct turn *turn, uint32_t peer, uint32_t ticket)
 {
     struct session *s = memory_zeros(turn->memory, sizeof *s);
     if (s == NULL) {
         turn->counters->drop_no_memory++;
         return NULL;
     }
-    s->x = x;
+    s->repair = repair;
     s->peer = peer;
     s->ticket = ticket;
     s->timer.kind = TIMER_RECONCILE;
-    s->timer.number = ++x->session_number;
+    s->timer.number = ++repair->session_number;
     s->began_at = turn->now;
-    s->epoch = merkle_root(&x->replica->store.merkle).epoch;
-    s->salt = s->epoch ^ x->session_number * 0x9e3779b9u ^ (uint32_t)x->replica->origin;
-    s->next = x->sessions;
-    x->sessions = s;
-    x->session_count++;
-    x->peers.list[peer].sessions++;
+    s->epoch = merkle_root(&repair->replica->store.merkle).epoch;
+    s->salt = s->epoch ^ repair->session_number * 0x9e3779b9u ^ (uint32_t)repair->replica->origin;
+    s->next = repair->sessions;
+    repair->sessions = s;
+    repair->session_count++;
+    repair->peers->list[peer].sessions++;
     turn->counters->repairs++;
-    pace_hold_tree(x, turn, PACE_HOLD_US);
+    pace_hold_tree(&repair->pace, repair->replica, turn, PACE_HOLD_US);
     return s;
 }
 
@@ -355,16 +355,16 @@ static void ask_from_top(struct session *s, struct turn *turn)
     }
 }
 
-bool reconcile_must_fill(const struct exchange *x, const struct store_message_beacon *beacon)
+bool reconcile_must_fill(const struct reconcile *repair, const struct store_message_beacon *beacon)
 {
-    return beacon->count >= FILL_LEAST && x->replica->store.merkle.count < beacon->count / FILL_RATIO;
+    return beacon->count >= FILL_LEAST && repair->replica->store.merkle.count < beacon->count / FILL_RATIO;
 }
 
 /* The fill that has most still to ask for, if this peer has as much as its own. */
-static struct session *find_fill(const struct exchange *x, const struct store_message_beacon *beacon)
+static struct session *find_fill(const struct reconcile *repair, const struct store_message_beacon *beacon)
 {
     struct session *most = NULL;
-    for (struct session *s = x->sessions; s != NULL; s = s->next) {
+    for (struct session *s = repair->sessions; s != NULL; s = s->next) {
         bool is_rich = s->is_filling && s->waiting_count > 1 && beacon->count >= s->offered - s->offered / FILL_RATIO;
         most = is_rich && (most == NULL || s->waiting_count > most->waiting_count) ? s : most;
     }
@@ -374,7 +374,7 @@ static struct session *find_fill(const struct exchange *x, const struct store_me
 /* Another peer is asked for half of what waits: no value comes twice, since no range is asked for twice. */
 static void share_fill(struct session *from, struct turn *turn, uint32_t peer)
 {
-    struct session *s = create(from->x, turn, peer, 0);
+    struct session *s = create(from->repair, turn, peer, 0);
     if (s == NULL) {
         return;
     }
@@ -397,10 +397,10 @@ static void share_fill(struct session *from, struct turn *turn, uint32_t peer)
 /* The first questions. */
 static void begin(struct session *s, struct turn *turn, const struct store_message_beacon *beacon)
 {
-    if (reconcile_must_fill(s->x, beacon)) {
+    if (reconcile_must_fill(s->repair, beacon)) {
         uint64_t most = turn->options->store_entries_max;
         s->offered = beacon->count;
-        index_expect(&s->x->replica->store.index, beacon->count < most ? beacon->count : most);
+        index_expect(&s->repair->replica->store.index, beacon->count < most ? beacon->count : most);
         ask_for_ranges(s, turn);
     } else {
         ask_from_top(s, turn);
@@ -408,36 +408,37 @@ static void begin(struct session *s, struct turn *turn, const struct store_messa
     advance(s, turn);
 }
 
-void reconcile_on_difference(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message_beacon *beacon)
+void reconcile_on_difference(struct reconcile *repair, struct turn *turn, uint32_t peer, const struct store_message_beacon *beacon)
 {
-    const struct peer *p = &x->peers.list[peer];
-    uint64_t ours = x->replica->store.merkle.count;
+    const struct peer *p = &repair->peers->list[peer];
+    uint64_t ours = repair->replica->store.merkle.count;
     if (p->is_foreign) {
         return;
     }
-    struct session *fill = find_fill(x, beacon);
-    if (fill != NULL && x->session_count < FILL_PEERS && p->busy_until <= turn->now && find_peer(x, peer) == NULL) {
+    struct session *fill = find_fill(repair, beacon);
+    if (fill != NULL && repair->session_count < FILL_PEERS && p->busy_until <= turn->now && find_peer(repair, peer) == NULL) {
         share_fill(fill, turn, peer);
         return;
     }
-    if (x->session_count > 0 || x->led_until > turn->now || is_digesting(x) || p->busy_until > turn->now || !pace_may_go_on(x, turn)) {
+    if (repair->session_count > 0 || repair->led_until > turn->now || intake_is_digesting(repair->intake) || p->busy_until > turn->now ||
+        !pace_may_go_on(&repair->pace, turn)) {
         return;
     }
-    if (beacon->count >= FILL_LEAST && ours / FILL_RATIO > beacon->count && !purge_was_away(x->replica, p->digest)) {
+    if (beacon->count >= FILL_LEAST && ours / FILL_RATIO > beacon->count && !purge_was_away(repair->replica, p->digest)) {
         return; /* it has next to nothing, and not because it deleted the rest while it was away: it will ask us for everything */
     }
     if (ours > FILL_LEAST && beacon->count == 0) {
         return;
     }
-    struct session *s = create(x, turn, peer, 0);
+    struct session *s = create(repair, turn, peer, 0);
     if (s != NULL) {
         begin(s, turn, beacon);
     }
 }
 
-hearsay_err reconcile_start(struct exchange *x, struct turn *turn, uint32_t peer, uint32_t ticket)
+hearsay_err reconcile_start(struct reconcile *repair, struct turn *turn, uint32_t peer, uint32_t ticket)
 {
-    struct session *s = find_peer(x, peer);
+    struct session *s = find_peer(repair, peer);
     if (s != NULL && s->ticket != 0) {
         return HEARSAY_ERR_BUSY;
     }
@@ -445,18 +446,18 @@ hearsay_err reconcile_start(struct exchange *x, struct turn *turn, uint32_t peer
         s->ticket = ticket;
         return HEARSAY_OK;
     }
-    bool is_alone = !is_filling(x);
-    s = create(x, turn, peer, ticket);
+    bool is_alone = !is_filling(repair);
+    s = create(repair, turn, peer, ticket);
     if (s == NULL) {
         return HEARSAY_ERR_NO_MEMORY;
     }
-    begin(s, turn, is_alone ? &x->peers.list[peer].beacon : &(struct store_message_beacon){.count = 0});
+    begin(s, turn, is_alone ? &repair->peers->list[peer].beacon : &(struct store_message_beacon){.count = 0});
     return HEARSAY_OK;
 }
 
-void reconcile_on_timer(struct exchange *x, struct turn *turn, uint32_t number)
+void reconcile_on_timer(struct reconcile *repair, struct turn *turn, uint32_t number)
 {
-    struct session *s = x->sessions;
+    struct session *s = repair->sessions;
     while (s != NULL && s->timer.number != number) {
         s = s->next;
     }
@@ -530,22 +531,22 @@ static void hear_entries(struct session *s, struct turn *turn, const struct stor
     enum store_message_section_type type;
     while (store_message_next_section(&sections, &type, &body)) {
         if (type == STORE_MESSAGE_ENTRIES) {
-            uint32_t count = exchange_receive(s->x, turn, s->peer, body, EXCHANGE_FROM_REPAIR);
+            uint32_t count = intake_receive(s->repair->intake, turn, s->peer, body, INTAKE_FROM_REPAIR);
             s->moved_in += count;
-            s->x->peers.list[s->peer].entries_in += count;
-            pace_charge(s->x, turn, 0, s->is_filling ? 0 : count); /* who has nothing has nothing better to do */
+            s->repair->peers->list[s->peer].entries_in += count;
+            pace_charge(&s->repair->pace, turn, 0, s->is_filling ? 0 : count); /* who has nothing has nothing better to do */
         }
     }
 }
 
-void reconcile_on_tell(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message *m, size_t size)
+void reconcile_on_tell(struct reconcile *repair, struct turn *turn, uint32_t peer, const struct store_message *m, size_t size)
 {
-    struct session *s = find_peer(x, peer);
+    struct session *s = find_peer(repair, peer);
     struct question *a = s == NULL || !m->has_session ? NULL : find_ask(s, m->session.sequence);
     struct store_message_session session;
     struct talk t;
     turn->counters->repair_bytes_in += size;
-    x->peers.list[peer].bytes_in += size;
+    repair->peers->list[peer].bytes_in += size;
     if (a == NULL || heard_status(s, turn, a, m) || !note_part(a, &m->session)) {
         return;
     }
@@ -561,9 +562,9 @@ void reconcile_on_tell(struct exchange *x, struct turn *turn, uint32_t peer, con
         }
         talk_end(&t, false);
     }
-    x->peers.list[peer].entries_out += s->tally.moved_out - moved;
+    repair->peers->list[peer].entries_out += s->tally.moved_out - moved;
     turn->counters->repair_entries_out += s->tally.moved_out - moved;
-    pace_charge(x, turn, size, s->tally.work - work);
+    pace_charge(&repair->pace, turn, size, s->tally.work - work);
     if (is_whole(a)) {
         settle(s, turn, a);
     }
@@ -574,28 +575,28 @@ void reconcile_on_tell(struct exchange *x, struct turn *turn, uint32_t peer, con
 
 /* Who is in two repairs at once is told the same twice, and compares what the other is about to change: so one at a time, whoever leads it. Of
  * two questions that cross the one of the larger name counts, so that of any number that wait for each other in a circle one gets on. */
-static bool must_yield(struct exchange *x, struct turn *turn, uint32_t peer)
+static bool must_yield(struct reconcile *repair, struct turn *turn, uint32_t peer)
 {
-    bool is_led = x->led_until > turn->now;
-    if (is_led ? x->led_by != peer : is_digesting(x)) {
+    bool is_led = repair->led_until > turn->now;
+    if (is_led ? repair->led_by != peer : intake_is_digesting(repair->intake)) {
         return true;
     }
-    for (struct session *s = x->sessions, *next; s != NULL; s = next) {
+    for (struct session *s = repair->sessions, *next; s != NULL; s = next) {
         next = s->next;
         if (s->ticket != 0 && !s->is_filling) {
             continue; /* wishes wait, and hold up nobody */
         }
-        if (s->is_heard || s->is_filling || x->replica->origin > x->peers.list[peer].digest) {
+        if (s->is_heard || s->is_filling || repair->replica->origin > repair->peers->list[peer].digest) {
             return true;
         }
         finish(s, turn, NULL);
     }
-    x->led_by = peer;
-    x->led_until = turn->now + LED_US;
+    repair->led_by = peer;
+    repair->led_until = turn->now + LED_US;
     return false;
 }
 
-void reconcile_on_ask(struct exchange *x, struct turn *turn, uint32_t peer, uint32_t stream, const struct store_message *m)
+void reconcile_on_ask(struct reconcile *repair, struct turn *turn, uint32_t peer, uint32_t stream, const struct store_message *m)
 {
     struct compare_tally tally = {0};
     struct reader sections = m->sections, body;
@@ -606,21 +607,21 @@ void reconcile_on_ask(struct exchange *x, struct turn *turn, uint32_t peer, uint
         return;
     }
     struct store_message_session session = {.sequence = m->session.sequence, .epoch = m->session.epoch, .salt = m->session.salt};
-    if (!talk_begin(&t, x, turn, peer, stream, STORE_MESSAGE_TELL, &session)) {
+    if (!talk_begin(&t, repair->exchange, turn, peer, stream, STORE_MESSAGE_TELL, &session)) {
         return;
     }
-    if (purge_is_under_way(x->replica)) {
+    if (purge_is_under_way(repair->replica)) {
         talk_status(&t, STORE_MESSAGE_BUSY, PURGING_MS);
-    } else if (!m->has_range && must_yield(x, turn, peer)) {
+    } else if (!m->has_range && must_yield(repair, turn, peer)) {
         talk_status(&t, STORE_MESSAGE_YIELD, YIELD_MS);
-    } else if (x->repair_free_at > turn->now + DEBT_MAX_US) {
-        talk_status(&t, STORE_MESSAGE_BUSY, (uint32_t)((x->repair_free_at - turn->now) / 1000));
+    } else if (repair->pace.free_at > turn->now + DEBT_MAX_US) {
+        talk_status(&t, STORE_MESSAGE_BUSY, (uint32_t)((repair->pace.free_at - turn->now) / 1000));
     } else {
-        pace_hold_tree(x, turn, LED_US);
+        pace_hold_tree(&repair->pace, repair->replica, turn, LED_US);
         while (store_message_next_section(&sections, &type, &body)) {
             if (type == STORE_MESSAGE_ENTRIES) {
-                uint32_t count = exchange_receive(x, turn, peer, body, EXCHANGE_FROM_REPAIR);
-                x->peers.list[peer].entries_in += count;
+                uint32_t count = intake_receive(repair->intake, turn, peer, body, INTAKE_FROM_REPAIR);
+                repair->peers->list[peer].entries_in += count;
                 tally.work += count;
             }
         }
@@ -630,18 +631,18 @@ void reconcile_on_ask(struct exchange *x, struct turn *turn, uint32_t peer, uint
         }
     }
     talk_end(&t, true);
-    x->peers.list[peer].entries_out += tally.moved_out;
-    x->peers.list[peer].bytes_out += t.bytes;
+    repair->peers->list[peer].entries_out += tally.moved_out;
+    repair->peers->list[peer].bytes_out += t.bytes;
     turn->counters->repair_entries_out += tally.moved_out;
     turn->counters->repair_bytes_out += t.bytes;
-    pace_charge(x, turn, t.bytes, m->has_range ? tally.work / RANGE_CHEAPER : tally.work);
+    pace_charge(&repair->pace, turn, t.bytes, m->has_range ? tally.work / RANGE_CHEAPER : tally.work);
 }
 
 /* ---- streams -------------------------------------------------------------------------------------------------------------------- */
 
-bool reconcile_on_connected(struct exchange *x, struct turn *turn, uint32_t stream)
+bool reconcile_on_connected(struct reconcile *repair, struct turn *turn, uint32_t stream)
 {
-    struct session *s = find_stream(x, stream);
+    struct session *s = find_stream(repair, stream);
     if (s != NULL) {
         s->is_connected = true;
         advance(s, turn);
@@ -649,9 +650,9 @@ bool reconcile_on_connected(struct exchange *x, struct turn *turn, uint32_t stre
     return s != NULL;
 }
 
-bool reconcile_on_closed(struct exchange *x, struct turn *turn, uint32_t stream)
+bool reconcile_on_closed(struct reconcile *repair, struct turn *turn, uint32_t stream)
 {
-    struct session *s = find_stream(x, stream);
+    struct session *s = find_stream(repair, stream);
     if (s == NULL) {
         return false;
     }

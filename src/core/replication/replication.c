@@ -4,11 +4,14 @@
  */
 #include "core/replication/replication.h"
 
-#include "core/replication/copies.h"
-#include "core/replication/fetch.h"
+#include "core/base/check.h"
 #include "core/store/purge.h"
-#include "core/replication/reconcile.h"
 #include "core/replication/talk.h"
+
+static struct exchange *exchange_of(const struct replication *r)
+{
+    return r->store == NULL ? NULL : &r->store->exchange;
+}
 
 /* ---- who speaks ------------------------------------------------------------------------------------------------------------- */
 
@@ -21,7 +24,7 @@ static bool is_alive(const struct members *m, uint32_t slot)
 static uint32_t who_is_at(const struct replication *r, const struct hearsay_address *from)
 {
     const struct members *m = &r->membership->members;
-    const struct exchange *x = r->exchange;
+    const struct exchange *x = exchange_of(r);
     uint32_t peer = x == NULL ? PEERS_NONE : peers_find(&x->peers, from);
     if (peer != PEERS_NONE && peers_is_up(&x->peers, m, peer)) {
         return x->peers.list[peer].slot;
@@ -66,13 +69,13 @@ static void learn(struct replication *r, struct turn *turn, uint32_t slot, uint3
 static uint32_t peer_of(struct replication *r, struct turn *turn, uint32_t slot, bool is_word)
 {
     const struct members *m = &r->membership->members;
-    if (r->exchange == NULL) {
+    if (r->store == NULL) {
         return PEERS_NONE;
     }
     if (is_word && !members_at(m, slot)->can_store) {
         learn(r, turn, slot, HEARSAY_CAN_STORE | HEARSAY_CAN_FETCH); /* who holds the store fetches, too */
     }
-    return members_at(m, slot)->can_store ? peers_find(&r->exchange->peers, members_address(m, slot)) : PEERS_NONE;
+    return members_at(m, slot)->can_store ? peers_find(&r->store->exchange.peers, members_address(m, slot)) : PEERS_NONE;
 }
 
 /* ---- messages --------------------------------------------------------------------------------------------------------------- */
@@ -111,21 +114,21 @@ static void hear_announcement(struct replication *r, struct turn *turn, uint32_t
     }
     while (store_message_next_section(&sections, &type, &body)) {
         if (type == STORE_MESSAGE_ITEMS) {
-            large_events_on_ids(&r->items, turn, slot, body);
+            large_events_on_ids(&r->large_events, turn, slot, body);
         }
     }
 }
 
 static void route(struct replication *r, struct turn *turn, uint32_t slot, uint32_t stream, const struct store_message *m, size_t size)
 {
-    struct exchange *x = r->exchange;
+    struct replication_store *store = r->store;
     bool is_word = is_of_store(m);
     uint32_t peer = peer_of(r, turn, slot, is_word);
     if (is_word && peer == PEERS_NONE) {
         turn->counters->drop_store_stranger++;
         return;
     }
-    if (peer != PEERS_NONE && !hear_head(x, turn, peer, &m->head)) {
+    if (peer != PEERS_NONE && !hear_head(exchange_of(r), turn, peer, &m->head)) {
         return;
     }
     switch (m->head.kind) {
@@ -134,22 +137,22 @@ static void route(struct replication *r, struct turn *turn, uint32_t slot, uint3
     case STORE_MESSAGE_PUSH_PULL:
     case STORE_MESSAGE_ACK:
     case STORE_MESSAGE_ACK2:
-        exchange_on_message(x, turn, peer, m);
+        store_gossip_on_message(&store->gossip, turn, peer, m);
         break;
     case STORE_MESSAGE_ASK:
-        reconcile_on_ask(x, turn, peer, stream, m);
+        reconcile_on_ask(&store->repair, turn, peer, stream, m);
         break;
     case STORE_MESSAGE_TELL:
-        reconcile_on_tell(x, turn, peer, m, size);
+        reconcile_on_tell(&store->repair, turn, peer, m, size);
         break;
     case STORE_MESSAGE_RECEIPT:
-        copies_on_receipt(x, turn, peer, m);
+        copies_on_receipt(&store->copies, turn, peer, m);
         break;
     case STORE_MESSAGE_FETCH:
-        fetch_on_fetch(&r->items, turn, peer, stream, m);
+        fetch_on_fetch(&r->fetch, turn, peer, stream, m);
         break;
     case STORE_MESSAGE_ITEM:
-        fetch_on_item(&r->items, turn, stream, m);
+        fetch_on_item(&r->fetch, turn, stream, m);
         break;
     case STORE_MESSAGE_ANNOUNCE:
         hear_announcement(r, turn, slot, m);
@@ -218,15 +221,15 @@ static void on_connected(void *context, struct turn *turn, uint32_t stream)
     struct replication *r = context;
     uint8_t bytes[64 + HEARSAY_NAME_MAX];
     struct writer w = writer_of(bytes, sizeof bytes);
-    struct store_message_head head = fetch_head(&r->items, turn, STORE_MESSAGE_HELLO);
+    struct store_message_head head = exchange_head(exchange_of(r), turn, STORE_MESSAGE_HELLO);
     struct hearsay_bytes name = pool_name(members_at(&r->membership->members, r->membership->members.self)->identity);
     store_message_put_head(&w, &head);
     size_t begun = store_message_begin(&w, STORE_MESSAGE_NAME);
     writer_put(&w, name.data, name.size);
     store_message_end(&w, begun);
     links_send(turn, stream, writer_bytes(&w));
-    bool is_repair = r->exchange != NULL && reconcile_on_connected(r->exchange, turn, stream);
-    if (!is_repair && !fetch_on_connected(&r->items, turn, stream)) {
+    bool is_repair = r->store != NULL && reconcile_on_connected(&r->store->repair, turn, stream);
+    if (!is_repair && !fetch_on_connected(&r->fetch, turn, stream)) {
         links_close(turn, stream);
     }
 }
@@ -234,8 +237,8 @@ static void on_connected(void *context, struct turn *turn, uint32_t stream)
 static void on_closed(void *context, struct turn *turn, uint32_t stream)
 {
     struct replication *r = context;
-    bool is_repair = r->exchange != NULL && reconcile_on_closed(r->exchange, turn, stream);
-    (void)(is_repair || fetch_on_closed(&r->items, turn, stream));
+    bool is_repair = r->store != NULL && reconcile_on_closed(&r->store->repair, turn, stream);
+    (void)(is_repair || fetch_on_closed(&r->fetch, turn, stream));
 }
 
 void replication_on_able(struct replication *r, struct turn *turn, uint32_t slot, uint32_t abilities)
@@ -243,18 +246,18 @@ void replication_on_able(struct replication *r, struct turn *turn, uint32_t slot
     if (slot == r->membership->members.self || abilities == 0) {
         return;
     }
-    if (r->exchange != NULL && (abilities & HEARSAY_CAN_STORE) != 0) {
-        (void)exchange_on_able(r->exchange, turn, slot);
+    if (r->store != NULL && (abilities & HEARSAY_CAN_STORE) != 0) {
+        store_gossip_on_able(&r->store->gossip, turn, slot);
     }
-    large_events_on_able(&r->items, turn, slot);
+    large_events_on_able(&r->large_events, turn, slot);
 }
 
 /* Whoever is gone may come back with nothing, and may ask us before we hear that it lives. */
 static void expect_birth(struct replication *r, uint32_t slot)
 {
-    uint32_t peer = r->exchange == NULL ? PEERS_NONE : peers_find_slot(&r->exchange->peers, slot);
+    uint32_t peer = r->store == NULL ? PEERS_NONE : peers_find_slot(&r->store->exchange.peers, slot);
     if (peer != PEERS_NONE) {
-        purge_on_absence(r->replica, r->exchange->peers.list[peer].digest);
+        purge_on_absence(r->store->exchange.replica, r->store->exchange.peers.list[peer].digest);
     }
 }
 
@@ -262,10 +265,10 @@ static void expect_birth(struct replication *r, uint32_t slot)
  * at a time. Without the store it is enough to know when there is something to tell. */
 static void meet(struct replication *r, struct turn *turn, uint32_t slot)
 {
-    bool is_back = r->exchange != NULL && peers_find_slot(&r->exchange->peers, slot) != PEERS_NONE;
+    bool is_back = r->store != NULL && peers_find_slot(&r->store->exchange.peers, slot) != PEERS_NONE;
     expect_birth(r, slot);
     abilities_forget(&r->membership->members, slot);
-    if (r->exchange != NULL && (is_back || turn->population <= ABILITIES_FEW + 1)) {
+    if (r->store != NULL && (is_back || turn->population <= ABILITIES_FEW + 1)) {
         abilities_ask(r->abilities, r->membership, turn, slot);
     }
 }
@@ -273,14 +276,14 @@ static void meet(struct replication *r, struct turn *turn, uint32_t slot)
 void replication_on_seed(void *context, const struct hearsay_address *address)
 {
     struct replication *r = context;
-    if (r->exchange != NULL) {
-        exchange_note_seed(r->exchange, address);
+    if (r->store != NULL) {
+        store_gossip_note_seed(&r->store->gossip, address);
     }
 }
 
 void replication_on_change(struct replication *r, struct turn *turn, uint32_t slot, enum member_change change)
 {
-    struct exchange *x = r->exchange;
+    struct exchange *x = exchange_of(r);
     if (slot == r->membership->members.self) {
         return;
     }
@@ -291,10 +294,39 @@ void replication_on_change(struct replication *r, struct turn *turn, uint32_t sl
     } else if (change == MEMBERS_DIED) {
         expect_birth(r, slot);
     } else if (change == MEMBERS_PURGED) {
-        fetch_forget_slot(&r->items, turn, slot);
+        fetch_forget_slot(&r->fetch, turn, slot);
         if (x != NULL) {
             peers_forget_slot(&x->peers, slot);
         }
+    }
+}
+
+void replication_on_timer(struct replication *r, struct turn *turn, const struct timer *timer)
+{
+    switch (timer->kind) {
+    case TIMER_STORE:
+        purge_on_timer(r->store->exchange.replica, turn);
+        break;
+    case TIMER_EXCHANGE:
+        store_gossip_on_round(&r->store->gossip, turn);
+        break;
+    case TIMER_EXCHANGE_EAGER:
+        store_gossip_on_eager(&r->store->gossip, turn);
+        break;
+    case TIMER_RECONCILE:
+        reconcile_on_timer(&r->store->repair, turn, timer->number);
+        break;
+    case TIMER_COPIES:
+        copies_on_timer(&r->store->copies, turn);
+        break;
+    case TIMER_ITEMS:
+        fetch_on_timer(&r->fetch, turn);
+        break;
+    case TIMER_LARGE_EVENTS:
+        large_events_on_round(&r->large_events, turn);
+        break;
+    default:
+        CHECK(false); /* every kind of timer needs a case */
     }
 }
 
@@ -302,44 +334,84 @@ void replication_on_change(struct replication *r, struct turn *turn, uint32_t sl
 
 static bool on_durable(void *context, struct turn *turn, const struct pending *write, enum store_verdict verdict)
 {
-    return exchange_on_durable(context, turn, write, verdict);
+    struct replication_store *store = context;
+    if ((intake_how_of(write) & INTAKE_WANTS_RECEIPT) != 0) {
+        copies_confirm(&store->copies, turn, intake_peer_of(write), write->place, &write->version);
+    }
+    if (verdict == STORE_NEWER && (intake_how_of(write) & INTAKE_FROM_REPAIR) != 0) {
+        standing_on_repaired(&store->standing, turn, intake_peer_of(write));
+    } else if (verdict == STORE_NEWER) {
+        store_gossip_on_write(&store->gossip, turn, write);
+    }
+    return copies_on_durable(&store->copies, turn, write, verdict);
 }
 
-static size_t write_rider(void *context, const struct turn *turn, uint8_t *bytes, size_t capacity)
+static size_t write_rider(void *gossip, const struct turn *turn, uint8_t *bytes, size_t capacity)
+{
+    return store_gossip_write_beacon(gossip, turn, bytes, capacity);
+}
+
+static void on_fetched_entries(void *context, struct turn *turn, uint32_t peer, struct reader body, unsigned how)
 {
     struct replication *r = context;
-    return r->exchange->hot.count > 0 ? 0 : exchange_write_beacon(r->exchange, turn, bytes, capacity);
+    (void)intake_receive(&r->store->intake, turn, peer, body, how);
 }
 
-bool replication_init(struct replication *r, struct turn *turn, const struct hearsay_options *options)
+static bool on_fetched_event(void *context, struct turn *turn, uint32_t slot, uint64_t id, struct reader body)
 {
-    fetch_init(&r->items, options, r->membership, r->abilities);
-    r->is_on = r->replica != NULL || options->announce_abilities;
+    struct replication *r = context;
+    return large_events_on_body(&r->large_events, turn, slot, id, body);
+}
+
+static struct hearsay_bytes find_large_event(void *context, uint64_t id)
+{
+    struct replication *r = context;
+    return large_events_find(&r->large_events, id);
+}
+
+static void init_store(struct replication *r, struct turn *turn, struct replica *replica)
+{
+    struct replication_store *s = r->store;
+    exchange_init(&s->exchange, turn, replica, r->membership);
+    copies_init(&s->copies, &s->exchange);
+    intake_init(&s->intake, &s->exchange, &s->copies, &r->fetch);
+    reconcile_init(&s->repair, &s->exchange, &s->intake);
+    handover_init(&s->handover, &s->exchange);
+    standing_init(&s->standing, &s->exchange, &s->handover, &s->repair);
+    s->gossip = (struct store_gossip){.exchange = &s->exchange, .replica = replica, .peers = &s->exchange.peers,
+                                      .abilities = r->abilities, .intake = &s->intake, .repair = &s->repair, .standing = &s->standing,
+                                      .handover = &s->handover, .large_events = &r->large_events};
+    store_gossip_init(&s->gossip, turn);
+    replica_listen(replica, (struct replica_listener){s, on_durable});
+    turn->write_rider = write_rider;
+    turn->rider = &s->gossip;
+}
+
+bool replication_init(struct replication *r, struct turn *turn, struct replica *replica)
+{
+    static const struct fetch_listener listener = {on_fetched_entries, on_fetched_event, find_large_event};
+    r->is_on = replica != NULL || turn->options->announce_abilities;
     if (r->is_on) {
         links_listen(turn, &(struct link_listener){MESSAGE_STORE, r, on_connected, on_frame, NULL, on_closed});
     }
-    if (r->replica == NULL) {
-        return true;
+    r->store = replica == NULL ? NULL : memory_zeros(turn->memory, sizeof *r->store);
+    if (r->store != NULL) {
+        init_store(r, turn, replica);
     }
-    r->exchange = memory_zeros(turn->memory, sizeof *r->exchange);
-    if (r->exchange == NULL) {
-        return false;
-    }
-    exchange_init(r->exchange, turn, r->replica, &r->items);
-    r->items.exchange = r->exchange;
-    r->replica->listener.context = r->exchange;
-    r->replica->listener.on_durable = on_durable;
-    turn->write_rider = write_rider;
-    turn->rider = r;
-    return true;
+    fetch_init(&r->fetch, r->membership, exchange_of(r), &listener, r);
+    large_events_init(&r->large_events, &r->fetch, r->abilities);
+    return replica == NULL || r->store != NULL;
 }
 
 void replication_deinit(struct replication *r, const struct hearsay_allocator *memory)
 {
-    fetch_deinit(&r->items, memory);
-    if (r->exchange != NULL) {
-        exchange_deinit(r->exchange, memory);
-        memory_free(memory, r->exchange);
-        r->exchange = NULL;
+    large_events_deinit(&r->large_events, memory);
+    fetch_deinit(&r->fetch, memory);
+    if (r->store != NULL) {
+        store_gossip_deinit(&r->store->gossip, memory);
+        reconcile_deinit(&r->store->repair, memory);
+        copies_deinit(&r->store->copies, memory);
+        exchange_deinit(exchange_of(r), memory);
+        memory_free(memory, r->store);
     }
 }

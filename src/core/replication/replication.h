@@ -6,24 +6,36 @@
 #ifndef HEARSAY_REPLICATION_REPLICATION_H
 #define HEARSAY_REPLICATION_REPLICATION_H
 
-#include "core/replication/exchange.h"
-#include "core/replication/fetch.h"
+#include "core/replication/store_gossip.h"
+
+/* The parts that exist only with a store. Each calls only those above it, and writes only its own struct. */
+struct replication_store {
+    struct exchange exchange;   /* what all share */
+    struct copies copies;       /* write receipts */
+    struct intake intake;       /* entries of peers */
+    struct reconcile repair;
+    struct handover handover;   /* notes about purged deletes */
+    struct standing standing;   /* completeness */
+    struct store_gossip gossip;
+};
 
 struct replication {
     struct membership *membership;
     struct abilities *abilities;
-    struct replica *replica; /* NULL: the store is off */
 
-    struct exchange *exchange; /* NULL as replica */
-    struct items items;        /* what is larger than a packet, with or without the store */
-    bool is_on;                /* we take such messages at all */
+    struct replication_store *store; /* NULL: the store is off */
+    struct fetch fetch;              /* what is larger than a packet, with or without the store */
+    struct large_events large_events;
+    bool is_on;                      /* we take such messages at all */
 };
 
-/* The caller has set the pointers at the top of the struct. False when memory is out. */
-bool replication_init(struct replication *r, struct turn *turn, const struct hearsay_options *options);
+/* The caller has set the pointers at the top of the struct. replica is NULL if the store is off. False when memory is out. */
+bool replication_init(struct replication *r, struct turn *turn, struct replica *replica);
 void replication_deinit(struct replication *r, const struct hearsay_allocator *memory);
 
 void replication_on_packet(struct replication *r, struct turn *turn, struct hearsay_bytes message, const struct hearsay_address *from);
+/* A timer of the replica or of a part here. */
+void replication_on_timer(struct replication *r, struct turn *turn, const struct timer *timer);
 /* The member showed abilities that we did not know of. */
 void replication_on_able(struct replication *r, struct turn *turn, uint32_t slot, uint32_t abilities);
 /* We joined through this address. context: the replication. */

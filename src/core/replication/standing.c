@@ -4,6 +4,8 @@
  */
 #include "core/replication/standing.h"
 
+#include "core/replication/handover.h"
+#include "core/replication/reconcile.h"
 #include "core/replication/talk.h"
 
 #define STANDING_SILENT_US 3000000u  /* a new node waits so long for members that may not be hearsay nodes */
@@ -14,17 +16,22 @@
 #define STANDING_ASKS 3 /* in one round */
 #define STANDING_EVERY_ROUNDS 64
 
+void standing_init(struct standing *s, struct exchange *exchange, struct handover *handover, const struct reconcile *repair)
+{
+    *s = (struct standing){.exchange = exchange, .replica = exchange->replica, .peers = &exchange->peers, .handover = handover, .repair = repair};
+}
+
 /* ---- judging ---- */
 
-static uint64_t keys_held(const struct exchange *x)
+static uint64_t keys_held(const struct standing *s)
 {
-    return x->replica->store.live + x->replica->store.tombstones;
+    return s->replica->store.live + s->replica->store.tombstones;
 }
 
 /* A peer may still hold keys whose tombstones we have purged. */
-static uint64_t keys_known(const struct exchange *x)
+static uint64_t keys_known(const struct standing *s)
 {
-    return keys_held(x) + x->replica->store.purged_keys.count;
+    return keys_held(s) + s->replica->store.purged_keys.count;
 }
 
 static bool was_lately(const struct turn *turn, uint64_t at)
@@ -33,41 +40,41 @@ static bool was_lately(const struct turn *turn, uint64_t at)
     return at != 0 && turn->now - at < (rounds_us > STANDING_LATELY_US ? rounds_us : STANDING_LATELY_US);
 }
 
-static uint64_t in_company_us(const struct exchange *x, const struct turn *turn)
+static uint64_t in_company_us(const struct standing *s, const struct turn *turn)
 {
-    return x->standing.company_at == 0 ? 0 : turn->now - x->standing.company_at;
+    return s->company_at == 0 ? 0 : turn->now - s->company_at;
 }
 
-static bool is_established(const struct exchange *x, const struct turn *turn)
+static bool is_established(const struct standing *s, const struct turn *turn)
 {
-    return x->standing.is_vouched_for || in_company_us(x, turn) >= STANDING_YOUNG_US;
+    return s->is_vouched_for || in_company_us(s, turn) >= STANDING_YOUNG_US;
 }
 
 /* The peer is the one that has to catch up, so a difference says nothing against us. */
-static bool is_catching_up(const struct exchange *x, const struct standing_peer *p)
+static bool is_catching_up(const struct standing *s, const struct standing_peer *p)
 {
     bool admits_it = p->told.completeness == HEARSAY_STORE_LACKING;
-    return p->is_heard && p->sealed_keys <= keys_held(x) && (admits_it ? p->told.keys <= keys_held(x) : p->told.keys + p->sealed_keys == 0);
+    return p->is_heard && p->sealed_keys <= keys_held(s) && (admits_it ? p->told.keys <= keys_held(s) : p->told.keys + p->sealed_keys == 0);
 }
 
-static bool is_senior(const struct exchange *x, const struct standing_peer *p)
+static bool is_senior(const struct standing *s, const struct standing_peer *p)
 {
-    return p->told.since_ms != 0 && p->told.since_ms < x->standing.since_ms && !is_catching_up(x, p);
+    return p->told.since_ms != 0 && p->told.since_ms < s->since_ms && !is_catching_up(s, p);
 }
 
 /* Strong evidence outlasts the peer. Weak evidence expires when repair brings nothing, or one odd peer would stop the whole cluster. */
-static enum hearsay_completeness judge_by_peer(const struct exchange *x, const struct turn *turn, uint32_t peer)
+static enum hearsay_completeness judge_by_peer(const struct standing *s, const struct turn *turn, uint32_t peer)
 {
-    const struct standing_peer *p = &x->peers.list[peer].standing;
-    uint64_t held = keys_held(x), known = keys_known(x);
-    bool is_fresh = was_lately(turn, p->doubt_at), began_empty = x->replica->loaded_epoch == 0 || x->replica->is_new;
-    if (is_senior(x, p) && p->told.keys > held + (is_fresh || began_empty ? 0 : held / 8)) {
+    const struct standing_peer *p = &s->peers->list[peer].standing;
+    uint64_t held = keys_held(s), known = keys_known(s);
+    bool is_fresh = was_lately(turn, p->doubt_at), began_empty = s->replica->loaded_epoch == 0 || s->replica->is_new;
+    if (is_senior(s, p) && p->told.keys > held + (is_fresh || began_empty ? 0 : held / 8)) {
         return HEARSAY_STORE_LACKING;
     }
     if (!p->was_equal && p->sealed_keys > known + known / 8 + (known == 0 ? 0 : STANDING_FEW_KEYS)) {
         return HEARSAY_STORE_LACKING;
     }
-    if (is_fresh && is_senior(x, p)) {
+    if (is_fresh && is_senior(s, p)) {
         return HEARSAY_STORE_CHECKING;
     }
     return is_fresh && p->sealed_keys > known ? HEARSAY_STORE_BEHIND : HEARSAY_STORE_COMPLETE;
@@ -79,20 +86,20 @@ static bool may_still_answer(const struct turn *turn, const struct standing_peer
     return p->told.since_ms == 0 && p->greeted_at != 0 && turn->now - p->greeted_at < STANDING_SILENT_US;
 }
 
-static bool is_awaited(const struct exchange *x, const struct turn *turn, uint32_t peer)
+static bool is_awaited(const struct standing *s, const struct turn *turn, uint32_t peer)
 {
-    const struct standing_peer *p = &x->peers.list[peer].standing;
-    if (!is_established(x, turn) && may_still_answer(turn, p)) {
+    const struct standing_peer *p = &s->peers->list[peer].standing;
+    if (!is_established(s, turn) && may_still_answer(turn, p)) {
         return true;
     }
-    bool may_be_senior = p->is_heard && p->told.since_ms == 0 && !x->standing.is_vouched_for && was_lately(turn, x->standing.company_at);
-    return (may_be_senior || !is_established(x, turn)) && !p->was_equal && !is_catching_up(x, p);
+    bool may_be_senior = p->is_heard && p->told.since_ms == 0 && !s->is_vouched_for && was_lately(turn, s->company_at);
+    return (may_be_senior || !is_established(s, turn)) && !p->was_equal && !is_catching_up(s, p);
 }
 
-static bool awaits_abilities(const struct exchange *x, const struct turn *turn)
+static bool awaits_abilities(const struct standing *s, const struct turn *turn)
 {
-    const struct members *m = &x->membership->members;
-    if (x->standing.is_vouched_for || in_company_us(x, turn) >= STANDING_SILENT_US) {
+    const struct members *m = &s->exchange->membership->members;
+    if (s->is_vouched_for || in_company_us(s, turn) >= STANDING_SILENT_US) {
         return false;
     }
     for (uint32_t i = 0; i < m->listed; i++) {
@@ -104,11 +111,11 @@ static bool awaits_abilities(const struct exchange *x, const struct turn *turn)
     return false;
 }
 
-static bool shares_secret_with_any(const struct exchange *x)
+static bool shares_secret_with_any(const struct standing *s)
 {
-    for (uint32_t i = 0; i < x->peers.count; i++) {
-        const struct peer *p = &x->peers.list[i];
-        if (!p->is_foreign && p->standing.told.since_ms != 0 && peers_is_up(&x->peers, &x->membership->members, i)) {
+    for (uint32_t i = 0; i < s->peers->count; i++) {
+        const struct peer *p = &s->peers->list[i];
+        if (!p->is_foreign && p->standing.told.since_ms != 0 && exchange_is_up(s->exchange, i)) {
             return true;
         }
     }
@@ -116,21 +123,21 @@ static bool shares_secret_with_any(const struct exchange *x)
 }
 
 /* We were equal with nobody lately. That counts against us if this living peer is as good as we are. */
-static enum hearsay_completeness judge_by_difference(const struct exchange *x, const struct turn *turn, const struct peer *p)
+static enum hearsay_completeness judge_by_difference(const struct standing *s, const struct turn *turn, const struct peer *p)
 {
     if (p->is_foreign) {
-        return shares_secret_with_any(x) ? HEARSAY_STORE_COMPLETE : HEARSAY_STORE_LACKING;
+        return shares_secret_with_any(s) ? HEARSAY_STORE_COMPLETE : HEARSAY_STORE_LACKING;
     }
     bool may_answer = may_still_answer(turn, &p->standing);
-    if (!p->standing.is_heard || may_answer || p->standing.told.since_ms > x->standing.since_ms || is_catching_up(x, &p->standing)) {
+    if (!p->standing.is_heard || may_answer || p->standing.told.since_ms > s->since_ms || is_catching_up(s, &p->standing)) {
         return HEARSAY_STORE_COMPLETE;
     }
-    return was_lately(turn, x->standing.company_at) ? HEARSAY_STORE_CHECKING : HEARSAY_STORE_LACKING;
+    return was_lately(turn, s->company_at) ? HEARSAY_STORE_CHECKING : HEARSAY_STORE_LACKING;
 }
 
-static bool is_gaining(const struct exchange *x, const struct turn *turn)
+static bool is_gaining(const struct standing *s, const struct turn *turn)
 {
-    return x->standing.gained_at != 0 && (x->session_count > 0 || turn->now - x->standing.gained_at < STANDING_GAIN_US);
+    return s->gained_at != 0 && (s->repair->session_count > 0 || turn->now - s->gained_at < STANDING_GAIN_US);
 }
 
 static enum hearsay_completeness less_complete(enum hearsay_completeness a, enum hearsay_completeness b)
@@ -138,17 +145,17 @@ static enum hearsay_completeness less_complete(enum hearsay_completeness a, enum
     return a > b ? a : b;
 }
 
-enum hearsay_completeness standing_judge(const struct exchange *x, const struct turn *turn)
+enum hearsay_completeness standing_judge(const struct standing *s, const struct turn *turn)
 {
-    bool was_equal = was_lately(turn, x->replica->equal_at), is_waiting = awaits_abilities(x, turn) || handover_is_awaited(x);
-    enum hearsay_completeness verdict = x->replica->refused > 0 ? HEARSAY_STORE_LACKING
-                                        : is_gaining(x, turn)   ? HEARSAY_STORE_BEHIND
+    bool was_equal = was_lately(turn, s->replica->equal_at), is_waiting = awaits_abilities(s, turn) || handover_is_awaited(s->handover);
+    enum hearsay_completeness verdict = s->replica->refused > 0 ? HEARSAY_STORE_LACKING
+                                        : is_gaining(s, turn)   ? HEARSAY_STORE_BEHIND
                                                                 : HEARSAY_STORE_COMPLETE;
-    for (uint32_t i = 0; i < x->peers.count && verdict != HEARSAY_STORE_LACKING; i++) {
-        verdict = less_complete(verdict, judge_by_peer(x, turn, i));
-        is_waiting = is_waiting || is_awaited(x, turn, i);
-        if (!was_equal && peers_is_up(&x->peers, &x->membership->members, i)) {
-            verdict = less_complete(verdict, judge_by_difference(x, turn, &x->peers.list[i]));
+    for (uint32_t i = 0; i < s->peers->count && verdict != HEARSAY_STORE_LACKING; i++) {
+        verdict = less_complete(verdict, judge_by_peer(s, turn, i));
+        is_waiting = is_waiting || is_awaited(s, turn, i);
+        if (!was_equal && exchange_is_up(s->exchange, i)) {
+            verdict = less_complete(verdict, judge_by_difference(s, turn, &s->peers->list[i]));
         }
     }
     return less_complete(verdict, is_waiting ? HEARSAY_STORE_CHECKING : HEARSAY_STORE_COMPLETE);
@@ -157,11 +164,10 @@ enum hearsay_completeness standing_judge(const struct exchange *x, const struct 
 /* ---- telling ---- */
 
 /* Dates our start anew when the clock has been corrected. */
-static void date_start(struct exchange *x, const struct turn *turn)
+static void date_start(struct standing *s, const struct turn *turn)
 {
-    struct standing *s = &x->standing;
-    uint64_t now_ms = hlc_ms(hlc_now(&x->replica->hlc, turn->host_now)), drift_ms = turn->options->store_drift_max_ms;
-    uint64_t age_ms = (turn->host_now - x->replica->tombstones.started_at) / 1000, start_ms = now_ms > age_ms ? now_ms - age_ms : 1;
+    uint64_t now_ms = hlc_ms(hlc_now(&s->replica->hlc, turn->host_now)), drift_ms = turn->options->store_drift_max_ms;
+    uint64_t age_ms = (turn->host_now - s->replica->tombstones.started_at) / 1000, start_ms = now_ms > age_ms ? now_ms - age_ms : 1;
     if (s->since_ms == 0 || s->since_ms > start_ms + drift_ms || (!s->is_inherited && s->since_ms + drift_ms < start_ms)) {
         s->since_ms = start_ms;
     }
@@ -170,67 +176,66 @@ static void date_start(struct exchange *x, const struct turn *turn)
     }
 }
 
-static void add_standing(struct talk *t, bool is_question)
+static void add_standing(struct standing *s, struct talk *t, bool is_question)
 {
-    const struct store *store = &t->x->replica->store;
-    date_start(t->x, t->turn);
+    const struct store *store = &s->replica->store;
+    date_start(s, t->turn);
     store_message_put_standing(&t->w, &(struct store_message_standing){.is_question = is_question,
-                                                                       .is_established = is_established(t->x, t->turn),
-                                                                       .completeness = (uint8_t)standing_judge(t->x, t->turn),
-                                                                       .since_ms = t->x->standing.since_ms,
-                                                                       .keys = keys_held(t->x),
+                                                                       .is_established = is_established(s, t->turn),
+                                                                       .completeness = (uint8_t)standing_judge(s, t->turn),
+                                                                       .since_ms = s->since_ms,
+                                                                       .keys = keys_held(s),
                                                                        .digest = store->digest,
                                                                        .notes = store->purged_keys.count,
                                                                        .notes_digest = store->purged_keys.digest});
 }
 
-static void send_standing(struct exchange *x, struct turn *turn, uint32_t peer, bool is_question)
+static void send_standing(struct standing *s, struct turn *turn, uint32_t peer, bool is_question)
 {
     struct talk t;
-    if (talk_begin(&t, x, turn, peer, 0, STORE_MESSAGE_PUSH, NULL)) {
+    if (talk_begin(&t, s->exchange, turn, peer, 0, STORE_MESSAGE_PUSH, NULL)) {
         talk_beacon(&t);
-        talk_rows(&t, false); /* they show whether the secrets are the same */
-        add_standing(&t, is_question);
+        talk_rows(&t, false, 0); /* they show whether the secrets are the same */
+        add_standing(s, &t, is_question);
         talk_end(&t, true);
     }
 }
 
-void standing_greet(struct talk *t)
+void standing_greet(struct standing *s, struct talk *t)
 {
-    struct standing_peer *p = &t->x->peers.list[t->peer].standing;
+    struct standing_peer *p = &s->peers->list[t->peer].standing;
     p->is_heard = p->was_equal = false;
     p->greeted_at = t->turn->now;
-    add_standing(t, true);
+    add_standing(s, t, true);
 }
 
-static void standing_ask(struct exchange *x, struct turn *turn, uint32_t peer)
+static void standing_ask(struct standing *s, struct turn *turn, uint32_t peer)
 {
-    send_standing(x, turn, peer, true);
+    send_standing(s, turn, peer, true);
 }
 
-void standing_on_round(struct exchange *x, struct turn *turn)
+void standing_on_round(struct standing *s, struct turn *turn, uint32_t round)
 {
     uint32_t asked = 0;
-    bool was_equal = was_lately(turn, x->replica->equal_at);
-    date_start(x, turn);
-    for (uint32_t i = 0; i < x->peers.count; i++) {
-        uint32_t peer = (x->rounds * STANDING_ASKS + i) % x->peers.count;
-        struct standing_peer *p = &x->peers.list[peer].standing;
-        bool is_in_doubt = judge_by_peer(x, turn, peer) != HEARSAY_STORE_COMPLETE || is_awaited(x, turn, peer);
-        bool is_due = asked == 0 && (!was_equal || x->rounds % STANDING_EVERY_ROUNDS == 0);
-        if (!peers_is_up(&x->peers, &x->membership->members, peer)) {
+    bool was_equal = was_lately(turn, s->replica->equal_at);
+    date_start(s, turn);
+    for (uint32_t i = 0; i < s->peers->count; i++) {
+        uint32_t peer = (round * STANDING_ASKS + i) % s->peers->count;
+        struct standing_peer *p = &s->peers->list[peer].standing;
+        bool is_in_doubt = judge_by_peer(s, turn, peer) != HEARSAY_STORE_COMPLETE || is_awaited(s, turn, peer);
+        bool is_due = asked == 0 && (!was_equal || round % STANDING_EVERY_ROUNDS == 0);
+        if (!exchange_is_up(s->exchange, peer)) {
             *p = is_in_doubt ? *p : (struct standing_peer){.was_equal = true};
         } else if ((is_in_doubt || is_due) && asked++ < STANDING_ASKS) {
-            standing_ask(x, turn, peer);
+            standing_ask(s, turn, peer);
         }
     }
 }
 
 /* ---- hearing ---- */
 
-static void confirm_equal(struct exchange *x, const struct turn *turn, struct standing_peer *p)
+static void confirm_equal(struct standing *s, const struct turn *turn, struct standing_peer *p)
 {
-    struct standing *s = &x->standing;
     if (p->told.since_ms != 0 && p->told.since_ms < s->since_ms) {
         s->since_ms = p->told.since_ms;
         s->is_inherited = true;
@@ -238,45 +243,44 @@ static void confirm_equal(struct exchange *x, const struct turn *turn, struct st
     s->is_vouched_for |= p->told.is_established && p->told.completeness == HEARSAY_STORE_COMPLETE && p->told.keys > 0;
     s->gained_at = 0;
     p->was_equal = true;
-    x->replica->equal_at = turn->now;
+    replica_note_equal(s->replica, turn->now);
 }
 
-void standing_on_equal(struct exchange *x, const struct turn *turn, uint32_t peer, uint32_t epoch)
+void standing_on_equal(struct standing *s, const struct turn *turn, uint32_t peer, uint32_t epoch)
 {
-    struct standing_peer *p = &x->peers.list[peer].standing;
+    struct standing_peer *p = &s->peers->list[peer].standing;
     if (epoch >= p->told_epoch) { /* an earlier root leaves out what the peer wrote just before we met */
-        confirm_equal(x, turn, p);
+        confirm_equal(s, turn, p);
     }
 }
 
-static void hear_sealed_keys(struct exchange *x, const struct turn *turn, struct standing_peer *p, const struct store_message *m)
+static void hear_sealed_keys(struct standing *s, const struct turn *turn, struct standing_peer *p, const struct store_message *m)
 {
-    struct merkle_root root = merkle_root(&x->replica->store.merkle);
-    if (p->sealed_keys <= keys_known(x) && m->beacon.count > keys_known(x)) {
+    struct merkle_root root = merkle_root(&s->replica->store.merkle);
+    if (p->sealed_keys <= keys_known(s) && m->beacon.count > keys_known(s)) {
         p->doubt_at = turn->now;
     }
     p->sealed_keys = m->beacon.count;
     p->is_heard = true;
     if (p->told.since_ms == 0 && root.count == m->beacon.count && root.sum.lo == m->beacon.digest) {
-        confirm_equal(x, turn, p); /* an older version has nothing better to offer */
+        confirm_equal(s, turn, p); /* an older version has nothing better to offer */
     }
 }
 
 /* A peer whose clock is far behind would look older than it is. */
-static bool is_timely(const struct exchange *x, const struct turn *turn, const struct store_message *m)
+static bool is_timely(const struct standing *s, const struct turn *turn, const struct store_message *m)
 {
-    const struct hlc *h = &x->replica->hlc;
+    const struct hlc *h = &s->replica->hlc;
     return hlc_is_astray(h) || hlc_ms(m->head.hlc) + h->drift_max_ms >= hlc_wall_ms(h, turn->host_now);
 }
 
-static void hear_standing(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message *m)
+static void hear_standing(struct standing *s, struct turn *turn, uint32_t peer, const struct store_message *m)
 {
-    struct standing *s = &x->standing;
-    struct standing_peer *p = &x->peers.list[peer].standing;
+    struct standing_peer *p = &s->peers->list[peer].standing;
     bool is_news = p->told.since_ms != m->standing.since_ms;
-    date_start(x, turn);
+    date_start(s, turn);
     if (p->told.since_ms > s->since_ms && m->standing.since_ms == s->since_ms) {
-        x->replica->equal_at = turn->now; /* it has caught up, and noticed that before we did */
+        replica_note_equal(s->replica, turn->now); /* it has caught up, and noticed that before we did */
     }
     if (is_news) {
         p->told_epoch = merkle_epoch_of(m->head.hlc);
@@ -285,42 +289,40 @@ static void hear_standing(struct exchange *x, struct turn *turn, uint32_t peer, 
     }
     p->told = m->standing;
     p->is_heard = true;
-    handover_on_standing(x, turn, peer, is_news, is_senior(x, p) || !is_established(x, turn));
-    if (p->told.keys == keys_held(x) && p->told.digest == x->replica->store.digest) {
-        confirm_equal(x, turn, p);
+    handover_on_standing(s->handover, turn, peer, is_news, is_senior(s, p) || !is_established(s, turn));
+    if (p->told.keys == keys_held(s) && p->told.digest == s->replica->store.digest) {
+        confirm_equal(s, turn, p);
     }
 }
 
-void standing_on_message(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message *m)
+void standing_on_message(struct standing *s, struct turn *turn, uint32_t peer, const struct store_message *m)
 {
-    struct standing *s = &x->standing;
-    struct peer *p = &x->peers.list[peer];
+    struct peer *p = &s->peers->list[peer];
     if (p->is_foreign) {
         p->standing = (struct standing_peer){.is_heard = true};
         return;
     }
-    if (m->has_standing && is_timely(x, turn, m)) {
-        hear_standing(x, turn, peer, m);
+    if (m->has_standing && is_timely(s, turn, m)) {
+        hear_standing(s, turn, peer, m);
     }
     if (m->has_beacon) {
-        hear_sealed_keys(x, turn, &p->standing, m);
+        hear_sealed_keys(s, turn, &p->standing, m);
     }
     if (m->has_standing) {
         bool has_gained_more = s->asked_at != 0 && s->gained_at > s->asked_at;
         s->asked_at = has_gained_more ? turn->now : 0;
         if (m->standing.is_question || has_gained_more) {
-            send_standing(x, turn, peer, has_gained_more);
+            send_standing(s, turn, peer, has_gained_more);
         }
     }
 }
 
 /* That may have been the last missing entry. One question at a time finds out. */
-void standing_on_repaired(struct exchange *x, struct turn *turn, uint32_t peer)
+void standing_on_repaired(struct standing *s, struct turn *turn, uint32_t peer)
 {
-    struct standing *s = &x->standing;
-    s->gained_at = x->peers.list[peer].standing.doubt_at = turn->now;
+    s->gained_at = s->peers->list[peer].standing.doubt_at = turn->now;
     if (s->asked_at == 0 || turn->now - s->asked_at > STANDING_GAIN_US) {
         s->asked_at = turn->now;
-        standing_ask(x, turn, peer);
+        standing_ask(s, turn, peer);
     }
 }

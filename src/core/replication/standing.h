@@ -14,10 +14,19 @@
 #include <hearsay/store.h>
 
 struct exchange;
+struct handover;
+struct peers;
+struct reconcile;
+struct replica;
 struct talk;
 
 /* Times that end in _at are attended times. */
 struct standing {
+    struct exchange *exchange;
+    struct replica *replica;
+    struct peers *peers;
+    struct handover *handover;
+    const struct reconcile *repair;
     uint64_t since_ms;   /* since 1970 */
     bool is_inherited;   /* since_ms is that of a senior peer */
     bool is_vouched_for; /* we were equal with an established, complete peer */
@@ -36,16 +45,17 @@ struct standing_peer {
     bool is_heard, was_equal;
 };
 
-enum hearsay_completeness standing_judge(const struct exchange *x, const struct turn *turn);
+void standing_init(struct standing *s, struct exchange *exchange, struct handover *handover, const struct reconcile *repair);
+enum hearsay_completeness standing_judge(const struct standing *s, const struct turn *turn);
 
 /* Adds our standing to the first message for a peer that has come up, and asks for its own. */
-void standing_greet(struct talk *t);
-void standing_on_round(struct exchange *x, struct turn *turn);
+void standing_greet(struct standing *s, struct talk *t);
+void standing_on_round(struct standing *s, struct turn *turn, uint32_t round);
 /* Reads beacon and standing of a message, after everything else in it. */
-void standing_on_message(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message *m);
+void standing_on_message(struct standing *s, struct turn *turn, uint32_t peer, const struct store_message *m);
 /* The peer's root of this epoch equals ours. */
-void standing_on_equal(struct exchange *x, const struct turn *turn, uint32_t peer, uint32_t epoch);
+void standing_on_equal(struct standing *s, const struct turn *turn, uint32_t peer, uint32_t epoch);
 /* An entry that repair brought from this peer counts now. */
-void standing_on_repaired(struct exchange *x, struct turn *turn, uint32_t peer);
+void standing_on_repaired(struct standing *s, struct turn *turn, uint32_t peer);
 
 #endif

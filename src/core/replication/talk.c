@@ -6,7 +6,6 @@
 
 #include "core/spread/packing.h"
 #include "core/store/purge.h"
-#include "core/replication/reconcile.h"
 
 #define ROWS_AT_ONCE 32
 #define FRESH_ROWS_AT_ONCE 32 /* and so many more */
@@ -69,6 +68,12 @@ bool talk_make_whole(struct talk *t)
     return true;
 }
 
+void talk_divert(struct talk *t, void (*queue)(void *asks, struct turn *turn, struct hearsay_bytes message, size_t session_end), void *asks)
+{
+    t->queue = queue;
+    t->asks = asks;
+}
+
 static void close_section(struct talk *t)
 {
     if (t->open != 0) {
@@ -110,7 +115,7 @@ static void send_message(struct talk *t, bool is_last)
         t->turn->counters->drop_answer_limit++;
     } else if (!t->w.is_full) { /* full: a key that no packet of this size can hold */
         if (t->asks != NULL) {
-            reconcile_queue(t->asks, t->turn, message, t->empty);
+            t->queue(t->asks, t->turn, message, t->empty);
         } else if (t->stream != 0) {
             links_send(t->turn, t->stream, message);
         } else {
@@ -166,7 +171,7 @@ static void put_row(struct talk *t, uint64_t member, uint32_t epoch)
     writer_u32(&t->w, epoch);
 }
 
-void talk_rows(struct talk *t, bool has_others)
+void talk_rows(struct talk *t, bool has_others, uint32_t round)
 {
     const struct replica *replica = t->x->replica;
     const struct tombstones *table = &replica->tombstones;
@@ -180,7 +185,7 @@ void talk_rows(struct talk *t, bool has_others)
     }
     uint32_t fresh = 0;
     for (uint32_t i = 0; has_others && i < table->count && fresh < FRESH_ROWS_AT_ONCE; i++) { /* some in turn, and news of the last seconds */
-        const struct tombstones_row *row = &table->rows[(t->x->rounds + i) % table->count];
+        const struct tombstones_row *row = &table->rows[(round + i) % table->count];
         bool is_news = i >= ROWS_AT_ONCE && row->epoch + FRESH_EPOCHS >= replica->store.merkle.horizon;
         if (row->member != peer && row->epoch != 0 && (i < ROWS_AT_ONCE || is_news)) {
             put_row(t, row->member, row->epoch);

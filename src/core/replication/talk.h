@@ -24,7 +24,8 @@ struct talk {
     uint32_t peer, stream;   /* stream 0: datagrams */
     enum store_message_kind kind;
     const struct store_message_session *session; /* of an answer: its parts are numbered */
-    struct session *asks;    /* of questions: where they wait for their turn */
+    void *asks;              /* of questions: they go to queue() and wait there for their turn */
+    void (*queue)(void *asks, struct turn *turn, struct hearsay_bytes message, size_t session_end);
     bool is_whole;           /* values of any size are told, on a stream */
     uint16_t part;
     uint16_t lists;          /* groups and numbers in this message */
@@ -46,9 +47,11 @@ bool talk_begin(struct talk *t, struct exchange *x, struct turn *turn, uint32_t 
                 const struct store_message_session *session);
 /* Directly after talk_begin, on a stream: there is room for the largest value. False when memory is out. */
 bool talk_make_whole(struct talk *t);
+/* Directly after talk_begin: full messages go to queue() instead of the peer. */
+void talk_divert(struct talk *t, void (*queue)(void *asks, struct turn *turn, struct hearsay_bytes message, size_t session_end), void *asks);
 void talk_beacon(struct talk *t);
 /* When we came with nothing, and rows of the tombstones' table: the one about the peer, and some others by turns. */
-void talk_rows(struct talk *t, bool has_others);
+void talk_rows(struct talk *t, bool has_others, uint32_t round);
 void talk_status(struct talk *t, enum store_message_status status, uint32_t retry_ms);
 void talk_range(struct talk *t, const struct store_message_range *range);
 void talk_number(struct talk *t, enum store_message_section_type type, uint64_t number);

@@ -109,7 +109,7 @@ static bool has_key(struct reader prints, uint32_t print)
 static bool want(struct talk *out, uint64_t place)
 {
     uint64_t now = out->turn->now;
-    return hot_want(&out->x->hot, out->turn->memory, place, out->peer, now, now + WANTED_US);
+    return hot_request(&out->x->requests, out->turn->memory, place, out->peer, now, now + WANTED_US);
 }
 
 /* Tells an entry, unless it is an old tombstone of what was purged, or was deleted there. */

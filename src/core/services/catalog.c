@@ -217,7 +217,7 @@ static void refresh_rtt(struct hearsay_services *s, uint64_t now)
     }
     s->refresh_at = now + REFRESH_US;
     s->wants_refresh = false;
-    bool is_known = hearsay_next_member(s->node, &first, &self), is_placed = is_known && hearsay_get_coordinate(s->node, self.name, &own);
+    bool is_known = hearsay_inside_next_member(s->node, &first, &self), is_placed = is_known && hearsay_get_coordinate(s->node, self.name, &own);
     for (uint32_t i = 0; i < s->places.count; i++) {
         struct place *place = s->places.at[i];
         bool is_here = is_known && bytes_equal(bytes_of_string(self.name), bytes_of(place->name, place->name_size));
@@ -293,7 +293,7 @@ static void look_at(struct hearsay_services *s, struct place *place)
     struct hearsay_member member;
     struct hearsay_address address = {.size = 0};
     enum hearsay_status status = HEARSAY_NONE;
-    bool is_member = hearsay_find_member(s->node, place->name, &member);
+    bool is_member = hearsay_inside_find_member(s->node, place->name, &member);
     if (is_member && member.status != HEARSAY_LEAVING && member.status != HEARSAY_LEFT) {
         status = member.status;
         address = member.address;
@@ -417,7 +417,7 @@ static struct instance *create_instance(struct hearsay_services *s, struct hears
     instance->value_size = (uint16_t)value.size;
     bytes_copy(instance->data, key.data, key.size);
     bytes_copy(instance->data + key.size, value.data, value.size);
-    (void)hearsay_service_decode(bytes_of(instance->data + key.size, value.size), &instance->view);
+    (void)hearsay_inside_service_decode(bytes_of(instance->data + key.size, value.size), &instance->view);
     return instance;
 }
 
@@ -466,7 +466,7 @@ static bool take(struct hearsay_services *s, const struct hearsay_entry *entry)
     key.data += sizeof HEARSAY_SERVICE_PREFIX - 1;
     key.size -= sizeof HEARSAY_SERVICE_PREFIX - 1;
     struct instance *known = roll_find(&s->instances, key);
-    bool is_sound = !entry->is_tombstone && split(key, &node, &id) && hearsay_service_decode(entry->value, &view);
+    bool is_sound = !entry->is_tombstone && split(key, &node, &id) && hearsay_inside_service_decode(entry->value, &view);
     s->skipped += !is_sound && !entry->is_tombstone;
     if (is_sound && known != NULL && bytes_equal(bytes_of(known->data + key.size, known->value_size), entry->value)) {
         known->is_seen = true;

@@ -100,7 +100,7 @@ size_t hearsay_service_key(const char *node, const char *id, uint8_t key[HEARSAY
 size_t hearsay_inside_service_value(const struct hearsay_service_definition *d, uint8_t value[HEARSAY_SERVICE_VALUE_MAX])
 {
     struct writer w = writer_of(value, HEARSAY_SERVICE_VALUE_MAX);
-    if (hearsay_service_problem(d) != NULL) {
+    if (hearsay_inside_service_problem(d) != NULL) {
         return 0;
     }
     struct msgpack_map map = msgpack_begin_map(&w);

@@ -15,7 +15,5 @@ uint64_t notes_floor(const struct replica *s, const struct turn *turn);
 bool notes_may_tell(const struct replica *s, const struct purged_key *note);
 /* Takes over a peer's note, and deletes an older value of its key. Returns false if there is no room now. */
 bool notes_take(struct replica *s, struct turn *turn, const struct purged_key *note);
-/* If this entry from the disk stands for a note, remembers the note and returns true. */
-bool notes_absorb(struct replica *s, const struct entry *entry);
 
 #endif

@@ -201,7 +201,7 @@ static bool is_led(const struct replica *s, const struct turn *turn)
     return i < t->count;
 }
 
-void purge_advance(struct replica *s, struct turn *turn)
+static void purge_advance(struct replica *s, struct turn *turn)
 {
     const struct hearsay_options *o = turn->options;
     if (s->purging != 0) {
@@ -214,4 +214,14 @@ void purge_advance(struct replica *s, struct turn *turn)
         purge_up_to(s, s->tombstones.purge_hlc);
     }
     purged_keys_tidy(&s->store.purged_keys, notes_floor(s, turn));
+}
+
+void purge_on_timer(struct replica *s, struct turn *turn)
+{
+    if (clock_repair_is_moving(s)) {
+        clock_repair_go_on(s, turn);
+    } else {
+        purge_advance(s, turn);
+    }
+    replica_advance(s, turn);
 }

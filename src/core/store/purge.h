@@ -43,7 +43,7 @@ bool purge_was_deleted(struct replica *s, struct turn *turn, uint64_t place, con
  * tombstones of then any more: it has it still, or has deleted it. Only if a comparison has shown that it lacks it, it was deleted; then it is
  * deleted here, too, by a tombstone of its own version. */
 bool purge_may_send(struct replica *s, struct turn *turn, uint64_t peer, uint64_t line, uint64_t place, const struct entry *entry, bool is_lacking);
-/* About once a second. */
-void purge_advance(struct replica *s, struct turn *turn);
+/* The replica's timer. Continues a clock repair or the purge, then does what else is due. */
+void purge_on_timer(struct replica *s, struct turn *turn);
 
 #endif

@@ -4,6 +4,10 @@
  */
 #include "core/store/purged_keys.h"
 
+#define NOTES_PREFIX "_service/~" /* no node may write such a key, because it has no id (owned.c) */
+#define NOTES_PREFIX_SIZE (sizeof NOTES_PREFIX - 1)
+_Static_assert(PURGED_KEYS_NOTE_KEY_SIZE == NOTES_PREFIX_SIZE + 16, "the key spells a hash");
+
 void purged_keys_init(struct purged_keys *g, const struct hearsay_allocator *memory, uint64_t most)
 {
     uint64_t each = most / PURGED_KEYS_BUCKETS + 16;
@@ -186,4 +190,31 @@ uint64_t purged_keys_memory(const struct purged_keys *g)
         places += g->yards[i].capacity;
     }
     return places * sizeof(struct purged_key);
+}
+
+struct hearsay_bytes purged_keys_note_key(uint64_t place, char text[PURGED_KEYS_NOTE_KEY_SIZE])
+{
+    bytes_copy(text, NOTES_PREFIX, NOTES_PREFIX_SIZE);
+    for (unsigned i = 0; i < 16; i++) {
+        text[NOTES_PREFIX_SIZE + i] = "0123456789abcdef"[place >> (60 - 4 * i) & 15];
+    }
+    return bytes_of(text, PURGED_KEYS_NOTE_KEY_SIZE);
+}
+
+bool purged_keys_absorb(struct purged_keys *g, const struct entry *entry)
+{
+    struct hearsay_bytes key = entry_key(entry);
+    uint64_t place = 0;
+    if (entry_is_live(entry) || key.size != PURGED_KEYS_NOTE_KEY_SIZE || memcmp(key.data, NOTES_PREFIX, NOTES_PREFIX_SIZE) != 0) {
+        return false;
+    }
+    for (size_t i = NOTES_PREFIX_SIZE; i < PURGED_KEYS_NOTE_KEY_SIZE; i++) {
+        uint8_t digit = key.data[i];
+        if ((digit < '0' || digit > '9') && (digit < 'a' || digit > 'f')) {
+            return false; /* a service of a node whose name begins with ~ */
+        }
+        place = place << 4 | (uint64_t)(digit <= '9' ? digit - '0' : digit - 'a' + 10);
+    }
+    purged_keys_add(g, place, entry->hlc);
+    return true;
 }

@@ -7,10 +7,11 @@
 #ifndef HEARSAY_STORE_PURGED_KEYS_H
 #define HEARSAY_STORE_PURGED_KEYS_H
 
-#include "core/base/memory.h"
+#include "core/store/entry.h"
 
 #define PURGED_KEYS_MOST 4000000 /* 80 to 110 MB */
 #define PURGED_KEYS_BUCKETS 256
+#define PURGED_KEYS_NOTE_KEY_SIZE 26
 
 struct purged_key {
     uint64_t place, hlc; /* hlc 0 = free */
@@ -56,6 +57,11 @@ struct purged_keys_page {
 void purged_keys_read_page(const struct purged_keys *g, struct purged_keys_page *page);
 /* The digest of the notes from this position to the end of its bucket. */
 uint64_t purged_keys_digest_from(const struct purged_keys *g, uint32_t first, uint64_t after_hlc);
+
+/* The reserved key under which a note goes to the disk (notes.h). The result points into text. */
+struct hearsay_bytes purged_keys_note_key(uint64_t place, char text[PURGED_KEYS_NOTE_KEY_SIZE]);
+/* If this entry from the disk stands for a note, remembers the note and returns true. */
+bool purged_keys_absorb(struct purged_keys *g, const struct entry *entry);
 
 uint64_t purged_keys_memory(const struct purged_keys *g);
 

@@ -7,8 +7,6 @@
 #include "core/base/logarithm.h"
 #include "core/turn/outbox.h"
 #include "core/store/clock_repair.h"
-#include "core/store/notes.h"
-#include "core/store/purge.h"
 
 #define SEAL_DELAY_MS 2000
 #define PURGE_EVERY_US 2000
@@ -183,14 +181,25 @@ void replica_advance(struct replica *s, struct turn *turn)
     set_timer(s, turn);
 }
 
-void replica_on_timer(struct replica *s, struct turn *turn)
+void replica_listen(struct replica *s, struct replica_listener listener)
 {
-    if (clock_repair_is_moving(s)) {
-        clock_repair_go_on(s, turn);
-    } else {
-        purge_advance(s, turn);
-    }
-    replica_advance(s, turn);
+    s->listener = listener;
+}
+
+void replica_on_tuned(struct replica *s)
+{
+    s->delay_for = 0;
+}
+
+void replica_note_equal(struct replica *s, uint64_t at)
+{
+    s->equal_at = at;
+}
+
+uint64_t replica_take_change(struct replica *s)
+{
+    s->has_told = false;
+    return s->store.changes.newest;
 }
 
 void replica_hold(struct replica *s, struct turn *turn, uint32_t ms)
@@ -274,7 +283,7 @@ void replica_report(struct turn *turn, uint32_t ticket, const struct hearsay_ent
 /* The entry counts from now on. */
 static void commit(struct replica *s, struct turn *turn, struct pending *write)
 {
-    if (notes_absorb(s, write->entry)) {
+    if (purged_keys_absorb(&s->store.purged_keys, write->entry)) {
         memory_free(turn->memory, write->entry);
         return;
     }
@@ -532,7 +541,7 @@ hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hear
     uint64_t moment = entry_moment(packed), due = entry_due(packed);
     s->is_new = false;
     s->born = 0;
-    if (notes_absorb(s, packed)) {
+    if (purged_keys_absorb(&s->store.purged_keys, packed)) {
         memory_free(turn->memory, packed);
         return HEARSAY_OK;
     }

@@ -109,7 +109,14 @@ uint32_t replica_next_ticket(struct replica *s);
 void replica_report(struct turn *turn, uint32_t ticket, const struct hearsay_entry_version *version, uint32_t copies, bool is_ok,
                  const char *text);
 
-void replica_on_timer(struct replica *s, struct turn *turn);
+void replica_listen(struct replica *s, struct replica_listener listener);
+/* The options of gossip have changed. The delay before an epoch is sealed depends on them. */
+void replica_on_tuned(struct replica *s);
+/* We had the same entries as a peer at this attended time. 0 withdraws that. */
+void replica_note_equal(struct replica *s, uint64_t at);
+/* The host takes HEARSAY_ENTRY_CHANGED, so the next change needs a new event. Returns the number of the newest change. */
+uint64_t replica_take_change(struct replica *s);
+
 /* How long after our clock passed its end an epoch is sealed: as long as a write may take to reach everybody. */
 uint64_t replica_seal_delay_us(const struct turn *turn);
 /* No epoch is sealed for so long (at most SYNC_HOLD_MAX_MS): a session wants a tree that stands still. 0 ends it. */

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See intake.h.
+ */
+#include "core/replication/intake.h"
+
+#include "core/store/owned.h"
+#include "core/store/purge.h"
+
+void intake_init(struct intake *intake, struct exchange *exchange, struct copies *copies, struct fetch *fetch)
+{
+    *intake =
+        (struct intake){.exchange = exchange, .replica = exchange->replica, .peers = &exchange->peers, .copies = copies, .fetch = fetch};
+}
+
+static void receive_entry(struct intake *intake, struct turn *turn, uint32_t peer, uint64_t place, const struct store_message_entry *e,
+                          unsigned how)
+{
+    struct hearsay_entry entry = {.key = e->key,
+                                  .value = e->value,
+                                  .version = {e->hlc, e->origin},
+                                  .expires_hlc = e->expires_hlc,
+                                  .is_tombstone = (e->flags & STORE_MESSAGE_ENTRY_TOMBSTONE) != 0};
+    how |= (e->flags & STORE_MESSAGE_ENTRY_RECEIPT) != 0 ? INTAKE_WANTS_RECEIPT : 0;
+    if ((e->flags & STORE_MESSAGE_ENTRY_OFFER) != 0) {
+        if (e->value_size <= turn->options->store_value_max && replica_wants(intake->replica, e->key, &entry.version) &&
+            !purge_was_deleted(intake->replica, turn, place, &entry)) {
+            fetch_on_offer(intake->fetch, turn, intake->peers->list[peer].slot, place, how);
+        }
+        return;
+    }
+    if (!owned_may_take(intake->replica, &intake->exchange->membership->members, turn, &entry)) {
+        return;
+    }
+    if (!purge_may_take(intake->replica, turn, intake->peers->list[peer].digest, intake->peers->list[peer].purge_hlc, place, &entry)) {
+        return;
+    }
+    enum replica_verdict verdict = replica_receive(intake->replica, turn, place, &entry, (uint64_t)how << 32 | (peer + 1U));
+    if (verdict == SYNC_TAKEN && (how & INTAKE_FROM_REPAIR) != 0) {
+        intake->repaired = batches_newest(&intake->replica->batches);
+    }
+    if ((how & INTAKE_WANTS_RECEIPT) != 0 && (verdict == SYNC_KNOWN || verdict == SYNC_OUTDATED)) {
+        copies_confirm(intake->copies, turn, peer, place, &entry.version);
+    }
+}
+
+/* Reads the next entry, and prefetches what its lookup needs. */
+static bool next_entry(const struct intake *intake, struct reader *body, struct store_message_entry *e, uint64_t *place)
+{
+    bool is_there = store_message_next_entry(body, e);
+    *place = is_there ? replica_expect(intake->replica, e->key) : 0;
+    return is_there;
+}
+
+uint32_t intake_receive(struct intake *intake, struct turn *turn, uint32_t peer, struct reader body, unsigned how)
+{
+    struct store_message_entry next;
+    uint64_t next_place;
+    uint32_t count = 0;
+    for (bool has_next = next_entry(intake, &body, &next, &next_place); has_next; count++) {
+        struct store_message_entry e = next;
+        uint64_t place = next_place;
+        has_next = next_entry(intake, &body, &next, &next_place);
+        receive_entry(intake, turn, peer, place, &e, how);
+    }
+    if (count > 0) {
+        replica_advance(intake->replica, turn);
+    }
+    return count;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The single way by which the entries of peers enter the replica, whether gossip, repair or a fetch brought them. An entry is checked
+ * against its owner and against purged deletes. An offer of a large value starts a fetch.
+ */
+#ifndef HEARSAY_REPLICATION_INTAKE_H
+#define HEARSAY_REPLICATION_INTAKE_H
+
+#include "core/replication/copies.h"
+#include "core/replication/fetch.h"
+
+struct intake {
+    struct exchange *exchange;
+    struct replica *replica;
+    struct peers *peers;
+    struct copies *copies;
+    struct fetch *fetch;
+    uint64_t repaired; /* the newest write that repair queued for the disk */
+};
+
+/* How an entry came. */
+enum { INTAKE_FROM_REPAIR = 1, INTAKE_WANTS_RECEIPT = 2 };
+
+void intake_init(struct intake *intake, struct exchange *exchange, struct copies *copies, struct fetch *fetch);
+/* Takes every entry of an ENTRIES section, and returns their number. */
+uint32_t intake_receive(struct intake *intake, struct turn *turn, uint32_t peer, struct reader body, unsigned how);
+
+/* The peer that sent a write. PEERS_NONE if this node made it. */
+static inline uint32_t intake_peer_of(const struct pending *write)
+{
+    return (uint32_t)write->source - 1;
+}
+
+static inline unsigned intake_how_of(const struct pending *write)
+{
+    return (unsigned)(write->source >> 32);
+}
+
+/* True while entries of a repair wait for the disk. The tree lacks them, so a comparison would find them again. */
+static inline bool intake_is_digesting(const struct intake *intake)
+{
+    return intake->repaired > intake->replica->batches.gone;
+}
+
+#endif

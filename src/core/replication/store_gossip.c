@@ -1,0 +1,536 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See store_gossip.h. Every packet stands for itself; nobody waits for an answer.
+ */
+#include "core/replication/store_gossip.h"
+
+#include "core/replication/talk.h"
+#include "core/spread/rumors.h"
+#include "core/store/purge.h"
+#include "core/turn/outbox.h"
+
+#define STORE_GOSSIP_IDS_MAX 150 /* in a packet */
+#define ROWS_EVERY_ROUNDS 8      /* who has what up to when is told */
+#define PACKETS_MAX 16           /* of entries, to one peer at once */
+#define ASK_EVERY_ROUNDS 64      /* who did not answer is asked again */
+#define WANTED_US 2000000u       /* a wanted id is not asked for again so soon */
+#define HOT_ROUNDS 15
+#define HOT_ROUNDS_ONE 21 /* with a fan-out of one */
+#define ODD_ROOTS 2       /* old roots that must differ in a row before it counts */
+#define EAGER_PEERS_MAX 64
+
+static uint64_t interval_us(const struct turn *turn)
+{
+    return turn_ms(turn->options->store_interval_ms);
+}
+
+void store_gossip_init(struct store_gossip *gossip, struct turn *turn)
+{
+    gossip->round.kind = TIMER_EXCHANGE;
+    gossip->eager.kind = TIMER_EXCHANGE_EAGER;
+    store_gossip_tune(gossip, turn);
+}
+
+void store_gossip_deinit(struct store_gossip *gossip, const struct hearsay_allocator *memory)
+{
+    hot_deinit(&gossip->hot, memory);
+}
+
+void store_gossip_tune(struct store_gossip *gossip, struct turn *turn)
+{
+    gossip->met = gossip->to_meet = 0;
+    timers_set(turn->timers, &gossip->round, turn->now + rng_below(turn->rng, interval_us(turn)) + 1);
+}
+
+/* ---- whom to talk to ------------------------------------------------------------------------------------------------------ */
+
+void store_gossip_on_able(struct store_gossip *gossip, struct turn *turn, uint32_t slot)
+{
+    uint32_t peer = peers_enter(gossip->peers, turn, &gossip->exchange->membership->members, slot);
+    struct talk t;
+    if (peer != PEERS_NONE) {
+        struct peer *p = &gossip->peers->list[peer];
+        purge_see(gossip->replica, turn, p->digest);
+        const struct tombstones_row *row = tombstones_row(&gossip->replica->tombstones, p->digest); /* perhaps from a former life */
+        p->equal_epoch = p->equal_epoch == 0 && row != NULL ? row->met : p->equal_epoch;
+    }
+    if (peer != PEERS_NONE && hlc_wall_ms(&gossip->replica->hlc, turn->host_now) != 0 &&
+        talk_begin(&t, gossip->exchange, turn, peer, 0, STORE_MESSAGE_PUSH, NULL)) {
+        talk_beacon(&t);
+        talk_rows(&t, false, 0);
+        standing_greet(gossip->standing, &t);
+        talk_end(&t, true);
+    }
+}
+
+void store_gossip_note_seed(struct store_gossip *gossip, const struct hearsay_address *address)
+{
+    const struct members *m = &gossip->exchange->membership->members;
+    bool is_known = address_same_place(members_address(m, m->self), address);
+    for (uint32_t i = 0; i < gossip->seed_count && i < STORE_GOSSIP_SEEDS; i++) {
+        is_known = is_known || address_same_place(&gossip->seeds[i], address);
+    }
+    if (!is_known) {
+        gossip->seeds[gossip->seed_count++ % STORE_GOSSIP_SEEDS] = *address;
+    }
+}
+
+/* ---- rounds ----------------------------------------------------------------------------------------------------------------- */
+
+static bool is_cold(const struct store_gossip *gossip, const struct turn *turn, const struct hot_entry *h)
+{
+    const struct hearsay_options *o = turn->options;
+    if (o->store_mode == HEARSAY_PUSH) {
+        return h->tells >= rumors_limit(turn);
+    }
+    uint32_t least = o->store_fanout == 1 ? HOT_ROUNDS_ONE : o->store_fanout == 2 ? (HOT_ROUNDS + HOT_ROUNDS_ONE) / 2 : HOT_ROUNDS;
+    return gossip->replica->store.merkle.horizon >= h->epoch && gossip->rounds - h->round >= least;
+}
+
+static void cool(struct store_gossip *gossip, struct turn *turn)
+{
+    for (uint32_t i = 0; i < gossip->hot.count; i++) {
+        if (is_cold(gossip, turn, &gossip->hot.list[i])) {
+            gossip->hot.list[i].id = 0;
+        }
+    }
+    hot_sweep(&gossip->hot);
+}
+
+/* Hot entries, freshest first; those that are no longer the newest of their key are forgotten. */
+static void tell_hot(struct store_gossip *gossip, struct talk *t)
+{
+    for (uint32_t i = gossip->hot.count; i-- > 0 && t->sent < PACKETS_MAX;) {
+        struct hot_entry *h = &gossip->hot.list[i];
+        const struct entry *entry = store_find_id(&gossip->replica->store, h->id);
+        if (entry == NULL) {
+            h->id = 0;
+        } else if (h->from != t->peer || h->tells > 0) { /* it told us itself: not in the first round */
+            (void)talk_entry(t, entry, 0);
+        }
+    }
+}
+
+static void put_ids(const struct store_gossip *gossip, struct talk *t)
+{
+    uint32_t first = gossip->hot.count > STORE_GOSSIP_IDS_MAX ? gossip->hot.count - STORE_GOSSIP_IDS_MAX : 0;
+    for (uint32_t i = gossip->hot.count; i-- > first;) {
+        talk_number(t, STORE_MESSAGE_IDS, gossip->hot.list[i].id);
+    }
+}
+
+static void open_round(struct store_gossip *gossip, struct turn *turn, uint32_t peer)
+{
+    static const enum store_message_kind kinds[] = {
+        [HEARSAY_PUSH] = STORE_MESSAGE_PUSH, [HEARSAY_PULL] = STORE_MESSAGE_PULL, [HEARSAY_PUSH_PULL] = STORE_MESSAGE_PUSH_PULL};
+    uint32_t mode = turn->options->store_mode;
+    bool must_say = purge_must_say(gossip->replica, gossip->peers->list[peer].digest), has_others = gossip->rounds % ROWS_EVERY_ROUNDS == 0;
+    struct talk t;
+    if ((mode == HEARSAY_PUSH && gossip->hot.count == 0 && !must_say) ||
+        !talk_begin(&t, gossip->exchange, turn, peer, 0, kinds[mode], NULL)) {
+        return; /* with nothing to push the beacon rides on pings */
+    }
+    talk_beacon(&t);
+    if (must_say || has_others) {
+        talk_rows(&t, has_others, gossip->rounds);
+    }
+    if (mode == HEARSAY_PUSH) {
+        tell_hot(gossip, &t);
+    } else {
+        put_ids(gossip, &t);
+    }
+    talk_end(&t, true);
+}
+
+static uint32_t find_seed(const struct store_gossip *gossip, struct turn *turn)
+{
+    uint32_t count = gossip->seed_count < STORE_GOSSIP_SEEDS ? gossip->seed_count : STORE_GOSSIP_SEEDS;
+    uint32_t peer = count == 0 ? PEERS_NONE : peers_find(gossip->peers, &gossip->seeds[rng_below(turn->rng, count)]);
+    return peer != PEERS_NONE && exchange_is_up(gossip->exchange, peer) ? peer : PEERS_NONE;
+}
+
+static bool is_seed(const struct store_gossip *gossip, uint32_t peer)
+{
+    for (uint32_t i = 0; i < gossip->seed_count && i < STORE_GOSSIP_SEEDS; i++) {
+        if (peers_find(gossip->peers, &gossip->seeds[i]) == peer) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Cassandra's Gossiper, besides the live peers of the fan-out: one that is unreachable, with chance down / (up + 1), and a seed, if none
+ * was met and with chance seeds / all unless hardly anybody is up. */
+static void meet_others(struct store_gossip *gossip, struct turn *turn, const uint32_t *met, uint32_t count)
+{
+    uint32_t up = 0, down = 0, lost = PEERS_NONE, seeds = gossip->seed_count < STORE_GOSSIP_SEEDS ? gossip->seed_count : STORE_GOSSIP_SEEDS;
+    bool met_seed = false;
+    for (uint32_t i = 0; i < gossip->peers->count; i++) {
+        bool is_up = exchange_is_up(gossip->exchange, i);
+        up += is_up;
+        if (!is_up && gossip->peers->list[i].address.size > 0 && rng_below(turn->rng, ++down) == 0) {
+            lost = i;
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        met_seed = met_seed || is_seed(gossip, met[i]);
+    }
+    if (lost != PEERS_NONE && rng_below(turn->rng, up + 1) < down) {
+        open_round(gossip, turn, lost);
+    }
+    uint32_t seed = met_seed ? PEERS_NONE : find_seed(gossip, turn);
+    if (seed != PEERS_NONE && (up < seeds || rng_below(turn->rng, up + down) < seeds)) {
+        open_round(gossip, turn, seed);
+    }
+}
+
+/* Others seal their epochs before us or after us, so half of their beacons are of epochs that we have only now. */
+static void compare_early_beacons(struct store_gossip *gossip, const struct turn *turn)
+{
+    for (uint32_t i = 0; i < gossip->peers->count && !purge_is_under_way(gossip->replica); i++) {
+        struct peer *p = &gossip->peers->list[i];
+        struct merkle_root root;
+        if (p->beacon.epoch > p->equal_epoch && !p->is_foreign && merkle_root_of(&gossip->replica->store.merkle, p->beacon.epoch, &root) &&
+            root.count == p->beacon.count && root.sum.lo == p->beacon.digest) {
+            p->equal_epoch = p->beacon.epoch;
+            purge_on_equal(gossip->replica, turn, p->digest, p->beacon.epoch);
+            standing_on_equal(gossip->standing, turn, i, p->beacon.epoch);
+        }
+    }
+}
+
+/* What is done once a round; then whom to meet in it is chosen. */
+static void begin_round(struct store_gossip *gossip, struct turn *turn)
+{
+    gossip->began_at = gossip->round.at;
+    gossip->met = gossip->to_meet = 0;
+    gossip->rounds++;
+    if (hlc_wall_ms(&gossip->replica->hlc, turn->host_now) == 0 || gossip->exchange->membership->members.is_leaving) {
+        return;
+    }
+    abilities_ask_some(gossip->abilities, gossip->exchange->membership, turn, gossip->rounds % ASK_EVERY_ROUNDS == 0);
+    cool(gossip, turn);
+    compare_early_beacons(gossip, turn);
+    standing_on_round(gossip->standing, turn, gossip->rounds);
+    handover_on_round(gossip->handover, turn);
+    gossip->to_meet = exchange_choose(gossip->exchange, turn, turn->options->store_fanout, gossip->chosen);
+    if (turn->options->store_cassandra) {
+        meet_others(gossip, turn, gossip->chosen, gossip->to_meet);
+    }
+}
+
+/* One after the other, spread over the round: what one told us, the next hears already. */
+void store_gossip_on_round(struct store_gossip *gossip, struct turn *turn)
+{
+    if (gossip->met >= gossip->to_meet) {
+        begin_round(gossip, turn);
+    }
+    if (gossip->met < gossip->to_meet) {
+        open_round(gossip, turn, gossip->chosen[gossip->met++]);
+        for (uint32_t i = 0; i < gossip->hot.count; i++) {
+            gossip->hot.list[i].tells++;
+        }
+        hot_sweep(&gossip->hot);
+    }
+    uint64_t next =
+        gossip->began_at + (gossip->met < gossip->to_meet ? interval_us(turn) * gossip->met / gossip->to_meet : interval_us(turn));
+    timers_set(turn->timers, &gossip->round, next > turn->now ? next : turn->now + interval_us(turn));
+}
+
+/* Every other time, by chance. */
+static bool is_odd(uint64_t now)
+{
+    return (now * 0x9e3779b97f4a7c15u) >> 63 != 0;
+}
+
+/* When all clocks were wrong, or all machines suspended together, each goes by what it heard from the others before, and could not tell its
+ * clock. So every other beacon tells that as our moment: for those whose clocks are like ours this is the truth, and the rest ignore the
+ * message. */
+size_t store_gossip_write_beacon(const struct store_gossip *gossip, const struct turn *turn, uint8_t *bytes, size_t capacity)
+{
+    struct writer w = writer_of(bytes, capacity);
+    struct store_message_head head = exchange_head(gossip->exchange, turn, STORE_MESSAGE_PUSH);
+    struct merkle_root root = merkle_root(&gossip->replica->store.merkle);
+    uint64_t wall_ms = hlc_wall_ms(&gossip->replica->hlc, turn->host_now);
+    if (gossip->hot.count > 0 || wall_ms == 0 || purge_is_under_way(gossip->replica)) {
+        return 0;
+    }
+    if (head.wall_ms == 0 && is_odd(turn->now)) {
+        head.wall_ms = wall_ms;
+        head.hlc = hlc_of_ms(wall_ms);
+    }
+    store_message_put_head(&w, &head);
+    store_message_put_beacon(&w, &(struct store_message_beacon){.epoch = root.epoch, .count = root.count, .digest = root.sum.lo});
+    return w.is_full ? 0 : w.size;
+}
+
+/* ---- eager copies ------------------------------------------------------------------------------------------------------------- */
+
+static bool take_token(struct store_gossip *gossip, const struct turn *turn)
+{
+    uint64_t rate = turn->options->store_eager_per_second, cost = 1000000 / rate, burst = 50000;
+    uint64_t full = gossip->tokens_at > turn->now ? gossip->tokens_at : turn->now;
+    if (full + cost > turn->now + burst + cost) {
+        return false;
+    }
+    gossip->tokens_at = full + cost;
+    return true;
+}
+
+void store_gossip_on_write(struct store_gossip *gossip, struct turn *turn, const struct pending *write)
+{
+    const struct entry *entry = write->entry;
+    struct hot_entry h = {.id = entry_id(write->place, entry->digest),
+                          .from = intake_peer_of(write),
+                          .round = gossip->rounds,
+                          .eager = (uint16_t)(turn->options->eager ? (rumors_limit(turn) + 1) / 2 : 0),
+                          .epoch = merkle_epoch_of(entry_moment(entry))};
+    uint64_t delay = turn->options->eager_delay_us;
+    if (!hot_add(&gossip->hot, turn->memory, &h)) {
+        turn->counters->drop_no_memory++;
+    } else if (h.eager > 0 && !gossip->eager.is_armed) {
+        timers_set(turn->timers, &gossip->eager, turn->now + delay / 3 + rng_below(turn->rng, delay - delay / 3 + 1));
+    }
+}
+
+static void clear_eager(struct store_gossip *gossip)
+{
+    for (uint32_t i = 0; i < gossip->hot.count; i++) {
+        gossip->hot.list[i].eager = 0;
+    }
+    gossip->hot.eager_count = 0;
+}
+
+/* What is owed to everybody but to whom it came from, in as many packets as the rate allows. False: no more may go out. */
+static bool tell_eager(struct store_gossip *gossip, struct turn *turn, uint32_t peer)
+{
+    struct talk t;
+    uint32_t paid = 0;
+    if (!talk_begin(&t, gossip->exchange, turn, peer, 0, STORE_MESSAGE_PUSH, NULL)) {
+        return false;
+    }
+    for (uint32_t i = gossip->hot.count; i-- > 0;) {
+        struct hot_entry *h = &gossip->hot.list[i];
+        if (h->eager == 0 || h->from == peer) {
+            continue;
+        }
+        while (paid <= t.sent) { /* each packet costs a token before it is filled */
+            if (!take_token(gossip, turn)) {
+                talk_end(&t, false);
+                return false;
+            }
+            paid++;
+        }
+        const struct entry *entry = store_find_id(&gossip->replica->store, h->id);
+        h->eager--;
+        if (entry != NULL) {
+            (void)talk_entry(&t, entry, 0);
+        }
+    }
+    talk_end(&t, false);
+    return true;
+}
+
+void store_gossip_on_eager(struct store_gossip *gossip, struct turn *turn)
+{
+    uint32_t chosen[EAGER_PEERS_MAX], most = 0;
+    for (uint32_t i = 0; i < gossip->hot.count; i++) {
+        most = gossip->hot.list[i].eager > most ? gossip->hot.list[i].eager : most;
+    }
+    most = most + 1 > EAGER_PEERS_MAX ? EAGER_PEERS_MAX : most + 1; /* one may be whom it came from */
+    uint32_t count = exchange_choose(gossip->exchange, turn, most, chosen);
+    for (uint32_t i = 0; i < count; i++) {
+        if (!tell_eager(gossip, turn, chosen[i])) {
+            break;
+        }
+    }
+    clear_eager(gossip);
+}
+
+/* ---- what others say ------------------------------------------------------------------------------------------------------------ */
+
+/* Ids in a small table on the stack, to look them up while walking the hot list. */
+struct id_set {
+    uint64_t ids[512];
+};
+
+static bool id_set_has(struct id_set *s, uint64_t id, bool adds)
+{
+    for (size_t i = (size_t)(id ^ id >> 32) % 512;; i = (i + 1) % 512) {
+        if (s->ids[i] == id) {
+            return true;
+        }
+        if (s->ids[i] == 0) {
+            s->ids[i] = adds ? id : 0;
+            return false;
+        }
+    }
+}
+
+static void want(struct store_gossip *gossip, struct turn *turn, uint32_t peer, struct talk *t, uint64_t id)
+{
+    if (store_find_id(&gossip->replica->store, id) == NULL &&
+        hot_request(&gossip->exchange->requests, turn->memory, id, peer, turn->now, turn->now + WANTED_US)) {
+        talk_number(t, STORE_MESSAGE_WANTED, id);
+    }
+}
+
+/* Answers a round of pull or push-pull: what they lack of what is hot here, and what we want of theirs. */
+static void answer_round(struct store_gossip *gossip, struct turn *turn, uint32_t peer, const struct store_message *m)
+{
+    struct id_set theirs = {{0}};
+    struct reader sections = m->sections, body;
+    enum store_message_section_type type;
+    struct talk t;
+    uint32_t count = 0;
+    if (!talk_begin(&t, gossip->exchange, turn, peer, 0, STORE_MESSAGE_ACK, NULL)) {
+        return;
+    }
+    while (store_message_next_section(&sections, &type, &body)) {
+        uint64_t id;
+        while (type == STORE_MESSAGE_IDS && count < STORE_GOSSIP_IDS_MAX && store_message_next_number(&body, &id)) {
+            count++;
+            if (id != 0 && !id_set_has(&theirs, id, true) && m->head.kind == STORE_MESSAGE_PUSH_PULL) {
+                want(gossip, turn, peer, &t, id);
+            }
+        }
+    }
+    for (uint32_t i = gossip->hot.count; i-- > 0 && t.sent < PACKETS_MAX;) {
+        struct hot_entry *h = &gossip->hot.list[i];
+        const struct entry *entry =
+            h->from == peer || id_set_has(&theirs, h->id, false) ? NULL : store_find_id(&gossip->replica->store, h->id);
+        if (entry != NULL) {
+            (void)talk_entry(&t, entry, 0);
+        }
+    }
+    talk_end(&t, false); /* with nothing to say nothing is said */
+}
+
+static void send_wanted(struct store_gossip *gossip, struct turn *turn, uint32_t peer, const struct store_message *m)
+{
+    struct reader sections = m->sections, body;
+    enum store_message_section_type type;
+    struct talk t;
+    if (!talk_begin(&t, gossip->exchange, turn, peer, 0, STORE_MESSAGE_ACK2, NULL)) {
+        return;
+    }
+    while (store_message_next_section(&sections, &type, &body)) {
+        uint64_t id;
+        while (type == STORE_MESSAGE_WANTED && t.sent < PACKETS_MAX && store_message_next_number(&body, &id)) {
+            const struct entry *entry = store_find_id(&gossip->replica->store, id);
+            if (entry != NULL) {
+                (void)talk_entry(&t, entry, 0);
+            }
+        }
+    }
+    talk_end(&t, false);
+}
+
+/* The member is equal with one who is equal with us: of a hundred we meet few ourselves within a minute. */
+static void note_equal(struct store_gossip *gossip, uint64_t member, uint32_t epoch)
+{
+    for (uint32_t i = 0; i < gossip->peers->count && epoch > 0; i++) {
+        struct peer *p = &gossip->peers->list[i];
+        if (p->digest == member) {
+            p->equal_epoch = epoch > p->equal_epoch ? epoch : p->equal_epoch;
+            return;
+        }
+    }
+}
+
+/* Who tells rows begins with its own, by the keyed digest of its name. With another store_secret that is another digest, and so is
+ * everything in its tree: repair would find differences without end. */
+static void check_secret(struct store_gossip *gossip, struct turn *turn, struct peer *p, uint64_t self)
+{
+    bool is_foreign = self != p->digest;
+    if (is_foreign && !p->is_foreign && p->slot != MEMBERS_NONE) {
+        struct hearsay_event event = {.type = HEARSAY_REPAIR_DONE,
+                                      .text = "it has another store_secret: give all members the same",
+                                      .member.name = members_name(&gossip->exchange->membership->members, p->slot)};
+        outbox_notify(turn->outbox, &event);
+    }
+    if (is_foreign && !p->is_foreign) {
+        replica_note_equal(gossip->replica, 0); /* we may both have been empty */
+    }
+    p->is_foreign = is_foreign;
+}
+
+/* Up to which epoch others have what the peer has: true of us, too, if it is equal with us just now, at epoch `equal`; 0: it is not. */
+static void hear_rows(struct store_gossip *gossip, struct turn *turn, uint32_t peer, const struct store_message *m, uint32_t equal)
+{
+    struct reader sections = m->sections, body;
+    enum store_message_section_type type;
+    while (store_message_next_section(&sections, &type, &body)) {
+        for (bool is_first = true; type == STORE_MESSAGE_EQUAL && reader_left(&body) >= 12; is_first = false) {
+            uint64_t member = reader_u64(&body);
+            if (is_first) {
+                check_secret(gossip, turn, &gossip->peers->list[peer], member);
+            }
+            uint32_t epoch = reader_u32(&body);
+            purge_on_row(gossip->replica, gossip->peers->list[peer].digest, equal, member, epoch);
+            note_equal(gossip, member, epoch < equal ? epoch : equal);
+        }
+    }
+}
+
+/* Equal, different, or too early or late to say; true when equal. An old root of ours lacks what came late since; so only several in a row
+ * count. */
+static bool hear_beacon(struct store_gossip *gossip, struct turn *turn, uint32_t peer, const struct store_message_beacon *beacon)
+{
+    const struct merkle *tree = &gossip->replica->store.merkle;
+    struct peer *p = &gossip->peers->list[peer];
+    struct merkle_root root = merkle_root(tree);
+    p->beacon = *beacon;
+    if (p->is_foreign || purge_is_under_way(gossip->replica)) {
+        return false;
+    }
+    if (reconcile_must_fill(gossip->repair, beacon)) {
+        reconcile_on_difference(gossip->repair, turn, peer, beacon);
+        return false;
+    }
+    bool is_present = root.epoch == beacon->epoch;
+    if (!is_present && (beacon->epoch > root.epoch || !merkle_root_of(tree, beacon->epoch, &root))) {
+        return false;
+    }
+    if (root.count == beacon->count && root.sum.lo == beacon->digest) {
+        p->odd = 0;
+        p->equal_epoch = beacon->epoch > p->equal_epoch ? beacon->epoch : p->equal_epoch;
+        purge_on_equal(gossip->replica, turn, p->digest, beacon->epoch);
+        return true;
+    }
+    if (!is_present) {
+        p->odd += beacon->epoch != p->odd_epoch;
+        p->odd_epoch = beacon->epoch;
+    }
+    if (is_present || p->odd >= ODD_ROOTS) {
+        p->odd = 0;
+        reconcile_on_difference(gossip->repair, turn, peer, beacon);
+    }
+    return false;
+}
+
+void store_gossip_on_message(struct store_gossip *gossip, struct turn *turn, uint32_t peer, const struct store_message *m)
+{
+    struct reader sections = m->sections, body;
+    enum store_message_section_type type;
+    while (store_message_next_section(&sections, &type, &body)) {
+        if (type == STORE_MESSAGE_ENTRIES) {
+            (void)intake_receive(gossip->intake, turn, peer, body, 0);
+        } else if (type == STORE_MESSAGE_ITEMS) {
+            large_events_on_ids(gossip->large_events, turn, gossip->peers->list[peer].slot,
+                                body); /* from 0.1.0, before it knows that we fetch */
+        }
+    }
+    if (m->head.kind == STORE_MESSAGE_PULL || m->head.kind == STORE_MESSAGE_PUSH_PULL) {
+        answer_round(gossip, turn, peer, m);
+    } else if (m->head.kind == STORE_MESSAGE_ACK) {
+        send_wanted(gossip, turn, peer, m);
+    }
+    bool is_equal = m->has_beacon && hear_beacon(gossip, turn, peer, &m->beacon);
+    hear_rows(gossip, turn, peer, m, is_equal ? m->beacon.epoch : 0);
+    standing_on_message(gossip->standing, turn, peer, m);
+    if (is_equal && !gossip->peers->list[peer].is_foreign) {
+        standing_on_equal(gossip->standing, turn, peer, m->beacon.epoch);
+    }
+    handover_on_message(gossip->handover, turn, peer, m);
+}
