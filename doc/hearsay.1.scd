@@ -272,7 +272,8 @@ Prints the agent's last log lines, then log and events as they happen.
 ## hearsay status [--all] [--format text|json]
 
 Asks all members for their problems, and prints each with its age and its remedy. It also names the members that do not answer, and shows the
-members by state, the store and the services in trouble. *--all* does not shorten long lists. The exit code is 0 without problems, and otherwise 1.
+members by state, the store and the services in trouble. *--all* does not shorten long lists. The exit code is 0 without problems or with only
+_alone_, and otherwise 1.
 
 	hearsay status
 
@@ -446,7 +447,8 @@ running this command with *--names*.
 
 ## hearsay debug [flags] [FILE|-]
 
-Writes one .tar.gz file for a support request, by default hearsay-debug-TIME.tar.gz. It has a folder for each living member, with its
+Writes one .tar.gz file for a support request, by default hearsay-debug-TIME.tar.gz; if the current folder cannot be written, that goes
+into $TMPDIR, /tmp or /dev/shm. It has a folder for each living member, with its
 problems, views, timeline, settings, metrics and recent log, each up to 1 MiB. missing.txt lists what a member did not send. The archive has
 names, addresses, tags and the output of checks. It has no keys, tokens, command lines of scripts or values of the store.
 
@@ -474,7 +476,7 @@ Exit code 1 if some could not be read.
 
 	tcpdump -i any -w - udp port 7946 | hearsay decode
 
-## hearsay doctor [flags] SEED...
+## hearsay doctor [flags] [SEED...]
 
 Asks every member that the seeds know for its view of the cluster, compares the views, and prints findings, worst first, each with its evidence and
 what to do next. It finds groups that see different members, members that are up for some and dead for others, reused addresses, conflicts of names,
@@ -482,6 +484,9 @@ addresses and tags, blocked UDP or TCP, frozen, slow and lagging nodes, mixes of
 other, silences of Alertmanager and keys of dskit that some members lack, and clocks of hearsay nodes that are more than half a second off.
 It does not join the cluster. Each member answers one exchange and three pings. In clusters
 of more than 100 members it asks about 100 for their view and pings the others, 50,000 at most.
+
+Without seeds it asks the local agent for its address, its addresses to join, its keys and its label; *--rpc-addr* and *--rpc-auth* name
+another agent. Findings give each member's address and DNS name. If all findings could be news on its way, it looks up to three more times.
 
 *--encrypt* _KEY_|_@FILE_
 	A key of the cluster, in base64, or a file with a key or a keyring. Repeatable.

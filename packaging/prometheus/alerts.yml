@@ -5,8 +5,11 @@ groups:
   - name: hearsay
     rules:
       # Covers every kind in doc/problems.md. A cluster sends one alert for each kind, however many agents report it.
+      # The only agent of a job may be alone.
       - alert: HearsayProblem
-        expr: sum by (job, id, severity) (hearsay_problem)
+        expr: >-
+          sum by (job, id, severity)
+          (hearsay_problem{id!="alone"} or hearsay_problem and on (job) count by (job) (hearsay_info) > 1)
         for: 1m
         annotations:
           summary: "{{ $labels.id }}, reported by {{ $value }} of the agents"

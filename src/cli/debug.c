@@ -112,15 +112,28 @@ static int collect(struct bundle *bundle)
     return result;
 }
 
+/* In the first folder that can be written. A container with a read-only root still has /dev/shm. */
+static void choose_path(char *path, size_t size)
+{
+    const char *const folders[] = {getenv("TMPDIR"), "/tmp", "/dev/shm"};
+    const char *folder = NULL;
+    char name[64];
+    for (size_t i = 0; i < sizeof folders / sizeof folders[0] && folder == NULL && access(".", W_OK) != 0; i++) {
+        folder = folders[i] != NULL && access(folders[i], W_OK) == 0 ? folders[i] : NULL;
+    }
+    strftime(name, sizeof name, FOLDER "-%Y%m%dT%H%M%SZ.tar.gz", gmtime(&(time_t){time(NULL)}));
+    snprintf(path, size, "%s%s%s", folder == NULL ? "" : folder, folder == NULL ? "" : "/", name);
+}
+
 static int run(int count, char **arguments)
 {
-    char dated[64];
-    strftime(dated, sizeof dated, FOLDER "-%Y%m%dT%H%M%SZ.tar.gz", gmtime(&(time_t){time(NULL)}));
+    char dated[4096];
+    choose_path(dated, sizeof dated);
     const char *path = count > 0 ? arguments[0] : dated;
     bool is_file = strcmp(path, "-") != 0;
     int fd = is_file ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : dup(STDOUT_FILENO);
     if (fd < 0) {
-        return command_fail("cannot create %s: %s; give another file", path, strerror(errno));
+        return command_fail("cannot create %s: %s; give another file, or - for standard output", path, strerror(errno));
     }
     struct bundle bundle = {.tar = must(gzdopen(fd, "wb"))};
     int result = collect(&bundle);

@@ -97,6 +97,13 @@ static size_t count_problems(const json_t *status)
     return json_array_size(json_object_get(status, "problems")) + json_array_size(json_object_get(status, "silent"));
 }
 
+/* To be alone is normal for a cluster of one. */
+static bool is_well(const json_t *status)
+{
+    const json_t *first = json_array_get(json_object_get(status, "problems"), 0);
+    return count_problems(status) == (first != NULL && strcmp(PROBLEM_FIELD(first, "id"), "alone") == 0 ? 1U : 0U);
+}
+
 static void print_problems(const json_t *status)
 {
     char text[PROBLEM_TEXT], age[16];
@@ -180,7 +187,7 @@ static int run_status(int count, char **arguments)
     } else {
         print_status(status);
     }
-    int code = count_problems(status) == 0 ? EXIT_DONE : EXIT_FAILED;
+    int code = is_well(status) ? EXIT_DONE : EXIT_FAILED;
     json_decref(status);
     return code;
 }

@@ -41,7 +41,8 @@ finds label "^problem +$net.1:7373 closes the connection without an answer: .* i
 finds seed-silent "^warning +nobody answers at $net.99:7946" "$net.1" "$net.99"
 expect 2 '^warning +nobody answers at' "$net.99"
 expect 2 "cannot resolve|is no port" "$net.1:99999"
-expect 2 'an argument is missing'
+expect 2 'without an agent, give the address of a member'
+expect 2 'this agent cannot tell its addresses' --rpc-addr "$net.1"
 
 # on the way from here
 drop ip saddr 127.0.0.1 ip daddr "$net.3" udp dport 7946

@@ -172,6 +172,19 @@ static void a_change_of_address_is_no_name_conflict(void **state)
     SAYS("Two nodes claim");
 }
 
+static void a_goodbye_from_before_a_restart_is_no_accusation(void **state)
+{
+    (void)state;
+    struct story_record *own = say(1000, "n3", "note", "refuted");
+    strcpy(own->accuser, "n3");
+    story_sentence(own, verdict, sizeof verdict);
+    assert_non_null(strstr(verdict, "our goodbye from before the restart"));
+    SAYS("n3 is well");
+    strcpy(own->accuser, "n1");
+    story_sentence(own, verdict, sizeof verdict);
+    assert_non_null(strstr(verdict, "we were accused by n1"));
+}
+
 static void a_leave_intent_names_no_author(void **state)
 {
     (void)state;
@@ -200,6 +213,7 @@ int main(void)
         cmocka_unit_test_setup(one_node_keeps_a_crash_and_a_later_cut_apart, begin),
         cmocka_unit_test_setup(an_old_refusal_does_not_outweigh_silent_probes, begin),
         cmocka_unit_test_setup(a_change_of_address_is_no_name_conflict, begin),
+        cmocka_unit_test_setup(a_goodbye_from_before_a_restart_is_no_accusation, begin),
         cmocka_unit_test_setup(a_leave_intent_names_no_author, begin),
         cmocka_unit_test_setup(a_member_that_does_not_answer_is_not_well, begin),
     };

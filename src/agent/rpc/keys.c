@@ -5,6 +5,7 @@
 #include "agent/rpc/keys.h"
 
 #include "agent/base/disk_queue.h"
+#include "agent/config/config.h"
 #include "agent/config/secret.h"
 #include "agent/log/problems.h"
 #include "agent/peers/query.h"
@@ -254,6 +255,45 @@ bool keys_remove(struct session *session, uint64_t seq, struct hearsay_bytes bod
 bool keys_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     return run(session, seq, body, HEARSAY_KEYS_LIST, "key listing");
+}
+
+static size_t put_addresses(struct text *out, const struct words *addresses)
+{
+    for (size_t i = 0; i < addresses->count; i++) {
+        fields_put(out, FIELDS(field_str("Addr", addresses->at[i])));
+    }
+    return addresses->count;
+}
+
+bool keys_seeds(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    static const struct config none;
+    const struct agent *agent = session->agent;
+    const struct config *config = agent->config == NULL ? &none : agent->config;
+    struct hearsay_member self = {0};
+    struct hearsay_key key;
+    struct text seeds = {0};
+    uint8_t room[HEARSAY_KEYS_MAX * 48];
+    struct writer keys = writer_of(room, sizeof room);
+    char own[64];
+    size_t key_count = 0;
+    bool is_encrypted = hearsay_key_at(agent->node, 0, &key), may_have = session->may_use_keys == NULL || session->may_use_keys(session);
+    (void)body;
+    for (; may_have && hearsay_key_at(agent->node, key_count, &key); key_count++) {
+        fields_write(&keys, FIELDS(field_bin("Key", bytes_of(key.bytes, key.size))));
+    }
+    (void)hearsay_next_member(agent->node, &(size_t){0}, &self);
+    hearsay_address_text(&self.address, own, sizeof own);
+    fields_put(&seeds, FIELDS(field_str("Addr", own)));
+    size_t count = 1 + put_addresses(&seeds, &config->retry_join);
+    count += put_addresses(&seeds, &config->start_join);
+    session_answer(session, seq,
+                   FIELDS(field_array("Seeds", count, text_bytes(&seeds)), field_str("Label", config->label == NULL ? "" : config->label),
+                          field_bool("Encrypted", is_encrypted), field_array("Keys", key_count, writer_bytes(&keys))));
+    explicit_bzero(room, sizeof room);
+    explicit_bzero(&key, sizeof key);
+    text_deinit(&seeds);
+    return true;
 }
 
 /* ---- our own --------------------------------------------------------------------------------------------------------------------- */

@@ -13,6 +13,8 @@ bool keys_install(struct session *session, uint64_t seq, struct hearsay_bytes bo
 bool keys_use(struct session *session, uint64_t seq, struct hearsay_bytes body);
 bool keys_remove(struct session *session, uint64_t seq, struct hearsay_bytes body);
 bool keys_list(struct session *session, uint64_t seq, struct hearsay_bytes body);
+/* What `hearsay doctor` needs to reach the cluster: addresses, label, and the keys if the client may have them. */
+bool keys_seeds(struct session *session, uint64_t seq, struct hearsay_bytes body);
 
 /* Writes our keyring into its file (NULL = it is kept nowhere), and says in the log how that went. Without a file kept is called at once, and without
  * an error: nobody expects more of such an agent. */

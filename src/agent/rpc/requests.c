@@ -285,6 +285,7 @@ static const struct request_kind kinds[] = {
     {"use-key", true, keys_use},
     {"remove-key", true, keys_remove},
     {"list-keys", false, keys_list},
+    {"seeds", false, keys_seeds},
     {"top", false, overview_answer},
     {"document", true, reports_document},
     {"documents", true, reports_documents},

@@ -386,10 +386,12 @@ void census_free(struct census *c)
         hearsay_inspect_destroy(c->looks[i].inspection.look);
         free(c->observations[i].claims);
         free(c->observations[i].report);
+        free(c->observations[i].dns_name);
     }
     for (uint32_t i = 0; i < c->subject_count; i++) {
         free(c->subjects[i].key);
         free(c->subjects[i].name);
+        free(c->subjects[i].id);
     }
     free(c->looks);
     free(c->observations);

@@ -29,7 +29,8 @@ struct claim {
 /* Somebody who is talked about, or who answered. */
 struct subject {
     char *key;     /* the name as it was told */
-    char *name;    /* the same, safe to show */
+    char *name;    /* the same, safe to show; or its host's name, see whereabouts.h */
+    char *id;      /* in that case its own name, safe to show; else NULL */
     uint32_t look; /* the look at it, CENSUS_NONE: nobody looked, or somebody else lives there */
     uint32_t tenant; /* the look at its address that found somebody else there, or CENSUS_NONE */
     bool has_left; /* nobody believes it up, and somebody saw it leave */
@@ -45,6 +46,11 @@ struct observation {
     uint32_t claim_count; /* subjects that were known when it was read; later ones it never named */
     char *report;         /* its own list of problems, or NULL */
     bool is_seen;
+    uint32_t seed;    /* the same for all addresses of one seed; 0: it is no seed */
+    bool is_optional; /* an agent's address to join, where nobody needs to be */
+    char *dns_name;   /* NULL: not known */
+    bool is_nameless; /* DNS says that it has none */
+    bool is_local;    /* an address of this host */
 };
 
 struct census {
@@ -59,7 +65,7 @@ struct census {
     uint32_t *look_at; /* parallel to addresses: the look there, or CENSUS_NONE */
     uint32_t address_count, address_capacity;
     struct table by_name, by_address;
-    uint64_t took_us;
+    uint64_t took_us, dns_us;
     bool is_cut; /* more were named than CENSUS_LOOKS_MAX */
 };
 

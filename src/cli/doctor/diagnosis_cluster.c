@@ -109,6 +109,19 @@ static bool are_apart(const struct groups *g, const struct census *c, uint32_t a
     return true;
 }
 
+/* Groups behind one name are meant to be one cluster. memberlist forgets a failed member after half a minute. */
+static bool share_a_seed(const struct groups *g, const struct census *c, uint32_t a, uint32_t b)
+{
+    for (uint32_t i = 0; i < c->view_count; i++) {
+        for (uint32_t j = 0; g->of[i] == a && c->observations[i].seed != 0 && j < c->view_count; j++) {
+            if (g->of[j] == b && c->observations[j].seed == c->observations[i].seed) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Who is up for one group and not for the other. */
 static void show_difference(struct finding *one, const struct census *c, struct groups *g, uint32_t a, uint32_t b)
 {
@@ -139,11 +152,14 @@ static bool say_groups(const struct census *c, struct groups *g, struct findings
     }
     bool have_met, is_split = are_apart(g, c, g->order[0], g->order[1], &have_met);
     struct finding *one =
-        is_split && have_met
+        is_split && (have_met || share_a_seed(g, c, g->order[0], g->order[1]))
             ? findings_add(f, FINDING_PROBLEM, "split-brain",
-                           "the groups cannot reach each other: repair the network between them, then join a member of one group to the other",
+                           "the groups cannot reach each other: repair the network between them (firewall, NetworkPolicy; TCP and UDP). "
+                           "If they then stay apart, join a member of one group to the other",
                            "split brain, %u views: %s", g->count, text)
-        : is_split ? findings_add(f, FINDING_PROBLEM, "fragments", "if they should be one cluster, join a member of one to the other",
+        : is_split ? findings_add(f, FINDING_PROBLEM, "fragments",
+                                  "if they should be one cluster, check the network between them (firewall, NetworkPolicy; TCP and UDP), "
+                                  "since members forget whom they cannot reach. Then join a member of one to the other",
                                   "%u separate clusters, or parts that have forgotten each other: %s", g->count, text)
                    : findings_add(f, FINDING_PROBLEM, "views", "right after a change this is normal; look again after a push/pull interval",
                                   "%u views: %s", g->count, text);
@@ -270,6 +286,6 @@ bool diagnosis_of_cluster(const struct census *c, struct findings *f)
     compare_versions(c, f);
     compare_clocks(c, f);
     compare_places(c, f);
-    diagnosis_of_products(c, f);
+    diagnosis_of_products(c, is_split, f);
     return is_split;
 }

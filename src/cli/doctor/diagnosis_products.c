@@ -98,10 +98,12 @@ static void compare_states(const struct census *c, struct findings *f)
     }
 }
 
-void diagnosis_of_products(const struct census *c, struct findings *f)
+void diagnosis_of_products(const struct census *c, bool is_split, struct findings *f)
 {
     compare_kinds(c, f);
     compare_ranges(c, f);
     compare_builds(c, f);
-    compare_states(c, f);
+    if (!is_split) {
+        compare_states(c, f);
+    }
 }

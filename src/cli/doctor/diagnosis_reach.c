@@ -4,6 +4,7 @@
  */
 #include "cli/doctor/diagnosis.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,7 +36,13 @@ static bool any_seen(const struct census *c)
     return false;
 }
 
-/* Everybody knows that it is down. Who left is not missed. */
+/* A host that refuses has no such process. Of one that says nothing we do not know that. */
+static bool is_out_of_reach(const struct inspection *i)
+{
+    return !i->has_connected && i->acks == 0 && i->tcp_error != 0 && i->tcp_error != ECONNREFUSED;
+}
+
+/* Everybody considers it failed. Who left is not missed. */
 static void say_down(const struct census *c, uint32_t number, unsigned observers, struct findings *f)
 {
     const struct observation *o = &c->observations[number];
@@ -43,10 +50,65 @@ static void say_down(const struct census *c, uint32_t number, unsigned observers
     if (c->subjects[o->subject].has_left) {
         return;
     }
-    finding_show(findings_add(f, FINDING_PROBLEM, "down", "start it again, or remove it with hearsay force-leave NAME",
-                              "%s is down: it does not answer at %s, and all %u members that were asked consider it failed", census_name(c, number),
-                              o->address, observers),
+    bool may_run = is_out_of_reach(i);
+    finding_show(findings_add(f, FINDING_PROBLEM, "down",
+                              may_run ? "if it runs, repair the network to it (firewall, NetworkPolicy), and it returns by itself. If its host "
+                                        "is gone for good, run hearsay force-leave NAME"
+                                      : "start it again, or remove it with hearsay force-leave NAME",
+                              "%s is %s: it does not answer at %s, and all %u members that were asked consider it failed", census_name(c, number),
+                              may_run ? "cut off, or its host is down" : "down", o->address, observers),
                  "stream: %s; %u pings without an answer", strerror(i->tcp_error), i->pings);
+}
+
+/* Caches keep the address of a deleted pod for a while. Its member has left, or it alone among the addresses of its seed has lost its name. */
+static bool is_outdated(const struct census *c, uint32_t number)
+{
+    const struct observation *o = &c->observations[number];
+    for (uint32_t i = 0; i < c->view_count; i++) {
+        const struct observation *other = &c->observations[i];
+        if (!other->is_seen || other->seed != o->seed) {
+            continue;
+        }
+        if (o->is_nameless && other->dns_name != NULL) {
+            return true;
+        }
+        for (uint32_t s = 0; s < other->claim_count; s++) {
+            if (other->claims[s].status == HEARSAY_LEFT && c->look_at[other->claims[s].address] == number) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static void say_silent_seed(const struct census *c, uint32_t number, struct findings *f)
+{
+    const struct observation *o = &c->observations[number];
+    const struct inspection *i = &c->looks[number].inspection;
+    bool is_old = is_outdated(c, number);
+    const char *next = is_old               ? "nothing: the name still lists an address that is no longer in use"
+                       : is_out_of_reach(i) ? "if a node runs there, repair the network to it (firewall, NetworkPolicy); else check the address"
+                                            : "check the address, and that a node runs there";
+    finding_show(findings_add(f, is_old || o->is_optional ? FINDING_NOTE : FINDING_WARNING, "seed-silent", next, "nobody answers at %s", o->address),
+                 "stream: %s; %u pings without an answer", strerror(i->tcp_error), i->pings);
+}
+
+/* Doctor runs beside the only member that answers, so one fault at this end explains the silence of all others. */
+static void say_cut_off(const struct census *c, struct findings *f)
+{
+    uint32_t here = CENSUS_NONE, silent = 0, answering = 0;
+    for (uint32_t i = 0; i < c->look_count; i++) {
+        const struct observation *o = &c->observations[i];
+        const struct inspection *it = &c->looks[i].inspection;
+        here = o->is_local ? i : here;
+        answering += it->has_connected || it->acks > 0;
+        silent += is_out_of_reach(it) && (o->subject != CENSUS_NONE || o->dns_name != NULL || !(o->is_optional || is_outdated(c, i)));
+    }
+    if (here != CENSUS_NONE && answering == 1 && silent >= 2) {
+        findings_add(f, FINDING_PROBLEM, "cut-off",
+                     "check the network of this host or pod first (firewall, NetworkPolicy), and run doctor beside another member",
+                     "%s, on this host, is probably cut off: none of the %u others answers", census_name(c, here), silent);
+    }
 }
 
 /* Neither stream nor ping: dead, or cut off from here. */
@@ -56,9 +118,7 @@ static void say_silent(const struct census *c, uint32_t number, struct findings 
     const struct inspection *i = &c->looks[number].inspection;
     unsigned observers = 0, up = o->subject == CENSUS_NONE ? 0 : believers(c, o->subject, &observers);
     if (o->subject == CENSUS_NONE) {
-        finding_show(findings_add(f, FINDING_WARNING, "seed-silent", "check the address, and that a node runs there",
-                                  "nobody answers at %s", o->address),
-                     "stream: %s; %u pings without an answer", strerror(i->tcp_error), i->pings);
+        say_silent_seed(c, number, f);
     } else if (up > 0) {
         finding_show(
             findings_add(f, FINDING_PROBLEM, "unreachable",
@@ -260,6 +320,7 @@ static void say_clocks(const struct census *c, struct findings *f)
 
 void diagnosis_of_reach(const struct census *c, struct findings *f)
 {
+    say_cut_off(c, f);
     for (uint32_t i = 0; i < c->look_count; i++) {
         const struct inspection *it = &c->looks[i].inspection;
         if (!it->has_connected && it->acks == 0 && !c->looks[i].is_other_name) {

@@ -6,8 +6,11 @@
 #include "cli/command.h"
 #include "cli/doctor/diagnosis.h"
 #include "cli/doctor/look.h"
+#include "cli/doctor/seeds.h"
+#include "cli/doctor/whereabouts.h"
 #include "cli/plain.h"
 
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,8 +18,9 @@
 
 #define PINGS 3
 #define PING_WAIT_MS 400
+#define ROUNDS 4 /* at most, a fifth of the timeout or a second apart */
 
-enum { DOCTOR_HEALTHY = 0, DOCTOR_FINDINGS = 1, DOCTOR_BLIND = 2 };
+enum { DOCTOR_HEALTHY = 0, DOCTOR_FINDINGS = 1, DOCTOR_BLIND = 2, DOCTOR_AGAIN = -1 };
 
 static const char *format = "text";
 
@@ -57,9 +61,13 @@ static json_t *looked_at(const struct census *c)
     for (uint32_t i = 0; i < c->look_count; i++) {
         const struct inspection *it = &c->looks[i].inspection;
         const struct observation *o = &c->observations[i];
-        json_t *one = json_pack("{s:s, s:s, s:b, s:b, s:i, s:i}", "name", o->subject == CENSUS_NONE ? "" : c->subjects[o->subject].name, "addr",
+        const struct subject *s = o->subject == CENSUS_NONE ? NULL : &c->subjects[o->subject];
+        json_t *one = json_pack("{s:s, s:s, s:b, s:b, s:i, s:i}", "name", s == NULL ? "" : s->id != NULL ? s->id : s->name, "addr",
                                 o->address, "seen", o->is_seen, "only_pinged", c->looks[i].is_brief, "pings", (int)it->pings,
                                 "answered", (int)it->acks);
+        if (o->dns_name != NULL) {
+            json_object_set_new(one, "dns_name", json_string(o->dns_name));
+        }
         if (it->acks > 0) {
             json_object_set_new(one, "rtt_us", json_integer((json_int_t)(it->rtt_sum_us / it->acks)));
         }
@@ -85,86 +93,94 @@ static void print_json(const struct census *c, const struct findings *f)
     json_decref(root);
 }
 
-static int judge(struct census *c, bool is_json)
+/* Is all that is wrong what news on its way looks like, as after a rollout? */
+static bool may_pass(const struct findings *f)
+{
+    static const char *const kinds[] = {"views",         "unheard", "fragments",   "name-conflict", "left-but-answers", "address-conflict",
+                                        "state-differs", "slow",    "packet-loss", "suspected",     "address-reused"};
+    size_t passing = 0;
+    for (size_t i = 0; i < f->count; i++) {
+        for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
+            passing += f->at[i].severity != FINDING_NOTE && strcmp(f->at[i].kind, kinds[k]) == 0;
+        }
+    }
+    return passing > 0 && passing == findings_serious(f);
+}
+
+static int judge(struct census *c, bool is_json, bool is_last)
 {
     struct findings f = {.count = 0};
+    whereabouts_find(c);
     bool is_split = diagnosis_of_cluster(c, &f);
     diagnosis_of_reach(c, &f);
     diagnosis_of_views(c, is_split, &f);
     json_t *reports = diagnosis_of_reports(c, &f);
-    findings_sort(&f);
-    if (is_json) {
-        print_json(c, &f);
-    } else {
-        print_text(c, &f);
+    int answer = DOCTOR_AGAIN;
+    if (is_last || !may_pass(&f)) {
+        findings_sort(&f);
+        whereabouts_show(c, &f);
+        (is_json ? print_json : print_text)(c, &f);
+        answer = views_of(c) == 0 ? DOCTOR_BLIND : findings_serious(&f) > 0 || f.is_short ? DOCTOR_FINDINGS : DOCTOR_HEALTHY;
     }
-    int answer = views_of(c) == 0 ? DOCTOR_BLIND : findings_serious(&f) > 0 || f.is_short ? DOCTOR_FINDINGS : DOCTOR_HEALTHY;
     findings_free(&f);
     json_decref(reports);
     return answer;
 }
 
-/* All places of all seeds; NULL after saying why. */
-static struct place *resolve(int count, char **arguments, size_t *places)
+static int examine(const struct seeds *seeds, const struct look_rules *rules, bool is_json, bool is_last)
 {
-    struct places found;
-    struct place *seeds = malloc((size_t)count * sizeof found.at);
-    *places = 0;
-    for (int i = 0; seeds != NULL && i < count; i++) {
-        if (!place_resolve(arguments[i], "7946", &found)) {
-            free(seeds);
-            return NULL;
-        }
-        memcpy(seeds + *places, found.at, found.count * sizeof found.at[0]);
-        *places += found.count;
+    struct census census;
+    int answer = DOCTOR_BLIND;
+    bool is_shown = isatty(STDERR_FILENO), is_taken = census_take(&census, seeds->places, seeds->count, rules, is_shown ? tell : NULL);
+    if (is_shown) {
+        fputs("\r\033[K", stderr);
     }
-    return seeds;
+    if (is_taken) {
+        seeds_mark(seeds, &census);
+        answer = judge(&census, is_json, is_last);
+    } else {
+        command_fail("out of memory");
+    }
+    census_free(&census);
+    return answer;
 }
 
 static int run(int count, char **arguments)
 {
     struct hearsay_inspect_options options;
-    struct census census;
     struct look_rules rules = {.options = &options, .ping_wait_ms = PING_WAIT_MS, .pings = PINGS};
-    bool is_json, is_shown = isatty(STDERR_FILENO);
+    struct seeds seeds = {.count = 0};
+    bool is_json;
     int answer = DOCTOR_BLIND;
-    size_t places;
-    struct place *seeds;
-    if (!command_format(format, &is_json) || !look_read_flags(&options, &rules.timeout_ms) ||
-        (seeds = resolve(count, arguments, &places)) == NULL) {
-        return DOCTOR_BLIND;
+    if (command_format(format, &is_json) && (count > 0 ? seeds_resolve(&seeds, count, arguments) : seeds_ask_agent(&seeds)) &&
+        look_read_flags(&options, &rules.timeout_ms)) {
+        for (int round = 1; (answer = examine(&seeds, &rules, is_json, round == ROUNDS)) == DOCTOR_AGAIN; round++) {
+            poll(NULL, 0, (rules.timeout_ms < 5000 ? rules.timeout_ms : 5000) / 5);
+        }
+        look_forget(&options);
     }
-    bool is_taken = census_take(&census, seeds, places, &rules, is_shown ? tell : NULL);
-    if (is_shown) {
-        fputs("\r\033[K", stderr);
-    }
-    if (is_taken) {
-        answer = judge(&census, is_json);
-    } else {
-        command_fail("out of memory");
-    }
-    census_free(&census);
-    look_forget(&options);
-    free(seeds);
+    seeds_free(&seeds);
     return answer;
 }
 
 static const struct flag flags[] = {
     LOOK_FLAGS,
     {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_RPC_FLAGS,
     {.name = NULL},
 };
 
 const struct command command_doctor = {
     .name = "doctor",
     .summary = "check all members of a cluster and report problems",
-    .usage = "doctor [flags] SEED...",
+    .usage = "doctor [flags] [SEED...]",
     .text = "  Asks the members that the seeds know for their views, compares these and prints findings, worst first, each with its evidence and\n"
             "  what to do next. It does not join the cluster. Each member answers one exchange and three pings. In a cluster of more than 100\n"
-            "  members, some are asked for their view and the others are pinged. Exit code 0: healthy, 1: findings, 2: no member could be asked.\n\n"
+            "  members, some are asked for their view and the others are pinged. Exit code 0: healthy, 1: findings, 2: no member could be asked.\n"
+            "  Without seeds it asks the local agent for its addresses, keys and label.\n\n"
+            "    hearsay doctor\n"
             "    hearsay doctor --encrypt @cluster.key 10.0.0.1 10.0.0.2\n",
     .flags = flags,
-    .least = 1,
     .most = -1,
     .flags_anywhere = true,
     .run = run,

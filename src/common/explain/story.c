@@ -75,6 +75,9 @@ static void say_note(struct line *line, const struct story_record *r)
     } else if (is(r->reason, "confirmed")) {
         line_say(line, "%s suspects it too (confirmation %llu of %llu)", by(r), (unsigned long long)r->confirmations,
             (unsigned long long)r->confirmations_wanted);
+    } else if (is(r->reason, "refuted") && is(r->accuser, r->name)) { /* a goodbye is a member's own word that it is dead */
+        line_say(line, "others still had our goodbye from before the restart; we are back with incarnation %llu",
+            (unsigned long long)r->incarnation);
     } else if (is(r->reason, "refuted")) {
         line_say(line, "we were accused%s%s and denied it with incarnation %llu", r->accuser[0] == 0 ? "" : " by ", r->accuser,
             (unsigned long long)r->incarnation);

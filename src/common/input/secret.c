@@ -211,7 +211,7 @@ bool secret_read_keyring(const char *path, struct hearsay_key keys[HEARSAY_KEYS_
         snprintf(error, size, "keyring %s; it must be a JSON array of base64 keys", reason);
         return false;
     }
-    *is_open = stat(path, &facts) == 0 && (facts.st_mode & 077) != 0;
+    *is_open = stat(path, &facts) == 0 && (facts.st_mode & S_IRWXO) != 0; /* Kubernetes opens volumes to the pod's group */
     bool is_read = parse_keyring(path, text, length, keys, count, error, size);
     file_forget(text, length);
     return is_read;

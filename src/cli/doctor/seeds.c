@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See seeds.h.
+ */
+#include "cli/doctor/seeds.h"
+
+#include "cli/client.h"
+#include "cli/doctor/whereabouts.h"
+#include "common/address.h"
+#include "common/rpc/fields.h"
+#include "core/wire/msgpack.h"
+#include "driver/net/names.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define AGENT_SEEDS_MAX 64 /* each is asked for its view, and a DaemonSet's name has an address for every node */
+
+static bool add(struct seeds *seeds, const struct place *place, uint32_t source)
+{
+    struct place *places = reallocarray(seeds->places, seeds->count + 1, sizeof *places);
+    seeds->places = places == NULL ? seeds->places : places;
+    uint32_t *sources = reallocarray(seeds->sources, seeds->count + 1, sizeof *sources);
+    seeds->sources = sources == NULL ? seeds->sources : sources;
+    if (places == NULL || sources == NULL) {
+        command_fail("out of memory");
+        return false;
+    }
+    places[seeds->count] = *place;
+    sources[seeds->count++] = source;
+    return true;
+}
+
+bool seeds_resolve(struct seeds *seeds, int count, char **arguments)
+{
+    bool is_fine = true;
+    for (int i = 0; is_fine && i < count; i++) {
+        struct places found;
+        is_fine = place_resolve(arguments[i], "7946", &found);
+        for (size_t k = 0; is_fine && k < found.count; k++) {
+            is_fine = add(seeds, &found.at[k], (uint32_t)i + 1);
+        }
+    }
+    return is_fine;
+}
+
+/* text is [NAME/]HOST[:PORT]. What cannot be resolved is left out: the agent reports that itself if it matters. */
+static bool add_host(struct seeds *seeds, struct hearsay_bytes text, uint32_t source)
+{
+    char peer[HEARSAY_NAME_MAX + ADDRESS_HOST_MAX + 16], host[ADDRESS_HOST_MAX];
+    struct names_found found = {0};
+    uint16_t port;
+    bool is_fine = true;
+    snprintf(peer, sizeof peer, "%.*s", (int)text.size, text.size == 0 ? "" : (const char *)text.data);
+    const char *slash = strrchr(peer, '/');
+    if (address_split(slash == NULL ? peer : slash + 1, ADDRESS_DEFAULT_PORT, host, &port)) {
+        names_of_host(&found, host, port);
+    }
+    for (size_t i = 0; is_fine && i < found.count && seeds->count < AGENT_SEEDS_MAX; i++) {
+        struct place place;
+        is_fine = !place_of(&found.addresses[i], &place) || add(seeds, &place, source);
+    }
+    free(found.addresses);
+    return is_fine;
+}
+
+static void take_keys(struct reader *keys)
+{
+    for (uint32_t left = msgpack_get_array(keys); left > 0 && look_keys.count < HEARSAY_KEYS_MAX; left--) {
+        struct hearsay_bytes key = {NULL, 0};
+        if (!FIELDS_READ(keys, INTO("Key", &key)) || key.size > sizeof look_keys.at[0].bytes) {
+            return;
+        }
+        look_keys.at[look_keys.count].size = (uint8_t)key.size;
+        bytes_copy(look_keys.at[look_keys.count++].bytes, key.data, key.size);
+    }
+}
+
+static bool take_answer(struct seeds *seeds, struct hearsay_bytes answer)
+{
+    struct reader r = reader_of(answer), addresses = FIELD_MISSING, keys = FIELD_MISSING;
+    struct hearsay_bytes label = {NULL, 0}, address = {NULL, 0};
+    bool is_encrypted = false;
+    bool is_fine = FIELDS_READ(&r, INTO("Seeds", &addresses), INTO("Label", &label), INTO("Encrypted", &is_encrypted), INTO("Keys", &keys));
+    if (is_fine && look_label == NULL && label.size > 0) {
+        snprintf(seeds->label, sizeof seeds->label, "%.*s", (int)label.size, (const char *)label.data);
+        look_label = seeds->label;
+    }
+    if (is_fine && look_keys.count == 0) {
+        take_keys(&keys);
+    }
+    if (is_encrypted && look_keys.count == 0) {
+        command_fail("the agent tells its keys only to root and to its own user: use sudo, or give --encrypt @FILE");
+        return false;
+    }
+    whereabouts_hurry();
+    for (uint32_t count = msgpack_get_array(&addresses), i = 1; is_fine && i <= count && seeds->count < AGENT_SEEDS_MAX; i++) {
+        is_fine = FIELDS_READ(&addresses, INTO("Addr", &address)) && add_host(seeds, address, i);
+    }
+    if (!is_fine || seeds->count == 0) {
+        command_fail("the agent sent no usable address: give the address of a member");
+    }
+    return is_fine && seeds->count > 0;
+}
+
+bool seeds_ask_agent(struct seeds *seeds)
+{
+    struct client client;
+    struct hearsay_bytes answer;
+    if (!client_open(&client)) {
+        command_fail("without an agent, give the address of a member: hearsay doctor HOST[:PORT]");
+        return false;
+    }
+    client.unsupported = "this agent cannot tell its addresses and keys: give the address of a member, and --encrypt and --label if needed";
+    seeds->is_from_agent = true;
+    bool is_fine = client_ask(&client, "seeds", bytes_of(NULL, 0)) && client_next(&client, &answer, false) && take_answer(seeds, answer);
+    client_close(&client);
+    return is_fine;
+}
+
+void seeds_mark(const struct seeds *seeds, struct census *c)
+{
+    for (size_t i = 0; i < seeds->count; i++) {
+        struct hearsay_address address;
+        place_address(&seeds->places[i], &address);
+        uint32_t number = census_address(c, &address);
+        if (number != CENSUS_NONE && c->look_at[number] != CENSUS_NONE) {
+            c->observations[c->look_at[number]].seed = seeds->sources[i];
+            c->observations[c->look_at[number]].is_optional = seeds->is_from_agent && c->look_at[number] > 0;
+        }
+    }
+}
+
+void seeds_free(struct seeds *seeds)
+{
+    free(seeds->places);
+    free(seeds->sources);
+}

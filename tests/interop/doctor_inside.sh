@@ -1,0 +1,77 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# hearsay doctor, status and debug as in a pod: beside an agent, with members behind one name, and with a read-only folder.
+# shellcheck disable=SC2034,SC2154 # lib.sh's variables
+AGENT="$1 agent"
+HEARSAY=$(realpath "$1")
+if [ -z "${HEARSAY_OWN_MOUNTS:-}" ]; then
+    unshare -m true 2>/dev/null || { echo 'skipped: no mount namespaces here' && exit 77; }
+    exec unshare -m env HEARSAY_OWN_MOUNTS=1 sh "$0" "$@"
+fi
+# shellcheck source=tests/interop/own_net.sh
+. "$(dirname "$0")/own_net.sh"
+# shellcheck source=tests/agent/lib.sh
+. "$(dirname "$0")/../agent/lib.sh"
+# shellcheck source=tests/interop/doctor_lib.sh
+. "$(dirname "$0")/doctor_lib.sh"
+
+net=10.42.0
+export HEARSAY_RPC_ADDR=$net.1:7373 HEARSAY_RPC_AUTH=token
+for number in 1 2 3 4; do
+    ip address add $net.$number/24 dev lo
+    echo "$net.$number pod-$number.pods.test pods" >>"$work/hosts"
+done
+echo "$net.4 pair
+$net.1 pair
+$net.1 one" >>"$work/hosts"
+echo 'multi on' >"$work/host.conf"
+export RESOLV_HOST_CONF="$work/host.conf"
+mount --bind "$work/hosts" /etc/hosts
+"$HEARSAY" keygen >"$work/key"
+chmod 600 "$work/key"
+pod() { # NUMBER FLAGS...
+    number=$1
+    shift
+    start "p$number" "$number" --encrypt "@$work/key" --label blue --retry-interval 1s "$@"
+}
+
+pod 1 --retry-join one
+within 'the only agent says that it is alone' has_line "$work/p1.log" 'problem alone'
+"$HEARSAY" status >"$work/out" || fail 'a cluster of one is no failure'
+expect 0 '^1 of 1 members reported .* they agree'
+
+mkdir "$work/root"
+mount -t tmpfs -o ro tmpfs "$work/root"
+(cd "$work/root" && TMPDIR=$work "$HEARSAY" debug) >"$work/out" 2>&1
+umount "$work/root"
+tar -tzf "$work"/hearsay-debug-*.tar.gz | grep -q p1/log.txt || fail 'debug in a read-only folder'
+
+pod 2 --retry-join pods
+pod 3 --retry-join pods
+third=$pid
+expect 0 '^3 of 3 members reported .* they agree'
+"$HEARSAY" keys rotate >"$work/out" 2>&1 || fail 'cannot rotate'
+expect 0 '^3 of 4 members reported .* they agree' --rpc-addr $net.2
+has_line "$work/out" "^note +nobody answers at $net.4:7946" || fail 'an address to join may be empty'
+has_line "$work/out" "$net.4:7946 is pod-4.pods.test" || fail 'the address has no name'
+"$HEARSAY" keys rotate "@$work/key" >"$work/out" 2>&1 || fail 'cannot rotate back'
+
+pod 4
+fourth=$pid
+finds split-brain '^problem +split brain, 2 views: .* \{p4\}' --encrypt "@$work/key" --label blue pair
+kill -9 "$fourth"
+
+# Silence is no proof that the process has ended, but a refusal is.
+nft add chain ip broken in '{ type filter hook input priority 0; }'
+nft add rule ip broken in ip daddr $net.3 drop
+nft add rule ip broken in ip saddr $net.3 drop
+finds down '^problem +p3 is cut off, or its host is down'
+has_line "$work/out" "p3 is at $net.3:7946, pod-3.pods.test" || fail 'the finding does not say where p3 is'
+! has_line "$work/out" 'start it again' || fail 'a restart does not repair the network'
+nft add rule ip broken in ip daddr $net.2 drop
+finds cut-off '^problem +p1, on this host, is probably cut off: none of the 2 others answers'
+kill -9 "$third"
+nft flush chain ip broken in
+finds down '^problem +p3 is down'
+has_line "$work/out" 'start it again' || fail 'a dead process needs a start'
