@@ -365,7 +365,7 @@ soon as they see a difference. The command waits at most *--timeout* (default 60
 Simulates a cluster. It needs no agent and opens no socket.
 
 *hearsay sim spread* shows how fast a rumour reaches everybody and what it costs, beside the theory:
-*--mode* _push_|_pull_|_push-pull_|_central_|_broadcast_, *--fanout* _K_, *--nodes* _N_ (each may be a list with commas), *--trials* _T_, *--seed* _S_,
+*--mode* _push_|_pull_|_push-pull_|_central_|_broadcast_|_all-to-all_, *--fanout* _K_, *--nodes* _N_ (each may be a list with commas), *--trials* _T_, *--seed* _S_,
 *--loss* _P_, *--timing* _rounds_|_timers_, *--incoming-limit* _L_, *--stop* _RULE_, *--rounds-max* _R_, *--threads* _COUNT_,
 *--format* _table_|_json_|_csv_, *--plot* _FILE.svg_.
 
@@ -392,10 +392,12 @@ hearsay sim merge part1.json part2.json
 
 	hearsay sim replay web-7.tape
 
-*hearsay sim advise* proposes mode, fan-out and interval, with the bandwidth that each costs; *--nodes* _N_, *--within* _TIME_ (500ms, 2s, 1m), *--loss* _P_,
-*--rumor-bytes* _B_, *--rate* _R_ (rumours per second), *--seed* _S_, *--format* _text_|_json_.
+*hearsay sim advise* proposes settings for the store, shows their traffic, and ends with the configuration for the agents; *--nodes* _N_,
+*--within* _TIME_ (500ms, 2s, 1m), *--loss* _P_, *--rumor-bytes* _B_ (key and value), *--rate* _R_ (writes per second), *--encrypted*, *--seed* _S_,
+*--format* _text_|_json_. For several data centres: *--sites* _COUNT_, *--site-latency* _TIME_ (one way), *--site-loss* _P_, *--budget* _RATE_
+(traffic per second between all sites: 5MB, 40Mbit). Exit code 1 if nothing is in time and within the budget.
 
-	hearsay sim advise --nodes 1000 --loss 0.05 --within 2s
+	hearsay sim advise --nodes 5000 --sites 3 --site-latency 40ms --within 5s --budget 50Mbit
 
 *hearsay sim items* sends one item to all nodes and compares the time with sending it to one; *--nodes* _N_, *--mib* _N_, *--mbit* _N_, *--latency* _TIME_,
 *--judge*, *--liars* _N_, *--crashes* _N_, *--seed* _S_, *--format* _text_|_json_.

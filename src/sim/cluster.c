@@ -268,6 +268,7 @@ static void on_event(void *context, struct host *host, const struct hearsay_even
 static hearsay_err start_node(struct seat *seat, bool keeps_disk)
 {
     struct hearsay_options options = seat->cluster->options.node;
+    seat->change = 0;
     options.name = NULL;
     options.allocator = (struct hearsay_allocator){.context = seat, .resize = resize};
     if (keeps_disk) {

@@ -27,6 +27,7 @@ struct seat {
     uint64_t down_at;        /* when its last life ended; 0 = never */
     uint64_t clock, event_clock;      /* what its snapshot says */
     uint32_t *remembered, remembered_count; /* members in it, by number */
+    uint64_t change;         /* the last change of its store that the report has seen; 0 in a new life */
     size_t bytes, bytes_peak;         /* memory of its node */
     uint32_t shown;                   /* as alive or suspect by its node, when last counted */
     bool is_recounted;                /* no member changed there since */

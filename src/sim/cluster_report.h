@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * What a cluster did while it was watched: who was found dead and how soon, who was accused wrongly, when all agreed again, what it cost
- * in messages and bytes, how soon user events were heard; as text, JSON and one page of HTML.
+ * in messages and bytes, how soon user events and writes arrived; as text, JSON and one page of HTML.
  */
 #ifndef HEARSAY_SIM_CLUSTER_REPORT_H
 #define HEARSAY_SIM_CLUSTER_REPORT_H
@@ -11,13 +11,14 @@
 
 #include <stdio.h>
 
-#define REPORT_TYPES 16
+#define REPORT_TYPES 19
 
 /* One look a second. */
 struct report_sample {
     double at_s, coverage;        /* share of running nodes that know exactly who runs */
     uint64_t failed, wrong;       /* verdicts so far: all, and those on nodes that ran */
     uint64_t packets, bytes, stream_bytes;
+    uint64_t wire_bytes, crossing_bytes; /* with headers: all, and those between sites */
     uint32_t running, queue_max;
 };
 
@@ -34,6 +35,21 @@ struct report_news {
     uint32_t number, hearers, seen;   /* who sent the event, who lived to hear it, and how many did */
     uint64_t hash, at, last_at;
     uint64_t reached_at[REPORT_SHARES]; /* when so many percent of them had; 0 = never */
+    uint8_t *holders;                 /* of a write: a bit for each node that was counted */
+    uint32_t holders_max;
+};
+
+/* User events, or writes to the store. */
+struct report_news_list {
+    struct report_news *at;
+    size_t count;
+};
+
+/* A span in which a fault was active. */
+struct report_mark {
+    const struct fault *fault; /* borrowed from the faults */
+    uint64_t at, until;
+    uint32_t open;             /* begins that have not ended yet */
 };
 
 /* What the computer spent on it; whoever has a clock fills it in. */
@@ -51,8 +67,10 @@ struct cluster_report {
     size_t sample_count;
     struct report_death *deaths;
     size_t death_count;
-    struct report_news *news;         /* user events */
-    size_t news_count;
+    struct report_news_list events, writes;
+    struct report_mark *marks;
+    size_t mark_count;
+    uint64_t wire_before[SITES_MAX][SITES_MAX];
     struct trouble_report troubles;
     struct report_cost cost;
     double converged_s;               /* since when all have agreed, at the end; -1 = they do not */
@@ -64,9 +82,12 @@ void report_destroy(struct cluster_report *report);
 /* For the cluster's hooks and the faults'. */
 void report_on_event(struct cluster_report *report, struct seat *seat, const struct hearsay_event *event);
 void report_on_packet(struct cluster_report *report, struct hearsay_bytes bytes);
+void report_on_fault(void *report, const struct fault *fault, bool begins);
 /* Watching begins; then a look every second, until the end. */
 void report_run(struct cluster_report *report, uint64_t duration_us);
 
+/* Bytes with headers that one site has sent to another since watching began. */
+uint64_t report_site_bytes(const struct cluster_report *report, uint32_t from, uint32_t to);
 /* Bytes that a node holds, on average; what all share not included. */
 uint64_t report_node_bytes(const struct cluster_report *report);
 

@@ -25,6 +25,7 @@ struct active {
     uint32_t *whom, whom_count;
     uint32_t group;
     uint64_t news_until;
+    uint32_t occurrence;
     bool is_on;
 };
 
@@ -36,6 +37,7 @@ struct faults {
     struct link usual;
     bool is_over;
     struct rng noise;
+    uint64_t writes, refused_writes;
     void (*on_change)(void *context, const struct fault *fault, bool begins);
     void *context;
 };
@@ -199,11 +201,56 @@ static void send_event(struct active *active, struct host *host, const char *nam
     }
 }
 
+/* The value is random, so that it does not compress. */
+static void write_key(struct active *active, struct host *host)
+{
+    struct faults *faults = active->faults;
+    if (host->state != HOST_RUNNING) {
+        return;
+    }
+    char text[24];
+    int size = snprintf(text, sizeof text, "w%llu", (unsigned long long)faults->writes + 1);
+    uint8_t *bytes = world_resize(NULL, active->fault.bytes + 1);
+    for (uint32_t i = 0; i < active->fault.bytes; i++) {
+        bytes[i] = (uint8_t)rng_next(&faults->noise);
+    }
+    struct hearsay_bytes key = {(const uint8_t *)text, (size_t)size}, value = {bytes, active->fault.bytes};
+    bool is_taken = hearsay_put(host->node, host_now(host), key, value, 0, 1, NULL) == HEARSAY_OK;
+    *(is_taken ? &faults->writes : &faults->refused_writes) += 1;
+    free(bytes);
+    host_drain(host);
+}
+
+static void keep_writing(struct active *active);
+
+static void on_write(struct world *world, struct event *event)
+{
+    struct active *active = event->object;
+    (void)world;
+    if (active->is_on && active->occurrence == event->number && !active->faults->is_over) {
+        keep_writing(active);
+    }
+}
+
+static void keep_writing(struct active *active)
+{
+    struct cluster *cluster = active->faults->cluster;
+    write_key(active, cluster->seats[active->who[rng_below(&active->faults->noise, active->who_count)]]->host);
+    struct event *event = world_schedule(cluster->world, cluster->world->now + 1 + (uint64_t)(1e6 / active->fault.rate), on_write);
+    event->object = active;
+    event->number = active->occurrence;
+}
+
+uint64_t faults_refused_writes(const struct faults *faults)
+{
+    return faults->refused_writes;
+}
+
 static void harm(struct active *active, struct seat *seat)
 {
     const struct fault *fault = &active->fault;
     struct host *host = seat->host;
-    seat->is_harmed |= fault->kind != FAULT_EVENT && fault->kind != FAULT_TAGS;
+    seat->is_harmed |= fault->kind != FAULT_EVENT && fault->kind != FAULT_TAGS && fault->kind != FAULT_WRITE;
     switch (fault->kind) {
     case FAULT_CRASH: cluster_crash(seat, false); break;
     case FAULT_SWITCH_OFF: cluster_crash(seat, true); break;
@@ -214,6 +261,7 @@ static void harm(struct active *active, struct seat *seat)
     case FAULT_SKEW: host_skew(host, fault->ahead_us, fault->drift_ppm); break;
     case FAULT_EVENT: send_event(active, host, "drawn"); break;
     case FAULT_TAGS: change_tags(active, host); break;
+    case FAULT_WRITE: write_key(active, host); break;
     case FAULT_ISOLATE: host_isolate(host, fault->way); break;
     case FAULT_FLAP: host_flap(host, fault->way, fault->run_us, fault->slice_us); break;
     case FAULT_JOIN:
@@ -296,8 +344,12 @@ static bool is_about_pairs(enum fault_kind kind)
            kind == FAULT_DROP_UDP;
 }
 
-static bool is_about_each_host(enum fault_kind kind)
+static bool is_about_each_host(const struct fault *fault)
 {
+    enum fault_kind kind = fault->kind;
+    if (kind == FAULT_WRITE) {
+        return fault->rate == 0;
+    }
     return kind != FAULT_JOIN && kind != FAULT_MOVE && kind != FAULT_INHERIT && kind != FAULT_PARTIAL_DNS && kind != FAULT_BEQUEATH &&
            kind != FAULT_PARTITION && kind != FAULT_LINK && kind != FAULT_GARBAGE && !is_about_pairs(kind);
 }
@@ -306,6 +358,7 @@ static void begin_whole(struct active *active)
 {
     struct cluster *cluster = active->faults->cluster;
     active->is_on = true;
+    active->occurrence++;
     switch (active->fault.kind) {
     case FAULT_JOIN: cluster_grow(cluster, active->fault.who.count, active->fault.spacing_us); break;
     case FAULT_CUT:
@@ -321,6 +374,7 @@ static void begin_whole(struct active *active)
     case FAULT_INHERIT: cluster_move(cluster, active->who, active->who_count, active->fault.kind == FAULT_INHERIT); break;
     case FAULT_BEQUEATH: bequeath(active); break;
     case FAULT_PARTIAL_DNS: cluster_tell(cluster, active->who, active->who_count); return;
+    case FAULT_WRITE: keep_writing(active); return;
     default: break;
     }
     /* A barrier between few and many harms the few, whichever side the scenario names first. */
@@ -386,7 +440,7 @@ static void begin_occurrence(struct active *active)
     struct faults *faults = active->faults;
     uint64_t now = faults->cluster->world->now;
     find_crowds(active);
-    if (is_about_each_host(fault->kind)) {
+    if (is_about_each_host(fault)) {
         for (uint32_t i = 0; i < active->who_count; i++) {
             uint64_t at = now + i * fault->spacing_us;
             schedule(active, at, active->who[i] + 1, true);

@@ -36,6 +36,7 @@ enum fault_kind {
     FAULT_BEQUEATH,    /* the machines go, and within a second each address belongs to a node of another cluster. News spreads in both
                         * clusters. They start again at the end, elsewhere */
     FAULT_DROP_UDP,    /* datagrams between who and whom are lost; connections work */
+    FAULT_WRITE,       /* each of who writes a new key of `bytes` to the store; with `rate`, who together write so many a second */
     FAULT_KINDS
 };
 
@@ -58,6 +59,7 @@ struct fault {
     uint64_t ahead_us;
     int32_t drift_ppm;
     double rate;
+    uint32_t bytes;               /* WRITE */
     bool keeps_disk;
 };
 
@@ -73,6 +75,8 @@ struct faults *faults_start(struct cluster *cluster, const struct fault *list, s
                             void (*on_change)(void *context, const struct fault *fault, bool begins), void *context);
 /* What members of cluster->strangers call their events; those of the cluster itself have other names. */
 #define FAULTS_STRANGE_EVENT "strange"
+/* Writes that a running node did not take, as when its store is full. */
+uint64_t faults_refused_writes(const struct faults *faults);
 /* Ends everything: links as at first, cuts mended, clocks steady, whoever is down starts again. */
 void faults_heal(struct faults *faults);
 void faults_destroy(struct faults *faults);

@@ -11,20 +11,25 @@
 #include <string.h>
 
 #define CROWD_MAX 1000000
+#define WRITE_BYTES 100
+#define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define LONG_TAIL 10 /* the place of "long_tail" among the fields of a link */
 
 struct reader {
     const char *text, *name;
     char *error;
     size_t size;
-    size_t object;      /* which of the faults is read, from 1; 0 = outside of them */
+    const char *list;   /* the key of the list that is read, in quotes */
+    size_t object;      /* which of its objects is read, from 1; 0 = outside of them */
+    const struct sites *sites;
+    uint32_t founders;  /* nodes at the start */
     uint32_t nodes;     /* that there will be at most, with those who join */
 };
 
-/* The text from the nth object inside the list of faults on. */
+/* The text from the nth object inside the list on. */
 static const char *find_object(const struct reader *r)
 {
-    const char *at = strstr(r->text, "\"faults\"");
+    const char *at = r->list == NULL ? NULL : strstr(r->text, r->list);
     size_t depth = 0, seen = 0;
     bool is_string = false;
     for (; at != NULL && r->object > 0 && *at != 0; at++) {
@@ -74,7 +79,17 @@ static uint32_t whole_number(const json_t *value)
     return number >= 1 && number <= CROWD_MAX && number == (uint32_t)number ? (uint32_t)number : 0;
 }
 
-/* 3, "10%", "5-9" */
+/* The number of the site with this name, or the number of sites. */
+static uint32_t find_site(const struct sites *sites, const char *name)
+{
+    uint32_t i = 0;
+    while (i < sites->count && (name == NULL || strcmp(sites->list[i].name, name) != 0)) {
+        i++;
+    }
+    return i;
+}
+
+/* 3, "10%", "5-9", or the name of a site */
 static bool read_crowd(const struct reader *r, const char *key, json_t *value, struct crowd *crowd, uint64_t salt)
 {
     const char *text = json_string_value(value);
@@ -83,8 +98,12 @@ static bool read_crowd(const struct reader *r, const char *key, json_t *value, s
     char rest;
     bool is_fine = true;
     *crowd = (struct crowd){.salt = salt};
+    uint32_t site = find_site(r->sites, text);
     if (whole > 0) {
         crowd->count = whole;
+    } else if (site < r->sites->count) {
+        crowd->first = r->sites->list[site].first + 1;
+        crowd->count = r->sites->list[site].count;
     } else if (text != NULL && sscanf(text, "%lf%c%c", &share, &rest, &rest) == 2 && rest == '%' && share > 0 && share <= 100) {
         crowd->share = share / 100;
     } else if (text != NULL && sscanf(text, "%7u-%7u%c", &first, &last, &rest) == 2 && first > 0 && last >= first &&
@@ -92,7 +111,7 @@ static bool read_crowd(const struct reader *r, const char *key, json_t *value, s
         crowd->first = first;
         crowd->count = last - first + 1;
     } else {
-        is_fine = wrong(r, key, "must be a number of nodes, \"10%%\" or \"5-9\"");
+        is_fine = wrong(r, key, "must be a number of nodes, \"10%%\", \"5-9\" or the name of a site");
     }
     uint32_t most = crowd->first > 0 ? crowd->first + crowd->count - 1 : crowd->count;
     return is_fine && (most <= r->nodes || wrong(r, key, "speaks of %u nodes, but there are only %u", most, r->nodes));
@@ -196,6 +215,10 @@ static bool read_field(const struct reader *r, const char *key, json_t *value, s
         return read_way(r, value, &fault->way);
     } else if (strcmp(key, "rate") == 0) {
         return read_number(r, key, value, 0.001, 1e6, &fault->rate);
+    } else if (strcmp(key, "bytes") == 0) {
+        bool is_read = read_number(r, key, value, 0, HEARSAY_VALUE_MAX, &number);
+        fault->bytes = is_read ? (uint32_t)number : 0;
+        return is_read;
     } else if (strcmp(key, "drift") == 0) {
         bool is_read = read_number(r, key, value, -0.9, 10, &number);
         fault->drift_ppm = is_read ? (int32_t)(number * 1e6) : 0;
@@ -221,7 +244,8 @@ static bool is_of(const char *key, enum fault_kind kind)
         unsigned kinds; /* bits */
     } fields[] = {{"keeps_disk", 1u << FAULT_CRASH | 1u << FAULT_SWITCH_OFF | 1u << FAULT_LEAVE},
                   {"run", 1u << FAULT_SLOW | 1u << FAULT_FLAP}, {"slice", 1u << FAULT_SLOW | 1u << FAULT_FLAP},
-                  {"ahead", 1u << FAULT_SKEW}, {"drift", 1u << FAULT_SKEW}, {"rate", 1u << FAULT_GARBAGE},
+                  {"ahead", 1u << FAULT_SKEW}, {"drift", 1u << FAULT_SKEW}, {"rate", 1u << FAULT_GARBAGE | 1u << FAULT_WRITE},
+                  {"bytes", 1u << FAULT_WRITE},
                   {"others", 1u << FAULT_CUT | 1u << FAULT_CUT_ONE_WAY | BARRING},
                   {"way", 1u << FAULT_LINK | 1u << FAULT_ISOLATE | 1u << FAULT_FLAP | BARRING},
                   {"for", ~(1u << FAULT_JOIN | 1u << FAULT_EVENT | 1u << FAULT_TAGS | MOVING)},
@@ -246,6 +270,9 @@ static bool fits_kind(const struct reader *r, json_t *object, const struct fault
     }
     if (fault->kind == FAULT_JOIN && fault->who.count == 0) {
         return wrong(r, "nodes", "must be the number of new nodes");
+    }
+    if (fault->kind == FAULT_WRITE && (fault->rate > 0 ? fault->spacing_us : fault->for_us) > 0) {
+        return fault->rate > 0 ? wrong(r, "spacing", "does not go with \"rate\"") : wrong(r, "for", "goes with \"rate\"");
     }
     if (fault->link.burst_us > 0 && fault->link.burst_every_us == 0) {
         return wrong(r, "burst", "goes with \"burst_every\"");
@@ -272,7 +299,8 @@ static bool read_fault(struct reader *r, json_t *object, struct scenario *scenar
     struct fault *fault = &scenario->faults[scenario->fault_count++];
     const char *key;
     json_t *value;
-    *fault = (struct fault){.kind = FAULT_KINDS, .link = scenario->link, .until_us = UINT64_MAX / 4};
+    *fault = (struct fault){.kind = FAULT_KINDS, .link = scenario->link, .until_us = UINT64_MAX / 4, .bytes = WRITE_BYTES};
+    r->list = "\"faults\"";
     r->object = scenario->fault_count;
     if (!json_is_object(object)) {
         return wrong(r, "faults", "must be a list of objects");
@@ -302,6 +330,131 @@ static bool read_faults(struct reader *r, json_t *list, struct scenario *scenari
     }
     return true;
 }
+
+/* ---- sites ---- */
+
+/* The count stays 0 if the site does not say how many nodes it has. */
+static bool read_site(const struct reader *r, json_t *object, struct site *site)
+{
+    const char *name = json_string_value(json_object_get(object, "name")), *key;
+    struct crowd crowd = {0};
+    json_t *value;
+    json_object_foreach(object, key, value) {
+        if (strcmp(key, "name") != 0 && !(strcmp(key, "nodes") == 0 ? read_crowd(r, key, value, &crowd, 0) : wrong(r, key, "is not known here"))) {
+            return false;
+        }
+    }
+    if (name == NULL || strspn(name, NAME_LETTERS) == 0 || name[strspn(name, NAME_LETTERS "0123456789-_.")] != 0 ||
+        strlen(name) >= sizeof site->name) {
+        return wrong(r, "name", "of a site must begin with a letter and have at most %zu letters, digits, dots, dashes and underscores",
+                     sizeof site->name - 1);
+    }
+    if (find_site(r->sites, name) < r->sites->count) {
+        return wrong(r, "name", "is that of another site");
+    }
+    (void)snprintf(site->name, sizeof site->name, "%s", name);
+    site->count = crowd.share > 0 ? (uint32_t)(crowd.share * r->founders + 1e-6) : crowd.count;
+    site->count += crowd.share > 0 && site->count == 0;
+    return crowd.first == 0 || wrong(r, "nodes", "of a site must be a number or a share, as \"40%%\"");
+}
+
+/* Sites without a size share the remaining nodes. If there is none, each site may take one more, since shares were rounded down. */
+static bool place_sites(const struct reader *r, struct sites *sites, uint32_t shares)
+{
+    uint32_t given = 0, open = 0, first = 0;
+    for (uint32_t i = 0; i < sites->count; i++) {
+        given += sites->list[i].count;
+        open += sites->list[i].count == 0;
+    }
+    if (given + open > r->founders || (open == 0 && given < r->founders && r->founders - given >= shares)) {
+        return wrong(r, "sites", "have %s%u nodes, but the cluster has %u", open > 0 ? "at least " : "", given + open, r->founders);
+    }
+    for (uint32_t i = 0, rest = r->founders - given; i < sites->count; i++) {
+        struct site *site = &sites->list[i];
+        uint32_t more = open == 0 ? rest > 0 : site->count == 0 ? rest / open-- : 0;
+        rest -= more;
+        site->count += more;
+        site->first = first;
+        first += site->count;
+    }
+    return true;
+}
+
+static bool read_sites(struct reader *r, json_t *list, struct sites *sites)
+{
+    size_t index;
+    json_t *object;
+    uint32_t shares = 0;
+    if (json_array_size(list) == 0 || json_array_size(list) > SITES_MAX) {
+        return wrong(r, "sites", "must be a list of 1 to %d sites, as [{\"name\": \"east\"}, {\"name\": \"west\"}]", SITES_MAX);
+    }
+    r->list = "\"sites\"";
+    json_array_foreach(list, index, object) {
+        r->object = index + 1;
+        if (!read_site(r, object, &sites->list[index])) {
+            return false;
+        }
+        shares += json_is_string(json_object_get(object, "nodes"));
+        sites->count++;
+    }
+    r->object = 0;
+    return place_sites(r, sites, shares);
+}
+
+/* Sets the route between two sites in both directions, or without "sites" all routes. */
+static bool read_route(const struct reader *r, json_t *object, struct sites *sites)
+{
+    json_t *pair = json_object_get(object, "sites"), *value;
+    uint32_t one = find_site(sites, json_string_value(json_array_get(pair, 0)));
+    uint32_t other = find_site(sites, json_string_value(json_array_get(pair, 1)));
+    struct link link = {0};
+    const char *key;
+    bool is_known;
+    if (!json_is_object(object)) {
+        return wrong(r, "between", "must be a list of objects");
+    }
+    if (pair != NULL && (json_array_size(pair) != 2 || one == sites->count || other == sites->count || one == other)) {
+        return wrong(r, "sites", "must be the names of two different sites");
+    }
+    json_object_foreach(object, key, value) {
+        bool is_of_route = strcmp(key, "latency") == 0 || strcmp(key, "jitter") == 0 || strcmp(key, "loss") == 0;
+        if (is_of_route ? !read_link(r, key, value, &link, &is_known) : value != pair) {
+            return !is_of_route && wrong(r, key, "is not known here: a route has sites, latency, jitter and loss");
+        }
+    }
+    for (uint32_t i = 0; i < sites->count; i++) {
+        for (uint32_t k = 0; k < sites->count; k++) {
+            if (pair == NULL ? i != k : (i == one && k == other) || (i == other && k == one)) {
+                sites->routes[i][k] = (struct site_route){link.latency_us, link.jitter_us, link.loss};
+            }
+        }
+    }
+    return true;
+}
+
+/* A route for a pair wins over one for all, wherever it stands. */
+static bool read_routes(struct reader *r, json_t *list, struct sites *sites)
+{
+    size_t index;
+    json_t *object;
+    r->object = 0;
+    if (sites->count == 0 || !json_is_array(list)) {
+        return wrong(r, "between", "must be a list of routes, and go with \"sites\"");
+    }
+    r->list = "\"between\"";
+    for (int has_pair = 0; has_pair < 2; has_pair++) {
+        json_array_foreach(list, index, object) {
+            r->object = index + 1;
+            if ((json_object_get(object, "sites") != NULL) == has_pair && !read_route(r, object, sites)) {
+                return false;
+            }
+        }
+    }
+    r->object = 0;
+    return true;
+}
+
+/* ---- the whole ---- */
 
 static bool read_all(struct reader *r, json_t *root, struct scenario *scenario)
 {
@@ -333,9 +486,11 @@ static bool read_all(struct reader *r, json_t *root, struct scenario *scenario)
                 return wrong(r, key, "must be a text");
             }
             (void)snprintf(scenario->description, sizeof scenario->description, "%s", json_string_value(value));
-        } else if (strcmp(key, "faults") != 0 && !read_link(r, key, value, &scenario->link, &is_link)) {
+        } else if (strcmp(key, "faults") == 0 || strcmp(key, "sites") == 0 || strcmp(key, "between") == 0) {
+            continue;
+        } else if (!read_link(r, key, value, &scenario->link, &is_link)) {
             return false;
-        } else if (strcmp(key, "faults") != 0 && !is_link) {
+        } else if (!is_link) {
             return wrong(r, key, "is not known here");
         }
     }
@@ -345,8 +500,9 @@ static bool read_all(struct reader *r, json_t *root, struct scenario *scenario)
     if (scenario->link.burst_us > 0 && scenario->link.burst_every_us == 0) {
         return wrong(r, "burst", "goes with \"burst_every\"");
     }
-    value = json_object_get(root, "faults");
-    return value == NULL || read_faults(r, value, scenario);
+    json_t *sites = json_object_get(root, "sites"), *routes = json_object_get(root, "between"), *faults = json_object_get(root, "faults");
+    return (sites == NULL || read_sites(r, sites, &scenario->sites)) && (routes == NULL || read_routes(r, routes, &scenario->sites)) &&
+           (faults == NULL || read_faults(r, faults, scenario));
 }
 
 /* Those who will have joined. */
@@ -367,7 +523,7 @@ static uint32_t newcomers(json_t *root)
 bool scenario_parse(struct scenario *scenario, const char *text, const char *name, uint32_t nodes, char *error, size_t size)
 {
     json_error_t why;
-    struct reader r = {.text = text, .name = name, .error = error, .size = size};
+    struct reader r = {.text = text, .name = name, .error = error, .size = size, .sites = &scenario->sites};
     json_t *root = json_loads(text, JSON_REJECT_DUPLICATES, &why);
     memset(scenario, 0, sizeof *scenario);
     scenario->link = (struct link){.latency_us = 500, .jitter_us = 500};
@@ -375,8 +531,21 @@ bool scenario_parse(struct scenario *scenario, const char *text, const char *nam
         (void)snprintf(error, size, "%s:%d:%d: %s", name, why.line, why.column, why.text);
         return false;
     }
+    r.founders = nodes == 0 ? CROWD_MAX : nodes;
     r.nodes = nodes == 0 ? CROWD_MAX : nodes + newcomers(root);
     bool is_read = read_all(&r, root, scenario);
     json_decref(root);
     return is_read;
+}
+
+void scenario_apply(const struct scenario *scenario, struct cluster_options *options)
+{
+    options->world.link = scenario->link;
+    options->world.sites = scenario->sites.count > 0 ? &scenario->sites : NULL;
+    options->world.timer_grain_us = scenario->timer_grain_us;
+    options->world.cores = scenario->cores;
+    options->world.wake_cpu_us = scenario->wake_cpu_us;
+    for (size_t i = 0; i < scenario->fault_count; i++) {
+        options->node.store |= scenario->faults[i].kind == FAULT_WRITE;
+    }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Scenarios: a cluster's link and the faults that befall it, written as JSON. Times are seconds. An error names line and column.
+ * Scenarios: a cluster's sites, its link and the faults that befall it, written as JSON. Times are seconds. An error names line and column.
  */
 #ifndef HEARSAY_SIM_SCENARIO_H
 #define HEARSAY_SIM_SCENARIO_H
@@ -12,6 +12,7 @@
 struct scenario {
     char description[200];
     struct link link;
+    struct sites sites;
     uint32_t timer_grain_us, cores, wake_cpu_us; /* see world.h */
     struct fault faults[SCENARIO_FAULTS_MAX];
     size_t fault_count;
@@ -25,5 +26,7 @@ extern const struct scenario_file scenario_files[];
 
 /* name is for error lines; false with one line in error. nodes: the size of the cluster, which no crowd may exceed; 0 = not known. */
 bool scenario_parse(struct scenario *scenario, const char *text, const char *name, uint32_t nodes, char *error, size_t size);
+/* Gives options the scenario's network, and a store if the scenario writes. They borrow from the scenario. */
+void scenario_apply(const struct scenario *scenario, struct cluster_options *options);
 
 #endif

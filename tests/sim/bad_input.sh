@@ -38,6 +38,21 @@ done <<'END'
 1:20 {"loss": 0.1, "loss": 0.2}
 2:2 {\n "speed": 3}
 1:2 {"loss": 2}
+1:2 {"sites": []}
+1:2 {"sites": 3}
+1:2 {"between": [{"latency": 0.1}]}
+1:13 {"sites": [{"name": "<b>"}]}
+1:28 {"sites": [{"name": "a"}, {"name": "a"}]}
+1:26 {"sites": [{"name": "a", "size": 3}]}
+1:26 {"sites": [{"name": "a", "nodes": "1-3"}]}
+1:2 {"sites": [{"name": "a", "nodes": 20}, {"name": "b"}]}
+1:2 {"sites": [{"name": "a", "nodes": "50%"}, {"name": "b", "nodes": "20%"}]}
+1:56 {"sites": [{"name": "a"}, {"name": "b"}], "between": [{"sites": ["a", "c"]}]}
+1:56 {"sites": [{"name": "a"}, {"name": "b"}], "between": [{"loss": 2}]}
+1:56 {"sites": [{"name": "a"}, {"name": "b"}], "between": [{"burst": 2}]}
+1:32 {"faults": [{"fault": "crash", "nodes": "asia"}]}
+1:32 {"faults": [{"fault": "write", "for": 3}]}
+1:32 {"faults": [{"fault": "write", "bytes": 2000000}]}
 1:2 {"loss": "much"}
 1:2 {"loss": true}
 1:2 {"latency": -1}

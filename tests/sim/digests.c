@@ -86,11 +86,11 @@ static void tell_scenario(const struct scenario_file *file)
     char error[200], what[64], *text = NULL;
     size_t size = 0;
     uint64_t nonces = 0;
-    CHECK(scenario_parse(&scenario, file->text, file->name, 0, error, sizeof error));
-    options.world.link = scenario.link;
+    CHECK(scenario_parse(&scenario, file->text, file->name, NODES, error, sizeof error));
+    hearsay_options_lan(&options.node);
+    scenario_apply(&scenario, &options);
     options.world.on_packet = on_packet;
     options.world.timer_grain_us = strlen(file->name) % 2 == 0 ? 0 : 1000;
-    hearsay_options_lan(&options.node);
     options.node.cipher = cipher_toy(&nonces);
     struct cluster *cluster = cluster_create(&options);
     cluster_grow(cluster, NODES, 20000);

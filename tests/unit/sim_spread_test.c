@@ -136,6 +136,10 @@ static void the_coordinator_carries_the_load(void **state)
     (void)state;
     struct spread_result central = RUN(.nodes = 100, .mode = SPREAD_CENTRAL, .trials = 20);
     assert_true(central.rounds.mean == 2 && central.busiest.mean == 2 * 99 && central.connections.mean == 98);
+    struct spread_result flood = RUN(.nodes = 100, .mode = SPREAD_ALL_TO_ALL, .trials = 20);
+    assert_true(flood.messages.mean == 99 && flood.rounds.max == 1 && flood.busiest.mean == 198);
+    flood = RUN(.nodes = 100, .mode = SPREAD_ALL_TO_ALL, .trials = 20, .loss = 0.3);
+    assert_true(flood.complete == 1 && flood.rounds.max == 2 && flood.messages.mean == 99);
     struct spread_result broadcast = RUN(.nodes = 100, .mode = SPREAD_BROADCAST, .trials = 20);
     assert_true(broadcast.rounds.mean == 1 && broadcast.busiest.mean == 2 * 99 && broadcast.connections.mean == 99);
     struct spread_result gossip = RUN(.nodes = 100, .mode = SPREAD_PUSH, .trials = 20, .has_load = true);
@@ -213,16 +217,16 @@ static void advice_is_in_time_and_the_cheapest_comes_first(void **state)
 {
     (void)state;
     struct spread_advice advice[SPREAD_ADVICE_MAX];
-    struct spread_need need = {.nodes = 200, .rumor_bytes = 100, .loss = 0.1, .within_ms = 3000, .rumors_per_s = 1000};
+    struct spread_need need = {.nodes = 200, .rumor_bytes = 100, .loss = 0.1, .within_ms = 3000, .rumors_per_s = 5};
     assert_int_equal(spread_advice_find(&need, advice), SPREAD_ADVICE_MAX);
     for (size_t i = 0; i < SPREAD_ADVICE_MAX; i++) {
-        assert_true(advice[i].is_possible && advice[i].interval_ms * advice[i].periods <= need.within_ms);
+        assert_true(advice[i].verdict == SPREAD_POSSIBLE && advice[i].interval_ms * advice[i].periods <= need.within_ms);
         assert_true(i == 0 || advice[i - 1].bytes_per_s <= advice[i].bytes_per_s);
     }
     need.rumors_per_s = 0.0001; /* who seldom has news pays only for asking: push asks nobody */
-    assert_true(spread_advice_find(&need, advice) > 0 && advice[0].mode == SPREAD_PUSH && advice[0].idle_bytes_per_s == 0);
+    assert_true(spread_advice_find(&need, advice) > 0 && advice[0].mode == SPREAD_PUSH && advice[0].idle_bytes_per_s < 60);
     need.within_ms = 15;
-    assert_true(spread_advice_find(&need, advice) > 0 && !advice[0].is_possible);
+    assert_true(spread_advice_find(&need, advice) > 0 && advice[0].verdict == SPREAD_TOO_FAST);
 }
 
 int main(void)

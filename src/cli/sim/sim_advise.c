@@ -1,20 +1,78 @@
 /* SPDX-License-Identifier: MIT
  *
- * hearsay sim advise: which mode, fan-out and interval, and what they cost.
+ * hearsay sim advise: which settings of the store bring a write to all nodes in time, what they cost, and an agent's configuration.
  */
 #include "cli/sim/sim.h"
 #include "cli/value.h"
 
 #include "sim/model/spread_advice.h"
 #include "sim/model/spread_report.h"
+#include "sim/world/sites.h"
+#include "common/input/span.h"
 #include "common/rpc/json.h"
 
+#include <hearsay/hearsay.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 static const char *nodes, *loss = "0", *within, *rumor_bytes = "100", *rate = "1", *seed = "1", *format = "text";
+static const char *sites = "1", *site_latency, *site_loss, *budget;
+static bool is_encrypted;
+
+static bool read_loss(const char *flag, const char *text, double *share)
+{
+    char *end;
+    *share = strtod(text, &end);
+    return (*end == 0 && text[0] != 0 && *share >= 0 && *share <= 0.9) ||
+           command_misused("--%s %s: give a share from 0 to 0.9, as in 0.05", flag, text);
+}
+
+/* "5000000", "5MB", "40Mbit/s" */
+static bool read_budget(double *bytes_per_s)
+{
+    static const struct {
+        const char *name;
+        double bytes;
+    } units[] = {{"", 1},         {"B", 1},        {"kB", 1e3},      {"MB", 1e6},      {"GB", 1e9},     {"KiB", 1 << 10}, {"MiB", 1 << 20},
+                 {"GiB", 1 << 30}, {"kbit", 125},  {"Mbit", 125e3},  {"Gbit", 125e6},  {"kbps", 125},   {"Mbps", 125e3},  {"Gbps", 125e6}};
+    char *unit;
+    double number = strtod(budget, &unit);
+    unit += *unit == ' ';
+    size_t length = strcspn(unit, "/");
+    bool is_fine = number > 0 && number < 1e15 && (unit[length] == 0 || strcmp(unit + length, "/s") == 0);
+    is_fine &= length == 0 || unit[length - 1] != 'b'; /* Mb may mean bits or bytes */
+    for (size_t i = 0; is_fine && i < sizeof units / sizeof units[0]; i++) {
+        if (strlen(units[i].name) == length && strncasecmp(units[i].name, unit, length) == 0) {
+            *bytes_per_s = number * units[i].bytes;
+            return true;
+        }
+    }
+    return command_misused("--budget %s: give the traffic per second, as in 5MB or 40Mbit", budget);
+}
+
+static bool read_sites(struct spread_need *need)
+{
+    uint64_t count;
+    int64_t latency_ms = 0;
+    if (!value_number("sites", sites, 1, need->nodes < SITES_MAX ? need->nodes : SITES_MAX, &count)) {
+        return false;
+    }
+    if (count == 1 && (site_latency != NULL || site_loss != NULL || budget != NULL)) {
+        return command_misused("--site-latency, --site-loss and --budget are about traffic between sites: give their number, as in --sites 3");
+    }
+    if (site_latency != NULL && (!span_read(site_latency, SPAN_UNIT_NEEDED, &latency_ms) || latency_ms > 5000)) {
+        return command_misused("--site-latency %s: give a time of up to 5s, as in 40ms", site_latency);
+    }
+    if ((site_loss != NULL && !read_loss("site-loss", site_loss, &need->site_loss)) || (budget != NULL && !read_budget(&need->budget))) {
+        return false;
+    }
+    need->sites = (uint32_t)count;
+    need->site_latency_ms = (double)latency_ms;
+    return spread_need_loss(need) <= 0.9 + 1e-9 || command_misused("--loss and --site-loss together lose more than 0.9 of the packets");
+}
 
 static bool read_need(struct spread_need *need)
 {
@@ -23,60 +81,90 @@ static bool read_need(struct spread_need *need)
     if (nodes == NULL || within == NULL) {
         return command_misused("give the number of nodes and the time, as in --nodes 1000 --within 2s");
     }
-    if (!value_number("nodes", nodes, 2, SPREAD_NODES_MAX, &count) || !value_number("rumor-bytes", rumor_bytes, 1, 65507, &bytes) ||
+    if (!value_number("nodes", nodes, 2, SPREAD_NODES_MAX, &count) || !value_number("rumor-bytes", rumor_bytes, 1, HEARSAY_VALUE_MAX, &bytes) ||
         !value_number("seed", seed, 0, UINT64_MAX, &need->seed) || !value_span("within", within, &within_ms)) {
         return false;
     }
     need->within_ms = (double)within_ms;
     need->nodes = (uint32_t)count;
     need->rumor_bytes = (uint32_t)bytes;
-    need->loss = strtod(loss, &end);
-    if (*end != 0 || loss[0] == 0 || !(need->loss >= 0 && need->loss <= 0.9)) {
-        return command_misused("--loss %s: give a share from 0 to 0.9, as in 0.05", loss);
-    }
+    need->is_encrypted = is_encrypted;
     need->rumors_per_s = strtod(rate, &end);
     if (*end != 0 || rate[0] == 0 || !(need->rumors_per_s >= 0 && need->rumors_per_s <= 1e9)) {
-        return command_misused("--rate %s: give rumours per second, as in 0.1", rate);
+        return command_misused("--rate %s: give writes per second, as in 0.1", rate);
     }
-    return true;
+    return read_loss("loss", loss, &need->loss) && read_sites(need);
 }
 
-static void print_text(const struct spread_need *need, const struct spread_advice *advice, size_t count)
+/* Appends the members of an agent's configuration to an open object. */
+static void add_config(struct text *json, const struct spread_advice *a)
 {
-    const struct spread_advice *best = &advice[0];
-    if (best->is_possible) {
-        printf("%s with fan-out %u every %.0f ms", spread_report_mode(best->mode), best->fanout, best->interval_ms);
-        if (best->copies > 0) {
-            printf(", %u copies of each rumour per node", best->copies);
-        }
-        printf(": all %u nodes know within %g ms in 99 of 100 cases,\n", need->nodes, need->within_ms);
-        printf("for %.1f bytes per second and node (%g per second of rumours of %u bytes, loss %g)\n\n", best->bytes_per_s, need->rumors_per_s,
-               need->rumor_bytes, need->loss);
-    } else {
-        printf("Nothing reaches all %u nodes within %g ms with an interval of 10 ms or more; allow more time\n\n", need->nodes, need->within_ms);
+    json_add(json, FIELDS(field_bool("store", true),
+                          field_map("numbers", FIELDS(field_uint("store_mode", HEARSAY_PUSH + a->mode), field_uint("store_fanout", a->fanout),
+                                                      field_uint("store_interval_ms", (uint64_t)a->interval_ms),
+                                                      field_uint("eager", a->is_eager),
+                                                      FIELD_IF(a->mode == SPREAD_PUSH, field_uint("retransmit_mult", a->retransmit_mult))))));
+}
+
+static void print_choice(const struct spread_need *need, const struct spread_advice *a)
+{
+    printf("%s with fan-out %u every %.0f ms%s: all %u nodes have a write within %g ms in 99 of 100 cases,\n", spread_report_mode(a->mode),
+           a->fanout, a->interval_ms, a->is_eager ? ", with eager copies" : "", need->nodes, need->within_ms);
+    printf("for %.1f bytes per second and node, or %.0f with membership (writes of %u bytes, %g a second, loss %g)\n", a->bytes_per_s,
+           a->total_bytes_per_s, need->rumor_bytes, need->rumors_per_s, need->loss);
+    if (need->sites > 1) {
+        printf("Between the %u sites: %.0f bytes per second in all (%.2f Mbit/s), %.0f from each site to each other one\n", need->sites,
+               a->site_bytes_per_s, a->site_bytes_per_s * 8 / 1e6, a->site_bytes_per_s / need->sites / (need->sites - 1));
     }
-    printf("  %-9s  %6s  %8s  %12s  %6s  %13s  %13s  %14s\n", "mode", "fanout", "periods", "interval", "copies", "idle bytes/s", "bytes/rumour",
-           "bytes/s, all");
-    for (size_t i = 0; i < count; i++) {
-        const struct spread_advice *a = &advice[i];
+    if (need->budget > 0) {
+        printf("That is %.0f %% of the budget\n", 100 * a->site_bytes_per_s / need->budget);
+    }
+}
+
+static void print_table(const struct spread_advice *advice, size_t count)
+{
+    static const char *const remarks[] = {[SPREAD_POSSIBLE] = "", [SPREAD_OVER_BUDGET] = "  over budget", [SPREAD_TOO_FAST] = "  too fast",
+                                          [SPREAD_MISSES] = "  misses some nodes", [SPREAD_OVERLOADED] = "  too many writes"};
+    printf("\n  %-9s  %6s  %8s  %12s  %6s  %5s  %13s  %13s  %14s\n", "mode", "fanout", "periods", "interval", "copies", "eager", "idle bytes/s",
+           "bytes/write", "bytes/s, all");
+    for (const struct spread_advice *a = advice; a < advice + count; a++) {
         char copies[16] = "-";
         if (a->copies > 0) {
             snprintf(copies, sizeof copies, "%u", a->copies);
         }
-        printf("  %-9s  %6u  %8.2f  %9.0f ms  %6s  %13.1f  %13.1f  %14.1f%s\n", spread_report_mode(a->mode), a->fanout, a->periods,
-               a->interval_ms, copies, a->idle_bytes_per_s, a->rumor_bytes, a->bytes_per_s,
-               a->is_possible ? "" : a->complete < 0.99 ? "  misses some nodes" : "  too fast");
+        printf("  %-9s  %6u  %8.2f  %9.0f ms  %6s  %5s  %13.1f  %13.1f  %14.1f%s\n", spread_report_mode(a->mode), a->fanout, a->periods,
+               a->interval_ms, copies, a->is_eager ? "on" : "off", a->idle_bytes_per_s, a->rumor_bytes, a->bytes_per_s, remarks[a->verdict]);
     }
-    printf("\nSent per node. periods: 99th percentile, every node with a timer of its own. Packets: %d bytes of IP and UDP; a question without news\n"
-           "%d bytes more. Push costs nothing while nothing happens, but nodes that were away miss the news; not so with pull and push-pull.\n",
-           SPREAD_ADVICE_PACKET_BYTES, SPREAD_ADVICE_DIGEST_BYTES);
+    printf("\nThe table shows what the store of one node sends, with the headers of IP and UDP. periods: until all have a write (p99).\n");
+}
+
+static void print_text(const struct spread_need *need, const struct spread_advice *advice, size_t count)
+{
+    if (advice->verdict == SPREAD_POSSIBLE) {
+        print_choice(need, advice);
+    } else if (advice->verdict == SPREAD_OVER_BUDGET) {
+        printf("Nothing is in time and within the budget; allow more time or traffic, or write less. The cheapest way is\n");
+        print_choice(need, advice);
+    } else {
+        printf("Nothing reaches all %u nodes within %g ms with an interval of 10 ms or more; allow more time, or write less\n", need->nodes,
+               need->within_ms);
+    }
+    print_table(advice, count);
+    if (advice->verdict == SPREAD_POSSIBLE) {
+        struct text json = {0};
+        json_open(&json, NULL);
+        add_config(&json, advice);
+        printf("\nGive every agent this configuration, for example as /etc/hearsay/gossip.json:\n\n%s}\n", json.data);
+        text_deinit(&json);
+    }
 }
 
 static void print_json(const struct spread_need *need, const struct spread_advice *advice, size_t count)
 {
     struct text json = {0};
     json_open(&json, FIELDS(field_uint("nodes", need->nodes), field_rounded("loss", need->loss, 6), field_rounded("within_ms", need->within_ms, 6),
-                            field_uint("rumor_bytes", need->rumor_bytes), field_rounded("rumors_per_s", need->rumors_per_s, 6)));
+                            field_uint("rumor_bytes", need->rumor_bytes), field_rounded("rumors_per_s", need->rumors_per_s, 6),
+                            field_uint("sites", need->sites), FIELD_IF(need->budget > 0, field_fixed("budget_bytes_per_s", need->budget, 0))));
     json_key(&json, "ways", "[");
     for (const struct spread_advice *a = advice; a < advice + count; a++) {
         json_next(&json, "");
@@ -84,9 +172,17 @@ static void print_json(const struct spread_need *need, const struct spread_advic
                                field_fixed("interval_ms", a->interval_ms, 0), field_uint("copies", a->copies),
                                field_rounded("periods_p99", a->periods, 4), field_rounded("complete", a->complete, 6),
                                field_rounded("idle_bytes_per_s", a->idle_bytes_per_s, 6), field_rounded("bytes_per_rumor", a->rumor_bytes, 6),
-                               field_rounded("bytes_per_s", a->bytes_per_s, 6), field_bool("possible", a->is_possible)));
+                               field_rounded("bytes_per_s", a->bytes_per_s, 6), field_bool("possible", a->verdict == SPREAD_POSSIBLE),
+                               field_bool("eager", a->is_eager), field_fixed("total_bytes_per_s", a->total_bytes_per_s, 1),
+                               field_fixed("between_sites_bytes_per_s", a->site_bytes_per_s, 0)));
     }
-    printf("%s]}\n", json.data);
+    text_puts(&json, "]");
+    if (advice->verdict == SPREAD_POSSIBLE) {
+        json_key(&json, "config", "{");
+        add_config(&json, advice);
+        text_puts(&json, "}");
+    }
+    printf("%s}\n", json.data);
     text_deinit(&json);
 }
 
@@ -94,7 +190,7 @@ static int run(int count, char **arguments)
 {
     (void)count;
     (void)arguments;
-    struct spread_need need;
+    struct spread_need need = {0};
     struct spread_advice advice[SPREAD_ADVICE_MAX];
     bool is_json;
     if (!command_format(format, &is_json) || !read_need(&need)) {
@@ -105,14 +201,19 @@ static int run(int count, char **arguments)
         return command_fail("out of memory");
     }
     (is_json ? print_json : print_text)(&need, advice, found);
-    return advice[0].is_possible ? EXIT_DONE : EXIT_FAILED;
+    return advice[0].verdict == SPREAD_POSSIBLE ? EXIT_DONE : EXIT_FAILED;
 }
 
 static const struct flag flags[] = {{"nodes", FLAG_TEXT, &nodes, "N", "2 to 10000000"},
                                     {"loss", FLAG_TEXT, &loss, "P", "share of packets that get lost, 0 to 0.9 (default 0)"},
                                     {"within", FLAG_TEXT, &within, "TIME", "time within which all nodes must know: 500ms, 2s, 1m"},
-                                    {"rumor-bytes", FLAG_TEXT, &rumor_bytes, "B", "size of a rumour (default 100)"},
-                                    {"rate", FLAG_TEXT, &rate, "R", "rumours per second in the whole cluster (default 1)"},
+                                    {"rumor-bytes", FLAG_TEXT, &rumor_bytes, "B", "size of a write, key and value (default 100)"},
+                                    {"rate", FLAG_TEXT, &rate, "R", "writes per second in the whole cluster (default 1)"},
+                                    {"encrypted", FLAG_SWITCH, &is_encrypted, NULL, "the agents have a key, which makes packets larger"},
+                                    {"sites", FLAG_TEXT, &sites, "COUNT", "data centres of equal size (default 1)"},
+                                    {"site-latency", FLAG_TEXT, &site_latency, "TIME", "from site to site, one way: 40ms (default 0)"},
+                                    {"site-loss", FLAG_TEXT, &site_loss, "P", "further loss from site to site (default 0)"},
+                                    {"budget", FLAG_TEXT, &budget, "RATE", "most traffic per second between all sites: 5MB, 40Mbit"},
                                     {"seed", FLAG_TEXT, &seed, "S", "the same seed gives the same figures (default 1)"},
                                     {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
                                     {.name = NULL}};
@@ -121,9 +222,11 @@ const struct command command_sim_advise = {
     .name = "sim advise",
     .summary = "propose mode, fan-out and interval for a cluster",
     .usage = "sim advise --nodes N --within TIME [flags]",
-    .text = "  Simulates push, pull and push-pull with 1 to 3 partners, and proposes the cheapest settings with which all nodes know a rumour\n"
-            "  in time in 99 of 100 cases. Lists the others with their bandwidth. Exit code 1 if nothing is fast enough.\n\n"
-            "    hearsay sim advise --nodes 1000 --loss 0.05 --within 2s\n",
+    .text = "  Compares push, pull and push-pull with 1 to 3 partners, and eager copies. Proposes the cheapest settings with which all nodes have\n"
+            "  a write to the store in time in 99 of 100 cases. The last line is the configuration for the agents. Exit code 1 if nothing is\n"
+            "  fast enough, or within the budget.\n\n"
+            "    hearsay sim advise --nodes 1000 --loss 0.05 --within 2s\n"
+            "    hearsay sim advise --nodes 5000 --sites 3 --site-latency 40ms --within 5s --budget 50Mbit\n",
     .flags = flags,
     .run = run,
 };

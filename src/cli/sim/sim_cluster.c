@@ -22,6 +22,8 @@
 #define SPACING_US 20000u
 #define SEGMENT_BYTES 65536u /* as libuv reads */
 #define COORDINATES_MAX 128 /* nobody asks for them here, and those of 10,000 nodes about each other would take 20 GiB */
+#define STORES_MIB 4096u
+#define STORES_ENTRIES 30000000u
 #define FILE_BYTES_MAX (1u << 20)
 
 static const char *nodes = "100", *scenario_name = "steady", *duration = "120", *config_file, *seed = "1", *format = "text", *html;
@@ -201,15 +203,29 @@ static void warn_of_corrections(const struct hearsay_node *node)
     }
 }
 
+/* All stores lie in this process, so each gets a share of its memory. */
+static void limit_stores(struct hearsay_options *node, uint32_t count)
+{
+    uint32_t mib = STORES_MIB / count + 1, entries = STORES_ENTRIES / count;
+    node->store_bytes_max_mib = mib < node->store_bytes_max_mib ? mib : node->store_bytes_max_mib;
+    node->store_entries_max = entries < node->store_entries_max ? entries : node->store_entries_max;
+}
+
+static void warn_of_refusals(const struct job *job, const struct faults *faults)
+{
+    if (faults_refused_writes(faults) > 0) {
+        fprintf(stderr, "warning: the nodes refused %llu writes. Each store holds at most %u keys and %u MiB; write less, or use fewer nodes.\n",
+                (unsigned long long)faults_refused_writes(faults), job->options.node.store_entries_max, job->options.node.store_bytes_max_mib);
+    }
+}
+
 static int simulate(struct job *job)
 {
     int code;
     job->options.world = world_options_quiet(job->seed);
     job->options.world.segment_bytes = SEGMENT_BYTES;
-    job->options.world.link = job->scenario.link;
-    job->options.world.timer_grain_us = job->scenario.timer_grain_us;
-    job->options.world.cores = job->scenario.cores;
-    job->options.world.wake_cpu_us = job->scenario.wake_cpu_us;
+    scenario_apply(&job->scenario, &job->options);
+    limit_stores(&job->options.node, job->nodes);
     job->options.world.on_packet = on_packet_of_cluster;
     job->options.node.cipher = cipher_toy(&job->nonces);
     job->options.on_event = on_event;
@@ -218,10 +234,11 @@ static int simulate(struct job *job)
     if (meet(cluster, job->nodes)) {
         warn_of_corrections(cluster->seats[0]->host->node);
         job->report = report_create(cluster);
-        struct faults *faults = faults_start(cluster, job->scenario.faults, job->scenario.fault_count, NULL, NULL);
+        struct faults *faults = faults_start(cluster, job->scenario.faults, job->scenario.fault_count, report_on_fault, job->report);
         double met_s = seconds_spent();
         report_run(job->report, job->duration_us);
         job->report->cost = (struct report_cost){met_s, seconds_spent() - met_s, memory_peak()};
+        warn_of_refusals(job, faults);
         code = tell(job);
         faults_destroy(faults);
     } else if (is_warm) {
@@ -253,11 +270,12 @@ const struct command command_sim_cluster = {
     .summary = "run a scenario on a simulated cluster",
     .usage = "sim cluster [flags]",
     .text = "  Runs N nodes with the protocol core of the agent in virtual time, and a scenario. Reports when failures are detected, who is\n"
-            "  suspected wrongly, when all members agree again, how fast events spread, and the traffic. Your own scenario is a JSON file with\n"
-            "  times in seconds:\n\n"
+            "  suspected wrongly, when all members agree again, how fast events and writes spread, and the traffic. Your own scenario is a JSON\n"
+            "  file with times in seconds:\n\n"
             "    {\"loss\": 0.01, \"faults\": [{\"at\": 10, \"fault\": \"crash\", \"nodes\": 3, \"for\": 20}]}\n\n"
-            "  nodes is a number, \"10%\" or \"5-9\". Faults of nodes are crash, switch_off, leave (for, spacing, keeps_disk), join, freeze, block\n"
-            "  (for, every, until), slow (run, slice), skew (ahead, drift), garbage (rate), event, tags,\n"
+            "  nodes is a number, \"10%\", \"5-9\" or a site. Faults of nodes are crash, switch_off, leave (for, spacing, keeps_disk), join,\n"
+            "  freeze, block (for, every, until), slow (run, slice), skew (ahead, drift), garbage (rate), event, tags,\n"
+            "  write (bytes; each node writes a key to the store, or with rate and for all together write so many a second),\n"
             "  move (starts at once at another address), inherit (at the address of another of them),\n"
             "  partial_dns (whoever starts is told of these only), bequeath (for; their addresses go to nodes of another cluster).\n"
             "  Faults of the network:\n\n"
@@ -272,6 +290,9 @@ const struct command command_sim_cluster = {
             "                               bytes_per_second\n\n"
             "  The fields of link can also stand beside faults: they apply to all links from the start. timer_grain (0.001 as in libuv) rounds\n"
             "  timers. cores and wake_cpu let all nodes share so many cores; each wake-up takes a core for wake_cpu seconds.\n\n"
+            "  sites divides the nodes, and between adds one-way latency, jitter and loss to the routes from site to site:\n\n"
+            "    {\"sites\": [{\"name\": \"a\", \"nodes\": \"50%\"}, {\"name\": \"b\"}, {\"name\": \"c\"}],\n"
+            "     \"between\": [{\"latency\": 0.08, \"loss\": 0.01}, {\"sites\": [\"a\", \"b\"], \"latency\": 0.04}]}\n\n"
             "    hearsay sim cluster --nodes 200 --scenario split-brain --html split.html\n"
             "    hearsay sim cluster --nodes 10000 --warm --scenario event-and-crash --duration 60\n",
     .flags = flags,

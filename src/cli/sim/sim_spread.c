@@ -17,7 +17,7 @@
 
 #define LIST_MAX 16
 #define RUNS_MAX 256
-#define LOAD_NODES_MAX 100000 /* beyond, the busiest node is measured only beside a coordinator */
+#define LOAD_NODES_MAX 100000 /* beyond, the busiest node is measured only beside a coordinator or for a plot */
 
 static const char *modes = "push-pull", *fanouts = "1", *nodes = "1000", *trials, *seed = "1", *loss = "0", *timing = "rounds", *limit = "0",
                   *stop = "never", *rounds_max = "10000", *threads = "0", *format = "table", *plot;
@@ -64,8 +64,8 @@ static bool read_modes(enum spread_mode values[LIST_MAX], size_t *count)
     for (size_t i = 0; i < *count; i++) {
         enum spread_mode mode = SPREAD_PUSH;
         while (strcmp(parts[i], spread_report_mode(mode)) != 0) {
-            if (mode++ == SPREAD_BROADCAST) {
-                return command_misused("--mode %s: it must be push, pull, push-pull, central or broadcast", parts[i]);
+            if (mode++ == SPREAD_ALL_TO_ALL) {
+                return command_misused("--mode %s: it must be push, pull, push-pull, central, broadcast or all-to-all", parts[i]);
             }
         }
         values[i] = mode;
@@ -160,7 +160,7 @@ static bool read_settings(struct spread_run *runs, size_t *count)
         s.fanout = (uint32_t)fanout[f];
         s.trials = s.trials > 0 ? s.trials : default_trials(s.nodes);
         s.stop_after = is_memberlist ? spread_model_transmits(4, s.nodes) : s.stop_after;
-        s.has_load = is_compared || s.nodes <= LOAD_NODES_MAX;
+        s.has_load = is_compared || plot != NULL || s.nodes <= LOAD_NODES_MAX;
         if (s.mode > SPREAD_PUSH_PULL && f > 0) {
             continue;
         }
@@ -261,7 +261,7 @@ static int run(int count, char **arguments)
 }
 
 static const struct flag flags[] = {
-    {"mode", FLAG_TEXT, &modes, "MODE,…", "push, pull, push-pull (default), central, broadcast"},
+    {"mode", FLAG_TEXT, &modes, "MODE,…", "push, pull, push-pull (default), central, broadcast (one to all), all-to-all"},
     {"fanout", FLAG_TEXT, &fanouts, "K,…", "partners that a node calls per round (default 1)"},
     {"nodes", FLAG_TEXT, &nodes, "N,…", "2 to 10000000 (default 1000)"},
     {"trials", FLAG_TEXT, &trials, "T", "runs per setting (default 1000 for 1000 nodes, fewer for more)"},
@@ -273,7 +273,7 @@ static const struct flag flags[] = {
     {"rounds-max", FLAG_TEXT, &rounds_max, "R", "give a trial up after this many rounds (default 10000)"},
     {"threads", FLAG_TEXT, &threads, "COUNT", "0 = one per processor (default); the figures are the same for any number"},
     {"format", FLAG_TEXT, &format, "table|json|csv", "json: one object per setting, each on a line (default table)"},
-    {"plot", FLAG_TEXT, &plot, "FILE.svg", "draw coverage over rounds, a curve per setting (at most 10), theory dashed"},
+    {"plot", FLAG_TEXT, &plot, "FILE.svg", "draw coverage over rounds, a curve per setting (at most 10), and the busiest node"},
     {.name = NULL}};
 
 const struct command command_sim_spread = {
@@ -283,11 +283,12 @@ const struct command command_sim_spread = {
     .text = "  One of N nodes has a rumour. Shows after how many rounds, and with how many messages, all nodes know it: measured in many trials,\n"
             "  beside the theory. Give lists of modes, fan-outs and sizes to compare them.\n\n"
             "    hearsay sim spread --nodes 1000,10000 --mode push,pull,push-pull --fanout 1,3\n"
-            "    hearsay sim spread --nodes 1000 --mode push-pull,central,broadcast     the reason for gossip: the busiest node\n"
+            "    hearsay sim spread --nodes 1000 --mode push-pull,central,all-to-all    the reason for gossip: the busiest node\n"
             "    hearsay sim spread --nodes 128 --mode push --fanout 3 --timing timers --stop transmits      memberlist's broadcast\n\n"
             "Counted:\n\n"
             "  messages is everything sent: calls, and answers of pull, push-pull and feedback; payloads are those that carry the rumour.\n"
-            "  With push-pull the answer carries it when the call did not. central and broadcast repeat until each node has acknowledged.\n\n"
+            "  With push-pull the answer carries it when the call did not. central and broadcast repeat until each node has acknowledged.\n"
+            "  With all-to-all each node tells all others once.\n\n"
             "Stopping rules:\n\n"
             "  never                 until everybody knows\n"
             "  age:K                 K rounds after hearing\n"

@@ -6,6 +6,7 @@
 #include "core/abi/inside.h"
 #include "core/inspect/inspection.h"
 
+#include "core/wire/event_offer.h"
 #include "core/wire/message.h"
 #include "core/wire/packet.h"
 #include "core/wire/set_message.h"
@@ -175,6 +176,25 @@ static void take_alive(struct hearsay_dissection *d, const struct message_alive 
     bytes(d, "meta", m->meta);
 }
 
+/* Messages of hearsay that have the type of a suspicion and a single field, so that memberlist ignores them. */
+static bool take_disguised(struct hearsay_dissection *d, struct hearsay_bytes in)
+{
+    static const uint8_t recipient[] = {MESSAGE_SUSPECT, 0x81, 0xa2, 'T', 'o'};
+    struct event_offer offer;
+    if (event_offer_decode(in, &offer)) {
+        d->type = offer.kind == EVENT_OFFER_REPLY ? "event-request" : "event-offer";
+        text(d, "from", offer.sender);
+        number(d, "events", offer.ids.size / EVENT_ID_BYTES);
+        return true;
+    }
+    if (in.size > sizeof recipient && bytes_same(in.data, recipient, sizeof recipient)) {
+        d->type = "recipient";
+        bytes(d, "mark", bytes_of(in.data + sizeof recipient, in.size - sizeof recipient));
+        return true;
+    }
+    return false;
+}
+
 /* False when it cannot be read. */
 static bool take_message(struct hearsay_dissection *d, struct hearsay_bytes in)
 {
@@ -182,7 +202,7 @@ static bool take_message(struct hearsay_dissection *d, struct hearsay_bytes in)
     if (in.data[0] == MESSAGE_STORE) {
         return take_store_message(d, in);
     }
-    if (take_set_message(d, in)) {
+    if (take_set_message(d, in) || take_disguised(d, in)) {
         return true;
     }
     struct item_message item;

@@ -27,7 +27,8 @@ enum spread_mode {
     SPREAD_PULL,      /* those who do not know call; with a stopping rule everybody does, since nobody knows that there is something to know */
     SPREAD_PUSH_PULL, /* everybody calls; the answer carries the rumour when the call did not */
     SPREAD_CENTRAL,   /* to a coordinator, which tells everybody; repeated until acknowledged */
-    SPREAD_BROADCAST  /* the one who knows tells everybody; repeated until acknowledged */
+    SPREAD_BROADCAST, /* the one who knows tells everybody; repeated until acknowledged */
+    SPREAD_ALL_TO_ALL /* each node tells all others once, in the round after it hears */
 };
 
 /* When a node that knows stops telling. A call is useful when the other did not know; consecutive useless ones are counted. */

@@ -4,9 +4,11 @@
  */
 #include "sim/model/spread_plot.h"
 
+#include "sim/axis.h"
+
 #include <math.h>
 
-enum { WIDTH = 960, HEIGHT = 540, LEFT = 64, RIGHT = 270, TOP = 70, BOTTOM = 56 };
+enum { WIDTH = 960, HEIGHT = 540, LEFT = 64, RIGHT = 270, TOP = 70, BOTTOM = 56, BAR = 24, BARS_TOP = HEIGHT + 50, BARS_LEFT = 290 };
 
 static const char style[] =
     "<style>\n"
@@ -59,12 +61,13 @@ static double rounds_shown(const struct spread_run *runs, size_t count)
     return ceil(most);
 }
 
-static void draw_paper(FILE *out, const struct spread_run *runs, double rounds)
+static void draw_paper(FILE *out, const struct spread_run *runs, size_t count, double rounds)
 {
+    int height = BARS_TOP + BAR * (int)count + 40;
     const struct spread_setting *s = &runs[0].setting;
     fprintf(out, "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 %d %d\" role=\"img\" aria-label=\"Coverage over rounds\">\n%s",
-            WIDTH, HEIGHT, style);
-    fprintf(out, "<rect class=\"paper\" width=\"%d\" height=\"%d\" rx=\"10\"/>\n", WIDTH, HEIGHT);
+            WIDTH, height, style);
+    fprintf(out, "<rect class=\"paper\" width=\"%d\" height=\"%d\" rx=\"10\"/>\n", WIDTH, height);
     fprintf(out, "<text class=\"title\" x=\"%d\" y=\"32\">How many have heard after how many %s</text>\n", LEFT,
             s->has_timers ? "periods" : "rounds");
     fprintf(out, "<text class=\"soft\" x=\"%d\" y=\"52\">%s, loss %g %%; mean of the trials; theory dashed</text>\n", LEFT,
@@ -74,10 +77,7 @@ static void draw_paper(FILE *out, const struct spread_run *runs, double rounds)
         fprintf(out, "<line class=\"grid\" x1=\"%d\" x2=\"%d\" y1=\"%.1f\" y2=\"%.1f\"/>", LEFT, WIDTH - RIGHT, y, y);
         fprintf(out, "<text class=\"soft\" x=\"%d\" y=\"%.1f\" text-anchor=\"end\">%d %%</text>\n", LEFT - 8, y + 4, i * 25);
     }
-    int step = 1;
-    for (int factor = 0; rounds / step > 14; factor++) {
-        step = factor % 3 == 1 ? step / 2 * 5 : step * 2; /* 1 2 5 10 20 50 … */
-    }
+    int step = (int)axis_step(rounds, 14);
     for (int round = 0; round <= (int)rounds; round += step) {
         double x = x_of(round, rounds);
         fprintf(out, "<line class=\"grid\" x1=\"%.1f\" x2=\"%.1f\" y1=\"%d\" y2=\"%d\"/>", x, x, TOP, HEIGHT - BOTTOM);
@@ -97,6 +97,14 @@ static void draw_curve(FILE *out, const char *class, size_t colour, const double
     fputs("\"/>\n", out);
 }
 
+static void put_name(FILE *out, const struct spread_setting *s)
+{
+    fputs(spread_report_mode(s->mode), out);
+    if (s->mode <= SPREAD_PUSH_PULL) {
+        fprintf(out, ", fan-out %u", s->fanout);
+    }
+}
+
 static void draw_legend(FILE *out, const struct spread_run *run, size_t place)
 {
     const struct spread_setting *s = &run->setting;
@@ -105,19 +113,54 @@ static void draw_legend(FILE *out, const struct spread_run *run, size_t place)
     grouped(nodes, s->nodes);
     fprintf(out, "<line class=\"curve c%zu\" x1=\"%d\" x2=\"%d\" y1=\"%.1f\" y2=\"%.1f\"/>", place, WIDTH - RIGHT + 24,
             WIDTH - RIGHT + 52, y - 4, y - 4);
-    fprintf(out, "<text x=\"%d\" y=\"%.1f\">%s", WIDTH - RIGHT + 62, y, spread_report_mode(s->mode));
-    if (s->mode <= SPREAD_PUSH_PULL) {
-        fprintf(out, ", fan-out %u", s->fanout);
-    }
+    fprintf(out, "<text x=\"%d\" y=\"%.1f\">", WIDTH - RIGHT + 62, y);
+    put_name(out, s);
     fprintf(out, "</text><text class=\"soft\" x=\"%d\" y=\"%.1f\">%s nodes, %s after %.1f</text>\n", WIDTH - RIGHT + 62, y + 17, nodes,
             run->result.complete == 1 ? "all" : "the last", run->result.rounds.mean);
+}
+
+static double bar_end(double messages, double top)
+{
+    return BARS_LEFT + log(fmax(messages, 1)) / log(top) * (WIDTH - BARS_LEFT - RIGHT);
+}
+
+/* Rounds alone make a coordinator look best. The load shows what it costs. */
+static void draw_loads(FILE *out, const struct spread_run *runs, size_t count)
+{
+    uint64_t top = 10;
+    int bottom = BARS_TOP + BAR * (int)count;
+    char number[16];
+    for (size_t i = 0; i < count; i++) {
+        while ((double)top < runs[i].result.busiest.mean) {
+            top *= 10;
+        }
+    }
+    fprintf(out, "<text class=\"title\" x=\"%d\" y=\"%d\">Load: messages that the busiest node sends and receives</text>\n", LEFT, HEIGHT + 28);
+    for (uint64_t tick = 1; tick <= top; tick *= top > 100000 ? 100 : 10) {
+        double x = bar_end((double)tick, (double)top);
+        grouped(number, (uint32_t)tick);
+        fprintf(out, "<line class=\"grid\" x1=\"%.1f\" x2=\"%.1f\" y1=\"%d\" y2=\"%d\"/>", x, x, BARS_TOP, bottom);
+        fprintf(out, "<text class=\"soft\" x=\"%.1f\" y=\"%d\" text-anchor=\"middle\">%s</text>\n", x, bottom + 18, number);
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct spread_result *r = &runs[i].result;
+        int y = BARS_TOP + BAR * (int)i + BAR / 2;
+        double end = bar_end(r->busiest.mean, (double)top);
+        grouped(number, runs[i].setting.nodes);
+        fprintf(out, "<text x=\"%d\" y=\"%d\" text-anchor=\"end\">", BARS_LEFT - 10, y + 4);
+        put_name(out, &runs[i].setting);
+        fprintf(out, ", %s nodes</text>", number);
+        fprintf(out, "<line class=\"c%zu\" stroke-width=\"14\" x1=\"%d\" x2=\"%.1f\" y1=\"%d\" y2=\"%d\"/>", i, BARS_LEFT, end, y, y);
+        fprintf(out, "<text x=\"%.1f\" y=\"%d\">%.0f", end + 8, y + 4, r->busiest.mean);
+        fprintf(out, " <tspan class=\"soft\">(%.0f in all)</tspan></text>\n", r->messages.mean * runs[i].setting.nodes);
+    }
 }
 
 void spread_plot_write(FILE *out, const struct spread_run *runs, size_t count)
 {
     count = count < SPREAD_PLOT_MAX ? count : SPREAD_PLOT_MAX;
     double rounds = rounds_shown(runs, count);
-    draw_paper(out, runs, rounds);
+    draw_paper(out, runs, count, rounds);
     for (size_t i = 0; i < count; i++) {
         if (runs[i].has_theory) {
             draw_curve(out, "theory", i, runs[i].theory.curve, runs[i].theory.curve_count, runs[i].theory.curve_per_round, rounds);
@@ -125,5 +168,6 @@ void spread_plot_write(FILE *out, const struct spread_run *runs, size_t count)
         draw_curve(out, "curve", i, runs[i].result.curve, runs[i].result.curve_count, runs[i].result.curve_per_round, rounds);
         draw_legend(out, &runs[i], i);
     }
+    draw_loads(out, runs, count);
     fputs("</svg>\n", out);
 }

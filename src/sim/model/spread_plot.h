@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Coverage over rounds as one SVG file that needs nothing else: a curve per setting, the theory dashed; it follows the reader's light or
- * dark scheme.
+ * Coverage over rounds as one SVG file that needs nothing else: a curve per setting, the theory dashed. Bars below show the load
+ * of the busiest node. It follows the reader's light or dark scheme.
  */
 #ifndef HEARSAY_SIM_SPREAD_PLOT_H
 #define HEARSAY_SIM_SPREAD_PLOT_H

@@ -10,7 +10,7 @@ static const char *const stops[] = {"never", "age", "feedback-counter", "feedbac
 
 const char *spread_report_mode(enum spread_mode mode)
 {
-    static const char *const modes[] = {"push", "pull", "push-pull", "central", "broadcast"};
+    static const char *const modes[] = {"push", "pull", "push-pull", "central", "broadcast", "all-to-all"};
     return modes[mode];
 }
 
@@ -55,12 +55,12 @@ static void print_row(FILE *out, const struct spread_run *run, bool shows_load, 
     if (is_gossip(s)) {
         snprintf(fanout, sizeof fanout, "%u", s->fanout);
     }
-    fprintf(out, s->has_timers ? "%9u  %-9s %6s  %7.2f %7.2f %7.2f %7.2f " : "%9u  %-9s %6s  %7.2f %7.0f %7.0f %7.0f ", s->nodes,
+    fprintf(out, s->has_timers ? "%9u  %-10s %6s  %7.2f %7.2f %7.2f %7.2f " : "%9u  %-10s %6s  %7.2f %7.0f %7.0f %7.0f ", s->nodes,
             spread_report_mode(s->mode), fanout, r->rounds.mean, r->rounds.p50, r->rounds.p99, r->rounds.max);
     for (int share = 0; share < 3; share++) {
         print_reach(out, r, share);
     }
-    fprintf(out, "  %8.2f %8.2f", r->messages.mean, r->payloads.mean);
+    fprintf(out, "  %8.2f %8.2f %12.0f", r->messages.mean, r->payloads.mean, r->messages.mean * s->nodes);
     if (shows_residue) {
         fprintf(out, "  %9.3g %8.1f%%", r->residue.mean, 100 * r->complete);
     }
@@ -85,10 +85,11 @@ void spread_report_table(FILE *out, const struct spread_run *runs, size_t count)
         shows_residue |= runs[i].result.complete < 1;
     }
     print_head(out, &runs[0].setting);
-    fprintf(out, "%9s  %-9s %6s  %31s %6s %20s  %17s", "", "", "", "rounds until the last one knows", "", "rounds until it knows", "per node");
+    fprintf(out, "%9s  %-10s %6s  %31s  %20s  %17s %12s", "", "", "", "rounds until the last one knows", "rounds until so many", "per node",
+            "in all");
     fprintf(out, "%s%s  theory\n", shows_residue ? "     never   everybody" : "", shows_load ? "        busiest node" : "");
-    fprintf(out, "%9s  %-9s %6s  %7s %7s %7s %7s  %6s %6s %6s  %8s %8s", "nodes", "mode", "fanout", "mean", "p50", "p99", "max", "50%", "90%",
-            "99%", "messages", "payloads");
+    fprintf(out, "%9s  %-10s %6s  %7s %7s %7s %7s  %6s %6s %6s  %8s %8s %12s", "nodes", "mode", "fanout", "mean", "p50", "p99", "max", "50%", "90%",
+            "99%", "messages", "payloads", "messages");
     fprintf(out, "%s%s  %7s\n", shows_residue ? "      hears      hears" : "", shows_load ? "   messages  partners" : "", "rounds");
     for (size_t i = 0; i < count; i++) {
         print_row(out, &runs[i], shows_load, shows_residue);

@@ -21,6 +21,8 @@ double spread_theory_next(const struct spread_setting *setting, double ignorant)
         return ignorant * not_pulled;
     case SPREAD_PUSH_PULL:
         return ignorant * not_pushed * not_pulled;
+    case SPREAD_ALL_TO_ALL:
+        return ignorant * pow(setting->loss, n * knowing);
     default:
         return ignorant * setting->loss;
     }
@@ -79,7 +81,10 @@ static void mean_field(const struct spread_setting *setting, struct spread_theor
         }
     }
     theory->rounds = before + steps / (double)theory->curve_per_round;
-    theory->formula = is_gossip ? "mean field" : setting->mode == SPREAD_CENTRAL ? "one to the coordinator, one to all" : "one to all";
+    theory->formula = is_gossip ? "mean field"
+                      : setting->mode == SPREAD_CENTRAL   ? "one to the coordinator, one to all"
+                      : setting->mode == SPREAD_BROADCAST ? "one to all"
+                                                          : "n (n - 1) messages";
 }
 
 bool spread_theory_of(const struct spread_setting *setting, struct spread_theory *theory)

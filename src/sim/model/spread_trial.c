@@ -477,6 +477,33 @@ static void direct(struct spread_trial *t)
     tell_everybody(t, others);
 }
 
+/* The n^2 messages are counted, not sent: a node stays ignorant only if the copies of all who tell in a round are lost. */
+static void flood(struct spread_trial *t)
+{
+    uint32_t others = t->setting->nodes - 1, tellers = 1, told = 0;
+    t->outcome.reached = 1;
+    look_at_reach(t);
+    sample(t);
+    while (tellers > 0 && t->now < t->setting->rounds_max) {
+        uint32_t before = t->outcome.reached;
+        t->now += 1;
+        for (uint32_t i = 0; i < others; i++) {
+            for (uint32_t copy = 0; copy < tellers && !has(t->fresh, i); copy++) {
+                if (!is_lost(t)) {
+                    learn(t, i);
+                }
+            }
+        }
+        told += tellers;
+        tellers = t->outcome.reached - before;
+        look_at_reach(t);
+        sample(t);
+    }
+    t->outcome.messages = t->outcome.payloads = (uint64_t)told * others;
+    t->outcome.busiest = others + (uint32_t)((told - 1) * (1 - t->setting->loss));
+    t->outcome.connections = others;
+}
+
 void spread_trial_run(struct spread_trial *trial, uint32_t number)
 {
     uint32_t nodes = trial->setting->nodes;
@@ -501,6 +528,8 @@ void spread_trial_run(struct spread_trial *trial, uint32_t number)
     }
     if (trial->setting->mode == SPREAD_CENTRAL || trial->setting->mode == SPREAD_BROADCAST) {
         direct(trial);
+    } else if (trial->setting->mode == SPREAD_ALL_TO_ALL) {
+        flood(trial);
     } else {
         gossip(trial);
     }

@@ -58,7 +58,7 @@ void paper_done(void *paper, uint32_t steps);
 /* One setting of the spread model; large networks take a share of the trials only. False when memory is out. */
 uint32_t paper_trials(const struct paper *paper, uint32_t nodes);
 bool paper_measure(struct paper *paper, struct spread_setting setting, struct spread_result *result);
-/* Whole rounds may besides be one apart. */
+/* Whole rounds must also be at most one apart, if there are enough trials to bound the percentile. */
 void paper_p99_row(struct paper *paper, const char *what, const char *published, const char *exact, const struct spread_statistic *s,
                    bool is_whole);
 

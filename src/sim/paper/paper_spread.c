@@ -26,7 +26,9 @@ bool paper_measure(struct paper *paper, struct spread_setting setting, struct sp
 void paper_p99_row(struct paper *paper, const char *what, const char *published, const char *exact, const struct spread_statistic *s,
                    bool is_whole)
 {
-    double least = is_whole ? fmax(s->p99_least, s->p99 - 1) : s->p99_least, most = is_whole ? fmin(s->p99_most, s->p99 + 1) : s->p99_most;
+    bool is_narrowed = is_whole && !isinf(s->p99_most); /* few trials may miss the percentile by more than a round */
+    double least = is_narrowed ? fmax(s->p99_least, s->p99 - 1) : s->p99_least;
+    double most = is_narrowed ? fmin(s->p99_most, s->p99 + 1) : s->p99_most;
     paper_row(paper, &(struct paper_row){
                          .what = what, .published = published, .exact = exact, .ours = s->p99, .trials = 1, .least = least, .most = most});
 }

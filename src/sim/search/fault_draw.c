@@ -34,6 +34,7 @@ const struct fault_name fault_names[FAULT_KINDS] = {
     [FAULT_PARTIAL_DNS] = {"partial_dns", "DNS names only these nodes to whoever starts"},
     [FAULT_BEQUEATH] = {"bequeath", "the machines go; nodes of another cluster get their addresses within a second"},
     [FAULT_DROP_UDP] = {"drop_udp", "datagrams are lost, connections work"},
+    [FAULT_WRITE] = {"write", "write new keys to the store"},
 };
 
 static uint64_t between(struct rng *rng, uint64_t least, uint64_t most)
@@ -249,7 +250,8 @@ void fault_text(const struct fault *fault, char *text, size_t size)
         (void)snprintf(lasts, sizeof lasts, " for %.1f s", (double)fault->for_us / 1e6);
     }
     if (fault->every_us > 0) {
-        (void)snprintf(again, sizeof again, ", every %.1f s until %.1f s", (double)fault->every_us / 1e6, (double)fault->until_us / 1e6);
+        (void)snprintf(again, sizeof again, fault->until_us < UINT64_MAX / 4 ? ", every %.1f s until %.1f s" : ", every %.1f s",
+                       (double)fault->every_us / 1e6, (double)fault->until_us / 1e6);
     }
     (void)snprintf(text, size, "%s of %s at %.1f s%s%s%s", fault_names[fault->kind].name, who, (double)fault->at_us / 1e6, lasts, again,
                    ways[fault->way]);

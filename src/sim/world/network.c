@@ -18,6 +18,8 @@
 #define NETWORK_RESEND_US 200000u     /* wait after the first unanswered segment; doubles */
 #define NETWORK_RESEND_DOUBLINGS 8
 #define NETWORK_QUEUE_US 1000000u     /* longest queue in front of a capped link */
+#define NETWORK_SEGMENT_BYTES 1448u
+#define NETWORK_HANDSHAKE_PACKETS 3   /* that each end sends to open and close a connection */
 #define NETWORK_ORPHAN_FAILURES 8     /* a closed end stops resending after so many failures */
 
 /* ---- who hears whom ---------------------------------------------------------------------------------------------------------- */
@@ -94,6 +96,19 @@ static const struct link *link_of(const struct host *from, const struct host *to
     return to != NULL && to->link != NULL && to->link_way != WAY_OUT ? to->link : &from->world->options.link;
 }
 
+static const struct site_route *route_of(const struct host *from, const struct host *to)
+{
+    static const struct site_route none;
+    const struct sites *sites = from->world->options.sites;
+    return sites == NULL || to == NULL ? &none : &sites->routes[sites_of(sites, from->number)][sites_of(sites, to->number)];
+}
+
+static void count_on_wire(const struct host *from, const struct host *to, uint64_t bytes)
+{
+    const struct sites *sites = from->world->options.sites;
+    from->world->wire_bytes[sites_of(sites, from->number)][sites_of(sites, to->number)] += bytes;
+}
+
 /* Gilbert-Elliott in continuous time: the receiver's bursts come and go whether or not anything arrives. */
 static bool is_lost_in_burst(struct world *world, struct host *to, const struct link *link)
 {
@@ -110,19 +125,24 @@ static bool is_lost_in_burst(struct world *world, struct host *to, const struct 
     return to->is_in_burst && world_chance(world, link->burst_loss);
 }
 
-static bool is_lost(struct host *from, struct host *to, const struct link *link)
+static bool is_lost_by_chance(const struct host *from, struct host *to, const struct link *link)
 {
     struct world *world = from->world;
-    return network_is_cut(from, to) || world_chance(world, link->loss) || is_lost_in_burst(world, to, link);
+    return world_chance(world, link->loss) || is_lost_in_burst(world, to, link) || world_chance(world, route_of(from, to)->loss);
 }
 
-static uint64_t travel(struct world *world, const struct link *link)
+static uint64_t travel(const struct host *from, const struct host *to, const struct link *link)
 {
+    struct world *world = from->world;
+    const struct site_route *route = route_of(from, to);
     uint64_t jitter = 0;
     if (link->jitter_us > 0) {
         jitter = link->has_long_tail ? world_span(world, link->jitter_us) : rng_below(&world->rng, (uint64_t)link->jitter_us + 1);
     }
-    return link->latency_us + jitter;
+    if (route->jitter_us > 0) {
+        jitter += rng_below(&world->rng, (uint64_t)route->jitter_us + 1);
+    }
+    return (uint64_t)link->latency_us + route->latency_us + jitter;
 }
 
 /* ---- datagrams --------------------------------------------------------------------------------------------------------------- */
@@ -170,7 +190,7 @@ static uint64_t queue_for(struct host *from, const struct link *link, size_t siz
 static void send_copy(struct host *from, struct host *to, struct hearsay_bytes bytes, const struct link *link)
 {
     struct world *world = from->world;
-    if (is_lost(from, to, link)) {
+    if (network_is_cut(from, to) || is_lost_by_chance(from, to, link)) {
         to->traffic.lost++;
         return;
     }
@@ -179,7 +199,7 @@ static void send_copy(struct host *from, struct host *to, struct hearsay_bytes b
         to->traffic.lost++;
         return;
     }
-    uint64_t delay = queued + travel(world, link);
+    uint64_t delay = queued + travel(from, to, link);
     delay += world_chance(world, link->reordering) ? link->reorder_us : 0; /* in this order: C leaves that of operands open */
     if (world->options.distance_us != NULL) {
         delay += world->options.distance_us(world->options.context, from, to);
@@ -204,6 +224,7 @@ void network_send(struct host *from, const struct hearsay_address *to, struct he
         return;
     }
     const struct link *link = link_of(from, host);
+    count_on_wire(from, host, bytes.size + SITES_UDP_HEADER);
     send_copy(from, host, bytes, link);
     if (world_chance(world, link->duplication)) {
         send_copy(from, host, bytes, link);
@@ -262,7 +283,8 @@ static void reset_other(struct world *world, struct pipe *pipe, uint8_t side)
     uint8_t other = (uint8_t)!side;
     const struct pipe_end *end = &pipe->ends[side];
     if (is_held(&pipe->ends[other]) && end->host != NULL && !is_silent(end->host, pipe->ends[other].host)) {
-        report(world, pipe, other, PARCEL_CLOSED, HEARSAY_CLOSE_RESET, travel(world, link_of(end->host, pipe->ends[other].host)));
+        const struct host *to = pipe->ends[other].host;
+        report(world, pipe, other, PARCEL_CLOSED, HEARSAY_CLOSE_RESET, travel(end->host, to, link_of(end->host, to)));
     }
 }
 
@@ -330,7 +352,9 @@ static void connect_ends(struct world *world, struct pipe *pipe, struct host *ta
     accept->from = world_address(opener->place);
     accept->from.port = pipe->port;
     pipe_open_end(pipe, 1, target, 0);
-    report(world, pipe, 0, PARCEL_CONNECTED, HEARSAY_CLOSE_END, travel(world, link));
+    count_on_wire(opener, target, NETWORK_HANDSHAKE_PACKETS * SITES_TCP_HEADER);
+    count_on_wire(target, opener, NETWORK_HANDSHAKE_PACKETS * SITES_TCP_HEADER);
+    report(world, pipe, 0, PARCEL_CONNECTED, HEARSAY_CLOSE_END, travel(target, opener, link));
     give(pipe, 1, accept);
 }
 
@@ -349,13 +373,13 @@ static void on_syn(struct world *world, struct event *event)
         return;
     }
     const struct link *link = link_of(opener, target), *back = link_of(target, opener);
-    if (world_chance(world, link->loss) || is_lost_in_burst(world, target, link) || (back != link && world_chance(world, back->loss)) ||
+    if (is_lost_by_chance(opener, target, link) || (back != link && world_chance(world, back->loss)) ||
         (target->node != NULL && !host_has_room(target, 0))) {
         syn_again(world, pipe);
         return;
     }
     if (target->node == NULL || has_barrier(opener, target, BARRIER_REJECTION) || has_barrier(opener, target, BARRIER_REFUSAL)) {
-        report(world, pipe, 0, PARCEL_CLOSED, HEARSAY_CLOSE_REFUSED, travel(world, link));
+        report(world, pipe, 0, PARCEL_CLOSED, HEARSAY_CLOSE_REFUSED, travel(target, opener, link));
     } else {
         connect_ends(world, pipe, target, link);
     }
@@ -369,7 +393,8 @@ void network_open(struct host *host, const struct hearsay_address *to, uint32_t 
     pipe->to = *to;
     pipe_open_end(pipe, 0, host, stream);
     host->traffic.streams_out++;
-    schedule_syn(world, pipe, travel(world, link_of(host, world_find(world, to))));
+    const struct host *target = world_find(world, to);
+    schedule_syn(world, pipe, travel(host, target, link_of(host, target)));
 }
 
 /* ---- streams: carrying ------------------------------------------------------------------------------------------------------ */
@@ -384,12 +409,11 @@ static void schedule_carry(struct world *world, struct pipe *pipe, uint8_t side,
     pipe->ends[side].is_carrying = true;
 }
 
-static bool is_blocked(struct world *world, const struct pipe_end *from, const struct pipe_end *to, const struct parcel *segment)
+static bool is_blocked(const struct pipe_end *from, const struct pipe_end *to, const struct parcel *segment)
 {
     const struct link *link = link_of(from->host, to->host);
     return from->host->is_blocked || is_silent(from->host, to->host) || is_silent(to->host, from->host) ||
-           world_chance(world, link->loss) ||
-           is_lost_in_burst(world, to->host, link) || (segment->size > 0 && !host_has_room(to->host, segment->size));
+           is_lost_by_chance(from->host, to->host, link) || (segment->size > 0 && !host_has_room(to->host, segment->size));
 }
 
 static void carry_later(struct world *world, struct pipe *pipe, uint8_t side)
@@ -408,7 +432,7 @@ static void carry_first(struct world *world, struct pipe *pipe, uint8_t side)
 {
     struct pipe_end *from = &pipe->ends[side], *to = &pipe->ends[!side];
     struct parcel *segment = from->first;
-    if (is_blocked(world, from, to, segment)) {
+    if (is_blocked(from, to, segment)) {
         carry_later(world, pipe, side);
         return;
     }
@@ -456,7 +480,7 @@ static void append(struct host *host, struct pipe *pipe, uint8_t side, struct pa
     struct world *world = host->world;
     struct pipe_end *end = &pipe->ends[side];
     const struct link *link = link_of(host, pipe->ends[!side].host);
-    uint64_t ready_at = world->now + stream_queue_for(host, link, segment->size) + travel(world, link);
+    uint64_t ready_at = world->now + stream_queue_for(host, link, segment->size) + travel(host, pipe->ends[!side].host, link);
     end->ready_at = ready_at > end->ready_at ? ready_at : end->ready_at;
     segment->ready_at = end->ready_at;
     *end->last = segment;
@@ -475,6 +499,8 @@ void network_write(struct host *host, uint32_t stream, struct hearsay_bytes byte
         return;
     }
     host->traffic.stream_bytes_out += bytes.size;
+    count_on_wire(host, pipe->ends[!side].host, bytes.size + (bytes.size / NETWORK_SEGMENT_BYTES + 1) * SITES_TCP_HEADER);
+    count_on_wire(pipe->ends[!side].host, host, (bytes.size / NETWORK_SEGMENT_BYTES / 2 + 1) * SITES_TCP_HEADER); /* the acks */
     while (bytes.size > 0) {
         size_t size = 1 + rng_below(&world->rng, world->options.segment_bytes);
         size = size < bytes.size ? size : bytes.size;

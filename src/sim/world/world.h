@@ -11,6 +11,7 @@
 
 #include "core/base/rng.h"
 #include "sim/world/heap.h"
+#include "sim/world/sites.h"
 
 #include <hearsay/hearsay.h>
 
@@ -43,6 +44,7 @@ struct link {
 struct world_options {
     uint64_t seed;
     struct link link;
+    const struct sites *sites; /* borrowed; NULL = all hosts are in one site */
     uint32_t timer_grain_us;   /* timers fire as an event loop's that counts in such units; 0 = on time. libuv: 1000 */
     uint32_t cores;            /* that all hosts share, as processes of one computer do; 0 = each host has its own. At most WORLD_CORES_MAX */
     uint32_t wake_cpu_us;      /* what one waking of a host costs a shared core; whoever finds all cores busy waits in order */
@@ -75,6 +77,7 @@ struct world {
     struct hearsay_pool *pool;
     uint64_t nonces;             /* of cipher_toy */
     uint64_t inputs;             /* given to nodes so far */
+    uint64_t wire_bytes[SITES_MAX][SITES_MAX]; /* sent from site to site, with the headers of IP, UDP and TCP */
 
     struct heap agenda, wakes;   /* events by number; hosts' deadlines by host number */
     struct event **events;

@@ -1,0 +1,57 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# The configuration that `sim advise` prints is one that an agent accepts, and the core keeps its promises with it: the traffic within 20 %,
+# and the deadline. advice_test.sh PROGRAM
+set -eu
+program=$1
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+fail() {
+    echo "FAIL: $*" >&2
+    exit 1
+}
+
+first() { # KEY FILE
+    grep -o "\"$1\":[0-9.]*" "$2" | head -n 1 | cut -d: -f2
+}
+
+# Bytes that the samples of the run count from second 15 to second 45, when as many entries cool as are written.
+per_second() { # KEY
+    grep -o "\"$1\":[0-9]*" "$work/run" | awk -F: 'NR == 16 { begin = $2 } NR == 46 { print ($2 - begin) / 30 }'
+}
+
+near() { # WHAT PROMISED MEASURED
+    awk "BEGIN { exit !($2 >= 0.8 * $3 && $2 <= 1.2 * $3) }" || fail "$need: $1: $2 bytes per second promised, $3 sent"
+}
+
+# check NODES SECONDS RATE BYTES SITE_LATENCY_MS START: the advice begins with START.
+check() {
+    need="--nodes $1 --within $2s --rate $3 --rumor-bytes $4 --sites 2 --site-latency $5ms"
+    # shellcheck disable=SC2086 # a list of flags
+    "$program" sim advise $need >"$work/text" && "$program" sim advise $need --format json >"$work/advice"
+    head -n 1 "$work/text" | grep -q "^$6" || fail "$need: $(cat "$work/text")"
+    tail -n 1 "$work/text" >"$work/agent.json"
+    grep -qF "\"config\":$(cat "$work/agent.json")" "$work/advice" || fail "$need: text and JSON differ"
+    "$program" migrate-check "$work/agent.json" >"$work/check" || fail "an agent refuses the configuration: $(cat "$work/check")"
+    echo "{\"sites\": [{\"name\": \"a\"}, {\"name\": \"b\"}], \"between\": [{\"latency\": $5e-3}],
+        \"faults\": [{\"fault\": \"write\", \"at\": 2, \"rate\": $3, \"bytes\": $(($4 - 4))}]}" >"$work/scenario.json"
+    "$program" sim cluster --nodes "$1" --warm --duration 45 --scenario "$work/scenario.json" --config-file "$work/agent.json" --format json >"$work/run"
+    near 'all nodes' "$(first total_bytes_per_s "$work/advice") * $1" "$(per_second wire_bytes)"
+    near 'between sites' "$(first between_sites_bytes_per_s "$work/advice")" "$(per_second between_sites_bytes)"
+    # The promise is for 99 of 100 writes, so the slowest may be a little late.
+    sed 's/.*"write_reach".*"100":{"writes":[0-9]*,"mean_s":\([0-9.]*\),"max_s":\([0-9.]*\)}}.*/\1 \2/' "$work/run" >"$work/times"
+    awk "{ exit !(\$1 > 0 && \$1 < 0.75 * $2 && \$2 < 1.4 * $2) }" "$work/times" || fail "$need: mean and slowest write: $(cat "$work/times")"
+}
+
+check 16 2 2 100 0 'push-pull'
+check 40 2 2 1000 40 'push-pull'
+check 12 2 100 50 0 'push with'
+check 40 0.3 2 100 0 'pull .*eager copies'
+check 12 2 1 8000 0 'pu'
+
+code=0
+"$program" sim advise --nodes 100 --within 2s --sites 3 --budget 10kB >"$work/text" || code=$?
+[ $code = 1 ] || fail "exit code $code for a budget that is too small"
+grep -q '^Nothing is in time and within the budget' "$work/text" || fail "$(cat "$work/text")"

@@ -1,0 +1,65 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# Scenarios with sites and writes, and what the reports say about them. sites_test.sh PROGRAM
+set -eu
+program=$1
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+fail() {
+    echo "FAIL: $*" >&2
+    exit 1
+}
+
+run() { # SCENARIO FLAGS…
+    echo "$1" >"$work/scenario.json"
+    shift
+    "$program" sim cluster --nodes 30 --warm --duration 20 --scenario "$work/scenario.json" "$@" >"$work/out"
+}
+
+holds() { # PATTERN CONDITION: about the fields of the line that matches
+    awk "/$1/ { found = 1; if (!($2)) exit 1 } END { if (!found) exit 1 }" "$work/out" || fail "$1: not $2 in: $(cat "$work/out")"
+}
+
+sites='"sites": [{"name": "a", "nodes": "50%"}, {"name": "b", "nodes": 5}, {"name": "c"}]'
+writes='"faults": [{"fault": "write", "nodes": "a", "at": 1, "for": 5, "rate": 2}]'
+
+# shellcheck disable=SC2016 # the fields of awk
+{
+    # A write from a is in a at once, and needs the latency of the routes to reach the others. The route of a pair wins over that of all.
+    run "{$sites, \"between\": [{\"sites\": [\"c\", \"a\"], \"latency\": 0.1}, {\"latency\": 0.3}], $writes}"
+    holds 'write reach  *100 %' '$9 > 0.3 && $15 == 10 && $17 == 10'
+    holds 'write reach  *50 %' '$9 < 0.3'
+    holds 'a to c$' '$1 > 0'
+
+    # Nodes choose partners at random, so 1 - (15 * 14 + 5 * 4 + 10 * 9) / (30 * 29) = 63 % of the bytes cross.
+    run "{$sites, $writes}"
+    all=$(awk '/^per node second/ { print $13 * 30 }' "$work/out")
+    holds '^between sites' "\$3 > 0.58 * $all && \$3 < 0.68 * $all"
+
+    # Loss hits only its route, and connections too: b hears nothing of a write, a and c do.
+    run "{$sites, \"between\": [{\"loss\": 1}, {\"sites\": [\"a\", \"c\"]}], $writes}"
+    holds 'write reach  *50 %' '$15 == 10'
+    holds 'write reach  *90 %' '$15 == 0'
+
+    # A write during a partition reaches the other side after its end. A node that restarts empty does not count twice.
+    run "{$sites, \"faults\": [{\"fault\": \"partition\", \"nodes\": \"b\", \"at\": 1, \"for\": 12},
+        {\"fault\": \"write\", \"nodes\": \"1-1\", \"at\": 2}, {\"fault\": \"crash\", \"nodes\": \"2-7\", \"at\": 3, \"for\": 1}]}" --html "$work/page.html"
+    holds 'write reach  *100 %' '$9 > 11 && $15 == 1'
+}
+grep -q '<li>partition of n16-n20 at 1.0 s for 12.0 s</li>' "$work/page.html" || fail 'the page does not list the partition'
+[ "$(grep -c '<rect class="fault"' "$work/page.html")" = 12 ] || fail 'each of four plots marks three faults'
+grep -q '>10 s</text>' "$work/page.html" || fail 'the time axis has no ticks'
+grep -q '>60</text>' "$work/page.html" || fail 'the axis of percents has no ticks'
+
+run "{$sites}" --format json
+grep -q '"name":"c","nodes":10,"bytes_per_s_to":{"a":[1-9]' "$work/out" || fail "the JSON lacks the sites: $(cut -c1-1500 "$work/out")"
+
+# The table of traffic names what was sent, also behind a label.
+echo '{"label": "blue", "enable_compression": false}' >"$work/agent.json"
+run '{"faults": [{"fault": "tags", "nodes": 1}, {"fault": "event", "nodes": 1}, {"fault": "write", "nodes": 1}]}' --config-file "$work/agent.json"
+for row in ping alive recipient event_offer store; do
+    grep -q "^  $row " "$work/out" || fail "no row for $row: $(cat "$work/out")"
+done
+! grep -q '^  suspect ' "$work/out" || fail "nobody was suspected: $(cat "$work/out")"
