@@ -101,7 +101,11 @@ extern "C" {
     X(items_max_mib, 4096, 1, 1048576, "MiB", "size of all items in items_dir; the oldest make room") \
     X(items_max_age_s, 604800, 0, 2000000000, "s", "items are removed this long after they were sent; 0 = never") \
     X(round_trip_max_ms, 3000, 0, 60000, "ms", "timeouts grow with measured round trips up to this one; 0 = fixed timeouts") \
-    X(surveys, 1, 0, 1, "switch", "look for loss and blocked ports after a lost ping, and use TCP where UDP is blocked")
+    X(surveys, 1, 0, 1, "switch", "look for loss and blocked ports after a lost ping, and use TCP where UDP is blocked") \
+    X(extensions, 1, 0, 1, "switch", "keep clusters apart, repair what gossip has missed, and adapt to mass joins; 0 = as memberlist") \
+    X(event_history_mib, 16, 1, 4096, "MiB", "Serf: user events kept for members that missed them; the oldest make room") \
+    X(event_history_s, 3600, 1, 2000000, "s", "Serf: user events are kept this long for members that missed them") \
+    X(event_bytes_per_second, 1048576, 1024, 1000000000, "bytes", "Serf: user events of the whole cluster; senders wait above this rate")
 
 struct hearsay_pool;
 

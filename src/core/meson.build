@@ -9,11 +9,8 @@ core_sources = files(
 
   'turn/outbox.c', 'spread/packing.c', 'turn/recorder.c', 'spread/rumors.c',
 
-  'membership/abilities.c', 'membership/claims.c', 'membership/connection_check.c', 'membership/coordinates.c', 'membership/final_probe.c',
-  'membership/gossip.c', 'membership/isolation.c', 'membership/members.c', 'membership/pool.c', 'membership/probe.c',
-  'membership/push_pull.c', 'membership/recipient.c', 'membership/rejoin.c', 'membership/relay.c', 'membership/suspicion.c',
-  'membership/watch.c', 'membership/watch_ring.c', 'membership/witness.c', 'membership/own_member.c',
-  'membership/paths.c', 'membership/round_trips.c', 'membership/survey.c', 'membership/troubles.c', 'membership/tunnels.c',
+  'membership/abilities.c', 'membership/claims.c', 'membership/gossip.c', 'membership/members.c', 'membership/own_member.c', 'membership/pool.c',
+  'membership/push_pull.c', 'membership/recipient.c', 'membership/reputation.c', 'membership/suspicion.c',
 
   'serf/digest.c', 'serf/event_flow.c', 'serf/events.c', 'serf/filters.c', 'serf/keyring.c', 'serf/presence.c', 'serf/queries.c',
   'serf/leave.c', 'serf/query_routes.c', 'serf/user_messages.c', 'serf/user_state.c',
@@ -39,18 +36,22 @@ core_sources = files(
   'node/set_calls.c', 'wire/set_message.c',
 
   'items/announcer.c', 'items/downloads.c', 'items/inventory.c', 'items/swarm.c', 'items/transfer.c', 'items/uploads.c',
-  'membership/reputation.c', 'node/item_calls.c', 'wire/item_message.c',
+  'node/item_calls.c', 'wire/item_message.c',
 
   'services/catalog.c', 'services/value.c',
 
-  'streams/answers.c', 'streams/cluster_check.c', 'streams/conversations.c', 'streams/list_digests.c', 'streams/refusals.c',
-  'streams/join.c', 'streams/mass_join.c', 'streams/link_streams.c', 'streams/stream_slots.c', 'streams/streams.c', 'streams/watch_streams.c',
+  'streams/answers.c', 'streams/cluster_check.c', 'streams/conversations.c', 'streams/dispute.c', 'streams/heal.c', 'streams/join.c',
+  'streams/link_streams.c', 'streams/list_sync.c', 'streams/mass_join.c', 'streams/refusals.c', 'streams/schedule.c', 'streams/stream_slots.c',
+  'streams/streams.c',
+
+  'detector/connection_check.c', 'detector/coordinates.c', 'detector/corrections.c', 'detector/detector.c', 'detector/final_probe.c',
+  'detector/isolation.c', 'detector/paths.c', 'detector/pauses.c', 'detector/ping_table.c', 'detector/pings.c', 'detector/probe.c',
+  'detector/rejoin.c', 'detector/relay.c', 'detector/round_trips.c', 'detector/stream_pings.c', 'detector/survey.c', 'detector/troubles.c',
+  'detector/tunnels.c', 'detector/watch.c', 'detector/watch_ring.c', 'detector/witness.c',
 
   'problems/problem_list.c', 'problems/problem_rules.c',
 
   'inspect/address_text.c', 'inspect/dissect.c', 'inspect/inspect.c',
-
-  'detector/corrections.c', 'detector/detector.c', 'detector/pauses.c', 'detector/pings.c',
 
   'node/commands.c', 'node/kv.c', 'node/node.c', 'node/options.c', 'node/query_calls.c', 'node/receive.c', 'node/views.c',
   'node/replication_calls.c', 'node/simulation_calls.c',

@@ -8,7 +8,7 @@
 
 #include "../lib/neighbours.h"
 #include "core/membership/abilities.h"
-#include "core/membership/watch_words.h"
+#include "core/detector/watch_words.h"
 #include "core/store/entry.h"
 #include "core/wire/event_offer.h"
 #include "core/wire/frames.h"

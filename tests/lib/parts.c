@@ -44,6 +44,7 @@ void parts_init(struct parts *p)
     members_init(m, &p->turn, p->pool);
     m->on_change = on_change;
     m->context = p;
+    p->detector = (struct detector){.members = m, .membership = &p->membership};
     struct hearsay_address own = address_of("me");
     m->self = members_add(m, &p->turn, bytes_of_string("me"), &own, bytes_of(NULL, 0), (const uint8_t[6]){1, 5, 2, 2, 5, 5});
     members_at(m, m->self)->state = MESSAGE_STATE_ALIVE;
@@ -54,6 +55,8 @@ void parts_init(struct parts *p)
 
 bool parts_deinit(struct parts *p)
 {
+    ping_table_deinit(&p->detector.pings, &p->memory);
+    paths_deinit(&p->detector.paths, &p->memory);
     suspicions_deinit(&p->membership.suspicions, &p->memory);
     members_deinit(&p->membership.members, &p->turn);
     rumors_deinit(&p->rumors, &p->memory);

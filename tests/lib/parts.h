@@ -11,6 +11,7 @@
 #include "core/turn/recorder.h"
 #include "core/spread/rumors.h"
 #include "core/membership/claims.h"
+#include "core/detector/detector.h"
 
 #define PARTS_CHANGES_MAX 64
 
@@ -29,6 +30,7 @@ struct parts {
     struct turn turn;
     struct hearsay_pool *pool;
     struct membership membership;
+    struct detector detector; /* without streams */
     enum member_change changes[PARTS_CHANGES_MAX];
     unsigned change_count;
 };

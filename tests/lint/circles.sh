@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# No files of the agent call each other in a circle: circles.sh ARCHIVE. tsort names the files of each circle that it finds.
+# No files of an archive call each other in a circle: circles.sh ARCHIVE. tsort names the files of each circle that it finds.
 set -eu
 
 calls=$(nm -A -P "$1" | sed 's|^[^ ]*/||' | awk '

@@ -31,10 +31,10 @@ is_moved() {
 # What was added since the release, or is not committed yet, and ends in one of these. Each file is followed back through its renames.
 new_files() {
     {
-        git diff --find-renames=40% --find-copies=80% --diff-filter=A --name-only "$released"
+        git diff -l0 --find-renames=40% --find-copies=80% --diff-filter=A --name-only "$released"
         git ls-files --others --exclude-standard
         git diff HEAD --find-renames=40% --diff-filter=R --name-status
-        git log --find-renames=40% --diff-filter=R --name-status --format= "$released.."
+        git log -l0 --find-renames=40% --diff-filter=R --name-status --format= "$released.."
         git ls-tree -r --name-only "$released" | sed 's/^/released\t/'
     } | awk -F '\t' '
         NF == 1 { was[$1] = $1 }

@@ -9,6 +9,7 @@ test('json keys', sh, args : [files('json_keys.sh'), root], suite : 'lint')
 test('heads', sh, args : [files('heads.sh'), root], suite : 'lint')
 if get_option('b_sanitize') == 'none' and get_option('b_coverage') == false
   test('circles', sh, args : [files('circles.sh'), agent_lib], suite : 'lint', depends : agent_lib, timeout : 120)
+  test('circles of the core', sh, args : [files('circles.sh'), core_lib], suite : 'lint', depends : core_lib, timeout : 120)
   test('symbols', sh, args : [files('symbols.sh'), core_lib], suite : 'lint', depends : core_lib, timeout : 120)
 endif
 test('amalgam', sh, args : [files('amalgam.sh'), root], suite : 'lint', timeout : 300, priority : 5)

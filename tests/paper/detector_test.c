@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "core/membership/probe.h"
+#include "core/detector/probe.h"
 
 #include <stdio.h>
 
@@ -29,7 +29,7 @@ static const struct identity *next_round(struct parts *p, struct probe *probe)
 {
     p->turn.now = p->turn.host_now = probe->round.at;
     timers_cancel(&p->timers, &probe->round);
-    probe_on_round(probe, &p->membership, &p->turn);
+    probe_on_round(probe, &p->detector, &p->turn);
     return probe->flights[0].target;
 }
 
@@ -51,13 +51,13 @@ static void successive_probes_of_a_member_are_at_most_2n_minus_1_rounds_apart(vo
         widest = gap > widest ? gap : widest;
         last[i] = round;
         seen[i]++;
-        assert_true(probe_on_ack(&probe, &p->membership, &p->turn, probe.flights[0].sequence, NULL));
+        assert_true(probe_on_ack(&probe, &p->detector, &p->turn, probe.flights[0].sequence, NULL));
     }
     assert_true(widest > OTHERS); /* the order does change between the passes */
     for (unsigned i = 0; i < OTHERS; i++) {
         assert_int_equal(seen[i], 200); /* each once per pass */
     }
-    probe_deinit(&probe, &p->membership);
+    probe_deinit(&probe, &p->detector);
 }
 
 /* Lifeguard, section IV.B: timeout = max(Min, Max - (Max - Min) log(C + 1) / log(K + 1)), here K = 3, Min = 5 s, Max = 30 s. */
@@ -92,7 +92,7 @@ static void a_probe_is_given_the_local_health_multiplier_plus_one_intervals(void
         timers_cancel(&p->timers, &probe.round);
         timers_cancel(&p->timers, &probe.flights[0].timeout);
         timers_cancel(&p->timers, &probe.flights[0].end);
-        probe_deinit(&probe, &p->membership);
+        probe_deinit(&probe, &p->detector);
     }
 }
 

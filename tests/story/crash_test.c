@@ -110,7 +110,7 @@ static void three_of_ours(struct story *c, struct hearsay_options *options, unsi
     (void)c;
     if (number > 3) {
         options->announce_abilities = options->watch_connections = options->eager = 0;
-        options->healing = options->final_probe = 0;
+        options->healing = options->extensions = options->final_probe = 0;
     }
 }
 

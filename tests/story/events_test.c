@@ -41,7 +41,8 @@ static void every_other_is_go(struct story *c, struct hearsay_options *options, 
 {
     (void)c;
     if (number % 2 == 0) {
-        options->announce_abilities = options->watch_connections = options->eager = options->healing = options->final_probe = 0;
+        options->announce_abilities = options->watch_connections = options->eager = 0;
+        options->healing = options->extensions = options->final_probe = 0;
     }
 }
 

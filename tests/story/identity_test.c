@@ -130,6 +130,26 @@ static void expect_strangers(struct story *c, nodes some, nodes others)
     expect_heard_times(c, others, "deploy", 0);
 }
 
+static void without_healing(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->healing = 0;
+}
+
+STORY(clusters_stay_apart_without_healing)
+{
+    start_with(c, 3, without_healing);
+    start_apart_with(c, 3, without_healing);
+    join(c, n5, n4);
+    expect_agree_within(c, seconds(5), n4 | n5);
+    crash(c, n3 | n6);
+    restart_at_address_of(c, n6, n3);
+    join(c, n6, n4);
+    tell_news(c, n1, seconds(20));
+    advance(c, seconds(120));
+    expect_strangers(c, n1 | n2, from_to(4, 6));
+}
+
 STORY(an_address_reused_while_news_spreads_fuses_nothing)
 {
     two_clusters_of_three(c);

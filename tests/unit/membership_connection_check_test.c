@@ -9,9 +9,9 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "core/membership/connection_check.h"
-#include "core/membership/watch_ring.h"
-#include "core/membership/watch_words.h"
+#include "core/detector/connection_check.h"
+#include "core/detector/watch_ring.h"
+#include "core/detector/watch_words.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,19 +21,17 @@ enum { MEMBERS = 8, GRACE_MS = 1000 };
 
 struct world {
     struct parts parts;
-    struct links links;
     struct connection_checks checks;
     uint32_t victim;            /* slot */
     uint32_t streams;           /* connections so far; the newest has this number */
     struct hearsay_cause cause; /* of the last death */
 };
 
-static uint32_t connect_stream(void *context, struct turn *turn, uint8_t kind, const struct identity *target)
+static uint32_t connect_stream(struct detector *d, struct turn *turn, uint32_t slot, uint32_t patience_ms)
 {
-    struct world *w = context;
-    (void)turn;
-    assert_string_equal(target->name, "m1");
-    assert_int_equal(kind, LINK_CHECK);
+    struct world *w = d->context;
+    (void)turn, (void)patience_ms;
+    assert_string_equal(members_name(d->members, slot), "m1");
     return ++w->streams;
 }
 
@@ -71,9 +69,9 @@ static int setup(void **state)
     m->on_change = on_change;
     m->context = w;
     w->victim = members_find(m, bytes_of_string("m1"));
-    w->links = (struct links){.context = w, .open = connect_stream};
-    w->parts.turn.links = &w->links;
-    w->checks = (struct connection_checks){.membership = &w->parts.membership, .is_held = is_never_held};
+    w->parts.detector.connect = connect_stream;
+    w->parts.detector.context = w;
+    w->checks = (struct connection_checks){.detector = &w->parts.detector, .is_held = is_never_held};
     connection_check_note(&w->checks, &w->parts.turn, w->victim, CHECK_TRIED | CHECK_REACHED);
     *state = w;
     return 0;
@@ -122,7 +120,7 @@ static void refuse_until_witnesses_are_asked(struct world *w)
 static void witnesses_say(struct world *w, uint32_t what, uint32_t last)
 {
     const struct members *m = &w->parts.membership.members;
-    struct message_ack ack = {.sequence = m->next_sequence};
+    struct message_ack ack = {.sequence = w->parts.detector.pings.next_sequence};
     uint32_t slots[RING_MOST], count = watch_ring_watchers(m, w->victim, connection_check_watchers(&w->parts.turn) + 1, slots), left = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] != m->self && left < connection_check_watchers(&w->parts.turn)) {

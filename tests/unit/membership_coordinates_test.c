@@ -12,7 +12,7 @@
 
 #include "core/base/root.h"
 #include "parts.h"
-#include "core/membership/coordinates.h"
+#include "core/detector/coordinates.h"
 #include "core/wire/msgpack.h"
 
 static struct coordinates a, b;

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "parts.h"
+#include "core/detector/final_probe.h"
 
 #include <stdio.h>
 
@@ -36,14 +37,14 @@ static void wait_ms(struct parts *p, unsigned ms, bool controls_answer)
         parts_advance(p, 50000);
         while ((due = timers_due(&p->timers, p->turn.now)) != NULL) {
             if (due->kind == TIMER_SUSPICION) {
-                claims_on_timer(&p->membership, &p->turn, due->number);
+                final_probe_on_timer(&p->detector, &p->turn, due->number);
             }
         }
-        for (uint32_t i = 0; controls_answer && i < p->membership.isolation.asked; i++) {
-            (void)isolation_on_ack(&p->membership, &p->turn, p->membership.isolation.first_sequence + i);
+        for (uint32_t i = 0; controls_answer && i < p->detector.isolation.asked; i++) {
+            (void)isolation_on_ack(&p->detector, &p->turn, p->detector.isolation.first_sequence + i);
         }
         if (waited % 1000 == 0) {
-            isolation_on_round(&p->membership, &p->turn);
+            isolation_on_round(&p->detector, &p->turn);
         }
     }
 }
@@ -67,7 +68,7 @@ static void who_answers_the_final_probe_lives(void **state)
     wait_ms(p, 3600, true);
     (void)parts_take_types(p, NULL, 0);
     p->change_count = 0;
-    assert_true(claims_on_ack(&p->membership, &p->turn, suspicion_of(p, "m1")->sequence));
+    assert_true(final_probe_on_ack(&p->detector, &p->turn, suspicion_of(p, "m1")->timer.number, suspicion_of(p, "m1")->sequence));
     assert_int_equal(parts_member(p, "m1")->state, ALIVE);
     assert_int_equal(p->changes[0], MEMBERS_CLEARED);
     assert_int_equal(parts_take_types(p, NULL, 0), 0);
@@ -103,7 +104,7 @@ static void one_liar_kills_nobody_who_answers(void **state)
         wait_ms(p, 100, true);
         const struct suspicion *s = suspicion_of(p, "m1");
         if (s != NULL) {
-            (void)claims_on_ack(&p->membership, &p->turn, s->sequence);
+            (void)final_probe_on_ack(&p->detector, &p->turn, members_find(&p->membership.members, bytes_of_string("m1")), s->sequence);
         }
         assert_int_equal(parts_member(p, "m1")->state, ALIVE);
     }
@@ -127,7 +128,7 @@ static void whom_nobody_answers_keeps_its_verdict_back_but_not_for_ever(void **s
     suspected_by_three(p);
     wait_ms(p, 13000, false);
     assert_int_equal(parts_member(p, "m1")->state, SUSPECT);
-    assert_true(p->membership.isolation.since != 0);
+    assert_true(p->detector.isolation.since != 0);
     wait_ms(p, 7000, false);
     assert_int_equal(parts_member(p, "m1")->state, DEAD);
 }
@@ -150,9 +151,9 @@ static void whoever_hears_again_decides_again(void **state)
     struct parts *p = *state;
     suspected_by_three(p);
     wait_ms(p, 10000, false);
-    assert_true(p->membership.isolation.since != 0);
+    assert_true(p->detector.isolation.since != 0);
     wait_ms(p, 2000, true);
-    assert_true(p->membership.isolation.since == 0);
+    assert_true(p->detector.isolation.since == 0);
     assert_int_equal(parts_member(p, "m1")->state, DEAD);
 }
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "parts.h"
-#include "core/membership/probe.h"
+#include "core/detector/probe.h"
 #include "core/membership/push_pull.h"
 
 #include <stdio.h>
@@ -116,9 +116,9 @@ static void the_dead_are_purged_at_the_end_of_the_list_after_30_s(void **state)
         parts_advance(p, 1000000);
         if (probe.round.at <= p->turn.now) {
             timers_cancel(&p->timers, &probe.round);
-            probe_on_round(&probe, &p->membership, &p->turn);
+            probe_on_round(&probe, &p->detector, &p->turn);
             if (probe.flights[0].target != NULL) {
-                (void)probe_on_ack(&probe, &p->membership, &p->turn, probe.flights[0].sequence, NULL);
+                (void)probe_on_ack(&probe, &p->detector, &p->turn, probe.flights[0].sequence, NULL);
             }
         }
         if (round < 29) {
@@ -126,7 +126,7 @@ static void the_dead_are_purged_at_the_end_of_the_list_after_30_s(void **state)
         }
     }
     assert_int_equal(p->turn.population, 4);
-    probe_deinit(&probe, &p->membership);
+    probe_deinit(&probe, &p->detector);
 }
 
 static void a_probe_that_fails_on_every_path_costs_one_point_of_health(void **state)
@@ -137,14 +137,14 @@ static void a_probe_that_fails_on_every_path_costs_one_point_of_health(void **st
     probe_init(&probe, &p->turn);
     parts_advance(p, 1000000);
     timers_cancel(&p->timers, &probe.round);
-    probe_on_round(&probe, &p->membership, &p->turn);
+    probe_on_round(&probe, &p->detector, &p->turn);
     assert_non_null(probe.flights[0].target);
-    probe_on_timeout(probe.flights, &p->membership, &p->turn);
+    probe_on_timeout(probe.flights, &p->detector, &p->turn);
     parts_advance(p, 1000000);
-    probe_on_end(probe.flights, &p->membership, &p->turn);
+    probe_on_end(probe.flights, &p->detector, &p->turn);
     assert_int_equal(p->membership.health.score, 1);
     assert_int_equal(parts_member(p, "m1")->state, MESSAGE_STATE_SUSPECT);
-    probe_deinit(&probe, &p->membership);
+    probe_deinit(&probe, &p->detector);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, parts_setup, parts_teardown)

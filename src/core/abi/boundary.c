@@ -174,6 +174,9 @@ static void take_options(struct hearsay_options *ours, const struct hearsay_opti
         hearsay_inside_options_memberlist(ours);
     }
     layout_copy(ours, hearsay_options_layout(), theirs, layout);
+    if (offsetof(struct hearsay_options, probe_interval_ms) + layout->parts[1].size <= offsetof(struct hearsay_options, extensions)) {
+        ours->extensions = ours->healing || ours->announce_abilities; /* the memberlist profile clears both */
+    }
     ours->size = theirs->size == layout->size ? sizeof *ours : 0;
 }
 

@@ -5,40 +5,37 @@
 #include "core/detector/detector.h"
 
 #include "core/membership/detection.h"
-#include "core/membership/witness.h"
+#include "core/detector/witness.h"
+#include "core/detector/final_probe.h"
+#include "core/detector/stream_pings.h"
+#include "core/spread/packing.h"
 
 #define WARM_EVERY_US 10000000u
 
 /* Without UDP, events and the check of a crash should not have to wait for connections. */
 static void prepare_tunnels(struct detector *d, struct turn *turn)
 {
-    struct membership *b = d->membership;
-    struct event_flow *flow = &d->streams->serf->events.flow;
-    if (b->tunnels.warm_until == 0) {
-        abilities_forget_silence(&b->members);
+    if (d->tunnels.warm_until == 0) {
+        abilities_forget_silence(d->members);
     }
-    b->tunnels.warm_until = turn->now + WARM_EVERY_US;
-    event_flow_choose_links(flow, &b->members, turn);
-    for (uint32_t i = 0; i < flow->link_count; i++) {
-        tunnels_keep_warm(b, turn, flow->links[i]);
-    }
+    d->tunnels.warm_until = turn->now + WARM_EVERY_US;
+    d->on_tcp_only(d->context, turn);
     watch_on_tcp_only(&d->watch, turn);
 }
 
-void detector_on_round(struct detector *d, struct turn *turn)
+static void on_round(struct detector *d, struct turn *turn)
 {
-    struct membership *b = d->membership;
-    probe_on_round(&d->probe, b, turn);
-    round_trips_on_round(b, turn);
-    if (detection_surveys(turn->options) && !b->members.is_leaving) {
-        survey_on_round(b, turn);
+    probe_on_round(&d->probe, d, turn);
+    round_trips_on_round(d, turn);
+    if (detection_surveys(turn->options) && !d->members->is_leaving) {
+        survey_on_round(d, turn);
     }
-    tunnels_on_round(b, turn);
-    troubles_on_round(b, turn);
-    paths_sweep(&b->members.paths, turn->memory);
-    if (!b->surveys.has_no_udp) {
-        b->tunnels.warm_until = 0;
-    } else if (turn->copy_packet != NULL && turn->now >= b->tunnels.warm_until) {
+    tunnels_on_round(d, turn);
+    troubles_on_round(d, turn);
+    paths_sweep(&d->paths, turn->memory);
+    if (!d->surveys.has_no_udp) {
+        d->tunnels.warm_until = 0;
+    } else if (turn->copy_packet != NULL && turn->now >= d->tunnels.warm_until) {
         prepare_tunnels(d, turn);
     }
 }
@@ -46,17 +43,77 @@ void detector_on_round(struct detector *d, struct turn *turn)
 void detector_on_change(struct detector *d, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause)
 {
     watch_on_change(&d->watch, turn, slot, change, cause);
-    witness_on_change(d->membership, turn, slot, change, cause);
+    witness_on_change(d, turn, slot, change, cause);
     if (change == MEMBERS_LEARNED || change == MEMBERS_DIED) {
-        rejoin_on_failure(&d->rejoin, d->membership, turn);
+        rejoin_on_failure(&d->rejoin, d, turn);
     }
 }
 
 void detector_deinit(struct detector *d, struct turn *turn)
 {
     watch_deinit(&d->watch, turn);
-    rejoin_deinit(&d->rejoin, d->membership);
+    rejoin_deinit(&d->rejoin, d);
+    tunnels_deinit(&d->tunnels, turn->memory);
+    paths_deinit(&d->paths, turn->memory);
+    ping_table_deinit(&d->pings, turn->memory);
     relays_deinit(&d->relays, turn->memory);
-    probe_deinit(&d->probe, d->membership);
+    probe_deinit(&d->probe, d);
     coordinates_deinit(&d->coordinates, turn->memory);
+}
+
+static uint32_t ask_member(void *context, struct turn *turn, uint32_t slot, uint64_t events_from)
+{
+    struct detector *d = context;
+    uint8_t bytes[MESSAGE_BYTES_MAX];
+    const struct identity *to = members_at(d->members, slot)->identity;
+    struct message m = ping_table_message(d->members, turn, pool_name(to), ping_table_add(&d->pings, turn, PING_ABILITIES, slot));
+    m.ping.events_from = events_from;
+    packing_send(turn, &to->address, message_bytes(&m, bytes), events_from != 0);
+    return m.ping.sequence;
+}
+
+void detector_init(struct detector *d, struct turn *turn, struct abilities *abilities)
+{
+    *abilities = (struct abilities){ask_member, d};
+    ping_table_init(&d->pings, d->members->life);
+    probe_init(&d->probe, turn);
+    coordinates_init(&d->coordinates, turn);
+    rejoin_init(&d->rejoin);
+    watch_init(&d->watch, d, abilities, turn->options);
+    stream_pings_init(d);
+    tunnels_init(d, turn);
+}
+
+void detector_on_drop(struct detector *d, uint32_t slot)
+{
+    paths_forget(&d->paths, slot);
+}
+
+void detector_on_timer(struct detector *d, struct turn *turn, const struct timer *timer)
+{
+    switch (timer->kind) {
+    case TIMER_PROBE:
+        on_round(d, turn);
+        break;
+    case TIMER_PROBE_TIMEOUT:
+        probe_on_timeout(&d->probe.flights[timer->number], d, turn);
+        break;
+    case TIMER_PROBE_END:
+        probe_on_end(&d->probe.flights[timer->number], d, turn);
+        break;
+    case TIMER_RELAY:
+        relay_on_timer(&d->relays, turn, timer->number);
+        break;
+    case TIMER_SUSPICION:
+        final_probe_on_timer(d, turn, timer->number);
+        break;
+    case TIMER_HEAL:
+        rejoin_on_next(&d->rejoin, d, turn);
+        break;
+    case TIMER_HEAL_PING:
+        rejoin_on_ping_timeout(&d->rejoin, d);
+        break;
+    default:
+        watch_on_timer(&d->watch, turn, timer->number);
+    }
 }

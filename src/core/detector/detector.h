@@ -6,18 +6,45 @@
 #ifndef HEARSAY_DETECTOR_DETECTOR_H
 #define HEARSAY_DETECTOR_DETECTOR_H
 
-#include "core/membership/coordinates.h"
-#include "core/membership/rejoin.h"
-#include "core/membership/relay.h"
+#include "core/detector/coordinates.h"
+#include "core/detector/rejoin.h"
+#include "core/detector/relay.h"
 #include "core/streams/streams.h"
+#include "core/detector/isolation.h"
+#include "core/detector/paths.h"
+#include "core/detector/ping_table.h"
+#include "core/detector/probe.h"
+#include "core/detector/round_trips.h"
+#include "core/detector/survey.h"
+#include "core/detector/troubles.h"
+#include "core/detector/tunnels.h"
+#include "core/detector/watch.h"
+#include "core/membership/detection.h"
+
+struct purpose;
 
 struct detector {
+    struct members *members;
     struct membership *membership;
     struct streams *streams;
     /* A member has told its abilities. `fresh` are those that were not known. */
     void (*on_able)(void *context, struct turn *turn, uint32_t slot, uint32_t abilities, uint32_t fresh);
     uint64_t (*read_clock_ms)(const void *context); /* Unix time, or 0 */
+    /* Handles a datagram that came through a tunnel. */
+    void (*receive)(void *context, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet);
+    /* No datagram gets through: the node calls tunnels_keep_warm for the members that it needs most. */
+    void (*on_tcp_only)(void *context, struct turn *turn);
     void *context;
+    /* Set by stream_pings.c. `connect` opens a connection for watch.h and returns its stream, or 0. */
+    const struct purpose *stream_ping;
+    uint32_t (*connect)(struct detector *d, struct turn *turn, uint32_t slot, uint32_t patience_ms);
+    struct ping_table pings;
+    struct paths paths;
+    struct isolation isolation;
+    struct round_trips round_trips;
+    struct surveys surveys;
+    struct troubles troubles;
+    struct tunnels tunnels;
 
     struct probe probe;
     struct coordinates coordinates;
@@ -26,8 +53,12 @@ struct detector {
     struct watch watch;
 };
 
+/* The caller has set the pointers down to `context`. */
+void detector_init(struct detector *d, struct turn *turn, struct abilities *abilities);
 void detector_deinit(struct detector *d, struct turn *turn);
-void detector_on_round(struct detector *d, struct turn *turn);
 void detector_on_change(struct detector *d, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause);
+void detector_on_timer(struct detector *d, struct turn *turn, const struct timer *timer);
+/* The slot is free for another member. */
+void detector_on_drop(struct detector *d, uint32_t slot);
 
 #endif

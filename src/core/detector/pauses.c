@@ -5,6 +5,7 @@
 #include "core/detector/pauses.h"
 
 #include "core/turn/recorder.h"
+#include "core/streams/list_sync.h"
 
 #define PAUSE_ANNOUNCED_TO 3 /* members, by random choice */
 #define PAUSE_MENTIONED_US 30000000u
@@ -19,7 +20,7 @@ static void announce_after_pause(struct pauses *p, struct streams *streams, stru
     p->has_announced = true;
     p->announced_at = turn->host_now;
     for (int i = 0; i < PAUSE_ANNOUNCED_TO; i++) {
-        streams_push_pull(streams, turn);
+        list_sync_begin(streams, turn);
     }
 }
 

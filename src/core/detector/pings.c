@@ -5,13 +5,15 @@
 #include "core/detector/pings.h"
 
 #include "core/membership/detection.h"
-#include "core/membership/final_probe.h"
+#include "core/detector/final_probe.h"
 #include "core/membership/push_pull.h"
 #include "core/membership/recipient.h"
 #include "core/spread/packing.h"
 #include "core/spread/rumors.h"
-#include "core/streams/list_digests.h"
-#include "core/streams/watch_streams.h"
+#include "core/streams/list_sync.h"
+#include "core/detector/watch_words.h"
+#include "core/streams/heal.h"
+#include "core/streams/schedule.h"
 
 #define RECEIVE_ANSWERS_MAX 8
 #define RECEIVE_SOONER 30 /* times, than exchanges come usually */
@@ -32,13 +34,13 @@ static struct hearsay_address answer_address(const struct arrival *a, const stru
     if (asked->size == 0 || asked->port == 0 || address_same_place(asked, a->from)) {
         return *a->from;
     }
-    const struct members *m = &a->detector->membership->members;
+    const struct members *m = a->detector->members;
     return slot != MEMBERS_NONE && address_same_place(members_address(m, slot), asked) ? *asked : *a->from;
 }
 
 static void learn_abilities(struct arrival *a, uint32_t slot, uint32_t abilities)
 {
-    struct members *m = &a->detector->membership->members;
+    struct members *m = a->detector->members;
     if (slot != MEMBERS_NONE && members_at(m, slot)->identity != NULL && address_same_place(members_address(m, slot), a->from)) {
         uint32_t fresh = abilities_learn(m, slot, abilities);
         if ((abilities & HEARSAY_TAKES_OFFERS) == 0) {
@@ -53,7 +55,7 @@ static void learn_abilities(struct arrival *a, uint32_t slot, uint32_t abilities
 
 static bool is_for_us(struct arrival *a, struct hearsay_bytes name)
 {
-    const struct members *m = &a->detector->membership->members;
+    const struct members *m = a->detector->members;
     return name.size == 0 || bytes_equal(name, pool_name(members_at(m, m->self)->identity));
 }
 
@@ -62,8 +64,8 @@ static bool is_for_us(struct arrival *a, struct hearsay_bytes name)
  * merge may bring an old goodbye with a time above that of the greeting that followed it, and who came back must greet again. */
 static void tell_the_gone(struct arrival *a, uint32_t slot)
 {
-    const struct members *m = &a->detector->membership->members;
-    if (!a->turn->options->healing || slot == MEMBERS_NONE || !address_same_place(members_address(m, slot), a->from)) {
+    const struct members *m = a->detector->members;
+    if (!features_correct_claims(a->turn->options) || slot == MEMBERS_NONE || !address_same_place(members_address(m, slot), a->from)) {
         return;
     }
     const struct member *member = members_at(m, slot);
@@ -77,10 +79,10 @@ static void tell_the_gone(struct arrival *a, uint32_t slot)
     }
 }
 
-/* Who speaks? What else is in the packet is believed of members only. Without healing it is believed of anybody, as in memberlist. */
+/* Who speaks? What else is in the packet is believed of members only. Without extensions it is believed of anybody, as in memberlist. */
 static enum recipient_speaker speaker_of(struct arrival *a, struct hearsay_bytes name, const struct hearsay_address *address)
 {
-    bool is_trusted = name.size == 0 || !a->turn->options->healing;
+    bool is_trusted = name.size == 0 || !features_check_cluster(a->turn->options);
     enum recipient_speaker speaker = is_trusted ? RECIPIENT_OURS : recipient_speaker(a->detector->membership, name, address);
     if (speaker != RECIPIENT_OURS) {
         a->turn->counters->drop_not_for_us++;
@@ -99,7 +101,7 @@ void pings_on_recipient(struct arrival *a, struct hearsay_bytes mark)
         return;
     }
     if (speaker == RECIPIENT_UNKNOWN) {
-        streams_push_pull_soon(a->detector->streams, a->turn, push_pull_delay_us(a->turn) / RECEIVE_SOONER);
+        schedule_soon(a->detector->streams, a->turn, push_pull_delay_us(a->turn) / RECEIVE_SOONER);
     }
     a->turn->counters->drop_not_for_us++;
     a->is_doubtful = true;
@@ -119,9 +121,9 @@ void pings_on_ping(struct arrival *a, const struct message_ping *ping)
     if (speaker == RECIPIENT_SOMEBODY || (speaker == RECIPIENT_UNKNOWN && a->is_accusing)) {
         return; /* another cluster, whose member had our name and address: it shall notice that he is gone */
     }
-    uint32_t source = members_find(&a->detector->membership->members, ping->source_node);
+    uint32_t source = members_find(a->detector->members, ping->source_node);
     learn_abilities(a, source, ping->abilities);
-    troubles_on_ping(a->detector->membership, a->turn, source, ping, a->from);
+    troubles_on_ping(a->detector, a->turn, source, ping, a->from);
     uint8_t bytes[128 + COORDINATES_WIRE_BYTES], room[COORDINATES_WIRE_BYTES];
     struct writer w = writer_of(bytes, sizeof bytes);
     struct message ack = {.type = MESSAGE_ACK, .ack.sequence = ping->sequence};
@@ -131,9 +133,9 @@ void pings_on_ping(struct arrival *a, const struct message_ping *ping)
     ack.ack.clock_ms =
         ack.ack.abilities != 0 && (ping->abilities & HEARSAY_ASKS_CLOCK) ? a->detector->read_clock_ms(a->detector->context) : 0;
     if (ping->events_from != 0 && ack.ack.abilities != 0 && speaker == RECIPIENT_OURS) {
-        list_digests_answer(a->detector->streams, a->turn, ping, &ack.ack);
+        list_sync_answer(a->detector->streams, a->turn, ping, &ack.ack);
     }
-    ack.ack.abilities |= ack.ack.abilities != 0 && a->detector->membership->troubles.complaints.count > 0 ? SURVEY_NO_TCP : 0;
+    ack.ack.abilities |= ack.ack.abilities != 0 && a->detector->troubles.complaints.count > 0 ? SURVEY_NO_TCP : 0;
     message_encode(&w, &ack);
     struct hearsay_address to = answer_address(a, &ping->source, source);
     struct hearsay_bytes part = writer_bytes(&w);
@@ -142,62 +144,100 @@ void pings_on_ping(struct arrival *a, const struct message_ping *ping)
         return;
     }
     if (a->is_accusing && detection_has_final_probe(a->turn->options)) {
-        final_probe_answer(a->detector->membership, a->turn, &to, part);
+        final_probe_answer(a->detector, a->turn, &to, part);
     } else {
         packing_send(a->turn, &to, part, speaker == RECIPIENT_OURS);
     }
     tell_the_gone(a, source);
 }
 
-static void on_ack_of_probe(struct arrival *a, const struct probe_flight *probe, const struct message_ack *ack)
+/* False if the probe is over. */
+static bool on_ack_of_probe(struct arrival *a, uint32_t slot, const struct message_ack *ack)
 {
-    struct membership *b = a->detector->membership;
-    uint32_t slot = members_find(&b->members, pool_name(probe->target));
+    struct detector *d = a->detector;
+    const struct probe_flight *probe = probe_find(&d->probe, ack->sequence);
+    if (probe == NULL) {
+        return final_probe_on_ack(d, a->turn, slot, ack->sequence);
+    }
+    slot = members_find(d->members, pool_name(probe->target));
     learn_abilities(a, slot, ack->abilities);
     if (probe->evidence.probe.indirect == HEARSAY_PATH_NOT_TRIED) {
-        coordinates_on_ack(&a->detector->coordinates, a->turn, pool_name(probe->target), a->turn->now - probe->started_at, ack->payload);
+        coordinates_on_ack(&d->coordinates, a->turn, pool_name(probe->target), a->turn->now - probe->started_at, ack->payload);
     }
-    if (slot != MEMBERS_NONE && members_at(&b->members, slot)->state == MESSAGE_STATE_DEAD) {
+    if (slot != MEMBERS_NONE && members_at(d->members, slot)->state == MESSAGE_STATE_DEAD) {
         a->is_doubtful = true; /* declared dead meanwhile, so its address may belong to another cluster */
     } else if (slot != MEMBERS_NONE && (ack->abilities & SURVEY_NO_TCP) != 0) {
-        survey_dial(b, a->turn, slot);
+        survey_dial(d, a->turn, slot);
     }
+    return probe_on_ack(&d->probe, d, a->turn, ack->sequence, a->from);
+}
+
+static void on_ack_of_rejoin(struct arrival *a, uint32_t sequence)
+{
+    struct detector *d = a->detector;
+    const struct identity *found = rejoin_on_ack(&d->rejoin, a->turn, sequence);
+    a->is_doubtful = true; /* somebody answers at a dead member's address: healing looks first whether it is of our cluster */
+    if (found != NULL) {
+        heal_begin(d->streams, a->turn, found);
+        rejoin_release(&d->rejoin, d);
+    }
+}
+
+/* True if a part was waiting for this ack. */
+static bool route_ack(struct arrival *a, struct ping ping, const struct message_ack *ack)
+{
+    struct detector *d = a->detector;
+    switch ((enum ping_purpose)ping.purpose) {
+    case PING_PROBE:
+        return on_ack_of_probe(a, ping.slot, ack);
+    case PING_RELAYED:
+        return relay_on_ack(&d->relays, a->turn, ack->sequence, &a->is_doubtful);
+    case PING_FINAL:
+        return final_probe_on_ack(d, a->turn, ping.slot, ack->sequence);
+    case PING_CONTROL:
+        return isolation_on_ack(d, a->turn, ack->sequence);
+    case PING_SURVEY:
+        if (!a->is_tunnelled) {
+            survey_on_ack(d, a->turn, ping.slot, ack->sequence);
+        }
+        return false;
+    case PING_CHECK:
+        learn_abilities(a, ping.slot, ack->abilities);
+        return connection_check_on_ack(&d->watch.checks, a->turn, ack, a->from);
+    case PING_WITNESSES:
+        return connection_check_on_ack(&d->watch.checks, a->turn, ack, a->from);
+    case PING_REJOIN:
+        on_ack_of_rejoin(a, ack->sequence);
+        return true;
+    case PING_ABILITIES:
+        learn_abilities(a, ping.slot, ack->abilities);
+        list_sync_on_ack(d->streams, a->turn, ack);
+        return true;
+    case PING_PATH:
+        break;
+    }
+    return false;
 }
 
 void pings_on_ack(struct arrival *a, const struct message_ack *ack)
 {
     struct detector *d = a->detector;
-    const struct probe_flight *probe = probe_find(&d->probe, ack->sequence);
-    bool is_expected = round_trips_on_ack(d->membership, a->turn, ack->sequence, a->from);
+    struct ping *entry = ping_table_find(&d->pings, ack->sequence);
+    bool is_expected = false;
     if (!a->is_tunnelled) {
-        survey_on_udp_ack(d->membership, a->turn, ack->sequence);
+        survey_on_udp(d, a->turn);
     }
-    if (probe != NULL) {
-        on_ack_of_probe(a, probe, ack);
-    } else {
-        uint32_t asked = abilities_on_ack(d->streams->abilities, ack->sequence);
-        asked = asked != MEMBERS_NONE ? asked : connection_check_pinged(&d->watch.checks, ack->sequence);
-        learn_abilities(a, asked, ack->abilities);
-        is_expected |= asked != MEMBERS_NONE;
-        list_digests_on_ack(d->streams, a->turn, ack);
+    if (entry != NULL) {
+        struct ping ping = *entry;
+        bool is_direct = ping.slot != MEMBERS_NONE && members_at(d->members, ping.slot)->identity != NULL &&
+                         address_same_place(members_address(d->members, ping.slot), a->from);
+        if (is_direct) {
+            is_expected = ping.purpose != PING_RELAYED && members_is_living(d->members, ping.slot);
+            round_trips_on_ack(d, a->turn, entry);
+        }
+        is_expected |= route_ack(a, ping, ack);
     }
-    if (ack->sequence == d->rejoin.sequence) {
-        a->is_doubtful = true; /* somebody answers at a dead member's address: healing looks first whether it is kin */
-    }
-    if (connection_check_on_ack(&d->watch.checks, a->turn, ack, a->from)) {
-        return;
-    }
-    if (probe_on_ack(&d->probe, d->membership, a->turn, ack->sequence, a->from) ||
-        relay_on_ack(&d->relays, a->turn, ack->sequence, &a->is_doubtful)) {
-        return;
-    }
-    a->is_doubtful =
-        a->is_doubtful || (!is_expected && a->turn->options->healing); /* else it was asked for before this address was ours, perhaps */
-    const struct identity *found = rejoin_on_ack(&d->rejoin, a->turn, ack->sequence);
-    if (found != NULL) {
-        streams_heal(d->streams, a->turn, found);
-        rejoin_release(&d->rejoin, d->membership);
-    }
+    a->is_doubtful |= !is_expected && features_check_cluster(a->turn->options); /* it may answer the previous owner of our address */
 }
 
 /* It does not say whom it asks: who is alone may have the address of another. */
@@ -207,17 +247,19 @@ void pings_on_indirect_ping(struct arrival *a, const struct message_indirect_pin
         return;
     }
     enum recipient_speaker speaker = speaker_of(a, request->source_node, &request->source);
-    a->is_doubtful = a->is_doubtful || (a->turn->options->healing && recipient_is_alone(a->detector->membership));
-    if (speaker != RECIPIENT_SOMEBODY && !watch_streams_on_request(a->detector->streams, a->turn, request, a->from)) {
-        uint32_t source = members_find(&a->detector->membership->members, request->source_node);
+    a->is_doubtful = a->is_doubtful || (features_check_cluster(a->turn->options) && recipient_is_alone(a->detector->membership));
+    if (speaker != RECIPIENT_SOMEBODY && (request->abilities & WATCH_ASKS_CHECK) != 0) {
+        watch_on_request(&a->detector->watch, a->turn, request, a->from);
+    } else if (speaker != RECIPIENT_SOMEBODY) {
+        uint32_t source = members_find(a->detector->members, request->source_node);
         struct hearsay_address to = answer_address(a, &request->source, source);
-        relay_on_request(&a->detector->relays, a->detector->membership, a->turn, request, &to, !a->is_doubtful);
+        relay_on_request(&a->detector->relays, a->detector, a->turn, request, &to, !a->is_doubtful);
     }
 }
 
 void pings_on_nack(struct arrival *a, uint32_t sequence)
 {
-    a->is_doubtful = !probe_on_nack(&a->detector->probe, sequence) && a->turn->options->healing;
+    a->is_doubtful = !probe_on_nack(&a->detector->probe, sequence) && features_check_cluster(a->turn->options);
 }
 
 bool pings_is_accusing(const struct packet *packet)

@@ -4,7 +4,6 @@
  */
 #include "core/membership/abilities.h"
 
-#include "core/membership/probe.h"
 
 uint32_t abilities_own(const struct hearsay_options *options)
 {
@@ -62,19 +61,15 @@ void abilities_forget(struct members *m, uint32_t slot)
     member->is_asked = false;
 }
 
-uint32_t abilities_expect(struct abilities *a, struct membership *b, uint32_t slot)
+uint32_t abilities_ask_digest(struct abilities *a, struct membership *b, struct turn *turn, uint32_t slot, uint64_t events_from)
 {
-    uint32_t place = a->next++ % ABILITIES_ASKED;
     members_at(&b->members, slot)->is_asked = true;
-    a->asked[place].sequence = ++b->members.next_sequence;
-    a->asked[place].slot = slot;
-    return a->asked[place].sequence;
+    return a->ping(a->context, turn, slot, events_from);
 }
 
 void abilities_ask(struct abilities *a, struct membership *b, struct turn *turn, uint32_t slot)
 {
-    const struct identity *target = members_at(&b->members, slot)->identity;
-    probe_send_ping(b, turn, pool_name(target), &target->address, abilities_expect(a, b, slot), false);
+    (void)abilities_ask_digest(a, b, turn, slot, 0);
 }
 
 static bool is_unknown(const struct members *m, uint32_t slot, const void *context)
@@ -97,13 +92,7 @@ void abilities_ask_some(struct abilities *a, struct membership *b, struct turn *
     }
 }
 
-uint32_t abilities_on_ack(struct abilities *a, uint32_t sequence)
+void abilities_set_tunnel(struct members *m, uint32_t slot, bool can_tunnel)
 {
-    for (uint32_t i = 0; i < ABILITIES_ASKED; i++) {
-        if (a->asked[i].sequence == sequence && sequence != 0) {
-            a->asked[i].sequence = 0;
-            return a->asked[i].slot;
-        }
-    }
-    return MEMBERS_NONE;
+    members_at(m, slot)->can_tunnel = can_tunnel;
 }

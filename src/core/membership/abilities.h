@@ -15,14 +15,11 @@
 #define ABILITIES_MORE (0x1fu << ABILITIES_MORE_FROM)
 #define HEARSAY_TAKES_OFFERS 0x400000u /* asks for offered user events, and needs no repeated copies */
 
-#define ABILITIES_ASKED 32
-
-/* Pings that only ask: the latest of them. */
+/* The detector sends the questions. */
 struct abilities {
-    struct {
-        uint32_t sequence, slot;
-    } asked[ABILITIES_ASKED];
-    uint32_t next;
+    /* Pings the member and returns the sequence. events_from: also asks for a digest, unless it is 0. */
+    uint32_t (*ping)(void *context, struct turn *turn, uint32_t slot, uint64_t events_from);
+    void *context;
 };
 
 #define ABILITIES_FEW 3 /* asked at once */
@@ -42,12 +39,12 @@ uint32_t abilities_learn(struct members *m, uint32_t slot, uint32_t abilities);
 void abilities_forget_silence(struct members *m);
 /* It came, or came back, perhaps as another program: what it can is not known. */
 void abilities_forget(struct members *m, uint32_t slot);
-/* The sequence of a ping to this member that tells us its abilities, whatever else it is for. */
-uint32_t abilities_expect(struct abilities *a, struct membership *b, uint32_t slot);
 void abilities_ask(struct abilities *a, struct membership *b, struct turn *turn, uint32_t slot);
 /* A few living members of unknown ability are asked; is_anew: those too who did not answer, or were not able. */
 void abilities_ask_some(struct abilities *a, struct membership *b, struct turn *turn, bool is_anew);
-/* The member that was asked with this sequence, or MEMBERS_NONE. */
-uint32_t abilities_on_ack(struct abilities *a, uint32_t sequence);
+/* Asks for a digest too. Returns the sequence of the ping. */
+uint32_t abilities_ask_digest(struct abilities *a, struct membership *b, struct turn *turn, uint32_t slot, uint64_t events_from);
+/* The member has shown this over a stream. */
+void abilities_set_tunnel(struct members *m, uint32_t slot, bool can_tunnel);
 
 #endif

@@ -10,11 +10,8 @@
 #include "core/turn/recorder.h"
 #include "core/spread/rumors.h"
 #include "core/membership/detection.h"
-#include "core/membership/final_probe.h"
 
 #include "core/base/check.h"
-
-#define CLAIM_PMAX_CRC 5 /* protocol version from which a peer knows checksums */
 
 struct name_text {
     char text[HEARSAY_NAME_MAX + 1];
@@ -126,7 +123,7 @@ static void tell_death(const struct membership *b, struct turn *turn, uint32_t s
                                        .from = pool_name(members_at(&b->members, b->members.self)->identity)}};
     message_encode(&w, &m);
     struct hearsay_bytes part = writer_bytes(&w);
-    packing_send_parts(turn, to, &part, 1, member->identity->versions[1] >= CLAIM_PMAX_CRC);
+    packing_send_parts(turn, to, &part, 1, members_speaks_version_5(member));
 }
 
 /* ---- alive ----------------------------------------------------------------------------------------------------------- */
@@ -249,7 +246,7 @@ static bool alive_may_reclaim(struct membership *b, struct turn *turn, uint32_t 
 {
     const struct member *member = members_at(&b->members, slot);
     uint32_t reclaim = turn->options->dead_reclaim_ms;
-    if (turn->options->healing && member->state == MESSAGE_STATE_LEFT && claim->incarnation <= member->incarnation) {
+    if (features_correct_claims(turn->options) && member->state == MESSAGE_STATE_LEFT && claim->incarnation <= member->incarnation) {
         tell_death(b, turn, slot, &claim->address);
         return false;
     }
@@ -350,7 +347,7 @@ static void tell_rivals(const struct membership *b, struct turn *turn, uint32_t 
         message_encode(&w, &messages[i]);
         parts[i] = writer_bytes(&w);
     }
-    packing_send_parts(turn, members_address(&b->members, slot), parts, 2, members_at(&b->members, slot)->identity->versions[1] >= CLAIM_PMAX_CRC);
+    members_send(&b->members, turn, slot, parts, 2);
 }
 
 void claims_alive(struct membership *b, struct turn *turn, const struct message_alive *given, const struct claim_source *source)
@@ -374,7 +371,7 @@ void claims_alive(struct membership *b, struct turn *turn, const struct message_
         if (slot == MEMBERS_NONE) {
             return;
         }
-    } else if (!(turn->options->healing ? address_same_place : address_equal)(members_address(m, slot), &claim.address)) {
+    } else if (!(features_correct_claims(turn->options) ? address_same_place : address_equal)(members_address(m, slot), &claim.address)) {
         /* Differs: memberlist takes the 4 and the 16 bytes of one IPv4 address for two addresses. */
         is_reclaim = alive_may_reclaim(b, turn, slot, &claim);
         if (!is_reclaim) {
@@ -388,7 +385,7 @@ void claims_alive(struct membership *b, struct turn *turn, const struct message_
         return;
     }
     if (claim.incarnation <= members_at(m, slot)->incarnation && !is_reclaim) {
-        if (turn->options->healing && is_rival(members_at(m, slot), &claim)) {
+        if (features_correct_claims(turn->options) && is_rival(members_at(m, slot), &claim)) {
             tell_rivals(b, turn, slot, &claim);
         }
         return; /* 4. */
@@ -462,17 +459,13 @@ static struct suspicion *accuse(struct membership *b, struct turn *turn, uint32_
         return NULL;
     }
     struct suspicion *started = b->suspicions.first;
-    started->far_us = round_trips_far_us(b, turn, slot);
-    suspicion_arm(started, turn);
     struct member *member = members_at(&b->members, slot);
     fill_timers(&cause, started, turn);
     turn->counters->suspicions++;
     member->incarnation = claim->incarnation;
     set_state(turn, member, MESSAGE_STATE_SUSPECT);
     struct message again = {.type = MESSAGE_SUSPECT, .accusation = *claim};
-    if (source->evidence == NULL || !isolation_is_alone(&b->isolation)) { /* else the fault may be ours: no news for others */
-        tell(turn, &again, claim->node, source, 0);
-    }
+    tell(turn, &again, claim->node, source, 0);
     members_report(&b->members, turn, slot, MEMBERS_SUSPECTED, &cause);
     return started;
 }
@@ -486,7 +479,7 @@ void claims_suspect(struct membership *b, struct turn *turn, const struct messag
         return;
     }
     if (slot == m->self) {
-        isolation_on_voice(b, turn);
+        b->accused_at = turn->now;
     }
     if (!is_listed(b, slot) || !is_current(turn, members_at(m, slot), claim)) {
         return;
@@ -592,7 +585,7 @@ void claims_dead(struct membership *b, struct turn *turn, const struct message_a
         return;
     }
     if (slot == m->self) {
-        isolation_on_voice(b, turn);
+        b->accused_at = turn->now;
     }
     if (!is_listed(b, slot) || !is_current(turn, members_at(m, slot), claim)) {
         return;
@@ -621,13 +614,10 @@ void claims_tell_own_death(const struct membership *b, struct turn *turn, uint32
     tell_death(b, turn, slot, members_address(&b->members, slot));
 }
 
-void claims_on_timer(struct membership *b, struct turn *turn, uint32_t slot)
+void claims_convict(struct membership *b, struct turn *turn, uint32_t slot)
 {
     struct suspicion *s = suspicion_find(&b->suspicions, slot);
     CHECK(s != NULL);
-    if (!final_probe_is_silent(b, turn, s)) {
-        return;
-    }
     struct members *m = &b->members;
     struct hearsay_cause evidence = s->cause;
     bool is_declared = s->declarer != SUSPICION_UNDECLARED && members_at(m, s->declarer)->identity != NULL;
@@ -646,20 +636,14 @@ void claims_on_timer(struct membership *b, struct turn *turn, uint32_t slot)
     bury(b, turn, slot, &claim, &source);
 }
 
-bool claims_on_ack(struct membership *b, struct turn *turn, uint32_t sequence)
+void claims_acquit(struct membership *b, struct turn *turn, uint32_t slot)
 {
-    const struct suspicion *s = final_probe_find(&b->suspicions, sequence);
-    if (s == NULL) {
-        return false;
-    }
-    uint32_t slot = s->timer.number;
     struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_ANSWERED, .incarnation = members_at(&b->members, slot)->incarnation,
                                   .probe.direct = HEARSAY_PATH_ANSWERED, .own_health = b->health.score, .own_pause_ms = turn->pause_ms};
     turn->counters->deaths_averted++;
     suspicion_stop(&b->suspicions, turn, slot);
     set_state(turn, members_at(&b->members, slot), MESSAGE_STATE_ALIVE);
     members_report(&b->members, turn, slot, MEMBERS_CLEARED, &cause);
-    return true;
 }
 
 void claims_leave(struct membership *b, struct turn *turn)

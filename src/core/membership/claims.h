@@ -8,13 +8,8 @@
 #define HEARSAY_MEMBERSHIP_CLAIMS_H
 
 #include "core/membership/health.h"
-#include "core/membership/isolation.h"
 #include "core/membership/members.h"
-#include "core/membership/round_trips.h"
-#include "core/membership/survey.h"
 #include "core/membership/suspicion.h"
-#include "core/membership/troubles.h"
-#include "core/membership/tunnels.h"
 
 #define CLAIM_BYTES_MAX (HEARSAY_NAME_MAX * 2 + HEARSAY_META_MAX + 256)
 #define CLAIMS_MOVES 4 /* so many nodes that moved lately are remembered */
@@ -24,18 +19,7 @@ struct membership {
     struct members members;
     struct suspicions suspicions;
     struct health health;
-    struct isolation isolation;
-    struct round_trips round_trips;
-    struct surveys surveys;
-    struct troubles troubles;
-    struct tunnels tunnels;
-    struct membership_host {
-        void *context;
-        /* Pings over a new connection. An answer goes to probe_on_tcp_ack. */
-        void (*dial)(void *context, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until);
-        /* Handles a datagram that came through a tunnel. */
-        void (*receive)(void *context, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet);
-    } host;
+    uint64_t accused_at; /* when another member last accused us; 0 = never */
     struct move {
         struct hearsay_address address;
         uint32_t slot;
@@ -64,10 +48,10 @@ void claims_merge(struct membership *b, struct turn *turn, const struct message_
                   const struct claim_source *source);
 /* May a member have this name, address, meta and versions? */
 bool claims_is_acceptable(struct turn *turn, const struct message_alive *entry);
-/* The suspicion timer of slot fired: a final probe or the verdict is due. */
-void claims_on_timer(struct membership *b, struct turn *turn, uint32_t slot);
-/* True when the sequence was a final probe's: whom it asked is alive. */
-bool claims_on_ack(struct membership *b, struct turn *turn, uint32_t sequence);
+/* The suspicion of this member is over, and it has not answered. */
+void claims_convict(struct membership *b, struct turn *turn, uint32_t slot);
+/* The suspected member has answered us. */
+void claims_acquit(struct membership *b, struct turn *turn, uint32_t slot);
 /* Our own identity changed (set_tags) or starts: applies and tells it. */
 void claims_announce_self(struct membership *b, struct turn *turn);
 /* Tells a member what we hold it for, dead or left, so that it may deny it. */

@@ -2,7 +2,7 @@
  *
  * See gossip.h. Reference: memberlist state.go (gossip).
  *
- * Differs: with healing on, the dead are told of their own death only (which is what lets them refute). memberlist tells them
+ * Differs: the dead are told of their own death only (which is what lets them refute). memberlist tells them
  * everything, and so fuses two clusters when the address has gone to a node of another one.
  */
 #include "core/membership/gossip.h"
@@ -11,7 +11,6 @@
 #include "core/spread/packing.h"
 #include "core/spread/rumors.h"
 
-#define GOSSIP_PMAX_CRC 5
 #define GOSSIP_EAGER_MAX 85 /* members told in one flush */
 
 static bool may_be_told(const struct members *m, uint32_t slot, const void *context)
@@ -25,16 +24,10 @@ static bool may_be_told(const struct members *m, uint32_t slot, const void *cont
            members_state_age_ms(member, turn) <= turn->options->gossip_to_the_dead_ms;
 }
 
-static bool is_alive(const struct members *m, uint32_t slot, const void *context)
-{
-    (void)context;
-    return slot != m->self && members_at(m, slot)->state == MESSAGE_STATE_ALIVE;
-}
-
 /* What stands before rumours for this member. */
 static struct hearsay_bytes head_for(const struct membership *b, const struct turn *turn, uint32_t slot, uint8_t room[RECIPIENT_BYTES_MAX])
 {
-    return turn->options->healing ? recipient_write(b, slot, room) : bytes_of(room, 0);
+    return features_mark_recipient(turn->options) ? recipient_write(b, slot, room) : bytes_of(room, 0);
 }
 
 void gossip_on_tick(struct membership *b, struct turn *turn)
@@ -47,11 +40,10 @@ void gossip_on_tick(struct membership *b, struct turn *turn)
     uint32_t count = members_choose(&b->members, turn->rng, wanted, may_be_told, turn, slots);
     for (uint32_t i = 0; i < count && rumors_any(r); i++) {
         const struct member *member = members_at(&b->members, slots[i]);
-        if (member->state == MESSAGE_STATE_DEAD && turn->options->healing) {
+        if (member->state == MESSAGE_STATE_DEAD && features_check_cluster(turn->options)) {
             claims_tell_own_death(b, turn, slots[i]);
         } else {
-            packing_send_rumors(turn, &member->identity->address, head_for(b, turn, slots[i], head),
-                                member->identity->versions[1] >= GOSSIP_PMAX_CRC);
+            packing_send_rumors(turn, &member->identity->address, head_for(b, turn, slots[i], head), members_speaks_version_5(member));
         }
     }
     if (rumors_any(r) && turn->population > 1) { /* alone, we sleep: whoever comes is news, and starts the ticks again */
@@ -68,7 +60,7 @@ void gossip_on_eager(struct membership *b, struct turn *turn)
     uint8_t head[RECIPIENT_BYTES_MAX];
     uint32_t wanted = rumors_eager_most(r) + 1; /* one more: a rumour never goes back to whom it came from */
     wanted = wanted > GOSSIP_EAGER_MAX ? GOSSIP_EAGER_MAX : wanted;
-    uint32_t count = members_choose(&b->members, turn->rng, wanted, is_alive, NULL, slots);
+    uint32_t count = members_choose(&b->members, turn->rng, wanted, members_is_other_alive, NULL, slots);
     bool sent = false;
     for (uint32_t i = 0; i < count && r->eager_count > 0; i++) {
         const struct identity *to = members_at(&b->members, slots[i])->identity;
@@ -76,7 +68,7 @@ void gossip_on_eager(struct membership *b, struct turn *turn)
             rumors_eager_clear(r);
             return;
         }
-        if (packing_send_eager(turn, &to->address, head_for(b, turn, slots[i], head), to->versions[1] >= GOSSIP_PMAX_CRC)) {
+        if (packing_send_eager(turn, &to->address, head_for(b, turn, slots[i], head), members_speaks_version_5(members_at(&b->members, slots[i])))) {
             sent = true;
         }
     }

@@ -5,6 +5,7 @@
 #include "core/membership/members.h"
 
 #include "core/base/check.h"
+#include "core/spread/packing.h"
 
 #define CHOOSE_SHUFFLE_MAX 768 /* below 3k members memberlist shuffles; k is at most 255 */
 
@@ -20,7 +21,6 @@ void members_init(struct members *m, struct turn *turn, struct hearsay_pool *poo
     uint64_t salt = rng_next(turn->rng);
     table_init(&m->names, turn->memory, salt, name_key, m);
     m->life = bytes_hash(bytes_of_string("life"), salt) >> 32;
-    m->next_sequence = (uint32_t)(bytes_hash(bytes_of_string("sequence"), salt) >> 33); /* answers to who had our address before fit none of ours */
 }
 
 void members_deinit(struct members *m, struct turn *turn)
@@ -29,7 +29,6 @@ void members_deinit(struct members *m, struct turn *turn)
         pool_release(m->pool, m->slots[i].identity);
     }
     table_deinit(&m->names);
-    paths_deinit(&m->paths, turn->memory);
     memory_free(turn->memory, m->slots);
     memory_free(turn->memory, m->list);
 }
@@ -218,7 +217,9 @@ void members_drop(struct members *m, uint32_t slot)
 {
     CHECK(m->slots[slot].place == MEMBERS_NONE && slot != m->self);
     m->drops++;
-    paths_forget(&m->paths, slot);
+    if (m->on_drop != NULL) {
+        m->on_drop(m->context, slot);
+    }
     table_remove(&m->names, slot);
     pool_release(m->pool, m->slots[slot].identity);
     m->slots[slot] = (struct member){.place = m->free_first};
@@ -289,9 +290,30 @@ uint32_t members_count_others(const struct members *m, bool with_suspects)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < m->listed; i++) {
-        const struct member *member = &m->slots[m->list[i]];
-        count += m->list[i] != m->self &&
-                 (member->state == MESSAGE_STATE_ALIVE || (with_suspects && member->state == MESSAGE_STATE_SUSPECT));
+        count += (with_suspects ? members_is_other_living : members_is_other_alive)(m, m->list[i], NULL);
     }
     return count;
+}
+
+bool members_is_other_living(const struct members *m, uint32_t slot, const void *unused)
+{
+    (void)unused;
+    return slot != m->self && members_is_living(m, slot);
+}
+
+bool members_is_other_alive(const struct members *m, uint32_t slot, const void *unused)
+{
+    return members_is_other_living(m, slot, unused) && members_at(m, slot)->state == MESSAGE_STATE_ALIVE;
+}
+
+void members_send(const struct members *m, struct turn *turn, uint32_t slot, const struct hearsay_bytes *parts, unsigned count)
+{
+    packing_send_parts(turn, members_address(m, slot), parts, count, members_speaks_version_5(members_at(m, slot)));
+}
+
+bool members_note_foreign(struct members *m, uint32_t slot)
+{
+    m->slots[slot].is_foreign = m->slots[slot].is_strange;
+    m->slots[slot].is_strange = true;
+    return m->slots[slot].is_foreign;
 }

@@ -9,7 +9,6 @@
 #define HEARSAY_MEMBERSHIP_MEMBERS_H
 
 #include "core/turn/turn.h"
-#include "core/membership/paths.h"
 #include "core/membership/pool.h"
 #include "core/wire/message.h"
 
@@ -60,9 +59,8 @@ struct members {
     uint32_t *list;      /* slots in probe order */
     uint32_t listed, list_capacity;
     struct table names;
-    struct paths paths;
     uint32_t self;
-    uint32_t next_incarnation, next_sequence; /* counters: incremented before use */
+    uint32_t next_incarnation; /* incremented before use */
     uint64_t life;       /* random: differs between nodes with one name and address */
     uint64_t drops;      /* members forgotten so far */
     uint64_t changes;    /* reported so far */
@@ -70,6 +68,7 @@ struct members {
     /* Told of every change as it happens. */
     void (*on_change)(void *context, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause,
                       const struct hearsay_address *other_address);
+    void (*on_drop)(void *context, uint32_t slot); /* the slot is free for another member; may be NULL */
     void *context;
 };
 
@@ -124,11 +123,30 @@ void members_delist(struct members *m, struct turn *turn, uint32_t slot);
 void members_drop(struct members *m, uint32_t slot);
 void members_shuffle(struct members *m, struct rng *rng);
 
-static inline bool members_is_living(const struct members *m, uint32_t slot)
+/* Alive or suspected. */
+static inline bool members_lives(const struct member *member)
 {
-    const struct member *member = &m->slots[slot];
     return member->identity != NULL && (member->state == MESSAGE_STATE_ALIVE || member->state == MESSAGE_STATE_SUSPECT);
 }
+
+static inline bool members_is_living(const struct members *m, uint32_t slot)
+{
+    return members_lives(&m->slots[slot]);
+}
+
+/* A filter for members_choose: another member that is alive and not suspected. */
+bool members_is_other_alive(const struct members *m, uint32_t slot, const void *unused);
+/* The same, but it may be suspected. */
+bool members_is_other_living(const struct members *m, uint32_t slot, const void *unused);
+
+/* Does the member understand checksums, and relay answers to queries? */
+static inline bool members_speaks_version_5(const struct member *member)
+{
+    return member->identity->versions[1] >= 5;
+}
+
+/* Sends exactly these messages to the member, as one datagram. */
+void members_send(const struct members *m, struct turn *turn, uint32_t slot, const struct hearsay_bytes *parts, unsigned count);
 
 static inline void members_set_state_age(struct member *member, const struct turn *turn, uint32_t age_ms)
 {
@@ -147,6 +165,8 @@ static inline uint64_t members_state_age_ms(const struct member *member, const s
     return turn->host_now / 1000 + MEMBERS_PAST_MS - member->changed_ms;
 }
 
+/* Another cluster answered at the member's address. True from the second time on, since a node that has just started knows nobody. */
+bool members_note_foreign(struct members *m, uint32_t slot);
 /* Reports a change to the listener. */
 void members_report(struct members *m, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause);
 

@@ -45,3 +45,17 @@ bool own_member_set_meta(struct membership *b, struct turn *turn, struct hearsay
     members_report(m, turn, m->self, MEMBERS_UPDATED, &(struct hearsay_cause){.reason = HEARSAY_BECAUSE_SELF});
     return true;
 }
+
+bool own_member_move(struct membership *b, struct turn *turn, const struct hearsay_address *address)
+{
+    struct members *m = &b->members;
+    const struct identity *self = members_at(m, m->self)->identity;
+    if (!members_change_identity(m, turn, m->self, address, pool_meta(self), self->versions)) {
+        return false;
+    }
+    m->is_leaving = false;
+    members_at(m, m->self)->state = MESSAGE_STATE_ALIVE;
+    claims_announce_self(b, turn);
+    members_report(m, turn, m->self, MEMBERS_UPDATED, &(struct hearsay_cause){.reason = HEARSAY_BECAUSE_SELF});
+    return true;
+}

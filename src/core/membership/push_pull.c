@@ -255,14 +255,8 @@ bool push_pull_is_kin(const struct membership *b, const struct push_pull *theirs
     return false;
 }
 
-static bool may_exchange(const struct members *m, uint32_t slot, const void *context)
-{
-    (void)context;
-    return slot != m->self && members_at(m, slot)->state == MESSAGE_STATE_ALIVE;
-}
-
 uint32_t push_pull_choose(const struct membership *b, struct turn *turn)
 {
     uint32_t slot;
-    return members_choose(&b->members, turn->rng, 1, may_exchange, NULL, &slot) == 1 ? slot : MEMBERS_NONE;
+    return members_choose(&b->members, turn->rng, 1, members_is_other_alive, NULL, &slot) == 1 ? slot : MEMBERS_NONE;
 }

@@ -168,3 +168,14 @@ uint32_t suspicion_ran_ms(const struct suspicion *n, const struct turn *turn)
 {
     return (uint32_t)((turn->now - n->started_at) / 1000);
 }
+
+void suspicion_set_distance(struct suspicion *n, uint64_t far_us)
+{
+    n->far_us = far_us;
+}
+
+void suspicion_await(struct suspicion *n, uint32_t sequence, uint64_t pinged_at)
+{
+    n->sequence = sequence;
+    n->pinged_at = pinged_at;
+}

@@ -51,5 +51,9 @@ void suspicion_stop(struct suspicions *s, struct turn *turn, uint32_t slot);
 /* The least suspicion time in ms for a cluster of the turn's size. */
 uint32_t suspicion_least_ms(const struct turn *turn);
 uint32_t suspicion_ran_ms(const struct suspicion *suspicion, const struct turn *turn);
+/* The member's answers take this long; 0 = it is near. */
+void suspicion_set_distance(struct suspicion *suspicion, uint64_t far_us);
+/* An ack with this sequence ends the suspicion. pinged_at: of a final probe, or 0. */
+void suspicion_await(struct suspicion *suspicion, uint32_t sequence, uint64_t pinged_at);
 
 #endif

@@ -147,7 +147,7 @@ hearsay_err hearsay_remember(struct hearsay_node *node, uint64_t now, const char
         return HEARSAY_ERR_NO_MEMORY;
     }
     members_at(m, slot)->is_remembered = true;
-    rejoin_on_failure(&node->detector.rejoin, &node->membership, turn);
+    rejoin_on_failure(&node->detector.rejoin, &node->detector, turn);
     node_end(node);
     return HEARSAY_OK;
 }

@@ -14,6 +14,10 @@
 #include "core/membership/own_member.h"
 #include "core/membership/push_pull.h"
 
+#include "core/base/check.h"
+#include "core/streams/dispute.h"
+#include "core/streams/list_sync.h"
+
 static void on_change(void *context, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause,
                       const struct hearsay_address *other_address)
 {
@@ -21,7 +25,7 @@ static void on_change(void *context, struct turn *turn, uint32_t slot, enum memb
     presence_on_change(&node->serf.presence, &node->membership, turn, slot, change, cause, other_address);
     bool is_disputed = change == MEMBERS_CONFLICT && slot == node->membership.members.self;
     if (is_disputed) {
-        streams_on_rival(&node->streams, turn, &node->serf.presence.rival);
+        dispute_on_rival(&node->streams, turn, &node->serf.presence.rival);
     }
     replication_on_change(&node->replication, turn, slot, change);
     sets_on_member(node->sets, turn, slot, change);
@@ -32,13 +36,24 @@ static void on_change(void *context, struct turn *turn, uint32_t slot, enum memb
     if (is_disputed) {
         query_routes_on_conflict(&node->serf, &node->membership, turn);
     }
-    streams_on_change(&node->streams, turn, slot, change, cause);
+    list_sync_on_change(&node->streams, turn, slot, change, cause);
 }
 
-static void dial_member(void *context, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until)
+static void on_drop(void *context, uint32_t slot)
 {
     struct hearsay_node *node = context;
-    streams_ping(&node->streams, turn, target, sequence, until);
+    detector_on_drop(&node->detector, slot);
+}
+
+/* Without UDP, events should not have to wait for connections. */
+static void on_tcp_only(void *context, struct turn *turn)
+{
+    struct hearsay_node *node = context;
+    struct event_flow *flow = &node->serf.events.flow;
+    event_flow_choose_links(flow, &node->membership.members, turn);
+    for (uint32_t i = 0; i < flow->link_count; i++) {
+        tunnels_keep_warm(&node->detector, turn, flow->links[i]);
+    }
 }
 
 static void route_abilities(void *context, struct turn *turn, uint32_t slot, uint32_t abilities, uint32_t fresh)
@@ -106,19 +121,14 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
     struct membership *b = &node->membership;
     switch ((enum timer_kind)timer->kind) {
     case TIMER_PROBE:
-        detector_on_round(&node->detector, turn);
-        break;
     case TIMER_PROBE_TIMEOUT:
-        probe_on_timeout(&node->detector.probe.flights[timer->number], b, turn);
-        break;
     case TIMER_PROBE_END:
-        probe_on_end(&node->detector.probe.flights[timer->number], b, turn);
-        break;
     case TIMER_RELAY:
-        relay_on_timer(&node->detector.relays, turn, timer->number);
-        break;
     case TIMER_SUSPICION:
-        claims_on_timer(b, turn, timer->number);
+    case TIMER_HEAL:
+    case TIMER_HEAL_PING:
+    case TIMER_WATCH:
+        detector_on_timer(&node->detector, turn, timer);
         break;
     case TIMER_GOSSIP:
         gossip_on_tick(b, turn);
@@ -127,19 +137,13 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
         gossip_on_eager(b, turn);
         break;
     case TIMER_PUSH_PULL:
-        streams_on_round(&node->streams, turn);
+        list_sync_on_round(&node->streams, turn);
         break;
     case TIMER_STREAM:
         streams_on_timer(&node->streams, turn, timer->number);
         break;
     case TIMER_LINKS:
         link_streams_on_timer(&node->streams, turn);
-        break;
-    case TIMER_HEAL:
-        rejoin_on_next(&node->detector.rejoin, b, turn);
-        break;
-    case TIMER_HEAL_PING:
-        rejoin_on_ping_timeout(&node->detector.rejoin, b);
         break;
     case TIMER_REAP:
         presence_on_reap(&node->serf.presence, b, turn);
@@ -154,9 +158,6 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
     case TIMER_EVENTS:
     case TIMER_EVENTS_REPEAT:
         events_on_timer(&node->serf.events, b, turn, timer->kind);
-        break;
-    case TIMER_WATCH:
-        watch_on_timer(&node->detector.watch, turn, timer->number);
         break;
     default:
         on_data_timer(node, turn, timer);
@@ -255,23 +256,20 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
     members_init(&node->membership.members, turn, node->pool);
     node->membership.members.on_change = on_change;
     node->membership.members.context = node;
-    node->detector = (struct detector){.membership = &node->membership, .streams = &node->streams, .on_able = route_abilities,
-                                       .read_clock_ms = clock_of_node, .context = node};
-    probe_init(&node->detector.probe, turn);
-    coordinates_init(&node->detector.coordinates, turn);
-    rejoin_init(&node->detector.rejoin);
+    node->membership.members.on_drop = on_drop;
     presence_init(&node->serf.presence, turn);
     events_init(&node->serf.events, turn);
-    watch_init(&node->detector.watch, &node->membership, &node->abilities, o);
     queries_init(&node->serf.queries, turn);
     node->serf.keyring = &node->keyring;
     node->leave = (struct leave){.membership = &node->membership, .presence = &node->serf.presence};
     node->streams = (struct streams){.pool = node->pool, .membership = &node->membership, .abilities = &node->abilities,
-                                     .probe = &node->detector.probe, .watch = &node->detector.watch, .serf = &node->serf,
+                                     .serf = &node->serf,
                                      .on_seed = replication_on_seed, .context = &node->replication};
     streams_start(&node->streams, turn);
-    node->membership.host = (struct membership_host){node, dial_member, receive_tunnelled};
-    tunnels_init(&node->membership, turn);
+    node->detector = (struct detector){.members = &node->membership.members, .membership = &node->membership, .streams = &node->streams,
+                                       .on_able = route_abilities, .read_clock_ms = clock_of_node, .receive = receive_tunnelled,
+                                       .on_tcp_only = on_tcp_only, .context = node};
+    detector_init(&node->detector, turn, &node->abilities);
 }
 
 struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options, uint64_t now, hearsay_err *err)
@@ -333,7 +331,6 @@ void hearsay_destroy(struct hearsay_node *node)
     presence_deinit(&node->serf.presence, &memory);
     events_deinit(&node->serf.events, &memory);
     queries_deinit(&node->serf.queries, &memory);
-    tunnels_deinit(&node->membership.tunnels, &memory);
     suspicions_deinit(&node->membership.suspicions, &memory);
     members_deinit(&node->membership.members, &node->turn);
     rumors_deinit(&node->rumors, &memory);

@@ -12,7 +12,6 @@
 #include "core/detector/pings.h"
 #include "core/serf/leave.h"
 #include "core/streams/streams.h"
-#include "core/streams/watch_streams.h"
 #include "core/serf/keyring.h"
 #include "core/serf/user_state.h"
 #include "core/sets/sets.h"

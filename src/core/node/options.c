@@ -105,6 +105,7 @@ void hearsay_inside_options_memberlist(struct hearsay_options *o)
     o->eager = 0;
     o->attended_time = 0;
     o->healing = 0;
+    o->extensions = 0;
     o->announce_abilities = 0;
     o->coordinates = 0;
     o->watch_connections = 0;

@@ -117,7 +117,7 @@ void hearsay_inside_get_stats(const struct hearsay_node *node, struct hearsay_st
                                     .sealed = node->keyring.sealed[0],
                                     .is_encrypted = node->envelope.key_count > 0,
                                     .is_leaving = node->leave.stage != LEAVE_NOT,
-                                    .isolated_ms = isolation_lasts_ms(&node->membership.isolation, &node->turn)};
+                                    .isolated_ms = isolation_lasts_ms(&node->detector.isolation, &node->turn)};
     for (uint32_t slot = 0; slot < node->membership.members.used; slot++) {
         enum hearsay_status status = presence_status(&node->membership, slot);
         stats->members += status != HEARSAY_NONE;
@@ -168,7 +168,7 @@ const char *hearsay_name_at(const struct hearsay_node *node, const struct hearsa
 
 void hearsay_each_trouble(const struct hearsay_node *node, hearsay_trouble_visitor *visit, void *context)
 {
-    troubles_each(&node->membership, &node->turn, visit, context);
+    troubles_each(&node->detector, &node->turn, visit, context);
 }
 
 const struct hearsay_correction *hearsay_correction_at(const struct hearsay_node *node, size_t index)

@@ -30,7 +30,7 @@ uint64_t digest_of(const struct serf *s, const struct membership *b, uint64_t ev
     for (uint32_t slot = 0; slot < m->used; slot++) {
         const struct member *member = members_at(m, slot);
         members_fetch_next(m, slot);
-        if (member->identity != NULL && member->place != MEMBERS_NONE && member->state <= MESSAGE_STATE_SUSPECT) {
+        if (members_lives(member)) {
             sum += member_hash(member);
         } else if (member->status == MEMBERS_STATUS_FAILED && member->identity != NULL && s->has_merged) {
             sum += forgotten_hash(pool_name(member->identity));

@@ -15,7 +15,6 @@
 #define CHOSEN_US 100000u           /* the orders of all members are looked at no more often */
 #define RIDE_US 20000u              /* what left so shortly before travels again, in case it was lost or overtaken */
 #define BURST_US 250000u            /* so much of the rate may leave at once */
-#define PMAX_CRC 5                  /* protocol version from which a peer knows checksums */
 #define SHARED_ORDER 11             /* salt of the hash that puts members into the first order that all share */
 #define WANTED_PACKETS 8            /* in answer to one input; later offers bring the rest */
 #define OFFERS_LEAST 12             /* offers are cheap; a member whose three tellers crashed depends on them */
@@ -123,22 +122,6 @@ void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_u
 
 /* ---- whom we tell first ------------------------------------------------------------------------------------------------------------- */
 
-static bool is_alive(const struct members *m, uint32_t slot, const void *context)
-{
-    (void)context;
-    const struct member *member = members_at(m, slot);
-    return slot != m->self && member->identity != NULL && member->place != MEMBERS_NONE && member->state == MESSAGE_STATE_ALIVE;
-}
-
-/* Who is suspected may be healthy, and then misses nothing. */
-static bool may_be_alive(const struct members *m, uint32_t slot, const void *context)
-{
-    const struct member *member = members_at(m, slot);
-    bool is_suspected =
-        slot != m->self && member->identity != NULL && member->place != MEMBERS_NONE && member->state == MESSAGE_STATE_SUSPECT;
-    return is_suspected || is_alive(m, slot, context);
-}
-
 static void link_to(struct event_flow *f, uint32_t slot)
 {
     for (uint32_t i = 0; i < f->link_count; i++) {
@@ -154,7 +137,7 @@ static void link_to(struct event_flow *f, uint32_t slot)
 /* Passes events on at once, as far as we know. */
 static bool is_relay(const struct members *m, uint32_t slot)
 {
-    return is_alive(m, slot, NULL) && !abilities_is_go(members_at(m, slot));
+    return members_is_other_alive(m, slot, NULL) && !abilities_is_go(members_at(m, slot));
 }
 
 /* The next member in one of the orders that all nodes share. If it is suspected or waits for its ticks, the next that passes events on,
@@ -166,7 +149,7 @@ static void link_next(struct event_flow *f, const struct members *m, uint32_t or
     for (uint32_t i = 0; i < m->listed; i++) {
         members_fetch_listed(m, i);
         uint32_t slot = m->list[i];
-        if (!may_be_alive(m, slot, NULL)) {
+        if (!members_is_other_living(m, slot, NULL)) {
             continue;
         }
         uint64_t distance = bytes_hash(pool_name(members_at(m, slot)->identity), order) - own;
@@ -211,8 +194,7 @@ void event_flow_greet(const struct membership *b, struct turn *turn)
         uint32_t slot = find_previous(m, SHARED_ORDER + i);
         if (slot != MEMBERS_NONE) {
             struct hearsay_bytes parts[2] = {recipient_write(b, slot, mark), writer_bytes(&w)};
-            packing_send_parts(turn, &members_at(m, slot)->identity->address, parts, 2,
-                               members_at(m, slot)->identity->versions[1] >= PMAX_CRC);
+            members_send(m, turn, slot, parts, 2);
         }
     }
 }
@@ -223,7 +205,7 @@ void event_flow_choose_links(struct event_flow *f, const struct members *m, stru
 {
     bool is_stale = f->link_count == 0 || (f->population != turn->population && turn->now > f->chosen_at + CHOSEN_US);
     for (uint32_t i = 0; i < f->link_count; i++) {
-        is_stale |= !is_alive(m, f->links[i], NULL);
+        is_stale |= !members_is_other_alive(m, f->links[i], NULL);
     }
     if (!is_stale) {
         return;
@@ -238,10 +220,10 @@ void event_flow_choose_links(struct event_flow *f, const struct members *m, stru
 
 /* ---- telling ---------------------------------------------------------------------------------------------------------------------- */
 
-/* For events; with healing on, a mark stands before them (recipient.h). */
+/* For events; a mark stands before them (recipient.h). */
 static size_t space_of(const struct membership *b, const struct turn *turn)
 {
-    size_t mark = turn->options->healing ? pool_name(members_at(&b->members, b->members.self)->identity).size + 18u : 0;
+    size_t mark = features_mark_recipient(turn->options) ? pool_name(members_at(&b->members, b->members.self)->identity).size + 18u : 0;
     size_t taken = envelope_overhead(turn->envelope) + 2 + mark;
     return turn->options->packet_bytes_max > taken ? turn->options->packet_bytes_max - taken : 0;
 }
@@ -292,7 +274,7 @@ static void send(const struct load *load, const struct membership *b, struct tur
     const struct hearsay_address *to = &member->identity->address;
     unsigned first = 0, count = 0;
     bool is_news = false, is_fresh = false;
-    if (turn->options->healing) {
+    if (features_mark_recipient(turn->options)) {
         parts[first++] = recipient_write(b, slot, mark);
     }
     for (struct flowing_event *e = load->first; e != load->end; e = e->next) {
@@ -306,7 +288,7 @@ static void send(const struct load *load, const struct membership *b, struct tur
         if (member->abilities == 0) { /* memberlist stacks what a packet brings, and takes the last part first */
             turn_around(parts + first, count);
         }
-        packing_send_parts(turn, to, parts, first + count, member->identity->versions[1] >= PMAX_CRC);
+        members_send(&b->members, turn, slot, parts, first + count);
     }
 }
 
@@ -348,7 +330,7 @@ void event_flow_on_timer(struct event_flow *f, const struct membership *b, struc
 
 static bool makes_offers(const struct hearsay_options *o)
 {
-    return o->eager && o->healing && o->announce_abilities;
+    return o->eager && features_repair(o);
 }
 
 static bool only_offers(const struct turn *turn)
@@ -369,7 +351,7 @@ void event_flow_send_offer(const struct membership *b, struct turn *turn, uint32
     struct writer w = writer_of(bytes, sizeof bytes);
     event_offer_encode(&w, &(struct event_offer){kind, pool_name(members_at(m, m->self)->identity), ids});
     struct hearsay_bytes parts[2] = {recipient_write(b, slot, mark), writer_bytes(&w)};
-    packing_send_parts(turn, members_address(m, slot), parts, 2, members_at(m, slot)->identity->versions[1] >= PMAX_CRC);
+    members_send(m, turn, slot, parts, 2);
 }
 
 /* An id is less than half as large as any event, so those of one load fit into a packet. */
@@ -456,7 +438,7 @@ void event_flow_on_repeat(struct event_flow *f, const struct membership *b, stru
     uint64_t interval = turn_ms(turn->options->gossip_interval_ms);
     uint64_t settled =
         turn->now > interval / 4 ? turn->now - interval / 4 : 0; /* those who were told first pass it on meanwhile, in order */
-    uint32_t count = members_choose(&b->members, turn->rng, turn->options->gossip_nodes, may_be_alive, NULL, slots);
+    uint32_t count = members_choose(&b->members, turn->rng, turn->options->gossip_nodes, members_is_other_living, NULL, slots);
     drop_told(f, turn, clock); /* only now, since a member may have asked for what the last round offered */
     for (uint32_t i = 0; i < count; i++) {
         struct flowing_event *from =

@@ -21,7 +21,6 @@
 #define RELAYS_MAX 8
 #define RELAYED_UNTIL 20 /* datagrams for one input; later answers go without relays */
 #define TAKEN_UNTIL 48   /* later queries count as not heard, so gossip brings them again. 1,400 bytes hold 13 of Serf's */
-#define PMAX_RELAY 5 /* protocol version from which a peer relays */
 #define KEPT_MAX 1024
 #define KEPT_MAX_US UINT64_C(86400000000)
 
@@ -364,9 +363,7 @@ static void send_user(struct turn *turn, const struct hearsay_address *to, struc
 
 static bool may_relay(const struct members *m, uint32_t slot, const void *context)
 {
-    (void)context;
-    const struct member *member = members_at(m, slot);
-    return slot != m->self && member->state == MESSAGE_STATE_ALIVE && member->identity->versions[1] >= PMAX_RELAY;
+    return members_is_other_alive(m, slot, context) && members_speaks_version_5(members_at(m, slot));
 }
 
 static void send_through_relays(const struct membership *b, struct turn *turn, const struct serf_query *query, struct hearsay_bytes answer)
@@ -587,4 +584,10 @@ hearsay_err queries_ask(struct queries *q, struct turn *turn, const struct membe
         }
     }
     return err;
+}
+
+void queries_note_rival(struct queries *q, enum queries_rival evidence)
+{
+    q->rival.is_there = evidence == QUERIES_RIVAL_ANSWERS || (evidence == QUERIES_RIVAL_LISTED && q->rival.is_there);
+    q->rival.against = evidence == QUERIES_RIVAL_NEW ? 0 : q->rival.against + (evidence == QUERIES_RIVAL_LISTED);
 }

@@ -32,7 +32,7 @@ struct queries {
     uint32_t slot_count;
     uint32_t own_count, last_ticket;
     struct own_query *own; /* under way */
-    /* Our name, while somebody else has it too: streams/streams.c finds out. */
+    /* Our name, while somebody else has it too: streams/dispute.c finds out. */
     struct {
         bool is_there;    /* it answers to our name */
         uint32_t against; /* members in whose lists our name is the other's: votes, too, since not all may answer who is no member */
@@ -70,5 +70,10 @@ void queries_on_response(struct queries *q, struct turn *turn, const struct hear
 void queries_on_timer(struct queries *q, struct turn *turn, uint32_t ticket);
 /* Queries about keys no longer wait for a member that has failed or left. They still count it as missing. */
 void queries_on_member_gone(struct queries *q, struct turn *turn, const struct members *m);
+
+enum queries_rival { QUERIES_RIVAL_NEW, QUERIES_RIVAL_ANSWERS, QUERIES_RIVAL_LISTED };
+
+/* Evidence for the query that decides about our name. */
+void queries_note_rival(struct queries *q, enum queries_rival evidence);
 
 #endif

@@ -15,9 +15,6 @@
 
 struct identity;
 
-/* The kind of a link of frames is the type of its messages. These two kinds carry one ping, and membership/watch.h hears of them. */
-enum { LINK_CHECK, LINK_HELD };
-
 struct link_listener {
     uint8_t type;
     void *context;
@@ -48,7 +45,7 @@ static inline void links_listen(struct turn *turn, const struct link_listener *l
     turn->links->listen(turn->links->context, listener);
 }
 
-/* Returns the id of a stream that will be reported as connected or closed, or 0 if too many are open. */
+/* Returns the id of a stream that will be reported as connected or closed, or 0 if too many are open. kind: the type of its messages. */
 static inline uint32_t links_open(struct turn *turn, uint8_t kind, const struct identity *target)
 {
     return turn->links->open(turn->links->context, turn, kind, target);

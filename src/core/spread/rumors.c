@@ -10,6 +10,7 @@
 #include "core/wire/serf_message.h"
 
 #include "core/base/check.h"
+#include "core/base/bucket.h"
 
 #define RUMORS_GREETINGS 2 /* in a crowd, each greeting is sent so often: lists tell it too */
 
@@ -453,13 +454,5 @@ void rumors_eager_clear(struct rumors *r)
 
 bool rumors_eager_token(struct turn *turn)
 {
-    struct rumors *r = turn->rumors;
-    uint64_t cost = 1000000 / turn->options->eager_packets_per_second;
-    uint64_t burst = 250000; /* a quarter of a second's worth may leave at once */
-    uint64_t from = r->tokens_at > turn->now ? r->tokens_at : turn->now;
-    if (from + cost > turn->now + burst) {
-        return false;
-    }
-    r->tokens_at = from + cost;
-    return true;
+    return bucket_take(&turn->rumors->tokens_at, turn->now, 1000000 / turn->options->eager_packets_per_second);
 }

@@ -101,13 +101,13 @@ static inline uint32_t rumors_count(const struct rumors *r)
 static inline bool rumors_are_many(const struct turn *turn)
 {
     const struct rumors *r = turn->rumors;
-    return turn->options->healing && r->queues[RUMOR_MEMBER].count + r->queues[RUMOR_INTENT].count >= RUMORS_MANY;
+    return features_adapt_to_load(turn->options) && r->queues[RUMOR_MEMBER].count + r->queues[RUMOR_INTENT].count >= RUMORS_MANY;
 }
 
 /* Many join a large cluster at this time. */
 static inline bool rumors_are_of_a_crowd(const struct turn *turn)
 {
-    return turn->options->healing && turn->population > RUMORS_SMALL_CLUSTER && turn->now < turn->rumors->calm_at;
+    return features_adapt_to_load(turn->options) && turn->population > RUMORS_SMALL_CLUSTER && turn->now < turn->rumors->calm_at;
 }
 
 /* A member of Serf, memberlist or an earlier release spoke to us. These depend on repeated gossip. */
@@ -131,6 +131,11 @@ static inline bool rumors_are_of_a_mass_start(const struct turn *turn)
 static inline bool rumors_are_in_lull(const struct turn *turn)
 {
     return turn->now < turn->rumors->lull_until && !rumors_reach_other_programs(turn);
+}
+
+static inline void rumors_keep_lull(struct turn *turn, uint64_t until)
+{
+    turn->rumors->lull_until = until;
 }
 
 static inline bool rumors_any(const struct rumors *r)

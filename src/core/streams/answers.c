@@ -8,6 +8,8 @@
 #include "core/turn/outbox.h"
 #include "core/spread/rumors.h"
 #include "core/wire/stream.h"
+#include "core/streams/conversations.h"
+#include "core/streams/schedule.h"
 
 #define HANDOUT_US 100000u /* how old the list may be that a newcomer gets; it hears soon of those who came since */
 #define ANSWERS_TOLD_BY_NEWCOMERS 256 /* entries of a list that whoever was alone tells on */
@@ -93,12 +95,12 @@ static void send_state(struct streams *s, struct turn *turn, uint32_t stream, bo
     buffer_deinit(&user);
 }
 
-void answers_send_push_pull(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look)
+static void send_push_pull(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look)
 {
     send_state(s, turn, stream, is_outbound, is_join, is_look, bytes_of(NULL, 0));
 }
 
-void answers_ask_for_list(struct streams *s, struct turn *turn, uint32_t stream)
+static void ask_for_list(struct streams *s, struct turn *turn, uint32_t stream)
 {
     struct buffer body = {.memory = turn->memory};
     push_pull_mark_others(s->membership);
@@ -168,11 +170,11 @@ void answers_send_ack(struct turn *turn, uint32_t stream, uint32_t sequence, uin
  * little, and help those who come at the same time. */
 static bool is_newcomer(const struct streams *s, const struct turn *turn, const struct push_pull *theirs)
 {
-    return turn->options->healing && s->membership->members.listed == 1 && theirs->header.nodes > ANSWERS_TOLD_BY_NEWCOMERS;
+    return features_adapt_to_load(turn->options) && s->membership->members.listed == 1 && theirs->header.nodes > ANSWERS_TOLD_BY_NEWCOMERS;
 }
 
-bool answers_merge(struct streams *s, struct turn *turn, const struct push_pull *theirs,
-                   const struct claim_source *given, bool ignore_old)
+static bool merge_list(struct streams *s, struct turn *turn, const struct push_pull *theirs,
+                       const struct claim_source *given, bool ignore_old)
 {
     struct claim_source source = *given;
     if (!push_pull_versions_fit(s->membership, theirs)) {
@@ -182,7 +184,7 @@ bool answers_merge(struct streams *s, struct turn *turn, const struct push_pull 
     source.is_silent = is_newcomer(s, turn, theirs);
     push_pull_merge(s->membership, turn, theirs, &source);
     if (source.is_silent) {
-        streams_on_first_list(s, turn);
+        schedule_anew(s, turn);
     }
     if (theirs->user_state.size > 0 && turn->options->personality == HEARSAY_SERF) {
         (void)user_state_merge(s->serf, s->membership, turn, theirs->user_state, given->from, ignore_old);
@@ -202,7 +204,7 @@ static void answer_push_pull(struct streams *s, struct turn *turn, uint32_t stre
     if (is_alone && theirs.header.origin != 0) {
         mass_join_on_request(&s->mass_join, turn);
     }
-    if (turn->options->healing && is_alone && s->membership->members.listed > RUMORS_SMALL_CLUSTER) {
+    if (features_adapt_to_load(turn->options) && is_alone && s->membership->members.listed > RUMORS_SMALL_CLUSTER) {
         hand_out_list(s, turn, stream);
     } else if (theirs.header.nodes == 0) { /* somebody only looks */
         send_state(s, turn, stream, false, theirs.header.is_join, false, buffer_bytes(&s->report));
@@ -210,48 +212,45 @@ static void answer_push_pull(struct streams *s, struct turn *turn, uint32_t stre
         if (theirs.header.wants_news) {
             push_pull_mark_known(s->membership, &theirs);
         }
-        answers_send_push_pull(s, turn, stream, false, theirs.header.is_join, false); /* before merging, as memberlist does */
+        send_push_pull(s, turn, stream, false, theirs.header.is_join, false); /* before merging, as memberlist does */
         if (theirs.header.wants_news) {
             push_pull_unmark(s->membership);
         }
     }
     if (theirs.header.nodes > 0) {
         struct claim_source source = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .from = from};
-        if (!answers_merge(s, turn, &theirs, &source, false)) {
+        if (!merge_list(s, turn, &theirs, &source, false)) {
             refusals_note_text(&s->refusals, turn, from, "its protocol versions do not fit ours");
         }
     }
 }
 
-static void answer_ping(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes body)
+static void answer_ping(struct streams *s, struct turn *turn, struct conversation *c, struct hearsay_bytes body)
 {
     struct message m;
     if (!message_decode(body, &m)) {
         turn->counters->drop_malformed++;
-        return;
-    }
-    const struct identity *self = members_at(&s->membership->members, s->membership->members.self)->identity;
-    if (m.ping.node.size > 0 && !bytes_equal(m.ping.node, pool_name(self))) {
+    } else if (m.ping.node.size > 0 && members_find(&s->membership->members, m.ping.node) != s->membership->members.self) {
         turn->counters->drop_not_for_us++;
-        return;
+    } else {
+        s->on_ping(s, turn, c, &m.ping);
     }
-    answers_send_ack(turn, stream, m.ping.sequence, probe_on_tcp_ping(s->membership, turn, &m.ping));
 }
 
-void answers_to(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes body, const struct hearsay_address *from)
+void answers_to(struct streams *s, struct turn *turn, struct conversation *c, struct hearsay_bytes body)
 {
     struct reader r = reader_of(body);
     struct hearsay_bytes payload;
     switch (reader_u8(&r)) {
     case MESSAGE_PUSH_PULL:
-        answer_push_pull(s, turn, stream, body, from);
+        answer_push_pull(s, turn, c->timer.number, body, &c->address);
         break;
     case MESSAGE_PING:
-        answer_ping(s, turn, stream, body);
+        answer_ping(s, turn, c, body);
         break;
     case MESSAGE_USER:
         if (message_decode_user_stream(&r, &payload)) {
-            user_messages_receive(s->serf, s->membership, turn, payload, from);
+            user_messages_receive(s->serf, s->membership, turn, payload, &c->address);
         } else {
             turn->counters->drop_malformed++;
         }
@@ -341,5 +340,27 @@ void answers_count_fault(struct hearsay_counters *c, enum envelope_fault fault)
     case ENVELOPE_NO_MEMORY:
         c->drop_no_memory++;
         break;
+    }
+}
+
+bool answers_merge_asked(struct streams *s, struct turn *turn, const struct conversation *c, const struct push_pull *theirs,
+                         enum hearsay_reason reason, bool ignore_old)
+{
+    struct claim_source source = {.reason = reason, .from = &c->address, .peer = c->target == NULL ? NULL : c->target->name,
+                                  .is_quiet = reason == HEARSAY_BECAUSE_PUSH_PULL};
+    s->teller = &c->address;
+    bool is_merged = merge_list(s, turn, theirs, &source, ignore_old);
+    s->teller = NULL;
+    mass_join_prolong_lull(&s->mass_join, turn);
+    return is_merged;
+}
+
+void answers_open_exchange(struct streams *s, struct turn *turn, struct conversation *c, enum answers_request request)
+{
+    timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->stream_timeout_ms));
+    if (request == ANSWERS_FETCH) {
+        ask_for_list(s, turn, c->timer.number);
+    } else {
+        send_push_pull(s, turn, c->timer.number, true, request == ANSWERS_JOIN, request == ANSWERS_LOOK);
     }
 }

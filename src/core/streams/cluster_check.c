@@ -35,8 +35,8 @@ bool cluster_check_is_welcome(struct streams *s, struct turn *turn, uint32_t str
         refuse(turn, stream, CLUSTER_CHECK_OWN);
         return false;
     }
-    if (!turn->options->healing || request.data[0] != MESSAGE_PUSH_PULL || !push_pull_read(request, &theirs) || theirs.header.is_join ||
-        theirs.header.nodes == 0) { /* who only looks sends no list */
+    if (!features_check_cluster(turn->options) || request.data[0] != MESSAGE_PUSH_PULL || !push_pull_read(request, &theirs) ||
+        theirs.header.is_join || theirs.header.nodes == 0) { /* who only looks sends no list */
         return true;
     }
     bool is_joining = s->joins != NULL && recipient_is_alone(s->membership); /* and listens to nobody else */
@@ -67,7 +67,7 @@ const struct identity *cluster_check_former(const struct members *m, const struc
     for (uint32_t slot = 0; slot < m->used; slot++) { /* also those that are not listed any more: seeds are asked again for days */
         const struct member *member = members_at(m, slot);
         if (member->identity != NULL && !member->is_remembered && address_same_place(&member->identity->address, address)) {
-            if (member->state == MESSAGE_STATE_ALIVE || member->state == MESSAGE_STATE_SUSPECT) {
+            if (members_is_living(m, slot)) {
                 return NULL;
             }
             former = member->identity;

@@ -32,7 +32,8 @@ struct conversation *conversation_find(struct streams *s, uint32_t id)
     return c;
 }
 
-struct conversation *conversation_add(struct streams *s, struct turn *turn, enum purpose purpose, const struct hearsay_address *address)
+struct conversation *conversation_add(struct streams *s, struct turn *turn, const struct purpose *purpose,
+                                      const struct hearsay_address *address)
 {
     struct conversation *c = memory_zeros(turn->memory, sizeof *c);
     if (c == NULL) {
@@ -44,7 +45,8 @@ struct conversation *conversation_add(struct streams *s, struct turn *turn, enum
     c->address = *address;
     c->timer.kind = TIMER_STREAM;
     c->timer.number = s->last_id;
-    stream_reader_init(&c->reader, turn->envelope, purpose == PURPOSE_ANSWER);
+    c->is_inbound = purpose == NULL;
+    stream_reader_init(&c->reader, turn->envelope, c->is_inbound);
     c->next = s->first;
     s->first = c;
     return c;
@@ -54,7 +56,7 @@ struct conversation *conversation_add(struct streams *s, struct turn *turn, enum
 static void hang_up(struct streams *s, struct turn *turn, struct conversation *c, bool has_stream)
 {
     if (c->is_open) {
-        *(c->purpose == PURPOSE_ANSWER ? &s->open_in : &s->open_out) -= !c->is_held;
+        *(c->is_inbound ? &s->open_in : &s->open_out) -= !c->is_held;
         if (has_stream) {
             outbox_close_stream(turn->outbox, c->timer.number);
         }
@@ -93,7 +95,7 @@ void conversation_begin(struct streams *s, struct turn *turn, struct conversatio
 {
     if (s->open_in + s->open_out >= turn->options->streams_max) {
         turn->counters->drop_stream_limit++;
-        if (c->purpose == PURPOSE_JOIN) {
+        if (c->purpose->waits_for_room) {
             conversation_again(s, turn, c, CROWDED_US, false);
         } else {
             conversation_drop(s, turn, c, false);
@@ -105,10 +107,41 @@ void conversation_begin(struct streams *s, struct turn *turn, struct conversatio
     c->is_open = true;
     s->open_out++;
     turn->counters->streams_out++;
-    if (c->purpose != PURPOSE_PING) {
-        bool is_check = c->purpose == PURPOSE_WATCH && !c->holds;
-        uint32_t patience_ms = is_check ? turn->options->probe_timeout_ms : turn->options->stream_timeout_ms;
-        timers_set(turn->timers, &c->timer, turn->now + turn_ms(patience_ms) + round_trips_far_us(s->membership, turn, MEMBERS_NONE));
+    if (!c->is_ping) {
+        timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->stream_timeout_ms) + turn->far_us);
     }
     outbox_open_stream(turn->outbox, &place, c->timer.number);
+}
+
+uint32_t conversation_ping(struct streams *s, struct turn *turn, const struct purpose *purpose, const struct identity *target,
+                           uint32_t sequence, uint64_t until)
+{
+    struct conversation *c = conversation_add(s, turn, purpose, &target->address);
+    if (c == NULL) {
+        return 0;
+    }
+    uint32_t id = c->timer.number;
+    c->target = pool_hold(target);
+    c->sequence = sequence;
+    c->is_ping = until != 0;
+    if (c->is_ping) {
+        timers_set(turn->timers, &c->timer, until);
+    }
+    conversation_begin(s, turn, c);
+    return conversation_find(s, id) == NULL ? 0 : id;
+}
+
+uint32_t conversation_start(struct streams *s, struct turn *turn, const struct purpose *purpose, const struct identity *target)
+{
+    return conversation_ping(s, turn, purpose, target, 0, 0);
+}
+
+void conversation_hold(struct streams *s, struct turn *turn, struct conversation *c, const struct purpose *purpose)
+{
+    c->is_held = true;
+    c->purpose = purpose;
+    *(c->is_inbound ? &s->open_in : &s->open_out) -= 1;
+    timers_cancel(turn->timers, &c->timer);
+    stream_reader_deinit(&c->reader);
+    stream_reader_init(&c->reader, turn->envelope, false);
 }

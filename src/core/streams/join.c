@@ -9,11 +9,16 @@
 #include "core/spread/rumors.h"
 #include "core/streams/cluster_check.h"
 #include "core/streams/conversations.h"
+#include "core/membership/own_member.h"
+#include "core/streams/answers.h"
+#include "core/streams/schedule.h"
 
 #define JOIN_PARALLEL 32         /* addresses of one join that are tried at once */
 #define JOIN_ATTEMPTS 4          /* a peer that refuses, resets or closes without a word may be busy, or about to start */
 #define JOIN_BACKOFF_US 100000u  /* and so all is over within 1.1 s, before whoever waits for the result gives up */
 #define JOIN_EXCHANGE_US 500000u /* the next exchange follows a join after once to twice this */
+
+#define SECOND_LOOK_US 1500000u /* a node that has just started needs this long for all attempts of its join */
 
 struct join {
     struct join *next;
@@ -71,13 +76,13 @@ static void join_finished(struct streams *s, struct turn *turn, struct join *joi
         (void)packing_send_rumors(turn, &s->door, bytes_of(NULL, 0), false);
     }
     bool is_back = members_at(&s->membership->members, s->membership->members.self)->incarnation > 1; /* it had to deny its death */
-    if (join->contacted > 0 && is_back && turn->options->healing && turn->options->eager) {
+    if (join->contacted > 0 && is_back && features_correct_claims(turn->options) && turn->options->eager) {
         event_flow_greet(s->membership, turn);
     }
     if (join->contacted > 0) {
         /* Differs: who joins in a crowd may miss others that come at the same time, since nobody knows yet how often to tell it. So the
          * next exchange is brought forward; memberlist leaves it to the usual interval. */
-        streams_push_pull_soon(s, turn, JOIN_EXCHANGE_US);
+        schedule_soon(s, turn, JOIN_EXCHANGE_US);
     }
     struct join **at = &s->joins;
     while (*at != join) {
@@ -87,7 +92,7 @@ static void join_finished(struct streams *s, struct turn *turn, struct join *joi
     free_join(join, s->pool, turn->memory);
 }
 
-void join_done(struct streams *s, struct turn *turn, uint32_t ticket, size_t place, const char *text)
+static void report_result(struct streams *s, struct turn *turn, uint32_t ticket, size_t place, const char *text)
 {
     struct join *join = find_join(s, ticket);
     if (join == NULL) {
@@ -103,6 +108,76 @@ void join_done(struct streams *s, struct turn *turn, uint32_t ticket, size_t pla
     join_more(s, turn, join);
 }
 
+static bool retry(struct streams *s, struct turn *turn, struct conversation *c, enum hearsay_close how, bool has_stream)
+{
+    if (how == HEARSAY_CLOSE_TIMEOUT || ++c->attempts >= JOIN_ATTEMPTS) {
+        return false;
+    }
+    uint64_t backoff = (uint64_t)JOIN_BACKOFF_US << (c->attempts - 1);
+    conversation_again(s, turn, c, backoff / 2 + rng_below(turn->rng, backoff), has_stream);
+    return true;
+}
+
+static void finish(struct streams *s, struct turn *turn, struct conversation *c, const char *error, bool has_stream)
+{
+    uint32_t ticket = c->ticket;
+    size_t place = c->place;
+    conversation_drop(s, turn, c, has_stream);
+    report_result(s, turn, ticket, place, error);
+}
+
+static void on_join_failure(struct streams *s, struct turn *turn, struct conversation *c, const struct conversation_failure *failure)
+{
+    /* A load balancer that led us to ourselves may choose another node next time. */
+    bool is_own = failure->is_refusal && bytes_equal(bytes_of_string(failure->text), bytes_of_string(CLUSTER_CHECK_OWN));
+    if (!(is_own || failure->is_closed) || !retry(s, turn, c, is_own ? HEARSAY_CLOSE_END : failure->how, !failure->is_closed)) {
+        finish(s, turn, c, failure->text, !failure->is_closed);
+    }
+}
+
+static void on_join_connected(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    answers_open_exchange(s, turn, c, c->target != NULL ? ANSWERS_LOOK : ANSWERS_JOIN);
+}
+
+/* Differs: memberlist joins whoever answers. But seeds and snapshots may be older than the cluster that has the address of one of them by now. */
+static void heard_successor(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
+{
+    if (!cluster_check_is_heir(s, theirs, pool_name(c->target))) {
+        turn->counters->drop_foreign++;
+        finish(s, turn, c, "a former member's address belongs to another cluster now; to merge the two, join another of its members", true);
+        return;
+    }
+    if (!c->was_lone && cluster_check_is_lone_stranger(s, theirs, pool_name(c->target))) {
+        c->was_lone = true;
+        conversation_again(s, turn, c, SECOND_LOOK_US, true);
+        return;
+    }
+    pool_release(s->pool, c->target);
+    c->target = NULL;
+    conversation_again(s, turn, c, 0, true);
+}
+
+static void on_join_list(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
+{
+    if (c->target != NULL) {
+        heard_successor(s, turn, c, theirs);
+        return;
+    }
+    bool ignore_old = !turn->options->replay_on_join && !find_join(s, c->ticket)->replay;
+    if (s->serf->has_merged && push_pull_is_reunion(s->membership, theirs)) {
+        ignore_old = false; /* Differs: Serf drops the events that the other side of a partition has sent meanwhile */
+    }
+    if (theirs->header.is_crowded) {
+        mass_join_begin_lull(&s->mass_join, turn);
+    }
+    bool is_merged = answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_PUSH_PULL, ignore_old);
+    finish(s, turn, c, is_merged ? NULL : "incompatible protocol versions: another personality, perhaps", true);
+}
+
+static const struct purpose joining = {
+    .on_connected = on_join_connected, .on_list = on_join_list, .on_failure = on_join_failure, .waits_for_room = true};
+
 /* Nobody joins itself. */
 static const char *try_address(struct streams *s, struct turn *turn, struct join *join, size_t place)
 {
@@ -110,11 +185,11 @@ static const char *try_address(struct streams *s, struct turn *turn, struct join
     if (address_same_place(&join->targets[place].address, members_address(m, m->self))) {
         return "this is our own address";
     }
-    struct conversation *c = conversation_add(s, turn, PURPOSE_JOIN, &join->targets[place].address);
+    struct conversation *c = conversation_add(s, turn, &joining, &join->targets[place].address);
     if (c == NULL) {
         return "out of memory";
     }
-    if (turn->options->healing && turn->envelope->label_size == 0) {
+    if (features_check_cluster(turn->options) && turn->envelope->label_size == 0) {
         const struct identity *former =
             join->targets[place].former != NULL ? join->targets[place].former : cluster_check_former(m, &c->address);
         c->target = former == NULL ? NULL : pool_hold(former);
@@ -173,22 +248,6 @@ hearsay_err join_start(struct streams *s, struct turn *turn, const struct hearsa
     return HEARSAY_OK;
 }
 
-bool join_retry(struct streams *s, struct turn *turn, struct conversation *c, enum hearsay_close how, bool has_stream)
-{
-    if (how == HEARSAY_CLOSE_TIMEOUT || ++c->attempts >= JOIN_ATTEMPTS) {
-        return false;
-    }
-    uint64_t backoff = (uint64_t)JOIN_BACKOFF_US << (c->attempts - 1);
-    conversation_again(s, turn, c, backoff / 2 + rng_below(turn->rng, backoff), has_stream);
-    return true;
-}
-
-bool join_wants_replay(struct streams *s, uint32_t ticket)
-{
-    const struct join *join = find_join(s, ticket);
-    return join != NULL && join->replay;
-}
-
 void join_forget_all(struct streams *s, const struct hearsay_allocator *memory)
 {
     while (s->joins != NULL) {
@@ -200,12 +259,6 @@ void join_forget_all(struct streams *s, const struct hearsay_allocator *memory)
 
 #define MOVE_TELLS 3 /* members that hear of the new address by an exchange: they tell the others */
 
-static bool is_alive(const struct members *m, uint32_t slot, const void *context)
-{
-    (void)context;
-    return slot != m->self && members_at(m, slot)->state == MESSAGE_STATE_ALIVE;
-}
-
 hearsay_err join_from_new_address(struct streams *s, struct turn *turn, const struct hearsay_address *address)
 {
     if (!s->membership->members.is_leaving && members_count_others(&s->membership->members, true) > 0) {
@@ -213,20 +266,12 @@ hearsay_err join_from_new_address(struct streams *s, struct turn *turn, const st
         return HEARSAY_ERR_BUSY;
     }
     struct members *m = &s->membership->members;
-    const struct identity *self = members_at(m, m->self)->identity;
-    struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_SELF};
     struct hearsay_target targets[MOVE_TELLS] = {0};
     uint32_t slots[MOVE_TELLS], ticket;
-    uint8_t versions[6];
-    memcpy(versions, self->versions, sizeof versions);
-    if (!members_change_identity(m, turn, m->self, address, pool_meta(self), versions)) {
+    if (!own_member_move(s->membership, turn, address)) {
         return HEARSAY_ERR_NO_MEMORY;
     }
-    m->is_leaving = false;
-    members_at(m, m->self)->state = MESSAGE_STATE_ALIVE;
-    claims_announce_self(s->membership, turn);
-    members_report(m, turn, m->self, MEMBERS_UPDATED, &cause);
-    uint32_t count = members_choose(m, turn->rng, MOVE_TELLS, is_alive, NULL, slots);
+    uint32_t count = members_choose(m, turn->rng, MOVE_TELLS, members_is_other_alive, NULL, slots);
     for (uint32_t i = 0; i < count; i++) {
         targets[i].address = *members_address(m, slots[i]);
     }

@@ -47,28 +47,36 @@ static void add_listener(void *context, const struct link_listener *listener)
     s->listeners[s->listener_count++] = *listener;
 }
 
+static void on_link_connected(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    (void)s;
+    keep_open(turn, c);
+    c->listener->on_connected(c->listener->context, turn, c->timer.number);
+}
+
+static void on_link_failure(struct streams *s, struct turn *turn, struct conversation *c, const struct conversation_failure *failure)
+{
+    const struct link_listener *listener = c->listener;
+    uint32_t id = c->timer.number;
+    conversation_drop(s, turn, c, !failure->is_closed);
+    if (listener != NULL) {
+        listener->on_closed(listener->context, turn, id);
+    }
+}
+
+static const struct purpose link_purpose = {.on_connected = on_link_connected, .on_failure = on_link_failure};
+
 static uint32_t open_link(void *context, struct turn *turn, uint8_t kind, const struct identity *target)
 {
-    struct streams *s = context;
-    bool is_watch = kind == LINK_CHECK || kind == LINK_HELD;
-    const struct link_listener *listener = find_listener(s, kind);
-    struct conversation *c =
-        is_watch || listener != NULL ? conversation_add(s, turn, is_watch ? PURPOSE_WATCH : PURPOSE_LINK, &target->address) : NULL;
-    if (c == NULL) {
-        return 0;
-    }
-    uint32_t id = c->timer.number;
-    c->target = pool_hold(target);
-    if (is_watch) {
-        c->sequence = ++s->membership->members.next_sequence;
-        c->holds = kind == LINK_HELD;
-    } else {
+    const struct link_listener *listener = find_listener(context, kind);
+    uint32_t id = listener == NULL ? 0 : conversation_start(context, turn, &link_purpose, target);
+    if (id != 0) {
+        struct conversation *c = conversation_find(context, id);
         c->has_frames = true;
         c->listener = listener;
         frames_init(&c->frames, turn->envelope);
     }
-    conversation_begin(s, turn, c);
-    return conversation_find(s, id) == NULL ? 0 : id;
+    return id;
 }
 
 static void send_frame(void *context, struct turn *turn, uint32_t stream, struct hearsay_bytes message)
@@ -116,12 +124,7 @@ void link_streams_init(struct streams *s, struct turn *turn)
 
 static void break_link(struct streams *s, struct turn *turn, struct conversation *c)
 {
-    const struct link_listener *listener = c->listener;
-    uint32_t id = c->timer.number;
-    conversation_drop(s, turn, c, true);
-    if (listener != NULL) {
-        listener->on_closed(listener->context, turn, id);
-    }
+    on_link_failure(s, turn, c, &(struct conversation_failure){0});
 }
 
 static bool deliver_frame(const struct streams *s, struct turn *turn, struct conversation *c, struct hearsay_bytes message)
@@ -167,16 +170,11 @@ static void hear_frames(struct streams *s, struct turn *turn, struct conversatio
 void link_streams_accept(struct streams *s, struct turn *turn, struct conversation *c)
 {
     c->has_frames = true;
+    c->purpose = &link_purpose;
     c->has_spoken = true; /* only the side that dials sends the label */
     frames_init(&c->frames, turn->envelope);
     frames_inherit(&c->frames, &c->reader);
     hear_frames(s, turn, c);
-}
-
-void link_streams_on_connected(struct turn *turn, struct conversation *c)
-{
-    keep_open(turn, c);
-    c->listener->on_connected(c->listener->context, turn, c->timer.number);
 }
 
 void link_streams_on_bytes(struct streams *s, struct turn *turn, struct conversation *c, struct hearsay_bytes bytes)

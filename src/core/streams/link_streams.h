@@ -13,7 +13,6 @@ void link_streams_init(struct streams *s, struct turn *turn);
 
 /* An inbound stream began with a frame. */
 void link_streams_accept(struct streams *s, struct turn *turn, struct conversation *c);
-void link_streams_on_connected(struct turn *turn, struct conversation *c);
 void link_streams_on_bytes(struct streams *s, struct turn *turn, struct conversation *c, struct hearsay_bytes bytes);
 
 /* The host took an output of this size. */

@@ -32,13 +32,13 @@ bool mass_join_is_under_way(const struct mass_join *m, const struct turn *turn)
 static void extend_lull(const struct mass_join *m, struct turn *turn)
 {
     uint64_t until = turn->now + LULL_US;
-    turn->rumors->lull_until = until < m->lull_limit_at ? until : m->lull_limit_at;
+    rumors_keep_lull(turn, until < m->lull_limit_at ? until : m->lull_limit_at);
 }
 
 void mass_join_begin_lull(struct mass_join *m, struct turn *turn)
 {
     const struct hearsay_options *o = turn->options;
-    if (m->lull_limit_at == 0 && turn->population == 1 && o->healing && o->announce_abilities && o->push_pull_interval_ms > 0) {
+    if (m->lull_limit_at == 0 && turn->population == 1 && features_repair(o) && o->push_pull_interval_ms > 0) {
         m->lull_limit_at = turn->now + LULL_MOST_US;
         extend_lull(m, turn);
     }

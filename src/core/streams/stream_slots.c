@@ -11,7 +11,7 @@
 
 static bool is_of_stranger(const struct conversation *c)
 {
-    return c->purpose == PURPOSE_ANSWER && !c->is_held && !c->has_frames && !c->is_member;
+    return c->is_inbound && !c->is_held && !c->has_frames && !c->is_member;
 }
 
 static struct conversation *find_oldest(const struct streams *s)

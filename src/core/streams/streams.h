@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
  * Conversations over streams: joins, periodic exchanges, healing, stream pings, and answering all of these. Each carries one message each
- * way and has one deadline per phase; links (link_streams.h) carry frames both ways for as long as somebody says something. Bytes are
- * stream.h's, meaning is push_pull.h's; here is who says what when.
+ * way and has one deadline per phase; links (link_streams.h) carry frames both ways for as long as somebody says something. Each purpose
+ * has a file: join.c, list_sync.c, heal.c and dispute.c.
  */
 #ifndef HEARSAY_STREAMS_STREAMS_H
 #define HEARSAY_STREAMS_STREAMS_H
 
 #include "core/streams/mass_join.h"
 #include "core/streams/refusals.h"
-#include "core/membership/probe.h"
-#include "core/membership/watch.h"
+#include "core/membership/abilities.h"
 #include "core/serf/report.h"
 #include "core/serf/user_state.h"
 #include "core/spread/links.h"
@@ -26,11 +25,12 @@ struct streams {
     struct hearsay_pool *pool;
     struct membership *membership;
     struct abilities *abilities;
-    struct probe *probe;
-    struct watch *watch;
     struct serf *serf;
     void (*on_seed)(void *context, const struct hearsay_address *address); /* we joined through this address */
     void *context;
+    /* Answers a ping that came over a stream. */
+    void (*on_ping)(struct streams *s, struct turn *turn, struct conversation *c, const struct message_ping *ping);
+    void *detector; /* for on_ping, and for the purposes of the detector's conversations */
 
     struct links links;
     struct link_listener listeners[STREAMS_LISTENERS];
@@ -62,21 +62,13 @@ void streams_on_connected(struct streams *s, struct turn *turn, uint32_t id);
 void streams_on_bytes(struct streams *s, struct turn *turn, uint32_t id, struct hearsay_bytes bytes);
 void streams_on_closed(struct streams *s, struct turn *turn, uint32_t id, enum hearsay_close how);
 void streams_on_timer(struct streams *s, struct turn *turn, uint32_t id);
-void streams_on_round(struct streams *s, struct turn *turn);
 
-/* The periodic exchange with a random member. */
-void streams_push_pull(struct streams *s, struct turn *turn);
-/* This node has just learned of a large cluster: its next exchange comes at a random time of the longer interval. */
-void streams_on_first_list(struct streams *s, struct turn *turn);
-/* The next one comes after once to twice this, unless it comes earlier anyway. */
-void streams_push_pull_soon(struct streams *s, struct turn *turn, uint64_t after_us);
-/* Lists are exchanged soon when many members join, or a name is about to change hands. */
-void streams_on_change(struct streams *s, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause);
-/* The probe's last resort: a ping over a stream, until the instant `until`. */
-void streams_ping(struct streams *s, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until);
-/* Healing found that this name answers: look whether it is kin, then exchange twice. */
-void streams_heal(struct streams *s, struct turn *turn, const struct identity *target);
-/* Somebody else has our name, at this address: is it there? */
-void streams_on_rival(struct streams *s, struct turn *turn, const struct hearsay_address *rival);
+static inline void streams_listen_to_pings(struct streams *s,
+                                           void (*on_ping)(struct streams *, struct turn *, struct conversation *, const struct message_ping *),
+                                           void *detector)
+{
+    s->on_ping = on_ping;
+    s->detector = detector;
+}
 
 #endif

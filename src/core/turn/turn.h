@@ -10,6 +10,7 @@
 #include "core/base/rng.h"
 #include "core/base/timers.h"
 #include "core/wire/envelope.h"
+#include "core/turn/features.h"
 #include <hearsay/options.h>
 
 struct links;
@@ -37,6 +38,7 @@ struct turn {
     /* Sees each packet that leaves, and may send it over TCP too. May be NULL. */
     void (*copy_packet)(void *context, struct turn *turn, const struct hearsay_address *to, const struct hearsay_bytes *parts, unsigned count);
     void *copier;
+    uint64_t far_us;           /* how long an answer of the farthest member may take; 0 = all are near */
     uint32_t population;       /* members in the list, ourselves included: the n of all formulas */
     bool is_answering;         /* a message of the store is being handled */
     uint32_t answers;          /* datagrams with entries or events that this input has asked for */

@@ -113,6 +113,15 @@ bool message_decode(struct hearsay_bytes in, struct message *out);
 /* Encodes with the type byte. Overruns set w->is_full. */
 void message_encode(struct writer *w, const struct message *message);
 
+#define MESSAGE_BYTES_MAX 1280 /* of any message but a user's */
+/* Encodes into the buffer. The result is empty if the message does not fit. */
+static inline struct hearsay_bytes message_bytes(const struct message *message, uint8_t buffer[MESSAGE_BYTES_MAX])
+{
+    struct writer w = writer_of(buffer, MESSAGE_BYTES_MAX);
+    message_encode(&w, message);
+    return bytes_of(buffer, w.is_full ? 0 : w.size);
+}
+
 /* Stream form of push/pull: type byte + header, then entries, then user_state_size raw bytes. */
 void message_encode_push_pull_header(struct writer *w, const struct message_push_pull_header *header); /* with type byte */
 void message_encode_push_pull_entry(struct writer *w, const struct message_alive *entry, enum message_state state);

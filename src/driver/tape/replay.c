@@ -268,7 +268,11 @@ static void create_node(struct replay *r, const struct hearsay_options *given)
     struct hearsay_options options;
     hearsay_options_lan(&options);
     read_fields(r, option_fields, &options);
+    options.extensions = UINT32_MAX;
     read_numbers(r, &options);
+    if (options.extensions == UINT32_MAX) { /* an older tape */
+        options.extensions = options.healing || options.announce_abilities;
+    }
     size_t keys = options.key_count;
     options.key_count = given == NULL ? 0 : given->key_count;
     if (given != NULL) {

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A token bucket in one number: the instant at which it is full again (the generic cell rate algorithm).
+ */
+#ifndef HEARSAY_BASE_BUCKET_H
+#define HEARSAY_BASE_BUCKET_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define BUCKET_BURST_US 250000u /* this much of the rate may be used at once */
+
+/* The first instant at which the bucket has this much. It may lie in the past. */
+static inline uint64_t bucket_ready_at(uint64_t full_at, uint64_t cost_us)
+{
+    return full_at + cost_us > BUCKET_BURST_US ? full_at + cost_us - BUCKET_BURST_US : 0;
+}
+
+/* Takes tokens even if the bucket has too few. */
+static inline void bucket_charge(uint64_t *full_at, uint64_t now, uint64_t cost_us)
+{
+    *full_at = (*full_at > now ? *full_at : now) + cost_us;
+}
+
+/* Takes tokens if the bucket has them. */
+static inline bool bucket_take(uint64_t *full_at, uint64_t now, uint64_t cost_us)
+{
+    if (*full_at > now && bucket_ready_at(*full_at, cost_us) > now) {
+        return false;
+    }
+    bucket_charge(full_at, now, cost_us);
+    return true;
+}
+
+#endif

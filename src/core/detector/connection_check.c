@@ -1,0 +1,461 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See connection_check.h. A look is one connection and one ping. Whoever is asked by others, or hears that a member is dead, needs one
+ * look; who found out by itself looks again after the restart grace, and then asks those who watch the member too.
+ */
+#include "core/detector/connection_check.h"
+
+#include "core/spread/packing.h"
+#include "core/membership/abilities.h"
+#include "core/detector/watch_words.h"
+#include "core/detector/watch_ring.h"
+#include "core/detector/detector.h"
+
+#define TRIES_MAX 8 /* to find witnesses: packets get lost, and so do members */
+
+enum check_stage {
+    NEW,
+    LOOKING, /* the connection is neither accepted nor refused yet */
+    REFUSED, /* … it was refused; perhaps the ping is answered yet */
+    WAITING, /* gone; somebody may start it again */
+    ASKING,  /* gone still; are others refused too? */
+    CERTAIN, /* enough are, or somebody declared it dead */
+    KNOWN,   /* gone, as far as we can tell; nobody but others wanted to know */
+    FINE     /* it lives: what others say against it is not looked into again so soon */
+};
+
+struct connection_check {
+    struct connection_check *next;
+    struct timer timer; /* number: the sequence of the latest look */
+    enum check_stage stage;
+    uint32_t slot, stream;
+    bool is_ours, is_claimed;
+    uint8_t tries;
+    uint64_t began_at, grace_until;
+    uint32_t question;                                                     /* sequence that witnesses answer */
+    uint32_t asked[RING_MOST], asked_count, answered_count, refused_count; /* who answered stands first, and of these the refused */
+    struct {
+        struct hearsay_address address;
+        uint32_t sequence;
+    } askers[CHECK_ASKERS_MAX];
+    uint32_t asker_count;
+};
+
+/* ---- the list -------------------------------------------------------------------------------------------------------------------- */
+
+void connection_checks_deinit(struct connection_checks *s, struct turn *turn)
+{
+    while (s->first != NULL) {
+        struct connection_check *next = s->first->next;
+        memory_free(turn->memory, s->first);
+        s->first = next;
+    }
+    memory_free(turn->memory, s->reached);
+}
+
+static struct connection_check *find(const struct connection_checks *s, uint32_t slot)
+{
+    struct connection_check *c = s->first;
+    while (c != NULL && c->slot != slot) {
+        c = c->next;
+    }
+    return c;
+}
+
+static struct connection_check *find_look(const struct connection_checks *s, uint32_t stream)
+{
+    struct connection_check *c = s->first;
+    while (c != NULL && c->stream != stream) {
+        c = c->next;
+    }
+    return stream == 0 ? NULL : c;
+}
+
+void connection_check_end(struct connection_checks *s, struct turn *turn, uint32_t slot)
+{
+    for (struct connection_check **at = &s->first; *at != NULL; at = &(*at)->next) {
+        struct connection_check *c = *at;
+        if (c->slot == slot) {
+            timers_cancel(turn->timers, &c->timer);
+            *at = c->next;
+            s->count--;
+            memory_free(turn->memory, c);
+            return;
+        }
+    }
+}
+
+static struct connection_check *add(struct connection_checks *s, struct turn *turn, uint32_t slot)
+{
+    struct connection_check *c = s->count < CHECKS_MAX ? memory_zeros(turn->memory, sizeof *c) : NULL;
+    if (c == NULL) {
+        return NULL;
+    }
+    c->timer.kind = TIMER_WATCH;
+    c->slot = slot;
+    c->began_at = turn->now;
+    c->next = s->first;
+    s->first = c;
+    s->count++;
+    return c;
+}
+
+/* ---- whom we have reached ----------------------------------------------------------------------------------------------------------- */
+
+void connection_check_note(struct connection_checks *s, struct turn *turn, uint32_t slot, unsigned bits)
+{
+    uint32_t size = slot / 4 + 1;
+    if (size > s->reached_size) {
+        size += size / 2 + 8;
+        uint8_t *grown = bits == 0 ? NULL : memory_resize(turn->memory, s->reached, size);
+        if (grown == NULL) {
+            return;
+        }
+        memset(grown + s->reached_size, 0, size - s->reached_size);
+        s->reached = grown;
+        s->reached_size = size;
+    }
+    unsigned shift = slot % 4 * 2;
+    s->reached[slot / 4] = (uint8_t)((s->reached[slot / 4] & ~(3u << shift)) | bits << shift);
+}
+
+unsigned connection_check_noted(const struct connection_checks *s, uint32_t slot)
+{
+    return slot / 4 < s->reached_size ? s->reached[slot / 4] >> slot % 4 * 2 & 3u : 0;
+}
+
+static bool has_weight(const struct connection_checks *s, uint32_t slot)
+{
+    return (connection_check_noted(s, slot) & CHECK_REACHED) != 0;
+}
+
+/* What our being refused says to others. */
+static uint32_t statement(const struct connection_checks *s, uint32_t slot)
+{
+    return has_weight(s, slot) ? WATCH_SAYS_REFUSED : WATCH_CANNOT_SAY;
+}
+
+/* ---- one look -------------------------------------------------------------------------------------------------------------------- */
+
+static void look(struct connection_checks *s, struct turn *turn, struct connection_check *c)
+{
+    c->stage = LOOKING;
+    c->timer.number = ping_table_send(s->detector, turn, PING_CHECK, c->slot, 0);
+    timers_set(turn->timers, &c->timer, turn->now + round_trips_timeout_us(s->detector, turn, c->slot));
+    c->stream = s->detector->connect(s->detector, turn, c->slot, turn->options->probe_timeout_ms); /* 0: then the time runs out */
+}
+
+static void tell(struct turn *turn, const struct hearsay_address *to, uint32_t sequence, uint32_t what)
+{
+    uint8_t bytes[64];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct message ack = {.type = MESSAGE_ACK, .ack = {.sequence = sequence, .abilities = HEARSAY_WIRE_VERSION | what}};
+    message_encode(&w, &ack);
+    packing_send(turn, to, writer_bytes(&w), false);
+}
+
+static void tell_askers(struct turn *turn, struct connection_check *c, uint32_t what)
+{
+    for (uint32_t i = 0; i < c->asker_count; i++) {
+        tell(turn, &c->askers[i].address, c->askers[i].sequence, what);
+    }
+    c->asker_count = 0;
+}
+
+static void on_fine(struct turn *turn, struct connection_check *c)
+{
+    tell_askers(turn, c, 0);
+    c->stage = FINE;
+    c->is_claimed = false;
+    timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->probe_interval_ms));
+}
+
+/* ---- the verdict ------------------------------------------------------------------------------------------------------------------- */
+
+/* Go members pass news on with their ticks only, so as many of them as possible hear it from us. */
+static uint32_t count_go(const struct members *m)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < m->listed; i++) {
+        members_fetch_listed(m, i);
+        const struct member *member = members_at(m, m->list[i]);
+        count += m->list[i] != m->self && member->state == MESSAGE_STATE_ALIVE && abilities_is_go(member);
+    }
+    return count;
+}
+
+static void declare_dead(struct connection_checks *s, struct turn *turn, const struct connection_check *c)
+{
+    struct members *m = s->detector->members;
+    const struct member *member = members_at(m, c->slot);
+    struct hearsay_cause evidence = {.probe = {.direct = HEARSAY_PATH_SILENT,
+                                               .stream = HEARSAY_PATH_REFUSED,
+                                               .relays_asked = (uint8_t)c->asked_count,
+                                               .nacks = (uint8_t)c->refused_count,
+                                               .waited_ms = (uint32_t)((turn->now - c->began_at) / 1000)}};
+    struct claim_source source = {.reason = HEARSAY_BECAUSE_GONE, .evidence = &evidence, .is_proven = true, .copies = count_go(m)};
+    char name[HEARSAY_NAME_MAX];
+    struct hearsay_bytes known = pool_name(member->identity);
+    bytes_copy(name, known.data, known.size);
+    struct message_accusation claim = {
+        .incarnation = member->incarnation, .node = bytes_of(name, known.size), .from = pool_name(members_at(m, m->self)->identity)};
+    connection_check_end(s, turn, c->slot);
+    claims_dead(s->detector->membership, turn, &claim, &source);
+}
+
+/* Of so many must each be refused: in a small cluster there are not more. */
+static uint32_t needed(const struct connection_checks *s, const struct turn *turn, uint32_t slot)
+{
+    const struct members *m = s->detector->members;
+    uint32_t living = 0;
+    for (uint32_t i = 0; i < m->listed && living <= turn->options->watch_witnesses; i++) {
+        living += m->list[i] != slot && members_is_living(m, m->list[i]);
+    }
+    return living;
+}
+
+static void ask_witnesses(struct connection_checks *s, struct turn *turn, struct connection_check *c)
+{
+    struct members *m = s->detector->members;
+    const struct identity *target = members_at(m, c->slot)->identity, *self = members_at(m, m->self)->identity;
+    uint32_t slots[RING_MOST], count = watch_ring_watchers(m, c->slot, connection_check_watchers(turn) + 1, slots);
+    c->stage = ASKING;
+    c->question = ping_table_add(&s->detector->pings, turn, PING_WITNESSES, c->slot);
+    c->asked_count = c->answered_count = c->refused_count = 0;
+    for (uint32_t i = 0; i < count && c->asked_count < connection_check_watchers(turn); i++) {
+        uint8_t bytes[1280];
+        struct writer w = writer_of(bytes, sizeof bytes);
+        struct message question = {.type = MESSAGE_INDIRECT_PING,
+                                   .indirect_ping = {.sequence = c->question,
+                                                     .target = target->address,
+                                                     .node = pool_name(target),
+                                                     .source = self->address,
+                                                     .source_node = pool_name(self),
+                                                     .abilities = HEARSAY_WIRE_VERSION | WATCH_ASKS_CHECK}};
+        if (slots[i] == m->self) {
+            continue;
+        }
+        message_encode(&w, &question);
+        packing_send(turn, &members_at(m, slots[i])->identity->address, writer_bytes(&w), false);
+        c->asked[c->asked_count++] = slots[i];
+    }
+    timers_set(turn->timers, &c->timer,
+               turn->now + turn_ms(turn->options->probe_timeout_ms) + 2 * round_trips_far_us(s->detector, turn, MEMBERS_NONE));
+}
+
+/* Refused, and no answer to the ping. */
+static void on_gone(struct connection_checks *s, struct turn *turn, struct connection_check *c)
+{
+    tell_askers(turn, c, statement(s, c->slot));
+    if (c->is_claimed || (c->is_ours && turn->now >= c->grace_until && has_weight(s, c->slot) && needed(s, turn, c->slot) <= 1)) {
+        declare_dead(s, turn, c);
+    } else if (c->is_ours && turn->now < c->grace_until) {
+        c->stage = WAITING;
+        timers_set(turn->timers, &c->timer, c->grace_until);
+    } else if (c->is_ours) {
+        ask_witnesses(s, turn, c);
+    } else {
+        c->stage = KNOWN;
+        timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->probe_timeout_ms));
+    }
+}
+
+static void swap(uint32_t *slots, uint32_t a, uint32_t b)
+{
+    uint32_t kept = slots[a];
+    slots[a] = slots[b];
+    slots[b] = kept;
+}
+
+/* When enough are refused, the others still get the time of an answer: one of them may be accepted. */
+static void on_witness(struct connection_checks *s, struct turn *turn, struct connection_check *c, bool is_refused,
+                       const struct hearsay_address *from)
+{
+    uint32_t at = c->answered_count;
+    while (at < c->asked_count && !address_same_place(members_address(s->detector->members, c->asked[at]), from)) {
+        at++;
+    }
+    if (at == c->asked_count) {
+        return; /* nobody whom we asked, or it answered before */
+    }
+    swap(c->asked, at, c->answered_count);
+    if (is_refused) {
+        swap(c->asked, c->answered_count, c->refused_count++);
+    }
+    c->answered_count++;
+    if (c->refused_count + has_weight(s, c->slot) < needed(s, turn, c->slot)) {
+        return;
+    }
+    if (c->answered_count == c->asked_count) {
+        declare_dead(s, turn, c);
+    } else if (c->stage == ASKING) {
+        c->stage = CERTAIN;
+        timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->watch_answer_ms));
+    }
+}
+
+/* ---- what begins it ---------------------------------------------------------------------------------------------------------------- */
+
+/* We were refused just now. */
+static bool is_gone(const struct connection_check *c)
+{
+    return c->stage == ASKING || c->stage == CERTAIN || c->stage == KNOWN;
+}
+
+/* Worth a look: it counts as a living member. */
+static bool may_check(const struct connection_checks *s, uint32_t slot)
+{
+    const struct members *m = s->detector->members;
+    return !m->is_leaving && members_is_other_living(m, slot, NULL);
+}
+
+void connection_check_reach(struct connection_checks *s, struct turn *turn, uint32_t slot)
+{
+    struct connection_check *c = find(s, slot) == NULL ? add(s, turn, slot) : NULL;
+    connection_check_note(s, turn, slot, CHECK_TRIED);
+    if (c != NULL) {
+        look(s, turn, c);
+    }
+}
+
+void connection_check_begin(struct connection_checks *s, struct turn *turn, uint32_t slot, uint32_t grace_ms)
+{
+    struct connection_check *c = find(s, slot);
+    if (!may_check(s, slot) || s->is_held(s->context, slot) || (c != NULL && (c->is_ours || c->stage == FINE))) {
+        return;
+    }
+    c = c == NULL ? add(s, turn, slot) : c;
+    if (c != NULL) {
+        c->is_ours = true;
+        c->began_at = turn->now;
+        c->grace_until = turn->now + turn_ms(grace_ms);
+        if (c->stage == NEW || c->stage == KNOWN) {
+            look(s, turn, c);
+        }
+    }
+}
+
+void connection_check_claim(struct connection_checks *s, struct turn *turn, uint32_t slot)
+{
+    struct connection_check *c = find(s, slot);
+    if (!may_check(s, slot) || s->is_held(s->context, slot) || (c != NULL && c->stage == FINE)) {
+        return;
+    }
+    c = c == NULL ? add(s, turn, slot) : c;
+    if (c == NULL) {
+        return;
+    }
+    c->is_claimed = true;
+    if (is_gone(c)) {
+        s->has_verdict = true;
+    } else if (c->stage == NEW || c->stage == WAITING) {
+        look(s, turn, c);
+    }
+}
+
+void connection_checks_flush(struct connection_checks *s, struct turn *turn)
+{
+    while (s->has_verdict) {
+        struct connection_check *c = s->first;
+        while (c != NULL && !(c->is_claimed && is_gone(c))) {
+            c = c->next;
+        }
+        s->has_verdict = c != NULL;
+        if (c != NULL) {
+            declare_dead(s, turn, c);
+        }
+    }
+}
+
+void connection_check_answer(struct connection_checks *s, struct turn *turn, uint32_t slot, const struct hearsay_address *asker,
+                             uint32_t sequence)
+{
+    struct connection_check *c = find(s, slot);
+    if (may_check(s, slot) && s->is_held(s->context, slot)) {
+        tell(turn, asker, sequence, 0);
+        return;
+    }
+    if (c != NULL && is_gone(c)) {
+        tell(turn, asker, sequence, statement(s, slot));
+        return;
+    }
+    c = c == NULL && may_check(s, slot) ? add(s, turn, slot) : c;
+    if (c == NULL || c->asker_count == CHECK_ASKERS_MAX) {
+        return;
+    }
+    c->askers[c->asker_count].address = *asker;
+    c->askers[c->asker_count++].sequence = sequence;
+    if (c->stage != LOOKING && c->stage != REFUSED) {
+        look(s, turn, c);
+    }
+}
+
+/* ---- what comes of it ---------------------------------------------------------------------------------------------------------------- */
+
+void connection_check_on_connected(struct connection_checks *s, struct turn *turn, uint32_t stream)
+{
+    struct connection_check *c = find_look(s, stream);
+    if (c != NULL) {
+        connection_check_note(s, turn, c->slot, CHECK_TRIED | CHECK_REACHED);
+    }
+    if (c != NULL && c->stage == LOOKING) { /* else the answer to the ping was here before */
+        on_fine(turn, c);
+    }
+}
+
+/* Accepted, and then closed without a word: a process that ends closes its connections one by one, the listening one among them. */
+void connection_check_on_closed(struct connection_checks *s, struct turn *turn, uint32_t stream)
+{
+    struct connection_check *c = find_look(s, stream);
+    if (c != NULL && c->stage == FINE && c->is_ours && ++c->tries < TRIES_MAX) {
+        look(s, turn, c);
+    }
+}
+
+void connection_check_on_refused(struct connection_checks *s, struct turn *turn, uint32_t stream)
+{
+    struct connection_check *c = find_look(s, stream);
+    if (c != NULL && c->stage == LOOKING) {
+        c->stage = REFUSED;
+        timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->watch_answer_ms));
+    }
+}
+
+bool connection_check_on_ack(struct connection_checks *s, struct turn *turn, const struct message_ack *ack,
+                             const struct hearsay_address *from)
+{
+    struct connection_check *c = s->first;
+    while (c != NULL && c->timer.number != ack->sequence && (c->question != ack->sequence || ack->sequence == 0)) {
+        c = c->next;
+    }
+    if (c == NULL) {
+        return false;
+    }
+    bool is_statement = (ack->abilities & (WATCH_SAYS_REFUSED | WATCH_CANNOT_SAY)) != 0;
+    if (!is_statement && c->stage != FINE) {
+        on_fine(turn, c);
+    } else if (is_statement && c->question == ack->sequence && (c->stage == ASKING || c->stage == CERTAIN)) {
+        on_witness(s, turn, c, (ack->abilities & WATCH_SAYS_REFUSED) != 0, from);
+    }
+    return true;
+}
+
+void connection_check_on_timer(struct connection_checks *s, struct turn *turn, uint32_t number)
+{
+    struct connection_check *c = s->first;
+    while (c != NULL && c->timer.number != number) {
+        c = c->next;
+    }
+    if (c == NULL) {
+        return;
+    }
+    if (c->stage == REFUSED) {
+        on_gone(s, turn, c);
+    } else if (c->stage == CERTAIN) {
+        declare_dead(s, turn, c);
+    } else if (c->stage == WAITING || (c->stage == ASKING && ++c->tries < TRIES_MAX)) {
+        look(s, turn, c);
+    } else {
+        connection_check_end(s, turn, c->slot); /* no answer at all says nothing: that is for the suspicion timer to judge */
+    }
+}

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See isolation.h. Differs: memberlist takes silence for a failure of the other side, whatever else is silent.
+ */
+#include "core/detector/isolation.h"
+
+#include "core/turn/outbox.h"
+#include "core/turn/recorder.h"
+#include "core/membership/claims.h"
+#include "core/membership/detection.h"
+#include "core/detector/detector.h"
+
+#define RECOVERY_PERCENT 10       /* more than otherwise must answer before isolation is over */
+#define CONTROLS_FRESH_US 100000u /* for so long, controls do for the next question too */
+#define MISSES_ISOLATED 2
+#define VOICE_FRESH_US 20000000u /* of ten that we do not reach, each pings us every 100 s or so, and most packets may be lost */
+
+static bool is_control(const struct members *m, uint32_t slot, const void *except)
+{
+    return slot != *(const uint32_t *)except && members_is_other_living(m, slot, NULL);
+}
+
+/* Not all: half of the cluster may really be gone. But more than a few: those who share our fate may answer. */
+static bool is_enough(const struct isolation *i, const struct turn *turn)
+{
+    unsigned percent = turn->options->isolation_percent + (i->since != 0 ? RECOVERY_PERCENT : 0);
+    return detection_count_bits(i->answered) * 100 >= i->asked * (percent < 100 ? percent : 100);
+}
+
+static void report(const struct detector *d, struct turn *turn, enum hearsay_event_type type)
+{
+    const struct members *m = d->members;
+    const struct isolation *i = &d->isolation;
+    struct hearsay_event event = {.type = type, .members = i->asked, .answers = detection_count_bits(i->answered)};
+    event.cause = (struct hearsay_cause){
+        .reason = HEARSAY_BECAUSE_ISOLATED, .own_health = d->membership->health.score, .own_pause_ms = turn->pause_ms};
+    event.member = (struct hearsay_member){.name = members_name(m, m->self), .address = *members_address(m, m->self), .is_self = true};
+    recorder_note(turn->recorder, turn->host_now, type, event.member.name, &event.cause);
+    outbox_notify(turn->outbox, &event);
+}
+
+static bool is_open(const struct isolation *i)
+{
+    return i->heard_at != i->asked_at;
+}
+
+static void note_heard(struct detector *d, struct turn *turn)
+{
+    struct isolation *i = &d->isolation;
+    bool is_over = i->since != 0;
+    i->heard_at = i->asked_at;
+    i->misses = 0;
+    i->since = 0;
+    if (is_over) {
+        i->over_at = i->asked_at;
+        report(d, turn, HEARSAY_ISOLATION_OVER);
+    }
+}
+
+static void note_miss(struct detector *d, struct turn *turn)
+{
+    struct isolation *i = &d->isolation;
+    i->is_alone = i->answered == 0;
+    if (i->misses < UINT8_MAX) {
+        i->misses++;
+    }
+    if (i->misses >= MISSES_ISOLATED && i->since == 0) {
+        i->since = i->asked_at;
+        turn->counters->isolations++;
+        report(d, turn, HEARSAY_ISOLATED);
+    }
+}
+
+void isolation_ask(struct detector *d, struct turn *turn, uint32_t except)
+{
+    struct isolation *i = &d->isolation;
+    uint32_t slots[DETECTION_CONTROLS];
+    uint64_t pause = is_open(i) ? round_trips_timeout_us(d, turn, MEMBERS_NONE) : CONTROLS_FRESH_US;
+    if (!detection_has_controls(turn->options) || (i->asked_at != 0 && turn->now - i->asked_at < pause)) {
+        return;
+    }
+    if (is_open(i)) {
+        note_miss(d, turn);
+    }
+    i->asked_at = turn->now;
+    i->answered = 0;
+    i->asked = (uint8_t)members_choose(d->members, turn->rng, DETECTION_CONTROLS, is_control, &except, slots);
+    for (uint32_t k = 0; k < i->asked; k++) {
+        uint32_t sequence = ping_table_send(d, turn, PING_CONTROL, slots[k], 0);
+        i->first_sequence = sequence - k;
+        if (!members_at(d->members, slots[k])->can_tunnel) {
+            survey_repeat_over_tcp(d, turn, slots[k], sequence);
+        }
+    }
+    if (i->asked == 0) { /* there is nobody else: silence can only be held against the member. Who was isolated still is */
+        i->heard_at = i->asked_at;
+        i->misses = 0;
+    }
+}
+
+bool isolation_on_ack(struct detector *d, struct turn *turn, uint32_t sequence)
+{
+    struct isolation *i = &d->isolation;
+    if (sequence - i->first_sequence >= i->asked) {
+        return false;
+    }
+    i->answered |= (uint16_t)(1u << (sequence - i->first_sequence));
+    if (is_open(i) && is_enough(i, turn)) {
+        note_heard(d, turn);
+    }
+    return true;
+}
+
+void isolation_on_round(struct detector *d, struct turn *turn)
+{
+    if (is_open(&d->isolation) || d->isolation.since != 0) {
+        isolation_ask(d, turn, MEMBERS_NONE);
+    }
+}
+
+bool isolation_is_alone(const struct isolation *i)
+{
+    return i->misses > 0 ? i->is_alone : is_open(i) && i->answered == 0;
+}
+
+/* Did others answer when a member was pinged at this time? */
+static bool is_excluded(const struct detector *d, const struct turn *turn, uint64_t pinged_at)
+{
+    const struct isolation *i = &d->isolation;
+    return !detection_has_controls(turn->options) || (i->heard_at + CONTROLS_FRESH_US >= pinged_at && pinged_at >= i->over_at);
+}
+
+/* Are most others really gone? Not while one of them speaks, and not before the controls had their time to answer. */
+static bool may_be_deserted(const struct detector *d, const struct turn *turn)
+{
+    const struct isolation *i = &d->isolation;
+    bool is_open_long = i->misses > 0 || turn->now - i->asked_at >= round_trips_timeout_us(d, turn, MEMBERS_NONE);
+    uint64_t accused_at = d->membership->accused_at; /* the accuser lives, so it is our line that does not work */
+    return is_open(i) && is_open_long && (accused_at == 0 || turn->now - accused_at >= VOICE_FRESH_US);
+}
+
+bool isolation_allows_blame(const struct detector *d, const struct turn *turn, uint64_t pinged_at)
+{
+    return is_excluded(d, turn, pinged_at) || may_be_deserted(d, turn);
+}
+
+bool isolation_allows_verdict(const struct detector *d, const struct turn *turn, uint64_t pinged_at)
+{
+    const struct isolation *i = &d->isolation;
+    if (is_excluded(d, turn, pinged_at)) {
+        return true;
+    }
+    bool is_alone = i->misses == 0 ? i->answered == 0 : i->is_alone;
+    uint64_t lasts = i->since == 0 ? 0 : turn->now - i->since;
+    return may_be_deserted(d, turn) && lasts >= detection_hold_us(turn, is_alone);
+}
+
+uint64_t isolation_lasts_ms(const struct isolation *i, const struct turn *turn)
+{
+    return i->since == 0 ? 0 : (turn->now - i->since) / 1000 + 1;
+}

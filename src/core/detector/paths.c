@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See paths.h.
+ */
+#include "core/detector/paths.h"
+
+void paths_deinit(struct paths *p, const struct hearsay_allocator *memory)
+{
+    memory_free(memory, p->list);
+    *p = (struct paths){0};
+}
+
+static uint32_t path_place(const struct paths *p, uint32_t slot)
+{
+    uint32_t low = 0, high = p->count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (p->list[middle].slot < slot) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+struct path *paths_find(const struct paths *p, uint32_t slot)
+{
+    uint32_t at = path_place(p, slot);
+    return at < p->count && p->list[at].slot == slot ? &p->list[at] : NULL;
+}
+
+struct path *paths_add(struct paths *p, struct turn *turn, uint32_t slot)
+{
+    uint32_t at = path_place(p, slot);
+    if (at < p->count && p->list[at].slot == slot) {
+        return &p->list[at];
+    }
+    if (p->count == p->capacity) {
+        uint32_t capacity = p->capacity + p->capacity / 2 + 4;
+        struct path *list = memory_resize(turn->memory, p->list, capacity * sizeof *list);
+        if (list == NULL) {
+            turn->counters->drop_no_memory++;
+            return NULL;
+        }
+        p->list = list;
+        p->capacity = capacity;
+    }
+    memmove(p->list + at + 1, p->list + at, (p->count++ - at) * sizeof *p->list);
+    p->list[at] = (struct path){.slot = slot};
+    return &p->list[at];
+}
+
+void paths_forget(struct paths *p, uint32_t slot)
+{
+    struct path *path = paths_find(p, slot);
+    if (path != NULL) {
+        *path = (struct path){.slot = slot};
+    }
+}
+
+void paths_sweep(struct paths *p, const struct hearsay_allocator *memory)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < p->count; i++) {
+        const struct path *path = &p->list[i];
+        if (path->delay.usual_us > 0 || path->delay.outlier_us > 0 || path->survey.stage != SURVEY_IDLE || path->failures.count > 0 ||
+            path->strays.count > 0) {
+            p->list[kept++] = *path;
+        }
+    }
+    p->count = kept;
+    if (kept == 0) {
+        paths_deinit(p, memory);
+    }
+}

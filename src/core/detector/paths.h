@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What this node has measured about the network path to each member. Only unusual paths have an entry, so a healthy LAN needs no memory.
+ * This file stores the entries; round_trips.c, survey.c and troubles.c each fill in one part.
+ */
+#ifndef HEARSAY_DETECTOR_PATHS_H
+#define HEARSAY_DETECTOR_PATHS_H
+
+#include "core/turn/turn.h"
+
+enum survey_stage { SURVEY_IDLE, SURVEY_PING_DUE, SURVEY_PINGED, SURVEY_DIALLED, SURVEY_BURST_DUE, SURVEY_BURST };
+enum path_state { PATH_FINE, PATH_LOSSY, PATH_NO_UDP, PATH_NO_TCP };
+
+struct path {
+    uint32_t slot;
+    struct path_delay {
+        uint32_t usual_us;   /* the longest recent round trip; 0 = unknown */
+        uint32_t outlier_us; /* a much longer one that waits for a second measurement; 0 = none */
+        uint64_t outlier_until;
+    } delay;
+    struct survey {
+        uint64_t due_at, began_at; /* of the stage */
+        uint64_t since;            /* of the state, in host time */
+        uint32_t sequence;         /* of the first ping */
+        uint16_t answered;         /* one bit for each ping */
+        uint8_t stage, state;
+        uint8_t finding, repeats; /* what the last bursts showed, and how many in a row */
+        uint8_t silences;         /* bursts in a row without any answer */
+        uint8_t loss_percent;
+        bool has_tcp_answer, needs_tunnel;
+    } survey;
+    struct episode {
+        uint64_t first_at, last_at; /* host time */
+        uint32_t count;             /* 0 = none lately */
+    } failures, strays;             /* strays: pings that it sent from another host while it counted as failed */
+    struct hearsay_address seen_at;
+};
+
+struct paths {
+    struct path *list; /* ordered by slot */
+    uint32_t count, capacity;
+};
+
+void paths_deinit(struct paths *p, const struct hearsay_allocator *memory);
+/* Both return NULL without an entry or without memory. An entry stays in place until one is added or removed. */
+struct path *paths_find(const struct paths *p, uint32_t slot);
+struct path *paths_add(struct paths *p, struct turn *turn, uint32_t slot);
+/* The slot is free for another member. */
+void paths_forget(struct paths *p, uint32_t slot);
+/* Removes the entries that say nothing. */
+void paths_sweep(struct paths *p, const struct hearsay_allocator *memory);
+
+#endif

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Every ping of this node gets its sequence here, and leaves from here. The table says what each recent ping was for, so an ack goes
+ * to exactly one part. Reference: memberlist state.go (ackHandlers).
+ */
+#ifndef HEARSAY_DETECTOR_PING_TABLE_H
+#define HEARSAY_DETECTOR_PING_TABLE_H
+
+#include "core/membership/members.h"
+
+struct detector;
+
+enum ping_purpose {
+    PING_PROBE,     /* probe.h */
+    PING_RELAYED,   /* relay.h */
+    PING_FINAL,     /* final_probe.h */
+    PING_CONTROL,   /* isolation.h */
+    PING_SURVEY,    /* survey.h: the ack shows that datagrams pass both ways */
+    PING_CHECK,     /* connection_check.h: to the member in question */
+    PING_WITNESSES, /* the same: to those who watch it too */
+    PING_REJOIN,    /* rejoin.h */
+    PING_ABILITIES, /* abilities.h, and digests */
+    PING_PATH       /* measures a round trip, or opens a connection */
+};
+
+struct ping {
+    uint64_t sent_at;
+    uint32_t slot;   /* of the target, or MEMBERS_NONE */
+    uint8_t purpose; /* enum ping_purpose */
+    bool is_timed;   /* the next direct ack measures the round trip */
+};
+
+struct ping_table {
+    struct ping *ring;        /* by sequence */
+    uint32_t capacity, count; /* a power of two; the latest `count` pings are known */
+    uint32_t next_sequence;   /* incremented before use */
+};
+
+void ping_table_init(struct ping_table *table, uint64_t life);
+void ping_table_deinit(struct ping_table *table, const struct hearsay_allocator *memory);
+/* Returns the sequence for a new ping. Sequences are consecutive. */
+uint32_t ping_table_add(struct ping_table *table, struct turn *turn, enum ping_purpose purpose, uint32_t slot);
+/* NULL if no recent ping had this sequence. The entry is valid until the next ping. */
+struct ping *ping_table_find(const struct ping_table *table, uint32_t sequence);
+
+/* A ping of this node, to be amended and sent. */
+struct message ping_table_message(const struct members *m, const struct turn *turn, struct hearsay_bytes name, uint32_t sequence);
+/* Sends a ping without rumours, with these extra SURVEY_ bits. Returns its sequence. */
+uint32_t ping_table_send(struct detector *d, struct turn *turn, enum ping_purpose purpose, uint32_t slot, uint32_t words);
+/* Sends a ping with the accusation, so that the suspect can refute at once (Lifeguard IV.C, "buddy system"). */
+void ping_table_send_accusation(struct detector *d, struct turn *turn, uint32_t slot, uint32_t sequence);
+
+bool ping_table_may_dial(const struct turn *turn, const struct identity *target);
+/* Repeats a ping over a new connection, until the given instant. False if the target takes no such pings. */
+bool ping_table_dial(struct detector *d, struct turn *turn, const struct identity *target, uint32_t sequence, uint64_t until);
+
+#endif

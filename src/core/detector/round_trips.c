@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See round_trips.h.
+ */
+#include "core/detector/round_trips.h"
+
+#include "core/membership/detection.h"
+#include "core/detector/detector.h"
+
+#define EXTRA_PINGS_PER_ROUND 8
+#define HORIZON_ROUNDS 64 /* the farthest member is measured this often, since it may have come near */
+
+static uint64_t with_margin(uint32_t round_trip_us)
+{
+    return (uint64_t)round_trip_us * 3 / 2;
+}
+
+/* The second opinion is the shortest of all waits. */
+static bool is_far(const struct turn *turn, uint32_t round_trip_us)
+{
+    return with_margin(round_trip_us) > turn_ms(detection_second_opinion_ms(turn->options));
+}
+
+static uint32_t longest_us(const struct path_delay *delay)
+{
+    return delay->outlier_us > delay->usual_us ? delay->outlier_us : delay->usual_us;
+}
+
+uint64_t round_trips_far_us(const struct detector *d, const struct turn *turn, uint32_t slot)
+{
+    const struct path *path = paths_find(&d->paths, slot);
+    uint32_t us = path != NULL && longest_us(&path->delay) > 0 ? longest_us(&path->delay) : d->round_trips.horizon_us;
+    return is_far(turn, us) ? with_margin(us) : 0;
+}
+
+uint64_t round_trips_timeout_us(const struct detector *d, const struct turn *turn, uint32_t slot)
+{
+    uint64_t far = round_trips_far_us(d, turn, slot), least = turn_ms(turn->options->probe_timeout_ms);
+    return far > least ? far : least;
+}
+
+void round_trips_time(struct detector *d, const struct turn *turn, uint32_t sequence)
+{
+    struct ping *ping = ping_table_find(&d->pings, sequence);
+    if (ping != NULL) {
+        ping->is_timed = detection_adapts(turn->options);
+    }
+}
+
+static void measure_again(struct detector *d, struct turn *turn, uint32_t slot)
+{
+    if (detection_adapts(turn->options) && d->round_trips.extra_pings < EXTRA_PINGS_PER_ROUND) {
+        d->round_trips.extra_pings++;
+        round_trips_time(d, turn, ping_table_send(d, turn, PING_PATH, slot, 0));
+    }
+}
+
+void round_trips_on_suspicion(struct detector *d, struct turn *turn, uint32_t slot)
+{
+    const struct path *path = paths_find(&d->paths, slot);
+    bool is_measured = path != NULL && path->delay.usual_us > 0; /* then the horizon does not stand in for it */
+    if (is_measured || (d->round_trips.extra_pings == 0 && turn->now >= d->round_trips.explains_until)) {
+        measure_again(d, turn, slot);
+    }
+}
+
+/* True if the sample is so unlike the earlier ones that another is needed. */
+static bool take_sample(struct path_delay *delay, const struct turn *turn, uint32_t us, uint32_t expected_us)
+{
+    if (is_far(turn, us) && us > with_margin(delay->usual_us > 0 ? delay->usual_us : expected_us) && delay->outlier_us == 0) {
+        delay->outlier_us = us;
+        delay->outlier_until = turn->now + 2 * with_margin(us);
+        return true;
+    }
+    delay->outlier_us = 0;
+    delay->usual_us = us > delay->usual_us ? us : (delay->usual_us + us) / 2;
+    return is_far(turn, delay->usual_us) && us < delay->usual_us / 2;
+}
+
+static void note_round_trip(struct detector *d, struct turn *turn, uint32_t slot, uint32_t us)
+{
+    struct round_trips *r = &d->round_trips;
+    struct path *path = is_far(turn, us) || r->horizon_us > 0 ? paths_add(&d->paths, turn, slot) : paths_find(&d->paths, slot);
+    if (is_far(turn, us) && us > r->horizon_us) {
+        r->explains_until = us > with_margin(r->horizon_us) ? turn->now + 2 * with_margin(us) : r->explains_until;
+        r->horizon_us = us;
+        turn->far_us = with_margin(us);
+    }
+    if (path != NULL && take_sample(&path->delay, turn, us, turn->now < r->explains_until ? 0 : r->horizon_us)) {
+        measure_again(d, turn, slot);
+    }
+}
+
+void round_trips_on_ack(struct detector *d, struct turn *turn, struct ping *ping)
+{
+    bool is_sample = ping->is_timed && turn->now - ping->sent_at <= turn_ms(turn->options->round_trip_max_ms);
+    ping->is_timed = false;
+    if (is_sample) {
+        note_round_trip(d, turn, ping->slot, (uint32_t)(turn->now - ping->sent_at) + 1);
+    }
+}
+
+void round_trips_on_round(struct detector *d, struct turn *turn)
+{
+    struct round_trips *r = &d->round_trips;
+    uint32_t farthest = MEMBERS_NONE;
+    bool was_anybody_far = r->horizon_us > 0;
+    r->extra_pings = r->horizon_us = 0;
+    for (uint32_t i = 0; i < d->paths.count; i++) {
+        struct path *path = &d->paths.list[i];
+        if (turn->now >= path->delay.outlier_until) {
+            path->delay.outlier_us = 0;
+        }
+        uint32_t us = longest_us(&path->delay);
+        if (!is_far(turn, us) && !was_anybody_far) {
+            path->delay.usual_us = 0;
+        } else if (is_far(turn, us) && us > r->horizon_us && members_is_living(d->members, path->slot)) {
+            r->horizon_us = us;
+            farthest = path->slot;
+        }
+    }
+    turn->far_us = round_trips_far_us(d, turn, MEMBERS_NONE);
+    if (++r->rounds % HORIZON_ROUNDS == 0 && farthest != MEMBERS_NONE) {
+        measure_again(d, turn, farthest);
+    }
+}

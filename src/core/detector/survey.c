@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See survey.h. Probe rounds drive all stages, so surveys cause no wake-ups of their own.
+ */
+#include "core/detector/survey.h"
+
+#include "core/membership/detection.h"
+#include "core/detector/watch_ring.h"
+#include "core/detector/detector.h"
+
+#define BURST_PINGS 16
+#define LOSSY_FROM 7 /* lost pings of a burst; a link that loses 5 % of its packets gets there in one of 2,000 bursts */
+#define LOSSY_UNTIL 2
+#define BURST_SILENCES_MAX 4
+#define BURST_GRACE_US 900000u /* beyond two timeouts: late is not lost, and TCP repeats a lost SYN after a second */
+#define SURVEY_PINGS_PER_ROUND 36
+#define SURVEY_AGAIN_US 5000000u
+#define SURVEY_AGAIN_MEMBER_US 200000u /* all members may survey the same one */
+#define DIAL_EVERY_US 40000000u
+
+static void enter_stage(struct survey *s, const struct turn *turn, enum survey_stage stage, uint64_t wait_us)
+{
+    s->stage = (uint8_t)stage;
+    s->began_at = turn->now;
+    s->due_at = turn->now + wait_us;
+    s->answered = 0;
+    s->has_tcp_answer = false;
+}
+
+void survey_connect(struct detector *d, struct turn *turn, uint32_t slot, uint64_t until)
+{
+    (void)ping_table_dial(d, turn, members_at(d->members, slot)->identity, ping_table_add(&d->pings, turn, PING_PATH, slot), until);
+}
+
+void survey_repeat_over_tcp(struct detector *d, struct turn *turn, uint32_t slot, uint32_t sequence)
+{
+    if (survey_needs_tunnel(d, slot)) {
+        (void)ping_table_dial(d, turn, members_at(d->members, slot)->identity, sequence,
+                              turn->now + 2 * round_trips_timeout_us(d, turn, slot));
+    }
+}
+
+/* ---- what begins a survey ---- */
+
+/* NULL if one runs already. */
+static struct survey *new_survey(struct detector *d, struct turn *turn, uint32_t slot)
+{
+    struct path *path = detection_surveys(turn->options) && slot != d->members->self ? paths_add(&d->paths, turn, slot) : NULL;
+    return path != NULL && path->survey.stage == SURVEY_IDLE ? &path->survey : NULL;
+}
+
+void survey_begin(struct detector *d, struct turn *turn, uint32_t slot)
+{
+    bool is_explained = d->surveys.has_no_udp || troubles_are_own(&d->troubles, d->surveys.lossy);
+    struct survey *s = is_explained ? NULL : new_survey(d, turn, slot);
+    if (s != NULL) {
+        enter_stage(s, turn, SURVEY_PING_DUE, 0);
+    }
+}
+
+void survey_dial(struct detector *d, struct turn *turn, uint32_t slot)
+{
+    struct survey *s = ping_table_may_dial(turn, members_at(d->members, slot)->identity) ? new_survey(d, turn, slot) : NULL;
+    if (s != NULL) {
+        enter_stage(s, turn, SURVEY_DIALLED, 2 * round_trips_timeout_us(d, turn, slot));
+        survey_connect(d, turn, slot, s->due_at);
+    }
+}
+
+void survey_on_tcp_only(struct detector *d, struct turn *turn, uint32_t slot, uint64_t pinged_at)
+{
+    survey_begin(d, turn, slot);
+    struct path *path = paths_find(&d->paths, slot);
+    if (path != NULL && path->survey.stage != SURVEY_IDLE) {
+        path->survey.needs_tunnel = true;
+        d->surveys.has_no_udp |= d->surveys.udp_ack_at < pinged_at;
+    }
+}
+
+bool survey_needs_tunnel(const struct detector *d, uint32_t slot)
+{
+    const struct path *path = paths_find(&d->paths, slot);
+    return d->surveys.has_no_udp || (path != NULL && path->survey.needs_tunnel);
+}
+
+/* ---- answers ---- */
+
+/* What was found while no datagram got through says nothing about single members. */
+static void on_udp_back(struct detector *d, const struct turn *turn)
+{
+    d->surveys.has_no_udp = false;
+    for (uint32_t i = 0; i < d->paths.count; i++) {
+        struct survey *s = &d->paths.list[i].survey;
+        s->needs_tunnel = false;
+        if (s->state == PATH_NO_UDP) {
+            s->state = PATH_FINE;
+            enter_stage(s, turn, SURVEY_PING_DUE, 0);
+        }
+    }
+}
+
+void survey_on_udp(struct detector *d, const struct turn *turn)
+{
+    d->surveys.udp_ack_at = turn->now;
+}
+
+void survey_on_ack(struct detector *d, const struct turn *turn, uint32_t slot, uint32_t sequence)
+{
+    struct path *path = paths_find(&d->paths, slot);
+    struct survey *s = path == NULL ? NULL : &path->survey;
+    if (s != NULL && sequence - s->sequence < (s->stage == SURVEY_BURST ? BURST_PINGS : s->stage == SURVEY_PINGED)) {
+        s->answered |= (uint16_t)(1u << (sequence - s->sequence));
+        s->needs_tunnel = false;
+    }
+    if (d->surveys.has_no_udp) {
+        on_udp_back(d, turn);
+    }
+}
+
+void survey_on_tcp_ack(struct detector *d, uint32_t slot)
+{
+    struct path *path = paths_find(&d->paths, slot);
+    if (path != NULL) {
+        path->survey.has_tcp_answer = true;
+    }
+}
+
+/* ---- bursts ---- */
+
+static void send_burst(struct detector *d, struct turn *turn, struct path *path)
+{
+    struct survey *s = &path->survey;
+    enter_stage(s, turn, SURVEY_BURST, 2 * round_trips_timeout_us(d, turn, path->slot) + BURST_GRACE_US);
+    s->sequence = ping_table_send(d, turn, PING_SURVEY, path->slot, SURVEY_UDP_ONLY | (s->state == PATH_NO_TCP ? SURVEY_NO_TCP : 0));
+    round_trips_time(d, turn, s->sequence);
+    for (uint32_t i = 1; i < BURST_PINGS; i++) {
+        (void)ping_table_send(d, turn, PING_SURVEY, path->slot, SURVEY_UDP_ONLY);
+    }
+    survey_connect(d, turn, path->slot, s->due_at);
+}
+
+static enum path_state finding_of(const struct survey *s, uint32_t lost, bool has_dialled)
+{
+    if (lost == BURST_PINGS) {
+        return PATH_NO_UDP;
+    }
+    if (lost >= LOSSY_FROM || (s->state == PATH_LOSSY && lost > LOSSY_UNTIL)) {
+        return PATH_LOSSY;
+    }
+    return has_dialled && !s->has_tcp_answer && lost <= LOSSY_UNTIL ? PATH_NO_TCP : PATH_FINE;
+}
+
+/* Paths that broke together often recover together. */
+static void hasten_alike(struct paths *paths, const struct turn *turn, uint8_t state)
+{
+    for (uint32_t i = 0; i < paths->count; i++) {
+        struct survey *s = &paths->list[i].survey;
+        if (s->state == state && s->stage == SURVEY_BURST_DUE) {
+            s->due_at = turn->now;
+        }
+    }
+}
+
+static void judge_burst(struct detector *d, struct turn *turn, struct path *path)
+{
+    static const uint8_t needed[] = {[PATH_FINE] = 1, [PATH_LOSSY] = 1, [PATH_NO_UDP] = 3, [PATH_NO_TCP] = 2};
+    struct survey *s = &path->survey;
+    uint32_t lost = BURST_PINGS - detection_count_bits(s->answered);
+    enum path_state finding = finding_of(s, lost, ping_table_may_dial(turn, members_at(d->members, path->slot)->identity));
+    uint64_t pause = 0;
+    s->repeats = finding != s->finding ? 1 : (uint8_t)(s->repeats + (s->repeats < UINT8_MAX));
+    s->finding = (uint8_t)finding;
+    s->silences = 0;
+    if (finding == PATH_NO_UDP) {
+        survey_on_tcp_only(d, turn, path->slot, s->began_at);
+    } else {
+        s->loss_percent = (uint8_t)(100 * lost / BURST_PINGS);
+    }
+    if (s->repeats >= needed[finding] && finding != s->state) {
+        hasten_alike(&d->paths, turn, s->state);
+        s->state = (uint8_t)finding;
+        s->since = turn->host_now;
+    } else if (finding == s->state) {
+        pause = SURVEY_AGAIN_US + (uint64_t)turn->population * SURVEY_AGAIN_MEMBER_US;
+    }
+    enter_stage(s, turn, finding == PATH_FINE ? SURVEY_IDLE : SURVEY_BURST_DUE, pause);
+}
+
+/* ---- rounds ---- */
+
+/* The time for answers is over. Complete silence is for probes to judge. */
+static void close_stage(struct detector *d, struct turn *turn, struct path *path)
+{
+    struct survey *s = &path->survey;
+    if (s->stage == SURVEY_BURST && (s->answered != 0 || s->has_tcp_answer)) {
+        judge_burst(d, turn, path);
+    } else if (s->stage == SURVEY_BURST || s->stage == SURVEY_PINGED || s->stage == SURVEY_DIALLED) {
+        bool is_fine = s->stage == SURVEY_DIALLED ? s->has_tcp_answer && !s->needs_tunnel : s->answered != 0;
+        s->silences = (uint8_t)(s->silences + (s->stage == SURVEY_BURST));
+        enter_stage(s, turn, SURVEY_BURST_DUE, 0);
+        if (is_fine || s->silences >= BURST_SILENCES_MAX) {
+            *s = (struct survey){0};
+        }
+    }
+}
+
+/* Returns how many pings it sent. */
+static uint32_t open_stage(struct detector *d, struct turn *turn, struct path *path, uint32_t allowed)
+{
+    struct survey *s = &path->survey;
+    if (s->stage == SURVEY_PING_DUE && allowed > 0) {
+        enter_stage(s, turn, SURVEY_PINGED, round_trips_timeout_us(d, turn, path->slot));
+        s->sequence = ping_table_send(d, turn, PING_SURVEY, path->slot, SURVEY_UDP_ONLY);
+        round_trips_time(d, turn, s->sequence);
+        return 1;
+    }
+    if (s->stage == SURVEY_BURST_DUE && s->due_at <= turn->now && allowed >= BURST_PINGS) {
+        send_burst(d, turn, path);
+        return BURST_PINGS;
+    }
+    return 0;
+}
+
+/* Without UDP, one survey is enough to say so. */
+static void send_canary(struct detector *d, struct turn *turn, bool has_survey)
+{
+    uint32_t slot;
+    if (members_choose(d->members, turn->rng, 1, members_is_other_living, NULL, &slot) == 0) {
+        return;
+    }
+    (void)ping_table_send(d, turn, PING_SURVEY, slot, SURVEY_UDP_ONLY);
+    struct survey *s = has_survey ? NULL : new_survey(d, turn, slot);
+    if (s != NULL) {
+        enter_stage(s, turn, SURVEY_BURST_DUE, 0);
+    }
+}
+
+static void dial_neighbour(struct detector *d, struct turn *turn)
+{
+    struct surveys *all = &d->surveys;
+    if (all->neighbour_as_of != d->members->changes) {
+        all->neighbour = watch_ring_next(d->members);
+        all->neighbour_as_of = d->members->changes;
+    }
+    uint32_t slot = all->dial_at == 0 ? MEMBERS_NONE : all->neighbour;
+    all->dial_at = turn->now + DIAL_EVERY_US;
+    if (slot != MEMBERS_NONE && members_is_living(d->members, slot)) {
+        survey_dial(d, turn, slot);
+    }
+}
+
+void survey_on_round(struct detector *d, struct turn *turn)
+{
+    struct paths *paths = &d->paths;
+    uint32_t allowed = SURVEY_PINGS_PER_ROUND;
+    bool has_survey = false;
+    d->surveys.rounds++;
+    d->surveys.lossy = 0;
+    for (uint32_t i = 0; i < paths->count; i++) {
+        struct path *path = &paths->list[(d->surveys.rounds + i) % paths->count];
+        if (path->survey.stage == SURVEY_IDLE || !members_is_living(d->members, path->slot)) {
+            continue;
+        }
+        has_survey = true;
+        d->surveys.lossy += path->survey.state == PATH_LOSSY;
+        if (path->survey.due_at <= turn->now) {
+            close_stage(d, turn, path);
+            allowed -= open_stage(d, turn, path, allowed);
+        }
+    }
+    if (d->surveys.has_no_udp) {
+        send_canary(d, turn, has_survey);
+    } else if (turn->now >= d->surveys.dial_at) {
+        dial_neighbour(d, turn);
+    }
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What is wrong with the network, as far as this node has measured it. The list of problems puts these facts into words.
+ * A trouble that this node has with nearly all members is reported once, about this node.
+ */
+#ifndef HEARSAY_DETECTOR_TROUBLES_H
+#define HEARSAY_DETECTOR_TROUBLES_H
+
+#include "core/detector/paths.h"
+#include "core/wire/message.h"
+#include <hearsay/network.h>
+
+struct detector;
+
+/* Evidence about this node itself. */
+struct troubles {
+    uint8_t misses;            /* one bit for each of the last probes that had no direct answer in time */
+    struct episode unreached;  /* members answered us over TCP, while nobody has pinged us yet */
+    struct episode complaints; /* members said that they cannot connect to us; count: 1, or 2 for several members */
+    uint32_t complainer;       /* slot of the first */
+    bool is_reached;
+};
+
+void troubles_on_probe(struct troubles *t, bool is_missed);
+void troubles_on_failure(struct detector *d, struct turn *turn, uint32_t slot);
+/* A ping for this node arrived. slot: of its sender, or MEMBERS_NONE. */
+void troubles_on_ping(struct detector *d, struct turn *turn, uint32_t slot, const struct message_ping *ping,
+                      const struct hearsay_address *from);
+void troubles_on_tcp_only(struct troubles *t, const struct turn *turn);
+/* So many paths are bad, and so many probes are missed, that the fault lies with this node. */
+bool troubles_are_own(const struct troubles *t, uint32_t bad_paths);
+/* Forgets old evidence. */
+void troubles_on_round(struct detector *d, const struct turn *turn);
+
+void troubles_each(const struct detector *d, const struct turn *turn, hearsay_trouble_visitor *visit, void *context);
+/* A ping came over TCP. slot: of its sender, or MEMBERS_NONE. */
+void troubles_on_tcp_ping(struct troubles *t, uint32_t slot);
+
+#endif

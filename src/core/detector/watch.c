@@ -1,0 +1,363 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See watch.h. Who is watched changes only with the members, so that a quiet cluster costs nothing but the open connections.
+ */
+#include "core/detector/watch.h"
+
+#include "core/spread/rumors.h"
+#include "core/detector/watch_words.h"
+#include "core/detector/watch_ring.h"
+#include "core/detector/detector.h"
+
+#define ROUND_US 300000u /* after a change: others may change too, and the news of it goes first */
+#define PROMPT_US 5000u  /* the same while changes are rare, so that a newcomer is watched at once */
+#define PROMPT_ROUNDS 8u /* in a row */
+#define RETRY_US 20000u  /* after the first attempt, then four times as long: the other side may not know us yet */
+#define QUICK_ATTEMPTS 3
+#define AGAIN_US 30000000u /* after an attempt that failed */
+#define REACHED_AT_ONCE 8  /* members met in one round, to know that their port can be reached */
+#define CALM_US 1500000u   /* after many came at once: while they come, whom we watch changes each time */
+
+static bool is_held(void *context, uint32_t slot)
+{
+    const struct watch *w = context;
+    for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
+        if (w->held[i].is_open && w->held[i].slot == slot) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void watch_init(struct watch *w, struct detector *d, struct abilities *abilities, const struct hearsay_options *options)
+{
+    *w = (struct watch){.detector = d,
+                        .abilities = abilities,
+                        .timer.kind = TIMER_WATCH,
+                        .reach = UINT64_MAX,
+                        .is_on = options->announce_abilities && options->watch_connections > 0};
+    w->checks = (struct connection_checks){.detector = d, .is_held = is_held, .context = w};
+}
+
+void watch_deinit(struct watch *w, struct turn *turn)
+{
+    connection_checks_deinit(&w->checks, turn);
+}
+
+/* ---- whom we watch --------------------------------------------------------------------------------------------------------------- */
+
+static void look_soon(struct watch *w, struct turn *turn, uint64_t in)
+{
+    if (w->is_on && (!w->timer.is_armed || w->timer.at > turn->now + in + in)) {
+        timers_set(turn->timers, &w->timer, turn->now + in + rng_below(turn->rng, in));
+    }
+}
+
+static uint64_t round_us(const struct watch *w, const struct turn *turn)
+{
+    return w->busy_until < turn->now + (uint64_t)PROMPT_ROUNDS * ROUND_US ? PROMPT_US : ROUND_US;
+}
+
+/* Everybody else is watched by others. */
+static bool is_ours_to_watch(const struct watch *w, uint32_t slot)
+{
+    const struct members *m = w->detector->members;
+    return watch_ring_place(m, m->self) - watch_ring_place(m, slot) <= w->reach;
+}
+
+static struct held *find(struct watch *w, uint32_t stream)
+{
+    for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
+        if (w->held[i].stream == stream && stream != 0) {
+            return &w->held[i];
+        }
+    }
+    return NULL;
+}
+
+/* Ours to this member. */
+static struct held *find_own(struct watch *w, uint32_t slot)
+{
+    for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
+        if (w->held[i].stream != 0 && w->held[i].slot == slot && !w->held[i].is_inbound) {
+            return &w->held[i];
+        }
+    }
+    return NULL;
+}
+
+static struct held *find_free(struct watch *w)
+{
+    for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
+        if (w->held[i].stream == 0) {
+            return &w->held[i];
+        }
+    }
+    return NULL;
+}
+
+static void let_go(struct turn *turn, struct held *h)
+{
+    if (h->is_open) {
+        links_close(turn, h->stream);
+    }
+    *h = (struct held){0};
+}
+
+static bool is_among(const uint32_t *slots, uint32_t count, uint32_t slot)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (slots[i] == slot) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Connections of ours: to those who are nearest now, and to nobody else. Answers when to look again, 0 = not before something changes. */
+static uint64_t hold_nearest(struct watch *w, struct turn *turn, const uint32_t *slots, uint32_t count)
+{
+    uint64_t again = 0;
+    count = count < turn->options->watch_connections ? count : turn->options->watch_connections;
+    for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
+        struct held *h = &w->held[i];
+        if (h->stream != 0 && !h->is_inbound && !is_among(slots, count, h->slot)) {
+            let_go(turn, h);
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        struct held *h = find_own(w, slots[i]);
+        if (h == NULL && (h = find_free(w)) != NULL) {
+            *h = (struct held){.slot = slots[i]};
+        }
+        if (h != NULL && !h->is_open && h->until <= turn->now) {
+            h->until = turn->now + AGAIN_US;
+            h->stream = w->detector->connect(w->detector, turn, h->slot, turn->options->stream_timeout_ms);
+        }
+        if (h != NULL && !h->is_open && (again == 0 || h->until - turn->now < again)) {
+            again = h->until - turn->now;
+        }
+    }
+    return again;
+}
+
+/* The nearest who might be ours to watch: can they watch too? False when all of them were asked. */
+static bool ask_nearest(struct watch *w, struct turn *turn, const uint32_t *slots, uint32_t count)
+{
+    bool has_asked = false;
+    for (uint32_t i = 0; i < count; i++) {
+        if (!members_at(w->detector->members, slots[i])->is_asked) {
+            abilities_ask(w->abilities, w->detector->membership, turn, slots[i]);
+            has_asked = true;
+        }
+    }
+    return has_asked;
+}
+
+static bool are_nearest_able(const struct watch *w, const struct turn *turn, const uint32_t *slots, uint32_t count)
+{
+    for (uint32_t i = 0; i < count && i < turn->options->watch_connections; i++) {
+        if (!members_at(w->detector->members, slots[i])->can_watch) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Those whom we watch without holding a connection: does one to them succeed? */
+static bool reach_some(struct watch *w, struct turn *turn)
+{
+    const struct members *m = w->detector->members;
+    uint64_t place = watch_ring_place(m, m->self);
+    uint32_t begun = 0;
+    for (uint32_t slot = 0; slot < m->used && begun < REACHED_AT_ONCE; slot++) {
+        const struct member *member = members_at(m, slot);
+        members_fetch_next(m, slot);
+        if (slot == m->self || member->identity == NULL || member->place == MEMBERS_NONE || member->state != MESSAGE_STATE_ALIVE ||
+            place - watch_ring_place(m, slot) > w->reach) {
+            continue;
+        }
+        if (member->is_asked && connection_check_noted(&w->checks, slot) == 0 && find_own(w, slot) == NULL) {
+            connection_check_reach(&w->checks, turn, slot);
+            begun++;
+        }
+    }
+    return begun > 0;
+}
+
+/* ---- what happens ------------------------------------------------------------------------------------------------------------------ */
+
+static void forget(struct watch *w, struct turn *turn, uint32_t slot)
+{
+    for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
+        if (w->held[i].stream != 0 && w->held[i].slot == slot) {
+            let_go(turn, &w->held[i]);
+        }
+    }
+    connection_check_end(&w->checks, turn, slot);
+}
+
+void watch_on_change(struct watch *w, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause)
+{
+    const struct members *m = w->detector->members;
+    if (!w->is_on || slot == m->self) {
+        return;
+    }
+    if (members_at(m, slot)->identity == NULL) { /* presence has forgotten it already */
+        forget(w, turn, slot);
+        return;
+    }
+    bool is_ours = is_ours_to_watch(w, slot);
+    if (change == MEMBERS_SUSPECTED && cause->reason == HEARSAY_BECAUSE_DECLARED_DEAD) {
+        connection_check_claim(&w->checks, turn, slot);
+    } else if (change == MEMBERS_SUSPECTED && is_ours && !members_at(m, slot)->can_watch &&
+               (connection_check_noted(&w->checks, slot) & CHECK_REACHED) != 0) {
+        /* A Go member, to whom nobody holds a connection. It has been silent for as long as the probe took that began the suspicion. */
+        uint32_t silent_ms = turn->options->probe_interval_ms, grace_ms = turn->options->restart_grace_ms;
+        connection_check_begin(&w->checks, turn, slot, grace_ms > silent_ms ? grace_ms - silent_ms : 0);
+    } else if (change == MEMBERS_JOINED) {
+        connection_check_note(&w->checks, turn, slot, 0);
+        if (is_ours) {
+            look_soon(w, turn, round_us(w, turn));
+        }
+    } else if (change == MEMBERS_DIED || change == MEMBERS_PURGED) {
+        forget(w, turn, slot);
+        if (is_ours) {
+            look_soon(w, turn, ROUND_US);
+        }
+    }
+}
+
+void watch_on_able(struct watch *w, struct turn *turn, uint32_t slot)
+{
+    if (is_ours_to_watch(w, slot)) {
+        look_soon(w, turn, round_us(w, turn));
+    }
+}
+
+void watch_on_tcp_only(struct watch *w, struct turn *turn)
+{
+    for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
+        if (w->held[i].is_open) {
+            tunnels_keep_warm(w->detector, turn, w->held[i].slot);
+        }
+    }
+    look_soon(w, turn, ROUND_US);
+}
+
+void watch_on_timer(struct watch *w, struct turn *turn, uint32_t number)
+{
+    if (number != 0) {
+        connection_check_on_timer(&w->checks, turn, number);
+        return;
+    }
+    if (w->detector->members->is_leaving) {
+        return;
+    }
+    if (rumors_are_in_lull(turn) || (turn->rumors->calm_at > 0 && turn->now < turn->rumors->calm_at + CALM_US)) {
+        look_soon(w, turn, CALM_US);
+        return;
+    }
+    w->busy_until = (w->busy_until > turn->now ? w->busy_until : turn->now) + ROUND_US;
+    uint32_t slots[RING_MOST];
+    uint32_t count = watch_ring_watched(w->detector->members, RING_MOST, connection_check_watchers(turn), slots, &w->reach);
+    bool has_asked = ask_nearest(w, turn, slots, count);
+    uint64_t again = are_nearest_able(w, turn, slots, count) ? hold_nearest(w, turn, slots, count) : 0;
+    if ((reach_some(w, turn) || has_asked) && (again == 0 || again > ROUND_US)) {
+        again = ROUND_US;
+    }
+    if (again > 0) {
+        look_soon(w, turn, again);
+    }
+}
+
+/* Strangers get no connection held open and nobody checked. */
+static bool may_ask(const struct watch *w, uint32_t slot, const struct hearsay_address *from)
+{
+    const struct members *m = w->detector->members;
+    return w->is_on && slot != MEMBERS_NONE && slot != m->self && members_at(m, slot)->place != MEMBERS_NONE &&
+           address_same_host(members_address(m, slot), from);
+}
+
+void watch_on_request(struct watch *w, struct turn *turn, const struct message_indirect_ping *request, const struct hearsay_address *from)
+{
+    const struct members *m = w->detector->members;
+    uint32_t slot = members_find(m, request->node), asker = members_find(m, request->source_node);
+    if (may_ask(w, asker, from) && slot != MEMBERS_NONE && address_same_place(members_address(m, slot), &request->target)) {
+        connection_check_answer(&w->checks, turn, slot, members_address(m, asker), request->sequence);
+    }
+}
+
+bool watch_on_hold(struct watch *w, uint32_t slot, const struct hearsay_address *from, uint32_t stream)
+{
+    struct held *h = find_free(w);
+    uint32_t inbound = 0;
+    for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
+        if (w->held[i].is_inbound && w->held[i].slot == slot) {
+            return false; /* one is enough */
+        }
+        inbound += w->held[i].is_inbound;
+    }
+    if (!may_ask(w, slot, from) || h == NULL || inbound >= WATCH_HELD_MAX - RING_MOST) {
+        return false;
+    }
+    *h = (struct held){.slot = slot, .stream = stream, .is_inbound = true, .is_open = true};
+    return true;
+}
+
+bool watch_on_connected(struct watch *w, struct turn *turn, uint32_t stream)
+{
+    struct held *h = find(w, stream);
+    if (h != NULL) {
+        connection_check_note(&w->checks, turn, h->slot, CHECK_TRIED | CHECK_REACHED);
+    } else {
+        connection_check_on_connected(&w->checks, turn, stream);
+    }
+    return h != NULL;
+}
+
+bool watch_on_held(struct watch *w, uint32_t stream)
+{
+    struct held *h = find(w, stream);
+    if (h != NULL) {
+        h->is_open = true;
+    }
+    return h != NULL;
+}
+
+void watch_on_declined(struct watch *w, struct turn *turn, uint32_t stream)
+{
+    struct held *h = find(w, stream);
+    if (h != NULL && h->attempts < QUICK_ATTEMPTS) {
+        h->until = turn->now + ((uint64_t)RETRY_US << 2 * h->attempts++);
+        look_soon(w, turn, h->until - turn->now);
+    }
+}
+
+void watch_on_goodbye(struct watch *w, uint32_t stream)
+{
+    struct held *h = find(w, stream);
+    if (h != NULL) {
+        *h = (struct held){0};
+    }
+}
+
+void watch_on_closed(struct watch *w, struct turn *turn, uint32_t stream, bool is_refused)
+{
+    struct held *h = find(w, stream);
+    if (h == NULL) {
+        (is_refused ? connection_check_on_refused : connection_check_on_closed)(&w->checks, turn, stream);
+        return;
+    }
+    uint32_t slot = h->slot;
+    bool was_open = h->is_open;
+    h->is_open = false;
+    if (h->is_inbound) {
+        *h = (struct held){0};
+    }
+    if (was_open) {
+        connection_check_end(&w->checks, turn, slot); /* what was known of it is over */
+        connection_check_begin(&w->checks, turn, slot, turn->options->restart_grace_ms);
+        look_soon(w, turn, ROUND_US);
+    }
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See watch_ring.h. Consistent hashing as in D. Karger et al. 1997, with one place for each member.
+ */
+#include "core/detector/watch_ring.h"
+
+static bool can_watch(const struct member *member)
+{
+    return member->can_watch && members_lives(member);
+}
+
+static bool might_watch(const struct member *member)
+{
+    return can_watch(member) || (member->state == MESSAGE_STATE_ALIVE && !member->is_asked);
+}
+
+/* The ones nearest to `from` that pass, itself left out: behind it, or before it. A walk along the slots finds its memory read ahead. */
+static uint32_t nearest(const struct members *m, uint32_t from, bool is_behind, bool (*passes)(const struct member *member), uint32_t most,
+                        uint32_t *slots, uint64_t *distances)
+{
+    uint64_t place = watch_ring_place(m, from);
+    uint32_t count = 0;
+    most = most > RING_MOST ? RING_MOST : most;
+    for (uint32_t slot = 0; slot < m->used && most > 0; slot++) {
+        const struct member *member = members_at(m, slot);
+        members_fetch_next(m, slot);
+        if (slot == from || member->identity == NULL || member->place == MEMBERS_NONE || !passes(member)) {
+            continue;
+        }
+        uint64_t distance = is_behind ? watch_ring_place(m, slot) - place : place - watch_ring_place(m, slot);
+        if (count == most && distance >= distances[count - 1]) {
+            continue;
+        }
+        count += count < most;
+        uint32_t at = count - 1;
+        for (; at > 0 && distances[at - 1] > distance; at--) {
+            distances[at] = distances[at - 1];
+            slots[at] = slots[at - 1];
+        }
+        distances[at] = distance;
+        slots[at] = slot;
+    }
+    return count;
+}
+
+uint32_t watch_ring_watchers(const struct members *m, uint32_t slot, uint32_t most, uint32_t *slots)
+{
+    uint64_t distances[RING_MOST];
+    return nearest(m, slot, true, can_watch, most, slots, distances);
+}
+
+uint32_t watch_ring_watched(const struct members *m, uint32_t most, uint32_t watchers, uint32_t *slots, uint64_t *reach)
+{
+    uint64_t distances[RING_MOST];
+    uint32_t count = nearest(m, m->self, false, might_watch, most > watchers ? most : watchers, slots, distances);
+    *reach = count < watchers || watchers == 0 ? UINT64_MAX : distances[watchers - 1];
+    return count;
+}
+
+static bool is_unsuspected(const struct member *member)
+{
+    return member->state == MESSAGE_STATE_ALIVE;
+}
+
+uint32_t watch_ring_next(const struct members *m)
+{
+    uint64_t distance;
+    uint32_t slot;
+    return nearest(m, m->self, true, is_unsuspected, 1, &slot, &distance) == 1 ? slot : MEMBERS_NONE;
+}

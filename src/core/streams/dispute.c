@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See dispute.h.
+ */
+#include "core/streams/dispute.h"
+
+#include "core/streams/answers.h"
+#include "core/streams/conversations.h"
+#include "core/streams/schedule.h"
+
+static void on_rival_connected(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    const struct members *m = &s->membership->members;
+    answers_send_ping(s, turn, c->timer.number, members_at(m, m->self)->identity, 0, abilities_own(turn->options));
+}
+
+static void on_rival_answer(struct streams *s, struct turn *turn, struct conversation *c, struct hearsay_bytes body)
+{
+    struct message m;
+    if (message_decode(body, &m) && m.type == MESSAGE_ACK) {
+        queries_note_rival(&s->serf->queries, QUERIES_RIVAL_ANSWERS);
+    }
+    conversation_drop(s, turn, c, true);
+}
+
+void dispute_on_rival(struct streams *s, struct turn *turn, const struct hearsay_address *rival)
+{
+    static const struct purpose asking = {.on_connected = on_rival_connected, .on_answer = on_rival_answer};
+    struct queries *q = &s->serf->queries;
+    bool is_asking = turn->options->personality == HEARSAY_SERF && turn->options->name_conflicts;
+    if (is_asking && !queries_is_asking(q, QUERY_CONFLICT)) { /* a new dispute: node.c asks the others next */
+        struct conversation *c = conversation_add(s, turn, &asking, rival);
+        queries_note_rival(q, QUERIES_RIVAL_NEW);
+        if (c != NULL) {
+            conversation_begin(s, turn, c);
+        }
+    }
+    if (s->teller != NULL && !address_same_place(s->teller, rival)) {
+        queries_note_rival(q, QUERIES_RIVAL_LISTED);
+    }
+    schedule_soon(s, turn, DISPUTE_EXCHANGE_US);
+}

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See heal.h.
+ */
+#include "core/streams/heal.h"
+
+#include "core/streams/answers.h"
+#include "core/streams/cluster_check.h"
+#include "core/streams/conversations.h"
+
+#define HEAL_ROUNDS 2
+#define HEAL_PAUSE_TICKS 3 /* gossip intervals between the two exchanges: time for accusations to be refuted */
+
+/* The other side may have forgotten us, so the first exchange is a join. By the second, the address may have changed hands. */
+static void on_heal_connected(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    answers_open_exchange(s, turn, c, c->rounds_left == 0 ? ANSWERS_LOOK : c->rounds_left == HEAL_ROUNDS ? ANSWERS_JOIN : ANSWERS_EXCHANGE);
+}
+
+static void note_other_cluster(struct streams *s, struct turn *turn, const struct conversation *c)
+{
+    struct members *m = &s->membership->members;
+    uint32_t slot = members_find(m, pool_name(c->target));
+    if (slot == MEMBERS_NONE) {
+        turn->counters->drop_foreign++;
+    } else if (members_at(m, slot)->state == MESSAGE_STATE_ALIVE) { /* it refused an exchange */
+        cluster_check_note_foreign(s, turn, c->target);
+    } else if (members_note_foreign(m, slot)) {
+        struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_ADDRESS_BOOK};
+        turn->counters->drop_foreign++;
+        presence_notify(s->membership, turn, slot, HEARSAY_FOREIGN_CLUSTER, &cause, &c->address);
+    }
+}
+
+static void on_heal_list(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
+{
+    if (c->rounds_left > 0) {
+        if (answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_ADDRESS_BOOK, false) && --c->rounds_left > 0) {
+            conversation_again(s, turn, c, HEAL_PAUSE_TICKS * turn_ms(turn->options->gossip_interval_ms), true);
+            return;
+        }
+    } else if (turn->envelope->label_size > 0 || cluster_check_is_family(s, theirs, pool_name(c->target))) {
+        c->rounds_left = HEAL_ROUNDS;
+        conversation_again(s, turn, c, 0, true);
+        return;
+    } else {
+        note_other_cluster(s, turn, c);
+    }
+    conversation_drop(s, turn, c, true);
+}
+
+void heal_begin(struct streams *s, struct turn *turn, const struct identity *target)
+{
+    static const struct purpose healing = {.on_connected = on_heal_connected, .on_list = on_heal_list};
+    (void)conversation_start(s, turn, &healing, target);
+}

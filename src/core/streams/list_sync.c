@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See list_sync.h. The exchange that may follow is a conversation that waits: without an answer its timer begins it.
+ */
+#include "core/streams/list_sync.h"
+
+#include "core/streams/conversations.h"
+#include "core/serf/digest.h"
+#include "core/spread/rumors.h"
+#include "core/streams/answers.h"
+#include "core/streams/cluster_check.h"
+#include "core/streams/dispute.h"
+#include "core/streams/heal.h"
+#include "core/streams/schedule.h"
+
+#define AGAIN_US 500000u /* after lists that were not equal we compare again after once to twice this, then twice as long, … */
+#define AGAIN_TIMES 5
+#define CROWDED_US 300000u              /* … and after that time if the other is busy with newcomers */
+#define CROWDED_MEMBER_US UINT64_C(500) /* … and so much more for each member if all of them ask the same seed */
+
+#define CROWD_EXCHANGE_US 400000u /* after one of many that join: lists tell more of them than packets hold */
+#define CROWD_MEMBER_US 500u      /* for each member known, since longer lists cost more */
+#define AFTER_LULL_EXCHANGE_US 1500000u
+#define DOOR_FAILURES_MAX 5
+
+static void ask_door_again(struct streams *s, struct turn *turn, const struct conversation *c)
+{
+    s->door = c->address;
+    schedule_soon(s, turn, CROWD_EXCHANGE_US + turn->population * CROWD_MEMBER_US);
+}
+
+static void on_sync_connected(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    bool is_sure = c->only_asks && c->is_acked; /* else the address may belong to another cluster by now */
+    answers_open_exchange(s, turn, c, is_sure ? ANSWERS_FETCH : ANSWERS_EXCHANGE);
+}
+
+static void on_sync_failure(struct streams *s, struct turn *turn, struct conversation *c, const struct conversation_failure *failure)
+{
+    if (failure->is_refusal) {
+        heal_begin(s, turn, c->target); /* a member that refuses us by name may be of another cluster */
+    }
+    if (c->only_asks && s->door_failures++ < DOOR_FAILURES_MAX) { /* it may be busy with joins */
+        ask_door_again(s, turn, c);
+    }
+    conversation_drop(s, turn, c, !failure->is_closed);
+}
+
+static void on_sync_list(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
+{
+    if (features_check_cluster(turn->options) && !cluster_check_is_family(s, theirs, pool_name(c->target))) {
+        cluster_check_note_foreign(s, turn, c->target);
+        conversation_drop(s, turn, c, true);
+        return;
+    }
+    uint32_t known = s->membership->members.listed;
+    bool is_merged = answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_PUSH_PULL, false);
+    if (c->only_asks && (theirs->header.is_crowded || s->membership->members.listed > known + RUMORS_MANY)) {
+        ask_door_again(s, turn, c);
+    }
+    if (s->membership->members.listed > known) { /* there may be more whom we missed */
+        schedule_soon(s, turn, CROWD_EXCHANGE_US + known * CROWD_MEMBER_US);
+    }
+    if (!is_merged || !c->is_acked) {
+        on_sync_failure(s, turn, c, &(struct conversation_failure){0});
+    } else {
+        conversation_drop(s, turn, c, true);
+    }
+}
+
+static const struct purpose syncing = {.on_connected = on_sync_connected, .on_list = on_sync_list, .on_failure = on_sync_failure};
+
+static uint64_t events_from(const struct streams *s)
+{
+    return s->serf->events.least + 1; /* the wire leaves out 0 */
+}
+
+void list_sync_answer(const struct streams *s, const struct turn *turn, const struct message_ping *ping, struct message_ack *ack)
+{
+    uint64_t ours = events_from(s);
+    ack->events_from = ping->events_from > ours ? ping->events_from : ours;
+    bool is_crowded = rumors_are_of_a_crowd(turn) || mass_join_is_under_way(&s->mass_join, turn);
+    ack->digest = is_crowded ? 0 : digest_of(s->serf, s->membership, ack->events_from - 1);
+}
+
+/* Some news did not reach everybody yet, perhaps not even with this exchange. */
+static void look_again(struct streams *s, struct turn *turn)
+{
+    uint32_t times = s->unequal++;
+    if (times < AGAIN_TIMES) {
+        schedule_soon(s, turn, AGAIN_US << times);
+    }
+}
+
+void list_sync_on_ack(struct streams *s, struct turn *turn, const struct message_ack *ack)
+{
+    struct conversation *c = s->first;
+    while (c != NULL && (c->purpose != &syncing || c->stage != STAGE_WAITING || c->sequence != ack->sequence)) {
+        c = c->next;
+    }
+    if (c == NULL) {
+        return;
+    }
+    if (ack->digest == 0 && ack->events_from != 0) { /* many join there: later one exchange tells us of all of them */
+        if (c->only_asks) {
+            s->door = c->address;
+            mass_join_prolong_lull(&s->mass_join, turn);
+        }
+        conversation_drop(s, turn, c, false);
+        schedule_soon(s, turn, CROWDED_US + (rumors_are_in_lull(turn) ? turn->population * CROWDED_MEMBER_US : 0));
+    } else if (ack->digest != 0 && ack->digest == digest_of(s->serf, s->membership, ack->events_from - 1)) {
+        turn->counters->lists_equal++;
+        s->unequal = 0;
+        rumors_on_equal(turn);
+        conversation_drop(s, turn, c, false);
+    } else {
+        c->is_acked = true;
+        look_again(s, turn);
+        conversation_begin(s, turn, c);
+    }
+}
+
+/* only_asks: we need the member's list, and it does not need ours. */
+static void sync_with(struct streams *s, struct turn *turn, uint32_t slot, bool only_asks)
+{
+    const struct member *member = members_at(&s->membership->members, slot);
+    if (!turn->options->announce_abilities || abilities_is_go(member)) {
+        (void)conversation_start(s, turn, &syncing, member->identity);
+        return;
+    }
+    struct conversation *c = conversation_add(s, turn, &syncing, &member->identity->address);
+    if (c != NULL) {
+        c->target = pool_hold(member->identity);
+        c->only_asks = only_asks;
+        timers_set(turn->timers, &c->timer,
+                   rumors_are_in_lull(turn) ? turn->rumors->lull_until : turn->now + turn_ms(turn->options->probe_timeout_ms));
+        c->sequence = abilities_ask_digest(s->abilities, s->membership, turn, slot, events_from(s));
+    }
+}
+
+/* The member through which we joined a large cluster, until we heard there of those who came after us; or MEMBERS_NONE. */
+static uint32_t find_door(struct streams *s)
+{
+    const struct members *m = &s->membership->members;
+    for (uint32_t i = 0; i < m->listed && s->door.size > 0 && m->listed > RUMORS_SMALL_CLUSTER; i++) {
+        const struct member *member = members_at(m, m->list[i]);
+        if (m->list[i] != m->self && members_is_living(m, m->list[i]) && address_same_place(&member->identity->address, &s->door)) {
+            return m->list[i];
+        }
+    }
+    return MEMBERS_NONE;
+}
+
+void list_sync_begin(struct streams *s, struct turn *turn)
+{
+    uint32_t door = features_adapt_to_load(turn->options) ? find_door(s) : MEMBERS_NONE;
+    if (turn->now < s->serf->presence.disputed_until) {
+        schedule_soon(s, turn, DISPUTE_EXCHANGE_US); /* is our name free by now? */
+    }
+    uint32_t slot = door == MEMBERS_NONE ? push_pull_choose(s->membership, turn) : door;
+    if (s->membership->members.listed > RUMORS_SMALL_CLUSTER) { /* the first of a crowd join a cluster that is still small */
+        s->door.size = 0;
+    }
+    if (slot != MEMBERS_NONE) {
+        sync_with(s, turn, slot, slot == door);
+    }
+}
+
+void list_sync_on_round(struct streams *s, struct turn *turn)
+{
+    timers_set(turn->timers, &s->push_pull, turn->now + push_pull_delay_us(turn));
+    if (rumors_are_in_lull(turn) && find_door(s) == MEMBERS_NONE) {
+        schedule_soon(s, turn, turn->rumors->lull_until - turn->now);
+        return;
+    }
+    if (mass_join_was_lately(turn)) { /* nobody gossiped these joins, and the seed may have failed before all had its list */
+        schedule_soon(s, turn, AFTER_LULL_EXCHANGE_US);
+    }
+    list_sync_begin(s, turn);
+}
+
+/* Somebody else claims the name of a member that just died: soon it may have it, and must be heard again then. */
+static bool is_inherited_soon(const struct turn *turn, const struct member *member, enum member_change change,
+                              const struct hearsay_cause *cause)
+{
+    bool is_claimed = change == MEMBERS_CONFLICT || (change == MEMBERS_DIED && cause->reason == HEARSAY_BECAUSE_NAME_RECLAIMED);
+    return is_claimed && member->state == MESSAGE_STATE_DEAD && turn->options->dead_reclaim_ms > 0;
+}
+
+void list_sync_on_change(struct streams *s, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause)
+{
+    bool has_outgrown = s->door.size > 0 && s->membership->members.listed == RUMORS_SMALL_CLUSTER + 1;
+    if (change == MEMBERS_JOINED && (has_outgrown || rumors_are_many(turn) || rumors_are_of_a_crowd(turn))) {
+        schedule_soon(s, turn, CROWD_EXCHANGE_US + s->membership->members.listed * CROWD_MEMBER_US);
+    }
+    if (is_inherited_soon(turn, members_at(&s->membership->members, slot), change, cause)) {
+        schedule_soon(s, turn, turn_ms(turn->options->dead_reclaim_ms));
+    }
+}
