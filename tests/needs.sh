@@ -51,7 +51,7 @@ END
 
 {
     commands
-    sed 's/{"cmd": /\n/g' "$1/meson-info/intro-tests.json"
+    tr -d '\n' <"$1/meson-info/intro-tests.json" | sed 's/{ *"cmd": /\n/g' # newer versions of Meson indent it
 } | awk '
     function read(file, line, text, folder, other) {
         if (file in seen) return ""
