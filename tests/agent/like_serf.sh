@@ -14,7 +14,7 @@ on() {
 }
 
 begin() {
-    start a 1 -keyring-file "$work/etc/keyring" -tags-file "$work/etc/tags" -config-file "$work/config" "$@"
+    start a 1 -keyring-file "$work/etc/keyring" -tags-file "$work/etc/tags" -config-file "$work/config"
     within "the agent answers" on members
 }
 
