@@ -58,6 +58,28 @@ STORY(a_raw_message_reaches_everybody_else_once)
     expect_heard_times(c, n4, "silence", 0);
 }
 
+STORY(a_message_to_one_member_reaches_only_that_one_each_time)
+{
+    start_with(c, 5, half_strict);
+    struct host *host = host_of(c, n1);
+    struct hearsay_address from = world_address(host_of(c, n2)->place);
+    for (int i = 0; i < 2; i++) {
+        hearsay_receive_packet(host->node, host_now(host), &from, "\10private", 8);
+        host_drain(host);
+        advance(c, seconds(5));
+    }
+    expect_heard_times(c, n1, "private", 2);
+    expect_heard_times(c, except(n1), "private", 0);
+}
+
+STORY(a_broadcast_of_strict_nodes_is_no_message_to_one_member)
+{
+    start_with(c, 10, strict);
+    broadcast_message(c, n4, "silence");
+    advance(c, seconds(20));
+    expect_heard_times(c, except(n4), "silence", 1);
+}
+
 STORY(strict_memberlist_nodes_do_what_memberlist_does)
 {
     start_with(c, 10, strict);

@@ -27,7 +27,8 @@ static bool may_be_told(const struct members *m, uint32_t slot, const void *cont
 /* What stands before rumours for this member. */
 static struct hearsay_bytes head_for(const struct membership *b, const struct turn *turn, uint32_t slot, uint8_t room[RECIPIENT_BYTES_MAX])
 {
-    return features_mark_recipient(turn->options) ? recipient_write(b, slot, room) : bytes_of(room, 0);
+    bool has_messages = turn->options->personality != HEARSAY_SERF && turn->rumors->queues[RUMOR_EVENT].count > 0; /* user_messages.h */
+    return features_mark_recipient(turn->options) || has_messages ? recipient_write(b, slot, room) : bytes_of(room, 0);
 }
 
 void gossip_on_tick(struct membership *b, struct turn *turn)

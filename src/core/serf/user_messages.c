@@ -87,3 +87,13 @@ void user_messages_receive(struct serf *s, struct membership *b, struct turn *tu
         break;
     }
 }
+
+void user_messages_receive_alone(struct serf *s, struct membership *b, struct turn *turn, struct hearsay_bytes payload,
+                                 const struct hearsay_address *from)
+{
+    if (turn->options->personality == HEARSAY_SERF) {
+        user_messages_receive(s, b, turn, payload, from);
+    } else {
+        outbox_notify(turn->outbox, &(struct hearsay_event){.type = HEARSAY_MESSAGE, .payload = payload});
+    }
+}

@@ -250,7 +250,7 @@ void answers_to(struct streams *s, struct turn *turn, struct conversation *c, st
         break;
     case MESSAGE_USER:
         if (message_decode_user_stream(&r, &payload)) {
-            user_messages_receive(s->serf, s->membership, turn, payload, &c->address);
+            user_messages_receive_alone(s->serf, s->membership, turn, payload, &c->address);
         } else {
             turn->counters->drop_malformed++;
         }
