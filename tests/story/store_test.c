@@ -951,6 +951,34 @@ static void with_quick_purge(struct story *c, struct hearsay_options *o, unsigne
     o->tombstone_grace_ms = 1000;
 }
 
+static unsigned count_peers(struct story *c, nodes who, size_t *end)
+{
+    struct hearsay_store_peer peer;
+    unsigned count = 0;
+    for (*end = 0; hearsay_next_store_peer(at(c, who), end, &peer);) {
+        count++;
+    }
+    return count;
+}
+
+STORY(former_peers_give_their_places_to_new_ones)
+{
+    size_t places;
+    start_apart_with(c, 22, with_store);
+    for (unsigned first = 3; first < 22; first += 5) {
+        join(c, from_to(first, first + 4), n1);
+        advance(c, seconds(5));
+        join(c, first == 3 ? n2 : nobody, n1); /* it stays, behind places that become free */
+        advance(c, seconds(20));
+        expect(c, count_peers(c, n1, &places) == 6 && places == 6, "n1 has 6 peers in 6 places, not in %zu", places);
+        crash(c, from_to(first, first + 4));
+        advance(c, seconds(120));
+        expect(c, count_peers(c, n1, &places) == 1, "only n2 is left");
+    }
+    put(c, n1, "key", "value");
+    (void)expect_all_have_within(c, seconds(5), 1, 2, "key", "value");
+}
+
 static void with_slow_repair(struct story *c, struct hearsay_options *o, unsigned number)
 {
     with_store(c, o, number);

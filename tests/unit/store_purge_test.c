@@ -687,14 +687,116 @@ static void what_came_late_is_not_in_what_others_remember(void **state)
     (void)state;
     struct tombstones t;
     tombstones_init(&t, &memory_system, 0, SECOND_US);
-    tombstones_see(&t, 7, SECOND_US);
-    tombstones_see(&t, 8, SECOND_US);
+    tombstones_see(&t, 7, SECOND_US, 0);
+    tombstones_see(&t, 8, SECOND_US, 0);
     tombstones_on_late_value(&t, 100);
     tombstones_remind(&t, 7, 140, UINT32_MAX);
     tombstones_remind(&t, 8, 60, UINT32_MAX);
     assert_int_equal(tombstones_row(&t, 7)->met, 99);
     assert_int_equal(tombstones_row(&t, 8)->met, 60);
     tombstones_deinit(&t);
+}
+
+/* Every ten seconds comes a member with a new name that is never found equal. It says nothing, or that its disk is new, or old. */
+static void brief_members_delay_the_purge_only_for_a_while(void **state)
+{
+    (void)state;
+    for (unsigned kind = 0; kind < 3; kind++) {
+        struct cluster c;
+        begin(&c, 3);
+        live(&c, 60, false);
+        quiet(&c, 15);
+        for (uint64_t job = 1; job <= ((kind == 2 ? 2 : 1) * FORGET_S + 200) / 10; job++) {
+            for (unsigned i = 0; i < NODES; i++) {
+                struct node *n = &c.nodes[i];
+                purge_see(n->replica, &n->turn, job);
+                if (kind > 0) {
+                    purge_on_row(n->replica, job, 0, job, kind == 1 ? n->replica->store.merkle.horizon : 0);
+                    purge_on_absence(n->replica, job);
+                }
+            }
+            quiet(&c, 10);
+        }
+        expect_truth(&c);
+        assert_int_equal(count_tombstones(&c), 0);
+        end(&c);
+    }
+}
+
+static void a_brief_member_is_waited_for_with_what_is_deleted_after_it_came(void **state)
+{
+    (void)state;
+    struct cluster c;
+    begin(&c, 3);
+    write(&c, &c.nodes[0], 1, true);
+    quiet(&c, 100);
+    for (unsigned i = 0; i < NODES; i++) {
+        purge_see(c.nodes[i].replica, &c.nodes[i].turn, 1);
+    }
+    write(&c, &c.nodes[0], 2, true);
+    quiet(&c, FORGET_S - 10);
+    assert_true(find(&c.nodes[0], "key 1") == NULL && find(&c.nodes[0], "key 2") != NULL);
+    quiet(&c, 200);
+    assert_int_equal(count_tombstones(&c), 0);
+    end(&c);
+}
+
+static void rows_of_jobs_are_bounded_and_do_not_displace_a_machine(void **state)
+{
+    (void)state;
+    struct cluster c;
+    struct node *n = &c.nodes[0];
+    int on_disk = 0;
+    begin(&c, 3);
+    quiet(&c, 700);
+    c.nodes[1].side = 1;
+    for (uint64_t job = 1; job <= 1500; job++) {
+        struct hearsay_persist persist = {.batch = 0};
+        struct replica *s = n->replica;
+        purge_see(s, &n->turn, job);
+        purge_on_equal(s, &n->turn, job, s->store.merkle.horizon);
+        tick(&c);
+        s->tombstones.has_purged = true;
+        sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, &n->turn, &persist);
+        for (size_t i = 0; i < persist.meeting_count; i++) {
+            on_disk += persist.meetings[i].member > job ? 0 : persist.meetings[i].epoch == 0 ? -1 : 1;
+        }
+        sync_points_end(&s->sync_points, &s->tombstones, c.now, true);
+    }
+    assert_in_range(on_disk, FORGET_S, FORGET_S + TOMBSTONES_BRIEF_MAX + 1);
+    assert_in_range(n->replica->tombstones.count, FORGET_S, FORGET_S + TOMBSTONES_BRIEF_MAX + NODES + 1);
+    assert_true(purge_was_away(n->replica, c.nodes[1].replica->origin));
+    end(&c);
+}
+
+/* The others purge while it restarts. The first to tell it the line is a member that it knows, or a new one. */
+static void a_restart_brings_no_tombstones_back(void **state)
+{
+    (void)state;
+    for (int is_stranger = 0; is_stranger < 2; is_stranger++) {
+        struct cluster c;
+        struct node *n = &c.nodes[3];
+        begin(&c, 3);
+        live(&c, 20, false);
+        quiet(&c, 80);
+        struct replica *stopped = n->replica;
+        n->replica = copy_disk(n); /* a stand-in that nobody hears */
+        n->timers = (struct timers){0};
+        n->side = 1;
+        quiet(&c, 100);
+        replica_destroy(n->replica, &memory_system);
+        n->replica = stopped;
+        assert_true(n->replica->store.tombstones > 0 && c.nodes[0].replica->store.tombstones == 0);
+        restart(n, true);
+        if (is_stranger) {
+            purge_see(n->replica, &n->turn, 1);
+            purge_hear(n->replica, &n->turn, 1, purge_told(c.nodes[0].replica));
+        }
+        n->side = 0;
+        quiet(&c, 5);
+        assert_int_equal(count_tombstones(&c), 0);
+        end(&c);
+    }
 }
 
 static void lose_disk(struct node *n)
@@ -933,6 +1035,10 @@ int main(void)
         cmocka_unit_test(a_delete_against_a_write_of_the_other_side),
         cmocka_unit_test(what_came_late_is_no_deleted_value),
         cmocka_unit_test(what_came_late_is_not_in_what_others_remember),
+        cmocka_unit_test(brief_members_delay_the_purge_only_for_a_while),
+        cmocka_unit_test(a_brief_member_is_waited_for_with_what_is_deleted_after_it_came),
+        cmocka_unit_test(rows_of_jobs_are_bounded_and_do_not_displace_a_machine),
+        cmocka_unit_test(a_restart_brings_no_tombstones_back),
         cmocka_unit_test(a_lost_disk_deletes_nothing),
         cmocka_unit_test(a_newcomer_forgets_nothing_that_others_keep_for_who_is_away),
         cmocka_unit_test(a_new_disk_with_little_on_it_deletes_nothing),

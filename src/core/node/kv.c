@@ -228,6 +228,9 @@ void hearsay_inside_get_store_stats(const struct hearsay_node *node, struct hear
 bool hearsay_inside_next_store_peer(const struct hearsay_node *node, size_t *position, struct hearsay_store_peer *peer)
 {
     const struct exchange *x = node->replica == NULL ? NULL : &node->replication.store->exchange;
+    while (x != NULL && *position < x->peers.count && x->peers.list[*position].is_free) {
+        ++*position;
+    }
     if (x == NULL || *position >= x->peers.count) {
         return false;
     }

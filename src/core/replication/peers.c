@@ -57,6 +57,11 @@ uint32_t peers_find_slot(const struct peers *p, uint32_t slot)
 
 static uint32_t add(struct peers *p, struct turn *turn)
 {
+    for (uint32_t i = 0; i < p->count; i++) {
+        if (p->list[i].is_free) {
+            return i;
+        }
+    }
     if (p->count == p->capacity) {
         uint32_t capacity = p->capacity == 0 ? 8 : p->capacity * 2;
         struct peer *list = memory_resize(turn->memory, p->list, capacity * sizeof *list);
@@ -75,7 +80,7 @@ uint32_t peers_enter(struct peers *p, struct turn *turn, const struct members *m
     struct hearsay_address place = pure(&identity->address);
     uint64_t digest = siphash_of(p->key, pool_name(identity));
     uint32_t there = table_find(&p->by_address, place_of(&place)), number = 0;
-    while (number < p->count && p->list[number].digest != digest) {
+    while (number < p->count && (p->list[number].is_free || p->list[number].digest != digest)) {
         number++;
     }
     if (there != TABLE_NONE && there != number) { /* somebody else was there before */
@@ -89,8 +94,8 @@ uint32_t peers_enter(struct peers *p, struct turn *turn, const struct members *m
             turn->counters->drop_no_memory++;
             return PEERS_NONE;
         }
-        p->count++;
-        p->list[number] = (struct peer){.digest = digest};
+        p->count += number == p->count;
+        p->list[number] = (struct peer){.digest = digest, .slot = MEMBERS_NONE};
     } else if (p->list[number].address.size > 0) {
         table_remove(&p->by_address, number);
     }
@@ -109,6 +114,17 @@ void peers_forget_slot(struct peers *p, uint32_t slot)
     uint32_t number = peers_find_slot(p, slot);
     if (number != PEERS_NONE) {
         p->list[number].slot = MEMBERS_NONE;
+    }
+}
+
+void peers_release(struct peers *p, uint32_t peer)
+{
+    if (p->list[peer].address.size > 0) {
+        table_remove(&p->by_address, peer);
+    }
+    p->list[peer] = (struct peer){.slot = MEMBERS_NONE, .is_free = true, .standing.was_equal = true};
+    while (p->count > 0 && p->list[p->count - 1].is_free) {
+        p->count--;
     }
 }
 

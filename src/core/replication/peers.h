@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The members that hold the store too, found by the address they speak from: what we know of each as a holder of the same data, above all
- * when we were last equal with it. Who fails stays here, so that its last equal epoch is not forgotten; its place is taken when a new one comes and
- * nothing is known to be missing there any more. Members themselves are swim's.
+ * when we were last equal with it. A peer is released when its member is purged and it has no entries that we miss. The next new one takes
+ * its number; the numbers of other peers never change.
  */
 #ifndef HEARSAY_REPLICATION_PEERS_H
 #define HEARSAY_REPLICATION_PEERS_H
@@ -24,6 +24,7 @@ struct peer {
     struct store_message_beacon beacon;    /* the last it told; epoch 0 = none */
     uint32_t odd_epoch;             /* an older root of ours differed from its at this one … */
     uint32_t odd;                   /* … and at so many in a row */
+    bool is_free;                   /* nobody has this number */
     bool is_foreign;                /* it has another store_secret: its tree cannot be compared with ours */
     bool is_in_memory;              /* its last receipt said that it has no disk */
     struct standing_peer standing;
@@ -48,6 +49,8 @@ uint32_t peers_find_slot(const struct peers *p, uint32_t slot);
 uint32_t peers_enter(struct peers *p, struct turn *turn, const struct members *m, uint32_t slot);
 /* The slot means nothing any more. */
 void peers_forget_slot(struct peers *p, uint32_t slot);
+/* Only of a peer without a slot. */
+void peers_release(struct peers *p, uint32_t peer);
 /* Alive, and able. */
 bool peers_is_up(const struct peers *p, const struct members *m, uint32_t peer);
 /* Up to k distinct random peers that are up; answers how many. k <= 64. */

@@ -40,6 +40,8 @@ bool reconcile_on_connected(struct reconcile *repair, struct turn *turn, uint32_
 bool reconcile_on_closed(struct reconcile *repair, struct turn *turn, uint32_t stream);
 /* The user wants a repair with this peer now; HEARSAY_REPAIR_DONE follows. */
 hearsay_err reconcile_start(struct reconcile *repair, struct turn *turn, uint32_t peer, uint32_t ticket);
+/* Does a repair that we began run with this peer? */
+bool reconcile_is_with(const struct reconcile *repair, uint32_t peer);
 void reconcile_deinit(struct reconcile *repair, const struct hearsay_allocator *memory);
 
 #endif

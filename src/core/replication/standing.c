@@ -214,6 +214,16 @@ static void standing_ask(struct standing *s, struct turn *turn, uint32_t peer)
     send_standing(s, turn, peer, true);
 }
 
+/* Cassandra's rounds keep calling those who are unreachable. */
+static bool is_former(const struct standing *s, const struct turn *turn, uint32_t peer)
+{
+    const struct peer *p = &s->peers->list[peer];
+    const struct tombstones_row *row = tombstones_row(&s->replica->tombstones, p->digest);
+    bool is_called = turn->options->store_cassandra && row != NULL && turn->host_now - row->alive_at < turn_ms(turn->options->forget_after_ms);
+    bool is_in_use = reconcile_is_with(s->repair, peer) || (s->handover->open_lanes != 0 && s->handover->peer == peer);
+    return !is_called && !is_in_use && judge_by_peer(s, turn, peer) == HEARSAY_STORE_COMPLETE && !is_awaited(s, turn, peer);
+}
+
 void standing_on_round(struct standing *s, struct turn *turn, uint32_t round)
 {
     uint32_t asked = 0;
@@ -228,6 +238,11 @@ void standing_on_round(struct standing *s, struct turn *turn, uint32_t round)
             *p = is_in_doubt ? *p : (struct standing_peer){.was_equal = true};
         } else if ((is_in_doubt || is_due) && asked++ < STANDING_ASKS) {
             standing_ask(s, turn, peer);
+        }
+    }
+    for (uint32_t peer = 0; peer < s->peers->count; peer++) {
+        if (s->peers->list[peer].slot == MEMBERS_NONE && !s->peers->list[peer].is_free && is_former(s, turn, peer)) {
+            peers_release(s->peers, peer);
         }
     }
 }

@@ -6,7 +6,6 @@
 
 #include "core/store/notes.h"
 
-#define HERE_US 30000000u /* seen since */
 #define CROWDED_PERCENT 25 /* of store_entries_max may be tombstones while somebody is away */
 
 static uint64_t end_of(uint32_t epoch)
@@ -21,7 +20,7 @@ uint64_t purge_told(const struct replica *s)
 
 void purge_see(struct replica *s, const struct turn *turn, uint64_t peer)
 {
-    tombstones_see(&s->tombstones, peer, turn->host_now);
+    tombstones_see(&s->tombstones, peer, turn->host_now, s->store.merkle.horizon);
 }
 
 /* Up to this moment both of us had the same; 0 = nobody knows. */
@@ -81,14 +80,29 @@ static void purge_up_to(struct replica *s, uint64_t hlc)
     go_on(s);
 }
 
+/* Up to which epoch does the peer have our tombstones? Just after a restart only the disk knows, and not of a peer that is new. */
+static uint32_t epoch_shared(const struct replica *s, const struct turn *turn, uint64_t peer)
+{
+    const struct tombstones *t = &s->tombstones;
+    const struct tombstones_row *row = tombstones_row(t, peer);
+    if (row == NULL || row->epoch != 0) {
+        return row == NULL ? 0 : row->epoch;
+    }
+    uint32_t recalled = 0;
+    for (uint32_t i = 0; i < t->count && turn->host_now - t->started_at < TOMBSTONES_HERE_US; i++) {
+        recalled = t->rows[i].since == 0 && t->rows[i].floor > recalled ? t->rows[i].floor : recalled;
+    }
+    return row->since == 0 && row->floor != 0 ? row->floor : recalled;
+}
+
 void purge_hear(struct replica *s, struct turn *turn, uint64_t peer, uint64_t line)
 {
     tombstones_on_line(&s->tombstones, peer, line);
     if (line > hlc_now(&s->hlc, turn->host_now) || !tombstones_adopt(&s->tombstones, line)) {
         return;
     }
-    const struct tombstones_row *row = tombstones_row(&s->tombstones, peer);
-    uint64_t known = row == NULL || row->epoch == 0 ? 0 : end_of(row->epoch); /* what came later, here alone, is still to be told */
+    uint32_t shared = epoch_shared(s, turn, peer);
+    uint64_t known = shared == 0 ? 0 : end_of(shared); /* what came later, here alone, is still to be told */
     purge_up_to(s, s->is_new || line < known ? line : known);
 }
 
@@ -134,7 +148,7 @@ static bool is_remembered(const struct replica *s, const struct turn *turn)
     const struct tombstones *t = &s->tombstones;
     for (uint32_t i = 0; i < t->count; i++) {
         const struct tombstones_row *row = &t->rows[i];
-        bool was_here = turn->host_now - row->alive_at < HERE_US, was_gone = row->met != 0 && end_of(row->met) < t->purge_hlc;
+        bool was_here = turn->host_now - row->alive_at < TOMBSTONES_HERE_US, was_gone = row->met != 0 && end_of(row->met) < t->purge_hlc;
         if (was_here && was_gone && (row->said != 0 || row->born == TOMBSTONES_UNBORN)) {
             return true;
         }
@@ -195,7 +209,7 @@ static bool is_led(const struct replica *s, const struct turn *turn)
 {
     const struct tombstones *t = &s->tombstones;
     uint32_t i = 0;
-    while (i < t->count && (turn->host_now - t->rows[i].alive_at >= HERE_US || t->rows[i].born >= s->born)) {
+    while (i < t->count && (turn->host_now - t->rows[i].alive_at >= TOMBSTONES_HERE_US || t->rows[i].born >= s->born)) {
         i++;
     }
     return i < t->count;
@@ -213,6 +227,7 @@ static void purge_advance(struct replica *s, struct turn *turn)
     if (tombstones_advance(&s->tombstones, &terms)) {
         purge_up_to(s, s->tombstones.purge_hlc);
     }
+    tombstones_tidy(&s->tombstones, &terms);
     purged_keys_tidy(&s->store.purged_keys, notes_floor(s, turn));
 }
 

@@ -119,6 +119,7 @@ static void expire(struct replica *s, struct turn *turn)
     unsigned count = 0;
     for (; count < EXPIRED_AT_ONCE && store_expire(&s->store, now); count++) {
         turn->counters->entries_expired++;
+        tombstones_note(&s->tombstones, merkle_epoch_of(now));
         tell_change(s, turn);
     }
     s->is_stuck = count < EXPIRED_AT_ONCE && is_expiring(s, turn);

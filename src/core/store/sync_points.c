@@ -71,7 +71,7 @@ void sync_points_start(struct sync_points *m, struct tombstones *t, const struct
 void sync_points_end(struct sync_points *m, struct tombstones *t, uint64_t host_now, bool is_ok)
 {
     for (uint32_t i = 0; i < t->count && m->count > 0 && !is_ok; i++) {
-        t->rows[i].kept = 0; /* all of them again */
+        t->rows[i].kept = t->rows[i].met == 0; /* all of them again, and also those that are to go */
     }
     m->has_birth = m->has_birth || (m->tells_birth && !is_ok);
     t->has_news = t->has_news || (m->count > 0 && !is_ok);
@@ -84,6 +84,6 @@ void sync_points_end(struct sync_points *m, struct tombstones *t, uint64_t host_
 hearsay_err sync_points_load(struct tombstones *t, const struct hlc *h, const struct turn *turn, const struct hearsay_meeting *meeting)
 {
     uint64_t wall = hlc_wall_ms(h, turn->host_now), away = wall > meeting->seen_ms ? wall - meeting->seen_ms : 0;
-    bool is_known = tombstones_recall(t, meeting->member, meeting->epoch, turn->host_now - away * 1000);
+    bool is_known = meeting->epoch == 0 || tombstones_recall(t, meeting->member, meeting->epoch, turn->host_now - away * 1000);
     return is_known ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
 }

@@ -6,7 +6,12 @@
 
 #include "core/store/merkle.h"
 
+#include <string.h>
+
 #define AWAY_US 120000000u /* not seen for so long: away */
+#define BRIEF_EPOCHS 600
+#define ROWS_SPARE 1024 /* kept free, so that the disk hears of each row that goes */
+#define DROPS_AT_ONCE 16
 
 void tombstones_init(struct tombstones *t, const struct hearsay_allocator *memory, uint64_t purge_hlc, uint64_t host_now)
 {
@@ -19,14 +24,25 @@ void tombstones_deinit(struct tombstones *t)
     *t = (struct tombstones){.memory = t->memory};
 }
 
-static struct tombstones_row *find(const struct tombstones *t, uint64_t member)
+/* Where the member's row is, or belongs. */
+static uint32_t position_of(const struct tombstones *t, uint64_t member)
 {
-    for (uint32_t i = 0; i < t->count; i++) {
-        if (t->rows[i].member == member) {
-            return &t->rows[i];
+    uint32_t low = 0;
+    for (uint32_t high = t->count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        if (t->rows[middle].member < member) {
+            low = middle + 1;
+        } else {
+            high = middle;
         }
     }
-    return NULL;
+    return low;
+}
+
+static struct tombstones_row *find(const struct tombstones *t, uint64_t member)
+{
+    uint32_t at = position_of(t, member);
+    return at < t->count && t->rows[at].member == member ? &t->rows[at] : NULL;
 }
 
 /* The one that was away for longest makes room. */
@@ -39,10 +55,11 @@ static struct tombstones_row *oldest(struct tombstones *t)
     return row;
 }
 
-static struct tombstones_row *add(struct tombstones *t)
+static struct tombstones_row *add(struct tombstones *t, uint64_t member)
 {
     if (t->count == TOMBSTONES_ROWS_MAX) {
-        return oldest(t);
+        struct tombstones_row *row = oldest(t);
+        memmove(row, row + 1, (size_t)(&t->rows[--t->count] - row) * sizeof *row);
     }
     if (t->count == t->capacity) {
         uint32_t capacity = t->capacity == 0 ? 8 : t->capacity * 2;
@@ -53,14 +70,29 @@ static struct tombstones_row *add(struct tombstones *t)
         t->rows = rows;
         t->capacity = capacity;
     }
-    return &t->rows[t->count++];
+    uint32_t at = position_of(t, member);
+    memmove(&t->rows[at + 1], &t->rows[at], (t->count++ - at) * sizeof *t->rows);
+    t->rows[at] = (struct tombstones_row){.member = member, .born = TOMBSTONES_UNBORN};
+    return &t->rows[at];
 }
 
-void tombstones_see(struct tombstones *t, uint64_t member, uint64_t host_now)
+/* Up to which epoch have those who are here all that we have? */
+static uint32_t floor_for_newcomer(const struct tombstones *t, uint64_t host_now, uint32_t horizon)
+{
+    uint32_t floor = horizon;
+    for (uint32_t i = 0; i < t->count; i++) {
+        const struct tombstones_row *row = &t->rows[i];
+        floor = row->epoch != 0 && row->epoch < floor && host_now - row->alive_at < TOMBSTONES_HERE_US ? row->epoch : floor;
+    }
+    return floor;
+}
+
+void tombstones_see(struct tombstones *t, uint64_t member, uint64_t host_now, uint32_t horizon)
 {
     struct tombstones_row *row = find(t, member);
-    if (row == NULL && (row = add(t)) != NULL) {
-        *row = (struct tombstones_row){.member = member, .born = TOMBSTONES_UNBORN};
+    if (row == NULL && (row = add(t, member)) != NULL) {
+        row->floor = floor_for_newcomer(t, host_now, horizon);
+        row->since = horizon;
     }
     if (row != NULL) {
         row->alive_at = host_now;
@@ -76,8 +108,9 @@ static void note_met(struct tombstones *t, struct tombstones_row *row, uint32_t 
 bool tombstones_recall(struct tombstones *t, uint64_t member, uint32_t met, uint64_t alive_at)
 {
     struct tombstones_row *row = find(t, member);
-    if (row == NULL && (row = add(t)) != NULL) {
-        *row = (struct tombstones_row){.member = member, .kept = met, .alive_at = alive_at, .born = TOMBSTONES_UNBORN};
+    if (row == NULL && (row = add(t, member)) != NULL) {
+        row->floor = row->kept = met;
+        row->alive_at = alive_at;
         note_met(t, row, met);
     }
     return row != NULL;
@@ -112,6 +145,7 @@ void tombstones_on_birth(struct tombstones *t, uint64_t member, uint32_t epoch)
 {
     struct tombstones_row *row = find(t, member);
     if (row != NULL) {
+        row->floor = row->since != 0 && epoch < row->floor ? epoch : row->floor; /* its disk is older than its visit */
         row->born = epoch;
         row->said = 0;
         row->is_current = true;
@@ -138,6 +172,9 @@ void tombstones_on_late(struct tombstones *t, uint32_t epoch)
         if (t->rows[i].epoch >= epoch) {
             t->rows[i].epoch = epoch - 1;
         }
+        if (t->rows[i].floor >= epoch) {
+            t->rows[i].floor = epoch - 1;
+        }
     }
     t->window_low = t->window_low >= epoch ? epoch - 1 : t->window_low;
 }
@@ -157,6 +194,14 @@ void tombstones_on_late_value(struct tombstones *t, uint32_t epoch)
     }
 }
 
+/* The epoch at which this member holds the line. */
+static uint32_t held_by(const struct tombstones_row *row, const struct tombstones_terms *terms)
+{
+    uint64_t forget = terms->forget_us / 1000 / MERKLE_EPOCH_MS;
+    uint32_t held = row->epoch > row->floor ? row->epoch : row->floor;
+    return row->since > held + forget ? row->since - (uint32_t)forget : held;
+}
+
 uint32_t tombstones_stable(const struct tombstones *t, const struct tombstones_terms *terms)
 {
     uint32_t stable = terms->horizon;
@@ -165,7 +210,7 @@ uint32_t tombstones_stable(const struct tombstones *t, const struct tombstones_t
         const struct tombstones_row *row = &t->rows[i];
         uint64_t away = terms->now - row->alive_at;
         if (away < terms->forget_us && !(terms->is_crowded && away > AWAY_US)) {
-            stable = row->epoch < stable ? row->epoch : stable;
+            stable = held_by(row, terms) < stable ? held_by(row, terms) : stable;
             is_alone = false;
         }
     }
@@ -187,6 +232,59 @@ bool tombstones_advance(struct tombstones *t, const struct tombstones_terms *ter
     return !terms->is_led && tombstones_adopt(t, hlc_of_ms(line_ms));
 }
 
+static bool is_forgotten(const struct tombstones_row *row, const struct tombstones_terms *terms)
+{
+    return terms->now - row->alive_at >= terms->forget_us && terms->now - row->alive_at >= TOMBSTONES_HERE_US;
+}
+
+static struct tombstones_row *older(struct tombstones_row *known, struct tombstones_row *row)
+{
+    return known == NULL || (int64_t)(row->alive_at - known->alive_at) < 0 ? row : known;
+}
+
+/* Jobs that come and go make room for each other, and do not displace a machine that was switched off. */
+static struct tombstones_row *find_surplus(struct tombstones *t, const struct tombstones_terms *terms)
+{
+    struct tombstones_row *first = NULL, *first_brief = NULL;
+    uint32_t all = 0, forgotten = 0, brief = 0;
+    for (uint32_t i = 0; i < t->count; i++) {
+        struct tombstones_row *row = &t->rows[i];
+        bool is_gone = is_forgotten(row, terms), is_brief = is_gone && row->since != 0 && row->met < row->since + BRIEF_EPOCHS;
+        if (row->met != 0) {
+            all++;
+            forgotten += is_gone;
+            brief += is_brief;
+            first = older(first, row);
+            first_brief = is_brief ? older(first_brief, row) : first_brief;
+        }
+    }
+    if (brief > TOMBSTONES_BRIEF_MAX) {
+        return first_brief;
+    }
+    return forgotten > TOMBSTONES_FORGOTTEN_MAX || all > TOMBSTONES_ROWS_MAX - ROWS_SPARE ? first : NULL;
+}
+
+void tombstones_tidy(struct tombstones *t, const struct tombstones_terms *terms)
+{
+    uint32_t count = 0;
+    if (t->tidied == terms->horizon) {
+        return;
+    }
+    t->tidied = terms->horizon;
+    for (uint32_t i = 0; i < t->count; i++) {
+        const struct tombstones_row *row = &t->rows[i];
+        if (row->met != 0 || row->kept != 0 || !is_forgotten(row, terms)) {
+            t->rows[count++] = *row;
+        }
+    }
+    t->count = count;
+    struct tombstones_row *row;
+    for (unsigned i = 0; i < DROPS_AT_ONCE && (row = find_surplus(t, terms)) != NULL; i++) {
+        row->met = 0;
+        t->has_news = t->has_news || row->kept != 0;
+    }
+}
+
 bool tombstones_adopt(struct tombstones *t, uint64_t line)
 {
     if (line <= t->purge_hlc) {
@@ -205,6 +303,8 @@ void tombstones_move_back(struct tombstones *t, uint64_t hlc, uint64_t ms)
     for (uint32_t i = 0; i < t->count; i++) {
         struct tombstones_row *row = &t->rows[i];
         row->epoch -= row->epoch > last ? by : 0;
+        row->floor -= row->floor > last ? by : 0;
+        row->since -= row->since > last ? by : 0;
         row->met -= row->met > last ? by : 0;
         t->met_most = row->met > t->met_most ? row->met : t->met_most;
     }

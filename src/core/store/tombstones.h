@@ -8,6 +8,9 @@
  * everybody tells and nobody takes back, all tombstones up to it go from tree, memory and disk. Who came later has no row of who was away then:
  * so whoever was here first moves the line, and the others follow.
  *
+ * A member with which we were never equal has a floor instead. It got its values from those who were here when it came, so it holds back only
+ * what these did not all have then. If it brought a disk, it holds back `forget_after` more at most. So brief members cannot stop the line.
+ *
  * A member away for longer than `forget_after` no longer holds the line back. When such a pair meets again, having last been equal before the
  * line, what only one of them has decides itself by that epoch: up to it both had it, so it was deleted since; later, it is news. But whoever
  * lost its disk since lacks everything and has deleted nothing: so each says when it came with nothing, and what was before that counts not.
@@ -18,6 +21,9 @@
 #include "core/base/memory.h"
 
 #define TOMBSTONES_ROWS_MAX 16384
+#define TOMBSTONES_FORGOTTEN_MAX 4096 /* rows of members that were away for longer than `forget_after` */
+#define TOMBSTONES_BRIEF_MAX 256      /* of these, rows of members that stayed for less than ten minutes */
+#define TOMBSTONES_HERE_US 30000000u  /* seen within this time: here */
 #define TOMBSTONES_MINUTE_MS 60000
 #define TOMBSTONES_UNBORN UINT32_MAX
 
@@ -25,6 +31,8 @@ struct tombstones_row {
     uint64_t member;   /* keyed digest of its name */
     uint64_t alive_at; /* host time */
     uint32_t epoch;    /* it has all that we have up to the end of this one; 0 = nobody knows */
+    uint32_t floor;    /* it has no value that a tombstone up to this epoch deletes */
+    uint32_t since;    /* our epoch when we first saw it; 0 = before this life */
     uint32_t met;      /* up to the end of this one both had the same when we last met; values that came late since, it never had */
     uint32_t kept;     /* of that, what is on disk: sync_points.c */
     uint32_t said;     /* and what it remembers of that; 0 = nothing */
@@ -35,15 +43,16 @@ struct tombstones_row {
 
 struct tombstones {
     const struct hearsay_allocator *memory;
-    struct tombstones_row *rows;
+    struct tombstones_row *rows; /* sorted by member */
     uint32_t count, capacity;
     uint64_t purge_hlc;   /* the line */
     uint64_t started_at;  /* host time */
     uint64_t window_at;   /* host time since when window_low is the least stable epoch */
     uint32_t window_low;
+    uint32_t tidied;      /* the epoch of the last tombstones_tidy */
     uint32_t met_most;    /* no row has met later */
     uint32_t late_least;  /* no value of an earlier epoch came late in this life */
-    uint32_t newest;      /* epoch of the newest entry */
+    uint32_t newest;      /* epoch of the newest entry or expiry */
     bool has_purged;      /* tombstones went, and the disk does not know the line yet */
     bool has_news;        /* somebody was found to have the newest entry, which no disk knows yet */
 };
@@ -60,7 +69,7 @@ void tombstones_init(struct tombstones *t, const struct hearsay_allocator *memor
 void tombstones_deinit(struct tombstones *t);
 
 /* The member is alive and holds the store. Without memory it is forgotten, as if it had been away. */
-void tombstones_see(struct tombstones *t, uint64_t member, uint64_t host_now);
+void tombstones_see(struct tombstones *t, uint64_t member, uint64_t host_now, uint32_t horizon);
 /* Known from a former life: when it was alive may lie before the host's first instant, so instants are compared by their distance. False
  * when memory is out. */
 bool tombstones_recall(struct tombstones *t, uint64_t member, uint32_t met, uint64_t alive_at);
@@ -92,6 +101,8 @@ void tombstones_on_late_value(struct tombstones *t, uint32_t epoch);
 uint32_t tombstones_stable(const struct tombstones *t, const struct tombstones_terms *terms);
 /* To be called every few seconds. True when the line has moved. */
 bool tombstones_advance(struct tombstones *t, const struct tombstones_terms *terms);
+/* Drops rows beyond the limits. A row that is on disk stays until the disk has been told. */
+void tombstones_tidy(struct tombstones *t, const struct tombstones_terms *terms);
 /* A member tells its line. True when it is ahead of ours and now ours too. */
 bool tombstones_adopt(struct tombstones *t, uint64_t line);
 /* Our clock was ahead by so much: what is beyond hlc was meant to be earlier. */

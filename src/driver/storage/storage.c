@@ -26,6 +26,7 @@ enum {
     STATEMENT_DELETE,
     STATEMENT_DEAD,
     STATEMENT_MEETING,
+    STATEMENT_FORGET,
     STATEMENT_STATE,
     STATEMENT_BEGIN,
     STATEMENT_COMMIT,
@@ -38,6 +39,7 @@ static const char *const statement_texts[STATEMENTS] = {
     [STATEMENT_DELETE] = "DELETE FROM packs WHERE id = ?1",
     [STATEMENT_DEAD] = "SELECT id FROM packs WHERE dies > 0 AND dies <= ?1 LIMIT 1",
     [STATEMENT_MEETING] = "INSERT OR REPLACE INTO meetings (member, epoch, seen, sum) VALUES (?1, ?2, ?3, ?4)",
+    [STATEMENT_FORGET] = "DELETE FROM meetings WHERE member = ?1",
     [STATEMENT_STATE] = "INSERT OR REPLACE INTO state (one, mark, purge, entries, total, sum) VALUES (?6, ?1, ?2, ?3, ?4, ?5)",
     [STATEMENT_BEGIN] = "BEGIN IMMEDIATE",
     [STATEMENT_COMMIT] = "COMMIT",
@@ -539,6 +541,11 @@ void storage_put(struct storage *s, const struct hearsay_entry *entry)
 void storage_put_meeting(struct storage *s, const struct hearsay_meeting *meeting)
 {
     if (s->has_failed) {
+        return;
+    }
+    if (meeting->epoch == 0) {
+        bind_number(s, STATEMENT_FORGET, 1, meeting->member);
+        run(s, STATEMENT_FORGET);
         return;
     }
     bind_number(s, STATEMENT_MEETING, 1, meeting->member);

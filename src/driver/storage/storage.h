@@ -42,6 +42,7 @@ void storage_begin(struct storage *storage);
 void storage_put(struct storage *storage, const struct hearsay_entry *entry);
 /* This key is about to be put: a hint, so that it need not be waited for then. */
 void storage_fetch(const struct storage *storage, struct hearsay_bytes key);
+/* Epoch 0 deletes the meeting. */
 void storage_put_meeting(struct storage *storage, const struct hearsay_meeting *meeting);
 /* When it answers true, all of it is on disk; mark 0 leaves that as it was. Tombstones and expired entries up to purge, which never goes back, are
  * buried or deleted, here or by storage_tidy. When it answers false, none of it is there after a crash either. */
