@@ -140,6 +140,9 @@ Starts a node and runs until it is interrupted.
 	Append every event as a JSON line; *-* is standard output. See *EVENT LOG*.
 *--record* _FILE_
 	Record every input on a tape for *hearsay sim replay*. It contains packets and events, but no keys.
+*--auto-reload*
+	Reload when a file of the configuration, a secret or the certificate changes. If the file of *--encrypt* changes, rotate the
+	key of the whole cluster to it. The data folder then keeps no keyring.
 *--leave-on-term*
 	Also leave gracefully on SIGTERM (*leave_on_terminate* in the configuration).
 *--set* _NAME=NUMBER_
@@ -244,6 +247,13 @@ change, or *watch* for a stream.
 Makes the agent leave the cluster gracefully and exit. Nobody reports it as failed.
 
 	hearsay leave
+
+## hearsay reload
+
+Makes the agent read its configuration again, as SIGHUP does, and names the settings that wait for a restart. The exit code is 1 if the
+configuration or the certificate is invalid.
+
+	hearsay reload
 
 ## hearsay force-leave [--prune] [--strict] NAME
 
@@ -591,7 +601,7 @@ systemd-resolved.
 # SIGNALS
 
 *SIGHUP*
-	Reload tags, event handlers, services, log level, *leave_on_terminate* and *skip_leave_on_interrupt* from the configuration, reopen the event log.
+	Reload tags, tokens, event handlers, services, log level, *leave_on_terminate* and *skip_leave_on_interrupt* from the configuration, reopen the event log.
 *SIGINT*
 	Leave gracefully and exit.
 *SIGTERM*

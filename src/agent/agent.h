@@ -44,9 +44,11 @@ enum agent_notice {
     AGENT_CHECK,    /* every one to three seconds: look for problems */
     AGENT_CHANGED,  /* something changed that a client may be waiting for */
     AGENT_NOTED,    /* agent->note is a line for the event log and the timeline */
-    AGENT_READING,  /* SIGHUP, on the thread of the disk queue: open files again; of the agent, use only the log */
+    AGENT_RELOAD_WANTED, /* by SIGHUP, a client or a changed file */
+    AGENT_READING,  /* then on the thread of the disk queue: open files again; of the agent, use only the log */
     AGENT_HANGUP,   /* then on the loop, also if the configuration is wrong */
     AGENT_RELOADED, /* agent->reloaded is what the files say now */
+    AGENT_RELOAD_DONE, /* well or not: the problems say how */
     AGENT_LEAVING,  /* the node is about to say goodbye */
     AGENT_STOPPING, /* the node is about to stop */
 };

@@ -9,10 +9,12 @@
 #include "agent/config/config.h"
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
+#include "common/address.h"
 #include "driver/seek.h"
 
 #define ALONE_ATTEMPTS 3 /* a second apart, since a name server may learn of the others a little later */
 #define JOIN_PATIENCE_MS 5000
+#define NAME_PATIENCE_MS 45000 /* a name may be unknown or outdated while its hosts start, and caches keep that for 30 s */
 
 static const struct hearsay_problem_kind alone = {
     "alone", HEARSAY_WARNING, false, "This is normal for the first or only agent. Otherwise check the addresses to join."};
@@ -74,6 +76,18 @@ static void report_not_joined(void *part)
                       joining->failure[0] == '\0' ? "nobody has answered" : joining->failure);
         agent_later(joining->agent, JOIN_PATIENCE_MS, report_not_joined, joining);
     }
+}
+
+static bool has_host_name(const struct words *peers)
+{
+    for (size_t i = 0; i < peers->count; i++) {
+        struct hearsay_address address;
+        const char *slash = strrchr(peers->at[i], '/');
+        if (!hearsay_address_parse(slash == NULL ? peers->at[i] : slash + 1, ADDRESS_DEFAULT_PORT, &address)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void on_member(void *agent, const struct hearsay_event *event)
@@ -233,7 +247,7 @@ void joining_start(struct joining *joining, struct agent *agent, struct words *f
     agent_listen(agent, EVENT(HEARSAY_CONFLICT_RESOLVED), on_conflict, agent);
     agent_listen(agent, EVENT(HEARSAY_MEMBER_JOIN), on_member, agent);
     agent_listen(agent, EVENT(HEARSAY_JOIN_RESULT), on_join_result, joining);
-    agent_later(agent, JOIN_PATIENCE_MS, report_not_joined, joining);
+    agent_later(agent, has_host_name(&agent->config->retry_join) ? NAME_PATIENCE_MS : JOIN_PATIENCE_MS, report_not_joined, joining);
     const struct words *start = &agent->config->start_join;
     agent->is_seeking = start->count + agent->config->retry_join.count > 0 || agent->config->discover != NULL;
     if (start->count > 0) {

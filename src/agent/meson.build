@@ -8,6 +8,7 @@ sqlite_dep = dependency('sqlite3', version : '>=3.35').partial_dependency(compil
 
 agent_sources = files(
   'agent.c',
+  'auto_reload.c',
   'autosave.c',
   'discovery.c',
   'dispatch.c',
@@ -17,6 +18,7 @@ agent_sources = files(
   'exposure.c',
   'preflight.c',
   'process.c',
+  'rekey.c',
   'reload.c',
   'support.c',
   'system.c',

@@ -4,6 +4,7 @@
  */
 #include "agent/process.h"
 
+#include "agent/auto_reload.h"
 #include "agent/autosave.h"
 #include "agent/base/loop_guard.h"
 #include "agent/config/credentials.h"
@@ -23,6 +24,7 @@
 #include "agent/peers/hearing.h"
 #include "agent/peers/recall.h"
 #include "agent/peers/vitals.h"
+#include "agent/rekey.h"
 #include "agent/reload.h"
 #include "agent/rpc/requests.h"
 #include "agent/rpc/server.h"
@@ -62,6 +64,8 @@ struct process {
     struct autosave autosave;
     struct joining joining;
     struct reload reload;
+    struct auto_reload auto_reload;
+    struct rekey rekey;
     struct server server;
     struct web web;
     struct dns dns;
@@ -175,7 +179,7 @@ static void on_signal(uv_signal_t *handle, int number)
     if (number == SIGHUP) {
         log_banner("==> Caught signal: hangup");
         if (p->agent.state == AGENT_IS_RUNNING) {
-            reload_start(&p->reload, &p->agent, p->flags);
+            agent_notify(&p->agent, AGENT_RELOAD_WANTED);
         }
         return;
     }
@@ -429,6 +433,11 @@ static void start(struct process *p)
         p->config.items_dir != NULL || p->config.event_log != NULL) {
         disk_queue_warm(&p->disk);
     }
+    reload_open(&p->reload, agent, p->flags);
+    if (p->config.reloads_itself) {
+        auto_reload_start(&p->auto_reload, agent, p->flags);
+        rekey_open(&p->rekey, agent);
+    }
     agent_trim(agent, 3000);
     p->checked_ms = uv_now(&p->loop);
     p->before_sleep.data = p;
@@ -457,6 +466,7 @@ static int run_process(struct process *p)
 {
     char error[512];
     size_t size = sizeof error;
+    auto_reload_init(&p->auto_reload);
     if (!setup_gather(p->flags, &p->config, error, size) || !setup_resolve(&p->config, error, size) || !open_log(p, error, size)) {
         credentials_name_originals(error, size);
         log_failure("%s", error);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * SIGHUP: tags, event handlers, services, log level and which signals leave come from the files again, and the event log is opened anew for those who
- * rotate it. A file that is wrong now changes nothing. What else was changed waits for a restart, and the log says so.
+ * A reload: tags, tokens, event handlers, services, log level and which signals leave come from the files again, and the event log is opened
+ * anew for those who rotate it. A file that is wrong now changes nothing. What else was changed waits for a restart, and the log says so.
  */
 #include "agent/reload.h"
 
@@ -49,6 +49,28 @@ static void apply(struct agent *agent, const struct config *fresh, const struct 
 static bool is_same_text(const char *a, const char *b)
 {
     return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
+}
+
+/* To add or drop a token needs a restart, since that decides who may listen where. */
+static void take_token(char **token, const char *fresh, const char *name)
+{
+    if (*token != NULL && fresh != NULL && strcmp(*token, fresh) != 0) {
+        secret_forget(*token);
+        *token = must(strdup(fresh));
+        log_put(LOG_INFO, "agent: the new %s is in use", name);
+    }
+}
+
+static void take_secrets(struct agent *agent, struct config *fresh)
+{
+    struct config *now = agent->config;
+    struct words files = now->secret_files;
+    take_token(&now->http_token, fresh->http_token, "http_token");
+    take_token(&now->http_read_token, fresh->http_read_token, "http_read_token");
+    take_token(&now->rpc_auth, fresh->rpc_auth, "rpc_auth");
+    agent->rpc_auth = now->rpc_auth;
+    now->secret_files = fresh->secret_files;
+    fresh->secret_files = files;
 }
 
 static bool is_same_list(const struct words *a, const struct words *b)
@@ -125,7 +147,7 @@ static void say_waiting(struct agent *agent, struct config *fresh, bool has_secr
         secret_forget(fresh->encrypt_key);
         fresh->encrypt_key = NULL;
     }
-    if (fresh->keyring_file == NULL && now->encrypt_key != NULL && now->data_dir != NULL) { /* the agent chose it at its start */
+    if (fresh->keyring_file == NULL && config_keeps_given_key(now)) { /* the agent chose it at its start */
         fresh->keyring_file = persist_keyring_path(now->data_dir);
     }
     for (size_t i = 0; i < config_field_count; i++) {
@@ -170,6 +192,9 @@ static void use_files(struct reload *r)
         return;
     }
     apply(agent, &r->fresh, &r->tags, r->has_runtime_tags);
+    if (r->can_start) {
+        take_secrets(agent, &r->fresh);
+    }
     agent->reloaded = &r->fresh;
     agent_notify(agent, AGENT_RELOADED);
     agent->reloaded = NULL;
@@ -194,6 +219,7 @@ static void on_files_read(struct disk_job *job)
         start_reading(r);
     } else if (is_running) {
         notify_send("READY=1");
+        agent_notify(r->agent, AGENT_RELOAD_DONE);
     }
 }
 
@@ -207,16 +233,21 @@ static void start_reading(struct reload *r)
     disk_queue_put(r->agent->disk, &r->job);
 }
 
-void reload_start(struct reload *r, struct agent *agent, const struct config *flags)
+static void start(void *part)
 {
+    struct reload *r = part;
     char state[64];
     snprintf(state, sizeof state, "RELOADING=1\nMONOTONIC_USEC=%llu", (unsigned long long)(uv_hrtime() / 1000));
     notify_send(state);
     log_put(LOG_INFO, "agent: Reloading configuration...");
     r->is_due_again = r->is_reading;
     if (!r->is_reading) {
-        r->agent = agent;
-        r->flags = flags;
         start_reading(r);
     }
+}
+
+void reload_open(struct reload *r, struct agent *agent, const struct config *flags)
+{
+    *r = (struct reload){.agent = agent, .flags = flags};
+    agent_on(agent, AGENT_RELOAD_WANTED, start, r);
 }

@@ -23,7 +23,7 @@ struct reload {
     bool can_start, has_runtime_tags;
 };
 
-/* flags: as they were given at the start. */
-void reload_start(struct reload *r, struct agent *agent, const struct config *flags);
+/* flags: as they were given at the start. From now on, AGENT_RELOAD_WANTED starts a reload. */
+void reload_open(struct reload *r, struct agent *agent, const struct config *flags);
 
 #endif

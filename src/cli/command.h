@@ -67,6 +67,7 @@ extern const struct command command_migrate_check;
 extern const struct command command_monitor;
 extern const struct command command_query;
 extern const struct command command_reachability;
+extern const struct command command_reload;
 extern const struct command command_repair;
 extern const struct command command_rtt;
 extern const struct command command_send;

@@ -34,6 +34,7 @@ const struct command *const command_all[] = {
     &command_monitor,
     &command_query,
     &command_reachability,
+    &command_reload,
     &command_repair,
     &command_rtt,
     &command_send,

@@ -28,6 +28,7 @@ cli_sources = files(
   'problem_text.c',
   'query.c',
   'reachability.c',
+  'reload.c',
   'roster.c',
   'rotation.c',
   'rtt.c',

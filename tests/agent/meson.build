@@ -43,7 +43,7 @@ if mhd_dep.found()
   test('agent host trouble', files('host_trouble.py'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
   test('agent service health', files('service_health.py'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
   test('agent ui', files('ui.py'), args : program, depends : [program, http_module], timeout : 600, priority : 20, suite : 'agent')
-  foreach name : ['http', 'http_kv', 'http_services', 'isolated', 'spread', 'tls']
+  foreach name : ['http', 'http_kv', 'http_services', 'isolated', 'reload', 'spread', 'tls']
     test('agent ' + name + (name == 'spread' ? ' of an event' : ''), files(name + '.sh'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
   endforeach
 endif

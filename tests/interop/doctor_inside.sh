@@ -22,7 +22,8 @@ for number in 1 2 3 4; do
     ip address add $net.$number/24 dev lo
     echo "$net.$number pod-$number.pods.test pods" >>"$work/hosts"
 done
-echo "$net.4 pair
+ip address add $net.7/24 dev lo
+echo "$net.7 pair
 $net.1 pair
 $net.1 one" >>"$work/hosts"
 echo 'multi on' >"$work/host.conf"
@@ -35,6 +36,12 @@ pod() { # NUMBER FLAGS...
     shift
     start "p$number" "$number" --encrypt "@$work/key" --label blue --retry-interval 1s "$@"
 }
+
+# A name may appear later, as at a cold start. An address at which nobody answers is a problem soon.
+ip address add $net.5/24 dev lo
+ip address add $net.6/24 dev lo
+pod 5 --retry-join not-yet
+pod 6 --retry-join $net.99
 
 pod 1 --retry-join one
 within 'the only agent says that it is alone' has_line "$work/p1.log" 'problem alone'
@@ -57,10 +64,10 @@ has_line "$work/out" "^note +nobody answers at $net.4:7946" || fail 'an address 
 has_line "$work/out" "$net.4:7946 is pod-4.pods.test" || fail 'the address has no name'
 "$HEARSAY" keys rotate "@$work/key" >"$work/out" 2>&1 || fail 'cannot rotate back'
 
-pod 4
-fourth=$pid
-finds split-brain '^problem +split brain, 2 views: .* \{p4\}' --encrypt "@$work/key" --label blue pair
-kill -9 "$fourth"
+pod 7
+stray=$pid
+finds split-brain '^problem +split brain, 2 views: .* \{p7\}' --encrypt "@$work/key" --label blue pair
+kill -9 "$stray"
 
 # Silence is no proof that the process has ended, but a refusal is.
 nft add chain ip broken in '{ type filter hook input priority 0; }'
@@ -75,3 +82,6 @@ kill -9 "$third"
 nft flush chain ip broken in
 finds down '^problem +p3 is down'
 has_line "$work/out" 'start it again' || fail 'a dead process needs a start'
+
+within 'p6 has not joined' has_line "$work/p6.log" 'problem not-joined'
+! has_line "$work/p5.log" 'problem not-joined' || fail 'no patience with DNS'

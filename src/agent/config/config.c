@@ -5,6 +5,7 @@
 #include "agent/config/config.h"
 
 #include "common/input/blanks.h"
+#include "common/input/secret.h"
 #include "common/rpc/switch.h"
 
 #include <hearsay/options.h>
@@ -65,6 +66,8 @@ const struct config_field config_fields[] = {
      "JSON configuration with Serf's key names (repeatable)", false},
     {NULL, "config-dir", CONFIG_WORDS, AT(files), NULL, "FOLDER",
      "every *.json in it, in lexical order (repeatable)", false},
+    {"auto_reload", "auto-reload", CONFIG_SWITCH, AT(reloads_itself), NULL, NULL,
+     "reload when a file changes; a changed key file rotates the key of the cluster", false},
     {"data_dir", "data-dir", CONFIG_TEXT, AT(data_dir), NULL, "FOLDER",
      "keeps the snapshot, the address book of members, and the store", false},
     {"store", "store", CONFIG_SWITCH, AT(is_storing), NULL, NULL, "hold a replica of the shared store", false},
@@ -185,6 +188,7 @@ void config_deinit(struct config *config)
     lists_free_words(&config->files);
     lists_free_words(&config->empty_folders);
     lists_free_words(&config->readable_secrets);
+    lists_free_words(&config->secret_files);
     lists_free_tags(&config->tags);
     free(config->numbers);
     *config = (struct config){0};
@@ -202,9 +206,21 @@ static void default_integer(int64_t *place, int64_t value)
     *place = *place < 0 ? value : *place;
 }
 
+/* Later, the secrets take the place of their paths. */
+static void note_secret_files(struct config *config)
+{
+    for (size_t i = 0; i < config_field_count; i++) {
+        const char *value = config_fields[i].kind == CONFIG_SECRET ? *(char **)place_of(config, &config_fields[i]) : NULL;
+        if (value != NULL && secret_is_path(value)) {
+            lists_add_word(&config->secret_files, secret_path(value));
+        }
+    }
+}
+
 void config_default(struct config *config)
 {
     char host[256] = "";
+    note_secret_files(config);
     if (gethostname(host, sizeof host - 1) == 0 && host[0] != '\0') {
         default_text(&config->node_name, host);
     }
@@ -231,6 +247,7 @@ void config_default(struct config *config)
     default_integer(&config->leaves_on_term, 0);
     default_integer(&config->stays_on_int, 0);
     default_integer(&config->rejoins, 0);
+    default_integer(&config->reloads_itself, 0);
     default_integer(&config->is_rpc_open, 0);
     default_integer(&config->mdns.has_no_ipv4, 0);
     default_integer(&config->mdns.has_no_ipv6, 0);

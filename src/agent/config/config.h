@@ -33,12 +33,13 @@ struct config {
     int64_t retry_interval_ms, retry_max, protocol, dns_ttl_ms;
     int64_t handler_timeout_ms, handler_limit, coalesce_period_ms, coalesce_quiet_ms, has_syslog;
     int64_t has_new_times; /* how Go writes moments; no message of Serf holds one */
-    int64_t is_storing, is_replaying, is_compressing, leaves_on_term, stays_on_int, rejoins, is_rpc_open;
+    int64_t is_storing, is_replaying, is_compressing, leaves_on_term, stays_on_int, rejoins, is_rpc_open, reloads_itself;
     struct words event_handlers, start_join, retry_join;
     struct words services; /* each a JSON object, as definition.h has it */
     struct words files; /* and folders, in the order given */
     struct taglist tags;
     struct words empty_folders;    /* from which nothing was read */
+    struct words secret_files;     /* from which secrets were read */
     struct words readable_secrets; /* files with a secret that every user can read */
     const char *overriding;        /* a file of the package that replaces a configured secret; NULL = none */
     struct config_number *numbers;
@@ -79,6 +80,12 @@ struct config_field {
 
 extern const struct config_field config_fields[];
 extern const size_t config_field_count;
+
+/* Does the data folder get a keyring, which begins with encrypt_key? With auto_reload, that key's own file decides. */
+static inline bool config_keeps_given_key(const struct config *config)
+{
+    return config->encrypt_key != NULL && config->data_dir != NULL && config->reloads_itself <= 0;
+}
 
 void config_init(struct config *config);
 /* Also wipes secrets. */

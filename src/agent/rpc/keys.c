@@ -323,8 +323,10 @@ void keys_save(const struct agent *agent, const char *path, agent_kept kept, voi
     struct hearsay_key keys[HEARSAY_KEYS_MAX];
     size_t count = 0;
     if (path == NULL) {
-        log_put(LOG_WARN, "agent: the keyring was changed, but not saved to a file: the change is lost when the agent stops;"
-                          " use --data-dir or --keyring-file");
+        if (agent->config == NULL || agent->config->reloads_itself <= 0) {
+            log_put(LOG_WARN, "agent: the keyring was changed, but not saved to a file: the change is lost when the agent stops;"
+                              " use --data-dir or --keyring-file");
+        }
         kept(user, NULL);
         return;
     }

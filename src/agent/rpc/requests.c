@@ -6,6 +6,7 @@
 
 #include "agent/config/secret.h"
 #include "agent/config/tags.h"
+#include "agent/log/problems.h"
 #include "agent/peers/documents.h"
 #include "agent/peers/survey.h"
 #include "agent/peers/verdicts.h"
@@ -159,6 +160,37 @@ static void tell_watchers(void *agent)
     catalog_tell_watchers(agent);
 }
 
+static bool reload(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    (void)body;
+    if (session->agent->state != AGENT_IS_RUNNING || session->agent->loop == NULL) {
+        session_reply(session, seq, "the agent is not running any more");
+        return true;
+    }
+    session->is_busy = session->is_reloading = true;
+    session->busy_seq = seq;
+    agent_notify(session->agent, AGENT_RELOAD_WANTED);
+    return true;
+}
+
+static void tell_reloaded(void *part)
+{
+    struct agent *agent = part;
+    const char *error = "", *waiting = "";
+    for (const struct hearsay_problem *p = problems_next(NULL); p != NULL; p = problems_next(p)) {
+        error = strcmp(p->kind->id, "config-invalid") == 0 || strcmp(p->kind->id, "certificate-not-loaded") == 0 ? p->text : error;
+        waiting = strcmp(p->kind->id, "restart-needed") == 0 ? p->text : waiting;
+    }
+    for (struct session *s = agent->sessions; s != NULL; s = s->next) {
+        if (s->is_reloading) {
+            s->is_reloading = false;
+            session_reply(s, s->busy_seq, error);
+            fields_put(&s->output, FIELDS(field_str("Waiting", waiting)));
+            session_ready(s);
+        }
+    }
+}
+
 void requests_open(struct agent *agent)
 {
     agent_listen(agent, EVENTS_ALL, on_event, agent);
@@ -166,6 +198,7 @@ void requests_open(struct agent *agent)
     agent_on(agent, AGENT_CHECK, poll_check, agent);
     item_requests_open(agent);
     agent_on(agent, AGENT_CHANGED, tell_watchers, agent);
+    agent_on(agent, AGENT_RELOAD_DONE, tell_reloaded, agent);
 }
 
 void requests_left(struct agent *agent)
@@ -270,6 +303,7 @@ static const struct request_kind kinds[] = {
     {"force-leave", true, force_leave},
     {"join", true, join},
     {"leave", false, leave},
+    {"reload", false, reload},
     {"tags", true, tags},
     {"tags-kept", false, tags_kept},
     {"members", false, views_members},

@@ -46,6 +46,7 @@ struct session {
     bool is_closing; /* send what is in output, then close */
     bool is_refused; /* there is no place: it is told so, and ends */
     bool is_leaving; /* it asked for the leave, and waits while it is busy */
+    bool is_reloading; /* the same for a reload */
     uint64_t busy_seq;
     struct subscription *subscriptions;
     uint32_t subscription_count;

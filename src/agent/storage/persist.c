@@ -96,7 +96,7 @@ static uint64_t mark_of(const struct hearsay_key *key)
 void persist_set_clocks(const struct persist *p, struct hearsay_options *options)
 {
     struct config *config = p->config;
-    if (config->keyring_file == NULL && config->encrypt_key != NULL && config->data_dir != NULL) {
+    if (config->keyring_file == NULL && config_keeps_given_key(config)) {
         config->keyring_file = persist_keyring_path(config->data_dir);
         persist_keyring_restore(config->keyring_file, options);
     }

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See auto_reload.h.
+ */
+#include "agent/auto_reload.h"
+
+#include "agent/config/config.h"
+#include "core/base/bytes.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <sys/stat.h>
+
+#define LOOK_EVERY_MS 1000
+
+static uint64_t sum_of_file(struct auto_reload *a, int folder, const char *path)
+{
+    struct stat s;
+    if (fstatat(folder, path, &s, 0) != 0 || !S_ISREG(s.st_mode)) {
+        return 0;
+    }
+    a->is_recent |=
+        s.st_ctim.tv_sec == a->begun_at.tv_sec ? s.st_ctim.tv_nsec > a->begun_at.tv_nsec : s.st_ctim.tv_sec > a->begun_at.tv_sec;
+    const uint64_t facts[] = {s.st_ino, (uint64_t)s.st_size, (uint64_t)s.st_ctim.tv_sec, (uint64_t)s.st_ctim.tv_nsec};
+    return bytes_hash(bytes_of(facts, sizeof facts), 1);
+}
+
+static uint64_t sum_of(struct auto_reload *a, const char *path)
+{
+    DIR *folder = opendir(path);
+    if (folder == NULL) {
+        return sum_of_file(a, AT_FDCWD, path);
+    }
+    uint64_t sum = 0;
+    for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
+        sum += fnmatch("*.json", entry->d_name, FNM_PERIOD) == 0 ? sum_of_file(a, dirfd(folder), entry->d_name) : 0;
+    }
+    closedir(folder);
+    return sum;
+}
+
+/* On the thread of the disk queue. */
+static bool look(struct disk_job *job)
+{
+    struct auto_reload *a = (struct auto_reload *)job;
+    a->seen = 1;
+    for (size_t i = 0; i < a->paths.count; i++) {
+        a->seen += sum_of(a, a->paths.at[i]);
+    }
+    return true;
+}
+
+static void start_looking(void *part);
+
+/* A change must last for two looks, so that nobody's half-written file is read. */
+static void on_looked(struct disk_job *job)
+{
+    struct auto_reload *a = (struct auto_reload *)job;
+    lists_free_words(&a->paths);
+    if (a->agent->state != AGENT_IS_RUNNING) {
+        return;
+    }
+    if (a->previous == 0 && !a->is_recent) {
+        a->loaded = a->seen;
+    }
+    if (a->seen != a->loaded && a->seen == a->previous) {
+        a->loaded = a->seen;
+        agent_notify(a->agent, AGENT_RELOAD_WANTED);
+    }
+    a->previous = a->seen;
+    agent_later(a->agent, LOOK_EVERY_MS, start_looking, a);
+}
+
+static void add_paths(struct words *paths, const struct words *more)
+{
+    for (size_t i = 0; i < more->count; i++) {
+        lists_add_word(paths, more->at[i]);
+    }
+}
+
+static void start_looking(void *part)
+{
+    struct auto_reload *a = part;
+    const struct config *config = a->agent->config;
+    add_paths(&a->paths, &a->flags->files);
+    add_paths(&a->paths, &config->secret_files);
+    if (config->http_tls_cert != NULL && config->http_tls_key != NULL) {
+        lists_add_word(&a->paths, config->http_tls_cert);
+        lists_add_word(&a->paths, config->http_tls_key);
+    }
+    a->job = (struct disk_job){.run = look, .done = on_looked};
+    disk_queue_put(a->agent->disk, &a->job);
+}
+
+void auto_reload_init(struct auto_reload *a)
+{
+    clock_gettime(CLOCK_REALTIME, &a->begun_at);
+}
+
+void auto_reload_start(struct auto_reload *a, struct agent *agent, const struct config *flags)
+{
+    a->agent = agent;
+    a->flags = flags;
+    start_looking(a);
+}

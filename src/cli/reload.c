@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * hearsay reload: what SIGHUP does, for containers without `kill`, and with the outcome.
+ */
+#include "cli/client.h"
+#include "cli/command.h"
+#include "cli/plain.h"
+#include "common/rpc/fields.h"
+
+#include <stdio.h>
+
+#define RELOAD_WAIT_MS 60000
+
+static int run(int count, char **arguments)
+{
+    (void)count;
+    (void)arguments;
+    struct client client;
+    struct hearsay_bytes answer = {NULL, 0}, waiting = {NULL, 0};
+    char text[1024];
+    if (!client_open(&client)) {
+        return EXIT_FAILED;
+    }
+    client.wait_ms = RELOAD_WAIT_MS;
+    client.unsupported = "this agent reloads only on SIGHUP: send it that signal";
+    bool is_done = client_ask(&client, "reload", bytes_of(NULL, 0)) && client_next(&client, &answer, false);
+    if (is_done) {
+        struct reader r = reader_of(answer);
+        puts("Configuration reloaded");
+        if (FIELDS_READ(&r, INTO("Waiting", &waiting)) && waiting.size > 0) {
+            plain_into(text, sizeof text, waiting);
+            plain_tame(text);
+            printf("%s Restart it.\n", text);
+        }
+    }
+    client_close(&client);
+    return is_done ? EXIT_DONE : EXIT_FAILED;
+}
+
+static const struct flag flags[] = {COMMAND_RPC_FLAGS, {.name = NULL}};
+
+const struct command command_reload = {
+    .name = "reload",
+    .summary = "make the agent read its configuration again",
+    .usage = "reload [flags]",
+    .text =
+        "  The agent reads its configuration, tokens and certificate again, as on SIGHUP. The command names the settings that wait for a\n"
+        "  restart, and fails if the configuration is invalid. Example: hearsay reload\n",
+    .flags = flags,
+    .run = run,
+};
