@@ -56,6 +56,20 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_piece_done(struct hearsay_nod
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_item_fallback(struct hearsay_node *node, uint64_t now, const char *name,
                                                                  const void *data, size_t size);
 
+/* The item has a manifest of version 2, so the node does not offer it to members that know only version 1. Call it right after
+ * hearsay_item_add. Errors: ITEMS_OFF, UNKNOWN_ITEM. */
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_item_set_extended(struct hearsay_node *node, uint64_t now, const char *id);
+
+/* From now on the node compares this wall clock with those of the members. Call it again when the clock was set. Errors: ITEMS_OFF. */
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_item_set_clock(struct hearsay_node *node, uint64_t now, uint64_t unix_ms);
+enum hearsay_item_clock {
+    HEARSAY_CLOCK_OWN = 0,    /* no majority confirms a time */
+    HEARSAY_CLOCK_ASKING = 1, /* the same, but the node has just started and expects answers */
+    HEARSAY_CLOCK_AGREED = 2  /* most of the clocks that the node knows show this time */
+};
+/* Writes the time by which to date items, or 0 before hearsay_item_set_clock. Returns where it comes from. */
+HEARSAY_API enum hearsay_item_clock hearsay_item_time(const struct hearsay_node *node, uint64_t now, uint64_t *unix_ms);
+
 /* The number of pieces of this item that are stored; 0 if the item is unknown or dropped. */
 HEARSAY_API uint32_t hearsay_item_pieces(const struct hearsay_node *node, const char *id);
 

@@ -35,7 +35,7 @@ core_sources = files(
   'sets/holders.c', 'sets/rebuild.c', 'sets/recent.c', 'sets/roots.c', 'sets/set_sync.c', 'sets/sets.c', 'sets/shipment.c',
   'node/set_calls.c', 'wire/set_message.c',
 
-  'items/announcer.c', 'items/downloads.c', 'items/inventory.c', 'items/swarm.c', 'items/transfer.c', 'items/uploads.c',
+  'items/announcer.c', 'items/downloads.c', 'items/inventory.c', 'items/item_clock.c', 'items/swarm.c', 'items/transfer.c', 'items/uploads.c',
   'node/item_calls.c', 'wire/item_message.c',
 
   'services/catalog.c', 'services/value.c',

@@ -15,7 +15,8 @@ driver_sources = files('../common/address.c', 'appender.c', 'bindings.c', 'bound
   'storage/uptime.c', '../common/text.c',
   '../common/expression.c', '../common/expression_parse.c',
   'uv_sets.c',
-  'items/item_files.c', 'items/item_host.c', 'items/item_list.c', 'items/manifest.c', 'worker.c',
+  'items/item_files.c', 'items/item_host.c', 'items/item_list.c', 'items/item_query.c', 'items/item_send.c', 'items/item_steps.c',
+  'items/item_task.c', 'items/item_tags.c', 'items/manifest.c', 'worker.c',
   'tape/inputs.c', 'joins.c', 'net/lookup.c', 'net/machine.c', 'net/names.c', 'net/packets.c', 'postbox.c', 'released.c', 'tape/replay.c', 'net/roaming.c', 'run.c', 'net/sockets.c', 'tape/tape.c')
 
 driver_lib = static_library('hearsay-driver', driver_sources, include_directories : [public, source], c_args : driver_arguments,

@@ -16,9 +16,14 @@
 
 static char checked[HEARSAY_ITEM_ID_DIGITS + 1], failure[600];
 
+static bool defers_install;
+
 static void note_item(struct told *told, const struct hearsay_event *event)
 {
-    (void)told;
+    if (event->type == HEARSAY_ITEM && defers_install) {
+        assert_true(hearsay_uv_report_item(told->uv, event->item, HEARSAY_INSTALL_RUNNING, NULL));
+        snprintf(checked, sizeof checked, "%s", event->item);
+    }
     if (event->type == HEARSAY_ITEM_CHECK) {
         snprintf(checked, sizeof checked, "%s", event->item);
     } else if (event->type == HEARSAY_ITEM_FAILED) {
@@ -68,6 +73,7 @@ static const struct hearsay_counters *counters(struct told *told)
 
 static int begin(void **state)
 {
+    defers_install = false;
     return system("rm -rf a b c && head -c 2000000 /dev/urandom >large && echo small >small") != 0 ? -1 : world_setup(state);
 }
 
@@ -131,7 +137,8 @@ static void items_expire_and_other_files_stay(void **state)
     tear_down(a);
     HOLDS_IN_SHELL("cmp small a/app && touch a/.hearsay/spool-1");
     start_with(w, 0, "items_max_age_s", 1);
-    world_until(w, system("[ \"$(find a -type f)\" = a/notes ] && grep -q mine a/notes") == 0);
+    world_until(w, system("[ \"$(find a -type f ! -name '*.manifest' ! -name '*.accepted')\" = a/notes ] && grep -q mine a/notes") == 0);
+    assert_int_equal(a->events[HEARSAY_ITEM_FAILED], 0);
 }
 
 static void the_first_format_of_the_folder_is_read(void **state)
@@ -142,6 +149,73 @@ static void the_first_format_of_the_folder_is_read(void **state)
     world_until(w, b->events[HEARSAY_ITEM] == 1);
     assert_int_equal(a->events[HEARSAY_ITEM], 0);
     HOLDS_IN_SHELL("[ \"$(cat b/motd)\" = hello ]");
+}
+
+static unsigned count_in_state(struct told *told, enum hearsay_item_state state)
+{
+    struct hearsay_item item;
+    unsigned count = 0;
+    for (size_t position = 0; hearsay_uv_next_item(told->uv, &position, &item);) {
+        count += item.state == state;
+    }
+    return count;
+}
+
+static void an_item_is_reported_until_it_is_installed(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start(w, 0);
+    defers_install = true;
+    send_file(a, "app", "small");
+    tear_down(a);
+    a = start(w, 0);
+    world_until(w, a->events[HEARSAY_ITEM] == 1);
+    assert_true(hearsay_uv_report_item(a->uv, checked, HEARSAY_INSTALL_DONE, NULL));
+    assert_false(hearsay_uv_report_item(a->uv, checked, HEARSAY_INSTALL_FAILED, "late"));
+    tear_down(a);
+    a = start(w, 0);
+    world_until(w, count_in_state(a, HEARSAY_ITEM_IS_KEPT) == 1);
+    assert_int_equal(a->events[HEARSAY_ITEM], 0);
+}
+
+static void a_node_knows_and_repairs_its_files(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start(w, 0), *b = start(w, 1);
+    HOLDS_IN_SHELL("echo mine >a/linked && ln a/linked a/twin");
+    send_file(a, "linked", "small");
+    assert_non_null(strstr(failure, "another file has its name"));
+    send_file(a, "app", "large");
+    world_until(w, b->events[HEARSAY_ITEM] == 1);
+    HOLDS_IN_SHELL("rm a/app && echo edited >b/app");
+    world_until(w, system("cmp -s large a/app && cmp -s large b/app") == 0);
+    assert_true(a->events[HEARSAY_ITEM] == 1 && b->events[HEARSAY_ITEM] == 1);
+    tear_down(b);
+    HOLDS_IN_SHELL("cp -R b c");
+    send_file(a, "app", "small");
+    struct told *c = start(w, 2);
+    world_until(w, c->events[HEARSAY_ITEM] == 1);
+    HOLDS_IN_SHELL("cmp small c/app && echo mine >mine && mv mine c/app");
+    world_until(w, count_in_state(c, HEARSAY_ITEM_IS_WAITING) == 1);
+    HOLDS_IN_SHELL("grep -q mine c/app");
+}
+
+static void an_older_version_does_not_return_after_eviction(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start_with(w, 0, "items_max_mib", 1), *b = start(w, 1);
+    send_file(a, "app", "small");
+    world_until(w, b->events[HEARSAY_ITEM] == 1);
+    tear_down(b);
+    send_file(a, "app", "small");
+    HOLDS_IN_SHELL("head -c 1048576 large >whole");
+    send_file(a, "other", "whole");
+    world_until(w, system("[ ! -e a/app ]") == 0);
+    tear_down(a);
+    a = start(w, 0);
+    b = start(w, 1);
+    world_until(w, count_in_state(a, HEARSAY_ITEM_IS_DROPPED) == 2 && b->events[HEARSAY_ITEM] == 1);
+    assert_int_equal(a->events[HEARSAY_ITEM] + a->events[HEARSAY_ITEM_FAILED], 0);
 }
 
 /* ---- a lying member ---- */
@@ -205,6 +279,9 @@ int main(void)
         FOLDER_TEST(a_changed_file_is_not_passed_on),
         FOLDER_TEST(items_expire_and_other_files_stay),
         FOLDER_TEST(the_first_format_of_the_folder_is_read),
+        FOLDER_TEST(an_item_is_reported_until_it_is_installed),
+        FOLDER_TEST(a_node_knows_and_repairs_its_files),
+        FOLDER_TEST(an_older_version_does_not_return_after_eviction),
         FOLDER_TEST(a_wrong_piece_is_not_stored),
         FOLDER_TEST(wrong_hashes_are_not_believed),
         FOLDER_TEST(a_name_cannot_leave_the_folder),

@@ -4,6 +4,7 @@
  */
 #include "driver/items/item_list.h"
 #include "property.h"
+#include "core/items/item_clock.h"
 #include "core/wire/item_message.h"
 
 #include <stdio.h>
@@ -28,11 +29,17 @@ static void the_id_covers_every_byte_and_names_stay_inside(struct rng *rng)
     for (size_t i = rng_below(rng, 5); i-- > 0;) {
         m.name[i] = letters[rng_below(rng, sizeof letters - 1)];
     }
+    snprintf(m.tags, sizeof m.tags, "%s", rng_below(rng, 2) == 0 ? "" : "role=web\nzone=a|b");
+    if (rng_below(rng, 2) == 0) {
+        manifest_set(&m, MANIFEST_KEEPS);
+    }
     manifest_finish(&m, bytes);
+    HOLDS(bytes[0] == (m.tags[0] == '\0' ? 1 : 2), "version %d", bytes[0]);
     size_t size = manifest_size(&m);
     bool is_inside = m.name[0] != '\0' && m.name[0] != '.' && strpbrk(m.name, "/\n") == NULL;
     HOLDS(manifest_decode(bytes_of(bytes, size), &read) == is_inside, "the name '%s'", m.name);
     HOLDS(strcmp(read.id, m.id) == 0 && strcmp(read.name, m.name) == 0 && read.size == m.size, "it was read differently");
+    HOLDS(strcmp(read.from, "n1") == 0 && strcmp(read.marks, m.marks) == 0 && strcmp(read.tags, m.tags) == 0, "its options differ");
     HOLDS(!manifest_decode(bytes_of(bytes, rng_below(rng, size)), &read), "a part was accepted");
     bytes[rng_below(rng, size)] ^= 1;
     (void)manifest_decode(bytes_of(bytes, size), &read);
@@ -48,6 +55,7 @@ static void manifests_alone_do_not_empty_the_folder(struct rng *rng)
         struct manifest m = {.size = i < 10 ? 100 : rng_below(rng, 250), .sent_ms = now_ms + i};
         bool is_for_now;
         snprintf(m.id, sizeof m.id, "%u", i);
+        snprintf(m.name, sizeof m.name, "%u", i);
         struct item_record *r = item_list_enter(&l, &m), *victim;
         r->is_accepted = i < 10;
         r->active_ms = now_ms;
@@ -64,12 +72,60 @@ static void manifests_alone_do_not_empty_the_folder(struct rng *rng)
     item_list_deinit(&l);
 }
 
+static void every_evicted_item_had_to_go(struct rng *rng)
+{
+    struct item_list l = {.bytes_max = 1000};
+    for (unsigned i = 0; i < 40; i++) {
+        struct manifest m = {.size = rng_below(rng, rng_below(rng, 2) == 0 ? 20 : 700), .sent_ms = i};
+        uint64_t smallest = UINT64_MAX, all = 0;
+        bool is_for_now, keeps = rng_below(rng, 8) == 0;
+        snprintf(m.id, sizeof m.id, "%u", i);
+        snprintf(m.name, sizeof m.name, "%u", (unsigned)rng_below(rng, 20));
+        snprintf(m.marks, sizeof m.marks, "%s", keeps ? "\tk" : "");
+        struct item_record *r = item_list_enter(&l, &m), *victim;
+        r->is_accepted = true;
+        r->is_on_disk = item_list_refusal(&l, r, 0, &is_for_now) == NULL;
+        while (r->is_on_disk && (victim = item_list_victim(&l, r, 0)) != NULL) {
+            HOLDS(keeps || !manifest_has(&victim->manifest, MANIFEST_KEEPS) || item_record_replaces(r, victim), "a kept item made room");
+            victim->is_on_disk = false;
+            smallest = victim->manifest.size < smallest ? victim->manifest.size : smallest;
+        }
+        for (size_t k = 0; k < l.count; k++) {
+            all += l.records[k]->is_on_disk ? l.records[k]->manifest.size : 0;
+        }
+        HOLDS(all <= l.bytes_max && smallest > l.bytes_max - all, "%u bytes are used, and %u went", (unsigned)all, (unsigned)smallest);
+    }
+    item_list_deinit(&l);
+}
+
+static void a_minority_of_wrong_clocks_changes_nothing(struct rng *rng)
+{
+    const uint64_t right_ms = 1800000000000, now = 5000000;
+    struct item_clock clock = {0};
+    uint32_t count = 3 + (uint32_t)rng_below(rng, ITEM_CLOCK_PEERS - 1), first_wrong = (uint32_t)rng_below(rng, count);
+    bool is_agreed;
+    for (uint32_t i = 0; i < count; i++) {
+        uint64_t unix_ms = (i + first_wrong) % count < (count - 1) / 2 ? rng_below(rng, 2 * right_ms) : right_ms + rng_below(rng, 100);
+        if (i == 0) {
+            item_clock_set(&clock, now, unix_ms);
+            HOLDS(item_clock_ms(&clock, now, &is_agreed) == unix_ms && !is_agreed, "one clock is a majority");
+        } else {
+            item_clock_hear(&clock, now, i, rng_next(rng)); /* only a member's last word counts */
+            item_clock_hear(&clock, now, i, unix_ms);
+        }
+    }
+    uint64_t found_ms = item_clock_ms(&clock, now, &is_agreed);
+    HOLDS(is_agreed && found_ms + 1100 > right_ms && found_ms < right_ms + 1100, "%u clocks: %llu", count, (unsigned long long)found_ms);
+}
+
 int main(int argc, char **argv)
 {
     static const struct property properties[] = {
         {"a message has its documented bytes", a_message_has_its_documented_bytes},
         {"the id covers every byte, and names stay inside", the_id_covers_every_byte_and_names_stay_inside},
         {"manifests alone do not empty the folder", manifests_alone_do_not_empty_the_folder},
+        {"every evicted item had to go", every_evicted_item_had_to_go},
+        {"a minority of wrong clocks changes nothing", a_minority_of_wrong_clocks_changes_nothing},
     };
     return property_main(argc, argv, properties, sizeof properties / sizeof properties[0]);
 }

@@ -7,6 +7,7 @@
 #include "core/spread/packing.h"
 
 #define INTERVAL_NEWS_US 5000u
+#define INTERVAL_ASKING_US 100000u
 #define INTERVAL_TRAFFIC_US 250000u
 #define INTERVAL_QUIET_US 2000000u
 #define NEWS_TOLD 16
@@ -64,7 +65,13 @@ static void send_entries(struct announcer *a, struct turn *turn, uint32_t slot, 
     uint8_t bytes[ITEM_MESSAGE_HEAD_BYTES + HEARSAY_NAME_MAX + ENTRIES_MAX * ITEM_MESSAGE_ENTRY_BYTES];
     struct writer w = writer_of(bytes, sizeof bytes);
     item_message_encode(&w, &(struct item_message){.kind = kind, .name = bytes_of_string(members_name(m, m->self))});
-    size_t beside = w.size + envelope_overhead(turn->envelope) + 5, most = ENTRIES_MAX;
+    bool has_clock = a->clock.started_at != 0;
+    if (has_clock) {
+        uint8_t entry[ITEM_MESSAGE_ENTRY_BYTES] = {[ITEM_MESSAGE_ID_BYTES] = ITEM_MESSAGE_CLOCK};
+        bytes_put_u64(entry, item_clock_own_ms(&a->clock, turn->host_now));
+        writer_put(&w, entry, sizeof entry);
+    }
+    size_t beside = w.size + envelope_overhead(turn->envelope) + 5, most = ENTRIES_MAX - (size_t)has_clock;
     while (most > 1 && beside + most * ITEM_MESSAGE_ENTRY_BYTES > turn->options->packet_bytes_max) {
         most--;
     }
@@ -73,11 +80,11 @@ static void send_entries(struct announcer *a, struct turn *turn, uint32_t slot, 
     for (size_t i = 0; i < count; i++) {
         struct inventory_item *item = chosen[i];
         writer_put(&w, item->id, sizeof item->id);
-        writer_u8(
-            &w, (uint8_t)((inventory_is_offered(item) ? ITEM_MESSAGE_OFFERS : 0) | (inventory_missing(item) > 0 ? ITEM_MESSAGE_LACKS : 0)));
+        int offer = item->is_extended ? ITEM_MESSAGE_OFFERS_EXTENDED : ITEM_MESSAGE_OFFERS;
+        writer_u8(&w, (uint8_t)((inventory_is_offered(item) ? offer : 0) | (inventory_missing(item) > 0 ? ITEM_MESSAGE_LACKS : 0)));
         item->news -= item->news > 0;
     }
-    if (count > 0 || kind == ITEM_MESSAGE_ANNOUNCE) {
+    if (count > 0 || has_clock || kind == ITEM_MESSAGE_ANNOUNCE) {
         struct hearsay_bytes message = writer_bytes(&w);
         packing_send_parts(turn, members_address(m, slot), &message, 1, !envelope_encrypts(turn->envelope));
         turn->counters->item_bytes_out += message.size;
@@ -104,6 +111,9 @@ void announcer_on_round(struct announcer *a, struct turn *turn)
     }
     inventory_sweep(a->inventory, turn);
     a->interval_us = 2 * a->interval_us < INTERVAL_QUIET_US ? 2 * a->interval_us : INTERVAL_QUIET_US;
+    if (a->interval_us > INTERVAL_ASKING_US && item_clock_is_asking(&a->clock, turn->host_now, UINT32_MAX)) {
+        a->interval_us = INTERVAL_ASKING_US;
+    }
     timers_set(turn->timers, &a->round, turn->now + a->interval_us);
 }
 
@@ -111,11 +121,16 @@ void announcer_on_round(struct announcer *a, struct turn *turn)
 
 static bool hear_entry(struct announcer *a, struct turn *turn, uint32_t slot, const uint8_t *id, uint8_t flags)
 {
+    if ((flags & ITEM_MESSAGE_CLOCK) != 0) {
+        item_clock_hear(&a->clock, turn->host_now, slot, bytes_get_u64(id));
+        return false;
+    }
     struct inventory_item *item = inventory_find(a->inventory, id);
     if (item != NULL && (flags & ITEM_MESSAGE_LACKS) != 0) {
         item->news |= 1;
     }
-    if ((flags & ITEM_MESSAGE_OFFERS) == 0 || (item == NULL && (item = inventory_enter(a->inventory, turn, id, slot)) == NULL)) {
+    bool is_offered = (flags & (ITEM_MESSAGE_OFFERS | ITEM_MESSAGE_OFFERS_EXTENDED)) != 0;
+    if (!is_offered || (item == NULL && (item = inventory_enter(a->inventory, turn, id, slot)) == NULL)) {
         return false;
     }
     if (item->state == INVENTORY_DROPPED && item->retry_at <= turn->now) {

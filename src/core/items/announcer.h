@@ -2,18 +2,20 @@
  *
  * Tells random members which items we offer and which we lack, and hears the same in reply. Rounds are quick after news and slow down by
  * doubling. They never stop, so members that join or return find what they missed. If the items do not fit into one packet, news come
- * first.
+ * first. Each packet also carries our wall clock.
  */
 #ifndef HEARSAY_ITEMS_ANNOUNCER_H
 #define HEARSAY_ITEMS_ANNOUNCER_H
 
 #include "core/items/inventory.h"
+#include "core/items/item_clock.h"
 #include "core/membership/abilities.h"
 
 struct announcer {
     struct membership *membership;
     struct abilities *abilities;
     struct inventory *inventory;
+    struct item_clock clock;
     struct timer round;
     uint64_t interval_us;
 };

@@ -30,6 +30,7 @@ struct inventory_item {
     uint8_t id[ITEM_MESSAGE_ID_BYTES];
     enum inventory_state state;
     bool is_withheld, is_manifest_taken;
+    bool is_extended; /* see hearsay_item_set_extended */
     uint32_t news;    /* so many more announcements prefer it */
     uint8_t failures; /* of the host */
     uint32_t size, pieces, stored_count;

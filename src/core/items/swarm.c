@@ -281,6 +281,40 @@ hearsay_err swarm_piece_done(struct swarm *s, struct turn *turn, uint32_t ticket
     return HEARSAY_OK;
 }
 
+hearsay_err swarm_set_extended(struct swarm *s, const char *id)
+{
+    struct inventory_item *item = find_by_text(s, id);
+    if (item == NULL) {
+        return why_not_found(s);
+    }
+    item->is_extended = true;
+    return HEARSAY_OK;
+}
+
+hearsay_err swarm_set_clock(struct swarm *s, const struct turn *turn, uint64_t unix_ms)
+{
+    if (s == NULL) {
+        return HEARSAY_ERR_ITEMS_OFF;
+    }
+    item_clock_set(&s->announcer.clock, turn->host_now, unix_ms);
+    return HEARSAY_OK;
+}
+
+enum hearsay_item_clock swarm_time(const struct swarm *s, uint64_t host_now, uint64_t *unix_ms)
+{
+    bool is_agreed = false;
+    if (s == NULL || s->announcer.clock.started_at == 0) {
+        *unix_ms = 0;
+        return HEARSAY_CLOCK_OWN;
+    }
+    *unix_ms = item_clock_ms(&s->announcer.clock, host_now, &is_agreed);
+    if (is_agreed) {
+        return HEARSAY_CLOCK_AGREED;
+    }
+    return item_clock_is_asking(&s->announcer.clock, host_now, members_count_others(s->members, false)) ? HEARSAY_CLOCK_ASKING
+                                                                                                        : HEARSAY_CLOCK_OWN;
+}
+
 uint32_t swarm_pieces(const struct swarm *s, const char *id)
 {
     const struct inventory_item *item = find_by_text(s, id);

@@ -24,6 +24,9 @@ hearsay_err swarm_add(struct swarm *s, struct turn *turn, const char *id, uint32
 hearsay_err swarm_accept(struct swarm *s, struct turn *turn, const char *id);
 hearsay_err swarm_drop(struct swarm *s, struct turn *turn, const char *id, enum hearsay_drop why);
 hearsay_err swarm_piece_done(struct swarm *s, struct turn *turn, uint32_t ticket, bool is_ok, struct hearsay_bytes bytes);
+hearsay_err swarm_set_extended(struct swarm *s, const char *id);
+hearsay_err swarm_set_clock(struct swarm *s, const struct turn *turn, uint64_t unix_ms);
+enum hearsay_item_clock swarm_time(const struct swarm *s, uint64_t host_now, uint64_t *unix_ms);
 uint32_t swarm_pieces(const struct swarm *s, const char *id);
 
 #endif

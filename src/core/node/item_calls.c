@@ -57,6 +57,22 @@ hearsay_err hearsay_item_fallback(struct hearsay_node *node, uint64_t now, const
     return end_item_turn(node, large_events_send_fallback(events, node_begin(node, now), bytes_of_string(name), item));
 }
 
+hearsay_err hearsay_item_set_extended(struct hearsay_node *node, uint64_t now, const char *id)
+{
+    (void)node_begin(node, now);
+    return end_item_turn(node, swarm_set_extended(node->swarm, id));
+}
+
+hearsay_err hearsay_item_set_clock(struct hearsay_node *node, uint64_t now, uint64_t unix_ms)
+{
+    return end_item_turn(node, swarm_set_clock(node->swarm, node_begin(node, now), unix_ms));
+}
+
+enum hearsay_item_clock hearsay_item_time(const struct hearsay_node *node, uint64_t now, uint64_t *unix_ms)
+{
+    return swarm_time(node->swarm, now, unix_ms);
+}
+
 uint32_t hearsay_item_pieces(const struct hearsay_node *node, const char *id)
 {
     return swarm_pieces(node->swarm, id);

@@ -25,8 +25,8 @@ enum item_message_kind {
     ITEM_MESSAGE_WANT = 7, /* number: flags; body: piece numbers */
     ITEM_MESSAGE_PIECE = 8 /* number: the piece; body: its bytes */
 };
-/* Flags of an entry. */
-enum { ITEM_MESSAGE_OFFERS = 1, ITEM_MESSAGE_LACKS = 2 };
+/* Flags of an entry. Nodes of 0.2.0 ignore the last two: an offer with a manifest of version 2, and a wall clock in place of the id. */
+enum { ITEM_MESSAGE_OFFERS = 1, ITEM_MESSAGE_LACKS = 2, ITEM_MESSAGE_OFFERS_EXTENDED = 4, ITEM_MESSAGE_CLOCK = 8 };
 /* Flags of WANT. */
 enum { ITEM_MESSAGE_ACKS = 1, ITEM_MESSAGE_WITHHOLDS = 2 };
 

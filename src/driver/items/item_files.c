@@ -13,6 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define CLOCK_TICK_NS 20000000 /* the times of files are no finer */
+
 /* ---- paths and plain files ---- */
 
 static const char *work_path(const struct item_files *f, const char *id, const char *ending, char path[PATH_MAX])
@@ -129,6 +131,19 @@ void item_files_close(struct item_files *f)
 
 /* ---- pieces ---- */
 
+static int64_t modified_ns_of(const struct stat *status)
+{
+    return (int64_t)((uint64_t)status->st_mtim.tv_sec * 1000000000 + (uint64_t)status->st_mtim.tv_nsec);
+}
+
+static bool is_unchanged(const struct item_files *f, const struct manifest *m, int64_t modified_ns)
+{
+    char path[PATH_MAX];
+    struct stat data;
+    return modified_ns != 0 && stat(item_files_data_path(f, m, path), &data) == 0 && modified_ns_of(&data) == modified_ns &&
+           (uint64_t)data.st_size == m->size;
+}
+
 static int check_piece(const struct item_files *f, const struct manifest *m, uint32_t piece, const uint8_t *bytes)
 {
     uint8_t expected[MANIFEST_HASH_BYTES], actual[MANIFEST_HASH_BYTES];
@@ -169,10 +184,10 @@ int item_files_read_fresh(const struct item_files *f, const struct manifest *m, 
     return read_work_file(f, m->id, ".data", bytes, manifest_piece_size(m, piece), (size_t)piece * HEARSAY_PIECE_BYTES);
 }
 
-int item_files_read(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes)
+int item_files_read(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes, int64_t modified_ns)
 {
     int error = item_files_read_fresh(f, m, piece, bytes);
-    return error != 0 || piece == HEARSAY_PIECE_MANIFEST ? error : check_piece(f, m, piece, bytes);
+    return error != 0 || piece == HEARSAY_PIECE_MANIFEST || is_unchanged(f, m, modified_ns) ? error : check_piece(f, m, piece, bytes);
 }
 
 int item_files_write(const struct item_files *f, const struct manifest *m, uint32_t piece, const uint8_t *bytes)
@@ -185,31 +200,173 @@ int item_files_write(const struct item_files *f, const struct manifest *m, uint3
     return fd < 0 ? errno : close_after(fd, write_fully(fd, bytes, manifest_piece_size(m, piece), (size_t)piece * HEARSAY_PIECE_BYTES));
 }
 
-/* ---- publishing and removing ---- */
+/* ITEM_FILES_WRONG unless the file is exactly the item. With `stored` it goes on after a wrong piece, and sets the bits of the others. */
+static int verify_file(struct item_files *f, const struct manifest *m, const char *path, uint8_t *stored, int64_t *modified_ns)
+{
+    struct stat status;
+    if (lstat(path, &status) != 0 || !S_ISREG(status.st_mode) || (uint64_t)status.st_size != m->size) {
+        return ITEM_FILES_WRONG;
+    }
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd < 0) {
+        return errno;
+    }
+    uint8_t *bytes = malloc(HEARSAY_PIECE_BYTES);
+    int result = bytes == NULL ? ENOMEM : 0;
+    for (uint32_t piece = 0; piece < manifest_pieces(m) && (result == 0 || (result < 0 && stored != NULL)); piece++) {
+        int error = f->is_cancelled ? ECANCELED : read_fully(fd, bytes, manifest_piece_size(m, piece), (size_t)piece * HEARSAY_PIECE_BYTES);
+        error = error != 0 ? error : check_piece(f, m, piece, bytes);
+        if (error == 0 && stored != NULL) {
+            stored[piece / 8] |= (uint8_t)(1u << piece % 8);
+        }
+        result = error != 0 ? error : result;
+    }
+    free(bytes);
+    *modified_ns = modified_ns_of(&status);
+    return close_after(fd, result);
+}
 
-int item_files_publish(const struct item_files *f, const struct manifest *m)
+/* ---- names: a file belongs to an item if it is its data, or has its hashes ---- */
+
+static bool is_same_file(int folder, const char *name, const struct stat *file)
+{
+    struct stat other;
+    return fstatat(folder, name, &other, AT_SYMLINK_NOFOLLOW) == 0 && other.st_ino == file->st_ino && other.st_dev == file->st_dev;
+}
+
+static bool is_copy_of(struct item_files *f, const struct manifest *m, const char *path)
+{
+    int64_t modified_ns;
+    return !manifest_has(m, MANIFEST_WITHDRAWS) && verify_file(f, m, path, NULL, &modified_ns) == 0;
+}
+
+static bool has_ending(const char *name, const char *ending)
+{
+    return strlen(name) > HEARSAY_ITEM_ID_DIGITS && strcmp(name + HEARSAY_ITEM_ID_DIGITS, ending) == 0;
+}
+
+static bool is_linked_data(const struct item_files *f, const struct stat *file)
+{
+    char path[PATH_MAX];
+    bool is_found = false;
+    DIR *work = opendir(work_path(f, "", "", path));
+    if (work == NULL) {
+        return false;
+    }
+    for (const struct dirent *entry; !is_found && (entry = readdir(work)) != NULL;) {
+        is_found = has_ending(entry->d_name, ".data") && is_same_file(dirfd(work), entry->d_name, file);
+    }
+    closedir(work);
+    return is_found;
+}
+
+/* Does the file that has m's name belong to any version of it? */
+static bool is_some_version(struct item_files *f, const struct manifest *m, const struct stat *file)
+{
+    char path[PATH_MAX];
+    struct manifest other;
+    bool is_found = is_linked_data(f, file);
+    DIR *work = is_found ? NULL : opendir(work_path(f, "", "", path));
+    if (work == NULL) {
+        return is_found;
+    }
+    for (const struct dirent *entry; !is_found && (entry = readdir(work)) != NULL;) {
+        is_found = has_ending(entry->d_name, ".manifest") && load_manifest(f, entry->d_name, &other) == 0 &&
+                   strcmp(other.name, m->name) == 0 && is_copy_of(f, &other, item_files_public_path(f, m, path));
+    }
+    closedir(work);
+    return is_found;
+}
+
+static int link_name(const struct item_files *f, const struct manifest *m)
 {
     char data[PATH_MAX], name[PATH_MAX], path[PATH_MAX];
+    unlink(work_path(f, "link", "", path));
+    int error = link(item_files_data_path(f, m, data), path) != 0 || rename(path, item_files_public_path(f, m, name)) != 0 ? errno : 0;
+    unlink(path); /* rename leaves it if both are the same file */
+    return error;
+}
+
+/* It leaves another version alone, which a newer item may just have put there. */
+static void restore_name(struct item_files *f, const struct manifest *m, struct item_facts *facts)
+{
+    char data[PATH_MAX], name[PATH_MAX];
     struct stat there;
-    if (lstat(item_files_public_path(f, m, name), &there) == 0 && (!S_ISREG(there.st_mode) || there.st_nlink < 2)) {
+    bool is_missing = lstat(item_files_public_path(f, m, name), &there) != 0;
+    if (manifest_has(m, MANIFEST_WITHDRAWS) || (!is_missing && is_same_file(AT_FDCWD, item_files_data_path(f, m, data), &there))) {
+        return;
+    }
+    if (is_missing || is_copy_of(f, m, name)) {
+        facts->name_error = link_name(f, m);
+        facts->is_restored = is_missing && facts->name_error == 0;
+    } else if (!is_some_version(f, m, &there)) {
+        facts->name_error = EEXIST;
+    }
+}
+
+int item_files_check(struct item_files *f, const struct manifest *m, struct item_facts *facts)
+{
+    char path[PATH_MAX];
+    int error = is_unchanged(f, m, facts->modified_ns) ? 0 : verify_file(f, m, item_files_data_path(f, m, path), NULL, &facts->modified_ns);
+    if (error == 0) {
+        restore_name(f, m, facts);
+    }
+    return error;
+}
+
+/* ---- publishing and removing ---- */
+
+/* Dates the data back a little, so that even an edit right now changes its time. Returns that time, or 0. */
+static int64_t date_data_back(const char *path)
+{
+    struct stat data;
+    if (stat(path, &data) != 0) {
+        return 0;
+    }
+    int64_t ns = modified_ns_of(&data) - CLOCK_TICK_NS;
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = (time_t)(ns / 1000000000), .tv_nsec = (long)(ns % 1000000000)}};
+    return utimensat(AT_FDCWD, path, times, 0) == 0 && stat(path, &data) == 0 ? modified_ns_of(&data) : 0;
+}
+
+int item_files_publish(struct item_files *f, const struct manifest *m, struct item_facts *facts)
+{
+    char name[PATH_MAX], path[PATH_MAX];
+    struct stat there;
+    bool withdraws = manifest_has(m, MANIFEST_WITHDRAWS);
+    bool is_foreign = lstat(item_files_public_path(f, m, name), &there) == 0 && !is_some_version(f, m, &there);
+    if (is_foreign && !withdraws) {
         return EEXIST;
     }
-    int error = sync_path(item_files_data_path(f, m, data));
+    facts->modified_ns = date_data_back(item_files_data_path(f, m, path));
+    int error = sync_path(path);
     error = error != 0 ? error : sync_path(work_path(f, m->id, ".manifest", path));
-    unlink(work_path(f, "link", "", path));
-    if (error == 0 && (link(data, path) != 0 || rename(path, name) != 0)) {
-        error = errno;
+    if (error == 0 && !withdraws) {
+        error = has_work_file(f, m->id, ".accepted") ? 0 : save_work_file(f, m->id, ".pending", NULL, 0);
+        error = error != 0 ? error : link_name(f, m);
+    } else if (error == 0 && !is_foreign) {
+        unlink(name);
     }
-    unlink(path); /* rename leaves it if both are the same file */
+    facts->is_pending = has_work_file(f, m->id, ".pending");
     error = error != 0 ? error : save_work_file(f, m->id, ".accepted", NULL, 0);
     error = error != 0 ? error : sync_path(f->folder);
     return error != 0 ? error : sync_path(work_path(f, "", "", path));
 }
 
+void item_files_note_installed(const struct item_files *f, const struct manifest *m)
+{
+    char path[PATH_MAX];
+    unlink(work_path(f, m->id, ".pending", path));
+}
+
+int item_files_refuse(const struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded)
+{
+    int error = save_work_file(f, m->id, ".refused", NULL, 0);
+    return error != 0 ? error : save_work_file(f, m->id, ".manifest", encoded.data, encoded.size);
+}
+
 static void unlink_if_same(int folder, const char *name, const struct stat *data)
 {
-    struct stat other;
-    if (fstatat(folder, name, &other, AT_SYMLINK_NOFOLLOW) == 0 && other.st_ino == data->st_ino && other.st_dev == data->st_dev) {
+    if (is_same_file(folder, name, data)) {
         unlinkat(folder, name, 0);
     }
 }
@@ -222,14 +379,27 @@ static void remove_data(const struct item_files *f, const struct manifest *m)
         unlink_if_same(AT_FDCWD, item_files_public_path(f, m, name), &data);
     }
     unlink(path);
-    unlink(work_path(f, m->id, ".accepted", path));
 }
 
-void item_files_remove(const struct item_files *f, const struct manifest *m)
+void item_files_evict(struct item_files *f, const struct manifest *m)
 {
-    char path[PATH_MAX];
+    char name[PATH_MAX];
+    struct stat there;
     remove_data(f, m);
-    unlink(work_path(f, m->id, ".manifest", path));
+    if (has_work_file(f, m->id, ".accepted") && lstat(item_files_public_path(f, m, name), &there) == 0 && !is_linked_data(f, &there) &&
+        is_copy_of(f, m, name)) {
+        unlink(name);
+    }
+}
+
+void item_files_remove(struct item_files *f, const struct manifest *m)
+{
+    static const char *const endings[] = {".accepted", ".pending", ".manifest", ".refused"};
+    char path[PATH_MAX];
+    item_files_evict(f, m);
+    for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
+        unlink(work_path(f, m->id, endings[i], path));
+    }
 }
 
 /* ---- what an earlier run left ---- */
@@ -249,7 +419,16 @@ static void remove_leftover(const struct item_files *f, int work, const char *na
     unlinkat(work, name, 0);
 }
 
-void item_files_list(const struct item_files *f, void (*visit)(void *context, const struct manifest *m, bool is_accepted), void *context)
+static struct item_facts facts_of(const struct item_files *f, const struct manifest *m)
+{
+    return (struct item_facts){.has_data = has_work_file(f, m->id, ".data"),
+                               .is_published = has_work_file(f, m->id, ".accepted"),
+                               .is_refused = has_work_file(f, m->id, ".refused"),
+                               .is_pending = has_work_file(f, m->id, ".pending")};
+}
+
+void item_files_list(const struct item_files *f, void (*visit)(void *context, const struct manifest *m, struct item_facts facts),
+                     void *context)
 {
     char path[PATH_MAX];
     DIR *work = opendir(work_path(f, "", "", path));
@@ -261,33 +440,14 @@ void item_files_list(const struct item_files *f, void (*visit)(void *context, co
         int error = load_manifest(f, entry->d_name, &m);
         if (error == ITEM_FILES_WRONG) {
             remove_leftover(f, dirfd(work), entry->d_name);
-        } else if (error == 0 && strcmp(entry->d_name + HEARSAY_ITEM_ID_DIGITS, ".manifest") == 0) {
-            visit(context, &m, has_work_file(f, m.id, ".accepted"));
+        } else if (error == 0 && has_ending(entry->d_name, ".manifest")) {
+            visit(context, &m, facts_of(f, &m));
         }
     }
     closedir(work);
 }
 
-/* ITEM_FILES_WRONG unless the file is exactly the item. */
-static int find_stored(struct item_files *f, const struct manifest *m, uint8_t *stored)
-{
-    char path[PATH_MAX];
-    struct stat data;
-    if (stat(item_files_data_path(f, m, path), &data) != 0 || (uint64_t)data.st_size != m->size) {
-        return ITEM_FILES_WRONG;
-    }
-    uint8_t *bytes = malloc(HEARSAY_PIECE_BYTES);
-    int result = bytes == NULL ? ENOMEM : 0;
-    for (uint32_t piece = 0; piece < manifest_pieces(m) && result <= 0; piece++) {
-        int error = f->is_cancelled ? ECANCELED : item_files_read(f, m, piece, bytes);
-        stored[piece / 8] |= (uint8_t)((error == 0) << piece % 8);
-        result = error != 0 ? error : result;
-    }
-    free(bytes);
-    return result;
-}
-
-static int reserve_space(const struct item_files *f, const struct manifest *m)
+static int reserve_space(struct item_files *f, const struct manifest *m)
 {
     bool is_new = !has_work_file(f, m->id, ".data");
     int fd = open_work_file(f, m->id, ".data", O_RDWR | O_CREAT);
@@ -296,26 +456,42 @@ static int reserve_space(const struct item_files *f, const struct manifest *m)
     }
     int error = m->size == 0 ? 0 : posix_fallocate(fd, 0, (off_t)m->size);
     error = close_after(fd, error == 0 && ftruncate(fd, (off_t)m->size) != 0 ? errno : error);
-    if (error != 0 && is_new) {
-        item_files_remove(f, m); /* a part of the space would keep the disk full */
+    if (error != 0 && is_new && has_work_file(f, m->id, ".accepted")) { /* a part of the space would keep the disk full */
+        remove_data(f, m);
+    } else if (error != 0 && is_new) {
+        item_files_remove(f, m);
     }
     return error;
 }
 
-int item_files_prepare(struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded, uint8_t *stored, bool *is_accepted)
+/* The size of a file needs no room on a full disk. */
+static uint32_t count_start(const struct item_files *f, const struct manifest *m)
 {
+    char path[PATH_MAX];
+    struct stat pending;
+    bool is_counted = stat(work_path(f, m->id, ".pending", path), &pending) == 0 && truncate(path, pending.st_size + 1) == 0;
+    return is_counted ? (uint32_t)pending.st_size + 1 : 0;
+}
+
+int item_files_prepare(struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded, uint8_t *stored,
+                       struct item_facts *facts)
+{
+    char path[PATH_MAX];
     struct manifest found;
     (void)make_work_folder(f);
     int error = encoded.size > 0 ? save_work_file(f, m->id, ".manifest", encoded.data, encoded.size) : load_manifest(f, m->id, &found);
     if (error != 0) {
         return error;
     }
-    *is_accepted = has_work_file(f, m->id, ".accepted");
-    error = find_stored(f, m, stored);
-    if (error == ITEM_FILES_WRONG && *is_accepted) { /* a user may have moved and edited this file, so never write into it */
+    *facts = facts_of(f, m);
+    error = verify_file(f, m, item_files_data_path(f, m, path), stored, &facts->modified_ns);
+    facts->is_whole = error == 0 && facts->is_published;
+    if (facts->is_whole) {
+        facts->starts = count_start(f, m);
+        restore_name(f, m, facts);
+    } else if (error == ITEM_FILES_WRONG && facts->is_published) { /* a user may have moved and edited this file, so never write into it */
         remove_data(f, m);
         memset(stored, 0, ITEM_FILES_BITMAP_BYTES);
-        *is_accepted = false;
     }
     return error == ITEM_FILES_WRONG ? reserve_space(f, m) : error;
 }
@@ -349,7 +525,7 @@ static int hash_and_copy(struct item_files *f, struct manifest *m, int from, int
 
 static int import_from(struct item_files *f, struct manifest *m, int from, bool takes_file, uint64_t most)
 {
-    struct stat status;
+    struct stat status, after;
     if (fstat(from, &status) != 0 || !S_ISREG(status.st_mode)) {
         return EINVAL;
     }
@@ -358,11 +534,10 @@ static int import_from(struct item_files *f, struct manifest *m, int from, bool 
         return EFBIG;
     }
     (void)make_work_folder(f);
-    if (takes_file) {
-        return hash_and_copy(f, m, from, -1);
-    }
-    int to = open_work_file(f, "copy", "", O_WRONLY | O_CREAT | O_TRUNC);
-    return to < 0 ? errno : close_after(to, hash_and_copy(f, m, from, to));
+    int to = takes_file ? -1 : open_work_file(f, "copy", "", O_WRONLY | O_CREAT | O_TRUNC);
+    int error = takes_file ? hash_and_copy(f, m, from, -1) : to < 0 ? errno : close_after(to, hash_and_copy(f, m, from, to));
+    bool has_changed = fstat(from, &after) == 0 && (after.st_size != status.st_size || modified_ns_of(&after) != modified_ns_of(&status));
+    return has_changed ? ETXTBSY : error;
 }
 
 int item_files_import(struct item_files *f, struct manifest *m, const char *source, bool takes_file, uint64_t most)
@@ -376,7 +551,7 @@ int item_files_import(struct item_files *f, struct manifest *m, const char *sour
     }
     if (error != 0) {
         unlink(ours);
-        item_files_remove(f, m);
+        unlink(work_path(f, m->id, ".manifest", data));
     }
     return error;
 }

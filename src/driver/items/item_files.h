@@ -5,7 +5,9 @@
  *
  *     .hearsay/ID.manifest   the manifest
  *     .hearsay/ID.data       the item at its full size; the hashes show which pieces it has
- *     .hearsay/ID.accepted   an empty file
+ *     .hearsay/ID.accepted   empty: the item has had its name. It stays with the manifest when only the data is removed
+ *     .hearsay/ID.pending    the item is not installed yet; the size counts the starts since
+ *     .hearsay/ID.refused    empty: the item was dated ahead
  *     NAME                   a hard link to the data of an accepted item
  */
 #ifndef HEARSAY_DRIVER_ITEM_FILES_H
@@ -26,6 +28,16 @@ struct item_files {
     atomic_bool is_cancelled; /* long work ends early */
 };
 
+/* What the folder says about an item. */
+struct item_facts {
+    bool has_data, is_published, is_refused, is_pending;
+    bool is_whole;       /* it was published, and its data is verified */
+    bool is_restored;    /* its name was missing, and is back */
+    int name_error;      /* why it does not have its name. EEXIST: another file has it */
+    uint32_t starts;     /* of the node while the item was pending */
+    int64_t modified_ns; /* of the verified data */
+};
+
 /* Creates and locks the folder. EWOULDBLOCK: another node uses it. */
 int item_files_open(struct item_files *f, const char *folder);
 void item_files_close(struct item_files *f);
@@ -33,17 +45,28 @@ const char *item_files_data_path(const struct item_files *f, const struct manife
 const char *item_files_public_path(const struct item_files *f, const struct manifest *m, char path[PATH_MAX]);
 
 /* Visits the items of an earlier run, and removes what belongs to none. */
-void item_files_list(const struct item_files *f, void (*visit)(void *context, const struct manifest *m, bool is_accepted), void *context);
-/* Makes an item of a file, and sets m->size and m->id. EFBIG: it is larger than `most`. EINVAL: it is not a regular file. */
+void item_files_list(const struct item_files *f, void (*visit)(void *context, const struct manifest *m, struct item_facts facts),
+                     void *context);
+/* Makes an item of a file, and sets m->size and m->id. EFBIG: it is larger than `most`. EINVAL: it is not a regular file.
+ * ETXTBSY: it changed meanwhile. */
 int item_files_import(struct item_files *f, struct manifest *m, const char *source, bool takes_file, uint64_t most);
 /* Saves the encoded manifest unless it is empty, reserves the space, and sets the bits of the pieces that are there. */
-int item_files_prepare(struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded, uint8_t *stored, bool *is_accepted);
-int item_files_read(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes);
+int item_files_prepare(struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded, uint8_t *stored,
+                       struct item_facts *facts);
+/* Verifies a published item unless its data still has facts->modified_ns, and restores its name. */
+int item_files_check(struct item_files *f, const struct manifest *m, struct item_facts *facts);
+/* Verifies the piece unless the data still has this time of modification, which may be 0. */
+int item_files_read(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes, int64_t modified_ns);
 /* Skips the hash, for pieces that were just verified and that no user can reach yet. */
 int item_files_read_fresh(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes);
 int item_files_write(const struct item_files *f, const struct manifest *m, uint32_t piece, const uint8_t *bytes);
 /* Makes the item durable and gives it its name. EEXIST: a file of that name is not an item. */
-int item_files_publish(const struct item_files *f, const struct manifest *m);
-void item_files_remove(const struct item_files *f, const struct manifest *m);
+int item_files_publish(struct item_files *f, const struct manifest *m, struct item_facts *facts);
+void item_files_note_installed(const struct item_files *f, const struct manifest *m);
+int item_files_refuse(const struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded);
+/* Removes the data and its name. */
+void item_files_evict(struct item_files *f, const struct manifest *m);
+/* Also removes the record. */
+void item_files_remove(struct item_files *f, const struct manifest *m);
 
 #endif

@@ -5,335 +5,21 @@
  */
 #include "driver/items/item_host.h"
 
-#include "driver/driver.h"
-#include "driver/items/item_files.h"
-#include "driver/items/item_list.h"
-#include "driver/worker.h"
+#include "driver/items/item_send.h"
+#include "driver/items/item_steps.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define EXPIRY_EVERY_MS 1000
-#define FALLBACK_MAX ((size_t)1 << 20)
-#define REPLACED "a newer item has this name"
+#define TICK_MS 1000
+#define TICK_ASKING_MS 50
+#define CHECK_EVERY_MS 2000
+#define CHECKS_AT_ONCE 32
+#define TRUSTED_MS 600000 /* for so long a verified file is served without hashing, unless it was modified */
+#define AHEAD "it is dated more than 10 minutes ahead: set the clocks of this node and of the sender, and send the right version again"
 
-struct item_host {
-    struct hearsay_uv *uv;
-    struct item_files files;
-    struct item_list list;
-    struct worker pieces, wholes;
-    uv_timer_t expiry;
-    bool judges_all;
-    bool (*judges_item)(struct hearsay_uv *uv, const char *name, void *user);
-    char self[256];
-    uint64_t attempts, last_sent_ms;
-    uint32_t tickets;
-};
-
-struct item_task {
-    struct worker_task work; /* first */
-    struct item_host *host;
-    struct manifest manifest;
-    uint64_t attempt;
-    uint32_t ticket; /* of the node's job, or of hearsay_uv_send_item; 0 = none */
-    uint32_t piece;
-    bool takes_file, is_accepted;
-    int error;
-    size_t size;
-    uint8_t bytes[];
-};
-
-static uint64_t item_clock_ms(void)
-{
-    uv_timeval64_t now = {0};
-    (void)uv_gettimeofday(&now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_usec / 1000;
-}
-
-/* ---- the node and the application ---- */
-
-static hearsay_err item_input(struct item_host *h, struct input input)
-{
-    return h->uv->door.is_stopping ? HEARSAY_ERR_LEFT : door_call(&h->uv->door, &input, NULL);
-}
-
-static void end_job(struct item_host *h, uint32_t ticket, bool is_ok)
-{
-    (void)item_input(h, (struct input){.kind = INPUT_PIECE_DONE, .number = ticket, .flag = is_ok});
-}
-
-static void drop_in_node(struct item_host *h, const char *id, enum hearsay_drop why)
-{
-    (void)item_input(h, (struct input){.kind = INPUT_ITEM_DROP, .text = id, .number = why});
-}
-
-static bool add_to_node(struct item_host *h, const struct item_record *r, const uint8_t *stored)
-{
-    struct input input = {.kind = INPUT_ITEM_ADD, .text = r->manifest.id, .number = r->manifest.size, .flag = r->is_withheld};
-    input.bytes = (struct hearsay_bytes){stored, (manifest_pieces(&r->manifest) + 7) / 8};
-    return item_input(h, input) == HEARSAY_OK;
-}
-
-static void report_item(struct item_host *h, const struct manifest *m, struct hearsay_event event)
-{
-    event.item = m->id;
-    event.name = m->name;
-    event.from = m->from;
-    event.bytes = m->size;
-    event.is_ok = event.type != HEARSAY_ITEM_FAILED;
-    if (h->uv->on_event != NULL && !h->uv->door.is_stopping) {
-        h->uv->on_event(h->uv, &event, h->uv->user);
-    }
-}
-
-static void report_item_failure(struct item_host *h, const struct manifest *m, uint32_t ticket, const char *text)
-{
-    report_item(h, m, (struct hearsay_event){.type = HEARSAY_ITEM_FAILED, .ticket = ticket, .text = text});
-}
-
-/* ---- tasks ---- */
-
-/* With room for `size` bytes; r may be NULL. NULL if memory is out. */
-static struct item_task *new_item_task(struct item_host *h, const struct item_record *r, size_t size, void (*work)(void *),
-                                       void (*done)(void *))
-{
-    struct item_task *t = malloc(sizeof *t + size);
-    if (t != NULL) {
-        *t = (struct item_task){.work = {NULL, work, done}, .host = h, .size = size};
-    }
-    if (t != NULL && r != NULL) {
-        t->manifest = r->manifest;
-        t->attempt = r->attempt;
-        t->is_accepted = r->is_accepted;
-    }
-    return t;
-}
-
-/* NULL if the item was given up meanwhile. */
-static struct item_record *record_of_task(const struct item_task *t)
-{
-    struct item_record *r = item_list_find(&t->host->list, t->manifest.id);
-    return r != NULL && r->attempt == t->attempt ? r : NULL;
-}
-
-/* ---- giving up ---- */
-
-static void run_remove(void *task)
-{
-    const struct item_task *t = task;
-    item_files_remove(&t->host->files, &t->manifest);
-}
-
-/* state is WAITING, which keeps the files, or REJECTED or DROPPED. */
-static void give_up_item(struct item_host *h, struct item_record *r, enum hearsay_item_state state, const char *problem)
-{
-    bool is_for_now = state == HEARSAY_ITEM_IS_WAITING;
-    struct item_task *t = r->is_on_disk && !is_for_now ? new_item_task(h, r, 0, run_remove, NULL) : NULL;
-    if (t != NULL) {
-        r->is_on_disk = false;
-        worker_put(&h->wholes, &t->work);
-    }
-    r->is_accepted = r->is_accepted && r->state == HEARSAY_ITEM_IS_KEPT; /* then it still replaces older ones */
-    r->state = state;
-    r->attempt = ++h->attempts;
-    snprintf(r->problem, sizeof r->problem, "%s", problem);
-    drop_in_node(h, r->manifest.id,
-                 is_for_now                          ? HEARSAY_DROP_FOR_NOW
-                 : state == HEARSAY_ITEM_IS_REJECTED ? HEARSAY_DROP_INVALID
-                                                     : HEARSAY_DROP_UNWANTED);
-}
-
-/* ticket: of hearsay_uv_send_item. Nobody else has such an item, so waiting is of no use. */
-static void fail_item(struct item_host *h, struct item_record *r, uint32_t ticket, int error)
-{
-    char problem[sizeof r->problem];
-    const char *cause = error == EEXIST             ? "another file has its name; move that file away"
-                        : error == ITEM_FILES_WRONG ? "its manifest is damaged"
-                                                    : strerror(error);
-    snprintf(problem, sizeof problem, "cannot store it in items_dir: %s%s", cause, error == ENOSPC ? "; free some space" : "");
-    give_up_item(h, r, ticket == 0 ? HEARSAY_ITEM_IS_WAITING : HEARSAY_ITEM_IS_DROPPED, problem);
-    report_item_failure(h, &r->manifest, ticket, r->problem);
-}
-
-static void on_item_expiry(uv_timer_t *timer)
-{
-    struct item_host *h = timer->data;
-    uint64_t now_ms = item_clock_ms();
-    for (size_t i = h->list.count; i-- > 0 && item_list_is_expired(&h->list, h->list.records[i], now_ms);) {
-        if (h->list.records[i]->is_on_disk) {
-            give_up_item(h, h->list.records[i], HEARSAY_ITEM_IS_DROPPED, "it expired (items_max_age_s)");
-        }
-    }
-}
-
-/* Makes room for the item, or gives it up. */
-static bool admit_item(struct item_host *h, struct item_record *r, uint32_t ticket)
-{
-    uint64_t now_ms = item_clock_ms();
-    bool is_for_now = false, is_replaced = item_list_is_replaced(&h->list, r);
-    const char *refusal = is_replaced ? REPLACED : item_list_refusal(&h->list, r, now_ms, &is_for_now);
-    if (refusal != NULL) {
-        give_up_item(h, r, is_for_now && ticket == 0 ? HEARSAY_ITEM_IS_WAITING : HEARSAY_ITEM_IS_DROPPED, refusal);
-        if (!is_replaced || ticket != 0) {
-            report_item_failure(h, &r->manifest, ticket, refusal);
-        }
-        return false;
-    }
-    for (struct item_record *victim; (victim = item_list_victim(&h->list, r, now_ms)) != NULL; victim->is_on_disk = false) {
-        give_up_item(h, victim, HEARSAY_ITEM_IS_DROPPED, "it made room for another item (items_max_mib, or 1024 items)");
-    }
-    r->state = HEARSAY_ITEM_IS_FETCHING;
-    r->attempt = ++h->attempts;
-    r->active_ms = now_ms;
-    r->is_on_disk = true;
-    r->problem[0] = '\0';
-    return true;
-}
-
-/* ---- publishing ---- */
-
-static void run_publish(void *task)
-{
-    struct item_task *t = task;
-    for (uint32_t piece = 0; (size_t)piece * HEARSAY_PIECE_BYTES < t->size && t->error == 0; piece++) {
-        t->error = item_files_read(&t->host->files, &t->manifest, piece, t->bytes + (size_t)piece * HEARSAY_PIECE_BYTES);
-    }
-    t->error = t->error != 0 ? t->error : item_files_publish(&t->host->files, &t->manifest);
-}
-
-static bool offer_own_item(struct item_host *h, const struct item_record *r, const struct item_task *t)
-{
-    uint8_t all[ITEM_FILES_BITMAP_BYTES];
-    memset(all, 0xff, sizeof all);
-    if (t->size == r->manifest.size) {
-        (void)item_input(h, (struct input){.kind = INPUT_ITEM_FALLBACK, .text = r->manifest.name, .bytes = {t->bytes, t->size}});
-    }
-    return add_to_node(h, r, all);
-}
-
-static void drop_older_versions(struct item_host *h, const struct manifest *m)
-{
-    for (size_t i = 0; i < h->list.count; i++) {
-        struct item_record *r = h->list.records[i];
-        if (r->is_on_disk && manifest_is_newer(m, &r->manifest) && strcmp(m->name, r->manifest.name) == 0) {
-            give_up_item(h, r, HEARSAY_ITEM_IS_DROPPED, REPLACED);
-        }
-    }
-}
-
-static void on_published(void *task)
-{
-    const struct item_task *t = task;
-    struct item_host *h = t->host;
-    struct item_record *r = record_of_task(t);
-    char path[PATH_MAX];
-    if (r == NULL) {
-        if (t->ticket != 0) {
-            report_item_failure(h, &t->manifest, t->ticket, "the limits of items_dir removed it at once: raise them");
-        }
-    } else if (t->error != 0 || (t->ticket != 0 && !offer_own_item(h, r, t))) {
-        fail_item(h, r, t->ticket, t->error != 0 ? t->error : ENOMEM);
-    } else {
-        r->state = HEARSAY_ITEM_IS_KEPT;
-        drop_older_versions(h, &t->manifest);
-        item_files_public_path(&h->files, &t->manifest, path);
-        report_item(h, &t->manifest, (struct hearsay_event){.type = HEARSAY_ITEM, .ticket = t->ticket, .path = path});
-    }
-}
-
-/* The task of our own small item also reads it, for members without items. False if the item was given up. */
-static bool publish_item(struct item_host *h, struct item_record *r, uint32_t ticket)
-{
-    if (item_list_is_replaced(&h->list, r)) {
-        give_up_item(h, r, HEARSAY_ITEM_IS_DROPPED, REPLACED);
-        return false;
-    }
-    size_t size = ticket != 0 && r->manifest.size <= FALLBACK_MAX ? (size_t)r->manifest.size : 0;
-    struct item_task *t = new_item_task(h, r, size, run_publish, on_published);
-    if (t == NULL) {
-        give_up_item(h, r, HEARSAY_ITEM_IS_WAITING, strerror(ENOMEM));
-        return false;
-    }
-    r->is_accepted = true;
-    t->ticket = ticket;
-    worker_put(&h->wholes, &t->work);
-    (void)item_input(h, (struct input){.kind = INPUT_ITEM_ACCEPT, .text = r->manifest.id});
-    return true;
-}
-
-/* The node says that an item is whole only while a task finishes. */
-static void on_item_whole(struct item_host *h, struct item_record *r)
-{
-    char path[PATH_MAX];
-    if (r->is_accepted) {
-        return;
-    }
-    if (!r->is_withheld) {
-        (void)publish_item(h, r, 0);
-        return;
-    }
-    r->state = HEARSAY_ITEM_IS_CHECKING;
-    report_item(h, &r->manifest,
-                (struct hearsay_event){.type = HEARSAY_ITEM_CHECK, .path = item_files_data_path(&h->files, &r->manifest, path)});
-}
-
-bool hearsay_uv_judge_item(struct hearsay_uv *uv, const char *id, bool is_valid)
-{
-    struct item_record *r = uv->items == NULL || id == NULL ? NULL : item_list_find(&uv->items->list, id);
-    if (r == NULL || r->state != HEARSAY_ITEM_IS_CHECKING || r->is_accepted) {
-        return false;
-    }
-    if (is_valid) {
-        (void)publish_item(uv->items, r, 0);
-    } else {
-        give_up_item(uv->items, r, HEARSAY_ITEM_IS_REJECTED, "");
-    }
-    return true;
-}
-
-/* ---- preparing: the task's bytes are a bitmap, then the encoded manifest ---- */
-
-static void run_prepare(void *task)
-{
-    struct item_task *t = task;
-    struct hearsay_bytes encoded = {t->bytes + ITEM_FILES_BITMAP_BYTES, t->size - ITEM_FILES_BITMAP_BYTES};
-    memset(t->bytes, 0, ITEM_FILES_BITMAP_BYTES);
-    t->error = item_files_prepare(&t->host->files, &t->manifest, encoded, t->bytes, &t->is_accepted);
-}
-
-static void on_prepared(void *task)
-{
-    const struct item_task *t = task;
-    struct item_host *h = t->host;
-    struct item_record *r = record_of_task(t);
-    if (r != NULL && t->error == 0) {
-        r->is_accepted = t->is_accepted;
-        r->state = r->is_accepted ? HEARSAY_ITEM_IS_KEPT : HEARSAY_ITEM_IS_FETCHING;
-        r->is_withheld = !r->is_accepted && (h->judges_item == NULL ? h->judges_all : h->judges_item(h->uv, r->manifest.name, h->uv->user));
-    }
-    if (r != NULL && (t->error != 0 || !add_to_node(h, r, t->bytes))) {
-        fail_item(h, r, 0, t->error != 0 ? t->error : ENOMEM);
-    }
-    if (t->ticket != 0) {
-        end_job(h, t->ticket, true);
-    }
-}
-
-static void prepare_item(struct item_host *h, struct item_record *r, struct hearsay_bytes encoded, uint32_t ticket)
-{
-    struct item_task *t = new_item_task(h, r, ITEM_FILES_BITMAP_BYTES + encoded.size, run_prepare, on_prepared);
-    if (t == NULL) {
-        fail_item(h, r, 0, ENOMEM);
-        end_job(h, ticket, true);
-        return;
-    }
-    if (encoded.size > 0) {
-        memcpy(t->bytes + ITEM_FILES_BITMAP_BYTES, encoded.data, encoded.size);
-    }
-    t->ticket = ticket;
-    worker_put(&h->wholes, &t->work);
-}
+/* ---- manifests ---- */
 
 static void run_decode(void *task)
 {
@@ -343,20 +29,49 @@ static void run_decode(void *task)
     t->error = strcmp(announced.id, t->manifest.id) != 0 ? ITEM_FILES_WRONG : is_sound ? 0 : EINVAL;
 }
 
+static void run_refuse(void *task)
+{
+    struct item_task *t = task;
+    t->error = item_files_refuse(&t->host->files, &t->manifest, (struct hearsay_bytes){t->bytes, t->size});
+}
+
+/* If other clocks confirm ours, the sender's is wrong, and the item is refused for good. Otherwise it waits. */
+static bool refuse_if_ahead(struct item_host *h, struct item_record *r, struct hearsay_bytes encoded)
+{
+    enum hearsay_item_clock source;
+    if (r->is_refused) {
+        item_give_up(h, r, HEARSAY_ITEM_IS_DROPPED, AHEAD);
+        return true;
+    }
+    if (r->is_on_disk || !item_list_is_ahead(&h->list, r, item_cluster_ms(h, &source))) {
+        return false;
+    }
+    struct item_task *t = source == HEARSAY_CLOCK_AGREED ? item_task_create(h, r, encoded.size, run_refuse, NULL) : NULL;
+    item_give_up(h, r, t != NULL ? HEARSAY_ITEM_IS_DROPPED : HEARSAY_ITEM_IS_WAITING, AHEAD);
+    if (t != NULL) {
+        r->is_refused = true;
+        memcpy(t->bytes, encoded.data, encoded.size);
+        worker_put(&h->wholes, &t->work);
+    }
+    item_report_failure(h, &r->manifest, 0, AHEAD);
+    return true;
+}
+
 static void on_decoded(void *task)
 {
     const struct item_task *t = task;
     struct item_host *h = t->host;
-    struct item_record *r = t->error == 0 ? item_list_enter(&h->list, &t->manifest) : NULL;
+    struct hearsay_bytes encoded = {t->bytes, t->size};
+    struct item_record *r = t->error == 0 ? item_enter(h, &t->manifest) : NULL;
     bool is_resuming = r != NULL && r->state < HEARSAY_ITEM_IS_WAITING; /* we found it on disk, and add it when it is verified */
-    if (r != NULL && !is_resuming && admit_item(h, r, 0)) {
-        prepare_item(h, r, (struct hearsay_bytes){t->bytes, t->size}, t->ticket);
+    if (r != NULL && !is_resuming && (item_list_is_replaced(&h->list, r) || !refuse_if_ahead(h, r, encoded)) && item_admit(h, r, 0)) {
+        item_prepare(h, r, encoded, t->ticket);
         return;
     }
     if (t->error == EINVAL) {
-        drop_in_node(h, t->manifest.id, HEARSAY_DROP_INVALID);
+        item_drop_in_node(h, t->manifest.id, HEARSAY_DROP_INVALID);
     }
-    end_job(h, t->ticket, t->error != ITEM_FILES_WRONG);
+    item_end_job(h, t->ticket, t->error != ITEM_FILES_WRONG);
 }
 
 /* ---- pieces ---- */
@@ -370,30 +85,30 @@ static void run_write(void *task)
 static void on_piece_saved(void *task)
 {
     const struct item_task *t = task;
-    struct item_record *r = record_of_task(t);
+    struct item_record *r = item_task_record(t);
     if (r != NULL && t->error == 0) {
-        r->active_ms = item_clock_ms();
+        r->active_ms = item_steady_ms(t->host);
     } else if (r != NULL && t->error != ITEM_FILES_WRONG) {
-        fail_item(t->host, r, 0, t->error);
+        item_fail(t->host, r, 0, t->error);
     }
-    end_job(t->host, t->ticket, t->error == 0);
+    item_end_job(t->host, t->ticket, t->error == 0);
 }
 
 static void run_read(void *task)
 {
     struct item_task *t = task;
-    t->error = (t->is_accepted ? item_files_read : item_files_read_fresh)(&t->host->files, &t->manifest, t->piece, t->bytes);
+    const struct item_files *files = &t->host->files;
+    t->error = t->facts.is_published ? item_files_read(files, &t->manifest, t->piece, t->bytes, t->facts.modified_ns)
+                                     : item_files_read_fresh(files, &t->manifest, t->piece, t->bytes);
 }
 
 static void on_piece_loaded(void *task)
 {
     const struct item_task *t = task;
     struct item_host *h = t->host;
-    struct item_record *r = t->error == ITEM_FILES_WRONG || t->error == ENOENT || t->error == ENODATA ? record_of_task(t) : NULL;
+    struct item_record *r = item_is_damage(t->error) ? item_task_record(t) : NULL;
     if (r != NULL) {
-        give_up_item(h, r, HEARSAY_ITEM_IS_WAITING, "");
-        report_item_failure(h, &r->manifest, 0, "its file was changed or damaged, so the node fetches it again");
-        prepare_item(h, r, (struct hearsay_bytes){NULL, 0}, 0);
+        item_fetch_again(h, r);
     }
     (void)item_input(
         h, (struct input){
@@ -408,20 +123,22 @@ static void start_job(struct item_host *h, struct item_record *r, const struct h
     struct item_task *t = NULL;
     snprintf(named.id, sizeof named.id, "%s", job->name);
     if (is_new) {
-        t = new_item_task(h, &(struct item_record){.manifest = named}, job->payload.size, run_decode, on_decoded);
+        t = item_task_create(h, &(struct item_record){.manifest = named}, job->payload.size, run_decode, on_decoded);
     } else if (r != NULL) {
-        t = new_item_task(h, r, manifest_piece_size(&r->manifest, piece), is_read ? run_read : run_write,
-                          is_read ? on_piece_loaded : on_piece_saved);
+        t = item_task_create(h, r, manifest_piece_size(&r->manifest, piece), is_read ? run_read : run_write,
+                             is_read ? on_piece_loaded : on_piece_saved);
     }
     if (t == NULL) {
         if (r != NULL && !is_read) {
-            give_up_item(h, r, HEARSAY_ITEM_IS_WAITING, strerror(ENOMEM));
+            item_give_up(h, r, HEARSAY_ITEM_IS_WAITING, strerror(ENOMEM));
         }
-        end_job(h, job->ticket, is_new);
+        item_end_job(h, job->ticket, is_new);
         return;
     }
     if (!is_read) {
         memcpy(t->bytes, job->payload.data, t->size);
+    } else if (r->verified_ms + TRUSTED_MS < item_steady_ms(h)) {
+        t->facts.modified_ns = 0;
     }
     t->ticket = job->ticket;
     t->piece = piece;
@@ -437,103 +154,138 @@ bool item_host_on_event(struct item_host *h, const struct hearsay_event *event)
     if (event->type != HEARSAY_PIECES_WHOLE) {
         start_job(h, r, event);
     } else if (r != NULL) {
-        on_item_whole(h, r);
+        item_on_whole(h, r);
     }
     return true;
 }
 
-/* ---- sending: the task's bytes are the path ---- */
-
-static void run_import(void *task)
-{
-    struct item_task *t = task;
-    uint64_t most = t->host->list.bytes_max < HEARSAY_ITEM_MAX ? t->host->list.bytes_max : HEARSAY_ITEM_MAX;
-    t->error = item_files_import(&t->host->files, &t->manifest, (const char *)t->bytes, t->takes_file, most);
-}
-
-static const char *import_problem(const struct item_task *t)
-{
-    if (t->error == EFBIG) {
-        return t->manifest.size > HEARSAY_ITEM_MAX ? "it is larger than 1 GiB; split it"
-                                                   : "it is larger than items_max_mib; raise that limit";
-    }
-    return t->error == EINVAL ? "it is not a regular file" : strerror(t->error != 0 ? t->error : ENOMEM);
-}
-
-static void on_imported(void *task)
-{
-    const struct item_task *t = task;
-    struct item_host *h = t->host;
-    struct item_record *r = t->error == 0 ? item_list_enter(&h->list, &t->manifest) : NULL;
-    if (r == NULL) {
-        char problem[512];
-        snprintf(problem, sizeof problem, "cannot copy \"%.300s\" into items_dir: %s", (const char *)t->bytes, import_problem(t));
-        report_item_failure(h, &t->manifest, t->ticket, problem);
-        return;
-    }
-    r->is_on_disk = r->is_accepted = true;
-    if (admit_item(h, r, t->ticket) && !publish_item(h, r, t->ticket)) {
-        report_item_failure(h, &t->manifest, t->ticket, r->problem);
-    }
-}
-
-/* Later than the item that it replaces, whatever the clocks show. */
-static uint64_t next_sent_ms(struct item_host *h, const char *name)
-{
-    const struct item_record *current = item_list_current(&h->list, name);
-    uint64_t now_ms = item_clock_ms(), after = current == NULL ? 0 : current->manifest.sent_ms;
-    if (h->wholes.running != NULL && h->last_sent_ms > after) { /* that one may not be in the list yet */
-        after = h->last_sent_ms;
-    }
-    return h->last_sent_ms = now_ms > after ? now_ms : after + 1;
-}
-
-hearsay_err hearsay_uv_send_item(struct hearsay_uv *uv, const char *name, const char *path, bool takes_file, uint32_t *ticket)
-{
-    struct item_host *h = uv->items;
-    door_check_thread(&uv->door, false);
-    if (h == NULL) {
-        return HEARSAY_ERR_ITEMS_OFF;
-    }
-    if (path == NULL || !hearsay_item_name_is_valid(name)) {
-        return path == NULL ? HEARSAY_ERR_NULL : HEARSAY_ERR_ITEM_NAME;
-    }
-    struct item_task *t = new_item_task(h, NULL, strlen(path) + 1, run_import, on_imported);
-    if (t == NULL) {
-        return HEARSAY_ERR_NO_MEMORY;
-    }
-    memcpy(t->bytes, path, t->size);
-    memcpy(t->manifest.from, h->self, sizeof h->self);
-    snprintf(t->manifest.name, sizeof t->manifest.name, "%s", name);
-    t->manifest.sent_ms = next_sent_ms(h, name);
-    t->takes_file = takes_file;
-    t->ticket = ++h->tickets;
-    if (ticket != NULL) {
-        *ticket = t->ticket;
-    }
-    worker_put(&h->wholes, &t->work);
-    return HEARSAY_OK;
-}
+/* ---- views ---- */
 
 bool hearsay_uv_next_item(struct hearsay_uv *uv, size_t *position, struct hearsay_item *item)
 {
     if (uv->items == NULL || *position >= uv->items->list.count) {
         return false;
     }
-    const struct item_record *r = uv->items->list.records[(*position)++];
-    const struct manifest *m = &r->manifest;
-    uint64_t stored = (uint64_t)hearsay_item_pieces(uv->door.node, m->id) * HEARSAY_PIECE_BYTES;
-    *item = (struct hearsay_item){m->id, m->name, m->from, r->problem, m->size, stored < m->size ? stored : m->size, m->sent_ms, r->state};
+    *item = item_describe(uv->items, uv->items->list.records[(*position)++]);
     return true;
+}
+
+bool hearsay_uv_item_details(struct hearsay_uv *uv, const char *id, struct hearsay_item_details *details)
+{
+    const struct item_record *r = item_find(uv, id);
+    if (r == NULL) {
+        return false;
+    }
+    const struct manifest *m = &r->manifest;
+    *details = (struct hearsay_item_details){
+        .path = (r->is_published ? item_files_public_path : item_files_data_path)(&uv->items->files, m, uv->items->path),
+        .tags = m->tags,
+        .failure = r->failure,
+        .install = r->install,
+        .keeps = manifest_has(m, MANIFEST_KEEPS),
+        .is_withdrawal = manifest_has(m, MANIFEST_WITHDRAWS),
+        .is_for_others = r->is_staged,
+        .is_queued = r->is_queued};
+    return true;
+}
+
+void hearsay_uv_watch_items(struct hearsay_uv *uv, hearsay_uv_item_watcher watcher, void *user)
+{
+    if (uv->items != NULL) {
+        uv->items->watcher = watcher;
+        uv->items->watcher_user = user;
+    }
+}
+
+void item_host_retry(struct item_host *h, const char *id)
+{
+    struct item_record *r = h == NULL ? NULL : item_list_find(&h->list, id);
+    if (r != NULL && r->state == HEARSAY_ITEM_IS_KEPT && r->install == HEARSAY_INSTALL_FAILED) {
+        item_await_install(r);
+        item_check(h, r);
+    }
+}
+
+/* ---- every second ---- */
+
+static void resume_items(struct item_host *h)
+{
+    for (size_t i = 0; i < h->list.count; i++) {
+        h->list.records[i]->seen_ms = item_own_ms();
+    }
+    for (size_t i = 0; i < h->list.count; i++) {
+        struct item_record *r = h->list.records[i];
+        if (r->attempt == 0 && !r->is_on_disk && (item_list_is_replaced(&h->list, r) || (!r->is_published && !r->is_refused))) {
+            r->is_on_disk = true;
+            item_remove(h, r, true);
+        } else if (r->attempt == 0 && r->is_on_disk) {
+            r->is_accepted = r->is_published;
+            if (item_admit(h, r, 0)) {
+                item_prepare(h, r, (struct hearsay_bytes){NULL, 0}, 0);
+            }
+        }
+    }
+}
+
+static void review_items(struct item_host *h)
+{
+    uint64_t now_ms = item_expiry_ms(h);
+    size_t remembered = 0;
+    for (size_t i = 0; i < h->list.count; i++) {
+        struct item_record *r = h->list.records[i];
+        if (!r->is_on_disk) {
+            remembered += r->is_published || r->is_refused;
+            item_remove(h, r, remembered > ITEM_LIST_REMEMBERED_MAX);
+        } else if (item_list_is_expired(&h->list, r, now_ms) && (r->install != HEARSAY_INSTALL_RUNNING || r->is_due)) {
+            item_give_up(h, r, HEARSAY_ITEM_IS_DROPPED, ITEM_EXPIRED);
+        } else if (r->is_staged && r->state == HEARSAY_ITEM_IS_KEPT && item_is_for_us(h, &r->manifest)) { /* our tags have changed */
+            r->is_staged = false;
+            r->state = HEARSAY_ITEM_IS_FETCHING;
+            (void)item_publish(h, r, 0);
+        }
+    }
+}
+
+static void check_some_items(struct item_host *h)
+{
+    h->checked_ms = item_steady_ms(h);
+    for (size_t seen = 0, checks = 0; seen < h->list.count && checks < CHECKS_AT_ONCE; seen++) {
+        const struct item_record *r = h->list.records[h->next_check++ % h->list.count];
+        if (r->state == HEARSAY_ITEM_IS_KEPT && r->is_published) {
+            item_check(h, r);
+            checks++;
+        }
+    }
+}
+
+static void on_item_tick(uv_timer_t *timer)
+{
+    struct item_host *h = timer->data;
+    item_tell_clock(h);
+    if (!h->is_resumed) {
+        h->is_resumed = true;
+        resume_items(h);
+    }
+    review_items(h);
+    if (h->wholes.running == NULL && h->checked_ms + CHECK_EVERY_MS <= item_steady_ms(h)) {
+        check_some_items(h);
+    }
+    item_send_held(h);
+    if (!h->uv->door.is_stopping) {
+        uv_timer_start(timer, on_item_tick, h->held != NULL ? TICK_ASKING_MS : TICK_MS, 0);
+    }
 }
 
 /* ---- start and stop ---- */
 
-static void note_found_item(void *context, const struct manifest *m, bool is_accepted)
+static void note_found_item(void *context, const struct manifest *m, struct item_facts facts)
 {
     struct item_record *r = item_list_enter(context, m);
     if (r != NULL) {
-        r->is_accepted = is_accepted;
+        r->is_on_disk = facts.has_data;
+        r->is_published = facts.is_published;
+        r->is_refused = facts.is_refused;
+        snprintf(r->problem, sizeof r->problem, "%s", facts.is_refused ? AHEAD : "its file is gone; the node remembers its version");
     }
 }
 
@@ -567,33 +319,19 @@ bool item_host_open(struct hearsay_uv *uv, const struct hearsay_uv_options *opti
     return true;
 }
 
-static void resume_items(uv_timer_t *timer)
-{
-    struct item_host *h = timer->data;
-    uv_timer_start(timer, on_item_expiry, EXPIRY_EVERY_MS, EXPIRY_EVERY_MS);
-    for (size_t i = 0; i < h->list.count; i++) {
-        struct item_record *r = h->list.records[i];
-        if (r->attempt != 0) {
-            continue;
-        }
-        r->is_on_disk = true;
-        if (admit_item(h, r, 0)) {
-            prepare_item(h, r, (struct hearsay_bytes){NULL, 0}, 0);
-        }
-    }
-}
-
 void item_host_start(struct item_host *h)
 {
     if (h != NULL) {
-        uv_timer_init(h->uv->door.loop, &h->expiry);
-        h->expiry.data = h;
+        uv_timer_init(h->uv->door.loop, &h->tick);
+        h->tick.data = h;
+        h->on_tick = on_item_tick;
+        h->started_ms = item_steady_ms(h);
         door_hold(&h->uv->door);
-        uv_timer_start(&h->expiry, resume_items, 0, 0);
+        uv_timer_start(&h->tick, on_item_tick, 0, 0);
     }
 }
 
-static void on_expiry_closed(uv_handle_t *handle)
+static void on_tick_closed(uv_handle_t *handle)
 {
     const struct item_host *h = handle->data;
     door_release(&h->uv->door);
@@ -603,15 +341,24 @@ void item_host_stop(struct item_host *h)
 {
     if (h != NULL) {
         h->files.is_cancelled = true;
-        uv_close((uv_handle_t *)&h->expiry, on_expiry_closed);
+        uv_close((uv_handle_t *)&h->tick, on_tick_closed);
     }
 }
 
 void item_host_free(struct item_host *h)
 {
-    if (h != NULL) {
-        item_list_deinit(&h->list);
-        item_files_close(&h->files);
-        free(h);
+    if (h == NULL) {
+        return;
     }
+    for (size_t i = 0; i < h->list.count; i++) { /* the worker may have been stopped first */
+        if (h->list.records[i]->is_marked && h->list.records[i]->install == HEARSAY_INSTALL_DONE) {
+            item_files_note_installed(&h->files, &h->list.records[i]->manifest);
+        }
+    }
+    for (struct worker_task *task; (task = h->held) != NULL; free(task)) {
+        h->held = task->next;
+    }
+    item_list_deinit(&h->list);
+    item_files_close(&h->files);
+    free(h);
 }

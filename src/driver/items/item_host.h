@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The driver as the host of include/hearsay/items.h. An item is admitted, prepared on disk, filled by the node, judged and published.
- * Every function accepts NULL, which is a driver without items_dir.
+ * The driver as the host of include/hearsay/items.h. An item is admitted, prepared on disk, filled by the node, judged, published and
+ * installed. Every function accepts NULL, which is a driver without items_dir.
  */
 #ifndef HEARSAY_DRIVER_ITEM_HOST_H
 #define HEARSAY_DRIVER_ITEM_HOST_H
@@ -15,6 +15,8 @@ bool item_host_open(struct hearsay_uv *uv, const struct hearsay_uv_options *opti
 void item_host_start(struct item_host *h);
 /* True if the event was for the host. */
 bool item_host_on_event(struct item_host *h, const struct hearsay_event *event);
+/* Repeats the install of this item if it has failed. */
+void item_host_retry(struct item_host *h, const char *id);
 void item_host_stop(struct item_host *h);
 void item_host_free(struct item_host *h);
 

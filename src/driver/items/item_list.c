@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * See item_list.h. An item displaces only older ones and stalled transfers. Unfinished items together displace at most a quarter of the
- * limit, unless there is only one: otherwise a member could empty the folder with manifests alone.
+ * See item_list.h. An item displaces only stalled transfers and items of lower rank. Unfinished items together displace at most a
+ * quarter of the limit, unless there is only one: otherwise a member could empty the folder with manifests alone.
  */
 #include "driver/items/item_list.h"
 
@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define CLOCK_AHEAD_MAX_MS 600000
+#define DATE_AHEAD_MAX_MS (UINT64_C(100) * 365 * 86400000) /* so that a later date always exists */
 #define STALLED_MS 60000
 
 struct item_sum {
@@ -39,7 +40,7 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
         return r;
     }
     for (size_t i = l->count; l->count == ITEM_LIST_MAX && i-- > 0;) {
-        if (!l->records[i]->is_on_disk) {
+        if (!l->records[i]->is_on_disk && !l->records[i]->is_published && !l->records[i]->is_refused) {
             free(l->records[i]);
             memmove(l->records + i, l->records + i + 1, (--l->count - i) * sizeof(struct item_record *));
         }
@@ -55,26 +56,68 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
     return l->records[at] = r;
 }
 
-const struct item_record *item_list_current(const struct item_list *l, const char *name)
+/* ---- order ---- */
+
+static bool is_later_version(const struct item_record *newer, const struct item_record *older)
 {
-    for (size_t i = 0; i < l->count; i++) {
-        if (l->records[i]->is_accepted && strcmp(l->records[i]->manifest.name, name) == 0) {
-            return l->records[i];
-        }
-    }
-    return NULL;
+    return manifest_is_newer(&newer->manifest, &older->manifest) && strcmp(newer->manifest.name, older->manifest.name) == 0;
+}
+
+static bool would_replace(const struct item_record *newer, const struct item_record *older)
+{
+    return is_later_version(newer, older) &&
+           (!newer->is_staged || (older->is_staged && strcmp(newer->manifest.tags, older->manifest.tags) == 0));
+}
+
+bool item_record_replaces(const struct item_record *newer, const struct item_record *older)
+{
+    return (newer->is_accepted || newer->is_published) && would_replace(newer, older);
 }
 
 bool item_list_is_replaced(const struct item_list *l, const struct item_record *r)
 {
-    const struct item_record *current = item_list_current(l, r->manifest.name);
-    return current != NULL && manifest_is_newer(&current->manifest, &r->manifest);
+    for (size_t i = 0; i < l->count; i++) {
+        if (item_record_replaces(l->records[i], r)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool item_list_is_expired(const struct item_list *l, const struct item_record *r, uint64_t now_ms)
 {
-    return l->age_max_ms > 0 && r->manifest.sent_ms + l->age_max_ms <= now_ms;
+    const struct manifest *m = &r->manifest;
+    return l->age_max_ms > 0 && m->sent_ms + l->age_max_ms <= now_ms && !manifest_has(m, MANIFEST_KEEPS) &&
+           !manifest_has(m, MANIFEST_WITHDRAWS);
 }
+
+bool item_list_is_ahead(const struct item_list *l, const struct item_record *r, uint64_t now_ms)
+{
+    uint64_t latest_ms = now_ms + CLOCK_AHEAD_MAX_MS;
+    if (r->is_accepted || r->is_published || r->manifest.sent_ms <= latest_ms) {
+        return false;
+    }
+    for (size_t i = 0; i < l->count && !manifest_has(&r->manifest, MANIFEST_FOLLOWS); i++) {
+        if (l->records[i]->is_published && is_later_version(r, l->records[i])) {
+            return true;
+        }
+    }
+    return r->manifest.sent_ms > now_ms + DATE_AHEAD_MAX_MS;
+}
+
+uint64_t item_list_last_ms(const struct item_list *l, const char *name, uint64_t now_ms)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        const struct item_record *r = l->records[i];
+        uint64_t ahead_max_ms = r->state == HEARSAY_ITEM_IS_REJECTED ? CLOCK_AHEAD_MAX_MS : DATE_AHEAD_MAX_MS;
+        if (strcmp(r->manifest.name, name) == 0 && (r->is_published || r->manifest.sent_ms <= now_ms + ahead_max_ms)) {
+            return r->manifest.sent_ms;
+        }
+    }
+    return 0;
+}
+
+/* ---- space ---- */
 
 static bool is_stalled_item(const struct item_record *r, uint64_t now_ms)
 {
@@ -92,52 +135,88 @@ static bool sum_fits(const struct item_list *l, struct item_sum sum, unsigned ti
     return sum.bytes * times <= l->bytes_max && sum.count * times <= ITEM_LIST_ON_DISK_MAX;
 }
 
-static const char *refusal_for_space(const struct item_list *l, const struct item_record *r, uint64_t now_ms, bool *is_for_now)
+static uint64_t rank_ms(const struct item_record *r)
 {
-    struct item_sum all = {r->manifest.size, 1}, newer = all, newer_accepted = all, unfinished = all;
-    for (size_t i = 0; i < l->count; i++) {
-        const struct item_record *other = l->records[i];
-        if (other != r && other->is_on_disk && !is_stalled_item(other, now_ms)) {
-            bool is_newer = manifest_is_newer(&other->manifest, &r->manifest);
-            add_to_sum(&all, other, true);
-            add_to_sum(&newer, other, is_newer);
-            add_to_sum(&newer_accepted, other, is_newer && other->is_accepted);
-            add_to_sum(&unfinished, other, !other->is_accepted);
-        }
+    return r->manifest.sent_ms < r->seen_ms ? r->manifest.sent_ms : r->seen_ms;
+}
+
+static bool outranks(const struct item_record *r, const struct item_record *other)
+{
+    bool keeps = manifest_has(&r->manifest, MANIFEST_KEEPS);
+    if (strcmp(r->manifest.name, other->manifest.name) == 0) {
+        return would_replace(r, other);
     }
-    if (!sum_fits(l, newer_accepted, 1)) {
-        return "newer items fill the folder (items_max_mib, or 1024 items)";
+    if (r->is_staged && !r->is_accepted) {
+        return false; /* this node would lose an item for one that it does not need */
     }
-    bool may_displace = r->is_accepted || unfinished.count == 1 || sum_fits(l, unfinished, 4);
-    *is_for_now = !sum_fits(l, may_displace ? newer : all, 1);
-    return *is_for_now ? "the folder is full until other transfers end (items_max_mib)" : NULL;
+    if (keeps != manifest_has(&other->manifest, MANIFEST_KEEPS)) {
+        return keeps;
+    }
+    return rank_ms(r) != rank_ms(other) ? rank_ms(r) > rank_ms(other) : manifest_is_newer(&r->manifest, &other->manifest);
+}
+
+/* The order in which other items make room for r. */
+enum victim_class { VICTIM_STALLED, VICTIM_REPLACED, VICTIM_OLDER, VICTIM_KEPT, VICTIM_INSTALLING, VICTIM_NONE };
+
+static enum victim_class class_of_victim(const struct item_record *r, const struct item_record *other, uint64_t now_ms)
+{
+    if (is_stalled_item(other, now_ms)) {
+        return VICTIM_STALLED;
+    }
+    if (!outranks(r, other)) {
+        return VICTIM_NONE;
+    }
+    if (would_replace(r, other)) {
+        return VICTIM_REPLACED;
+    }
+    if (other->install == HEARSAY_INSTALL_RUNNING) {
+        return VICTIM_INSTALLING;
+    }
+    return manifest_has(&other->manifest, MANIFEST_KEEPS) ? VICTIM_KEPT : VICTIM_OLDER;
 }
 
 const char *item_list_refusal(const struct item_list *l, const struct item_record *r, uint64_t now_ms, bool *is_for_now)
 {
-    *is_for_now = !r->is_accepted && r->manifest.sent_ms > now_ms + CLOCK_AHEAD_MAX_MS;
-    if (*is_for_now) {
-        return "it is dated more than 10 minutes ahead: set the clocks of this node and of the sender";
-    }
-    if (item_list_is_expired(l, r, now_ms)) {
-        return "it is older than items_max_age_s: send it again, or check the sender's clock";
-    }
+    struct item_sum all = {r->manifest.size, 1}, staying = all, lasting = all, unfinished = all;
+    *is_for_now = false;
     if (r->manifest.size > l->bytes_max) {
         return "it is larger than items_max_mib: raise that limit";
     }
-    return refusal_for_space(l, r, now_ms, is_for_now);
-}
-
-struct item_record *item_list_victim(const struct item_list *l, const struct item_record *r, uint64_t now_ms)
-{
-    struct item_sum all = {r->manifest.size, 1};
-    struct item_record *victim = NULL;
     for (size_t i = 0; i < l->count; i++) {
-        struct item_record *other = l->records[i];
-        if (other != r && other->is_on_disk) {
+        const struct item_record *other = l->records[i];
+        if (other != r && other->is_on_disk && !is_stalled_item(other, now_ms)) {
+            enum victim_class kind = class_of_victim(r, other, now_ms);
             add_to_sum(&all, other, true);
-            victim = victim != NULL && is_stalled_item(victim, now_ms) ? victim : other;
+            add_to_sum(&staying, other, kind >= VICTIM_INSTALLING);
+            add_to_sum(&lasting, other, kind == VICTIM_NONE && other->is_accepted);
+            add_to_sum(&unfinished, other, !other->is_accepted);
         }
     }
-    return sum_fits(l, all, 1) ? NULL : victim;
+    if (!sum_fits(l, lasting, 1)) {
+        return "items that are newer, kept or in use fill the folder (items_max_mib, or 1024 items): raise the limit or withdraw some";
+    }
+    bool may_displace = r->is_accepted || unfinished.count == 1 || sum_fits(l, unfinished, 4);
+    *is_for_now = !sum_fits(l, may_displace ? staying : all, 1);
+    return *is_for_now ? "the folder is full until other transfers or installs end (items_max_mib)" : NULL;
+}
+
+/* Of the items that would have to go in turn, the last goes first: it may make the others unnecessary. */
+struct item_record *item_list_victim(const struct item_list *l, const struct item_record *r, uint64_t now_ms)
+{
+    struct item_sum rest = {r->manifest.size, 1};
+    for (size_t i = 0; i < l->count; i++) {
+        add_to_sum(&rest, l->records[i], l->records[i] != r && l->records[i]->is_on_disk);
+    }
+    for (enum victim_class kind = VICTIM_STALLED; kind < VICTIM_INSTALLING && !sum_fits(l, rest, 1); kind++) {
+        for (size_t i = l->count; i-- > 0;) {
+            struct item_record *other = l->records[i];
+            if (other != r && other->is_on_disk && class_of_victim(r, other, now_ms) == kind) {
+                rest = (struct item_sum){rest.bytes - other->manifest.size, rest.count - 1};
+                if (sum_fits(l, rest, 1)) {
+                    return other;
+                }
+            }
+        }
+    }
+    return NULL;
 }

@@ -10,7 +10,6 @@
 #include <nettle/base16.h>
 #include <nettle/sha2.h>
 
-#define MANIFEST_VERSION 1
 #define FIXED_BYTES 19
 
 bool hearsay_item_name_is_valid(const char *name)
@@ -22,6 +21,23 @@ bool hearsay_item_name_is_valid(const char *name)
         }
     }
     return b.size > 0 && b.size <= 255 && name[0] != '.';
+}
+
+bool manifest_has(const struct manifest *m, enum manifest_mark mark)
+{
+    return strchr(m->marks, (int)mark) != NULL;
+}
+
+void manifest_set(struct manifest *m, enum manifest_mark mark)
+{
+    m->marks[0] = '\t';
+    m->marks[strlen(m->marks)] = (char)mark;
+    m->from[sizeof m->from - sizeof m->marks] = '\0';
+}
+
+bool manifest_is_extended(const struct manifest *m)
+{
+    return m->tags[0] != '\0' || manifest_has(m, MANIFEST_WITHDRAWS);
 }
 
 void manifest_hash(struct hearsay_bytes bytes, uint8_t hash[MANIFEST_HASH_BYTES])
@@ -47,7 +63,8 @@ size_t manifest_piece_size(const struct manifest *m, uint32_t piece)
 
 size_t manifest_hash_at(const struct manifest *m, uint32_t piece)
 {
-    return FIXED_BYTES + strlen(m->name) + strlen(m->from) + (size_t)piece * MANIFEST_HASH_BYTES;
+    size_t tags = manifest_is_extended(m) ? 1 + strlen(m->tags) : 0;
+    return FIXED_BYTES + strlen(m->name) + strlen(m->from) + strlen(m->marks) + tags + (size_t)piece * MANIFEST_HASH_BYTES;
 }
 
 size_t manifest_size(const struct manifest *m)
@@ -63,21 +80,25 @@ static void set_manifest_id(struct manifest *m, struct hearsay_bytes bytes)
     m->id[HEARSAY_ITEM_ID_DIGITS] = '\0';
 }
 
-static void put_short_text(struct writer *w, const char *text)
+static void put_short_text(struct writer *w, const char *text, const char *ending)
 {
-    writer_u8(w, (uint8_t)strlen(text));
+    writer_u8(w, (uint8_t)(strlen(text) + strlen(ending)));
     writer_put(w, text, strlen(text));
+    writer_put(w, ending, strlen(ending));
 }
 
 void manifest_finish(struct manifest *m, uint8_t *bytes)
 {
-    uint8_t numbers[17] = {MANIFEST_VERSION};
+    uint8_t numbers[17] = {manifest_is_extended(m) ? 2 : 1};
     struct writer w = writer_of(bytes, manifest_hash_at(m, 0));
     bytes_put_u64(numbers + 1, m->size);
     bytes_put_u64(numbers + 9, m->sent_ms);
     writer_put(&w, numbers, sizeof numbers);
-    put_short_text(&w, m->name);
-    put_short_text(&w, m->from);
+    put_short_text(&w, m->name, "");
+    put_short_text(&w, m->from, m->marks);
+    if (manifest_is_extended(m)) {
+        put_short_text(&w, m->tags, "");
+    }
     set_manifest_id(m, bytes_of(bytes, manifest_size(m)));
 }
 
@@ -89,16 +110,30 @@ static void take_short_text(struct reader *r, char text[256])
     r->is_bad = r->is_bad || strlen(text) != b.size;
 }
 
+static void take_marks(struct manifest *m)
+{
+    char *tab = strrchr(m->from, '\t');
+    if (tab != NULL && strlen(tab) < sizeof m->marks) {
+        memcpy(m->marks, tab, strlen(tab));
+        *tab = '\0';
+    }
+}
+
 bool manifest_decode(struct hearsay_bytes bytes, struct manifest *m)
 {
     struct reader r = reader_of(bytes);
     uint8_t version = reader_u8(&r);
-    m->size = reader_u64(&r);
+    *m = (struct manifest){.size = reader_u64(&r)};
     m->sent_ms = reader_u64(&r);
     take_short_text(&r, m->name);
     take_short_text(&r, m->from);
+    take_marks(m);
+    if (version == 2) {
+        take_short_text(&r, m->tags);
+    }
     set_manifest_id(m, bytes);
-    return !r.is_bad && version == MANIFEST_VERSION && m->size <= HEARSAY_ITEM_MAX && m->sent_ms <= INT64_MAX &&
+    uint64_t most = manifest_has(m, MANIFEST_WITHDRAWS) ? 0 : HEARSAY_ITEM_MAX;
+    return !r.is_bad && version == (manifest_is_extended(m) ? 2 : 1) && m->size <= most && m->sent_ms <= INT64_MAX &&
            bytes.size == manifest_size(m) && hearsay_item_name_is_valid(m->name);
 }
 

@@ -2,7 +2,10 @@
  *
  * The manifest of an item. Its SHA-256 is the item's id, so the id fixes the name, the size and every byte.
  *
- *     version 1 | size 8 | sent, in Unix ms 8 | length 1 | name | length 1 | sender | SHA-256 of each piece
+ *     version 1 | size 8 | sent, in Unix ms 8 | length 1 | name | length 1 | sender, marks | [length 1 | tags] | SHA-256 of each piece
+ *
+ * Marks are a tab and letters, which nodes of 0.2.0 take for a part of the sender's name. An item that those nodes would misunderstand has
+ * version 2, and only that version has the tags.
  */
 #ifndef HEARSAY_DRIVER_MANIFEST_H
 #define HEARSAY_DRIVER_MANIFEST_H
@@ -11,11 +14,21 @@
 
 #define MANIFEST_HASH_BYTES 32
 
+enum manifest_mark {
+    MANIFEST_KEEPS = 'k',
+    MANIFEST_FOLLOWS = 'f', /* its date is no reading of a clock: it lies just after that of an earlier version */
+    MANIFEST_WITHDRAWS = 'w'
+};
+
 struct manifest {
     char id[HEARSAY_ITEM_ID_DIGITS + 1];
-    char name[256], from[256];
+    char name[256], from[256], marks[5], tags[256];
     uint64_t size, sent_ms;
 };
+
+bool manifest_has(const struct manifest *m, enum manifest_mark mark);
+void manifest_set(struct manifest *m, enum manifest_mark mark);
+bool manifest_is_extended(const struct manifest *m);
 
 void manifest_hash(struct hearsay_bytes bytes, uint8_t hash[MANIFEST_HASH_BYTES]);
 uint32_t manifest_pieces(const struct manifest *m);

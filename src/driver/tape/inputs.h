@@ -50,6 +50,8 @@
     X(ITEM_DROP, 55, hearsay_item_drop(node, now, in->text, (enum hearsay_drop)in->number), FIELD(text), FIELD(number)) \
     X(PIECE_DONE, 56, hearsay_piece_done(node, now, (uint32_t)in->number, in->flag, in->bytes.data, in->bytes.size), \
       FIELD(number), FIELD(flag), FIELD(bytes)) \
+    X(ITEM_EXTENDED, 70, hearsay_item_set_extended(node, now, in->text), FIELD(text)) \
+    X(ITEM_CLOCK, 71, hearsay_item_set_clock(node, now, in->number), FIELD(number)) \
     X(ITEM_FALLBACK, 57, hearsay_item_fallback(node, now, in->text, in->bytes.data, in->bytes.size), FIELD(text), FIELD(bytes)) \
     X(KEYS, 29, hearsay_query_keys(node, now, in->keys.wish, in->keys.key, in->keys.relay_factor, answer), \
       FIELD(keys.wish), FIELD(keys.relay_factor), FIELD(keys.key)) \

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See item_query.h. The answer is a msgpack map. The driver sees only the core's public functions, so it writes the few bytes itself.
+ */
+#include "driver/items/item_query.h"
+
+#include "core/base/cursor.h"
+#include "driver/driver.h"
+#include "driver/items/item_host.h"
+
+#define RETRY " retry"
+#define PROBLEM_BYTES 300
+#define PROBLEM_SHORT_BYTES 60 /* for a node with a small response_bytes_max */
+
+enum { MSGPACK_MAP = 0x80, MSGPACK_SHORT_TEXT = 0xa0, MSGPACK_U32 = 0xce, MSGPACK_TEXT = 0xda };
+
+struct item_answer {
+    const char *state, *install, *problem;
+    uint64_t bytes;
+};
+
+static void put_key(struct writer *w, const char *key, uint8_t type_of_value)
+{
+    writer_u8(w, (uint8_t)(MSGPACK_SHORT_TEXT | strlen(key)));
+    writer_put(w, key, strlen(key));
+    writer_u8(w, type_of_value);
+}
+
+static void put_text(struct writer *w, const char *key, const char *text, size_t most)
+{
+    size_t size = strnlen(text, most);
+    put_key(w, key, MSGPACK_TEXT);
+    writer_u16(w, (uint16_t)size);
+    writer_put(w, text, size);
+}
+
+static hearsay_err send_answer(struct hearsay_uv *uv, uint64_t query, const struct item_answer *answer, size_t text_max)
+{
+    uint8_t bytes[512];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    writer_u8(&w, MSGPACK_MAP | 4);
+    put_text(&w, "State", answer->state, text_max);
+    put_text(&w, "Install", answer->install, text_max);
+    put_text(&w, "Problem", answer->problem, text_max);
+    put_key(&w, "Bytes", MSGPACK_U32);
+    writer_u16(&w, (uint16_t)(answer->bytes >> 16));
+    writer_u16(&w, (uint16_t)answer->bytes);
+    return hearsay_uv_respond(uv, query, bytes, w.size);
+}
+
+static struct item_answer answer_about(struct hearsay_uv *uv, const char *id)
+{
+    static const char *const states[] = {"fetching", "checking", "kept", "waiting", "rejected", "dropped"};
+    static const char *const installs[] = {"done", "running", "failed"};
+    struct hearsay_item item;
+    struct hearsay_item_details details;
+    for (size_t position = 0; hearsay_uv_next_item(uv, &position, &item);) {
+        if (strcmp(item.id, id) == 0 && hearsay_uv_item_details(uv, id, &details)) {
+            const char *state = details.is_for_others ? "skipped" : details.is_queued ? "queued" : states[item.state];
+            bool is_kept = item.state == HEARSAY_ITEM_IS_KEPT;
+            return (struct item_answer){state, is_kept ? installs[details.install] : "none", is_kept ? details.failure : item.problem,
+                                        item.stored_bytes};
+        }
+    }
+    return (struct item_answer){uv->items == NULL ? "off" : "missing", "none", "", 0};
+}
+
+bool item_query_answer(struct hearsay_uv *uv, const struct hearsay_event *event)
+{
+    char question[HEARSAY_ITEM_ID_DIGITS + sizeof RETRY] = "";
+    uint64_t query = event->query;
+    if (event->type != HEARSAY_QUERY || strcmp(event->name, HEARSAY_ITEM_QUERY) != 0) {
+        return false;
+    }
+    bytes_copy(question, event->payload.data, event->payload.size < sizeof question ? event->payload.size : 0);
+    bool retries = strcmp(question + HEARSAY_ITEM_ID_DIGITS, RETRY) == 0;
+    question[HEARSAY_ITEM_ID_DIGITS] = '\0';
+    if (retries) {
+        item_host_retry(uv->items, question);
+    }
+    struct item_answer answer = answer_about(uv, question);
+    if (send_answer(uv, query, &answer, PROBLEM_BYTES) == HEARSAY_ERR_TOO_LARGE) {
+        (void)send_answer(uv, query, &answer, PROBLEM_SHORT_BYTES);
+    }
+    return true;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The steps of an item on this node. It is admitted, prepared on disk, published and installed. Later it is checked and repaired, and
+ * at last given up. Each step runs on a worker and continues on the loop.
+ */
+#ifndef HEARSAY_DRIVER_ITEM_STEPS_H
+#define HEARSAY_DRIVER_ITEM_STEPS_H
+
+#include "driver/items/item_task.h"
+
+#define ITEM_EXPIRED "it is older than items_max_age_s"
+
+/* The record of a published item stays on disk, unless it is to be forgotten. */
+void item_remove(struct item_host *h, struct item_record *r, bool forgets);
+/* state is WAITING, which keeps the files, or REJECTED or DROPPED. */
+void item_give_up(struct item_host *h, struct item_record *r, enum hearsay_item_state state, const char *problem);
+/* ticket: of hearsay_uv_send_item. Nobody else has such an item, so waiting is of no use. */
+void item_fail(struct item_host *h, struct item_record *r, uint32_t ticket, int error);
+/* Makes room for the item, or gives it up. Only its sender hears that it was replaced or has expired. */
+bool item_admit(struct item_host *h, struct item_record *r, uint32_t ticket);
+void item_await_install(struct item_record *r);
+struct item_record *item_find(struct hearsay_uv *uv, const char *id);
+void item_run_nothing(void *task);
+/* The task of our own small item also reads it, for members without items. False if the item was given up. */
+bool item_publish(struct item_host *h, struct item_record *r, uint32_t ticket);
+/* The node says that an item is whole only while a task finishes. */
+void item_on_whole(struct item_host *h, struct item_record *r);
+void item_prepare(struct item_host *h, struct item_record *r, struct hearsay_bytes encoded, uint32_t ticket);
+bool item_is_damage(int error);
+void item_fetch_again(struct item_host *h, struct item_record *r);
+void item_check(struct item_host *h, const struct item_record *r);
+
+#endif

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See item_task.h.
+ */
+#include "driver/items/item_task.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CLOCK_STEP_MS 100
+#define START_GRACE_MS 1900
+
+uint64_t item_own_ms(void)
+{
+    uv_timeval64_t now = {0};
+    (void)uv_gettimeofday(&now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_usec / 1000;
+}
+
+/* ---- the node and the application ---- */
+
+hearsay_err item_input(struct item_host *h, struct input input)
+{
+    return h->uv->door.is_stopping ? HEARSAY_ERR_LEFT : door_call(&h->uv->door, &input, NULL);
+}
+
+uint64_t item_steady_ms(const struct item_host *h)
+{
+    return hearsay_uv_now(h->uv) / 1000;
+}
+
+void item_tell_clock(struct item_host *h)
+{
+    uint64_t unix_ms = item_own_ms();
+    int64_t offset_ms = (int64_t)(unix_ms - item_steady_ms(h));
+    if (llabs(offset_ms - h->clock_offset_ms) > CLOCK_STEP_MS) {
+        h->clock_offset_ms = offset_ms;
+        (void)item_input(h, (struct input){.kind = INPUT_ITEM_CLOCK, .number = unix_ms});
+    }
+}
+
+uint64_t item_cluster_ms(const struct item_host *h, enum hearsay_item_clock *source)
+{
+    uint64_t unix_ms;
+    enum hearsay_item_clock found = hearsay_item_time(h->uv->door.node, hearsay_uv_now(h->uv), &unix_ms);
+    if (source != NULL) {
+        *source = found;
+    }
+    return found == HEARSAY_CLOCK_AGREED ? unix_ms : item_own_ms();
+}
+
+uint64_t item_expiry_ms(const struct item_host *h)
+{
+    enum hearsay_item_clock source;
+    uint64_t own = item_own_ms(), cluster = item_cluster_ms(h, &source);
+    if (source != HEARSAY_CLOCK_AGREED && item_steady_ms(h) < h->started_ms + START_GRACE_MS) {
+        return 0;
+    }
+    return own < cluster ? own : cluster;
+}
+
+bool item_is_for_us(const struct item_host *h, const struct manifest *m)
+{
+    struct hearsay_member self;
+    return m->tags[0] == '\0' || (hearsay_find_member(h->uv->door.node, h->self, &self) && hearsay_item_is_for(m->tags, &self));
+}
+
+struct hearsay_item item_describe(const struct item_host *h, const struct item_record *r)
+{
+    const struct manifest *m = &r->manifest;
+    uint64_t stored = (uint64_t)hearsay_item_pieces(h->uv->door.node, m->id) * HEARSAY_PIECE_BYTES;
+    struct hearsay_item item = {m->id, m->name, m->from, r->problem, m->size, stored < m->size ? stored : m->size, m->sent_ms, r->state};
+    if (r->state == HEARSAY_ITEM_IS_KEPT && r->is_staged) {
+        item.state = HEARSAY_ITEM_IS_DROPPED;
+        item.problem = "its tags name other nodes";
+    } else if (r->state == HEARSAY_ITEM_IS_KEPT && r->problem[0] != '\0') { /* it lacks only its name */
+        item.state = HEARSAY_ITEM_IS_WAITING;
+    }
+    return item;
+}
+
+void item_tell_change(const struct item_host *h, const struct item_record *r, const char *change)
+{
+    if (h->watcher != NULL && !h->uv->door.is_stopping) {
+        struct hearsay_item item = item_describe(h, r);
+        h->watcher(h->watcher_user, &item, change);
+    }
+}
+
+void item_end_job(struct item_host *h, uint32_t ticket, bool is_ok)
+{
+    (void)item_input(h, (struct input){.kind = INPUT_PIECE_DONE, .number = ticket, .flag = is_ok});
+}
+
+void item_drop_in_node(struct item_host *h, const char *id, enum hearsay_drop why)
+{
+    (void)item_input(h, (struct input){.kind = INPUT_ITEM_DROP, .text = id, .number = why});
+}
+
+bool item_add_to_node(struct item_host *h, const struct item_record *r, const uint8_t *stored)
+{
+    struct input input = {.kind = INPUT_ITEM_ADD, .text = r->manifest.id, .number = r->manifest.size, .flag = r->is_withheld};
+    input.bytes = (struct hearsay_bytes){stored, (manifest_pieces(&r->manifest) + 7) / 8};
+    return item_input(h, input) == HEARSAY_OK &&
+           (!manifest_is_extended(&r->manifest) ||
+            item_input(h, (struct input){.kind = INPUT_ITEM_EXTENDED, .text = r->manifest.id}) == HEARSAY_OK);
+}
+
+void item_report(struct item_host *h, const struct manifest *m, struct hearsay_event event)
+{
+    event.item = m->id;
+    event.name = m->name;
+    event.from = m->from;
+    event.bytes = m->size;
+    event.is_ok = event.type != HEARSAY_ITEM_FAILED;
+    if (h->uv->on_event != NULL && !h->uv->door.is_stopping) {
+        h->uv->on_event(h->uv, &event, h->uv->user);
+    }
+}
+
+void item_report_failure(struct item_host *h, const struct manifest *m, uint32_t ticket, const char *text)
+{
+    item_report(h, m, (struct hearsay_event){.type = HEARSAY_ITEM_FAILED, .ticket = ticket, .text = text});
+}
+
+/* ---- tasks ---- */
+
+struct item_task *item_task_create(struct item_host *h, const struct item_record *r, size_t size, void (*work)(void *),
+                                   void (*done)(void *))
+{
+    struct item_task *t = malloc(sizeof *t + size);
+    if (t != NULL) {
+        *t = (struct item_task){.work = {NULL, work, done}, .host = h, .size = size};
+    }
+    if (t != NULL && r != NULL) {
+        t->manifest = r->manifest;
+        t->attempt = r->attempt;
+        t->facts = (struct item_facts){.is_published = r->is_published, .modified_ns = r->modified_ns};
+    }
+    return t;
+}
+
+struct item_record *item_task_record(const struct item_task *t)
+{
+    struct item_record *r = item_list_find(&t->host->list, t->manifest.id);
+    return r != NULL && r->attempt == t->attempt ? r : NULL;
+}
+
+struct item_record *item_enter(struct item_host *h, const struct manifest *m)
+{
+    struct item_record *r = item_list_enter(&h->list, m);
+    if (r != NULL && r->seen_ms == 0) {
+        r->seen_ms = item_cluster_ms(h, NULL);
+    }
+    return r;
+}

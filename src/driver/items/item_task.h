@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What the files of the item host share: its state, its tasks for the workers, its clocks, and its words to the node and the
+ * application.
+ */
+#ifndef HEARSAY_DRIVER_ITEM_TASK_H
+#define HEARSAY_DRIVER_ITEM_TASK_H
+
+#include "driver/driver.h"
+#include "driver/items/item_files.h"
+#include "driver/items/item_list.h"
+#include "driver/worker.h"
+
+struct item_host {
+    struct hearsay_uv *uv;
+    struct item_files files;
+    struct item_list list;
+    struct worker pieces, wholes;
+    struct worker_task *held; /* files to send, which wait for the members' clocks */
+    uv_timer_t tick;
+    uv_timer_cb on_tick;
+    hearsay_uv_item_watcher watcher;
+    void *watcher_user;
+    bool is_resumed, judges_all;
+    bool (*judges_item)(struct hearsay_uv *uv, const char *name, void *user);
+    char self[256], path[PATH_MAX];
+    int64_t clock_offset_ms; /* as the node knows it */
+    uint64_t attempts, started_ms, checked_ms;
+    size_t next_check;
+    uint32_t tickets;
+};
+
+struct item_task {
+    struct worker_task work; /* first */
+    struct item_host *host;
+    struct manifest manifest;
+    uint64_t attempt;
+    uint32_t ticket; /* of the node's job, or of hearsay_uv_send_item; 0 = none */
+    uint32_t piece;
+    bool takes_file;
+    struct item_facts facts;
+    int error;
+    size_t size;
+    uint8_t bytes[];
+};
+
+uint64_t item_own_ms(void);
+hearsay_err item_input(struct item_host *h, struct input input);
+/* For durations. */
+uint64_t item_steady_ms(const struct item_host *h);
+void item_tell_clock(struct item_host *h);
+/* For dates. source may be NULL. */
+uint64_t item_cluster_ms(const struct item_host *h, enum hearsay_item_clock *source);
+/* An item expires only when both clocks say so. After a start, the members get a moment to tell theirs. */
+uint64_t item_expiry_ms(const struct item_host *h);
+bool item_is_for_us(const struct item_host *h, const struct manifest *m);
+struct hearsay_item item_describe(const struct item_host *h, const struct item_record *r);
+void item_tell_change(const struct item_host *h, const struct item_record *r, const char *change);
+void item_end_job(struct item_host *h, uint32_t ticket, bool is_ok);
+void item_drop_in_node(struct item_host *h, const char *id, enum hearsay_drop why);
+bool item_add_to_node(struct item_host *h, const struct item_record *r, const uint8_t *stored);
+void item_report(struct item_host *h, const struct manifest *m, struct hearsay_event event);
+void item_report_failure(struct item_host *h, const struct manifest *m, uint32_t ticket, const char *text);
+/* With room for `size` bytes; r may be NULL. NULL if memory is out. */
+struct item_task *item_task_create(struct item_host *h, const struct item_record *r, size_t size, void (*work)(void *),
+                                   void (*done)(void *));
+/* NULL if the item was given up meanwhile. */
+struct item_record *item_task_record(const struct item_task *t);
+struct item_record *item_enter(struct item_host *h, const struct manifest *m);
+
+#endif
