@@ -12,6 +12,7 @@ extern "C" {
 #endif
 
 /* Adds the living members of another node that this node does not know, as if it had always known them: without events, records or gossip.
+ * If both nodes have a store, all these members count as holders of it, and the node gossips with a sample of them.
  * Both nodes must use the same pool, else the call returns HEARSAY_ERR_OPTION. It returns HEARSAY_ERR_NO_MEMORY if memory or members_max
  * does not suffice; the members added until then stay. */
 HEARSAY_API hearsay_err hearsay_copy_members(struct hearsay_node *node, uint64_t now, const struct hearsay_node *from);

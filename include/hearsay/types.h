@@ -152,6 +152,7 @@ enum hearsay_reason {
     HEARSAY_BECAUSE_ISOLATED = 17,       /* this node: few or none of the others answer it */
     HEARSAY_BECAUSE_ANSWERED = 18,       /* it answered when it was asked once more, before the verdict */
     HEARSAY_BECAUSE_GONE = 19,           /* its process ended: its machine refuses connections. probe: nacks = others that are refused too */
+    HEARSAY_BECAUSE_RELAYED = 20,        /* in a record: it answers our probes only through relays. HEARSAY_BECAUSE_ANSWERED ends that */
     HEARSAY_BECAUSE_COUNT
 };
 
@@ -195,7 +196,7 @@ enum hearsay_event_type {
     HEARSAY_JOIN_RESULT = 11,   /* one address of a join was tried: ticket, other_address, contacted, text, is_last */
     HEARSAY_ENTRY_CHANGED = 12, /* entries of the store changed; change is the newest number: see hearsay_next_change */
     HEARSAY_LARGE_EVENT = 13,   /* an event of up to 1 MiB, among hearsay nodes: name, payload; change names it for hearsay_judge_event */
-    HEARSAY_REPAIR_DONE = 14,   /* a hearsay_repair is over: ticket, member (name only), is_ok, text, found, moved, bytes */
+    HEARSAY_REPAIR_DONE = 14,   /* a hearsay_repair is over: ticket, member (name only), is_ok, text, found, moved, bytes, depth */
     HEARSAY_PUT_DONE = 15,      /* a hearsay_put or _delete is over: ticket, is_ok, copies, text */
     HEARSAY_LEAVE_DONE = 16,    /* the leave has spread, or its time is over: the host may stop */
     HEARSAY_QUERY = 17,         /* a query arrived: query (for hearsay_respond), from, name, payload, ltime, until_us */
@@ -218,6 +219,7 @@ enum hearsay_event_type {
     HEARSAY_PIECE_READ = 33,
     HEARSAY_PIECES_WHOLE = 34,
     HEARSAY_MEMBER_LEARNED = 35, /* others told of a member that failed before this node met it; it is now listed as failed: member */
+    HEARSAY_REPAIRED = 36,       /* a repair that the node began by itself has found differences: the fields of REPAIR_DONE, without ticket */
     HEARSAY_EVENT_END          /* one more than the newest type that this header knows */
 };
 
@@ -248,6 +250,7 @@ struct hearsay_event {
     uint32_t copies;              /* PUT_DONE: nodes that have it durably, as far as is known here */
     uint64_t hlc, origin;         /* PUT_DONE: the version that was written, see struct hearsay_entry_version */
     const char *item, *path;      /* ITEM, ITEM_CHECK, ITEM_FAILED: the id and the file. Only the driver sets them */
+    uint64_t depth;               /* REPAIR_DONE, REPAIRED: levels of the Merkle tree that were compared below the root */
 };
 
 /* A node gets all its memory here. resize works like realloc; with size 0 it frees and returns NULL. */
@@ -373,7 +376,8 @@ struct hearsay_tag {
     X(item_bytes_out, "bytes sent in messages about items") \
     X(items_rejected, "items and large events that this node judged invalid") \
     X(drop_piece_bad, "pieces of items that had the wrong hash or size, or were not requested") \
-    X(packets_tunnelled, "datagrams that were also sent over TCP, since UDP is blocked")
+    X(packets_tunnelled, "datagrams that were also sent over TCP, since UDP is blocked") \
+    X(probes_indirect, "probes that were answered only through a relay")
 
 struct hearsay_counters {
 #define HEARSAY_COUNTER_FIELD(field, sentence) uint64_t field;

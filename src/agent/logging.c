@@ -59,6 +59,15 @@ static void say_event(const struct hearsay_event *event)
         hearsay_address_text(&event->other_address, place, sizeof place);
         log_put(LOG_INFO, "agent: refused traffic from %s: %s", place, event->text);
         break;
+    case HEARSAY_REPAIR_DONE:
+    case HEARSAY_REPAIRED:
+        if (event->type == HEARSAY_REPAIRED || event->ticket != 0) {
+            log_put(LOG_INFO, "agent: repair with %s: depth %llu in the Merkle tree, %llu entries differed, %llu moved, %llu bytes%s%s",
+                    event->member.name == NULL ? "a former member" : event->member.name, (unsigned long long)event->depth,
+                    (unsigned long long)event->found, (unsigned long long)event->moved, (unsigned long long)event->bytes,
+                    event->is_ok ? "" : "; unfinished: ", event->is_ok ? "" : event->text);
+        }
+        break;
     case HEARSAY_ISOLATION_OVER:
         log_put(LOG_INFO, "agent: no longer isolated: %u of %u other members answer", event->answers, event->members);
         break;
@@ -199,7 +208,7 @@ bool logging_open(struct logging *logging, struct agent *agent, char *error, siz
 {
     const struct config *config = agent->config;
     logging->agent = agent;
-    agent_listen(agent, EVENTS_NEWS, log_event, logging);
+    agent_listen(agent, EVENTS_NEWS | EVENT(HEARSAY_REPAIR_DONE) | EVENT(HEARSAY_REPAIRED), log_event, logging);
     agent_later(agent, METRICS_INTERVAL_MS, send_metrics, logging);
     return metrics_open(&logging->metrics, agent->loop, config->statsd_addr, config->statsite_addr, error, size) &&
            eventlog_open(&logging->events, config->event_log, error, size);

@@ -104,6 +104,34 @@ STORY(a_cluster_works_without_udp)
     expect(c, copies > 0 && counters_of(c, n4)->packets_tunnelled == copies, "the tunnels are closed again");
 }
 
+/* The reason of the newest record that `who` has about this member. */
+static enum hearsay_reason last_reason(struct story *c, nodes who, const char *name)
+{
+    enum hearsay_reason reason = HEARSAY_BECAUSE_UNKNOWN;
+    struct hearsay_record record;
+    for (size_t position = 0; hearsay_next_record(host_of(c, who)->node, &position, &record);) {
+        reason = record.name != NULL && strcmp(record.name, name) == 0 ? record.cause.reason : reason;
+    }
+    return reason;
+}
+
+STORY(a_member_that_only_relays_reach_is_counted_and_recorded)
+{
+    start(c, 20);
+    advance(c, seconds(10));
+    expect(c, counters_of(c, n1)->probes_indirect == 0, "all answer directly");
+    cut(c, n1, n2);
+    for (unsigned i = 0; i < 45 && counters_of(c, n1)->probes_indirect == 0; i++) {
+        advance(c, seconds(1));
+    }
+    advance(c, seconds(7)); /* less than a turn through all members */
+    expect(c, last_reason(c, n1, "n2") == HEARSAY_BECAUSE_RELAYED, "n1 records that n2 answers only through relays");
+    expect(c, counters_of(c, n3)->probes_indirect == 0 && last_reason(c, n3, "n2") != HEARSAY_BECAUSE_RELAYED, "n3 needs no relay");
+    mend(c);
+    advance(c, seconds(45));
+    expect(c, last_reason(c, n1, "n2") == HEARSAY_BECAUSE_ANSWERED, "n1 records that n2 answers directly again");
+}
+
 STORY(a_member_without_udp_in_one_direction_is_named_and_served)
 {
     bool is_inbound = story_seed(c) % 2 == 0;

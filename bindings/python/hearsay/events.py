@@ -57,6 +57,7 @@ class EventType(_Number):
     ITEM_CHECK = 30
     ITEM_FAILED = 31
     MEMBER_LEARNED = 35
+    REPAIRED = 36
 
 
 class Status(_Number):
@@ -89,6 +90,7 @@ class Reason(_Number):
     ISOLATED = 17
     ANSWERED = 18
     GONE = 19
+    RELAYED = 20
 
 
 @dataclasses.dataclass(frozen=True)

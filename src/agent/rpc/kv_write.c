@@ -58,5 +58,6 @@ void kv_write_done(struct text *out, const struct hearsay_event *event)
 void kv_write_repaired(struct text *out, const struct hearsay_event *event)
 {
     fields_put(out, FIELDS(event->member.name == NULL ? field_none() : field_str("member", event->member.name),
-                           field_uint("found", event->found), field_uint("moved", event->moved), field_uint("bytes", event->bytes)));
+                           field_uint("found", event->found), field_uint("moved", event->moved), field_uint("bytes", event->bytes),
+                           field_uint("depth", event->depth)));
 }

@@ -4,6 +4,11 @@
  */
 #include "core/detector/paths.h"
 
+#include "core/turn/recorder.h"
+
+#define RELAYED_FROM 2
+#define RELAYED_AGAIN 64 /* the recorder forgets, so the note is repeated */
+
 void paths_deinit(struct paths *p, const struct hearsay_allocator *memory)
 {
     memory_free(memory, p->list);
@@ -65,7 +70,7 @@ void paths_sweep(struct paths *p, const struct hearsay_allocator *memory)
     for (uint32_t i = 0; i < p->count; i++) {
         const struct path *path = &p->list[i];
         if (path->delay.usual_us > 0 || path->delay.outlier_us > 0 || path->survey.stage != SURVEY_IDLE || path->failures.count > 0 ||
-            path->strays.count > 0) {
+            path->strays.count > 0 || path->relayed > 0) {
             p->list[kept++] = *path;
         }
     }
@@ -73,4 +78,25 @@ void paths_sweep(struct paths *p, const struct hearsay_allocator *memory)
     if (kept == 0) {
         paths_deinit(p, memory);
     }
+}
+
+void paths_on_relayed(struct path *path, struct turn *turn, const char *name)
+{
+    static const struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_RELAYED,
+                                               .probe = {.direct = HEARSAY_PATH_SILENT, .indirect = HEARSAY_PATH_ANSWERED}};
+    if (path != NULL && ++path->relayed % RELAYED_AGAIN == RELAYED_FROM) {
+        recorder_note(turn->recorder, turn->host_now, HEARSAY_RECORDER_NOTE, name, &cause);
+    }
+}
+
+void paths_on_direct(struct path *path, struct turn *turn, const char *name)
+{
+    static const struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_ANSWERED, .probe.direct = HEARSAY_PATH_ANSWERED};
+    if (path == NULL) {
+        return;
+    }
+    if (path->relayed >= RELAYED_FROM) {
+        recorder_note(turn->recorder, turn->host_now, HEARSAY_RECORDER_NOTE, name, &cause);
+    }
+    path->relayed = 0;
 }

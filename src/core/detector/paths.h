@@ -34,6 +34,7 @@ struct path {
         uint32_t count;             /* 0 = none lately */
     } failures, strays;             /* strays: pings that it sent from another host while it counted as failed */
     struct hearsay_address seen_at;
+    uint32_t relayed; /* signs in a row that only relays reach it */
 };
 
 struct paths {
@@ -49,5 +50,9 @@ struct path *paths_add(struct paths *p, struct turn *turn, uint32_t slot);
 void paths_forget(struct paths *p, uint32_t slot);
 /* Removes the entries that say nothing. */
 void paths_sweep(struct paths *p, const struct hearsay_allocator *memory);
+
+/* Two signs in a row that only relays reach a member make a note in the flight recorder. The next direct answer makes another. */
+void paths_on_relayed(struct path *path, struct turn *turn, const char *name);
+void paths_on_direct(struct path *path, struct turn *turn, const char *name);
 
 #endif

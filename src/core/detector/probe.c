@@ -225,9 +225,13 @@ bool probe_on_ack(struct probe *all, struct detector *d, struct turn *turn, uint
         return false;
     }
     bool is_relayed = !p->timeout.is_armed && !address_same_place(from, &p->target->address);
-    uint32_t slot = is_relayed ? members_find(d->members, pool_name(p->target)) : MEMBERS_NONE;
-    if (slot != MEMBERS_NONE) {
+    uint32_t slot = is_relayed || d->paths.count > 0 ? members_find(d->members, pool_name(p->target)) : MEMBERS_NONE;
+    turn->counters->probes_indirect += is_relayed;
+    if (slot != MEMBERS_NONE && is_relayed) {
         survey_begin(d, turn, slot);
+        paths_on_relayed(paths_add(&d->paths, turn, slot), turn, p->target->name);
+    } else if (slot != MEMBERS_NONE) {
+        paths_on_direct(paths_find(&d->paths, slot), turn, p->target->name);
     }
     health_change(&d->membership->health, turn, -1);
     finish(p, d, turn);
@@ -260,6 +264,10 @@ static void fail(struct probe_flight *p, struct detector *d, struct turn *turn, 
         health_change(&d->membership->health, turn, 1);
     }
     turn->counters->probes_failed++;
+    struct path *path = paths_find(&d->paths, slot);
+    if (path != NULL) {
+        path->relayed = 0;
+    }
     const struct member *member = members_at(d->members, slot);
     p->evidence.reason = HEARSAY_BECAUSE_PROBE_FAILED;
     p->evidence.incarnation = member->incarnation;

@@ -104,13 +104,14 @@ void survey_on_udp(struct detector *d, const struct turn *turn)
     d->surveys.udp_ack_at = turn->now;
 }
 
-void survey_on_ack(struct detector *d, const struct turn *turn, uint32_t slot, uint32_t sequence)
+void survey_on_ack(struct detector *d, struct turn *turn, uint32_t slot, uint32_t sequence)
 {
     struct path *path = paths_find(&d->paths, slot);
     struct survey *s = path == NULL ? NULL : &path->survey;
     if (s != NULL && sequence - s->sequence < (s->stage == SURVEY_BURST ? BURST_PINGS : s->stage == SURVEY_PINGED)) {
         s->answered |= (uint16_t)(1u << (sequence - s->sequence));
         s->needs_tunnel = false;
+        paths_on_direct(path, turn, members_name(d->members, slot));
     }
     if (d->surveys.has_no_udp) {
         on_udp_back(d, turn);
@@ -196,6 +197,9 @@ static void close_stage(struct detector *d, struct turn *turn, struct path *path
         judge_burst(d, turn, path);
     } else if (s->stage == SURVEY_BURST || s->stage == SURVEY_PINGED || s->stage == SURVEY_DIALLED) {
         bool is_fine = s->stage == SURVEY_DIALLED ? s->has_tcp_answer && !s->needs_tunnel : s->answered != 0;
+        if (s->stage == SURVEY_BURST && path->relayed == 1) { /* in a large cluster the next probe is minutes away */
+            paths_on_relayed(path, turn, members_name(d->members, path->slot));
+        }
         s->silences = (uint8_t)(s->silences + (s->stage == SURVEY_BURST));
         enter_stage(s, turn, SURVEY_BURST_DUE, 0);
         if (is_fine || s->silences >= BURST_SILENCES_MAX) {

@@ -35,7 +35,7 @@ void survey_on_tcp_only(struct detector *d, struct turn *turn, uint32_t slot, ui
 /* Any ack came as a datagram. */
 void survey_on_udp(struct detector *d, const struct turn *turn);
 /* The ack to a ping of a survey came as a datagram. */
-void survey_on_ack(struct detector *d, const struct turn *turn, uint32_t slot, uint32_t sequence);
+void survey_on_ack(struct detector *d, struct turn *turn, uint32_t slot, uint32_t sequence);
 /* Pings the member over TCP, if it may. */
 void survey_connect(struct detector *d, struct turn *turn, uint32_t slot, uint64_t until);
 /* Repeats a ping over TCP if datagrams do not reach the member. */

@@ -7,6 +7,23 @@
 
 #include <hearsay/simulation.h>
 
+#define PARTNERS 128 /* entries for all peers would take 5 GB among 5,000 nodes */
+
+/* The members from slot `first` on hold the store, and have long met this node. A random sample of them become its partners. */
+static void assume_stores(struct hearsay_node *node, struct turn *turn, uint32_t first)
+{
+    struct members *m = &node->membership.members;
+    struct peers *peers = &node->replication.store->exchange.peers;
+    for (uint32_t slot = first; slot < m->used; slot++) {
+        members_at(m, slot)->can_store = members_at(m, slot)->can_fetch = true;
+        bool is_partner = peers->count + rng_below(turn->rng, m->used - slot) < PARTNERS;
+        uint32_t peer = is_partner ? peers_enter(peers, turn, m, slot) : PEERS_NONE;
+        if (peer != PEERS_NONE) {
+            peers->list[peer].standing.was_equal = true;
+        }
+    }
+}
+
 hearsay_err hearsay_copy_members(struct hearsay_node *node, uint64_t now, const struct hearsay_node *from)
 {
     struct members *m = &node->membership.members;
@@ -14,7 +31,11 @@ hearsay_err hearsay_copy_members(struct hearsay_node *node, uint64_t now, const 
         return HEARSAY_ERR_OPTION;
     }
     struct turn *turn = node_begin(node, now);
+    uint32_t first = m->used;
     bool is_done = members_copy(m, turn, &from->membership.members);
+    if (node->replica != NULL && from->replica != NULL) {
+        assume_stores(node, turn, first);
+    }
     watch_on_change(&node->detector.watch, turn, m->used - 1, MEMBERS_JOINED, &(struct hearsay_cause){0});
     schedule_anew(&node->streams, turn);
     node_end(node);

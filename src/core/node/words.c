@@ -80,6 +80,7 @@ const char *hearsay_event_text(enum hearsay_event_type type)
         [HEARSAY_ISOLATION_OVER] = "isolation-over",
         [HEARSAY_REFUSED] = "refused",
         [HEARSAY_MEMBER_LEARNED] = "member-learned",
+        [HEARSAY_REPAIRED] = "repaired",
         [HEARSAY_ITEM] = "item",
         [HEARSAY_ITEM_CHECK] = "item-check",
         [HEARSAY_ITEM_FAILED] = "item-failed",
@@ -120,6 +121,7 @@ const char *hearsay_reason_text(enum hearsay_reason reason)
         [HEARSAY_BECAUSE_ISOLATED] = "isolated",
         [HEARSAY_BECAUSE_ANSWERED] = "answered",
         [HEARSAY_BECAUSE_GONE] = "process-gone",
+        [HEARSAY_BECAUSE_RELAYED] = "relayed",
     };
     return WORD(words, reason);
 }

@@ -75,7 +75,11 @@ static uint32_t peer_of(struct replication *r, struct turn *turn, uint32_t slot,
     if (is_word && !members_at(m, slot)->can_store) {
         learn(r, turn, slot, HEARSAY_CAN_STORE | HEARSAY_CAN_FETCH); /* who holds the store fetches, too */
     }
-    return members_at(m, slot)->can_store ? peers_find(&r->store->exchange.peers, members_address(m, slot)) : PEERS_NONE;
+    if (!members_at(m, slot)->can_store) {
+        return PEERS_NONE;
+    }
+    uint32_t peer = peers_find(&r->store->exchange.peers, members_address(m, slot));
+    return peer != PEERS_NONE ? peer : peers_enter(&r->store->exchange.peers, turn, m, slot); /* memory was out, or it was only copied */
 }
 
 /* ---- messages --------------------------------------------------------------------------------------------------------------- */

@@ -57,6 +57,12 @@ static void tell_children(struct talk *out, struct walk_node node, const struct 
     talk_nodes(out, (uint8_t)(node.level + 4), &group);
 }
 
+static uint8_t reach_level(struct compare_tally *tally, uint8_t level)
+{
+    tally->level = level > tally->level ? level : tally->level;
+    return level;
+}
+
 void tree_diff_descend(struct talk *out, uint32_t salt, uint8_t level, uint32_t index, struct compare_tally *tally)
 {
     struct walk walk = store_walk(out, salt);
@@ -64,6 +70,7 @@ void tree_diff_descend(struct talk *out, uint32_t salt, uint8_t level, uint32_t 
     struct walk_view own;
     if (walk_describe(&walk, node, &own) == WALK_CHILDREN) {
         tally->work += 16;
+        (void)reach_level(tally, (uint8_t)(level + 4));
         tell_children(out, node, &own);
     } else {
         tally->work += own.count;
@@ -73,7 +80,7 @@ void tree_diff_descend(struct talk *out, uint32_t salt, uint8_t level, uint32_t 
 
 static void answer_nodes(struct talk *out, uint32_t salt, struct reader body, struct compare_tally *tally)
 {
-    uint8_t level = reader_u8(&body);
+    uint8_t level = reach_level(tally, reader_u8(&body));
     struct walk walk = store_walk(out, salt);
     struct store_message_nodes theirs = {0};
     struct walk_view own;
@@ -162,7 +169,7 @@ static void tell_or_offer(struct talk *out, const struct index_item *item, bool 
 
 static void answer_prints(struct talk *out, uint32_t salt, struct reader body, struct compare_tally *tally)
 {
-    uint8_t level = reader_u8(&body);
+    uint8_t level = reach_level(tally, reader_u8(&body));
     struct store_message_prints theirs = {0};
     struct walk walk = store_walk(out, salt);
     struct walk_view own;

@@ -23,6 +23,7 @@ struct compare_tally {
     uint64_t newer;     /* keys that are newer on one side already */
     uint64_t value_bytes_out;
     uint64_t work;      /* nodes and entries looked at */
+    uint8_t level;      /* the deepest that either side has described, in bits of the hash */
 };
 
 /* Continues at this node: what we have of it. */

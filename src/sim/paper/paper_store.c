@@ -17,7 +17,6 @@
 
 #define NODES 1000
 #define PERIOD_US 1000000u
-#define PATIENCE_US 1200000000u
 #define KEYS_PER_HUNDRED 10 /* a tenth of the trials: each is a thousand nodes' work */
 
 struct spreading {
@@ -36,22 +35,6 @@ static void on_event(void *context, struct seat *seat, const struct hearsay_even
         s->missing--;
         s->last_at = s->cluster->world->now;
     }
-}
-
-/* Everybody knows everybody as a holder of the store. */
-static bool have_met(const struct cluster *cluster)
-{
-    for (uint32_t i = 0; i < cluster->count; i++) {
-        struct hearsay_store_peer peer;
-        uint32_t up = 0;
-        for (size_t position = 0; hearsay_next_store_peer(cluster->seats[i]->host->node, &position, &peer);) {
-            up += peer.is_up;
-        }
-        if (up + 1 < cluster->count) {
-            return false;
-        }
-    }
-    return true;
 }
 
 /* Periods until all have one write; negative when it took too long. */
@@ -121,10 +104,6 @@ static bool measure(struct paper *paper, enum hearsay_store_mode mode, const cha
     bool is_good = values != NULL && warm_start(cluster, NODES);
     s.trial_of = calloc(NODES, sizeof *s.trial_of);
     CHECK(s.trial_of != NULL);
-    for (uint64_t waited = 0; is_good && !have_met(cluster); waited += 5 * (uint64_t)PERIOD_US) {
-        is_good = waited < PATIENCE_US;
-        world_run(cluster->world, cluster->world->now + 5 * (uint64_t)PERIOD_US);
-    }
     for (uint32_t i = 0; is_good && i < count; i++) {
         values[i] = spread_once(&s);
         is_good = values[i] >= 0;
