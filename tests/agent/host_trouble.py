@@ -25,6 +25,8 @@ FAILING = [
     ("%%stat,access,readlink,getdents64", "EIO"),
     ("rename,link,unlink,mkdir,ftruncate,fallocate", "EROFS"),
     ("fsync,fdatasync", "EIO"),
+    ("setsockopt,getsockopt,getsockname,getpeername,shutdown", "ENOBUFS"),
+    ("ioctl,fcntl,dup3", "ENOMEM"),
 ]
 FAILING_ON_FILES = [("write,pwrite64", "ENOSPC"), ("read,pread64", "EIO")]
 HANGING_ON_FILES = ["write,pwrite64", "fsync,fdatasync", "%file", "read,pread64,close"]

@@ -33,7 +33,7 @@ saves() {
 mkdir "$work/etc" "$work/volume"
 echo '{"MsgpackUseNewTimeFormat": true}' >"$work/config"
 echo "[\"$("$HEARSAY" keygen)\"]" >"$work/volume/keyring"
-echo '{}' >"$work/volume/tags"
+echo null >"$work/volume/tags"
 chmod 640 "$work/volume/keyring"
 chmod 644 "$work/volume/tags"
 

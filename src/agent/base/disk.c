@@ -104,7 +104,10 @@ bool disk_replace(const char *path, const void *data, size_t length, unsigned mo
     struct stat old;
     char *target = realpath(path, NULL);
     int problem;
-    if (target != NULL && stat(target, &old) == 0 && S_ISREG(old.st_mode)) {
+    bool exists = target != NULL && stat(target, &old) == 0;
+    if (exists && !S_ISREG(old.st_mode)) { /* /dev/null takes everything, and must stay what it is */
+        problem = S_ISCHR(old.st_mode) ? 0 : S_ISDIR(old.st_mode) ? EISDIR : EINVAL;
+    } else if (exists) {
         old.st_mode &= (mode & DISK_NO_SECRET) != 0 || (old.st_mode & 0007 & ~mode) == 0 ? 0777 : mode;
         problem = replace_existing(target, data, length, &old, is_durable);
     } else if (lstat(path, &old) == 0 && S_ISLNK(old.st_mode)) { /* its target does not exist yet */

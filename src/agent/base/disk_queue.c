@@ -105,9 +105,27 @@ static void on_replaced(struct disk_job *job)
     free(r);
 }
 
+/* While a disk hangs, a file that is saved again and again waits only once. */
+static struct replacement *find_outdated(const struct disk_queue *queue, const struct disk_file *file, disk_told told, const void *user)
+{
+    for (struct disk_job *job = queue->oldest; job != NULL && !file->is_durable; job = job->next) {
+        struct replacement *r = (struct replacement *)job;
+        if (job != queue->oldest && job->run == replace && r->told == told && r->user == user && strcmp(r->path, file->path) == 0) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
 void disk_queue_replace(struct disk_queue *queue, const struct disk_file *file, disk_told told, void *user)
 {
-    struct replacement *r = must(calloc(1, sizeof *r));
+    struct replacement *r = find_outdated(queue, file, told, user);
+    if (r != NULL) {
+        text_deinit(&r->file.content);
+        r->file.content = file->content;
+        return;
+    }
+    r = must(calloc(1, sizeof *r));
     *r = (struct replacement){
         .job = {.run = replace, .done = on_replaced}, .file = *file, .path = must(strdup(file->path)), .told = told, .user = user};
     disk_queue_put(queue, &r->job);

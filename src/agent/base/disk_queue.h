@@ -34,7 +34,7 @@ void disk_queue_put(struct disk_queue *queue, struct disk_job *job);
 bool disk_queue_is_idle(const struct disk_queue *queue);
 
 /* Replaces a file as disk_replace does; takes the content over, and wipes it. told is called on the loop, or NULL; error is NULL when it
- * worked. */
+ * worked. A file that is not durable may take the place of its waiting predecessor; told is then called once for both. */
 typedef void (*disk_told)(void *user, const char *error);
 struct disk_file {
     const char *path; /* copied */

@@ -52,6 +52,10 @@ static bool read_tags(const char *path, struct taglist *tags, char *error, size_
         }
         return is_empty;
     }
+    if (strncmp(content, "null", 4) == 0 && file_is_blank(content + 4, length - 4)) { /* Go's JSON for a map that was never filled */
+        free(content);
+        return true;
+    }
     bool is_read = document_parse(&file, path, content, length, 0, reason, sizeof reason);
     free(content);
     if (!is_read) {
