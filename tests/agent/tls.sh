@@ -62,6 +62,12 @@ within 'the new certificate is served' problems b.crt
 "$1" event --rpc-addr "$net.1" --coalesce=false renewed >/dev/null
 within 'the stream goes on' has_line "$work/events" '"renewed"'
 
+# RFC 8996
+for version in tls1:1 tls1_1:1 tls1_2:0 tls1_3:0; do
+    openssl s_client -connect "$net.1:7380" "-${version%:*}" -cipher 'ALL:@SECLEVEL=0' </dev/null >"$work/out" 2>&1
+    [ $? = "${version#*:}" ] || fail "the handshake with ${version%:*}"
+done
+
 for age in 85d:expires 91d:expired; do
     faketime -f "-${age%:*}" openssl req -x509 -key "$work/mac.key" -out "$work/wide.crt" -days 90 -subj /CN=old
     kill -HUP "$pid"

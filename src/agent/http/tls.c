@@ -28,11 +28,16 @@ static char *read_file(const char *what, const char *path, char *error, size_t s
         size_t blanks = strspn(line, " \t");
         for (line += blanks, length -= blanks; length > 0 && strchr(" \t", line[length - 1]) != NULL; length--) {
         }
-        if (used + length < FILE_MAX) {
-            memcpy(text + used, line, length);
-            used += length;
-            text[used++] = '\n';
+        if (used + length >= FILE_MAX) {
+            snprintf(error, size, "the TLS %s %s is larger than 1 MiB: give a file with only this agent's %s", what, path, what);
+            explicit_bzero(text, used);
+            free(text);
+            text = NULL;
+            break;
         }
+        memcpy(text + used, line, length);
+        used += length;
+        text[used++] = '\n';
     }
     lines_close(&lines);
     return text;
@@ -109,6 +114,11 @@ struct tls_pair *tls_read(const char *certificate, const char *key, char *error,
 
 struct tls_pair *tls_serve(struct tls_pair *pair, gnutls_session_t session)
 {
+    /* RFC 8996 forbids TLS 1.0 and 1.1. A session without credentials fails its handshake. */
+    if (gnutls_set_default_priority_append(session, "-VERS-SSL3.0:-VERS-TLS1.0:-VERS-TLS1.1", NULL, 0) < 0) {
+        gnutls_credentials_clear(session);
+        return NULL;
+    }
     gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, pair->credentials);
     pair->holders++;
     return pair;
