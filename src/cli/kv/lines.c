@@ -5,6 +5,7 @@
 #include "cli/kv/lines.h"
 
 #include "core/base/base64.h"
+#include "common/input/document.h"
 
 #include <hearsay/services.h>
 #include <string.h>
@@ -25,10 +26,10 @@ bool line_is_service(struct hearsay_bytes key)
     return key.size >= size && memcmp(key.data, HEARSAY_SERVICE_PREFIX, size) == 0;
 }
 
-/* A misspelt field would be lost. Version and size are what HTTP and kv get say of an entry. */
+/* A misspelt field would be lost. The last four are what HTTP and kv get say of an entry. */
 static const char *check_fields(const json_t *object)
 {
-    static const char *const known[] = {"key", "key_base64", "value", "ttl_s", "expires_ms", "version", "size"};
+    static const char *const known[] = {"key", "key_base64", "value", "ttl_s", "expires_ms", "version", "size", "writer", "written_ms"};
     static char error[160];
     const char *name;
     const json_t *value;
@@ -48,9 +49,16 @@ static const char *check_fields(const json_t *object)
     return NULL;
 }
 
+/* Other programs write null for a gap in a column. */
+static const json_t *field_of(const json_t *object, const char *name)
+{
+    const json_t *value = json_object_get(object, name);
+    return json_is_null(value) ? NULL : value;
+}
+
 static const char *read_key(const json_t *object, struct line *line)
 {
-    const json_t *key = json_object_get(object, "key"), *coded = json_object_get(object, "key_base64");
+    const json_t *key = field_of(object, "key"), *coded = field_of(object, "key_base64");
     if (json_is_string(key) && coded == NULL) {
         line->key = (struct hearsay_bytes){(const uint8_t *)json_string_value(key), json_string_length(key)};
     } else if (json_is_string(coded) && key == NULL) {
@@ -85,18 +93,17 @@ static const char *read_value(const json_t *object, struct line *line, uint8_t *
 /* The moment counts, if it is there: who imports later finds less time left. */
 static const char *read_end(const json_t *object, struct line *line)
 {
-    const json_t *ttl = json_object_get(object, "ttl_s"), *end = json_object_get(object, "expires_ms");
+    const json_t *ttl = field_of(object, "ttl_s"), *end = field_of(object, "expires_ms");
     uint64_t now = unix_ms();
-    ttl = json_is_null(ttl) ? NULL : ttl; /* as other programs write what is missing */
-    end = json_is_null(end) ? NULL : end;
+    json_int_t end_ms = 0;
     if (ttl != NULL && (!json_is_number(ttl) || !(json_number_value(ttl) > 0) || json_number_value(ttl) > TTL_MOST_S)) {
         return "ttl_s must be a number of seconds above 0";
     }
-    if (end != NULL && (!json_is_integer(end) || json_integer_value(end) <= 0)) {
+    if (end != NULL && (!document_whole(end, &end_ms) || end_ms <= 0)) {
         return "expires_ms must be a moment, in milliseconds since 1970";
     }
-    line->is_expired = end != NULL && (uint64_t)json_integer_value(end) <= now;
-    line->ttl_ms = end != NULL   ? (uint64_t)json_integer_value(end) - now
+    line->is_expired = end != NULL && (uint64_t)end_ms <= now;
+    line->ttl_ms = end != NULL   ? (uint64_t)end_ms - now
                    : ttl != NULL ? (uint64_t)(json_number_value(ttl) * 1000 + 0.999)
                                  : 0;
     return NULL;
