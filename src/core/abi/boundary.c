@@ -306,6 +306,7 @@ bool hearsay_next_output_as(struct hearsay_node *node, struct hearsay_output *ou
         return hearsay_inside_next_output(node, output);
     }
     do {
+        memset(&ours, 0, sizeof ours); /* the node fills in only the fields of the output's type */
         if (!hearsay_inside_next_output(node, &ours)) {
             return false;
         }
