@@ -162,7 +162,11 @@ static int open_locked(const char *path, int flags, char *error, size_t size)
     if (fd < 0) {
         snprintf(error, size, "cannot open snapshot %s: %s", path, strerror(errno));
     } else if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
-        snprintf(error, size, "snapshot %s is in use by another agent", path);
+        if (errno == EWOULDBLOCK) {
+            snprintf(error, size, "snapshot %s is in use by another agent", path);
+        } else {
+            snprintf(error, size, "cannot lock snapshot %s: %s; use a file system with locks, such as a local disk", path, strerror(errno));
+        }
         close(fd);
         fd = -1;
     }
