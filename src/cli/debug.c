@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * hearsay debug: one archive for a support request. The agent fetches each document from all members. Documents contain no secrets.
+ * hearsay debug: one archive for a support request. The agent fetches each document from all members. Documents contain no keys or
+ * tokens. They may contain what applications said, which this command removes, so that it also works with members of earlier releases.
  */
-#include "agent/base/text.h"
 #include "cli/client.h"
 #include "cli/command.h"
 #include "cli/tar.h"
-#include "common/rpc/fields.h"
+#include "common/rpc/json.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -16,6 +16,7 @@
 
 #define FOLDER "hearsay-debug"
 #define WAIT_MS 120000
+#define CUT_BYTES ((size_t)1 << 20) /* members cut a longer document here */
 
 /* Each is the name of a document with an ending. */
 static const char *const files[] = {"problems.json",  "status.json",   "members.json", "services.json", "store.json",
@@ -50,6 +51,46 @@ static bool ask(struct client *client, const char *file)
     return client_send(client, "documents", writer_bytes(&w));
 }
 
+/* Empties the JSON strings under this key, or keeps only their first line. It works on text, since a document may be cut. */
+static void redact(struct text *json, const char *key, bool keeps_first_line)
+{
+    char *to = json->data;
+    const char *from = json->data;
+    for (const char *at; *(at = json_find(from, key)) != '\0'; from = at) {
+        bool is_string = *at == '"', is_kept = keeps_first_line;
+        at += is_string;
+        memmove(to, from, (size_t)(at - from));
+        to += at - from;
+        while (is_string && *at != '"' && *at != '\0') {
+            is_kept = is_kept && strncmp(at, "\\u000a", 6) != 0;
+            for (int left = at[0] == '\\' && at[1] != '\0' ? 2 : 1; left > 0; left--, at++) {
+                *to = *at;
+                to += is_kept;
+            }
+        }
+    }
+    memmove(to, from, strlen(from) + 1);
+    json->size = strlen(json->data);
+}
+
+static void add_file(struct bundle *bundle, const char *folder, const char *file, struct hearsay_bytes content)
+{
+    struct text copy = {0};
+    text_put(&copy, content.data, content.size);
+    if (strcmp(file, "timeline.jsonl") == 0) {
+        redact(&copy, "payload", false);
+    } else if (strcmp(file, "services.json") == 0) {
+        redact(&copy, "output", true); /* the rest is the body of an HTTP answer, or what a script printed */
+    }
+    tar_add(bundle->tar, folder, file, text_bytes(&copy));
+    text_deinit(&copy);
+    bundle->file_count++;
+    if (content.size == CUT_BYTES) {
+        text_printf(&bundle->missing, "%s/%s: it is cut at 1 MiB; run hearsay debug on that member for the whole file\n", folder, file);
+        bundle->missing_count++;
+    }
+}
+
 static bool add_document(struct bundle *bundle, const char *file, struct reader *r)
 {
     struct hearsay_bytes member = {0}, content = {0}, error = {0};
@@ -62,8 +103,7 @@ static bool add_document(struct bundle *bundle, const char *file, struct reader 
         text_printf(&bundle->missing, "%s/%s: %.*s\n", folder, file, (int)error.size, error.data);
         bundle->missing_count++;
     } else {
-        tar_add(bundle->tar, folder, file, content);
-        bundle->file_count++;
+        add_file(bundle, folder, file, content);
     }
     return true;
 }
@@ -146,7 +186,7 @@ static int run(int count, char **arguments)
         unlink(path);
     }
     if (result == EXIT_DONE && bundle.missing_count > 0) {
-        fprintf(stderr, "%u files are missing; missing.txt in the archive says why.\n", bundle.missing_count);
+        fprintf(stderr, "%u files are missing or cut; missing.txt in the archive says why.\n", bundle.missing_count);
     }
     return result;
 }
@@ -158,7 +198,7 @@ const struct command command_debug = {
     .summary = "write an archive for a support request",
     .usage = "debug [flags] [FILE|-]",
     .text = "  Writes the problems, views, log, metrics and settings of all living members into one .tar.gz file.\n"
-            "  It has names, addresses and tags, but no keys, tokens or values of the store.\n\n"
+            "  It has names, addresses and tags, but no keys, tokens, payloads of events or values of the store.\n\n"
             "    hearsay debug support.tar.gz\n",
     .flags = flags,
     .most = 1,

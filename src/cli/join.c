@@ -7,6 +7,7 @@
 #include "cli/plain.h"
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
+#include "common/address.h"
 
 #include <stdio.h>
 
@@ -51,6 +52,7 @@ static int run(int count, char **arguments)
     char error[1024];
     uint64_t seq;
     for (int i = 0; i < count; i++) {
+        address_drop_secrets(arguments[i]);
         msgpack_put_str(&peers, bytes_of_string(arguments[i]));
     }
     fields_write(&w, FIELDS(field_array("Existing", (size_t)count, writer_bytes(&peers)), field_bool("Replay", replay)));

@@ -137,11 +137,32 @@ static const char *host_fault(const char *host)
     return "an IPv4 address has four numbers from 0 to 255";
 }
 
+void address_drop_secrets(char *text)
+{
+    char *end = text + strlen(text), *provider = strstr(text, ADDRESS_PROVIDER), *scheme = strstr(text, "://"), *slash = strrchr(text, '/');
+    size_t kept;
+    if (provider != NULL && (provider == text || strchr(" \t\n\"'", provider[-1]) != NULL)) {
+        kept = strlen(ADDRESS_PROVIDER) + strspn(provider + strlen(ADDRESS_PROVIDER), "abcdefghijklmnopqrstuvwxyz0123456789");
+        memmove(text, provider, kept);
+    } else {
+        char *host = scheme != NULL ? scheme + 3 : slash != NULL ? slash + 1 : text, *at = strrchr(host, '@');
+        const char *rest = at != NULL ? at : host; /* the @ stays, so that the entry is still refused */
+        kept = strcspn(rest, "?");
+        kept += rest[kept] == '?';
+        memmove(host, rest, kept);
+        kept += (size_t)(host - text);
+    }
+    memset(text + kept, 0, (size_t)(end - text) - kept);
+}
+
 static const char *split(const char *text, uint16_t default_port, char host[ADDRESS_HOST_MAX], uint16_t *port)
 {
     static const char form[] = "write host, host:port or [v6]:port", blanks[] = " \t\r\n";
     const char *begin = text, *end, *rest;
     size_t all = strlen(text);
+    if (strncmp(text, ADDRESS_PROVIDER, strlen(ADDRESS_PROVIDER)) == 0) {
+        return "Consul's cloud auto-join is not supported: give addresses, a DNS name or srv:NAME";
+    }
     if (strstr(text, "://") != NULL) {
         return "leave out the scheme, such as http://";
     }

@@ -36,6 +36,10 @@ void address_host_text(const struct hearsay_address *address, char host[46]);
 bool address_split(const char *text, uint16_t default_port, char host[ADDRESS_HOST_MAX], uint16_t *port);
 /* Why address_split refuses text, as the end of a sentence that says what to write; NULL if it does not. */
 const char *address_fault(const char *text);
+/* Shortens an entry to join, in place, if it is no address and may hold a secret: Consul's "provider=aws secret_access_key=…", or a URL
+ * with a password. Do this before the entry can reach a log. Valid entries stay as they are. */
+void address_drop_secrets(char *text);
+#define ADDRESS_PROVIDER "provider="
 #define ADDRESS_PORT_FAULT "give a port from 1 to 65535"
 /* Where to listen: a numeric address, "localhost", or only a port, which is then one of default_host. */
 bool address_listen(const char *text, const char *default_host, uint16_t default_port, struct hearsay_address *address);

@@ -8,11 +8,20 @@ AGENT="$HEARSAY agent"
 key=$("$HEARSAY" keygen)
 export HEARSAY_RPC_ADDR="$net.1:7373" HEARSAY_RPC_AUTH=secret-token
 
-start n1 1 --store --encrypt "$key" --profile lan --set suspicion_mult=100 --event-handler 'echo secret-password; false'
+start n1 1 --store --encrypt "$key" --profile lan --set suspicion_mult=100 --event-handler 'echo secret-password; false' \
+    --retry-join 'provider=example secret_access_key=secret-cloud' --retry-join 'https://user:secret-url@127.0.0.1/?token=secret-query'
+first=$pid
 within 'n1 takes a key' "$HEARSAY" kv put mode secret-value
 start n2 2 --node ../up --store --encrypt "$key" --join "$net.1"
 within 'both meet' sh -c "'$HEARSAY' members | grep -q up"
 within 'the handler fails' has_line "$work/n1.log" 'Error invoking'
+within 'n1 says why it cannot join' has_line "$work/n1.log" 'cloud auto-join is not supported'
+! grep -E 'secret-(cloud|url|query)' "$work/n1.log" "/proc/$first/cmdline" || fail 'an entry to join shows its secret'
+"$HEARSAY" join 'provider=example token=secret-join' 2>&1 | grep -q '"provider=example" .* not supported' || fail 'cloud auto-join'
+echo secret-file >"$work/file"
+"$HEARSAY" event --large file "$work/file" >/dev/null && "$HEARSAY" event small secret-payload >/dev/null || fail 'events'
+within 'the events arrive' has_line "$work/n1.log" 'user-event: small'
+within 'the file arrives' has_line "$work/n1.log" 'user-event: file'
 
 "$HEARSAY" debug "$work/all.tar.gz" >"$work/out" 2>&1 || fail 'debug'
 [ "$(stat -c %a "$work/all.tar.gz")" = 600 ] || fail 'others can read the archive'
@@ -26,7 +35,8 @@ for folder in "$all/members/n1" "$all"/members/_._up+*; do
     has_line "$folder/metrics.txt" '^hearsay_' || fail "$folder has no metrics"
     has_line "$folder/log.txt" n1 || fail "$folder has no log"
 done
-! grep -rF -e "$key" -e secret- "$all" || fail 'the archive has a secret'
+has_line "$all/members/n1/timeline.jsonl" '"name":"file".*"payload":"","payload_bytes":12' || fail 'the timeline keeps a file'
+! grep -rF -e "$key" -e secret- -e "$(printf secret | base64)" "$all" || fail 'the archive has a secret'
 ! "$HEARSAY" debug "$work/all.tar.gz" 2>/dev/null || fail 'a file was overwritten'
 ! "$HEARSAY" debug - >/dev/full 2>&1 || fail 'a full disk counts as success'
 

@@ -5,6 +5,7 @@
 #include "agent/config/flags.h"
 
 #include "agent/config/secret.h"
+#include "common/address.h"
 
 #include <getopt.h>
 #include <hearsay/options.h>
@@ -69,6 +70,8 @@ static bool take(struct config *config, int found, const char *token, char *erro
     }
     if (field->kind == CONFIG_SECRET && !secret_is_path(optarg)) {
         explicit_bzero(optarg, strlen(optarg));
+    } else if (strcmp(field->flag, "join") == 0 || strcmp(field->flag, "retry-join") == 0) {
+        address_drop_secrets(optarg); /* from the process list */
     }
     return true;
 }

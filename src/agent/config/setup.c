@@ -25,6 +25,12 @@ bool setup_gather(const struct config *flags, struct config *config, char *error
     credentials_apply(config);
     config_merge(config, flags);
     config_default(config);
+    for (size_t i = 0; i < config->start_join.count; i++) {
+        address_drop_secrets(config->start_join.at[i]);
+    }
+    for (size_t i = 0; i < config->retry_join.count; i++) {
+        address_drop_secrets(config->retry_join.at[i]);
+    }
     if (config->role != NULL) {
         lists_set_tag(&config->tags, "role", config->role);
     }
@@ -70,6 +76,16 @@ static void warn_of_files(const struct config *config)
     for (size_t i = 0; i < config->empty_folders.count; i++) {
         log_put(LOG_WARN, "agent: nothing was read from the configuration folder %s: a file's name must end in .json and not begin with a dot",
                 config->empty_folders.at[i]);
+    }
+}
+
+/* Another entry may lead to the cluster, and then no failure would name this one. */
+static void warn_of_providers(const struct words *peers)
+{
+    for (size_t i = 0; i < peers->count; i++) {
+        if (strncmp(peers->at[i], ADDRESS_PROVIDER, strlen(ADDRESS_PROVIDER)) == 0) {
+            log_put(LOG_WARN, "agent: cannot join through \"%s\": %s", peers->at[i], address_fault(peers->at[i]));
+        }
     }
 }
 
@@ -270,6 +286,8 @@ bool setup_options(const struct config *config, const struct taglist *tags, stru
     struct hearsay_options *node = &options->node;
     check_metrics(config->http_metrics);
     warn_of_files(config);
+    warn_of_providers(&config->start_join);
+    warn_of_providers(&config->retry_join);
     if (!set_profile(config, node, error, size) || !set_store_profile(config, node, error, size) || !set_keys(config, node, error, size)) {
         return false;
     }

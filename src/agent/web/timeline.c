@@ -52,8 +52,13 @@ static void keep_event(void *part, const struct hearsay_event *event)
     struct timeline *t = part;
     struct text line = {0};
     struct hearsay_event brief = *event;
-    brief.payload.size = event->payload.size < PAYLOAD_BYTES ? event->payload.size : PAYLOAD_BYTES;
+    /* A large event arrives as a user event without a time. It may be a file, which neither the page nor other members are to show. */
+    size_t most = event->type == HEARSAY_USER_EVENT && event->ltime == 0 ? 0 : PAYLOAD_BYTES;
+    brief.payload.size = event->payload.size < most ? event->payload.size : most;
     if (admit(t, hearsay_event_text(event->type)) && eventlog_line(&line, &brief, agent_unix_ms(t->agent))) {
+        line.size -= strlen("}\n");
+        json_add(&line, FIELDS(FIELD_IF(brief.payload.size < event->payload.size, field_uint("payload_bytes", event->payload.size))));
+        text_puts(&line, "}");
         backlog_put(&t->lines, line.data, line.size);
     }
     text_deinit(&line);

@@ -115,7 +115,7 @@ void hearsay_inside_get_stats(const struct hearsay_node *node, struct hearsay_st
                                     .streams = node->streams.open_in + node->streams.open_out,
                                     .coordinate_resets = node->detector.coordinates.resets,
                                     .sealed = node->keyring.sealed[0],
-                                    .is_encrypted = node->envelope.key_count > 0,
+                                    .is_encrypted = envelope_encrypts(&node->envelope),
                                     .is_leaving = node->leave.stage != LEAVE_NOT,
                                     .isolated_ms = isolation_lasts_ms(&node->detector.isolation, &node->turn)};
     for (uint32_t slot = 0; slot < node->membership.members.used; slot++) {
