@@ -68,6 +68,12 @@ def store(tab: Tab, n1: Agent, n2: Agent) -> None:
     tab.shows("#value-box", "80 Written by n2 at 2")
     n1.run("kv put", "app/web/../port?#", MARKUP)
     tab.shows("#value-box", f"{MARKUP} Written by n1")
+    for value, shown in (("caf\udce9", "63 61 66 e9"), ("\ufeffa", "ef bb bf 61")):  # no byte is dropped
+        n1.run("kv put", "app/web/../port?#", value)
+        tab.shows("#value", shown)
+    tab.js(f"location.hash = location.hash.replace(/q=/, 'q={'x' * 101}')")
+    tab.shows("#keys-warning", "The search failed: match has at most 100 bytes.")
+    tab.counts("#keys tr", 0)
     tab.press("Escape", "Escape")
 
 

@@ -35,7 +35,7 @@ async function ask(path, patience) {
 
 export async function read(path, patience = 15000) {
   const answer = await ask(path, patience);
-  if (!answer.ok) throw Object.assign(new Error(`${path}: ${answer.status}`), { status: answer.status });
+  if (!answer.ok) throw Object.assign(new Error((await answer.json().catch(() => null))?.error ?? `HTTP status ${answer.status}`), { status: answer.status, path });
   return answer.json();
 }
 
@@ -45,6 +45,16 @@ export const unless = (status) => (error) => {
   return null;
 };
 
+// Lists the requests that the agent refuses, until they succeed again. An agent that does not answer at all has its own notice.
+const failures = new Map();
+function noteOutcome(work, error) {
+  if (error) console.warn(error);
+  if (error?.status) failures.set(work, `Cannot read ${error.path.split("?")[0]}: ${error.message}.`);
+  else failures.delete(work);
+  at("failures").textContent = [...failures.values()].join(" ");
+  at("failures").hidden = failures.size === 0;
+}
+
 // Does the work every ms, less often in a hidden tab, and never twice at a time. Returns a function that does it now.
 export function repeat(work, ms) {
   let timer = setTimeout(run), isRunning = false, isWanted = false;
@@ -53,7 +63,7 @@ export function repeat(work, ms) {
     if (isRunning) return;
     isRunning = true;
     clearTimeout(timer);
-    await work().catch(console.warn);
+    await work().then(() => noteOutcome(work), (error) => noteOutcome(work, error));
     isRunning = false;
     timer = setTimeout(run, isWanted ? 0 : document.hidden ? 4 * ms : ms);
   }

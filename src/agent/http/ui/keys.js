@@ -18,8 +18,8 @@ const writerOf = (entry) => entry.writer ?? "a former member";
 
 function readable(data) {
   const shown = data.slice(0, SHOWN);
-  const text = new TextDecoder().decode(shown, { stream: true });
-  return /[\ufffd\0-\x08\x0e-\x1f]/.test(text) ? Array.from(shown, (byte) => byte.toString(16).padStart(2, "0")).join(" ") : text;
+  const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(shown, { stream: data.length > SHOWN }); // only a cut may end inside a character
+  return /[\ufffd\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]|^\ufeff/.test(text) ? Array.from(shown, (byte) => byte.toString(16).padStart(2, "0")).join(" ") : text;
 }
 
 function rowOf(entry) {
@@ -50,6 +50,14 @@ async function list() {
   at("keys-warning").textContent = answer.warning ?? "";
 }
 
+// The results of an earlier search must not pass for those of this one.
+function showFailure(error) {
+  if (!error.status) throw error; // the head of the page says that the agent is silent
+  entries = [];
+  at("keys-more").hidden = at("keys-none").hidden = true;
+  at("keys-warning").textContent = `The search failed: ${error.message}.`;
+}
+
 async function open(key) {
   if (key === opened.key && entries.some((entry) => nameOf(entry) === key && entry.version === opened.version)) return;
   const entry = key ? await read(`/v1/kv/?key=${key.replace(/[^\w./%-]/gu, encodeURIComponent)}&format=json`).catch(unless(404)) : null;
@@ -68,7 +76,7 @@ const searchOf = () => JSON.stringify([place.prefix, place.q]);
 export async function refreshKeys(change) {
   if (search !== searchOf()) [search, pages, listed] = [searchOf(), 1, ""];
   const now = `${change} ${pages}`, isStale = now !== listed || at("keys-warning").textContent !== "";
-  if (isStale) await list();
+  if (isStale) await list().catch(showFailure);
   patch(at("keys"), entries.map(rowOf));
   if (isStale || opened.key !== place.key) await open(place.key);
   listed = now;

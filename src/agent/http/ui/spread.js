@@ -148,6 +148,7 @@ async function pick(event) {
   isAsking = true;
   tries++;
   at("spread-asking").hidden = false;
+  at("spread-warning").hidden = true;
   try {
     const answer = await read(`/v1/spread/${encodeURIComponent(event.name)}?ltime=${event.ltime}`, 60000);
     if (keyOf(chosen) === keyOf(event)) {
@@ -155,7 +156,8 @@ async function pick(event) {
       showSpread();
     }
   } catch (error) {
-    console.warn(error); // who looks sees the events all the same, and may ask again
+    at("spread-warning").textContent = `Cannot trace this event: ${error.message}.`;
+    at("spread-warning").hidden = false;
   } finally {
     isAsking = false;
     at("spread-asking").hidden = true;

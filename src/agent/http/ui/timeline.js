@@ -19,14 +19,14 @@ const everything = () => [...former, ...earlier, ...recent];
 // Payloads come as base64 and may be anything.
 function payloadOf(event) {
   const data = Uint8Array.from(atob(event.payload), (c) => c.charCodeAt(0));
-  const text = new TextDecoder().decode(data.slice(0, 300)).replace(/\p{Cc}/gu, " ");
-  return text.includes("\ufffd") ? `${data.length} bytes` : `“${text}${data.length > 300 ? "…" : ""}”`;
+  const text = new TextDecoder().decode(data.slice(0, 300), { stream: data.length > 300 }).replace(/\p{Cc}/gu, " ");
+  return !text || text.includes("\ufffd") ? `${event.payload_bytes ?? data.length} bytes` : `“${text}${data.length > 300 ? "…" : ""}”`;
 }
 
 function evidenceOf(event, said) {
   const parts = [said];
   if (event.from) parts.push(`asked by ${event.from}`);
-  if (event.payload) parts.push(payloadOf(event));
+  if (event.payload || event.payload_bytes) parts.push(payloadOf(event));
   if (event.other) parts.push(`also at ${event.other.addr}:${event.other.port}`);
   if (event.observer) parts.push(`as ${event.observer} saw it`);
   return parts.filter((part) => part).join(" · ");
