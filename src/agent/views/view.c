@@ -50,16 +50,51 @@ static struct hearsay_bytes join_tags(const struct hearsay_member *member, uint8
     return writer_bytes(&w);
 }
 
+/* The node counts from a member's failure even after a force-leave, as Serf does, and from its join while it is leaving. The flight
+ * recorder knows when the leave was announced. */
+#define INTENTS_MAX 256
+
+struct intents {
+    struct {
+        const char *name;
+        uint64_t at_us;
+    } at[INTENTS_MAX]; /* the newest */
+    size_t count;
+};
+
+static void find_intents(const struct agent *agent, struct intents *intents)
+{
+    struct hearsay_record r;
+    intents->count = 0;
+    for (size_t position = 0; hearsay_next_record(agent->node, &position, &r);) {
+        if (r.name != NULL && r.cause.reason == HEARSAY_BECAUSE_LEAVE_INTENT) {
+            intents->at[intents->count % INTENTS_MAX].name = r.name;
+            intents->at[intents->count++ % INTENTS_MAX].at_us = r.at_us;
+        }
+    }
+}
+
+static uint64_t status_age_ms(const struct agent *agent, const struct intents *intents, const struct hearsay_member *m)
+{
+    uint64_t age_ms = agent_ago_ms(agent, m->status_since_us);
+    for (size_t i = 0; (m->status == HEARSAY_LEFT || m->status == HEARSAY_LEAVING) && i < intents->count && i < INTENTS_MAX; i++) {
+        if (strcmp(intents->at[i].name, m->name) == 0 && agent_ago_ms(agent, intents->at[i].at_us) < age_ms) {
+            age_ms = agent_ago_ms(agent, intents->at[i].at_us);
+        }
+    }
+    return age_ms;
+}
+
 /* own: our coordinate, or NULL. */
 static void put_member(const struct agent *agent, enum face face, const struct hearsay_coordinate *own, const struct hearsay_member *m,
-                       struct text *out)
+                       uint64_t status_ms, struct text *out)
 {
     char host[46], address[56];
     uint8_t tags[VIEW_TAGS_BYTES], room[9 * HEARSAY_DIMENSIONS];
     struct writer vector = writer_of(room, sizeof room);
     struct hearsay_coordinate c;
     struct vital v = {0};
-    uint64_t age_ms = 0, status_ms = agent_ago_ms(agent, m->status_since_us);
+    uint64_t age_ms = 0;
     bool is_placed = hearsay_get_coordinate(agent->node, m->name, &c), is_heard = vitals_of(agent, m, &v, &age_ms);
     double seconds = is_placed && own != NULL && !m->is_self ? hearsay_round_trip(own, &c) : -1;
     uint64_t rtt_us = seconds > 0 && seconds < 1e6 ? (uint64_t)(seconds * 1e6) : 0;
@@ -90,11 +125,13 @@ void view_members(const struct agent *agent, enum face face, struct text *out)
     struct hearsay_coordinate own;
     struct hearsay_member m;
     bool is_placed = hearsay_get_coordinate(agent->node, agent->name, &own);
+    struct intents intents;
+    find_intents(agent, &intents);
     size_t head = out->size;
     uint32_t count = 0;
     text_put(out, "\xdd\0\0\0\0", 5); /* array 32 */
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &m); count++) {
-        put_member(agent, face, is_placed ? &own : NULL, &m, out);
+        put_member(agent, face, is_placed ? &own : NULL, &m, status_age_ms(agent, &intents, &m), out);
     }
     bytes_put_u32((uint8_t *)out->data + head + 1, count);
 }
