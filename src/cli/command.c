@@ -8,6 +8,7 @@
 #include "cli/suggest.h"
 #include "common/input/secret.h"
 #include "common/rpc/switch.h"
+#include "common/escape.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -33,7 +34,12 @@ static void say(const char *format, va_list arguments)
     if (about_line > 0) {
         fprintf(stderr, "%s:%u: ", about_file, about_line);
     }
-    vfprintf(stderr, format, arguments);
+    char *message;
+    if (vasprintf(&message, format, arguments) >= 0) {
+        text_tame(message, "\n\t"); /* it may quote names and what other nodes said */
+        fputs(message, stderr);
+        free(message);
+    }
     fputc('\n', stderr);
 }
 

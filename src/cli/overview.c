@@ -85,7 +85,9 @@ static bool read_records(struct reader r, struct overview *o)
     for (uint32_t n = msgpack_get_array(&r); n > 0 && !r.is_bad; n--) {
         struct hearsay_bytes name = {NULL, 0}, event = {NULL, 0}, reason = {NULL, 0}, accuser = {NULL, 0};
         uint64_t ago_ms = 0;
-        (void)FIELDS_READ(&r, INTO("Name", &name), INTO("Event", &event), INTO("Reason", &reason), INTO("Accuser", &accuser), INTO("Ago", &ago_ms));
+        struct reader cause = FIELD_MISSING;
+        (void)FIELDS_READ(&r, INTO("Name", &name), INTO("Event", &event), INTO("Reason", &reason), INTO("Accuser", &accuser),
+                          INTO("Ago", &ago_ms), INTO("Cause", &cause));
         char *about = copy(name), *what = copy(event);
         size_t i = 0;
         while (i < o->count && (about == NULL || strcmp(o->members[i].name, about) != 0)) {
@@ -104,6 +106,10 @@ static bool read_records(struct reader r, struct overview *o)
         m->reason = copy(reason);
         m->accuser = copy(accuser);
         m->ago_ms = ago_ms;
+        free(m->evidence);
+        if ((m->evidence = calloc(1, sizeof *m->evidence)) != NULL) {
+            story_read_cause(&cause, m->evidence, plain_into);
+        }
     }
     return !r.is_bad;
 }
@@ -131,6 +137,7 @@ void overview_free(struct overview *o)
         for (size_t k = 0; k < COUNT(texts); k++) {
             free(texts[k]);
         }
+        free(o->members[i].evidence);
     }
     free(o->members);
     free(o->name);

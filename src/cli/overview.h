@@ -6,12 +6,14 @@
 #define HEARSAY_CLI_OVERVIEW_H
 
 #include "core/base/bytes.h"
+#include "common/explain/story.h"
 
 #include <jansson.h>
 
 struct overview_member {
     char *name, *address, *status, *tags; /* safe for a terminal */
     char *event, *reason, *accuser;       /* of the last record about it; NULL = there is none */
+    struct story_record *evidence;        /* of that record, or NULL */
     uint64_t since_ms, rtt_us, ago_ms;    /* rtt 0 = not known */
     uint64_t score, score_age_ms;         /* its health by its own word, 0 is well; score UINT64_MAX = not known */
     bool is_self;

@@ -215,7 +215,7 @@ static void say_event(const struct overview_member *m, char out[EVENT_SIZE])
         snprintf(out, EVENT_SIZE, "-");
         return;
     }
-    struct story_record record = {.at_ms = 0};
+    struct story_record record = m->evidence != NULL ? *m->evidence : (struct story_record){.at_ms = 0};
     snprintf(record.event, sizeof record.event, "%s", m->event);
     snprintf(record.reason, sizeof record.reason, "%s", m->reason == NULL ? "" : m->reason);
     snprintf(record.accuser, sizeof record.accuser, "%s", m->accuser == NULL ? "" : m->accuser);
@@ -224,6 +224,7 @@ static void say_event(const struct overview_member *m, char out[EVENT_SIZE])
     size_t head = strcspn(text, ":");
     bool is_quiet = strcmp(m->event, "member-join") == 0 || strcmp(m->event, "member-alive") == 0;
     snprintf(out, EVENT_SIZE, "%.*s %s ago%s", (int)head, text, ago, is_quiet ? "" : text + head);
+    plain_tame(out);
 }
 
 /* Padded by columns, since printf counts bytes. */

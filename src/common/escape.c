@@ -6,8 +6,7 @@
 
 #include "core/base/base64.h"
 
-/* Length of the well-formed UTF-8 sequence at p, or 0. */
-static size_t utf8_size(const uint8_t *p, size_t left)
+size_t utf8_size(const uint8_t *p, size_t left)
 {
     uint8_t c = p[0];
     size_t size = c < 0x80 ? 1 : c >= 0xc2 && c < 0xe0 ? 2 : c >= 0xe0 && c < 0xf0 ? 3 : c >= 0xf0 && c < 0xf5 ? 4 : 0;
@@ -77,4 +76,66 @@ void text_json_c(struct text *t, const char *string)
 void text_base64(struct text *t, struct hearsay_bytes bytes)
 {
     base64_encode(text_extend(t, 4 * ((bytes.size + 2) / 3)), bytes.data, bytes.size);
+}
+
+/* Control characters steer a terminal, and the marks of Unicode's bidirectional algorithm turn the rest of a line around. */
+static bool is_steering(const uint8_t *p)
+{
+    return p[0] < 0x20 || p[0] == 0x7f || (p[0] == 0xc2 && p[1] < 0xa0) ||
+           (p[0] == 0xe2 && ((p[1] == 0x80 && p[2] >= 0xaa && p[2] <= 0xae) || (p[1] == 0x81 && p[2] >= 0xa6 && p[2] <= 0xa9)));
+}
+
+void text_tame(char *string, const char *allowed)
+{
+    uint8_t *p = (uint8_t *)string, *end = p + strlen(string);
+    for (size_t size; p < end; p += size) {
+        size = utf8_size(p, (size_t)(end - p));
+        if (size == 0 || (is_steering(p) && strchr(allowed, *p) == NULL)) {
+            size += size == 0;
+            memcpy(p, size == 3 ? "\xef\xbf\xbd" : "??", size);
+        }
+    }
+}
+
+/* A backtick would end the command in a remedy. */
+static bool needs_code(const uint8_t *p, size_t size)
+{
+    return size == 0 || is_steering(p) || *p == '`';
+}
+
+void text_shell(struct text *t, const char *word)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.,:/@+";
+    const uint8_t *begin = (const uint8_t *)word, *end = begin + strlen(word);
+    bool has_codes = false;
+    text_puts(t, word[0] == '-' ? "-- " : "");
+    if (word[0] != '\0' && word[strspn(word, plain)] == '\0') {
+        text_puts(t, word);
+        return;
+    }
+    for (const uint8_t *p = begin; p < end && !has_codes; p += utf8_size(p, (size_t)(end - p))) {
+        has_codes = needs_code(p, utf8_size(p, (size_t)(end - p)));
+    }
+    text_puts(t, has_codes ? "$'" : "'");
+    for (const uint8_t *p = begin; p < end; p++) {
+        if (has_codes && (*p < 0x20 || *p >= 0x7f || strchr("`'\\", *p) != NULL)) {
+            text_printf(t, "\\%03o", *p);
+        } else if (*p == '\'') {
+            text_puts(t, "'\\''");
+        } else {
+            text_put(t, p, 1);
+        }
+    }
+    text_puts(t, "'");
+}
+
+void text_remedy(struct text *t, const char *remedy, const char *name)
+{
+    static const char mark[] = " NAME`";
+    for (const char *at; name[0] != '\0' && (at = strstr(remedy, mark)) != NULL; remedy = at + strlen(mark)) {
+        text_printf(t, "%.*s ", (int)(at - remedy), remedy);
+        text_shell(t, name);
+        text_puts(t, "`");
+    }
+    text_puts(t, remedy);
 }

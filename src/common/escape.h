@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Writes any bytes so that they stay text in their context.
+ * Names, tags and keys may be any bytes. Each kind of output has one function that keeps them text: text_json for JSON, text_tame for
+ * terminals and logs, and text_shell for commands that people copy.
  */
 #ifndef HEARSAY_COMMON_ESCAPE_H
 #define HEARSAY_COMMON_ESCAPE_H
@@ -12,6 +13,16 @@ void text_json(struct text *t, struct hearsay_bytes string);
 void text_json_c(struct text *t, const char *string);
 /* is_short spells control characters as jansson does: \n instead of \u000a. */
 void text_json_as(struct text *t, struct hearsay_bytes string, bool is_short);
+/* Replaces control characters that are not in `allowed`, and bytes that are not UTF-8, in place. The length stays. */
+void text_tame(char *string, const char *allowed);
+/* The last argument of a command. It is quoted only if necessary, with $'…' for what a terminal cannot show, and follows -- if it looks
+ * like a flag. */
+void text_shell(struct text *t, const char *word);
+/* Appends a remedy. Where one of its `commands` ends in NAME, it puts the name, unless that is empty. */
+void text_remedy(struct text *t, const char *remedy, const char *name);
+
+/* The length of the well-formed UTF-8 sequence at p (RFC 3629), or 0. */
+size_t utf8_size(const uint8_t *p, size_t left);
 bool text_is_utf8(struct hearsay_bytes string);
 void text_base64(struct text *t, struct hearsay_bytes bytes);
 

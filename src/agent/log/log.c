@@ -4,6 +4,8 @@
  */
 #include "agent/log/log.h"
 
+#include "common/escape.h"
+
 #include <stdarg.h>
 #include <strings.h>
 #include <sys/stat.h>
@@ -115,18 +117,6 @@ void log_release(void)
     journal.is_holding = false;
 }
 
-/* Names and payloads of others stand in lines; none of their bytes steers a terminal, C1 (U+0080 to U+009F) included. */
-static void clean(char *line)
-{
-    for (uint8_t *p = (uint8_t *)line; *p != '\0'; p++) {
-        bool is_c1 = p[0] == 0xc2 && p[1] >= 0x80 && p[1] < 0xa0;
-        if (*p < 0x20 || *p == 0x7f || is_c1) {
-            *p = '?';
-            p[1] = is_c1 ? '?' : p[1];
-        }
-    }
-}
-
 /* A list of members brings thousands of lines within one second. */
 static const char *time_stamp(void)
 {
@@ -154,7 +144,7 @@ void log_put(enum log_level level, const char *format, ...)
         text_put(collected, line, strlen(line) + 1);
         return;
     }
-    clean(line + size);
+    text_tame(line + size, "");
     if (level >= journal.level) {
         put_line(journal.is_journal ? in_journal[level] : "    ", line + 1);
     }
@@ -173,6 +163,7 @@ void log_banner(const char *format, ...)
     va_start(list, format);
     vsnprintf(line, sizeof line, format, list);
     va_end(list);
+    text_tame(line, "");
     put_line("", line);
 }
 
@@ -193,6 +184,7 @@ void log_failure(const char *format, ...)
     va_start(list, format);
     vsnprintf(reason, sizeof reason, format, list);
     va_end(list);
+    text_tame(reason, "\n");
     text_printf(&line, "%sagent: %s\n", is_journal(STDERR_FILENO) ? "<3>" : "", reason);
     log_dump(&line);
     text_deinit(&line);

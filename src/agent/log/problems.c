@@ -5,6 +5,7 @@
 #include "agent/log/problems.h"
 
 #include "agent/log/log.h"
+#include "common/escape.h"
 
 #include <stdarg.h>
 #include <uv.h>
@@ -15,14 +16,24 @@ static struct {
     void *context;
 } problems;
 
+char *problem_remedy(const struct hearsay_problem *problem)
+{
+    struct text remedy = {0};
+    bool is_summary = strcmp(problem->about, "...") == 0; /* it stands for the problems beyond the limit */
+    text_remedy(&remedy, problem->kind->remedy, is_summary ? "" : problem->about);
+    return remedy.data;
+}
+
 static void log_problem(void *context, const struct hearsay_problem *p, bool has_ended)
 {
     (void)context;
     if (has_ended) {
         log_put(LOG_INFO, "agent: problem %s is over%s%s", p->kind->id, p->about[0] == '\0' ? "" : ": ", p->about);
     } else {
+        char *remedy = problem_remedy(p);
         log_put(LOG_WARN, "agent: %sproblem %s: %s %s", p->kind->severity == HEARSAY_CRITICAL ? "critical " : "", p->kind->id, p->text,
-                p->kind->remedy);
+                remedy);
+        free(remedy);
     }
     if (problems.observer != NULL) {
         problems.observer(problems.context, p, has_ended);

@@ -17,6 +17,8 @@ void problem_end(const struct hearsay_problem_kind *kind, const char *about);
 /* Reports how the last attempt to write a file ended; error NULL = well. */
 void problem_file(const char *path, const char *error);
 bool problem_exists(const char *id, const char *about);
+/* The remedy with the name that the problem is about. To be freed. */
+char *problem_remedy(const struct hearsay_problem *problem);
 const char *problem_severity(const struct hearsay_problem *problem);
 
 struct hearsay_problems *problems_list(void);

@@ -83,10 +83,12 @@ bool health_is_ready(struct agent *agent, struct text *why)
 
 static void put_problem(struct text *out, const struct agent *agent, const struct hearsay_problem *p)
 {
+    char *remedy = problem_remedy(p);
     fields_put(out, FIELDS(field_str("id", p->kind->id), field_str("severity", problem_severity(p)),
                            field_bool("blocks_readiness", p->kind->blocks_readiness), field_str("about", p->about),
                            field_uint("since_ms", agent_unix_ms(agent) - agent_ago_ms(agent, p->since_us)), field_str("text", p->text),
-                           field_str("remedy", p->kind->remedy)));
+                           field_str("remedy", remedy)));
+    free(remedy);
 }
 
 void health_json(struct agent *agent, struct text *out)

@@ -51,13 +51,14 @@ static void say_down(const struct census *c, uint32_t number, unsigned observers
         return;
     }
     bool may_run = is_out_of_reach(i);
-    finding_show(findings_add(f, FINDING_PROBLEM, "down",
-                              may_run ? "if it runs, repair the network to it (firewall, NetworkPolicy), and it returns by itself. If its host "
-                                        "is gone for good, run hearsay force-leave NAME"
-                                      : "start it again, or remove it with hearsay force-leave NAME",
-                              "%s is %s: it does not answer at %s, and all %u members that were asked consider it failed", census_name(c, number),
-                              may_run ? "cut off, or its host is down" : "down", o->address, observers),
-                 "stream: %s; %u pings without an answer", strerror(i->tcp_error), i->pings);
+    struct finding *one =
+        findings_add(f, FINDING_PROBLEM, "down",
+                     may_run ? "if it runs, repair the network to it (firewall, NetworkPolicy), and it returns by itself. If its host "
+                               "is gone for good, run hearsay force-leave"
+                             : "start it again, or remove it with hearsay force-leave",
+                     "%s is %s: it does not answer at %s, and all %u members that were asked consider it failed", census_name(c, number),
+                     may_run ? "cut off, or its host is down" : "down", o->address, observers);
+    finding_show(finding_name(one, c->subjects[o->subject].key), "stream: %s; %u pings without an answer", strerror(i->tcp_error), i->pings);
 }
 
 /* Caches keep the address of a deleted pod for a while. Its member has left, or it alone among the addresses of its seed has lost its name. */
@@ -207,10 +208,13 @@ static void say_reused(const struct census *c, uint32_t subject, uint32_t number
     unsigned observers, up = believers(c, subject, &observers);
     struct finding *one =
         findings_add(f, up > 0 ? FINDING_PROBLEM : FINDING_NOTE, "address-reused",
-                     up > 0 ? "another node has this address now: remove the old name with hearsay force-leave NAME"
+                     up > 0 ? "another node has this address now: remove the old name with hearsay force-leave"
                             : "nothing, if the old node is gone for good",
                      "%s should be at %s, but %s answers there", c->subjects[subject].name, o->address,
                      is_known ? c->subjects[o->subject].name : "somebody else");
+    if (up > 0) {
+        finding_name(one, c->subjects[subject].key);
+    }
     finding_show(one, "%u of %u members consider %s alive; the node at its address answers, but has another name", up, observers,
                  c->subjects[subject].name);
 }

@@ -4,6 +4,8 @@
  */
 #include "cli/doctor/findings.h"
 
+#include "common/escape.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,8 +29,20 @@ struct finding *findings_add(struct findings *f, enum severity severity, const c
         f->is_short = true;
         return &nowhere;
     }
-    f->at[f->count] = (struct finding){severity, kind, next, sentence, json_array(), f->count};
+    f->at[f->count] = (struct finding){severity, kind, must(strdup(next)), sentence, json_array(), f->count};
     return &f->at[f->count++];
+}
+
+struct finding *finding_name(struct finding *finding, const char *name)
+{
+    struct text next = {0};
+    if (finding != &nowhere) {
+        text_printf(&next, "%s ", finding->next);
+        text_shell(&next, name);
+        free(finding->next);
+        finding->next = next.data;
+    }
+    return finding;
 }
 
 void finding_show(struct finding *finding, const char *format, ...)
@@ -103,6 +117,7 @@ json_t *findings_json(const struct findings *f)
 void findings_free(struct findings *f)
 {
     for (size_t i = 0; i < f->count; i++) {
+        free(f->at[i].next);
         free(f->at[i].sentence);
         json_decref(f->at[i].evidence);
     }

@@ -14,7 +14,7 @@ enum severity { FINDING_PROBLEM, FINDING_WARNING, FINDING_NOTE };
 struct finding {
     enum severity severity;
     const char *kind; /* one word for programs */
-    const char *next; /* what to do about it */
+    char *next;       /* what to do about it */
     char *sentence;
     json_t *evidence; /* lines */
     size_t number;    /* in the order in which they were found */
@@ -29,6 +29,8 @@ struct findings {
 /* Adds one; the answer lives until the next. Never NULL. */
 struct finding *findings_add(struct findings *f, enum severity severity, const char *kind, const char *next, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
+/* Appends a name, quoted for the shell, to the command with which `next` ends. Returns finding. */
+struct finding *finding_name(struct finding *finding, const char *name);
 void finding_show(struct finding *finding, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Worst first, otherwise as found. */
 void findings_sort(struct findings *f);

@@ -21,7 +21,7 @@
 #include <time.h>
 
 static const char *format = "text", *timeout;
-static bool is_local, is_whole;
+static bool is_local, is_whole, is_json;
 
 #define SENTENCE 1024
 #define TOGETHER_MS 1000
@@ -31,24 +31,12 @@ struct records {
     size_t count;
 };
 
+/* JSON has escapes for control characters. */
 static void take_text(char *out, size_t size, struct hearsay_bytes text)
 {
     plain_into(out, size, text);
-    plain_tame(out);
-}
-
-static void read_cause(struct reader *r, struct story_record *record)
-{
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        struct story_place place = story_place(record, (const char *)key.data, key.size);
-        if (place.text != NULL) {
-            take_text(place.text, place.size, msgpack_get_raw(r));
-        } else if (place.number != NULL) {
-            *place.number = msgpack_get_uint(r, UINT64_MAX);
-        } else {
-            msgpack_skip(r);
-        }
+    if (!is_json) {
+        plain_tame(out);
     }
 }
 
@@ -59,7 +47,7 @@ static void read_record(struct reader *r, struct story_record *record)
     (void)FIELDS_READ(r, INTO("AtMs", &record->at_ms), INTO("Event", &event), INTO("Name", &name), INTO("Cause", &cause));
     take_text(record->event, sizeof record->event, event);
     take_text(record->name, sizeof record->name, name);
-    read_cause(&cause, record);
+    story_read_cause(&cause, record, take_text);
 }
 
 static bool read_records(struct hearsay_bytes object, struct records *records)
@@ -150,7 +138,7 @@ static void print_json(const struct records *records)
     json_decref(root);
 }
 
-static int show(struct client *client, const char *name, bool is_json)
+static int show(struct client *client, const char *name)
 {
     struct hearsay_bytes object;
     struct records records = {0};
@@ -279,7 +267,7 @@ static void print_recall_json(const struct recall *recall, const char *name)
 
 struct asking {
     struct recall *recall;
-    const char *name;
+    const char *name, *shown; /* records have the name as take_text shows it */
 };
 
 static void on_ack(void *context, struct hearsay_bytes from)
@@ -291,13 +279,14 @@ static void on_ack(void *context, struct hearsay_bytes from)
 static void on_answer(void *context, struct hearsay_bytes from, struct hearsay_bytes payload)
 {
     const struct asking *asking = context;
-    recall_add(asking->recall, asking->name, from, payload, clock_unix_ms());
+    recall_add(asking->recall, asking->shown, from, payload, clock_unix_ms());
 }
 
-static int ask_everybody(struct client *client, const char *name, bool is_json)
+static int ask_everybody(struct client *client, const char *name)
 {
     struct recall recall = {.copy_text = take_text, .is_silent = true};
-    char silent[AWAITED_TEXT];
+    char silent[AWAITED_TEXT], shown[sizeof recall.at->record.name];
+    take_text(shown, sizeof shown, bytes_of_string(name));
     uint64_t timeout_ms = 0;
     if (timeout != NULL && !value_span("timeout", timeout, &timeout_ms)) {
         return EXIT_FAILED;
@@ -308,19 +297,19 @@ static int ask_everybody(struct client *client, const char *name, bool is_json)
     }
     struct query query = {.name = RECALL_QUERY, .payload = bytes_of_string(name), .timeout_ms = (int64_t)timeout_ms, .wants_acks = true,
                           .awaits = AWAIT_AGENTS, .silent = silent, .on_ack = on_ack, .on_answer = on_answer,
-                          .context = &(struct asking){&recall, name}};
+                          .context = &(struct asking){&recall, name, shown}};
     if (!query_send(client, &query) || !query_wait(client, &query)) {
         recall_free(&recall);
         return EXIT_FAILED;
     }
-    recall_finish(&recall, name);
+    recall_finish(&recall, shown);
     int result = EXIT_DONE;
     if (recall.observer_count == 0) {
         result = command_fail("no hearsay node answered; Serf agents keep no such record");
     } else if (is_json) {
-        print_recall_json(&recall, name);
+        print_recall_json(&recall, shown);
     } else {
-        print_recall_text(&recall, name, silent);
+        print_recall_text(&recall, shown, silent);
     }
     recall_free(&recall);
     return recall.count == 0 ? EXIT_FAILED : result;
@@ -330,15 +319,14 @@ static int run(int count, char **arguments)
 {
     (void)count;
     struct client client;
-    bool is_json;
     if (!command_format(format, &is_json) || !client_open(&client)) {
         return EXIT_FAILED;
     }
     int result = EXIT_DONE;
     if (!is_local) {
-        result = ask_everybody(&client, arguments[0], is_json);
+        result = ask_everybody(&client, arguments[0]);
     } else if ((result = ask(&client, arguments[0])) == EXIT_DONE) {
-        result = show(&client, arguments[0], is_json);
+        result = show(&client, arguments[0]);
     }
     client_close(&client);
     return result;

@@ -4,6 +4,8 @@
  */
 #include "common/explain/problem_set.h"
 
+#include "common/escape.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -13,12 +15,11 @@ static const char *const severities[] = {"critical", "warning"};
 
 json_t *problem_set_name(const char *member)
 {
-    char ascii[HEARSAY_NAME_MAX + 1] = "";
-    json_t *name = json_string(member);
-    for (size_t i = 0; name == NULL && member[i] != '\0' && i < HEARSAY_NAME_MAX; i++) {
-        ascii[i] = (char)((unsigned char)member[i] < 0x80 ? member[i] : '?');
-    }
-    return name != NULL ? name : json_string(ascii);
+    struct text quoted = {0};
+    text_json_c(&quoted, member);
+    json_t *name = json_loads(quoted.data, JSON_DECODE_ANY, NULL);
+    text_deinit(&quoted);
+    return name;
 }
 
 static void count_one(json_t *object, const char *key)
@@ -46,9 +47,12 @@ static void add_report(json_t *set, const char *member, json_t *report, json_int
     }
     json_t *group = json_object_get(set, severity);
     if (json_object_get(group, key) == NULL && json_object_size(group) < PROBLEM_SET_MAX) {
+        struct text named = {0}; /* earlier releases send the word NAME */
+        text_remedy(&named, remedy, strcmp(about, "...") == 0 ? "" : about);
         json_object_set_new(group, key,
                             json_pack("{s:s, s:s, s:b, s:s, s:I, s:s, s:s, s:[]}", "id", id, "severity", severity, "blocks_readiness",
-                                      blocks, "about", about, "since_ms", since_ms, "text", text, "remedy", remedy, "nodes"));
+                                      blocks, "about", about, "since_ms", since_ms, "text", text, "remedy", named.data, "nodes"));
+        text_deinit(&named);
     }
     json_t *problem = json_object_get(group, key), *nodes = json_object_get(problem, "nodes"),
            *since = json_object_get(problem, "since_ms");

@@ -64,7 +64,7 @@ void recall_add(struct recall *recall, const char *name, struct hearsay_bytes fr
     if (count == 0 || msgpack_get_uint(&r, UINT64_MAX) != RECALL_VERSION || r.is_bad || !add_observer(recall, from)) {
         return;
     }
-    recall->is_silent &= !msgpack_is(from, name);
+    recall->is_silent &= strcmp(recall->observers[recall->observer_count - 1], name) != 0;
     for (; count > 1; count--) {
         if (recall->count == recall->capacity) {
             size_t capacity = recall->capacity == 0 ? 64 : recall->capacity * 2;

@@ -5,6 +5,7 @@
 #include "common/explain/story.h"
 
 #include "common/explain/line.h"
+#include "core/wire/msgpack.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -297,4 +298,19 @@ struct story_place story_place(struct story_record *r, const char *name, size_t 
         }
     }
     return (struct story_place){NULL, 0, NULL};
+}
+
+void story_read_cause(struct reader *r, struct story_record *record, story_copy *copy)
+{
+    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
+        struct hearsay_bytes key = msgpack_get_raw(r);
+        struct story_place place = story_place(record, (const char *)key.data, key.size);
+        if (place.text != NULL) {
+            copy(place.text, place.size, msgpack_get_raw(r));
+        } else if (place.number != NULL) {
+            *place.number = msgpack_get_uint(r, UINT64_MAX);
+        } else {
+            msgpack_skip(r);
+        }
+    }
 }

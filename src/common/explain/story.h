@@ -5,6 +5,8 @@
 #ifndef HEARSAY_RPC_STORY_H
 #define HEARSAY_RPC_STORY_H
 
+#include "core/base/cursor.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
@@ -27,5 +29,8 @@ struct story_place story_place(struct story_record *record, const char *name, si
 void story_sentence(const struct story_record *record, char *out, size_t size);
 /* What all of them amount to. count > 0. */
 void story_diagnosis(const struct story_record *records, size_t count, char *out, size_t size);
+/* Reads the map of evidence that RPC sends. copy makes a string of what a member wrote. */
+typedef void story_copy(char *out, size_t size, struct hearsay_bytes text);
+void story_read_cause(struct reader *r, struct story_record *record, story_copy *copy);
 
 #endif
