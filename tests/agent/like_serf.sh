@@ -55,8 +55,11 @@ exits "$pid" 0
 # Root may write to any folder, unless it gives that right up.
 rm "$work/etc/keyring" "$work/etc/tags"
 ln -s ../volume/keyring ../volume/tags "$work/etc"
+printf 'half a line' >"$work/volume/snapshot"
+echo "{\"snapshot_path\": \"$work/volume/snapshot\"}" >"$work/config"
 chmod 555 "$work/volume"
 [ "$(id -u)" != 0 ] || AGENT="setpriv --bounding-set -dac_override $AGENT"
 begin
 saves "a folder that cannot be written"
+within "the snapshot is written anew" has_line "$work/volume/snapshot" "^alive: a "
 chmod 755 "$work/volume"

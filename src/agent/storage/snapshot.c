@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <hearsay/hearsay_uv.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define SNAPSHOT_BYTES_MAX ((size_t)64 << 20)
@@ -332,13 +333,19 @@ static bool write_all(int fd, const struct text *t)
     return true;
 }
 
-/* PATH.compact is written, locked and renamed onto PATH; at every moment one of the two is whole. */
-static void replace(struct snapshot_write *write)
+/* PATH.compact is written, locked and renamed onto PATH; at every moment one of the two is whole. Returns false if the file can only be
+ * written in place: it is a device, is mounted singly, or lies in a folder that we cannot write. */
+static bool replace(struct snapshot_write *write)
 {
+    struct stat facts;
+    if (fstat(write->fd, &facts) == 0 && !S_ISREG(facts.st_mode)) {
+        return false;
+    }
     struct text path = {0};
     text_printf(&path, "%s.compact", write->path);
     int fd = open_locked(path.data, O_TRUNC, write->error, sizeof write->error);
     write->is_fine = fd >= 0 && write_all(fd, &write->lines) && fsync(fd) == 0 && rename(path.data, write->path) == 0;
+    bool is_refused = !write->is_fine && !write->is_missing && (errno == EBUSY || errno == EACCES || errno == EROFS);
     if (write->is_fine) {
         disk_sync_folder(write->path);
         close(write->fd);
@@ -350,6 +357,7 @@ static void replace(struct snapshot_write *write)
         close(fd);
     }
     text_deinit(&path);
+    return !is_refused;
 }
 
 static void append(struct snapshot_write *write)
@@ -370,7 +378,10 @@ void snapshot_run(struct snapshot_write *write)
         write->is_fine = ftruncate(write->fd, 0) == 0; /* which needs no room */
         write->written = 0;
     } else if (write->is_whole) {
-        replace(write);
+        if (!replace(write) && (ftruncate(write->fd, 0) == 0 || errno == EINVAL)) {
+            write->written = 0;
+            append(write);
+        }
     } else if (!write->is_missing) {
         append(write);
     }
