@@ -5,6 +5,11 @@
  *
  * The rows stay with the program, so the node makes requests. After each input the host takes them with hearsay_set_next_request, as it
  * takes outputs. It answers at any later time. A set has one request at a time.
+ *
+ * Two events report trouble. Each repeats at most every 20 s while its cause lasts, and has the set in `name`.
+ * - HEARSAY_SET_ROW_FAILED: the program of the member `from` failed for the row at the position `change`. `text` is "list", "read" or
+ *   "merge". `member.name` is the peer of the comparison, or NULL outside of one. Both sides of a comparison get the event.
+ * - HEARSAY_SET_SLOW: the set has waited for more than 5 s for the member `from`, which may be this node.
  */
 #ifndef HEARSAY_SETS_H
 #define HEARSAY_SETS_H
@@ -88,14 +93,15 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_set_rescan(struct hearsay_nod
 
 /* Hands out each request once. False when there is none. */
 HEARSAY_API bool hearsay_set_next_request(struct hearsay_node *node, struct hearsay_set_request *request);
-/* Answers the set's request. Rows are in rising order of position, and are copied. With is_ok false the set tries again later, and nothing
- * settles meanwhile. After an error the request still waits for its answer. */
+/* Answers the set's request. Rows are in rising order of position, and are copied. With is_ok false the set asks again in smaller parts,
+ * until it finds the bad row. It tries that row again later, and nothing settles meanwhile. After an error the request still waits for its
+ * answer. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_set_answer(struct hearsay_node *node, uint64_t now, uint32_t set,
                                                               const struct hearsay_row *rows, size_t count, bool is_ok);
 
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_set_stats(const struct hearsay_node *node, uint32_t set,
                                                              struct hearsay_set_stats *stats);
-/* As hearsay_sums_save. HEARSAY_ERR_BUSY until the set is ready. */
+/* As hearsay_sums_save. HEARSAY_ERR_BUSY until the set is ready, and while a row cannot be listed. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_set_save(const struct hearsay_node *node, uint32_t set, void *data, size_t capacity,
                                                             size_t *size);
 

@@ -220,6 +220,8 @@ enum hearsay_event_type {
     HEARSAY_PIECES_WHOLE = 34,
     HEARSAY_MEMBER_LEARNED = 35, /* others told of a member that failed before this node met it; it is now listed as failed: member */
     HEARSAY_REPAIRED = 36,       /* a repair that the node began by itself has found differences: the fields of REPAIR_DONE, without ticket */
+    HEARSAY_SET_ROW_FAILED = 37, /* sets.h describes these two */
+    HEARSAY_SET_SLOW = 38,
     HEARSAY_EVENT_END          /* one more than the newest type that this header knows */
 };
 

@@ -32,6 +32,7 @@ core_sources = files(
 
   'compare/comparison.c', 'compare/row_tree.c', 'compare/scan.c', 'compare/sums.c', 'compare/walk.c', 'wire/compare_message.c',
 
+  'sets/faults.c',
   'sets/holders.c', 'sets/rebuild.c', 'sets/recent.c', 'sets/roots.c', 'sets/set_sync.c', 'sets/sets.c', 'sets/shipment.c',
   'node/set_calls.c', 'wire/set_message.c',
 

@@ -58,6 +58,8 @@ class EventType(_Number):
     ITEM_FAILED = 31
     MEMBER_LEARNED = 35
     REPAIRED = 36
+    SET_ROW_FAILED = 37
+    SET_SLOW = 38
 
 
 class Status(_Number):

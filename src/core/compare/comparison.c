@@ -347,6 +347,11 @@ hearsay_err hearsay_comparison_list(struct hearsay_comparison *c, const struct h
     return scan_take(&c->tree.scan, rows, count);
 }
 
+struct row_scan *comparison_scan(struct hearsay_comparison *c)
+{
+    return &c->tree.scan;
+}
+
 bool comparison_is_stale(const struct hearsay_comparison *c, struct hearsay_range *range)
 {
     *range = c->tree.scan.range;

@@ -12,8 +12,11 @@
 #ifndef HEARSAY_COMPARE_COMPARISON_H
 #define HEARSAY_COMPARE_COMPARISON_H
 
+#include "core/compare/scan.h"
 #include <hearsay/compare.h>
 
+/* The scan that HEARSAY_STEP_LIST is for. */
+struct row_scan *comparison_scan(struct hearsay_comparison *c);
 /* After hearsay_comparison_list: did the listing contradict the sums? Then *range says where. */
 bool comparison_is_stale(const struct hearsay_comparison *c, struct hearsay_range *range);
 bool comparison_is_done(const struct hearsay_comparison *c);

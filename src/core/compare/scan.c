@@ -18,6 +18,11 @@ void scan_begin(struct row_scan *s, struct hearsay_range range, unsigned shift)
     memset(s->parts, 0, sizeof s->parts);
 }
 
+void scan_shorten(struct row_scan *s, uint64_t last)
+{
+    s->page.last = last;
+}
+
 struct row_sum scan_part(const struct row_scan *s, uint64_t position)
 {
     return s->parts[(position >> s->shift) % SCAN_PARTS];

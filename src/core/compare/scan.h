@@ -26,6 +26,8 @@ struct row_scan {
 
 /* Each part has 2^shift positions. The range must touch at most SCAN_PARTS parts. */
 void scan_begin(struct row_scan *s, struct hearsay_range range, unsigned shift);
+/* Lets the page end earlier. */
+void scan_shorten(struct row_scan *s, uint64_t last);
 /* Takes a page. An error changes nothing. */
 hearsay_err scan_take(struct row_scan *s, const struct hearsay_row *rows, size_t count);
 /* The sum of the part with this position. */

@@ -101,5 +101,5 @@ hearsay_err hearsay_set_save(const struct hearsay_node *node, uint32_t set, void
     if (found == NULL) {
         return HEARSAY_ERR_UNKNOWN_SET;
     }
-    return rebuild_is_ready(&found->rebuild) ? hearsay_sums_save(found->sums, data, capacity, size) : HEARSAY_ERR_BUSY;
+    return set_is_summed(found) ? hearsay_sums_save(found->sums, data, capacity, size) : HEARSAY_ERR_BUSY;
 }

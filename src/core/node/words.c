@@ -81,6 +81,8 @@ const char *hearsay_event_text(enum hearsay_event_type type)
         [HEARSAY_REFUSED] = "refused",
         [HEARSAY_MEMBER_LEARNED] = "member-learned",
         [HEARSAY_REPAIRED] = "repaired",
+        [HEARSAY_SET_ROW_FAILED] = "set-row-failed",
+        [HEARSAY_SET_SLOW] = "set-slow",
         [HEARSAY_ITEM] = "item",
         [HEARSAY_ITEM_CHECK] = "item-check",
         [HEARSAY_ITEM_FAILED] = "item-failed",

@@ -24,11 +24,12 @@ struct set_holder {
     const struct identity *who; /* held, for its name */
     struct hearsay_range common;
     struct set_margin margins[2];
-    uint64_t heard_at; /* host time */
-    uint64_t cut;      /* of its sync in this round; 0 = none yet */
-    bool is_due;       /* it gets our root soon */
-    bool is_equal;     /* its last root was equal to ours */
-    bool is_wanted;    /* it was not, and we have not called it since */
+    uint64_t heard_at;  /* host time */
+    uint64_t cut;       /* of its sync in this round; 0 = none yet */
+    uint64_t report_at; /* when it may be reported as slow again */
+    bool is_due;        /* it gets our root soon */
+    bool is_equal;      /* its last root was equal to ours */
+    bool is_wanted;     /* it was not, and we have not called it since */
 };
 
 struct set_holders {

@@ -157,8 +157,14 @@ bool rebuild_advance(struct set_rebuild *r)
            scan_buckets(r, REBUILD_SOME_TIME);
 }
 
-hearsay_err rebuild_take(struct set_rebuild *r, const struct hearsay_row *rows, size_t count)
+void rebuild_restart(struct set_rebuild *r)
 {
+    scan_begin(&r->scan, r->scan.range, r->scan.shift);
+}
+
+hearsay_err rebuild_take(struct set_rebuild *r, uint64_t last, const struct hearsay_row *rows, size_t count)
+{
+    scan_shorten(&r->scan, last);
     hearsay_err err = scan_take(&r->scan, rows, count);
     if (err == HEARSAY_OK && r->scan.limit == 0) {
         (r->holder == 0 ? correct_buckets : correct_margin)(r);

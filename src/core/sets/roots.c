@@ -163,7 +163,7 @@ static void hear_set_root(struct row_sets *all, struct turn *turn, uint32_t slot
         holder->is_equal = root_for(set, holder, m->cut) == m->root;
         holder->is_wanted = !holder->is_equal;
     }
-    if (holder->is_equal && rebuild_is_ready(&set->rebuild)) {
+    if (holder->is_equal && set_is_summed(set)) {
         holders_on_sync(&set->holders, holder, set->holders.round, m->cut);
     }
     if (holder->is_wanted || holder->is_due) {

@@ -8,7 +8,10 @@
 #include "core/sets/shipment.h"
 #include "core/spread/links.h"
 
-#define SYNCS_MAX 8     /* of one node */
+#define SYNCS_MAX 16          /* of one node */
+#define SYNCS_OF_MEMBER_MAX 4 /* so that a slow member with many sets leaves room for others */
+#define EXCLUSIVE_US 500000U  /* after a sync has begun or brought rows */
+#define CALL_AGAIN_US 100000U
 #define STEPS_AT_ONCE 2 /* in one instant; bounds the work for a peer that does not wait for answers */
 #define KEEPALIVE_US 2000000u
 #define SILENCE_US 10000000u     /* without any message */
@@ -19,85 +22,124 @@
 enum sync_state { SYNC_DIALS, SYNC_WORKS, SYNC_ASKS, SYNC_LISTENS, SYNC_AWAITS_MERGE };
 
 struct set_sync {
+    struct set_sync *next;
+    struct row_set *set;
+    const struct identity *who; /* held */
     enum sync_state state;
     uint32_t stream; /* 0 = it has ended */
     uint32_t holder, round;
     struct hearsay_range range;
     uint64_t cut; /* the older of both sides' cuts; 0 = this sync proves nothing */
     bool is_accepted, is_complete;
-    uint64_t heard_at, said_at, moved_at;
+    bool is_after_proof; /* the holder had been in sync in this round before */
+    bool has_said_flaw;
+    unsigned flaws_heard;
+    uint64_t heard_at, said_at, moved_at, exclusive_until;
     unsigned steps; /* at moved_at */
 
     struct hearsay_comparison *comparison;
     struct hearsay_set_request request;
+    struct trial trial;
     struct shipment shipment;
     struct buffer out, received;
     struct hearsay_row merging[SHIPMENT_ROWS]; /* point into `received` */
 };
 
-struct row_set *set_sync_find(const struct row_sets *all, uint32_t stream)
+struct set_sync *set_sync_find(const struct row_sets *all, uint32_t stream)
 {
-    struct row_set *set = all->first;
-    while (set != NULL && (set->sync == NULL || set->sync->stream != stream)) {
-        set = set->next;
+    for (const struct row_set *set = all->first; set != NULL; set = set->next) {
+        for (struct set_sync *s = set->syncs; s != NULL; s = s->next) {
+            if (s->stream == stream) {
+                return s;
+            }
+        }
     }
-    return set;
+    return NULL;
+}
+
+struct row_set *set_sync_set(const struct set_sync *s)
+{
+    return s->set;
+}
+
+bool set_sync_may_bring_old_rows(const struct row_set *set)
+{
+    const struct set_sync *s = set->syncs;
+    while (s != NULL && s->is_after_proof && s->round == set->holders.round) {
+        s = s->next;
+    }
+    return s != NULL;
 }
 
 /* ---- the end ---- */
 
-void set_sync_destroy(struct row_set *set)
+static void destroy_sync(struct set_sync *s)
 {
-    struct set_sync *s = set->sync;
-    if (s != NULL) {
-        hearsay_comparison_destroy(s->comparison);
-        shipment_deinit(&s->shipment);
-        buffer_deinit(&s->out);
-        buffer_deinit(&s->received);
-        memory_free(&set->sums->memory, s);
-        set->sync = NULL;
+    struct set_sync **link = &s->set->syncs;
+    while (*link != s) {
+        link = &(*link)->next;
+    }
+    *link = s->next;
+    pool_release(s->set->holders.members->pool, s->who);
+    hearsay_comparison_destroy(s->comparison);
+    shipment_deinit(&s->shipment);
+    buffer_deinit(&s->out);
+    buffer_deinit(&s->received);
+    memory_free(&s->set->sums->memory, s);
+}
+
+void set_sync_destroy_all(struct row_set *set)
+{
+    while (set->syncs != NULL) {
+        destroy_sync(set->syncs);
     }
 }
 
-void set_sync_on_closed(struct row_set *set, struct turn *turn)
+void set_sync_on_closed(struct set_sync *s, struct turn *turn)
 {
-    struct set_sync *s = set->sync;
+    struct row_set *set = s->set;
     s->stream = 0;
     set->all->syncs--;
     set->stats.comparisons += s->is_complete;
     set->stats.comparisons_broken += s->is_accepted && !s->is_complete;
-    if (set->asker != SET_ASKER_SYNC) {
-        set_sync_destroy(set);
+    if (set->asking != s) {
+        destroy_sync(s);
     }
     set_wake(set, turn, 1 + rng_below(turn->rng, PAUSE_US));
 }
 
-void set_sync_end(struct row_set *set, struct turn *turn)
+static void end_sync(struct set_sync *s, struct turn *turn)
 {
-    if (set->sync != NULL && set->sync->stream != 0) {
-        links_close(turn, set->sync->stream);
-        set_sync_on_closed(set, turn);
+    if (s->stream != 0) {
+        links_close(turn, s->stream);
+        set_sync_on_closed(s, turn);
     }
 }
 
-static void complete_sync(struct row_set *set)
+void set_sync_end_all(struct row_set *set, struct turn *turn)
 {
-    struct set_sync *s = set->sync;
-    struct set_holder *holder = holders_find(&set->holders, s->holder);
+    for (struct set_sync *s = set->syncs, *next; s != NULL; s = next) {
+        next = s->next;
+        end_sync(s, turn);
+    }
+}
+
+static void complete_sync(struct set_sync *s)
+{
+    struct set_holder *holder = holders_find(&s->set->holders, s->holder);
     s->is_complete = true;
     if (holder != NULL) {
         holder->is_wanted = false;
         holder->margins[0].needs_scan = !range_is_empty(holder->margins[0].range); /* a wrong margin may have caused this sync */
         holder->margins[1].needs_scan = !range_is_empty(holder->margins[1].range);
-        holders_on_sync(&set->holders, holder, s->round, s->cut);
+        holders_on_sync(&s->set->holders, holder, s->round, s->cut);
     }
 }
 
 /* ---- our turn; false means that the sync is over ---- */
 
-static bool send_in_sync(struct row_set *set, struct turn *turn, struct set_message m)
+static bool send_in_sync(struct set_sync *s, struct turn *turn, struct set_message m)
 {
-    struct set_sync *s = set->sync;
     if (!buffer_reserve(&s->out, SET_MESSAGE_HEAD_MAX + m.body.size)) {
         turn->counters->drop_no_memory++;
         return false;
@@ -106,7 +148,7 @@ static bool send_in_sync(struct row_set *set, struct turn *turn, struct set_mess
     uint64_t lost = turn->counters->drop_no_memory;
     set_message_encode(&w, &m);
     links_send(turn, s->stream, writer_bytes(&w));
-    set->stats.bytes_out += m.kind == SET_MESSAGE_ROWS ? 0 : w.size;
+    s->set->stats.bytes_out += m.kind == SET_MESSAGE_ROWS ? 0 : w.size;
     s->said_at = turn->now;
     return turn->counters->drop_no_memory == lost;
 }
@@ -125,52 +167,50 @@ static bool counts_as_good(struct turn *turn, hearsay_err err)
     return err == HEARSAY_OK;
 }
 
-static bool compare_further(struct row_set *set, struct turn *turn)
+static bool compare_further(struct set_sync *s, struct turn *turn)
 {
-    struct set_sync *s = set->sync;
     struct hearsay_step next;
     if (!counts_as_good(turn, hearsay_comparison_next(s->comparison, &next))) {
         return false;
     }
     switch (next.type) {
     case HEARSAY_STEP_SEND:
-        return send_in_sync(set, turn, (struct set_message){SET_MESSAGE_STEP, .body = next.bytes});
+        return send_in_sync(s, turn, (struct set_message){SET_MESSAGE_STEP, .body = next.bytes});
     case HEARSAY_STEP_RECEIVE:
         s->state = SYNC_LISTENS;
         return true;
     case HEARSAY_STEP_LIST:
         return ask_program(s, (struct hearsay_set_request){.type = HEARSAY_SET_LIST, .range = next.range, .count = next.count});
     case HEARSAY_STEP_FOUND:
-        set->stats.differences += next.count;
+        s->set->stats.differences += next.count;
         return shipment_begin(&s->shipment, next.differences, next.count) || counts_as_good(turn, HEARSAY_ERR_NO_MEMORY);
     default:
-        complete_sync(set);
+        complete_sync(s);
         return false;
     }
 }
 
-static bool work_once(struct row_set *set, struct turn *turn)
+static bool work_once(struct set_sync *s, struct turn *turn)
 {
-    struct set_sync *s = set->sync;
     struct set_message rows = {.kind = SET_MESSAGE_ROWS};
     struct hearsay_set_request reading = {.type = HEARSAY_SET_READ};
     size_t count = shipment_next(&s->shipment, &rows.body);
     if (count > 0) {
-        set->stats.rows_out += count;
+        s->set->stats.rows_out += count;
         s->state = SYNC_AWAITS_MERGE;
-        return send_in_sync(set, turn, rows);
+        return send_in_sync(s, turn, rows);
     }
     reading.count = shipment_wanted(&s->shipment, &reading.positions);
-    return reading.count > 0 ? ask_program(s, reading) : compare_further(set, turn);
+    return reading.count > 0 ? ask_program(s, reading) : compare_further(s, turn);
 }
 
-static void work_on_sync(struct row_set *set, struct turn *turn)
+static void work_on_sync(struct set_sync *s, struct turn *turn)
 {
-    set->sync->state = SYNC_WORKS;
-    set->sync->moved_at = turn->now;
-    while (set->sync->state == SYNC_WORKS) {
-        if (!work_once(set, turn)) {
-            set_sync_end(set, turn);
+    s->state = SYNC_WORKS;
+    s->moved_at = turn->now;
+    while (s->state == SYNC_WORKS) {
+        if (!work_once(s, turn)) {
+            end_sync(s, turn);
             return;
         }
     }
@@ -178,62 +218,98 @@ static void work_on_sync(struct row_set *set, struct turn *turn)
 
 /* ---- the program ---- */
 
-const struct hearsay_set_request *set_sync_request(const struct row_set *set)
-{
-    return set->sync != NULL && set->sync->state == SYNC_ASKS ? &set->sync->request : NULL;
-}
-
-static hearsay_err take_listing(struct row_set *set, const struct hearsay_row *rows, size_t count)
+/* Takes the rows of a request that was narrowed from s->request. */
+static hearsay_err take_answer(struct set_sync *s, const struct hearsay_set_request *request, const struct hearsay_row *rows, size_t count)
 {
     struct hearsay_range stale;
-    hearsay_err err = hearsay_comparison_list(set->sync->comparison, rows, count);
-    if (err == HEARSAY_OK && comparison_is_stale(set->sync->comparison, &stale)) {
-        rebuild_mark(&set->rebuild, stale, REBUILD_SOME_TIME);
+    if (request->type == HEARSAY_SET_READ) {
+        return shipment_take(&s->shipment, request->count, rows, count);
+    }
+    if (request->type == HEARSAY_SET_MERGE) {
+        s->request.rows += request->count;
+        s->request.count -= request->count;
+        return HEARSAY_OK;
+    }
+    scan_shorten(comparison_scan(s->comparison), request->range.last);
+    hearsay_err err = hearsay_comparison_list(s->comparison, rows, count);
+    if (err == HEARSAY_OK && comparison_is_stale(s->comparison, &stale)) {
+        rebuild_mark(&s->set->rebuild, stale, REBUILD_SOME_TIME);
     }
     return err;
 }
 
-/* A failed read or merge does not end the sync, so one bad row does not hold up all others. */
-static bool report_answer(struct row_set *set, struct turn *turn, bool is_ok)
+/* Tells the peer that this sync proves nothing, and names the row if our own program has just been told of it. */
+static bool say_flaw(struct set_sync *s, struct turn *turn)
 {
-    struct set_sync *s = set->sync;
-    if (!is_ok) {
-        s->cut = 0;
-        if (s->request.type == HEARSAY_SET_LIST || !send_in_sync(set, turn, (struct set_message){.kind = SET_MESSAGE_FLAW})) {
-            return false;
+    uint8_t body[9] = {(uint8_t)s->request.type};
+    bool is_news = !s->has_said_flaw || s->trial.has_reported;
+    bytes_put_u64(body + 1, s->trial.reported);
+    s->cut = 0;
+    s->has_said_flaw = true;
+    return !is_news ||
+           send_in_sync(s, turn, (struct set_message){SET_MESSAGE_FLAW, .body = {body, s->trial.has_reported ? sizeof body : 0}});
+}
+
+static void continue_sync(struct set_sync *s, struct turn *turn, enum trial_result result)
+{
+    bool is_merge = s->request.type == HEARSAY_SET_MERGE, is_flawed = result == TRIAL_SKIPPED || result == TRIAL_FAILED;
+    s->moved_at = turn->now;
+    s->exclusive_until = is_merge && result == TRIAL_DONE ? turn->now + EXCLUSIVE_US : s->exclusive_until;
+    if (((is_flawed || s->trial.has_reported) && !say_flaw(s, turn)) || result == TRIAL_FAILED) {
+        end_sync(s, turn);
+    } else if (result != TRIAL_AGAIN && !(is_merge && s->request.count > 0)) {
+        if (!is_merge || send_in_sync(s, turn, (struct set_message){.kind = SET_MESSAGE_MERGED})) {
+            work_on_sync(s, turn);
+        } else {
+            end_sync(s, turn);
         }
     }
-    return s->request.type != HEARSAY_SET_MERGE || send_in_sync(set, turn, (struct set_message){.kind = SET_MESSAGE_MERGED});
+}
+
+struct set_sync *set_sync_next_request(struct row_set *set, struct turn *turn, struct hearsay_set_request *request)
+{
+    for (;;) {
+        struct set_sync *oldest = NULL;
+        for (struct set_sync *s = set->syncs; s != NULL; s = s->next) {
+            oldest = s->state == SYNC_ASKS && (oldest == NULL || s->moved_at < oldest->moved_at) ? s : oldest;
+        }
+        if (oldest == NULL) {
+            return NULL;
+        }
+        *request = oldest->request;
+        if (trial_narrow(&set->faults, &oldest->trial, turn, request)) {
+            return oldest;
+        }
+        continue_sync(oldest, turn, take_answer(oldest, request, NULL, 0) == HEARSAY_OK ? TRIAL_SKIPPED : TRIAL_FAILED);
+    }
 }
 
 hearsay_err set_sync_answer(struct row_set *set, struct turn *turn, const struct hearsay_row *rows, size_t count, bool is_ok)
 {
-    struct set_sync *s = set->sync;
-    hearsay_err err = HEARSAY_OK;
-    if (s->request.type == HEARSAY_SET_READ) {
-        err = shipment_take(&s->shipment, rows, count);
-    } else if (s->request.type == HEARSAY_SET_LIST && is_ok) {
-        err = take_listing(set, rows, count);
-    }
+    struct set_sync *s = set->asking;
+    hearsay_err err = is_ok ? take_answer(s, &set->request, rows, count) : HEARSAY_OK;
     if (err != HEARSAY_OK) {
         return err;
     }
-    set->asker = SET_ASKER_NONE;
+    enum trial_result result =
+        trial_on_answer(&set->faults, &s->trial, turn, &set->request, is_ok, comparison_scan(s->comparison)->range.last);
+    size_t usable = set->request.type == HEARSAY_SET_READ ? count : 0; /* good rows may share the position of a bad one */
+    if (result == TRIAL_SKIPPED && take_answer(s, &set->request, rows, usable) != HEARSAY_OK) {
+        result = take_answer(s, &set->request, NULL, 0) == HEARSAY_OK ? result : TRIAL_FAILED;
+    }
+    set->asking = NULL;
     if (s->stream == 0) {
-        set_sync_destroy(set);
-    } else if (report_answer(set, turn, is_ok)) {
-        work_on_sync(set, turn);
+        destroy_sync(s);
     } else {
-        set_sync_end(set, turn);
+        continue_sync(s, turn, result);
     }
     return HEARSAY_OK;
 }
 
 /* ---- the peer ---- */
 
-static hearsay_err hear_set_rows(struct row_set *set, struct hearsay_bytes body)
+static hearsay_err hear_set_rows(struct set_sync *s, struct hearsay_bytes body)
 {
-    struct set_sync *s = set->sync;
     size_t count = 0;
     buffer_clear(&s->received);
     if (!buffer_append(&s->received, body.data, body.size)) {
@@ -247,20 +323,29 @@ static hearsay_err hear_set_rows(struct row_set *set, struct hearsay_bytes body)
             return HEARSAY_ERR_MALFORMED;
         }
     } while (reader_left(&r) > 0);
-    set->stats.rows_in += count;
+    s->set->stats.rows_in += count;
     ask_program(s, (struct hearsay_set_request){.type = HEARSAY_SET_MERGE, .rows = s->merging, .count = count});
     return HEARSAY_OK;
 }
 
-static void resume_sync(struct row_set *set, struct turn *turn)
+/* Older versions name no row. */
+static void hear_flaw(struct set_sync *s, struct turn *turn, struct reader body)
 {
-    struct set_sync *s = set->sync;
+    uint8_t type = reader_u8(&body);
+    uint64_t position = reader_u64(&body);
+    if (!body.is_bad && type <= HEARSAY_SET_MERGE && s->flaws_heard++ < FAULTS_MAX) {
+        faults_report(&s->set->faults, turn, (enum hearsay_set_request_type)type, position, s->who->name, s->who->name);
+    }
+}
+
+static void resume_sync(struct set_sync *s, struct turn *turn)
+{
     s->steps = s->moved_at == turn->now ? s->steps + 1 : 1;
     if (s->steps <= STEPS_AT_ONCE || comparison_is_done(s->comparison)) {
-        work_on_sync(set, turn);
+        work_on_sync(s, turn);
     } else {
         s->state = SYNC_WORKS;
-        set_wake(set, turn, 1);
+        set_wake(s->set, turn, 1);
     }
 }
 
@@ -279,9 +364,8 @@ static bool is_in_turn(const struct set_sync *s, enum set_message_kind kind)
     }
 }
 
-bool set_sync_on_message(struct row_set *set, struct turn *turn, const struct set_message *m)
+bool set_sync_on_message(struct set_sync *s, struct turn *turn, const struct set_message *m)
 {
-    struct set_sync *s = set->sync;
     if (!is_in_turn(s, m->kind)) {
         return counts_as_good(turn, HEARSAY_ERR_MALFORMED);
     }
@@ -293,17 +377,18 @@ bool set_sync_on_message(struct row_set *set, struct turn *turn, const struct se
         return true;
     case SET_MESSAGE_FLAW:
         s->cut = 0;
+        hear_flaw(s, turn, reader_of(m->body));
         return true;
     case SET_MESSAGE_ROWS:
-        return counts_as_good(turn, hear_set_rows(set, m->body));
+        return counts_as_good(turn, hear_set_rows(s, m->body));
     case SET_MESSAGE_STEP:
         if (!counts_as_good(turn, hearsay_comparison_receive(s->comparison, m->body.data, m->body.size))) {
             return false;
         }
-        resume_sync(set, turn);
+        resume_sync(s, turn);
         return true;
     case SET_MESSAGE_MERGED:
-        resume_sync(set, turn);
+        resume_sync(s, turn);
         return true;
     default:
         turn->counters->drop_unknown_type += m->kind != SET_MESSAGE_WAIT;
@@ -318,102 +403,152 @@ static bool is_program_stuck(const struct row_set *set, const struct turn *turn)
     return set->asker != SET_ASKER_NONE && turn->now - set->asked_at > REQUEST_US;
 }
 
-static bool can_sync(const struct row_set *set, const struct turn *turn)
+static bool is_exclusive(const struct set_sync *s, const struct turn *turn)
 {
-    return set->sync == NULL && set->rebuild.is_built && set->all->syncs < SYNCS_MAX && !is_program_stuck(set, turn);
+    return s->state == SYNC_ASKS || turn->now < s->exclusive_until;
 }
 
-static bool begin_sync(struct row_set *set, struct turn *turn, const struct set_holder *holder, uint32_t stream, bool is_caller)
+static bool is_set_busy(const struct row_set *set, const struct turn *turn)
+{
+    const struct set_sync *s = set->syncs;
+    while (s != NULL && !is_exclusive(s, turn)) {
+        s = s->next;
+    }
+    return s != NULL;
+}
+
+static bool can_sync(const struct row_set *set, const struct turn *turn, const struct set_holder *holder)
+{
+    unsigned of_member = 0;
+    if (!set->rebuild.is_built || set->all->syncs == SYNCS_MAX || is_program_stuck(set, turn) || is_set_busy(set, turn)) {
+        return false;
+    }
+    for (const struct row_set *any = set->all->first; any != NULL; any = any->next) {
+        for (const struct set_sync *s = any->syncs; s != NULL; s = s->next) {
+            if (any == set && s->holder == holder->id) {
+                return false;
+            }
+            of_member += s->stream != 0 && bytes_equal(pool_name(s->who), pool_name(holder->who));
+        }
+    }
+    return of_member < SYNCS_OF_MEMBER_MAX;
+}
+
+static struct set_sync *begin_sync(struct row_set *set, struct turn *turn, const struct set_holder *holder, uint32_t stream, bool is_caller)
 {
     struct set_sync *s = memory_zeros(turn->memory, sizeof *s);
     uint32_t salt = (uint32_t)rng_next(turn->rng);
     if (s == NULL || hearsay_comparison_create(set->sums, holder->common, is_caller, salt, &s->comparison) != HEARSAY_OK) {
         memory_free(turn->memory, s);
-        return counts_as_good(turn, HEARSAY_ERR_NO_MEMORY);
+        turn->counters->drop_no_memory++;
+        return NULL;
     }
+    s->set = set;
+    s->who = pool_hold(holder->who);
+    s->trial.peer = s->who->name;
     s->state = is_caller ? SYNC_DIALS : SYNC_LISTENS;
     s->is_accepted = !is_caller;
+    s->is_after_proof = holder->cut != 0;
     s->stream = stream;
     s->holder = holder->id;
     s->range = holder->common;
     s->round = set->holders.round;
     s->cut = set_cut(set, turn);
     s->heard_at = s->said_at = s->moved_at = turn->now;
+    s->exclusive_until = turn->now + EXCLUSIVE_US;
     shipment_init(&s->shipment, turn->memory);
     buffer_init(&s->out, turn->memory);
     buffer_init(&s->received, turn->memory);
-    set->sync = s;
+    s->next = set->syncs;
+    set->syncs = s;
     set->all->syncs++;
-    return true;
+    return s;
 }
 
 /* When holders call each other at the same time, in a pair or in a ring, the names decide who gives way. */
-static bool gives_way(const struct row_set *set, const struct set_holder *caller)
+static void give_way(struct row_set *set, struct turn *turn, const struct set_holder *caller)
 {
     struct hearsay_bytes ours = sets_own_name(set->all), theirs = pool_name(caller->who);
     bool is_behind = ours.size != theirs.size ? ours.size > theirs.size : memcmp(ours.data, theirs.data, ours.size) > 0;
-    return set->sync != NULL && !set->sync->is_accepted && is_behind;
-}
-
-bool set_sync_on_open(struct row_set *set, struct turn *turn, struct set_holder *holder, uint32_t stream, uint64_t cut)
-{
-    if (gives_way(set, holder)) {
-        set_sync_end(set, turn);
-    }
-    holder->is_wanted = !can_sync(set, turn); /* then we call back */
-    if (holder->is_wanted || !begin_sync(set, turn, holder, stream, false)) {
-        return false;
-    }
-    set->sync->cut = cut < set->sync->cut ? cut : set->sync->cut;
-    if (!send_in_sync(set, turn, (struct set_message){SET_MESSAGE_ACCEPT, .cut = set->sync->cut})) {
-        set_sync_end(set, turn);
-    }
-    return true;
-}
-
-void set_sync_on_connected(struct row_set *set, struct turn *turn)
-{
-    const struct set_sync *s = set->sync;
-    struct set_message m = {SET_MESSAGE_OPEN, sets_own_name(set->all), set->shard, s->range.first, s->range.last, .cut = s->cut};
-    if (send_in_sync(set, turn, m)) {
-        work_on_sync(set, turn);
-    } else {
-        set_sync_end(set, turn);
-    }
-}
-
-static void call_next_holder(struct row_set *set, struct turn *turn)
-{
-    const struct set_holders *h = &set->holders;
-    for (uint32_t tried = 0; tried < h->count && can_sync(set, turn); tried++) {
-        struct set_holder *holder = &h->all[set->next_called++ % h->count];
-        const struct identity *target = holder->is_wanted ? holders_reach(h, holder) : NULL;
-        uint32_t stream = target == NULL ? 0 : links_open(turn, MESSAGE_SET, target);
-        holder->is_wanted = false;
-        if (stream != 0 && !begin_sync(set, turn, holder, stream, true)) {
-            links_close(turn, stream);
+    for (struct set_sync *s = set->syncs, *next; is_behind && s != NULL; s = next) {
+        next = s->next;
+        if (!s->is_accepted && (s->holder == caller->id || is_exclusive(s, turn))) {
+            end_sync(s, turn);
         }
     }
 }
 
-static bool keep_sync_alive(struct row_set *set, struct turn *turn)
+bool set_sync_on_open(struct row_set *set, struct turn *turn, struct set_holder *holder, uint32_t stream, uint64_t cut)
 {
-    const struct set_sync *s = set->sync;
-    if (turn->now - s->heard_at > SILENCE_US || turn->now - s->moved_at > STANDSTILL_US || is_program_stuck(set, turn)) {
+    give_way(set, turn, holder);
+    holder->is_wanted = !can_sync(set, turn, holder); /* then we call back */
+    struct set_sync *s = holder->is_wanted ? NULL : begin_sync(set, turn, holder, stream, false);
+    if (s == NULL) {
+        set_wake(set, turn, CALL_AGAIN_US + rng_below(turn->rng, CALL_AGAIN_US));
+        return false;
+    }
+    s->cut = cut < s->cut ? cut : s->cut;
+    if (!send_in_sync(s, turn, (struct set_message){SET_MESSAGE_ACCEPT, .cut = s->cut})) {
+        end_sync(s, turn);
+    }
+    return true;
+}
+
+void set_sync_on_connected(struct set_sync *s, struct turn *turn)
+{
+    struct set_message m = {SET_MESSAGE_OPEN, sets_own_name(s->set->all), s->set->shard, s->range.first, s->range.last, .cut = s->cut};
+    if (send_in_sync(s, turn, m)) {
+        work_on_sync(s, turn);
+    } else {
+        end_sync(s, turn);
+    }
+}
+
+/* Holders take turns. Those that must wait stay wanted. */
+static void call_next_holder(struct row_set *set, struct turn *turn)
+{
+    const struct set_holders *h = &set->holders;
+    for (uint32_t tried = 0, first = set->next_called; tried < h->count; tried++) {
+        struct set_holder *holder = &h->all[(first + tried) % h->count];
+        if (holder->is_wanted && is_set_busy(set, turn)) {
+            set_wake(set, turn, CALL_AGAIN_US);
+            return;
+        }
+        if (holder->is_wanted && can_sync(set, turn, holder)) {
+            const struct identity *target = holders_reach(h, holder);
+            uint32_t stream = target == NULL ? 0 : links_open(turn, MESSAGE_SET, target);
+            holder->is_wanted = false;
+            set->next_called = (first + tried + 1) % h->count;
+            if (stream != 0 && begin_sync(set, turn, holder, stream, true) == NULL) {
+                links_close(turn, stream);
+            }
+        }
+    }
+}
+
+static bool keep_sync_alive(struct set_sync *s, struct turn *turn)
+{
+    struct set_holder *holder = holders_find(&s->set->holders, s->holder);
+    if (holder != NULL && s->state != SYNC_ASKS) {
+        faults_check_wait(&s->set->faults, turn, s->who->name, s->moved_at, &holder->report_at);
+    }
+    if (turn->now - s->heard_at > SILENCE_US || turn->now - s->moved_at > STANDSTILL_US || is_program_stuck(s->set, turn)) {
         turn->counters->drop_stream_timeout++;
         return false;
     }
     bool is_quiet = s->is_accepted && turn->now - s->said_at >= KEEPALIVE_US;
-    return !is_quiet || send_in_sync(set, turn, (struct set_message){.kind = SET_MESSAGE_WAIT});
+    return !is_quiet || send_in_sync(s, turn, (struct set_message){.kind = SET_MESSAGE_WAIT});
 }
 
 void set_sync_on_timer(struct row_set *set, struct turn *turn)
 {
-    if (set->sync == NULL) {
-        call_next_holder(set, turn);
-    } else if (set->sync->stream != 0 && !keep_sync_alive(set, turn)) {
-        set_sync_end(set, turn);
-    } else if (set->sync->state == SYNC_WORKS) {
-        work_on_sync(set, turn);
+    for (struct set_sync *s = set->syncs, *next; s != NULL; s = next) {
+        next = s->next;
+        if (s->stream != 0 && !keep_sync_alive(s, turn)) {
+            end_sync(s, turn);
+        } else if (s->state == SYNC_WORKS) {
+            work_on_sync(s, turn);
+        }
     }
+    call_next_holder(set, turn);
 }

@@ -32,25 +32,46 @@ static void withdraw_request(struct row_set *set)
     set->is_offered = false;
 }
 
-static void choose_request(struct row_set *set, const struct turn *turn)
+static void choose_request(struct row_set *set, struct turn *turn)
 {
     const struct row_scan *scan = &set->rebuild.scan;
+    struct hearsay_set_request request;
     if (set->asker != SET_ASKER_NONE) {
         return;
     }
-    if (set_sync_request(set) != NULL) {
-        offer_request(set, turn, SET_ASKER_SYNC, *set_sync_request(set));
-    } else if (turn->now >= set->rests_until && rebuild_advance(&set->rebuild)) {
-        offer_request(set, turn, SET_ASKER_REBUILD,
-                      (struct hearsay_set_request){.type = HEARSAY_SET_LIST, .range = scan->page, .count = scan->limit});
+    set->asking = set_sync_next_request(set, turn, &request);
+    if (set->asking != NULL) {
+        offer_request(set, turn, SET_ASKER_SYNC, request);
+    }
+    while (set->asker == SET_ASKER_NONE && turn->now >= set->rests_until && rebuild_advance(&set->rebuild)) {
+        request = (struct hearsay_set_request){.type = HEARSAY_SET_LIST, .range = scan->page, .count = scan->limit};
+        if (trial_narrow(&set->faults, &set->rebuild_trial, turn, &request)) {
+            offer_request(set, turn, SET_ASKER_REBUILD, request);
+        } else {
+            (void)rebuild_take(&set->rebuild, request.range.last, NULL, 0);
+        }
     }
 }
 
-/* A moment settles only between syncs. A row that a sync has read before could otherwise arrive after its tombstone is gone. */
+static hearsay_err answer_rebuild(struct row_set *set, struct turn *turn, const struct hearsay_row *rows, size_t count, bool is_ok)
+{
+    hearsay_err err = is_ok ? rebuild_take(&set->rebuild, set->request.range.last, rows, count) : HEARSAY_OK;
+    if (err != HEARSAY_OK) {
+        return err;
+    }
+    enum trial_result result = trial_on_answer(&set->faults, &set->rebuild_trial, turn, &set->request, is_ok, set->rebuild.scan.range.last);
+    if (result == TRIAL_FAILED) {
+        rebuild_restart(&set->rebuild);
+        set->rests_until = turn->now + CHORES_US;
+    }
+    return result == TRIAL_SKIPPED ? rebuild_take(&set->rebuild, set->request.range.last, NULL, 0) : HEARSAY_OK;
+}
+
+/* A row that a sync has read long ago must not arrive after its tombstone is gone. */
 static void try_to_settle(struct row_set *set, const struct turn *turn)
 {
     uint64_t before = set->holders.settled;
-    if (!set->may_settle || set->sync != NULL || set->asker != SET_ASKER_NONE) {
+    if (!set->may_settle || set_sync_may_bring_old_rows(set) || set->asker != SET_ASKER_NONE) {
         return;
     }
     set->may_settle = false;
@@ -62,7 +83,7 @@ static void try_to_settle(struct row_set *set, const struct turn *turn)
 }
 
 /* Ends each input of a set. */
-static void serve_set(struct row_set *set, const struct turn *turn)
+static void serve_set(struct row_set *set, struct turn *turn)
 {
     try_to_settle(set, turn);
     choose_request(set, turn);
@@ -84,17 +105,19 @@ bool sets_next_request(struct row_sets *all, struct hearsay_set_request *request
 
 hearsay_err sets_answer(struct row_set *set, struct turn *turn, const struct hearsay_row *rows, size_t count, bool is_ok)
 {
+    uint32_t unlisted = set->faults.unlisted;
     hearsay_err err = set->asker == SET_ASKER_NONE ? HEARSAY_ERR_NOT_ASKED : HEARSAY_OK;
     if (set->asker == SET_ASKER_SYNC) {
         err = set_sync_answer(set, turn, rows, count, is_ok);
-    } else if (set->asker == SET_ASKER_REBUILD && is_ok) {
-        err = rebuild_take(&set->rebuild, rows, count);
+    } else if (set->asker == SET_ASKER_REBUILD) {
+        err = answer_rebuild(set, turn, rows, count, is_ok);
     }
     if (err != HEARSAY_OK) {
         return err == HEARSAY_ERR_TOO_LARGE ? turn_too_large(turn, "the row", "HEARSAY_ROW_MAX", HEARSAY_ROW_MAX, "bytes") : err;
     }
-    if (!is_ok && set->asker == SET_ASKER_REBUILD) {
-        set->rests_until = turn->now + CHORES_US;
+    if (set->faults.unlisted < unlisted) { /* nothing may settle before the sums have that row again */
+        rebuild_mark(&set->rebuild, set->request.range, REBUILD_FIRST);
+        holders_begin_round(&set->holders);
     }
     set->may_settle &= set->asker != SET_ASKER_SETTLING; /* a slow program gets other requests in between */
     set->stats.requests_failed += !is_ok;
@@ -116,6 +139,7 @@ hearsay_err sets_change(struct row_set *set, const struct turn *turn, uint64_t h
     uint64_t kept_ms = (uint64_t)set->options.delay_ms + LAG_MS;
     sums_add(set->sums, sums_bucket_of(set->sums, position), change);
     holders_on_change(&set->holders, position, change.hash);
+    faults_on_change(&set->faults, turn, position);
     holders_on_write(&set->holders, after == 0 ? 0 : moment);
     sets_witness(set->all, turn, host_now, moment);
     if ((moment >> SETS_COUNTER_BITS) + kept_ms > sets_clock(set->all, host_now) >> SETS_COUNTER_BITS) {
@@ -148,6 +172,16 @@ struct hearsay_set_stats sets_stats(const struct row_set *set)
 
 /* ---- time ---- */
 
+/* No comparison may lead to a row that the sums lack, so the rebuild tries it again. */
+static void retry_unlisted_rows(struct row_set *set, const struct turn *turn)
+{
+    for (const struct set_fault *fault = set->faults.all; fault < set->faults.all + set->faults.count; fault++) {
+        if (fault->type == HEARSAY_SET_LIST && fault->retry_at <= turn->now) {
+            rebuild_mark(&set->rebuild, (struct hearsay_range){fault->position, fault->position}, REBUILD_SOME_TIME);
+        }
+    }
+}
+
 static void begin_set_round(struct row_set *set, struct turn *turn)
 {
     uint64_t interval = turn_ms(set->options.interval_ms), elapsed_ms = (turn->now - set->patrolled_at) / 1000;
@@ -155,6 +189,8 @@ static void begin_set_round(struct row_set *set, struct turn *turn)
     set->patrolled_at += turn_ms(elapsed_ms);
     set->may_settle = true;
     rebuild_patrol(&set->rebuild, elapsed_ms, set->options.rescan_ms);
+    retry_unlisted_rows(set, turn);
+    faults_expire(&set->faults, turn);
     holders_expire(&set->holders, turn);
     roots_begin_round(set);
 }
@@ -170,6 +206,9 @@ void sets_on_timer(struct row_sets *all, struct turn *turn, uint32_t number)
     recent_expire(&set->recent, turn->memory, turn->host_now);
     if (turn->now >= set->round_at) {
         begin_set_round(set, turn);
+    }
+    if (set->asker != SET_ASKER_NONE) {
+        faults_check_wait(&set->faults, turn, set->own_name, set->asked_at, &set->report_at);
     }
     roots_send(set, turn);
     set_sync_on_timer(set, turn);
@@ -237,7 +276,8 @@ static bool on_set_frame(void *context, struct turn *turn, uint32_t stream, cons
                          struct hearsay_bytes message)
 {
     struct row_sets *all = context;
-    struct row_set *set = set_sync_find(all, stream);
+    struct set_sync *sync = set_sync_find(all, stream);
+    struct row_set *set = sync == NULL ? NULL : set_sync_set(sync);
     struct set_holder *holder;
     struct set_message m;
     if (!set_message_decode(message, &m) || (set == NULL && (m.kind != SET_MESSAGE_OPEN || *who != NULL))) {
@@ -245,7 +285,7 @@ static bool on_set_frame(void *context, struct turn *turn, uint32_t stream, cons
         return false;
     }
     if (set != NULL) {
-        bool goes_on = set_sync_on_message(set, turn, &m);
+        bool goes_on = set_sync_on_message(sync, turn, &m);
         serve_set(set, turn);
         return goes_on;
     }
@@ -263,17 +303,17 @@ static bool on_set_frame(void *context, struct turn *turn, uint32_t stream, cons
 
 static void on_set_connected(void *context, struct turn *turn, uint32_t stream)
 {
-    struct row_set *set = set_sync_find(context, stream);
-    if (set != NULL) {
-        set_sync_on_connected(set, turn);
+    struct set_sync *sync = set_sync_find(context, stream);
+    if (sync != NULL) {
+        set_sync_on_connected(sync, turn);
     }
 }
 
 static void on_set_closed(void *context, struct turn *turn, uint32_t stream)
 {
-    struct row_set *set = set_sync_find(context, stream);
-    if (set != NULL) {
-        set_sync_on_closed(set, turn);
+    struct set_sync *sync = set_sync_find(context, stream);
+    if (sync != NULL) {
+        set_sync_on_closed(sync, turn);
     }
 }
 
@@ -292,7 +332,7 @@ struct row_sets *sets_create(struct turn *turn, struct membership *membership, s
 
 static void free_set(struct row_set *set, const struct hearsay_allocator *memory)
 {
-    set_sync_destroy(set);
+    set_sync_destroy_all(set);
     rebuild_deinit(&set->rebuild);
     holders_deinit(&set->holders);
     recent_expire(&set->recent, memory, UINT64_MAX);
@@ -370,6 +410,9 @@ static void start_set(struct row_sets *all, struct turn *turn, struct row_set *s
     set->options.interval_ms = o->interval_ms == 0 ? INTERVAL_MS : o->interval_ms;
     set->options.delay_ms = o->delay_ms == 0 ? DELAY_MS : o->delay_ms;
     set->holders = (struct set_holders){.sums = set->sums, .members = &all->membership->members};
+    bytes_copy(set->name, o->name, strlen(o->name));
+    bytes_copy(set->own_name, sets_own_name(all).data, sets_own_name(all).size);
+    set->faults = (struct set_faults){set->name, set->own_name, .first_pause_us = turn_ms(set->options.interval_ms)};
     set->patrolled_at = turn->now;
     all->first = all->by_id[all->last_id % HEARSAY_SETS_MAX] = set;
     all->count++;
@@ -408,7 +451,7 @@ void sets_close(struct row_set *set, struct turn *turn)
     *place = set->next;
     set->all->by_id[set->timer.number % HEARSAY_SETS_MAX] = NULL;
     set->all->count--;
-    set_sync_end(set, turn);
+    set_sync_end_all(set, turn);
     withdraw_request(set);
     timers_cancel(turn->timers, &set->timer);
     free_set(set, turn->memory);

@@ -78,10 +78,11 @@ static hearsay_err check_read_rows(const uint64_t *positions, size_t wanted, con
 }
 
 /* Positions beyond BATCH_BYTES are read again later. */
-hearsay_err shipment_take(struct shipment *s, const struct hearsay_row *rows, size_t count)
+hearsay_err shipment_take(struct shipment *s, size_t wanted, const struct hearsay_row *rows, size_t count)
 {
     const uint64_t *positions;
-    size_t wanted = shipment_wanted(s, &positions), taken = 0, covered = 0, size = 0;
+    size_t taken = 0, covered = 0, size = 0;
+    (void)shipment_wanted(s, &positions);
     hearsay_err err = check_read_rows(positions, wanted, rows, count);
     if (err != HEARSAY_OK) {
         return err;

@@ -25,8 +25,8 @@ void shipment_deinit(struct shipment *s);
 bool shipment_begin(struct shipment *s, const struct hearsay_difference *differences, size_t count);
 /* The positions to read next. Returns their number, or 0 when all are read. */
 size_t shipment_wanted(const struct shipment *s, const uint64_t **positions);
-/* Takes the rows at those positions. An error changes nothing. */
-hearsay_err shipment_take(struct shipment *s, const struct hearsay_row *rows, size_t count);
+/* Takes the rows at the first `wanted` of those positions. An error changes nothing. */
+hearsay_err shipment_take(struct shipment *s, size_t wanted, const struct hearsay_row *rows, size_t count);
 /* The body of the next message. Returns its number of rows, or 0 when all are sent. */
 size_t shipment_next(struct shipment *s, struct hearsay_bytes *body);
 

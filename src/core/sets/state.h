@@ -6,6 +6,7 @@
 #define HEARSAY_SETS_STATE_H
 
 #include "core/membership/abilities.h"
+#include "core/sets/faults.h"
 #include "core/sets/rebuild.h"
 #include "core/sets/recent.h"
 #include "core/wire/set_message.h"
@@ -19,6 +20,7 @@ struct row_set {
     struct row_set *next;
     struct row_sets *all;
     struct timer timer; /* number: the id of the set */
+    char name[HEARSAY_NAME_MAX + 1], own_name[HEARSAY_NAME_MAX + 1];
     struct set_shard shard;
     struct hearsay_set_options options; /* with defaults, without pointers */
     struct hearsay_set_stats stats;     /* the counters */
@@ -27,16 +29,19 @@ struct row_set {
     struct recent_changes recent;
     struct set_holders holders;
     struct set_rebuild rebuild;
-    struct set_sync *sync; /* NULL = none */
+    struct trial rebuild_trial;
+    struct set_faults faults;
+    struct set_sync *syncs;
     uint64_t round_at, patrolled_at;
     uint32_t next_told, next_called; /* holders take turns */
 
     struct hearsay_set_request request;
     enum set_asker asker;
-    bool is_offered; /* the host has not taken the request yet */
-    uint64_t asked_at;
-    uint64_t rests_until; /* the rebuild pauses after a failure */
-    bool may_settle;      /* once in each round */
+    struct set_sync *asking;      /* with SET_ASKER_SYNC */
+    bool is_offered;              /* the host has not taken the request yet */
+    uint64_t asked_at, report_at; /* the second: when our program may be reported as slow again */
+    uint64_t rests_until;         /* the rebuild pauses after a failure */
+    bool may_settle;              /* once in each round */
 };
 
 struct row_sets {
@@ -74,11 +79,17 @@ static inline void sets_witness(struct row_sets *all, const struct turn *turn, u
     }
 }
 
+/* Do the sums have all rows? */
+static inline bool set_is_summed(const struct row_set *set)
+{
+    return rebuild_is_ready(&set->rebuild) && set->faults.unlisted == 0;
+}
+
 /* Our own writes up to this moment are in the sums. 0 = we cannot say that of any moment. */
 static inline uint64_t set_cut(const struct row_set *set, const struct turn *turn)
 {
     uint64_t clock = sets_clock(set->all, turn->host_now), delay = (uint64_t)set->options.delay_ms << SETS_COUNTER_BITS;
-    return clock > delay && rebuild_is_ready(&set->rebuild) ? clock - delay : 0;
+    return clock > delay && set_is_summed(set) ? clock - delay : 0;
 }
 
 /* The set's timer fires after this time at the latest. */
