@@ -4,7 +4,14 @@
 from __future__ import annotations
 
 import asyncio
+import ctypes
+import os
+import signal
+import socket
+import subprocess
+import sys
 import tempfile
+import threading
 import time
 import unittest
 from typing import Callable
@@ -120,6 +127,113 @@ class OneNode(unittest.TestCase):
             self.node.send_event("deploy", bytes(600))
         with self.assertRaisesRegex(hearsay.Error, "confirmed copies: 1"):
             self.node.store.put("mode", b"fast", copies=2)
+
+
+ASKER = """
+import sys, hearsay
+with hearsay.Node("asker", bind="127.0.0.1:0", store=True, copies_timeout_ms=60000, leave_propagate_ms=0) as node:
+    node.join(sys.argv[1])
+    print(flush=True)
+    sys.stdin.readline()
+    for number in range(20):
+        node.send_event("deploy", b"%d" % number)
+        node.store.put("version", b"%d" % number, copies=2)
+    print("confirmed", flush=True)
+"""
+
+
+class Interpreter(unittest.TestCase):
+    def setUp(self) -> None:
+        self.node = hearsay.Node("a", bind="127.0.0.1:0", store=True, leave_propagate_ms=0)
+        self.addCleanup(self.node.close)
+        self.address = self.node.members()[0].address
+
+    def test_the_node_works_while_the_gil_is_held(self) -> None:
+        def poll() -> None:
+            while not is_over.is_set():
+                self.node.members()
+
+        is_over = threading.Event()
+        with subprocess.Popen([sys.executable, "-c", ASKER, self.address], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0) as asker:
+            assert asker.stdin and asker.stdout
+            asker.stdout.readline()
+            poller = threading.Thread(target=poll)
+            poller.start()
+            libc, answer = ctypes.PyDLL(None), ctypes.create_string_buffer(9)  # these calls keep the GIL
+            libc.write(asker.stdin.fileno(), b"\n", 1)
+            libc.read(asker.stdout.fileno(), answer, 9)
+            is_over.set()
+            poller.join()
+        self.assertEqual((answer.raw, self.node.store["version"]), (b"confirmed", b"19"))
+        self.assertEqual(next_event(self.node, EventType.USER_EVENT).name, "deploy")
+
+    def test_a_join_can_be_interrupted(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            accepted: list[socket.socket] = []
+
+            def interrupt() -> None:
+                accepted.append(silent.accept()[0])
+                os.kill(os.getpid(), signal.SIGINT)
+
+            self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+            with self.assertRaises(KeyboardInterrupt):
+                threading.Thread(target=interrupt).start()
+                self.node.join(f"127.0.0.1:{silent.getsockname()[1]}")
+            accepted[0].close()
+        self.assertIsNotNone(next_event(self.node, EventType.JOIN_RESULT).text)
+        self.assertEqual(len(self.node.members()), 1)
+
+    def test_a_forked_child_neither_hangs_nor_keeps_the_ports(self) -> None:
+        answers = self.node.query("load", timeout=PATIENCE)
+        here, there = socket.socketpair()
+        with here, there:
+            child = os.fork()
+            if child == 0:
+                try:
+                    signal.alarm(int(PATIENCE))
+                    self.assertRaisesRegex(hearsay.Closed, "fork", self.node.members)
+                    self.assertEqual((list(self.node), list(answers), self.node.wait(), self.node.closed), ([], [], None, True))
+                    self.node.close()
+                    with hearsay.Node("child", bind="127.0.0.1:0", leave_propagate_ms=0) as own:
+                        own.join(self.address)
+                    there.send(b"!")
+                    there.recv(1)
+                finally:
+                    os._exit(0)
+            there.close()
+            self.assertEqual(here.recv(1), b"!")
+            self.assertEqual(len(self.node.members()), 2)
+            self.node.close()
+            hearsay.Node("again", bind=self.address).close()
+            here.send(b"!")
+            os.waitpid(child, 0)
+
+    def test_a_member_is_forced_to_leave(self) -> None:
+        with subprocess.Popen([sys.executable, "-c", ASKER, self.address], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as asker:
+            assert asker.stdout
+            asker.stdout.readline()
+            until(lambda: len(self.node.members()) == 2)
+            asker.kill()
+        next_event(self.node, EventType.MEMBER_FAILED)
+        self.node.force_leave("asker")
+        self.assertEqual([member.status for member in self.node.members() if not member.is_self], [hearsay.Status.LEFT])
+        self.node.force_leave("asker", prune=True)
+        until(lambda: len(self.node.members()) == 1)
+
+    def test_a_missing_key_differs_from_an_incomplete_store(self) -> None:
+        self.node.store.update({f"k{i}": b"old" for i in range(200)})
+        with hearsay.Node("full", bind="127.0.0.1:0", store=True, store_value_max=1, leave_propagate_ms=0) as lacking:
+            lacking.join(self.address)
+            self.assertRaisesRegex(hearsay.Incomplete, "wait_complete", lambda: lacking.store["k1"])
+            self.assertRaises(TimeoutError, lacking.store.wait_complete, 0.1)
+            self.assertIsNone(lacking.store.get("k1"))
+        with hearsay.Node("new", bind="127.0.0.1:0", store=True, leave_propagate_ms=0) as new:
+            new.join(self.address)
+            new.store.wait_complete(PATIENCE)
+            self.assertEqual((len(new.store), new.store.setdefault("k1", b"new")), (200, b"old"))
+            with self.assertRaises(KeyError) as raised:
+                new.store["none"]
+            self.assertNotIsInstance(raised.exception, hearsay.Incomplete)
 
 
 class Disk(unittest.TestCase):

@@ -12,6 +12,8 @@ from typing import Callable
 
 import hearsay
 
+REFUSED = 1024  # no table merges a row with this content
+
 
 class Flags(hearsay.Table):
     """A row is a set of bits. Merging combines both sides, so neither row wins."""
@@ -31,6 +33,8 @@ class Flags(hearsay.Table):
             self.failures -= 1
             raise OSError("the disk is full")
         for position, content in rows:
+            if int(content) == REFUSED:
+                raise ValueError("a constraint is violated")
             before = self.rows.get(position, 0)
             self.rows[position] = before | int(content)
             yield hearsay.Change(position, before, self.rows[position])
@@ -89,6 +93,20 @@ class Repair(unittest.TestCase):
             b.close(timeout=0)
         self.assertEqual(hearsay.Sums(saved=there.close()).rows, 5)
         self.assertRaisesRegex(hearsay.Error, "closed", there.moment)
+
+    def test_a_bad_row_is_named_and_the_others_arrive(self) -> None:
+        ours, theirs = Flags({**dict.fromkeys(range(20), 1), 7: REFUSED}), Flags({})
+        with hearsay.Node("a", bind="127.0.0.1:0") as a, hearsay.Node("b", bind="127.0.0.1:0") as b, self.assertLogs("hearsay"):
+            hearsay.ReplicatedSet(a, "flags", ours, last=99, interval=0.02, delay=0)
+            hearsay.ReplicatedSet(b, "flags", theirs, last=99, interval=0.02, delay=0)
+            self.assertRaisesRegex(hearsay.Error, "range", hearsay.ReplicatedSet, b, "flags", theirs)
+            a.join(b.members()[0].address)
+            self.until(lambda: len(theirs.rows) == 19)
+            for node, peer in (a, "b"), (b, "a"):
+                event = next(event for event in node if event.type == hearsay.EventType.SET_ROW_FAILED)
+                self.assertEqual((event.name, event.change, event.text, event.sender, event.member), ("flags", 7, "merge", "b", peer))
+            a.close(timeout=0)
+            b.close(timeout=0)
 
 
 if __name__ == "__main__":

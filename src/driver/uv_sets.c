@@ -36,6 +36,7 @@ struct hearsay_uv_set {
     uv_async_t wake;
     bool is_closing;
     struct pile saved;
+    atomic_uint holds; /* besides that of the loop */
 
     uv_mutex_t mutex; /* guards what follows */
     enum request_stage stage;
@@ -44,6 +45,7 @@ struct hearsay_uv_set {
     struct pile changes; /* struct set_change */
     struct hearsay_range rescan;
     bool is_closed, is_outdated; /* the node has closed the set; a change came after that */
+    bool is_released;            /* the loop is done with it, and uv may be gone */
     bool knows_thread;
     uv_thread_t thread; /* of the loop */
 };
@@ -87,7 +89,11 @@ uint64_t hearsay_uv_set_moment(struct hearsay_uv_set *set)
 {
     uv_timeval64_t wall = {0, 0};
     (void)uv_gettimeofday(&wall);
-    return advance_moment(&set->uv->sets, ((uint64_t)wall.tv_sec * 1000 + (uint64_t)wall.tv_usec / 1000) << 16, 1);
+    uint64_t least = ((uint64_t)wall.tv_sec * 1000 + (uint64_t)wall.tv_usec / 1000) << 16;
+    uv_mutex_lock(&set->mutex);
+    uint64_t moment = set->is_released ? 0 : advance_moment(&set->uv->sets, least, 1);
+    uv_mutex_unlock(&set->mutex);
+    return moment;
 }
 
 static void widen_rescan(struct hearsay_uv_set *set, struct hearsay_range range)
@@ -310,6 +316,19 @@ static void on_set_wake(uv_async_t *wake)
 
 /* ---- life ---- */
 
+void uv_sets_hold(struct hearsay_uv_set *set)
+{
+    atomic_fetch_add(&set->holds, 1);
+}
+
+void uv_sets_release(struct hearsay_uv_set *set)
+{
+    if (atomic_fetch_sub(&set->holds, 1) == 0) {
+        uv_mutex_destroy(&set->mutex);
+        free(set);
+    }
+}
+
 static void on_set_released(uv_handle_t *wake)
 {
     struct hearsay_uv_set *set = wake->data, **place = &set->uv->sets.first;
@@ -324,9 +343,11 @@ static void on_set_released(uv_handle_t *wake)
         place = &(*place)->next;
     }
     *place = set->next;
-    uv_mutex_destroy(&set->mutex);
+    uv_mutex_lock(&set->mutex);
+    set->is_released = true;
+    uv_mutex_unlock(&set->mutex);
     free(set->saved.data);
-    free(set);
+    uv_sets_release(set);
     door_release(door);
 }
 

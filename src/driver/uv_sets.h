@@ -18,5 +18,8 @@ struct uv_sets {
 /* After inputs: takes the node's requests. */
 void uv_sets_settle(struct uv_sets *sets, struct door *door);
 void uv_sets_stop(struct uv_sets *sets);
+/* A set that is held keeps its memory after it has closed. Any thread may release it. */
+void uv_sets_hold(struct hearsay_uv_set *set);
+void uv_sets_release(struct hearsay_uv_set *set);
 
 #endif

@@ -2,11 +2,11 @@
 """Cluster membership by gossip, compatible with memberlist and Serf. Start with `Node`."""
 
 from .compare import Difference, Sums, fingerprint
-from .errors import Closed, Error
+from .errors import Closed, Error, Incomplete
 from .events import Event, EventType, Reason, Status
 from .node import Member, Node
 from .sets import Change, ReplicatedSet, SetStats, Table
-from .store import Store
+from .store import Completeness, Store
 
-__all__ = ["Closed", "Error", "Event", "EventType", "Member", "Node", "Reason", "Status", "Store"]
+__all__ = ["Closed", "Completeness", "Error", "Event", "EventType", "Incomplete", "Member", "Node", "Reason", "Status", "Store"]
 __all__ += ["Change", "Difference", "ReplicatedSet", "SetStats", "Sums", "Table", "fingerprint"]

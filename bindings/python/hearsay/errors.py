@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: MIT
 """The exceptions of this package."""
 
+FORKED = "the node belongs to the parent process; create a Node after the fork"
+
 
 class Error(Exception):
     """The library refused a request. The message says why."""
@@ -11,3 +13,10 @@ class Closed(Error):
 
     def __init__(self, message: str = "the node is closed") -> None:
         super().__init__(message)
+
+
+class Incomplete(Error, KeyError):
+    """This node lacks the key, but its store is still being filled or compared. Others may have it."""
+
+    def __str__(self) -> str:
+        return f"the key {self.args[0]!r} is not here, but the store is incomplete; call store.wait_complete() first"

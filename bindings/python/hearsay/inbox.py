@@ -6,11 +6,12 @@ from __future__ import annotations
 import asyncio
 import collections
 import contextlib
+import os
 import threading
 from collections.abc import AsyncIterator, Iterator
 from typing import Optional
 
-from .errors import Closed
+from .errors import FORKED, Closed
 from .events import Event
 
 _EVENTS_KEPT = 65536
@@ -24,6 +25,7 @@ class Inbox:
         self._events: collections.deque[Event] = collections.deque(maxlen=_EVENTS_KEPT)
         self._sleepers: dict[asyncio.Event, asyncio.AbstractEventLoop] = {}
         self._has_ended = False
+        self._pid = os.getpid()
 
     def put(self, event: Event) -> bool:
         """Returns False if another event had to make room."""
@@ -47,6 +49,8 @@ class Inbox:
 
     def take(self, timeout: Optional[float] = None) -> Event:
         """Returns the oldest event. Raises TimeoutError, or Closed after the last event."""
+        if self._pid != os.getpid():
+            raise Closed(FORKED)
         with self._changed:
             if not self._changed.wait_for(lambda: self._events or self._has_ended, timeout):
                 raise TimeoutError(f"no event came within {timeout} s")
@@ -64,6 +68,8 @@ class Inbox:
 
     async def __anext__(self) -> Event:
         """A task takes an event only while it runs, so cancelling it loses none."""
+        if self._pid != os.getpid():
+            raise StopAsyncIteration
         while True:
             with self._changed:
                 if self._events:

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Optional, Union
 
 from .errors import Error
 from .events import Event, EventType
-from .native import library
 
 if TYPE_CHECKING:
     from .node import Node
@@ -28,12 +27,12 @@ class Items:
 
     def send(self, name: str, payload: bytes) -> None:
         """Sends up to 1 MiB from memory. Every hearsay node gets a LARGE_EVENT."""
-        self._node.check(lambda uv: library.hearsay_uv_send_large_event(uv, _encode(name), payload, len(payload)))
+        self._node._channel.ask("send_large_event", [_encode(name), payload])
 
     def send_file(self, path: Union[str, os.PathLike[str]], name: Optional[str] = None) -> Event:
         """Sends a file of up to 1 GiB. Every node with `items_dir` gets an ITEM. Returns this node's ITEM when its copy is on disk."""
         source, target = _encode(path), _encode(pathlib.Path(path).name if name is None else name)
-        sent = self._node.request(lambda uv, ticket: library.hearsay_uv_send_item(uv, target, source, False, ticket), EventType.ITEM).take()
+        sent = self._node._request(EventType.ITEM, "send_item", [target, source], [False]).take()
         if not sent.is_ok:
             raise Error(sent.text)
         return sent
@@ -41,5 +40,5 @@ class Items:
     def judge(self, event: Event, valid: bool) -> bool:
         """With `judge_events`, decides whether an ITEM_CHECK or a LARGE_EVENT is passed on. Returns False if it waits for no verdict."""
         if event.type == EventType.LARGE_EVENT:
-            return self._node.call(lambda uv: bool(library.hearsay_uv_judge_event(uv, event.change, valid)))
-        return self._node.call(lambda uv: bool(library.hearsay_uv_judge_item(uv, _encode(event.item or ""), valid)))
+            return bool(self._node._channel.ask("judge_event", numbers=[event.change, valid]))
+        return bool(self._node._channel.ask("judge_item", [_encode(event.item or "")], [valid]))

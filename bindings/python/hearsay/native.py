@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The C library: include/hearsay/bindings.h, and the calls of hearsay_uv.h and store.h whose structs never change."""
+"""The C library: include/hearsay/bindings.h, and the structs of its calls, which never change."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class Address(c.Structure):
 
 
 class Member(c.Structure):
-    """The first fields of struct hearsay_member; the library is told how many they are."""
+    """The first fields of struct hearsay_member."""
 
     _fields_ = [
         ("name", c.c_char_p),
@@ -39,17 +39,6 @@ class Member(c.Structure):
         ("status_since_us", c.c_uint64),
         ("abilities", c.c_uint32),
         ("is_self", c.c_bool),
-    ]
-
-
-class Entry(c.Structure):
-    _fields_ = [
-        ("key", Bytes),
-        ("value", Bytes),
-        ("hlc", c.c_uint64),
-        ("origin", c.c_uint64),
-        ("expires_hlc", c.c_uint64),
-        ("is_tombstone", c.c_bool),
     ]
 
 
@@ -75,15 +64,30 @@ class Question(c.Structure):
     ]
 
 
-ON_EVENT = c.CFUNCTYPE(None, c.c_void_p, c.c_void_p, c.c_void_p)
-ON_POST = c.CFUNCTYPE(None, c.c_void_p, c.c_void_p)
-ON_JOINED = c.CFUNCTYPE(None, c.c_void_p, c.c_size_t, c.c_char_p, c.c_void_p)
+ON_RUN = c.CFUNCTYPE(None, c.c_void_p)
+
+
+class Call(c.Structure):
+    _fields_ = [("name", c.c_char_p), ("texts", Bytes * 2), ("numbers", c.c_uint64 * 2), ("pointer", c.c_void_p), ("function", ON_RUN)]
+
+
+class Message(c.Structure):
+    _fields_ = [
+        ("event", c.c_void_p),
+        ("call", c.c_void_p),
+        ("bytes", Bytes),
+        ("pointer", c.c_void_p),
+        ("number", c.c_uint64),
+        ("error", c.c_char_p),
+        ("missed", c.c_uint64),
+        ("is_last", c.c_bool),
+    ]
+
+
+# These return at once. They keep the GIL, because getting it back from a busy thread takes 5 ms.
+_QUICK = {"hearsay_event_number", "hearsay_event_bytes", "hearsay_address_text", "hearsay_next_tag"}
 
 _SIGNATURES = {
-    "uv_loop_size": (c.c_size_t,),
-    "uv_loop_init": (c.c_int, c.c_void_p),
-    "uv_loop_close": (c.c_int, c.c_void_p),
-    "uv_run": (c.c_int, c.c_void_p, c.c_int),
     "hearsay_version": (c.c_char_p,),
     "hearsay_err_text": (c.c_char_p, c.c_int),
     "hearsay_last_error": (c.c_char_p, c.c_void_p, c.c_int),
@@ -93,29 +97,16 @@ _SIGNATURES = {
     "hearsay_settings_set": (c.c_char_p, c.c_void_p, c.c_char_p, c.c_char_p),
     "hearsay_settings_add_tag": (c.c_char_p, c.c_void_p, c.c_char_p, c.c_char_p),
     "hearsay_settings_add_key": (c.c_char_p, c.c_void_p, c.c_char_p, c.c_size_t),
-    "hearsay_settings_start_as": (c.c_void_p, c.c_void_p, c.c_void_p, ON_EVENT, c.c_void_p, c.c_char_p, c.c_size_t, c.c_void_p),
     "hearsay_event_number": (c.c_bool, c.c_void_p, c.c_char_p, c.POINTER(c.c_uint64)),
     "hearsay_event_bytes": (c.c_void_p, c.c_void_p, c.c_char_p, c.POINTER(c.c_size_t)),
-    "hearsay_uv_post": (c.c_bool, c.c_void_p, ON_POST, c.c_void_p),
-    "hearsay_uv_stop": (None, c.c_void_p, c.c_void_p, c.c_void_p),
-    "hearsay_uv_flush": (None, c.c_void_p),
+    "hearsay_thread_start": (c.c_void_p, c.c_void_p, c.c_char_p, c.c_size_t),
+    "hearsay_thread_call": (c.c_char_p, c.c_void_p, c.POINTER(Call)),
+    "hearsay_thread_next": (c.POINTER(Message), c.c_void_p),
+    "hearsay_thread_destroy": (None, c.c_void_p),
+    "hearsay_thread_release_set": (None, c.c_void_p),
+    "hearsay_thread_forked": (None, c.c_void_p),
     "hearsay_uv_node": (c.c_void_p, c.c_void_p),
-    "hearsay_uv_join": (None, c.c_void_p, c.POINTER(c.c_char_p), c.c_size_t, c.c_bool, ON_JOINED, c.c_void_p),
-    "hearsay_uv_leave": (c.c_int, c.c_void_p),
-    "hearsay_uv_send_event": (c.c_int, c.c_void_p, c.c_char_p, c.c_char_p, c.c_size_t, c.c_bool),
-    "hearsay_uv_send_large_event": (c.c_int, c.c_void_p, c.c_char_p, c.c_char_p, c.c_size_t),
-    "hearsay_uv_judge_event": (c.c_bool, c.c_void_p, c.c_uint64, c.c_bool),
-    "hearsay_uv_send_item": (c.c_int, c.c_void_p, c.c_char_p, c.c_char_p, c.c_bool, c.POINTER(c.c_uint32)),
-    "hearsay_uv_judge_item": (c.c_bool, c.c_void_p, c.c_char_p, c.c_bool),
-    "hearsay_uv_set_tags": (c.c_int, c.c_void_p, c.POINTER(Tag), c.c_size_t),
-    "hearsay_uv_query_as": (c.c_int, c.c_void_p, c.POINTER(Question), c.POINTER(c.c_uint32), c.c_size_t),
-    "hearsay_uv_respond": (c.c_int, c.c_void_p, c.c_uint64, c.c_char_p, c.c_size_t),
-    "hearsay_next_member_as": (c.c_bool, c.c_void_p, c.POINTER(c.c_size_t), c.POINTER(Member), c.c_size_t),
     "hearsay_next_tag": (c.c_bool, c.POINTER(Member), c.POINTER(c.c_size_t), c.POINTER(Bytes), c.POINTER(Bytes)),
-    "hearsay_uv_put": (c.c_int, c.c_void_p, Bytes, Bytes, c.c_uint64, c.c_uint32, c.POINTER(c.c_uint32)),
-    "hearsay_uv_delete": (c.c_int, c.c_void_p, Bytes, c.c_uint32, c.POINTER(c.c_uint32)),
-    "hearsay_get": (c.c_bool, c.c_void_p, Bytes, c.POINTER(Entry)),
-    "hearsay_next_entry": (c.c_bool, c.c_void_p, Bytes, c.POINTER(Bytes), c.POINTER(Entry)),
 }
 
 
@@ -123,9 +114,10 @@ def _load() -> c.CDLL:
     own = pathlib.Path(__file__).with_name("libhearsay.so")
     path = os.environ.get("HEARSAY_LIBRARY") or (str(own) if own.exists() else "libhearsay.so.0")
     try:
-        library = c.CDLL(path)
+        library, quick = c.CDLL(path), c.PyDLL(path)
         for name, (result, *arguments) in _SIGNATURES.items():
-            function = getattr(library, name)
+            function = getattr(quick if name in _QUICK else library, name)
+            setattr(library, name, function)
             function.restype = result
             function.argtypes = arguments
     except (OSError, AttributeError) as error:

@@ -57,14 +57,6 @@ class Stats(c.Structure):
     _fields_ = [("numbers", _u64 * 13), ("is_ready", c.c_bool)]
 
 
-ON_REQUEST = c.CFUNCTYPE(None, _pointer, c.POINTER(Request), _pointer)
-ON_CLOSED = c.CFUNCTYPE(None, Bytes, _pointer)
-
-
-class Callbacks(c.Structure):
-    _fields_ = [*((name, ON_REQUEST) for name in ("list", "read", "merge", "settled")), ("closed", ON_CLOSED), ("user", _pointer)]
-
-
 _SIGNATURES = {
     "hearsay_hash": (c.c_int, c.c_char_p, _pointer, c.c_size_t, _pointer),
     "hearsay_sums_create": (c.c_int, Range, _u64, _pointer, _pointer),
@@ -79,9 +71,6 @@ _SIGNATURES = {
     "hearsay_comparison_next": (c.c_int, _pointer, _pointer),
     "hearsay_comparison_receive": (c.c_int, _pointer, c.c_char_p, c.c_size_t),
     "hearsay_comparison_list": (c.c_int, _pointer, _pointer, c.c_size_t),
-    "hearsay_uv_set_open": (c.c_int, _pointer, _pointer, _pointer, _pointer),
-    "hearsay_uv_set_close": (None, _pointer),
-    "hearsay_uv_set_stats": (c.c_int, _pointer, _pointer),
     "hearsay_uv_set_moment": (_u64, _pointer),
     "hearsay_uv_set_change": (c.c_int, _pointer, _u64, _u64, _u64, _u64),
     "hearsay_uv_set_rescan": (c.c_int, _pointer, Range),

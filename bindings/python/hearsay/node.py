@@ -9,10 +9,11 @@ import contextlib
 import ctypes as c
 import dataclasses
 import threading
-from collections.abc import AsyncIterator, Iterable, Iterator, Mapping
+from collections.abc import AsyncIterator, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Callable, Optional, TypeVar, Union
 
 from . import native
+from .channel import Channel
 from .errors import Closed, Error
 from .events import Event, EventType, Status, read_event
 from .inbox import Inbox
@@ -56,18 +57,13 @@ class Node:
         profile: str = "lan",
         **options: Union[str, int],
     ) -> None:
-        self.missed = 0  # events that were dropped because nobody took them
+        self._events = Inbox()
+        self._requests: dict[tuple[EventType, int], Inbox] = {}  # by last event and ticket
+        self._missed = 0
+        self._left = threading.Event()
+        self._channel = Channel(self._take_event, self._end_inboxes)
         self.store = Store(self)
         self.items = Items(self)
-        self._lock = threading.Lock()
-        self._events = Inbox()
-        self._requests: dict[tuple[EventType, int], Inbox] = {}  # by last event and ticket; only the node's thread uses it
-        self._posted: dict[int, Callable[[int], Any]] = {}
-        self._post_number = 0
-        self._is_open = False
-        self._left = threading.Event()
-        self._on_event = native.ON_EVENT(self._take_event)
-        self._on_post = native.ON_POST(self._run_post)
         settings = library.hearsay_settings_create()
         try:
             self._set(library.hearsay_settings_set(settings, b"profile", profile.encode()))
@@ -81,40 +77,21 @@ class Node:
                 if not isinstance(key, bytes):
                     raise TypeError(f"a key is bytes, not {type(key).__name__}; decode the text of `hearsay keygen` with base64.b64decode")
                 self._set(library.hearsay_settings_add_key(settings, key, len(key)))
-            started: concurrent.futures.Future[int] = concurrent.futures.Future()
-            self._thread = threading.Thread(target=self._live, args=(settings, started), name=f"hearsay {name}", daemon=True)
-            self._thread.start()
-            self._uv = started.result()
-        finally:
+        except BaseException:
             library.hearsay_settings_destroy(settings)
+            raise
+        self._channel.start(name, settings)
 
     @staticmethod
     def _set(problem: Optional[bytes]) -> None:
         if problem is not None:
             raise Error(problem.decode())
 
-    # ---- on the node's thread ----
+    # ---- on the channel's reader ----
 
-    def _live(self, settings: int, started: concurrent.futures.Future[int]) -> None:
-        loop = c.create_string_buffer(library.uv_loop_size())
-        problem = c.create_string_buffer(256)
-        library.uv_loop_init(loop)
-        uv = library.hearsay_settings_start_as(loop, settings, self._on_event, None, problem, len(problem), None)
-        if uv is None:
-            started.set_exception(Error(problem.value.decode()))
-        else:
-            self._is_open = True
-            started.set_result(uv)
-        library.uv_run(loop, 0)
-        library.uv_loop_close(loop)
-        with self._lock:
-            self._is_open = False
-        for inbox in (self._events, *self._requests.values()):
-            inbox.end()
-
-    def _take_event(self, _uv: int, event: int, _user: int) -> None:
+    def _take_event(self, event: int) -> None:
         taken = read_event(event)
-        self.missed += not self._events.put(taken)
+        self._missed += not self._events.put(taken)
         last = _ENDED_BY.get(taken.type, taken.type)
         request = self._requests.get((last, taken.ticket))
         if request is not None and taken.type != EventType.QUERY_DONE:
@@ -124,24 +101,20 @@ class Node:
         if taken.type == EventType.LEAVE_DONE:
             self._left.set()
 
-    def _run_post(self, uv: int, number: int) -> None:
-        self._posted.pop(number)(uv)
+    def _end_inboxes(self) -> None:
+        for inbox in (self._events, *self._requests.values()):
+            inbox.end()
 
     # ---- from every thread ----
 
-    def _post(self, function: Callable[[int], Any], *, is_last: bool = False) -> None:
-        with self._lock:
-            if not self._is_open:
-                raise Closed
-            self._post_number += 1
-            self._posted[self._post_number] = function
-            if not library.hearsay_uv_post(self._uv, self._on_post, self._post_number):
-                del self._posted[self._post_number]
-                raise MemoryError
-            self._is_open = not is_last
+    def _request(self, last: EventType, name: str, texts: Sequence[bytes], numbers: Sequence[int], pointer: object = None) -> Inbox:
+        """Makes a call that gives a ticket. Returns the results of that ticket, which end with an event of the type `last`."""
+        results = Inbox()
+        self._channel.post(name, texts, numbers, pointer, lambda reply: self._requests.setdefault((last, reply.number), results)).result()
+        return results
 
     def call(self, function: Callable[[int], _Result]) -> _Result:
-        """Runs function(uv) on the node's thread and answers what it answers."""
+        """Runs function(uv) on the node's thread and returns its result. The node stands still until it has the GIL and is done."""
         result: concurrent.futures.Future[_Result] = concurrent.futures.Future()
 
         def run(uv: int) -> None:
@@ -150,26 +123,24 @@ class Node:
             except BaseException as error:  # it belongs to the caller
                 result.set_exception(error)
 
-        self._post(run)
+        self._channel.post("run", function=native.ON_RUN(run))
         return result.result()
 
     def check(self, function: Callable[[int], Any]) -> None:
-        """The same for functions that answer a hearsay_err; carries out what they began."""
+        """The same for functions that return a hearsay_err."""
 
         def run(uv: int) -> None:
             err = int(function(uv))
             if err != 0:
                 raise Error(library.hearsay_last_error(library.hearsay_uv_node(uv), err).decode())
-            library.hearsay_uv_flush(uv)
 
         self.call(run)
 
     def request(self, function: Callable[[int, c.c_uint32], Any], last: EventType) -> Inbox:
         """The same for function(uv, ticket). Returns the results of that ticket, which end with an event of the type `last`."""
-        results = Inbox()
+        results, ticket = Inbox(), c.c_uint32()
 
         def run(uv: int) -> int:
-            ticket = c.c_uint32()
             err = int(function(uv, ticket))
             if err == 0:
                 self._requests[last, ticket.value] = results
@@ -180,37 +151,31 @@ class Node:
 
     def join(self, *peers: str) -> int:
         """Meets a cluster through these addresses ("host" or "host:port"); answers how many answered."""
-        texts = (c.c_char_p * len(peers))(*(peer.encode() for peer in peers))
-        result: concurrent.futures.Future[int] = concurrent.futures.Future()
-
-        def done(_uv: int, contacted: int, error: Optional[bytes], _user: int) -> None:
-            if contacted > 0:
-                result.set_result(contacted)
-            else:
-                result.set_exception(Error((error or b"nobody answered").decode()))
-
-        on_joined = native.ON_JOINED(done)
-        self._post(lambda uv: library.hearsay_uv_join(uv, texts, len(peers), False, on_joined, None))
-        return result.result()
+        return self._channel.ask("join", numbers=[len(peers)], pointer=(c.c_char_p * len(peers))(*(peer.encode() for peer in peers)))
 
     def members(self) -> list[Member]:
-        def list_all(uv: int) -> list[Member]:
-            found: list[Member] = []
-            position, member = c.c_size_t(0), native.Member()
-            while library.hearsay_next_member_as(library.hearsay_uv_node(uv), c.byref(position), c.byref(member), c.sizeof(member)):
-                found.append(_read_member(member))
-            return found
+        found: list[Member] = []
 
-        return self.call(list_all)
+        def keep(reply: native.Message) -> None:
+            if reply.pointer:
+                found.append(_read_member(native.Member.from_address(reply.pointer)))
+
+        self._channel.post("members", on_reply=keep).result()
+        return found
+
+    def force_leave(self, name: str, *, prune: bool = False) -> None:
+        """Tells all members that a failed member has left for good. With prune they also remove it from their lists."""
+        if "\0" in name:
+            raise ValueError(f"{name!r} contains a NUL")
+        self._channel.ask("force_leave", [name.encode("utf-8", "surrogateescape")], [prune])
 
     def send_event(self, name: str, payload: bytes = b"", *, coalesce: bool = False) -> None:
         """A user event for everybody, this node included."""
-        self.check(lambda uv: library.hearsay_uv_send_event(uv, name.encode(), payload, len(payload), coalesce))
+        self._channel.ask("send_event", [name.encode(), payload], [coalesce])
 
     def set_tags(self, tags: Mapping[str, str]) -> None:
         """Replaces all tags."""
-        array = native.tags_of(tags)
-        self.check(lambda uv: library.hearsay_uv_set_tags(uv, array, len(tags)))
+        self._channel.ask("set_tags", numbers=[len(tags)], pointer=native.tags_of(tags))
 
     def query(
         self,
@@ -235,15 +200,20 @@ class Node:
             tag_count=len(tags or {}),
             timeout_us=0 if timeout is None else max(1, int(timeout * 1e6)),
         )
-        return self.request(lambda uv, ticket: library.hearsay_uv_query_as(uv, question, ticket, c.sizeof(question)), EventType.QUERY_DONE)
+        return self._request(EventType.QUERY_DONE, "query", [payload], [c.sizeof(question)], question)  # the texts keep the payload alive
 
     def respond(self, query: Event, payload: bytes = b"") -> None:
         """Answers an event of the type QUERY. Raises Error if the query has ended or has our answer already."""
-        self.check(lambda uv: library.hearsay_uv_respond(uv, query.query, payload, len(payload)))
+        self._channel.ask("respond", [b"", payload], [query.query])
 
     @property
     def closed(self) -> bool:
-        return not self._is_open
+        return not self._channel.is_open
+
+    @property
+    def missed(self) -> int:
+        """How many events were dropped because nobody took them."""
+        return self._missed + self._channel.missed
 
     def wait(self, timeout: Optional[float] = None, *, strict: bool = False) -> Optional[Event]:
         """Returns the next event. Without one it returns None; with strict it raises TimeoutError or Closed instead."""
@@ -262,13 +232,12 @@ class Node:
 
     def close(self, *, timeout: float = 10) -> None:
         """Tells the cluster that this node leaves, waits until that is told, and stops. Once closed, it does nothing."""
-        with contextlib.suppress(Error):  # it is leaving already, or closed
-            self.check(library.hearsay_uv_leave)
-            self._left.wait(timeout)
-        with contextlib.suppress(Error):
-            self._post(lambda uv: library.hearsay_uv_stop(uv, None, None), is_last=True)
-        if threading.current_thread() is not self._thread:
-            self._thread.join(timeout)
+        try:
+            with contextlib.suppress(Error):  # it is leaving already, or closed
+                self._channel.ask("leave")
+                self._left.wait(timeout)
+        finally:
+            self._channel.stop(timeout)
 
     def __enter__(self) -> Node:
         return self

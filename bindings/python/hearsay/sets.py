@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import abc
+import concurrent.futures
 import contextlib
 import ctypes as c
 import itertools
@@ -11,16 +12,19 @@ import logging
 import math
 import queue
 import threading
+import time
+import weakref
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
 from . import native_repair as native
-from .errors import Closed, Error
-from .native import Bytes, bytes_of, library
+from .errors import FORKED, Closed, Error
+from .native import Message, bytes_of, library
 from .native_repair import LAST_POSITION, check, range_of, unsigned
 from .node import Node
 
 _LIST, _READ, _MERGE = range(3)
+_LOG_SECONDS = 10  # the search for a bad row makes many requests fail
 
 
 class Change(NamedTuple):
@@ -52,7 +56,7 @@ class SetStats(NamedTuple):
 
 
 class Table(abc.ABC):
-    """Your rows. A set calls one method at a time, on a thread of its own. It logs an exception and tries again later."""
+    """Your rows. A set calls one method at a time, on a thread of its own. After an exception it searches for the bad row, and goes on with the others."""
 
     @abc.abstractmethod
     def list(self, first: int, last: int, limit: int) -> Iterable[tuple[int, int]]:
@@ -97,34 +101,55 @@ class ReplicatedSet:
     ) -> None:
         if "\0" in name:
             raise ValueError("the name of the set contains NUL; leave it out")
-        self._node, self._name, self._table = node, name, table
+        self._channel, self._name, self._table = node._channel, name, table
         self._saved = b""
-        self._lock = threading.Lock()  # the library frees the set only after _on_closed has had it
-        self._set = c.c_void_p()
+        self._set = 0
+        self._is_closed = False
+        self._logged_at = -math.inf
         self._requests: queue.SimpleQueue[native.Request | None] = queue.SimpleQueue()
-        ask = native.ON_REQUEST(lambda _set, request, _user: self._requests.put(request.contents))
+        self._opened: concurrent.futures.Future[int] = concurrent.futures.Future()
+        self._thread = threading.Thread(target=self._serve, name=f"hearsay set {name}", daemon=True)
         forgets = getattr(type(table), "settled", Table.settled) is not Table.settled
-        self._callbacks = native.Callbacks(ask, ask, ask, ask if forgets else native.ON_REQUEST(0), native.ON_CLOSED(self._on_closed))
         options = native.Options(name.encode(), range_of(first, last), bytes_of(saved), unsigned("expected_rows", expected_rows))
         options.rescan_ms = _milliseconds("rescan", rescan, 64)
         options.interval_ms = _milliseconds("interval", interval, 32)
         options.delay_ms = _milliseconds("delay", delay, 32)
         options.replicas = unsigned("replicas", replicas, 32)
-        node.check(lambda uv: library.hearsay_uv_set_open(uv, c.byref(options), c.byref(self._callbacks), c.byref(self._set)))
-        self._thread = threading.Thread(target=self._serve, name=f"hearsay set {name}", daemon=True)
-        self._thread.start()
+        try:
+            ended = self._channel.post("set_open", [saved], [forgets], options, self._take_reply)  # the texts keep `saved` alive
+            concurrent.futures.wait([self._opened, ended], return_when=concurrent.futures.FIRST_COMPLETED)
+            (ended if ended.done() else self._opened).result()
+        except BaseException:
+            self._opened.add_done_callback(lambda _: self._begin_to_close())
+            raise
 
-    def _on_closed(self, saved: Bytes, _user: int) -> None:
-        with self._lock:
-            self._saved = saved.copy()
-            self._set.value = None
-        self._requests.put(None)
+    def _take_reply(self, reply: Message) -> None:
+        if reply.is_last:
+            self._saved = reply.bytes.copy()
+            self._is_closed = True
+            self._requests.put(None)
+        elif self._set:
+            self._requests.put(native.Request.from_address(reply.pointer))
+        else:
+            self._set = reply.pointer
+            self._memory = c.c_char.from_address(self._set)  # calls under way refer to it too
+            weakref.finalize(self._memory, library.hearsay_thread_release_set, self._set).atexit = False
+            self._thread.start()
+            self._opened.set_result(self._set)
+
+    def _check_open(self) -> None:
+        if self._channel.is_forked:
+            raise Closed(FORKED)
+        if self._is_closed:
+            raise Error(f"the set {self._name!r} is closed")
 
     def _call(self, function: Any, *arguments: object) -> int:
-        with self._lock:
-            if not self._set:
-                raise Error(f"the set {self._name!r} is closed")
-            return int(function(self._set, *arguments))
+        self._check_open()
+        return int(function(self._set, *arguments))
+
+    def _begin_to_close(self) -> None:
+        with contextlib.suppress(Closed):  # a node that closes closes its sets
+            self._channel.post("set_close", pointer=self._memory)
 
     # ---- on the set's thread ----
 
@@ -134,8 +159,10 @@ class ReplicatedSet:
             try:
                 self._answer(request)
             except BaseException:  # the node cannot stop while a request has no answer
-                logging.getLogger("hearsay").exception("the table of the set %r failed", self._name)
                 is_ok = False
+                if time.monotonic() - self._logged_at >= _LOG_SECONDS:
+                    self._logged_at = time.monotonic()
+                    logging.getLogger("hearsay").exception("the table of the set %r failed", self._name)
             library.hearsay_uv_set_done(self._set, is_ok)
 
     def _answer(self, request: native.Request) -> None:
@@ -157,7 +184,10 @@ class ReplicatedSet:
 
     def moment(self) -> int:
         """A moment for a new write. Each is newer than the last."""
-        return self._call(library.hearsay_uv_set_moment)
+        moment = self._call(library.hearsay_uv_set_moment)
+        if moment == 0:
+            raise Error(f"the set {self._name!r} is closed")
+        return moment
 
     def change(self, position: int, before: int, after: int, moment: int = 0) -> None:
         """Reports a write of your own, after its commit. See Change."""
@@ -168,15 +198,15 @@ class ReplicatedSet:
         check(self._call(library.hearsay_uv_set_rescan, range_of(first, last)))
 
     def stats(self) -> SetStats:
-        stats = native.Stats()
-        self._node.check(lambda _uv: self._call(library.hearsay_uv_set_stats, c.byref(stats)))
+        self._check_open()
+        found, _ = self._channel.collect("set_stats", pointer=self._memory)
+        stats = native.Stats.from_buffer_copy(found[0])
         return SetStats._make([*stats.numbers, stats.is_ready])
 
     def close(self) -> bytes:
         """Waits until the table has answered. Returns the sums for the option `saved`, or nothing if they were not ready."""
-        with contextlib.suppress(Closed):  # a node that closes closes its sets
-            self._node.call(lambda _uv: self._set and library.hearsay_uv_set_close(self._set))
-        if threading.current_thread() is not self._thread:
+        self._begin_to_close()
+        if not self._channel.is_forked and threading.current_thread() is not self._thread:
             self._thread.join()
         return self._saved
 

@@ -3,26 +3,37 @@
 
 from __future__ import annotations
 
-import ctypes as c
-from collections.abc import Iterator, MutableMapping
-from typing import TYPE_CHECKING, Any, Callable, Optional
+import enum
+import time
+from collections.abc import Iterator, MutableMapping, Sequence
+from typing import TYPE_CHECKING, Optional
 
-from .errors import Error
+from .errors import Error, Incomplete
 from .events import EventType
-from .native import Entry, bytes_of, library
 
 if TYPE_CHECKING:
     from .node import Node
 
 _PAGE = 1000  # keys taken in one turn of the loop
+_POLL_SECONDS = 0.02
+_SETDEFAULT_SECONDS = 5
+
+
+class Completeness(enum.IntEnum):
+    """Whether reads show all that the cluster has. doc/store.md describes the states."""
+
+    COMPLETE = 0
+    BEHIND = 1
+    CHECKING = 2
+    LACKING = 3
 
 
 class Store(MutableMapping[str, bytes]):
     def __init__(self, node: Node) -> None:
         self._node = node
 
-    def _write(self, function: Callable[[int, c.c_uint32], Any]) -> None:
-        done = self._node.request(function, EventType.PUT_DONE).take()
+    def _write(self, name: str, texts: Sequence[bytes], numbers: Sequence[int]) -> None:
+        done = self._node._request(EventType.PUT_DONE, name, texts, numbers).take()
         if not done.is_ok:
             raise Error(f"{done.text} (confirmed copies: {done.copies})")
 
@@ -32,55 +43,63 @@ class Store(MutableMapping[str, bytes]):
         milliseconds = 0 if ttl is None else max(1, int(ttl * 1000))
         if not isinstance(value, (bytes, bytearray, memoryview)):
             raise TypeError(f"a value is bytes, not {type(value).__name__}")
-        data = bytes(value)
-        self._write(lambda uv, ticket: library.hearsay_uv_put(uv, bytes_of(name), bytes_of(data), milliseconds, copies, ticket))
+        self._write("put", [name, bytes(value)], [milliseconds, copies])
 
     def __setitem__(self, key: str, value: bytes) -> None:
         self.put(key, value)
 
-    def _get(self, key: str) -> Optional[bytes]:
-        name = key.encode("utf-8", "surrogateescape")
+    @property
+    def completeness(self) -> Completeness:
+        return Completeness(self._node._channel.ask("store_completeness"))
 
-        def look(uv: int) -> Optional[bytes]:
-            entry = Entry()
-            return entry.value.copy() if library.hearsay_get(library.hearsay_uv_node(uv), bytes_of(name), c.byref(entry)) else None
-
-        return self._node.call(look)
+    def wait_complete(self, timeout: Optional[float] = None) -> None:
+        """Waits until nothing is known to be missing, or raises TimeoutError. Join first: a node that has met nobody is complete."""
+        began = time.monotonic()
+        while (state := self.completeness) != Completeness.COMPLETE:
+            if timeout is not None and time.monotonic() - began >= timeout:
+                raise TimeoutError(f"the store is still {state.name.lower()} after {timeout} s")
+            time.sleep(_POLL_SECONDS)
 
     def __getitem__(self, key: str) -> bytes:
-        value = self._get(key)
-        if value is None:
-            raise KeyError(key)
-        return value
+        """Raises Incomplete, which is a KeyError, if the key may only be missing here."""
+        values, completeness = self._node._channel.collect("get", [key.encode("utf-8", "surrogateescape")])
+        if not values:
+            raise KeyError(key) if completeness == Completeness.COMPLETE else Incomplete(key)
+        return values[0]
 
     def __contains__(self, key: object) -> bool:
-        return isinstance(key, str) and self._get(key) is not None
+        return isinstance(key, str) and self.get(key) is not None
+
+    def setdefault(self, key: str, default: bytes = b"") -> bytes:
+        """Waits up to 5 s for an incomplete store and then raises Incomplete, because the default would replace the cluster's value."""
+        began = time.monotonic()
+        while True:
+            try:
+                return self[key]
+            except Incomplete:
+                if time.monotonic() - began >= _SETDEFAULT_SECONDS:
+                    raise
+                time.sleep(_POLL_SECONDS)
+            except KeyError:
+                self[key] = default
+                return default
 
     def __delitem__(self, key: str) -> None:
-        if key not in self:
-            raise KeyError(key)
+        self[key]  # raises if it is missing
         self.delete(key)
 
     def delete(self, key: str, *, copies: int = 1) -> None:
         """Deletes a key, whether it exists or not. It waits for copies as put does."""
         name = key.encode("utf-8", "surrogateescape")
-        self._write(lambda uv, ticket: library.hearsay_uv_delete(uv, bytes_of(name), copies, ticket))
+        self._write("delete", [name], [copies])
 
     def keys_from(self, prefix: str) -> Iterator[str]:
         """The keys that begin with prefix, in their order."""
         start = prefix.encode("utf-8", "surrogateescape")
         last = b""
 
-        def page(uv: int) -> list[bytes]:
-            found: list[bytes] = []
-            after, entry = bytes_of(last), Entry()
-            while len(found) < _PAGE and library.hearsay_next_entry(library.hearsay_uv_node(uv), bytes_of(start), c.byref(after), c.byref(entry)):
-                if not entry.is_tombstone:
-                    found.append(entry.key.copy())
-            return found
-
         while True:
-            keys = self._node.call(page)
+            keys, _ = self._node._channel.collect("keys", [start, last], [_PAGE])
             for key in keys:
                 yield key.decode("utf-8", "surrogateescape")
             if len(keys) < _PAGE:
@@ -92,5 +111,3 @@ class Store(MutableMapping[str, bytes]):
 
     def __len__(self) -> int:
         return sum(1 for _ in self)
-
-

@@ -1,0 +1,416 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A node on a thread of its own: see bindings.h. Calls reach the loop through its postbox. Events and replies leave it through one queue,
+ * so a reply comes before the events that the call causes. The loop never waits for the reader.
+ */
+#include "driver/driver.h"
+#include "driver/thread.h"
+
+#include <hearsay/bindings.h>
+#include <hearsay/items_uv.h>
+#include <hearsay/sets_uv.h>
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define THREAD_EVENTS_MAX 65536
+#define THREAD_EVENT_BYTES_MAX ((size_t)256 << 20)
+
+struct queued_message {
+    struct queued_message *next;
+    struct hearsay_message message;
+    struct event_copy event;
+    char *texts[2]; /* item and path of the event; or bytes and error of a reply */
+    bool may_drop;
+};
+
+struct hearsay_thread {
+    uv_loop_t loop;
+    struct hearsay_uv *uv;
+    struct queued_message *taken; /* the reader has it */
+
+    pthread_mutex_t mutex; /* guards what follows */
+    pthread_cond_t changed;
+    struct queued_message *first, **end;
+    size_t events, event_bytes; /* of those that may be dropped */
+    uint64_t missed;
+    bool is_over;
+};
+
+/* A call under way. It owns its last reply from the start, so that no lack of memory can lose that. */
+struct thread_job {
+    struct hearsay_thread *thread;
+    const struct hearsay_call *call;
+    hearsay_err (*run)(struct thread_job *job, const struct hearsay_call *call);
+    struct hearsay_uv *uv;
+    struct queued_message *last;
+    uint32_t ticket;
+    bool goes_on; /* a callback will finish it */
+};
+
+/* ---- the queue ---- */
+
+static void free_message(struct queued_message *m)
+{
+    if (m != NULL) {
+        event_copy_deinit(&m->event);
+        free(m->texts[0]);
+        free(m->texts[1]);
+        free(m);
+    }
+}
+
+static struct queued_message *unlink_message(struct hearsay_thread *t, struct queued_message **link)
+{
+    struct queued_message *m = *link;
+    *link = m->next;
+    t->end = m->next == NULL ? link : t->end;
+    t->events -= m->may_drop;
+    t->event_bytes -= m->may_drop ? m->event.capacity : 0;
+    return m;
+}
+
+/* NULL counts as a missed event. */
+static void enqueue_message(struct hearsay_thread *t, struct queued_message *m)
+{
+    pthread_mutex_lock(&t->mutex);
+    if (m == NULL) {
+        t->missed++;
+    } else {
+        *t->end = m;
+        t->end = &m->next;
+        t->events += m->may_drop;
+        t->event_bytes += m->may_drop ? m->event.capacity : 0;
+    }
+    for (struct queued_message **link = &t->first; t->events > THREAD_EVENTS_MAX || t->event_bytes > THREAD_EVENT_BYTES_MAX;) {
+        if ((*link)->may_drop) {
+            free_message(unlink_message(t, link));
+            t->missed++;
+        } else {
+            link = &(*link)->next;
+        }
+    }
+    pthread_mutex_unlock(&t->mutex);
+    pthread_cond_signal(&t->changed);
+}
+
+const struct hearsay_message *hearsay_thread_next(struct hearsay_thread *t)
+{
+    free_message(t->taken);
+    pthread_mutex_lock(&t->mutex);
+    while (t->first == NULL && !t->is_over) {
+        pthread_cond_wait(&t->changed, &t->mutex);
+    }
+    t->taken = t->first == NULL ? NULL : unlink_message(t, &t->first);
+    if (t->taken != NULL) {
+        t->taken->message.missed = t->missed;
+    }
+    pthread_mutex_unlock(&t->mutex);
+    return t->taken == NULL ? NULL : &t->taken->message;
+}
+
+static bool own_text(const char **text, char **copy)
+{
+    bool is_absent = *text == NULL;
+    *text = *copy = is_absent ? NULL : strdup(*text);
+    return is_absent || *copy != NULL;
+}
+
+static struct queued_message *message_of_event(const struct hearsay_event *event)
+{
+    struct queued_message *m = calloc(1, sizeof *m);
+    if (m == NULL || event_copy_make(&m->event, event) == NULL || !own_text(&m->event.copy.item, &m->texts[0]) ||
+        !own_text(&m->event.copy.path, &m->texts[1])) {
+        free_message(m);
+        return NULL;
+    }
+    return m;
+}
+
+static void queue_event(struct hearsay_uv *uv, const struct hearsay_event *event, void *thread)
+{
+    struct queued_message *m = message_of_event(event);
+    (void)uv;
+    if (m != NULL) {
+        m->message.event = &m->event.copy;
+        m->may_drop = event->ticket == 0 && event->type != HEARSAY_LEAVE_DONE; /* else somebody may wait for it */
+    }
+    enqueue_message(thread, m);
+}
+
+/* ---- replies ---- */
+
+static bool own_bytes(struct queued_message *m, struct hearsay_bytes bytes)
+{
+    m->texts[0] = bytes.size == 0 ? NULL : malloc(bytes.size);
+    if (m->texts[0] != NULL) {
+        m->message.bytes = (struct hearsay_bytes){memcpy(m->texts[0], bytes.data, bytes.size), bytes.size};
+    }
+    return m->message.bytes.size == bytes.size;
+}
+
+static hearsay_err reply_with(const struct thread_job *job, struct hearsay_bytes bytes, const void *pointer)
+{
+    struct queued_message *m = calloc(1, sizeof *m);
+    if (m == NULL || !own_bytes(m, bytes)) {
+        free_message(m);
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    m->message.call = job->call;
+    m->message.pointer = pointer;
+    enqueue_message(job->thread, m);
+    return HEARSAY_OK;
+}
+
+static void finish_job(struct thread_job *job, const char *error)
+{
+    struct queued_message *m = job->last;
+    m->message.call = job->call;
+    m->message.is_last = true;
+    m->message.number += job->ticket;
+    m->message.error = own_text(&error, &m->texts[1]) ? error : "out of memory";
+    enqueue_message(job->thread, m);
+    free(job);
+}
+
+static hearsay_err reply_number(struct thread_job *job, uint64_t number)
+{
+    job->last->message.number = number;
+    return HEARSAY_OK;
+}
+
+/* ---- calls with several replies, or a late one ---- */
+
+static void on_thread_joined(struct hearsay_uv *uv, size_t contacted, const char *error, void *job)
+{
+    (void)uv;
+    (void)reply_number(job, contacted);
+    finish_job(job, error);
+}
+
+static hearsay_err call_members(struct thread_job *job, const struct hearsay_call *call)
+{
+    struct hearsay_event event = {.type = HEARSAY_MEMBER_JOIN};
+    for (size_t position = 0; hearsay_next_member(hearsay_uv_node(job->uv), &position, &event.member);) {
+        struct queued_message *m = message_of_event(&event);
+        if (m == NULL) {
+            return HEARSAY_ERR_NO_MEMORY;
+        }
+        m->message = (struct hearsay_message){.call = call, .pointer = &m->event.copy.member};
+        enqueue_message(job->thread, m);
+    }
+    return HEARSAY_OK;
+}
+
+static hearsay_err call_get(struct thread_job *job, const struct hearsay_call *call)
+{
+    struct hearsay_entry entry;
+    const struct hearsay_node *node = hearsay_uv_node(job->uv);
+    return hearsay_get(node, call->texts[0], &entry) ? reply_with(job, entry.value, NULL)
+                                                     : reply_number(job, hearsay_store_completeness(node));
+}
+
+static hearsay_err call_keys(struct thread_job *job, const struct hearsay_call *call)
+{
+    struct hearsay_bytes after = call->texts[1];
+    struct hearsay_entry entry;
+    hearsay_err err = HEARSAY_OK;
+    uint64_t left = call->numbers[0];
+    while (err == HEARSAY_OK && left > 0 && hearsay_next_entry(hearsay_uv_node(job->uv), call->texts[0], &after, &entry)) {
+        err = entry.is_tombstone ? HEARSAY_OK : reply_with(job, entry.key, NULL);
+        left -= !entry.is_tombstone;
+    }
+    return err;
+}
+
+static void queue_set_request(struct hearsay_uv_set *set, const struct hearsay_set_request *request, void *job)
+{
+    if (reply_with(job, (struct hearsay_bytes){NULL, 0}, request) != HEARSAY_OK) {
+        (void)hearsay_uv_set_done(set, false);
+    }
+}
+
+static void on_thread_set_closed(struct hearsay_bytes saved, void *user)
+{
+    struct thread_job *job = user;
+    (void)own_bytes(job->last, saved); /* without the sums, the program lists its rows again */
+    finish_job(job, NULL);
+}
+
+static hearsay_err call_set_open(struct thread_job *job, const struct hearsay_call *call)
+{
+    hearsay_uv_set_handler ask = queue_set_request;
+    struct hearsay_uv_set_callbacks callbacks = {ask, ask, ask, call->numbers[0] != 0 ? ask : NULL, on_thread_set_closed, job};
+    struct queued_message *opened = calloc(1, sizeof *opened);
+    struct hearsay_uv_set *set;
+    hearsay_err err = opened == NULL ? HEARSAY_ERR_NO_MEMORY : hearsay_uv_set_open(job->uv, call->pointer, &callbacks, &set);
+    if (err != HEARSAY_OK) {
+        free(opened);
+        return err;
+    }
+    uv_sets_hold(set);
+    opened->message = (struct hearsay_message){.call = call, .pointer = set};
+    enqueue_message(job->thread, opened);
+    job->goes_on = true;
+    return HEARSAY_OK;
+}
+
+static hearsay_err call_set_stats(struct thread_job *job, const struct hearsay_call *call)
+{
+    struct hearsay_set_stats stats;
+    hearsay_err err = hearsay_uv_set_stats(call->pointer, &stats);
+    return err == HEARSAY_OK ? reply_with(job, (struct hearsay_bytes){(const uint8_t *)&stats, sizeof stats}, NULL) : err;
+}
+
+void hearsay_thread_release_set(struct hearsay_uv_set *set)
+{
+    uv_sets_release(set);
+}
+
+/* ---- all calls ---- */
+
+/* NAME, and an expression of the job j and its call c that gives a hearsay_err. */
+#define THREAD_NAME ((const char *)c->texts[0].data)
+#define THREAD_PAYLOAD c->texts[1].data, c->texts[1].size
+#define THREAD_CALLS(X)                                                                                                                    \
+    X(leave, hearsay_uv_leave(j->uv))                                                                                                      \
+    X(force_leave, hearsay_uv_force_leave(j->uv, THREAD_NAME, c->numbers[0] != 0))                                                         \
+    X(set_tags, hearsay_uv_set_tags(j->uv, c->pointer, (size_t)c->numbers[0]))                                                             \
+    X(send_event, hearsay_uv_send_event(j->uv, THREAD_NAME, THREAD_PAYLOAD, c->numbers[0] != 0))                                           \
+    X(send_large_event, hearsay_uv_send_large_event(j->uv, THREAD_NAME, THREAD_PAYLOAD))                                                   \
+    X(judge_event, reply_number(j, hearsay_uv_judge_event(j->uv, c->numbers[0], c->numbers[1] != 0)))                                      \
+    X(send_item, hearsay_uv_send_item(j->uv, THREAD_NAME, (const char *)c->texts[1].data, c->numbers[0] != 0, &j->ticket))                 \
+    X(judge_item, reply_number(j, hearsay_uv_judge_item(j->uv, THREAD_NAME, c->numbers[0] != 0)))                                          \
+    X(query, hearsay_uv_query_as(j->uv, c->pointer, &j->ticket, (size_t)c->numbers[0]))                                                    \
+    X(respond, hearsay_uv_respond(j->uv, c->numbers[0], THREAD_PAYLOAD))                                                                   \
+    X(put, hearsay_uv_put(j->uv, c->texts[0], c->texts[1], c->numbers[0], (uint32_t)c->numbers[1], &j->ticket))                            \
+    X(delete, hearsay_uv_delete(j->uv, c->texts[0], (uint32_t)c->numbers[0], &j->ticket))                                                  \
+    X(store_completeness, reply_number(j, hearsay_store_completeness(hearsay_uv_node(j->uv))))                                             \
+    X(set_close, (hearsay_uv_set_close(c->pointer), HEARSAY_OK))                                                                           \
+    X(run, (c->function(j->uv), HEARSAY_OK))
+
+#define THREAD_DEFINE(name, expression)                                                                                                    \
+    static hearsay_err call_##name(struct thread_job *j, const struct hearsay_call *c)                                                     \
+    {                                                                                                                                      \
+        (void)j;                                                                                                                           \
+        (void)c;                                                                                                                           \
+        return expression;                                                                                                                 \
+    }
+THREAD_CALLS(THREAD_DEFINE)
+
+static void run_job(struct hearsay_uv *uv, void *data)
+{
+    struct thread_job *job = data;
+    hearsay_err err = job->run(job, job->call);
+    if (!job->goes_on) {
+        finish_job(job, err == HEARSAY_OK ? NULL : hearsay_last_error(hearsay_uv_node(uv), err));
+    }
+    hearsay_uv_flush(uv);
+}
+
+static void run_join(struct hearsay_uv *uv, void *data)
+{
+    const struct thread_job *job = data;
+    hearsay_uv_join(uv, job->call->pointer, (size_t)job->call->numbers[0], job->call->numbers[1] != 0, on_thread_joined, data);
+}
+
+static void run_stop(struct hearsay_uv *uv, void *job)
+{
+    finish_job(job, NULL); /* this takes the mutex, so the caller is done with the postbox */
+    hearsay_uv_stop(uv, NULL, NULL);
+}
+
+#define THREAD_ROW(name, expression) {#name, run_job, call_##name},
+static const struct {
+    const char *name;
+    void (*post)(struct hearsay_uv *uv, void *job);
+    hearsay_err (*run)(struct thread_job *job, const struct hearsay_call *call);
+} thread_calls[] = {{"join", run_join, NULL},
+                    {"stop", run_stop, NULL},
+                    {"members", run_job, call_members},
+                    {"get", run_job, call_get},
+                    {"keys", run_job, call_keys},
+                    {"set_open", run_job, call_set_open},
+                    {"set_stats", run_job, call_set_stats},
+                    THREAD_CALLS(THREAD_ROW)};
+
+const char *hearsay_thread_call(struct hearsay_thread *t, const struct hearsay_call *call)
+{
+    size_t i = 0;
+    while (strcmp(thread_calls[i].name, call->name) != 0) {
+        if (++i == sizeof thread_calls / sizeof thread_calls[0]) {
+            return "this library has no such call; install a newer one";
+        }
+    }
+    struct thread_job *job = malloc(sizeof *job);
+    struct queued_message *last = calloc(1, sizeof *last);
+    if (job != NULL && last != NULL) {
+        *job = (struct thread_job){.thread = t, .call = call, .run = thread_calls[i].run, .uv = t->uv, .last = last};
+        pthread_mutex_lock(&t->mutex);
+        bool is_posted = hearsay_uv_post(t->uv, thread_calls[i].post, job);
+        pthread_mutex_unlock(&t->mutex);
+        if (is_posted) {
+            return NULL;
+        }
+    }
+    free(job);
+    free(last);
+    return "out of memory";
+}
+
+/* ---- life ---- */
+
+static void *run_node_thread(void *thread)
+{
+    struct hearsay_thread *t = thread;
+    uv_run(&t->loop, UV_RUN_DEFAULT);
+    uv_loop_close(&t->loop);
+    pthread_mutex_lock(&t->mutex);
+    t->is_over = true;
+    pthread_cond_signal(&t->changed);
+    pthread_mutex_unlock(&t->mutex);
+    return NULL;
+}
+
+struct hearsay_thread *hearsay_thread_start(const struct hearsay_settings *settings, char *error, size_t size)
+{
+    struct hearsay_thread *t = malloc(sizeof *t);
+    if (t != NULL) {
+        *t = (struct hearsay_thread){.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER, .end = &t->first};
+    }
+    int err = t == NULL ? UV_ENOMEM : uv_loop_init(&t->loop);
+    if (err != 0) {
+        snprintf(error, size, "cannot create the node's loop: %s", uv_strerror(err));
+        free(t);
+        return NULL;
+    }
+    t->uv = hearsay_settings_start(&t->loop, settings, queue_event, t, error, size);
+    if (t->uv != NULL) {
+        err = thread_start(run_node_thread, t);
+        if (err == 0) {
+            return t;
+        }
+        snprintf(error, size, "cannot start the node's thread: %s", strerror(err));
+        hearsay_uv_stop(t->uv, NULL, NULL);
+    }
+    (void)run_node_thread(t);
+    hearsay_thread_destroy(t);
+    return NULL;
+}
+
+void hearsay_thread_destroy(struct hearsay_thread *t)
+{
+    while (hearsay_thread_next(t) != NULL) {
+    }
+    pthread_cond_destroy(&t->changed);
+    pthread_mutex_destroy(&t->mutex);
+    free(t);
+}
+
+void hearsay_thread_forked(struct hearsay_thread *t)
+{
+    close(t->uv->packets.fd);
+    close(t->uv->connections.listener);
+}
