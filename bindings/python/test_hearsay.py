@@ -141,6 +141,28 @@ with hearsay.Node("asker", bind="127.0.0.1:0", store=True, copies_timeout_ms=600
     print("confirmed", flush=True)
 """
 
+INTERRUPTED = """
+import random, signal, sys, hearsay
+def interrupt(*_):
+    if is_calling:
+        raise KeyboardInterrupt
+random.seed(1)
+signal.signal(signal.SIGALRM, interrupt)
+sys.unraisablehook = lambda _: None  # some interruptions hit finalizers
+with hearsay.Node("a", bind="127.0.0.1:0", store=True, leave_propagate_ms=0) as node:
+    calls = [node.members, lambda: node.store.put("k", bytes(999)), lambda: node.store.get("k"), lambda: node.wait(0.001)]
+    for _ in range(5000):
+        try:
+            is_calling = True
+            signal.setitimer(signal.ITIMER_REAL, random.uniform(0.00001, 0.0002))
+            random.choice(calls)()
+            is_calling = False
+        except KeyboardInterrupt:
+            is_calling = False
+    signal.setitimer(signal.ITIMER_REAL, 0)
+    print(len(node.members()))
+"""
+
 
 class Interpreter(unittest.TestCase):
     def setUp(self) -> None:
@@ -182,6 +204,9 @@ class Interpreter(unittest.TestCase):
             accepted[0].close()
         self.assertIsNotNone(next_event(self.node, EventType.JOIN_RESULT).text)
         self.assertEqual(len(self.node.members()), 1)
+
+    def test_every_call_can_be_interrupted_at_any_time(self) -> None:
+        self.assertEqual(subprocess.run([sys.executable, "-c", INTERRUPTED], timeout=PATIENCE, stdout=subprocess.PIPE).stdout, b"1\n")
 
     def test_a_forked_child_neither_hangs_nor_keeps_the_ports(self) -> None:
         answers = self.node.query("load", timeout=PATIENCE)

@@ -7,7 +7,6 @@ live here until its last reply, so a caller may be interrupted at any time.
 
 from __future__ import annotations
 
-import concurrent.futures
 import ctypes as c
 import os
 import threading
@@ -17,6 +16,7 @@ from typing import Any, Callable, NamedTuple, Optional
 
 from . import native
 from .errors import FORKED, Closed, Error
+from .inbox import Result
 from .native import library
 
 OnReply = Callable[[native.Message], object]  # runs on the reader, and may use the message until it returns
@@ -25,7 +25,7 @@ OnReply = Callable[[native.Message], object]  # runs on the reader, and may use 
 class _Pending(NamedTuple):
     arguments: object
     on_reply: Optional[OnReply]
-    result: concurrent.futures.Future[int]
+    result: Result[int]
 
 
 class Channel:
@@ -41,29 +41,29 @@ class Channel:
 
     def start(self, name: str, settings: int) -> None:
         """Takes the settings over."""
-        started: concurrent.futures.Future[None] = concurrent.futures.Future()
+        started: Result[None] = Result()
         self._reader = threading.Thread(target=self._live, args=(settings, started), name=f"hearsay {name}", daemon=True)
         try:
             self._reader.start()
-            started.result()
+            started.get()
         except BaseException:
             self.stop(0)
             raise
 
     # ---- on the reader ----
 
-    def _live(self, settings: int, started: concurrent.futures.Future[None]) -> None:
+    def _live(self, settings: int, started: Result[None]) -> None:
         problem = c.create_string_buffer(256)
         handle = library.hearsay_thread_start(settings, problem, len(problem))
         library.hearsay_settings_destroy(settings)
         if handle is None:
-            started.set_exception(Error(problem.value.decode(errors="replace")))
+            started.set(Error(problem.value.decode(errors="replace")))
             return
         with self._lock:
             self._handle = handle
             if self._is_stopped:  # the start was interrupted
                 self.stop(0)
-        started.set_result(None)
+        started.set(None)
         while message := library.hearsay_thread_next(handle):
             self._take(message.contents)
         with self._lock:
@@ -77,12 +77,12 @@ class Channel:
             return
         pending = self._pending.pop(message.call) if message.is_last else self._pending[message.call]
         if message.error is not None:
-            pending.result.set_exception(Error(message.error.decode(errors="replace")))
+            pending.result.set(Error(message.error.decode(errors="replace")))
             return
         if pending.on_reply is not None:
             pending.on_reply(message)
         if message.is_last:
-            pending.result.set_result(message.number)
+            pending.result.set(message.number)
 
     # ---- from every thread ----
 
@@ -102,13 +102,14 @@ class Channel:
         pointer: Any = None,
         on_reply: Optional[OnReply] = None,
         function: Any = native.ON_RUN(0),
-    ) -> concurrent.futures.Future[int]:
+        result: Optional[Result[int]] = None,
+    ) -> Result[int]:
         """Begins a call of include/hearsay/bindings.h. The result is the number of its last reply."""
         if self.is_forked:  # before the lock, which a thread of the parent may have held
             raise Closed(FORKED)
         address = None if pointer is None else c.addressof(pointer)
         call = native.Call(name.encode(), tuple(map(native.bytes_of, texts)), tuple(numbers), address, function)
-        pending = _Pending((call, texts, pointer, function), on_reply, concurrent.futures.Future())
+        pending = _Pending((call, texts, pointer, function), on_reply, result or Result())
         with self._lock:
             handle = self._handle
             if handle is None:
@@ -124,7 +125,7 @@ class Channel:
         return pending.result
 
     def ask(self, name: str, texts: Sequence[bytes] = (), numbers: Sequence[int] = (), pointer: Any = None) -> int:
-        return self.post(name, texts, numbers, pointer).result()
+        return self.post(name, texts, numbers, pointer).get()
 
     def collect(self, name: str, texts: Sequence[bytes] = (), numbers: Sequence[int] = (), pointer: Any = None) -> tuple[list[bytes], int]:
         """Returns the bytes of all replies before the last, too."""
@@ -134,7 +135,7 @@ class Channel:
             if not reply.is_last:
                 found.append(reply.bytes.copy())
 
-        return found, self.post(name, texts, numbers, pointer, keep).result()
+        return found, self.post(name, texts, numbers, pointer, keep).get()
 
     def stop(self, timeout: float) -> None:
         if self.is_forked:

@@ -1,62 +1,102 @@
 # SPDX-License-Identifier: MIT
-"""Carries events from the node's thread to other threads and to asyncio."""
+"""Carries results and events from the channel's reader to other threads and to asyncio.
+
+The reader takes no lock here. KeyboardInterrupt can leave the lock of a Condition, Event or Future held, which would stop it for good.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import collections
 import contextlib
+import functools
 import os
 import threading
+import time
 from collections.abc import AsyncIterator, Iterator
-from typing import Optional
+from typing import Callable, Generic, Optional, TypeVar
 
 from .errors import FORKED, Closed
 from .events import Event
 
 _EVENTS_KEPT = 65536
+_Value = TypeVar("_Value")
+
+
+class Result(Generic[_Value]):
+    """A value or an exception that one thread sets. Only the first counts."""
+
+    def __init__(self) -> None:
+        self._outcome: list[_Value | BaseException] = []
+        self._latch = threading.Lock()
+        self._latch.acquire()
+
+    def set(self, outcome: _Value | BaseException) -> None:
+        if not self._outcome:
+            self._outcome.append(outcome)
+            self._latch.release()
+
+    def wait(self, timeout: Optional[float] = None) -> None:
+        if not self._outcome and self._latch.acquire(timeout=-1 if timeout is None else min(max(0, timeout), threading.TIMEOUT_MAX)):
+            self._latch.release()
+
+    def get(self) -> _Value:
+        self.wait()
+        if isinstance(outcome := self._outcome[0], BaseException):
+            raise outcome
+        return outcome
 
 
 class Inbox:
     """A queue of events for `for` and `async for`. Each event goes to one reader. A full queue drops its oldest event."""
 
     def __init__(self) -> None:
-        self._changed = threading.Condition()
         self._events: collections.deque[Event] = collections.deque(maxlen=_EVENTS_KEPT)
-        self._sleepers: dict[asyncio.Event, asyncio.AbstractEventLoop] = {}
+        self._sleepers: dict[object, Callable[[], object]] = {}
         self._has_ended = False
         self._pid = os.getpid()
 
     def put(self, event: Event) -> bool:
         """Returns False if another event had to make room."""
-        with self._changed:
-            has_room = len(self._events) < _EVENTS_KEPT
-            self._events.append(event)
-            self._wake()
-            return has_room
+        has_room = len(self._events) < _EVENTS_KEPT
+        self._events.append(event)
+        self._wake()
+        return has_room
 
     def end(self) -> None:
-        with self._changed:
-            self._has_ended = True
-            self._wake()
+        self._has_ended = True
+        self._wake()
 
     def _wake(self) -> None:
-        self._changed.notify_all()
-        while self._sleepers:
-            signal, loop = self._sleepers.popitem()
-            with contextlib.suppress(RuntimeError):  # the loop is closed
-                loop.call_soon_threadsafe(signal.set)
+        for wake in self._sleepers.copy().values():
+            with contextlib.suppress(RuntimeError):  # its asyncio loop is closed
+                wake()
+
+    def _poll(self) -> Optional[Event]:
+        if self._pid != os.getpid():
+            raise Closed(FORKED)
+        has_ended = self._has_ended
+        with contextlib.suppress(IndexError):
+            return self._events.popleft()
+        if has_ended:
+            raise Closed
+        return None
 
     def take(self, timeout: Optional[float] = None) -> Event:
         """Returns the oldest event. Raises TimeoutError, or Closed after the last event."""
-        if self._pid != os.getpid():
-            raise Closed(FORKED)
-        with self._changed:
-            if not self._changed.wait_for(lambda: self._events or self._has_ended, timeout):
-                raise TimeoutError(f"no event came within {timeout} s")
-            if not self._events:
-                raise Closed
-            return self._events.popleft()
+        began = time.monotonic()
+        while True:
+            signal: Result[None] = Result()
+            try:
+                self._sleepers[signal] = functools.partial(signal.set, None)
+                if (event := self._poll()) is not None:
+                    return event
+                left = None if timeout is None else began + timeout - time.monotonic()
+                if left is not None and left <= 0:
+                    raise TimeoutError(f"no event came within {timeout} s")
+                signal.wait(left)
+            finally:
+                self._sleepers.pop(signal, None)
 
     def __iter__(self) -> Iterator[Event]:
         with contextlib.suppress(Closed):
@@ -68,18 +108,14 @@ class Inbox:
 
     async def __anext__(self) -> Event:
         """A task takes an event only while it runs, so cancelling it loses none."""
-        if self._pid != os.getpid():
-            raise StopAsyncIteration
         while True:
-            with self._changed:
-                if self._events:
-                    return self._events.popleft()
-                if self._has_ended:
-                    raise StopAsyncIteration
-                signal = asyncio.Event()
-                self._sleepers[signal] = asyncio.get_running_loop()
+            signal = asyncio.Event()
             try:
+                self._sleepers[signal] = functools.partial(asyncio.get_running_loop().call_soon_threadsafe, signal.set)
+                if (event := self._poll()) is not None:
+                    return event
                 await signal.wait()
+            except Closed:
+                raise StopAsyncIteration from None
             finally:
-                with self._changed:
-                    self._sleepers.pop(signal, None)
+                self._sleepers.pop(signal, None)

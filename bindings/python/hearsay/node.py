@@ -4,11 +4,9 @@
 from __future__ import annotations
 
 import asyncio
-import concurrent.futures
 import contextlib
 import ctypes as c
 import dataclasses
-import threading
 from collections.abc import AsyncIterator, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Callable, Optional, TypeVar, Union
 
@@ -16,7 +14,7 @@ from . import native
 from .channel import Channel
 from .errors import Closed, Error
 from .events import Event, EventType, Status, read_event
-from .inbox import Inbox
+from .inbox import Inbox, Result
 from .items import Items
 from .native import library
 from .store import Store
@@ -60,7 +58,7 @@ class Node:
         self._events = Inbox()
         self._requests: dict[tuple[EventType, int], Inbox] = {}  # by last event and ticket
         self._missed = 0
-        self._left = threading.Event()
+        self._left: Result[None] = Result()
         self._channel = Channel(self._take_event, self._end_inboxes)
         self.store = Store(self)
         self.items = Items(self)
@@ -99,7 +97,7 @@ class Node:
         if request is not None and taken.type != EventType.QUERY_RESPONSE:
             self._requests.pop((last, taken.ticket)).end()
         if taken.type == EventType.LEAVE_DONE:
-            self._left.set()
+            self._left.set(None)
 
     def _end_inboxes(self) -> None:
         for inbox in (self._events, *self._requests.values()):
@@ -110,21 +108,21 @@ class Node:
     def _request(self, last: EventType, name: str, texts: Sequence[bytes], numbers: Sequence[int], pointer: object = None) -> Inbox:
         """Makes a call that gives a ticket. Returns the results of that ticket, which end with an event of the type `last`."""
         results = Inbox()
-        self._channel.post(name, texts, numbers, pointer, lambda reply: self._requests.setdefault((last, reply.number), results)).result()
+        self._channel.post(name, texts, numbers, pointer, lambda reply: self._requests.setdefault((last, reply.number), results)).get()
         return results
 
     def call(self, function: Callable[[int], _Result]) -> _Result:
         """Runs function(uv) on the node's thread and returns its result. The node stands still until it has the GIL and is done."""
-        result: concurrent.futures.Future[_Result] = concurrent.futures.Future()
+        result: Result[list[_Result]] = Result()
 
         def run(uv: int) -> None:
             try:
-                result.set_result(function(uv))
+                result.set([function(uv)])  # the function may return an exception
             except BaseException as error:  # it belongs to the caller
-                result.set_exception(error)
+                result.set(error)
 
         self._channel.post("run", function=native.ON_RUN(run))
-        return result.result()
+        return result.get()[0]
 
     def check(self, function: Callable[[int], Any]) -> None:
         """The same for functions that return a hearsay_err."""
@@ -160,7 +158,7 @@ class Node:
             if reply.pointer:
                 found.append(_read_member(native.Member.from_address(reply.pointer)))
 
-        self._channel.post("members", on_reply=keep).result()
+        self._channel.post("members", on_reply=keep).get()
         return found
 
     def force_leave(self, name: str, *, prune: bool = False) -> None:

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import abc
-import concurrent.futures
 import contextlib
 import ctypes as c
 import itertools
@@ -19,6 +18,7 @@ from typing import Any, NamedTuple
 
 from . import native_repair as native
 from .errors import FORKED, Closed, Error
+from .inbox import Result
 from .native import Message, bytes_of, library
 from .native_repair import LAST_POSITION, check, range_of, unsigned
 from .node import Node
@@ -104,10 +104,10 @@ class ReplicatedSet:
         self._channel, self._name, self._table = node._channel, name, table
         self._saved = b""
         self._set = 0
-        self._is_closed = False
+        self._is_closed = self._is_abandoned = False
         self._logged_at = -math.inf
         self._requests: queue.SimpleQueue[native.Request | None] = queue.SimpleQueue()
-        self._opened: concurrent.futures.Future[int] = concurrent.futures.Future()
+        self._opened: Result[int] = Result()
         self._thread = threading.Thread(target=self._serve, name=f"hearsay set {name}", daemon=True)
         forgets = getattr(type(table), "settled", Table.settled) is not Table.settled
         options = native.Options(name.encode(), range_of(first, last), bytes_of(saved), unsigned("expected_rows", expected_rows))
@@ -116,11 +116,12 @@ class ReplicatedSet:
         options.delay_ms = _milliseconds("delay", delay, 32)
         options.replicas = unsigned("replicas", replicas, 32)
         try:
-            ended = self._channel.post("set_open", [saved], [forgets], options, self._take_reply)  # the texts keep `saved` alive
-            concurrent.futures.wait([self._opened, ended], return_when=concurrent.futures.FIRST_COMPLETED)
-            (ended if ended.done() else self._opened).result()
-        except BaseException:
-            self._opened.add_done_callback(lambda _: self._begin_to_close())
+            self._channel.post("set_open", [saved], [forgets], options, self._take_reply, result=self._opened)  # texts keep `saved` alive
+            self._opened.get()
+        except BaseException:  # the set may still open after an interruption
+            self._is_abandoned = True
+            if self._set:
+                self._begin_to_close()
             raise
 
     def _take_reply(self, reply: Message) -> None:
@@ -131,11 +132,13 @@ class ReplicatedSet:
         elif self._set:
             self._requests.put(native.Request.from_address(reply.pointer))
         else:
+            self._memory = c.c_char.from_address(reply.pointer)  # calls under way refer to it too
             self._set = reply.pointer
-            self._memory = c.c_char.from_address(self._set)  # calls under way refer to it too
             weakref.finalize(self._memory, library.hearsay_thread_release_set, self._set).atexit = False
             self._thread.start()
-            self._opened.set_result(self._set)
+            self._opened.set(self._set)
+            if self._is_abandoned:
+                self._begin_to_close()
 
     def _check_open(self) -> None:
         if self._channel.is_forked:
