@@ -18,7 +18,8 @@
 
 void standing_init(struct standing *s, struct exchange *exchange, struct handover *handover, const struct reconcile *repair)
 {
-    *s = (struct standing){.exchange = exchange, .replica = exchange->replica, .peers = &exchange->peers, .handover = handover, .repair = repair};
+    *s = (struct standing){
+        .exchange = exchange, .replica = exchange->replica, .peers = &exchange->peers, .handover = handover, .repair = repair};
 }
 
 /* ---- judging ---- */
@@ -219,7 +220,8 @@ static bool is_former(const struct standing *s, const struct turn *turn, uint32_
 {
     const struct peer *p = &s->peers->list[peer];
     const struct tombstones_row *row = tombstones_row(&s->replica->tombstones, p->digest);
-    bool is_called = turn->options->store_cassandra && row != NULL && turn->host_now - row->alive_at < turn_ms(turn->options->forget_after_ms);
+    bool is_called =
+        turn->options->store_cassandra && row != NULL && turn->host_now - row->alive_at < turn_ms(turn->options->forget_after_ms);
     bool is_in_use = reconcile_is_with(s->repair, peer) || (s->handover->open_lanes != 0 && s->handover->peer == peer);
     return !is_called && !is_in_use && judge_by_peer(s, turn, peer) == HEARSAY_STORE_COMPLETE && !is_awaited(s, turn, peer);
 }

@@ -137,7 +137,7 @@ static void narrow_listing(const struct set_faults *faults, struct trial *trial,
     range->last = last < range->last ? last : range->last;
 }
 
-bool trial_narrow(const struct set_faults *faults, struct trial *trial, const struct turn *turn, struct hearsay_set_request *request)
+bool faults_narrow(const struct set_faults *faults, struct trial *trial, const struct turn *turn, struct hearsay_set_request *request)
 {
     uint32_t first = find_fault(faults, request, 0);
     trial->has_reported = false;
@@ -187,8 +187,8 @@ static enum trial_result on_failed_listing(struct set_faults *faults, struct tri
     return TRIAL_SKIPPED;
 }
 
-enum trial_result trial_on_answer(struct set_faults *faults, struct trial *trial, struct turn *turn,
-                                  const struct hearsay_set_request *request, bool is_ok, uint64_t scan_last)
+enum trial_result faults_on_answer(struct set_faults *faults, struct trial *trial, struct turn *turn,
+                                   const struct hearsay_set_request *request, bool is_ok, uint64_t scan_last)
 {
     if (is_ok) {
         uint32_t at = find_fault(faults, request, 0);

@@ -50,10 +50,10 @@ enum trial_result {
 };
 
 /* Shortens a request to what the program should get next. Returns false if that is one fault, which the asker must skip for now. */
-bool trial_narrow(const struct set_faults *faults, struct trial *trial, const struct turn *turn, struct hearsay_set_request *request);
+bool faults_narrow(const struct set_faults *faults, struct trial *trial, const struct turn *turn, struct hearsay_set_request *request);
 /* Takes the answer to a narrowed request. scan_last: where the scan of a listing ends. */
-enum trial_result trial_on_answer(struct set_faults *faults, struct trial *trial, struct turn *turn,
-                                  const struct hearsay_set_request *request, bool is_ok, uint64_t scan_last);
+enum trial_result faults_on_answer(struct set_faults *faults, struct trial *trial, struct turn *turn,
+                                   const struct hearsay_set_request *request, bool is_ok, uint64_t scan_last);
 
 /* The row has changed, so it is tried again at once. */
 void faults_on_change(struct set_faults *faults, const struct turn *turn, uint64_t position);

@@ -277,7 +277,7 @@ struct set_sync *set_sync_next_request(struct row_set *set, struct turn *turn, s
             return NULL;
         }
         *request = oldest->request;
-        if (trial_narrow(&set->faults, &oldest->trial, turn, request)) {
+        if (faults_narrow(&set->faults, &oldest->trial, turn, request)) {
             return oldest;
         }
         continue_sync(oldest, turn, take_answer(oldest, request, NULL, 0) == HEARSAY_OK ? TRIAL_SKIPPED : TRIAL_FAILED);
@@ -292,7 +292,7 @@ hearsay_err set_sync_answer(struct row_set *set, struct turn *turn, const struct
         return err;
     }
     enum trial_result result =
-        trial_on_answer(&set->faults, &s->trial, turn, &set->request, is_ok, comparison_scan(s->comparison)->range.last);
+        faults_on_answer(&set->faults, &s->trial, turn, &set->request, is_ok, comparison_scan(s->comparison)->range.last);
     size_t usable = set->request.type == HEARSAY_SET_READ ? count : 0; /* good rows may share the position of a bad one */
     if (result == TRIAL_SKIPPED && take_answer(s, &set->request, rows, usable) != HEARSAY_OK) {
         result = take_answer(s, &set->request, NULL, 0) == HEARSAY_OK ? result : TRIAL_FAILED;

@@ -45,7 +45,7 @@ static void choose_request(struct row_set *set, struct turn *turn)
     }
     while (set->asker == SET_ASKER_NONE && turn->now >= set->rests_until && rebuild_advance(&set->rebuild)) {
         request = (struct hearsay_set_request){.type = HEARSAY_SET_LIST, .range = scan->page, .count = scan->limit};
-        if (trial_narrow(&set->faults, &set->rebuild_trial, turn, &request)) {
+        if (faults_narrow(&set->faults, &set->rebuild_trial, turn, &request)) {
             offer_request(set, turn, SET_ASKER_REBUILD, request);
         } else {
             (void)rebuild_take(&set->rebuild, request.range.last, NULL, 0);
@@ -59,7 +59,8 @@ static hearsay_err answer_rebuild(struct row_set *set, struct turn *turn, const 
     if (err != HEARSAY_OK) {
         return err;
     }
-    enum trial_result result = trial_on_answer(&set->faults, &set->rebuild_trial, turn, &set->request, is_ok, set->rebuild.scan.range.last);
+    enum trial_result result =
+        faults_on_answer(&set->faults, &set->rebuild_trial, turn, &set->request, is_ok, set->rebuild.scan.range.last);
     if (result == TRIAL_FAILED) {
         rebuild_restart(&set->rebuild);
         set->rests_until = turn->now + CHORES_US;
