@@ -22,6 +22,7 @@ struct pending {
     uint64_t source; /* of somebody else's: whatever the exchange wants to remember */
     uint32_t ticket; /* of our own; 0 for somebody else's */
     uint32_t copies;
+    bool is_committed; /* a copy of it counts already */
 };
 
 /* The newest write of a place. */

@@ -4,19 +4,12 @@
  */
 #include "core/store/owned.h"
 
-#define PREFIX "_service/"
 #define REFUTE_EVERY_MS 1000 /* so that a liar cannot make us write without end */
-
-static bool is_owned(struct hearsay_bytes key)
-{
-    size_t size = sizeof PREFIX - 1;
-    return key.size >= size && memcmp(key.data, PREFIX, size) == 0;
-}
 
 /* The node in the key; none when the key has no id. */
 static struct hearsay_bytes owner_of(struct hearsay_bytes key)
 {
-    const uint8_t *name = key.data + sizeof PREFIX - 1, *end = key.data + key.size;
+    const uint8_t *name = key.data + sizeof OWNED_PREFIX - 1, *end = key.data + key.size;
     while (end > name && end[-1] != '/') {
         end--;
     }
@@ -44,7 +37,7 @@ static bool is_allowed(const struct replica *s, const struct members *m, const s
 
 bool owned_may_write(const struct replica *s, const struct members *m, const struct hearsay_entry *entry)
 {
-    return !is_owned(entry->key) || is_allowed(s, m, entry, s->origin);
+    return !owned_is_key(entry->key) || is_allowed(s, m, entry, s->origin);
 }
 
 /* What we last said of it, or that there is no such thing. */
@@ -64,7 +57,7 @@ static void refute(struct replica *s, struct turn *turn, const struct hearsay_en
 
 bool owned_may_take(struct replica *s, const struct members *m, struct turn *turn, const struct hearsay_entry *entry)
 {
-    if (!is_owned(entry->key) || is_allowed(s, m, entry, entry->version.origin)) {
+    if (!owned_is_key(entry->key) || is_allowed(s, m, entry, entry->version.origin)) {
         return true;
     }
     turn->counters->drop_entry_foreign++;

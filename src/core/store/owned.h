@@ -11,6 +11,21 @@
 #include "core/membership/members.h"
 #include "core/store/replica.h"
 
+#define OWNED_PREFIX "_service/"
+
+static inline bool owned_is_key(struct hearsay_bytes key)
+{
+    size_t size = sizeof OWNED_PREFIX - 1;
+    return key.size >= size && memcmp(key.data, OWNED_PREFIX, size) == 0;
+}
+
+/* Notes about purged keys have the prefix too, but no node and id. */
+static inline bool owned_is_service(struct hearsay_bytes key)
+{
+    size_t size = sizeof OWNED_PREFIX - 1;
+    return owned_is_key(key) && memchr(key.data + size, '/', key.size - size) != NULL;
+}
+
 /* May this node write it? */
 bool owned_may_write(const struct replica *s, const struct members *m, const struct hearsay_entry *entry);
 /* May it be taken from others? Counts and refutes what is refused. */

@@ -7,8 +7,10 @@
 #include "core/base/logarithm.h"
 #include "core/turn/outbox.h"
 #include "core/store/clock_repair.h"
+#include "core/store/owned.h"
 
 #define SEAL_DELAY_MS 2000
+#define HEALTH_BYTES 1024 /* by so much the entry of a service may grow in a full store: the reason of a failure */
 #define PURGE_EVERY_US 2000
 #define COMMITS_AT_ONCE 4096 /* of what has come to the disk at once: then others get their turn */
 #define COMMITS_EVERY_US 500
@@ -316,19 +318,44 @@ static void commit_done(struct replica *s, struct turn *turn, uint32_t most)
 {
     struct pending write;
     while (most-- > 0 && batches_take(&s->batches, &write)) {
-        commit(s, turn, &write);
+        if (!write.is_committed) {
+            commit(s, turn, &write);
+            continue;
+        }
+        if (write.ticket != 0) {
+            replica_report(turn, write.ticket, &write.version, 1, true, NULL);
+        }
+        memory_free(turn->memory, write.entry);
     }
+}
+
+/* The health of a service must spread also while a disk is full or hangs, so its entry counts at once, and only the report waits for the
+ * disk. What the disk then lacks after a restart, repair brings again, and the owner publishes anew. */
+static bool queue(struct replica *s, struct turn *turn, struct pending *write)
+{
+    struct hearsay_entry view = entry_view(write->entry);
+    struct pending early = {.place = write->place, .source = write->source};
+    if (owned_is_service(view.key) && write->copies <= 1) {
+        early.entry = entry_create(turn->memory, &s->store.keys, write->place, &view);
+        write->is_committed = early.entry != NULL;
+        write->version = view.version;
+    }
+    if (!batches_add(&s->batches, write)) {
+        memory_free(turn->memory, early.entry);
+        memory_free(turn->memory, write->entry);
+        return false;
+    }
+    if (early.entry != NULL) {
+        commit(s, turn, &early);
+    }
+    return true;
 }
 
 /* Owns the entry from here on. */
 static bool accept(struct replica *s, struct turn *turn, struct pending *write)
 {
     if (turn->options->store_durable) {
-        if (!batches_add(&s->batches, write)) {
-            memory_free(turn->memory, write->entry);
-            return false;
-        }
-        return true;
+        return queue(s, turn, write);
     }
     commit(s, turn, write);
     return true;
@@ -366,7 +393,8 @@ static bool has_room(const struct replica *s, const struct turn *turn, const str
     const struct store *st = &s->store;
     uint64_t most = (uint64_t)turn->options->store_bytes_max_mib << 20;
     uint64_t before = present == NULL ? 0 : present->key_size + (uint64_t)present->value_size;
-    if (entry->is_tombstone && present != NULL) {
+    bool is_health = owned_is_service(entry->key) && entry->value.size <= before + HEALTH_BYTES && st->bytes < 2 * most;
+    if ((entry->is_tombstone || is_health) && present != NULL) {
         return true;
     }
     return (present != NULL || st->live + st->tombstones + batches_left(&s->batches) < turn->options->store_entries_max) &&
@@ -400,7 +428,8 @@ hearsay_err replica_put(struct replica *s, struct turn *turn, struct hearsay_ent
     if (hlc_wall_ms(&s->hlc, turn->host_now) == 0) {
         return HEARSAY_ERR_NO_CLOCK;
     }
-    if (hlc_is_astray(&s->hlc)) {
+    bool has_peers_time = s->hlc.median_ms != 0 && hlc_is_plausible(&s->hlc, turn->host_now, hlc_now(&s->hlc, turn->host_now));
+    if (hlc_is_astray(&s->hlc) && !(owned_is_service(entry->key) && has_peers_time)) {
         return HEARSAY_ERR_CLOCK_ASTRAY;
     }
     if (!clock_repair_mend(s, turn)) {
@@ -614,7 +643,7 @@ bool replica_on_persisted(struct replica *s, struct turn *turn, uint64_t batch, 
         memory_free(turn->memory, write.entry);
         if (write.ticket != 0) {
             replica_report(turn, write.ticket, &write.version, 0, false, "the storage could not write it");
-        } else {
+        } else if (!write.is_committed) {
             turn->counters->drop_not_durable++;
             replica_on_refused(s, hlc);
         }
