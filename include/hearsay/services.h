@@ -7,6 +7,7 @@
  * An owner writes: hearsay_service_key and _value make an entry, hearsay_put publishes it, hearsay_delete takes it back. The key is
  * "_service/NODE/ID". Nodes refuse such a key from anybody but NODE itself (counted as drop_entry_foreign; a claim about ourselves we
  * answer with a newer entry of our own); only when NODE is neither alive nor suspect may anybody delete it. Two nodes may use one id.
+ * These entries count and spread before they are on disk, and also if the disk fails. Only HEARSAY_PUT_DONE waits for it.
  *
  * A reader keeps a catalog: hand it every event of the node, ask it whenever you like. It holds its own copy, indexed by the services'
  * names; a lookup costs a hash and what it shows. It uses the public calls of the node and belongs to the node's thread.
@@ -36,12 +37,12 @@ enum hearsay_service_state {
 /* ---- the owner's side ------------------------------------------------------------------------------------------------------ */
 
 struct hearsay_service_definition {
-    const char *name;               /* a DNS label in lower case: 1..63 of a-z, 0-9 and '-', which stands neither first nor last */
+    const char *name;               /* 1..63 letters, digits, '_' and '-', which stands neither first nor last; case is kept, but ignored */
     const char *id;                 /* NULL = name; 1..127 visible ASCII characters without '/' */
-    struct hearsay_address address; /* size 0: where the node is; port 0: none */
-    const char *const *tags;        /* 1..63 bytes each, no control characters */
+    struct hearsay_address address; /* size 0, 0.0.0.0 or ::, where the node is; port 0: none */
+    const char *const *tags;        /* 1..1024 bytes each, no control characters */
     size_t tag_count;
-    const struct hearsay_tag *meta; /* keys as tags, values up to 255 bytes */
+    const struct hearsay_tag *meta; /* keys of 1..128 bytes, values up to 512 */
     size_t meta_count;
     enum hearsay_service_state state;
     struct hearsay_bytes output; /* what the check said; cut at 512 bytes, so that an entry mostly fits into a packet */
@@ -111,7 +112,7 @@ typedef void (*hearsay_services_observer)(void *context, const struct hearsay_se
 HEARSAY_API void hearsay_services_observe(struct hearsay_services *services, hearsay_services_observer observer, void *context);
 
 struct hearsay_services_query {
-    struct hearsay_bytes name; /* of the service, in lower case */
+    struct hearsay_bytes name; /* of the service, in any case */
     struct hearsay_bytes tag;  /* size 0 = any */
     bool is_healthy_only;
     uint32_t turn; /* any number; it rotates instances that are about equally near (within a factor of two) */

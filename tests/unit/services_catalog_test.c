@@ -136,11 +136,11 @@ static void what_is_written_is_read(void **state)
 
 static void what_cannot_be_a_service_is_refused(void **state)
 {
-    static const char *const names[] = {"",   "Web", "a.b", "-a",
-                                        "a-", "a_b", "a b", "0123456789012345678901234567890123456789012345678901234567890123"};
+    static const char *const names[] = {"",   "a.b", "-a",
+                                        "a-", "a/b", "a b", "0123456789012345678901234567890123456789012345678901234567890123"};
     static const char *const ids[] = {"", "a/b", "a b", "\x7f", "\xc3\xa9"};
     static const char *const tags[] = {"two\nlines"};
-    static char long_text[300];
+    static char long_text[600];
     uint8_t key[HEARSAY_KEY_MAX], value[HEARSAY_SERVICE_VALUE_MAX];
     struct hearsay_service_definition d = {.name = "web"};
     struct hearsay_service s;

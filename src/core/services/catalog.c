@@ -331,9 +331,15 @@ static struct place *place_of(struct hearsay_services *s, struct hearsay_bytes n
     return place;
 }
 
+static struct offer *find_offer(const struct hearsay_services *s, struct hearsay_bytes name)
+{
+    uint8_t folded[ROLL_FOLD_MAX];
+    return roll_find(&s->offers, roll_fold(name, folded));
+}
+
 static struct offer *offer_of(struct hearsay_services *s, struct hearsay_bytes name)
 {
-    struct offer *offer = roll_find(&s->offers, name);
+    struct offer *offer = find_offer(s, name);
     if (offer != NULL) {
         return offer;
     }
@@ -341,7 +347,7 @@ static struct offer *offer_of(struct hearsay_services *s, struct hearsay_bytes n
         return NULL;
     }
     offer->name_size = (uint8_t)name.size;
-    bytes_copy(offer->name, name.data, name.size);
+    (void)roll_fold(name, (uint8_t *)offer->name);
     offer->sorted_for = s->order;
     roll_add(&s->offers, offer);
     return offer;
@@ -586,7 +592,7 @@ size_t hearsay_inside_services_find(struct hearsay_services *s, uint64_t now, co
 {
     struct showing showing = {query, visit, context, 0};
     (void)hearsay_services_update(s);
-    struct offer *offer = roll_find(&s->offers, query->name);
+    struct offer *offer = find_offer(s, query->name);
     if (offer == NULL) {
         return 0;
     }
@@ -608,7 +614,7 @@ size_t hearsay_inside_services_find(struct hearsay_services *s, uint64_t now, co
 uint64_t hearsay_services_change(struct hearsay_services *s, struct hearsay_bytes name)
 {
     (void)hearsay_services_update(s);
-    const struct offer *offer = roll_find(&s->offers, name);
+    const struct offer *offer = find_offer(s, name);
     return offer == NULL ? s->vanished : offer->change;
 }
 

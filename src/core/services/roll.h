@@ -13,6 +13,20 @@ struct roll {
     struct table names;
 };
 
+#define ROLL_FOLD_MAX 63 /* the longest name of a service */
+
+/* Names that differ only by case are one service, as in DNS. */
+static inline struct hearsay_bytes roll_fold(struct hearsay_bytes name, uint8_t *folded)
+{
+    if (name.size > ROLL_FOLD_MAX || bytes_are_missing(name)) {
+        return name;
+    }
+    for (size_t i = 0; i < name.size; i++) {
+        folded[i] = name.data[i] >= 'A' && name.data[i] <= 'Z' ? (uint8_t)(name.data[i] + 32) : name.data[i];
+    }
+    return bytes_of(folded, name.size);
+}
+
 /* Room is reserved. */
 static inline void roll_add(struct roll *roll, void *thing)
 {

@@ -9,7 +9,9 @@
 #include <hearsay/services.h>
 
 #define LABEL_MAX 63
-#define META_VALUE_MAX 255
+#define TAG_MAX 1024
+#define META_KEY_MAX 128
+#define META_VALUE_MAX 512
 #define OUTPUT_MAX 512
 
 /* ---- what is allowed --------------------------------------------------------------------------------------------------------- */
@@ -19,7 +21,7 @@ static bool is_label(struct hearsay_bytes b)
     for (size_t i = 0; i < b.size; i++) {
         uint8_t c = b.data[i];
         bool is_hyphen = c == '-' && i > 0 && i + 1 < b.size;
-        if (!(c >= 'a' && c <= 'z') && !(c >= '0' && c <= '9') && !is_hyphen) {
+        if (!((c | 32) >= 'a' && (c | 32) <= 'z') && !(c >= '0' && c <= '9') && c != '_' && !is_hyphen) {
             return false;
         }
     }
@@ -46,9 +48,9 @@ static bool is_clean(struct hearsay_bytes b, size_t most)
     return b.size <= most;
 }
 
-static bool is_tag(struct hearsay_bytes b)
+static bool is_word(struct hearsay_bytes b, size_t most)
 {
-    return b.size > 0 && is_clean(b, LABEL_MAX);
+    return b.size > 0 && is_clean(b, most);
 }
 
 const char *hearsay_inside_service_problem(const struct hearsay_service_definition *d)
@@ -57,7 +59,7 @@ const char *hearsay_inside_service_problem(const struct hearsay_service_definiti
         return "the tags, meta or output of the service are NULL although their size is above 0";
     }
     if (!is_label(bytes_of_string(d->name))) {
-        return "the name of a service must be a DNS label: 1 to 63 of a-z, 0-9 and '-', which stands neither first nor last";
+        return "the name of a service must be a DNS label: 1 to 63 letters, digits, '_' and '-', which stands neither first nor last";
     }
     if (d->id != NULL && !is_id(bytes_of_string(d->id))) {
         return "the id of a service must have 1 to 127 visible ASCII characters, and no '/'";
@@ -69,13 +71,13 @@ const char *hearsay_inside_service_problem(const struct hearsay_service_definiti
         return "a service has at most 64 tags and 64 fields of meta";
     }
     for (size_t i = 0; i < d->tag_count; i++) {
-        if (!is_tag(bytes_of_string(d->tags[i]))) {
-            return "a tag must have 1 to 63 bytes and no control characters";
+        if (!is_word(bytes_of_string(d->tags[i]), TAG_MAX)) {
+            return "a tag must have 1 to 1024 bytes and no control characters";
         }
     }
     for (size_t i = 0; i < d->meta_count; i++) {
-        if (!is_tag(bytes_of_string(d->meta[i].key)) || !is_clean(bytes_of_string(d->meta[i].value), META_VALUE_MAX)) {
-            return "a field of meta must have a key of 1 to 63 bytes and a value of at most 255, without control characters";
+        if (!is_word(bytes_of_string(d->meta[i].key), META_KEY_MAX) || !is_clean(bytes_of_string(d->meta[i].value), META_VALUE_MAX)) {
+            return "a field of meta must have a key of 1 to 128 bytes and a value of at most 512, without control characters";
         }
     }
     return (unsigned)d->state < HEARSAY_SERVICE_STATE_COUNT ? NULL : "the state of the service is unknown";
@@ -149,12 +151,19 @@ static struct hearsay_bytes read_list(struct reader *r, bool is_map)
     uint32_t count = is_map ? msgpack_get_map(r) : msgpack_get_array(r);
     r->is_bad |= count > HEARSAY_SERVICE_TAGS_MAX;
     for (uint32_t i = 0; i < count && !r->is_bad; i++) {
-        r->is_bad |= !is_tag(msgpack_get_raw(r));
+        r->is_bad |= !is_word(msgpack_get_raw(r), is_map ? META_KEY_MAX : TAG_MAX);
         if (is_map) {
             r->is_bad |= !is_clean(msgpack_get_raw(r), META_VALUE_MAX);
         }
     }
     return r->is_bad ? bytes_of(NULL, 0) : bytes_of(begin, (size_t)(r->at - begin));
+}
+
+/* 0.0.0.0 or ::, which to every reader would mean itself. Such a service is found at its node. */
+static bool is_any(const struct hearsay_address *address)
+{
+    static const uint8_t zeros[16], mapped[16] = {[10] = 0xff, [11] = 0xff};
+    return memcmp(address->bytes, zeros, address->size) == 0 || memcmp(address->bytes, mapped, address->size) == 0;
 }
 
 static void read_field(struct reader *r, struct hearsay_bytes key, struct hearsay_service *s)
@@ -163,6 +172,7 @@ static void read_field(struct reader *r, struct hearsay_bytes key, struct hearsa
         s->name = msgpack_get_raw(r);
     } else if (msgpack_is(key, "address")) {
         msgpack_get_address(r, &s->address);
+        s->address.size = is_any(&s->address) ? 0 : s->address.size;
     } else if (msgpack_is(key, "port")) {
         s->address.port = (uint16_t)msgpack_get_uint(r, UINT16_MAX);
     } else if (msgpack_is(key, "tags")) {
