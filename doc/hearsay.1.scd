@@ -65,11 +65,18 @@ Starts a node and runs until it is interrupted.
 	Certificate and private key (PEM) for HTTPS.
 *--http-metrics* _NAMES_
 	Names in */metrics*: *hearsay* (default), *serf*, *memberlist*, or a list of them.
+*--consul-addr* _ADDR_
+	Serve the part of Consul's HTTP API that needs no consensus here, e.g. *127.0.0.1:8500*: catalog, health, registration, store and events. Tokens and
+	certificate are those of *--http-addr*. Default: off.
+*--consul-datacenter* _NAME_
+	The datacenter that this API names. Default *dc1*.
 *--dns-addr* _ADDR_
 	Answer DNS here over UDP and TCP, e.g. *127.0.0.1:8600* (see *DNS*). Default: off. Without a host the address is loopback. Beyond loopback anybody who
 	reaches it can ask about services and nodes, and the agent logs a warning.
 *--dns-domain* _NAME_
 	The domain that DNS answers for. Default *hearsay.*
+*--dns-trust* _NETWORK_
+	DNS clients in this network, e.g. *172.17.0.0/16*, need neither cookies nor TCP. Repeatable.
 *--dns-ttl* _SPAN_
 	How long clients may cache an answer. Default 0, so that a change counts at once.
 *--join* _ADDR_
@@ -218,9 +225,10 @@ members. A full disk loses nothing: writes fail until there is space.
 Manages services and their health. Each agent checks the services beside it and publishes their state in the shared store (*--store*). Every agent answers
 from its own memory where a healthy instance runs. A service is unhealthy as soon as its node has failed, and goes when its node leaves. See *SERVICES* for the configuration.
 
-*hearsay service register* [flags] _NAME_ registers a service on this agent, or replaces the one with the same id. _NAME_ is a DNS label. *--id* _ID_ (default: the name),
-*--port* _PORT_, *--address* _IP_ (default: the agent's), *--tag* _TAG_ and *--meta* _KEY=VALUE_ (repeatable). A check is *--tcp* _HOST:PORT_, *--http* _URL_ or
+*hearsay service register* [flags] _NAME_ registers a service on this agent, or replaces the one with the same id. _NAME_ has letters, digits, underscores and dashes. *--id* _ID_ (default: the name),
+*--port* _PORT_, *--address* _HOST_ (default: the agent's), *--tag* _TAG_ and *--meta* _KEY=VALUE_ (repeatable). A check is *--tcp* _HOST:PORT_, *--http* _URL_ or
 *--ttl* _SPAN_, with *--interval* _SPAN_, *--timeout* _SPAN_, *--success-threshold* _COUNT_, *--failure-threshold* _COUNT_ and *--initial* _passing_|_warning_|_critical_.
+An HTTP check takes *--method* _METHOD_, *--header* _'NAME: VALUE'_ (repeatable), *--body* _TEXT_, *--tls-server-name* _NAME_ and *--tls-skip-verify*.
 *--deregister-critical-service-after* _SPAN_ removes the service when the check has been critical for so long.
 *--file* _FILE_|_-_ reads one or more definitions, as in the configuration. With *--data-dir* the service survives a restart. *hearsay service deregister* _ID_ removes it.
 
@@ -543,12 +551,13 @@ Configuration files can define *services*, an array of objects. Those of several
              {"script": "/usr/lib/nagios/plugins/check_load -w 5 -c 9", "timeout": "3s"}]}]}
 ```
 
-*name* is a DNS label. *id* (default: the name) distinguishes instances on one agent. *address* is numeric, and the agent's by default. Each of the *checks* has exactly one
+Consul's JSON service files load too. *name* has up to 63 letters, digits, underscores and dashes. *id* (default: the name) distinguishes instances on one agent. *address* is an IP address or a host name, and the agent's by default. Each of the *checks* has exactly one
 of *script*, a command for the shell, whose exit code 0 is passing, 1 a warning and all else critical; *tcp*, _HOST:PORT_, which must accept a connection; *http*, a URL
-(no TLS), whose status must be 2xx, 429 being a warning; *ttl*, a span within which *hearsay service pass* is expected. Further *name*, *interval* and *timeout* (10s each),
+of HTTP or HTTPS, whose status must be 2xx, 429 being a warning (with *method*, *header*, *body*, *tls_server_name*, *tls_skip_verify* and *disable_redirects*);
+*ttl*, a span within which *hearsay service pass* is expected. Further *name*, *interval* and *timeout* (10s each),
 *success_threshold* and *failure_threshold* (1 each): results in a row until the state changes; *initial* (critical). A service is in the worst state of its checks;
-warnings still count as healthy. The agent keeps the last 4 KiB of a check's output, and publishes 512 bytes when the state changes. Scripts have *HEARSAY_SERVICE*,
-*HEARSAY_SERVICE_ID* and *HEARSAY_NODE*, run in a process group that is ended at the time limit, at most 16 at a time, and come from the configuration only, never
+warnings still count as healthy. The agent keeps the last 4 KiB of a check's output, and publishes 512 bytes when the state or the reason of a failure changes. Scripts have *HEARSAY_SERVICE*,
+*HEARSAY_SERVICE_ID* and *HEARSAY_NODE*, run in a process group that is ended at the time limit, at most 16 quick ones at a time, and come from the configuration only, never
 from a request.
 
 # EVENT HANDLERS
@@ -578,7 +587,7 @@ A handler ends with its shell; what it left in the background continues.
 
 # DNS
 
-With *--dns-addr* an agent answers DNS from its own memory for one domain (*--dns-domain*, default *hearsay.*). It refuses all others.
+With *--dns-addr* an agent answers DNS from its own memory for one domain (*--dns-domain*, default *hearsay.*). It also answers PTR for the addresses of members, and refuses everything else.
 
 *web.service.hearsay.*, *\_web.\_tcp.service.hearsay.*
 	A, AAAA and SRV of the healthy instances of the service web, near ones first. Instances at about the same distance appear in a changing order; with
@@ -591,7 +600,7 @@ With *--dns-addr* an agent answers DNS from its own memory for one domain (*--dn
 	The address in hexadecimal digits: what SRV names when an instance has another address than its node.
 
 Answers have a TTL of 0 (*--dns-ttl*). Over UDP they have at most the size that the client allows (512 bytes without EDNS) and at most 1232 bytes, or 8192
-on loopback. Longer answers are truncated with the flag TC; TCP returns up to 1024 instances. Beyond loopback a client gets at most as many bytes
+on loopback and with *--dns-trust*. Longer answers are truncated with the flag TC; TCP returns up to 1024 instances. Elsewhere a client gets at most as many bytes
 over UDP as it sent, until it shows a DNS cookie (RFC 7873), which every answer to a client with cookies brings. Nobody can therefore use the agent to flood others. TCP takes 128 connections,
 of which the one idle longest makes room for a new one. A connection ends after 10 s without a complete question.
 

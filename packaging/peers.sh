@@ -1,14 +1,22 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# For the test "interop hashicorp": installs Consul and Nomad, which Debian does not have, from conda-forge with micromamba. `peers.sh where` prints
-# the folder. Does nothing if they are there already or there is no micromamba; the test skips itself then.
+# Installs peers that Debian does not have, from conda-forge with micromamba: Consul and Nomad, and in clients/ programs that use Consul's API.
+# `peers.sh where` prints the folder. Does nothing if they are there already or there is no micromamba; the tests skip themselves then.
 set -u
 where=${HEARSAY_PEERS:-${XDG_CACHE_HOME:-${HOME:-/var/tmp}/.cache}/hearsay/peers}
 
 if [ "${1:-}" = where ]; then
     echo "$where"
-elif [ ! -x "$where/bin/nomad" ] && command -v micromamba >/dev/null; then
+    exit
+fi
+if [ ! -x "$where/bin/nomad" ] && command -v micromamba >/dev/null; then
     echo 'installing: consul nomad' >&2
     micromamba create -y -q -p "$where" -c conda-forge consul=1.7 nomad=1.11 >/dev/null || echo 'dev: there is no Consul or Nomad; a test will be skipped' >&2
+fi
+if [ ! -d "$where/clients/node_modules/consul" ] && command -v micromamba >/dev/null; then
+    echo "installing: prometheus traefik, and npm's consul" >&2
+    { micromamba create -y -q -p "$where/clients" -c conda-forge 'prometheus>=2' traefik=3 'nodejs>=20' &&
+        PATH="$where/clients/bin:$PATH" npm install --silent --ignore-scripts --prefix "$where/clients" consul@2.0.1; } >/dev/null ||
+        echo "dev: there are no clients of Consul's API; a test will be skipped" >&2
 fi

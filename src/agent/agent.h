@@ -59,6 +59,7 @@ struct agent {
     enum agent_state state;
     bool has_left;
     bool is_seeking; /* it was told to join, has met nobody yet, and is not the first of its cluster */
+    bool is_rejoining; /* it is calling the members of its snapshot, and has met none yet */
     int exit_code;
     struct listener *listeners, *readers; /* the latter hear AGENT_READING, and none is added after the start */
     struct task *tasks; /* the earliest first */

@@ -62,9 +62,10 @@ static bool is_beyond_loopback(const char *text)
 void exposure_report(const struct config *c)
 {
     report_secrets(&c->readable_secrets);
-    if (c->http_token == NULL && c->http_read_token == NULL && is_beyond_loopback(c->http_addr)) {
+    const char *web = is_beyond_loopback(c->http_addr) ? c->http_addr : c->consul_addr;
+    if (c->http_token == NULL && c->http_read_token == NULL && is_beyond_loopback(web)) {
         problem_begin(&http_open, "", "HTTPS has no token: anybody who can reach %s can read everything and write to the store.",
-                      c->http_addr);
+                      web);
     }
     if (c->rpc_auth == NULL && is_beyond_loopback(c->rpc_addr)) {
         problem_begin(&rpc_open, "", "RPC IS OPEN: anybody who can reach %s can command this agent and read the keys.", c->rpc_addr);

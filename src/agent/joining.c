@@ -40,7 +40,7 @@ static bool has_company(const struct agent *agent)
 
 static void stop_seeking(struct agent *agent)
 {
-    agent->is_seeking = false;
+    agent->is_seeking = agent->is_rejoining = false;
     problem_end(&not_joined, "");
     agent_changed(agent);
 }
@@ -188,6 +188,7 @@ static void on_rejoined(struct hearsay_uv *uv, size_t contacted, const char *err
 {
     struct agent *agent = user;
     (void)uv;
+    agent->is_rejoining = false;
     if (agent->state != AGENT_IS_RUNNING) {
         return;
     }
@@ -218,6 +219,7 @@ static void rejoin(struct agent *agent, struct words *peers)
     }
     if (count > 0) {
         log_put(LOG_INFO, "agent: Attempting re-join to previously known nodes: %zu, the first is %s", count, peers->at[0]);
+        agent->is_rejoining = true;
         seek_former(agent->uv, peers_of(peers), count, on_rejoined, agent);
     }
     lists_free_words(peers);

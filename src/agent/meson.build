@@ -5,6 +5,8 @@ subdir('dns')
 
 # SQLite's header, for tests: driver/storage/sqlite.c finds the library at run time.
 sqlite_dep = dependency('sqlite3', version : '>=3.35').partial_dependency(compile_args : true, includes : true)
+# The same for libcurl and services/check_http.c.
+curl_dep = dependency('libcurl').partial_dependency(compile_args : true, includes : true)
 
 agent_sources = files(
   'agent.c',
@@ -32,12 +34,20 @@ agent_sources = files(
   'config/config.c',
   'config/config_json.c',
   'config/definition.c',
+  'config/definition_keys.c',
   'config/flags.c',
   'config/secret.c',
   'config/setup.c',
   'config/credentials.c',
   'config/tags.c',
   'config/target.c',
+  'consul/call.c',
+  'consul/consul.c',
+  'consul/find.c',
+  'consul/register.c',
+  'consul/shapes.c',
+  'consul/store.c',
+  'dns/clients.c',
   'dns/dns.c',
   'dns/dns_tcp.c',
   'dns/dns_udp.c',
@@ -87,9 +97,10 @@ agent_sources = files(
   'rpc/session.c',
   'rpc/spreads.c',
   'rpc/views.c',
+  'services/check_http.c',
   'services/check_net.c',
   'services/checks.c',
-  'services/http_status.c',
+  'services/extras.c',
   'services/instances.c',
   'services/journal.c',
   'services/leftovers.c',
@@ -115,6 +126,7 @@ agent_sources = files(
   'web/web_kv.c',
   'web/web_metrics.c',
   'web/web_news.c',
+  'web/web_read.c',
   'web/web_services.c',
   'web/web_spread.c',
   'web/web_timeline.c',
@@ -135,7 +147,7 @@ agent_lib = static_library('hearsay-agent', agent_sources, implicit_include_dire
   c_args : ['-D_GNU_SOURCE', '-DHEARSAY_MODULES="' + get_option('prefix') / get_option('libdir') / 'hearsay"'] +
     agent_guard + (get_option('buildtype') == 'debug' ? ['-DHEARSAY_DEBUG'] : []),
   override_options : ['c_std=gnu17'],
-  dependencies : [hearsay_dep, dns_dep, input_dep, rpc_dep, nettle_dep, sqlite_dep, dl_dep])
+  dependencies : [hearsay_dep, dns_dep, input_dep, rpc_dep, nettle_dep, sqlite_dep, curl_dep, dl_dep])
 
 agent_dep = declare_dependency(link_with : agent_lib, include_directories : source,
   dependencies : [hearsay_dep, dns_dep, input_dep, rpc_dep, dl_dep])

@@ -6,6 +6,7 @@
 
 #include "agent/config/credentials.h"
 #include "agent/config/definition.h"
+#include "agent/consul/consul.h"
 #include "agent/discovery.h"
 #include "agent/dns/dns.h"
 #include "agent/handlers/handlers.h"
@@ -61,7 +62,9 @@ static bool check_parts(const struct config *c, char *error, size_t size)
 {
     struct hearsay_address rpc;
     return check_log(c, error, size) && check_handlers(c, error, size) && web_check(c, error, size) &&
-           dns_check(c->dns_addr, c->dns_domain, error, size) && discovery_check(c, error, size) &&
+           consul_check(c, error, size) &&
+           dns_check(&(struct dns_settings){.address = c->dns_addr, .domain = c->dns_domain, .trusted = c->dns_trust}, error, size) &&
+           discovery_check(c, error, size) &&
            server_check(c->rpc_addr, c->rpc_auth != NULL || c->is_rpc_open != 0, &rpc, error, size);
 }
 

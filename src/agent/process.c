@@ -10,6 +10,7 @@
 #include "agent/config/credentials.h"
 #include "agent/config/flags.h"
 #include "agent/config/setup.h"
+#include "agent/consul/consul.h"
 #include "agent/discovery.h"
 #include "agent/dispatch.h"
 #include "agent/dns/dns.h"
@@ -68,6 +69,7 @@ struct process {
     struct rekey rekey;
     struct server server;
     struct web web;
+    struct consul consul;
     struct dns dns;
     struct store store;
     struct registry registry;
@@ -307,7 +309,7 @@ static bool open_node(struct process *p, char *error, size_t size)
 static bool open_dns(struct process *p, char *error, size_t size)
 {
     const struct config *c = &p->config;
-    struct dns_settings settings = {.address = c->dns_addr, .domain = c->dns_domain, .ttl_ms = c->dns_ttl_ms};
+    struct dns_settings settings = {.address = c->dns_addr, .domain = c->dns_domain, .ttl_ms = c->dns_ttl_ms, .trusted = c->dns_trust};
     p->agent.dns = &p->dns;
     return dns_open(&p->dns, &p->loop, &p->agent, &settings, error, size);
 }
@@ -332,10 +334,15 @@ static void show_banner(struct process *p, const char *bound, const struct hears
         log_banner("                 Advertise addr: '%s'", place);
     }
     log_banner("                       RPC addr: '%s'", rpc);
-    if (p->web.http != NULL) {
+    if (p->web.own.http != NULL) {
         char place[56];
-        hearsay_address_text(&p->web.bound, place, sizeof place);
+        hearsay_address_text(&p->web.own.bound, place, sizeof place);
         log_banner("                      HTTP addr: '%s'", place);
+    }
+    if (p->consul.listener.http != NULL) {
+        char place[56];
+        hearsay_address_text(&p->consul.listener.bound, place, sizeof place);
+        log_banner("                    Consul addr: '%s'", place);
     }
     if (p->dns.responder != NULL) {
         char place[56];
@@ -386,7 +393,8 @@ static bool open_parts(struct process *p, char *error, size_t size)
     }
     log_banner("==> Starting hearsay agent RPC...");
     return server_open(&p->server, &p->loop, agent, p->config.rpc_addr, &p->rpc, error, size) && web_open(&p->web, agent, error, size) &&
-           open_dns(p, error, size) && registry_open(&p->registry, agent, error, size) && open_discovery(p, error, size);
+           consul_open(&p->consul, &p->web, error, size) && open_dns(p, error, size) &&
+           registry_open(&p->registry, agent, error, size) && open_discovery(p, error, size);
 }
 
 static void feed_watchdog(void *part)

@@ -37,6 +37,13 @@ expect 'flags: qr aa tc rd; QUERY: 1, ANSWER: 0' +ignore +cookie="$forged" d1.no
 ip address add 10.11.12.14/32 dev lo
 expect 'flags: qr aa tc rd; QUERY: 1, ANSWER: 0' +ignore +cookie="$cookie" -b 10.11.12.14 d1.node.hearsay # it is another's
 
+# a client that never proves its address is reported, and in a trusted network it need not
+within "the client is reported" eval "answers . +ignore +nocookie -b 10.11.12.14 d1.node.hearsay; grep -q 'DNS client 10.11.12.14 gets only' '$work/d1.log'"
+start d3 3 --dns-addr "$here:8602" --dns-trust fd00::/8 --dns-trust 10.11.12.14/31
+within "the trusted one is answered" answers "^d3.node.hearsay. 0 IN A $net.3\$" +ignore +nocookie -b 10.11.12.14 -p 8602 d3.node.hearsay
+expect 'flags: qr aa tc rd; QUERY: 1, ANSWER: 0' +ignore +nocookie -p 8602 d3.node.hearsay
+wrong 1 "'10.0.0.0/33' is no network" timeout 90 "$1" agent --bind "$net.4" --rpc-addr "$net.4:7373" --dns-addr "$net.4" --dns-trust 10.0.0.0/33
+
 # an agent that listens on all addresses answers from the one that was asked; a name with a dot is found by who asks for its end first
 start rack.7 2 --dns-addr 0.0.0.0:8601
 for address in "$here" 10.11.12.14 "$net.77"; do

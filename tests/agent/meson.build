@@ -42,6 +42,9 @@ if mhd_dep.found()
   test('agent problems everywhere', files('problems.py'), args : program, depends : [program, http_module], timeout : 400, priority : 10, suite : 'agent')
   test('agent host trouble', files('host_trouble.py'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
   test('agent service health', files('service_health.py'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
+  foreach name : ['blocking_reads', 'checks', 'consul']
+    test('agent ' + name, files(name + '.py'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
+  endforeach
   test('agent ui', files('ui.py'), args : program, depends : [program, http_module], timeout : 600, priority : 20, suite : 'agent')
   foreach name : ['http', 'http_kv', 'http_services', 'isolated', 'reload', 'spread', 'tls']
     test('agent ' + name + (name == 'spread' ? ' of an event' : ''), files(name + '.sh'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')

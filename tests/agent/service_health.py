@@ -237,8 +237,8 @@ def one_command_says_what_is_down_and_why(stage: Stage) -> None:
 
 def a_file_takes_one_connection_and_names_a_wrong_line(stage: Stage) -> None:
     a, file = Agent(stage, "a", 1, "--data-dir", str(stage.work / "a")).start(), stage.work / "many.json"
-    file.write_text('{"services": [\n' + "".join(f'{{"name": "s{i}", "tags": ["],"]}},\n' for i in range(100)) + '{"name": "B"}, {"name": "c"}]}')
-    assert "many.json:102: service 'B'" in a.call("service register", "--rpc-addr", forward_once(a), "--file", str(file)).stderr
+    file.write_text('{"services": [\n' + "".join(f'{{"name": "s{i}", "tags": ["],"]}},\n' for i in range(100)) + '{"name": "b."}, {"name": "c"}]}')
+    assert "many.json:102: service 'b.'" in a.call("service register", "--rpc-addr", forward_once(a), "--file", str(file)).stderr
     a.stop(signal.SIGKILL)
     assert len(checks(a.start())) == 100
 

@@ -116,17 +116,16 @@ kill -HUP $n1
 at=2
 within "the new one is there" healthy other 1
 within "the old one is not" sh -c "! '$HEARSAY' service list --rpc-addr '$net.2:7373' | grep -q unchecked"
-sed -i 's/"other"/"Other"/' "$work/services.json"
+sed -i 's/"other"/"other."/' "$work/services.json"
 kill -HUP $n1
-within "a wrong file changes nothing" grep -q "Failed to reload: .*services.json:[0-9]*: service 'Other'" "$work/n1.log"
+within "a wrong file changes nothing" grep -q "Failed to reload: .*services.json:[0-9]*: service 'other.'" "$work/n1.log"
 healthy other 1 || fail "it stays as it was"
 
 # ---- what is refused -----------------------------------------------------------------------------------------------------------------------------------
 wrong 1 "service 'a.b': the name of a service must be a DNS label" service register a.b
-wrong 1 "service 'Web': the name of a service must be a DNS label" service register Web
 wrong 1 'the id of a service must have' service register web --id a/b
-wrong 1 "'address' must be a numeric address" service register web --address somewhere
-wrong 1 "'http' cannot speak TLS: use a script" service register web --http https://x/
+wrong 1 "'address' must be an IP address or a host name" service register web --address some:where
+wrong 1 "'http' must be http://" service register web --http ftp://x/
 wrong 1 "'interval' must be a time span from 100ms" service register web --tcp 127.0.0.1:1 --interval 5ms
 wrong 2 'these flags need a check' service register web --interval 5s
 printf '{\n"services": {"name": "web"}}' >"$work/object"

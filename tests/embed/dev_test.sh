@@ -27,7 +27,7 @@ endif
 EOF
 
 PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=nothing ./dev build >out 2>&1 && fail 'it goes on without libraries'
-has_line out 'missing: libuv nettle jansson sqlite3 zlib' || fail 'the missing libraries are not listed'
+has_line out 'missing: libuv nettle jansson sqlite3 zlib libcurl' || fail 'the missing libraries are not listed'
 
 ./dev build >out 2>&1 || fail 'a library that only tests need stops the build'
 build/hearsay || fail 'the program was not built'

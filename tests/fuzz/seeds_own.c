@@ -300,9 +300,11 @@ void seeds_own(void)
     texts("address", -1, (const char *const[]){"10.0.0.1:7946", "[::1]:1", "fe80::1", "web-7:80", ":80", "127.053.1.1", "10.0.0.0/8", NULL});
     texts("span", -1, (const char *const[]){"1h30m", " 250ms ", "1.5 s", "30", "7d", "0", "10us", NULL});
     expressions();
-    texts("http_status", -1,
-          (const char *const[]){"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok", "HTTP/1.1 103 Hints\n\nHTTP/1.0 429\n\n",
-                                "HTTP/1.1 503 No\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nfull\r\n0\r\n\r\n", NULL});
+    texts("definition", -1,
+          (const char *const[]){"{\"Name\":\"a_B\",\"Address\":\"db.test\",\"Check\":"
+                                "{\"HTTP\":\"https://u:p@[::1]:8/x\",\"Header\":{\"A\":[\"b\"]}}}",
+                                "{\"name\":\"a\",\"weights\":{\"passing\":1},\"checks\":[{\"id\":\"c\",\"args\":[\"x'\"],\"notes\":\"n\"}]}",
+                                "\x82\xa4host\xa1h\xa6" "checks\x91\x95\xa1i\xa1n\xa0\xa3ttl\x02", "10.0.0.0/8", "fd00::/7", NULL});
     services();
     inner();
     for (int field = 0; field < 64; field += 7) {

@@ -49,7 +49,8 @@ agent/peers      agent/agent.h $logs
 agent/dns        agent/agent.h $logs
 agent/views      agent/agent.h agent/rpc/fields.h agent/rpc/kv_state.h agent/storage agent/peers agent/handlers $logs
 agent/rpc        agent/agent.h agent/items agent/views agent/storage/store.h agent/services agent/peers agent/handlers agent/config $logs
-agent/web        agent/agent.h agent/views agent/rpc agent/peers agent/dns agent/config agent/http/http.h $logs
+agent/web        agent/agent.h agent/services agent/views agent/rpc agent/peers agent/dns agent/config agent/http/http.h $logs
+agent/consul     agent/agent.h agent/web agent/rpc agent/services agent/config $logs
 agent/http       agent/base/acceptor.h common/input/lines.h files_table.h hearsay uv.h system
 cli              sim agent/process.h agent/base/text.h agent/config/setup.h agent/preflight.h driver/net/names.h $program
 ../include       hearsay uv.h features.h

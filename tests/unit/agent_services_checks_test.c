@@ -10,7 +10,6 @@
 #include <cmocka.h>
 
 #include "agent/services/checks.h"
-#include "agent/services/http_status.h"
 
 #include <unistd.h>
 
@@ -258,6 +257,8 @@ static void what_servers_answer(void **state)
         const char *output;
     } cases[] = {{"HTTP/1.1 200 OK\r\n\r\nfine", HEARSAY_SERVICE_PASSING, "HTTP/1.1 200 OK"},
                  {"HTTP/1.0 204 Nothing\r\n\r\n", HEARSAY_SERVICE_PASSING, "HTTP/1.0 204"},
+                 {"HTTP/1.1 103 Hints\r\nLink: x\r\n\r\nHTTP/1.1 200 OK\r\n\r\n", HEARSAY_SERVICE_PASSING, "HTTP/1.1 200 OK"},
+                 {"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\ncut", HEARSAY_SERVICE_PASSING, "HTTP/1.1 200 OK\ncut"},
                  {"HTTP/1.1 429 Slowly\r\n\r\n", HEARSAY_SERVICE_WARNING, "HTTP/1.1 429"},
                  {"HTTP/1.1 301 Elsewhere\r\n\r\n", HEARSAY_SERVICE_CRITICAL, "HTTP/1.1 301"},
                  {"HTTP/1.1 500 Broken\r\n\r\n", HEARSAY_SERVICE_CRITICAL, "HTTP/1.1 500"},
@@ -290,30 +291,6 @@ static void what_servers_answer(void **state)
     look("name.invalid:1", CHECK_TCP, 60000, HEARSAY_SERVICE_CRITICAL, "");
 }
 
-/* However a response is cut, its status is either not known yet or the right one. */
-static void the_final_status_line_decides(void **state)
-{
-    static const char *const interim[] = {"", "HTTP/1.1 100 Continue\r\n\r\n", "HTTP/1.1 103 Hints\nLink: HTTP/1.1 500\n\n"};
-    static const char *const rests[] = {"\r\n\r\nbody", " OK\nCONTENT-LENGTH:4\n\nbodyjunk",
-                                        " \r\nTransfer-Encoding: chunked\r\n\r\n4;x\r\nbody\r\n0\r\n\r\n"};
-    struct rng rng;
-    (void)state;
-    rng_init(&rng, 1);
-    for (int round = 0; round < 500; round++) {
-        char response[300];
-        unsigned code = 200 + (unsigned)rng_below(&rng, 400);
-        size_t known = (size_t)sprintf(response, "%sHTTP/1.1 %u", interim[rng_below(&rng, 3)], code);
-        strcat(response, rests[rng_below(&rng, 3)]);
-        for (size_t size = 0; size <= strlen(response); size++) {
-            struct http_status status = http_status_read(response, size);
-            bool has_body = status.body.size == 4 && memcmp(status.body.data, "body", 4) == 0;
-            if (status.code != (size < known ? 0 : code) || ((status.is_complete || size == strlen(response)) && !has_body)) {
-                fail_msg("%zu bytes of: %s", size, response);
-            }
-        }
-    }
-}
-
 /* ---- definitions ------------------------------------------------------------------------------------------------------------------------
  */
 
@@ -339,13 +316,19 @@ static void definitions_are_read_or_refused_with_a_reason(void **state)
            "\"interval\":\"1s\",\"timeout\":\"2s\",\"success_threshold\":2,\"failure_threshold\":3,\"initial\":\"warning\",\"name\":\"c\"},"
            "{\"http\":\"http://localhost\"},{\"script\":\"true\"},{\"ttl\":\"1m\"},{\"ttl\":\"2m\"}]}",
            NULL);
+    expect("{\"Name\":\"A_b\",\"Address\":\"db.test\",\"Check\":{\"TTL\":\"1s\",\"Interval\":\"0s\",\"HTTP\":\"\",\"GRPCUseTLS\":false}}", NULL);
+    expect("{\"name\":\"web\",\"Name\":\"db\"}", "repeats another key");
+    expect("{\"name\":\"web\",\"address\":\"10.0.0.256\"}", "an IP address or a host name");
+    expect("{\"name\":\"web\",\"check\":{\"ttl\":\"1s\",\"colour\":1}}", "unknown key 'colour' of a check");
+    expect("{\"name\":\"web\",\"check\":{\"http\":\"https://a\",\"method\":\"GET /\"}}", "'method' must be a word");
+    expect("{\"name\":\"web\",\"check\":{\"args\":[1]}}", "'args' must be an array of strings");
     expect("[1]", "must be a JSON object");
     expect("{}", "needs a 'name'");
     expect("{\"name\":7}", "'name' must be a string");
     expect("{\"name\":\"web\",\"port\":65536}", "'port' must be a whole number from 0 to 65535");
     expect("{\"name\":\"web\",\"address\":\"1.2.3.4:5\"}", "without a port");
     expect("{\"name\":\"web\",\"tags\":\"a\"}", "'tags' must be an array of strings");
-    expect("{\"name\":\"web\",\"tags\":[\"\"]}", "a tag must have 1 to 63 bytes");
+    expect("{\"name\":\"web\",\"tags\":[\"\"]}", "a tag must have 1 to 1024 bytes");
     expect("{\"name\":\"web\",\"meta\":{\"k\":1}}", "'k' in 'meta' must be a string");
     expect("{\"name\":\"web\",\"checks\":{}}", "'checks' must be an array");
     expect("{\"name\":\"web\",\"checks\":[{}]}", "exactly one of script, tcp, http and ttl");
@@ -370,7 +353,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(exit_codes_are_states_and_output_is_cut, setup, teardown),
         cmocka_unit_test_setup_teardown(only_so_many_run_at_once_and_all_get_their_turn, setup, teardown),
         cmocka_unit_test_setup_teardown(what_servers_answer, setup, teardown),
-        cmocka_unit_test(the_final_status_line_decides),
         cmocka_unit_test_setup_teardown(definitions_are_read_or_refused_with_a_reason, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

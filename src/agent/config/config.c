@@ -38,9 +38,15 @@ const struct config_field config_fields[] = {
     {"http_tls_key", "http-tls-key", CONFIG_TEXT, AT(http_tls_key), NULL, "FILE", "its private key (PEM)", false},
     {"http_metrics", "http-metrics", CONFIG_TEXT, AT(http_metrics), NULL, "NAMES",
      "names in /metrics: hearsay, serf, memberlist, or a list (default hearsay)", false},
+    {"consul_addr", "consul-addr", CONFIG_TEXT, AT(consul_addr), NULL, "ADDR",
+     "serve Consul's API here, e.g. 127.0.0.1:8500 (default: off)", false},
+    {"consul_datacenter", "consul-datacenter", CONFIG_TEXT, AT(consul_datacenter), NULL, "NAME",
+     "the datacenter that this API names (default dc1)", false},
     {"dns_addr", "dns-addr", CONFIG_TEXT, AT(dns_addr), NULL, "ADDR",
      "answer DNS here, UDP and TCP, e.g. 127.0.0.1:8600 (default: off)", false},
     {"dns_domain", "dns-domain", CONFIG_TEXT, AT(dns_domain), NULL, "NAME", "the domain it answers for (default hearsay.)", false},
+    {"dns_trust", "dns-trust", CONFIG_WORDS, AT(dns_trust), NULL, "NETWORK",
+     "clients in this network need neither cookies nor TCP (repeatable)", false},
     {"dns_ttl", "dns-ttl", CONFIG_SPAN, AT(dns_ttl_ms), NULL, "SPAN", "how long clients may cache answers (default 0: not at all)", false},
     {"start_join", "join", CONFIG_WORDS, AT(start_join), NULL, "ADDR",
      "join through this member, or exit (repeatable)", false},
@@ -183,6 +189,7 @@ void config_deinit(struct config *config)
     }
     lists_free_words(&config->event_handlers);
     lists_free_words(&config->services);
+    lists_free_words(&config->dns_trust);
     lists_free_words(&config->start_join);
     lists_free_words(&config->retry_join);
     lists_free_words(&config->files);
@@ -227,6 +234,7 @@ void config_default(struct config *config)
     default_text(&config->bind, "0.0.0.0:7946");
     default_text(&config->rpc_addr, "127.0.0.1:7373");
     default_text(&config->http_metrics, "hearsay");
+    default_text(&config->consul_datacenter, "dc1");
     default_text(&config->dns_domain, "hearsay.");
     default_text(&config->log_level, "INFO");
     default_text(&config->profile, "lan");

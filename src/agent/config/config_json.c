@@ -91,6 +91,22 @@ static bool set_words(struct config *config, const struct config_field *field, c
     return true;
 }
 
+static bool add_service(struct config *config, const json_t *object, struct place at)
+{
+    struct definition definition;
+    struct complaint complaint;
+    bool is_fine = definition_read(&definition, object, &complaint);
+    definition_free(&definition);
+    if (!is_fine) {
+        strncat(at.path.text, complaint.path.text, sizeof at.path.text - strlen(at.path.text) - 1);
+        return refuse(&at, complaint.text);
+    }
+    char *text = must(json_dumps(object, JSON_COMPACT | JSON_SORT_KEYS));
+    lists_add_word(&config->services, text);
+    free(text);
+    return true;
+}
+
 static bool set_services(struct config *config, const struct config_field *field, const json_t *value, const struct place *at)
 {
     size_t i;
@@ -99,18 +115,9 @@ static bool set_services(struct config *config, const struct config_field *field
         return refuse_type(at, field->key, "an array of objects");
     }
     json_array_foreach((json_t *)value, i, object) {
-        struct definition definition;
-        struct complaint complaint;
-        bool is_fine = definition_read(&definition, object, &complaint);
-        definition_free(&definition);
-        if (!is_fine) {
-            struct place here = element(at, i);
-            strncat(here.path.text, complaint.path.text, sizeof here.path.text - strlen(here.path.text) - 1);
-            return refuse(&here, complaint.text);
+        if (!add_service(config, object, element(at, i))) {
+            return false;
         }
-        char *text = must(json_dumps(object, JSON_COMPACT | JSON_SORT_KEYS));
-        lists_add_word(&config->services, text);
-        free(text);
     }
     return true;
 }
@@ -294,6 +301,15 @@ static bool set_object(struct config *config, const json_t *object, const struct
             i++;
         }
         struct place here = member(at, key);
+        if (strcasecmp(key, "service") == 0) { /* as in Consul's files */
+            if (!add_service(config, value, here)) {
+                return false;
+            }
+            continue;
+        }
+        if (strcasecmp(key, "check") == 0 || strcasecmp(key, "checks") == 0) {
+            return refuse(&here, "'check' and 'checks' belong into a service: hearsay has no checks of nodes");
+        }
         if (i == config_field_count) {
             return refuse_key(&here, key);
         }

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * See definition.h. Unknown keys are refused, with the one that was probably meant: a check that is silently left out is found in the worst
- * of moments.
+ * See definition.h. This file reads the values; definition_keys.c knows the keys.
  */
 #include "agent/config/definition.h"
 
 #include "agent/config/config.h"
 #include "agent/config/target.h"
+#include "common/address.h"
+#include "core/base/bytes.h"
 
 #include <hearsay/hearsay_uv.h>
 
@@ -15,7 +16,10 @@
 #define SPAN_MIN_MS 100
 #define HOUR_MS INT64_C(3600000)
 #define COMMAND_BYTES_MAX 4096
-#define DEREGISTER "deregister_critical_service_after"
+#define DEREGISTER DEFINITION_DEREGISTER
+#define CHECK_NAME_MAX 255
+#define REQUEST_BYTES_MAX 16384 /* headers and body of a check */
+#define WORD "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
 const char *definition_kind_word(enum check_kind kind)
 {
@@ -23,70 +27,15 @@ const char *definition_kind_word(enum check_kind kind)
     return words[kind];
 }
 
-/* About a member, or with "" about the object itself. */
-static bool __attribute__((format(printf, 3, 4))) complain(struct complaint *c, const char *key, const char *format, ...)
-{
-    va_list list;
-    va_start(list, format);
-    vsnprintf(c->text, sizeof c->text, format, list);
-    va_end(list);
-    c->path.text[0] = '\0';
-    if (key[0] != '\0') {
-        document_down(&c->path, key);
-    }
-    return false;
-}
-
-/* NULL also for null, which templates write for what they do not know. */
-static const json_t *member(const json_t *object, const char *key)
-{
-    const json_t *value = json_object_get(object, key);
-    return json_is_null(value) ? NULL : value;
-}
-
-static bool unknown_key(struct complaint *c, const char *key, const char *const *known)
-{
-    const char *nearest = NULL;
-    uint32_t best = UINT32_MAX;
-    for (; *known != NULL; known++) {
-        if (text_is_nearer(key, *known, &best)) {
-            nearest = *known;
-        }
-    }
-    return nearest == NULL ? complain(c, key, "unknown key '%s' of a service", key)
-                           : complain(c, key, "unknown key '%s' of a service; did you mean '%s'?", key, nearest);
-}
-
-static bool is_known(const char *key, const char *const *known)
-{
-    while (*known != NULL && strcmp(*known, key) != 0) {
-        known++;
-    }
-    return *known != NULL;
-}
-
-static bool all_known(const json_t *object, const char *const *known, struct complaint *c)
-{
-    const char *key;
-    json_t *value;
-    json_object_foreach((json_t *)object, key, value)
-    {
-        if (!is_known(key, known)) {
-            return unknown_key(c, key, known);
-        }
-    }
-    return true;
-}
-
 /* Absent: *out stays. */
 static bool read_text(const json_t *object, const char *key, char **out, struct complaint *c)
 {
-    const json_t *value = member(object, key);
+    const json_t *value = json_object_get(object, key);
     if (value == NULL) {
         return true;
     }
     if (!json_is_string(value)) {
-        return complain(c, key, "'%s' must be a string", key);
+        return definition_complain(c, key, "'%s' must be a string", key);
     }
     free(*out);
     *out = must(strdup(json_string_value(value)));
@@ -95,13 +44,13 @@ static bool read_text(const json_t *object, const char *key, char **out, struct 
 
 static bool read_count(const json_t *object, const char *key, uint64_t least, uint64_t most, uint64_t *out, struct complaint *c)
 {
-    const json_t *value = member(object, key);
+    const json_t *value = json_object_get(object, key);
     if (value == NULL) {
         return true;
     }
     json_int_t number;
     if (!document_whole(value, &number) || number < 0 || (uint64_t)number < least || (uint64_t)number > most) {
-        return complain(c, key, "'%s' must be a whole number from %llu to %llu", key, (unsigned long long)least, (unsigned long long)most);
+        return definition_complain(c, key, "'%s' must be a whole number from %llu to %llu", key, (unsigned long long)least, (unsigned long long)most);
     }
     *out = (uint64_t)number;
     return true;
@@ -109,13 +58,13 @@ static bool read_count(const json_t *object, const char *key, uint64_t least, ui
 
 static bool read_span(const json_t *object, const char *key, uint64_t *out, struct complaint *c)
 {
-    const json_t *value = member(object, key);
+    const json_t *value = json_object_get(object, key);
     int64_t ms, hours = strcmp(key, DEREGISTER) == 0 ? 365 * 24 : 24;
     if (value == NULL) {
         return true;
     }
     if (!json_is_string(value) || !span_read(json_string_value(value), SPAN_UNIT_NEEDED, &ms) || ms < SPAN_MIN_MS || ms > hours * HOUR_MS) {
-        return complain(c, key, "'%s' must be a time span from 100ms to %dh, such as \"10s\"", key, (int)hours);
+        return definition_complain(c, key, "'%s' must be a time span from 100ms to %dh, such as \"10s\"", key, (int)hours);
     }
     *out = (uint64_t)ms;
     return true;
@@ -123,7 +72,7 @@ static bool read_span(const json_t *object, const char *key, uint64_t *out, stru
 
 static bool read_state(const json_t *object, const char *key, enum hearsay_service_state *out, struct complaint *c)
 {
-    const json_t *value = member(object, key);
+    const json_t *value = json_object_get(object, key);
     if (value == NULL) {
         return true;
     }
@@ -134,27 +83,103 @@ static bool read_state(const json_t *object, const char *key, enum hearsay_servi
             return true;
         }
     }
-    return complain(c, key, "'%s' must be passing, warning or critical", key);
+    return definition_complain(c, key, "'%s' must be passing, warning or critical", key);
 }
 
 /* ---- checks ------------------------------------------------------------------------------------------------------------------- */
 
-static const char *const check_keys[] = {
-    "name", "script", "tcp", "http", "ttl", "interval", "timeout", "success_threshold", "failure_threshold", "initial", DEREGISTER, NULL};
+static bool read_switch(const json_t *object, const char *key, bool *out, struct complaint *c)
+{
+    const json_t *value = json_object_get(object, key);
+    *out = json_is_true(value);
+    return value == NULL || json_is_boolean(value) || definition_complain(c, key, "'%s' must be true or false", key);
+}
+
+static bool is_word(const char *text)
+{
+    return text[0] != '\0' && strspn(text, WORD) == strlen(text);
+}
+
+/* Turns "args" into a "script" in which the shell interprets nothing. */
+static bool read_args(json_t *object, struct complaint *c)
+{
+    json_t *args = json_object_get(object, "args"), *word;
+    struct text script = {0};
+    size_t i;
+    bool is_fine = json_array_size(args) > 0 && json_object_get(object, "script") == NULL;
+    json_array_foreach(args, i, word)
+    {
+        is_fine = is_fine && json_is_string(word);
+        text_puts(&script, i == 0 ? "exec '" : " '");
+        for (const char *at = is_fine ? json_string_value(word) : ""; *at != '\0'; at++) {
+            text_put(&script, *at == '\'' ? "'\\''" : at, *at == '\'' ? 4 : 1);
+        }
+        text_puts(&script, "'");
+    }
+    if (is_fine) {
+        json_object_set_new(object, "script", json_string(script.data));
+    }
+    text_deinit(&script);
+    return args == NULL || is_fine || definition_complain(c, "args", "'args' must be an array of strings, and stands in the place of 'script'");
+}
+
+static bool add_header(struct check_definition *check, const char *name, const json_t *value, size_t *bytes)
+{
+    const char *text = json_string_value(value);
+    struct text line = {0};
+    if (text == NULL || !is_word(name) || strpbrk(text, "\r\n") != NULL) {
+        return false;
+    }
+    text_printf(&line, text[0] == '\0' ? "%s;%s" : "%s: %s", name, text); /* as libcurl wants them */
+    lists_add_word(&check->headers, line.data);
+    *bytes += line.size;
+    text_deinit(&line);
+    return true;
+}
+
+static bool read_request(struct check_definition *check, const json_t *object, struct complaint *c)
+{
+    json_t *headers = json_object_get(object, "header"), *values;
+    const char *name;
+    if (!read_text(object, "method", &check->method, c) || !read_text(object, "body", &check->body, c) ||
+        !read_text(object, "tls_server_name", &check->tls_server_name, c) ||
+        !read_switch(object, "tls_skip_verify", &check->skips_verify, c) || !read_switch(object, "disable_redirects", &check->stays, c)) {
+        return false;
+    }
+    size_t bytes = check->body == NULL ? 0 : strlen(check->body);
+    bool is_fine = headers == NULL || json_is_object(headers);
+    json_object_foreach(headers, name, values)
+    {
+        is_fine = is_fine && (json_is_array(values) || add_header(check, name, values, &bytes));
+        for (size_t i = 0; i < json_array_size(values); i++) {
+            is_fine = is_fine && add_header(check, name, json_array_get(values, i), &bytes);
+        }
+    }
+    if (!is_fine) {
+        return definition_complain(c, "header", "'header' must be an object whose values are one line of text each, or arrays of such");
+    }
+    if (check->method != NULL && !is_word(check->method)) {
+        return definition_complain(c, "method", "'method' must be a word such as GET or POST");
+    }
+    if (check->tls_server_name != NULL && !is_word(check->tls_server_name)) {
+        return definition_complain(c, "tls_server_name", "'tls_server_name' must be a host name");
+    }
+    return bytes <= REQUEST_BYTES_MAX || definition_complain(c, "", "'header' and 'body' have more than %d bytes", REQUEST_BYTES_MAX);
+}
 
 /* What is checked: exactly one of the four. */
 static bool read_kind(struct check_definition *check, const json_t *object, struct complaint *c)
 {
     int found = 0;
     for (int kind = CHECK_SCRIPT; kind <= CHECK_TTL; kind++) {
-        if (member(object, definition_kind_word((enum check_kind)kind)) != NULL) {
+        if (json_object_get(object, definition_kind_word((enum check_kind)kind)) != NULL) {
             check->kind = (enum check_kind)kind;
             found++;
         }
     }
     const char *word = definition_kind_word(check->kind);
     if (found != 1) {
-        return complain(c, "", "a check must have exactly one of script, tcp, http and ttl");
+        return definition_complain(c, "", "a check must have exactly one of script, tcp, http and ttl");
     }
     if (check->kind == CHECK_TTL) {
         return read_span(object, word, &check->interval_ms, c);
@@ -164,29 +189,28 @@ static bool read_kind(struct check_definition *check, const json_t *object, stru
     }
     if (check->kind == CHECK_SCRIPT) {
         size_t size = strlen(check->target);
-        return size > 0 && size <= COMMAND_BYTES_MAX ? true : complain(c, word, "'script' must have 1 to %d bytes", COMMAND_BYTES_MAX);
+        return size > 0 && size <= COMMAND_BYTES_MAX ? true : definition_complain(c, word, "'script' must have 1 to %d bytes", COMMAND_BYTES_MAX);
     }
     struct target target;
     char what[200];
-    return target_read(&target, check->kind, check->target, what, sizeof what) ? true : complain(c, word, "%s", what);
+    return target_read(&target, check->kind, check->target, what, sizeof what) ? true : definition_complain(c, word, "%s", what);
 }
 
-static bool read_check(struct check_definition *check, const json_t *object, struct complaint *c)
+static bool read_check(struct check_definition *check, json_t *object, struct complaint *c)
 {
     uint64_t successes = 1, failures = 1;
     *check = (struct check_definition){.interval_ms = INTERVAL_MS, .timeout_ms = TIMEOUT_MS, .initial = HEARSAY_SERVICE_CRITICAL};
-    if (!json_is_object(object)) {
-        return complain(c, "", "'checks' must be an array of objects");
-    }
-    if (!all_known(object, check_keys, c) || !read_kind(check, object, c)) {
+    if (!read_args(object, c) || !read_kind(check, object, c) || !read_request(check, object, c) ||
+        !read_text(object, "id", &check->id, c) || !read_text(object, "notes", &check->notes, c)) {
         return false;
     }
-    if (check->kind == CHECK_TTL && (member(object, "interval") != NULL || member(object, "timeout") != NULL)) {
-        return complain(c, "ttl", "a check with a ttl has neither interval nor timeout");
+    if (check->kind == CHECK_TTL && (json_object_get(object, "interval") != NULL || json_object_get(object, "timeout") != NULL)) {
+        return definition_complain(c, "ttl", "a check with a ttl has neither interval nor timeout");
     }
     bool is_read = read_text(object, "name", &check->name, c) && read_span(object, "interval", &check->interval_ms, c) &&
                    read_span(object, "timeout", &check->timeout_ms, c) && read_count(object, "success_threshold", 1, 1000, &successes, c) &&
                    read_count(object, "failure_threshold", 1, 1000, &failures, c) && read_state(object, "initial", &check->initial, c);
+    check->has_name = check->name != NULL;
     check->successes = (uint32_t)successes;
     check->failures = (uint32_t)failures;
     return is_read && read_span(object, DEREGISTER, &check->deregister_ms, c);
@@ -202,7 +226,16 @@ static void digest_check(const struct definition *d, size_t at)
     text_puts(&all, check->name == NULL ? "" : check->name);
     text_put(&all, "", 1);
     text_puts(&all, check->target == NULL ? "" : check->target);
-    check->digest = UINT64_C(14695981039346656037);
+    const char *request[] = {check->method, check->body, check->tls_server_name, check->skips_verify ? "" : NULL, check->stays ? "" : NULL};
+    for (size_t i = 0; i < sizeof request / sizeof request[0]; i++) {
+        if (request[i] != NULL) {
+            text_printf(&all, "\n%zu %s", i, request[i]);
+        }
+    }
+    for (size_t i = 0; i < check->headers.count; i++) { /* in any order, because stored definitions have sorted keys */
+        check->digest += bytes_hash(bytes_of_string(check->headers.at[i]), 0);
+    }
+    check->digest += UINT64_C(14695981039346656037);
     for (size_t i = 0; i < all.size; i++) {
         check->digest = (check->digest ^ (uint8_t)all.data[i]) * UINT64_C(1099511628211);
     }
@@ -212,14 +245,20 @@ static void digest_check(const struct definition *d, size_t at)
     text_deinit(&all);
 }
 
+/* Checks with different ids may share a name. */
 static bool is_check_name(const struct definition *d, size_t count, const char *name)
 {
+    const char *id = d->checks[count].id;
     for (size_t i = 0; i < count; i++) {
-        if (strcmp(d->checks[i].name, name) == 0) {
+        bool has_ids = id != NULL && d->checks[i].id != NULL;
+        if (has_ids && strcmp(d->checks[i].id, id) == 0) {
+            return false;
+        }
+        if (strcmp(d->checks[i].name, name) == 0 && !(has_ids && d->checks[count].has_name)) {
             return false;
         }
     }
-    return name[0] != '\0' && strlen(name) <= 63;
+    return strlen(name) <= CHECK_NAME_MAX && (id == NULL || strlen(id) <= CHECK_NAME_MAX);
 }
 
 /* Without a name it is called by its kind, and a number when there are more of them. */
@@ -227,69 +266,80 @@ static bool name_check(const struct definition *d, size_t at, struct complaint *
 {
     struct check_definition *check = &d->checks[at];
     digest_check(d, at);
-    for (unsigned number = 1; check->name == NULL; number++) {
+    for (unsigned number = 1; check->name == NULL && number <= DEFINITION_CHECKS_MAX; number++) {
         char name[80];
         snprintf(name, sizeof name, number == 1 ? "%s" : "%s-%u", definition_kind_word(check->kind), number);
         check->name = is_check_name(d, at, name) ? must(strdup(name)) : NULL;
     }
-    return is_check_name(d, at, check->name) ? true : complain(c, "", "each check needs a name of its own, of 1 to 63 bytes");
+    return (check->name != NULL && is_check_name(d, at, check->name)) ||
+           definition_complain(c, "", "each check needs a name of its own, or an id of its own, of at most %d bytes", CHECK_NAME_MAX);
 }
 
-static bool read_checks(struct definition *d, const json_t *object, struct complaint *c)
+static bool add_check(struct definition *d, const json_t *object, struct text *ignored, struct complaint *c)
 {
-    const json_t *list = member(object, "checks");
+    if (!json_is_object(object)) {
+        return definition_complain(c, "", "a check must be a JSON object");
+    }
+    json_t *ours = definition_check_keys(object, ignored, c);
+    size_t at = d->check_count++;
+    bool is_read = ours != NULL && read_check(&d->checks[at], ours, c) && name_check(d, at, c);
+    json_decref(ours);
+    return is_read;
+}
+
+static bool read_checks(struct definition *d, const json_t *object, struct text *ignored, struct complaint *c)
+{
+    const json_t *list = json_object_get(object, "checks"), *single = json_object_get(object, "check");
     uint64_t deregister_ms = 0; /* of the service: for all its checks */
     if (!read_span(object, DEREGISTER, &deregister_ms, c)) {
         return false;
     }
-    if (list == NULL) {
-        return true;
-    }
-    if (!json_is_array(list) || json_array_size(list) > DEFINITION_CHECKS_MAX) {
-        return complain(c, "checks", "'checks' must be an array of at most %d objects", DEFINITION_CHECKS_MAX);
+    if (list != NULL && (!json_is_array(list) || json_array_size(list) + (single != NULL) > DEFINITION_CHECKS_MAX)) {
+        return definition_complain(c, "checks", "'checks' must be an array of at most %d objects", DEFINITION_CHECKS_MAX);
     }
     d->checks = must(calloc(json_array_size(list) + 1, sizeof *d->checks));
+    if (single != NULL && !add_check(d, single, ignored, c)) {
+        document_under(&c->path, "check");
+        return false;
+    }
     for (size_t i = 0; i < json_array_size(list); i++) {
-        d->check_count++;
-        if (!read_check(&d->checks[i], json_array_get(list, i), c) || !name_check(d, i, c)) {
+        if (!add_check(d, json_array_get(list, i), ignored, c)) {
             char index[24];
             snprintf(index, sizeof index, "%zu", i);
             document_under(&c->path, index);
             document_under(&c->path, "checks");
             return false;
         }
-        if (d->checks[i].deregister_ms == 0) {
-            d->checks[i].deregister_ms = deregister_ms;
-        }
+    }
+    for (size_t i = 0; i < d->check_count; i++) {
+        d->checks[i].deregister_ms = d->checks[i].deregister_ms == 0 ? deregister_ms : d->checks[i].deregister_ms;
     }
     return true;
 }
 
 /* ---- the service ---------------------------------------------------------------------------------------------------------------- */
 
-static const char *const service_keys[] = {"name", "id", "address", "port", "tags", "meta", "checks", DEREGISTER, NULL};
-
 static bool read_lists(struct definition *d, const json_t *object, struct complaint *c)
 {
-    const json_t *tags = member(object, "tags"), *meta = member(object, "meta");
+    const json_t *tags = json_object_get(object, "tags"), *meta = json_object_get(object, "meta");
     const char *key;
     json_t *value;
     size_t i;
     if ((tags != NULL && !json_is_array(tags)) || (meta != NULL && !json_is_object(meta))) {
-        return complain(c, tags != NULL && !json_is_array(tags) ? "tags" : "meta",
+        return definition_complain(c, tags != NULL && !json_is_array(tags) ? "tags" : "meta",
                         "'tags' must be an array of strings, 'meta' an object of strings");
     }
     json_array_foreach((json_t *)tags, i, value)
     {
         if (!json_is_string(value)) {
-            return complain(c, "tags", "'tags' must be an array of strings");
+            return definition_complain(c, "tags", "'tags' must be an array of strings");
         }
         lists_add_word(&d->tags, json_string_value(value));
     }
     json_object_foreach((json_t *)meta, key, value)
     {
         if (!json_is_string(value)) {
-            complain(c, key, "'%s' in 'meta' must be a string", key);
+            definition_complain(c, key, "'%s' in 'meta' must be a string", key);
             document_under(&c->path, "meta");
             return false;
         }
@@ -298,58 +348,85 @@ static bool read_lists(struct definition *d, const json_t *object, struct compla
     return true;
 }
 
-static bool read_address(struct definition *d, const json_t *object, struct complaint *c)
+static bool is_host_name(const char *text)
 {
-    char *text = NULL;
-    uint64_t port = 0;
-    bool is_read = read_text(object, "address", &text, c) && read_count(object, "port", 0, 65535, &port, c);
-    if (is_read && text != NULL && text[0] != '\0' && (!hearsay_address_parse(text, 0, &d->address) || d->address.port != 0)) {
-        is_read =
-            complain(c, "address", "'address' must be a numeric address without a port, such as 10.0.0.5; without one it is the node's");
-    }
-    d->address.port = (uint16_t)port;
-    free(text);
-    return is_read;
+    return is_word(text) && strlen(text) < TARGET_HOST_MAX && strspn(text, "0123456789.") < strlen(text) && text[0] != '.' &&
+           strstr(text, "..") == NULL;
 }
 
-bool definition_read(struct definition *d, const json_t *object, struct complaint *c)
+static bool read_address(struct definition *d, const json_t *object, struct complaint *c)
 {
-    *d = (struct definition){.name = NULL};
-    *c = (struct complaint){.text = ""};
-    if (!json_is_object(object)) {
-        return complain(c, "", "a service must be a JSON object");
+    uint64_t port = 0;
+    if (!read_text(object, "address", &d->host, c) || !read_count(object, "port", 0, 65535, &port, c)) {
+        return false;
     }
-    if (!all_known(object, service_keys, c) || !read_text(object, "name", &d->name, c) || !read_text(object, "id", &d->id, c)) {
+    if (d->host != NULL && hearsay_address_parse(d->host, 0, &d->address) && d->address.port == 0) {
+        d->address.size = address_is_any(&d->address) ? 0 : d->address.size; /* it listens everywhere: others find it at its node */
+        free(d->host);
+        d->host = NULL;
+    } else if (d->host != NULL && !is_host_name(d->host)) {
+        return definition_complain(c, "address", "'address' must be an IP address or a host name without a port; without one it is the node's");
+    }
+    d->address.port = (uint16_t)port;
+    return true;
+}
+
+static bool read_service(struct definition *d, const json_t *object, struct text *ignored, struct complaint *c)
+{
+    if (!read_text(object, "name", &d->name, c) || !read_text(object, "id", &d->id, c)) {
         return false;
     }
     if (d->name == NULL) {
-        return complain(c, "", "a service needs a 'name'");
+        return definition_complain(c, "", "a service needs a 'name'");
     }
     d->id = d->id == NULL ? must(strdup(d->name)) : d->id;
-    if (!read_address(d, object, c) || !read_lists(d, object, c) || !read_checks(d, object, c)) {
+    if (!read_address(d, object, c) || !read_lists(d, object, c) || !read_checks(d, object, ignored, c)) {
         return false;
     }
     struct hearsay_service_definition service = definition_service(d);
     uint8_t room[HEARSAY_SERVICE_VALUE_MAX];
     const char *problem = hearsay_service_problem(&service);
     if (problem != NULL) {
-        return complain(c, "name", "service '%s': %s", d->name, problem);
+        return definition_complain(c, "name", "service '%s': %s", d->name, problem);
     }
     memset(room, ' ', 512);
     service.output = (struct hearsay_bytes){room, 512}; /* there must be room for the longest */
     uint8_t value[HEARSAY_SERVICE_VALUE_MAX];
-    return hearsay_service_value(&service, value) > 0 ? true : complain(c, "name", "service '%s': tags and meta are too long", d->name);
+    size_t size = hearsay_service_value(&service, value), for_host = d->host == NULL ? 0 : strlen(d->host) + 128; /* and the detail */
+    return (size > 0 && size + for_host <= sizeof value) ||
+           definition_complain(c, "name", "service '%s': tags and meta are too long: together they may have about 3,400 bytes", d->name);
+}
+
+bool definition_read(struct definition *d, const json_t *object, struct complaint *c)
+{
+    struct text ignored = {0};
+    *d = (struct definition){.name = NULL};
+    *c = (struct complaint){.text = ""};
+    if (!json_is_object(object)) {
+        return definition_complain(c, "", "a service must be a JSON object");
+    }
+    json_t *ours = definition_service_keys(object, &ignored, c);
+    bool is_read = ours != NULL && read_service(d, ours, &ignored, c);
+    json_decref(ours);
+    d->ignored = ignored.data;
+    return is_read;
 }
 
 void definition_free(struct definition *d)
 {
     for (size_t i = 0; i < d->check_count; i++) {
-        free(d->checks[i].name);
-        free(d->checks[i].target);
+        struct check_definition *check = &d->checks[i];
+        char *texts[] = {check->name, check->id, check->notes, check->target, check->method, check->body, check->tls_server_name};
+        for (size_t k = 0; k < sizeof texts / sizeof texts[0]; k++) {
+            free(texts[k]);
+        }
+        lists_free_words(&check->headers);
     }
     free(d->checks);
     free(d->name);
     free(d->id);
+    free(d->host);
+    free(d->ignored);
     lists_free_words(&d->tags);
     lists_free_tags(&d->meta);
     *d = (struct definition){.name = NULL};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * What a service is, as people and programs define it: a JSON object in the configuration, or in a request. It knows the form and its
- * limits, not what becomes of it (registry.h) nor how checks are run (checks.h).
+ * limits, not what becomes of it (registry.h) nor how checks are run (checks.h). It takes Consul's spellings too.
  *
  *     {"name": "web", "port": 80, "tags": ["v1"], "checks": [{"http": "http://127.0.0.1:80/health", "interval": "5s"}]}
  */
@@ -20,7 +20,12 @@ enum check_kind { CHECK_SCRIPT, CHECK_TCP, CHECK_HTTP, CHECK_TTL };
 struct check_definition {
     enum check_kind kind;
     char *name;
-    char *target;         /* a command for the shell, "host:port", "http://host:port/path"; NULL of a heartbeat */
+    bool has_name;        /* or it is named after its kind */
+    char *id, *notes;     /* for Consul's API; may be NULL */
+    char *target;         /* a command for the shell, "host:port", or a URL; NULL of a heartbeat */
+    char *method, *body, *tls_server_name; /* of HTTP; may be NULL */
+    struct words headers;                  /* "Name: value" */
+    bool skips_verify, stays;              /* it takes any certificate; it follows no redirect */
     uint64_t interval_ms; /* of a heartbeat: how long one lasts */
     uint64_t timeout_ms;
     uint32_t successes, failures; /* so many in a row before the state changes */
@@ -31,6 +36,8 @@ struct check_definition {
 
 struct definition {
     char *name, *id;
+    char *host;    /* NULL unless its address is a name */
+    char *ignored; /* keys of Consul's that have no effect; NULL = none */
     struct hearsay_address address;
     struct words tags;
     struct taglist meta;
@@ -51,5 +58,13 @@ void definition_free(struct definition *d);
 struct hearsay_service_definition definition_service(const struct definition *d);
 /* "script", "tcp", "http", "ttl". */
 const char *definition_kind_word(enum check_kind kind);
+
+/* Between definition.c and definition_keys.c. */
+#define DEFINITION_DEREGISTER "deregister_critical_service_after"
+/* About a member, or with "" about the object itself. Returns false. */
+bool definition_complain(struct complaint *c, const char *key, const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* A new object with our spellings and without empty values, or NULL with a complaint. Appends keys that have no effect to ignored. */
+json_t *definition_service_keys(const json_t *object, struct text *ignored, struct complaint *c);
+json_t *definition_check_keys(const json_t *object, struct text *ignored, struct complaint *c);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * What a check of the network looks at, as people write it: "host:port", or "http://host[:port][/path]". Names are not resolved here.
+ * What a check of the network looks at, as people write it: "host:port", or a URL of HTTP or HTTPS. Names are not resolved here.
  */
 #ifndef HEARSAY_AGENT_TARGET_H
 #define HEARSAY_AGENT_TARGET_H
@@ -10,8 +10,10 @@
 #define TARGET_HOST_MAX 255
 
 struct target {
-    char host[TARGET_HOST_MAX + 1], path[1024]; /* the path of HTTP only */
+    char host[TARGET_HOST_MAX + 1];
     uint16_t port;
+    bool is_tls;
+    size_t host_at, host_end; /* where host and port stand in a URL */
 };
 
 /* False with a sentence in error. */

@@ -88,8 +88,10 @@ static bool open_responder(struct dns *dns, const struct dns_settings *settings,
     return is_name;
 }
 
-bool dns_check(const char *address, const char *domain, char *error, size_t size)
+bool dns_check(const struct dns_settings *settings, char *error, size_t size)
 {
+    const char *address = settings->address, *domain = settings->domain;
+    struct dns_clients clients;
     struct hearsay_address bound;
     struct dns_name name;
     if (address != NULL && (!dns_name_parse(&name, domain) || name.size == 1)) {
@@ -97,7 +99,9 @@ bool dns_check(const char *address, const char *domain, char *error, size_t size
                  domain);
         return false;
     }
-    return address == NULL || read_address(address, &bound, error, size);
+    bool has_networks = dns_clients_init(&clients, &settings->trusted, error, size);
+    dns_clients_deinit(&clients);
+    return has_networks && (address == NULL || read_address(address, &bound, error, size));
 }
 
 bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struct dns_settings *settings, char *error, size_t size)
@@ -107,10 +111,10 @@ bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struc
     if (settings->address == NULL) {
         return true;
     }
-    if (!dns_check(settings->address, settings->domain, error, size) || !read_address(settings->address, &dns->bound, error, size)) {
+    if (!dns_check(settings, error, size) || !read_address(settings->address, &dns->bound, error, size)) {
         return false;
     }
-    if (!open_responder(dns, settings, error, size)) {
+    if (!dns_clients_init(&dns->clients, &settings->trusted, error, size) || !open_responder(dns, settings, error, size)) {
         dns_deinit(dns);
         return false;
     }
@@ -147,6 +151,7 @@ void dns_close(struct dns *dns)
 void dns_deinit(struct dns *dns)
 {
     dns_zone_deinit(dns);
+    dns_clients_deinit(&dns->clients);
     if (dns->responder != NULL) {
         explicit_bzero(&dns->responder->secret, sizeof dns->responder->secret);
     }

@@ -8,6 +8,7 @@
 
 #include "agent/agent.h"
 
+#include "agent/dns/clients.h"
 #include "agent/dns/responder.h"
 
 #include <hearsay/services.h>
@@ -25,6 +26,7 @@ struct dns_settings {
     const char *address; /* NULL = no DNS; "127.0.0.1:8600", or ":8600" for this machine only */
     const char *domain;  /* "hearsay." */
     int64_t ttl_ms;
+    struct words trusted; /* networks */
 };
 
 /* Names of members that have capital letters or dots: DNS forgets case, the node does not; and resolvers may ask for their last part alone. */
@@ -38,6 +40,7 @@ struct dns {
     struct agent *agent;
     struct responder *responder; /* NULL = DNS is off */
     struct dns_special special;
+    struct dns_clients clients;
     struct hearsay_address bound;
     uv_poll_t udp;
     int udp_socket;
@@ -57,7 +60,7 @@ struct dns {
 /* Listens, if an address is set. What settings point to is copied. */
 bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struct dns_settings *settings, char *error, size_t size);
 /* Checks the settings without listening. */
-bool dns_check(const char *address, const char *domain, char *error, size_t size);
+bool dns_check(const struct dns_settings *settings, char *error, size_t size);
 /* Somebody came or went. */
 void dns_event(struct dns *dns, const struct hearsay_event *event);
 /* Stops at once; the loop must run once more. */

@@ -163,17 +163,35 @@ static bool has_tag_below(void *context, struct hearsay_bytes name, struct hears
     return search.is_found;
 }
 
+static bool lacks_nodes(void *context)
+{
+    const struct agent *agent = ((const struct dns *)context)->agent;
+    return agent->is_seeking || agent->is_rejoining;
+}
+
 static bool is_incomplete(void *context)
 {
     const struct agent *agent = ((const struct dns *)context)->agent;
-    enum hearsay_completeness completeness = hearsay_store_completeness(agent->node);
-    return agent->is_seeking || completeness == HEARSAY_STORE_CHECKING || completeness == HEARSAY_STORE_LACKING;
+    return lacks_nodes(context) || hearsay_store_completeness(agent->node) != HEARSAY_STORE_COMPLETE;
+}
+
+static const char *node_at(void *context, const struct hearsay_address *address, size_t *position)
+{
+    const struct dns *dns = context;
+    struct hearsay_member member;
+    while (hearsay_next_member(dns->agent->node, position, &member)) {
+        if ((member.status == HEARSAY_ALIVE || member.status == HEARSAY_SUSPECT) && address_same_host(&member.address, address)) {
+            return member.name;
+        }
+    }
+    return NULL;
 }
 
 struct dns_zone dns_zone_of(struct dns *dns)
 {
     return (struct dns_zone){.context = dns, .self = dns->agent->name, .service = show_service, .node = find_node,
-                             .has_node_below = has_node_below, .has_tag_below = has_tag_below, .is_incomplete = is_incomplete};
+                             .has_node_below = has_node_below, .has_tag_below = has_tag_below, .is_incomplete = is_incomplete,
+                             .lacks_nodes = lacks_nodes, .node_at = node_at};
 }
 
 struct hearsay_bytes dns_answer(struct dns *dns, struct hearsay_bytes question, const struct sockaddr *from, bool is_stream)
@@ -181,10 +199,13 @@ struct hearsay_bytes dns_answer(struct dns *dns, struct hearsay_bytes question, 
     const struct agent *agent = dns->agent;
     struct responder_asker asker = {.is_stream = is_stream};
     address_from_system(from, &asker.address);
-    asker.is_local = address_is_loopback(&asker.address);
-    uint64_t begun = turn_clock();
+    asker.is_local = dns_clients_trust(&dns->clients, &asker.address);
+    uint64_t begun = turn_clock(), unproven = dns->responder->counters.unproven;
     struct hearsay_bytes answer = responder_answer(dns->responder, question, &asker, (uint32_t)(agent_unix_ms(agent) / 1000),
                                                    dns->room + DNS_QUESTION_BYTES, UINT16_MAX);
+    if (!asker.is_local && answer.size > 0 && (dns->responder->was_proven || dns->responder->counters.unproven != unproven)) {
+        dns_clients_note(&dns->clients, &asker.address, dns->responder->was_proven, uv_now(agent->loop));
+    }
     turn_clock_check(begun);
     return answer;
 }

@@ -161,7 +161,9 @@ static void answer_node(struct reply *reply, struct hearsay_bytes name)
         answer_address(reply, &address);
     } else if (presence == DNS_UNKNOWN) {
         const struct dns_zone *zone = &reply->r->zone;
-        reply->code = zone->has_node_below != NULL && zone->has_node_below(zone->context, name) ? DNS_NOERROR : DNS_NXDOMAIN;
+        reply->code = zone->lacks_nodes != NULL && zone->lacks_nodes(zone->context)                ? DNS_SERVFAIL
+                      : zone->has_node_below != NULL && zone->has_node_below(zone->context, name) ? DNS_NOERROR
+                                                                                                  : DNS_NXDOMAIN;
     }
 }
 
@@ -306,6 +308,59 @@ static void find(struct reply *reply, size_t rest)
     }
 }
 
+static int decimal_of(struct hearsay_bytes label)
+{
+    int number = label.size > 3 || (label.size > 1 && label.data[0] == '0') ? 256 : 0;
+    for (size_t i = 0; i < label.size && number < 256; i++) {
+        number = label.data[i] >= '0' && label.data[i] <= '9' ? 10 * number + label.data[i] - '0' : 256;
+    }
+    return number < 256 ? number : -1;
+}
+
+/* "1.0.0.127.in-addr.arpa.", or 32 hexadecimal digits before "ip6.arpa.". */
+static bool read_reverse(const struct dns_name *name, struct hearsay_address *address)
+{
+    struct dns_name zone;
+    struct hearsay_bytes label;
+    size_t rest, position = 0;
+    bool is_four = dns_name_parse(&zone, "in-addr.arpa") && dns_name_is_below(name, &zone, &rest);
+    if (!is_four && !(dns_name_parse(&zone, "ip6.arpa") && dns_name_is_below(name, &zone, &rest))) {
+        return false;
+    }
+    *address = (struct hearsay_address){.size = is_four ? 4 : 16};
+    for (int left = is_four ? 4 : 32; left-- > 0;) {
+        int part = position >= rest || !dns_name_next(name, &position, &label) ? -1
+                   : is_four                                                   ? decimal_of(label)
+                   : label.size == 1                                           ? hex_of(label.data[0])
+                                                                               : -1;
+        if (part < 0) {
+            return false;
+        }
+        address->bytes[is_four ? left : left / 2] |= (uint8_t)(is_four || left % 2 == 1 ? part : part << 4);
+    }
+    return position == rest;
+}
+
+/* Other addresses are refused and not denied, because somebody else may have names for them. */
+static void answer_reverse(struct reply *reply)
+{
+    const struct dns_zone *zone = &reply->r->zone;
+    struct hearsay_address address;
+    struct dns_name target;
+    const char *node;
+    bool is_reverse = zone->node_at != NULL && read_reverse(&reply->question.name, &address);
+    reply->code = DNS_REFUSED;
+    for (size_t position = 0; is_reverse && !reply->is_cut && (node = zone->node_at(zone->context, &address, &position)) != NULL;) {
+        struct dns_record record = {.name = &reply->question.name, .target = &target, .type = DNS_PTR};
+        reply->code = DNS_NOERROR;
+        reply->out.header.flags |= DNS_AA;
+        if ((reply->question.type == DNS_PTR || reply->question.type == DNS_ANY) &&
+            (node_name(reply->r, node, &target) || address_name(reply->r, &address, &target))) {
+            reply->is_cut = !put(reply, DNS_ANSWER, &record);
+        }
+    }
+}
+
 /* ---- messages ------------------------------------------------------------------------------------------------------------------- */
 
 /* Question and OPT; false when it is garbled. */
@@ -351,7 +406,7 @@ static void begin(struct reply *reply, struct hearsay_bytes asked, uint32_t now_
     struct responder *r = reply->r;
     struct hearsay_bytes cookie = reply->opt.cookie;
     reply->has_valid_cookie = cookie_is_valid(&r->secret, cookie, &reply->asker->address, now_s);
-    reply->is_proven = reply->asker->is_local || reply->asker->is_stream || reply->has_valid_cookie;
+    r->was_proven = reply->is_proven = reply->asker->is_local || reply->asker->is_stream || reply->has_valid_cookie;
     dns_write(&reply->out, room, limit_of(reply, asked.size, capacity), reply->header.id,
               (uint16_t)(DNS_QR | (reply->header.flags & (DNS_OPCODE | DNS_RD))));
     if (cookie.size > 0) {
@@ -429,9 +484,12 @@ static void decide(struct reply *reply)
         reply->code = reply->opt.cookie.size > 8 && !reply->has_valid_cookie ? DNS_BADCOOKIE : DNS_NOERROR;
         return;
     }
-    if ((q->class != DNS_IN && q->class != DNS_CLASS_ANY) || q->type == TYPE_AXFR || q->type == TYPE_IXFR || q->type == DNS_OPT ||
-        !dns_name_is_below(&q->name, &reply->r->domain, &rest)) {
+    if ((q->class != DNS_IN && q->class != DNS_CLASS_ANY) || q->type == TYPE_AXFR || q->type == TYPE_IXFR || q->type == DNS_OPT) {
         reply->code = DNS_REFUSED;
+        return;
+    }
+    if (!dns_name_is_below(&q->name, &reply->r->domain, &rest)) {
+        answer_reverse(reply);
         return;
     }
     reply->out.header.flags |= DNS_AA;

@@ -9,7 +9,9 @@
  *     n1.node             A, AAAA of a member that is there
  *     7f000001.addr       the address itself: what SRV names when an instance is not where its node is
  *
- * No amplification: over UDP, who is not local and has shown no cookie of ours gets at most as many bytes as it sent; else an empty answer
+ * Outside the domain it answers only PTR for the addresses of members.
+ *
+ * No amplification: over UDP, who is not trusted and has shown no cookie of ours gets at most as many bytes as it sent; else an empty answer
  * that says "truncated", so that it asks again by TCP, where it gets its cookie.
  */
 #ifndef HEARSAY_DNS_RESPONDER_H
@@ -29,7 +31,7 @@
     X(tcp, "questions by TCP")                                                                                                             \
     X(answered, "answers with records")                                                                                                    \
     X(empty, "answers without: the name exists, but has nothing of that type, or nothing healthy")                                         \
-    X(servfail, "unknown services while the store may lack entries")                                                                       \
+    X(servfail, "unknown names while the agent may lack members or entries")                                                                       \
     X(nxdomain, "names that do not exist")                                                                                                 \
     X(refused, "questions about other zones, or for a transfer of ours")                                                                   \
     X(garbled, "questions that could not be read")                                                                                         \
@@ -53,12 +55,13 @@ struct responder {
     struct responder_counters counters;
     struct dns_instance chosen[RESPONDER_INSTANCES]; /* of the question at hand */
     size_t chosen_count;
+    bool was_proven; /* the last asker's address is its own */
 };
 
 struct responder_asker {
     struct hearsay_address address;
     bool is_stream; /* TCP */
-    bool is_local;  /* of this machine: nobody forges its address */
+    bool is_local;  /* of this machine or a trusted network: nobody forges its address */
 };
 
 /* secret: 16 random bytes. False when domain is no name. */

@@ -37,8 +37,11 @@ struct dns_zone {
      * that service; without a service: may this be a tag of any? NULL = no. */
     bool (*has_node_below)(void *context, struct hearsay_bytes name);
     bool (*has_tag_below)(void *context, struct hearsay_bytes service, struct hearsay_bytes tag);
-    /* May there be services that the zone does not know yet? NULL = no. */
+    /* May there be services, or nodes, that the zone does not know yet? NULL = no. */
     bool (*is_incomplete)(void *context);
+    bool (*lacks_nodes)(void *context);
+    /* Iterates over the nodes that are there, at this address. Start with *position = 0. Returns a name, or NULL. May be NULL. */
+    const char *(*node_at)(void *context, const struct hearsay_address *address, size_t *position);
 };
 
 #endif

@@ -10,18 +10,21 @@
 #include <hearsay/types.h>
 #include <uv.h>
 
-#define HTTP_DOOR 7u /* changes when this header does */
-#define HTTP_ARGUMENTS 16
+#define HTTP_DOOR 8u /* changes when this header does */
+#define HTTP_ARGUMENTS 32
 #define HTTP_BODY_MAX (1u << 20)
+
+struct http_talk; /* one request, for as long as it lasts */
 
 /* Everything borrowed; lives until answer returns. */
 struct http_request {
     const char *method;    /* "GET", "PUT", … */
     const char *path;      /* percent-decoded, begins with '/' */
     const char *arguments[HTTP_ARGUMENTS]; /* "key=value", percent-decoded; ends with NULL when there are fewer */
-    const char *authorization, *host, *origin, *last_event_id, *accept; /* header fields; "" when absent */
+    const char *authorization, *consul_token, *host, *origin, *last_event_id, *accept; /* header fields; "" when absent */
     struct hearsay_bytes body;
     void **memory;         /* the agent's, for this request: NULL at first, kept from one try to the next and for the stream */
+    struct http_talk *talk; /* for wake, until forget */
     bool is_last_try;      /* its time to wait is over: an answer is due */
     const char *condition; /* name of a header field that makes the request conditional or partial; NULL = none */
 };
@@ -36,15 +39,17 @@ struct http_answer {
     const char *bytes;  /* instead of body: content that lives for ever */
     const char *cache;  /* Cache-Control; NULL = no-store */
     bool is_stream;     /* server-sent events follow until somebody hangs up */
-    bool has_index;     /* X-Hearsay-Index */
+    const char *index_field; /* name of the header field for index; NULL = none */
     uint64_t index;
-    uint32_t wait_ms;   /* not 0: nothing to say yet; ask again at the next wake, and at last after so long */
+    const char *const *fields; /* further names and values, static, up to a NULL; may be NULL */
+    uint32_t wait_ms;   /* not 0: nothing to say yet; ask again when it is woken, and at last after so long */
 };
 
 struct http_host {
     uv_loop_t *loop;
     const char *address;   /* numeric */
     int port;
+    unsigned connections;  /* beyond these, the one that has been idle longest has to go */
     const char *certificate, *key; /* PEM files; NULL = no TLS */
     void *context;
     void (*answer)(void *context, const struct http_request *request, struct http_answer *answer);
@@ -74,8 +79,8 @@ struct http_module {
     uint32_t door;
     /* Listens. NULL with a line in error. *port gets the port that was opened. */
     struct http *(*open)(const struct http_host *host, int *port, char *error, size_t size);
-    /* There may be something for streams and for those who wait. */
-    void (*wake)(struct http *http);
+    /* There may be something for this request or stream. It is asked on a later turn of the loop. */
+    void (*wake)(struct http_talk *talk);
     /* Stops at once; the loop must run once more. */
     void (*close)(struct http *http);
     /* NULL when there is none of that path. */

@@ -63,7 +63,7 @@ bool target_read(struct target *target, const char *raw)
             return false;
         }
     }
-    return decode(target->text, false);
+    return (next == NULL || next[1 + strspn(next + 1, "&")] == '\0') && decode(target->text, false); /* no argument is ignored */
 }
 
 void target_deinit(struct target *target)

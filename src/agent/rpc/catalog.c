@@ -13,7 +13,7 @@
 
 struct catalog_watch {
     struct catalog_watch *next;
-    uint64_t seq, told; /* the index */
+    uint64_t seq, told, digest; /* told: the index */
     struct text name, tag, node;
     bool is_healthy_only, is_unhealthy_only, is_fresh;
 };
@@ -269,9 +269,11 @@ static void tell(struct agent *agent, struct session *session, struct catalog_wa
     struct catalog_query query = {.name = text_bytes(&watch->name), .tag = text_bytes(&watch->tag), .is_healthy_only = watch->is_healthy_only,
                                   .node = text_bytes(&watch->node), .is_unhealthy_only = watch->is_unhealthy_only};
     uint64_t index = catalog_index(agent, query.name);
-    if (watch->is_fresh || index != watch->told) {
+    uint64_t digest = watch->is_fresh || index != watch->told ? catalog_digest(agent, &query) : watch->digest;
+    watch->told = index;
+    if (watch->is_fresh || digest != watch->digest) {
         watch->is_fresh = false;
-        watch->told = index;
+        watch->digest = digest;
         show(session, watch->seq, &query);
     }
 }

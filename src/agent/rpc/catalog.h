@@ -45,6 +45,8 @@ struct catalog_query {
 bool catalog_wants_instances(const struct catalog_query *query);
 /* {"index":…,"services":[…]}; the index grows with every change of what is asked for. */
 void catalog_json(const struct agent *agent, const struct catalog_query *query, struct text *out);
+/* Changes when that JSON does, apart from its index, distances and order. */
+uint64_t catalog_digest(const struct agent *agent, const struct catalog_query *query);
 /* The index that catalog_json would show. */
 uint64_t catalog_index(const struct agent *agent, struct hearsay_bytes name);
 

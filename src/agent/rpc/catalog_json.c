@@ -5,6 +5,7 @@
 #include "agent/rpc/catalog.h"
 
 #include "agent/rpc/kv_state.h"
+#include "agent/services/extras.h"
 #include "agent/services/instances.h"
 #include "core/base/bytes.h"
 #include "common/address.h"
@@ -32,12 +33,18 @@ static void put_tags(const struct hearsay_service *service, struct text *out)
     text_puts(out, "}");
 }
 
+static bool is_wanted(const struct catalog_query *query, const struct hearsay_service *service)
+{
+    return !(query->is_unhealthy_only && service->is_healthy) &&
+           (query->node.size == 0 || bytes_equal(query->node, bytes_of_string(service->node)));
+}
+
 static bool put_instance(void *context, const struct hearsay_service *service)
 {
     struct writing *w = context;
+    struct extras extras;
     char ip[46];
-    if ((w->query->is_unhealthy_only && service->is_healthy) ||
-        (w->query->node.size > 0 && !bytes_equal(w->query->node, bytes_of_string(service->node)))) {
+    if (!is_wanted(w->query, service)) {
         return true;
     }
     struct hearsay_service_detail detail = instances_detail(w->agent, service);
@@ -50,6 +57,8 @@ static bool put_instance(void *context, const struct hearsay_service *service)
                              FIELD_IF(service->rtt >= 0, field_fixed("rtt_ms", service->rtt * 1000, 3))));
     put_tags(service, w->out);
     json_add(w->out, FIELDS(field_text("output", service->output), field_uint("since_ms", detail.since_ms), field_text("check", detail.check)));
+    extras_read(instances_value(w->agent, service), &extras);
+    json_add(w->out, FIELDS(FIELD_IF(extras.host.size > 0, field_text("host", extras.host))));
     text_puts(w->out, "}");
     return true;
 }
@@ -110,6 +119,35 @@ static void put_all(struct writing *w)
         }
     }
     free(names);
+}
+
+struct digesting {
+    const struct agent *agent;
+    const struct catalog_query *query;
+    uint64_t sum; /* so the order does not count */
+};
+
+static bool add_instance(void *context, const struct hearsay_service *s)
+{
+    struct digesting *d = context;
+    uint64_t hash = bytes_hash(s->name, s->is_healthy ? 1u + s->state : 0); /* all that a list of names shows of it */
+    if (catalog_wants_instances(d->query)) {
+        struct hearsay_bytes parts[] = {bytes_of_string(s->node), s->id, bytes_of(s->address.bytes, s->address.size),
+                                        bytes_of_string(hearsay_status_text(s->node_status)), instances_value(d->agent, s)};
+        for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+            hash = bytes_hash(parts[i], hash);
+        }
+    }
+    d->sum += is_wanted(d->query, s) ? hash : 0;
+    return true;
+}
+
+uint64_t catalog_digest(const struct agent *agent, const struct catalog_query *query)
+{
+    struct digesting d = {agent, query, 0};
+    instances_each(agent, (struct hearsay_services_query){.name = query->name, .tag = query->tag, .is_healthy_only = query->is_healthy_only},
+                   add_instance, &d);
+    return d.sum;
 }
 
 uint64_t catalog_index(const struct agent *agent, struct hearsay_bytes name)

@@ -14,6 +14,8 @@ struct check_net;
 typedef void (*check_net_end)(void *user, enum hearsay_service_state state, struct hearsay_bytes output);
 /* on_end is called once, later, unless check_net_forget comes first. */
 struct check_net *check_net_start(uv_loop_t *loop, const struct check_definition *check, check_net_end on_end, void *user);
+/* The check has moved to an equal definition. */
+void check_net_redefine(struct check_net *look, const struct check_definition *check);
 void check_net_forget(struct check_net *look);
 
 #endif

@@ -9,7 +9,7 @@
 #include "core/base/bytes.h"
 
 #define FIRST_WITHIN_MS 1000 /* so that many checks do not begin together */
-
+#define PAUSE_MS 1000        /* a timer that is so late shows that the agent did not run */
 #define SILENCE "no heartbeat in time"
 
 static void run_some(struct checks *checks, struct check_line *line);
@@ -21,22 +21,43 @@ void checks_init(struct checks *checks, uv_loop_t *loop)
     *checks = (struct checks){.loop = loop, .scripts.most = CHECKS_SCRIPTS, .looks.most = CHECKS_LOOKS};
     checks->scripts.end = &checks->scripts.oldest;
     checks->looks.end = &checks->looks.oldest;
+    checks->slow_scripts = (struct check_line){.end = &checks->slow_scripts.oldest, .most = CHECKS_SLOW_SCRIPTS};
+    checks->slow_looks = (struct check_line){.end = &checks->slow_looks.oldest, .most = CHECKS_SLOW_LOOKS};
     rng_init(&checks->rng, seed ^ uv_hrtime());
 }
 
 static struct check_line *line_of(struct check *check)
 {
-    return check->definition->kind == CHECK_SCRIPT ? &check->checks->scripts : &check->checks->looks;
+    struct checks *all = check->checks;
+    if (check->definition->kind == CHECK_SCRIPT) {
+        return check->is_slow ? &all->slow_scripts : &all->scripts;
+    }
+    return check->is_slow ? &all->slow_looks : &all->looks;
+}
+
+const struct check *checks_latest(const struct checks *checks)
+{
+    const struct check *first[] = {checks->scripts.oldest, checks->looks.oldest, checks->slow_scripts.oldest, checks->slow_looks.oldest};
+    const struct check *latest = NULL;
+    for (size_t i = 0; i < sizeof first / sizeof first[0]; i++) {
+        latest = first[i] != NULL && (latest == NULL || first[i]->due_ms < latest->due_ms) ? first[i] : latest;
+    }
+    return latest;
 }
 
 /* ---- results ---------------------------------------------------------------------------------------------------------------------- */
 
-static void keep_output(struct check *check, struct hearsay_bytes output)
+/* Returns whether it is new. */
+static bool keep_output(struct check *check, struct hearsay_bytes output)
 {
     size_t size = output.size < CHECKS_OUTPUT_BYTES ? output.size : CHECKS_OUTPUT_BYTES;
     while (size > 0 && (output.data[output.size - 1] == '\n' || output.data[output.size - 1] == '\r')) {
         output.size--;
         size = output.size < size ? output.size : size;
+    }
+    if (check->output != NULL && size == check->output_size &&
+        (size == 0 || memcmp(check->output, output.data + (output.size - size), size) == 0)) {
+        return false;
     }
     free(check->output);
     check->output = must(malloc(size + 1));
@@ -45,13 +66,15 @@ static void keep_output(struct check *check, struct hearsay_bytes output)
     }
     check->output[size] = '\0';
     check->output_size = size;
+    return true;
 }
 
 static void conclude(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output)
 {
     bool is_good = state == HEARSAY_SERVICE_PASSING;
     bool is_first = !check->has_result;
-    keep_output(check, output);
+    bool is_new = keep_output(check, output);
+    check->has_new_reason = !is_good && state == check->state && (is_new || check->has_new_reason);
     check->has_result = true;
     check->result_ms = (int64_t)uv_now(check->checks->loop);
     check->streak = state == check->state ? 0 : check->is_streak_good == is_good ? check->streak + 1 : 1;
@@ -86,6 +109,7 @@ static void finish(struct check *check, enum hearsay_service_state state, struct
     struct check_line *line = line_of(check);
     check->running = NULL;
     line->running--;
+    check->is_slow = uv_now(checks->loop) - check->begun_ms >= CHECKS_SLOW_MS;
     wait_for_next(check);
     conclude(check, state, output); /* which may stop it */
     run_some(checks, line);
@@ -132,12 +156,32 @@ static void on_look(void *user, enum hearsay_service_state state, struct hearsay
     finish(user, state, output);
 }
 
+/* It gives its place to a quick one. Those that are slow already can take only half of the room, so some is left for this. */
+static void on_slow(uv_timer_t *timer)
+{
+    struct check *check = timer->data;
+    struct check_line *quick = line_of(check);
+    check->is_slow = true;
+    struct check_line *slow = line_of(check);
+    check->is_slow = slow->running < 2 * slow->most;
+    if (check->is_slow) {
+        uv_timer_stop(timer);
+        quick->running--;
+        slow->running++;
+        run_some(check->checks, quick);
+    }
+}
+
 static void run(struct check *check)
 {
     const struct check_definition *d = check->definition;
     char error[200];
     line_of(check)->running++;
     check->checks->runs++;
+    check->begun_ms = uv_now(check->checks->loop);
+    if (!check->is_slow) {
+        uv_timer_start(&check->timer, on_slow, CHECKS_SLOW_MS, CHECKS_SLOW_MS);
+    }
     if (d->kind != CHECK_SCRIPT) {
         check->running = check_net_start(check->checks->loop, d, on_look, check);
         return;
@@ -167,11 +211,20 @@ void checks_go_on(struct checks *checks)
 {
     run_some(checks, &checks->scripts);
     run_some(checks, &checks->looks);
+    run_some(checks, &checks->slow_scripts);
+    run_some(checks, &checks->slow_looks);
 }
 
 static void on_due(uv_timer_t *timer)
 {
     struct check *check = timer->data;
+    uint64_t now = uv_now(timer->loop), due = check->due_ms;
+    check->due_ms = now;
+    if (check->definition->kind == CHECK_TTL && due != 0 && now > due + PAUSE_MS) { /* a heartbeat may be waiting in a socket */
+        uv_timer_start(timer, on_due, PAUSE_MS, 0);
+        check->due_ms = 0;
+        return;
+    }
     if (check->definition->kind == CHECK_TTL) {
         check->is_streak_good = false; /* silence does not wait for the threshold: no further result would come */
         check->streak = check->definition->failures;
@@ -188,6 +241,7 @@ static void on_due(uv_timer_t *timer)
 
 void check_report(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output)
 {
+    check->due_ms = uv_now(check->checks->loop) + check->definition->interval_ms;
     uv_timer_start(&check->timer, on_due, check->definition->interval_ms, 0);
     conclude(check, state, output);
 }
@@ -213,6 +267,16 @@ struct check *check_start(struct checks *checks, const struct check_definition *
     return check;
 }
 
+void check_redefine(struct check *check, const struct check_definition *definition, const struct words *variables, void *user)
+{
+    check->definition = definition;
+    check->variables = variables;
+    check->user = user;
+    if (check->running != NULL && definition->kind != CHECK_SCRIPT) {
+        check_net_redefine(check->running, definition);
+    }
+}
+
 void check_resume(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output, int64_t since_ms, int64_t result_ms)
 {
     int64_t end = result_ms + (int64_t)check->definition->interval_ms, now = (int64_t)uv_now(check->checks->loop);
@@ -221,7 +285,7 @@ void check_resume(struct check *check, enum hearsay_service_state state, struct 
     check->since_ms = has_ended ? end : since_ms;
     check->result_ms = check->kept_ms = result_ms;
     check->has_result = true;
-    keep_output(check, has_ended ? bytes_of_string(SILENCE) : output);
+    (void)keep_output(check, has_ended ? bytes_of_string(SILENCE) : output);
     if (is_ttl && end > now) {
         uv_timer_start(&check->timer, on_due, (uint64_t)(end - now), 0);
     }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * Checks, one by one: when they are run, what their results mean, when the state changes. Scripts are processes of their own, looks at the
- * network wait in the loop; how many of each run at once is limited, the others stand in line. A result that differs counts only when it
- * comes so many times in a row as the definition says, so a check that flaps changes nothing.
+ * network wait in the loop; how many of each run at once is limited, the others stand in line. Slow checks have lines of their own,
+ * so those that hang delay no quick ones. A result that differs counts only when it comes so many times in a row as the definition
+ * says, so a check that flaps changes nothing.
  */
 #ifndef HEARSAY_AGENT_CHECKS_H
 #define HEARSAY_AGENT_CHECKS_H
@@ -14,7 +15,10 @@
 
 #define CHECKS_OUTPUT_BYTES 4096 /* the last of what a check said */
 #define CHECKS_SCRIPTS 16        /* at once */
-#define CHECKS_LOOKS 64
+#define CHECKS_LOOKS 128
+#define CHECKS_SLOW_SCRIPTS 128
+#define CHECKS_SLOW_LOOKS 512
+#define CHECKS_SLOW_MS 500 /* a check that runs for longer is slow, until it is quick again */
 
 struct check;
 
@@ -24,7 +28,7 @@ struct checks {
     struct check_line {
         struct check *oldest, **end;
         uint32_t running, most;
-    } scripts, looks;
+    } scripts, looks, slow_scripts, slow_looks;
     uint64_t runs;
     void (*on_result)(void *user, struct check *check); /* of any check, when it changes nothing; may be NULL */
     bool is_over; /* the agent leaves or stops: none begins any more */
@@ -38,12 +42,16 @@ struct check {
     struct check *next_in_line;
     void *running; /* struct script or struct check_net */
     bool is_waiting, has_result;
+    bool is_slow;
+    uint64_t due_ms;   /* when it should have begun, or its heartbeat ends */
+    uint64_t begun_ms; /* of its last run */
     uint32_t streak; /* results in a row that differ from the state, all good or all bad */
     bool is_streak_good;
     enum hearsay_service_state state;
     int64_t since_ms;  /* when the state changed, on the loop's clock */
     int64_t result_ms; /* when the last result came */
     int64_t kept_ms;   /* for its user: result_ms as it was last written down */
+    bool has_new_reason; /* for its user to clear: it fails as before, with another output */
     char *output;      /* of the last result */
     size_t output_size;
     void (*on_change)(void *user, struct check *check);
@@ -54,11 +62,16 @@ void checks_init(struct checks *checks, uv_loop_t *loop);
 /* Runs those that wait in line, after is_over was set for a while. */
 void checks_go_on(struct checks *checks);
 
+/* The check that has waited longest in a line, or NULL. */
+const struct check *checks_latest(const struct checks *checks);
+
 /* What is pointed to must outlive the check. The first run is soon. */
 struct check *check_start(struct checks *checks, const struct check_definition *definition, const struct words *variables,
                           void (*on_change)(void *user, struct check *check), void *user);
 /* Goes on with a result from before a restart. A heartbeat lasts for the rest of its time. on_change is not called. */
 void check_resume(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output, int64_t since_ms, int64_t result_ms);
+/* The check goes on under a definition with the same digest. */
+void check_redefine(struct check *check, const struct check_definition *definition, const struct words *variables, void *user);
 /* A heartbeat, or anybody's word about it. */
 void check_report(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output);
 /* Forgets it; a script that runs is stopped. */

@@ -12,6 +12,20 @@
 #define PORTION_MS 10
 #define WAITING_BYTES ((size_t)16 << 20) /* further events are counted as dropped */
 
+void instances_each(const struct agent *agent, struct hearsay_services_query query, hearsay_services_visit visit, void *context)
+{
+    struct hearsay_services_name name;
+    uint64_t now = hearsay_uv_now(agent->uv);
+    if (query.name.size > 0) {
+        (void)hearsay_services_find(agent->catalog, now, &query, visit, context);
+        return;
+    }
+    for (size_t position = 0; hearsay_services_next_name(agent->catalog, &position, &name);) { /* the node gets no input meanwhile */
+        query.name = name.name;
+        (void)hearsay_services_find(agent->catalog, now, &query, visit, context);
+    }
+}
+
 bool instances_entry(const struct agent *agent, const char *node, struct hearsay_bytes id, struct hearsay_entry *entry)
 {
     char text[HEARSAY_SERVICE_ID_MAX + 1] = "";
@@ -19,6 +33,12 @@ bool instances_entry(const struct agent *agent, const char *node, struct hearsay
     bytes_copy(text, id.data, id.size < sizeof text ? id.size : 0);
     size_t size = hearsay_service_key(node, text, key);
     return size > 0 && hearsay_get(agent->node, bytes_of(key, size), entry);
+}
+
+struct hearsay_bytes instances_value(const struct agent *agent, const struct hearsay_service *service)
+{
+    struct hearsay_entry entry;
+    return instances_entry(agent, service->node, service->id, &entry) ? entry.value : bytes_of("", 0);
 }
 
 struct hearsay_service_detail instances_detail(const struct agent *agent, const struct hearsay_service *service)
@@ -114,6 +134,12 @@ static void observe(void *context, const struct hearsay_service *before, const s
     struct hearsay_service_detail detail = instances_detail(all->agent, after != NULL ? after : before);
     bool is_news = before == NULL ? detail.since_ms >= all->opened_ms /* and not only new to this agent */
                                   : after == NULL || strcmp(word_of(before), word_of(after)) != 0 || is_first_reason(before, after);
+    for (int i = 0; i < 2 && all->on_change != NULL; i++) { /* the name may have changed */
+        const struct hearsay_service *service = i == 0 ? before : after;
+        if (service != NULL) {
+            all->on_change(all->user, service->name);
+        }
+    }
     if (is_news && all->lines.size > WAITING_BYTES) {
         all->dropped++;
     } else if (is_news) {

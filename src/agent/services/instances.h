@@ -18,13 +18,20 @@ struct instances {
     struct text lines;  /* events that wait for their turn, each with a NUL */
     size_t told;        /* bytes of them */
     size_t dropped;     /* events for which there was no room */
+    /* Hears of every change of an instance, and must not use the catalog. May be NULL. */
+    void (*on_change)(void *user, struct hearsay_bytes name);
+    void *user;
 };
 
 void instances_open(struct instances *all, struct agent *agent);
 void instances_close(struct instances *all);
 
+/* Visits the instances of a service, or with an empty name those of all services, in no order. */
+void instances_each(const struct agent *agent, struct hearsay_services_query query, hearsay_services_visit visit, void *context);
 /* The entry of an instance in the store. */
 bool instances_entry(const struct agent *agent, const char *node, struct hearsay_bytes id, struct hearsay_entry *entry);
+/* Its value; empty if it has none. */
+struct hearsay_bytes instances_value(const struct agent *agent, const struct hearsay_service *service);
 /* Of an instance on a failed node, since_ms is the time of that failure. Borrows from the store. */
 struct hearsay_service_detail instances_detail(const struct agent *agent, const struct hearsay_service *service);
 

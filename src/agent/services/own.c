@@ -1,14 +1,21 @@
 /* SPDX-License-Identifier: MIT
  *
  * The services of this node in memory, with their checks and their entries in the store. An entry says the worst state of the service's
- * checks. What they print is published only with a change of it.
+ * checks. What they print is published with a change of it, and at growing intervals while a failure changes its reason.
+ * A service at a host name is published with an address of that name, so readers need no resolver.
  */
 #include "agent/services/own.h"
 
 #include "agent/log/log.h"
+#include "common/address.h"
 #include "core/base/bytes.h"
+#include "driver/net/lookup.h"
 
 #define BUCKETS 1024
+#define RESOLVE_MS 10000
+#define REASON_GAP_MS 2000 /* doubles, because an output may contain the time */
+#define REASON_GAP_MOST_MS 60000
+#define DETAIL_NAME_BYTES 63
 
 /* FNV-1a */
 static uint32_t bucket_of(const char *id)
@@ -31,11 +38,16 @@ struct own *registry_find(const struct registry *r, const char *id)
 
 /* ---- publishing ---- */
 
-/* NULL in maintenance, and without checks. */
-static const struct check *worst_check(const struct own *own)
+static bool lacks_address(const struct own *own)
 {
-    const struct check *worst = NULL;
-    for (size_t i = 0; own->maintenance == NULL && i < own->d.check_count; i++) {
+    return own->d.host != NULL && own->d.address.size == 0;
+}
+
+/* NULL if no check decides the state. */
+static struct check *worst_check(const struct own *own)
+{
+    struct check *worst = NULL;
+    for (size_t i = 0; own->maintenance == NULL && !lacks_address(own) && i < own->d.check_count; i++) {
         worst = worst == NULL || own->checks[i]->state > worst->state ? own->checks[i] : worst;
     }
     return worst;
@@ -44,31 +56,52 @@ static const struct check *worst_check(const struct own *own)
 enum hearsay_service_state registry_state(const struct own *own)
 {
     const struct check *worst = worst_check(own);
-    return worst != NULL ? worst->state : own->maintenance != NULL ? HEARSAY_SERVICE_MAINTENANCE : HEARSAY_SERVICE_PASSING;
+    return worst != NULL              ? worst->state
+           : own->maintenance != NULL ? HEARSAY_SERVICE_MAINTENANCE
+           : lacks_address(own)       ? HEARSAY_SERVICE_CRITICAL
+                                      : HEARSAY_SERVICE_PASSING;
 }
 
-static size_t encode(struct own *own, uint8_t value[HEARSAY_SERVICE_VALUE_MAX])
+void registry_extras(const struct own *own, struct extras *extras)
+{
+    extras->host = bytes_of_string(own->d.host);
+    extras->check_count = own->d.check_count;
+    for (size_t i = 0; i < own->d.check_count; i++) {
+        const struct check_definition *d = &own->d.checks[i];
+        extras->checks[i] = (struct extra_check){bytes_of_string(d->id), bytes_of_string(d->has_name ? d->name : NULL),
+                                                 bytes_of_string(d->notes), bytes_of_string(definition_kind_word(d->kind)),
+                                                 own->checks[i]->state};
+    }
+}
+
+size_t registry_encode(struct own *own, uint8_t value[HEARSAY_SERVICE_VALUE_MAX])
 {
     const struct check *worst = worst_check(own);
+    struct extras extras;
     struct hearsay_service_definition d = definition_service(&own->d);
     d.state = registry_state(own);
     if (own->since_ms == 0 || own->state != d.state) {
         own->state = d.state;
+        own->reason_gap_ms = 0;
         own->since_ms = agent_unix_ms(own->registry->agent);
     }
     struct hearsay_service_detail detail = {own->since_ms, bytes_of_string(worst == NULL ? "" : worst->definition->name)};
-    if (worst == NULL) {
+    detail.check.size = detail.check.size < DETAIL_NAME_BYTES ? detail.check.size : DETAIL_NAME_BYTES;
+    if (worst == NULL && d.state == HEARSAY_SERVICE_CRITICAL) {
+        d.output = bytes_of_string(own->unresolved != NULL ? own->unresolved : INSTANCES_NO_RESULT);
+    } else if (worst == NULL) {
         d.output = bytes_of_string(own->maintenance == NULL ? "" : own->maintenance);
     } else {
         d.output = worst->has_result ? bytes_of(worst->output, worst->output_size) : bytes_of_string(INSTANCES_NO_RESULT);
     }
-    return hearsay_service_add_detail(&detail, value, hearsay_service_value(&d, value));
+    registry_extras(own, &extras);
+    return extras_write(&extras, value, hearsay_service_add_detail(&detail, value, hearsay_service_value(&d, value)));
 }
 
 static hearsay_err put(struct registry *r, struct own *own)
 {
     uint8_t key[HEARSAY_KEY_MAX], value[HEARSAY_SERVICE_VALUE_MAX];
-    size_t key_size = hearsay_service_key(r->agent->name, own->d.id, key), size = encode(own, value);
+    size_t key_size = hearsay_service_key(r->agent->name, own->d.id, key), size = registry_encode(own, value);
     if (!own->is_dirty && bytes_equal(bytes_of(value, size), bytes_of(own->value, own->value_size))) {
         return HEARSAY_OK;
     }
@@ -115,6 +148,59 @@ void registry_publish(struct registry *r, struct own *own)
     }
 }
 
+void registry_publish_reason(struct own *own)
+{
+    struct check *worst = worst_check(own);
+    uint64_t now = uv_now(own->registry->agent->loop), quiet = now - own->reason_ms, gap = own->reason_gap_ms;
+    if (worst != NULL && worst->has_new_reason && quiet >= gap) {
+        gap = gap == 0 || quiet > 2 * (uint64_t)REASON_GAP_MOST_MS ? REASON_GAP_MS : 2 * gap;
+        own->reason_gap_ms = gap < REASON_GAP_MOST_MS ? gap : REASON_GAP_MOST_MS;
+        own->reason_ms = now;
+        worst->has_new_reason = false;
+        registry_publish(own->registry, own);
+    }
+}
+
+/* ---- host names ---- */
+
+/* The address in use stays while the name has it, and while the resolver fails. Otherwise IPv4 comes first. */
+static void on_resolved(void *user, const struct lookup_answer *answer)
+{
+    struct own *own = user;
+    struct hearsay_address chosen = {.size = 0};
+    own->lookup = NULL;
+    for (size_t i = 0; i < answer->count && (chosen.size == 0 || !address_is_same(&chosen, &own->d.address)); i++) {
+        const struct hearsay_address *next = &answer->addresses[i];
+        bool is_better = chosen.size == 0 || next->size < chosen.size || address_is_same(next, &own->d.address);
+        chosen = is_better && !address_is_any(next) ? *next : chosen;
+    }
+    if (chosen.size == 0 && own->unresolved == NULL) {
+        struct text why = {0};
+        text_printf(&why, "cannot resolve %s: %s", own->d.host, answer->error != NULL ? answer->error : "it has no usable address");
+        log_put(LOG_WARN, "agent: service '%s': %s%s", own->d.id, why.data, lacks_address(own) ? "" : "; it keeps its last address");
+        own->unresolved = why.data;
+    } else if (chosen.size > 0) {
+        free(own->unresolved);
+        own->unresolved = NULL;
+    }
+    bool is_news = lacks_address(own) || (chosen.size > 0 && !address_is_same(&chosen, &own->d.address));
+    own->d.address = chosen.size > 0 ? chosen : own->d.address;
+    if (is_news && own->registry->agent->state == AGENT_IS_RUNNING) {
+        registry_publish(own->registry, own);
+    }
+}
+
+void registry_resolve(struct own *own)
+{
+    uv_loop_t *loop = own->registry->agent->loop;
+    if (own->d.host != NULL && own->lookup == NULL && uv_now(loop) >= own->resolve_ms) {
+        own->resolve_ms = uv_now(loop) + RESOLVE_MS;
+        own->lookup = lookup_host(loop, own->d.host, own->d.address.port, on_resolved, own);
+    }
+}
+
+/* ---- changes ---- */
+
 void registry_withdraw(struct registry *r, const char *id)
 {
     uint8_t key[HEARSAY_KEY_MAX];
@@ -145,6 +231,10 @@ void registry_free(struct own *own)
             check_stop(own->checks[i]);
         }
     }
+    if (own->lookup != NULL) {
+        lookup_forget(own->lookup);
+    }
+    free(own->unresolved);
     free(own->checks);
     lists_free_words(&own->variables);
     definition_free(&own->d);
@@ -193,9 +283,7 @@ static struct check *begin_check(struct own *own, const struct check_definition 
         if (check != NULL && check->definition->digest == definition->digest &&
             (check->has_result || check->definition->initial == definition->initial)) {
             old->checks[i] = NULL;
-            check->definition = definition;
-            check->variables = &own->variables;
-            check->user = own;
+            check_redefine(check, definition, &own->variables, own);
             return check;
         }
     }
@@ -246,7 +334,6 @@ void registry_take(struct registry *r, struct own *own)
     own->checks = must(calloc(own->d.check_count + 1, sizeof(struct check *)));
     for (size_t i = 0; i < own->d.check_count; i++) {
         own->checks[i] = begin_check(own, &own->d.checks[i], old);
-        r->can_expire |= own->d.checks[i].deregister_ms > 0;
     }
     own->renewed_ms = r->is_restored ? (int64_t)uv_now(r->agent->loop) : INT64_MIN;
     if (old != NULL) {
@@ -254,9 +341,14 @@ void registry_take(struct registry *r, struct own *own)
         own->state = old->state;
         own->since_ms = old->since_ms;
         old->maintenance = NULL;
+        registry_inherit_address(own, bytes_of_string(old->d.host), &old->d.address);
         remove_own(r, old);
     }
+    if (own->d.ignored != NULL) {
+        log_put(LOG_WARN, "agent: service '%s': these keys of Consul's have no effect here: %s", own->d.id, own->d.ignored);
+    }
     link_own(r, own);
+    registry_resolve(own);
     own->is_dirty = true;
 }
 

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
  * One service of this node, and what the files of the registry share: each calls only those that are declared before it here, and
- * registry.c (configuration and requests) calls all. Nobody else includes this.
+ * registry.c (configuration and requests) calls all. Consul's API only reads them.
  */
 #ifndef HEARSAY_AGENT_OWN_H
 #define HEARSAY_AGENT_OWN_H
 
+#include "agent/services/extras.h"
 #include "agent/services/registry.h"
+#include "core/base/bytes.h"
 
 #include <jansson.h>
 
@@ -30,7 +32,21 @@ struct own {
     enum hearsay_service_state state; /* as it was put last */
     uint64_t since_ms;                /* when that state began, since 1970; 0 = not known */
     int64_t renewed_ms;               /* the last registration or end of a maintenance, on the loop's clock */
+    uint64_t reason_ms, reason_gap_ms; /* when a new reason of a failure was last published; the time until the next may be */
+    struct lookup *lookup;             /* of its host name, or NULL */
+    uint64_t resolve_ms;               /* when the next lookup is due */
+    char *unresolved;                  /* why the last lookup failed, or NULL */
 };
+
+/* A service at the same host name goes on with the address that was known for it. */
+static inline void registry_inherit_address(struct own *own, struct hearsay_bytes host, const struct hearsay_address *address)
+{
+    if (own->d.host != NULL && bytes_equal(host, bytes_of_string(own->d.host))) {
+        uint16_t port = own->d.address.port;
+        own->d.address = *address;
+        own->d.address.port = port;
+    }
+}
 
 /* registry_results.c: results of checks, for the time after a restart. */
 void registry_put_result(const struct own *own, const struct check *check, struct text *out);
@@ -45,6 +61,9 @@ void registry_resume_entry(struct own *own);
 /* own.c. NULL when there is none. */
 struct own *registry_find(const struct registry *r, const char *id);
 enum hearsay_service_state registry_state(const struct own *own);
+/* Its entry as it should be now. Returns the size. */
+size_t registry_encode(struct own *own, uint8_t value[HEARSAY_SERVICE_VALUE_MAX]);
+void registry_extras(const struct own *own, struct extras *extras);
 /* A service made of a JSON object, not yet in use; NULL with a complaint. */
 struct own *registry_parse(struct registry *r, const char *json, struct complaint *complaint);
 void registry_free(struct own *own);
@@ -55,6 +74,11 @@ void registry_publish_later(struct registry *r, struct own *own, uint64_t ms);
 void registry_publish_all(void *registry);
 /* Deletes the entry of this id under our name. */
 void registry_withdraw(struct registry *r, const char *id);
+
+/* Looks up its host name, if it has one and that is due. */
+void registry_resolve(struct own *own);
+/* Publishes a new reason of its failure, if there is one and that is due. */
+void registry_publish_reason(struct own *own);
 
 /* In use from now on, in the place of a predecessor. The caller publishes it. */
 void registry_take(struct registry *r, struct own *own);

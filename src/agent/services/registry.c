@@ -203,6 +203,9 @@ const char *registry_register(struct registry *r, struct hearsay_bytes json, boo
         return "services are kept in the shared store, which is off: start the agent with --store"
                " (package: \"store\": true in /etc/hearsay/settings.json)";
     }
+    if (json.size > 0 && memchr(json.data, '\0', json.size) != NULL) {
+        return "the definition contains a NUL byte: send JSON in UTF-8";
+    }
     char *text = must(strndup((const char *)json.data, json.size));
     struct own *own = registry_parse(r, text, &complaint);
     free(text);
@@ -277,7 +280,8 @@ const char *registry_report(struct registry *r, const char *id, const char *chec
         return unknown(id);
     }
     for (size_t i = 0; i < own->d.check_count; i++) {
-        bool is_it = own->d.checks[i].kind == CHECK_TTL && (check[0] == '\0' || strcmp(own->d.checks[i].name, check) == 0);
+        bool is_it = own->d.checks[i].kind == CHECK_TTL && (check[0] == '\0' || strcmp(own->d.checks[i].name, check) == 0 ||
+                                                            (own->d.checks[i].id != NULL && strcmp(own->d.checks[i].id, check) == 0));
         found = is_it ? own->checks[i] : found;
         count += is_it;
     }

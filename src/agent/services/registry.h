@@ -27,7 +27,6 @@ struct registry {
     struct instances instances;
     bool is_restored;           /* the former life is read */
     bool has_listed, has_dirty; /* the store was compared with all services; a service is_dirty */
-    bool can_expire;            /* a check has had a time to deregister */
     uint32_t ticket;            /* the newest of a put that is done */
     uint64_t number;            /* of the store's changes */
     uint64_t refused;           /* the counter drop_entry_foreign, as it was last seen */

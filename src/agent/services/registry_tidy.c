@@ -6,10 +6,12 @@
 #include "agent/services/own.h"
 
 #include "agent/log/log.h"
+#include "agent/log/problems.h"
 #include "core/base/bytes.h"
 
 #define TIDY_MS 200           /* after a change of the store */
 #define REPEAT_MS 5000        /* between two times that all services are published again */
+#define LATE_MS 5000          /* a check that waits so long for its turn is a problem */
 #define TICKETS_MOST (1u << 24) /* more puts are never under way */
 
 /* Our puts are done in the order of their tickets. */
@@ -133,13 +135,29 @@ static void expire(struct registry *r, struct own *own)
     }
 }
 
+static void report_late(const struct registry *r)
+{
+    static const struct hearsay_problem_kind late = {"checks-late", HEARSAY_WARNING, false,
+                                                     "Find the checks that hang with `hearsay service checks`, and shorten their timeout."};
+    const struct check *check = checks_latest(&r->checks);
+    uint64_t ms = check == NULL ? 0 : uv_now(r->checks.loop) - check->due_ms;
+    if (check != NULL && ms >= LATE_MS) {
+        problem_seen(&late, "", 6 * (uint64_t)LATE_MS,
+                     "Health checks run late because too many run at once: check '%s' of service '%s' has waited for %llu s.",
+                     check->definition->name, ((const struct own *)check->user)->d.id, (unsigned long long)ms / 1000);
+    }
+}
+
 static void every_second(void *part)
 {
     struct registry *r = part;
-    for (struct own *own = r->can_expire ? r->first : NULL, *next; own != NULL && r->agent->state == AGENT_IS_RUNNING; own = next) {
+    for (struct own *own = r->first, *next; own != NULL && r->agent->state == AGENT_IS_RUNNING; own = next) {
         next = own->next;
+        registry_resolve(own);
+        registry_publish_reason(own);
         expire(r, own);
     }
+    report_late(r);
     if (!r->has_listed) {
         tidy(r);
     }

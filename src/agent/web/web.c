@@ -18,19 +18,30 @@
 #include <dlfcn.h>
 #include <inttypes.h>
 #include <strings.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #define HTTP_PORT 7380
+#define CONNECTIONS 8448u /* of each listener, if there are descriptors */
+#define SHORT_REQUESTS 256u /* connections that requests which wait cannot take */
 #define MODULE "hearsay-http.so"
 
 /* ---- who may ask ---------------------------------------------------------------------------------------------------------------- */
 
-static bool shows_token(const struct http_request *request, const char *token)
+const char *web_bearer(const struct http_request *request)
 {
     static const char scheme[] = "Bearer ";
-    size_t length = sizeof scheme - 1;
-    return token != NULL && strncasecmp(request->authorization, scheme, length) == 0 &&
-           secret_equal(token, bytes_of_string(request->authorization + length));
+    return strncasecmp(request->authorization, scheme, sizeof scheme - 1) == 0 ? request->authorization + sizeof scheme - 1 : "";
+}
+
+static bool is_token(const char *shown, const char *token)
+{
+    return token != NULL && secret_equal(token, bytes_of_string(shown));
+}
+
+static bool is_reading(const struct http_request *request)
+{
+    return strcmp(request->method, "GET") == 0 || strcmp(request->method, "HEAD") == 0;
 }
 
 static bool wants_token(const struct config *c)
@@ -63,7 +74,7 @@ static void answer_events(struct web *web, const struct http_request *request, s
             from = request->arguments[i] + 6;
         }
     }
-    web_follow(web, request, TALK_EVENTS, answer);
+    web_follow(web, request, TALK_EVENTS, web_topic(ABOUT_EVENTS, bytes_of(NULL, 0)), answer);
     if (!answer->is_stream) {
         return;
     }
@@ -134,24 +145,17 @@ static const struct route *find_route(const char *path)
     }
 }
 
-static bool refuse_request(void *context, const struct http_request *request, struct http_answer *answer)
+bool web_refuses_client(const struct web *web, const struct http_request *request, const char *token, bool is_open, struct http_answer *answer)
 {
-    struct web *web = context;
-    const struct route *route = find_route(request->path);
-    bool is_reading = strcmp(request->method, "GET") == 0 || strcmp(request->method, "HEAD") == 0,
-         is_writing = strcmp(request->method, "PUT") == 0 || strcmp(request->method, "DELETE") == 0;
     const struct config *c = web->agent->config;
-    bool may_write = !wants_token(c) || shows_token(request, c->http_token);
-    if (!route->is_open && !may_write && !shows_token(request, c->http_read_token)) {
+    bool may_write = !wants_token(c) || is_token(token, c->http_token);
+    if (!is_open && !may_write && !is_token(token, c->http_read_token)) {
         web_complain(answer, 401, "a token is required: send the header Authorization: Bearer TOKEN (package: /etc/hearsay/http.token)");
     } else if (!wants_token(c) && !is_address(request->host)) {
         web_complain(answer, 403, "without a token, name this agent by its address, not by a host name");
-    } else if (!is_reading && !is_own_origin(request)) {
+    } else if (!is_reading(request) && !is_own_origin(request)) {
         web_complain(answer, 403, "requests from pages of other origins may not change anything");
-    } else if (!is_reading && !(is_writing && route->is_writable)) {
-        answer->allow = route->is_writable ? "GET, HEAD, PUT, DELETE" : "GET, HEAD";
-        web_complain(answer, 405, route->is_writable ? "use GET, PUT or DELETE" : "this path is read-only: use GET");
-    } else if (!is_reading && !may_write) {
+    } else if (!is_reading(request) && !is_open && !may_write) {
         web_complain(answer, 403, "this token may only read: send the token of --http-token (package: /etc/hearsay/http.token)");
     } else {
         return false;
@@ -159,12 +163,28 @@ static bool refuse_request(void *context, const struct http_request *request, st
     return true;
 }
 
+static bool refuse_request(void *context, const struct http_request *request, struct http_answer *answer)
+{
+    const struct route *route = find_route(request->path);
+    bool is_writing = strcmp(request->method, "PUT") == 0 || strcmp(request->method, "DELETE") == 0;
+    bool is_allowed = is_reading(request) || (is_writing && route->is_writable);
+    const struct web *web = ((struct web_listener *)context)->web;
+    bool is_reader = !is_allowed && is_token(web_bearer(request), web->agent->config->http_read_token); /* it hears of the method first */
+    if (web_refuses_client(web, request, web_bearer(request), route->is_open || is_reader, answer)) {
+        return true;
+    }
+    if (!is_allowed) {
+        answer->allow = route->is_writable ? "GET, HEAD, PUT, DELETE" : "GET, HEAD";
+        web_complain(answer, 405, route->is_writable ? "use GET, PUT or DELETE" : "this path is read-only: use GET");
+    }
+    return !is_allowed;
+}
+
 static void answer_request(void *context, const struct http_request *request, struct http_answer *answer)
 {
-    struct web *web = context;
     uint64_t begun = turn_clock();
-    if (!refuse_request(web, request, answer)) {
-        find_route(request->path)->answer(web, request, answer);
+    if (!refuse_request(context, request, answer)) {
+        find_route(request->path)->answer(((struct web_listener *)context)->web, request, answer);
     }
     turn_clock_check(begun);
 }
@@ -190,7 +210,7 @@ static bool next_line(struct web *web, struct web_talk *talk)
 
 static bool next_event(void *context, void *memory, struct hearsay_bytes *bytes)
 {
-    struct web *web = context;
+    struct web *web = ((struct web_listener *)context)->web;
     struct web_talk *talk = memory;
     uint64_t begun = turn_clock();
     text_shrink(&web->chunk);
@@ -217,7 +237,7 @@ static const struct http_module *load(char *error, size_t size)
     library = library != NULL ? library : dlopen(HEARSAY_MODULES "/" MODULE, RTLD_NOW | RTLD_LOCAL);
     if (library == NULL) {
         snprintf(error, size, "HTTP needs a module that cannot be loaded (%s): install the package hearsay-http,"
-                              " or leave --http-addr (\"http_addr\") out",
+                              " or leave --http-addr (\"http_addr\") and --consul-addr out",
                  dlerror());
         return NULL;
     }
@@ -229,18 +249,18 @@ static const struct http_module *load(char *error, size_t size)
     return module;
 }
 
-static bool check(const struct config *c, struct hearsay_address *address, char *error, size_t size)
+static bool check(const struct config *c, const struct web_api *api, struct hearsay_address *address, char *error, size_t size)
 {
-    if (!address_listen(c->http_addr, "", HTTP_PORT, address)) {
-        const char *fault = address_fault(c->http_addr);
-        snprintf(error, size, "cannot serve HTTP at '%s': %s", c->http_addr,
+    if (!address_listen(api->address, "", api->default_port, address)) {
+        const char *fault = address_fault(api->address);
+        snprintf(error, size, "cannot serve %s at '%s': %s", api->title, api->address,
                  fault != NULL ? fault : "it must be a numeric address, such as 127.0.0.1:7380");
     } else if ((c->http_tls_cert == NULL) != (c->http_tls_key == NULL)) {
         snprintf(error, size, "TLS needs both a certificate and a key: give --http-tls-cert and --http-tls-key"
                               " (package: /etc/hearsay/http.crt and http.key)");
     } else if (!address_is_loopback(address) && !wants_token(c) && c->http_tls_cert == NULL) {
-        snprintf(error, size, "HTTP at %s would answer anybody who can reach it: set a token with --http-token @FILE"
-                              " (package: /etc/hearsay/http.token), or use a loopback address", c->http_addr);
+        snprintf(error, size, "%s at %s would answer anybody who can reach it: set a token with --http-token @FILE"
+                              " (package: /etc/hearsay/http.token), or use a loopback address", api->title, api->address);
     } else if (c->http_token != NULL && c->http_read_token != NULL && strcmp(c->http_token, c->http_read_token) == 0) {
         snprintf(error, size, "the HTTP token for reading equals the one for writing: make another with `hearsay keygen`");
     } else {
@@ -249,13 +269,13 @@ static bool check(const struct config *c, struct hearsay_address *address, char 
     return false;
 }
 
-bool web_check(const struct config *c, char *error, size_t size)
+bool web_check_api(const struct config *c, const struct web_api *api, char *error, size_t size)
 {
     struct hearsay_address address;
-    if (c->http_addr == NULL) {
+    if (api->address == NULL) {
         return true;
     }
-    const struct http_module *module = check(c, &address, error, size) ? load(error, size) : NULL;
+    const struct http_module *module = check(c, api, &address, error, size) ? load(error, size) : NULL;
     if (module == NULL || c->http_tls_cert == NULL) {
         return module != NULL;
     }
@@ -265,55 +285,98 @@ bool web_check(const struct config *c, char *error, size_t size)
     return is_read;
 }
 
-bool web_open(struct web *web, struct agent *agent, char *error, size_t size)
+static struct web_api own_api(const struct config *c)
 {
-    const struct config *c = agent->config;
+    return (struct web_api){"HTTP", c->http_addr, HTTP_PORT, answer_request, refuse_request};
+}
+
+bool web_check(const struct config *c, char *error, size_t size)
+{
+    struct web_api api = own_api(c);
+    return web_check_api(c, &api, error, size);
+}
+
+/* Raises the limit of open files. The rest of the agent keeps as many as each listener gets. */
+static unsigned reserve_connections(unsigned listeners)
+{
+    struct rlimit limit = {1024, 1024};
+    rlim_t wanted = (rlim_t)CONNECTIONS * (listeners + 1);
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < wanted) {
+        limit.rlim_cur = wanted < limit.rlim_max ? wanted : limit.rlim_max;
+        (void)setrlimit(RLIMIT_NOFILE, &limit);
+        (void)getrlimit(RLIMIT_NOFILE, &limit);
+    }
+    return limit.rlim_cur < wanted ? (unsigned)(limit.rlim_cur / (listeners + 1)) : CONNECTIONS;
+}
+
+bool web_serve(struct web *web, struct web_listener *listener, const struct web_api *api, char *error, size_t size)
+{
+    const struct config *c = web->agent->config;
     char ip[46];
     int port;
-    *web = (struct web){.agent = agent, .epoch = agent_unix_ms(agent)};
-    timeline_open(&web->timeline, agent); /* without HTTP too: other members ask for it */
-    if (c->http_addr == NULL) {
+    if (api->address == NULL) {
         return true;
     }
-    if (!check(c, &web->bound, error, size) || (web->module = load(error, size)) == NULL) {
+    if (!check(c, api, &listener->bound, error, size) || (web->module = load(error, size)) == NULL) {
         return false;
     }
-    address_host_text(&web->bound, ip);
-    struct http_host host = {.loop = agent->loop,
+    address_host_text(&listener->bound, ip);
+    unsigned connections = reserve_connections((unsigned)(c->http_addr != NULL) + (c->consul_addr != NULL));
+    web->waiting_most = connections > 2 * SHORT_REQUESTS ? connections - SHORT_REQUESTS : connections / 2;
+    struct http_host host = {.loop = web->agent->loop,
+                             .connections = connections,
                              .address = ip,
-                             .port = web->bound.port,
+                             .port = listener->bound.port,
                              .certificate = c->http_tls_cert,
                              .key = c->http_tls_key,
-                             .context = web,
-                             .answer = answer_request,
-                             .refuse = refuse_request,
+                             .context = listener,
+                             .answer = api->answer,
+                             .refuse = api->refuse,
                              .next_event = next_event,
                              .forget = web_forget};
-    web->http = web->module->open(&host, &port, error, size);
-    if (web->http == NULL) {
+    listener->http = web->module->open(&host, &port, error, size);
+    if (listener->http == NULL) {
         return false;
     }
-    web->bound.port = (uint16_t)port;
+    listener->web = web;
+    listener->bound.port = (uint16_t)port;
     if (c->http_tls_cert != NULL) {
-        certificate_open(&web->certificate, agent, web->module, web->http);
+        certificate_open(&listener->certificate, web->agent, web->module, listener->http);
     }
-    web_listen(web);
+    if (web->listeners == NULL) {
+        web_listen(web);
+    }
+    listener->next = web->listeners;
+    web->listeners = listener;
     return true;
+}
+
+bool web_open(struct web *web, struct agent *agent, char *error, size_t size)
+{
+    struct web_api api = own_api(agent->config);
+    *web = (struct web){.agent = agent, .epoch = agent_unix_ms(agent)};
+    timeline_open(&web->timeline, agent); /* without HTTP too: other members ask for it */
+    return web_serve(web, &web->own, &api, error, size);
 }
 
 void web_close(struct web *web)
 {
-    if (web->http != NULL) {
-        certificate_close(&web->certificate);
-        web->module->close(web->http);
-        web->http = NULL;
+    for (struct web_listener *listener = web->listeners; listener != NULL && listener->http != NULL; listener = listener->next) {
+        certificate_close(&listener->certificate);
+        web->module->close(listener->http);
+        listener->http = NULL;
     }
 }
 
 void web_deinit(struct web *web)
 {
-    certificate_deinit(&web->certificate);
+    for (struct web_listener *listener = web->listeners; listener != NULL; listener = listener->next) {
+        certificate_deinit(&listener->certificate);
+    }
     backlog_deinit(&web->backlog);
     timeline_deinit(&web->timeline);
     text_deinit(&web->chunk);
+    free(web->topics);
+    free(web->results);
+    web->topics = NULL;
 }

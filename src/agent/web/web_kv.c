@@ -14,12 +14,11 @@
 #include <ctype.h>
 
 #define PAGE_BYTES ((size_t)256 << 10)
+#define ENTRY_BYTES 120 /* about so much JSON surrounds a key and its value */
 #define PAGE_ENTRIES 1000u
 #define SEARCH_BYTES ((size_t)512 << 10) /* of keys, that one page of a search looks at */
 #define SEARCH_STEP_BYTES 64             /* what it costs to get to the next key */
 #define MATCH_BYTES 100
-#define WAIT_MS 300000  /* Consul's, if the request says nothing */
-#define WAIT_MOST_MS 600000
 #define CONFIRM_MS 10000
 
 static struct hearsay_bytes bytes_of_text(const struct text *t)
@@ -109,14 +108,13 @@ static const char *read_wish(const struct http_request *request, struct wish *wi
 {
     const char *error = NULL;
     *wish = (struct wish){.key = bytes_of_string(request->path + strlen("/v1/kv/")), .is_raw = true, .limit = PAGE_ENTRIES,
-                          .copies = 1, .timeout_ms = CONFIRM_MS, .wait_ms = WAIT_MS};
+                          .copies = 1, .timeout_ms = CONFIRM_MS, .wait_ms = WEB_WAIT_MS};
     for (size_t i = 0; i < HTTP_ARGUMENTS && request->arguments[i] != NULL && error == NULL; i++) {
         read_argument(wish, request->arguments[i], &error);
     }
     wish->is_list |= wish->has_values;
     wish->limit = wish->limit > PAGE_ENTRIES ? PAGE_ENTRIES : wish->limit;
-    wish->wait_ms = wish->wait_ms > WAIT_MOST_MS ? WAIT_MOST_MS : wish->wait_ms;
-    wish->timeout_ms = wish->timeout_ms > WAIT_MOST_MS ? WAIT_MOST_MS : wish->timeout_ms;
+    wish->timeout_ms = wish->timeout_ms > WEB_WAIT_MOST_MS ? WEB_WAIT_MOST_MS : wish->timeout_ms;
     return error != NULL ? error : wish->key.size > HEARSAY_KEY_MAX ? "a key has at most 512 bytes" : NULL;
 }
 
@@ -130,29 +128,6 @@ static void put_gap(struct text *out, const char *gap)
 }
 
 /* ---- reading -------------------------------------------------------------------------------------------------------------------- */
-
-static uint64_t newest_change(const struct web *web)
-{
-    struct hearsay_store_stats stats;
-    hearsay_get_store_stats(web->agent->node, &stats);
-    return stats.change;
-}
-
-/* Did anything that was asked for change after *number? It moves on to what was looked at. */
-static bool has_changed(const struct web *web, const struct wish *wish, uint64_t *number)
-{
-    struct hearsay_entry entry;
-    enum hearsay_change found;
-    if (*number > newest_change(web)) {
-        return true; /* not of this agent, or of a lost life: it hears the true number */
-    }
-    while ((found = hearsay_next_change(web->agent->node, wish->key, number, &entry)) == HEARSAY_CHANGE_FOUND) {
-        if (wish->is_list || entry.key.size == wish->key.size) {
-            return true;
-        }
-    }
-    return found == HEARSAY_CHANGE_TOO_OLD;
-}
 
 /* It is only a running repair. That wakes blocking reads, which should not fail for it. */
 static bool is_gap_small(const struct kv_state *state)
@@ -188,8 +163,6 @@ static void answer_one(struct web *web, const struct wish *wish, struct http_ans
         text_puts(&body, "\n");
         web_give(answer, 200, &body);
     }
-    answer->has_index = true;
-    answer->index = newest_change(web);
 }
 
 /* Does the key contain all words? Adds the bytes that it looked at to *work. */
@@ -207,24 +180,62 @@ static bool has_words(struct hearsay_bytes key, const char *words, size_t *work)
     return true;
 }
 
+/* One page of a list. */
+struct page {
+    struct hearsay_bytes after, last;
+    size_t count, bytes, work;
+    bool is_more;
+};
+
+static bool page_next(struct page *page, const struct agent *agent, const struct wish *wish, struct hearsay_entry *entry)
+{
+    while ((page->is_more = hearsay_next_entry(agent->node, wish->key, &page->after, entry)) && page->count < wish->limit &&
+           page->bytes < PAGE_BYTES && page->work < SEARCH_BYTES) {
+        page->last = entry->key;
+        if (wish->match[0] == '\0' || has_words(entry->key, wish->match, &page->work)) {
+            page->count++;
+            page->bytes += ENTRY_BYTES + entry->key.size + (wish->has_values ? entry->value.size * 4 / 3 : 0);
+            return true;
+        }
+    }
+    return false;
+}
+
 static void put_page(struct text *body, struct agent *agent, const struct wish *wish)
 {
-    struct hearsay_bytes after = wish->after, last = after;
+    struct page page = {.after = wish->after, .last = wish->after};
     struct hearsay_entry entry;
-    uint64_t unix_ms = agent_unix_ms(agent), count = 0;
-    size_t work = 0;
-    bool is_more;
+    uint64_t unix_ms = agent_unix_ms(agent);
     json_key(body, "entries", "[");
-    while ((is_more = hearsay_next_entry(agent->node, wish->key, &after, &entry)) && count < wish->limit && body->size < PAGE_BYTES &&
-           work < SEARCH_BYTES) {
-        if (wish->match[0] == '\0' || has_words(entry.key, wish->match, &work)) {
-            text_puts(body, count++ == 0 ? "\n" : ",\n");
-            kv_write_entry(body, FACE_HTTP, agent, &entry, unix_ms, wish->has_values);
-        }
-        last = entry.key;
+    while (page_next(&page, agent, wish, &entry)) {
+        json_next(body, "\n");
+        kv_write_entry(body, FACE_HTTP, agent, &entry, unix_ms, wish->has_values);
     }
     text_puts(body, "\n]");
-    json_add(body, FIELDS(field_bool("more", is_more), FIELD_IF(is_more, field_base64("next", last))));
+    json_add(body, FIELDS(field_bool("more", page.is_more), FIELD_IF(page.is_more, field_base64("next", page.last))));
+}
+
+struct reading {
+    const struct agent *agent;
+    const struct wish *wish;
+};
+
+/* JSON shows versions, so it changes with every write. A raw value does not. */
+static uint64_t digest_result(void *context)
+{
+    const struct reading *r = context;
+    struct page page = {.after = r->wish->after};
+    struct hearsay_entry entry;
+    uint64_t digest = 0;
+    if (!r->wish->is_list) {
+        return !hearsay_get(r->agent->node, r->wish->key, &entry)
+                   ? 0
+                   : bytes_hash(r->wish->is_raw ? entry.value : bytes_of(&entry.version, sizeof entry.version), 1);
+    }
+    while (page_next(&page, r->agent, r->wish, &entry)) {
+        digest = bytes_hash(bytes_of(&entry.version, sizeof entry.version), digest);
+    }
+    return digest + page.is_more;
 }
 
 static void answer_list(struct web *web, const struct wish *wish, struct http_answer *answer)
@@ -232,7 +243,7 @@ static void answer_list(struct web *web, const struct wish *wish, struct http_an
     struct kv_state state = kv_state(web->agent);
     struct text body = {0};
     if (wish->is_partial || is_gap_small(&state)) {
-        json_open(&body, FIELDS(field_uint("index", newest_change(web))));
+        json_open(&body, FIELDS(field_uint("index", web_newest_change(web))));
         put_page(&body, web->agent, wish);
         put_gap(&body, state.gap);
         text_puts(&body, "}\n");
@@ -242,19 +253,17 @@ static void answer_list(struct web *web, const struct wish *wish, struct http_an
         web_complain(answer, 503, body.data);
         text_deinit(&body);
     }
-    answer->has_index = true;
-    answer->index = newest_change(web);
 }
 
 static void answer_get(struct web *web, const struct http_request *request, const struct wish *wish, struct http_answer *answer)
 {
     if (wish->is_stream) {
-        web_follow(web, request, TALK_CHANGES, answer);
+        web_follow(web, request, TALK_CHANGES, web_topic(ABOUT_PREFIX, wish->key), answer);
         if (answer->is_stream) {
             struct web_talk *talk = *request->memory;
             text_put(&talk->prefix, wish->key.data, wish->key.size);
-            talk->number = talk->is_resumed ? talk->number : wish->is_blocking ? wish->index : newest_change(web);
-            talk->is_listing = talk->number == 0 || talk->number > newest_change(web);
+            talk->number = talk->is_resumed ? talk->number : wish->is_blocking ? wish->index : web_newest_change(web);
+            talk->is_listing = talk->number == 0 || talk->number > web_newest_change(web);
         }
         return;
     }
@@ -262,31 +271,35 @@ static void answer_get(struct web *web, const struct http_request *request, cons
         web_complain(answer, 400, "the key is missing: use /v1/kv/KEY; /v1/kv/?keys lists all keys, and /v1/kv/?prefix all keys with their values");
         return;
     }
-    if (wish->is_blocking && wish->index > 0) {
-        struct web_talk *talk = *request->memory;
-        bool is_first = talk == NULL;
-        if (is_first && (talk = web_talk(web, request, TALK_WAIT, answer)) == NULL) {
-            return;
-        }
-        talk->number = is_first ? wish->index : talk->number;
-        if (!has_changed(web, wish, &talk->number) && !request->is_last_try) {
-            answer->wait_ms = (uint32_t)wish->wait_ms;
-            if (wish->wait_ms > 0) {
-                return;
-            }
-        }
+    struct web_read read = {.asked = wish->index,
+                            .index = web_newest_change(web),
+                            .wait_ms = wish->wait_ms,
+                            .subject = wish->is_list ? ABOUT_PREFIX : ABOUT_KEY,
+                            .name = wish->key,
+                            .digest = digest_result,
+                            .context = &(struct reading){web->agent, wish}};
+    if (!web_read_waits(web, request, &read, answer)) {
+        (wish->is_list ? answer_list : answer_one)(web, wish, answer);
+        answer->index_field = WEB_INDEX;
+        answer->index = read.index;
     }
-    (wish->is_list ? answer_list : answer_one)(web, wish, answer);
 }
 
 /* ---- writing -------------------------------------------------------------------------------------------------------------------- */
 
-static int status_of(hearsay_err err)
+int web_kv_status(hearsay_err err)
 {
     return err == HEARSAY_ERR_TOO_LARGE   ? 413
            : err == HEARSAY_ERR_ENTRY_KEY ? 400
            : err == HEARSAY_ERR_RESERVED  ? 403
                                           : 503;
+}
+
+struct web_talk *web_kv_await(struct web *web, const struct http_request *request, uint32_t ticket)
+{
+    struct web_talk *talk = web_talk_about(web, request, TALK_WISH, web_topic(ABOUT_WRITE, bytes_of(&ticket, sizeof ticket)), NULL);
+    agent_flush(web->agent); /* only now, so that the report finds who waits for it */
+    return talk;
 }
 
 static void answer_written(const struct web_talk *talk, const struct wish *wish, struct http_answer *answer)
@@ -312,12 +325,10 @@ static void answer_write(struct web *web, const struct http_request *request, co
                               ? hearsay_uv_delete(s->uv, wish->key, copies, &ticket)
                               : hearsay_uv_put(s->uv, wish->key, request->body, (uint64_t)wish->ttl_ms, copies, &ticket);
         if (err != HEARSAY_OK) {
-            web_complain(answer, status_of(err), hearsay_err_text(err));
+            web_complain(answer, web_kv_status(err), hearsay_err_text(err));
             return;
         }
-        talk = web_talk(web, request, TALK_WISH, answer);
-        talk->ticket = ticket;
-        agent_flush(s); /* only now, so that the report finds who waits for it */
+        talk = web_kv_await(web, request, ticket);
     }
     if (talk->is_done) {
         answer_written(talk, wish, answer);
@@ -361,26 +372,6 @@ void web_kv(struct web *web, const struct http_request *request, struct http_ans
     }
 }
 
-bool web_waits_for(struct web *web, const struct hearsay_event *event)
-{
-    if (event->type != HEARSAY_PUT_DONE && event->type != HEARSAY_REPAIR_DONE) {
-        return web->talks != NULL && event->type == HEARSAY_ENTRY_CHANGED;
-    }
-    struct web_talk *talk = web->talks;
-    while (talk != NULL && (talk->kind != TALK_WISH || talk->ticket != event->ticket || talk->is_done)) {
-        talk = talk->next;
-    }
-    if (talk != NULL) {
-        talk->is_done = true;
-        talk->is_ok = event->is_ok;
-        talk->copies = event->copies;
-        talk->hlc = event->hlc;
-        talk->origin = event->origin;
-        snprintf(talk->error, sizeof talk->error, "%s", kv_failure(web->agent, event));
-    }
-    return talk != NULL;
-}
-
 /* ---- following ------------------------------------------------------------------------------------------------------------------ */
 
 static void put_frame(struct web *web, const char *kind, uint64_t number, const struct hearsay_entry *entry, uint64_t unix_ms)
@@ -407,8 +398,12 @@ bool web_kv_next(struct web *web, struct web_talk *talk)
     struct hearsay_entry entry;
     struct hearsay_bytes prefix = bytes_of_text(&talk->prefix), after = bytes_of_text(&talk->after);
     uint64_t unix_ms = agent_unix_ms(web->agent);
+    if (talk->is_caught_up && talk->number < web->change) {
+        talk->number = web->change;
+    }
     if (!talk->is_listing) {
         enum hearsay_change found = hearsay_next_change(web->agent->node, prefix, &talk->number, &entry);
+        talk->is_caught_up = found == HEARSAY_CHANGE_NONE;
         if (found == HEARSAY_CHANGE_FOUND) {
             put_frame(web, entry.is_tombstone ? "delete" : "put", talk->number, &entry, unix_ms);
         }
@@ -419,7 +414,7 @@ bool web_kv_next(struct web *web, struct web_talk *talk)
     }
     if (!talk->is_reset) {
         talk->is_reset = true;
-        talk->number = newest_change(web); /* what changes while everything is told is told again */
+        talk->number = web_newest_change(web); /* what changes while everything is told is told again */
         text_clear(&talk->after);
         put_frame(web, "reset", 0, NULL, unix_ms);
     } else if (hearsay_next_entry(web->agent->node, prefix, &after, &entry)) {

@@ -3,14 +3,19 @@
  * Keeps events for /v1/events, and wakes the requests that wait for news.
  */
 #include "agent/log/eventlog.h"
+#include "agent/rpc/kv.h"
+#include "agent/services/registry.h"
 #include "agent/web/web.h"
+#include "core/base/bytes.h"
 
-static void wake_requests(void *part)
+static void wake(struct web *web, enum web_subject subject)
 {
-    struct web *web = part;
-    if (web->http != NULL && web->talks != NULL) {
-        web->module->wake(web->http);
-    }
+    web_wake(web, web_topic(subject, bytes_of(NULL, 0)));
+}
+
+static void on_changed(void *part)
+{
+    wake(part, ABOUT_AGENT);
 }
 
 static void keep_event(void *part, const struct hearsay_event *event)
@@ -19,7 +24,7 @@ static void keep_event(void *part, const struct hearsay_event *event)
     struct text line = {0};
     if (eventlog_line(&line, event, agent_unix_ms(web->agent))) {
         backlog_put(&web->backlog, line.data, line.size);
-        wake_requests(web);
+        wake(web, ABOUT_EVENTS);
     }
     text_deinit(&line);
 }
@@ -28,21 +33,50 @@ static void keep_note(void *part)
 {
     struct web *web = part;
     backlog_put(&web->backlog, web->agent->note, strlen(web->agent->note));
-    agent_changed(web->agent);
+    wake(web, ABOUT_EVENTS);
 }
 
-static void on_store_event(void *part, const struct hearsay_event *event)
+static void on_entry(void *part, const struct hearsay_event *event)
+{
+    (void)event;
+    web_wake_keys(part);
+}
+
+static void on_write(void *part, const struct hearsay_event *event)
 {
     struct web *web = part;
-    if (web_waits_for(web, event)) {
-        agent_changed(web->agent);
+    uint64_t topic = web_topic(ABOUT_WRITE, bytes_of(&event->ticket, sizeof event->ticket));
+    struct web_talk *talk = web_next_talk(web, topic, NULL);
+    if (talk != NULL && !talk->is_done) {
+        talk->is_done = true;
+        talk->is_ok = event->is_ok;
+        talk->copies = event->copies;
+        talk->hlc = event->hlc;
+        talk->origin = event->origin;
+        snprintf(talk->error, sizeof talk->error, "%s", kv_failure(web->agent, event));
+        web_wake(web, topic);
     }
+}
+
+static void on_service(void *part, struct hearsay_bytes name)
+{
+    web_wake(part, web_topic(ABOUT_SERVICE, name));
+    wake(part, ABOUT_SERVICE);
+}
+
+static void on_started(void *part)
+{
+    struct web *web = part;
+    web->agent->registry->instances.on_change = on_service;
+    web->agent->registry->instances.user = web;
 }
 
 void web_listen(struct web *web)
 {
     agent_listen(web->agent, EVENTS_NEWS, keep_event, web);
-    agent_listen(web->agent, EVENTS_STORE, on_store_event, web);
+    agent_listen(web->agent, EVENT(HEARSAY_ENTRY_CHANGED), on_entry, web);
+    agent_listen(web->agent, EVENT(HEARSAY_PUT_DONE), on_write, web);
+    agent_on(web->agent, AGENT_STARTED, on_started, web);
     agent_on(web->agent, AGENT_NOTED, keep_note, web);
-    agent_on(web->agent, AGENT_CHANGED, wake_requests, web);
+    agent_on(web->agent, AGENT_CHANGED, on_changed, web);
 }

@@ -9,9 +9,6 @@
 
 #include "core/base/bytes.h"
 
-#define WAIT_MS 300000      /* a blocking read that does not say how long */
-#define WAIT_MOST_MS 600000 /* and the most that one can say */
-
 struct asked_services {
     struct catalog_query query;
     uint64_t index;
@@ -53,12 +50,11 @@ static const char *read_request(const struct http_request *request, struct asked
 {
     static const char root[] = "/v1/services/";
     const char *error = NULL;
-    *asked = (struct asked_services){.wait_ms = WAIT_MS};
+    *asked = (struct asked_services){.wait_ms = WEB_WAIT_MS};
     asked->query.name = bytes_of_string(strlen(request->path) < sizeof root ? "" : request->path + sizeof root - 1);
     for (size_t i = 0; i < HTTP_ARGUMENTS && request->arguments[i] != NULL && error == NULL; i++) {
         error = read_argument(asked, request->arguments[i]);
     }
-    asked->wait_ms = asked->wait_ms > WAIT_MOST_MS ? WAIT_MOST_MS : asked->wait_ms;
     bool is_filtered = asked->query.tag.size > 0 || asked->query.is_healthy_only;
     if (error == NULL && asked->query.is_healthy_only && asked->query.is_unhealthy_only) {
         return "healthy and unhealthy exclude each other: give one of them";
@@ -68,27 +64,34 @@ static const char *read_request(const struct http_request *request, struct asked
                : "healthy and tag need the name of a service: /v1/services/NAME";
 }
 
-static void answer_services(struct web *web, const struct asked_services *asked, struct http_answer *answer)
+struct reading {
+    const struct agent *agent;
+    const struct catalog_query *query;
+};
+
+static uint64_t digest_result(void *context)
 {
-    struct text body = {0};
-    answer->has_index = true;
-    answer->index = catalog_index(web->agent, asked->query.name);
-    catalog_json(web->agent, &asked->query, &body);
-    web_give(answer, 200, &body);
+    const struct reading *reading = context;
+    return catalog_digest(reading->agent, reading->query);
 }
 
-/* True when nothing has changed since, and there is time to wait. */
-static bool waits(struct web *web, const struct http_request *request, const struct asked_services *asked, struct http_answer *answer)
+static void answer_services(struct web *web, const struct http_request *request, const struct asked_services *asked,
+                            struct http_answer *answer)
 {
-    if (asked->index == 0 || asked->index != catalog_index(web->agent, asked->query.name) || request->is_last_try ||
-        asked->wait_ms <= 0) {
-        return false; /* another index than ours may be of another agent: its reader hears the true one */
+    struct text body = {0};
+    struct web_read read = {.asked = asked->index,
+                            .index = catalog_index(web->agent, asked->query.name),
+                            .wait_ms = asked->wait_ms,
+                            .subject = ABOUT_SERVICE,
+                            .name = asked->query.name,
+                            .digest = digest_result,
+                            .context = &(struct reading){web->agent, &asked->query}};
+    if (!web_read_waits(web, request, &read, answer)) {
+        answer->index_field = WEB_INDEX;
+        answer->index = read.index;
+        catalog_json(web->agent, &asked->query, &body);
+        web_give(answer, 200, &body);
     }
-    if (*request->memory == NULL && web_talk(web, request, TALK_WAIT, answer) == NULL) {
-        return true; /* too many do: that is the answer */
-    }
-    answer->wait_ms = (uint32_t)asked->wait_ms;
-    return true;
 }
 
 void web_services(struct web *web, const struct http_request *request, struct http_answer *answer)
@@ -103,7 +106,7 @@ void web_services(struct web *web, const struct http_request *request, struct ht
     } else if (error != NULL) {
         web_complain(answer, 400, error);
     } else if (asked.is_stream) {
-        web_follow(web, request, TALK_SERVICES, answer);
+        web_follow(web, request, TALK_SERVICES, web_topic(ABOUT_SERVICE, asked.query.name), answer);
         if (answer->is_stream) {
             struct web_talk *talk = *request->memory;
             text_put(&talk->prefix, asked.query.name.data, asked.query.name.size);
@@ -113,8 +116,8 @@ void web_services(struct web *web, const struct http_request *request, struct ht
             talk->is_healthy_only = asked.query.is_healthy_only;
             talk->is_listing = true;
         }
-    } else if (!waits(web, request, &asked, answer)) {
-        answer_services(web, &asked, answer);
+    } else {
+        answer_services(web, request, &asked, answer);
     }
 }
 
@@ -126,11 +129,13 @@ bool web_services_next(struct web *web, struct web_talk *talk)
                                   .is_unhealthy_only = talk->is_unhealthy_only,
                                   .is_healthy_only = talk->is_healthy_only};
     uint64_t index = catalog_index(web->agent, query.name);
-    if (!talk->is_listing && index == talk->number) {
+    uint64_t digest = !talk->is_listing && index == talk->number ? talk->digest : catalog_digest(web->agent, &query);
+    talk->number = index;
+    if (!talk->is_listing && digest == talk->digest) {
         return false;
     }
     talk->is_listing = false;
-    talk->number = index;
+    talk->digest = digest;
     text_clear(&web->chunk);
     text_printf(&web->chunk, "id: %llu\ndata: ", (unsigned long long)index);
     size_t begun = web->chunk.size;

@@ -17,7 +17,9 @@
 #define FILE_BYTES_MAX ((size_t)16 << 20)
 
 static const char *id, *port, *address, *file, *tcp, *http, *ttl, *interval, *timeout, *successes, *failures, *initial, *deregister;
-static struct flag_list tags, meta;
+static struct flag_list tags, meta, headers;
+static const char *method, *body, *server_name;
+static bool skips_verify;
 
 static bool set_text(json_t *object, const char *key, const char *value)
 {
@@ -50,6 +52,26 @@ static bool set_span(json_t *object, const char *key, const char *flag, const ch
     return set_text(object, key, text);
 }
 
+static bool set_request(json_t *check)
+{
+    json_t *fields = json_object();
+    bool is_set = set_text(check, "method", method) && set_text(check, "body", body) && set_text(check, "tls_server_name", server_name);
+    for (size_t i = 0; i < headers.count && is_set; i++) {
+        const char *line = headers.at[i], *colon = strchr(line, ':');
+        json_t *value = colon == NULL ? NULL : json_string(colon + 1 + strspn(colon + 1, " "));
+        is_set = (value != NULL && json_object_setn_new(fields, line, (size_t)(colon - line), value) == 0) ||
+                 command_misused("--header: give it as 'NAME: VALUE', in UTF-8");
+    }
+    if (headers.count > 0) {
+        json_object_set(check, "header", fields);
+    }
+    if (skips_verify) {
+        json_object_set_new(check, "tls_skip_verify", json_true());
+    }
+    json_decref(fields);
+    return is_set && (http != NULL || json_object_size(check) == 0 || command_misused("these flags need --http"));
+}
+
 /* The check that the flags name, if any. */
 static bool add_check(json_t *object)
 {
@@ -60,7 +82,7 @@ static bool add_check(json_t *object)
         json_decref(list);
         return command_misused("these flags need a check: add --tcp, --http or --ttl");
     }
-    bool is_set = set_text(check, "tcp", tcp) && set_text(check, "http", http) && set_span(check, "ttl", "ttl", ttl) &&
+    bool is_set = set_request(check) && set_text(check, "tcp", tcp) && set_text(check, "http", http) && set_span(check, "ttl", "ttl", ttl) &&
                   set_span(check, "interval", "interval", interval) && set_span(check, "timeout", "timeout", timeout) &&
                   set_span(check, "deregister_critical_service_after", "deregister-critical-service-after", deregister) &&
                   set_text(check, "initial", initial) &&
@@ -157,14 +179,18 @@ static int register_file(void)
         return command_fail("%s", error);
     }
     int result = EXIT_DONE;
-    const json_t *list = json_object_get(document.root, "services"); /* as in a configuration */
+    const char *key = json_object_get(document.root, "service") != NULL ? "service" : "services"; /* as in a configuration */
+    const json_t *list = json_object_get(document.root, key);
     if (list != NULL) {
-        document_down(&path, "services");
+        document_down(&path, key);
     }
     list = json_is_array(document.root) ? document.root : list;
-    if (list == NULL) {
-        command_at(file, 1);
-        result = register_one(document.root);
+    if (json_object_get(document.root, "service") != NULL && json_object_get(document.root, "services") != NULL) {
+        command_at(file, document_line(document.text, &path));
+        result = command_fail("the file has both 'service' and 'services': move the one into the other");
+    } else if (list == NULL || (json_is_object(list) && strcmp(key, "service") == 0)) {
+        command_at(file, list == NULL ? 1 : document_line(document.text, &path));
+        result = register_one(list == NULL ? document.root : list);
     } else if (!json_is_array(list)) {
         command_at(file, document_line(document.text, &path));
         result = command_fail("'services' must be an array of objects");
@@ -196,11 +222,16 @@ static int run(int count, char **arguments)
 static const struct flag flags[] = {
     {"id", FLAG_TEXT, &id, "ID", "distinguishes instances on one agent (default: the name)"},
     {"port", FLAG_TEXT, &port, "PORT", "port of the service"},
-    {"address", FLAG_TEXT, &address, "IP", "numeric address (default: the agent's)"},
+    {"address", FLAG_TEXT, &address, "HOST", "IP address or host name (default: the agent's)"},
     {"tag", FLAG_LIST, &tags, "TAG", "a tag that clients can filter by (repeatable)"},
     {"meta", FLAG_LIST, &meta, "KEY=VALUE", "other information (repeatable)"},
     {"tcp", FLAG_TEXT, &tcp, "HOST:PORT", "check: it accepts a connection"},
     {"http", FLAG_TEXT, &http, "URL", "check: the status is 2xx (429 is a warning)"},
+    {"method", FLAG_TEXT, &method, "METHOD", "method of the HTTP check (default GET)"},
+    {"header", FLAG_LIST, &headers, "'NAME: VALUE'", "header of the HTTP check (repeatable)"},
+    {"body", FLAG_TEXT, &body, "TEXT", "body of the HTTP check"},
+    {"tls-server-name", FLAG_TEXT, &server_name, "NAME", "name that the certificate must have (default: the URL's host)"},
+    {"tls-skip-verify", FLAG_SWITCH, &skips_verify, NULL, "accept any certificate"},
     {"ttl", FLAG_TEXT, &ttl, "SPAN", "check: hearsay service pass is called at least this often"},
     {"interval", FLAG_TEXT, &interval, "SPAN", "time between two runs of the check (default 10s)"},
     {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest run of the check (default 10s)"},
@@ -218,7 +249,7 @@ const struct command command_service_register = {
     .summary = "register a service at this agent",
     .usage = "service register [flags] [NAME]",
     .text =
-        "  Registers a service, or replaces the one with its id. NAME is a DNS label. With --data-dir it survives a restart of the agent.\n"
+        "  Registers a service, or replaces the one with its id. With --data-dir it survives a restart of the agent.\n"
         "  Scripts as checks come from the agent's configuration only.\n\n"
         "    hearsay service register web --port 80 --tag v1 --http http://127.0.0.1/health --interval 5s\n",
     .flags = flags,

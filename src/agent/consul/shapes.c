@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See call.h: nodes, services and checks as Consul 1.7 writes them. The tags of a member are the meta of its node.
+ */
+#include "agent/consul/call.h"
+
+#include "common/address.h"
+
+void shapes_id(struct hearsay_bytes seed, char id[CONSUL_ID_SIZE])
+{
+    unsigned long long high = bytes_hash(seed, 1), low = bytes_hash(seed, 2);
+    snprintf(id, CONSUL_ID_SIZE, "%08llx-%04llx-%04llx-%04llx-%012llx", high >> 32, high >> 16 & 0xffff, high & 0xffff, low >> 48,
+             low & 0xffffffffffff);
+}
+
+void shapes_indexes(struct call *call, uint64_t index)
+{
+    json_add(&call->body, call->is_digest ? NULL : FIELDS(field_uint("CreateIndex", index), field_uint("ModifyIndex", index)));
+}
+
+/* Leaves the object open. */
+static void open_tags(struct text *out, const char *name, const struct hearsay_member *member)
+{
+    struct hearsay_bytes key, value;
+    json_key(out, name, "{");
+    for (size_t position = 0; hearsay_next_tag(member, &position, &key, &value);) {
+        json_pair(out, key, value);
+    }
+}
+
+void shapes_member(struct call *call, const struct hearsay_member *member)
+{
+    static const uint8_t statuses[] = {
+        [HEARSAY_ALIVE] = 1, [HEARSAY_SUSPECT] = 1, [HEARSAY_LEAVING] = 2, [HEARSAY_LEFT] = 3, [HEARSAY_FAILED] = 4};
+    const uint8_t *v = member->versions;
+    struct hearsay_bytes known;
+    char ip[46];
+    address_host_text(&member->address, ip);
+    json_open(&call->body, FIELDS(field_str("Name", member->name), field_str("Addr", ip), field_uint("Port", member->address.port),
+                                  field_uint("Status", statuses[member->status]), field_uint("ProtocolMin", v[0]),
+                                  field_uint("ProtocolMax", v[1]), field_uint("ProtocolCur", v[2]), field_uint("DelegateMin", v[3]),
+                                  field_uint("DelegateMax", v[4]), field_uint("DelegateCur", v[5])));
+    open_tags(&call->body, "Tags", member);
+    json_add(&call->body, FIELDS(FIELD_IF(!hearsay_find_tag(member, "dc", &known), field_str("dc", call->agent->config->consul_datacenter)),
+                                 FIELD_IF(!hearsay_find_tag(member, "role", &known), field_str("role", "node"))));
+    text_puts(&call->body, "}}");
+}
+
+void shapes_node(struct call *call, const struct hearsay_member *member, const char *meta_key)
+{
+    char id[CONSUL_ID_SIZE], ip[46];
+    shapes_id(bytes_of_string(member->name), id);
+    address_host_text(&member->address, ip);
+    bool is_six = strchr(ip, ':') != NULL;
+    const struct field *addresses = FIELDS(field_str("lan", ip), field_str(is_six ? "lan_ipv6" : "lan_ipv4", ip), field_str("wan", ip),
+                                           field_str(is_six ? "wan_ipv6" : "wan_ipv4", ip));
+    json_add(&call->body, FIELDS(field_str("ID", id), field_str("Node", member->name), field_str("Address", ip),
+                                 field_str("Datacenter", call->agent->config->consul_datacenter), field_map("TaggedAddresses", addresses)));
+    open_tags(&call->body, meta_key, member);
+    text_puts(&call->body, "}");
+}
+
+static void put_tags(struct text *out, const char *name, const struct hearsay_service *service)
+{
+    struct hearsay_bytes tag;
+    json_key(out, name, "[");
+    for (size_t position = 0; service != NULL && hearsay_service_next_tag(service, &position, &tag);) {
+        json_next(out, "");
+        text_json(out, tag);
+    }
+    text_puts(out, "]");
+}
+
+/* /v1/catalog/service has node and service in one object, and other names for the service's keys. */
+#define KEY(name) (is_flat ? "Service" name : (name))
+
+void shapes_service(struct call *call, const struct hearsay_service *service, struct hearsay_bytes value, bool is_flat)
+{
+    struct text *out = &call->body;
+    struct hearsay_service own = {.rtt = 0}; /* without the address of its node */
+    struct hearsay_bytes key, text;
+    struct extras extras;
+    char ip[46];
+    (void)hearsay_service_decode(value, &own);
+    extras_read(value, &extras);
+    address_host_text(&own.address, ip);
+    json_add(out, FIELDS(field_text(KEY("ID"), service->id), field_text(is_flat ? "ServiceName" : "Service", service->name),
+                         field_text(KEY("Address"), extras.host.size > 0 ? extras.host : bytes_of_string(ip)),
+                         field_uint(KEY("Port"), service->address.port),
+                         field_map(KEY("Weights"), FIELDS(field_uint("Passing", 1), field_uint("Warning", 1))),
+                         field_bool(KEY("EnableTagOverride"), false), FIELD_IF(is_flat, field_str("ServiceKind", ""))));
+    put_tags(out, KEY("Tags"), service);
+    json_key(out, KEY("Meta"), "{");
+    for (size_t position = 0; hearsay_service_next_meta(service, &position, &key, &text);) {
+        json_pair(out, key, text);
+    }
+    text_puts(out, "}");
+}
+
+/* ---- checks ---- */
+
+#define TEXT(bytes) (int)(bytes).size, (const char *)(bytes).data
+
+size_t shapes_checks(const struct hearsay_service *service, const struct extras *extras, struct consul_check checks[CONSUL_CHECKS_MAX])
+{
+    size_t count = 0;
+    bool has_output = false; /* an entry has that of the first check with the worst state */
+    for (; count < extras->check_count; count++) {
+        const struct extra_check *extra = &extras->checks[count];
+        struct consul_check *check = &checks[count];
+        *check = (struct consul_check){.notes = extra->notes, .type = extra->type, .state = extra->state};
+        if (extra->id.size > 0) {
+            snprintf(check->id, sizeof check->id, "%.*s", TEXT(extra->id));
+        } else {
+            snprintf(check->id, sizeof check->id, extras->check_count == 1 ? "service:%.*s" : "service:%.*s:%zu", TEXT(service->id),
+                     count + 1);
+        }
+        snprintf(check->name, sizeof check->name, extra->name.size > 0 ? "%.*s" : "Service '%.*s' check",
+                 TEXT(extra->name.size > 0 ? extra->name : service->name));
+        if (!has_output && check->state == service->state) {
+            check->output = service->output;
+            has_output = true;
+        }
+    }
+    struct consul_check *last = &checks[count];
+    if (service->state == HEARSAY_SERVICE_MAINTENANCE) {
+        *last = (struct consul_check){.name = "Service Maintenance Mode",
+                                      .notes = service->output,
+                                      .type = bytes_of_string("maintenance"),
+                                      .state = HEARSAY_SERVICE_CRITICAL};
+        snprintf(last->id, sizeof last->id, "_service_maintenance:%.*s", TEXT(service->id));
+        count++;
+    } else if (!has_output && service->state != HEARSAY_SERVICE_PASSING) { /* of an earlier release, or its host name is unknown */
+        *last = (struct consul_check){.name = "Service state", .output = service->output, .state = service->state};
+        snprintf(last->id, sizeof last->id, "_service_state:%.*s", TEXT(service->id));
+        count++;
+    }
+    return count;
+}
+
+struct consul_check shapes_node_check(const struct hearsay_member *member)
+{
+    bool is_up = member->status != HEARSAY_FAILED;
+    return (struct consul_check){.id = "serfHealth",
+                                 .name = "Serf Health Status",
+                                 .output = bytes_of_string(is_up ? "Agent alive and reachable" : "Agent not live or unreachable"),
+                                 .state = is_up ? HEARSAY_SERVICE_PASSING : HEARSAY_SERVICE_CRITICAL};
+}
+
+void shapes_check(struct call *call, const char *node, const struct hearsay_service *service, const struct consul_check *check)
+{
+    struct hearsay_bytes none = bytes_of("", 0);
+    json_open(&call->body, FIELDS(field_str("Node", node), field_str("CheckID", check->id), field_str("Name", check->name),
+                                  field_str("Status", hearsay_service_state_text(check->state)), field_text("Notes", check->notes),
+                                  field_text("Output", check->output), field_text("ServiceID", service == NULL ? none : service->id),
+                                  field_text("ServiceName", service == NULL ? none : service->name), field_text("Type", check->type),
+                                  field_json("Definition", "{}")));
+    put_tags(&call->body, "ServiceTags", service);
+    shapes_indexes(call, service == NULL ? 1 : service->change);
+    text_puts(&call->body, "}");
+}

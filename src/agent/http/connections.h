@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The module's connections and requests, and the lists in which they stand. Idle connections are in the order in which they end. Each
+ * suspended request has a timer of its own, so that no turn of the loop looks at all of them.
+ */
+#ifndef HEARSAY_HTTP_CONNECTIONS_H
+#define HEARSAY_HTTP_CONNECTIONS_H
+
+#include "agent/http/target.h"
+#include "agent/http/tls.h"
+
+#include <microhttpd.h>
+
+/* An element of a circular list, or its head. next is NULL outside a list. */
+struct link {
+    struct link *previous, *next;
+};
+
+/* One connection, whether or not it ever asks. */
+struct seat {
+    struct link idle;
+    int fd;
+    uint64_t since;        /* it has asked for nothing */
+    struct tls_pair *pair; /* held since it connected; NULL = no TLS */
+    bool is_going;
+};
+
+/* A suspended request. libmicrohttpd watches neither its time nor its socket. */
+struct wait {
+    struct link link; /* in http->waiting or http->woken */
+    struct http_talk *c;
+    uv_timer_t timer;
+    uv_poll_t poll;
+    unsigned handles;
+    bool is_woken;
+};
+
+/* One request on its way. */
+struct http_talk {
+    struct http *http;
+    struct MHD_Connection *connection;
+    struct wait *wait; /* NULL unless it is suspended */
+    struct target target;
+    const char *method;
+    uint8_t *body;
+    size_t body_size;
+    size_t held_in, held_out; /* its part of the sums in struct http */
+    struct http_answer answer;
+    void *memory; /* the agent's */
+    char *chunk;  /* of a stream: what did not fit */
+    size_t chunk_size, chunk_sent;
+    uint64_t heartbeat_at; /* of a stream; 0 = it has just sent something */
+    bool is_known;         /* its head was looked at */
+    bool is_due;           /* its time to wait is over */
+    bool is_target_bad, has_answer, is_gone, is_crowded_out;
+    bool is_last; /* what follows on this connection cannot be trusted */
+};
+
+struct http {
+    struct http_host host;
+    struct MHD_Daemon *daemon;
+    struct acceptor *acceptor;
+    struct tls_pair *pair; /* for new connections; NULL = no TLS */
+    uv_poll_t poll;
+    uv_timer_t timer;
+    uv_timer_cb on_timer; /* serves what is due */
+    unsigned handles;
+    struct link waiting, woken; /* streams included */
+    struct link idle;           /* the seat that has been idle longest is first */
+    unsigned connections;
+    size_t held_in, held_out;
+};
+
+static inline void link_remove(struct link *link)
+{
+    if (link->next != NULL) {
+        link->next->previous = link->previous;
+        link->previous->next = link->next;
+        link->next = NULL;
+    }
+}
+
+static inline void link_before(struct link *other, struct link *link)
+{
+    link_remove(link);
+    *link = (struct link){other->previous, other};
+    link->previous->next = other->previous = link;
+}
+
+/* NULL if the list is empty. */
+static inline void *link_first(const struct link *list)
+{
+    return list->next == list ? NULL : list->next;
+}
+
+void connections_on_change(void *cls, struct MHD_Connection *connection, void **memory, enum MHD_ConnectionNotificationCode code);
+/* The request is complete, or over: then the next one has its time. */
+void connections_set_busy(struct http_talk *c, bool is_busy);
+/* Ends the connections that were silent for too long; answers when the next one has been. */
+uint64_t connections_watch_silence(struct http *http, uint64_t now);
+/* It waits no longer; libmicrohttpd asks for it again. */
+void connections_resume(struct http_talk *c);
+/* Writes pass the readers that they woke. */
+void connections_wake(struct http_talk *c);
+/* False without memory. A short wait is not watched, so a client that has closed only its own half still gets the answer. */
+bool connections_suspend(struct http_talk *c, uint64_t ms);
+void connections_look_again(struct http *http, uint64_t in_ms);
+bool connections_is_reading(const struct http_talk *c);
+
+#endif
