@@ -8,6 +8,15 @@
 #include "agent/base/text.h"
 #include "common/input/file.h"
 
+#include <errno.h>
+#include <unistd.h>
+
+/* False also if the system cannot tell. Reading the file then reports the cause, and nothing overwrites it as if it were new. */
+static inline bool disk_is_missing(const char *path)
+{
+    return access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
+}
+
 /* The content of path as it is. */
 static inline char *disk_read(const char *path, size_t most, size_t *length, char *error, size_t size)
 {

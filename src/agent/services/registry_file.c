@@ -116,7 +116,7 @@ static void restore_all(struct registry *r, const json_t *file)
 bool registry_restore(struct registry *r, char *error, size_t size)
 {
     size_t length;
-    if (access(r->journal.file_path, F_OK) != 0) {
+    if (disk_is_missing(r->journal.file_path)) {
         return true;
     }
     char *content = disk_read(r->journal.file_path, FILE_BYTES_MAX, &length, error, size);

@@ -9,6 +9,7 @@
 #include "agent/log/log.h"
 #include "common/input/lines.h"
 #include "common/rpc/json.h"
+#include "agent/base/disk.h"
 
 #include <unistd.h>
 
@@ -78,7 +79,7 @@ bool registry_journal_restore(struct registry *r, char *error, size_t size)
     struct lines lines;
     const char *path = r->journal.path;
     char found[160];
-    bool is_there = access(path, F_OK) == 0, is_read = !is_there || lines_open(&lines, path, error, size);
+    bool is_there = !disk_is_missing(path), is_read = !is_there || lines_open(&lines, path, error, size);
     if (is_there && is_read) {
         replay_lines(r, &lines);
         if (lines.problem != NULL) {

@@ -57,7 +57,7 @@ bool book_read(const char *path, uint64_t now_s, struct places *places, struct l
 {
     size_t length;
     *skipped = (struct lines_skipped){0};
-    if (access(path, F_OK) != 0) {
+    if (disk_is_missing(path)) {
         return true;
     }
     char *data = disk_read(path, BOOK_BYTES_MAX, &length, error, size);

@@ -98,7 +98,7 @@ void persist_keyring_restore(const char *path, struct hearsay_options *options)
 {
     struct ring ring = {.count = 0};
     char error[400];
-    bool is_open = false, is_there = access(path, F_OK) == 0;
+    bool is_open = false, is_there = !disk_is_missing(path);
     options->keyring_durable = 1;
     if (is_there && !secret_read_keyring(path, ring.keys, &ring.count, &is_open, error, sizeof error)) {
         log_put(LOG_ERR, "agent: %s: only the given key is used, and the file is rewritten", error);

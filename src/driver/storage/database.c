@@ -31,7 +31,7 @@ static const char *words_for(const struct database *d, int code)
     case SQLITE_READONLY:
         return "it, or its folder, is read-only";
     case SQLITE_BUSY:
-        return "another agent is using it: give every agent its own --data-dir (data_dir)";
+        return "another agent is using it: give every agent its own --data-dir (data_dir). If there is none, the file system has no locks";
     case SQLITE_NOMEM:
         return "out of memory";
     case SQLITE_CANTOPEN:
