@@ -11,6 +11,7 @@
 
 #include "agent/services/checks.h"
 
+#include <signal.h>
 #include <unistd.h>
 
 static uv_loop_t loop;
@@ -355,5 +356,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_servers_answer, setup, teardown),
         cmocka_unit_test_setup_teardown(definitions_are_read_or_refused_with_a_reason, setup, teardown),
     };
+    signal(SIGPIPE, SIG_IGN); /* a check may hang up before the server has sent all */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
