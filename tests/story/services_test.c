@@ -170,3 +170,27 @@ int main(int argc, char **argv)
 {
     return story_main(argc, argv);
 }
+
+static void forgetful_with_store(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    (void)c;
+    (void)number;
+    o->store = 1;
+    o->reconnect_timeout_ms = o->healing_window_ms = 60000;
+}
+
+/* After its restart n1 only remembers n2, and hears its pings. n2 goes before it is ever listed. */
+STORY(a_peer_that_was_never_listed_goes_with_its_slot)
+{
+    struct hearsay_store_peer peer;
+    start_with(c, 2, forgetful_with_store);
+    advance(c, seconds(5));
+    cut_one_way(c, n1, n2);
+    switch_off(c, n1);
+    restart(c, n1);
+    remember(c, n1, n2);
+    advance(c, seconds(3));
+    switch_off(c, n2);
+    advance(c, seconds(200));
+    expect(c, !hearsay_next_store_peer(host_of(c, n1)->node, &(size_t){0}, &peer) || peer.name == NULL, "no peer has the name of a free slot");
+}

@@ -299,9 +299,15 @@ void replication_on_change(struct replication *r, struct turn *turn, uint32_t sl
         expect_birth(r, slot);
     } else if (change == MEMBERS_PURGED) {
         fetch_forget_slot(&r->fetch, turn, slot);
-        if (x != NULL) {
-            peers_forget_slot(&x->peers, slot);
-        }
+        replication_on_drop(r, slot);
+    }
+}
+
+void replication_on_drop(struct replication *r, uint32_t slot)
+{
+    struct exchange *x = exchange_of(r);
+    if (x != NULL) {
+        peers_forget_slot(&x->peers, slot);
     }
 }
 

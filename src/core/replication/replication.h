@@ -41,5 +41,7 @@ void replication_on_able(struct replication *r, struct turn *turn, uint32_t slot
 /* We joined through this address. context: the replication. */
 void replication_on_seed(void *context, const struct hearsay_address *address);
 void replication_on_change(struct replication *r, struct turn *turn, uint32_t slot, enum member_change change);
+/* The slot is free for another member. One that was only remembered is never purged first. */
+void replication_on_drop(struct replication *r, uint32_t slot);
 
 #endif
