@@ -18,7 +18,8 @@ enum hearsay_trouble_kind {
     HEARSAY_TROUBLE_TCP_BLOCKED = 1, /* the member answers over UDP only */
     HEARSAY_TROUBLE_LOSSY = 2,       /* figure: percent of the pings that get no answer */
     HEARSAY_TROUBLE_UNSTABLE = 3,    /* it fails and returns again and again; figure: failures so far */
-    HEARSAY_TROUBLE_ADDRESS = 4      /* it reaches others, but they do not reach the address that it advertises */
+    HEARSAY_TROUBLE_ADDRESS = 4,     /* it reaches others, but they do not reach the address that it advertises */
+    HEARSAY_TROUBLE_LARGE_PACKETS = 5 /* the path to it drops large packets; figure: the size in bytes that this node keeps to */
 };
 
 /* A trouble that a node has with nearly all members is reported once, about the node itself. */
@@ -45,6 +46,10 @@ struct hearsay_correction {
 
 /* Returns the corrections that hearsay_create made, and NULL after the last. They live as long as the node. */
 HEARSAY_API const struct hearsay_correction *hearsay_correction_at(const struct hearsay_node *node, size_t index);
+
+/* The largest datagram that passes the paths to all members; 0 = no limit was found. The node keeps to it. The host should make the
+ * segments of new TCP connections as small, or these stall. */
+HEARSAY_API uint32_t hearsay_packet_limit(const struct hearsay_node *node);
 
 #ifdef __cplusplus
 }

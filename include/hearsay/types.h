@@ -379,7 +379,11 @@ struct hearsay_tag {
     X(items_rejected, "items and large events that this node judged invalid") \
     X(drop_piece_bad, "pieces of items that had the wrong hash or size, or were not requested") \
     X(packets_tunnelled, "datagrams that were also sent over TCP, since UDP is blocked") \
-    X(probes_indirect, "probes that were answered only through a relay")
+    X(probes_indirect, "probes that were answered only through a relay") \
+    X(sketches, "sketches sent to members whose sum of facts differed from ours") \
+    X(facts_sent, "facts sent to members that lacked them") \
+    X(drop_stale, "claims that a member is alive which were older than its death") \
+    X(events_resent, "user events and queries sent to members that had missed them")
 
 struct hearsay_counters {
 #define HEARSAY_COUNTER_FIELD(field, sentence) uint64_t field;

@@ -1,7 +1,8 @@
 # The core, layer by layer; a file includes only from its own layer or below (tests/lint/layers.sh).
 
 core_sources = files(
-  'base/base64.c', 'base/memory.c', 'base/print.c', 'base/rng.c', 'base/siphash.c', 'base/table.c', 'base/timers.c',
+  'base/base64.c', 'base/memory.c', 'base/print.c', 'base/rng.c', 'base/siphash.c', 'base/sketch.c',
+  'base/table.c', 'base/timers.c',
 
   'wire/tunnel_message.c',
   'wire/crc.c', 'wire/envelope.c', 'wire/event_offer.c', 'wire/frames.c', 'wire/lzw.c', 'wire/message.c', 'wire/msgpack.c', 'wire/packet.c', 'wire/serf_inner.c',
@@ -9,7 +10,8 @@ core_sources = files(
 
   'turn/outbox.c', 'spread/packing.c', 'turn/recorder.c', 'spread/rumors.c',
 
-  'membership/abilities.c', 'membership/claims.c', 'membership/gossip.c', 'membership/members.c', 'membership/own_member.c', 'membership/pool.c',
+  'membership/abilities.c', 'membership/claims.c', 'membership/deaths.c',
+  'membership/gossip.c', 'membership/members.c', 'membership/own_member.c', 'membership/pool.c',
   'membership/push_pull.c', 'membership/recipient.c', 'membership/reputation.c', 'membership/suspicion.c',
 
   'serf/digest.c', 'serf/event_flow.c', 'serf/events.c', 'serf/filters.c', 'serf/keyring.c', 'serf/presence.c', 'serf/queries.c',
@@ -45,10 +47,13 @@ core_sources = files(
   'streams/link_streams.c', 'streams/list_sync.c', 'streams/mass_join.c', 'streams/refusals.c', 'streams/schedule.c', 'streams/stream_slots.c',
   'streams/streams.c',
 
+  'detector/aliases.c', 'detector/packet_size.c',
   'detector/connection_check.c', 'detector/coordinates.c', 'detector/corrections.c', 'detector/detector.c', 'detector/final_probe.c',
   'detector/isolation.c', 'detector/paths.c', 'detector/pauses.c', 'detector/ping_table.c', 'detector/pings.c', 'detector/probe.c',
   'detector/rejoin.c', 'detector/relay.c', 'detector/round_trips.c', 'detector/stream_pings.c', 'detector/survey.c', 'detector/troubles.c',
   'detector/tunnels.c', 'detector/watch.c', 'detector/watch_ring.c', 'detector/witness.c',
+
+  'repair/anti_entropy.c', 'wire/repair_message.c',
 
   'problems/problem_list.c', 'problems/problem_rules.c',
 

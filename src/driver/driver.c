@@ -12,6 +12,7 @@
 #include "driver/items/item_query.h"
 #include "driver/net/names.h"
 #include "driver/net/sockets.h"
+#include <hearsay/network.h>
 
 #include <errno.h>
 #include <netdb.h>
@@ -193,6 +194,9 @@ static void settle(void *owner)
         carry_out(uv, &output);
     }
     uv->is_settling = false;
+    if (!uv->door.is_stopping) {
+        connections_limit_packets(&uv->connections, hearsay_packet_limit(uv->door.node));
+    }
     uv_sets_settle(&uv->sets, &uv->door);
     arm(uv);
 }

@@ -16,6 +16,12 @@ static void on_change(void *context, struct turn *turn, uint32_t slot, enum memb
     }
 }
 
+static uint64_t no_sum(const void *context, const struct turn *turn)
+{
+    (void)context, (void)turn;
+    return 0;
+}
+
 static struct hearsay_address address_of(const char *name)
 {
     uint16_t port = (uint16_t)(bytes_hash(bytes_of_string(name), 1) | 1024);
@@ -37,17 +43,18 @@ void parts_init(struct parts *p)
     buffer_init(&p->scratch[1], &p->memory);
     p->turn = (struct turn){.now = 1000000, .host_now = 1000000, .options = &p->options, .memory = &p->memory,
                             .counters = &p->counters, .envelope = &p->envelope, .rng = &p->rng, .timers = &p->timers,
-                            .outbox = &p->outbox, .recorder = &p->recorder, .rumors = &p->rumors, .scratch = p->scratch};
+                            .outbox = &p->outbox, .recorder = &p->recorder, .rumors = &p->rumors, .scratch = p->scratch,
+                            .packet_bytes = p->options.packet_bytes_max};
     rumors_init(&p->rumors, &p->turn);
     p->pool = pool_create(&p->memory);
     struct members *m = &p->membership.members;
     members_init(m, &p->turn, p->pool);
     m->on_change = on_change;
     m->context = p;
-    p->detector = (struct detector){.members = m, .membership = &p->membership};
+    p->detector = (struct detector){.members = m, .membership = &p->membership, .read_sum = no_sum};
     struct hearsay_address own = address_of("me");
     m->self = members_add(m, &p->turn, bytes_of_string("me"), &own, bytes_of(NULL, 0), (const uint8_t[6]){1, 5, 2, 2, 5, 5});
-    members_at(m, m->self)->state = MESSAGE_STATE_ALIVE;
+    members_believe(m, &p->turn, m->self, MESSAGE_STATE_ALIVE, 0);
     (void)members_enlist(m, &p->turn, m->self);
     claims_announce_self(&p->membership, &p->turn);
     (void)parts_take_types(p, NULL, 0);

@@ -26,6 +26,7 @@ core/items       $members
 core/replication core/compare core/store $members
 core/streams     core/serf $members
 core/detector    core/streams core/serf $members
+core/repair      core/streams core/serf $members
 core/abi         core/base hearsay
 core/services    core/abi core/wire core/base hearsay
 core/problems    core/base hearsay

@@ -121,7 +121,7 @@ STORY(ours_tell_all_of_a_crash_at_once)
     advance(c, seconds(30));
     crash(c, n(40));
     expect_told_within(c, seconds(5), n1, HEARSAY_MEMBER_FAILED, n(40));
-    expect_sees_within(c, ms(150), except(n(40)), n(40), DEAD);
+    expect_sees_within(c, ms(150 + 300), except(n(40)), n(40), DEAD); /* ours may wait for their final probe */
 }
 
 STORY(a_machine_that_is_switched_off_is_noticed_like_a_crash)

@@ -426,6 +426,20 @@ STORY(a_newcomer_with_an_empty_store_is_filled)
     expect(c, SUM(c, 1, 4, suspicions) == 0, "nobody was suspected because of it");
 }
 
+STORY(a_newcomer_has_a_small_store_at_once)
+{
+    start_with(c, 5, with_store);
+    settle(c, 1, 5);
+    put_many(c, n1, "k", 1);
+    advance(c, seconds(story_seed(c) % 2 == 0 ? 30 : 1));
+    start_apart_with(c, 1, with_store);
+    join(c, n6, n1);
+    advance(c, ms(300));
+    struct hearsay_store_stats stats;
+    hearsay_get_store_stats(host_of(c, n6)->node, &stats);
+    expect(c, stats.entries == 1, "it has the entry");
+}
+
 static void with_patience(struct story *c, struct hearsay_options *o, unsigned number)
 {
     with_store(c, o, number);

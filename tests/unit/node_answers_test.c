@@ -165,7 +165,7 @@ static void a_known_member_may_ask_for_its_own_address(void **state)
     (void)count_to(node, &member, &elsewhere);
     struct message ping = ping_for("n2", member);
     receive(node, &behind, &ping, 1);
-    assert_int_equal(count_to(node, &member, &elsewhere), 1);
+    assert_int_equal(count_to(node, &member, &elsewhere), 2); /* the ack, and a ping that finds out where the member speaks from */
     assert_int_equal(elsewhere, 0);
 }
 

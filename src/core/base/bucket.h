@@ -8,12 +8,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BUCKET_BURST_US 250000u /* this much of the rate may be used at once */
+#define BUCKET_BURST_US 250000u /* usually, this much of a rate may be used at once */
 
-/* The first instant at which the bucket has this much. It may lie in the past. */
-static inline uint64_t bucket_ready_at(uint64_t full_at, uint64_t cost_us)
+/* The first instant at which the bucket has tokens again. It may lie in the past. */
+static inline uint64_t bucket_ready_at(uint64_t full_at, uint64_t burst_us)
 {
-    return full_at + cost_us > BUCKET_BURST_US ? full_at + cost_us - BUCKET_BURST_US : 0;
+    return full_at > burst_us ? full_at - burst_us : 0;
 }
 
 /* Takes tokens even if the bucket has too few. */
@@ -23,9 +23,9 @@ static inline void bucket_charge(uint64_t *full_at, uint64_t now, uint64_t cost_
 }
 
 /* Takes tokens if the bucket has them. */
-static inline bool bucket_take(uint64_t *full_at, uint64_t now, uint64_t cost_us)
+static inline bool bucket_take(uint64_t *full_at, uint64_t now, uint64_t cost_us, uint64_t burst_us)
 {
-    if (*full_at > now && bucket_ready_at(*full_at, cost_us) > now) {
+    if (bucket_ready_at(*full_at, burst_us) > now) {
         return false;
     }
     bucket_charge(full_at, now, cost_us);

@@ -107,4 +107,10 @@ static inline void writer_u32(struct writer *w, uint32_t v)
     writer_put(w, b, sizeof b);
 }
 
+static inline void writer_u64(struct writer *w, uint64_t value)
+{
+    writer_u32(w, (uint32_t)(value >> 32));
+    writer_u32(w, (uint32_t)value);
+}
+
 #endif

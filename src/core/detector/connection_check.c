@@ -247,6 +247,9 @@ static void ask_witnesses(struct connection_checks *s, struct turn *turn, struct
 static void on_gone(struct connection_checks *s, struct turn *turn, struct connection_check *c)
 {
     tell_askers(turn, c, statement(s, c->slot));
+    if (c->is_ours && members_at(s->detector->members, c->slot)->can_watch) { /* a closed connection began the check */
+        isolation_on_process_end(&s->detector->isolation, turn);
+    }
     if (c->is_claimed || (c->is_ours && turn->now >= c->grace_until && has_weight(s, c->slot) && needed(s, turn, c->slot) <= 1)) {
         declare_dead(s, turn, c);
     } else if (c->is_ours && turn->now < c->grace_until) {

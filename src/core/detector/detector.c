@@ -9,6 +9,7 @@
 #include "core/detector/final_probe.h"
 #include "core/detector/stream_pings.h"
 #include "core/spread/packing.h"
+#include "core/detector/aliases.h"
 
 #define WARM_EVERY_US 10000000u
 
@@ -30,6 +31,8 @@ static void on_round(struct detector *d, struct turn *turn)
     if (detection_surveys(turn->options) && !d->members->is_leaving) {
         survey_on_round(d, turn);
     }
+    packet_size_on_round(d, turn);
+    d->alias_pings = 0;
     tunnels_on_round(d, turn);
     troubles_on_round(d, turn);
     paths_sweep(&d->paths, turn->memory);
@@ -43,6 +46,9 @@ static void on_round(struct detector *d, struct turn *turn)
 void detector_on_change(struct detector *d, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause)
 {
     watch_on_change(&d->watch, turn, slot, change, cause);
+    if (members_at(d->members, slot)->identity != NULL && (change == MEMBERS_JOINED || change == MEMBERS_DIED)) {
+        aliases_on_change(d, slot);
+    }
     witness_on_change(d, turn, slot, change, cause);
     if (change == MEMBERS_LEARNED || change == MEMBERS_DIED) {
         rejoin_on_failure(&d->rejoin, d, turn);
@@ -52,7 +58,6 @@ void detector_on_change(struct detector *d, struct turn *turn, uint32_t slot, en
 void detector_deinit(struct detector *d, struct turn *turn)
 {
     watch_deinit(&d->watch, turn);
-    rejoin_deinit(&d->rejoin, d);
     tunnels_deinit(&d->tunnels, turn->memory);
     paths_deinit(&d->paths, turn->memory);
     ping_table_deinit(&d->pings, turn->memory);
@@ -109,9 +114,6 @@ void detector_on_timer(struct detector *d, struct turn *turn, const struct timer
         break;
     case TIMER_HEAL:
         rejoin_on_next(&d->rejoin, d, turn);
-        break;
-    case TIMER_HEAL_PING:
-        rejoin_on_ping_timeout(&d->rejoin, d);
         break;
     default:
         watch_on_timer(&d->watch, turn, timer->number);

@@ -20,6 +20,7 @@
 #include "core/detector/tunnels.h"
 #include "core/detector/watch.h"
 #include "core/membership/detection.h"
+#include "core/detector/packet_size.h"
 
 struct purpose;
 
@@ -30,6 +31,8 @@ struct detector {
     /* A member has told its abilities. `fresh` are those that were not known. */
     void (*on_able)(void *context, struct turn *turn, uint32_t slot, uint32_t abilities, uint32_t fresh);
     uint64_t (*read_clock_ms)(const void *context); /* Unix time, or 0 */
+    /* The sum of all facts that this node knows, or 0. */
+    uint64_t (*read_sum)(const void *context, const struct turn *turn);
     /* Handles a datagram that came through a tunnel. */
     void (*receive)(void *context, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet);
     /* No datagram gets through: the node calls tunnels_keep_warm for the members that it needs most. */
@@ -40,6 +43,9 @@ struct detector {
     uint32_t (*connect)(struct detector *d, struct turn *turn, uint32_t slot, uint32_t patience_ms);
     struct ping_table pings;
     struct paths paths;
+    uint32_t alias_pings; /* in this round */
+    bool has_aliases;
+    struct packet_size packet_size;
     struct isolation isolation;
     struct round_trips round_trips;
     struct surveys surveys;

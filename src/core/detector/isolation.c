@@ -13,6 +13,7 @@
 #define RECOVERY_PERCENT 10       /* more than otherwise must answer before isolation is over */
 #define CONTROLS_FRESH_US 100000u /* for so long, controls do for the next question too */
 #define MISSES_ISOLATED 2
+#define ENDING_US 10000000u      /* beyond a suspicion: so long after a process has ended, refusals are trusted */
 #define VOICE_FRESH_US 20000000u /* of ten that we do not reach, each pings us every 100 s or so, and most packets may be lost */
 
 static bool is_control(const struct members *m, uint32_t slot, const void *except)
@@ -24,7 +25,7 @@ static bool is_control(const struct members *m, uint32_t slot, const void *excep
 static bool is_enough(const struct isolation *i, const struct turn *turn)
 {
     unsigned percent = turn->options->isolation_percent + (i->since != 0 ? RECOVERY_PERCENT : 0);
-    return detection_count_bits(i->answered) * 100 >= i->asked * (percent < 100 ? percent : 100);
+    return detection_count_bits(i->answered | i->refused) * 100 >= i->asked * (percent < 100 ? percent : 100);
 }
 
 static void report(const struct detector *d, struct turn *turn, enum hearsay_event_type type)
@@ -71,30 +72,91 @@ static void note_miss(struct detector *d, struct turn *turn)
     }
 }
 
+static uint64_t pause_us(const struct detector *d, const struct turn *turn)
+{
+    return round_trips_timeout_us(d, turn, MEMBERS_NONE);
+}
+
+static bool is_anybody_missing(const struct members *m)
+{
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        if (members_at(m, slot)->status == MEMBERS_STATUS_FAILED || members_is_other_living(m, slot, NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A control that refused the connection and ignored the ping has ended too. Few are left to confirm that. */
+static void suspect_refusers(struct detector *d, struct turn *turn)
+{
+    struct isolation *i = &d->isolation;
+    struct hearsay_cause evidence = {.probe = {.direct = HEARSAY_PATH_SILENT, .stream = HEARSAY_PATH_REFUSED}};
+    struct claim_source source = {.reason = HEARSAY_BECAUSE_PROBE_FAILED, .evidence = &evidence};
+    for (uint32_t k = 0; k < i->asked; k++) {
+        const struct ping *ping = ping_table_find(&d->pings, i->first_sequence + k);
+        uint32_t slot = ping != NULL && ((i->refused & ~i->answered) >> k & 1) != 0 ? ping->slot : MEMBERS_NONE;
+        if (slot == MEMBERS_NONE || !members_is_other_living(d->members, slot, NULL)) {
+            continue;
+        }
+        struct message_alive gone = claims_alive_of(d->membership, slot);
+        struct hearsay_bytes self = pool_name(members_at(d->members, d->members->self)->identity);
+        claims_suspect(d->membership, turn, &(struct message_accusation){gone.incarnation, gone.node, self}, &source);
+        struct suspicion *suspicion = suspicion_find(&d->membership->suspicions, slot);
+        if (suspicion != NULL) {
+            suspicion_settle(suspicion, turn);
+        }
+        isolation_on_process_end(i, turn);
+    }
+    i->refused = 0;
+}
+
+void isolation_on_process_end(struct isolation *i, const struct turn *turn)
+{
+    i->ending_until = turn->now + ENDING_US + turn_ms(suspicion_least_ms(turn));
+}
+
+void isolation_on_refused(struct detector *d, struct turn *turn, uint32_t sequence)
+{
+    struct isolation *i = &d->isolation;
+    if (turn->now < i->ending_until && sequence - i->first_sequence < i->asked) {
+        i->refused |= (uint16_t)(1u << (sequence - i->first_sequence));
+        if (is_open(i) && is_enough(i, turn)) {
+            note_heard(d, turn);
+        }
+    }
+}
+
 void isolation_ask(struct detector *d, struct turn *turn, uint32_t except)
 {
     struct isolation *i = &d->isolation;
     uint32_t slots[DETECTION_CONTROLS];
-    uint64_t pause = is_open(i) ? round_trips_timeout_us(d, turn, MEMBERS_NONE) : CONTROLS_FRESH_US;
+    uint64_t pause = is_open(i) || i->refused != 0 ? pause_us(d, turn) : CONTROLS_FRESH_US;
     if (!detection_has_controls(turn->options) || (i->asked_at != 0 && turn->now - i->asked_at < pause)) {
         return;
     }
     if (is_open(i)) {
         note_miss(d, turn);
     }
+    suspect_refusers(d, turn);
     i->asked_at = turn->now;
     i->answered = 0;
     i->asked = (uint8_t)members_choose(d->members, turn->rng, DETECTION_CONTROLS, is_control, &except, slots);
     for (uint32_t k = 0; k < i->asked; k++) {
-        uint32_t sequence = ping_table_send(d, turn, PING_CONTROL, slots[k], 0);
+        uint32_t sequence = ping_table_send(d, turn, PING_CONTROL, slots[k], k == 0 ? PING_WITH_SUM : 0); /* a cut may just have ended */
         i->first_sequence = sequence - k;
-        if (!members_at(d->members, slots[k])->can_tunnel) {
+        if (turn->now < i->ending_until) {
+            (void)ping_table_dial(d, turn, members_at(d->members, slots[k])->identity, sequence, turn->now + pause_us(d, turn));
+        } else if (!members_at(d->members, slots[k])->can_tunnel) {
             survey_repeat_over_tcp(d, turn, slots[k], sequence);
         }
     }
-    if (i->asked == 0) { /* there is nobody else: silence can only be held against the member. Who was isolated still is */
+    if (i->asked == 0) { /* there is nobody else: silence can only be held against the member. An isolated node still is */
         i->heard_at = i->asked_at;
         i->misses = 0;
+        if (i->since != 0 && !is_anybody_missing(d->members)) {
+            note_heard(d, turn);
+        }
     }
 }
 
@@ -113,7 +175,7 @@ bool isolation_on_ack(struct detector *d, struct turn *turn, uint32_t sequence)
 
 void isolation_on_round(struct detector *d, struct turn *turn)
 {
-    if (is_open(&d->isolation) || d->isolation.since != 0) {
+    if (is_open(&d->isolation) || d->isolation.since != 0 || d->isolation.refused != 0) {
         isolation_ask(d, turn, MEMBERS_NONE);
     }
 }

@@ -16,6 +16,8 @@ struct isolation {
     uint64_t since;              /* isolated since; 0 = it is not */
     uint64_t over_at;            /* the last isolation ended then; who was pinged before may never have heard it */
     uint32_t first_sequence;     /* of the last controls */
+    uint64_t ending_until;       /* processes are ending: controls are dialled too, and a refusal is an answer */
+    uint16_t refused;            /* which of the controls refused (bits) */
     uint16_t answered;           /* which of them (bits) */
     uint8_t asked;               /* how many they were */
     uint8_t misses;              /* rounds of controls in a row that stayed without enough answers */
@@ -35,5 +37,9 @@ bool isolation_allows_blame(const struct detector *d, const struct turn *turn, u
 bool isolation_allows_verdict(const struct detector *d, const struct turn *turn, uint64_t pinged_at);
 /* For how long this node has been isolated; 0 = it is not. */
 uint64_t isolation_lasts_ms(const struct isolation *isolation, const struct turn *turn);
+/* A member closed its connection and refuses a new one. No firewall does that, so the network works. */
+void isolation_on_process_end(struct isolation *isolation, const struct turn *turn);
+/* The connection for the ping with this sequence was refused. */
+void isolation_on_refused(struct detector *d, struct turn *turn, uint32_t sequence);
 
 #endif

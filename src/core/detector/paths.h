@@ -34,7 +34,8 @@ struct path {
         uint32_t count;             /* 0 = none lately */
     } failures, strays;             /* strays: pings that it sent from another host while it counted as failed */
     struct hearsay_address seen_at;
-    uint32_t relayed; /* signs in a row that only relays reach it */
+    uint32_t relayed;             /* signs in a row that only relays reach it */
+    struct hearsay_address alias; /* see aliases.h; size 0 = none */
 };
 
 struct paths {

@@ -8,6 +8,8 @@
 
 #include "core/membership/members.h"
 
+#define PING_WITH_SUM 0x80000000u /* for ping_table_send; not a bit of the wire */
+
 struct detector;
 
 enum ping_purpose {
@@ -20,6 +22,8 @@ enum ping_purpose {
     PING_WITNESSES, /* the same: to those who watch it too */
     PING_REJOIN,    /* rejoin.h */
     PING_ABILITIES, /* abilities.h, and digests */
+    PING_LARGE,     /* packet_size.h */
+    PING_SMALL,     /* the same, to compare with */
     PING_PATH       /* measures a round trip, or opens a connection */
 };
 

@@ -6,17 +6,14 @@
 
 #include "core/membership/detection.h"
 #include "core/detector/final_probe.h"
-#include "core/membership/push_pull.h"
 #include "core/membership/recipient.h"
 #include "core/spread/packing.h"
 #include "core/spread/rumors.h"
 #include "core/streams/list_sync.h"
 #include "core/detector/watch_words.h"
-#include "core/streams/heal.h"
-#include "core/streams/schedule.h"
+#include "core/detector/aliases.h"
 
 #define RECEIVE_ANSWERS_MAX 8
-#define RECEIVE_SOONER 30 /* times, than exchanges come usually */
 
 bool pings_may_answer(struct arrival *a)
 {
@@ -79,11 +76,20 @@ static void tell_the_gone(struct arrival *a, uint32_t slot)
     }
 }
 
+/* A node that is alone and just joining a cluster listens to no other. */
+static bool is_joining_alone(const struct arrival *a)
+{
+    return a->detector->streams->joins != NULL && recipient_is_alone(a->detector->membership);
+}
+
 /* Who speaks? What else is in the packet is believed of members only. Without extensions it is believed of anybody, as in memberlist. */
 static enum recipient_speaker speaker_of(struct arrival *a, struct hearsay_bytes name, const struct hearsay_address *address)
 {
     bool is_trusted = name.size == 0 || !features_check_cluster(a->turn->options);
     enum recipient_speaker speaker = is_trusted ? RECIPIENT_OURS : recipient_speaker(a->detector->membership, name, address);
+    if (speaker == RECIPIENT_OURS && !is_trusted && is_joining_alone(a)) {
+        speaker = RECIPIENT_UNKNOWN;
+    }
     if (speaker != RECIPIENT_OURS) {
         a->turn->counters->drop_not_for_us++;
         a->is_doubtful = true;
@@ -91,20 +97,12 @@ static enum recipient_speaker speaker_of(struct arrival *a, struct hearsay_bytes
     return speaker;
 }
 
-/* The first message of a packet of rumours. Who is alone and just joining a cluster listens to no other. A speaker whom we do not know may
- * be a new member that the others know already: an exchange with one of them tells us soon. */
 void pings_on_recipient(struct arrival *a, struct hearsay_bytes mark)
 {
-    const struct membership *b = a->detector->membership;
-    enum recipient_speaker speaker = recipient_read(b, mark, a->from);
-    if (speaker == RECIPIENT_OURS && (a->detector->streams->joins == NULL || !recipient_is_alone(b))) {
-        return;
+    if (recipient_read(a->detector->membership, mark, a->from, &a->speaker) != RECIPIENT_OURS || is_joining_alone(a)) {
+        a->turn->counters->drop_not_for_us++;
+        a->is_doubtful = true;
     }
-    if (speaker == RECIPIENT_UNKNOWN) {
-        schedule_soon(a->detector->streams, a->turn, push_pull_delay_us(a->turn) / RECEIVE_SOONER);
-    }
-    a->turn->counters->drop_not_for_us++;
-    a->is_doubtful = true;
 }
 
 void pings_on_ping(struct arrival *a, const struct message_ping *ping)
@@ -122,6 +120,12 @@ void pings_on_ping(struct arrival *a, const struct message_ping *ping)
         return; /* another cluster, whose member had our name and address: it shall notice that he is gone */
     }
     uint32_t source = members_find(a->detector->members, ping->source_node);
+    if (source != MEMBERS_NONE && address_same_place(members_address(a->detector->members, source), &ping->source) &&
+        !address_same_place(&ping->source, a->from)) {
+        aliases_on_claim(a->detector, a->turn, source);
+    }
+    a->speaker = source;
+    a->sum = ping->sum;
     learn_abilities(a, source, ping->abilities);
     troubles_on_ping(a->detector, a->turn, source, ping, a->from);
     uint8_t bytes[128 + COORDINATES_WIRE_BYTES], room[COORDINATES_WIRE_BYTES];
@@ -172,17 +176,6 @@ static bool on_ack_of_probe(struct arrival *a, uint32_t slot, const struct messa
     return probe_on_ack(&d->probe, d, a->turn, ack->sequence, a->from);
 }
 
-static void on_ack_of_rejoin(struct arrival *a, uint32_t sequence)
-{
-    struct detector *d = a->detector;
-    const struct identity *found = rejoin_on_ack(&d->rejoin, a->turn, sequence);
-    a->is_doubtful = true; /* somebody answers at a dead member's address: healing looks first whether it is of our cluster */
-    if (found != NULL) {
-        heal_begin(d->streams, a->turn, found);
-        rejoin_release(&d->rejoin, d);
-    }
-}
-
 /* True if a part was waiting for this ack. */
 static bool route_ack(struct arrival *a, struct ping ping, const struct message_ack *ack)
 {
@@ -207,16 +200,40 @@ static bool route_ack(struct arrival *a, struct ping ping, const struct message_
     case PING_WITNESSES:
         return connection_check_on_ack(&d->watch.checks, a->turn, ack, a->from);
     case PING_REJOIN:
-        on_ack_of_rejoin(a, ack->sequence);
+        a->is_doubtful = true; /* somebody answers at a dead member's address: healing looks first whether it is of our cluster */
+        rejoin_on_ack(&d->rejoin, d, a->turn, ping.slot);
         return true;
     case PING_ABILITIES:
         learn_abilities(a, ping.slot, ack->abilities);
         list_sync_on_ack(d->streams, a->turn, ack);
         return true;
+    case PING_LARGE:
+    case PING_SMALL:
+        packet_size_on_ack(&d->packet_size, ping.purpose == PING_LARGE, ack->sequence);
+        break;
     case PING_PATH:
         break;
     }
     return false;
+}
+
+/* Did the member that we pinged send this ack itself? */
+static bool is_from_target(struct arrival *a, const struct ping *ping, uint32_t sequence)
+{
+    struct detector *d = a->detector;
+    if (ping->slot == MEMBERS_NONE || members_at(d->members, ping->slot)->identity == NULL) {
+        return false;
+    }
+    if (address_same_place(members_address(d->members, ping->slot), a->from)) {
+        return true;
+    }
+    const struct probe_flight *probe = probe_find(&d->probe, sequence);
+    bool is_alone = ping->purpose == PING_ABILITIES || (probe != NULL && probe->evidence.probe.indirect == HEARSAY_PATH_NOT_TRIED);
+    if (!is_alone || !aliases_on_ack(d, a->turn, ping->slot, a->from)) { /* others may answer for it */
+        return false;
+    }
+    *a->from = *members_address(d->members, ping->slot);
+    return true;
 }
 
 void pings_on_ack(struct arrival *a, const struct message_ack *ack)
@@ -229,9 +246,7 @@ void pings_on_ack(struct arrival *a, const struct message_ack *ack)
     }
     if (entry != NULL) {
         struct ping ping = *entry;
-        bool is_direct = ping.slot != MEMBERS_NONE && members_at(d->members, ping.slot)->identity != NULL &&
-                         address_same_place(members_address(d->members, ping.slot), a->from);
-        if (is_direct) {
+        if (is_from_target(a, &ping, ack->sequence)) {
             is_expected = ping.purpose != PING_RELAYED && members_is_living(d->members, ping.slot);
             round_trips_on_ack(d, a->turn, entry);
         }

@@ -15,8 +15,11 @@
 struct arrival {
     struct detector *detector;
     struct turn *turn;
-    const struct hearsay_address *from;
+    struct hearsay_address *from; /* an alias is replaced: see aliases.h */
+    uint32_t speaker;             /* the member that its mark or its ping names, or MEMBERS_NONE */
+    uint64_t sum;                 /* of its ping */
     unsigned answers;
+    bool is_repair; /* its claims answer a difference */
     bool is_tunnelled;
     bool is_accusing; /* its ping comes with a suspicion of this node */
     bool is_doubtful; /* the sender may belong to another cluster, so the rest is dropped */

@@ -43,6 +43,7 @@ static void send_probe(const struct probe_flight *p, struct detector *d, struct 
     uint8_t ping[MESSAGE_BYTES_MAX], rider[64];
     struct message m = ping_table_message(d->members, turn, pool_name(member->identity), p->sequence);
     size_t size = member->can_store && turn->write_rider != NULL ? turn->write_rider(turn->rider, turn, rider, sizeof rider) : 0;
+    m.ping.sum = d->read_sum(d->context, turn);
     if (size == 0) {
         packing_send(turn, &p->target->address, message_bytes(&m, ping), true);
     } else {

@@ -5,24 +5,16 @@
 #include "core/detector/rejoin.h"
 
 #include "core/detector/detector.h"
+#include "core/streams/heal.h"
 
 #define REJOIN_SLOWING_US 300000000u /* every five minutes of age add one to the factor */
 #define REJOIN_SLOWING_MOST 60
+#define REJOIN_PASS 6 /* attempts of one node try all failed members */
+#define REJOIN_PINGS_MAX 128 /* in one attempt */
 
 void rejoin_init(struct rejoin *r)
 {
-    *r = (struct rejoin){.next.kind = TIMER_HEAL, .ping.kind = TIMER_HEAL_PING};
-}
-
-void rejoin_release(struct rejoin *r, struct detector *d)
-{
-    pool_release(d->members->pool, r->target);
-    r->target = NULL;
-}
-
-void rejoin_deinit(struct rejoin *r, struct detector *d)
-{
-    rejoin_release(r, d);
+    *r = (struct rejoin){.next.kind = TIMER_HEAL};
 }
 
 static bool is_wanted(const struct members *m, uint32_t slot, const struct turn *turn)
@@ -67,19 +59,6 @@ void rejoin_on_failure(struct rejoin *r, struct detector *d, struct turn *turn)
     }
 }
 
-static uint32_t choose(struct detector *d, struct turn *turn, uint32_t *missing)
-{
-    const struct members *m = d->members;
-    uint32_t chosen = MEMBERS_NONE, seen = 0;
-    for (uint32_t slot = 0; slot < m->used; slot++) {
-        if (is_wanted(m, slot, turn) && rng_below(turn->rng, ++seen) == 0) {
-            chosen = slot;
-        }
-    }
-    *missing = seen;
-    return chosen;
-}
-
 /* Of reconnect_interval: so that all members together try each missing one about as often, however many they are. */
 static bool is_our_turn(struct detector *d, struct turn *turn, uint32_t missing)
 {
@@ -88,34 +67,34 @@ static bool is_our_turn(struct detector *d, struct turn *turn, uint32_t missing)
 
 void rejoin_on_next(struct rejoin *r, struct detector *d, struct turn *turn)
 {
-    if (d->members->is_leaving) {
-        return;
+    const struct members *m = d->members;
+    uint32_t missing = 0;
+    for (uint32_t slot = 0; slot < m->used && !m->is_leaving; slot++) {
+        missing += is_wanted(m, slot, turn);
     }
-    uint32_t missing, slot = choose(d, turn, &missing);
-    if (slot == MEMBERS_NONE) {
-        return; /* nobody is missing: the next failure arms the timer again */
+    if (missing == 0) {
+        return; /* the next failure arms the timer again */
     }
     arm(r, d, turn);
-    if (r->target != NULL || !is_our_turn(d, turn, missing)) {
+    if (!is_our_turn(d, turn, missing)) {
         return;
     }
-    r->target = pool_hold(members_at(d->members, slot)->identity);
-    r->sequence = ping_table_send(d, turn, PING_REJOIN, slot, 0);
-    turn->counters->looks++;
-    round_trips_time(d, turn, r->sequence);
-    timers_set(turn->timers, &r->ping, turn->now + round_trips_timeout_us(d, turn, slot) * 2);
-}
-
-void rejoin_on_ping_timeout(struct rejoin *r, struct detector *d)
-{
-    rejoin_release(r, d);
-}
-
-const struct identity *rejoin_on_ack(struct rejoin *r, struct turn *turn, uint32_t sequence)
-{
-    if (r->target == NULL || !r->ping.is_armed || r->sequence != sequence) {
-        return NULL;
+    uint32_t pings = turn->options->reconnect_interval_ms > 0 ? 1 : (missing + REJOIN_PASS - 1) / REJOIN_PASS;
+    r->cursor = r->cursor == 0 ? 1 + (uint32_t)rng_below(turn->rng, m->used) : r->cursor; /* each node begins elsewhere */
+    r->has_found = false;
+    for (pings = pings < REJOIN_PINGS_MAX ? pings : REJOIN_PINGS_MAX; pings > 0; r->cursor = r->cursor % m->used + 1) {
+        if (is_wanted(m, r->cursor % m->used, turn)) {
+            pings--;
+            turn->counters->looks++;
+            round_trips_time(d, turn, ping_table_send(d, turn, PING_REJOIN, r->cursor % m->used, 0));
+        }
     }
-    timers_cancel(turn->timers, &r->ping);
-    return r->target;
+}
+
+void rejoin_on_ack(struct rejoin *r, struct detector *d, struct turn *turn, uint32_t slot)
+{
+    if (!r->has_found && is_wanted(d->members, slot, turn)) {
+        r->has_found = true;
+        heal_begin(d->streams, turn, members_at(d->members, slot)->identity);
+    }
 }

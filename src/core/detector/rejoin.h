@@ -4,7 +4,8 @@
  * help. It chooses whom to try and when, and asks by a ping whether that very name answers; what follows (a look at the other side's
  * list, then exchanges) is streams/heal.c's. A member that left is not looked for.
  *
- * About one attempt per healing_interval and cluster shortly after a failure, slowing down with its age.
+ * About one attempt per healing_interval and cluster shortly after a failure, slowing down with its age. An attempt pings
+ * a sixth of the failed members, so many of them do not delay finding one.
  * Differs: memberlist never looks again, and Serf joins whatever lives at the address, be it another cluster.
  */
 #ifndef HEARSAY_DETECTOR_REJOIN_H
@@ -15,20 +16,17 @@
 struct detector;
 
 struct rejoin {
-    struct timer next, ping;
-    const struct identity *target; /* held while one is tried */
-    uint32_t sequence;
+    struct timer next;
+    uint32_t cursor;               /* the walk through the slots goes on here; 0 = not begun */
+    bool has_found;                /* in the last attempt: one exchange of lists finds all others */
     uint64_t youngest_at;          /* host time of the latest failure */
 };
 
 void rejoin_init(struct rejoin *r);
-void rejoin_deinit(struct rejoin *r, struct detector *d);
 /* Somebody failed, or was remembered from a former life: start looking. */
 void rejoin_on_failure(struct rejoin *r, struct detector *d, struct turn *turn);
 void rejoin_on_next(struct rejoin *r, struct detector *d, struct turn *turn);
-void rejoin_on_ping_timeout(struct rejoin *r, struct detector *d);
-/* The identity that answered (borrowed from r until rejoin_release), or NULL if the sequence was not ours. */
-const struct identity *rejoin_on_ack(struct rejoin *r, struct turn *turn, uint32_t sequence);
-void rejoin_release(struct rejoin *r, struct detector *d);
+/* Somebody answers to the name of this failed member. */
+void rejoin_on_ack(struct rejoin *r, struct detector *d, struct turn *turn, uint32_t slot);
 
 #endif

@@ -48,6 +48,9 @@ static void on_ping_failure(struct streams *s, struct turn *turn, struct convers
     if (failure->is_closed) {
         bool is_refused = failure->how == HEARSAY_CLOSE_REFUSED || failure->how == HEARSAY_CLOSE_RESET;
         probe_on_stream(&d->probe, c->sequence, is_refused ? HEARSAY_PATH_REFUSED : HEARSAY_PATH_SILENT);
+        if (failure->how == HEARSAY_CLOSE_REFUSED) {
+            isolation_on_refused(d, turn, c->sequence);
+        }
     }
     conversation_drop(s, turn, c, !failure->is_closed);
 }
@@ -101,7 +104,7 @@ static void on_stream_ping(struct streams *s, struct turn *turn, struct conversa
 {
     struct detector *d = s->detector;
     uint32_t slot = members_find(d->members, ping->source_node);
-    if ((ping->abilities & WATCH_HOLDS) != 0 && watch_on_hold(&d->watch, slot, &c->address, c->timer.number)) {
+    if ((ping->abilities & WATCH_HOLDS) != 0 && watch_on_hold(&d->watch, slot, &ping->source, c->timer.number)) {
         answers_send_ack(turn, c->timer.number, ping->sequence, HEARSAY_WIRE_VERSION | WATCH_HOLDS);
         conversation_hold(s, turn, c, &watching);
         return;

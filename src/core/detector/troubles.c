@@ -187,6 +187,11 @@ void troubles_each(const struct detector *d, const struct turn *turn, hearsay_tr
     } else if (t->unreached.last_at - t->unreached.first_at >= unreached_us) {
         list_trouble(&walk, d->members->self, (struct hearsay_trouble){.kind = HEARSAY_TROUBLE_ADDRESS, .since_us = t->unreached.first_at});
     }
+    if (d->packet_size.limit > 0 && members_is_living(d->members, d->packet_size.limited_by)) {
+        struct hearsay_trouble trouble = {
+            .kind = HEARSAY_TROUBLE_LARGE_PACKETS, .since_us = d->packet_size.since, .figure = packet_size_limit(&d->packet_size)};
+        list_trouble(&walk, d->packet_size.limited_by, trouble);
+    }
     list_surveys(&walk, PATH_NO_TCP, HEARSAY_TROUBLE_TCP_BLOCKED);
     list_surveys(&walk, PATH_LOSSY, HEARSAY_TROUBLE_LOSSY);
     for (uint32_t i = 0; i < d->paths.count; i++) {

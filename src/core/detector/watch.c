@@ -208,7 +208,7 @@ void watch_on_change(struct watch *w, struct turn *turn, uint32_t slot, enum mem
         return;
     }
     bool is_ours = is_ours_to_watch(w, slot);
-    if (change == MEMBERS_SUSPECTED && cause->reason == HEARSAY_BECAUSE_DECLARED_DEAD) {
+    if ((change == MEMBERS_SUSPECTED || change == MEMBERS_DECLARED) && cause->reason == HEARSAY_BECAUSE_DECLARED_DEAD) {
         connection_check_claim(&w->checks, turn, slot);
     } else if (change == MEMBERS_SUSPECTED && is_ours && !members_at(m, slot)->can_watch &&
                (connection_check_noted(&w->checks, slot) & CHECK_REACHED) != 0) {

@@ -72,7 +72,7 @@ static void send_entries(struct announcer *a, struct turn *turn, uint32_t slot, 
         writer_put(&w, entry, sizeof entry);
     }
     size_t beside = w.size + envelope_overhead(turn->envelope) + 5, most = ENTRIES_MAX - (size_t)has_clock;
-    while (most > 1 && beside + most * ITEM_MESSAGE_ENTRY_BYTES > turn->options->packet_bytes_max) {
+    while (most > 1 && beside + most * ITEM_MESSAGE_ENTRY_BYTES > turn->packet_bytes) {
         most--;
     }
     size_t count = choose_entries(a->inventory, turn, true, chosen, 0, most - most / 4);

@@ -14,6 +14,9 @@ uint32_t abilities_own(const struct hearsay_options *options)
     if (options->personality == HEARSAY_SERF) {
         own |= HEARSAY_TAKES_OFFERS;
     }
+    if (features_repair(options)) {
+        own |= HEARSAY_CAN_REPAIR;
+    }
     if (options->store) {
         own |= HEARSAY_CAN_STORE;
     }
@@ -95,4 +98,9 @@ void abilities_ask_some(struct abilities *a, struct membership *b, struct turn *
 void abilities_set_tunnel(struct members *m, uint32_t slot, bool can_tunnel)
 {
     members_at(m, slot)->can_tunnel = can_tunnel;
+}
+
+void abilities_note(struct members *m, uint32_t slot, uint32_t ability)
+{
+    members_at(m, slot)->can_more |= ability >> ABILITIES_MORE_FROM & 0x1f;
 }

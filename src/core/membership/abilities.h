@@ -13,6 +13,7 @@
 
 #define ABILITIES_MORE_FROM 19 /* bits 19 to 23 are kept for each member, whatever they mean */
 #define ABILITIES_MORE (0x1fu << ABILITIES_MORE_FROM)
+#define HEARSAY_CAN_REPAIR 0x200000u /* compares facts, numbers its events, and introduces itself on links */
 #define HEARSAY_TAKES_OFFERS 0x400000u /* asks for offered user events, and needs no repeated copies */
 
 /* The detector sends the questions. */
@@ -46,5 +47,7 @@ void abilities_ask_some(struct abilities *a, struct membership *b, struct turn *
 uint32_t abilities_ask_digest(struct abilities *a, struct membership *b, struct turn *turn, uint32_t slot, uint64_t events_from);
 /* The member has shown this over a stream. */
 void abilities_set_tunnel(struct members *m, uint32_t slot, bool can_tunnel);
+/* A message of the member shows one of ABILITIES_MORE. */
+void abilities_note(struct members *m, uint32_t slot, uint32_t ability);
 
 #endif

@@ -2,7 +2,7 @@
  *
  * See claims.h. The numbered comments are the steps of memberlist's aliveNode.
  *
- * Differs: a member that was purged from the list keeps its slot (for Serf and for healing); claims treat it as unknown.
+ * Differs: a member that was purged from the list keeps its slot, as a tombstone, for Serf and for healing.
  */
 #include "core/membership/claims.h"
 
@@ -12,6 +12,7 @@
 #include "core/membership/detection.h"
 
 #include "core/base/check.h"
+#include "core/membership/deaths.h"
 
 struct name_text {
     char text[HEARSAY_NAME_MAX + 1];
@@ -58,25 +59,9 @@ static bool is_listed(const struct membership *b, uint32_t slot)
     return slot != MEMBERS_NONE && members_at(&b->members, slot)->place != MEMBERS_NONE;
 }
 
-static void set_state(struct turn *turn, struct member *member, enum message_state state)
-{
-    if (member->state != state) {
-        member->state = state;
-        members_touch(member, turn);
-    }
-}
-
 bool claims_versions_acceptable(struct hearsay_bytes v)
 {
     return v.size < 3 || (v.data[0] != 0 && v.data[1] != 0 && v.data[0] <= v.data[1]);
-}
-
-struct message_alive claims_alive_of(const struct membership *b, uint32_t slot)
-{
-    const struct member *member = members_at(&b->members, slot);
-    const struct identity *i = member->identity;
-    return (struct message_alive){.incarnation = member->incarnation, .node = pool_name(i), .address = i->address,
-                                  .meta = i->meta_size == 0 ? bytes_of(NULL, 0) : pool_meta(i), .versions = bytes_of(i->versions, 6)};
 }
 
 static void tell_self(struct membership *b, struct turn *turn)
@@ -93,7 +78,7 @@ static void refute(struct membership *b, struct turn *turn, uint32_t accused, st
     if (accused >= incarnation) {
         incarnation = m->next_incarnation = accused + 1;
     }
-    members_at(m, m->self)->incarnation = incarnation;
+    members_believe(m, turn, m->self, members_at(m, m->self)->state, incarnation);
     health_change(&b->health, turn, 1);
     turn->counters->refutations++;
     struct name_text text;
@@ -110,20 +95,6 @@ static bool is_leap(struct turn *turn, const struct member *member, uint32_t inc
                    incarnation - member->incarnation > DETECTION_LEAP_MAX;
     turn->counters->drop_leap += is_leap;
     return is_leap;
-}
-
-/* So that it may deny it. */
-static void tell_death(const struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_address *to)
-{
-    uint8_t bytes[CLAIM_BYTES_MAX];
-    const struct member *member = members_at(&b->members, slot);
-    struct writer w = writer_of(bytes, sizeof bytes);
-    struct message m = {.type = MESSAGE_DEAD,
-                        .accusation = {.incarnation = member->incarnation, .node = pool_name(member->identity),
-                                       .from = pool_name(members_at(&b->members, b->members.self)->identity)}};
-    message_encode(&w, &m);
-    struct hearsay_bytes part = writer_bytes(&w);
-    packing_send_parts(turn, to, &part, 1, members_speaks_version_5(member));
 }
 
 /* ---- alive ----------------------------------------------------------------------------------------------------------- */
@@ -187,14 +158,10 @@ static uint32_t alive_admit(struct membership *b, struct turn *turn, const struc
         }
         return slot;
     }
-    struct member *member = members_at(m, slot);
     if (!members_enlist(m, turn, slot)) {
         return MEMBERS_NONE;
     }
-    /* As memberlist, which has forgotten it. To hold the incarnation that the slot still knows against the claim would lock out whoever
-     * restarts, or is found again behind a partition, and is known to others only by a claim that is no newer (a search found such runs). */
-    member->incarnation = 0;
-    member->state = MESSAGE_STATE_DEAD;
+    members_believe(m, turn, slot, MESSAGE_STATE_DEAD, 0); /* deaths_refuse_claim has let the claim pass */
     return slot;
 }
 
@@ -247,7 +214,7 @@ static bool alive_may_reclaim(struct membership *b, struct turn *turn, uint32_t 
     const struct member *member = members_at(&b->members, slot);
     uint32_t reclaim = turn->options->dead_reclaim_ms;
     if (features_correct_claims(turn->options) && member->state == MESSAGE_STATE_LEFT && claim->incarnation <= member->incarnation) {
-        tell_death(b, turn, slot, &claim->address);
+        deaths_tell(b, turn, slot, &claim->address);
         return false;
     }
     bool is_free = member->state == MESSAGE_STATE_LEFT ||
@@ -295,9 +262,8 @@ static void alive_apply(struct membership *b, struct turn *turn, uint32_t slot, 
     if (was == MESSAGE_STATE_SUSPECT) {
         suspicion_stop(&b->suspicions, turn, slot);
     }
-    member->incarnation = claim->incarnation;
     member->is_remembered = member->is_strange = member->is_foreign = false;
-    set_state(turn, member, MESSAGE_STATE_ALIVE);
+    members_believe(m, turn, slot, MESSAGE_STATE_ALIVE, claim->incarnation);
     struct message again = {.type = MESSAGE_ALIVE, .alive = *claim};
     struct claim_source told = *source;
     told.is_greeting = was == MESSAGE_STATE_DEAD || was == MESSAGE_STATE_LEFT;
@@ -365,6 +331,9 @@ void claims_alive(struct membership *b, struct turn *turn, const struct message_
     if (is_self && m->is_leaving) {
         return; /* 1. */
     }
+    if (deaths_refuse_claim(b, turn, slot, &claim, source)) {
+        return;
+    }
     bool is_reclaim = false;
     if (!is_listed(b, slot)) {
         slot = alive_admit(b, turn, &claim);
@@ -396,7 +365,7 @@ void claims_alive(struct membership *b, struct turn *turn, const struct message_
 void claims_announce_self(struct membership *b, struct turn *turn)
 {
     struct members *m = &b->members;
-    members_at(m, m->self)->incarnation = ++m->next_incarnation;
+    members_believe(m, turn, m->self, members_at(m, m->self)->state, ++m->next_incarnation);
     tell_self(b, turn);
 }
 
@@ -459,11 +428,9 @@ static struct suspicion *accuse(struct membership *b, struct turn *turn, uint32_
         return NULL;
     }
     struct suspicion *started = b->suspicions.first;
-    struct member *member = members_at(&b->members, slot);
     fill_timers(&cause, started, turn);
     turn->counters->suspicions++;
-    member->incarnation = claim->incarnation;
-    set_state(turn, member, MESSAGE_STATE_SUSPECT);
+    members_believe(&b->members, turn, slot, MESSAGE_STATE_SUSPECT, claim->incarnation);
     struct message again = {.type = MESSAGE_SUSPECT, .accusation = *claim};
     tell(turn, &again, claim->node, source, 0);
     members_report(&b->members, turn, slot, MEMBERS_SUSPECTED, &cause);
@@ -503,13 +470,11 @@ void claims_suspect(struct membership *b, struct turn *turn, const struct messag
 
 static void dead_about_self(struct membership *b, struct turn *turn, const struct message_accusation *claim, const struct claim_source *source)
 {
-    struct member *self = members_at(&b->members, b->members.self);
     if (!b->members.is_leaving) {
         refute(b, turn, claim->incarnation, claim->from);
         return;
     }
-    self->incarnation = claim->incarnation;
-    set_state(turn, self, MESSAGE_STATE_LEFT);
+    members_believe(&b->members, turn, b->members.self, MESSAGE_STATE_LEFT, claim->incarnation);
     struct message again = {.type = MESSAGE_DEAD, .accusation = *claim};
     tell(turn, &again, claim->node, source, RUMOR_NOTICE_DEAD);
 }
@@ -521,6 +486,8 @@ static void hear_of_death(struct membership *b, struct turn *turn, uint32_t slot
     struct suspicion *s = members_at(&b->members, slot)->state == MESSAGE_STATE_SUSPECT ? suspicion_find(&b->suspicions, slot) : NULL;
     if (s == NULL) {
         s = accuse(b, turn, slot, claim, &source, HEARSAY_BECAUSE_DECLARED_DEAD);
+    } else if (s->declarer == SUSPICION_UNDECLARED) {
+        members_report(&b->members, turn, slot, MEMBERS_DECLARED, &(struct hearsay_cause){.reason = HEARSAY_BECAUSE_DECLARED_DEAD});
     }
     if (s != NULL) {
         s->declarer = s->declarer == SUSPICION_UNDECLARED ? members_find(&b->members, claim->from) : s->declarer;
@@ -569,8 +536,7 @@ static void bury(struct membership *b, struct turn *turn, uint32_t slot, const s
         fill_timers(&cause, running, turn);
         suspicion_stop(&b->suspicions, turn, slot);
     }
-    member->incarnation = claim->incarnation;
-    set_state(turn, member, is_goodbye ? MESSAGE_STATE_LEFT : MESSAGE_STATE_DEAD);
+    members_believe(m, turn, slot, is_goodbye ? MESSAGE_STATE_LEFT : MESSAGE_STATE_DEAD, claim->incarnation);
     struct message again = {.type = MESSAGE_DEAD, .accusation = *claim};
     tell(turn, &again, claim->node, source, 0);
     members_report(m, turn, slot, MEMBERS_DIED, &cause);
@@ -588,6 +554,7 @@ void claims_dead(struct membership *b, struct turn *turn, const struct message_a
         b->accused_at = turn->now;
     }
     if (!is_listed(b, slot) || !is_current(turn, members_at(m, slot), claim)) {
+        deaths_answer_accuser(b, turn, slot, claim, source);
         return;
     }
     enum message_state state = members_at(m, slot)->state;
@@ -596,6 +563,7 @@ void claims_dead(struct membership *b, struct turn *turn, const struct message_a
     }
     if (slot == m->self) {
         dead_about_self(b, turn, claim, source);
+        deaths_answer_accuser(b, turn, slot, claim, source);
     } else if (source->is_proven || !detection_has_final_probe(turn->options)) {
         bury(b, turn, slot, claim, source);
     } else if (bytes_equal(claim->node, claim->from)) {
@@ -611,7 +579,7 @@ void claims_dead(struct membership *b, struct turn *turn, const struct message_a
 
 void claims_tell_own_death(const struct membership *b, struct turn *turn, uint32_t slot)
 {
-    tell_death(b, turn, slot, members_address(&b->members, slot));
+    deaths_tell(b, turn, slot, members_address(&b->members, slot));
 }
 
 void claims_convict(struct membership *b, struct turn *turn, uint32_t slot)
@@ -642,7 +610,7 @@ void claims_acquit(struct membership *b, struct turn *turn, uint32_t slot)
                                   .probe.direct = HEARSAY_PATH_ANSWERED, .own_health = b->health.score, .own_pause_ms = turn->pause_ms};
     turn->counters->deaths_averted++;
     suspicion_stop(&b->suspicions, turn, slot);
-    set_state(turn, members_at(&b->members, slot), MESSAGE_STATE_ALIVE);
+    members_believe(&b->members, turn, slot, MESSAGE_STATE_ALIVE, cause.incarnation);
     members_report(&b->members, turn, slot, MEMBERS_CLEARED, &cause);
 }
 

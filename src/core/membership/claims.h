@@ -19,6 +19,8 @@ struct membership {
     struct members members;
     struct suspicions suspicions;
     struct health health;
+    /* The last incarnation of a member whose slot is gone, or 0. Gets the context of `members`; may be NULL. */
+    uint32_t (*find_forgotten)(void *context, struct hearsay_bytes name);
     uint64_t accused_at; /* when another member last accused us; 0 = never */
     struct move {
         struct hearsay_address address;
@@ -33,6 +35,9 @@ struct claim_source {
     const struct hearsay_address *from;   /* the datagram's or stream's other end, NULL = ourselves */
     const char *peer;                     /* push/pull: who told, NULL = unknown */
     const struct hearsay_cause *evidence; /* our own probe, NULL = none */
+    const struct hearsay_address *teller; /* of the member whose datagram this is, NULL = unknown */
+    bool is_repair;                       /* the teller has found that we differ */
+    bool is_first_hand;                   /* the member itself says so, as it joins */
     bool is_quiet;                        /* what we just learned is no news to others: no eager copies */
     bool is_silent;                       /* told to nobody: all whom we know told it to us */
     bool is_proven;                       /* a death that needs no final probe */
@@ -59,10 +64,16 @@ void claims_tell_own_death(const struct membership *b, struct turn *turn, uint32
 /* The goodbye: dead about ourselves from ourselves, with RUMOR_NOTICE_DEAD. */
 void claims_leave(struct membership *b, struct turn *turn);
 
-/* The alive message of a known member, borrowed from its identity. */
-struct message_alive claims_alive_of(const struct membership *b, uint32_t slot);
-
 /* Versions that memberlist would refuse: too short is tolerated. */
 bool claims_versions_acceptable(struct hearsay_bytes versions);
+
+/* The alive message of a known member, borrowed from its identity. */
+static inline struct message_alive claims_alive_of(const struct membership *b, uint32_t slot)
+{
+    const struct member *member = members_at(&b->members, slot);
+    const struct identity *i = member->identity;
+    return (struct message_alive){.incarnation = member->incarnation, .node = pool_name(i), .address = i->address,
+                                  .meta = i->meta_size == 0 ? bytes_of(NULL, 0) : pool_meta(i), .versions = bytes_of(i->versions, 6)};
+}
 
 #endif

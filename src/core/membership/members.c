@@ -139,7 +139,9 @@ bool members_change_identity(struct members *m, struct turn *turn, uint32_t slot
         turn->counters->drop_no_memory++;
         return false;
     }
+    sketch_toggle(&m->sketch, members_fact(&m->slots[slot]));
     m->slots[slot].identity = identity; /* same name: the table need not change */
+    sketch_toggle(&m->sketch, members_fact(&m->slots[slot]));
     pool_release(m->pool, old);
     return true;
 }
@@ -197,6 +199,7 @@ bool members_copy(struct members *m, struct turn *turn, const struct members *fr
             members_drop(m, slot);
             return false;
         }
+        sketch_toggle(&m->sketch, members_fact(&m->slots[slot]));
     }
     return true;
 }
@@ -316,4 +319,16 @@ bool members_note_foreign(struct members *m, uint32_t slot)
     m->slots[slot].is_foreign = m->slots[slot].is_strange;
     m->slots[slot].is_strange = true;
     return m->slots[slot].is_foreign;
+}
+
+void members_believe(struct members *m, const struct turn *turn, uint32_t slot, enum message_state state, uint32_t incarnation)
+{
+    struct member *member = &m->slots[slot];
+    sketch_toggle(&m->sketch, members_fact(member));
+    if (member->state != state) {
+        members_touch(member, turn);
+    }
+    member->state = state;
+    member->incarnation = incarnation;
+    sketch_toggle(&m->sketch, members_fact(member));
 }

@@ -11,6 +11,7 @@
 #include "core/turn/turn.h"
 #include "core/membership/pool.h"
 #include "core/wire/message.h"
+#include "core/base/sketch.h"
 
 #define MEMBERS_NONE UINT32_MAX
 #define MEMBERS_PAST_MS (UINT64_C(1) << 32) /* a change can lie this long before the zero of the host's clock */
@@ -45,6 +46,7 @@ enum member_change {
     MEMBERS_JOINED,    /* alive, was dead, left or unknown */
     MEMBERS_UPDATED,   /* meta or address changed */
     MEMBERS_SUSPECTED,
+    MEMBERS_DECLARED,  /* a suspect: another member has declared it dead */
     MEMBERS_CLEARED,   /* suspicion refuted */
     MEMBERS_DIED,      /* dead or left, memberlist makes no difference to its listeners */
     MEMBERS_CONFLICT,  /* other_address claims the name */
@@ -59,6 +61,7 @@ struct members {
     uint32_t *list;      /* slots in probe order */
     uint32_t listed, list_capacity;
     struct table names;
+    struct sketch sketch; /* of the living: see members_fact */
     uint32_t self;
     uint32_t next_incarnation; /* incremented before use */
     uint64_t life;       /* random: differs between nodes with one name and address */
@@ -165,6 +168,14 @@ static inline uint64_t members_state_age_ms(const struct member *member, const s
     return turn->host_now / 1000 + MEMBERS_PAST_MS - member->changed_ms;
 }
 
+/* What anti-entropy compares: a living member with its identity and incarnation. 0 for all others. */
+static inline uint64_t members_fact(const struct member *member)
+{
+    return members_lives(member) ? sketch_fact(bytes_mix(member->identity->fingerprint, member->incarnation)) : 0;
+}
+
+/* The only way to change what this node believes of a member. */
+void members_believe(struct members *m, const struct turn *turn, uint32_t slot, enum message_state state, uint32_t incarnation);
 /* Another cluster answered at the member's address. True from the second time on, since a node that has just started knows nobody. */
 bool members_note_foreign(struct members *m, uint32_t slot);
 /* Reports a change to the listener. */

@@ -23,7 +23,7 @@ bool own_member_enter(struct membership *b, struct turn *turn, const struct hear
         return false;
     }
     m->self = slot;
-    members_at(m, slot)->state = MESSAGE_STATE_ALIVE;
+    members_believe(m, turn, slot, MESSAGE_STATE_ALIVE, 0);
     (void)abilities_learn(m, slot, abilities_own(o));
     if (!members_enlist(m, turn, slot)) {
         return false;
@@ -54,7 +54,7 @@ bool own_member_move(struct membership *b, struct turn *turn, const struct hears
         return false;
     }
     m->is_leaving = false;
-    members_at(m, m->self)->state = MESSAGE_STATE_ALIVE;
+    members_believe(m, turn, m->self, MESSAGE_STATE_ALIVE, members_at(m, m->self)->incarnation);
     claims_announce_self(b, turn);
     members_report(m, turn, m->self, MEMBERS_UPDATED, &(struct hearsay_cause){.reason = HEARSAY_BECAUSE_SELF});
     return true;

@@ -49,7 +49,8 @@ bool recipient_is_alone(const struct membership *b)
     return true;
 }
 
-enum recipient_speaker recipient_read(const struct membership *b, struct hearsay_bytes mark, const struct hearsay_address *from)
+enum recipient_speaker recipient_read(const struct membership *b, struct hearsay_bytes mark, const struct hearsay_address *from,
+                                      uint32_t *slot)
 {
     const struct members *m = &b->members;
     struct hearsay_bytes self = pool_name(members_at(m, m->self)->identity);
@@ -60,6 +61,7 @@ enum recipient_speaker recipient_read(const struct membership *b, struct hearsay
         return RECIPIENT_SOMEBODY;
     }
     uint32_t speaker = members_find(m, bytes_of(value.data + SEAL_BYTES, value.size - SEAL_BYTES));
+    *slot = speaker;
     if (speaker == MEMBERS_NONE && !recipient_is_alone(b)) {
         return RECIPIENT_UNKNOWN;
     }
@@ -77,4 +79,49 @@ enum recipient_speaker recipient_speaker(const struct membership *b, struct hear
     bool is_elsewhere = address->size > 0 && slot != m->self && members_at(m, slot)->state == MESSAGE_STATE_ALIVE &&
                         !address_same_place(members_address(m, slot), address);
     return is_elsewhere ? RECIPIENT_SOMEBODY : RECIPIENT_OURS;
+}
+
+size_t recipient_space(const struct membership *b, const struct turn *turn)
+{
+    size_t mark = features_mark_recipient(turn->options) ? members_at(&b->members, b->members.self)->identity->name_size + 18u : 0;
+    size_t taken = envelope_overhead(turn->envelope) + 2 + mark;
+    return turn->packet_bytes > taken ? turn->packet_bytes - taken : 0;
+}
+
+void recipient_flush(struct recipient_batch *batch)
+{
+    uint8_t mark[RECIPIENT_BYTES_MAX];
+    unsigned first = batch->head.size == 0;
+    if (batch->count > 0) {
+        batch->parts[1] = batch->head;
+        batch->parts[first] = recipient_write(batch->membership, batch->slot, mark);
+        members_send(&batch->membership->members, batch->turn, batch->slot, batch->parts + first, batch->count + 2 - first);
+        batch->turn->answers++;
+    }
+    batch->count = batch->size = 0;
+}
+
+void recipient_add(struct recipient_batch *batch, struct hearsay_bytes message)
+{
+    size_t size = batch->size + message.size;
+    if (size > sizeof batch->bytes ||
+        size + batch->head.size + 2 * ((size_t)batch->count + 2) > recipient_space(batch->membership, batch->turn) ||
+        batch->count + 2 == sizeof batch->parts / sizeof batch->parts[0]) {
+        recipient_flush(batch);
+    }
+    if (message.size > sizeof batch->bytes) { /* it travels alone, in a datagram as large as it is */
+        batch->parts[2 + batch->count++] = message;
+        recipient_flush(batch);
+        return;
+    }
+    memcpy(batch->bytes + batch->size, message.data, message.size);
+    batch->parts[2 + batch->count++] = bytes_of(batch->bytes + batch->size, message.size);
+    batch->size += (uint32_t)message.size;
+}
+
+void recipient_send(const struct membership *b, struct turn *turn, uint32_t slot, struct hearsay_bytes message)
+{
+    uint8_t mark[RECIPIENT_BYTES_MAX];
+    const struct hearsay_bytes parts[2] = {recipient_write(b, slot, mark), message};
+    members_send(&b->members, turn, slot, parts, 2);
 }

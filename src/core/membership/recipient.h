@@ -25,10 +25,30 @@ struct hearsay_bytes recipient_write(const struct membership *b, uint32_t slot, 
 /* Is this message a mark? Then read says who speaks to us. Who is alone knows nobody, and listens to everybody who means it: the place that
  * the packet came from is then taken for the speaker's. */
 bool recipient_is(struct hearsay_bytes message);
-enum recipient_speaker recipient_read(const struct membership *b, struct hearsay_bytes mark, const struct hearsay_address *from);
+enum recipient_speaker recipient_read(const struct membership *b, struct hearsay_bytes mark, const struct hearsay_address *from,
+                                      uint32_t *slot);
 /* The same of who says in a ping to have this name and address. */
 enum recipient_speaker recipient_speaker(const struct membership *b, struct hearsay_bytes name, const struct hearsay_address *address);
 /* Have we met nobody in this life? */
 bool recipient_is_alone(const struct membership *b);
+
+/* Messages for one member, sent behind a mark in as few datagrams as hold them. Set the first three fields and `head`. */
+struct recipient_batch {
+    const struct membership *membership;
+    struct turn *turn;
+    uint32_t slot;
+    struct hearsay_bytes head; /* follows the mark in each datagram; may be empty */
+    uint32_t count, size;
+    struct hearsay_bytes parts[64];
+    uint8_t bytes[1400];
+};
+
+/* Bytes for messages in a marked datagram, if each counts two more. */
+size_t recipient_space(const struct membership *b, const struct turn *turn);
+/* Copies the message. Each datagram counts in turn->answers. */
+void recipient_add(struct recipient_batch *batch, struct hearsay_bytes message);
+void recipient_flush(struct recipient_batch *batch);
+/* Sends one message behind a mark. */
+void recipient_send(const struct membership *b, struct turn *turn, uint32_t slot, struct hearsay_bytes message);
 
 #endif

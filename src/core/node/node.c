@@ -64,6 +64,19 @@ static void route_abilities(void *context, struct turn *turn, uint32_t slot, uin
     sets_on_able(node->sets, turn, slot, abilities);
 }
 
+static uint64_t sum_of_node(const void *context, const struct turn *turn)
+{
+    const struct hearsay_node *node = context;
+    return anti_entropy_sum(&node->anti_entropy, turn);
+}
+
+static uint32_t find_forgotten(void *context, struct hearsay_bytes name)
+{
+    const struct hearsay_node *node = context;
+    const struct forgotten_member *gone = forgotten_find(&node->serf.presence.forgotten, name);
+    return gone == NULL ? 0 : gone->incarnation;
+}
+
 static uint64_t clock_of_node(const void *node)
 {
     return node_wall_ms(node);
@@ -80,8 +93,8 @@ uint64_t node_wall_ms(const struct hearsay_node *node)
 
 struct turn *node_begin(struct hearsay_node *node, uint64_t now)
 {
-    pauses_set_time(&node->pauses, &node->streams, &node->turn, now);
-    node->turn.answers = node->turn.query_answers = node->turn.offers = 0;
+    pauses_set_time(&node->pauses, &node->membership, &node->turn, now);
+    node->turn.answers = node->turn.query_answers = node->turn.offers = node->turn.strangers_told = 0;
     return &node->turn;
 }
 
@@ -127,7 +140,6 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
     case TIMER_RELAY:
     case TIMER_SUSPICION:
     case TIMER_HEAL:
-    case TIMER_HEAL_PING:
     case TIMER_WATCH:
         detector_on_timer(&node->detector, turn, timer);
         break;
@@ -181,7 +193,7 @@ void hearsay_receive_packet(struct hearsay_node *node, uint64_t now, const struc
         node->counters.drop_malformed++;
         return;
     }
-    receive_packet(node, (struct arrival){.turn = node_begin(node, now), .from = from}, data, size);
+    receive_packet(node, (struct arrival){.turn = node_begin(node, now)}, from, data, size);
     node_end(node);
 }
 
@@ -232,7 +244,8 @@ static void init_turn(struct hearsay_node *node, uint64_t now)
 {
     node->turn = (struct turn){.now = now, .host_now = now, .options = &node->options, .memory = &node->memory,
                                .counters = &node->counters, .envelope = &node->envelope, .rng = &node->rng, .timers = &node->timers,
-                               .outbox = &node->outbox, .recorder = &node->recorder, .rumors = &node->rumors, .scratch = node->scratch};
+                               .outbox = &node->outbox, .recorder = &node->recorder, .rumors = &node->rumors, .scratch = node->scratch,
+                               .packet_bytes = node->options.packet_bytes_max};
 }
 
 static void forget_pointers(struct hearsay_options *o)
@@ -258,6 +271,8 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
     node->membership.members.on_change = on_change;
     node->membership.members.context = node;
     node->membership.members.on_drop = on_drop;
+    node->membership.find_forgotten = find_forgotten;
+    node->anti_entropy = (struct anti_entropy){.membership = &node->membership, .streams = &node->streams};
     presence_init(&node->serf.presence, turn);
     events_init(&node->serf.events, turn);
     queries_init(&node->serf.queries, turn);
@@ -269,7 +284,7 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
     streams_start(&node->streams, turn);
     node->detector = (struct detector){.members = &node->membership.members, .membership = &node->membership, .streams = &node->streams,
                                        .on_able = route_abilities, .read_clock_ms = clock_of_node, .receive = receive_tunnelled,
-                                       .on_tcp_only = on_tcp_only, .context = node};
+                                       .read_sum = sum_of_node, .on_tcp_only = on_tcp_only, .context = node};
     detector_init(&node->detector, turn, &node->abilities);
 }
 

@@ -20,6 +20,7 @@
 #include "core/turn/recorder.h"
 #include "core/spread/rumors.h"
 #include "core/wire/envelope.h"
+#include "core/repair/anti_entropy.h"
 
 struct hearsay_node {
     struct hearsay_options options; /* pointers in it are not kept */
@@ -44,6 +45,7 @@ struct hearsay_node {
     struct detector detector;
     struct serf serf;
     struct streams streams;
+    struct anti_entropy anti_entropy;
     struct leave leave;
     struct abilities abilities;
     struct replication replication;
@@ -61,7 +63,7 @@ uint64_t node_wall_ms(const struct hearsay_node *node);
 /* Ends it: whatever waited for rumours to be told goes on. */
 void node_end(struct hearsay_node *node);
 /* Opens a datagram and routes its messages. */
-void receive_packet(struct hearsay_node *node, struct arrival a, const void *data, size_t size);
+void receive_packet(struct hearsay_node *node, struct arrival a, const struct hearsay_address *source, const void *data, size_t size);
 /* A datagram came through a tunnel. */
 void receive_tunnelled(void *node, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet);
 

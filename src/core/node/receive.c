@@ -9,10 +9,14 @@
 #include "core/membership/recipient.h"
 #include "core/serf/user_messages.h"
 #include "core/streams/answers.h"
+#include "core/detector/aliases.h"
 
 static void on_message(struct hearsay_node *node, struct arrival *a, const struct message *m)
 {
-    struct claim_source source = {.from = a->from};
+    const struct members *members = &node->membership.members;
+    bool is_member = a->speaker != MEMBERS_NONE && members_is_other_living(members, a->speaker, NULL);
+    struct hearsay_address teller = is_member ? *members_address(members, a->speaker) : *a->from;
+    struct claim_source source = {.from = a->from, .teller = is_member ? &teller : NULL, .is_repair = a->is_repair, .is_quiet = a->is_repair};
     switch (m->type) {
     case MESSAGE_PING:
         pings_on_ping(a, &m->ping);
@@ -48,11 +52,12 @@ static bool is_known_type(uint8_t type)
     return type <= MESSAGE_DEAD || type == MESSAGE_USER || type == MESSAGE_NACK;
 }
 
-void receive_packet(struct hearsay_node *node, struct arrival a, const void *data, size_t size)
+void receive_packet(struct hearsay_node *node, struct arrival a, const struct hearsay_address *source, const void *data, size_t size)
 {
-    const struct hearsay_address *from = a.from;
+    struct hearsay_address sender = aliases_resolve(&node->detector, source), *from = a.from = &sender;
     struct packet packet;
     a.detector = &node->detector;
+    a.speaker = MEMBERS_NONE;
     node->counters.packets_in++;
     node->counters.bytes_in += size;
     enum envelope_fault fault = packet_open(&node->envelope, bytes_of(data, size), node->opened, &packet);
@@ -66,6 +71,7 @@ void receive_packet(struct hearsay_node *node, struct arrival a, const void *dat
     for (unsigned i = 0; fault == ENVELOPE_OK && !a.is_doubtful && i < packet.count; i++) {
         struct message message;
         struct event_offer offer;
+        struct repair_message repair;
         if (packet.parts[i].data[0] == MESSAGE_STORE) {
             replication_on_packet(&node->replication, a.turn, packet.parts[i], from);
         } else if (packet.parts[i].data[0] == ITEM_MESSAGE_TYPE) {
@@ -74,6 +80,11 @@ void receive_packet(struct hearsay_node *node, struct arrival a, const void *dat
             pings_on_recipient(&a, packet.parts[i]);
         } else if (packet.parts[i].data[0] == MESSAGE_SET) {
             sets_on_packet(node->sets, a.turn, packet.parts[i], from);
+        } else if (repair_message_decode(packet.parts[i], &repair)) {
+            a.is_repair |= repair.kind == REPAIR_FACTS;
+            if (a.speaker != MEMBERS_NONE && pings_may_answer(&a)) {
+                anti_entropy_on_message(&node->anti_entropy, a.turn, a.speaker, &repair);
+            }
         } else if (event_offer_decode(packet.parts[i], &offer)) {
             if (pings_may_answer(&a)) {
                 events_on_offer(&node->serf.events, &node->membership, a.turn, &offer);
@@ -90,9 +101,12 @@ void receive_packet(struct hearsay_node *node, struct arrival a, const void *dat
             node->counters.drop_unknown_type++;
         }
     }
+    if (!a.is_doubtful && a.speaker != MEMBERS_NONE) { /* only now, since the rumours behind the ping may have made us equal */
+        anti_entropy_on_sum(&node->anti_entropy, a.turn, a.speaker, a.sum);
+    }
 }
 
 void receive_tunnelled(void *node, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet)
 {
-    receive_packet(node, (struct arrival){.turn = turn, .from = from, .is_tunnelled = true}, packet.data, packet.size);
+    receive_packet(node, (struct arrival){.turn = turn, .is_tunnelled = true}, from, packet.data, packet.size);
 }

@@ -175,3 +175,8 @@ const struct hearsay_correction *hearsay_correction_at(const struct hearsay_node
 {
     return index < node->corrections.count ? &node->corrections.list[index] : NULL;
 }
+
+uint32_t hearsay_packet_limit(const struct hearsay_node *node)
+{
+    return packet_size_limit(&node->detector.packet_size);
+}

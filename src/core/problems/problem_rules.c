@@ -39,6 +39,17 @@ static const struct problem_rule rule_name_conflict = {.kind = {"name-conflict",
                                                        .after_us = 8 * PROBLEM_SECOND,
                                                        .for_us = 120 * PROBLEM_SECOND};
 
+static const char *living_at(const struct hearsay_node *node, const struct hearsay_address *address)
+{
+    struct hearsay_member m;
+    for (size_t position = 0; hearsay_next_member(node, &position, &m);) {
+        if (m.status == HEARSAY_ALIVE && address_same_place(&m.address, address)) {
+            return m.name;
+        }
+    }
+    return NULL;
+}
+
 static void report_failed_members(struct hearsay_problems *list, const struct hearsay_node *node)
 {
     struct hearsay_member m;
@@ -49,8 +60,9 @@ static void report_failed_members(struct hearsay_problems *list, const struct he
             continue;
         }
         if (list->now - m.status_since_us > PROBLEM_MINUTE || problem_list_find(list, "member-unstable", m.name) == NULL) {
+            const char *heir = living_at(node, &m.address);
             REPORT_SINCE(list, &rule_member_failed, m.name, m.status_since_us, "Member ", m.name, " at ", ADDRESS_PIECE(&m.address),
-                         " has failed.");
+                         " has failed", heir == NULL ? "" : "; its address now belongs to ", heir == NULL ? "" : heir, ".");
             reported++;
         }
     }
@@ -83,6 +95,9 @@ static const struct problem_rule rule_tcp_blocked = {
     .kind = {"tcp-blocked", HEARSAY_WARNING, false, "Open the port for TCP: joins and repairs need it."}, .for_us = 3 * PROBLEM_SECOND};
 static const struct problem_rule rule_packet_loss = {
     .kind = {"packet-loss", HEARSAY_WARNING, false, "Look for an overloaded host or link."}, .for_us = 3 * PROBLEM_SECOND};
+static const struct problem_rule rule_large_packets_lost = {
+    .kind = {"large-packets-lost", HEARSAY_WARNING, false, "Lower the MTU of the hosts to that of the path, or let ICMP through."},
+    .for_us = 3 * PROBLEM_SECOND};
 static const struct problem_rule rule_member_unstable = {
     .kind = {"member-unstable", HEARSAY_WARNING, false, "Run `hearsay why NAME`, and check its CPU, its network and its supervisor."},
     .for_us = 3 * PROBLEM_SECOND};
@@ -110,6 +125,10 @@ static void report_trouble(void *context, const struct hearsay_trouble *t)
     case HEARSAY_TROUBLE_LOSSY:
         REPORT_SINCE(list, &rule_packet_loss, about, t->since_us, NUMBER_PIECE(t->figure), " % of the pings ", t->is_self ? "from " : "to ",
                      who, " get no answer.");
+        break;
+    case HEARSAY_TROUBLE_LARGE_PACKETS:
+        REPORT_SINCE(list, &rule_large_packets_lost, about, t->since_us, "The path to ", who, " at ", where,
+                     " drops large packets, so this node sends at most ", NUMBER_PIECE(t->figure), " bytes in one.");
         break;
     case HEARSAY_TROUBLE_UNSTABLE:
         REPORT_SINCE(list, &rule_member_unstable, about, t->since_us, "Member ", who, " has been unstable since ",

@@ -152,7 +152,7 @@ static void tell(struct large_events *l, struct turn *turn, uint32_t slot)
     const struct large_events_kept *k = l->kept;
     const struct members *m = &l->fetch->membership->members;
     uint8_t bytes[STORE_MESSAGE_HEAD_BYTES + 4 + 8 * KEPT_MAX];
-    size_t most = turn->options->packet_bytes_max - envelope_overhead(turn->envelope) - 5;
+    size_t most = turn->packet_bytes - envelope_overhead(turn->envelope) - 5;
     struct writer w = writer_of(bytes, most < sizeof bytes ? most : sizeof bytes);
     struct store_message_head head = exchange_head(l->fetch->exchange, turn, STORE_MESSAGE_ANNOUNCE);
     store_message_put_head(&w, &head);

@@ -198,7 +198,7 @@ static bool begin_asks(struct talk *t, struct session *s, struct turn *turn, str
 
 static bool fits_packet(const struct turn *turn, const struct question *a)
 {
-    uint32_t most = turn->options->packet_bytes_max < EXCHANGE_PACKET_MAX ? turn->options->packet_bytes_max : EXCHANGE_PACKET_MAX;
+    uint32_t most = turn->packet_bytes < EXCHANGE_PACKET_MAX ? turn->packet_bytes : EXCHANGE_PACKET_MAX;
     return a->size + envelope_overhead(turn->envelope) + 5 <= most;
 }
 
@@ -366,6 +366,9 @@ static void ask_from_top(struct session *s, struct turn *turn)
 
 bool reconcile_must_fill(const struct reconcile *repair, const struct store_message_beacon *beacon)
 {
+    if (replica_is_blank(repair->replica)) { /* its tree takes seconds to have a root to compare */
+        return beacon->count > 0;
+    }
     return beacon->count >= FILL_LEAST && repair->replica->store.merkle.count < beacon->count / FILL_RATIO;
 }
 

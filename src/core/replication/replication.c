@@ -17,7 +17,7 @@ static struct exchange *exchange_of(const struct replication *r)
 
 static bool is_alive(const struct members *m, uint32_t slot)
 {
-    return slot != MEMBERS_NONE && slot != m->self && members_at(m, slot)->state == MESSAGE_STATE_ALIVE;
+    return slot != MEMBERS_NONE && members_is_other_alive(m, slot, NULL);
 }
 
 /* The living member at this address. */

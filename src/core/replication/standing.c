@@ -105,7 +105,7 @@ static bool awaits_abilities(const struct standing *s, const struct turn *turn)
     }
     for (uint32_t i = 0; i < m->listed; i++) {
         const struct member *member = members_at(m, m->list[i]);
-        if (m->list[i] != m->self && member->state <= MESSAGE_STATE_SUSPECT && !member->can_fetch && !member->can_store) {
+        if (members_is_other_living(m, m->list[i], NULL) && !member->can_fetch && !member->can_store) {
             return true;
         }
     }

@@ -8,6 +8,7 @@
 #include "core/spread/rumors.h"
 #include "core/store/purge.h"
 #include "core/turn/outbox.h"
+#include "core/base/bucket.h"
 
 #define STORE_GOSSIP_IDS_MAX 150 /* in a packet */
 #define ROWS_EVERY_ROUNDS 8      /* who has what up to when is told */
@@ -268,13 +269,7 @@ size_t store_gossip_write_beacon(const struct store_gossip *gossip, const struct
 
 static bool take_token(struct store_gossip *gossip, const struct turn *turn)
 {
-    uint64_t rate = turn->options->store_eager_per_second, cost = 1000000 / rate, burst = 50000;
-    uint64_t full = gossip->tokens_at > turn->now ? gossip->tokens_at : turn->now;
-    if (full + cost > turn->now + burst + cost) {
-        return false;
-    }
-    gossip->tokens_at = full + cost;
-    return true;
+    return bucket_take(&gossip->tokens_at, turn->now, 1000000 / turn->options->store_eager_per_second, BUCKET_BURST_US / 5);
 }
 
 void store_gossip_on_write(struct store_gossip *gossip, struct turn *turn, const struct pending *write)
@@ -525,6 +520,11 @@ void store_gossip_on_message(struct store_gossip *gossip, struct turn *turn, uin
         answer_round(gossip, turn, peer, m);
     } else if (m->head.kind == STORE_MESSAGE_ACK) {
         send_wanted(gossip, turn, peer, m);
+    }
+    struct store_message_beacon all = {.count = m->has_standing && m->standing.keys < UINT32_MAX ? (uint32_t)m->standing.keys : 0};
+    if (m->has_beacon && m->beacon.count == 0 && all.count > 0 &&
+        replica_is_blank(gossip->replica)) { /* beacons leave out the last seconds */
+        reconcile_on_difference(gossip->repair, turn, peer, &all);
     }
     bool is_equal = m->has_beacon && hear_beacon(gossip, turn, peer, &m->beacon);
     hear_rows(gossip, turn, peer, m, is_equal ? m->beacon.epoch : 0);

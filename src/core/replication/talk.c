@@ -38,7 +38,7 @@ bool talk_begin(struct talk *t, struct exchange *x, struct turn *turn, uint32_t 
 {
     *t = (struct talk){.x = x, .turn = turn, .peer = peer, .stream = stream, .kind = kind, .session = session};
     if (stream == 0) {
-        size_t beside = envelope_overhead(turn->envelope) + 5, most = turn->options->packet_bytes_max;
+        size_t beside = envelope_overhead(turn->envelope) + 5, most = turn->packet_bytes;
         most = most < EXCHANGE_PACKET_MAX ? most : EXCHANGE_PACKET_MAX;
         t->w = writer_of(t->bytes_of_packet, most > beside + 128 ? most - beside : 128); /* a long label may leave no room */
         t->soft = t->w.capacity;

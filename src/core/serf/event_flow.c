@@ -166,39 +166,6 @@ static void link_next(struct event_flow *f, const struct members *m, uint32_t or
     link_to(f, next_relay);
 }
 
-/* The member before us in one of these orders: we are next for it. */
-static uint32_t find_previous(const struct members *m, uint32_t order)
-{
-    uint64_t own = bytes_hash(pool_name(members_at(m, m->self)->identity), order), nearest = UINT64_MAX;
-    uint32_t previous = MEMBERS_NONE;
-    for (uint32_t i = 0; i < m->listed; i++) {
-        members_fetch_listed(m, i);
-        uint32_t slot = m->list[i];
-        uint64_t distance = own - bytes_hash(pool_name(members_at(m, slot)->identity), order);
-        if (distance < nearest && is_relay(m, slot)) {
-            nearest = distance;
-            previous = slot;
-        }
-    }
-    return previous;
-}
-
-void event_flow_greet(const struct membership *b, struct turn *turn)
-{
-    const struct members *m = &b->members;
-    uint8_t mark[RECIPIENT_BYTES_MAX], bytes[1024];
-    struct message alive = {.type = MESSAGE_ALIVE, .alive = claims_alive_of(b, m->self)};
-    struct writer w = writer_of(bytes, sizeof bytes);
-    message_encode(&w, &alive);
-    for (uint32_t i = 0; i < ORDERS && !w.is_full; i++) {
-        uint32_t slot = find_previous(m, SHARED_ORDER + i);
-        if (slot != MEMBERS_NONE) {
-            struct hearsay_bytes parts[2] = {recipient_write(b, slot, mark), writer_bytes(&w)};
-            members_send(m, turn, slot, parts, 2);
-        }
-    }
-}
-
 /* Somebody tells each member, whoever else is gone. While the members stay the links stay, so that each of them hears everything in order.
  */
 void event_flow_choose_links(struct event_flow *f, const struct members *m, struct turn *turn)
@@ -220,14 +187,6 @@ void event_flow_choose_links(struct event_flow *f, const struct members *m, stru
 
 /* ---- telling ---------------------------------------------------------------------------------------------------------------------- */
 
-/* For events; a mark stands before them (recipient.h). */
-static size_t space_of(const struct membership *b, const struct turn *turn)
-{
-    size_t mark = features_mark_recipient(turn->options) ? pool_name(members_at(&b->members, b->members.self)->identity).size + 18u : 0;
-    size_t taken = envelope_overhead(turn->envelope) + 2 + mark;
-    return turn->options->packet_bytes_max > taken ? turn->options->packet_bytes_max - taken : 0;
-}
-
 /* Events that travel together: up to end, which is not among them. One that is larger than a packet travels alone, in one that is as large.
  */
 struct load {
@@ -237,7 +196,7 @@ struct load {
 static struct load load_from(struct flowing_event *fresh, const struct membership *b, const struct turn *turn, uint64_t not_after)
 {
     struct load load = {fresh, fresh, fresh};
-    size_t space = space_of(b, turn), size = 0;
+    size_t space = recipient_space(b, turn), size = 0;
     uint32_t count = 1; /* the mark */
     while (load.end != NULL && load.end->sent_at <= not_after && count < PACKET_PARTS_MAX &&
            (count == 1 || size + load.end->size + 2 <= space)) {

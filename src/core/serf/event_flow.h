@@ -38,8 +38,6 @@ void event_flow_deinit(struct event_flow *f, const struct hearsay_allocator *mem
  * what finds no room is counted. */
 void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_user_event *event, struct hearsay_bytes message,
                     const struct hearsay_address *from);
-/* For who comes back: those who are to tell it first may believe it dead, and hear from it now. */
-void event_flow_greet(const struct membership *b, struct turn *turn);
 /* Brings f->links up to date. */
 void event_flow_choose_links(struct event_flow *f, const struct members *m, struct turn *turn);
 void event_flow_on_timer(struct event_flow *f, const struct membership *b, struct turn *turn);

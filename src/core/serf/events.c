@@ -243,7 +243,7 @@ void events_on_offer(struct events *e, struct membership *b, struct turn *turn, 
     if (slot == MEMBERS_NONE || slot == b->members.self || (abilities_own(turn->options) & HEARSAY_TAKES_OFFERS) == 0) {
         return;
     }
-    members_at(&b->members, slot)->can_more |= HEARSAY_TAKES_OFFERS >> ABILITIES_MORE_FROM;
+    abilities_note(&b->members, slot, HEARSAY_TAKES_OFFERS);
     if (offer->kind == EVENT_OFFER_REPLY) {
         event_flow_on_wanted(&e->flow, b, turn, slot, offer->ids);
         return;

@@ -88,7 +88,7 @@ struct failure {
     uint32_t age_ms;
 };
 
-/* The slot stays outside the list, so that any alive claim revives the member. Half of all slots are kept for the living. */
+/* The slot stays outside the list, as a tombstone. Half of all slots are kept for the living. */
 static uint32_t enter_failed(struct members *m, struct turn *turn, const struct message_alive *entry)
 {
     if (!claims_is_acceptable(turn, entry) || entry->versions.size != 6 || m->names.count >= turn->options->members_max / 2) {
@@ -114,6 +114,7 @@ static void learn_failure(struct presence *p, struct membership *b, struct turn 
         member->is_remembered = false;
         member->status = MEMBERS_STATUS_FAILED;
         member->status_ltime = f->ltime;
+        members_believe(&b->members, turn, slot, MESSAGE_STATE_DEAD, f->entry.incarnation);
         members_set_state_age(member, turn, f->age_ms);
         members_report(&b->members, turn, slot, MEMBERS_LEARNED, &cause);
     }

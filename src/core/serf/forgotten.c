@@ -66,9 +66,11 @@ void forgotten_add(struct forgotten *f, struct turn *turn, const struct forgotte
 {
     uint32_t at = forgotten_place(f, member->hash);
     if (at < f->count && f->list[at].hash == member->hash) {
+        uint32_t incarnation = member->incarnation != 0 ? member->incarnation : f->list[at].incarnation;
         if (member->ltime > f->list[at].ltime) {
             f->list[at] = *member;
         }
+        f->list[at].incarnation = incarnation;
     } else if (turn->host_now - member->at < turn_ms(turn->options->reconnect_timeout_ms) && forgotten_reserve(f, turn)) {
         at = forgotten_place(f, member->hash);
         memmove(f->list + at + 1, f->list + at, (f->count++ - at) * sizeof *f->list);

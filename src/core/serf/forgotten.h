@@ -12,9 +12,10 @@
 
 struct forgotten {
     struct forgotten_member {
-        uint64_t hash;  /* of its name */
-        uint64_t ltime; /* of its last intent; a later life has a later one */
-        uint64_t at;    /* host time; may lie before zero */
+        uint64_t hash;        /* of its name */
+        uint64_t ltime;       /* of its last intent; a later life has a later one */
+        uint64_t at;          /* host time; may lie before zero */
+        uint32_t incarnation; /* its last; 0 = unknown */
         bool is_pruned;
     } * list; /* ordered by hash */
     uint32_t count, capacity;

@@ -165,9 +165,9 @@ static void on_joined(struct presence *p, struct membership *b, struct turn *tur
     presence_notify(b, turn, slot, HEARSAY_MEMBER_JOIN, cause, NULL);
 }
 
-static void note_forgotten(struct presence *p, struct turn *turn, struct hearsay_bytes name, uint64_t ltime, bool is_pruned)
+static void note_forgotten(struct presence *p, struct turn *turn, struct hearsay_bytes name, uint64_t ltime, uint32_t incarnation, bool is_pruned)
 {
-    forgotten_add(&p->forgotten, turn, &(struct forgotten_member){forgotten_hash(name), ltime, turn->host_now, is_pruned});
+    forgotten_add(&p->forgotten, turn, &(struct forgotten_member){forgotten_hash(name), ltime, turn->host_now, incarnation, is_pruned});
 }
 
 /* Forgets a member that is gone; while memberlist still lists it, it only becomes invisible. */
@@ -177,7 +177,7 @@ static void erase(struct presence *p, struct membership *b, struct turn *turn, u
     struct member *member = members_at(&b->members, slot);
     if (member->status != MEMBERS_STATUS_NONE && !member->is_remembered) {
         presence_notify(b, turn, slot, HEARSAY_MEMBER_REAP, &cause, NULL);
-        note_forgotten(p, turn, pool_name(member->identity), member->status_ltime, member->is_pruned);
+        note_forgotten(p, turn, pool_name(member->identity), member->status_ltime, member->incarnation, member->is_pruned);
     }
     member->status = MEMBERS_STATUS_NONE;
     member->status_ltime = 0;
@@ -217,6 +217,8 @@ void presence_on_change(struct presence *p, struct membership *b, struct turn *t
         break;
     case MEMBERS_SUSPECTED:
         presence_notify(b, turn, slot, HEARSAY_MEMBER_SUSPECT, cause, NULL);
+        break;
+    case MEMBERS_DECLARED:
         break;
     case MEMBERS_CLEARED:
         presence_notify(b, turn, slot, HEARSAY_MEMBER_ALIVE, cause, NULL);
@@ -294,7 +296,7 @@ bool presence_on_intent(struct presence *p, struct membership *b, struct turn *t
     uint32_t slot = members_find(&b->members, intent->node);
     if (slot == MEMBERS_NONE || members_at(&b->members, slot)->status == MEMBERS_STATUS_NONE) {
         if (is_leave && intent->prune) {
-            note_forgotten(p, turn, intent->node, intent->ltime, true);
+            note_forgotten(p, turn, intent->node, intent->ltime, 0, true);
         }
         return keep_pending(p, turn, is_leave, intent);
     }

@@ -59,7 +59,7 @@ void roots_offer(struct row_sets *all, struct turn *turn, uint32_t slot)
         if (!holders_include(&set->holders, slot)) {
             set_message_put_shard(&w, &set->shard);
         }
-        bool is_full = w.size == w.capacity || overhead + w.size + SET_MESSAGE_SHARD > turn->options->packet_bytes_max;
+        bool is_full = w.size == w.capacity || overhead + w.size + SET_MESSAGE_SHARD > turn->packet_bytes;
         if (w.size > 0 && (is_full || set->next == NULL)) {
             struct set_message offer = {SET_MESSAGE_OFFER, .body = writer_bytes(&w)};
             send_set_datagram(all, turn, members_address(&all->membership->members, slot), &offer);

@@ -231,7 +231,7 @@ static uint32_t find_sender(struct row_sets *all, struct turn *turn, const struc
         turn->counters->drop_set_stranger++;
         return MEMBERS_NONE;
     }
-    member->can_more |= HEARSAY_CAN_SETS >> ABILITIES_MORE_FROM;
+    abilities_note(members, slot, HEARSAY_CAN_SETS);
     return slot;
 }
 

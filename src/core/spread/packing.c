@@ -13,7 +13,7 @@
 static size_t space_beside(const struct turn *turn, size_t used)
 {
     size_t reserved = used + 2 + envelope_overhead(turn->envelope);
-    return turn->options->packet_bytes_max > reserved ? turn->options->packet_bytes_max - reserved : 0;
+    return turn->packet_bytes > reserved ? turn->packet_bytes - reserved : 0;
 }
 
 void packing_send_parts(struct turn *turn, const struct hearsay_address *to, const struct hearsay_bytes *parts, unsigned count,
@@ -42,7 +42,9 @@ void packing_send_datagram(struct turn *turn, const struct hearsay_address *to, 
         outbox_abort(turn->outbox);
         return;
     }
-    turn->counters->bytes_out += outbox_end(turn->outbox);
+    size = outbox_end(turn->outbox);
+    packing_note_size(turn, to, size);
+    turn->counters->bytes_out += size;
     turn->counters->packets_out++;
 }
 

@@ -23,4 +23,14 @@ bool packing_send_eager(struct turn *turn, const struct hearsay_address *to, str
 void packing_send_datagram(struct turn *turn, const struct hearsay_address *to, const struct hearsay_bytes *parts, unsigned count,
                            bool with_crc);
 
+#define PACKING_LARGE 1000 /* bytes; some paths drop what is larger */
+
+/* So many bytes go to this address at once, over UDP or TCP. */
+static inline void packing_note_size(struct turn *turn, const struct hearsay_address *to, size_t size)
+{
+    if (size > PACKING_LARGE) {
+        turn->large_to = *to;
+    }
+}
+
 #endif

@@ -454,5 +454,5 @@ void rumors_eager_clear(struct rumors *r)
 
 bool rumors_eager_token(struct turn *turn)
 {
-    return bucket_take(&turn->rumors->tokens_at, turn->now, 1000000 / turn->options->eager_packets_per_second);
+    return bucket_take(&turn->rumors->tokens_at, turn->now, 1000000 / turn->options->eager_packets_per_second, BUCKET_BURST_US);
 }

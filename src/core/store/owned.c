@@ -26,7 +26,7 @@ static uint64_t origin_of(const struct replica *s, struct hearsay_bytes name)
 static bool is_there(const struct members *m, struct hearsay_bytes name)
 {
     uint32_t slot = members_find(m, name);
-    return slot != MEMBERS_NONE && members_at(m, slot)->state <= MESSAGE_STATE_SUSPECT && members_at(m, slot)->place != MEMBERS_NONE;
+    return slot != MEMBERS_NONE && members_is_living(m, slot);
 }
 
 static bool is_allowed(const struct replica *s, const struct members *m, const struct hearsay_entry *entry, uint64_t writer)

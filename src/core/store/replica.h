@@ -125,4 +125,10 @@ void replica_hold(struct replica *s, struct turn *turn, uint32_t ms);
  * counted. */
 bool replica_hear_clock(struct replica *s, struct turn *turn, uint64_t peer, uint64_t hlc, uint64_t wall_ms);
 
+/* It has never held anything, and has not been equal with a peer yet. */
+static inline bool replica_is_blank(const struct replica *r)
+{
+    return r->store.live + r->store.tombstones + r->store.purged_keys.count == 0 && r->equal_at == 0;
+}
+
 #endif

@@ -10,7 +10,9 @@
 #include "core/wire/stream.h"
 #include "core/streams/conversations.h"
 #include "core/streams/schedule.h"
+#include "core/spread/packing.h"
 
+#define ANSWERS_MEMBER_BYTES 64 /* in a list, at least */
 #define HANDOUT_US 100000u /* how old the list may be that a newcomer gets; it hears soon of those who came since */
 #define ANSWERS_TOLD_BY_NEWCOMERS 256 /* entries of a list that whoever was alone tells on */
 
@@ -200,6 +202,9 @@ static void answer_push_pull(struct streams *s, struct turn *turn, uint32_t stre
         turn->counters->drop_malformed++;
         return;
     }
+    if (theirs.header.is_join && theirs.header.nodes > 0 && !rumors_are_of_a_crowd(turn)) { /* our answer may never arrive */
+        packing_note_size(turn, from, (size_t)turn->population * ANSWERS_MEMBER_BYTES);
+    }
     bool is_alone = theirs.header.is_join && theirs.header.nodes == 1;
     if (is_alone && theirs.header.origin != 0) {
         mass_join_on_request(&s->mass_join, turn);
@@ -218,7 +223,7 @@ static void answer_push_pull(struct streams *s, struct turn *turn, uint32_t stre
         }
     }
     if (theirs.header.nodes > 0) {
-        struct claim_source source = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .from = from};
+        struct claim_source source = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .from = from, .is_first_hand = is_alone};
         if (!merge_list(s, turn, &theirs, &source, false)) {
             refusals_note_text(&s->refusals, turn, from, "its protocol versions do not fit ours");
         }

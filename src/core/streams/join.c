@@ -75,10 +75,6 @@ static void join_finished(struct streams *s, struct turn *turn, struct join *joi
     if (join->contacted > 0 && rumors_are_in_lull(turn)) { /* the seed's list passes our intent on */
         (void)packing_send_rumors(turn, &s->door, bytes_of(NULL, 0), false);
     }
-    bool is_back = members_at(&s->membership->members, s->membership->members.self)->incarnation > 1; /* it had to deny its death */
-    if (join->contacted > 0 && is_back && features_correct_claims(turn->options) && turn->options->eager) {
-        event_flow_greet(s->membership, turn);
-    }
     if (join->contacted > 0) {
         /* Differs: who joins in a crowd may miss others that come at the same time, since nobody knows yet how often to tell it. So the
          * next exchange is brought forward; memberlist leaves it to the usual interval. */

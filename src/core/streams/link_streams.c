@@ -8,6 +8,8 @@
 #include "core/turn/outbox.h"
 #include "core/streams/answers.h"
 #include "core/streams/conversations.h"
+#include "core/membership/recipient.h"
+#include "core/spread/packing.h"
 
 #define LINK_IDLE_LEAST_MS 30000 /* a link without progress for this long is closed */
 
@@ -47,10 +49,32 @@ static void add_listener(void *context, const struct link_listener *listener)
     s->listeners[s->listener_count++] = *listener;
 }
 
+static void send_frame(void *context, struct turn *turn, uint32_t stream, struct hearsay_bytes message)
+{
+    struct conversation *c = find_link(context, stream);
+    struct buffer *out = c == NULL ? NULL : outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
+    if (out == NULL) {
+        return;
+    }
+    packing_note_size(turn, &c->address, message.size);
+    if ((c->has_spoken || frames_open(turn->envelope, out)) && frames_seal(turn->envelope, message, out)) {
+        c->has_spoken = true;
+        c->queued += outbox_end(turn->outbox);
+        c->was_full |= is_full(c);
+    } else {
+        outbox_abort(turn->outbox);
+    }
+}
+
+/* A proxy or a second address may hide where the link comes from, so its first frame is our mark. */
 static void on_link_connected(struct streams *s, struct turn *turn, struct conversation *c)
 {
-    (void)s;
+    uint8_t frame[1 + RECIPIENT_BYTES_MAX] = {MESSAGE_INTRODUCTION};
+    uint32_t slot = members_find(&s->membership->members, pool_name(c->target));
     keep_open(turn, c);
+    if (slot != MEMBERS_NONE && (abilities_of(members_at(&s->membership->members, slot)) & HEARSAY_CAN_REPAIR) != 0) {
+        send_frame(s, turn, c->timer.number, bytes_of(frame, 1 + recipient_write(s->membership, slot, frame + 1).size));
+    }
     c->listener->on_connected(c->listener->context, turn, c->timer.number);
 }
 
@@ -77,22 +101,6 @@ static uint32_t open_link(void *context, struct turn *turn, uint8_t kind, const 
         frames_init(&c->frames, turn->envelope);
     }
     return id;
-}
-
-static void send_frame(void *context, struct turn *turn, uint32_t stream, struct hearsay_bytes message)
-{
-    struct conversation *c = find_link(context, stream);
-    struct buffer *out = c == NULL ? NULL : outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
-    if (out == NULL) {
-        return;
-    }
-    if ((c->has_spoken || frames_open(turn->envelope, out)) && frames_seal(turn->envelope, message, out)) {
-        c->has_spoken = true;
-        c->queued += outbox_end(turn->outbox);
-        c->was_full |= is_full(c);
-    } else {
-        outbox_abort(turn->outbox);
-    }
 }
 
 static bool link_has_room(void *context, uint32_t stream)
@@ -127,8 +135,21 @@ static void break_link(struct streams *s, struct turn *turn, struct conversation
     on_link_failure(s, turn, c, &(struct conversation_failure){0});
 }
 
+/* From now on the link counts as coming from the member's advertised address. */
+static void hear_introduction(const struct streams *s, struct conversation *c, struct hearsay_bytes mark)
+{
+    uint32_t slot = MEMBERS_NONE;
+    if (recipient_is(mark) && recipient_read(s->membership, mark, &c->address, &slot) == RECIPIENT_OURS && slot != MEMBERS_NONE) {
+        c->address = *members_address(&s->membership->members, slot);
+    }
+}
+
 static bool deliver_frame(const struct streams *s, struct turn *turn, struct conversation *c, struct hearsay_bytes message)
 {
+    if (message.data[0] == MESSAGE_INTRODUCTION && c->listener == NULL) {
+        hear_introduction(s, c, bytes_of(message.data + 1, message.size - 1));
+        return true;
+    }
     struct hearsay_address from = c->address;
     c->listener = c->listener != NULL ? c->listener : find_listener(s, message.data[0]);
     if (c->listener == NULL) {

@@ -13,15 +13,15 @@
 #include "core/streams/heal.h"
 #include "core/streams/schedule.h"
 
-#define AGAIN_US 500000u /* after lists that were not equal we compare again after once to twice this, then twice as long, … */
-#define AGAIN_TIMES 5
-#define CROWDED_US 300000u              /* … and after that time if the other is busy with newcomers */
+#define CROWDED_US 300000u              /* we ask again after once to twice this if the other is busy with newcomers */
 #define CROWDED_MEMBER_US UINT64_C(500) /* … and so much more for each member if all of them ask the same seed */
 
 #define CROWD_EXCHANGE_US 400000u /* after one of many that join: lists tell more of them than packets hold */
 #define CROWD_MEMBER_US 500u      /* for each member known, since longer lists cost more */
 #define AFTER_LULL_EXCHANGE_US 1500000u
 #define DOOR_FAILURES_MAX 5
+#define EXTRA_APART_US 1000000u /* between exchanges out of turn, and so much more for each member: */
+#define EXTRA_MEMBER_US UINT64_C(2000)
 
 static void ask_door_again(struct streams *s, struct turn *turn, const struct conversation *c)
 {
@@ -58,7 +58,7 @@ static void on_sync_list(struct streams *s, struct turn *turn, struct conversati
     if (c->only_asks && (theirs->header.is_crowded || s->membership->members.listed > known + RUMORS_MANY)) {
         ask_door_again(s, turn, c);
     }
-    if (s->membership->members.listed > known) { /* there may be more whom we missed */
+    if (s->membership->members.listed > known + RUMORS_SEVERAL) { /* many are joining, and there may be more */
         schedule_soon(s, turn, CROWD_EXCHANGE_US + known * CROWD_MEMBER_US);
     }
     if (!is_merged || !c->is_acked) {
@@ -83,15 +83,6 @@ void list_sync_answer(const struct streams *s, const struct turn *turn, const st
     ack->digest = is_crowded ? 0 : digest_of(s->serf, s->membership, ack->events_from - 1);
 }
 
-/* Some news did not reach everybody yet, perhaps not even with this exchange. */
-static void look_again(struct streams *s, struct turn *turn)
-{
-    uint32_t times = s->unequal++;
-    if (times < AGAIN_TIMES) {
-        schedule_soon(s, turn, AGAIN_US << times);
-    }
-}
-
 void list_sync_on_ack(struct streams *s, struct turn *turn, const struct message_ack *ack)
 {
     struct conversation *c = s->first;
@@ -110,12 +101,10 @@ void list_sync_on_ack(struct streams *s, struct turn *turn, const struct message
         schedule_soon(s, turn, CROWDED_US + (rumors_are_in_lull(turn) ? turn->population * CROWDED_MEMBER_US : 0));
     } else if (ack->digest != 0 && ack->digest == digest_of(s->serf, s->membership, ack->events_from - 1)) {
         turn->counters->lists_equal++;
-        s->unequal = 0;
         rumors_on_equal(turn);
         conversation_drop(s, turn, c, false);
     } else {
         c->is_acked = true;
-        look_again(s, turn);
         conversation_begin(s, turn, c);
     }
 }
@@ -151,7 +140,7 @@ static uint32_t find_door(struct streams *s)
     return MEMBERS_NONE;
 }
 
-void list_sync_begin(struct streams *s, struct turn *turn)
+static void begin_round(struct streams *s, struct turn *turn)
 {
     uint32_t door = features_adapt_to_load(turn->options) ? find_door(s) : MEMBERS_NONE;
     if (turn->now < s->serf->presence.disputed_until) {
@@ -176,7 +165,7 @@ void list_sync_on_round(struct streams *s, struct turn *turn)
     if (mass_join_was_lately(turn)) { /* nobody gossiped these joins, and the seed may have failed before all had its list */
         schedule_soon(s, turn, AFTER_LULL_EXCHANGE_US);
     }
-    list_sync_begin(s, turn);
+    begin_round(s, turn);
 }
 
 /* Somebody else claims the name of a member that just died: soon it may have it, and must be heard again then. */
@@ -195,5 +184,13 @@ void list_sync_on_change(struct streams *s, struct turn *turn, uint32_t slot, en
     }
     if (is_inherited_soon(turn, members_at(&s->membership->members, slot), change, cause)) {
         schedule_soon(s, turn, turn_ms(turn->options->dead_reclaim_ms));
+    }
+}
+
+void list_sync_with(struct streams *s, struct turn *turn, uint32_t slot)
+{
+    if (turn->now >= s->extra_at && turn->options->push_pull_interval_ms > 0 && !rumors_are_of_a_crowd(turn)) {
+        s->extra_at = turn->now + EXTRA_APART_US + turn->population * EXTRA_MEMBER_US;
+        (void)conversation_start(s, turn, &syncing, members_at(&s->membership->members, slot)->identity);
     }
 }

@@ -10,6 +10,7 @@
 #include "core/streams/join.h"
 #include "core/streams/link_streams.h"
 #include "core/streams/stream_slots.h"
+#include "core/spread/packing.h"
 
 #define KEY_MISSING "no installed keys could decrypt the message: the cluster may have a newer key"
 
@@ -107,6 +108,9 @@ void streams_on_timer(struct streams *s, struct turn *turn, uint32_t id)
     if (c->stage == STAGE_WAITING) {
         conversation_begin(s, turn, c);
         return;
+    }
+    if (!c->is_ping && !c->has_frames && c->stage == STAGE_TALKING) { /* lists are large */
+        packing_note_size(turn, &c->address, SIZE_MAX);
     }
     turn->counters->drop_stream_timeout += !c->is_ping && !(c->has_frames && c->stage == STAGE_TALKING);
     failed(s, turn, c, close_text(HEARSAY_CLOSE_TIMEOUT, c));

@@ -49,7 +49,7 @@ struct streams {
     struct buffer report; /* for those who inspect this node */
     struct buffer handout; /* the packed list for those who join in a crowd */
     uint64_t handout_until, handout_event_time; /* … which ends with the next event: nobody else may tell them */
-    uint32_t unequal; /* comparisons in a row that found a difference */
+    uint64_t extra_at; /* no exchange out of turn before */
     const struct hearsay_address *teller; /* whose list is being merged, while we merge one that we asked for */
 };
 

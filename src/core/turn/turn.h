@@ -39,10 +39,13 @@ struct turn {
     void (*copy_packet)(void *context, struct turn *turn, const struct hearsay_address *to, const struct hearsay_bytes *parts, unsigned count);
     void *copier;
     uint64_t far_us;           /* how long an answer of the farthest member may take; 0 = all are near */
+    struct hearsay_address large_to; /* where something large went last; size 0 = nowhere since the last round */
+    uint32_t packet_bytes;     /* packet_bytes_max, or less while a path drops large packets */
     uint32_t population;       /* members in the list, ourselves included: the n of all formulas */
     bool is_answering;         /* a message of the store is being handled */
     uint32_t answers;          /* datagrams with entries or events that this input has asked for */
     uint32_t query_answers;    /* the same for answers to queries, relayed ones included */
+    uint32_t strangers_told;   /* datagrams to addresses that only this input names */
     uint32_t offers;           /* large events and values that this input has offered */
     uint32_t abilities;        /* that this node has gained since its start */
     uint32_t pause_ms;         /* how long this node was away just before this turn */
@@ -62,7 +65,6 @@ enum timer_kind {
     TIMER_STREAM,    /* number: which conversation */
     TIMER_LINKS,
     TIMER_HEAL,
-    TIMER_HEAL_PING,
     TIMER_REAP,
     TIMER_LEAVE,
     TIMER_QUERY,     /* number: ticket of a question of ours */

@@ -52,6 +52,8 @@ static bool decode_ping(struct reader *r, struct message_ping *out)
             out->source_node = msgpack_get_raw(r);
         } else if (msgpack_is(key, "Hearsay")) {
             out->abilities = get_u32(r);
+        } else if (msgpack_is(key, "Sum")) {
+            out->sum = msgpack_get_uint(r, UINT64_MAX);
         } else if (msgpack_is(key, "EventsFrom")) {
             out->events_from = msgpack_get_uint(r, UINT64_MAX);
         } else {
@@ -358,6 +360,9 @@ static void encode_ping(struct writer *w, const struct message_ping *m)
     msgpack_add_raw(map, "Node", m->node);
     msgpack_add_uint(map, "SeqNo", m->sequence);
     put_source(map, &m->source, m->source_node);
+    if (m->sum != 0) {
+        msgpack_add_uint(map, "Sum", m->sum);
+    }
 }
 
 static void encode_indirect_ping(struct writer *w, const struct message_indirect_ping *m)

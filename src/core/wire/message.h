@@ -27,6 +27,7 @@
     X(ERROR, 13, "error")                                                                                                                  \
     X(STORE, 72, "store")                                                                                                                 \
     X(TUNNEL, 75, "tunnel")                                                                                                                \
+    X(INTRODUCTION, 76, "introduction")                                                                                                    \
     X(LABEL, 244, "label")
 
 enum message_type {
@@ -45,6 +46,7 @@ struct message_ping {
     struct hearsay_address source;       /* size 0 = absent; its port is 0 when absent */
     struct hearsay_bytes source_node;
     uint32_t abilities;
+    uint64_t sum;                        /* of all facts that the sender knows; 0 = absent */
     uint64_t events_from;                /* asks for a digest: of events from this Lamport time on; 0 = absent */
 };
 

@@ -514,6 +514,21 @@ static void bind_like_listener(struct connections *s, int fd, int family)
     }
 }
 
+/* The size holds for both directions of the connections that begin from now on. TCP's header has 12 bytes more than UDP's. */
+static void limit_segments(int fd, uint32_t packet_limit)
+{
+    int size = packet_limit == 0 ? 0 : (int)packet_limit - 12;
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_MAXSEG, &size, sizeof size);
+}
+
+void connections_limit_packets(struct connections *s, uint32_t packet_limit)
+{
+    if (packet_limit != s->packet_limit) {
+        s->packet_limit = packet_limit;
+        limit_segments(s->listener, packet_limit);
+    }
+}
+
 void connections_open(struct connections *s, uint32_t id, const struct hearsay_address *to)
 {
     struct sockaddr_storage system;
@@ -530,6 +545,9 @@ void connections_open(struct connections *s, uint32_t id, const struct hearsay_a
     }
     learn_id(c, id);
     c->is_connecting = true;
+    if (s->packet_limit != 0) {
+        limit_segments(fd, s->packet_limit);
+    }
     if (connect(fd, (const struct sockaddr *)&system, size) != 0 && errno != EINPROGRESS) {
         fail(c, errno);
         return;

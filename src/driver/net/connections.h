@@ -21,6 +21,7 @@ struct connections {
     struct connection *first;
     struct connection *buckets[CONNECTIONS_BUCKETS];
     uint32_t count, count_max;
+    uint32_t packet_limit;   /* see hearsay_packet_limit */
     size_t queued;           /* bytes in the queues of all connections */
     uint64_t linger_us;      /* for handing over last bytes */
     uint64_t accept_again_at;/* UINT64_MAX = we are accepting */
@@ -35,6 +36,7 @@ void connections_stop(struct connections *s);
 /* Goes on with listener, which listens at another address. */
 void connections_move(struct connections *s, int listener, const struct hearsay_address *bound);
 
+void connections_limit_packets(struct connections *s, uint32_t packet_limit);
 /* Accepts whoever waits. */
 void connections_accept(struct connections *s);
 /* Reads, and reports connections that came about, without waiting for the loop to say so. */

@@ -5,6 +5,7 @@
 #include "driver/net/sockets.h"
 
 #include "common/address.h"
+#include "driver/net/machine.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -130,7 +131,7 @@ bool sockets_interface_address(const char *interface, struct hearsay_address *ad
         struct hearsay_address candidate;
         address_from_system(at->ifa_addr, &candidate);
         bool is_link_local = candidate.size == 16 && candidate.bytes[0] == 0xfe && (candidate.bytes[1] & 0xc0) == 0x80;
-        if (candidate.size == 4 || (candidate.size == 16 && found.size == 0 && !is_link_local)) {
+        if (candidate.size == 4 || (candidate.size == 16 && !is_link_local && (found.size == 0 || machine_is_passing(&found)))) {
             found = candidate;
         }
     }
@@ -187,9 +188,10 @@ static struct hearsay_address best_of_machine(uint8_t size)
         }
         struct hearsay_address candidate;
         address_from_system(at->ifa_addr, &candidate);
-        if (candidate.size == size && worth(&candidate) > best_worth) {
+        int value = candidate.size != size || worth(&candidate) == 0 ? 0 : worth(&candidate) + (machine_is_passing(&candidate) ? 0 : 2);
+        if (value > best_worth) {
             best = candidate;
-            best_worth = worth(&candidate);
+            best_worth = value;
         }
     }
     freeifaddrs(all);

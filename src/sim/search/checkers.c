@@ -29,6 +29,7 @@ struct sight {
     uint64_t dead_at;   /* since when it showed it as failed or left, by the observer's clock; 0 = it does not */
     uint64_t fine_at;   /* when it last did not wrong a node that it could reach */
     uint32_t life;      /* of the subject, then */
+    bool was_alive;     /* else the observer has only been told of its failure */
 };
 
 struct checkers {
@@ -118,11 +119,11 @@ static struct sight *sight_of(struct checkers *checkers, const struct seat *obse
     return &checkers->rows[number][other];
 }
 
-/* memberlist forgets the dead after gossip_to_the_dead_ms, by its own clock, and then believes any claim. */
+/* After gossip_to_the_dead_ms, by its own clock, a node believes a member that joins through it, whatever its incarnation. */
 static bool may_be_forgotten(const struct checkers *checkers, const struct seat *observer, const struct sight *sight)
 {
     uint64_t kept_us = (uint64_t)checkers->cluster->options.node.gossip_to_the_dead_ms * 1000;
-    return sight->dead_at != 0 && host_now(observer->host) - sight->dead_at >= kept_us;
+    return sight->dead_at != 0 && (!sight->was_alive || host_now(observer->host) - sight->dead_at >= kept_us);
 }
 
 static void check_incarnation(struct checkers *checkers, const struct seat *observer, const struct seat *subject, struct sight *sight,
@@ -134,6 +135,7 @@ static void check_incarnation(struct checkers *checkers, const struct seat *obse
                        sight->incarnation, member->incarnation);
     }
     sight->incarnation = member->incarnation;
+    sight->was_alive |= !is_dead;
     sight->dead_at = !is_dead ? 0 : sight->dead_at == 0 ? host_now(observer->host) : sight->dead_at;
 }
 
@@ -154,7 +156,7 @@ static void check_life(struct checkers *checkers, const struct seat *observer, c
     if ((status != HEARSAY_ALIVE && status != HEARSAY_SUSPECT) || sight->left_life != life || life == 0) {
         return;
     }
-    if (!may_be_forgotten(checkers, observer, sight) && member->incarnation <= sight->left_incarnation) {
+    if (member->incarnation <= sight->left_incarnation) {
         checkers_blame(checkers, "who left does not come back by itself: %s shows %s as %s again", observer->host->name,
                        subject->host->name, hearsay_status_text(status));
     }

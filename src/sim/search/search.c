@@ -15,6 +15,8 @@
 #include <string.h>
 
 #define SEARCH_LOOK_US 5000000u
+#define SEARCH_CUT_US 5000000u
+#define SEARCH_REPAIR_US 10000000u /* all agree so soon after a short cut */
 #define SEARCH_MEET_US 180000000u /* whoever was missed by all rumours is met by a push/pull */
 #define SEARCH_SPACING_US 20000u
 #define SEARCH_ASK_US 60000000u  /* a query of a hundred nodes lasts 6.4 s */
@@ -259,6 +261,25 @@ static void expect_acks(struct cluster *cluster, struct run *run)
     }
 }
 
+/* One member is cut off for five seconds while another changes its tags and sends an event. */
+static void expect_repair_of_a_short_cut(struct cluster *cluster, struct run *run, uint64_t seed)
+{
+    struct host *away = cluster->seats[seed % cluster->count]->host, *teller = cluster->seats[(seed + 1) % cluster->count]->host;
+    if (away->state != HOST_RUNNING || teller->state != HOST_RUNNING) {
+        return;
+    }
+    double converged_s = run->result->converged_s;
+    checkers_expect_quiet(run->checkers, UINT64_MAX);
+    host_isolate(away, WAY_BOTH);
+    CHECK(hearsay_set_tags(teller->node, host_now(teller), &(struct hearsay_tag){"drawn", "last"}, 1) == HEARSAY_OK);
+    CHECK(hearsay_send_event(teller->node, host_now(teller), "last", NULL, 0, false) == HEARSAY_OK);
+    host_drain(teller);
+    run_until(cluster, run, cluster->world->now + SEARCH_CUT_US);
+    host_connect(away, WAY_BOTH);
+    expect_agreement(cluster, run, SEARCH_REPAIR_US);
+    run->result->converged_s = converged_s;
+}
+
 static size_t keep(struct draft *draft, uint64_t kept)
 {
     size_t count = 0;
@@ -308,6 +329,9 @@ static void live(struct cluster *cluster, struct draft *draft, struct run *run, 
     }
     if (run->store != NULL && !is_broken(run)) {
         store_watch_expect_equal(run->store, options->bound_us);
+    }
+    if (!is_broken(run)) {
+        expect_repair_of_a_short_cut(cluster, run, draft->cluster.world.seed);
     }
     faults_destroy(faults);
 }

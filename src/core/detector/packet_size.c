@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See packet_size.h.
+ */
+#include "core/detector/packet_size.h"
+
+#include "core/spread/rumors.h"
+#include "core/detector/detector.h"
+#include "core/spread/packing.h"
+
+#define PAIRS 4       /* of pings in each round but the first */
+#define TEST_ROUNDS 4 /* a path that loses a fifth of all packets loses so many large pings once in 500,000 tests */
+#define RETRY_US 60000000u
+#define KNOWN_US 20000000u
+
+/* UDP payloads. The first fills an Ethernet frame with IPv6's header, as TCP's segments do. */
+static const uint16_t sizes[] = {1452, 1400, 1200, 1000, 548};
+#define SIZES (sizeof sizes / sizeof sizes[0])
+
+uint32_t packet_size_limit(const struct packet_size *p)
+{
+    return p->limit == 0 ? 0 : sizes[p->limit];
+}
+
+/* Decoders ignore what follows the ping. Random bytes keep it from being compressed. */
+static void send_large(struct detector *d, struct turn *turn, struct packet_size *p)
+{
+    uint8_t bytes[1500];
+    const struct identity *to = members_at(d->members, p->slot)->identity;
+    struct message m = ping_table_message(d->members, turn, pool_name(to), ping_table_add(&d->pings, turn, PING_LARGE, p->slot));
+    size_t whole = sizes[p->size] + (p->size == 0 && address_normal(&to->address).size == 4 ? 20u : 0u) - envelope_overhead(turn->envelope);
+    m.ping.abilities |= SURVEY_UDP_ONLY;
+    size_t size = message_bytes(&m, bytes).size;
+    for (; size < whole; size += 8) {
+        bytes_put_u64(bytes + size, rng_next(turn->rng));
+    }
+    packing_send_datagram(turn, &to->address, &(struct hearsay_bytes){bytes, size < whole + 8 ? whole : size}, 1, false);
+}
+
+static void send_round(struct detector *d, struct turn *turn, struct packet_size *p)
+{
+    p->first_sequence = p->rounds == 0 ? d->pings.next_sequence + 1 : p->first_sequence;
+    for (unsigned i = 0; i < (p->rounds == 0 ? 1 : PAIRS); i++) {
+        send_large(d, turn, p);
+        if (p->rounds > 0) {
+            (void)ping_table_send(d, turn, PING_SMALL, p->slot, SURVEY_UDP_ONLY);
+        }
+    }
+    p->rounds++;
+    p->due_at = turn->now + round_trips_timeout_us(d, turn, p->slot);
+}
+
+static void begin_test(struct detector *d, struct turn *turn, uint32_t slot, uint8_t size)
+{
+    struct packet_size *p = &d->packet_size;
+    p->slot = slot;
+    p->size = size;
+    p->large = p->small = p->rounds = 0;
+    send_round(d, turn, p);
+}
+
+void packet_size_on_ack(struct packet_size *p, bool is_large, uint32_t sequence)
+{
+    if (p->rounds > 0 && sequence - p->first_sequence < UINT32_MAX / 2) {
+        *(is_large ? &p->large : &p->small) += 1;
+    }
+}
+
+static void set_limit(struct packet_size *p, struct turn *turn, uint8_t limit)
+{
+    uint32_t most = turn->options->packet_bytes_max;
+    p->since = p->limit == 0 ? turn->host_now : p->since;
+    p->limit = limit;
+    p->limited_by = p->slot;
+    p->retry_at = turn->now + RETRY_US;
+    turn->packet_bytes = limit == 0 || most < sizes[limit] ? most : sizes[limit];
+}
+
+static void continue_test(struct detector *d, struct turn *turn, struct packet_size *p)
+{
+    if (p->large == 0 && p->rounds < TEST_ROUNDS) {
+        send_round(d, turn, p);
+        return;
+    }
+    p->rounds = 0;
+    if (p->large > 0 && p->size < p->limit) {
+        set_limit(p, turn, p->size);
+    } else if (p->large == 0 && p->small >= (TEST_ROUNDS - 1) * PAIRS * 3 / 4 && p->size == p->limit && p->size + 1u < SIZES) {
+        set_limit(p, turn, (uint8_t)(p->size + 1));
+        begin_test(d, turn, p->slot, p->limit);
+    }
+}
+
+/* The living member at this address, or on its host, unless it was tested lately. */
+static uint32_t choose_member(struct detector *d, const struct turn *turn, struct packet_size *p)
+{
+    const struct members *m = d->members;
+    uint32_t found = MEMBERS_NONE;
+    for (uint32_t i = 0; i < m->listed; i++) {
+        const struct hearsay_address *address = members_address(m, m->list[i]);
+        if (address_same_host(address, &turn->large_to) && members_is_other_alive(m, m->list[i], NULL) &&
+            (found == MEMBERS_NONE || address->port == turn->large_to.port)) {
+            found = m->list[i];
+        }
+    }
+    for (uint32_t i = 0; i < p->known_count; i++) {
+        found = p->known[i] == found ? MEMBERS_NONE : found;
+    }
+    if (found != MEMBERS_NONE) {
+        p->known[p->known_count++] = found;
+    }
+    return found;
+}
+
+void packet_size_on_round(struct detector *d, struct turn *turn)
+{
+    struct packet_size *p = &d->packet_size;
+    if (p->limit > 0 && !members_is_living(d->members, p->limited_by)) {
+        set_limit(p, turn, 0);
+    }
+    if (turn->now >= p->known_until) {
+        p->known_count = 0;
+        p->known_until = turn->now + KNOWN_US;
+    }
+    if (p->rounds > 0 && !members_is_living(d->members, p->slot)) {
+        p->rounds = 0;
+    } else if (p->rounds > 0 && turn->now >= p->due_at) {
+        continue_test(d, turn, p);
+    } else if (p->rounds == 0 && p->limit > 0 && turn->now >= p->retry_at) {
+        p->retry_at = turn->now + RETRY_US;
+        begin_test(d, turn, p->limited_by, 0);
+    } else if (p->rounds == 0 && turn->large_to.size > 0 && p->known_count < PACKET_SIZE_KNOWN && detection_surveys(turn->options) &&
+               !rumors_are_of_a_crowd(turn)) {
+        uint32_t slot = choose_member(d, turn, p);
+        if (slot != MEMBERS_NONE) {
+            begin_test(d, turn, slot, p->limit);
+        }
+    }
+    turn->large_to.size = 0;
+}

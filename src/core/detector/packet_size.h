@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Finds paths that silently drop large packets (RFC 8899, simplified). After something large went to a member, the next round sends it a
+ * padded ping. If that is lost, large and small pings follow. When only the small ones are answered, again and again, this node sends
+ * smaller packets to everybody, and the host makes its TCP segments as small. Full size is tried again every minute. A quiet node sends
+ * none of this.
+ */
+#ifndef HEARSAY_DETECTOR_PACKET_SIZE_H
+#define HEARSAY_DETECTOR_PACKET_SIZE_H
+
+#include "core/membership/members.h"
+
+#define PACKET_SIZE_KNOWN 8
+
+struct detector;
+
+struct packet_size {
+    uint32_t slot, first_sequence;                  /* of the running test */
+    uint32_t large, small;                          /* its acks */
+    uint8_t size, rounds;                           /* which size it tries, and in how many rounds so far; 0 rounds = no test runs */
+    uint8_t limit;                                  /* the size that passes; 0 = the full one */
+    uint32_t limited_by;                            /* slot */
+    uint64_t since, retry_at;                       /* of the limit: host time, attended time */
+    uint64_t due_at;                                /* of the acks */
+    uint32_t known[PACKET_SIZE_KNOWN], known_count; /* slots that were tested lately */
+    uint64_t known_until;
+};
+
+void packet_size_on_round(struct detector *d, struct turn *turn);
+void packet_size_on_ack(struct packet_size *p, bool is_large, uint32_t sequence);
+/* The largest datagram that passes all paths; 0 = no limit was found. */
+uint32_t packet_size_limit(const struct packet_size *p);
+
+#endif

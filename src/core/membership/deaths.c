@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See deaths.h.
+ */
+#include "core/membership/deaths.h"
+
+#include "core/membership/detection.h"
+#include "core/membership/recipient.h"
+#include "core/spread/packing.h"
+
+#define STRANGERS_TOLD_MAX 8 /* datagrams that one input sends to addresses which only the input names */
+
+/* What this node holds against a name. */
+struct tombstone {
+    struct hearsay_bytes name;
+    uint32_t incarnation;
+    bool has_left;
+};
+
+static void tell_tombstone(const struct membership *b, struct turn *turn, const struct tombstone *t, const struct hearsay_address *to)
+{
+    uint8_t bytes[MESSAGE_BYTES_MAX];
+    struct hearsay_bytes self = pool_name(members_at(&b->members, b->members.self)->identity);
+    struct message m = {.type = MESSAGE_DEAD,
+                        .accusation = {.incarnation = t->incarnation, .node = t->name, .from = t->has_left ? t->name : self}};
+    packing_send(turn, to, message_bytes(&m, bytes), false);
+}
+
+void deaths_tell(const struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_address *to)
+{
+    const struct member *member = members_at(&b->members, slot);
+    tell_tombstone(b, turn, &(struct tombstone){pool_name(member->identity), member->incarnation, false}, to);
+}
+
+bool deaths_refuse_claim(struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim,
+                         const struct claim_source *source)
+{
+    const struct member *member = slot == MEMBERS_NONE ? NULL : members_at(&b->members, slot);
+    if (!features_correct_claims(turn->options) || source->is_first_hand || (member != NULL && members_lives(member))) {
+        return false;
+    }
+    struct tombstone t = {.name = claim->node};
+    bool is_there = member != NULL && address_same_place(&member->identity->address, &claim->address);
+    if (member != NULL && !member->is_remembered) {
+        t.incarnation = member->incarnation;
+        t.has_left = member->state == MESSAGE_STATE_LEFT || member->status == MEMBERS_STATUS_LEFT;
+    } else if (b->find_forgotten != NULL) {
+        t.incarnation = b->find_forgotten(b->members.context, claim->node);
+    }
+    if (claim->incarnation > t.incarnation || t.incarnation == 0 ||
+        (member != NULL && member->place != MEMBERS_NONE && !(is_there && source->is_repair))) {
+        return false; /* a listed member's rules follow; old rumours about it are common, and get no answer */
+    }
+    turn->counters->drop_stale++;
+    if (is_there || turn->strangers_told++ < STRANGERS_TOLD_MAX) {
+        tell_tombstone(b, turn, &t, &claim->address);
+    }
+    if (source->teller != NULL && detection_has_final_probe(turn->options)) {
+        tell_tombstone(b, turn, &t, source->teller);
+    }
+    return true;
+}
+
+void deaths_answer_accuser(const struct membership *b, struct turn *turn, uint32_t slot, const struct message_accusation *claim,
+                           const struct claim_source *source)
+{
+    const struct members *m = &b->members;
+    uint8_t bytes[MESSAGE_BYTES_MAX];
+    uint32_t accuser = slot == m->self && source->from != NULL && !m->is_leaving ? members_find(m, claim->from) : MEMBERS_NONE;
+    if (accuser != MEMBERS_NONE && accuser != m->self && features_correct_claims(turn->options) &&
+        address_same_place(members_address(m, accuser), source->from) && turn->strangers_told++ < STRANGERS_TOLD_MAX) {
+        recipient_send(b, turn, accuser, message_bytes(&(struct message){.type = MESSAGE_ALIVE, .alive = claims_alive_of(b, slot)}, bytes));
+    }
+}

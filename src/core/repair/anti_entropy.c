@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See anti_entropy.h.
+ */
+#include "core/repair/anti_entropy.h"
+
+#include "core/membership/recipient.h"
+#include "core/spread/rumors.h"
+#include "core/streams/list_sync.h"
+
+#define FACT_PACKETS_MAX 8 /* in answer to one input; the next probe brings the rest */
+#define TRIES_AT_ONCE 8    /* then a difference that no repair removes is tried more and more rarely */
+#define TRIES_APART_MOST 32
+
+/* While many join, all differ from all, and lists tell more for less. */
+static bool is_repairing(const struct anti_entropy *a, const struct turn *turn)
+{
+    return features_repair(turn->options) && !rumors_are_of_a_crowd(turn) && !a->membership->members.is_leaving;
+}
+
+uint64_t anti_entropy_sum(const struct anti_entropy *a, const struct turn *turn)
+{
+    return is_repairing(a, turn) ? a->membership->members.sketch.sum | 1 : 0;
+}
+
+static void fold_own(const struct anti_entropy *a, struct sketch *sketch, unsigned width)
+{
+    *sketch = (struct sketch){0};
+    sketch_fold(sketch, &a->membership->members.sketch, width);
+}
+
+static void send_repair(const struct anti_entropy *a, struct turn *turn, uint32_t slot, enum repair_kind kind, struct hearsay_bytes body)
+{
+    uint8_t bytes[REPAIR_MESSAGE_HEAD + REPAIR_MESSAGE_BODY_MAX];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    repair_message_encode(&w, kind, body);
+    recipient_send(a->membership, turn, slot, writer_bytes(&w));
+}
+
+/* Bytes for the body of a message. */
+static size_t body_space(const struct anti_entropy *a, const struct turn *turn)
+{
+    size_t space = recipient_space(a->membership, turn);
+    space = space > REPAIR_MESSAGE_HEAD + 2 ? space - REPAIR_MESSAGE_HEAD - 2 : 0;
+    return space < REPAIR_MESSAGE_BODY_MAX ? space : REPAIR_MESSAGE_BODY_MAX;
+}
+
+static void send_sketch(const struct anti_entropy *a, struct turn *turn, uint32_t slot, unsigned width)
+{
+    uint8_t body[REPAIR_MESSAGE_BODY_MAX];
+    struct writer w = writer_of(body, sizeof body);
+    struct sketch sketch;
+    fold_own(a, &sketch, width);
+    for (unsigned i = 0; i < SKETCH_ROWS * width; i++) {
+        writer_u64(&w, sketch.cells[i / width][i % width]);
+    }
+    turn->counters->sketches++;
+    send_repair(a, turn, slot, REPAIR_SKETCH, writer_bytes(&w));
+}
+
+void anti_entropy_on_sum(struct anti_entropy *a, struct turn *turn, uint32_t slot, uint64_t sum)
+{
+    uint64_t own = anti_entropy_sum(a, turn);
+    if (own == 0 || sum == 0 || own == sum || !members_is_other_living(&a->membership->members, slot, NULL)) {
+        return;
+    }
+    a->repeats = a->difference == (own ^ sum) ? a->repeats + 1 : 0;
+    a->difference = own ^ sum;
+    if (a->repeats < TRIES_AT_ONCE || (a->repeats & (a->repeats - 1)) == 0 || a->repeats % TRIES_APART_MOST == 0) {
+        send_sketch(a, turn, slot, SKETCH_NARROW);
+    }
+}
+
+/* Facts to look for among many. */
+struct fact_set {
+    uint64_t facts[SKETCH_CELLS];
+    unsigned count;
+    uint8_t filter[256];
+};
+
+/* Removes the fact if the set has it. */
+static bool take_fact(struct fact_set *set, uint64_t fact)
+{
+    for (unsigned i = 0; (set->filter[fact >> 3 & 255] >> (fact & 7) & 1) != 0 && i < set->count; i++) {
+        if (set->facts[i] == fact) {
+            set->facts[i] = set->facts[--set->count];
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Sends those facts that we have, and removes them from the set. */
+static void send_facts(const struct anti_entropy *a, struct turn *turn, uint32_t to, struct fact_set *set)
+{
+    const struct members *m = &a->membership->members;
+    uint8_t head[REPAIR_MESSAGE_HEAD], bytes[MESSAGE_BYTES_MAX];
+    struct writer w = writer_of(head, sizeof head);
+    repair_message_encode(&w, REPAIR_FACTS, bytes_of(NULL, 0));
+    struct recipient_batch batch = {.membership = a->membership, .turn = turn, .slot = to, .head = writer_bytes(&w)};
+    for (unsigned i = 0; i < set->count; i++) {
+        set->filter[set->facts[i] >> 3 & 255] |= (uint8_t)(1 << (set->facts[i] & 7));
+    }
+    for (uint32_t slot = 0; slot < m->used && set->count > 0; slot++) {
+        members_fetch_next(m, slot);
+        if (members_is_living(m, slot) && take_fact(set, members_fact(members_at(m, slot))) && turn->answers < FACT_PACKETS_MAX) {
+            recipient_add(&batch,
+                          message_bytes(&(struct message){.type = MESSAGE_ALIVE, .alive = claims_alive_of(a->membership, slot)}, bytes));
+            turn->counters->facts_sent++;
+        }
+    }
+    recipient_flush(&batch);
+}
+
+static void on_sketch(struct anti_entropy *a, struct turn *turn, uint32_t slot, struct reader r, unsigned width)
+{
+    struct sketch sketch;
+    struct fact_set set = {.count = 0};
+    fold_own(a, &sketch, width);
+    for (unsigned i = 0; i < SKETCH_ROWS * width; i++) {
+        sketch.cells[i / width][i % width] ^= reader_u64(&r);
+    }
+    if (!sketch_peel(&sketch, width, set.facts, &set.count)) {
+        if (width == SKETCH_NARROW && body_space(a, turn) == REPAIR_MESSAGE_BODY_MAX) {
+            send_sketch(a, turn, slot, SKETCH_WIDE);
+            return;
+        }
+        list_sync_with(a->streams, turn, slot);
+    }
+    send_facts(a, turn, slot, &set);
+    uint8_t body[REPAIR_MESSAGE_BODY_MAX];
+    struct writer w = writer_of(body, body_space(a, turn));
+    for (unsigned i = 0; i < set.count && w.size + 8 <= w.capacity; i++) {
+        writer_u64(&w, set.facts[i]);
+    }
+    if (w.size > 0) {
+        send_repair(a, turn, slot, REPAIR_WANT, writer_bytes(&w));
+    }
+}
+
+static void on_want(const struct anti_entropy *a, struct turn *turn, uint32_t slot, struct reader r)
+{
+    struct fact_set set = {.count = 0};
+    while (reader_left(&r) >= 8 && set.count < SKETCH_CELLS) {
+        set.facts[set.count++] = reader_u64(&r);
+    }
+    send_facts(a, turn, slot, &set);
+}
+
+void anti_entropy_on_message(struct anti_entropy *a, struct turn *turn, uint32_t slot, const struct repair_message *message)
+{
+    unsigned width = (unsigned)(message->body.size / SKETCH_ROWS / 8);
+    if (!features_repair(turn->options) || !members_is_other_living(&a->membership->members, slot, NULL)) {
+        return;
+    }
+    abilities_note(&a->membership->members, slot, HEARSAY_CAN_REPAIR);
+    if (message->kind == REPAIR_SKETCH && (width == SKETCH_NARROW || width == SKETCH_WIDE)) {
+        on_sketch(a, turn, slot, reader_of(message->body), width);
+    } else if (message->kind == REPAIR_WANT) {
+        on_want(a, turn, slot, reader_of(message->body));
+    } else if (message->kind != REPAIR_FACTS) {
+        turn->counters->drop_malformed++;
+    }
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * One repair under all rumours. What a node knows is a set of facts: each living member with its identity and incarnation.
+ *
+ *     prober                         probed
+ *     ping with the sum of facts ->
+ *                                <-  narrow sketch, if its own sum differs
+ *     own facts, and a WANT      ->
+ *                                <-  the wanted facts
+ *
+ * A side that cannot read the difference from a narrow sketch answers with a wide one. If that fails too, the two exchange their lists.
+ * Facts travel as ordinary claims, so claims.c judges them.
+ */
+#ifndef HEARSAY_REPAIR_ANTI_ENTROPY_H
+#define HEARSAY_REPAIR_ANTI_ENTROPY_H
+
+#include "core/streams/streams.h"
+#include "core/wire/repair_message.h"
+
+struct anti_entropy {
+    struct membership *membership;
+    struct streams *streams;
+    uint64_t difference; /* between the sums, when they last differed */
+    uint32_t repeats;    /* of that difference */
+};
+
+/* For a ping; 0 = none. */
+uint64_t anti_entropy_sum(const struct anti_entropy *a, const struct turn *turn);
+void anti_entropy_on_sum(struct anti_entropy *a, struct turn *turn, uint32_t slot, uint64_t sum);
+/* slot: of the member that sent it. */
+void anti_entropy_on_message(struct anti_entropy *a, struct turn *turn, uint32_t slot, const struct repair_message *message);
+
+#endif
