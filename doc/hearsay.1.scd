@@ -207,9 +207,10 @@ first). If the agent no longer remembers that far back, it prints *reset*, then 
 
 	hearsay kv watch --format json --after 0 session/
 
-*hearsay kv tune* changes how this agent spreads new entries, until it restarts: *--mode* _push_|_pull_|_push-pull_, *--fanout* _COUNT_, *--interval* _SPAN_.
+*hearsay kv tune* changes how this agent spreads new entries, until it restarts: *--mode* _push_|_pull_|_push-pull_, *--fanout* _COUNT_, *--interval* _SPAN_,
+*--eager* _on_|_off_. Eager copies are on by default. They push a new entry at once, whatever the other three say.
 
-	hearsay kv tune --mode push --fanout 2 --interval 500ms
+	hearsay kv tune --mode push --fanout 2 --interval 500ms --eager off
 
 *hearsay kv status* [*--gossip*] shows entries, bytes, and the root of the Merkle tree at its epoch. Agents with the same root at the same epoch hold the
 same entries. For each member it shows the last epoch at which both were equal, and what repair has moved. *--gossip* shows

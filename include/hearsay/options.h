@@ -45,7 +45,7 @@ extern "C" {
     X(verify_incoming, 1, 0, 1, "switch", "with a key set, refuse plaintext") \
     X(verify_outgoing, 1, 0, 1, "switch", "with a key set, encrypt what we send") \
     X(skip_label_check, 0, 0, 1, "switch", "accept packets without the label, since a proxy has removed it") \
-    X(eager, 1, 0, 1, "switch", "new rumours leave at once as extra copies, in addition to ticks") \
+    X(eager, 1, 0, 1, "switch", "new rumours and entries leave at once as extra copies, in addition to ticks and rounds") \
     X(eager_delay_us, 3000, 0, 1000000, "us", "eager copies wait between a third of this and this, to travel together") \
     X(eager_packets_per_second, 200, 1, 1000000, "packets", "above this rate, ticks only") \
     X(attended_time, 1, 0, 1, "switch", "do not count time in which this node was not running") \
@@ -105,7 +105,8 @@ extern "C" {
     X(extensions, 1, 0, 1, "switch", "keep clusters apart, repair what gossip has missed, and adapt to mass joins; 0 = as memberlist") \
     X(event_history_mib, 16, 1, 4096, "MiB", "Serf: user events kept for members that missed them; the oldest make room") \
     X(event_history_s, 3600, 1, 2000000, "s", "Serf: user events are kept this long for members that missed them") \
-    X(event_bytes_per_second, 1048576, 1024, 1000000000, "bytes", "Serf: user events of the whole cluster; senders wait above this rate")
+    X(event_bytes_per_second, 1048576, 1024, 1000000000, "bytes", "Serf: user events of the whole cluster; senders wait above this rate") \
+    X(store_eager, 1, 0, 1, "switch", "push new entries at once as eager copies, whatever store_mode, store_fanout and store_interval_ms say")
 
 struct hearsay_pool;
 

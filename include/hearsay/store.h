@@ -106,6 +106,8 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_repair(struct hearsay_node *n
 /* Changes the options store_mode, store_fanout and store_interval_ms of a running node. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_store_tune(struct hearsay_node *node, uint64_t now, enum hearsay_store_mode mode,
                                                               uint32_t fanout, uint32_t interval_ms);
+/* Changes the option store_eager of a running node. HEARSAY_ERR_OPTION: the option `eager` forbids eager copies. */
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_store_set_eager(struct hearsay_node *node, uint64_t now, bool is_eager);
 
 /* ---- views: they change nothing -------------------------------------------------------------------------------------------- */
 

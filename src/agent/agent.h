@@ -31,6 +31,7 @@ typedef void (*agent_kept)(void *user, const char *error);
 /* How the shared store is run. */
 struct agent_store {
     uint32_t mode, fanout, interval_ms;
+    bool is_eager;
     const char *path; /* NULL = in memory */
     const struct store *disk;
     struct kv_writers *writers; /* NULL until somebody asks */
@@ -114,7 +115,7 @@ void agent_deinit(struct agent *agent);
 #define EVENT(type) ((uint64_t)1 << (type))
 #define EVENTS_ALL UINT64_MAX
 #define EVENTS_MEMBER ((EVENT(HEARSAY_MEMBER_REAP + 1) - 1) | EVENT(HEARSAY_MEMBER_LEARNED))
-#define EVENTS_STORE (EVENT(HEARSAY_ENTRY_CHANGED) | EVENT(HEARSAY_PUT_DONE) | EVENT(HEARSAY_REPAIR_DONE))
+#define EVENTS_STORE (EVENT(HEARSAY_ENTRY_CHANGED) | EVENT(HEARSAY_PUT_DONE) | EVENT(HEARSAY_REPAIR_DONE) | EVENT(HEARSAY_REPAIRED))
 #define EVENTS_ANSWER (EVENT(HEARSAY_QUERY_ACK) | EVENT(HEARSAY_QUERY_RESPONSE) | EVENT(HEARSAY_QUERY_DONE) | EVENT(HEARSAY_KEY_RESULT))
 /* What users see in logs, streams and handlers. */
 #define EVENTS_NEWS                                                                                                                        \

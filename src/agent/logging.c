@@ -62,10 +62,10 @@ static void say_event(const struct hearsay_event *event)
     case HEARSAY_REPAIR_DONE:
     case HEARSAY_REPAIRED:
         if (event->type == HEARSAY_REPAIRED || event->ticket != 0) {
-            log_put(LOG_INFO, "agent: repair with %s: depth %llu in the Merkle tree, %llu entries differed, %llu moved, %llu bytes%s%s",
+            log_put(LOG_INFO, "agent: repair with %s: depth %llu in the Merkle tree, %llu entr%s differed, %llu moved, %llu bytes%s%s",
                     event->member.name == NULL ? "a former member" : event->member.name, (unsigned long long)event->depth,
-                    (unsigned long long)event->found, (unsigned long long)event->moved, (unsigned long long)event->bytes,
-                    event->is_ok ? "" : "; unfinished: ", event->is_ok ? "" : event->text);
+                    (unsigned long long)event->found, event->found == 1 ? "y" : "ies", (unsigned long long)event->moved,
+                    (unsigned long long)event->bytes, event->is_ok ? "" : "; unfinished: ", event->is_ok ? "" : event->text);
         }
         break;
     case HEARSAY_ISOLATION_OVER:
@@ -136,8 +136,7 @@ static void report_dropped(void *part)
     }
     if (logging->events.sink.dropped > logging->lines_reported) {
         log_put(LOG_WARN, "agent: event log: %llu lines were dropped because %s",
-                (unsigned long long)(logging->events.sink.dropped - logging->lines_reported),
-                sink_trouble(&logging->events.sink));
+                (unsigned long long)(logging->events.sink.dropped - logging->lines_reported), sink_trouble(&logging->events.sink));
         logging->agent->event_lines_dropped = logging->lines_reported = logging->events.sink.dropped;
     }
 }

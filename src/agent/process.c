@@ -267,6 +267,7 @@ static void init_agent(struct process *p, const struct hearsay_options *node)
     agent->store = (struct agent_store){.mode = node->store_mode,
                                         .fanout = node->store_fanout,
                                         .interval_ms = node->store_interval_ms,
+                                        .is_eager = node->eager && node->store_eager,
                                         .path = node->store ? p->config.data_dir : NULL,
                                         .disk = &p->store};
     agent_serve(agent, HEARING_QUERY, hearing_answer);

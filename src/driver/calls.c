@@ -118,6 +118,11 @@ hearsay_err hearsay_uv_store_tune(struct hearsay_uv *uv, enum hearsay_store_mode
     return door_call(&uv->door, &(struct input){.kind = INPUT_TUNE, .tune = {mode, fanout, interval_ms}}, NULL);
 }
 
+hearsay_err hearsay_uv_store_set_eager(struct hearsay_uv *uv, bool is_eager)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_SET_EAGER, .flag = is_eager}, NULL);
+}
+
 hearsay_err hearsay_uv_store_load(struct hearsay_uv *uv, const struct hearsay_entry *entry)
 {
     return door_apply(&uv->door, &(struct input){.kind = INPUT_LOAD, .entry = *entry}, NULL);

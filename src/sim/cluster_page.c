@@ -176,6 +176,13 @@ void report_text(const struct cluster_report *report, FILE *out)
     } else {
         fprintf(out, "all agree        no: %.1f %% of the running nodes know exactly who runs\n", last->coverage * 100);
     }
+    if (report->indirect_probes > 0) {
+        fprintf(out, "indirect pings   %" PRIu64 " probes were answered only through a relay\n", report->indirect_probes);
+    }
+    if (report->repairs.count > 0) {
+        fprintf(out, "Merkle repairs   %" PRIu64 ", down to depth %" PRIu64 ": %" PRIu64 " entries differed, %" PRIu64 " bytes\n",
+                report->repairs.count, report->repairs.depth_max, report->repairs.found, report->repairs.bytes);
+    }
     fprintf(out, "longest queue    %u rumours\n", queue_max(report));
     fprintf(out, "per node second  %.2f packets, %.0f bytes in packets, %.0f in streams, %.0f in all with headers\n",
             per_node_second(report, last->packets), per_node_second(report, last->bytes), per_node_second(report, last->stream_bytes),
@@ -289,6 +296,9 @@ void report_json(const struct cluster_report *report, const char *scenario, uint
             report->converged_s, last->coverage, queue_max(report), per_node_second(report, last->packets),
             per_node_second(report, last->bytes), per_node_second(report, last->stream_bytes),
             report->cluster->world->inputs - report->inputs_before);
+    fprintf(out, ",\"probes_indirect\":%" PRIu64 ",\"repairs\":{\"count\":%" PRIu64 ",\"depth_max\":%" PRIu64 ",\"found\":%" PRIu64
+                 ",\"bytes\":%" PRIu64 "}",
+            report->indirect_probes, report->repairs.count, report->repairs.depth_max, report->repairs.found, report->repairs.bytes);
     json_messages(report, out);
     json_sites(report, out);
     fprintf(out, ",\"samples\":[");

@@ -156,6 +156,12 @@ void report_on_event(struct cluster_report *report, struct seat *seat, const str
         uint64_t hash = bytes_hash(event->payload, bytes_hash(bytes_of_string(event->name), event->ltime));
         note_news(report, news_of(report, &report->events, seat, hash));
     }
+    if (event->type == HEARSAY_REPAIRED) {
+        report->repairs.count++;
+        report->repairs.found += event->found;
+        report->repairs.bytes += event->bytes;
+        report->repairs.depth_max = event->depth > report->repairs.depth_max ? event->depth : report->repairs.depth_max;
+    }
     if (event->type == HEARSAY_ENTRY_CHANGED) {
         note_writes(report, seat);
     }
@@ -288,6 +294,16 @@ uint64_t report_node_bytes(const struct cluster_report *report)
     return count == 0 ? 0 : bytes / count;
 }
 
+static uint64_t count_indirect_probes(const struct cluster *cluster)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        const struct hearsay_node *node = cluster->seats[i]->host->node;
+        sum += node == NULL ? 0 : hearsay_counters(node)->probes_indirect;
+    }
+    return sum;
+}
+
 void report_run(struct cluster_report *report, uint64_t duration_us)
 {
     struct world *world = report->cluster->world;
@@ -301,4 +317,5 @@ void report_run(struct cluster_report *report, uint64_t duration_us)
         world_run(world, next < end ? next : end);
         look(report);
     }
+    report->indirect_probes = count_indirect_probes(report->cluster);
 }

@@ -63,6 +63,10 @@ struct cluster_report {
     uint64_t began_at, inputs_before;
     uint64_t messages[REPORT_TYPES], message_bytes[REPORT_TYPES];
     uint64_t verdicts, wrong, wrong_of_healthy, wrong_at_healthy;
+    uint64_t indirect_probes;         /* answered only through a relay, by the nodes that run at the end */
+    struct {
+        uint64_t count, found, bytes, depth_max;
+    } repairs;                        /* of the store, that found differences */
     struct report_sample *samples;
     size_t sample_count;
     struct report_death *deaths;

@@ -6,8 +6,9 @@ sim_sources = files('search/checkers.c', 'world/cipher.c', 'cluster.c', 'cluster
   'model/spread_theory.c', 'model/spread_trial.c', 'store_faults.c', 'search/store_lists.c', 'search/store_watch.c', 'trouble_report.c', 'world/warm.c', 'world/world.c')
 sim_sources += files('item_cluster.c', 'model/store_traffic.c')
 scenarios = []
-foreach name : ['blocked-udp', 'event-and-crash', 'far-members',
-    'firewall', 'flapping-link', 'garbage', 'growth', 'isolated-node', 'lifeguard-interval', 'mass-crash', 'one-way-loss', 'rolling-restart', 'slow-nodes',
+foreach name : ['blocked-udp', 'cut-link', 'event-and-crash', 'far-members',
+    'firewall', 'flapping-link', 'garbage', 'growth', 'isolated-node', 'lifeguard-interval', 'mass-crash', 'one-way-loss', 'partition-repair',
+    'rolling-restart', 'slow-nodes',
     'split-brain', 'steady', 'three-sites']
   scenarios += files('scenarios' / name + '.json')
 endforeach

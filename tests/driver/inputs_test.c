@@ -80,6 +80,7 @@ static void use_store(struct world *w, struct told *a, struct told *b)
     assert_int_equal(hearsay_uv_delete(a->uv, bytes("old"), 1, &ticket), HEARSAY_OK);
     hearsay_uv_flush(a->uv);
     assert_int_equal(hearsay_uv_store_tune(a->uv, HEARSAY_PUSH_PULL, 2, 150), HEARSAY_OK);
+    assert_int_equal(hearsay_uv_store_set_eager(a->uv, false), HEARSAY_OK);
     assert_int_equal(hearsay_uv_send_large_event(a->uv, "large", "from a", 6), HEARSAY_OK);
     assert_int_equal(hearsay_uv_send_large_event(b->uv, "large", "from b", 6), HEARSAY_OK);
     world_until(w, a->events[HEARSAY_PUT_DONE] == 2 && a->events[HEARSAY_LARGE_EVENT] == 2);

@@ -230,6 +230,35 @@ STORY(rounds_alone_reach_everybody_in_every_mode)
     expect_equal_within(c, seconds(1), 1, 20);
 }
 
+STORY(without_eager_copies_a_write_waits_for_a_round)
+{
+    start_with(c, 8, with_store);
+    settle(c, 1, 8);
+    for (unsigned i = 1; i <= 8; i++) {
+        struct host *host = host_of(c, n(i));
+        expect(c, hearsay_store_tune(host->node, host_now(host), HEARSAY_PULL, 1, 3600000) == HEARSAY_OK, "the rounds can be slowed");
+        expect(c, hearsay_store_set_eager(host->node, host_now(host), false) == HEARSAY_OK, "eager copies can be switched off");
+        host_drain(host);
+    }
+    put(c, n1, "slow", "x");
+    send_event(c, n1, "deploy", "");
+    expect_heard_within(c, ms(50), everyone, "deploy");
+    advance(c, ms(300));
+    unsigned holders = 0;
+    for (unsigned i = 2; i <= 8; i++) {
+        holders += has(c, n(i), "slow", NULL);
+    }
+    expect(c, holders <= 1, "hardly a round has passed, but %u others have the write", holders);
+    expect(c, hearsay_store_set_eager(at(c, n1), host_now(host_of(c, n1)), true) == HEARSAY_OK, "eager copies can be switched on");
+    put(c, n1, "fast", "x");
+    advance(c, ms(20));
+    holders = 0;
+    for (unsigned i = 2; i <= 8; i++) {
+        holders += has(c, n(i), "fast", NULL);
+    }
+    expect(c, holders == 2, "n1 alone sends eager copies, two of them, but %u others have the write", holders);
+}
+
 static void with_cassandras_rounds_only(struct story *c, struct hearsay_options *o, unsigned number)
 {
     with_store(c, o, number);

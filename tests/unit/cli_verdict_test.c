@@ -202,9 +202,26 @@ static void a_member_that_does_not_answer_is_not_well(void **state)
     SAYS("n3 does not answer");
 }
 
+static void relays_are_named_until_a_direct_answer_or_a_failure(void **state)
+{
+    (void)state;
+    strcpy(say(1000, "n1", "note", "relayed")->direct, "silent");
+    strcpy(say(2000, "n2", "note", "relayed")->direct, "silent");
+    recall.is_silent = true;
+    recall_verdict(&recall, "n3", verdict, sizeof verdict);
+    assert_ptr_equal(strstr(verdict, "n3 is alive, but answers n1, n2 only through relays."), verdict);
+    say(3000, "n1", "note", "answered");
+    recall_verdict(&recall, "n3", verdict, sizeof verdict);
+    assert_non_null(strstr(verdict, "answers n2 only through relays."));
+    break_down(10000, "silent");
+    recall_verdict(&recall, "n3", verdict, sizeof verdict);
+    assert_null(strstr(verdict, "only through relays"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(relays_are_named_until_a_direct_answer_or_a_failure, begin),
         cmocka_unit_test_setup(a_cut_after_a_crash_is_a_cut, begin),
         cmocka_unit_test_setup(a_probe_that_fails_late_joins_no_incidents, begin),
         cmocka_unit_test_setup(two_crashes_count_each_node_once, begin),

@@ -83,7 +83,7 @@ void view_store_figures(const struct agent *agent, enum face face, struct text *
                            field_uint("purged_until_ms", s.purge_hlc >> 16), field_int("clock_ahead_ms", s.clock_ahead_ms),
                            field_bool("clock_astray", s.is_clock_astray), field_str("mode", mode_word(agent->store.mode)),
                            field_uint("fanout", agent->store.fanout), field_uint("interval_ms", agent->store.interval_ms),
-                           field_str_if_any("incomplete", state.gap),
+                           field_bool("eager_copies", agent->store.is_eager), field_str_if_any("incomplete", state.gap),
                            field_str_if_any("unwritable", state.disk_fault != NULL ? state.disk_fault : state.clock_fault),
                            FOR_HTTP(field_bool("durable", agent->store.path != NULL)),
                            field_str("kept_in", agent->store.path == NULL ? "memory" : agent->store.path),

@@ -8,13 +8,14 @@
 #include "cli/value.h"
 #include "common/rpc/fields.h"
 
+#include <stdio.h>
 #include <string.h>
 
-static const char *mode, *fanout, *interval;
+static const char *mode, *fanout, *interval, *eager;
+static const char *const words[] = {"push", "pull", "push-pull"}; /* 1, 2, 3 of the option store_mode */
 
 static bool read_mode(uint64_t *number)
 {
-    static const char *const words[] = {"push", "pull", "push-pull"}; /* 1, 2, 3 of the option store_mode */
     for (uint32_t i = 0; i < 3; i++) {
         if (strcmp(mode, words[i]) == 0) {
             *number = i + 1;
@@ -34,9 +35,30 @@ static bool put_request(struct writer *w)
     if (interval != NULL && (ms < 10 || ms > 3600000)) {
         return command_misused("--interval %s: from 10ms to 1h", interval);
     }
+    bool is_eager = eager != NULL && (strcmp(eager, "on") == 0 || strcmp(eager, "true") == 0 || strcmp(eager, "1") == 0);
+    if (eager != NULL && !is_eager && strcmp(eager, "off") != 0 && strcmp(eager, "false") != 0 && strcmp(eager, "0") != 0) {
+        return command_misused("--eager %s: it must be on or off", eager);
+    }
     fields_write(w, FIELDS(mode == NULL ? field_none() : field_uint("Mode", modes), fanout == NULL ? field_none() : field_uint("Fanout", members),
-                           interval == NULL ? field_none() : field_uint("Interval", ms)));
+                           interval == NULL ? field_none() : field_uint("Interval", ms), FIELD_IF(eager != NULL, field_bool("Eager", is_eager))));
     return true;
+}
+
+/* Older agents answer with an empty map. */
+static int show_settings(struct hearsay_bytes answer)
+{
+    struct reader r = reader_of(answer);
+    uint64_t modes = 0, members = 0, ms = 0;
+    bool is_eager = false;
+    if (!FIELDS_READ(&r, INTO("Mode", &modes), INTO("Fanout", &members), INTO("Interval", &ms), INTO("Eager", &is_eager)) || modes - 1 > 2) {
+        return eager == NULL ? EXIT_DONE : command_fail("this agent is too old for --eager; upgrade it, or start it with --set eager=0");
+    }
+    printf("%s with fan-out %llu every %llu ms, eager copies %s\n", words[modes - 1], (unsigned long long)members, (unsigned long long)ms,
+           is_eager ? "on" : "off");
+    if (is_eager && eager == NULL) {
+        puts("Eager copies push new entries at once, whatever the rounds do. Add --eager off on every agent to leave them to the rounds.");
+    }
+    return EXIT_DONE;
 }
 
 static int run(int count, char **arguments)
@@ -47,14 +69,14 @@ static int run(int count, char **arguments)
     struct hearsay_bytes object;
     (void)count;
     (void)arguments;
-    if (mode == NULL && fanout == NULL && interval == NULL) {
-        (void)command_misused("nothing to change: give --mode, --fanout or --interval");
+    if (mode == NULL && fanout == NULL && interval == NULL && eager == NULL) {
+        (void)command_misused("nothing to change: give --mode, --fanout, --interval or --eager");
         return EXIT_USAGE;
     }
     if (!put_request(&w) || !client_open(&client)) {
         return EXIT_FAILED;
     }
-    int result = kv_ask(&client, "kv-tune", writer_bytes(&w)) && client_next(&client, &object, false) ? EXIT_DONE : EXIT_FAILED;
+    int result = kv_ask(&client, "kv-tune", writer_bytes(&w)) && client_next(&client, &object, false) ? show_settings(object) : EXIT_FAILED;
     client_close(&client);
     return result;
 }
@@ -63,6 +85,7 @@ static const struct flag flags[] = {
     {"mode", FLAG_TEXT, &mode, "MODE", "push, pull or push-pull"},
     {"fanout", FLAG_TEXT, &fanout, "COUNT", "members met per round"},
     {"interval", FLAG_TEXT, &interval, "SPAN", "time between rounds: 100ms, 1s"},
+    {"eager", FLAG_TEXT, &eager, "on|off", "also push new entries at once, whatever mode, fan-out and interval say"},
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };
@@ -71,8 +94,10 @@ const struct command command_kv_tune = {
     .name = "kv tune",
     .summary = "change how new entries spread, until the agent restarts",
     .usage = "kv tune [flags]",
-    .text = "  Changes how this agent spreads new entries, until it restarts. The permanent settings are --set store_mode and its neighbours.\n\n"
-            "    hearsay kv tune --mode push --fanout 2 --interval 500ms\n",
+    .text = "  Changes how this agent spreads new entries, until it restarts. The permanent settings are --set store_mode and its neighbours.\n"
+            "  By default, eager copies bring a write to nearly all agents within milliseconds, and rounds only fill the gaps. With\n"
+            "  --eager off, mode, fan-out and interval alone decide.\n\n"
+            "    hearsay kv tune --mode push --fanout 2 --interval 500ms --eager off\n",
     .flags = flags,
     .flags_anywhere = true,
     .run = run,

@@ -102,7 +102,7 @@ static void add_config(struct text *json, const struct spread_advice *a)
     json_add(json, FIELDS(field_bool("store", true),
                           field_map("numbers", FIELDS(field_uint("store_mode", HEARSAY_PUSH + a->mode), field_uint("store_fanout", a->fanout),
                                                       field_uint("store_interval_ms", (uint64_t)a->interval_ms),
-                                                      field_uint("eager", a->is_eager),
+                                                      field_uint("store_eager", a->is_eager),
                                                       FIELD_IF(a->mode == SPREAD_PUSH, field_uint("retransmit_mult", a->retransmit_mult))))));
 }
 

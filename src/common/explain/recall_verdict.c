@@ -15,6 +15,7 @@
 #define BLAME_MS 3000 /* an accusation may come so long after the silence that it is for */
 #define SETTLED_MS 1000 /* back for so long without a complaint: that trouble is over, the next one is another */
 #define MOVE_MS 30000 /* for so long a member that moves may be known at two addresses */
+#define NAMED_MAX 5
 #define UNWELL 2 /* health scores from here on make a judge doubtful */
 
 /* What the records say, counted. Names are of observers. */
@@ -85,7 +86,7 @@ static bool is_failure(const struct story_record *s)
 
 static bool is_failed_probe(const struct story_record *s)
 {
-    return s->direct[0] != 0 && !is(s->direct, "answered");
+    return s->direct[0] != 0 && !is(s->direct, "answered") && !is(s->reason, "relayed");
 }
 
 /* The first time in this trouble that this observer says so: nodes are counted, not records. */
@@ -282,6 +283,39 @@ static void say_problem(struct line *line, const struct evidence *e)
     line_say(line, ", according to %s; `hearsay status` says what to do.", e->problem->observer);
 }
 
+static bool is_still_relayed(const struct evidence *e, const struct recall_record *r)
+{
+    for (const struct recall_record *later = r + 1; later < e->recall->at + e->recall->count; later++) {
+        if (is(later->observer, r->observer) && is(later->record.name, e->name) && story_tells_of_path(&later->record)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Names the nodes whose last word is that they reach the member only through relays. False if there is none. */
+static bool say_relays(struct line *line, const struct evidence *e, const char *before)
+{
+    size_t count = 0;
+    for (const struct recall_record *r = e->recall->at; r < e->recall->at + e->recall->count; r++) {
+        if (!is(r->record.reason, "relayed") || !is(r->record.name, e->name) || r->record.at_ms < e->last_failed_ms || !is_still_relayed(e, r)) {
+            continue;
+        }
+        if (count++ == 0) {
+            line_say(line, "%s%s is alive, but answers %s", before, e->name, r->observer);
+        } else if (count <= NAMED_MAX) {
+            line_say(line, ", %s", r->observer);
+        }
+    }
+    if (count > NAMED_MAX) {
+        line_say(line, " and %zu more", count - NAMED_MAX);
+    }
+    if (count > 0) {
+        line_say(line, " only through relays. Indirect pings keep it a member; look at the direct path between them.");
+    }
+    return count > 0;
+}
+
 void recall_verdict(const struct recall *recall, const char *name, char *out, size_t size)
 {
     struct line line = line_of(out, size);
@@ -312,8 +346,12 @@ void recall_verdict(const struct recall *recall, const char *name, char *out, si
             line_say(&line, " ");
             say_problem(&line, &e);
         }
+        (void)say_relays(&line, &e, " ");
     } else if (e.problem != NULL) {
         say_problem(&line, &e);
+        (void)(is_explained || say_relays(&line, &e, " "));
+    } else if (say_relays(&line, &e, "")) {
+        return;
     } else if (recall->count == 0) {
         line_say(&line, "None of %zu nodes has a record about %s; `hearsay members` lists all names.", recall->observer_count, name);
     } else if (recall->is_silent && e.conflict_ms == 0 && !e.has_foreign) {

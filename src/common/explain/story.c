@@ -73,6 +73,10 @@ static void say_note(struct line *line, const struct story_record *r)
     if (is(r->reason, "probe-failed")) {
         line_say(line, is(r->stream, "answered") ? "datagrams to it are lost" : "our probe failed");
         say_probe(line, r, ':');
+    } else if (is(r->reason, "relayed")) {
+        line_say(line, "answers only through relays: our pings get no direct answer, but indirect pings do");
+    } else if (is(r->reason, "answered")) {
+        line_say(line, "answers our pings directly again");
     } else if (is(r->reason, "confirmed")) {
         line_say(line, "%s suspects it too (confirmation %llu of %llu)", by(r), (unsigned long long)r->confirmations,
             (unsigned long long)r->confirmations_wanted);
@@ -239,6 +243,22 @@ static void diagnose_failure(struct line *line, const struct story_record *recor
     line_say(line, ".");
 }
 
+/* Does the newest record that speaks of our path to the member say that only relays reach it? */
+static bool is_relayed(const struct story_record *records, size_t count)
+{
+    const struct story_record *r = &records[count - 1];
+    while (r > records && !story_tells_of_path(r)) {
+        r--;
+    }
+    return is(r->reason, "relayed");
+}
+
+bool story_tells_of_path(const struct story_record *r)
+{
+    return is(r->reason, "relayed") || is(r->reason, "answered") || is(r->reason, "probe-failed") || is(r->event, "member-failed") ||
+           is(r->event, "member-leave");
+}
+
 void story_diagnosis(const struct story_record *records, size_t count, char *out, size_t size)
 {
     struct line line = line_of(out, size);
@@ -247,7 +267,9 @@ void story_diagnosis(const struct story_record *records, size_t count, char *out
         last = is(records[i - 1].event, "note") ? NULL : &records[i - 1];
     }
     size_t refuted = count_of(records, count, "member-alive");
-    if (last == NULL) {
+    if (is_relayed(records, count)) {
+        line_say(&line, "%s is alive, but answers this node only through relays: look at the path between the two.", records[0].name);
+    } else if (last == NULL) {
         line_say(&line, "Nothing was decided about %s here.", records[0].name);
     } else if (is(last->event, "member-failed")) {
         diagnose_failure(&line, records, last);

@@ -7,6 +7,7 @@
 
 #include "core/base/cursor.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -27,6 +28,8 @@ struct story_place story_place(struct story_record *record, const char *name, si
 
 /* One record as a sentence. */
 void story_sentence(const struct story_record *record, char *out, size_t size);
+/* Does the record replace what earlier ones said about reaching the member? */
+bool story_tells_of_path(const struct story_record *record);
 /* What all of them amount to. count > 0. */
 void story_diagnosis(const struct story_record *records, size_t count, char *out, size_t size);
 /* Reads the map of evidence that RPC sends. copy makes a string of what a member wrote. */

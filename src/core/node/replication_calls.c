@@ -28,6 +28,22 @@ hearsay_err hearsay_store_tune(struct hearsay_node *node, uint64_t now, enum hea
     return HEARSAY_OK;
 }
 
+hearsay_err hearsay_store_set_eager(struct hearsay_node *node, uint64_t now, bool is_eager)
+{
+    if (node->replica == NULL) {
+        return HEARSAY_ERR_STORE_OFF;
+    }
+    if (is_eager && !node->options.eager) {
+        static const char why[] = "the option eager is 0, which forbids all eager copies; start with eager=1 and store_eager=0 instead";
+        memcpy(node->turn.refusal, why, sizeof why);
+        return node->turn.refused = HEARSAY_ERR_OPTION;
+    }
+    (void)node_begin(node, now);
+    node->options.store_eager = is_eager;
+    node_end(node);
+    return HEARSAY_OK;
+}
+
 hearsay_err hearsay_send_large_event(struct hearsay_node *node, uint64_t now, const char *name, const void *payload, size_t size)
 {
     if (payload == NULL && size > 0) {

@@ -127,10 +127,13 @@ static void report(const struct session *s, struct turn *turn, const char *text)
     const struct members *m = &s->repair->exchange->membership->members;
     uint32_t slot = s->repair->peers->list[s->peer].slot;
     uint64_t lacked = s->moved_in > s->tally.asked ? s->moved_in : s->tally.asked;
-    struct hearsay_event event = {.type = HEARSAY_REPAIR_DONE, .ticket = s->ticket, .is_ok = text == NULL, .text = text,
+    struct hearsay_event event = {.type = s->ticket != 0 ? HEARSAY_REPAIR_DONE : HEARSAY_REPAIRED, .ticket = s->ticket,
+                                  .is_ok = text == NULL, .text = text, .depth = s->tally.level / 4u,
                                   .member.name = slot == MEMBERS_NONE ? NULL : members_at(m, slot)->identity->name,
                                   .found = lacked + s->tally.moved_out, .moved = s->moved_in + s->tally.moved_out, .bytes = s->bytes};
-    outbox_notify(turn->outbox, &event);
+    if (s->ticket != 0 || event.found > 0) {
+        outbox_notify(turn->outbox, &event);
+    }
 }
 
 /* Over. text NULL: everything that was asked was answered. */
@@ -155,9 +158,7 @@ static void finish(struct session *s, struct turn *turn, const char *text)
     turn->counters->repairs_broken += text != NULL;
     turn->counters->repairs_needless += text == NULL && s->is_heard && s->ticket == 0 && s->tally.asked + s->moved_in + s->tally.moved_out == 0;
     turn->counters->repair_newer += s->tally.newer;
-    if (s->ticket != 0) {
-        report(s, turn, text);
-    }
+    report(s, turn, text);
     destroy(s, turn->memory);
 }
 

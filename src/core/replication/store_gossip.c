@@ -278,7 +278,7 @@ void store_gossip_on_write(struct store_gossip *gossip, struct turn *turn, const
     struct hot_entry h = {.id = entry_id(write->place, entry->digest),
                           .from = intake_peer_of(write),
                           .round = gossip->rounds,
-                          .eager = (uint16_t)(turn->options->eager ? (rumors_limit(turn) + 1) / 2 : 0),
+                          .eager = (uint16_t)(turn->options->eager && turn->options->store_eager ? (rumors_limit(turn) + 1) / 2 : 0),
                           .epoch = merkle_epoch_of(entry_moment(entry))};
     uint64_t delay = turn->options->eager_delay_us;
     if (!hot_add(&gossip->hot, turn->memory, &h)) {

@@ -43,6 +43,7 @@
     X(REPAIR, 26, hearsay_repair(node, now, in->text, answer), FIELD(text)) \
     X(TUNE, 27, hearsay_store_tune(node, now, in->tune.mode, in->tune.fanout, in->tune.interval_ms), \
       FIELD(tune.mode), FIELD(tune.fanout), FIELD(tune.interval_ms)) \
+    X(SET_EAGER, 58, hearsay_store_set_eager(node, now, in->flag), FIELD(flag)) \
     X(LARGE_EVENT, 28, hearsay_send_large_event(node, now, in->text, in->bytes.data, in->bytes.size), FIELD(text), FIELD(bytes)) \
     X(ITEM_ADD, 53, hearsay_item_add(node, now, in->text, in->number, in->bytes.data, in->bytes.size, in->flag), \
       FIELD(text), FIELD(number), FIELD(bytes), FIELD(flag)) \

@@ -33,7 +33,7 @@ export function showStore({ store, peers }) {
     root: make("code", "", store.root.replace(/(.{8})(?=.)/g, "$1 ")),
     "root at": `${clock(store.root_epoch * 1000)} (epoch ${store.root_epoch}, ${store.root_entries} entries)`,
     "changes since": store.unsettled, "waiting for the disk": store.pending, "kept": store.durable ? "on disk" : "in memory",
-    spreading: `${store.mode}, fanout ${store.fanout}, every ${store.interval_ms} ms`,
+    spreading: `${store.mode}, fanout ${store.fanout}, every ${store.interval_ms} ms${store.eager_copies ? ", and eager copies at once" : ""}`,
     "clock": store.clock_astray ? "too far from the other members': writes are refused" : `${Math.abs(store.clock_ahead_ms)} ms ${store.clock_ahead_ms > 0 ? "behind" : "ahead of"} the other members`,
   });
   const shown = peers.filter((p) => isFound(p.name));
