@@ -9,6 +9,7 @@ import re
 import signal
 import socket
 import subprocess
+import sys
 import time
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -134,7 +135,7 @@ def each_kind_of_call_fails_or_hangs(stage: Stage) -> None:
             name = patient.work()
         patient.recovers(name)
     patient.stop()
-    replay = subprocess.run([patient.process.args[0], "sim", "replay", patient.folder / "tape"], capture_output=True, text=True)
+    replay = subprocess.run([sys.argv[1], "sim", "replay", patient.folder / "tape"], capture_output=True, text=True)
     assert replay.returncode == 0, f"the tape is whole: {replay.stderr}"
 
 

@@ -31,7 +31,7 @@ saves() {
 }
 
 mkdir "$work/etc" "$work/volume"
-echo '{"MsgpackUseNewTimeFormat": true}' >"$work/config"
+echo '{"MsgpackUseNewTimeFormat": true, "retry_max_attempts": -1, "protocol": -1}' >"$work/config"
 echo "[\"$("$HEARSAY" keygen)\"]" >"$work/volume/keyring"
 echo null >"$work/volume/tags"
 chmod 640 "$work/volume/keyring"

@@ -28,6 +28,7 @@ IS_LONG = LOAD_S >= 300
 STEP_S = float(os.environ.get("SOAK_STEP_S", 1 if IS_LONG else 0.5))
 KEPT_S = 30 if IS_LONG else 2
 RETENTION = {
+    "profile": "lan" if IS_LONG else "local",
     "reconnect_timeout": f"{KEPT_S}s", "tombstone_timeout": f"{KEPT_S}s", "recent_intent_timeout": f"{KEPT_S}s", "items_max_age": f"{KEPT_S}s",
     "numbers": {"store_changes": 1024, "reap_interval_ms": 500, "leave_propagate_ms": 50, "tombstone_grace_ms": KEPT_S * 500,
                 **dict.fromkeys(["forget_after_ms", "healing_window_ms", "gossip_to_the_dead_ms"], KEPT_S * 1000)},
@@ -65,10 +66,12 @@ class Permanent(Agent):
         before, self.cpu = self.cpu, (sum(map(int, (process / "stat").read_text().split()[13:15])) * 10.0, time.monotonic())
         state = self.get("/v1/status")
         files = {entry.name: entry.stat().st_size for entry in os.scandir(self.home / "data") if not entry.name.endswith((".new", ".compact"))}
+        records = (".manifest", ".accepted")  # of removed items; their number has a limit
+        items = [name for _, _, names in os.walk(self.home / "items") for name in names if not name.endswith(records)]
         return {"memory": int(status["RssAnon"].split()[0]) << 10, "cpu ms/s": (self.cpu[0] - before[0]) / (self.cpu[1] - before[1]),
                 "descriptors": len(os.listdir(process / "fd")), "threads": int(status["Threads"]), "members": state["members"]["all"],
                 "peers": len(self.get("/v1/store")["peers"]), "entries": state["store"]["entries"], "tombstones": state["store"]["tombstones"],
-                "metrics": len(self.request("GET", "/metrics")), "item files": sum(len(f) for _, _, f in os.walk(self.home / "items")), **files}
+                "metrics": len(self.request("GET", "/metrics")), "item files": len(items), **files}
 
 
 class Load:
@@ -78,7 +81,7 @@ class Load:
         self.stage, self.agents, self.random = stage, agents, random.Random(1)
         self.jobs: list[tuple[float, Callable[[], object]]] = []
         self.visitors: set["subprocess.Popen[bytes]"] = set()
-        stage.callback(lambda: [self.bury(visitor) for visitor in list(self.visitors)])
+        stage.callback(self.bury_all)
 
     def later(self, seconds: float, job: Callable[[], object]) -> None:
         self.jobs.append((time.monotonic() + seconds, job))
@@ -94,6 +97,10 @@ class Load:
         visitor.kill()
         visitor.wait()
         self.visitors.discard(visitor)
+
+    def bury_all(self) -> None:
+        for visitor in list(self.visitors):
+            self.bury(visitor)
 
     def member(self, agent: Permanent, k: int) -> None:
         place = f"{NET}.{10 + k % 200}:{10000 + k // 200}"

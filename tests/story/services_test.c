@@ -192,5 +192,6 @@ STORY(a_peer_that_was_never_listed_goes_with_its_slot)
     advance(c, seconds(3));
     switch_off(c, n2);
     advance(c, seconds(200));
-    expect(c, !hearsay_next_store_peer(host_of(c, n1)->node, &(size_t){0}, &peer) || peer.name == NULL, "no peer has the name of a free slot");
+    expect(c, !hearsay_next_store_peer(host_of(c, n1)->node, &(size_t){0}, &peer) || peer.name == NULL,
+           "no peer has the name of a free slot");
 }

@@ -209,7 +209,9 @@ static bool set_mdns(struct config *config, const json_t *value, const struct pl
 /* What Serf's decoder cannot tell from a key that is not there, beside what config_set knows. Templates write such lines. */
 static bool is_nothing(const struct config_field *field, const json_t *value)
 {
+    bool is_serfs_count = strcmp(field->key, "protocol") == 0 || strcmp(field->key, "retry_max_attempts") == 0; /* -1 means no limit */
     return json_is_null(value) || (field->kind == CONFIG_COUNT && json_is_number(value) && json_number_value(value) == 0)
+           || (is_serfs_count && json_is_number(value) && json_number_value(value) < 0)
            || (field->kind == CONFIG_SECRET && json_is_string(value) && json_string_length(value) == 0);
 }
 
