@@ -305,13 +305,24 @@ by name, address, status or tag (*Esc* clears), *n*, *s*, *r*, *t*, *e* and *h* 
 
 	hearsay top --sort rtt
 
-## hearsay send [--name NAME] [--no-wait] [--timeout SPAN] [--format text|json] FILE
+## hearsay send [flags] FILE
 
-Sends _FILE_, of up to 1 GiB, to every agent that has *--items-dir*. *-* is standard input. The agents keep it as an item under _NAME_ (default: the file's
-name), where it replaces an earlier one. The command shows the progress until all have it. It exits with 1 if a node rejects the item or cannot store it, or
-after *--timeout* (default 1m) without progress. *--no-wait* prints the item's id as soon as the own agent has it.
+Sends _FILE_, of up to 1 GiB, to every agent that has *--items-dir*. *-* is standard input. The agents keep it as an item under the name given with *--name*
+(default: the file's name), where it replaces an earlier one. The command waits until all have run their handlers, and prints each node's result as
+*--format* text or json. It exits with 1 if a node rejects the item or cannot store it, if a handler fails, or after *--timeout* (default 1m) without
+progress. It also exits with 1 if a member is down, unless *--ignore-failed* is given. *--no-wait* prints the item's id as soon as the own agent has it.
 
-	hearsay send build/app.tar --name app.tar
+*--keep* exempts the item from *--items-max-age*. *--tag* _KEY=REGEXP_ installs it only on members with this tag, and may be repeated.
+
+	hearsay send app.conf --tag canary=yes && hearsay send app.conf --keep
+
+## hearsay items [flags] [withdraw NAME | retry NAME]
+
+Lists the items of this agent, as *--format* text or json. *--all* includes those that were rejected, removed or withdrawn. *withdraw* removes an item from
+the folders of all nodes; what handlers installed stays. *retry* runs the handlers again on the nodes where they failed. Both wait and exit as *hearsay send*
+does, and take its *--ignore-failed*, *--no-wait* and *--timeout*.
+
+	hearsay items retry app.tar
 
 ## hearsay spread [--ltime NUMBER] [--format text|json] [EVENT|ITEM]
 

@@ -58,6 +58,7 @@ extern const struct command command_event;
 extern const struct command command_force_leave;
 extern const struct command command_info;
 extern const struct command command_inspect;
+extern const struct command command_items;
 extern const struct command command_join;
 extern const struct command command_keygen;
 extern const struct command command_keys;

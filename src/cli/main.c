@@ -25,6 +25,7 @@ const struct command *const command_all[] = {
     &command_force_leave,
     &command_info,
     &command_inspect,
+    &command_items,
     &command_join,
     &command_keygen,
     &command_keys,

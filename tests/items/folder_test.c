@@ -161,6 +161,18 @@ static unsigned count_in_state(struct told *told, enum hearsay_item_state state)
     return count;
 }
 
+/* The sample has `kept` (--keep), `canary` (--tag and not installed yet), the withdrawal of `gone`, and the record of `evicted`. */
+static void the_second_format_of_the_folder_is_read(void **state)
+{
+    struct world *w = *state;
+    HOLDS_IN_SHELL("mkdir a && cp -R '" SAMPLES "/folder-2' a/.hearsay");
+    struct told *a = start_with(w, 0, "items_max_age_s", 0), *b = start_with(w, 1, "items_max_age_s", 1);
+    world_until(w, count_in_state(a, HEARSAY_ITEM_IS_KEPT) == 3 && count_in_state(b, HEARSAY_ITEM_IS_KEPT) == 2);
+    assert_true(a->events[HEARSAY_ITEM] == 1 && b->events[HEARSAY_ITEM] == 1);
+    assert_int_equal(count_in_state(a, HEARSAY_ITEM_IS_DROPPED), 1);
+    HOLDS_IN_SHELL("[ \"$(cat a/* b/* | xargs)\" = 'canary kept kept' ]");
+}
+
 static void an_item_is_reported_until_it_is_installed(void **state)
 {
     struct world *w = *state;
@@ -279,6 +291,7 @@ int main(void)
         FOLDER_TEST(a_changed_file_is_not_passed_on),
         FOLDER_TEST(items_expire_and_other_files_stay),
         FOLDER_TEST(the_first_format_of_the_folder_is_read),
+        FOLDER_TEST(the_second_format_of_the_folder_is_read),
         FOLDER_TEST(an_item_is_reported_until_it_is_installed),
         FOLDER_TEST(a_node_knows_and_repairs_its_files),
         FOLDER_TEST(an_older_version_does_not_return_after_eviction),

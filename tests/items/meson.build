@@ -8,4 +8,6 @@ endforeach
 test('items formats', executable('items_formats_test', 'formats_test.c', dependencies : property, c_args : '-D_GNU_SOURCE',
   override_options : test_options), suite : 'items', timeout : 120)
 test('items agents', files('agents.sh'), args : program, depends : program, suite : 'items', timeout : 300)
+test('items rollout', files('rollout.sh'), args : program, depends : program, suite : 'items', timeout : 300)
+test('items chaos', files('rollout_chaos.py'), args : program, depends : program, suite : 'items', timeout : 600)
 test('items relay', files('relay.sh'), args : example_relay, depends : example_relay, suite : 'items', timeout : 300)

@@ -4,19 +4,35 @@
  */
 #include "agent/items/arrivals.h"
 
+#include "agent/config/config.h"
 #include "agent/handlers/handlers.h"
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
 #include "agent/log/eventlog.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <hearsay/items_uv.h>
 #include <malloc.h>
+#include <sys/file.h>
 
 #define TRIM_AFTER_MS 30000
+#define ORPHANS_WAIT_MS 10000
+#define ORPHANS_POLL_MS 200
 #define PROBLEM_MS 300000 /* longer than the pause between two attempts */
 
 static const struct hearsay_problem_kind not_stored = {"item-not-stored", HEARSAY_WARNING, false,
                                                        "Check the space and the limits of --items-dir."};
+static const struct hearsay_problem_kind not_installed = {"item-not-installed", HEARSAY_WARNING, false,
+                                                          "Remove the cause, then run `hearsay items retry NAME`."};
+
+static struct {
+    struct agent *agent;
+    struct handlers *handlers;
+    uint64_t held_until_ms; /* handlers of an earlier agent still run, and ours wait; 0 = they do not */
+} arrivals;
+
+/* ---- logs and problems ---- */
 
 static void note_item(struct agent *agent, const char *word, const struct hearsay_event *event)
 {
@@ -31,6 +47,9 @@ static void note_item(struct agent *agent, const char *word, const struct hearsa
 
 static void log_item(void *agent, const struct hearsay_event *event)
 {
+    if (event->type == HEARSAY_ITEM && event->path == NULL) {
+        return;
+    }
     if (event->type == HEARSAY_ITEM) {
         log_put(LOG_INFO, "agent: Received item: %s (%.12s, %llu bytes, from %s)", event->name, event->item,
                 (unsigned long long)event->bytes, event->from);
@@ -42,30 +61,162 @@ static void log_item(void *agent, const struct hearsay_event *event)
     agent_trim(agent, TRIM_AFTER_MS);
 }
 
-static void on_item_judged(void *context, const char *id, bool is_valid)
+static bool find_by_id(const char *id, struct hearsay_item *item)
 {
-    struct agent *agent = context;
+    for (size_t position = 0; hearsay_uv_next_item(arrivals.agent->uv, &position, item);) {
+        if (strcmp(item->id, id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct hearsay_event event_about(const struct hearsay_item *item, enum hearsay_event_type type, const char *path, const char *text)
+{
+    return (struct hearsay_event){
+        .type = type, .item = item->id, .name = item->name, .from = item->from, .bytes = item->size, .path = path, .text = text};
+}
+
+static void note_about(const char *word, const struct hearsay_item *item, const char *text)
+{
+    struct hearsay_event event = event_about(item, HEARSAY_ITEM, NULL, text);
+    note_item(arrivals.agent, word, &event);
+}
+
+/* The problem lasts while the version in the folder is not installed. */
+static void review_install(const char *name)
+{
     struct hearsay_item item;
-    if (!hearsay_uv_judge_item(agent->uv, id, is_valid) || is_valid) {
+    struct hearsay_item_details details;
+    for (size_t position = 0; hearsay_uv_next_item(arrivals.agent->uv, &position, &item);) {
+        if (item.state == HEARSAY_ITEM_IS_KEPT && strcmp(item.name, name) == 0 &&
+            hearsay_uv_item_details(arrivals.agent->uv, item.id, &details) && details.install == HEARSAY_INSTALL_FAILED) {
+            problem_begin(&not_installed, name, "The item %s is not installed: %s.", name, details.failure);
+            return;
+        }
+    }
+    problem_end(&not_installed, name);
+}
+
+static void on_item_change(void *user, const struct hearsay_item *item, const char *change)
+{
+    (void)user;
+    if (item->state == HEARSAY_ITEM_IS_REJECTED) {
+        note_about("item-rejected", item, NULL);
         return;
     }
-    for (size_t position = 0; hearsay_uv_next_item(agent->uv, &position, &item);) {
-        if (strcmp(item.id, id) == 0) {
-            note_item(agent, "item-rejected",
-                      &(struct hearsay_event){.item = id, .name = item.name, .from = item.from, .bytes = item.size});
+    if (item->state == HEARSAY_ITEM_IS_DROPPED) {
+        log_put(LOG_INFO, "agent: Removed item %s (%.12s): %s", item->name, item->id, change);
+        note_about("item-removed", item, change);
+    } else {
+        log_put(LOG_INFO, "agent: Item %s (%.12s): %s", item->name, item->id, change);
+    }
+    if (item->state == HEARSAY_ITEM_IS_KEPT) {
+        problem_end(&not_stored, item->name);
+    }
+    handlers_cancel_judges(arrivals.handlers, item->id);
+    review_install(item->name);
+}
+
+/* ---- judges ---- */
+
+static void on_item_judged(void *context, const char *id, bool is_valid)
+{
+    (void)context;
+    (void)hearsay_uv_judge_item(arrivals.agent->uv, id, is_valid);
+}
+
+static void cancel_judges(const struct hearsay_item *item, const char *path)
+{
+    (void)path;
+    handlers_cancel_judges(arrivals.handlers, item->id);
+}
+
+static void ask_judges(const struct hearsay_item *item, const char *path)
+{
+    struct hearsay_event event = event_about(item, HEARSAY_ITEM_CHECK, path, NULL);
+    if (!handlers_judge(arrivals.handlers, &event)) { /* a reload removed the judge */
+        on_item_judged(NULL, item->id, true);
+    }
+}
+
+/* Visits the versions that wait for a verdict, from this one to the oldest. */
+static void visit_unjudged(const struct hearsay_event *first, void (*visit)(const struct hearsay_item *item, const char *path))
+{
+    struct hearsay_item item;
+    struct hearsay_item_details details;
+    bool is_reached = false;
+    for (size_t position = 0; hearsay_uv_next_item(arrivals.agent->uv, &position, &item);) {
+        is_reached = is_reached || strcmp(item.id, first->item) == 0;
+        if (is_reached && item.state == HEARSAY_ITEM_IS_CHECKING && strcmp(item.name, first->name) == 0 &&
+            hearsay_uv_item_details(arrivals.agent->uv, item.id, &details)) {
+            visit(&item, details.path);
         }
     }
 }
 
-static void run_item_handlers(void *part, const struct hearsay_event *event)
+/* A newer version goes first. The older ones begin again behind it, in case it is rejected. */
+static void judge_item(void *part, const struct hearsay_event *event)
 {
-    struct handlers *handlers = part;
-    if (event->type == HEARSAY_ITEM) {
-        handlers_event(handlers, event);
-    } else if (!handlers_judge(handlers, event)) { /* a reload removed the judge */
-        on_item_judged(handlers->item_context, event->item, true);
+    (void)part;
+    visit_unjudged(event, cancel_judges);
+    visit_unjudged(event, ask_judges);
+}
+
+/* ---- handlers ---- */
+
+static void on_item_handled(void *context, const char *id, const char *failure)
+{
+    struct hearsay_item item;
+    (void)context;
+    (void)hearsay_uv_report_item(arrivals.agent->uv, id, failure == NULL ? HEARSAY_INSTALL_DONE : HEARSAY_INSTALL_FAILED, failure);
+    if (find_by_id(id, &item)) {
+        review_install(item.name);
+        if (failure != NULL) {
+            note_about("item-install-failed", &item, failure);
+        }
     }
 }
+
+static void install_item(void *part, const struct hearsay_event *event)
+{
+    (void)part;
+    if (event->path != NULL && hearsay_uv_report_item(arrivals.agent->uv, event->item, HEARSAY_INSTALL_RUNNING, NULL) &&
+        arrivals.held_until_ms == 0) {
+        handlers_item(arrivals.handlers, event);
+    }
+}
+
+static void install_held_items(void)
+{
+    struct hearsay_item item;
+    struct hearsay_item_details details;
+    arrivals.held_until_ms = 0;
+    for (size_t position = 0; hearsay_uv_next_item(arrivals.agent->uv, &position, &item);) {
+        if (item.state == HEARSAY_ITEM_IS_KEPT && hearsay_uv_item_details(arrivals.agent->uv, item.id, &details) &&
+            details.install == HEARSAY_INSTALL_RUNNING) {
+            struct hearsay_event event = event_about(&item, HEARSAY_ITEM, details.path, NULL);
+            handlers_item(arrivals.handlers, &event);
+        }
+    }
+}
+
+/* Handlers outlive their agent, and keep its lock on the folder. One that ended after ours could install an older version last. */
+static void await_orphans(void *part)
+{
+    bool is_busy = flock(arrivals.handlers->item_lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    if (arrivals.held_until_ms != 0 && (!is_busy || arrivals.held_until_ms <= uv_now(arrivals.agent->loop))) {
+        if (is_busy) {
+            log_put(LOG_WARN, "agent: An item handler of an earlier agent still runs; this agent stops waiting for it");
+        }
+        install_held_items();
+    }
+    if (is_busy) {
+        agent_later(arrivals.agent, ORPHANS_POLL_MS, await_orphans, part);
+    }
+}
+
+/* ---- start ---- */
 
 /* Other agents return every large block to the system at once. For pieces, the page faults would cost more than the encryption. */
 static void reuse_memory_of_pieces(void)
@@ -78,11 +229,19 @@ static void reuse_memory_of_pieces(void)
 
 void arrivals_open(struct agent *agent, struct handlers *handlers)
 {
-    if (agent->items_bytes_max > 0) {
-        reuse_memory_of_pieces();
+    if (agent->items_bytes_max == 0) {
+        return;
     }
+    arrivals.agent = agent;
+    arrivals.handlers = handlers;
+    reuse_memory_of_pieces();
     handlers->item_judged = on_item_judged;
-    handlers->item_context = agent;
+    handlers->item_handled = on_item_handled;
+    handlers->item_lock = open(agent->config->items_dir, O_RDONLY | O_CLOEXEC);
+    arrivals.held_until_ms = uv_now(agent->loop) + ORPHANS_WAIT_MS;
+    await_orphans(&arrivals);
+    hearsay_uv_watch_items(agent->uv, on_item_change, NULL);
     agent_listen(agent, EVENT(HEARSAY_ITEM) | EVENT(HEARSAY_ITEM_FAILED), log_item, agent);
-    agent_listen(agent, EVENT(HEARSAY_ITEM) | EVENT(HEARSAY_ITEM_CHECK), run_item_handlers, handlers);
+    agent_listen(agent, EVENT(HEARSAY_ITEM), install_item, NULL);
+    agent_listen(agent, EVENT(HEARSAY_ITEM_CHECK), judge_item, NULL);
 }

@@ -21,7 +21,8 @@ struct spool {
     struct agent *agent;
     struct spool_chunk chunk; /* client NULL: it is gone; answer NULL: no chunk is under way */
     struct text path, data;
-    char name[256];
+    char name[256], tags[256];
+    bool keeps;
     uint64_t written;
     uint32_t ticket;
 };
@@ -102,9 +103,9 @@ static void on_appended(struct disk_job *job)
     } else if (s->written < s->chunk.size) {
         answer_chunk(s, "", "");
     } else {
-        hearsay_err err = hearsay_uv_send_item(s->agent->uv, s->name, s->path.data, true, &s->ticket);
+        hearsay_err err = hearsay_uv_send_item_with(s->agent->uv, s->name, s->path.data, true, s->keeps, s->tags, &s->ticket);
         if (err != HEARSAY_OK) {
-            answer_chunk(s, hearsay_err_text(err), "");
+            answer_chunk(s, err == HEARSAY_ERR_TAG ? "a tag is not KEY=REGEXP" : hearsay_err_text(err), "");
         }
     }
 }
@@ -140,6 +141,9 @@ static const char *refusal_of_file(const struct agent *agent, const struct spool
     if (!hearsay_item_name_is_valid(chunk->name)) {
         return hearsay_err_text(HEARSAY_ERR_ITEM_NAME);
     }
+    if (strlen(chunk->tags) >= sizeof agent->spools->tags) {
+        return "the tags are longer than 255 bytes together: shorten them";
+    }
     if (chunk->size > HEARSAY_ITEM_MAX) {
         return "the file is larger than 1 GiB: split it";
     }
@@ -149,11 +153,12 @@ static const char *refusal_of_file(const struct agent *agent, const struct spool
     return count == SPOOLS_MAX || bytes > agent->items_bytes_max ? "the agent is receiving too many other files: try again" : NULL;
 }
 
-static struct spool *add_spool(struct agent *agent, const char *name)
+static struct spool *add_spool(struct agent *agent, const struct spool_chunk *chunk)
 {
     struct spool *s = must(malloc(sizeof *s));
-    *s = (struct spool){.next = agent->spools, .agent = agent};
-    snprintf(s->name, sizeof s->name, "%s", name);
+    *s = (struct spool){.next = agent->spools, .agent = agent, .keeps = chunk->keeps};
+    snprintf(s->name, sizeof s->name, "%s", chunk->name);
+    snprintf(s->tags, sizeof s->tags, "%s", chunk->tags);
     text_printf(&s->path, "%s/" HEARSAY_ITEMS_WORK_DIR "/spool-%llu", agent->config->items_dir, (unsigned long long)agent->commands);
     return agent->spools = s;
 }
@@ -168,7 +173,7 @@ void spool_put(struct agent *agent, const struct spool_chunk *chunk)
         chunk->answer(chunk->user, refusal != NULL ? refusal : "this chunk does not continue the file: send it again from Offset 0", "");
         return;
     }
-    s = s != NULL ? s : add_spool(agent, chunk->name);
+    s = s != NULL ? s : add_spool(agent, chunk);
     s->chunk = *chunk;
     text_put(&s->data, chunk->data.data, chunk->data.size);
     s->job = (struct disk_job){.run = append_chunk, .done = on_appended};

@@ -9,8 +9,9 @@
 #include "agent/agent.h"
 
 struct spool_chunk {
-    const void *client; /* has one file under way, and waits for the answer to each chunk */
-    const char *name;
+    const void *client;      /* has one file under way, and waits for the answer to each chunk */
+    const char *name, *tags; /* these and `keeps` count in the first chunk */
+    bool keeps;
     uint64_t size, offset;
     struct hearsay_bytes data;
     /* Called once, perhaps at once. error is "" on success. id is "" until the item is sent. */

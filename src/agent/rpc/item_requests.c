@@ -13,14 +13,17 @@
 
 #include <hearsay/items_uv.h>
 
-#define ITEM_QUERY "hearsay-item"
+#define NO_FOLDER "the agent keeps no items: start it with --items-dir FOLDER"
+#define NO_ITEM "the agent knows no such item: see `hearsay items`"
 #define ID_DIGITS_LEAST 8
 #define POLL_US 2000000
 
 struct item_poll {
     struct poll poll; /* first */
     struct pending *pending;
-    char id[HEARSAY_ITEM_ID_DIGITS + 1], name[256], from[256];
+    char id[HEARSAY_ITEM_ID_DIGITS + 1], name[256], from[256], tags[256];
+    bool is_withdrawal;
+    struct words acks;
     uint64_t size, sent_ms;
     struct text answers;
     size_t count;
@@ -34,15 +37,67 @@ static void answer_chunk(void *pending, const char *error, const char *id)
 bool item_requests_send(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     struct spool_chunk chunk = {.client = session, .answer = answer_chunk};
-    struct hearsay_bytes name = {NULL, 0};
-    if (!BODY_READ(body, INTO("Name", &name), INTO("Size", &chunk.size), INTO("Offset", &chunk.offset), INTO("Data", &chunk.data))) {
+    struct hearsay_bytes name = {NULL, 0}, tags = name;
+    if (!BODY_READ(body, INTO("Name", &name), INTO("Size", &chunk.size), INTO("Offset", &chunk.offset), INTO("Data", &chunk.data),
+                   INTO("Keep", &chunk.keeps), INTO("Tags", &tags))) {
         return false;
     }
-    char *text = fields_string(name);
+    char *text = fields_string(name), *lines = fields_string(tags);
+    chunk.tags = strlen(lines) == tags.size ? lines : "=";
     chunk.name = strlen(text) == name.size ? text : "";
     chunk.user = pending_begin(session, seq);
     spool_put(session->agent, &chunk);
     free(text);
+    free(lines);
+    return true;
+}
+
+bool item_requests_withdraw(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    struct hearsay_bytes name = {NULL, 0};
+    char id[HEARSAY_ITEM_ID_DIGITS + 1] = "";
+    if (!BODY_READ(body, INTO("Name", &name))) {
+        return false;
+    }
+    char *text = fields_string(name);
+    hearsay_err err = hearsay_uv_withdraw_item(session->agent->uv, strlen(text) == name.size ? text : "", id);
+    const char *error = err == HEARSAY_ERR_ITEMS_OFF ? NO_FOLDER : err == HEARSAY_ERR_UNKNOWN_ITEM ? NO_ITEM : hearsay_err_text(err);
+    answer_chunk(pending_begin(session, seq), err == HEARSAY_OK ? "" : error, id);
+    free(text);
+    return true;
+}
+
+static const char *state_of_item(const struct hearsay_item *item, const struct hearsay_item_details *details)
+{
+    static const char *const states[] = {"fetching", "checking", "kept", "waiting", "rejected", "dropped"};
+    if (details->is_for_others && item->state == HEARSAY_ITEM_IS_DROPPED && item->stored_bytes > 0) {
+        return "skipped";
+    }
+    return details->is_withdrawal && item->state == HEARSAY_ITEM_IS_KEPT ? "withdrawn" : states[item->state];
+}
+
+bool item_requests_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    static const char *const installs[] = {"done", "running", "failed"};
+    struct hearsay_item item;
+    struct hearsay_item_details d;
+    struct text items = {0};
+    size_t count = 0;
+    (void)body;
+    for (size_t position = 0; hearsay_uv_next_item(session->agent->uv, &position, &item); count++) {
+        bool is_kept = hearsay_uv_item_details(session->agent->uv, item.id, &d) && item.state == HEARSAY_ITEM_IS_KEPT;
+        fields_put(&items, FIELDS(field_str("Item", item.id), field_str("Name", item.name), field_str("From", item.from),
+                                  field_uint("Size", item.size), field_uint("AtMs", item.sent_ms), field_bool("Keep", d.keeps),
+                                  field_str("Tags", d.tags), field_str("State", state_of_item(&item, &d)),
+                                  field_str("Install", is_kept && !d.is_withdrawal ? installs[d.install] : "none"),
+                                  field_str("Problem", is_kept ? d.failure : item.problem)));
+    }
+    uint64_t time_ms;
+    (void)hearsay_item_time(session->agent->node, hearsay_uv_now(session->agent->uv), &time_ms);
+    bool is_off = session->agent->items_bytes_max == 0;
+    pending_reply(pending_begin(session, seq), is_off ? NO_FOLDER : "",
+                  is_off ? NULL : FIELDS(field_uint("TimeMs", time_ms), field_array("Items", count, text_bytes(&items))));
+    text_deinit(&items);
     return true;
 }
 
@@ -60,43 +115,61 @@ static bool find_item(const struct agent *agent, struct hearsay_bytes name, stru
     return false;
 }
 
-static size_t answer_item_query(const struct agent *agent, struct hearsay_bytes id, uint8_t *out, size_t size)
-{
-    static const char *const states[] = {"fetching", "checking", "kept", "waiting", "rejected", "dropped"};
-    struct writer w = writer_of(out, size);
-    struct hearsay_item item;
-    if (find_item(agent, id, &item)) {
-        fields_write(
-            &w, FIELDS(field_str("State", states[item.state]), field_uint("Bytes", item.stored_bytes), field_str("Problem", item.problem)));
-    } else {
-        fields_write(&w, FIELDS(field_str("State", agent->items_bytes_max > 0 ? "missing" : "off")));
-    }
-    return w.is_full ? 0 : w.size;
-}
-
 static void on_item_answer(struct agent *agent, struct poll *poll, const struct hearsay_member *from, struct hearsay_bytes payload)
 {
     struct item_poll *p = (struct item_poll *)poll;
-    struct hearsay_bytes state = {NULL, 0}, problem = state;
+    struct hearsay_bytes state = {NULL, 0}, problem = state, install = state;
     uint64_t bytes = 0;
     (void)agent;
-    if (BODY_READ(payload, INTO("State", &state), INTO("Bytes", &bytes), INTO("Problem", &problem))) {
-        fields_put(&p->answers, FIELDS(field_str("Name", from->name), field_text("State", state),
-                                       field_uint("Bytes", bytes < p->size ? bytes : p->size), field_text("Problem", problem)));
-        p->count++;
+    if (!hearsay_item_is_for(p->tags, from) ||
+        !BODY_READ(payload, INTO("State", &state), INTO("Bytes", &bytes), INTO("Problem", &problem), INTO("Install", &install))) {
+        return;
     }
+    if (install.size == 0 && (p->is_withdrawal || p->tags[0] != '\0') && bytes_equal(state, bytes_of_string("missing"))) {
+        state = bytes_of_string("outdated"); /* agents of 0.2.0 answer without Install, and never hear of such an item */
+    }
+    fields_put(&p->answers, FIELDS(field_str("Name", from->name), field_text("State", state), field_text("Install", install),
+                                   field_uint("Bytes", bytes < p->size ? bytes : p->size), field_text("Problem", problem)));
+    p->count++;
 }
 
 static void end_item_poll(struct item_poll *p, const char *error, const struct field *body)
 {
     pending_reply(p->pending, error, body);
     text_deinit(&p->answers);
+    lists_free_words(&p->acks);
     free(p);
 }
 
 static void abandon_item_poll(struct query *query)
 {
     end_item_poll((struct item_poll *)query, "the agent is stopping", NULL);
+}
+
+static void on_ack(void *part, const struct hearsay_event *event)
+{
+    for (struct query *query = ((struct agent *)part)->queries; query != NULL; query = query->next) {
+        if (query->ticket == event->ticket && query->free == abandon_item_poll) {
+            lists_add_word(&((struct item_poll *)query)->acks, event->from);
+        }
+    }
+}
+
+/* A member whose abilities we have not learned may have crashed. Only its ack shows that it lives and does not know the query. */
+static const char *state_without_answer(const struct item_poll *p, const struct hearsay_member *m)
+{
+    if (!hearsay_item_is_for(p->tags, m)) {
+        return "skipped";
+    }
+    if (m->status == HEARSAY_FAILED) {
+        return "failed";
+    }
+    for (size_t i = 0; i < p->acks.count && (m->abilities & HEARSAY_CAN_ITEMS) == 0; i++) {
+        if (strcmp(p->acks.at[i], m->name) == 0) {
+            return "unsupported";
+        }
+    }
+    return "silent";
 }
 
 static void on_item_poll_done(struct agent *agent, struct poll *poll)
@@ -107,16 +180,53 @@ static void on_item_poll_done(struct agent *agent, struct poll *poll)
     size_t count = 0;
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
         if (m.status == HEARSAY_ALIVE || m.status == HEARSAY_SUSPECT || m.status == HEARSAY_FAILED) {
-            const char *state = m.status == HEARSAY_FAILED ? "failed" : (m.abilities & HEARSAY_CAN_ITEMS) != 0 ? "silent" : "unsupported";
-            fields_put(&members, FIELDS(field_str("Name", m.name), field_str("State", state)));
+            fields_put(&members, FIELDS(field_str("Name", m.name), field_str("State", state_without_answer(p, &m))));
             count++;
         }
     }
     end_item_poll(p, "",
                   FIELDS(field_str("Item", p->id), field_str("Name", p->name), field_str("From", p->from), field_uint("Size", p->size),
-                         field_uint("AtMs", p->sent_ms), field_array("Members", count, text_bytes(&members)),
+                         field_uint("AtMs", p->sent_ms), field_bool("Withdrawal", p->is_withdrawal),
+                         field_bool("Joining", agent->is_seeking), field_array("Members", count, text_bytes(&members)),
                          field_array("Answers", p->count, text_bytes(&p->answers))));
     text_deinit(&members);
+}
+
+static bool may_all_answer(const struct agent *agent)
+{
+    struct hearsay_member m;
+    for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
+        if (poll_is_living(&m) && (m.abilities & HEARSAY_CAN_ITEMS) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void poll_members(struct session *session, uint64_t seq, const struct hearsay_item *item, bool retries)
+{
+    struct agent *agent = session->agent;
+    struct hearsay_item_details details = {.tags = ""};
+    char payload[HEARSAY_ITEM_ID_DIGITS + 8];
+    (void)hearsay_uv_item_details(agent->uv, item->id, &details);
+    struct item_poll *p = must(malloc(sizeof *p));
+    *p = (struct item_poll){
+        .pending = pending_begin(session, seq), .size = item->size, .sent_ms = item->sent_ms, .is_withdrawal = details.is_withdrawal};
+    p->poll = (struct poll){.query.free = abandon_item_poll, .on_answer = on_item_answer, .on_done = on_item_poll_done};
+    snprintf(p->id, sizeof p->id, "%s", item->id);
+    snprintf(p->name, sizeof p->name, "%s", item->name);
+    snprintf(p->from, sizeof p->from, "%s", item->from);
+    snprintf(p->tags, sizeof p->tags, "%s", details.tags);
+    snprintf(payload, sizeof payload, "%s%s", p->id, retries ? " retry" : "");
+    struct hearsay_question question = {
+        .name = HEARSAY_ITEM_QUERY, .payload = bytes_of_string(payload), .wants_acks = !may_all_answer(agent), .timeout_us = POLL_US};
+    hearsay_err err = poll_begin(agent, &p->poll, &question);
+    if (err != HEARSAY_OK) {
+        end_item_poll(p,
+                      err == HEARSAY_ERR_PERSONALITY ? "a plain memberlist cluster cannot be asked who has an item: send with --no-wait"
+                                                     : hearsay_err_text(err),
+                      NULL);
+    }
 }
 
 bool item_requests_spread(struct session *session, uint64_t seq, struct hearsay_bytes name)
@@ -128,26 +238,35 @@ bool item_requests_spread(struct session *session, uint64_t seq, struct hearsay_
         (hearing_find(agent, name, 0, &event) && agent_unix_ms(agent) - agent_ago_ms(agent, event.at_us) > item.sent_ms)) {
         return false;
     }
-    struct item_poll *p = must(malloc(sizeof *p));
-    *p = (struct item_poll){.pending = pending_begin(session, seq), .size = item.size, .sent_ms = item.sent_ms};
-    p->poll = (struct poll){.query.free = abandon_item_poll, .on_answer = on_item_answer, .on_done = on_item_poll_done};
-    snprintf(p->id, sizeof p->id, "%s", item.id);
-    snprintf(p->name, sizeof p->name, "%s", item.name);
-    snprintf(p->from, sizeof p->from, "%s", item.from);
-    hearsay_err err = poll_begin(agent, &p->poll,
-                                 &(struct hearsay_question){.name = ITEM_QUERY, .payload = bytes_of_string(p->id), .timeout_us = POLL_US});
-    if (err != HEARSAY_OK) {
-        end_item_poll(p,
-                      err == HEARSAY_ERR_PERSONALITY ? "a plain memberlist cluster cannot be asked who has an item: send with --no-wait"
-                                                     : hearsay_err_text(err),
-                      NULL);
+    poll_members(session, seq, &item, false);
+    return true;
+}
+
+bool item_requests_retry(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    struct hearsay_bytes name = {NULL, 0};
+    struct hearsay_item item;
+    if (!BODY_READ(body, INTO("Name", &name))) {
+        return false;
+    }
+    if (name.size > 0 && find_item(session->agent, name, &item)) {
+        poll_members(session, seq, &item, true);
+    } else {
+        pending_reply(pending_begin(session, seq), session->agent->items_bytes_max == 0 ? NO_FOLDER : NO_ITEM, NULL);
     }
     return true;
+}
+
+static void stream_item(void *agent, const struct hearsay_event *event)
+{
+    if (event->path != NULL) {
+        records_item(agent, event);
+    }
 }
 
 void item_requests_open(struct agent *agent)
 {
     spool_open(agent);
-    agent_listen(agent, EVENT(HEARSAY_ITEM), records_item, agent);
-    agent_serve(agent, ITEM_QUERY, answer_item_query);
+    agent_listen(agent, EVENT(HEARSAY_ITEM), stream_item, agent);
+    agent_listen(agent, EVENT(HEARSAY_QUERY_ACK), on_ack, agent);
 }

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See rollout.h. Members that keep no items do not count against success; members that are down do.
+ */
+#include "cli/rollout.h"
+
+#include "cli/clock.h"
+#include "cli/command.h"
+#include "cli/holders.h"
+#include "common/rpc/json.h"
+
+#include <unistd.h>
+
+#define PAUSE_FIRST_US 50000u
+#define PAUSE_MAX_US 1000000u
+#define PROGRESS_TERMINAL_US 100000u
+#define PROGRESS_FILE_US 2000000u
+#define LISTED_MAX 50 /* among more members, those that are done are only counted */
+
+void rollout_show_progress(struct rollout *r, const char *what, uint64_t done, uint64_t all)
+{
+    bool is_terminal = isatty(STDERR_FILENO);
+    if (clock_now_us() - r->shown_at >= (is_terminal ? PROGRESS_TERMINAL_US : PROGRESS_FILE_US)) {
+        r->shown_at = clock_now_us();
+        fprintf(stderr, "%3u %%  %s%s", all == 0 ? 100 : (unsigned)(100 * done / all), what, is_terminal ? "\033[K\r" : "\n");
+    }
+}
+
+static void clear_progress(void)
+{
+    fputs(isatty(STDERR_FILENO) ? "\033[K" : "", stderr);
+}
+
+bool rollout_ask(struct rollout *r, const char *request, struct hearsay_bytes body)
+{
+    struct hearsay_bytes answer, id = {NULL, 0};
+    if (!client_ask(&r->client, request, body) || !client_next(&r->client, &answer, false)) {
+        return false;
+    }
+    struct reader reader = reader_of(answer);
+    (void)FIELDS_READ(&reader, INTO("Item", &id));
+    snprintf(r->id, sizeof r->id, "%.*s", (int)id.size, id.size == 0 ? "" : (const char *)id.data);
+    return true;
+}
+
+/* Frees the earlier report. NULL after saying why. */
+static json_t *ask_members(struct rollout *r, json_t *earlier)
+{
+    uint8_t request[128];
+    struct writer w = writer_of(request, sizeof request);
+    struct hearsay_bytes answer;
+    json_t *report = NULL;
+    fields_write(&w, FIELDS(field_str("Name", r->id), field_bool("Items", true)));
+    if (client_ask(&r->client, "spread", writer_bytes(&w)) && client_next(&r->client, &answer, false) &&
+        (report = holders_read(answer, earlier)) == NULL) {
+        command_fail("the agent sent an invalid answer");
+    }
+    json_decref(earlier);
+    return report;
+}
+
+static bool is_joining(const json_t *report)
+{
+    return json_is_true(json_object_get(report, "joining"));
+}
+
+static int judge_rollout(const struct rollout *r, const json_t *report)
+{
+    struct holders_tally t = holders_count(report);
+    char names[400];
+    int result = EXIT_DONE;
+    if (is_joining(report)) {
+        return command_fail("the agent has not joined its cluster yet; it will pass the item on when it has");
+    }
+    if (t.busy > 0) {
+        result = command_fail("no progress for %s; the agents go on, and `hearsay spread %.12s` shows how far they are", r->timeout, r->id);
+    }
+    if (t.refusing > 0) {
+        result = command_fail("%zu node%s did not take the item", t.refusing, t.refusing == 1 ? "" : "s");
+    }
+    if (t.broken > 0) {
+        holders_names(report, "install-failed", names, sizeof names);
+        result = command_fail("the install failed on %s; remove the cause, then run `hearsay items retry %.12s`", names, r->id);
+    }
+    if (t.failed > 0 && !r->ignores_failed) {
+        holders_names(report, "failed", names, sizeof names);
+        result =
+            command_fail("%s %s down; wait for that to end, see force-leave, or use --ignore-failed", names, t.failed == 1 ? "is" : "are");
+    }
+    return result == EXIT_DONE && t.kept == 0 ? command_fail("no node that keeps items matches --tag; see `hearsay members --tag`")
+                                              : result;
+}
+
+static int conclude(const struct rollout *r, json_t *report)
+{
+    clear_progress();
+    holders_print(report, r->is_json, json_object_size(json_object_get(report, "nodes")) <= LISTED_MAX);
+    fflush(stdout);
+    int result = judge_rollout(r, report);
+    json_decref(report);
+    return result;
+}
+
+static int follow(struct rollout *r)
+{
+    struct holders_tally last = {0};
+    uint64_t progress_at = clock_now_us();
+    json_t *report = NULL;
+    r->shown_at = 0;
+    for (unsigned pause = PAUSE_FIRST_US;; pause = pause * 3 / 2 < PAUSE_MAX_US ? pause * 3 / 2 : PAUSE_MAX_US) {
+        char what[80];
+        usleep(pause);
+        if ((report = ask_members(r, report)) == NULL) {
+            return EXIT_FAILED;
+        }
+        struct holders_tally t = holders_count(report);
+        progress_at = t.bytes != last.bytes || t.busy != last.busy ? clock_now_us() : progress_at;
+        bool is_confirmed = t.unsupported == 0 || t.unsupported == last.unsupported; /* one answer may be lost */
+        if ((t.busy == 0 && is_confirmed && !is_joining(report)) || clock_now_us() - progress_at > r->timeout_ms * 1000) {
+            return conclude(r, report);
+        }
+        size_t all = t.kept + t.busy + t.refusing + t.broken;
+        snprintf(what, sizeof what, "fetched; %zu of %zu nodes have it", t.kept, all);
+        rollout_show_progress(r, what, t.bytes, (uint64_t)json_integer_value(json_object_get(report, "size")) * all);
+        last = t;
+    }
+}
+
+static void print_id(const struct rollout *r)
+{
+    struct text json = {0};
+    json_open(&json, NULL);
+    json_key(&json, "item", " ");
+    text_json_c(&json, r->id);
+    text_puts(&json, "}");
+    puts(r->is_json ? json.data : r->id);
+    text_deinit(&json);
+}
+
+int rollout_follow(struct rollout *r)
+{
+    clear_progress();
+    if (strspn(r->id, "0123456789abcdef") != HEARSAY_ITEM_ID_DIGITS) {
+        return command_fail("the agent sent an invalid answer");
+    }
+    if (!r->is_not_waiting) {
+        return follow(r);
+    }
+    print_id(r);
+    return EXIT_DONE;
+}

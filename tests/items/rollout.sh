@@ -1,0 +1,118 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# What the exit code of hearsay send means, with real agents: failed installs, members that are down, tags, withdrawals and restarts.
+# shellcheck disable=SC2016 # handlers expand their variables themselves
+HEARSAY=$1
+AGENT="$1 agent"
+# shellcheck source=tests/agent/lib.sh
+. "$(dirname "$0")/../agent/lib.sh"
+export HEARSAY_RPC_ADDR="$net.1:7373" work
+install='item=while [ -e "$work/hold" ]; do touch "$work/held-$SERF_SELF_NAME"; sleep 0.1; done; cp "$HEARSAY_ITEM_PATH" "$work/$SERF_SELF_NAME-site/"'
+
+joins() {
+    start "$@" --items-dir "$work/$1" --event-handler "$install" --retry-join "$net.1" --retry-interval 200ms
+    within "$1 joins" sh -c '"$1" members --status alive | grep -q "^$2 "' sh "$HEARSAY" "$1"
+}
+
+# says CODE PATTERN ARGUMENTS…
+says() {
+    wanted=$1 pattern=$2
+    shift 2
+    "$HEARSAY" "$@" >"$work/out" 2>&1
+    [ $? -eq "$wanted" ] || fail "not exit code $wanted: $*"
+    has_line "$work/out" "$pattern" || fail "no '$pattern': $*"
+}
+
+# sends CODE PATTERN TEXT FLAGS…
+sends() {
+    code=$1 pattern=$2
+    echo "$3" >"$work/app"
+    shift 3
+    says "$code" "$pattern" send "$work/app" "$@"
+}
+
+holds() {
+    [ "$(cat "$work/$1")" = "$2" ]
+}
+
+has_problem() {
+    "$HEARSAY" status --rpc-addr "$net.2:7373" 2>&1 | grep -q 'app is not installed'
+}
+
+mkdir "$work/a-site" "$work/c-site"
+start a 1 --items-dir "$work/a" --event-handler "$install"
+joins b 2 --tag ring=1 --event-handler 'judge:app=grep -qv hang || sleep 600'
+b=$pid
+joins c 3 --tag ring=10 --items-max-age 1h
+c=$pid
+
+# ---- a failed install shows, also after a restart, and can be repeated
+sends 1 '^b +install-failed .*exit status 1: cp: ' one
+holds c-site/app one || fail "send ended before the handlers"
+says 0 '^app .* install-failed' items --rpc-addr "$net.2:7373"
+within "status tells" has_problem
+kill -9 $b
+exits $b 137
+joins b 2 --tag ring=1 --event-handler 'judge:app=grep -qv hang || sleep 600'
+b=$pid
+within "status tells after a restart" has_problem
+says 1 'the install failed on b' items retry app
+mkdir "$work/b-site"
+says 0 '^3 of 3 nodes have app' items retry app
+holds b-site/app one || fail "retry did not install"
+within "the problem ends" not has_problem
+
+# ---- a judge that hangs does not hold up the next version
+sends 0 . hang --no-wait
+within "b judges it" sh -c '"$1" spread app | grep -Eq "^b +checking"' sh "$HEARSAY"
+sends 0 '^b +kept' two
+
+# ---- some nodes first
+sends 0 '^1 of 1 nodes have app' three --tag ring=1
+holds b-site/app three || fail "the chosen node lacks it"
+for file in a/app a-site/app c/app c-site/app; do
+    holds $file two || fail "$file has changed"
+done
+sends 1 'no node .* matches --tag' four --tag ring=2
+sends 2 'key=regexp' four --tag ring
+"$HEARSAY" tags --set ring=2 --rpc-addr "$net.3:7373" >/dev/null || fail "cannot set a tag"
+within "a node that gets the tag installs it" holds c-site/app four
+
+# ---- a handler that a crash interrupted runs again; members that are down
+touch "$work/hold"
+sends 0 . five --keep --no-wait
+within "the handler of c runs" test -e "$work/held-c"
+kill -9 $c
+exits $c 137
+mv "$work/c-site" "$work/c-old"
+rm "$work/hold"
+says 1 'c is down' items retry app
+says 0 '^c +failed' items retry app --ignore-failed
+within "the old handler ends" flock -n "$work/c" true
+mkdir "$work/c-site"
+joins c 3 --items-max-age 1s
+c=$pid
+within "c installs it after the restart" holds c-site/app five
+says 0 '"name":"app",.*"keep":true' items --format json
+
+# ---- a withdrawal reaches a node that was down
+kill -9 $c
+exits $c 137
+says 1 'knows no such item' items withdraw none
+says 0 '^2 of 3 nodes have removed app' items withdraw app --ignore-failed
+[ ! -e "$work/a/app" ] || fail "the sender keeps the withdrawn file"
+[ ! -e "$work/b/app" ] || fail "b keeps the withdrawn file"
+holds c/app five || fail "a kept item expired"
+joins c 3
+within "c removes it" test ! -e "$work/c/app"
+within "c logs it" has_line "$work/c.log" 'Removed item app .*withdrawn'
+[ -z "$("$HEARSAY" items)" ] || fail "the list is not empty"
+says 0 '^app .* withdrawn' items --all
+sends 0 '^3 of 3 nodes have app' six
+
+# ---- a file that changes while it is read
+truncate -s 200M "$work/growing"
+while echo more >>"$work/growing"; do sleep 0.01; done &
+says 1 'changed while it was read' send "$work/growing"
+[ ! -e "$work/a/growing" ] || fail "a changing file was sent"
