@@ -50,6 +50,7 @@ commit = vcs_tag(input : 'src/cli/commit.c.in', output : 'commit.c', fallback : 
 program = executable('hearsay', commit, get_option('bundle') ? 'src/cli/libm.c' : [], link_whole : cli_lib,
   link_args : bundled + guarded, include_directories : [public, source],
   override_options : ['c_std=gnu17'], c_args : '-D_GNU_SOURCE', dependencies : [agent_dep, sim, zlib_dep], install : true)
+subdir('examples/demo')
 if get_option('tests')
   subdir('examples')
   subdir('tests')

@@ -13,6 +13,9 @@
  * Whom all eager copies of an event miss waits for somebody's tick, up to 200 ms. Such events are counted apart, in percent, or a few of
  * them would decide the mean of all. Means are compared, which should differ by at most a tenth; to that comes twice the standard error of
  * their difference.
+ *
+ * Then agents run with the configuration that `hearsay sim advise` proposes. Their datagrams must be within a quarter of the promised
+ * traffic, and nearly all writes must be in time.
  */
 #include "bench/agents.h"
 #include "bench/clock.h"
@@ -36,6 +39,9 @@
 #define PINGS 5               /* per event, 2 ms apart: while it spreads */
 #define PING_EVERY_US 2000u
 #define TENTH 0.1
+#define QUARTER 0.25
+#define UDP_HEADER 28
+#define WRITES_MAX 2000
 #define LATE_MS 40 /* somebody waited for a tick */
 #define CONFIG "{\"profile\": \"lan\"}\n"
 
@@ -379,20 +385,27 @@ static void read_run(const struct plan *plan, const json_t *root, struct world *
     add(&virtual->figures[BYTES], (number(end, "packet_bytes") - number(begin, "packet_bytes")) / plan->quiet_s / plan->agents);
 }
 
-static void simulate(const struct plan *plan, unsigned seed, struct world *virtual)
+static json_t *run_simulator(const char *arguments)
 {
-    char command[600];
+    char command[1000];
     json_error_t why;
     const char *program = getenv("HEARSAY");
-    snprintf(command, sizeof command, "'%s' sim cluster --nodes %u --scenario %s --config-file %s --seed %u --duration %.0f --format json",
-             program != NULL ? program : BUILT_HEARSAY, plan->agents, scenario, config, seed,
-             plan->settle_s + plan->quiet_s + plan->events + plan->crashes * 29.7 + 100);
+    snprintf(command, sizeof command, "'%s' sim %s --format json", program != NULL ? program : BUILT_HEARSAY, arguments);
     FILE *out = popen(command, "r");
     json_t *root = out == NULL ? NULL : json_loadf(out, 0, &why);
     if (out == NULL || root == NULL || pclose(out) != 0) {
         fprintf(stderr, "bench: this failed: %s\n", command);
         exit(1);
     }
+    return root;
+}
+
+static void simulate(const struct plan *plan, unsigned seed, struct world *virtual)
+{
+    char arguments[400];
+    snprintf(arguments, sizeof arguments, "cluster --nodes %u --scenario %s --config-file %s --seed %u --duration %.0f", plan->agents, scenario,
+             config, seed, plan->settle_s + plan->quiet_s + plan->events + plan->crashes * 29.7 + 100);
+    json_t *root = run_simulator(arguments);
     read_run(plan, root, virtual);
     json_decref(root);
 }
@@ -419,6 +432,98 @@ static void compare(const struct world *real, const struct world *virtual)
     report_ratio("living nodes called failed", "", real->wrong, "simulator", virtual->wrong, NAN);
 }
 
+/* ---- the advice ------------------------------------------------------------------------------------------------------------------------ */
+
+struct need {
+    unsigned agents, within_ms, rate, bytes;
+};
+
+struct writes {
+    uint64_t at[WRITES_MAX], last_at[WRITES_MAX];
+    unsigned holders[WRITES_MAX];
+};
+
+static void on_put(void *context, unsigned agent, const char *event, const char *key)
+{
+    struct writes *w = context;
+    unsigned long number = strtoul(key, NULL, 10);
+    (void)agent;
+    if (strcmp(event, "put") == 0 && number < WRITES_MAX) {
+        w->holders[number]++;
+        w->last_at[number] = clock_us();
+    }
+}
+
+/* Writes the keys from first up to end, at the agents in turn. Values are random, so that they do not compress. */
+static void write_keys(struct agents *a, struct rpc *writers, const struct need *need, struct writes *w, unsigned first, unsigned end)
+{
+    uint64_t began_at = clock_us();
+    uint8_t value[1024];
+    char key[16];
+    struct hearsay_bytes answer;
+    for (unsigned i = first; i < end; i++) {
+        size_t size = need->bytes - (size_t)snprintf(key, sizeof key, "%u", i);
+        for (size_t k = 0; k < size; k++) {
+            value[k] = (uint8_t)random();
+        }
+        w->at[i] = clock_us();
+        (void)rpc_ask(&writers[i * 7 % a->count], "kv-put", FIELDS(field_str("Key", key), field_bin("Value", bytes_of(value, size))), &answer);
+        agents_listen(a, began_at + (uint64_t)(i + 1 - first) * 1000000 / need->rate, on_put, NULL, w);
+    }
+}
+
+static double datagram_bytes(const struct agents *a, struct rpc *others)
+{
+    double sum = 0;
+    for (unsigned i = 0; i < a->count; i++) {
+        uint64_t counts[2] = {0};
+        rpc_counters(&others[i], (const char *const[]){"packets_out", "bytes_out"}, counts, 2);
+        sum += (double)(counts[0] * UDP_HEADER + counts[1]);
+    }
+    return sum;
+}
+
+/* The measurement begins when as many entries cool as are written. */
+static void follow_advice(const struct need *need, unsigned seconds)
+{
+    char text[200];
+    snprintf(text, sizeof text, "advise --nodes %u --within %ums --rate %u --rumor-bytes %u", need->agents, need->within_ms, need->rate, need->bytes);
+    json_t *advice = run_simulator(text);
+    const json_t *best = json_array_get(json_object_get(advice, "ways"), 0);
+    (void)json_dump_file(json_object_get(advice, "config"), config, 0);
+
+    struct agents a = {.kind = AGENTS_HEARSAY, .count = need->agents, .config = config};
+    struct writes *w = calloc(1, sizeof *w);
+    struct rpc *others = calloc(a.count, sizeof *others);
+    unsigned first = 15 * need->rate, end = first + seconds * need->rate, late = 0;
+    report_progress("agents follow the advice");
+    agents_gather(&a);
+    for (unsigned i = 0; i < a.count; i++) {
+        rpc_open(&others[i], a.at[i].address, 7373, clock_seconds(10));
+        rpc_watch(&a.at[i].rpc);
+    }
+    write_keys(&a, others, need, w, 0, first);
+    double before = datagram_bytes(&a, others);
+    write_keys(&a, others, need, w, first, end);
+    double sent = (datagram_bytes(&a, others) - before) / a.count / ((double)(clock_us() - w->at[first]) / 1e6);
+    agents_listen(&a, clock_us() + (uint64_t)need->within_ms * 1000, on_put, NULL, w);
+    for (unsigned i = first; i < end; i++) {
+        late += w->holders[i] < a.count || w->last_at[i] - w->at[i] > (uint64_t)need->within_ms * 1000;
+    }
+
+    snprintf(text, sizeof text, "advice: %u agents, %u writes/s, %s", a.count, need->rate, json_string_value(json_object_get(best, "mode")));
+    report_agreement(text, "bytes/s", number(best, "total_bytes_per_s"), "agents", sent, QUARTER);
+    snprintf(text, sizeof text, "of %u writes, later than %u ms", end - first, need->within_ms);
+    report_limit(text, "", late, ceil((end - first) * 0.01 + 3 * sqrt((end - first) * 0.01))); /* one in a hundred, and chance */
+    for (unsigned i = 0; i < a.count; i++) {
+        rpc_close(&others[i]);
+    }
+    agents_stop(&a);
+    free(others);
+    free(w);
+    json_decref(advice);
+}
+
 int main(int argc, char **argv)
 {
     struct report_flags flags = report_begin("truth", argc, argv);
@@ -441,6 +546,8 @@ int main(int argc, char **argv)
         simulate(&plan, seed, &virtual);
     }
     compare(&real, &virtual);
+    follow_advice(&(struct need){.agents = 16, .within_ms = 2000, .rate = 2, .bytes = 100}, flags.is_quick ? 20 : 60);
+    follow_advice(&(struct need){.agents = plan.agents, .within_ms = 500, .rate = 20, .bytes = 500}, flags.is_quick ? 10 : 60);
     remove(config);
     remove(scenario);
     rmdir(folder);

@@ -18,7 +18,7 @@
 
 static const char *const type_names[REPORT_TYPES] = {"ping", "indirect_ping", "ack", "suspect", "alive", "dead", "push_pull", "compound",
                                                      "user", "compressed", "encrypted", "nack", "crc", "error", "reserved", "other",
-                                                     "recipient", "store", "event_offer"};
+                                                     "recipient", "store", "event_offer", "repair"};
 
 static double seconds_of(const struct cluster_report *report)
 {

@@ -20,6 +20,7 @@
 #define ROW_RECIPIENT 16
 #define ROW_STORE 17
 #define ROW_EVENT_OFFER 18
+#define ROW_REPAIR 19
 #define MARK_GAP_US 100000u /* begins of a fault that are closer get one mark */
 
 struct cluster_report *report_create(struct cluster *cluster)
@@ -194,7 +195,8 @@ static void count_row(struct cluster_report *report, unsigned row, size_t size)
 static unsigned row_of(struct hearsay_bytes message)
 {
     if (message.size > 5 && message.data[0] == TYPE_SUSPECT && message.data[1] == 0x81) {
-        return memcmp(message.data + 3, "To", 2) == 0 ? ROW_RECIPIENT : memcmp(message.data + 3, "Ev", 2) == 0 ? ROW_EVENT_OFFER : TYPE_OTHER;
+        uint8_t initial = message.data[3]; /* of the field: To, Events, Repair */
+        return initial == 'T' ? ROW_RECIPIENT : initial == 'E' ? ROW_EVENT_OFFER : initial == 'R' ? ROW_REPAIR : TYPE_OTHER;
     }
     return message.data[0] == TYPE_STORE ? ROW_STORE : message.data[0] < TYPE_OTHER ? message.data[0] : TYPE_OTHER;
 }

@@ -11,7 +11,7 @@
 
 #include <stdio.h>
 
-#define REPORT_TYPES 19
+#define REPORT_TYPES 20
 
 /* One look a second. */
 struct report_sample {

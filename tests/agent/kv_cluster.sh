@@ -85,13 +85,16 @@ within "they see that they are equal" all '1 2 3' equal
 
 # ---- every mode -----------------------------------------------------------------------------------------------------------------------
 for mode in push pull push-pull; do
-    all '1 2 3' kv tune --mode $mode --fanout 1 --interval 50ms || fail "tune"
+    all '1 2 3' kv tune --mode $mode --fanout 1 --interval 50ms --eager off || fail "tune"
     at=2
     [ "$(figure mode)" = $mode ] || fail "status says the mode"
+    [ "$(figure eager_copies)" = false ] || fail "status says that eager copies are off"
     kv put "mode" "$mode" || fail "put"
     within "a write is everywhere by $mode" all '1 3' has mode "$mode"
 done
 wrong 2 'it must be push, pull or push-pull' kv tune --mode shout
+wrong 2 'it must be on or off' kv tune --eager sometimes
+all '1 2 3' kv tune --eager on || fail "tune"
 
 # ---- away, and back; late; and repair by hand -----------------------------------------------------------------------------------------
 kill -9 "$a3"

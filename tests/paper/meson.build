@@ -2,7 +2,6 @@
 
 test('paper tables', program, args : ['sim', 'paper', '--trials', '150', '--seed', '1', '--only', 'rounds,demers,spread,swim,crash'], suite : 'paper',
   timeout : 120, priority : 5)
-test('paper few trials', program, args : ['sim', 'paper', '--trials', '100', '--only', 'rounds'], suite : 'paper', timeout : 120)
 test('paper chain', executable('paper_chain_test', 'chain_test.c', dependencies : [sim, dependency('cmocka')], c_args : '-D_GNU_SOURCE',
   override_options : ['c_std=gnu17']), suite : 'paper')
 test('paper readme', find_program('readme.sh'), args : [program, meson.project_source_root()], suite : 'paper', timeout : 240)

@@ -12,3 +12,4 @@ test('sim warm start', sh, args : [files('warm_test.sh'), program], suite : 'sim
 test('sim cluster', sh, args : [files('cluster_test.sh'), program], suite : 'sim', timeout : 300, priority : 5)
 test('sim sites', sh, args : [files('sites_test.sh'), program], suite : 'sim', timeout : 120)
 test('sim advice', sh, args : [files('advice_test.sh'), program], suite : 'sim', timeout : 120)
+test('sim pages', sh, args : [files('pages_test.sh'), program, root], depends : demo_switch, suite : 'sim', timeout : 300, priority : 10)

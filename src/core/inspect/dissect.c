@@ -9,6 +9,7 @@
 #include "core/wire/event_offer.h"
 #include "core/wire/message.h"
 #include "core/wire/packet.h"
+#include "core/wire/repair_message.h"
 #include "core/wire/set_message.h"
 #include "core/wire/store_message.h"
 #include "core/wire/item_message.h"
@@ -181,6 +182,13 @@ static bool take_disguised(struct hearsay_dissection *d, struct hearsay_bytes in
 {
     static const uint8_t recipient[] = {MESSAGE_SUSPECT, 0x81, 0xa2, 'T', 'o'};
     struct event_offer offer;
+    struct repair_message repair;
+    if (repair_message_decode(in, &repair)) {
+        d->type = "repair";
+        number(d, "kind", repair.kind);
+        bytes(d, "body", repair.body);
+        return true;
+    }
     if (event_offer_decode(in, &offer)) {
         d->type = offer.kind == EVENT_OFFER_REPLY ? "event-request" : "event-offer";
         text(d, "from", offer.sender);
