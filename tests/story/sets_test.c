@@ -7,6 +7,10 @@
 
 #include "core/compare/sums.h"
 #include "tests/repair/model.h"
+#include <hearsay/problems.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
 
 #define PROGRAMS 6
 #define OLD 2 /* a version from long ago */
@@ -18,13 +22,18 @@ static struct program {
     struct hearsay_set_options options;
     uint32_t set; /* 0 = not open */
     struct hearsay_set_request request;
-    bool is_asked, fails_merges;
+    bool is_asked, is_failed, fails_merges, fails_all;
+    enum hearsay_set_request_type bad_type; /* such requests fail if they touch one of `bad_count` keys, `bad_step` apart */
+    size_t bad_first, bad_step, bad_count;
+    span always_slow;
     size_t answer;
     span answers_at, slowness;
 } programs[PROGRAMS];
 static unsigned program_count;
 static struct model truth; /* the newest version of each key */
 static struct rng chance;
+static struct hearsay_problems *problems[PROGRAMS + 1]; /* by node */
+static void (*story_on_event)(void *context, struct host *host, const struct hearsay_event *event);
 
 #define AT(p) host_of((p)->story, (p)->node)->node, host_now(host_of((p)->story, (p)->node))
 #define GIVES(c, call, err) expect(c, (call) == (err), "%s gives %s", #call, #err)
@@ -35,11 +44,31 @@ static void report(void *user, uint64_t position, uint64_t before, uint64_t afte
     GIVES(p->story, hearsay_set_change(AT(p), p->set, position, before, after, moment), HEARSAY_OK);
 }
 
+static void on_event(void *context, struct host *host, const struct hearsay_event *event)
+{
+    story_on_event(context, host, event);
+    if (host->number < PROGRAMS) {
+        hearsay_problems_on_event(problems[host->number + 1], host_now(host), event);
+    }
+}
+
+static void keep_problems(struct story *c)
+{
+    struct world_options *options = &story_world(c)->options;
+    story_on_event = options->on_event == on_event ? story_on_event : options->on_event;
+    options->on_event = on_event;
+    for (unsigned i = 0; i <= PROGRAMS; i++) {
+        hearsay_problems_destroy(problems[i]);
+        problems[i] = hearsay_problems_create(NULL, NULL, NULL);
+    }
+}
+
 static void prepare(struct story *c, unsigned count, size_t keys, uint64_t mask)
 {
     for (struct program *p = programs; p < programs + program_count; p++) {
         model_deinit(&p->table);
     }
+    keep_problems(c);
     model_deinit(&truth);
     model_init(&truth, keys, story_seed(c), mask);
     rng_init(&chance, story_seed(c) + 1);
@@ -101,9 +130,24 @@ static void check_settled(const struct program *p, uint64_t moment)
     }
 }
 
+static bool touches(const struct hearsay_set_request *request, uint64_t position)
+{
+    for (size_t i = 0; request->type != HEARSAY_SET_LIST && i < request->count; i++) {
+        if (position == (request->type == HEARSAY_SET_READ ? request->positions[i] : request->rows[i].position)) {
+            return true;
+        }
+    }
+    return request->type == HEARSAY_SET_LIST && range_has(request->range, position);
+}
+
 static bool fails(const struct program *p)
 {
-    return p->fails_merges && p->request.type == HEARSAY_SET_MERGE;
+    for (size_t i = 0; i < p->bad_count && p->request.type == p->bad_type; i++) {
+        if (touches(&p->request, truth.positions[p->bad_first + i * p->bad_step])) {
+            return true;
+        }
+    }
+    return p->fails_all || (p->fails_merges && p->request.type == HEARSAY_SET_MERGE);
 }
 
 /* A slow program looks at its table at once and answers later, so its listings miss the changes in between. */
@@ -113,22 +157,26 @@ static bool serve(struct program *asking)
     struct hearsay_set_request request;
     while (hearsay_set_next_request(host_of(c, asking->node)->node, &request)) {
         struct program *p = programs;
-        while (p->node != asking->node || p->set != request.set) {
+        while (p < programs + program_count && (p->node != asking->node || p->set != request.set)) {
             p++;
+        }
+        if (p == programs + program_count) {
+            continue; /* a set without a program */
         }
         if (request.type == HEARSAY_SET_SETTLED) {
             check_settled(p, request.moment);
         }
         p->request = request;
         p->is_asked = true;
-        p->answer = fails(p) ? 0 : model_answer(&p->table, &request);
-        p->answers_at = time_of(c) + (rng_below(&chance, 4) == 0 ? p->slowness : 0);
+        p->is_failed = fails(p);
+        p->answer = p->is_failed ? 0 : model_answer(&p->table, &request);
+        p->answers_at = time_of(c) + p->always_slow + (rng_below(&chance, 4) == 0 ? p->slowness : 0);
     }
     if (!asking->is_asked || time_of(c) < asking->answers_at) {
         return false;
     }
     asking->is_asked = false;
-    GIVES(c, hearsay_set_answer(AT(asking), asking->set, asking->table.rows, asking->answer, !fails(asking)), HEARSAY_OK);
+    GIVES(c, hearsay_set_answer(AT(asking), asking->set, asking->table.rows, asking->answer, !asking->is_failed), HEARSAY_OK);
     host_drain(host_of(c, asking->node));
     return true;
 }
@@ -216,7 +264,11 @@ static void live_through_trouble(struct story *c)
     for (unsigned step = 0; step < 1200; step++) {
         struct program *p = &programs[rng_below(&chance, program_count)];
         uint64_t what = rng_below(&chance, 300), key = rng_below(&chance, truth.keys);
-        p->slowness = ms(20);
+        p->slowness = p == programs && step % 400 > 200 ? seconds(3) : ms(20); /* so that syncs overlap */
+        programs[1].bad_type = (enum hearsay_set_request_type)(step / 400);
+        programs[1].bad_step = 97;
+        programs[1].bad_count = step % 400 < 150 ? 20 : 0;
+        programs[2].fails_all = step % 300 > 250 && step < 1000;
         if (p->set == 0 && what < 60) {
             host_of(c, p->node)->wall_ahead_ms += rng_below(&chance, 8000);
             revive(p);
@@ -233,6 +285,7 @@ static void live_through_trouble(struct story *c)
     }
     mend(c);
     lose(c, 0);
+    programs[0].slowness = ms(20);
     for (struct program *p = programs; p < programs + program_count; p++) {
         if (p->set == 0) {
             revive(p);
@@ -327,6 +380,9 @@ STORY(a_slow_program_is_waited_for_and_a_stuck_one_holds_nobody_up)
         write_row(&programs[0], key, false);
         live(c, seconds(30));
     }
+    for (unsigned i = 0; i < 10 && stats(&programs[2]).comparisons == 0; i++) { /* chance may make every answer slow */
+        live(c, seconds(40));
+    }
     expect(c, stats(&programs[2]).comparisons > 0 && counters_of(c, n3)->drop_stream_timeout == 0, "no comparison runs out of time");
     programs[2].slowness = seconds(9999);
     for (size_t key = 5; key < 15; key++) {
@@ -337,6 +393,138 @@ STORY(a_slow_program_is_waited_for_and_a_stuck_one_holds_nobody_up)
     expect(c, model_differences(&programs[1].table, &truth, MODEL_EVERYWHERE) == 0, "the others go on");
     programs[2].slowness = programs[2].answers_at = 0;
     expect_equal_within(c, seconds(10));
+}
+
+static void expect_arrival(struct story *c, const struct program *p, size_t key, span time)
+{
+    for (span end = time_of(c) + time; p->table.versions[key] != truth.versions[key]; live(c, ms(50))) {
+        expect(c, time_of(c) < end, "key %zu reaches program %u in time", key, (unsigned)(p - programs) + 1);
+    }
+}
+
+/* Is this in the list of problems of one of these nodes? */
+static bool has_problem(nodes who, const char *text)
+{
+    for (unsigned i = 1; i <= PROGRAMS; i++) {
+        const struct hearsay_problem *problem = NULL;
+        while ((who & n(i)) != 0 && (problem = hearsay_problems_next(problems[i], problem)) != NULL) {
+            if (strstr(problem->text, text) != NULL) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+STORY(a_bad_row_holds_up_no_other_and_is_named)
+{
+    static const char *const verbs[] = {"list", "read", "merge"};
+    start(c, 3);
+    for (enum hearsay_set_request_type type = HEARSAY_SET_LIST; type <= HEARSAY_SET_MERGE; type++) {
+        struct program *ill = &programs[type == HEARSAY_SET_MERGE];
+        char text[128];
+        prepare(c, 3, 300, UINT64_MAX);
+        ill->bad_type = type;
+        ill->bad_first = 101;
+        ill->bad_step = 1;
+        ill->bad_count = 2;
+        for (struct program *p = programs; p < programs + program_count; p++) {
+            fill(p);
+            open_set(p);
+        }
+        live(c, seconds(3));
+        for (size_t key = 0; key < 200; key++) {
+            write_row(&programs[0], key, key == 0);
+        }
+        live(c, seconds(8));
+        expect(c, model_differences(&programs[1].table, &truth, MODEL_EVERYWHERE) == 2, "all but the bad rows arrive (%s)", verbs[type]);
+        uint64_t failed = stats(ill).requests_failed;
+        live(c, seconds(60));
+        expect(c, stats(ill).requests_failed - failed < 20, "a known bad row is seldom tried");
+        expect(c, programs[0].table.versions[0] != 0 && programs[2].table.versions[0] != 0, "nothing settles");
+        snprintf(text, sizeof text, "Member n%d cannot %s the row at position %" PRIu64 " of the set orders", ill == programs ? 1 : 2,
+                 verbs[type], truth.positions[102]);
+        expect(c, has_problem(ill->node, text), "its list of problems says: %s", text);
+        expect(c, type == HEARSAY_SET_LIST || has_problem(n3, text) || has_problem((n1 | n2) & except(ill->node), text),
+               "so does a peer's");
+        ill->bad_count = 0;
+        expect_equal_within(c, seconds(40));
+        for (struct program *p = programs; p < programs + program_count; p++) {
+            GIVES(c, hearsay_set_close(AT(p), p->set), HEARSAY_OK);
+        }
+    }
+}
+
+STORY(more_bad_rows_than_a_set_remembers_hold_up_no_other)
+{
+    prepare(c, 2, 1000, UINT64_MAX);
+    start_filled(c, 2);
+    for (size_t i = 0; i < 2; i++) {
+        programs[i].bad_type = i == 0 ? HEARSAY_SET_READ : HEARSAY_SET_MERGE;
+        programs[i].bad_first = i;
+        programs[i].bad_step = 10;
+        programs[i].bad_count = 100;
+    }
+    for (size_t key = 0; key < truth.keys; key++) {
+        write_row(&programs[0], key, false);
+    }
+    live(c, seconds(20));
+    expect(c, wrong_rows() == 200, "only the bad rows are missing, not %zu", wrong_rows());
+}
+
+STORY(a_storage_that_is_down_is_not_taken_for_empty)
+{
+    prepare(c, 2, 500, 1023);
+    programs[0].options.range.last = programs[1].options.range.last = 1023;
+    programs[1].fails_all = true;
+    start_filled(c, 2);
+    live(c, seconds(10));
+    expect(c, !stats(&programs[1]).is_ready && has_problem(n2, "cannot list"), "the set waits, and says why");
+    programs[1].fails_all = false;
+    expect_equal_within(c, 0);
+    expect(c, stats(&programs[1]).rows == truth.keys && stats(&programs[1]).rows_in == 0, "it finds all its rows");
+}
+
+STORY(a_slow_replica_delays_no_healthy_one_and_is_named)
+{
+    static const unsigned answers_ms[] = {100, 700, 15000};
+    prepare(c, 3, 5000, UINT64_MAX);
+    start_filled(c, 3);
+    for (size_t i = 0; i < 3; i++) {
+        programs[2].always_slow = ms(answers_ms[i]);
+        for (size_t key = 100; key < truth.keys; key += 7) { /* so that the slow one has much to do */
+            write_row(&programs[0], key, false);
+        }
+        for (size_t key = 0; key < 12; key++) {
+            write_row(&programs[key % 2], key, false);
+            expect_arrival(c, &programs[1 - key % 2], key, seconds(4));
+        }
+    }
+    expect(c, has_problem(n3, "Member n3 takes more than 5 s"), "it names itself");
+    expect(c, has_problem(n1, "Member n3 takes more") || has_problem(n2, "Member n3 takes more"), "a peer names it");
+    programs[2].always_slow = programs[2].answers_at = 0;
+    expect_equal_within(c, seconds(20));
+}
+
+STORY(a_slow_member_with_many_sets_leaves_room_for_others)
+{
+    prepare(c, 2, 100, UINT64_MAX);
+    start_filled(c, 3);
+    for (uint32_t i = 0, id; i < 2 * 40; i++) { /* n1 and n3 differ in 40 sets, and then answer no request for them */
+        struct host *host = host_of(c, i % 2 == 0 ? n1 : n3);
+        struct hearsay_set_options options = {"other", {i / 2, i / 2}, .expected_rows = 1};
+        struct hearsay_set_request request;
+        GIVES(c, hearsay_set_open(host->node, host_now(host), &options, &id), HEARSAY_OK);
+        expect(c, hearsay_set_next_request(host->node, &request), "the set lists its rows");
+        GIVES(c, hearsay_set_answer(host->node, host_now(host), id, &(struct hearsay_row){i / 2, .fingerprint = 1 + i % 2}, 1, true),
+              HEARSAY_OK);
+        host_drain(host);
+    }
+    live(c, seconds(5));
+    for (size_t key = 0; key < 5; key++) {
+        write_row(&programs[0], key, false);
+        expect_arrival(c, &programs[1], key, seconds(4));
+    }
 }
 
 STORY(an_empty_node_gets_each_row_once)

@@ -308,6 +308,28 @@ static void check_store_health(struct hearsay_problems *list, const struct hears
     check_store_peers(list, node, s.root_epoch);
 }
 
+/* ---- replicated sets: their events repeat while the cause lasts ---- */
+
+static const struct problem_rule rule_set_row_failed = {
+    .kind = {"set-row-failed", HEARSAY_WARNING, false, "Check that program's log and storage, then repair or rewrite the row."},
+    .for_us = 60 * PROBLEM_SECOND};
+static const struct problem_rule rule_set_slow = {
+    .kind = {"set-slow", HEARSAY_WARNING, false, "Check that member's disk and program. Tombstones stay until it has caught up."},
+    .for_us = 60 * PROBLEM_SECOND};
+
+static void report_failed_row(struct hearsay_problems *list, const struct hearsay_event *event)
+{
+    char about[HEARSAY_NAME_MAX + 1];
+    struct printer printer = print_begin(about, sizeof about);
+    const char *position = NUMBER_PIECE(event->change), *peer = event->member.name;
+    bool has_peer = peer != NULL && !bytes_equal(bytes_of_string(peer), bytes_of_string(event->from));
+    print_text(&printer, event->name);
+    print_text(&printer, "/");
+    print_text(&printer, position);
+    REPORT_PROBLEM(list, &rule_set_row_failed, about, "Member ", event->from, " cannot ", event->text, " the row at position ", position,
+                   " of the set ", event->name, has_peer ? " in a comparison with " : "", has_peer ? peer : "", ".");
+}
+
 /* ---- services ---- */
 
 static const struct problem_rule rule_service_down = {
@@ -368,6 +390,13 @@ void hearsay_problems_on_event(struct hearsay_problems *list, uint64_t now, cons
     case HEARSAY_FOREIGN_CLUSTER:
         REPORT_PROBLEM(list, &rule_foreign_cluster, name, name, " is a member of another cluster now, at ",
                        ADDRESS_PIECE(&event->other_address), "; it is ignored.");
+        break;
+    case HEARSAY_SET_ROW_FAILED:
+        report_failed_row(list, event);
+        break;
+    case HEARSAY_SET_SLOW:
+        REPORT_PROBLEM(list, &rule_set_slow, event->from, "Member ", event->from, " takes more than 5 s to answer for the set ",
+                       event->name, ".");
         break;
     case HEARSAY_ISOLATED:
         REPORT_PROBLEM(list, &rule_isolated, "", "This node is isolated: ", NUMBER_PIECE(event->answers), " of ",
