@@ -169,6 +169,28 @@ static void a_known_member_may_ask_for_its_own_address(void **state)
     assert_int_equal(elsewhere, 0);
 }
 
+static size_t size_of_ack(struct hearsay_node *node, uint32_t abilities)
+{
+    struct hearsay_address from = place(9);
+    struct hearsay_output output;
+    size_t size = 0;
+    receive(node, &from, &(struct message){.type = MESSAGE_PING, .ping = {.sequence = 1, .abilities = abilities}}, 1);
+    while (hearsay_next_output(node, &output)) {
+        size += output.type == HEARSAY_SEND_PACKET ? output.bytes.size : 0;
+    }
+    return size;
+}
+
+/* A rumour is sent only a few times, and doctor passes none on. */
+static void the_pings_of_doctor_use_up_no_rumours(void **state)
+{
+    size_t bare = size_of_ack(*state, HEARSAY_WIRE_VERSION | HEARSAY_ASKS_CLOCK);
+    for (int i = 0; i < 20; i++) {
+        assert_int_equal(size_of_ack(*state, HEARSAY_WIRE_VERSION | HEARSAY_ASKS_CLOCK), bare);
+    }
+    assert_true(size_of_ack(*state, HEARSAY_WIRE_VERSION) > bare); /* the node's own greeting is still there */
+}
+
 static void a_datagram_gets_eight_acks_at_most(void **state)
 {
     struct hearsay_node *node = *state;
@@ -432,6 +454,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_left_and_pings_is_told_so, setup, teardown),
         cmocka_unit_test_setup_teardown(who_is_shown_as_leaving_and_pings_is_told_so, setup, teardown),
         cmocka_unit_test_setup_teardown(a_query_is_acknowledged_to_members_only, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_pings_of_doctor_use_up_no_rumours, setup, teardown),
         cmocka_unit_test_setup_teardown(a_datagram_gets_eight_acks_at_most, setup, teardown),
         cmocka_unit_test(the_last_places_are_kept_for_members),
         cmocka_unit_test(a_key_of_any_kind_means_no_plaintext),

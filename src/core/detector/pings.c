@@ -150,7 +150,8 @@ void pings_on_ping(struct arrival *a, const struct message_ping *ping)
     if (a->is_accusing && detection_has_final_probe(a->turn->options)) {
         final_probe_answer(a->detector, a->turn, &to, part);
     } else {
-        packing_send(a->turn, &to, part, speaker == RECIPIENT_OURS);
+        bool is_inspector = ping->source_node.size == 0 && (ping->abilities & HEARSAY_ASKS_CLOCK) != 0; /* it would use up rumours */
+        packing_send(a->turn, &to, part, speaker == RECIPIENT_OURS && !is_inspector);
     }
     tell_the_gone(a, source);
 }
