@@ -1,17 +1,45 @@
 # SPDX-License-Identifier: MIT
 #
-# A hearsay cluster of three pods that find each other by DNS, encrypt with a key from a Secret, are ready when they have met somebody, and say
-# goodbye before they end.
-#
-# doc/kubernetes.md shows the steps: build and push the image, create the Secret "hearsay" with "key" and "token", apply this file.
-#
-# The headless service publishes addresses of pods that are not ready yet, or nobody would ever meet the first one. Its name is asked again at
-# every attempt to join. Names of pods are names of nodes: a pod that comes back has the same name and perhaps another address, so a dead
-# name may be taken at once (dead_reclaim_ms). It runs as the container file's user, who may read the Secret as its group. doc/kubernetes.md says what to look at when members disagree.
+# Three agents without a store, for those who do not use Helm. doc/kubernetes.md says which Secret and which label to create first.
+# generate.sh writes this file from the chart.
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: hearsay
+  labels:
+    app: hearsay
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: "hearsay"
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app: hearsay
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: hearsay
+  labels:
+    app: hearsay
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: "hearsay"
+data:
+  hearsay.json: |
+    {}
+---
+# The agents find each other here. It lists pods that are not ready, or nobody would meet the first one.
 apiVersion: v1
 kind: Service
 metadata:
   name: hearsay
+  labels:
+    app: hearsay
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: "hearsay"
+    app.kubernetes.io/component: gossip
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -28,10 +56,31 @@ spec:
       port: 7380
       protocol: TCP
 ---
+# Clients use this one. It leads to ready pods only.
+apiVersion: v1
+kind: Service
+metadata:
+  name: hearsay-client
+  labels:
+    app: hearsay
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: "hearsay"
+spec:
+  selector:
+    app: hearsay
+  ports:
+    - name: http
+      port: 7380
+      protocol: TCP
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: hearsay
+  labels:
+    app: hearsay
+    app.kubernetes.io/name: hearsay
+    app.kubernetes.io/instance: "hearsay"
 spec:
   serviceName: hearsay
   replicas: 3
@@ -43,16 +92,39 @@ spec:
     metadata:
       labels:
         app: hearsay
+        app.kubernetes.io/name: hearsay
+        app.kubernetes.io/instance: "hearsay"
+      annotations:
+        checksum/config: "44136fa355b3678a"
     spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
       terminationGracePeriodSeconds: 30
       securityContext:
+        fsGroup: 65534
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 65534
         runAsNonRoot: true
         runAsUser: 65534
-        runAsGroup: 65534
-        fsGroup: 65534
+        seccompProfile:
+          type: RuntimeDefault
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app: hearsay
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app: hearsay
       containers:
         - name: hearsay
-          image: registry.example/hearsay
+          image: registry.example/hearsay:0.3.0
+          imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -60,16 +132,18 @@ spec:
               drop: [ALL]
           args:
             - agent
-            - --node=$(POD_NAME)
+            - --node=$(NAME)
             - --advertise=$(POD_IP)
             - --retry-join=hearsay
             - --retry-interval=5s
-            - --set=dead_reclaim_ms=1000
-            - --http-addr=[::]:7380 # IPv6 and IPv4: the probes come to the address of the pod, kubectl port-forward to its localhost
-            - --http-token=@/run/secrets/hearsay/token
+            - --leave-on-term
+            - --config-dir=/etc/hearsay
+            - --auto-reload
             - --encrypt=@/run/secrets/hearsay/key
+            - --http-addr=[::]:7380 # IPv6 and IPv4: probes come to the pod's address, kubectl port-forward to its localhost
+            - --http-token=@/run/secrets/hearsay/token
           env:
-            - name: POD_NAME
+            - name: NAME
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
@@ -87,17 +161,20 @@ spec:
             - name: http
               containerPort: 7380
               protocol: TCP
-          lifecycle:
-            preStop:
-              exec:
-                command: [/usr/bin/hearsay, leave]
+          resources:
+            requests:
+              cpu: 20m
+              memory: 32Mi
           readinessProbe:
-            periodSeconds: 5
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 5
             httpGet:
               path: /readyz
               port: http
           livenessProbe:
             periodSeconds: 10
+            timeoutSeconds: 5
             failureThreshold: 6
             httpGet:
               path: /healthz
@@ -106,8 +183,19 @@ spec:
             - name: secrets
               mountPath: /run/secrets/hearsay
               readOnly: true
+            - name: config
+              mountPath: /etc/hearsay
+              readOnly: true
       volumes:
         - name: secrets
           secret:
             secretName: hearsay
             defaultMode: 288 # 0440
+        - name: config
+          projected:
+            sources:
+              - configMap:
+                  name: hearsay
+              - configMap:
+                  name: hearsay-label
+                  optional: true # clusters of earlier releases have no label

@@ -3,7 +3,7 @@
 # A search over many seeds, split among pods: shard I of 8 runs every eighth seed. Each pod leaves its results, a line per seed, on a volume
 # that all of them share; merge.yaml then reads them together.
 #
-#   podman build -t registry.example/hearsay -f packaging/Containerfile . && podman push registry.example/hearsay
+#   podman build -t registry.example/hearsay:0.3.0 -f packaging/Containerfile . && podman push registry.example/hearsay:0.3.0
 #   kubectl apply -f packaging/kubernetes/search.yaml
 #   kubectl wait --for=condition=complete --timeout=6h job/hearsay-search
 #   kubectl apply -f packaging/kubernetes/merge.yaml
@@ -47,11 +47,19 @@ spec:
     spec:
       restartPolicy: Never
       securityContext: # of the container file's user, who must be able to write on the volume
+        runAsNonRoot: true
         runAsUser: 65534
         fsGroup: 65534
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: search
-          image: registry.example/hearsay
+          image: registry.example/hearsay:0.3.0
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
           command: [/bin/sh, -c]
           args:
             - >-

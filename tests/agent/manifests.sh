@@ -17,13 +17,18 @@ command -v curl >/dev/null || { echo "skipped: curl is not installed"; exit 77; 
 value() {
     sed -n "s/^[- ]*$1: *//p" "$manifest" | sort -u
 }
+version=$("$HEARSAY" version | grep -oE '[0-9]+\.[0-9]+\.[0-9]+' | head -n 1)
+[ "$(sed -n 's/^appVersion: //p' "$packaging/kubernetes/chart/Chart.yaml")" = "$version" ] || fail "the chart is not for version $version"
+grep -hE '(registry\.example|REGISTRY)/hearsay[^"]' "$packaging"/kubernetes/*.yaml "$packaging/../doc/kubernetes.md" | grep -v "hearsay:$version" &&
+    fail "an image lacks the tag $version"
 [ "$(value app)" = hearsay ] || fail "the selectors and the pods' label differ: $(value app)"
 [ "$(value serviceName)" = hearsay ] || fail "the StatefulSet names another service"
 [ "$(value publishNotReadyAddresses)" = true ] && [ "$(value clusterIP)" = None ] || fail "the service is not headless for all pods"
 grep -c "$(printf '\t')" "$manifest" | grep -qx 0 || fail "tabs in YAML"
 
 # its arguments, in a pod of ours
-mkdir "$work/secrets"
+mkdir "$work/secrets" "$work/etc"
+echo '{"label": "ours"}' >"$work/etc/label.json"
 user=$(value runAsUser)
 [ "$(value fsGroup)" = "$user" ] && [ "$(value runAsNonRoot)" = true ] && [ "$user" -gt 0 ] || fail "users: $user, $(value fsGroup)"
 for secret in key token; do # as the kubelet leaves them: root's, and for the group of the pod
@@ -32,9 +37,8 @@ for secret in key token; do # as the kubelet leaves them: root's, and for the gr
     chmod "$(printf %o "$(value defaultMode | cut -d ' ' -f 1)")" "$work/secrets/$secret"
     grep -q -- "$secret=%s" "$packaging/../doc/kubernetes.md" || fail "the secret's $secret is not explained"
 done
-mount=$(value mountPath)
 sed -n '/^ *args:/,/^ *env:/s/^ *- //p' "$manifest" | tail -n +2 |
-    sed "s/ *#.*//; s,\$(POD_NAME),pod-0,; s,\$(POD_IP),$pods.1,; s,$mount,$work/secrets,; s,--retry-join=hearsay,--retry-join=$pods.2:17946," >"$work/arguments"
+    sed "s/ *#.*//; s,\$(NAME),pod-0,; s,\$(POD_IP),$pods.1,; s,/run/secrets/hearsay,$work/secrets,; s,/etc/hearsay,$work/etc,; s,--retry-join=hearsay,--retry-join=$pods.2:17946," >"$work/arguments"
 [ "$(wc -l <"$work/arguments")" -ge 8 ] || fail "arguments: $(cat "$work/arguments")"
 grep -q '\$(\|/run/' "$work/arguments" && fail "not replaced: $(cat "$work/arguments")"
 chmod 711 "$work"
@@ -42,6 +46,7 @@ as="setpriv --reuid=$user --regid=$user --clear-groups --no-new-privs --bounding
 $as "$HEARSAY" version >/dev/null 2>&1 || as= # this folder may not be for everybody
 # shellcheck disable=SC2046 # a list
 $as "$HEARSAY" agent $(cat "$work/arguments") >"$work/pod-0.log" 2>&1 &
+first=$!
 
 probe() { # PATH CODE
     [ "$(curl -s -o /dev/null -w '%{http_code}' "http://$pods.1:$port$1")" = "$2" ]
@@ -52,19 +57,14 @@ within 'alive' probe /healthz 200
 curl -sfg -o /dev/null "http://[fd00:42::1]:$port/healthz" || fail 'the probes of an IPv6 pod are refused'
 curl -s -o /dev/null "http://localhost:$port/ui/" || fail 'kubectl port-forward could not reach it'
 probe /readyz 200 && fail 'ready before it has met anybody'
-start pod-1 2 --bind "$pods.2:17946" --encrypt "@$work/secrets/key"
+start pod-1 2 --bind "$pods.2:17946" --label ours --encrypt "@$work/secrets/key"
 within 'ready when it has met somebody' probe /readyz 200
 
 # the gossip port by TCP and UDP, and the goodbye before the end
 [ "$(sed -n '/^ *- name: gossip/,/protocol/s/^ *containerPort: *//p' "$manifest" | sort -u)" = 7946 ] || fail "gossip ports"
-"$HEARSAY" inspect --encrypt "@$work/secrets/key" "$pods.1:7946" >"$work/out" 2>&1 || fail "the gossip port: $(cat "$work/out")"
+"$HEARSAY" inspect --label ours --encrypt "@$work/secrets/key" "$pods.1:7946" >"$work/out" 2>&1 || fail "the gossip port: $(cat "$work/out")"
 grep -q '5 of 5 answered\|of 5 answered, round' "$work/out" || fail "UDP: $(cat "$work/out")"
-command=$(sed -n 's/^ *command: *\[\(.*\)\]/\1/p' "$manifest" | tr -d ',')
-# shellcheck disable=SC2086 # a list
-set -- $command
-[ "$1" = "$(sed -n 's/^ENTRYPOINT \["\(.*\)"\]/\1/p' "$packaging/Containerfile")" ] || fail "preStop calls $1, which is not in the container"
-shift
-"$HEARSAY" "$@" || fail "preStop: $*"
+kill -TERM "$first" # as the kubelet ends a pod
 sees_left() {
     "$HEARSAY" members -rpc-addr="$net.2:7373" | grep -Eq '^pod-0 .* left'
 }

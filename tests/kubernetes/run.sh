@@ -1,0 +1,267 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# Follows doc/kubernetes.md under a real kubelet: run.sh BUILD [PART...]. The chart is installed first, and all parts run by default.
+# Parts: roll scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade
+set -eu
+if [ "$1" != --on-node ]; then
+    build=$(realpath "$1")
+    shift
+    cd "$(dirname "$0")/../.."
+    exec tests/kubernetes/cluster.sh tests/kubernetes/run.sh --on-node "$build" "$@"
+fi
+build=$2
+shift 2
+# shellcheck source=tests/kubernetes/lib.sh
+. tests/kubernetes/lib.sh
+chart=packaging/kubernetes/chart
+members=3
+
+library() {
+    ldconfig -p | awk -v name="$1" '$1 == name { print $NF; exit }'
+}
+
+hearsay_image() { # TAG
+    module=src/agent/http/hearsay-http.so
+    image "hearsay:$1" '"/usr/bin/hearsay"' "$build/hearsay=/usr/bin/hearsay" "$build/$module=/usr/bin/$module" \
+        "$(library libsqlite3.so.0)" "$(library libm.so.6)" /usr/bin/sh /usr/bin/mv
+}
+
+has_value() { # POD
+    says '^kept$' at "$1" kv get motd
+}
+
+part_install() {
+    packaging/kubernetes/generate.sh | diff - packaging/kubernetes/cluster.yaml >$work/out || fail 'run generate.sh >cluster.yaml'
+    must helm lint --strict $chart --set kind=DaemonSet,networkPolicy.enabled=true,serviceMonitor.enabled=true
+    says 'kind.*one of' helm template $chart --set kind=Deployment || fail 'the chart takes any kind'
+    hearsay_image "$(sed -n 's/^appVersion: //p' $chart/Chart.yaml)"
+    volumes ReadWriteOnce 5
+    must page namespace
+    must page install
+    is_quiet 3
+    must at hearsay-0 kv put motd kept
+}
+
+part_roll() {
+    must page roll
+    is_quiet $members
+    has_value hearsay-0 || fail 'the rollout lost the store'
+    must page diagnose
+    tar -tzf $work/hearsay-debug.tar.gz | grep -q hearsay-2/log.txt || fail 'the archive lacks a member'
+    ! said 'accused by hearsay-2' || fail 'a pod accuses itself'
+    says 'Wrote .* /dev/shm/' at hearsay-0 debug || fail 'debug finds no place on a read-only root'
+}
+
+has_ready_endpoints() {
+    must kubectl get endpointslices -l kubernetes.io/service-name=hearsay-client -o 'jsonpath={..conditions.ready}'
+    [ "$(grep -o true $work/out | wc -l)" -eq $members ]
+}
+
+part_scale() {
+    for members in 1 5; do
+        export REPLICAS=$members
+        must page scale
+        within "$members pods are left" has_pods hearsay $members
+        is_quiet $members 'problem alone'
+        within 'the Service for clients leads to all pods' has_ready_endpoints
+        has_value hearsay-$((members - 1)) || fail 'scaling lost the store'
+    done
+}
+
+has_only_the_secrets_key() {
+    try page keys && [ "$(grep -E '\[[0-9]+/[0-9]+\]' $work/out)" = "$(secret key)  [$members/$members]" ]
+}
+
+part_rotate() {
+    must page rotate
+    within 'all use the new key' has_only_the_secrets_key
+    is_quiet $members
+    # A pod that starts at once may have the new key before the others.
+    must page rotate
+    must page roll
+    within 'all use the new key after a rollout' has_only_the_secrets_key
+    must at hearsay-0 doctor
+    no_alarms 'problem wrong-key'
+    has_value hearsay-0 || fail 'the rotation lost the store'
+    must page roll # forgets wrong-key, which lasts 100 s
+    is_quiet $members
+}
+
+# What the page advises when a stranger has the key. It is also a cold start with full volumes.
+part_cold() {
+    export REPLICAS=0
+    must page scale
+    within 'all pods end' has_pods hearsay 0
+    must page rotate
+    REPLICAS=$members
+    must page scale
+    is_quiet $members 'problem alone'
+    has_only_the_secrets_key || fail 'an old key is back'
+    has_value hearsay-0 || fail 'the volumes lost the store'
+}
+
+takes_token() { # TOKEN
+    try curl -sf --oauth2-bearer "$1" "http://$(address hearsay-0):7380/v1/members"
+}
+
+configure() { # JSON, with its quotes escaped
+    must kubectl patch configmap hearsay --patch "{\"data\": {\"hearsay.json\": \"$1\"}}"
+}
+
+has_all_tags() {
+    try at hearsay-0 members --status alive --tag "role=$1" && [ "$(wc -l <$work/out)" -eq $members ]
+}
+
+part_settings() {
+    old=$(secret token)
+    must page settings
+    within 'the tag is applied' has_all_tags cache
+    within 'the token is applied' takes_token "$(secret token)"
+    ! takes_token "$old" || fail 'the old token still works'
+    try page reload || true
+    said '^Configuration reloaded' || fail 'cannot reload'
+    is_quiet $members
+    configure '{\"dns_ttl\": \"7s\"}'
+    within 'what needs a restart is reported' says 'old values of dns_ttl' at hearsay-0 status
+    configure '{\"tags\": {\"role\": \"db\"}}'
+    within 'the change is taken back' has_all_tags db
+    configure '{}'
+    within 'the tag is gone' eval '! says role= at hearsay-0 members --status alive'
+    no_alarms 'problem restart-needed'
+}
+
+# There is no registry, so the container must restart from the node's image.
+part_crash() {
+    container=$(kubectl get pod hearsay-1 -o 'jsonpath={.status.containerStatuses[0].containerID}')
+    must ctr --namespace k8s.io tasks kill --signal KILL "${container##*/}"
+    must kubectl wait --timeout 3m --for 'jsonpath={.status.containerStatuses[0].restartCount}=1' pod/hearsay-1
+    within 'it is back' says "^$members of .* they agree" at hearsay-1 doctor
+    no_alarms 'problem member-failed'
+}
+
+part_sidecar() {
+    must page sidecar
+    within 'the sidecars join' says "^$((members + 2)) of .* they agree" at hearsay-0 doctor
+    keep_logs
+    must kubectl rollout restart deployment/web
+    must kubectl rollout status --timeout 3m deployment/web
+    within 'the old pods end' has_pods web 2
+    is_quiet $((members + 2))
+    must kubectl delete deployment web
+    within 'the pods end' has_pods web 0
+    is_quiet $members
+    must at hearsay-0 members --status left --tag role=web
+    [ "$(wc -l <$work/out)" -eq 4 ] || fail 'not all sidecars have left'
+}
+
+part_cut() {
+    cut_off hearsay-2
+    within 'doctor sees the cut' says 'hearsay-2 is cut off' at hearsay-0 doctor
+    said "hearsay-2 is at $(address hearsay-2):7946, hearsay-2.hearsay.gossip.svc.cluster.local" || fail 'no address and DNS name'
+    ! said 'start it again' || fail 'a restart does not repair the network'
+    says 'hearsay-2, on this host, is probably cut off' at hearsay-2 doctor || fail 'doctor does not see the cut from inside'
+    mend
+    within 'the cut heals' says "^$members of .* they agree" at hearsay-2 doctor
+    no_alarms 'problem (member-failed|member-unstable|isolated|packet-loss|store-incomplete)'
+}
+
+# A DaemonSet with the same key.
+part_second() {
+    must helm install second $chart --set kind=DaemonSet,existingSecret=hearsay,networkPolicy.enabled=true
+    must kubectl rollout status --timeout 3m daemonset/second-hearsay
+    says '^1 of 1 .* they agree' at daemonset/second-hearsay doctor || fail 'the DaemonSet is not well'
+    try at daemonset/second-hearsay status || said cpu-starved || fail 'a cluster of one is no failure'
+    no_alarms 'problem alone'
+    ! try at daemonset/second-hearsay join hearsay || fail 'two installations have merged'
+    must helm uninstall second
+    must page roll # forgets wrong-label
+    is_quiet $members 'problem wrong-label'
+}
+
+has_forgotten() {
+    says ' 2 members$' "$build/hearsay" inspect "$(address alertmanager-0):9094" &&
+        says ' 1 member$' "$build/hearsay" inspect "$(address alertmanager-2):9094"
+}
+
+doctor_on_node() {
+    "$build/hearsay" doctor alertmanager-operated.gossip.svc.cluster.local:9094
+}
+
+part_alertmanager() {
+    echo '{route: {receiver: none}, receivers: [{name: none}]}' >$work/alertmanager.yml
+    image alertmanager:1 '"/usr/bin/prometheus-alertmanager"' /usr/bin/prometheus-alertmanager /usr/share/prometheus/alertmanager/*.tmpl \
+        $work/alertmanager.yml=/etc/alertmanager.yml
+    must kubectl apply -f tests/kubernetes/alertmanager.yaml
+    must kubectl rollout status --timeout 3m statefulset/alertmanager
+    within 'the Alertmanagers meet' says '^3 of 3 .* they agree' doctor_on_node
+    must page doctor
+    must page inspect
+    cut_off alertmanager-2 alertmanager-0 alertmanager-1
+    within 'they forget each other' has_forgotten
+    within 'doctor sees the cut' says 'split brain, 2 views: \{alertmanager-[01], alertmanager-[01]\} \{alertmanager-2\}' page doctor
+    said "alertmanager-2 is at $(address alertmanager-2):9094, alertmanager-2.alertmanager-operated.gossip.svc.cluster.local, with the ID " ||
+        fail 'no address and DNS name'
+    { said ': 1 finding' && said 'next: .*repair the network'; } || fail 'wrong advice'
+    mend
+    within 'the cut heals' says '^3 of 3 .* they agree' doctor_on_node
+    must kubectl delete -f tests/kubernetes/alertmanager.yaml
+}
+
+part_jobs() {
+    volumes ReadWriteMany 1
+    sed 's/1\.\.10000/1..2 --nodes 4..6 --duration 60/; s/: 8$/: 2/; s|))/8 |))/2 |; s/cpu: "1"/cpu: 10m/' packaging/kubernetes/search.yaml >$work/search.yaml
+    for job in $work/search.yaml packaging/kubernetes/merge.yaml; do
+        must kubectl apply -f "$job"
+        must kubectl wait --timeout 3m --for condition=complete jobs --all
+    done
+    says '^2 seeds, 0 failed' kubectl logs job/hearsay-merge || fail 'the search has no result'
+}
+
+install_released() {
+    sed 's|registry.example/hearsay|&\n          imagePullPolicy: Never|' tests/kubernetes/released.yaml >$work/released.yaml
+    must kubectl create secret generic hearsay --from-literal "key=$("$build/hearsay" keygen)" --from-literal token=token
+    must kubectl apply -f $work/released.yaml
+    must kubectl rollout status --timeout 3m statefulset/hearsay
+}
+
+in_namespace() {
+    must kubectl create namespace "$1"
+    must kubectl config set-context --current --namespace "$1"
+}
+
+# released.yaml is the cluster.yaml of the releases before the chart. It runs today's program here.
+part_upgrade() {
+    hearsay_image latest
+    for way in apply adopt; do
+        in_namespace $way
+        install_released
+        key=$(secret key)
+        must page $way
+        must kubectl get pods -l app.kubernetes.io/name=hearsay -o name
+        [ "$(wc -l <$work/out)" -eq 3 ] && [ "$(secret key)" = "$key" ] || fail "$way: old pods, or another key"
+        is_quiet 3
+        [ $way = apply ] || { export REPLICAS=2 && must page scale && must page roll && is_quiet 2; }
+        must kubectl delete statefulset hearsay
+    done
+    in_namespace plain
+    must kubectl label namespace plain pod-security.kubernetes.io/enforce=restricted
+    must page secret
+    must page apply
+    is_quiet 3
+    says 'another label' at hearsay-0 doctor --encrypt @/run/secrets/hearsay/key hearsay || fail 'the cluster has no label'
+    must kubectl delete statefulset hearsay
+    must kubectl config set-context --current --namespace gossip
+    within 'the pods end' eval '! says . kubectl get pods --namespace plain -o name'
+    no_alarms 'problem wrong-label'
+}
+
+[ $# -gt 0 ] || set -- roll settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade
+for part; do
+    command -v "part_$part" >/dev/null || { echo "kubernetes: there is no part '$part'" && exit 2; }
+done
+for part in install "$@"; do
+    begun=$(date +%s)
+    "part_$part"
+    echo "kubernetes: $part passed in $(($(date +%s) - begun)) s"
+done
