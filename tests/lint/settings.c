@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * Prints the tables of doc/configuration.md from the program's own: the agent's settings, and the numbers of the protocol.
+ * Prints the tables of doc/configuration.md from the program's own: `settings keys PATTERN...` prints the agent's settings whose keys
+ * (or else flags) match, and `settings numbers PATTERN...` the tuning options of the protocol.
  */
 #include "agent/config/config.h"
 
+#include <fnmatch.h>
 #include <hearsay/options.h>
 #include <unistd.h>
 
@@ -49,14 +51,14 @@ static void print_time(int64_t ms)
     }
 }
 
-static uint32_t number_named(const char *name)
+static const struct hearsay_number *find_number(const char *name)
 {
     for (size_t i = 0; i < hearsay_number_count(); i++) {
         if (strcmp(hearsay_number_at(i)->name, name) == 0) {
-            return hearsay_number_at(i)->lan_default;
+            return hearsay_number_at(i);
         }
     }
-    return 0;
+    abort();
 }
 
 static void print_text(const char *text, const char *host)
@@ -83,19 +85,19 @@ static void print_default(const struct config *config, const struct config_field
         break;
     case CONFIG_SPAN:
         /* Only items_max_age stays unset: its default is that of the number. */
-        print_time(*(const int64_t *)place >= 0 ? *(const int64_t *)place : number_named("items_max_age_s") * INT64_C(1000));
+        print_time(*(const int64_t *)place >= 0 ? *(const int64_t *)place : find_number("items_max_age_s")->lan_default * INT64_C(1000));
         break;
     case CONFIG_NUMBER:
-        printf("%u", number_named(field->number));
+        printf("%u", find_number(field->number)->lan_default);
         break;
     case CONFIG_NUMBER_SPAN:
-        print_time(number_named(field->number));
+        print_time(find_number(field->number)->lan_default);
         break;
     case CONFIG_NUMBER_ON:
-        printf("%s", number_named(field->number) != 0 ? "on" : "off");
+        printf("%s", find_number(field->number)->lan_default != 0 ? "on" : "off");
         break;
     case CONFIG_NUMBER_OFF:
-        printf("%s", number_named(field->number) != 0 ? "off" : "on");
+        printf("%s", find_number(field->number)->lan_default != 0 ? "off" : "on");
         break;
     default:
         break;
@@ -111,45 +113,72 @@ static void print_help(const char *help)
     }
 }
 
-static void print_settings(void)
+/* The allowed values, if the help lists them, and otherwise the type. */
+static void print_values(const struct config_field *field)
+{
+    if (field->argument != NULL && (strchr(field->argument, '|') != NULL || strstr(field->argument, "..") != NULL)) {
+        printf("`");
+        print_help(field->argument);
+        printf("`");
+    } else if (field->kind == CONFIG_NUMBER) {
+        printf("%u to %u", find_number(field->number)->least, find_number(field->number)->most);
+    } else {
+        printf("%s", type_of(field));
+    }
+}
+
+static void print_setting(const struct config *config, const struct config_field *field, const char *host)
+{
+    field->key == NULL ? (void)printf("| ") : (void)printf("| `%s` ", field->key);
+    field->flag == NULL ? (void)printf("| | ") : (void)printf("| `--%s` | ", field->flag);
+    print_values(field);
+    printf(" | ");
+    print_default(config, field, host);
+    printf(" | %s | ", field->is_live ? "yes" : "");
+    print_help(field->help == NULL ? "" : field->help);
+    if (field->number != NULL) {
+        printf(" (sets `%s`)", field->number);
+    }
+    printf(" |\n");
+}
+
+static void print_settings(char **patterns)
 {
     struct config config;
     char host[256] = "";
     config_init(&config);
     config_default(&config);
     (void)gethostname(host, sizeof host - 1);
-    printf("| key | flag | type | default | reload | meaning |\n|---|---|---|---|---|---|\n");
-    for (size_t i = 0; i < config_field_count; i++) {
-        const struct config_field *field = &config_fields[i];
-        if (field->kind == CONFIG_HELP) {
-            continue;
+    printf("| key | flag | values | default | reload | meaning |\n|---|---|---|---|---|---|\n");
+    for (; *patterns != NULL; patterns++) {
+        for (size_t i = 0; i < config_field_count; i++) {
+            const struct config_field *field = &config_fields[i];
+            if (field->kind != CONFIG_HELP && fnmatch(*patterns, field->key != NULL ? field->key : field->flag, 0) == 0) {
+                print_setting(&config, field, host);
+            }
         }
-        field->key == NULL ? (void)printf("| ") : (void)printf("| `%s` ", field->key);
-        field->flag == NULL ? (void)printf("| ") : (void)printf("| `--%s` ", field->flag);
-        printf("| %s | ", type_of(field));
-        print_default(&config, field, host);
-        printf(" | %s | ", field->is_live ? "yes" : "");
-        print_help(field->help == NULL ? "" : field->help);
-        printf(" |\n");
     }
     config_deinit(&config);
 }
 
-static void print_numbers(void)
+static void print_numbers(char **patterns)
 {
-    printf("| number | default | range | unit | meaning |\n|---|---|---|---|---|\n");
-    for (size_t i = 0; i < hearsay_number_count(); i++) {
-        const struct hearsay_number *n = hearsay_number_at(i);
-        printf("| `%s` | %u | %u to %u | %s | %s |\n", n->name, n->lan_default, n->least, n->most, n->unit, n->sentence);
+    printf("| tuning option | default | range | unit | meaning |\n|---|---|---|---|---|\n");
+    for (; *patterns != NULL; patterns++) {
+        for (size_t i = 0; i < hearsay_number_count(); i++) {
+            const struct hearsay_number *n = hearsay_number_at(i);
+            if (fnmatch(*patterns, n->name, 0) == 0) {
+                printf("| `%s` | %u | %u to %u | %s | %s |\n", n->name, n->lan_default, n->least, n->most, n->unit, n->sentence);
+            }
+        }
     }
 }
 
 int main(int argc, char **argv)
 {
-    if (argc == 2 && strcmp(argv[1], "numbers") == 0) {
-        print_numbers();
-    } else {
-        print_settings();
+    if (argc < 2) {
+        return 2;
     }
+    (strcmp(argv[1], "numbers") == 0 ? print_numbers : print_settings)(argv + 2);
     return 0;
 }
