@@ -1,0 +1,104 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# doc/api.md is what the public headers say, and each function there has a comment: api.sh ROOT [--write]. --write makes the page anew.
+# A comment describes the declarations below it, up to the next comment or empty line.
+set -eu
+cd "$1"
+work=$(mktemp)
+trap 'rm -f "$work"' EXIT
+
+# The order of the page. A header that is missing here comes last.
+headers=$({
+    printf '%s.h\n' hearsay_uv hearsay options store services items_uv items sets_uv sets compare problems network inspect bindings
+    find include/hearsay -name '*.h' ! -name compat.h ! -name types.h | sed 's|.*/||' | sort
+} | awk '!seen[$0]++')
+
+# shellcheck disable=SC2086 # a list of files
+(cd include/hearsay && awk '
+    function escape(text) {
+        gsub(/[*<]/, "\\\\&", text)
+        gsub(/ _/, " \\_", text)
+        return text
+    }
+    # An indented line of a comment is code or a table, which Markdown shows as it is.
+    function add_comment(line) {
+        sub(/^(\/\*| \*) ?/, "", line)
+        sub(/ *\*?\/$/, "", line)
+        if (line !~ /^SPDX/ && (comment != "" || line != "")) comment = comment (line ~ /^    / ? line : escape(line)) "\n"
+    }
+    function put(text) {
+        sub(/\n+$/, "", text)
+        body = body "\n" text "\n"
+    }
+    function end_group() {
+        if (count > 0) {
+            if (comment == "") print FILENAME ": no comment describes " names >"/dev/stderr"
+            is_bad = is_bad || comment == ""
+            if (section != "") put("### " section)
+            put("#### " (count > 3 ? first " and " count - 1 " more" : names))
+            put("```c\n" code "```")
+            put(comment)
+            section = ""
+        } else if (code == "" && comment != "") {
+            put(comment)
+        }
+        comment = code = names = ""
+        count = 0
+    }
+    function add_code(line, name) {
+        if (line ~ /HEARSAY_(API|INLINE) / && match(line, /hearsay_[a-z0-9_]*\(/)) {
+            name = substr(line, RSTART, RLENGTH - 1)
+            names = count++ == 0 ? first = name : names ", " name
+            functions[FILENAME]++
+            cut = length(line)
+            gsub(/HEARSAY_(API|INLINE|MUST_CHECK) /, "", line)
+            cut -= length(line)
+        } else if (count > 0 && match(line, /^ +/) && RLENGTH > cut + 4) {
+            line = substr(line, cut + 1)
+        }
+        code = code line "\n"
+    }
+    FNR == 1 {
+        end_group()
+        files[++file_count] = FILENAME
+        put("## " FILENAME)
+        put("`#include <hearsay/" FILENAME ">` ([types and constants](../include/hearsay/" FILENAME "))")
+        section = ""
+    }
+    /^\/\* -- *-/ {
+        end_group()
+        section = $0
+        gsub(/^\/\* -* | -[- ]*(\*\/)?$|---*/, "", section)
+        section = toupper(substr(section, 1, 1)) substr(section, 2)
+        if (is_in_comment = $0 !~ /\*\/$/) {
+            put("### " section)
+            section = ""
+        }
+        next
+    }
+    /^\/\*/ && !is_in_comment { end_group(); is_in_comment = 1 }
+    is_in_comment { is_in_comment = $0 !~ /\*\/$/; add_comment($0); next }
+    /^$|^#ifndef HEARSAY_/ { end_group(); next }
+    { add_code($0) }
+    END {
+        end_group()
+        print "# C API reference\n\n<!-- Made from include/hearsay/ by: sh tests/lint/api.sh . --write -->"
+        print "This page has every public function. [The library](library.md) explains how they work together."
+        print "[types.h](../include/hearsay/types.h) has the events, errors and counters.\n\n| header | functions |\n|---|---|"
+        for (i = 1; i <= file_count; i++) {
+            anchor = files[i]
+            sub(/\./, "", anchor)
+            print "| [" files[i] "](#" anchor ") | " functions[files[i]] " |"
+        }
+        printf "%s", body
+        exit is_bad
+    }' $headers) >"$work" || status=$?
+
+if [ "${2:-}" = --write ]; then
+    cat "$work" >doc/api.md
+elif ! diff doc/api.md "$work"; then
+    echo 'doc/api.md differs from the headers; run: sh tests/lint/api.sh . --write'
+    exit 1
+fi
+exit "${status:-0}"
