@@ -230,6 +230,39 @@ static void an_older_version_does_not_return_after_eviction(void **state)
     assert_int_equal(a->events[HEARSAY_ITEM] + a->events[HEARSAY_ITEM_FAILED], 0);
 }
 
+/* Makes the folder of a node whose clock was a day ahead when it sent an empty `app`. */
+static void plant_item_from_tomorrow(char folder)
+{
+    struct manifest m = {.name = "app", .sent_ms = ((uint64_t)time(NULL) + 86400) * 1000};
+    uint8_t encoded[64];
+    char command[300];
+    manifest_finish(&m, encoded);
+    snprintf(command, sizeof command, "mkdir -p %c/.hearsay && cd %c/.hearsay && id=%s && touch $id.data $id.accepted && cat >$id.manifest",
+             folder, folder, m.id);
+    FILE *shell = popen(command, "w");
+    assert_int_equal(fwrite(encoded, manifest_size(&m), 1, shell), 1);
+    assert_int_equal(pclose(shell), 0);
+}
+
+static void a_version_that_is_dated_ahead_wins_neither_now_nor_later(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start(w, 0);
+    send_file(a, "app", "small");
+    plant_item_from_tomorrow('b');
+    struct told *b = start(w, 1);
+    world_until(w, a->events[HEARSAY_ITEM_FAILED] == 1);
+    assert_non_null(strstr(failure, "dated more than 10 minutes ahead"));
+    tear_down(b);
+    tear_down(a);
+    HOLDS_IN_SHELL("cmp small a/app && ls a/.hearsay/*.refused >/dev/null");
+    a = start(w, 0);
+    send_file(a, "app", "large");
+    b = start(w, 1);
+    world_until(w, b->events[HEARSAY_ITEM] == 1);
+    HOLDS_IN_SHELL("cmp large a/app && cmp large b/app");
+}
+
 /* ---- a lying member ---- */
 
 static struct manifest lie;
@@ -295,6 +328,7 @@ int main(void)
         FOLDER_TEST(an_item_is_reported_until_it_is_installed),
         FOLDER_TEST(a_node_knows_and_repairs_its_files),
         FOLDER_TEST(an_older_version_does_not_return_after_eviction),
+        FOLDER_TEST(a_version_that_is_dated_ahead_wins_neither_now_nor_later),
         FOLDER_TEST(a_wrong_piece_is_not_stored),
         FOLDER_TEST(wrong_hashes_are_not_believed),
         FOLDER_TEST(a_name_cannot_leave_the_folder),

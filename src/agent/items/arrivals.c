@@ -223,7 +223,7 @@ static void reuse_memory_of_pieces(void)
 {
 #ifdef M_MMAP_THRESHOLD
     mallopt(M_MMAP_THRESHOLD, 8 * HEARSAY_PIECE_BYTES);
-    mallopt(M_TRIM_THRESHOLD, 16 * HEARSAY_PIECE_BYTES);
+    mallopt(M_TRIM_THRESHOLD, 64 * HEARSAY_PIECE_BYTES);
 #endif
 }
 

@@ -358,9 +358,9 @@ void item_files_note_installed(const struct item_files *f, const struct manifest
     unlink(work_path(f, m->id, ".pending", path));
 }
 
-int item_files_refuse(const struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded)
+int item_files_refuse(const struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded, bool is_for_good)
 {
-    int error = save_work_file(f, m->id, ".refused", NULL, 0);
+    int error = is_for_good ? save_work_file(f, m->id, ".refused", NULL, 0) : 0;
     return error != 0 ? error : save_work_file(f, m->id, ".manifest", encoded.data, encoded.size);
 }
 

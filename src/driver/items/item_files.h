@@ -63,7 +63,8 @@ int item_files_write(const struct item_files *f, const struct manifest *m, uint3
 /* Makes the item durable and gives it its name. EEXIST: a file of that name is not an item. */
 int item_files_publish(struct item_files *f, const struct manifest *m, struct item_facts *facts);
 void item_files_note_installed(const struct item_files *f, const struct manifest *m);
-int item_files_refuse(const struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded);
+/* Saves the manifest of an item that is not fetched. */
+int item_files_refuse(const struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded, bool is_for_good);
 /* Removes the data and its name. */
 void item_files_evict(struct item_files *f, const struct manifest *m);
 /* Also removes the record. */

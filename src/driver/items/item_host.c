@@ -32,7 +32,7 @@ static void run_decode(void *task)
 static void run_refuse(void *task)
 {
     struct item_task *t = task;
-    t->error = item_files_refuse(&t->host->files, &t->manifest, (struct hearsay_bytes){t->bytes, t->size});
+    t->error = item_files_refuse(&t->host->files, &t->manifest, (struct hearsay_bytes){t->bytes, t->size}, t->facts.is_refused);
 }
 
 /* If other clocks confirm ours, the sender's is wrong, and the item is refused for good. Otherwise it waits. */
@@ -46,10 +46,12 @@ static bool refuse_if_ahead(struct item_host *h, struct item_record *r, struct h
     if (r->is_on_disk || !item_list_is_ahead(&h->list, r, item_cluster_ms(h, &source))) {
         return false;
     }
-    struct item_task *t = source == HEARSAY_CLOCK_AGREED ? item_task_create(h, r, encoded.size, run_refuse, NULL) : NULL;
-    item_give_up(h, r, t != NULL ? HEARSAY_ITEM_IS_DROPPED : HEARSAY_ITEM_IS_WAITING, AHEAD);
+    struct item_task *t = item_task_create(h, r, encoded.size, run_refuse, NULL);
+    r->is_refused = source == HEARSAY_CLOCK_AGREED;
+    item_give_up(h, r, r->is_refused ? HEARSAY_ITEM_IS_DROPPED : HEARSAY_ITEM_IS_WAITING, AHEAD);
     if (t != NULL) {
-        r->is_refused = true;
+        r->is_noted = true;
+        t->facts.is_refused = r->is_refused;
         memcpy(t->bytes, encoded.data, encoded.size);
         worker_put(&h->wholes, &t->work);
     }
@@ -215,8 +217,7 @@ static void resume_items(struct item_host *h)
     }
     for (size_t i = 0; i < h->list.count; i++) {
         struct item_record *r = h->list.records[i];
-        if (r->attempt == 0 && !r->is_on_disk && (item_list_is_replaced(&h->list, r) || (!r->is_published && !r->is_refused))) {
-            r->is_on_disk = true;
+        if (r->attempt == 0 && !r->is_on_disk && item_list_is_replaced(&h->list, r)) {
             item_remove(h, r, true);
         } else if (r->attempt == 0 && r->is_on_disk) {
             r->is_accepted = r->is_published;
@@ -234,7 +235,7 @@ static void review_items(struct item_host *h)
     for (size_t i = 0; i < h->list.count; i++) {
         struct item_record *r = h->list.records[i];
         if (!r->is_on_disk) {
-            remembered += r->is_published || r->is_refused;
+            remembered += r->is_published || r->is_noted;
             item_remove(h, r, remembered > ITEM_LIST_REMEMBERED_MAX);
         } else if (item_list_is_expired(&h->list, r, now_ms) && (r->install != HEARSAY_INSTALL_RUNNING || r->is_due)) {
             item_give_up(h, r, HEARSAY_ITEM_IS_DROPPED, ITEM_EXPIRED);
@@ -284,8 +285,9 @@ static void note_found_item(void *context, const struct manifest *m, struct item
     if (r != NULL) {
         r->is_on_disk = facts.has_data;
         r->is_published = facts.is_published;
+        r->is_noted = !facts.has_data && !facts.is_published;
         r->is_refused = facts.is_refused;
-        snprintf(r->problem, sizeof r->problem, "%s", facts.is_refused ? AHEAD : "its file is gone; the node remembers its version");
+        snprintf(r->problem, sizeof r->problem, "%s", r->is_noted ? AHEAD : "its file is gone; the node remembers its version");
     }
 }
 

@@ -40,7 +40,7 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
         return r;
     }
     for (size_t i = l->count; l->count == ITEM_LIST_MAX && i-- > 0;) {
-        if (!l->records[i]->is_on_disk && !l->records[i]->is_published && !l->records[i]->is_refused) {
+        if (!l->records[i]->is_on_disk && !l->records[i]->is_published && !l->records[i]->is_noted) {
             free(l->records[i]);
             memmove(l->records + i, l->records + i + 1, (--l->count - i) * sizeof(struct item_record *));
         }

@@ -17,7 +17,8 @@ struct item_record {
     bool is_on_disk; /* it counts against the limits */
     bool is_withheld, is_accepted;
     bool is_published; /* it has had its name. The record outlives the data until a newer item replaces it, so no older one returns */
-    bool is_refused;   /* for its date. That record stays too, so the item is not taken when its date has come */
+    bool is_noted;     /* it was dated ahead. That record stays too, so that the next version gets a later date */
+    bool is_refused;   /* and it is not taken even when its date has come */
     bool is_staged;    /* it is for other members: this node passes it on without publishing it */
     bool is_queued;
     bool is_due;    /* HEARSAY_ITEM must be reported */

@@ -4,12 +4,15 @@
  */
 #include "driver/items/item_steps.h"
 
+#include "driver/cipher_bulk.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define REMINDER_MS 60000
 #define STARTS_MAX 10
+#define BULK_FROM_BYTES (8u << 20)
 #define FALLBACK_MAX ((size_t)1 << 20)
 #define REPLACED "a newer item has this name"
 
@@ -23,9 +26,10 @@ static void run_remove(void *task)
 
 void item_remove(struct item_host *h, struct item_record *r, bool forgets)
 {
-    bool has_files = r->is_on_disk || (forgets && (r->is_published || r->is_refused));
+    bool has_files = r->is_on_disk || (forgets && (r->is_published || r->is_noted));
     r->is_on_disk = false;
     r->is_published = r->is_published && !forgets;
+    r->is_noted = r->is_noted && !forgets;
     r->is_refused = r->is_refused && !forgets;
     struct item_task *t = has_files ? item_task_create(h, r, 0, run_remove, NULL) : NULL;
     if (t != NULL) {
@@ -71,6 +75,23 @@ void item_fail(struct item_host *h, struct item_record *r, uint32_t ticket, int 
     item_report_failure(h, &r->manifest, ticket, r->problem);
 }
 
+static void run_load_cipher(void *task)
+{
+    (void)task;
+    (void)cipher_bulk_load();
+}
+
+static void load_bulk_cipher(struct item_host *h, const struct item_record *r)
+{
+    struct hearsay_key key;
+    bool is_worth_it = r->manifest.size >= BULK_FROM_BYTES && hearsay_key_at(h->uv->door.node, 0, &key);
+    struct item_task *t = is_worth_it ? item_task_create(h, NULL, 0, run_load_cipher, NULL) : NULL;
+    explicit_bzero(&key, sizeof key);
+    if (t != NULL) {
+        worker_put(&h->wholes, &t->work);
+    }
+}
+
 bool item_admit(struct item_host *h, struct item_record *r, uint32_t ticket)
 {
     uint64_t now_ms = item_steady_ms(h);
@@ -98,8 +119,9 @@ bool item_admit(struct item_host *h, struct item_record *r, uint32_t ticket)
     r->attempt = ++h->attempts;
     r->active_ms = now_ms;
     r->is_on_disk = true;
-    r->is_queued = false;
+    r->is_queued = r->is_noted = false;
     r->problem[0] = '\0';
+    load_bulk_cipher(h, r);
     return true;
 }
 
@@ -214,7 +236,7 @@ static void drop_older_versions(struct item_host *h, const struct item_record *n
 {
     for (size_t i = 0; i < h->list.count; i++) {
         struct item_record *r = h->list.records[i];
-        if ((r->is_on_disk || r->is_published || r->is_refused || r->state == HEARSAY_ITEM_IS_WAITING) && item_record_replaces(newer, r)) {
+        if ((r->is_on_disk || r->is_published || r->is_noted || r->state == HEARSAY_ITEM_IS_WAITING) && item_record_replaces(newer, r)) {
             item_give_up(h, r, HEARSAY_ITEM_IS_DROPPED, manifest_has(&newer->manifest, MANIFEST_WITHDRAWS) ? "it was withdrawn" : REPLACED);
         }
     }
