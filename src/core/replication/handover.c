@@ -12,6 +12,7 @@
 #define HANDOVER_PAGE_HEAD_BYTES 16
 #define HANDOVER_PAGES_PER_SECOND 2000
 #define HANDOVER_SILENT_ROUNDS 5
+#define HANDOVER_PATIENCE_US 10000000u
 #define HANDOVER_DOUBLINGS 12 /* of the pause between two: from a second to about an hour */
 
 void handover_init(struct handover *h, struct exchange *exchange)
@@ -55,6 +56,7 @@ static void begin_handover(struct handover *h, struct turn *turn, uint32_t peer)
     h->peer = peer;
     h->open_lanes = (1U << HANDOVER_LANES) - 1;
     h->silent_rounds = 0;
+    h->patient_until = turn->now + HANDOVER_PATIENCE_US;
     h->next_at = turn->now + (turn_ms(1000) << (h->count < HANDOVER_DOUBLINGS ? h->count : HANDOVER_DOUBLINGS));
     h->count++;
     for (uint32_t lane = 0; lane < HANDOVER_LANES; lane++) {
@@ -135,7 +137,8 @@ static void take_page(struct handover *h, struct turn *turn, uint32_t peer, stru
     }
     h->silent_rounds = 0;
     while (store_message_next_number(&page.notes, &note.place) && store_message_next_number(&page.notes, &note.hlc)) {
-        if (!notes_take(h->replica, turn, &note)) {
+        bool is_early = note.hlc > h->replica->tombstones.purge_hlc && turn->now < h->patient_until; /* our purge line will pass it */
+        if (is_early || !notes_take(h->replica, turn, &note)) {
             return; /* the next round asks again */
         }
         h->written = batches_newest(&h->replica->batches);

@@ -22,6 +22,7 @@ struct handover {
     uint32_t silent_rounds;
     uint32_t count;     /* handovers so far */
     uint64_t next_at;   /* attended time before which none begins without a special reason */
+    uint64_t patient_until; /* so long we wait for our purge line to reach a note */
     bool is_awaited;    /* we are not complete before it ends */
     uint64_t written;   /* nor before so many writes have left the queue for the disk */
     uint64_t second_at; /* since this attended time ... */
