@@ -18,9 +18,7 @@ struct hearsay_services;
 struct registry;
 struct session;
 struct query;
-struct spreads;
 struct store;
-struct vitals;
 
 /* error is NULL when somebody was contacted. */
 typedef void (*agent_joined)(void *user, size_t contacted, const char *error);
@@ -88,11 +86,8 @@ struct agent {
     struct kv_wish *wishes, *last_wish; /* of kv.c */
     uint64_t accepted, commands;        /* connections and requests so far */
     struct query *queries;              /* of ours, under way (peers/query.h) */
-    struct spreads *spreads;            /* NULL until somebody asks */
+    struct cached *cache;               /* the answers of other agents */
     struct documents *documents;
-    struct verdict *verdicts;
-    struct survey *survey; /* NULL until somebody asks */
-    struct vitals *vitals;              /* the same */
     struct hearsay_services *catalog;   /* of the services of all nodes */
     const struct dns *dns;              /* for figures; NULL = none */
     struct registry *registry;          /* of the services of this one; NULL = it has none */

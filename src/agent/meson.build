@@ -66,6 +66,7 @@ agent_sources = files(
   'log/problems.c',
   'log/sink.c',
   'log/syslog.c',
+  'peers/cache.c',
   'peers/documents.c',
   'peers/documents_fetch.c',
   'peers/hearing.c',

@@ -5,18 +5,21 @@
 #include "agent/peers/survey.h"
 
 #include "agent/peers/documents.h"
-#include "agent/peers/query.h"
 #include "common/explain/problem_set.h"
+#include "agent/peers/cache.h"
 
 #define EACH_MEMBER_MS 10
 #define PATIENCE_MS 1000 /* then a member counts as silent */
 
 struct survey {
-    json_t *set;                 /* of the last whole round, if that is recent */
-    json_t *growing;             /* of the round under way, or NULL */
-    json_t *answered_at;         /* by name, on the node's clock */
-    uint64_t began_at, shown_at; /* the newest round, and the round of set */
+    struct cached cached; /* first */
+    json_t *set;          /* of the last whole round, if that is recent */
+    json_t *growing;      /* of the round under way, or NULL */
+    json_t *answered_at;  /* by name, on the node's clock */
+    uint64_t shown_at;    /* when the round of set began */
 };
+
+static const struct cache_kind surveys;
 
 static void forget_former_members(struct agent *agent, json_t *by_name)
 {
@@ -32,49 +35,64 @@ static void forget_former_members(struct agent *agent, json_t *by_name)
 static void take_list(void *user, const char *member, struct hearsay_bytes list, const char *error)
 {
     struct agent *agent = user;
-    struct survey *s = agent->survey;
+    struct survey *s = cache_find(agent, &surveys, CACHE_NO_KEY);
     if (member == NULL) {
         json_decref(s->set);
         s->set = s->growing;
-        s->shown_at = s->began_at;
+        s->shown_at = s->cached.asked_us;
         s->growing = NULL;
+        cache_finish(agent, &s->cached);
     } else if (error == NULL && strcmp(member, agent->name) != 0 && problem_set_add(s->growing, member, list, agent_unix_ms(agent))) {
         json_object_set_new_nocheck(s->answered_at, member, json_integer((json_int_t)hearsay_uv_now(agent->uv)));
     }
 }
 
-void survey_want(struct agent *agent, uint64_t age_ms)
+static uint64_t least_age_ms(const struct agent *agent)
 {
-    if (agent->survey == NULL) {
-        agent->survey = must(calloc(1, sizeof *agent->survey));
-        agent->survey->answered_at = must(json_object());
-    }
-    struct survey *s = agent->survey;
-    uint64_t ago_ms = agent_ago_ms(agent, s->began_at), least_ms = (uint64_t)poll_population(agent) * EACH_MEMBER_MS;
-    if (s->growing != NULL || (s->set != NULL && (ago_ms < age_ms || ago_ms < least_ms))) {
-        return;
-    }
-    if (ago_ms > least_ms + UINT64_C(3) * SURVEY_EVERY_MS) {
+    return (uint64_t)poll_population(agent) * EACH_MEMBER_MS;
+}
+
+static hearsay_err ask_members(struct agent *agent, struct cached *entry)
+{
+    struct survey *s = (struct survey *)entry;
+    if (cache_age_ms(agent, entry) > least_age_ms(agent) + UINT64_C(3) * SURVEY_EVERY_MS) {
         json_decref(s->set);
         s->set = NULL;
         s->shown_at = 0;
     }
+    s->answered_at = s->answered_at != NULL ? s->answered_at : must(json_object());
     forget_former_members(agent, s->answered_at);
-    s->began_at = hearsay_uv_now(agent->uv);
     s->growing = must(json_object());
     documents_fetch_all(agent, "problems", take_list, agent);
+    return HEARSAY_OK;
+}
+
+static void free_lists(struct cached *entry)
+{
+    struct survey *s = (struct survey *)entry;
+    json_decref(s->set);
+    json_decref(s->growing);
+    json_decref(s->answered_at);
+}
+
+static const struct cache_kind surveys = {sizeof(struct survey), 1, ask_members, free_lists};
+
+void survey_want(struct agent *agent, uint64_t age_ms)
+{
+    uint64_t least_ms = least_age_ms(agent);
+    (void)cache_get(agent, &surveys, CACHE_NO_KEY, age_ms > least_ms ? age_ms : least_ms);
 }
 
 bool survey_is_asking(const struct agent *agent)
 {
-    return agent->survey != NULL && agent->survey->growing != NULL;
+    return cache_is_asking(agent, &surveys);
 }
 
 /* Members that should have answered. Serf agents keep no list, and a member that joined since was not asked. */
 static json_t *list_silent(const struct agent *agent, const struct survey *s)
 {
     json_t *silent = json_array();
-    uint64_t asked_at = agent_ago_ms(agent, s->began_at) < PATIENCE_MS ? s->shown_at : s->began_at;
+    uint64_t asked_at = agent_ago_ms(agent, s->cached.asked_us) < PATIENCE_MS ? s->shown_at : s->cached.asked_us;
     struct hearsay_member m;
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
         uint64_t at = (uint64_t)json_integer_value(json_object_get(s->answered_at, m.name));
@@ -92,7 +110,7 @@ void survey_json(struct agent *agent, struct text *out)
 {
     struct text own = {0};
     survey_want(agent, SURVEY_EVERY_MS);
-    const struct survey *s = agent->survey;
+    const struct survey *s = cache_find(agent, &surveys, CACHE_NO_KEY);
     if (!documents_write(agent, "problems", &own)) {
         text_puts(&own, "{}");
     }
@@ -106,15 +124,4 @@ void survey_json(struct agent *agent, struct text *out)
     json_decref(set);
     json_decref(root);
     text_deinit(&own);
-}
-
-void survey_deinit(struct agent *agent)
-{
-    if (agent->survey != NULL) {
-        json_decref(agent->survey->set);
-        json_decref(agent->survey->growing);
-        json_decref(agent->survey->answered_at);
-        free(agent->survey);
-        agent->survey = NULL;
-    }
 }

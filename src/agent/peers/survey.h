@@ -15,6 +15,5 @@ void survey_want(struct agent *agent, uint64_t age_ms);
 bool survey_is_asking(const struct agent *agent);
 /* Appends the JSON of GET /v1/problems?all: our own list as it is now, and what the others said last. */
 void survey_json(struct agent *agent, struct text *out);
-void survey_deinit(struct agent *agent);
 
 #endif

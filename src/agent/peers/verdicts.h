@@ -11,6 +11,5 @@
 
 /* Returns the verdict about this member, or NULL while the cluster is being asked. AGENT_CHANGED follows then. */
 const char *verdicts_want(struct agent *agent, const char *name);
-void verdicts_deinit(struct agent *agent);
 
 #endif

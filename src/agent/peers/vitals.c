@@ -6,10 +6,11 @@
 #include "agent/peers/vitals.h"
 
 #include "core/wire/msgpack.h"
+#include "agent/peers/cache.h"
 
 #define VERSION 1
-#define EVERY_US 10000000u
-#define EACH_US 20000u  /* more members, more seldom */
+#define EVERY_MS 10000u
+#define EACH_MS 20u     /* more members, more seldom */
 #define ROUNDS_SHOWN 6u /* what was heard in so many rounds is shown: some answers are lost */
 #define WAIT_US 4000000u
 #define NAMES_MOST 256u
@@ -24,14 +25,13 @@ struct heard {
 };
 
 struct vitals {
-    struct poll poll; /* first */
-    struct heard *at; /* by name */
+    struct cached cached; /* first */
+    struct heard *at;     /* by name */
     size_t count, capacity;
-    uint64_t due_us, every_us;
-    uint32_t rounds;
-    uint64_t began_us; /* the round */
-    bool is_asking;
+    uint64_t every_ms;
 };
+
+static const struct cache_kind all_vitals;
 
 /* ---- bytes ---------------------------------------------------------------------------------------------------------------------- */
 
@@ -102,7 +102,7 @@ static size_t place_of(const struct vitals *v, const char *name, bool *is_there)
 
 bool vitals_of(const struct agent *agent, const struct hearsay_member *member, struct vital *vital, uint64_t *age_ms)
 {
-    const struct vitals *v = agent->vitals;
+    const struct vitals *v = cache_find(agent, &all_vitals, CACHE_NO_KEY);
     bool is_there = false;
     if (member->is_self) {
         *vital = vitals_own(agent);
@@ -110,7 +110,7 @@ bool vitals_of(const struct agent *agent, const struct hearsay_member *member, s
         return true;
     }
     size_t place = v == NULL ? 0 : place_of(v, member->name, &is_there);
-    if (!is_there || v->at[place].at_us == 0 || hearsay_uv_now(agent->uv) - v->at[place].at_us > ROUNDS_SHOWN * v->every_us) {
+    if (!is_there || v->at[place].at_us == 0 || agent_ago_ms(agent, v->at[place].at_us) > ROUNDS_SHOWN * v->every_ms) {
         return false;
     }
     *vital = v->at[place].vital;
@@ -166,11 +166,11 @@ static void on_done(struct agent *agent, struct poll *poll)
 {
     struct vitals *v = (struct vitals *)poll;
     struct hearsay_member m;
-    v->is_asking = false;
+    cache_finish(agent, &v->cached);
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
         if (m.status == HEARSAY_ALIVE && !m.is_self) {
             struct heard *heard = entry_of(v, m.name);
-            heard->silences += heard->at_us < v->began_us;
+            heard->silences += heard->at_us < v->cached.asked_us;
         }
     }
     agent_changed(agent);
@@ -178,7 +178,7 @@ static void on_done(struct agent *agent, struct poll *poll)
 
 bool vitals_is_stranger(const struct agent *agent, const struct hearsay_member *m)
 {
-    const struct vitals *v = agent->vitals;
+    const struct vitals *v = cache_find(agent, &all_vitals, CACHE_NO_KEY);
     bool is_there = false;
     size_t place = v == NULL ? 0 : place_of(v, m->name, &is_there);
     return is_there && v->at[place].silences >= STRANGE_SILENCES && m->abilities == 0;
@@ -189,7 +189,7 @@ static size_t choose_names(const struct agent *agent, struct vitals *v, char *na
 {
     struct hearsay_member m;
     size_t count = 0, bytes = 0, room = agent->query_bytes_max / 2;
-    bool is_mixed = false, is_fitting = ++v->rounds % EVERYBODY_ROUNDS != 0;
+    bool is_mixed = false, is_fitting = v->cached.rounds % EVERYBODY_ROUNDS != 0;
     for (size_t position = 0; is_fitting && hearsay_next_member(agent->node, &position, &m);) {
         if (m.status != HEARSAY_ALIVE || m.is_self) {
             continue;
@@ -213,49 +213,46 @@ static size_t choose_names(const struct agent *agent, struct vitals *v, char *na
     return 0;
 }
 
-void vitals_want(struct agent *agent)
+static hearsay_err ask_members(struct agent *agent, struct cached *entry)
 {
-    uint64_t now = hearsay_uv_now(agent->uv);
-    if (agent->vitals == NULL) {
-        agent->vitals = must(calloc(1, sizeof *agent->vitals));
+    struct vitals *v = (struct vitals *)entry;
+    uint64_t population = poll_population(agent);
+    v->every_ms = population * EACH_MS > EVERY_MS ? population * EACH_MS : EVERY_MS;
+    forget_gone(agent, v);
+    if (population < 2) {
+        cache_finish(agent, entry);
+        return HEARSAY_OK;
     }
-    struct vitals *v = agent->vitals;
-    if (v->is_asking || now < v->due_us) {
-        return;
-    }
-    uint32_t population = poll_population(agent);
     char *names[NAMES_MOST];
     size_t count = choose_names(agent, v, names);
-    v->every_us = population * (uint64_t)EACH_US > EVERY_US ? population * (uint64_t)EACH_US : EVERY_US;
-    v->due_us = now + v->every_us;
-    v->began_us = now;
-    forget_gone(agent, v);
-    v->poll = (struct poll){.expected = (uint32_t)count, .on_answer = on_answer, .on_done = on_done};
+    entry->poll = (struct poll){.expected = (uint32_t)count, .on_answer = on_answer, .on_done = on_done};
     struct hearsay_question question = {
         .name = VITALS_QUERY, .nodes = (const char *const *)names, .node_count = count, .timeout_us = WAIT_US};
-    v->is_asking = true;
-    if (population < 2 || poll_begin(agent, &v->poll, &question) != HEARSAY_OK) {
-        v->is_asking = false;
-    }
+    hearsay_err err = poll_begin(agent, &entry->poll, &question);
     for (size_t i = 0; i < count; i++) {
         free(names[i]);
     }
+    return err;
+}
+
+static void free_answers(struct cached *entry)
+{
+    struct vitals *v = (struct vitals *)entry;
+    for (size_t i = 0; i < v->count; i++) {
+        free(v->at[i].name);
+    }
+    free(v->at);
+}
+
+static const struct cache_kind all_vitals = {sizeof(struct vitals), 1, ask_members, free_answers};
+
+void vitals_want(struct agent *agent)
+{
+    const struct vitals *v = cache_find(agent, &all_vitals, CACHE_NO_KEY);
+    (void)cache_get(agent, &all_vitals, CACHE_NO_KEY, v == NULL ? 0 : v->every_ms);
 }
 
 bool vitals_is_asking(const struct agent *agent)
 {
-    return agent->vitals != NULL && agent->vitals->is_asking;
-}
-
-void vitals_deinit(struct agent *agent)
-{
-    struct vitals *v = agent->vitals;
-    for (size_t i = 0; v != NULL && i < v->count; i++) {
-        free(v->at[i].name);
-    }
-    if (v != NULL) {
-        free(v->at);
-    }
-    free(v);
-    agent->vitals = NULL;
+    return cache_is_asking(agent, &all_vitals);
 }

@@ -33,6 +33,5 @@ bool vitals_is_asking(const struct agent *agent);
 /* An array: the version, then the figures in this order. Answers the size. */
 size_t vitals_put(const struct vital *vital, uint8_t *out, size_t size);
 bool vitals_read(struct hearsay_bytes bytes, struct vital *vital);
-void vitals_deinit(struct agent *agent);
 
 #endif

@@ -31,7 +31,7 @@ static void put_figures(struct text *out, const struct agent *agent)
 static void put_spread(struct text *out, const struct agent *agent, const struct spreading *s)
 {
     const struct spread *spread = &s->spread;
-    fields_put(out, FIELDS(field_text("Name", bytes_of(s->name, s->name_size)),
+    fields_put(out, FIELDS(field_text("Name", s->event.name),
                            field_uint("Ago", agent_unix_ms(agent) - s->began_ms), field_uint("Members", s->members),
                            field_uint("Answered", spread->answered), field_uint("Heard", spread->count), field_uint("Hops", spread->hops),
                            field_uint("HalfUs", spread->half_us < 0 ? 0 : (uint64_t)spread->half_us),
@@ -46,10 +46,10 @@ bool overview_answer(struct session *session, uint64_t seq, struct hearsay_bytes
     const struct spreading *newest = spreads_glance(agent);
     vitals_want(agent);
     survey_json(agent, &problems);
-    if (newest != NULL && newest->is_over) {
+    if (newest != NULL && !newest->cached.is_asking) {
         put_spread(&spread, agent, newest);
     }
-    bool is_asking = (newest != NULL && !newest->is_over) || vitals_is_asking(agent) || survey_is_asking(agent);
+    bool is_asking = (newest != NULL && newest->cached.is_asking) || vitals_is_asking(agent) || survey_is_asking(agent);
     uint32_t record_count = view_records(agent, FACE_RPC, bytes_of(NULL, 0), RECORDS, &records);
     view_members(agent, FACE_RPC, &members);
     (void)body;

@@ -8,8 +8,6 @@
 #include "agent/config/tags.h"
 #include "agent/log/problems.h"
 #include "agent/peers/documents.h"
-#include "agent/peers/survey.h"
-#include "agent/peers/verdicts.h"
 #include "agent/peers/vitals.h"
 #include "agent/rpc/catalog.h"
 #include "agent/rpc/fields.h"
@@ -23,6 +21,7 @@
 #include "agent/rpc/reports.h"
 #include "agent/rpc/spreads.h"
 #include "agent/services/leftovers.h"
+#include "agent/peers/cache.h"
 
 #define JOIN_PEERS 1024
 
@@ -218,11 +217,8 @@ void requests_deinit(struct agent *agent)
     agent->catalog = NULL;
     text_deinit(&agent->members);
     query_deinit(agent);
-    spreads_deinit(agent);
+    cache_deinit(agent);
     spool_deinit(agent);
-    vitals_deinit(agent);
-    survey_deinit(agent);
-    verdicts_deinit(agent);
     documents_deinit(agent);
 }
 

@@ -9,18 +9,13 @@
 
 #include <math.h>
 
-#define FRESH_US 2000000u         /* who asks again within this gets the same */
-#define FRESH_WHOLE_US 60000000u  /* when all have answered that they heard it, nothing can be new */
-#define GLANCE_AGE_US 1000000u    /* by then an event has usually reached all */
-#define GLANCE_EVERY_US 15000000u /* asked again when not all have answered; exchanges bring it to those who missed it */
+#define FRESH_MS 2000u         /* who asks again within this gets the same */
+#define FRESH_WHOLE_MS 60000u  /* when all have answered that they heard it, nothing can be new */
+#define GLANCE_AGE_MS 1000u    /* by then an event has usually reached all */
+#define GLANCE_EVERY_MS 15000u /* asked again when not all have answered; exchanges bring it to those who missed it */
 #define GLANCE_TIMES 3u
 #define ACKED_MEMBERS_MAX 256u /* acks show who will not answer; more of them would crowd out the answers */
 #define QUESTION_BYTES 1024u
-
-struct spreads {
-    struct spreading at[SPREADS_KEPT];
-    uint64_t glanced_us;
-};
 
 /* All who are there now have said that they heard it: nothing can be new. */
 static bool is_whole(const struct agent *agent, const struct spreading *s)
@@ -57,9 +52,8 @@ static void on_done(struct agent *agent, struct poll *poll)
 {
     struct spreading *s = (struct spreading *)poll;
     spread_finish(&s->spread);
-    s->over_us = hearsay_uv_now(agent->uv);
-    s->began_ms = agent_unix_ms(agent) - (uint64_t)(((int64_t)s->over_us - s->spread.began_at_us) / 1000);
-    s->is_over = true;
+    cache_finish(agent, &s->cached);
+    s->began_ms = agent_unix_ms(agent) - (uint64_t)(((int64_t)s->cached.answered_us - s->spread.began_at_us) / 1000);
     for (struct session *session = agent->sessions; session != NULL; session = session->next) {
         if (session->spreading == s) {
             session->spreading = NULL;
@@ -70,60 +64,28 @@ static void on_done(struct agent *agent, struct poll *poll)
     agent_changed(agent);
 }
 
-static void forget(struct spreading *s)
+static void forget(struct cached *entry)
 {
-    spread_clear(&s->spread);
-    free(s->name);
-    *s = (struct spreading){.name = NULL};
+    spread_clear(&((struct spreading *)entry)->spread);
 }
 
-static hearsay_err ask(struct agent *agent, struct spreading *s, const struct hearing_question *question)
+static hearsay_err ask(struct agent *agent, struct cached *entry)
 {
-    uint8_t room[QUESTION_BYTES];
-    size_t size = hearing_put_question(question, room, sizeof room);
-    struct hearsay_question query = {.name = HEARING_QUERY, .payload = bytes_of(room, size), .timeout_us = SPREADS_WAIT_MS * 1000u};
+    struct spreading *s = (struct spreading *)entry;
+    struct hearsay_question query = {.name = HEARING_QUERY, .payload = text_bytes(&entry->key), .timeout_us = SPREADS_WAIT_MS * 1000u};
     spread_clear(&s->spread);
-    s->poll = (struct poll){.on_answer = on_answer, .on_done = on_done};
+    entry->poll = (struct poll){.on_answer = on_answer, .on_done = on_done};
     s->members = poll_population(agent);
     query.wants_acks = s->members <= ACKED_MEMBERS_MAX;
-    s->asked_us = hearsay_uv_now(agent->uv);
-    s->is_over = false;
-    s->times++;
-    return size == 0 ? HEARSAY_ERR_TOO_LARGE : poll_begin(agent, &s->poll, &query);
+    return hearing_read_question(query.payload, &s->event) ? poll_begin(agent, &entry->poll, &query) : HEARSAY_ERR_TOO_LARGE;
 }
 
-static bool is_of(const struct spreading *s, const struct hearing_question *question)
-{
-    return s->name != NULL && s->ltime == question->ltime && s->payload == question->payload &&
-           bytes_equal(bytes_of(s->name, s->name_size), question->name);
-}
+static const struct cache_kind spreads = {sizeof(struct spreading), SPREADS_KEPT, ask, forget};
 
-/* That of this event, else a free place, else the oldest that is over. NULL = all are under way. */
-static struct spreading *place_of(struct agent *agent, const struct hearing_question *question)
+static struct hearsay_bytes key_of(const struct hearsay_hearing *hearing, uint8_t buffer[QUESTION_BYTES])
 {
-    if (agent->spreads == NULL) {
-        agent->spreads = must(calloc(1, sizeof *agent->spreads));
-    }
-    struct spreading *best = NULL;
-    for (size_t i = 0; i < SPREADS_KEPT; i++) {
-        struct spreading *s = &agent->spreads->at[i];
-        if (is_of(s, question)) {
-            return s;
-        }
-        bool is_free = s->name == NULL || s->is_over;
-        best = is_free && (best == NULL || s->over_us < best->over_us) ? s : best;
-    }
-    return best;
-}
-
-static void take(struct spreading *s, const struct hearing_question *question)
-{
-    forget(s);
-    s->name = must(malloc(question->name.size + 1));
-    s->name_size = question->name.size;
-    bytes_copy(s->name, question->name.data, question->name.size);
-    s->ltime = question->ltime;
-    s->payload = question->payload;
+    struct hearing_question question = hearing_of(hearing);
+    return bytes_of(buffer, hearing_put_question(&question, buffer, QUESTION_BYTES));
 }
 
 const struct spreading *spreads_want(struct agent *agent, struct hearsay_bytes name, uint64_t ltime, const char **error, int *status)
@@ -131,62 +93,43 @@ const struct spreading *spreads_want(struct agent *agent, struct hearsay_bytes n
     struct hearsay_hearing h;
     *status = 404;
     if (!hearing_find(agent, name, ltime, &h)) {
-        *error = "this node remembers no such event";
+        *error = "this node remembers no such event; it keeps only recent ones, and cannot trace large events";
         return NULL;
     }
-    struct hearing_question question = hearing_of(&h);
-    struct spreading *s = place_of(agent, &question);
-    *status = 503;
-    if (s == NULL) {
-        *error = "too many events are being asked about already: try again in some seconds";
-        return NULL;
-    }
-    uint64_t fresh = is_whole(agent, s) ? FRESH_WHOLE_US : FRESH_US;
-    if (is_of(s, &question) && (!s->is_over || hearsay_uv_now(agent->uv) - s->over_us < fresh)) {
-        return s;
-    }
-    if (!is_of(s, &question)) {
-        take(s, &question);
-    }
-    hearsay_err err = ask(agent, s, &question);
-    if (err != HEARSAY_OK) {
-        forget(s);
-        *error = hearsay_err_text(err);
+    struct hearsay_bytes key = key_of(&h, (uint8_t[QUESTION_BYTES]){0});
+    const struct spreading *s = cache_find(agent, &spreads, key);
+    s = cache_get(agent, &spreads, key, s != NULL && is_whole(agent, s) ? FRESH_WHOLE_MS : FRESH_MS);
+    if (s == NULL || s->cached.error != HEARSAY_OK) {
+        *status = 503;
+        *error = s == NULL ? "too many events are being asked about already: try again in some seconds" : hearsay_err_text(s->cached.error);
         return NULL;
     }
     return s;
 }
 
+/* New events may follow each other quickly, and each round costs a query. */
+static bool was_asked_lately(const struct agent *agent)
+{
+    const struct cached *entry = agent->cache;
+    while (entry != NULL && (entry->kind != &spreads || agent_ago_ms(agent, entry->asked_us) >= FRESH_MS)) {
+        entry = entry->next;
+    }
+    return entry != NULL;
+}
+
 const struct spreading *spreads_glance(struct agent *agent)
 {
     struct hearsay_hearing h;
-    const char *error;
-    int status;
-    uint64_t now = hearsay_uv_now(agent->uv);
     if (!hearing_find(agent, bytes_of(NULL, 0), 0, &h)) {
         return NULL;
     }
-    struct hearing_question question = hearing_of(&h);
-    const struct spreading *s = place_of(agent, &question);
-    bool is_known = s != NULL && is_of(s, &question);
-    if (is_known && (!s->is_over || is_whole(agent, s) || s->times >= GLANCE_TIMES || now - s->over_us < GLANCE_EVERY_US)) {
-        return s;
+    struct hearsay_bytes key = key_of(&h, (uint8_t[QUESTION_BYTES]){0});
+    const struct spreading *s = cache_find(agent, &spreads, key);
+    bool is_final = s != NULL && s->cached.error == HEARSAY_OK && (is_whole(agent, s) || s->cached.rounds >= GLANCE_TIMES);
+    if (!is_final && agent_ago_ms(agent, h.at_us) >= GLANCE_AGE_MS && !was_asked_lately(agent)) {
+        s = cache_get(agent, &spreads, key, GLANCE_EVERY_MS);
     }
-    uint64_t *glanced = &agent->spreads->glanced_us;
-    if (now - h.at_us < GLANCE_AGE_US || (*glanced != 0 && now - *glanced < FRESH_US)) {
-        return is_known ? s : NULL;
-    }
-    *glanced = now;
-    return spreads_want(agent, h.name, h.ltime, &error, &status);
-}
-
-void spreads_deinit(struct agent *agent)
-{
-    for (size_t i = 0; agent->spreads != NULL && i < SPREADS_KEPT; i++) {
-        forget(&agent->spreads->at[i]);
-    }
-    free(agent->spreads);
-    agent->spreads = NULL;
+    return s == NULL || s->cached.error != HEARSAY_OK ? NULL : s;
 }
 
 /* ---- the view, and the RPC request ---------------------------------------------------------------------------------------------- */
@@ -212,7 +155,7 @@ void spreads_view(const struct spreading *s, enum face face, struct text *out)
     for (size_t i = 0; i < spread->count; i++) {
         put_node(&nodes, face, &spread->nodes[i]);
     }
-    fields_put(out, FIELDS(field_text(NAMED("Name", "name"), bytes_of(s->name, s->name_size)), field_uint(NAMED("LTime", "ltime"), s->ltime),
+    fields_put(out, FIELDS(field_text(NAMED("Name", "name"), s->event.name), field_uint(NAMED("LTime", "ltime"), s->event.ltime),
                            field_uint(NAMED("AtMs", "began_ms"), s->began_ms), FOR_RPC(field_bool("IsOrigin", spread->has_origin)),
                            FOR_HTTP(field_str_or_nil("origin", spread->has_origin ? spread->nodes[0].name : NULL)),
                            field_uint(NAMED("Members", "members"), s->members), field_uint(NAMED("Answered", "answered"), spread->answered),
@@ -245,7 +188,7 @@ bool spreads_answer(struct session *session, uint64_t seq, struct hearsay_bytes 
     const struct spreading *s = spreads_want(session->agent, name, ltime, &error, &status);
     if (s == NULL) {
         session_reply(session, seq, error);
-    } else if (s->is_over) {
+    } else if (!s->cached.is_asking) {
         reply(session, seq, s);
     } else {
         session->spreading = s;

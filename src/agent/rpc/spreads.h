@@ -6,7 +6,7 @@
 #ifndef HEARSAY_AGENT_SPREADS_H
 #define HEARSAY_AGENT_SPREADS_H
 
-#include "agent/peers/query.h"
+#include "agent/peers/cache.h"
 #include "agent/peers/spread.h"
 #include "agent/rpc/session.h"
 #include "agent/views/view.h"
@@ -15,19 +15,14 @@
 #define SPREADS_WAIT_MS 4000u /* for answers */
 
 struct spreading {
-    struct poll poll;     /* first */
-    struct spread spread; /* finished when is_over */
-    char *name;           /* NULL = a free place */
-    size_t name_size;
-    uint64_t ltime, payload; /* of the event; a hash of its payload */
-    uint32_t members;        /* who were there to answer */
-    uint32_t times;          /* that the cluster was asked */
-    uint64_t asked_us, over_us;
-    uint64_t began_ms; /* once over: Unix time of the sending, or of the first hearing */
-    bool is_over;
+    struct cached cached;          /* first; the key is the question as it is sent */
+    struct hearing_question event; /* borrows from the key */
+    struct spread spread;          /* finished unless the entry is asking */
+    uint32_t members;              /* who were there to answer */
+    uint64_t began_ms;             /* once finished: Unix time of the sending, or of the first hearing */
 };
 
-/* The spread of the newest event of that name (size 0 = any) and Lamport time (0 = any); is_over, or under way. NULL with a line in *error
+/* The spread of the newest event of that name (size 0 = any) and Lamport time (0 = any); finished, or under way. NULL with a line in *error
  * and its HTTP status: this node remembers no such event, or too much is asked at once. */
 const struct spreading *spreads_want(struct agent *agent, struct hearsay_bytes name, uint64_t ltime, const char **error, int *status);
 /* The same of the newest event for those who look at it again and again: it is asked seldom, and not before the event had time. NULL =
@@ -42,6 +37,5 @@ static inline const char *spreads_how(enum hearsay_heard how)
 }
 /* The RPC request "spread". */
 bool spreads_answer(struct session *session, uint64_t seq, struct hearsay_bytes body);
-void spreads_deinit(struct agent *agent);
 
 #endif

@@ -72,7 +72,7 @@ void web_spread(struct web *web, const struct http_request *request, struct http
     const struct spreading *s = spreads_want(web->agent, bytes_of_string(name + 1), ltime, &error, &status);
     if (s == NULL) {
         web_complain(answer, status, error);
-    } else if (s->is_over) {
+    } else if (!s->cached.is_asking) {
         answer_one(s, answer);
     } else if (request->is_last_try) {
         web_complain(answer, 504, "the cluster did not answer in time");
