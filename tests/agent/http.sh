@@ -25,6 +25,11 @@ within "ready when somebody is met" asks 200 '"ready":true' "$web/readyz"
 expect 200 '"role":"<b>\\"x"' "$web/v1/members"
 within "it is listed" asks 200 '"name":"h2","addr":"[0-9.]+","port":7946,"status":"alive"' "$web/v1/members"
 expect 200 '"event":"member-join","cause":\{"reason":".*"text":"joined: ' "$web/v1/why/h2"
+for path in members status store why/h2 spread events timeline timeline/earlier; do
+    expect 400 "unknown parameter 'index'.*cannot wait" "$web/v1/$path?index=1&wait=2s"
+done
+expect 400 "unknown parameter 'status'.*only health=ask" "$web/v1/members?status=alive"
+expect 200 h2 "$web/v1/members?pretty&_=1"
 expect 404 'no member has this name' "$web/v1/why/h3"
 within "both are counted" asks 200 '"members":\{"all":2,"alive":2' "$web/v1/status"
 within "in metrics too" asks 200 '^hearsay_members\{status="alive"\} 2$' "$web/metrics"

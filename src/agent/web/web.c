@@ -112,26 +112,27 @@ static const struct route {
     bool is_open;     /* without a token, for orchestrators and the page itself */
     bool is_writable; /* by PUT and DELETE */
     void (*answer)(struct web *web, const struct http_request *request, struct http_answer *answer);
+    const char *parameter; /* the only one that it takes, or ""; NULL = it checks them itself, or must tolerate any */
 } routes[] = {
-    {"/healthz", true, false, web_answer_health},
-    {"/readyz", true, false, web_answer_ready},
-    {"/metrics", false, false, web_answer_metrics},
-    {"/v1/members", false, false, web_answer_members},
-    {"/v1/problems", false, false, web_answer_problems},
-    {"/v1/status", false, false, web_answer_status},
-    {"/v1/store", false, false, web_answer_store},
-    {"/v1/why/", false, false, web_answer_why},
-    {"/v1/spread", false, false, web_spread},
-    {"/v1/spread/", false, false, web_spread},
-    {"/v1/kv/", false, true, web_kv},
-    {"/v1/services", false, false, web_services},
-    {"/v1/services/", false, false, web_services},
-    {"/v1/events", false, false, answer_events},
-    {"/v1/timeline", false, false, web_timeline},
-    {"/v1/timeline/earlier", false, false, web_timeline_earlier},
-    {"/openapi.json", true, false, answer_file},
-    {"/ui/", true, false, answer_file},
-    {"/", true, false, answer_file},
+    {"/healthz", true, false, web_answer_health, NULL},
+    {"/readyz", true, false, web_answer_ready, NULL},
+    {"/metrics", false, false, web_answer_metrics, NULL},
+    {"/v1/members", false, false, web_answer_members, "health=ask"},
+    {"/v1/problems", false, false, web_answer_problems, NULL},
+    {"/v1/status", false, false, web_answer_status, ""},
+    {"/v1/store", false, false, web_answer_store, ""},
+    {"/v1/why/", false, false, web_answer_why, "ask"},
+    {"/v1/spread", false, false, web_spread, ""},
+    {"/v1/spread/", false, false, web_spread, NULL},
+    {"/v1/kv/", false, true, web_kv, NULL},
+    {"/v1/services", false, false, web_services, NULL},
+    {"/v1/services/", false, false, web_services, NULL},
+    {"/v1/events", false, false, answer_events, "since"},
+    {"/v1/timeline", false, false, web_timeline, "since"},
+    {"/v1/timeline/earlier", false, false, web_timeline_earlier, ""},
+    {"/openapi.json", true, false, answer_file, NULL},
+    {"/ui/", true, false, answer_file, NULL},
+    {"/", true, false, answer_file, NULL},
 };
 
 static const struct route *find_route(const char *path)
@@ -180,10 +181,30 @@ static bool refuse_request(void *context, const struct http_request *request, st
     return !is_allowed;
 }
 
+/* A client that sends Consul's index and wait, or a filter, must learn that they have no effect. _ and pretty change no result. */
+static bool refuse_parameters(const struct route *route, const struct http_request *request, struct http_answer *answer)
+{
+    for (size_t i = 0; route->parameter != NULL && i < HTTP_ARGUMENTS && request->arguments[i] != NULL; i++) {
+        const char *given = request->arguments[i];
+        char name[64], error[300];
+        snprintf(name, sizeof name, "%.*s", (int)strcspn(given, "="), given);
+        if (strcmp(given, route->parameter) != 0 && strcmp(name, route->parameter) != 0 && strcmp(name, "_") != 0 &&
+            strcmp(name, "pretty") != 0) {
+            bool wants_to_wait = strcmp(name, "index") == 0 || strcmp(name, "wait") == 0;
+            snprintf(error, sizeof error, "unknown parameter '%s': %s takes %s%s%s", name, route->path,
+                     route->parameter[0] == '\0' ? "none" : "only ", route->parameter,
+                     wants_to_wait ? "; it cannot wait for a change, so follow /v1/events instead" : "");
+            web_complain(answer, 400, error);
+            return true;
+        }
+    }
+    return false;
+}
+
 static void answer_request(void *context, const struct http_request *request, struct http_answer *answer)
 {
     uint64_t begun = turn_clock();
-    if (!refuse_request(context, request, answer)) {
+    if (!refuse_request(context, request, answer) && !refuse_parameters(find_route(request->path), request, answer)) {
         find_route(request->path)->answer(((struct web_listener *)context)->web, request, answer);
     }
     turn_clock_check(begun);

@@ -87,6 +87,8 @@ void web_deinit(struct web *web);
 /* An answer of JSON, which takes the body; and one that says what is wrong, as plain text if answer->type is set. */
 void web_give(struct http_answer *answer, int status, struct text *body);
 void web_complain(struct http_answer *answer, int status, const char *what);
+/* The value of a parameter of the query: "" if it has none, NULL if it is absent. */
+const char *web_parameter(const struct http_request *request, const char *name);
 
 /* ---- web_talk.c: each request that waits has one topic, and news wakes only the requests of its topic ---- */
 

@@ -150,3 +150,15 @@ void web_follow(struct web *web, const struct http_request *request, enum talk_k
     answer->is_stream = true;
     talk->is_resumed = kind == TALK_CHANGES && sscanf(request->last_event_id, "%" SCNu64, &talk->number) == 1;
 }
+
+const char *web_parameter(const struct http_request *request, const char *name)
+{
+    size_t size = strlen(name);
+    for (size_t i = 0; i < HTTP_ARGUMENTS && request->arguments[i] != NULL; i++) {
+        const char *given = request->arguments[i];
+        if (strncmp(given, name, size) == 0 && (given[size] == '=' || given[size] == '\0')) {
+            return given + size + (given[size] == '=');
+        }
+    }
+    return NULL;
+}

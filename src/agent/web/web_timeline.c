@@ -24,13 +24,9 @@ static void give_events(struct http_answer *answer, struct text *body, const str
 void web_timeline(struct web *web, const struct http_request *request, struct http_answer *answer)
 {
     const struct timeline *t = &web->timeline;
-    const char *since = request->arguments[0] == NULL ? "since=" : request->arguments[0];
-    if (strncmp(since, "since=", strlen("since=")) != 0) {
-        web_complain(answer, 400, "unknown parameter; known is since");
-        return;
-    }
+    const char *since = web_parameter(request, "since");
     char *end;
-    bool is_ours = strtoull(since + strlen("since="), &end, 10) == t->started_ms && *end == '-';
+    bool is_ours = strtoull(since == NULL ? "" : since, &end, 10) == t->started_ms && *end == '-';
     struct text body = {0};
     char last[48];
     snprintf(last, sizeof last, "%llu-%llu", (unsigned long long)t->started_ms, (unsigned long long)t->lines.newest);

@@ -52,7 +52,7 @@ void web_answer_metrics(struct web *web, const struct http_request *request, str
 void web_answer_members(struct web *web, const struct http_request *request, struct http_answer *answer)
 {
     struct text body = {0};
-    if (request->arguments[0] != NULL && strcmp(request->arguments[0], "health=ask") == 0) {
+    if (web_parameter(request, "health") != NULL) {
         vitals_want(web->agent);
     }
     view_json(web->agent, view_members, &body);
@@ -84,8 +84,13 @@ void web_answer_why(struct web *web, const struct http_request *request, struct 
         web_complain(answer, 404, "no member has this name");
         return;
     }
-    bool is_asking;
-    const char *diagnosis = read_switch(request, "ask", &is_asking) && is_asking ? verdicts_want(web->agent, name) : NULL;
+    const char *ask = web_parameter(request, "ask");
+    bool is_asking = false;
+    if (ask != NULL && !web_switch(ask, &is_asking)) {
+        web_complain(answer, 400, "ask is true or false");
+        return;
+    }
+    const char *diagnosis = is_asking ? verdicts_want(web->agent, name) : NULL;
     if (!is_asking || diagnosis != NULL || request->is_last_try) {
         put_why(web->agent, name, diagnosis, &body);
         web_give(answer, 200, &body);
