@@ -374,7 +374,7 @@ static void say_ready(struct process *p)
     log_hold();
     show_banner(p, bind, &advertised, stats.is_encrypted);
     log_put(LOG_INFO, "agent: hearsay agent starting");
-    if (!stats.is_encrypted) {
+    if (p->config.encrypt_key == NULL && p->config.keyring_file == NULL) {
         log_put(LOG_WARN,
                 "agent: RUNNING WITHOUT ENCRYPTION: anybody who can reach %s can join and impersonate any member; make a key with"
                 " `hearsay keygen` and give it with --encrypt @FILE (package: /etc/hearsay/cluster.key)",
