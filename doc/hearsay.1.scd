@@ -481,8 +481,8 @@ running this command with *--names*.
 
 Writes one .tar.gz file for a support request, by default hearsay-debug-TIME.tar.gz; if the current folder cannot be written, that goes
 into $TMPDIR, /tmp or /dev/shm. It has a folder for each living member, with its
-problems, views, timeline, settings, metrics and recent log, each up to 1 MiB. missing.txt lists what a member did not send. The archive has
-names, addresses, tags and the output of checks. It has no keys, tokens, command lines of scripts or values of the store.
+problems, views, timeline, settings, metrics and recent log, each up to 1 MiB. missing.txt lists what is cut or was not sent. The archive has
+names, addresses, tags and the first line of each check's output. It has no keys, tokens, payloads of events, command lines of scripts or values of the store.
 
 	hearsay debug support.tar.gz
 

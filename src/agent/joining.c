@@ -98,6 +98,8 @@ static void on_member(void *agent, const struct hearsay_event *event)
     }
 }
 
+static void start_join(void *part);
+
 static void on_start_joined(struct hearsay_uv *uv, size_t contacted, const char *error, void *user)
 {
     struct joining *joining = user;
@@ -119,8 +121,22 @@ static void on_start_joined(struct hearsay_uv *uv, size_t contacted, const char 
         }
         return;
     }
+    if (joining->given_key.is_on_trial) {
+        agent_later(agent, 1000, start_join, joining);
+        return;
+    }
     log_failure("failed to join: %s (use --retry-join to keep trying)", reason);
     agent_fail(agent);
+}
+
+static void start_join(void *part)
+{
+    struct joining *joining = part;
+    const struct config *config = joining->agent->config;
+    if (joining->agent->state == AGENT_IS_RUNNING) {
+        seek_company(joining->agent->uv, peers_of(&config->start_join), config->start_join.count, config->is_replaying != 0, on_start_joined,
+                     joining);
+    }
 }
 
 static void retry_join(void *part);
@@ -246,6 +262,7 @@ static void on_conflict(void *part, const struct hearsay_event *event)
 void joining_start(struct joining *joining, struct agent *agent, struct words *former)
 {
     *joining = (struct joining){.agent = agent};
+    given_key_open(&joining->given_key, agent);
     agent_listen(agent, EVENT(HEARSAY_CONFLICT_RESOLVED), on_conflict, agent);
     agent_listen(agent, EVENT(HEARSAY_MEMBER_JOIN), on_member, agent);
     agent_listen(agent, EVENT(HEARSAY_JOIN_RESULT), on_join_result, joining);
@@ -254,7 +271,7 @@ void joining_start(struct joining *joining, struct agent *agent, struct words *f
     agent->is_seeking = start->count + agent->config->retry_join.count > 0 || agent->config->discover != NULL;
     if (start->count > 0) {
         log_banner("==> Joining cluster...(replay: %s)", agent->config->is_replaying ? "true" : "false");
-        seek_company(agent->uv, peers_of(start), start->count, agent->config->is_replaying != 0, on_start_joined, joining);
+        start_join(joining);
     }
     if (agent->config->retry_join.count > 0) {
         retry_join(joining);

@@ -6,9 +6,11 @@
 #define HEARSAY_AGENT_JOINING_H
 
 #include "agent/agent.h"
+#include "agent/given_key.h"
 
 struct joining {
     struct agent *agent;
+    struct given_key given_key;
     int64_t attempts;     /* of retry_join */
     char refusal[256];    /* the last seed's address that another cluster has, as it was logged */
     char failure[256];    /* of the last attempt */

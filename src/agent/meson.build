@@ -14,6 +14,7 @@ agent_sources = files(
   'autosave.c',
   'discovery.c',
   'dispatch.c',
+  'given_key.c',
   'joining.c',
   'logging.c',
   'mdns.c',

@@ -4,6 +4,7 @@
  */
 #include "driver/driver.h"
 #include "driver/inside.h"
+#include "driver/seek.h"
 
 void hearsay_uv_join(struct hearsay_uv *uv, const char *const *peers, size_t count, bool replay, hearsay_uv_joined done, void *user)
 {
@@ -87,6 +88,11 @@ hearsay_err hearsay_uv_query_keys(struct hearsay_uv *uv, enum hearsay_key_wish w
 {
     struct input input = {.kind = INPUT_KEYS, .keys = {wish, relay_factor, wish == HEARSAY_KEYS_LIST ? NULL : key}};
     return door_call(&uv->door, &input, ticket);
+}
+
+hearsay_err seek_change_key(struct hearsay_uv *uv, enum hearsay_key_wish wish, const struct hearsay_key *key)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_OWN_KEY, .keys = {wish, 0, key}}, NULL);
 }
 
 hearsay_err hearsay_uv_keyring_kept(struct hearsay_uv *uv, uint64_t query, const char *problem)

@@ -12,6 +12,8 @@ void seek_company(struct hearsay_uv *uv, const char *const *peers, size_t count,
 /* As hearsay_uv_join, with peers "NAME/ADDRESS" that were members in a former life: if another cluster has an address by now, it is not
  * joined. One of them is enough, so the next is asked only when the one before has failed or is slow. User events are replayed. */
 void seek_former(struct hearsay_uv *uv, const char *const *peers, size_t count, hearsay_uv_joined done, void *user);
+/* Changes only this node's keyring, to try whether a peer has that key. wish is INSTALL, USE or REMOVE. */
+hearsay_err seek_change_key(struct hearsay_uv *uv, enum hearsay_key_wish wish, const struct hearsay_key *key);
 /* In done: was our own address among the peers? Then it is no failure to be the first. */
 bool seek_found_self(const struct hearsay_uv *uv);
 

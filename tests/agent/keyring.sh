@@ -80,6 +80,33 @@ for deed in "install $(cat "$work/old")" "use $(cat "$work/old")" rotate; do
     grep -q 'memory only: m3\..*--data-dir' "$work/warnings" || fail "no warning at $deed: $(cat "$work/warnings")"
 done
 
+# The cluster returned to the first key while an agent was down. The agent tries that key only if its file was written after its keyring.
+start back 6 --encrypt "@$work/old" --data-dir "$work/d6"
+within "a rotation alone" keys 6 rotate
+kill -9 "$pid"
+wait "$pid"
+start first 7 --encrypt "@$work/old"
+within "the cluster answers" alive 7 1
+touch -d '1 hour ago' "$work/old"
+start back 6 --encrypt "@$work/old" --data-dir "$work/d6" --join "$net.7"
+exits "$pid" 1
+has_line "$work/back.log" 'touch the file and restart' || fail "no advice about a key file that is older than the keyring"
+touch "$work/old"
+start back 6 --encrypt "@$work/old" --data-dir "$work/d6" --join "$net.7"
+within "it joins with the given key" alive 7 2
+within "it saves that key first" sh -c "sed -n 2p '$work/d6/keyring.json' | grep -qFf '$work/old'"
+alive 6 2 || fail "--join has ended the agent"
+
+# Half-introduced encryption is a problem, and an agent that sends plaintext is not called encrypted.
+for half in 8:incoming:accepts:true 9:outgoing:sends:false; do
+    IFS=: read -r number option verb is_encrypted <<END
+$half
+END
+    start "h$number" "$number" --encrypt "@$work/old" --set "verify_$option=0"
+    within "verify_$option=0 is reported" has_line "$work/h$number.log" "problem encryption-unfinished: .* but $verb plaintext"
+    has_line "$work/h$number.log" "Encrypted: $is_encrypted" || fail "the banner with verify_$option=0"
+done
+
 # A ring edited by hand with one key twice: removed is removed.
 twice=$("$HEARSAY" keygen)
 printf '["%s", "%s", "%s"]' "$(cat "$work/old")" "$twice" "$twice" >"$work/ring"

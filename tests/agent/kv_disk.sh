@@ -16,6 +16,8 @@ stores a1 1 --data-dir "$work/d1"
 a1=$pid
 seq 300 | sed 's/.*/{"key":"k&","value":"dGhlIHZhbHVl"}/' | kv import - >/dev/null || fail "import"
 refuses 'another agent is using it: give every agent its own --data-dir .data_dir.' "$work/d1"
+wrong 1 'cannot lock snapshot .*: No locks available' strace -f -qq -o /dev/null -e trace=flock -e inject=flock:error=ENOLCK \
+    timeout 90 "$HEARSAY" agent --node a9 --bind "$net.9" --rpc-addr "$net.9:7373" --data-dir "$work/d9"
 kill -TERM $a1
 exits $a1 0
 

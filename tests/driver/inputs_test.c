@@ -5,6 +5,8 @@
  */
 #include "world.h"
 
+#include "driver/seek.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -109,6 +111,7 @@ static void ask(struct world *w, struct told *a, struct told *b)
     assert_int_equal(hearsay_uv_query_keys(b->uv, HEARSAY_KEYS_INSTALL, &newer_key, 0, &ticket), HEARSAY_OK);
     assert_int_equal(hearsay_uv_query_keys(a->uv, HEARSAY_KEYS_USE, &key, 1, &ticket), HEARSAY_OK);
     world_until(w, a->events[HEARSAY_QUERY_DONE] == 3 && b->events[HEARSAY_QUERY_DONE] == 1);
+    assert_int_equal(seek_change_key(a->uv, HEARSAY_KEYS_USE, &key), HEARSAY_OK);
 }
 
 static void live_as_serf(struct world *w, const char *path)

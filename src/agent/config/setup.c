@@ -9,7 +9,9 @@
 #include "common/address.h"
 
 #include <ifaddrs.h>
+#include <limits.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define PLAIN_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-."
@@ -52,6 +54,16 @@ static bool is_given(const char *token, const char *name, const char *flag, char
     return true;
 }
 
+/* The package's service reads copies of its secrets, which are new at each start. */
+static int64_t written_at(const char *path)
+{
+    char original[PATH_MAX];
+    struct stat facts;
+    snprintf(original, sizeof original, "%s", path);
+    credentials_name_originals(original, sizeof original);
+    return stat(original, &facts) == 0 ? facts.st_mtime : 0;
+}
+
 static bool resolve(struct config *config, char **value, enum secret_form form, const char *flag, char *error, size_t size)
 {
     char what[300];
@@ -59,6 +71,7 @@ static bool resolve(struct config *config, char **value, enum secret_form form, 
     const char *path = *value == NULL ? NULL : secret_path(*value);
     bool is_key_file = form == SECRET_KEY && path != NULL;
     secret_note_readable(&config->readable_secrets, path);
+    config->key_written_at = is_key_file ? written_at(path) : config->key_written_at;
     snprintf(what, sizeof what, "%s: the encryption key", is_key_file ? path : flag);
     bool is_fine = secret_resolve(value, form, flag, error, size) && (!is_key_file || secret_parse_key(*value, what, &key, error, size));
     explicit_bzero(&key, sizeof key);

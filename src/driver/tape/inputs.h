@@ -67,6 +67,9 @@
       FIELD(number), FIELD(set_options.range.first), FIELD(set_options.range.last)) \
     X(SET_ANSWER, 45, hearsay_set_answer(node, now, (uint32_t)in->number, in->rows, in->row_count, in->flag), \
       FIELD(number), FIELD(flag), FIELD(rows)) \
+    X(OWN_KEY, 72, (in->keys.wish == HEARSAY_KEYS_INSTALL ? hearsay_key_install : in->keys.wish == HEARSAY_KEYS_USE ? hearsay_key_use \
+                                                                                : hearsay_key_remove)(node, in->keys.key), \
+      FIELD(keys.wish), FIELD(keys.key)) \
     X(KEPT, 30, hearsay_keyring_kept(node, now, in->number, in->text), FIELD(number), FIELD(text)) \
     X(MEETING, 31, hearsay_store_load_meeting(node, now, &in->meeting), FIELD(meeting.member), FIELD(meeting.epoch), FIELD(meeting.seen_ms)) \
     X(LOAD_CLOCK, 37, DONE(hearsay_store_load_clock(node, now, in->number, in->entry.version.hlc)), FIELD(number), FIELD(entry.version.hlc)) \

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See given_key.h.
+ */
+#include "agent/given_key.h"
+
+#include "agent/config/config.h"
+#include "agent/config/secret.h"
+#include "agent/log/log.h"
+#include "agent/rpc/keys.h"
+#include "driver/seek.h"
+
+#include <sys/stat.h>
+
+#define DELAY_MS 2000 /* peers that have the newer key get their chance first */
+#define PAUSE_MS 20000
+
+static void on_saved(void *user, const char *error)
+{
+    (void)user;
+    (void)error; /* keys_save reports it */
+}
+
+static void end_trial(struct hearsay_uv *uv, size_t contacted, const char *error, void *user)
+{
+    struct given_key *given = user;
+    struct agent *agent = given->agent;
+    (void)error;
+    given->is_on_trial = false;
+    given->not_before_ms = uv_now(agent->loop) + PAUSE_MS;
+    if (agent->state != AGENT_IS_RUNNING) {
+        return;
+    }
+    if (contacted > 0) {
+        log_put(LOG_WARN, "agent: %s uses the given key, which a rotation had replaced; this agent now uses it again", given->peer);
+        keys_save(agent, agent->config->keyring_file, on_saved, NULL);
+    } else if (seek_change_key(uv, HEARSAY_KEYS_USE, &given->primary) == HEARSAY_OK) {
+        (void)seek_change_key(uv, HEARSAY_KEYS_REMOVE, &given->key);
+    }
+}
+
+static void begin_trial(void *part)
+{
+    struct given_key *given = part;
+    struct agent *agent = given->agent;
+    given->is_on_trial = given->is_candidate && agent->state == AGENT_IS_RUNNING && hearsay_key_at(agent->node, 0, &given->primary) &&
+                         seek_change_key(agent->uv, HEARSAY_KEYS_INSTALL, &given->key) == HEARSAY_OK &&
+                         seek_change_key(agent->uv, HEARSAY_KEYS_USE, &given->key) == HEARSAY_OK;
+    if (given->is_on_trial) {
+        seek_company(agent->uv, (const char *const[]){given->peer}, 1, agent->config->is_replaying != 0, end_trial, given);
+    }
+}
+
+static bool is_file_older(const struct config *config)
+{
+    struct stat keyring;
+    return config->key_written_at != 0 && stat(config->keyring_file, &keyring) == 0 && config->key_written_at < keyring.st_mtime;
+}
+
+/* Only the answer to our own join counts. Anybody can send us packets with another key. */
+static void on_join_result(void *part, const struct hearsay_event *event)
+{
+    struct given_key *given = part;
+    uint64_t now = uv_now(given->agent->loop);
+    if (!given->is_candidate || given->is_on_trial || now < given->not_before_ms || event->text == NULL ||
+        strstr(event->text, "key") == NULL) {
+        return;
+    }
+    hearsay_address_text(&event->other_address, given->peer, sizeof given->peer);
+    if (given->is_stale) {
+        log_put(LOG_WARN,
+                "agent: %s has another key. A rotation replaced the key in this agent's key file; if the cluster uses that key"
+                " again, touch the file and restart the agent",
+                given->peer);
+        given->is_candidate = false;
+    } else {
+        given->is_on_trial = true;
+        agent_later(given->agent, DELAY_MS, begin_trial, given);
+    }
+}
+
+static void on_member(void *part, const struct hearsay_event *event)
+{
+    struct given_key *given = part;
+    given->is_candidate &= event->member.is_self;
+}
+
+void given_key_open(struct given_key *given, struct agent *agent)
+{
+    const struct config *config = agent->config;
+    struct hearsay_key key;
+    char error[200];
+    *given = (struct given_key){.agent = agent};
+    given->is_candidate = config->encrypt_key != NULL && config->keyring_file != NULL &&
+                          secret_parse_key(config->encrypt_key, "the encryption key", &given->key, error, sizeof error);
+    for (size_t i = 0; given->is_candidate && hearsay_key_at(agent->node, i, &key); i++) {
+        given->is_candidate = key.size != given->key.size || memcmp(key.bytes, given->key.bytes, key.size) != 0;
+    }
+    explicit_bzero(&key, sizeof key);
+    if (given->is_candidate) {
+        given->is_stale = is_file_older(config);
+        agent_listen(agent, EVENT(HEARSAY_JOIN_RESULT), on_join_result, given);
+        agent_listen(agent, EVENT(HEARSAY_MEMBER_JOIN), on_member, given);
+    } else {
+        explicit_bzero(&given->key, sizeof given->key);
+    }
+}
