@@ -551,7 +551,7 @@ One JSON object per line. The first is *{"schema":1,"event":"ready","name":...,"
 are open; then *{"schema":1,"time_ms":...,"event":...,"member":{"name":...,"addr":...,"port":...,"tags":{...}},"cause":{...},"text":...}* with the events
 member-join, member-suspect, member-alive, member-failed, member-leave, member-update, member-reap and foreign-cluster. A user event is *user* and
 carries *name*, *ltime* and the *payload* in base64. The events *problem-begin* and *problem-end* carry *problem*, with *id*, *severity*,
-*blocks_readiness*, *about*, *since_ms*, *text* and *remedy*. SIGHUP reopens the file. A pipe that nobody reads loses lines, which are counted.
+*blocks_readiness*, *about*, *since_ms*, *text* and *remedy*. SIGHUP reopens the file. A pipe that nobody reads, or a disk that is 4 MiB behind, loses lines, which are counted.
 
 # SERVICES
 
@@ -625,6 +625,8 @@ systemd-resolved.
 	Reload tags, tokens, event handlers, services, log level, *leave_on_terminate* and *skip_leave_on_interrupt* from the configuration, reopen the event log.
 *SIGINT*
 	Leave gracefully and exit.
+*SIGUSR1*
+	Print the metrics to standard error, in the lines of Serf's agent. Other signals that Serf ignores, such as SIGUSR2, are ignored.
 *SIGTERM*
 	Exit with 0; leave first with *--leave-on-term*.
 

@@ -46,7 +46,7 @@ enum hearsay_store_mode { HEARSAY_PUSH = 1, HEARSAY_PULL = 2, HEARSAY_PUSH_PULL 
 /* The last sync point with another member. After a long absence, a node uses it to tell deleted entries from new ones. */
 struct hearsay_meeting {
     uint64_t member;  /* keyed digest of its name */
-    uint32_t epoch;   /* both stores were equal up to the end of this second (since 1970) */
+    uint32_t epoch;   /* both stores were equal up to the end of this second (since 1970); 0 = the host may delete the meeting */
     uint64_t seen_ms; /* when it was last seen alive, by our wall clock */
 };
 
