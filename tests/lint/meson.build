@@ -16,6 +16,11 @@ test('amalgam', sh, args : [files('amalgam.sh'), root], suite : 'lint', timeout 
 if get_option('b_sanitize') == 'none' # else the archive needs the sanitizer's library
   test('readme', sh, args : [files('readme.sh'), root, hearsay_archive], suite : 'lint', timeout : 60)
 endif
+if mhd_dep.found()
+  foreach page : ['README.md', 'doc/tutorial.md']
+    test('commands of ' + page.split('/')[-1], files('tutorial.sh'), args : [program, root / page], depends : [program, http_module], suite : 'lint', timeout : 300)
+  endforeach
+endif
 test('documents', sh, args : [files('documents.sh'), root], suite : 'lint')
 test('skips', sh, args : [files('skips.sh'), root], suite : 'lint', timeout : 120)
 test('mutants', sh, args : [files('mutants.sh'), root], suite : 'lint')
