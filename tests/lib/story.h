@@ -12,8 +12,9 @@
  *     }
  *
  * Nodes are sets of bits: n1 | n2 are two nodes, everyone is all of them, including those above n63, which only come together. A story runs
- * in virtual time under several seeds; one that fails prints its claim, every node's view, the last lines of what happened and the command that
- * replays it. A `within` returns at the first moment it holds and answers how long that took; a `never for` always spends its time.
+ * in virtual time, with one seed, or five with HEARSAY_LONG. One that fails prints its claim, every node's view, the last lines of what
+ * happened and the command that replays it.
+ * A `within` returns at the first moment it holds and answers how long that took; a `never for` always spends its time.
  */
 #ifndef HEARSAY_TESTS_STORY_H
 #define HEARSAY_TESTS_STORY_H
