@@ -77,7 +77,9 @@ static void report_encryption(const struct config *c)
     bool sends = is_switched_off(c, "verify_outgoing"), accepts = is_switched_off(c, "verify_incoming");
     if ((c->encrypt_key != NULL || c->keyring_file != NULL) && (sends || accepts)) {
         problem_begin(&unfinished, "", "This agent has a key, but %s plaintext: anybody who can %s.",
-                      sends && accepts ? "sends and accepts" : sends ? "sends" : "accepts",
+                      sends && accepts ? "sends and accepts"
+                      : sends          ? "sends"
+                                       : "accepts",
                       accepts ? "reach it can join without the key" : "see its traffic can read it");
     }
 }
@@ -88,8 +90,7 @@ void exposure_report(const struct config *c)
     report_secrets(&c->readable_secrets);
     const char *web = is_beyond_loopback(c->http_addr) ? c->http_addr : c->consul_addr;
     if (c->http_token == NULL && c->http_read_token == NULL && is_beyond_loopback(web)) {
-        problem_begin(&http_open, "", "HTTPS has no token: anybody who can reach %s can read everything and write to the store.",
-                      web);
+        problem_begin(&http_open, "", "HTTPS has no token: anybody who can reach %s can read everything and write to the store.", web);
     }
     if (c->rpc_auth == NULL && is_beyond_loopback(c->rpc_addr)) {
         problem_begin(&rpc_open, "", "RPC IS OPEN: anybody who can reach %s can command this agent and read the keys.", c->rpc_addr);

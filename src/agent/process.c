@@ -394,8 +394,8 @@ static bool open_parts(struct process *p, char *error, size_t size)
     }
     log_banner("==> Starting hearsay agent RPC...");
     return server_open(&p->server, &p->loop, agent, p->config.rpc_addr, &p->rpc, error, size) && web_open(&p->web, agent, error, size) &&
-           consul_open(&p->consul, &p->web, error, size) && open_dns(p, error, size) &&
-           registry_open(&p->registry, agent, error, size) && open_discovery(p, error, size);
+           consul_open(&p->consul, &p->web, error, size) && open_dns(p, error, size) && registry_open(&p->registry, agent, error, size) &&
+           open_discovery(p, error, size);
 }
 
 static void feed_watchdog(void *part)

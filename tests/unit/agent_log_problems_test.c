@@ -196,9 +196,9 @@ static void fields_become_json(void **state)
 {
     struct text json = {0};
     (void)state;
-    json_put(&json, FIELDS(field_uint("u", UINT64_MAX), field_int("i", -300), field_double("d", 0.5), field_none(),
-                              field_str("s", "\"<"), field_bin("b", bytes_of("hi", 2)), field_map("m", FIELDS(field_bool("t", true))),
-                              field_array("a", 2, bytes_of("\xc0\x80", 2))));
+    json_put(&json, FIELDS(field_uint("u", UINT64_MAX), field_int("i", -300), field_double("d", 0.5), field_none(), field_str("s", "\"<"),
+                           field_bin("b", bytes_of("hi", 2)), field_map("m", FIELDS(field_bool("t", true))),
+                           field_array("a", 2, bytes_of("\xc0\x80", 2))));
     assert_string_equal(
         json.data, "{\"u\":18446744073709551615,\"i\":-300,\"d\":0.5,\"s\":\"\\\"<\",\"b\":\"aGk=\",\"m\":{\"t\":true},\"a\":[null,{}]}");
     text_deinit(&json);

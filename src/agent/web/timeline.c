@@ -22,7 +22,8 @@ static void end_burst(void *part)
             struct text line = {0};
             char event[40], sentence[80];
             snprintf(event, sizeof event, "%.23s-burst", kind->event);
-            snprintf(sentence, sizeof sentence, "%u more events: %.23s, within %d s", kind->count - BURST_LINES, kind->event, BURST_MS / 1000);
+            snprintf(sentence, sizeof sentence, "%u more events: %.23s, within %d s", kind->count - BURST_LINES, kind->event,
+                     BURST_MS / 1000);
             eventlog_note(&line, event, agent_unix_ms(t->agent), FIELDS(field_str("text", sentence)));
             backlog_put(&t->lines, line.data, line.size);
             text_deinit(&line);

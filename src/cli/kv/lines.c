@@ -103,9 +103,7 @@ static const char *read_end(const json_t *object, struct line *line)
         return "expires_ms must be a moment, in milliseconds since 1970";
     }
     line->is_expired = end != NULL && (uint64_t)end_ms <= now;
-    line->ttl_ms = end != NULL   ? (uint64_t)end_ms - now
-                   : ttl != NULL ? (uint64_t)(json_number_value(ttl) * 1000 + 0.999)
-                                 : 0;
+    line->ttl_ms = end != NULL ? (uint64_t)end_ms - now : ttl != NULL ? (uint64_t)(json_number_value(ttl) * 1000 + 0.999) : 0;
     return NULL;
 }
 

@@ -62,10 +62,10 @@ static void print_trial(const struct item_cluster *c, const struct item_trial *t
     double wait_ms = (double)c->packet_wait_us / 1e3 / (double)c->packets, wait_max_ms = (double)c->packet_wait_max_us / 1e3;
     unsigned long long probes = t->probes, failed = t->probes_failed;
     if (is_json) {
-        json_print(stdout, FIELDS(field_bool("finished", t->is_finished), field_rounded("all_s", all_s, 6), field_rounded("one_s", one_s, 6),
-                                  field_rounded("received_max", received, 6), field_rounded("packet_wait_ms", wait_ms, 6),
-                                  field_rounded("packet_wait_max_ms", wait_max_ms, 6), field_uint("probes", probes),
-                                  field_uint("probes_failed", failed)));
+        json_print(stdout, FIELDS(field_bool("finished", t->is_finished), field_rounded("all_s", all_s, 6),
+                                  field_rounded("one_s", one_s, 6), field_rounded("received_max", received, 6),
+                                  field_rounded("packet_wait_ms", wait_ms, 6), field_rounded("packet_wait_max_ms", wait_max_ms, 6),
+                                  field_uint("probes", probes), field_uint("probes_failed", failed)));
         return;
     }
     printf("%s %u nodes have the item after %.2f s: %.2f times the %.2f s of sending it to one.\n", t->is_finished ? "All" : "Not all",
