@@ -12,34 +12,35 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 
 PROGRAM = os.path.abspath(sys.argv[1])
 NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
 NAMES = [b"op\x1b[31m\xc2\x9b\xe2\x80\xae", b"caf\xe9\x9b", b"-it's $(a) `b` NAME`"]
 STEERING = re.compile("[\0-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e]")
 os.environ["HEARSAY_RPC_ADDR"] = f"{NET}.1:7373"
-failures = []
+failures: list[str] = []
 
 
-def run(*words):
+def run(*words: str | bytes) -> subprocess.CompletedProcess[bytes]:
     return subprocess.run([PROGRAM, *words], capture_output=True, timeout=60, check=False)
 
 
-def within(what, test):
+def within(what: str, test: Callable[[], bool]) -> None:
     deadline = time.time() + 90
     while not test():
         assert time.time() < deadline, what
         time.sleep(0.1)
 
 
-def check_text(what, output):
+def check_text(what: object, output: bytes) -> None:
     text = output.decode(errors="surrogateescape")
     for line in text.split("\n"):
         if STEERING.search(line) or re.search("[\udc80-\udcff]", line):
             failures.append(f"{what} prints {line!a}")
 
 
-def check_command(command, *arguments, has_json=True):
+def check_command(command: str, *arguments: str | bytes, has_json: bool = True) -> None:
     result = run(*command.split(), "--", *arguments)
     check_text([command, *arguments], result.stdout + result.stderr)
     if has_json:
@@ -50,7 +51,7 @@ def check_command(command, *arguments, has_json=True):
             failures.append(f"{[command, *arguments]} prints no JSON: {result.stdout[:200]} {result.stderr[:200]}")
 
 
-def check_commands():
+def check_commands() -> None:
     for name in NAMES:
         for command in ["why", "why --local", "rtt", "kv get --detailed", "spread"]:
             if command != "spread" or name == NAMES[0]:
@@ -66,11 +67,11 @@ def check_commands():
         check_command(f"info --rpc-addr {NET}.{number}:7373")
 
 
-def failed_members():
+def failed_members() -> list[dict[str, str]]:
     return [p for p in json.loads(run("status", "--format", "json").stdout)["problems"] if p["id"] == "member-failed"]
 
 
-def check_remedies():
+def check_remedies() -> None:
     check_command("status")
     check_command("doctor", f"{NET}.1")
     commands = [re.findall("`(hearsay force-leave [^`]*)`", problem["remedy"])[0] for problem in failed_members()]
@@ -81,7 +82,7 @@ def check_remedies():
     within(f"{commands} remove all", lambda: not failed_members())
 
 
-def check_completion(work):
+def check_completion(work: str) -> None:
     cases = {"bob@h": "bob@host/x", "w/a\\:": "w/a:b", "w/a:": "w/a:b", "'my k": "my key's $x", '"my k': "my key's $x", "my\\ k": "my key's $x"}
     for key in cases.values():
         run("kv", "put", key, "v")
@@ -103,7 +104,7 @@ def check_completion(work):
         failures.append(f"bash completes {list(cases)} to {got}")
 
 
-def main(work, agents):
+def main(work: str, agents: list[subprocess.Popen[bytes]]) -> None:
     os.symlink(PROGRAM, f"{work}/hearsay")
     os.environ["PATH"] = f"{work}:{os.environ['PATH']}"
     with open(f"{work}/log", "ab") as log:
@@ -128,7 +129,7 @@ def main(work, agents):
 
 
 with tempfile.TemporaryDirectory(prefix="hearsay-names.") as folder:
-    started = []
+    started: list[subprocess.Popen[bytes]] = []
     try:
         main(folder, started)
     finally:

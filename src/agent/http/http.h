@@ -10,7 +10,7 @@
 #include <hearsay/types.h>
 #include <uv.h>
 
-#define HTTP_DOOR 8u /* changes when this header does */
+#define HTTP_DOOR 9u /* changes when this header does */
 #define HTTP_ARGUMENTS 32
 #define HTTP_BODY_MAX (1u << 20)
 
@@ -55,6 +55,8 @@ struct http_host {
     void (*answer)(void *context, const struct http_request *request, struct http_answer *answer);
     /* Asked before a body is read, so that nobody without the right to it makes us hold one. True: answer has been filled in. */
     bool (*refuse)(void *context, const struct http_request *request, struct http_answer *answer);
+    /* Fills in an answer that reports an error. */
+    void (*complain)(struct http_answer *answer, int status, const char *what);
     /* What a stream is to be sent next; false when there is nothing yet. bytes live until the next call. */
     bool (*next_event)(void *context, void *memory, struct hearsay_bytes *bytes);
     /* The request or stream with this memory is over. */

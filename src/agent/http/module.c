@@ -129,11 +129,12 @@ static enum MHD_Result send_answer(struct http_talk *c)
     return result;
 }
 
-/* And hangs up. why is JSON, and lives for ever. */
+/* Answers with an error and closes the connection. */
 static enum MHD_Result refuse(struct http_talk *c, int status, const char *why)
 {
     c->is_last = true;
-    c->answer = (struct http_answer){.status = status, .bytes = why, .size = strlen(why)};
+    c->answer = (struct http_answer){0};
+    c->http->host.complain(&c->answer, status, why);
     return send_answer(c);
 }
 
@@ -210,15 +211,15 @@ static enum MHD_Result look_at_head(struct http_talk *c)
     struct lengths l = {0};
     MHD_get_connection_values(c->connection, MHD_HEADER_KIND, on_field, &l);
     if (l.is_odd || l.lengths + l.codings > 1) {
-        return refuse(c, 400, "{\"error\":\"give the length of the body once: as Content-Length, or with Transfer-Encoding: chunked\"}\n");
+        return refuse(c, 400, "give the length of the body once: as Content-Length, or with Transfer-Encoding: chunked");
     }
     if (c->is_target_bad) {
-        return refuse(c, 400, "{\"error\":\"the path is malformed: after a % come two hexadecimal digits, and not 00; "
-                              "and a query has at most 32 parameters\"}\n");
+        return refuse(c, 400, "the path is malformed: after a % come two hexadecimal digits, and not 00; "
+                              "and a query has at most 32 parameters");
     }
     const char *length = field(c, "Content-Length");
     if (strlen(length) > 9 || atol(length) > (long)HTTP_BODY_MAX) {
-        return refuse(c, 413, "{\"error\":\"the body is larger than 1 MiB\"}\n");
+        return refuse(c, 413, "the body is larger than 1 MiB");
     }
     struct http_request request = request_of(c, false);
     bool has_body = l.codings > 0 || atol(length) > 0;
@@ -279,7 +280,7 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *connection, 
     }
     connections_set_busy(c, true);
     if (c->body_size > HTTP_BODY_MAX) {
-        return refuse(c, 413, "{\"error\":\"the body is larger than 1 MiB\"}\n");
+        return refuse(c, 413, "the body is larger than 1 MiB");
     }
     if (!c->has_answer && !c->is_crowded_out) {
         if (!ask(c, false)) {
@@ -290,7 +291,7 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *connection, 
     if (c->is_crowded_out) {
         free(c->answer.body);
         hold(&c->http->held_out, &c->held_out, 0);
-        return refuse(c, 503, "{\"error\":\"too many large bodies are on their way: try again later, or ask another agent\"}\n");
+        return refuse(c, 503, "too many large bodies are on their way: try again later, or ask another agent");
     }
     return send_answer(c);
 }

@@ -351,6 +351,7 @@ bool web_serve(struct web *web, struct web_listener *listener, const struct web_
                              .certificate = c->http_tls_cert,
                              .key = c->http_tls_key,
                              .context = listener,
+                             .complain = web_complain,
                              .answer = api->answer,
                              .refuse = api->refuse,
                              .next_event = next_event,
