@@ -33,8 +33,12 @@ for name in ${names:-$all}; do
         "$(dirname "$0")/blocked_udp.sh" "$build/hearsay" "$size" || status=1
         continue
     fi
+    if [ "$name" = checks ]; then
+        "$(dirname "$0")/checks.py" "$build/hearsay" || status=1
+        continue
+    fi
     if [ ! -x "$build/bench/bench-$name" ]; then
-        echo "bench: there is no benchmark '$name'; there are: $all switch blocked-udp" >&2
+        echo "bench: there is no benchmark '$name'; there are: $all switch blocked-udp checks" >&2
         exit 2
     fi
     # shellcheck disable=SC2086 # a list of flags

@@ -61,11 +61,9 @@ static bool check_services(const struct words *services, bool has_store, char *e
 static bool check_parts(const struct config *c, char *error, size_t size)
 {
     struct hearsay_address rpc;
-    return check_log(c, error, size) && check_handlers(c, error, size) && web_check(c, error, size) &&
-           consul_check(c, error, size) &&
+    return check_log(c, error, size) && check_handlers(c, error, size) && web_check(c, error, size) && consul_check(c, error, size) &&
            dns_check(&(struct dns_settings){.address = c->dns_addr, .domain = c->dns_domain, .trusted = c->dns_trust}, error, size) &&
-           discovery_check(c, error, size) &&
-           server_check(c->rpc_addr, c->rpc_auth != NULL || c->is_rpc_open != 0, &rpc, error, size);
+           discovery_check(c, error, size) && server_check(c->rpc_addr, c->rpc_auth != NULL || c->is_rpc_open != 0, &rpc, error, size);
 }
 
 bool preflight_address(const char *key, const char *value, char *error, size_t size)

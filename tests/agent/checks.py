@@ -6,6 +6,7 @@ import json
 import resource
 import shutil
 import signal
+import socket
 import ssl
 import subprocess
 import threading
@@ -123,6 +124,25 @@ def health_spreads_while_the_clock_is_wrong(stage: Stage) -> None:
     within("it is known to be down", lambda: not shown(a, "db")["healthy"])
 
 
+def health_spreads_while_the_store_is_full(stage: Stage) -> None:
+    a = Agent(stage, "a", 1, "--set", "store_bytes_max_mib=1").start()
+    a.register({"name": "db", "check": {"ttl": "1h", "status": "passing"}})
+    for size in (2**i for i in range(19, 5, -1)):
+        (stage.work / "value").write_bytes(b"x" * size)
+        a.call("kv put", f"k{size}", "--file", str(stage.work / "value"))
+    assert a.call("kv put", "more", "x" * 200).returncode != 0
+    a.run("service fail", "db", "--note", "long " * 80)
+    within("it is down", lambda: not shown(a, "db")["healthy"])
+
+
+def checks_that_run_late_are_a_problem(stage: Stage) -> None:
+    silent = stage.enter_context(socket.create_server((f"{NET}.8", 0), backlog=1024))
+    a = Agent(stage, "a", 1).start()
+    check = {"http": f"https://{NET}.8:{silent.getsockname()[1]}", "timeout": "10m"}
+    a.register(*({"name": f"s{i}", "checks": [check] * 16} for i in range(20)))
+    within("it says so", lambda: "checks-late" in json.dumps(a.get("/v1/problems")))
+
+
 def hung_scripts_delay_no_other_check(stage: Stage) -> None:
     down, config = stage.work / "down", stage.work / "services.json"
     hung = [{"name": f"hung{i}", "check": {"args": ["sleep", "600"], "timeout": "10m"}} for i in range(48)]
@@ -175,5 +195,6 @@ if not all(map(shutil.which, ["dig", "faketime", "openssl"])):
     print("skipped: dig, faketime or openssl is not installed")
     raise SystemExit(77)
 play([requests_are_as_defined, health_spreads_while_the_disk_fails, health_spreads_while_the_clock_is_wrong, hung_scripts_delay_no_other_check,
+      health_spreads_while_the_store_is_full, checks_that_run_late_are_a_problem,
       a_new_reason_shows_but_floods_nobody, addresses_mean_the_same_to_everybody, an_agent_that_has_not_joined_denies_no_node,
       the_stored_sample_opens])

@@ -82,6 +82,7 @@ def answers_equal_consuls(stage: Stage) -> None:
     reads = """catalog/service/db catalog/service/web_shop?tag=b&tag=a catalog/service/Web_Shop?tag=a&tag=c catalog/service/none catalog/service/
         catalog/nodes catalog/nodes?near=_agent catalog/nodes?near=nobody catalog/nodes?node-meta=a:b catalog/node/n1 catalog/node/none
         catalog/datacenters health/service/db?consistent health/service/db?passing health/service/db?passing=false health/service/db?passing=x
+        health/service/db?passing=1
         health/service/Web_Shop?stale&near=n1 health/checks/Web_Shop health/node/n1 health/node/none health/state/critical health/state/any
         health/state/warning agent/services agent/service/db agent/service/none agent/checks catalog/nodes?dc=dc1 catalog/nodes?dc=x
         catalog/nodes?index=x catalog/nodes?wait=x catalog/nodes?stale&consistent agent/check/pass/own agent/service/register nothing""".split()
@@ -190,6 +191,10 @@ def clients_follow_a_service_on_another_agent(stage: Stage) -> None:
         f"--providers.consulcatalog.endpoint.address={b.ip}:8500", "--providers.consulcatalog.watch=true",
         "--providers.providersthrottleduration=100ms")
     assert consul(b, "members").count("alive") == 2 and a.ip in consul(b, "catalog", "nodes", "-detailed")
+    consul(a, "kv", "put", "old/key", "value")
+    (stage.work / "export.json").write_text(consul(a, "kv", "export", "old/").replace("old/", "new/"))
+    consul(b, "kv", "import", f"@{stage.work}/export.json")
+    assert consul(b, "kv", "get", "-recurse", "new") == "new/key:value\n"
     assert "not supported" in consul(b, "lock", "job", "true")
     subprocess.run([CLIENTS / "bin/node", HERE / "consul_client.js", b.ip], env={**os.environ, "NODE_PATH": f"{CLIENTS}/node_modules"}, check=True)
     within("Traefik routes to it", is_routed)

@@ -16,10 +16,11 @@
 #define OUTPUT_BYTES 4095
 #define LINE_BYTES 200
 
-#define FUNCTIONS(X)                                                                                                                       \
-    X(easy_init)                                                                                                                           \
-    X(easy_setopt) X(easy_getinfo) X(easy_cleanup) X(easy_strerror) X(slist_append) X(slist_free_all) X(multi_init) X(multi_setopt)        \
-        X(multi_add_handle) X(multi_remove_handle) X(multi_socket_action) X(multi_timeout) X(multi_info_read)
+/* clang-format off */
+#define FUNCTIONS(X) \
+    X(easy_init) X(easy_setopt) X(easy_getinfo) X(easy_cleanup) X(easy_strerror) X(slist_append) X(slist_free_all) \
+    X(multi_init) X(multi_setopt) X(multi_add_handle) X(multi_remove_handle) X(multi_socket_action) X(multi_timeout) X(multi_info_read)
+/* clang-format on */
 
 static struct {
 #define DECLARE(name) __typeof__(curl_##name) *name; /* NOLINT(bugprone-macro-parentheses) */

@@ -8,7 +8,10 @@
 #include "agent/services/check_net.h"
 #include "core/base/bytes.h"
 
+#include <strings.h>
+
 #define FIRST_WITHIN_MS 1000 /* so that many checks do not begin together */
+#define TOGETHER_MS 200
 #define PAUSE_MS 1000        /* a timer that is so late shows that the agent did not run */
 #define SILENCE "no heartbeat in time"
 
@@ -26,10 +29,16 @@ void checks_init(struct checks *checks, uv_loop_t *loop)
     rng_init(&checks->rng, seed ^ uv_hrtime());
 }
 
+/* A TLS handshake costs as much as a process. Many at once would hold up the loop and miss their time limits. */
+static bool is_costly(const struct check_definition *d)
+{
+    return d->kind == CHECK_SCRIPT || (d->kind == CHECK_HTTP && strncasecmp(d->target, "https:", 6) == 0);
+}
+
 static struct check_line *line_of(struct check *check)
 {
     struct checks *all = check->checks;
-    if (check->definition->kind == CHECK_SCRIPT) {
+    if (is_costly(check->definition)) {
         return check->is_slow ? &all->slow_scripts : &all->scripts;
     }
     return check->is_slow ? &all->slow_looks : &all->looks;
@@ -96,11 +105,14 @@ static void conclude(struct check *check, enum hearsay_service_state state, stru
 
 static void on_due(uv_timer_t *timer);
 
-/* A tenth earlier or later, so that checks of many services do not march in step. */
+/* A tenth earlier or later, so that checks of many services do not march in step. Those that are due at about the same time begin
+ * together, because waking the process costs more than a check of the network. */
 static void wait_for_next(struct check *check)
 {
-    uint64_t interval = check->definition->interval_ms;
-    uv_timer_start(&check->timer, on_due, interval - interval / 10 + rng_below(&check->checks->rng, interval / 5 + 1), 0);
+    uint64_t interval = check->definition->interval_ms, now = uv_now(check->checks->loop);
+    uint64_t due = now + interval - interval / 10 + rng_below(&check->checks->rng, interval / 5 + 1);
+    due -= !is_costly(check->definition) && interval >= 20 * (uint64_t)TOGETHER_MS ? due % TOGETHER_MS : 0;
+    uv_timer_start(&check->timer, on_due, due - now, 0);
 }
 
 static void finish(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output)

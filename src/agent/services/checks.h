@@ -14,7 +14,7 @@
 #include <uv.h>
 
 #define CHECKS_OUTPUT_BYTES 4096 /* the last of what a check said */
-#define CHECKS_SCRIPTS 16        /* at once */
+#define CHECKS_SCRIPTS 16        /* at once; HTTPS counts as a script */
 #define CHECKS_LOOKS 128
 #define CHECKS_SLOW_SCRIPTS 128
 #define CHECKS_SLOW_LOOKS 512

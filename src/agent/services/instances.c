@@ -90,7 +90,8 @@ static void put_event(struct instances *all, const struct hearsay_service *befor
                       struct hearsay_bytes check)
 {
     const struct hearsay_service *service = after != NULL ? after : before;
-    const struct field *instance = FIELDS(field_text("name", service->name), field_str("node", service->node), field_text("id", service->id));
+    const struct field *instance =
+        FIELDS(field_text("name", service->name), field_str("node", service->node), field_text("id", service->id));
     struct text sentence = {0};
     char event[32];
     snprintf(event, sizeof event, "service-%s", word_of(after));

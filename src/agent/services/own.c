@@ -68,9 +68,9 @@ void registry_extras(const struct own *own, struct extras *extras)
     extras->check_count = own->d.check_count;
     for (size_t i = 0; i < own->d.check_count; i++) {
         const struct check_definition *d = &own->d.checks[i];
-        extras->checks[i] = (struct extra_check){bytes_of_string(d->id), bytes_of_string(d->has_name ? d->name : NULL),
-                                                 bytes_of_string(d->notes), bytes_of_string(definition_kind_word(d->kind)),
-                                                 own->checks[i]->state};
+        extras->checks[i] =
+            (struct extra_check){bytes_of_string(d->id), bytes_of_string(d->has_name ? d->name : NULL), bytes_of_string(d->notes),
+                                 bytes_of_string(definition_kind_word(d->kind)), own->checks[i]->state};
     }
 }
 

@@ -94,8 +94,8 @@ struct web_talk *web_talk_about(struct web *web, const struct http_request *requ
 {
     if (kind != TALK_WISH && web->waiting >= web->waiting_most) {
         char error[200];
-        snprintf(error, sizeof error, "%u requests are waiting already: try again later, ask another agent, or raise its limit of open files",
-                 web->waiting);
+        snprintf(error, sizeof error,
+                 "%u requests are waiting already: try again later, ask another agent, or raise its limit of open files", web->waiting);
         web_complain(answer, 503, error);
         return NULL;
     }

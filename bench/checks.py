@@ -1,0 +1,51 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# The CPU of an agent that runs 1,000 checks every 10 s, beside Consul if it is installed. checks.py PROGRAM [SECONDS]
+# HAProxy answers the checks.
+import json
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+PROGRAM, SECONDS = sys.argv[1], float(sys.argv[2]) if sys.argv[2:] else 20
+NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
+PEERS = subprocess.check_output(["sh", Path(__file__).parent / "../packaging/peers.sh", "where"], text=True).strip()
+
+
+def start(stack: ExitStack, *words: Any) -> int:
+    process = subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env={**os.environ, "SSL_CERT_FILE": str(pem)})
+    stack.callback(lambda: (process.kill(), process.wait()))
+    return process.pid
+
+
+def cpu_s(pid: int) -> float:
+    return sum(int(path.read_text().split()[0]) for path in Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e9
+
+
+with ExitStack() as outer:
+    work = Path(outer.enter_context(tempfile.TemporaryDirectory()))
+    pem, services = work / "web.pem", work / "services.json"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=web", "-addext", f"subjectAltName=IP:{NET}.9",
+                    "-keyout", pem, "-out", pem], check=True, capture_output=True)
+    (work / "web.cfg").write_text(f"frontend web\n mode http\n timeout client 9s\n bind {NET}.9:8080\n bind {NET}.9:8443 ssl crt {pem}\n"
+                                  " http-request return status 200\n")
+    start(outer, "haproxy", "-db", "-f", work / "web.cfg")
+    for kind, target in ("tcp", f"{NET}.9:8080"), ("http", f"http://{NET}.9:8080/"), ("http", f"https://{NET}.9:8443/"):
+        services.write_text(json.dumps({"services": [{"name": f"s{i}", "check": {kind: target, "interval": "10s"}} for i in range(1000)]}))
+        with ExitStack() as inner:
+            agents = {"hearsay": start(inner, PROGRAM, "agent", "--bind", f"{NET}.1", "--rpc-addr", f"{NET}.1:7373", "--store", "--config-file", services)}
+            if os.path.exists(f"{PEERS}/bin/consul"):
+                agents["Consul"] = start(inner, f"{PEERS}/bin/consul", "agent", "-dev", "-log-level", "err", "-bind", f"{NET}.2", "-client", f"{NET}.2",
+                                         "-hcl", "disable_update_check=true", "-config-file", services)
+            time.sleep(15)
+            before = {name: cpu_s(pid) for name, pid in agents.items()}
+            time.sleep(SECONDS)
+            shares = [f"{name} {100 * (cpu_s(pid) - before[name]) / SECONDS:.1f} %" for name, pid in agents.items()]
+            checks = subprocess.check_output([PROGRAM, "service", "checks", "--rpc-addr", f"{NET}.1:7373"], text=True)
+            print(f"{target.split(':')[0] if kind == 'http' else kind:6}", ", ".join(shares), f"of a core; {checks.count(' passing ') // 2} pass", flush=True)
