@@ -71,7 +71,7 @@ Starts a node and runs until it is interrupted.
 *--consul-datacenter* _NAME_
 	The datacenter that this API names. Default *dc1*.
 *--dns-addr* _ADDR_
-	Answer DNS here over UDP and TCP, e.g. *127.0.0.1:8600* (see *DNS*). Default: off. Without a host the address is loopback. Beyond loopback anybody who
+	Answer DNS here over UDP and TCP, e.g. *127.0.0.1:8600* (see *SERVICES AND DNS*). Default: off. Without a host the address is loopback. Beyond loopback anybody who
 	reaches it can ask about services and nodes, and the agent logs a warning.
 *--dns-domain* _NAME_
 	The domain that DNS answers for. Default *hearsay.*
@@ -153,7 +153,7 @@ Starts a node and runs until it is interrupted.
 *--leave-on-term*
 	Also leave gracefully on SIGTERM (*leave_on_terminate* in the configuration).
 *--set* _NAME=NUMBER_
-	Set a number of the protocol. *hearsay agent --set help* lists all with unit, range and default.
+	Set a tuning option of the protocol. *hearsay agent --set help* lists all with unit, range and default.
 *--broadcast-timeout* _SPAN_
 	Longest wait for a leave to reach others. Default 5s.
 
@@ -224,7 +224,7 @@ members. A full disk loses nothing: writes fail until there is space.
 ## hearsay service COMMAND [flags]
 
 Manages services and their health. Each agent checks the services beside it and publishes their state in the shared store (*--store*). Every agent answers
-from its own memory where a healthy instance runs. A service is unhealthy as soon as its node has failed, and goes when its node leaves. See *SERVICES* for the configuration.
+from its own memory where a healthy instance runs. A service is unhealthy as soon as its node has failed, and goes when its node leaves. See *SERVICES AND DNS* for the configuration.
 
 *hearsay service register* [flags] _NAME_ registers a service on this agent, or replaces the one with the same id. _NAME_ has letters, digits, underscores and dashes. *--id* _ID_ (default: the name),
 *--port* _PORT_, *--address* _HOST_ (default: the agent's), *--tag* _TAG_ and *--meta* _KEY=VALUE_ (repeatable). A check is *--tcp* _HOST:PORT_, *--http* _URL_ or
@@ -553,24 +553,9 @@ member-join, member-suspect, member-alive, member-failed, member-leave, member-u
 carries *name*, *ltime* and the *payload* in base64. The events *problem-begin* and *problem-end* carry *problem*, with *id*, *severity*,
 *blocks_readiness*, *about*, *since_ms*, *text* and *remedy*. SIGHUP reopens the file. A pipe that nobody reads, or a disk that is 4 MiB behind, loses lines, which are counted.
 
-# SERVICES
+# SERVICES AND DNS
 
-Configuration files can define *services*, an array of objects. Those of several files are combined. SIGHUP reads them again; unchanged services keep their state.
-
-```
-{"services": [{"name": "web", "port": 80, "tags": ["v1"], "meta": {"rack": "7"},
-  "checks": [{"http": "http://127.0.0.1/health", "interval": "5s", "failure_threshold": 3},
-             {"script": "/usr/lib/nagios/plugins/check_load -w 5 -c 9", "timeout": "3s"}]}]}
-```
-
-Consul's JSON service files load too. *name* has up to 63 letters, digits, underscores and dashes. *id* (default: the name) distinguishes instances on one agent. *address* is an IP address or a host name, and the agent's by default. Each of the *checks* has exactly one
-of *script*, a command for the shell, whose exit code 0 is passing, 1 a warning and all else critical; *tcp*, _HOST:PORT_, which must accept a connection; *http*, a URL
-of HTTP or HTTPS, whose status must be 2xx, 429 being a warning (with *method*, *header*, *body*, *tls_server_name*, *tls_skip_verify* and *disable_redirects*);
-*ttl*, a span within which *hearsay service pass* is expected. Further *name*, *interval* and *timeout* (10s each),
-*success_threshold* and *failure_threshold* (1 each): results in a row until the state changes; *initial* (critical). A service is in the worst state of its checks;
-warnings still count as healthy. The agent keeps the last 4 KiB of a check's output, and publishes 512 bytes when the state or the reason of a failure changes. Scripts have *HEARSAY_SERVICE*,
-*HEARSAY_SERVICE_ID* and *HEARSAY_NODE*, run in a process group that is ended at the time limit, at most 16 quick ones at a time, and come from the configuration only, never
-from a request.
+*/usr/share/doc/hearsay/services.md* describes the definitions of services, their checks, and the names that DNS answers.
 
 # EVENT HANDLERS
 
@@ -596,28 +581,6 @@ read its path from standard input. Both kinds get *HEARSAY_ITEM_PATH*, *HEARSAY_
 
 Each handler runs one event at a time, in order. At most 1024 events (4 MiB) wait. The agent keeps the last 8 KiB of the output.
 A handler ends with its shell; what it left in the background continues.
-
-# DNS
-
-With *--dns-addr* an agent answers DNS from its own memory for one domain (*--dns-domain*, default *hearsay.*). It also answers PTR for the addresses of members, and refuses everything else.
-
-*web.service.hearsay.*, *\_web.\_tcp.service.hearsay.*
-	A, AAAA and SRV of the healthy instances of the service web, near ones first. Instances at about the same distance appear in a changing order; with
-	SRV they share a priority, and farther ones have the next. SRV answers include the addresses. A service without a healthy instance has no records; one that nobody offers is NXDOMAIN.
-*v2.web.service.hearsay.*, *\_web.\_v2.service.hearsay.*
-	Only instances with the tag v2.
-*n1.node.hearsay.*
-	A or AAAA of the member n1 while it is alive or suspect. Letter case does not matter.
-*7f000001.addr.hearsay.*
-	The address in hexadecimal digits: what SRV names when an instance has another address than its node.
-
-Answers have a TTL of 0 (*--dns-ttl*). Over UDP they have at most the size that the client allows (512 bytes without EDNS) and at most 1232 bytes, or 8192
-on loopback and with *--dns-trust*. Longer answers are truncated with the flag TC; TCP returns up to 1024 instances. Elsewhere a client gets at most as many bytes
-over UDP as it sent, until it shows a DNS cookie (RFC 7873), which every answer to a client with cookies brings. Nobody can therefore use the agent to flood others. TCP takes 128 connections,
-of which the one idle longest makes room for a new one. A connection ends after 10 s without a complete question.
-
-To make the machine's resolver ask the agent: *server=/hearsay/127.0.0.1#8600* for dnsmasq; *DNS=127.0.0.1:8600* and *Domains=~hearsay* for
-systemd-resolved.
 
 # SIGNALS
 
@@ -648,9 +611,9 @@ systemd-resolved.
 */etc/hearsay/cluster.key*
 	Its key. While the file is empty, the service listens on its own host only.
 */var/lib/hearsay*
-	Its data directory: *snapshot*, *addresses*, *keyring.json*, *store.db* (an SQLite database).
-*/usr/share/doc/hearsay/operations.md*
-	How to run a cluster.
+	Its data directory.
+*/usr/share/doc/hearsay/*
+	The manual. Begin with *tutorial.md*, or with *operations.md* to run a cluster. *formats.md* describes the data directory.
 
 # SEE ALSO
 

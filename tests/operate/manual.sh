@@ -147,7 +147,9 @@ changes() {
     on 1 journalctl -u hearsay -o cat | grep -c 'EventMember\(Join\|Failed\|Leave\): n2'
 }
 before=$(changes) process=$(process 2)
+echo 'APT::Get::ReInstall "true";' | on 2 tee /etc/apt/apt.conf.d/again >/dev/null # the "newer" packages have the same version
 manual 'Upgrade and roll back' 1
+on 2 rm /etc/apt/apt.conf.d/again
 all_see 3
 [ "$(process 2)" -gt 0 ] && [ "$(process 2)" != "$process" ] || fail 'the upgrade did not restart the agent'
 [ "$(changes)" -eq "$before" ] || fail "n1 noticed the upgrade of n2: $(on 1 journalctl -u hearsay -o cat | tail -n 5)"
