@@ -199,6 +199,17 @@ static void all_but_one_return_from_other_addresses(struct story *c, unsigned co
     expect(c, times_told(c, everyone, HEARSAY_FOREIGN_CLUSTER, nobody) == 0, "nobody is taken for another cluster");
 }
 
+STORY(a_pod_that_left_and_returns_from_another_address_is_back_within_two_ticks)
+{
+    start(c, 3);
+    leave(c, n3);
+    advance(c, seconds(5));
+    crash(c, n3);
+    restart_at_new_address(c, n3);
+    join(c, n3, n1 | n2);
+    expect_converged_within(c, ms(450));
+}
+
 STORY(the_other_one_of_two_returns_from_another_address)
 {
     all_but_one_return_from_other_addresses(c, 2);

@@ -214,6 +214,7 @@ static bool alive_may_reclaim(struct membership *b, struct turn *turn, uint32_t 
     const struct member *member = members_at(&b->members, slot);
     uint32_t reclaim = turn->options->dead_reclaim_ms;
     if (features_correct_claims(turn->options) && member->state == MESSAGE_STATE_LEFT && claim->incarnation <= member->incarnation) {
+        note_move(b, slot, &claim->address); /* its denial will come from there */
         deaths_tell(b, turn, slot, &claim->address);
         return false;
     }

@@ -49,6 +49,22 @@ bool recipient_is_alone(const struct membership *b)
     return true;
 }
 
+/* A member that left has joined again from another address, and must now deny its goodbye from there. */
+static bool is_returning(const struct membership *b, uint32_t slot, const uint8_t *given)
+{
+    const struct members *m = &b->members;
+    uint8_t seal[SEAL_BYTES];
+    for (unsigned i = 0; slot != MEMBERS_NONE && members_at(m, slot)->state == MESSAGE_STATE_LEFT && i < CLAIMS_MOVES; i++) {
+        if (b->moves[i].slot == slot) {
+            put_seal(seal, pool_name(members_at(m, m->self)->identity), &b->moves[i].address);
+            if (bytes_same(seal, given, SEAL_BYTES)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 enum recipient_speaker recipient_read(const struct membership *b, struct hearsay_bytes mark, const struct hearsay_address *from,
                                       uint32_t *slot)
 {
@@ -66,7 +82,7 @@ enum recipient_speaker recipient_read(const struct membership *b, struct hearsay
         return RECIPIENT_UNKNOWN;
     }
     put_seal(seal, self, speaker == MEMBERS_NONE ? from : members_address(m, speaker));
-    return bytes_same(seal, value.data, SEAL_BYTES) ? RECIPIENT_OURS : RECIPIENT_SOMEBODY;
+    return bytes_same(seal, value.data, SEAL_BYTES) || is_returning(b, speaker, value.data) ? RECIPIENT_OURS : RECIPIENT_SOMEBODY;
 }
 
 enum recipient_speaker recipient_speaker(const struct membership *b, struct hearsay_bytes name, const struct hearsay_address *address)
