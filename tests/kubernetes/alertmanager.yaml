@@ -10,6 +10,13 @@ spec:
   selector: {app: alertmanager}
   ports: [{port: 9094}]
 ---
+apiVersion: v1
+kind: Service
+metadata: {name: alertmanager-main} # gives each pod a second name in reverse DNS
+spec:
+  selector: {app: alertmanager}
+  ports: [{port: 9093}]
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: alertmanager}

@@ -10,6 +10,7 @@
 
 #include <netdb.h>
 #include <resolv.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -24,6 +25,55 @@ void whereabouts_hurry(void)
 #endif
 }
 
+#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 34 /* before that, these calls need libresolv */
+/* As in 10-42-0-7.example or fd42--7.example. */
+static bool spells_address(const char *name)
+{
+    char label[64];
+    struct hearsay_address address;
+    for (const char *mark = ".:"; *mark != '\0'; mark++) {
+        snprintf(label, sizeof label, "%.*s", (int)strcspn(name, "."), name);
+        for (char *dash; (dash = strchr(label, '-')) != NULL;) {
+            *dash = *mark;
+        }
+        if (address_from_host(label, &address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A pod has a name for each of its Services, and getnameinfo tells any one. Only that of a headless Service says which pod it is. */
+static void prefer_own_name(const struct hearsay_address *a, char name[NI_MAXHOST])
+{
+    char question[80], other[NI_MAXHOST];
+    unsigned char answer[4096];
+    size_t used = 0;
+    for (int i = a->size - 1; i >= 0; i--) {
+        used += (size_t)(a->size == 4 ? snprintf(question + used, sizeof question - used, "%u.", a->bytes[i])
+                                      : snprintf(question + used, sizeof question - used, "%x.%x.", a->bytes[i] & 15U, a->bytes[i] >> 4U));
+    }
+    snprintf(question + used, sizeof question - used, "%s.arpa", a->size == 4 ? "in-addr" : "ip6");
+    int size = spells_address(name) ? res_query(question, ns_c_in, ns_t_ptr, answer, sizeof answer) : -1;
+    if (size < NS_HFIXEDSZ || size > (int)sizeof answer) {
+        return;
+    }
+    const unsigned char *end = answer + size;
+    int at = NS_HFIXEDSZ + dn_skipname(answer + NS_HFIXEDSZ, end) + NS_QFIXEDSZ, skip;
+    while (at < size && (skip = dn_skipname(answer + at, end)) > 0 && (at += skip + NS_RRFIXEDSZ) < size) {
+        const unsigned char *fixed = answer + at - NS_RRFIXEDSZ; /* type, class, TTL, length */
+        if (fixed[0] == 0 && fixed[1] == ns_t_ptr && dn_expand(answer, end, answer + at, other, sizeof other) > 0 &&
+            !spells_address(other)) {
+            memcpy(name, other, strlen(other) + 1);
+            return;
+        }
+        at += fixed[8] << 8 | fixed[9];
+    }
+}
+#else
+#define prefer_own_name(address, name) ((void)0)
+#endif
+
 static void ask_dns(struct census *c, uint32_t look)
 {
     struct observation *o = &c->observations[look];
@@ -36,6 +86,9 @@ static void ask_dns(struct census *c, uint32_t look)
     }
     uint64_t begun_at = clock_now_us();
     int err = getnameinfo((const struct sockaddr *)&place->address, place->size, name, sizeof name, NULL, 0, NI_NAMEREQD);
+    if (err == 0) {
+        prefer_own_name(&address, name);
+    }
     c->dns_us += clock_now_us() - begun_at;
     o->is_nameless = err == EAI_NONAME;
     o->dns_name = err == 0 ? plain_copy(bytes_of_string(name)) : NULL;
