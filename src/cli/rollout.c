@@ -120,7 +120,7 @@ static int follow(struct rollout *r)
             return conclude(r, report);
         }
         size_t all = t.kept + t.busy + t.refusing + t.broken;
-        snprintf(what, sizeof what, "fetched; %zu of %zu nodes have it", t.kept, all);
+        snprintf(what, sizeof what, "fetched; %zu of %zu nodes are done", t.kept, all);
         rollout_show_progress(r, what, t.bytes, (uint64_t)json_integer_value(json_object_get(report, "size")) * all);
         last = t;
     }

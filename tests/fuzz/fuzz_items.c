@@ -148,6 +148,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct manifest m;
     FUZZ_CHECK(size == 0 || !manifest_decode(bytes_of(data, size), &m) || (strchr(m.name, '/') == NULL && size <= HEARSAY_MANIFEST_MAX));
+    if (size > 0) {
+        (void)hearsay_item_is_for(m.tags, &(struct hearsay_member){.name = "self"});
+    }
 
     struct allocator_counting memory = {0};
     struct reputation reputation = {0};
@@ -162,6 +165,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .context = &f, .listen = listen_to, .open = open_link, .send = send_on_link, .has_room = has_room, .close = close_link};
     f.node->turn.links = &links;
     f.node->swarm = swarm_create(&f.node->turn, &f.node->membership, &f.node->abilities, &reputation);
+    FUZZ_CHECK(hearsay_item_set_clock(f.node, 0, 1800000000000) == HEARSAY_OK);
     meet(&f, "a");
     meet(&f, "b");
     struct reader r = reader_of(bytes_of(data, size));
@@ -169,6 +173,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         uint8_t what = reader_u8(&r), argument = reader_u8(&r);
         take_step(&f, what, argument, reader_take(&r, reader_u8(&r)));
     }
+    (void)hearsay_item_time(f.node, f.now, &(uint64_t){0});
     for (size_t i = 0; i < STREAMS; i++) {
         close_link(&f, NULL, f.streams[i].id);
     }

@@ -18,6 +18,9 @@ void seeds_items(void)
     struct manifest m = {.name = "app", .from = "a", .size = 200000};
     manifest_finish(&m, bytes);
     seed("items", -1, bytes_of(bytes, manifest_size(&m)));
+    m = (struct manifest){.name = "app", .from = "a", .marks = "\tk", .tags = "role=web|db\nzone=a.*"};
+    manifest_finish(&m, bytes);
+    seed("items", -1, bytes_of(bytes, manifest_size(&m)));
 
     struct writer w = writer_of(bytes, sizeof bytes);
     put_message_step(&w, 0, 0, (struct item_message){ITEM_MESSAGE_ANNOUNCE, 0, bytes_of_string("a"), {entry, sizeof entry}});

@@ -190,6 +190,21 @@ static void an_item_is_reported_until_it_is_installed(void **state)
     assert_int_equal(a->events[HEARSAY_ITEM], 0);
 }
 
+static void an_install_is_not_repeated_for_ever(void **state)
+{
+    struct world *w = *state;
+    struct hearsay_item_details details;
+    struct told *a = start(w, 0);
+    defers_install = true;
+    send_file(a, "app", "small");
+    tear_down(a);
+    HOLDS_IN_SHELL("truncate -s 10 a/.hearsay/*.pending");
+    a = start(w, 0);
+    world_until(w, hearsay_uv_item_details(a->uv, checked, &details) && details.install == HEARSAY_INSTALL_FAILED);
+    assert_non_null(strstr(details.failure, "10 starts"));
+    assert_int_equal(a->events[HEARSAY_ITEM], 0);
+}
+
 static void a_node_knows_and_repairs_its_files(void **state)
 {
     struct world *w = *state;
@@ -326,6 +341,7 @@ int main(void)
         FOLDER_TEST(the_first_format_of_the_folder_is_read),
         FOLDER_TEST(the_second_format_of_the_folder_is_read),
         FOLDER_TEST(an_item_is_reported_until_it_is_installed),
+        FOLDER_TEST(an_install_is_not_repeated_for_ever),
         FOLDER_TEST(a_node_knows_and_repairs_its_files),
         FOLDER_TEST(an_older_version_does_not_return_after_eviction),
         FOLDER_TEST(a_version_that_is_dated_ahead_wins_neither_now_nor_later),
