@@ -20,7 +20,6 @@
 #include <dirent.h>
 #include <unistd.h>
 
-#define RPC_PORT 7373
 #define ARGUMENTS 24
 
 const char *agents_kind_text(enum agents_kind kind)
@@ -58,7 +57,7 @@ static void become_agent(const struct agents *a, const struct agent *agent)
     enum agents_kind kind = agent < a->at + a->ours ? AGENTS_HEARSAY : a->kind;
     const char *arguments[ARGUMENTS] = {agents_program(kind), "agent", "-node", agent->name, "-bind", agent->address, "-rpc-addr", rpc};
     int n = 8;
-    snprintf(rpc, sizeof rpc, "%s:%d", agent->address, RPC_PORT);
+    snprintf(rpc, sizeof rpc, "%s:%d", agent->address, AGENTS_RPC_PORT);
     if (kind == AGENTS_HEARSAY) { /* what is measured is gossip; Serf's agent cannot be kept from gathering events for a second */
         arguments[n++] = "-coalesce-period";
         arguments[n++] = "0";
@@ -132,7 +131,7 @@ bool agents_connect(struct agents *a, double seconds)
     uint64_t deadline = clock_seconds(seconds);
     bool is_whole = true;
     for (unsigned i = 0; i < a->count; i++) {
-        is_whole &= a->at[i].pid != 0 && rpc_open(&a->at[i].rpc, a->at[i].address, RPC_PORT, deadline);
+        is_whole &= a->at[i].pid != 0 && rpc_open(&a->at[i].rpc, a->at[i].address, AGENTS_RPC_PORT, deadline);
     }
     return is_whole;
 }
@@ -149,7 +148,7 @@ unsigned agents_meet(struct agents *a, double seconds)
             if (has_met[i] || agent->pid == 0) {
                 continue;
             }
-            bool is_open = agent->rpc.fd >= 0 || rpc_open(&agent->rpc, agent->address, RPC_PORT, clock_seconds(0.05));
+            bool is_open = agent->rpc.fd >= 0 || rpc_open(&agent->rpc, agent->address, AGENTS_RPC_PORT, clock_seconds(0.05));
             int alive = is_open ? rpc_alive(&agent->rpc) : -1;
             if (is_open && alive < 0) {
                 rpc_close(&agent->rpc);
@@ -299,6 +298,15 @@ double agents_cpu_ms(const struct agents *a, unsigned agent)
         clock_gettime(id, &t);
     }
     return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
+}
+
+double agents_cpu_total_ms(const struct agents *a)
+{
+    double sum = 0;
+    for (unsigned i = 0; i < a->count; i++) {
+        sum += agents_cpu_ms(a, i);
+    }
+    return sum;
 }
 
 /* Datagrams sent by everybody in this network namespace: the second line of "Udp:" holds the numbers. */

@@ -10,6 +10,9 @@
 
 #include <sys/types.h>
 
+#define AGENTS_RPC_PORT 7373
+#define AGENTS_KEY "cGFydHkga2V5cyBoYXZlIDMyIGJ5dGVzIGxvbmcuLi4="
+
 enum agents_kind { AGENTS_HEARSAY, AGENTS_SERF, AGENTS_KINDS };
 
 struct agent {
@@ -61,6 +64,7 @@ unsigned agents_reap(struct agents *a);
 void agents_kill(struct agents *a, unsigned agent);
 /* CPU time of an agent since it started; 0 when it has ended. */
 double agents_cpu_ms(const struct agents *a, unsigned agent);
+double agents_cpu_total_ms(const struct agents *a);
 /* Measures for so many seconds. */
 struct agents_cost agents_measure(const struct agents *a, double seconds);
 void agents_stop(struct agents *a);

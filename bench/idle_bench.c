@@ -9,8 +9,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define KEY "cGFydHkga2V5cyBoYXZlIDMyIGJ5dGVzIGxvbmcuLi4="
-
 static struct agents_cost measure(enum agents_kind kind, unsigned count, const char *key, double settle, double seconds)
 {
     struct agents a = {.kind = kind, .count = count, .key = key};
@@ -52,6 +50,6 @@ int main(int argc, char **argv)
     unsigned count = flags.is_quick ? 10 : 100;
     double settle = flags.is_quick ? 5 : 20, seconds = flags.is_quick ? 10 : 30;
     compare(count, NULL, settle, seconds);
-    compare(count, KEY, settle, seconds);
+    compare(count, AGENTS_KEY, settle, seconds);
     return report_end();
 }

@@ -33,6 +33,12 @@ struct report_flags report_begin(const char *benchmark, int argc, char **argv)
     return flags;
 }
 
+void report_failure(const char *why)
+{
+    fprintf(stderr, "bench %s: %s\n", name, why);
+    exit(1);
+}
+
 void report_progress(const char *text)
 {
     if (isatty(STDERR_FILENO)) {
@@ -41,18 +47,18 @@ void report_progress(const char *text)
     }
 }
 
-static void row(const char *what, const char *unit, double ours, const char *peer, double theirs, double ratio, double most)
+static void row(const char *what, const char *unit, double ours, const char *peer, double theirs, double ratio, double bound, bool is_least)
 {
-    bool is_missed = !isnan(most) && !((peer == NULL ? ours : ratio) <= most);
-    const char *verdict = isnan(most) ? "" : is_missed ? "MISSED" : "ok";
+    bool is_missed = !isnan(bound) && !(is_least ? ratio >= bound : (peer == NULL ? ours : ratio) <= bound);
+    const char *verdict = isnan(bound) ? "" : is_missed ? "MISSED" : "ok";
     missed += is_missed;
     if (flags.is_json) {
         printf("{\"benchmark\":\"%s\",\"what\":\"%s\",\"unit\":\"%s\",\"hearsay\":%.6g", name, what, unit, ours);
         if (peer != NULL) {
             printf(",\"peer\":\"%s\",\"theirs\":%.6g,\"ratio\":%.6g", peer, theirs, ratio);
         }
-        if (!isnan(most)) {
-            printf(",\"at_most\":%.6g,\"holds\":%s", most, is_missed ? "false" : "true");
+        if (!isnan(bound)) {
+            printf(",\"%s\":%.6g,\"holds\":%s", is_least ? "at_least" : "at_most", bound, is_missed ? "false" : "true");
         }
         printf("}\n");
         fflush(stdout);
@@ -60,7 +66,7 @@ static void row(const char *what, const char *unit, double ours, const char *pee
     }
     report_progress("");
     if (rows++ == 0) {
-        printf("%-10s %-40s %-10s %10s %10s %9s %9s\n", "BENCHMARK", "WHAT", "UNIT", "HEARSAY", "PEER", "RATIO", "AT MOST");
+        printf("%-10s %-40s %-10s %10s %10s %9s %12s\n", "BENCHMARK", "WHAT", "UNIT", "HEARSAY", "PEER", "RATIO", "GOAL");
     }
     printf("%-10s %-40s %-10s %10.4g", name, what, unit, ours);
     if (peer != NULL) {
@@ -68,8 +74,8 @@ static void row(const char *what, const char *unit, double ours, const char *pee
     } else {
         printf(" %10s %9s", "", "");
     }
-    if (!isnan(most)) {
-        printf(" %9.4g  %s", most, verdict);
+    if (!isnan(bound)) {
+        printf(" %s %9.4g  %s", is_least ? ">=" : "<=", bound, verdict);
     }
     printf("\n");
     fflush(stdout);
@@ -77,23 +83,28 @@ static void row(const char *what, const char *unit, double ours, const char *pee
 
 void report_ratio(const char *what, const char *unit, double ours, const char *peer, double theirs, double most)
 {
-    row(what, unit, ours, peer, theirs, theirs == 0 ? (ours == 0 ? 0 : INFINITY) : ours / theirs, most);
+    row(what, unit, ours, peer, theirs, theirs == 0 ? (ours == 0 ? 0 : INFINITY) : ours / theirs, most, false);
+}
+
+void report_multiple(const char *what, const char *unit, double ours, const char *peer, double theirs, double least)
+{
+    row(what, unit, ours, peer, theirs, ours / fmax(theirs, 1), least, true);
 }
 
 void report_agreement(const char *what, const char *unit, double ours, const char *peer, double theirs, double share)
 {
     double ratio = theirs == 0 ? (ours == 0 ? 1 : INFINITY) : ours / theirs;
-    row(what, unit, ours, peer, theirs, ratio >= 1 ? ratio : 1 / ratio, 1 + share);
+    row(what, unit, ours, peer, theirs, ratio >= 1 ? ratio : 1 / ratio, 1 + share, false);
 }
 
 void report_limit(const char *what, const char *unit, double ours, double most)
 {
-    row(what, unit, ours, NULL, 0, 0, most);
+    row(what, unit, ours, NULL, 0, 0, most, false);
 }
 
 void report_value(const char *what, const char *unit, double value)
 {
-    row(what, unit, value, NULL, 0, 0, NAN);
+    row(what, unit, value, NULL, 0, 0, NAN, false);
 }
 
 int report_end(void)

@@ -15,12 +15,16 @@ struct report_flags report_begin(const char *benchmark, int argc, char **argv);
 
 /* One row: ours must be at most `most` times theirs; NAN = the ratio is only told. */
 void report_ratio(const char *what, const char *unit, double ours, const char *peer, double theirs, double most);
+/* One row: ours must be at least `least` times theirs. */
+void report_multiple(const char *what, const char *unit, double ours, const char *peer, double theirs, double least);
 /* One row: ours must be at most `most`. */
 void report_limit(const char *what, const char *unit, double ours, double most);
 /* One row: the two must not differ by more than `share` of the peer's. */
 void report_agreement(const char *what, const char *unit, double ours, const char *peer, double theirs, double share);
 /* One row that demands nothing. */
 void report_value(const char *what, const char *unit, double value);
+/* Says why the benchmark cannot go on, and exits with 1. */
+_Noreturn void report_failure(const char *why);
 /* Progress, on a terminal only. */
 void report_progress(const char *text);
 /* Prints; the exit code: 0 when all that was required holds, else 1. */

@@ -7,7 +7,7 @@ set -eu
 
 build=$1
 shift
-all='core dns tree storage anti-entropy repair fill heal visible doctor dropin event items crash idle http crowd starvation truth services scale'
+all='core dns tree storage anti-entropy repair fill heal visible doctor dropin event throughput items crash idle http crowd starvation truth services scale'
 names=''
 flags=''
 while [ $# -gt 0 ]; do

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Events and queries at a fixed rate, with a key: the highest rate at which each reaches all agents, ours beside Serf's. Then more events
+ * than a cluster carries: it may refuse or delay them, but must lose none that it accepted.
+ */
+#include "bench/agents.h"
+#include "bench/clock.h"
+#include "bench/report.h"
+
+#include <math.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define AGENTS_MAX 20
+#define SENDERS_MAX 5
+#define UNANSWERED_MAX 256 /* so many requests fit into a socket, so sending never blocks */
+#define PAYLOAD_BYTES 64
+#define QUERY_TIMEOUT_NS 1000000000u
+
+struct load {
+    unsigned rate, senders;
+    double seconds, patience; /* of sending, and of waiting afterwards */
+    bool is_query;
+};
+
+struct tally {
+    unsigned sent, refused, reached_all, failures;
+    uint32_t everybody, *heard_by; /* for each message, one bit per agent */
+    double cpu_ms;
+};
+
+struct client {
+    struct rpc rpc;
+    uint64_t answered, latest; /* the highest and the last Seq that came */
+};
+
+static unsigned number_after_letter(struct hearsay_bytes name)
+{
+    unsigned number = 0;
+    for (size_t i = 1; i < name.size; i++) {
+        number = number * 10 + (unsigned)(name.data[i] - '0');
+    }
+    return number;
+}
+
+static void hear(struct tally *t, uint64_t message, unsigned agent)
+{
+    if (message < t->sent && t->heard_by[message] != t->everybody) {
+        t->heard_by[message] |= 1u << agent;
+        t->reached_all += t->heard_by[message] == t->everybody;
+    }
+}
+
+static void read_client(struct client *c, unsigned agent, struct tally *t)
+{
+    struct hearsay_bytes object;
+    enum rpc_result result;
+    while ((result = rpc_next(&c->rpc, 0, &object)) == RPC_DONE) {
+        struct hearsay_bytes error = {NULL, 0}, kind = error, name = error;
+        (void)FIELDS_READ((struct reader[]){reader_of(object)}, INTO("Seq", &c->latest), INTO("Error", &error), INTO("Event", &kind),
+                          INTO("Type", &kind), INTO("Name", &name), INTO("From", &name));
+        c->answered = c->latest > c->answered ? c->latest : c->answered;
+        t->refused += error.size > 0;
+        t->failures += bytes_equal(kind, bytes_of_string("member-failed"));
+        if (bytes_equal(kind, bytes_of_string("user"))) {
+            hear(t, number_after_letter(name), agent);
+        } else if (bytes_equal(kind, bytes_of_string("ack"))) {
+            hear(t, c->latest - 2, number_after_letter(name)); /* the handshake has Seq 1 */
+        }
+    }
+    if (result != RPC_SILENT) {
+        rpc_close(&c->rpc);
+    }
+}
+
+static void send_message(struct rpc *rpc, unsigned number, bool is_query)
+{
+    char name[16], payload[PAYLOAD_BYTES + 1] = "";
+    uint8_t room[256];
+    struct writer w = writer_of(room, sizeof room);
+    snprintf(name, sizeof name, "m%u", number);
+    for (unsigned i = 0; i < PAYLOAD_BYTES; i++) {
+        payload[i] = "0123456789abcdef"[random() % 16];
+    }
+    fields_write(&w, FIELDS(field_raw("Name", name), field_raw("Payload", payload), FIELD_IF(is_query, field_bool("RequestAck", true)),
+                            FIELD_IF(is_query, field_uint("Timeout", QUERY_TIMEOUT_NS))));
+    (void)rpc_send(rpc, is_query ? "query" : "event", writer_bytes(&w));
+}
+
+/* The first clients send, and one more for each agent listens to events. */
+static struct tally offer(const struct agents *a, struct load load)
+{
+    struct client clients[SENDERS_MAX + AGENTS_MAX] = {0};
+    struct pollfd polled[SENDERS_MAX + AGENTS_MAX] = {0};
+    unsigned count = load.senders + (load.is_query ? 0 : a->count), total = (unsigned)(load.rate * load.seconds);
+    struct tally t = {.everybody = (1u << a->count) - 1, .heard_by = calloc(total, sizeof(uint32_t)), .cpu_ms = -agents_cpu_total_ms(a)};
+    for (unsigned i = 0; i < count; i++) {
+        bool listens = i >= load.senders;
+        if (!rpc_open(&clients[i].rpc, a->at[listens ? i - load.senders : i].address, AGENTS_RPC_PORT, clock_seconds(10)) ||
+            (listens && !rpc_stream(&clients[i].rpc, "user,member-failed"))) {
+            report_failure("an agent does not answer");
+        }
+    }
+    uint64_t start = clock_us(), end = clock_seconds(load.seconds + load.patience);
+    for (uint64_t now = start; now < end && t.reached_all + t.refused < total; now = clock_us()) {
+        for (; t.sent < total && t.sent <= (now - start) * load.rate / 1000000; t.sent++) {
+            struct client *sender = &clients[t.sent % load.senders];
+            if (sender->rpc.seq - sender->answered > UNANSWERED_MAX) {
+                break;
+            }
+            send_message(&sender->rpc, t.sent, load.is_query);
+        }
+        for (unsigned i = 0; i < count; i++) {
+            if (clients[i].rpc.fd >= 0 && (clients[i].rpc.waiting_size > 0 || polled[i].revents != 0)) { /* also sends what waits */
+                read_client(&clients[i], i - load.senders, &t);
+            }
+            polled[i] = (struct pollfd){.fd = clients[i].rpc.fd, .events = POLLIN};
+        }
+        (void)poll(polled, count, 1);
+    }
+    for (unsigned i = 0; i < count; i++) {
+        rpc_close(&clients[i].rpc);
+    }
+    free(t.heard_by);
+    t.heard_by = NULL;
+    t.cpu_ms += agents_cpu_total_ms(a);
+    return t;
+}
+
+static struct agents gathered(enum agents_kind kind, unsigned count)
+{
+    struct agents a = {.kind = kind, .count = count, .key = AGENTS_KEY};
+    report_progress(agents_kind_text(kind));
+    agents_gather(&a);
+    sleep(2); /* the joins are told to the end */
+    return a;
+}
+
+struct carried {
+    double rate, cpu_us;
+};
+
+/* Raises the rate in steps of 1, 2, 5, 10 until a message misses an agent. */
+static struct carried climb(enum agents_kind kind, unsigned count, struct load load)
+{
+    struct agents a = gathered(kind, count);
+    struct carried carried = {0, 0};
+    for (unsigned step = 0;; step++) {
+        struct tally t = offer(&a, load);
+        if (t.reached_all < (unsigned)(load.rate * load.seconds)) {
+            break;
+        }
+        carried = (struct carried){load.rate, t.cpu_ms * 1e3 / t.sent / count};
+        load.rate = step % 3 == 1 ? load.rate / 2 * 5 : load.rate * 2;
+    }
+    agents_stop(&a);
+    return carried;
+}
+
+static void compare(unsigned count, struct load load, double least)
+{
+    char what[64];
+    load.rate = load.is_query ? 10 : 100;
+    struct carried ours = climb(AGENTS_HEARSAY, count, load);
+    load.rate = 10;
+    struct carried theirs = climb(AGENTS_SERF, count, load);
+    snprintf(what, sizeof what, "%s that reach all of %u agents", load.is_query ? "queries" : "events", count);
+    report_multiple(what, "1/s", ours.rate, "serf", theirs.rate, least);
+    report_ratio("CPU per agent for each of them", "us", ours.cpu_us, "serf", theirs.cpu_us, NAN);
+}
+
+static void overload(unsigned count, struct load load)
+{
+    char what[64];
+    struct agents a = gathered(AGENTS_HEARSAY, count);
+    struct tally t = offer(&a, load);
+    agents_stop(&a);
+    snprintf(what, sizeof what, "%u/s at %u of %u agents: accepted", load.rate, load.senders, count);
+    report_value(what, "events", t.sent - t.refused);
+    report_limit("accepted, but did not reach all", "events", t.sent - t.refused - t.reached_all, 0);
+    report_limit("false failures", "", t.failures, 0);
+}
+
+int main(int argc, char **argv)
+{
+    struct report_flags flags = report_begin("throughput", argc, argv);
+    if (!agents_available()) {
+        return 1;
+    }
+    double seconds = flags.is_quick ? 1 : 4;
+    struct load events = {.senders = 1, .seconds = seconds, .patience = flags.is_quick ? 1.5 : 3};
+    compare(5, events, 100);
+    compare(AGENTS_MAX, events, 80);
+    compare(AGENTS_MAX, (struct load){.senders = 1, .seconds = seconds, .patience = 1.5, .is_query = true}, 25);
+    overload(5, (struct load){.rate = 2000, .senders = SENDERS_MAX, .seconds = 2 * seconds, .patience = 22});
+    overload(AGENTS_MAX, (struct load){.rate = 2000, .senders = SENDERS_MAX, .seconds = 2 * seconds, .patience = 22});
+    overload(5, (struct load){.rate = 50000, .senders = 1, .seconds = seconds, .patience = 60});
+    return report_end();
+}
