@@ -348,7 +348,7 @@ static void answer_reverse(struct reply *reply)
     struct hearsay_address address;
     struct dns_name target;
     const char *node;
-    bool is_reverse = zone->node_at != NULL && read_reverse(&reply->question.name, &address);
+    bool is_reverse = read_reverse(&reply->question.name, &address) && zone->node_at != NULL;
     reply->code = DNS_REFUSED;
     for (size_t position = 0; is_reverse && !reply->is_cut && (node = zone->node_at(zone->context, &address, &position)) != NULL;) {
         struct dns_record record = {.name = &reply->question.name, .target = &target, .type = DNS_PTR};
