@@ -7,7 +7,7 @@ set -eu
 
 build=$1
 shift
-all='core dns tree storage anti-entropy repair fill heal visible doctor dropin event throughput items crash idle http crowd starvation truth services scale'
+all='core dns tree storage anti-entropy repair fill heal visible doctor dropin event throughput items crash idle http crowd starvation truth services checks scale'
 names=''
 flags=''
 while [ $# -gt 0 ]; do
@@ -34,11 +34,12 @@ for name in ${names:-$all}; do
         continue
     fi
     if [ "$name" = checks ]; then
-        "$(dirname "$0")/checks.py" "$build/hearsay" || status=1
+        case $flags in *--quick*) seconds=10 ;; *) seconds=20 ;; esac
+        "$(dirname "$0")/checks.py" "$build/hearsay" "$seconds" || status=1
         continue
     fi
     if [ ! -x "$build/bench/bench-$name" ]; then
-        echo "bench: there is no benchmark '$name'; there are: $all switch blocked-udp checks" >&2
+        echo "bench: there is no benchmark '$name'; there are: $all switch blocked-udp" >&2
         exit 2
     fi
     # shellcheck disable=SC2086 # a list of flags
