@@ -6,9 +6,12 @@
 
 #include <dlfcn.h>
 #include <limits.h>
+#include <link.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <string.h>
 #include <sys/auxv.h>
+#include <sys/mman.h>
 
 #define LIBRARY "libcrypto.so.3"
 #define LONG_BYTES 16384
@@ -33,6 +36,22 @@ static struct {
 } openssl;
 static atomic_bool is_loaded;
 
+/* Starting the library touches 3 MiB of its file that are never needed again. The kernel maps a page again when it is read. Only on 32-bit
+ * systems may the loader have written to such pages. */
+static int unmap_clean_pages(struct dl_phdr_info *object, size_t size, void *unused)
+{
+    (void)size;
+    (void)unused;
+    for (size_t i = 0; i < object->dlpi_phnum && sizeof(void *) == 8 && strstr(object->dlpi_name, LIBRARY) != NULL; i++) {
+        const ElfW(Phdr) *part = &object->dlpi_phdr[i];
+        if (part->p_type == PT_LOAD && (part->p_flags & PF_W) == 0) {
+            size_t whole_pages = part->p_filesz - part->p_filesz % getauxval(AT_PAGESZ);
+            (void)madvise((void *)(object->dlpi_addr + part->p_vaddr), whole_pages, MADV_DONTNEED);
+        }
+    }
+    return 0;
+}
+
 static void load_once(void)
 {
     static const char *const names[] = {"AES-128-GCM", "AES-192-GCM", "AES-256-GCM"};
@@ -45,6 +64,9 @@ static void load_once(void)
     for (size_t i = 0; i < 3 && is_good; i++) {
         openssl.ciphers[i] = openssl.EVP_CIPHER_fetch(NULL, names[i], NULL);
         is_good = openssl.ciphers[i] != NULL;
+    }
+    if (is_good) {
+        dl_iterate_phdr(unmap_clean_pages, NULL);
     }
     is_loaded = is_good;
 }
