@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: MIT
 #
 # The documents tell the truth about names: documents.sh ROOT. Every path and every C name between backticks exists in the tree, every link
-# leads to a file, every `./dev COMMAND` and benchmark is one, every Debian package of ./dev is explained, and the README's figures are those of
-# doc/performance.md. Every source file that a comment names exists too.
+# leads to a file and its heading, every `./dev COMMAND` and benchmark is one, every Debian package of ./dev is explained, and the README's figures are those of
+# doc/performance.md. Every source file that a comment names exists too, and doc/rpc.md has every request.
 # shellcheck disable=SC2086,SC2013,SC2016 # lists of files, of words without blanks; backticks of Markdown
 set -eu
 cd "$1"
@@ -23,7 +23,10 @@ is_pattern() {
     return 1
 }
 
-for name in $(grep -oh '`[a-z][a-z0-9]*_[a-z0-9_]*`' $pages | tr -d '`' | sort -u); do
+words=$(mktemp)
+trap 'rm -f "$words"' EXIT
+grep -rhoIE '[A-Za-z0-9]*_[A-Za-z0-9_]*' $code | awk '!seen[$0]++' >"$words"
+for name in $(grep -oh '`[a-z][a-z0-9]*_[a-z0-9_]*`' $pages | tr -d '`' | sort -u | grep -vxF -f "$words"); do
     case $name in hearsay_*_total) name=${name#hearsay_} name=${name%_total} ;; esac # a metric of a counter
     is_pattern "$name" || grep -rqw -e "$name" $code || complain "no such name: $name ($(grep -l -e "\`$name\`" $pages | tr '\n' ' '))"
 done
@@ -34,6 +37,14 @@ for page in $pages; do # a link is relative to its page
     for link in $(grep -o '](\([^)#]*\))' "$page" | sed 's/](\(.*\))/\1/' | grep -v '^http' | sort -u); do
         [ -e "$(dirname "$page")/$link" ] || complain "a link leads nowhere: $link in $page"
     done
+    for link in $(grep -o '](\([a-zA-Z./-]*#[^)]*\))' "$page" | sed 's/](\(.*\))/\1/' | sort -u); do
+        case $link in '#'*) target=$page ;; *) target=$(dirname "$page")/${link%#*} ;; esac
+        sed -n 's/^##* //p' "$target" | tr 'A-Z ' 'a-z-' | tr -cd 'a-z0-9_\n-' | grep -qxF -e "${link#*#}" ||
+            complain "a link leads to no heading: $link in $page"
+    done
+done
+for request in $(sed -n 's/^    {"\([a-z-]*\)", \(true\|false\), .*/\1/p' src/agent/rpc/requests.c); do
+    grep -qF -e "\`$request\`" doc/rpc.md || complain "doc/rpc.md lacks the request $request"
 done
 sources=$(find $code tests -name '*.[ch]')
 for file in $(grep -rhE --include='*.[ch]' '^ \* |/\* ' $code | grep -oE '[ (][a-z][a-z0-9_/]*\.[ch]\b' | tr -d ' (' | sort -u); do
