@@ -273,7 +273,7 @@ name is an error; Serf ignores it. The command fails if the member is alive and 
 
 ## hearsay event [--coalesce=false] NAME [PAYLOAD]
 
-Sends a user event to every member. Name and payload together have at most 512 bytes. Of several events with one name in a short time only the
+Sends a user event to every member. The encoded event has at most 512 bytes, which leaves about 480 for name and payload. Of several events with one name in a short time only the
 last is delivered, unless *--coalesce=false*.
 
 With *--large* the payload is a file of up to 1 MiB (*-*: standard input). All hearsay agents receive it, with or without *--store*; each fetches it

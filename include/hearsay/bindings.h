@@ -16,12 +16,14 @@ struct hearsay_settings;
 
 /* The LAN profile, without a name. NULL when memory is out. */
 HEARSAY_API struct hearsay_settings *hearsay_settings_create(void);
+/* Frees the settings. */
 HEARSAY_API void hearsay_settings_destroy(struct hearsay_settings *settings);
 /* Sets one option: profile (lan, wan, local; before all others), name, bind, advertise, interface, label, tape, data_dir, items_dir,
  * retry_join_ms, personality (serf, memberlist), or a number of options.h. Answers NULL, or a line that says what is wrong. */
 HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_set(struct hearsay_settings *settings, const char *name, const char *value);
+/* Adds a tag of the node. Returns NULL, or a line that says what is wrong. */
 HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_add_tag(struct hearsay_settings *settings, const char *key, const char *value);
-/* 16, 24 or 32 bytes. The first key encrypts, all decrypt. */
+/* Adds a key of 16, 24 or 32 bytes. The first key encrypts, all decrypt. */
 HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_add_key(struct hearsay_settings *settings, const void *key, size_t size);
 
 /* hearsay_uv_start with settings, which may be destroyed afterwards. A binding cannot call inline functions: it calls

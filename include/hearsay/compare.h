@@ -48,6 +48,7 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_sums_change(struct hearsay_su
                                                                uint64_t after);
 /* Equal rows give equal roots, whatever the range, expected_rows and the order of the changes. */
 HEARSAY_API uint64_t hearsay_sums_root(const struct hearsay_sums *sums);
+/* Returns the number of rows in the sums. */
 HEARSAY_API uint64_t hearsay_sums_rows(const struct hearsay_sums *sums);
 /* Sets *size to the size of the saved sums, and writes them if capacity is at least that. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_sums_save(const struct hearsay_sums *sums, void *data, size_t capacity, size_t *size);

@@ -193,6 +193,7 @@ HEARSAY_API bool hearsay_next_tag(const struct hearsay_member *member, size_t *p
                                   struct hearsay_bytes *value);
 /* Reads one tag of a member. Returns false if the member has no tag with this key. */
 HEARSAY_API bool hearsay_find_tag(const struct hearsay_member *member, const char *key, struct hearsay_bytes *value);
+/* Returns the counters of HEARSAY_COUNTERS. They live as long as the node. */
 HEARSAY_API const struct hearsay_counters *hearsay_counters(const struct hearsay_node *node);
 
 struct hearsay_stats {
@@ -206,7 +207,8 @@ struct hearsay_stats {
     bool is_encrypted, is_leaving;
     uint64_t isolated_ms; /* for so long almost nobody has answered this node; 0 = it is not isolated */
 };
-HEARSAY_INLINE void hearsay_get_stats(const struct hearsay_node *node, struct hearsay_stats *stats); /* looks at every member */
+/* Reads the sizes of lists and queues, and the clocks. It looks at every member. */
+HEARSAY_INLINE void hearsay_get_stats(const struct hearsay_node *node, struct hearsay_stats *stats);
 /* Returns the number of rumours in all queues, in constant time. */
 HEARSAY_API uint32_t hearsay_rumors_waiting(const struct hearsay_node *node);
 
@@ -255,6 +257,7 @@ HEARSAY_API const char *hearsay_event_text(enum hearsay_event_type type);
 HEARSAY_API const char *hearsay_status_text(enum hearsay_status status);
 HEARSAY_API const char *hearsay_reason_text(enum hearsay_reason reason);
 HEARSAY_API const char *hearsay_path_text(enum hearsay_path path);
+/* Returns the version of the library as text, in static memory. */
 HEARSAY_API const char *hearsay_version(void);
 
 #ifdef __cplusplus

@@ -86,9 +86,10 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_meta(struct hearsay_uv
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_report(struct hearsay_uv *uv, struct hearsay_bytes report);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_remember(struct hearsay_uv *uv, const char *name,
                                                                const struct hearsay_address *address);
-/* *ticket is written before the first event about it. */
+/* As hearsay_query. *ticket is written before the first event about it. */
 HEARSAY_MUST_CHECK HEARSAY_INLINE hearsay_err hearsay_uv_query(struct hearsay_uv *uv, const struct hearsay_question *question,
                                                             uint32_t *ticket);
+/* As the requests of hearsay.h with these names. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_respond(struct hearsay_uv *uv, uint64_t query, const void *payload, size_t size);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_query_keys(struct hearsay_uv *uv, enum hearsay_key_wish wish,
                                                                  const struct hearsay_key *key, uint8_t relay_factor, uint32_t *ticket);
@@ -125,6 +126,7 @@ HEARSAY_API struct hearsay_node *hearsay_uv_node(struct hearsay_uv *uv);
 HEARSAY_API uint64_t hearsay_uv_now(struct hearsay_uv *uv);
 /* Carries out the node's outputs and sets the timer. Cheap when there is nothing to do. */
 HEARSAY_API void hearsay_uv_flush(struct hearsay_uv *uv);
+/* Returns the field `user` of the options. */
 HEARSAY_API void *hearsay_uv_user(struct hearsay_uv *uv);
 /* Reads the bound and the advertised address. Either pointer may be NULL. */
 HEARSAY_API void hearsay_uv_bound(const struct hearsay_uv *uv, struct hearsay_address *bound, struct hearsay_address *advertised);

@@ -33,6 +33,7 @@ enum hearsay_inspect_status {
 
 /* Returns NULL if memory is out, a key is malformed, or keys come without a cipher. */
 HEARSAY_INLINE struct hearsay_inspection *hearsay_inspect_create(const struct hearsay_inspect_options *options);
+/* Frees the inspection and all that it has handed out. */
 HEARSAY_API void hearsay_inspect_destroy(struct hearsay_inspection *inspection);
 /* Returns the bytes to send right after connecting. */
 HEARSAY_API struct hearsay_bytes hearsay_inspect_request(struct hearsay_inspection *inspection);
@@ -46,6 +47,7 @@ struct hearsay_inspect_facts {
     uint64_t member_time, event_time, query_time; /* Serf's Lamport clocks */
     uint32_t members;
 };
+/* Reads what the answer shows about the peer as a whole. */
 HEARSAY_INLINE void hearsay_inspect_get_facts(const struct hearsay_inspection *inspection, struct hearsay_inspect_facts *facts);
 /* Iterates over the peer's members, in its order. The status is memberlist's (alive, suspect, failed, left), or leaving if Serf's user
  * state says so. */

@@ -154,6 +154,7 @@ struct hearsay_number {
     const char *name, *unit, *sentence;
     uint32_t lan_default, least, most;
 };
+/* The number of tuning options, and the one at an index, or NULL after the last. */
 HEARSAY_INLINE size_t hearsay_number_count(void);
 HEARSAY_API const struct hearsay_number *hearsay_number_at(size_t index);
 /* Sets a number by name. HEARSAY_ERR_OPTION if there is none of that name or the value is out of range. */

@@ -42,10 +42,12 @@ struct hearsay_problems;
 /* Called when a problem begins and when it ends. It must not change the list. */
 typedef void hearsay_problems_observer(void *context, const struct hearsay_problem *problem, bool has_ended);
 
-/* allocator and observer may be NULL. Returns NULL if memory is out. A problem that finds no memory later is left out. */
+/* Creates a list; allocator and observer may be NULL. Returns NULL if memory is out. A problem that finds no memory later is left out. */
 HEARSAY_API struct hearsay_problems *hearsay_problems_create(const struct hearsay_allocator *allocator, hearsay_problems_observer *observer,
                                                              void *context);
+/* Frees the list. */
 HEARSAY_API void hearsay_problems_destroy(struct hearsay_problems *list);
+/* Takes an event of the node. Hand in every event. */
 HEARSAY_API void hearsay_problems_on_event(struct hearsay_problems *list, uint64_t now, const struct hearsay_event *event);
 /* Applies all rules and ends the problems that are over. It looks at every member. services may be NULL. */
 HEARSAY_API void hearsay_problems_check(struct hearsay_problems *list, uint64_t now, const struct hearsay_node *node,
@@ -57,6 +59,7 @@ HEARSAY_API const struct hearsay_problem *hearsay_problems_next(const struct hea
 /* Begins a problem, or renews it and replaces its text. It lasts for_us, or HEARSAY_UNTIL_ENDED. about may be NULL. */
 HEARSAY_API void hearsay_problems_report(struct hearsay_problems *list, uint64_t now, const struct hearsay_problem_kind *kind,
                                          const char *about, const char *text, uint64_t for_us);
+/* Ends a problem that hearsay_problems_report began. */
 HEARSAY_API void hearsay_problems_end(struct hearsay_problems *list, const struct hearsay_problem_kind *kind, const char *about);
 
 #ifdef __cplusplus

@@ -97,6 +97,7 @@ struct hearsay_services;
 
 /* Creates a catalog; allocator may be NULL. Returns NULL if memory is out. Destroy it before the node. */
 HEARSAY_API struct hearsay_services *hearsay_services_create(const struct hearsay_node *node, const struct hearsay_allocator *allocator);
+/* Frees the catalog. */
 HEARSAY_API void hearsay_services_destroy(struct hearsay_services *services);
 /* Hand in every event, HEARSAY_ENTRY_CHANGED too. It only takes note and does not call the node. */
 HEARSAY_API void hearsay_services_on_event(struct hearsay_services *services, const struct hearsay_event *event);
@@ -135,6 +136,7 @@ struct hearsay_services_stats {
     uint64_t memory;  /* bytes of all of it, the allocator's own cost aside */
     uint64_t skipped; /* entries that could not be read */
 };
+/* Reads the size of the catalog. */
 HEARSAY_INLINE void hearsay_services_get_stats(const struct hearsay_services *services, struct hearsay_services_stats *stats);
 
 #ifdef __cplusplus

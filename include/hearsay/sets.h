@@ -75,9 +75,10 @@ struct hearsay_set_stats {
     bool is_ready;               /* the sums are built, and no hearsay_set_rescan is under way */
 };
 
-/* Needs the wall clock (hearsay_set_wall_clock). *set is never 0. */
+/* Opens a set. It needs the wall clock (hearsay_set_wall_clock). *set is never 0. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_set_open(struct hearsay_node *node, uint64_t now,
                                                             const struct hearsay_set_options *options, uint32_t *set);
+/* Closes the set. Its request needs no answer any more. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_set_close(struct hearsay_node *node, uint64_t now, uint32_t set);
 
 /* A moment for a new write: milliseconds since 1970 in the upper 48 bits, and a counter. It is newer than all moments that were reported
@@ -99,6 +100,7 @@ HEARSAY_API bool hearsay_set_next_request(struct hearsay_node *node, struct hear
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_set_answer(struct hearsay_node *node, uint64_t now, uint32_t set,
                                                               const struct hearsay_row *rows, size_t count, bool is_ok);
 
+/* Reads the state and the counters of a set. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_set_stats(const struct hearsay_node *node, uint32_t set,
                                                              struct hearsay_set_stats *stats);
 /* As hearsay_sums_save. HEARSAY_ERR_BUSY until the set is ready, and while a row cannot be listed. */

@@ -31,11 +31,13 @@ struct hearsay_uv_set_callbacks {
 
 /* ---- on the loop's thread ---- */
 
+/* As hearsay_set_open. The callbacks answer the requests of the set. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_open(struct hearsay_uv *uv, const struct hearsay_set_options *options,
                                                                const struct hearsay_uv_set_callbacks *callbacks,
                                                                struct hearsay_uv_set **set);
 /* Closes the set as soon as the program has answered its request. hearsay_uv_stop does this for all sets. */
 HEARSAY_API void hearsay_uv_set_close(struct hearsay_uv_set *set);
+/* As hearsay_set_stats. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_stats(struct hearsay_uv_set *set, struct hearsay_set_stats *stats);
 
 /* ---- from any thread ---- */
@@ -45,6 +47,7 @@ HEARSAY_API uint64_t hearsay_uv_set_moment(struct hearsay_uv_set *set);
 /* As hearsay_set_change. If 65,536 changes wait for the loop, further ones cause a rescan of their range. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_change(struct hearsay_uv_set *set, uint64_t position, uint64_t before,
                                                                  uint64_t after, uint64_t moment);
+/* As hearsay_set_rescan. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_rescan(struct hearsay_uv_set *set, struct hearsay_range range);
 /* Copies a row into the answer. Rows come in rising order of position. After an error the row is left out, and the answer counts as
  * failed. */

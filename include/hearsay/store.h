@@ -160,6 +160,7 @@ struct hearsay_store_stats {
     bool is_disk_failing;   /* the host could not write what it was handed last */
     uint64_t refused;       /* entries of others that found no room in the store or on the disk */
 };
+/* Reads the size, root and state of the store. */
 HEARSAY_INLINE void hearsay_get_store_stats(const struct hearsay_node *node, struct hearsay_store_stats *stats);
 
 /* Another holder of the store, as far as this node knows. */

@@ -21,6 +21,7 @@ if mhd_dep.found()
     test('commands of ' + page.split('/')[-1], files('tutorial.sh'), args : [program, root / page], depends : [program, http_module], suite : 'lint', timeout : 300)
   endforeach
 endif
+test('api reference', sh, args : [files('api.sh'), root], suite : 'lint')
 test('documents', sh, args : [files('documents.sh'), root], suite : 'lint')
 test('skips', sh, args : [files('skips.sh'), root], suite : 'lint', timeout : 120)
 test('mutants', sh, args : [files('mutants.sh'), root], suite : 'lint')
