@@ -121,6 +121,15 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_force_leave(struct hearsay_no
 /* Sends a user event to all members, this one included. The encoded event has at most event_bytes_max bytes. Serf personality. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_send_event(struct hearsay_node *node, uint64_t now, const char *name,
                                                               const void *payload, size_t size, bool coalesce);
+/* Says whether hearsay_send_event would take this event, apart from HEARSAY_ERR_BUSY. */
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_check_event(struct hearsay_node *node, const char *name, const void *payload, size_t size);
+/* For hosts that keep events over restarts; call both before the first input. The node goes on with the event `next` of this sender, whose
+ * event before that is age_ms old. name NULL: this is the node's own life. life 0: the node has been a member for age_ms. */
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, const char *name, uint64_t life,
+                                                                  uint64_t next, uint32_t age_ms);
+/* An event that the node's own life has accepted. Members that lack it get it, and so does this node from its `next` on. */
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_restore_event(struct hearsay_node *node, uint64_t now, uint64_t number, uint32_t age_ms,
+                                                                 const char *name, struct hearsay_bytes payload, bool coalesce);
 /* Sends an event of up to 1 MiB to all hearsay nodes, this one included. Nodes of memberlist and Serf do not receive it. name has 1 to 255
  * bytes. Each node fetches the event once from a member that has it. All nodes need the same store_secret and the option
  * announce_abilities. It works with both personalities, and without the store. */

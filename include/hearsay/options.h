@@ -47,7 +47,7 @@ extern "C" {
     X(skip_label_check, 0, 0, 1, "switch", "accept packets without the label, since a proxy has removed it") \
     X(eager, 1, 0, 1, "switch", "new rumours and entries leave at once as extra copies, in addition to ticks and rounds") \
     X(eager_delay_us, 3000, 0, 1000000, "us", "eager copies wait between a third of this and this, to travel together") \
-    X(eager_packets_per_second, 200, 1, 1000000, "packets", "above this rate, ticks only") \
+    X(eager_packets_per_second, 200, 1, 1000000, "packets", "above this rate, ticks only; user events among hearsay nodes obey only a lowered rate") \
     X(attended_time, 1, 0, 1, "switch", "do not count time in which this node was not running") \
     X(healing, 1, 0, 1, "switch", "try to reach failed members again, so that partitions heal") \
     X(healing_interval_ms, 1000, 10, 86400000, "ms", "shortest time between two attempts in the whole cluster") \
@@ -104,7 +104,7 @@ extern "C" {
     X(surveys, 1, 0, 1, "switch", "look for loss and blocked ports after a lost ping, and use TCP where UDP is blocked") \
     X(extensions, 1, 0, 1, "switch", "keep clusters apart, repair what gossip has missed, and adapt to mass joins; 0 = as memberlist") \
     X(event_history_mib, 16, 1, 4096, "MiB", "Serf: user events kept for members that missed them; the oldest make room") \
-    X(event_history_s, 3600, 1, 2000000, "s", "Serf: user events are kept this long for members that missed them") \
+    X(event_history_s, 3600, 1, 86400, "s", "Serf: user events are kept this long for members that missed them") \
     X(event_bytes_per_second, 1048576, 1024, 1000000000, "bytes", "Serf: user events of the whole cluster; senders wait above this rate") \
     X(store_eager, 1, 0, 1, "switch", "push new entries at once as eager copies, whatever store_mode, store_fanout and store_interval_ms say")
 

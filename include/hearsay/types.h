@@ -222,6 +222,8 @@ enum hearsay_event_type {
     HEARSAY_REPAIRED = 36,       /* a repair that the node began by itself has found differences: the fields of REPAIR_DONE, without ticket */
     HEARSAY_SET_ROW_FAILED = 37, /* sets.h describes these two */
     HEARSAY_SET_SLOW = 38,
+    HEARSAY_EVENTS_MISSED = 39,  /* this node will never get these user events: from, life, number to last_number */
+    HEARSAY_ANSWER_TOO_LARGE = 40, /* a member could not send its answer to our query: ticket, from, bytes (of the answer) */
     HEARSAY_EVENT_END          /* one more than the newest type that this header knows */
 };
 
@@ -253,6 +255,8 @@ struct hearsay_event {
     uint64_t hlc, origin;         /* PUT_DONE: the version that was written, see struct hearsay_entry_version */
     const char *item, *path;      /* ITEM, ITEM_CHECK, ITEM_FAILED: the id and the file. Only the driver sets them */
     uint64_t depth;               /* REPAIR_DONE, REPAIRED: levels of the Merkle tree that were compared below the root */
+    uint64_t life;                /* USER_EVENT, EVENTS_MISSED: of the sender `from`. With number it names an event for ever */
+    uint64_t number, last_number; /* they count a life's events from 1. All three are 0, and from is NULL, for an event of Serf */
 };
 
 /* A node gets all its memory here. resize works like realloc; with size 0 it frees and returns NULL. */

@@ -318,6 +318,9 @@ void cluster_boot(struct seat *seat, bool keeps_disk)
         event->number = seat->host->life;
         return;
     }
+    if (seat->cluster->options.on_boot != NULL) {
+        seat->cluster->options.on_boot(seat->cluster->options.context, seat, keeps_disk);
+    }
     if (keeps_disk) {
         remember_members(seat);
     }
@@ -478,6 +481,7 @@ void cluster_add_strangers(struct cluster *cluster, uint32_t count)
     strangers->options = cluster->options;
     strangers->options.on_event = NULL;
     strangers->options.on_wipe = NULL;
+    strangers->options.on_boot = NULL;
     strangers->world = cluster->world;
     strangers->letter = 'm';
     cluster->strangers = strangers;

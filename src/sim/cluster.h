@@ -41,6 +41,8 @@ struct cluster_options {
     void (*on_event)(void *context, struct seat *seat, const struct hearsay_event *event);
     /* The host is down and its disk about to be wiped; may be NULL. */
     void (*on_wipe)(void *context, struct seat *seat);
+    /* The node exists and has had no input yet; may be NULL. */
+    void (*on_boot)(void *context, struct seat *seat, bool keeps_disk);
     void *context;
 };
 

@@ -266,16 +266,87 @@ STORY(news_of_restarting_members_does_not_hold_events_up)
     }
 }
 
-STORY(an_event_does_not_wait_for_one_that_was_lost)
+STORY(an_event_waits_for_an_earlier_one_that_was_lost)
 {
     start(c, 2);
     cut(c, n1, n2);
-    send_event(c, n1, "lost", "");
-    advance(c, ms(30));
+    send_events(c, n1, "deploy", 1, 1, seconds(1));
     mend(c);
-    send_event(c, n1, "next", "");
-    expect_heard_within(c, ms(20), n2, "next");
-    expect_heard_within(c, seconds(1), n2, "lost"); /* by repetition */
+    send_events(c, n1, "deploy", 2, 2, ms(100));
+    expect_heard_in_order(c, n2, "deploy", 2);
+}
+
+STORY(a_member_gets_the_events_and_the_open_query_of_a_short_cut)
+{
+    start(c, 30);
+    advance(c, seconds(10));
+    cut(c, n5, everyone);
+    advance(c, seconds(1));
+    send_events(c, n1, "deploy", 1, 1500, 0);
+    ask_with(c, n2, (struct hearsay_question){.name = "answer me", .payload = {(const uint8_t *)"abc", 3}, .timeout_us = 15000000});
+    advance(c, seconds(4));
+    mend(c);
+    advance(c, seconds(5));
+    expect_heard_in_order(c, everyone, "deploy", 1500);
+    expect_answer(c, n2, n5, "cba");
+}
+
+STORY(events_outlive_their_sender)
+{
+    start(c, 5);
+    cut(c, n5, everyone);
+    send_events(c, n1, "deploy", 1, 3, seconds(1));
+    switch_off(c, n1);
+    advance(c, seconds(120));
+    mend(c);
+    expect_heard_within(c, seconds(30), n5, "deploy 3");
+    expect_heard_in_order(c, except(n1), "deploy", 3);
+}
+
+STORY(bursts_under_loss_are_heard_once_and_in_order)
+{
+    start(c, 12);
+    lose(c, 0.2);
+    duplicate(c, 0.1);
+    reorder(c, 0.2, ms(50));
+    for (unsigned i = 0; i < 1500; i += 500) {
+        send_events(c, n1, "one", i + 1, i + 500, 0);
+        send_events(c, n2, "two", i + 1, i + 500, 0);
+        advance(c, ms(500));
+    }
+    advance(c, seconds(20));
+    expect_heard_in_order(c, everyone, "one", 1500);
+    expect_heard_in_order(c, everyone, "two", 1500);
+    expect_never_told(c, everyone, HEARSAY_EVENTS_MISSED, nobody);
+}
+
+static void short_history(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->event_history_s = 2;
+}
+
+STORY(a_member_is_told_of_events_that_nobody_has_kept)
+{
+    start_with(c, 5, short_history);
+    cut(c, n5, everyone);
+    send_events(c, n1, "old", 1, 7, 0);
+    advance(c, seconds(4));
+    send_event(c, n1, "new", "");
+    mend(c);
+    expect_told_within(c, seconds(5), n5, HEARSAY_EVENTS_MISSED, nobody);
+    expect(c, counters_of(c, n5)->events_lost == 7, "it counts seven");
+    expect_heard_times(c, n5, "old 1", 0);
+    expect_never_told(c, except(n5), HEARSAY_EVENTS_MISSED, nobody);
+}
+
+STORY(the_largest_event_has_the_documented_size)
+{
+    static const char payload[512];
+    start(c, 2);
+    struct hearsay_node *node = host_of(c, n1)->node;
+    expect(c, hearsay_check_event(node, "e", payload, 512 - 40 - 1) == HEARSAY_OK, "472 bytes of name and payload fit");
+    expect(c, hearsay_check_event(node, "e", payload, 512 - 29 - 1) == HEARSAY_ERR_TOO_LARGE, "483 do not");
 }
 
 static void large_events(struct story *c, struct hearsay_options *options, unsigned number)

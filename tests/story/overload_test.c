@@ -26,8 +26,8 @@ STORY(thousands_of_events_fill_queues_to_their_bound_and_harm_nobody)
         expect_nobody_buried_for(c, ms(10), nobody);
         expect(c, stats_of(c, n1).event_queue <= 256, "the queue of events keeps its bound");
     }
-    expect(c, counters_of(c, n1)->drop_queue_full > 0, "the queue was full");
     expect_nobody_buried_for(c, seconds(20), nobody);
+    expect(c, times_told(c, everyone, HEARSAY_USER_EVENT, nobody) == 10 * 3000, "all have heard all");
     expect_converged_within(c, seconds(1));
     expect(c, stats_of(c, n1).event_queue == 0, "the queue empties");
     send_event(c, n1, "afterwards", "");
@@ -46,9 +46,15 @@ STORY(a_crash_during_a_flood_of_events_is_still_found)
     expect(c, times_told(c, everyone, HEARSAY_MEMBER_FAILED, except(n3)) == 0, "only the crashed one is declared dead");
 }
 
+static void few_packets(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    small_queues(c, options, number);
+    options->eager_packets_per_second = 199;
+}
+
 STORY(eager_copies_stop_at_their_rate)
 {
-    start_with(c, 10, small_queues);
+    start_with(c, 10, few_packets);
     uint64_t before = host_of(c, n1)->traffic.packets_out;
     for (int i = 0; i < 1000; i++) {
         char name[24];

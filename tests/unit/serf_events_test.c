@@ -15,17 +15,25 @@
 #include <stdio.h>
 
 static struct events events;
+static struct history history;
 static const struct hearsay_address sender = {.bytes = {10, 0, 0, 7}, .port = 7946, .size = 4};
 
 static bool hear(struct parts *p, uint64_t ltime, const char *name, const char *payload)
 {
     struct serf_user_event e = {.ltime = ltime, .name = bytes_of_string(name), .payload = bytes_of_string(payload)};
-    return events_receive(&events, &p->turn, &e, (struct event_source){HEARSAY_HEARD_RUMOUR, &sender});
+    return events_receive(&events, &p->turn, &e, (struct event_source){.how = HEARSAY_HEARD_RUMOUR, .from = &sender});
+}
+
+static hearsay_err send(struct parts *p, const char *name, struct hearsay_bytes payload)
+{
+    struct serf_user_event e = {.name = bytes_of_string(name), .payload = payload};
+    return events_fit(&events, &p->turn, &e) ? events_send(&events, &p->membership, &p->turn, &e) : HEARSAY_ERR_TOO_LARGE;
 }
 
 static void begin(struct parts *p)
 {
-    events_init(&events, &p->turn);
+    p->options.extensions = 0; /* these are the events of Serf; the stories have those with numbers */
+    events_init(&events, &p->turn, &history);
 }
 
 static void a_clock_that_hears_a_time_goes_beyond_it_and_never_back(void **state)
@@ -95,14 +103,14 @@ static void an_event_too_large_is_refused_and_takes_no_time(void **state)
     struct parts *p = *state;
     static char payload[513];
     begin(p);
-    assert_int_equal(events_send(&events, &p->turn, bytes_of_string("e"), bytes_of(payload, 512), false), HEARSAY_ERR_TOO_LARGE);
-    assert_int_equal(events_send(&events, &p->turn, bytes_of_string("e"), bytes_of(payload, 505), false), HEARSAY_ERR_TOO_LARGE); /* encoded */
+    assert_int_equal(send(p, "e", bytes_of(payload, 512)), HEARSAY_ERR_TOO_LARGE);
+    assert_int_equal(send(p, "e", bytes_of(payload, 505)), HEARSAY_ERR_TOO_LARGE); /* encoded */
     assert_int_equal(events.clock.time, 1);
-    assert_int_equal(events_send(&events, &p->turn, bytes_of_string("e"), bytes_of(payload, 400), false), HEARSAY_OK);
+    assert_int_equal(send(p, "e", bytes_of(payload, 400)), HEARSAY_OK);
     assert_int_equal(events.clock.time, 2);
     assert_int_equal(events.flow.count, 0); /* we are alone: there is nobody to tell */
     p->turn.population = 2;
-    assert_int_equal(events_send(&events, &p->turn, bytes_of_string("e"), bytes_of(payload, 400), false), HEARSAY_OK);
+    assert_int_equal(send(p, "e", bytes_of(payload, 400)), HEARSAY_OK);
     assert_int_equal(events.flow.count, 1);
     events_deinit(&events, &p->memory);
 }
@@ -115,7 +123,7 @@ static void it_is_known_when_an_event_came_and_from_where(void **state)
     begin(p);
     assert_false(events_next(&events, &position, &h));
     p->turn.host_now = 5000;
-    assert_int_equal(events_send(&events, &p->turn, bytes_of_string("ours"), bytes_of_string("x"), false), HEARSAY_OK);
+    assert_int_equal(send(p, "ours", bytes_of_string("x")), HEARSAY_OK);
     p->turn.host_now = 7000;
     assert_true(hear(p, 9, "theirs", "y"));
     assert_true(hear(p, 9, "another", ""));

@@ -33,7 +33,7 @@ static unsigned hear(struct parts *p, unsigned status, uint64_t status_ltime, bo
     serf_state_put_status(state, 1, 1);
     msgpack_put_raw(&w, bytes_of_string("m1"));
     msgpack_put_uint(&w, ltime);
-    events_init(&serf.events, &p->turn);
+    events_init(&serf.events, &p->turn, &serf.histories[HISTORY_EVENTS]);
     assert_true(user_state_merge(&serf, &p->membership, &p->turn, writer_bytes(&w), NULL, false));
     events_deinit(&serf.events, &p->memory);
     return members_at(&p->membership.members, slot)->status;

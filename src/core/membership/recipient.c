@@ -141,3 +141,11 @@ void recipient_send(const struct membership *b, struct turn *turn, uint32_t slot
     const struct hearsay_bytes parts[2] = {recipient_write(b, slot, mark), message};
     members_send(&b->members, turn, slot, parts, 2);
 }
+
+void recipient_send_repair(const struct membership *b, struct turn *turn, uint32_t slot, enum repair_kind kind, struct hearsay_bytes body)
+{
+    uint8_t bytes[REPAIR_MESSAGE_HEAD + REPAIR_MESSAGE_BODY_MAX];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    repair_message_encode(&w, kind, body);
+    recipient_send(b, turn, slot, writer_bytes(&w));
+}

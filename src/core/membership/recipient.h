@@ -10,6 +10,7 @@
 #define HEARSAY_MEMBERSHIP_RECIPIENT_H
 
 #include "core/membership/claims.h"
+#include "core/wire/repair_message.h"
 
 #define RECIPIENT_BYTES_MAX (HEARSAY_NAME_MAX + 16)
 
@@ -50,5 +51,6 @@ void recipient_add(struct recipient_batch *batch, struct hearsay_bytes message);
 void recipient_flush(struct recipient_batch *batch);
 /* Sends one message behind a mark. */
 void recipient_send(const struct membership *b, struct turn *turn, uint32_t slot, struct hearsay_bytes message);
+void recipient_send_repair(const struct membership *b, struct turn *turn, uint32_t slot, enum repair_kind kind, struct hearsay_bytes body);
 
 #endif

@@ -104,7 +104,7 @@ hearsay_err hearsay_force_leave(struct hearsay_node *node, uint64_t now, const c
     struct serf_intent intent = {.ltime = p->clock.time, .node = bytes_of_string(name), .prune = prune};
     struct hearsay_member view;
     bool is_known = hearsay_find_member(node, name, &view);
-    presence_tell_intent(p, turn, true, intent.node, prune, 0);
+    presence_tell_intent(p, &node->membership, turn, true, intent.node, prune, 0);
     (void)presence_on_intent(p, &node->membership, turn, true, &intent);
     node_end(node);
     return is_known ? HEARSAY_OK : HEARSAY_ERR_UNKNOWN_MEMBER;
@@ -154,7 +154,7 @@ hearsay_err hearsay_remember(struct hearsay_node *node, uint64_t now, const char
 
 /* ---- what we tell ------------------------------------------------------------------------------------------------------------------ */
 
-hearsay_err hearsay_send_event(struct hearsay_node *node, uint64_t now, const char *name, const void *payload, size_t size, bool coalesce)
+hearsay_err hearsay_check_event(struct hearsay_node *node, const char *name, const void *payload, size_t size)
 {
     if (node->options.personality != HEARSAY_SERF) {
         return HEARSAY_ERR_PERSONALITY;
@@ -166,11 +166,58 @@ hearsay_err hearsay_send_event(struct hearsay_node *node, uint64_t now, const ch
     if (bytes_are_missing(bytes)) {
         return HEARSAY_ERR_NULL;
     }
-    hearsay_err err = events_send(&node->serf.events, node_begin(node, now), bytes_of_string(name), bytes, coalesce);
-    node_end(node);
-    if (err == HEARSAY_ERR_TOO_LARGE) {
-        return turn_too_large(&node->turn, "the encoded event", "event_bytes_max", node->options.event_bytes_max, "bytes");
+    if (!events_fit(&node->serf.events, &node->turn, &(struct serf_user_event){.name = bytes_of_string(name), .payload = bytes})) {
+        return turn_too_large(&node->turn, "the event, with up to 40 bytes around its name and payload,", "event_bytes_max",
+                              node->options.event_bytes_max, "bytes");
     }
+    return HEARSAY_OK;
+}
+
+static struct serf_user_event event_of(const char *name, const void *payload, size_t size, bool coalesce)
+{
+    return (struct serf_user_event){.name = bytes_of_string(name), .payload = bytes_of(size == 0 ? NULL : payload, size), .coalesce = coalesce};
+}
+
+hearsay_err hearsay_send_event(struct hearsay_node *node, uint64_t now, const char *name, const void *payload, size_t size, bool coalesce)
+{
+    hearsay_err err = hearsay_check_event(node, name, payload, size);
+    if (err == HEARSAY_OK) {
+        struct serf_user_event event = event_of(name, payload, size, coalesce);
+        err = events_send(&node->serf.events, &node->membership, node_begin(node, now), &event);
+        node_end(node);
+    }
+    return err;
+}
+
+hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, const char *name, uint64_t life, uint64_t next, uint32_t age_ms)
+{
+    const struct members *m = &node->membership.members;
+    struct history *h = &node->serf.histories[HISTORY_EVENTS];
+    if (name != NULL && !is_name(name)) {
+        return HEARSAY_ERR_NAME;
+    }
+    if (life != 0 && (next == 0 || next > SERF_NUMBER_MAX)) {
+        return HEARSAY_ERR_OPTION;
+    }
+    struct turn *turn = node_begin(node, now);
+    struct repair_position position = {HISTORY_EVENTS, life, next, age_ms, bytes_of_string(name != NULL ? name : members_name(m, m->self))};
+    if (life == 0) {
+        user_state_restore(&node->serf, (int64_t)turn->host_now - (int64_t)age_ms * 1000);
+    }
+    bool is_done = life == 0 || history_restore(h, turn, &position, name == NULL);
+    node_end(node);
+    return is_done ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
+}
+
+hearsay_err hearsay_restore_event(struct hearsay_node *node, uint64_t now, uint64_t number, uint32_t age_ms, const char *name,
+                                  struct hearsay_bytes payload, bool coalesce)
+{
+    if (name == NULL || bytes_are_missing(payload)) {
+        return HEARSAY_ERR_NULL;
+    }
+    struct serf_user_event event = event_of(name, payload.data, payload.size, coalesce);
+    hearsay_err err = events_restore(&node->serf.events, node_begin(node, now), &event, number, age_ms);
+    node_end(node);
     return err;
 }
 
@@ -187,7 +234,8 @@ hearsay_err hearsay_broadcast(struct hearsay_node *node, uint64_t now, const voi
     if (size == 0 || size > room) {
         return turn_too_large(&node->turn, "the message is empty or", "packet_bytes_max", room, "bytes");
     }
-    user_messages_receive(&node->serf, &node->membership, node_begin(node, now), bytes_of(data, size), NULL);
+    user_messages_receive(&node->serf, &node->membership, node_begin(node, now), bytes_of(data, size),
+                          (struct event_source){.teller = MEMBERS_NONE});
     node_end(node);
     return HEARSAY_OK;
 }

@@ -17,12 +17,17 @@
 #include "core/base/check.h"
 #include "core/streams/dispute.h"
 #include "core/streams/list_sync.h"
+#include "core/repair/catch_up.h"
 
 static void on_change(void *context, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause,
                       const struct hearsay_address *other_address)
 {
     struct hearsay_node *node = context;
     presence_on_change(&node->serf.presence, &node->membership, turn, slot, change, cause, other_address);
+    if (change == MEMBERS_JOINED && slot != node->membership.members.self) {
+        history_join(&node->serf.histories[HISTORY_EVENTS], (int64_t)turn->host_now);
+        history_join(&node->serf.histories[HISTORY_NOTICES], (int64_t)turn->host_now);
+    }
     bool is_disputed = change == MEMBERS_CONFLICT && slot == node->membership.members.self;
     if (is_disputed) {
         dispute_on_rival(&node->streams, turn, &node->serf.presence.rival);
@@ -61,6 +66,7 @@ static void route_abilities(void *context, struct turn *turn, uint32_t slot, uin
 {
     struct hearsay_node *node = context;
     replication_on_able(&node->replication, turn, slot, fresh);
+    event_flow_on_able(&node->serf.events.flow, turn, abilities);
     sets_on_able(node->sets, turn, slot, abilities);
 }
 
@@ -168,6 +174,9 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
     case TIMER_QUERY:
         queries_on_timer(&node->serf.queries, turn, timer->number);
         break;
+    case TIMER_HISTORY:
+        catch_up_on_timer(&node->serf, b, turn, (enum history_kind)timer->number);
+        break;
     case TIMER_EVENTS:
     case TIMER_EVENTS_REPEAT:
         events_on_timer(&node->serf.events, b, turn, timer->kind);
@@ -273,8 +282,11 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
     node->membership.members.on_drop = on_drop;
     node->membership.find_forgotten = find_forgotten;
     node->anti_entropy = (struct anti_entropy){.membership = &node->membership, .streams = &node->streams};
-    presence_init(&node->serf.presence, turn);
-    events_init(&node->serf.events, turn);
+    history_init(&node->serf.histories[HISTORY_EVENTS], HISTORY_EVENTS, &node->serf.sketch);
+    history_init(&node->serf.histories[HISTORY_NOTICES], HISTORY_NOTICES, &node->serf.sketch);
+    presence_init(&node->serf.presence, turn, &node->serf.histories[HISTORY_NOTICES]);
+    events_init(&node->serf.events, turn, &node->serf.histories[HISTORY_EVENTS]);
+    node->serf.events.flow.abilities = &node->abilities;
     queries_init(&node->serf.queries, turn);
     node->serf.keyring = &node->keyring;
     node->leave = (struct leave){.membership = &node->membership, .presence = &node->serf.presence};
@@ -346,6 +358,8 @@ void hearsay_destroy(struct hearsay_node *node)
     streams_deinit(&node->streams, &memory);
     presence_deinit(&node->serf.presence, &memory);
     events_deinit(&node->serf.events, &memory);
+    history_deinit(&node->serf.histories[HISTORY_EVENTS], &memory);
+    history_deinit(&node->serf.histories[HISTORY_NOTICES], &memory);
     queries_deinit(&node->serf.queries, &memory);
     suspicions_deinit(&node->membership.suspicions, &memory);
     members_deinit(&node->membership.members, &node->turn);

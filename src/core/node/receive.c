@@ -40,7 +40,8 @@ static void on_message(struct hearsay_node *node, struct arrival *a, const struc
         claims_dead(&node->membership, a->turn, &m->accusation, &source);
         break;
     case MESSAGE_USER:
-        user_messages_receive(&node->serf, &node->membership, a->turn, m->user, a->from);
+        user_messages_receive(&node->serf, &node->membership, a->turn, m->user,
+                              (struct event_source){HEARSAY_HEARD_RUMOUR, a->from, a->speaker, .is_repair = a->is_repair});
         break;
     default:
         a->turn->counters->drop_unknown_type++;
@@ -82,7 +83,7 @@ void receive_packet(struct hearsay_node *node, struct arrival a, const struct he
             sets_on_packet(node->sets, a.turn, packet.parts[i], from);
         } else if (repair_message_decode(packet.parts[i], &repair)) {
             a.is_repair |= repair.kind == REPAIR_FACTS;
-            if (a.speaker != MEMBERS_NONE && pings_may_answer(&a)) {
+            if (a.speaker != MEMBERS_NONE && (repair.kind == REPAIR_POSITIONS || pings_may_answer(&a))) {
                 anti_entropy_on_message(&node->anti_entropy, a.turn, a.speaker, &repair);
             }
         } else if (event_offer_decode(packet.parts[i], &offer)) {

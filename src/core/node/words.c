@@ -83,6 +83,8 @@ const char *hearsay_event_text(enum hearsay_event_type type)
         [HEARSAY_REPAIRED] = "repaired",
         [HEARSAY_SET_ROW_FAILED] = "set-row-failed",
         [HEARSAY_SET_SLOW] = "set-slow",
+        [HEARSAY_EVENTS_MISSED] = "events-missed",
+        [HEARSAY_ANSWER_TOO_LARGE] = "answer-too-large",
         [HEARSAY_ITEM] = "item",
         [HEARSAY_ITEM_CHECK] = "item-check",
         [HEARSAY_ITEM_FAILED] = "item-failed",

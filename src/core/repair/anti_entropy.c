@@ -7,6 +7,7 @@
 #include "core/membership/recipient.h"
 #include "core/spread/rumors.h"
 #include "core/streams/list_sync.h"
+#include "core/repair/catch_up.h"
 
 #define FACT_PACKETS_MAX 8 /* in answer to one input; the next probe brings the rest */
 #define TRIES_AT_ONCE 8    /* then a difference that no repair removes is tried more and more rarely */
@@ -20,21 +21,14 @@ static bool is_repairing(const struct anti_entropy *a, const struct turn *turn)
 
 uint64_t anti_entropy_sum(const struct anti_entropy *a, const struct turn *turn)
 {
-    return is_repairing(a, turn) ? a->membership->members.sketch.sum | 1 : 0;
+    return is_repairing(a, turn) ? (a->membership->members.sketch.sum ^ a->streams->serf->sketch.sum) | 1 : 0;
 }
 
 static void fold_own(const struct anti_entropy *a, struct sketch *sketch, unsigned width)
 {
     *sketch = (struct sketch){0};
     sketch_fold(sketch, &a->membership->members.sketch, width);
-}
-
-static void send_repair(const struct anti_entropy *a, struct turn *turn, uint32_t slot, enum repair_kind kind, struct hearsay_bytes body)
-{
-    uint8_t bytes[REPAIR_MESSAGE_HEAD + REPAIR_MESSAGE_BODY_MAX];
-    struct writer w = writer_of(bytes, sizeof bytes);
-    repair_message_encode(&w, kind, body);
-    recipient_send(a->membership, turn, slot, writer_bytes(&w));
+    sketch_fold(sketch, &a->streams->serf->sketch, width);
 }
 
 /* Bytes for the body of a message. */
@@ -55,7 +49,7 @@ static void send_sketch(const struct anti_entropy *a, struct turn *turn, uint32_
         writer_u64(&w, sketch.cells[i / width][i % width]);
     }
     turn->counters->sketches++;
-    send_repair(a, turn, slot, REPAIR_SKETCH, writer_bytes(&w));
+    recipient_send_repair(a->membership, turn, slot, REPAIR_SKETCH, writer_bytes(&w));
 }
 
 void anti_entropy_on_sum(struct anti_entropy *a, struct turn *turn, uint32_t slot, uint64_t sum)
@@ -90,6 +84,20 @@ static bool take_fact(struct fact_set *set, uint64_t fact)
     return false;
 }
 
+static void add_positions(const struct history *h, struct recipient_batch *batch, struct fact_set *set)
+{
+    for (uint32_t i = 0; i < h->count && set->count > 0; i++) {
+        uint8_t body[REPAIR_POSITION_BYTES], bytes[REPAIR_MESSAGE_HEAD + sizeof body];
+        struct writer position = writer_of(body, sizeof body), w = writer_of(bytes, sizeof bytes);
+        if (h->senders[i]->fact != 0 && take_fact(set, h->senders[i]->fact) && batch->turn->answers < FACT_PACKETS_MAX) {
+            history_put_position(h, batch->turn, h->senders[i], &position);
+            repair_message_encode(&w, REPAIR_POSITIONS, writer_bytes(&position));
+            recipient_add(batch, writer_bytes(&w));
+            batch->turn->counters->facts_sent++;
+        }
+    }
+}
+
 /* Sends those facts that we have, and removes them from the set. */
 static void send_facts(const struct anti_entropy *a, struct turn *turn, uint32_t to, struct fact_set *set)
 {
@@ -101,6 +109,8 @@ static void send_facts(const struct anti_entropy *a, struct turn *turn, uint32_t
     for (unsigned i = 0; i < set->count; i++) {
         set->filter[set->facts[i] >> 3 & 255] |= (uint8_t)(1 << (set->facts[i] & 7));
     }
+    add_positions(&a->streams->serf->histories[HISTORY_EVENTS], &batch, set);
+    add_positions(&a->streams->serf->histories[HISTORY_NOTICES], &batch, set);
     for (uint32_t slot = 0; slot < m->used && set->count > 0; slot++) {
         members_fetch_next(m, slot);
         if (members_is_living(m, slot) && take_fact(set, members_fact(members_at(m, slot))) && turn->answers < FACT_PACKETS_MAX) {
@@ -134,7 +144,7 @@ static void on_sketch(struct anti_entropy *a, struct turn *turn, uint32_t slot, 
         writer_u64(&w, set.facts[i]);
     }
     if (w.size > 0) {
-        send_repair(a, turn, slot, REPAIR_WANT, writer_bytes(&w));
+        recipient_send_repair(a->membership, turn, slot, REPAIR_WANT, writer_bytes(&w));
     }
 }
 
@@ -158,6 +168,8 @@ void anti_entropy_on_message(struct anti_entropy *a, struct turn *turn, uint32_t
         on_sketch(a, turn, slot, reader_of(message->body), width);
     } else if (message->kind == REPAIR_WANT) {
         on_want(a, turn, slot, reader_of(message->body));
+    } else if (message->kind >= REPAIR_POSITIONS && message->kind <= REPAIR_RESENT && turn->options->personality == HEARSAY_SERF) {
+        catch_up_on_message(a->streams->serf, a->membership, turn, slot, message);
     } else if (message->kind != REPAIR_FACTS) {
         turn->counters->drop_malformed++;
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * One repair under all rumours. What a node knows is a set of facts: each living member with its identity and incarnation.
+ * One repair under all rumours. What a node knows is a set of facts: each living member with its identity and incarnation, and each
+ * recent sender of events or notices with its highest number (serf/history.h).
  *
  *     prober                         probed
  *     ping with the sum of facts ->
@@ -9,7 +10,7 @@
  *                                <-  the wanted facts
  *
  * A side that cannot read the difference from a narrow sketch answers with a wide one. If that fails too, the two exchange their lists.
- * Facts travel as ordinary claims, so claims.c judges them.
+ * Facts travel as ordinary claims, so claims.c judges them, and as positions, which catch_up.h follows up.
  */
 #ifndef HEARSAY_REPAIR_ANTI_ENTROPY_H
 #define HEARSAY_REPAIR_ANTI_ENTROPY_H

@@ -10,14 +10,19 @@
 #include "core/membership/abilities.h"
 #include "core/membership/recipient.h"
 #include "core/wire/packet.h"
+#include "core/base/bucket.h"
+#include "core/membership/claims.h"
 
 #define BYTES_MAX ((size_t)8 << 20) /* of events that wait or are repeated */
 #define CHOSEN_US 100000u           /* the orders of all members are looked at no more often */
 #define RIDE_US 20000u              /* what left so shortly before travels again, in case it was lost or overtaken */
-#define BURST_US 250000u            /* so much of the rate may leave at once */
-#define SHARED_ORDER 11             /* salt of the hash that puts members into the first order that all share */
-#define WANTED_PACKETS 8            /* in answer to one input; later offers bring the rest */
-#define OFFERS_LEAST 12             /* offers are cheap; a member whose three tellers crashed depends on them */
+#define MIXED_US 60000000u
+#define PACKETS_USUAL 200 /* among hearsay nodes event_bytes_per_second paces events, unless eager_packets_per_second is lower */
+#define POSITION_OFFERS 2 /* members that hear of each batch of numbered events */
+#define OFFERED_SENDERS 4
+#define SHARED_ORDER 11  /* salt of the hash that puts members into the first order that all share */
+#define WANTED_PACKETS 8 /* in answer to one input; later offers bring the rest */
+#define OFFERS_LEAST 12  /* offers are cheap; a member whose three tellers crashed depends on them */
 #define ORDERS (EVENT_FLOW_LINKS_MAX / 2)
 
 struct flowing_event {
@@ -26,6 +31,8 @@ struct flowing_event {
     uint64_t ltime, sent_at;     /* sent_at 0 = not yet */
     uint32_t size;
     uint32_t repeats;
+    uint64_t life; /* of its sender; 0 = it has no number */
+    bool is_query;
     uint8_t id[EVENT_ID_BYTES];
     uint8_t bytes[];
 };
@@ -63,7 +70,7 @@ static bool make_room(struct event_flow *f, struct turn *turn, size_t size)
         if (f->first == NULL || f->first == f->unsent) {
             return false;
         }
-        turn->counters->drop_queue_full++;
+        turn->counters->drop_queue_full += f->first->life == 0;
         drop(f, turn, f->first);
     }
     return true;
@@ -78,14 +85,14 @@ static void arm_repeat(struct event_flow *f, struct turn *turn)
 }
 
 void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_user_event *event, struct hearsay_bytes message,
-                    const struct hearsay_address *from)
+                    const struct hearsay_address *from, uint64_t life)
 {
     if (turn->population <= 1) {
         return; /* whoever comes gets our state */
     }
     if (!make_room(f, turn, message.size)) {
         turn->counters->drop_queue_full++;
-        turn->counters->events_untold++;
+        turn->counters->events_untold += life == 0;
         return;
     }
     struct flowing_event *e = memory_zeros(turn->memory, sizeof *e + message.size);
@@ -93,9 +100,13 @@ void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_u
         turn->counters->drop_no_memory++;
         return;
     }
-    e->ltime = event->ltime;
-    bytes_put_u64(e->id, event->ltime);
-    bytes_put_u32(e->id + 8, event_offer_hash(event));
+    e->life = life;
+    e->is_query = event == NULL;
+    if (event != NULL) {
+        e->ltime = event->ltime;
+        bytes_put_u64(e->id, event->ltime);
+        bytes_put_u32(e->id + 8, event_offer_hash(event));
+    }
     e->size = (uint32_t)message.size;
     bytes_copy(e->bytes, message.data, message.size);
     if (from != NULL) {
@@ -111,8 +122,9 @@ void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_u
         f->own_unsent += from == NULL;
         uint64_t spaced =
             f->sent_at + turn->options->eager_delay_us; /* the first leaves with this turn; what follows soon travels together */
-        if (!f->timer.is_armed) {
-            timers_set(turn->timers, &f->timer, f->sent_at == 0 || spaced < turn->now ? turn->now : spaced);
+        uint64_t at = f->sent_at == 0 || spaced < turn->now ? turn->now : spaced;
+        if (!f->timer.is_armed || (f->unsent == e && at < f->timer.at)) {
+            timers_set(turn->timers, &f->timer, at);
         }
     } else {
         e->sent_at = 1; /* there are repetitions only */
@@ -164,6 +176,39 @@ static void link_next(struct event_flow *f, const struct members *m, uint32_t or
     }
     link_to(f, next);
     link_to(f, next_relay);
+}
+
+/* The member before us in one of these orders: we are next for it. */
+static uint32_t find_previous(const struct members *m, uint32_t order)
+{
+    uint64_t own = bytes_hash(pool_name(members_at(m, m->self)->identity), order), nearest = UINT64_MAX;
+    uint32_t previous = MEMBERS_NONE;
+    for (uint32_t i = 0; i < m->listed; i++) {
+        members_fetch_listed(m, i);
+        uint32_t slot = m->list[i];
+        uint64_t distance = own - bytes_hash(pool_name(members_at(m, slot)->identity), order);
+        if (distance < nearest && is_relay(m, slot)) {
+            nearest = distance;
+            previous = slot;
+        }
+    }
+    return previous;
+}
+
+void event_flow_greet(const struct membership *b, struct turn *turn)
+{
+    const struct members *m = &b->members;
+    uint8_t mark[RECIPIENT_BYTES_MAX], bytes[1024];
+    struct message alive = {.type = MESSAGE_ALIVE, .alive = claims_alive_of(b, m->self)};
+    struct writer w = writer_of(bytes, sizeof bytes);
+    message_encode(&w, &alive);
+    for (uint32_t i = 0; i < ORDERS && !w.is_full; i++) {
+        uint32_t slot = find_previous(m, SHARED_ORDER + i);
+        if (slot != MEMBERS_NONE) {
+            struct hearsay_bytes parts[2] = {recipient_write(b, slot, mark), writer_bytes(&w)};
+            members_send(m, turn, slot, parts, 2);
+        }
+    }
 }
 
 /* Somebody tells each member, whoever else is gone. While the members stay the links stay, so that each of them hears everything in order.
@@ -251,25 +296,42 @@ static void send(const struct load *load, const struct membership *b, struct tur
     }
 }
 
-/* So many packets, or the instant from which on they may leave. */
-static uint64_t wait_for_tokens(struct event_flow *f, const struct turn *turn, uint32_t packets)
+void event_flow_wake(struct event_flow *f, struct turn *turn, uint64_t at)
 {
-    uint64_t cost = (uint64_t)packets * 1000000 / turn->options->eager_packets_per_second;
-    uint64_t from = f->tokens_at > turn->now ? f->tokens_at : turn->now;
-    if (from > turn->now + BURST_US) {
-        return from - BURST_US;
+    if (!f->timer.is_armed) {
+        timers_set(turn->timers, &f->timer, at);
     }
-    f->tokens_at = from + cost;
-    return 0;
 }
 
-void event_flow_on_timer(struct event_flow *f, const struct membership *b, struct turn *turn)
+void event_flow_on_able(struct event_flow *f, const struct turn *turn, uint32_t abilities)
+{
+    f->mixed_until = (abilities & HEARSAY_CAN_REPAIR) == 0 ? turn->now + MIXED_US : f->mixed_until;
+}
+
+static bool can_repair(const struct members *m, uint32_t slot)
+{
+    return (abilities_of(members_at(m, slot)) & HEARSAY_CAN_REPAIR) != 0;
+}
+
+/* In a large cluster few nodes know that a member has no numbers. Those that link to it find out. */
+static void ask_links(struct event_flow *f, struct membership *b, struct turn *turn)
+{
+    for (uint32_t i = 0; i < f->link_count && f->abilities != NULL && features_repair(turn->options); i++) {
+        if (!members_at(&b->members, f->links[i])->is_asked) {
+            abilities_ask(f->abilities, b, turn, f->links[i]);
+        }
+    }
+}
+
+void event_flow_on_timer(struct event_flow *f, struct membership *b, struct turn *turn)
 {
     event_flow_choose_links(f, &b->members, turn);
+    ask_links(f, b, turn);
     while (f->unsent != NULL) {
-        uint64_t later = wait_for_tokens(f, turn, f->link_count);
-        if (later != 0) {
-            timers_set(turn->timers, &f->timer, later);
+        uint64_t cost = f->link_count * UINT64_C(1000000) / turn->options->eager_packets_per_second;
+        bool is_paced = event_flow_is_mixed(f, turn) || turn->options->eager_packets_per_second < PACKETS_USUAL;
+        if (is_paced && !bucket_take(&f->tokens_at, turn->now, cost, BUCKET_BURST_US)) {
+            timers_set(turn->timers, &f->timer, bucket_ready_at(f->tokens_at, BUCKET_BURST_US));
             return;
         }
         struct load load = load_from(f->unsent, b, turn, 0);
@@ -364,7 +426,7 @@ static void drop_told(struct event_flow *f, struct turn *turn, uint64_t clock)
     }
     for (struct flowing_event *e = f->first, *next; e != NULL && e->sent_at > 0; e = next) {
         next = e->next;
-        if (e->repeats >= limit || e->ltime + turn->options->event_buffer < clock) {
+        if (e->is_query || e->repeats >= limit || e->ltime + turn->options->event_buffer < clock) {
             drop(f, turn, e);
         }
     }
@@ -391,13 +453,61 @@ static bool needs_copies(const struct members *m, const struct turn *turn, uint3
     return !makes_offers(turn->options) || (!only_offers(turn) && !takes_offers(m, slot));
 }
 
-void event_flow_on_repeat(struct event_flow *f, const struct membership *b, struct turn *turn, uint64_t clock)
+static bool may_be_able(const struct members *m, uint32_t slot, const void *context)
+{
+    return members_is_other_living(m, slot, context) && (can_repair(m, slot) || !members_at(m, slot)->can_fetch);
+}
+
+/* Do all who depend on us ask for what they lack? */
+static bool are_all_able(const struct event_flow *f, const struct members *m, const struct turn *turn)
+{
+    bool are_able = makes_offers(turn->options) && !event_flow_is_mixed(f, turn);
+    for (uint32_t i = 0; i < f->link_count; i++) {
+        are_able &= can_repair(m, f->links[i]) || members_at(m, f->links[i])->state != MESSAGE_STATE_ALIVE;
+    }
+    return are_able;
+}
+
+/* Numbered events are not repeated. A few members hear how far their senders have got. */
+static void offer_positions(struct event_flow *f, const struct membership *b, struct turn *turn, const struct history *history,
+                            uint64_t settled)
+{
+    uint8_t body[OFFERED_SENDERS * REPAIR_POSITION_BYTES];
+    struct writer w = writer_of(body, sizeof body);
+    uint64_t lives[OFFERED_SENDERS] = {0};
+    uint32_t count = 0, slots[POSITION_OFFERS];
+    for (struct flowing_event *e = f->first, *next; e != NULL && e->sent_at > 0 && e->sent_at <= settled; e = next) {
+        uint32_t at = 0;
+        next = e->next;
+        while (at < count && lives[at] != e->life) {
+            at++;
+        }
+        const struct history_sender *s = at == count && count < OFFERED_SENDERS ? history_find(history, e->life) : NULL;
+        if (s != NULL) {
+            lives[count++] = e->life;
+            history_put_position(history, turn, s, &w);
+        }
+        if (e->life != 0) {
+            drop(f, turn, e);
+        }
+    }
+    count = count == 0 ? 0 : members_choose(&b->members, turn->rng, POSITION_OFFERS, may_be_able, NULL, slots);
+    for (uint32_t i = 0; i < count; i++) {
+        recipient_send_repair(b, turn, slots[i], REPAIR_POSITIONS, writer_bytes(&w));
+    }
+}
+
+void event_flow_on_repeat(struct event_flow *f, const struct membership *b, struct turn *turn, const struct history *history,
+                          uint64_t clock)
 {
     uint32_t slots[255];
     uint64_t interval = turn_ms(turn->options->gossip_interval_ms);
     uint64_t settled =
         turn->now > interval / 4 ? turn->now - interval / 4 : 0; /* those who were told first pass it on meanwhile, in order */
     uint32_t count = members_choose(&b->members, turn->rng, turn->options->gossip_nodes, members_is_other_living, NULL, slots);
+    if (are_all_able(f, &b->members, turn)) {
+        offer_positions(f, b, turn, history, settled);
+    }
     drop_told(f, turn, clock); /* only now, since a member may have asked for what the last round offered */
     for (uint32_t i = 0; i < count; i++) {
         struct flowing_event *from =

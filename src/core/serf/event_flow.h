@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * How user events travel. Each node passes what it hears on to the same few members, in the order in which it heard it, at a rate of its
- * own: so without loss everybody hears a sender's events in their order, bursts are paced and not dropped, and changes of members starve
- * nobody. One of those members is the next in an order that all nodes share, so that nobody is left out. Later each event is offered to a
- * few members, which ask for it if no packet reached them (lazy push, as in J. Leitão et al., "Epidemic broadcast trees", 2007). Members
- * that take no offers get copies, as in memberlist. It knows neither duplicates nor clocks: events.h does.
+ * How user events travel. Each node passes what it hears on to the next member in each of three orders that all nodes share, so that nobody
+ * is left out. Queries take the same way. A little later it tells a few random members how far the sender has got, and these ask for what
+ * no packet has brought them (lazy push, as in J. Leitão et al., "Epidemic broadcast trees", 2007). Events without numbers, and all events
+ * while members without numbers are near, travel as those members need it: at a limited rate, and then repeatedly as offers or copies. This
+ * file knows neither duplicates nor clocks: events.h does.
  */
 #ifndef HEARSAY_SERF_EVENT_FLOW_H
 #define HEARSAY_SERF_EVENT_FLOW_H
 
 #include "core/membership/claims.h"
 #include "core/wire/event_offer.h"
+#include "core/serf/history.h"
+#include "core/membership/abilities.h"
 
 #define EVENT_FLOW_LINKS_MAX 6 /* the next in three orders, and one more in each if that one may not pass events on at once */
 
@@ -28,24 +30,39 @@ struct event_flow {
     uint32_t population; /* when the first link was chosen */
     uint64_t chosen_at;
     uint64_t sent_at;
-    uint64_t tokens_at; /* the rate: the bucket is full again at this instant */
+    uint64_t mixed_until;        /* a member without numbers has shown itself */
+    struct abilities *abilities; /* may be NULL */
+    uint64_t tokens_at;          /* the rate: the bucket is full again at this instant */
 };
 
 void event_flow_init(struct event_flow *f);
 void event_flow_deinit(struct event_flow *f, const struct hearsay_allocator *memory);
 
 /* Queues a copy of the message, which starts with its type byte. from: never told back at once; NULL = it is ours. At most queue_max wait:
- * what finds no room is counted. */
+ * what finds no room is counted. life: of its sender, 0 = it has no number. event: NULL for a query, which travels once. */
 void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_user_event *event, struct hearsay_bytes message,
-                    const struct hearsay_address *from);
+                    const struct hearsay_address *from, uint64_t life);
+/* For a node that comes back: the members that pass events to it may believe it dead, and hear from it now. */
+void event_flow_greet(const struct membership *b, struct turn *turn);
 /* Brings f->links up to date. */
 void event_flow_choose_links(struct event_flow *f, const struct members *m, struct turn *turn);
-void event_flow_on_timer(struct event_flow *f, const struct membership *b, struct turn *turn);
+void event_flow_on_timer(struct event_flow *f, struct membership *b, struct turn *turn);
 /* clock: events that are too old to be recognised there are not repeated any more. */
-void event_flow_on_repeat(struct event_flow *f, const struct membership *b, struct turn *turn, uint64_t clock);
+void event_flow_on_repeat(struct event_flow *f, const struct membership *b, struct turn *turn, const struct history *history,
+                          uint64_t clock);
 void event_flow_send_offer(const struct membership *b, struct turn *turn, uint32_t slot, enum event_offer_kind kind,
                            struct hearsay_bytes ids);
 /* Sends the events with these ids. */
 void event_flow_on_wanted(struct event_flow *f, const struct membership *b, struct turn *turn, uint32_t slot, struct hearsay_bytes ids);
+/* Makes the timer fire at this instant, unless it is set. */
+void event_flow_wake(struct event_flow *f, struct turn *turn, uint64_t at);
+/* A ping or an ack of a member has shown these abilities. */
+void event_flow_on_able(struct event_flow *f, const struct turn *turn, uint32_t abilities);
+
+/* Does this node have to serve members without numbers? */
+static inline bool event_flow_is_mixed(const struct event_flow *f, const struct turn *turn)
+{
+    return !features_repair(turn->options) || turn->now < f->mixed_until;
+}
 
 #endif

@@ -7,12 +7,17 @@
 #include "core/membership/abilities.h"
 #include "core/turn/outbox.h"
 #include "core/wire/message.h"
+#include "core/base/bucket.h"
 
 #define SLOT_EVENTS_MAX 1024 /* events of one Lamport time; an honest cluster has a handful */
 #define WAITING_BYTES_MAX ((size_t)16 << 20)
+#define BURST_US 30000u /* so much of the rate may leave at once; more overflows the receivers' sockets */
+#define DEBT_MOST_US 1000000u /* a flood by others holds our own events back for at most this long after its end */
 #define AHEAD_SHARE 8        /* our clock runs ahead of the others' by this share of what they remember, at most */
 /* When and how it came: at u64, how u8, address: size u8, port u16, 16 bytes; then name size u16, payload size u32, hash u32. */
 #define EVENT_HEARD 28
+#define EVENT_NUMBERED 0x80 /* in `how` */
+#define EVENT_BYTES_MAX (HEARSAY_EVENT_HARD_MAX + HEARSAY_NAME_MAX + 160)
 #define EVENT_HEAD (EVENT_HEARD + 10)
 
 struct own_event {
@@ -22,9 +27,9 @@ struct own_event {
     uint8_t bytes[]; /* name, payload */
 };
 
-void events_init(struct events *e, struct turn *turn)
+void events_init(struct events *e, struct turn *turn, struct history *history)
 {
-    *e = (struct events){.clock.time = 1, .slot_count = turn->options->event_buffer};
+    *e = (struct events){.clock.time = 1, .history = history, .slot_count = turn->options->event_buffer};
     event_flow_init(&e->flow);
     if (turn->options->event_clock > 0) {
         lamport_witness(&e->clock, turn->options->event_clock);
@@ -53,7 +58,8 @@ bool events_next_in_slot(const struct event_slot *slot, size_t *offset, struct s
     const uint8_t *at = slot->events.data + *offset;
     size_t name_size = bytes_get_u16(at + EVENT_HEARD), payload_size = bytes_get_u32(at + EVENT_HEARD + 2);
     *event = (struct serf_user_event){.ltime = slot->ltime, .name = bytes_of(at + EVENT_HEAD, name_size),
-                                      .payload = bytes_of(at + EVENT_HEAD + name_size, payload_size)};
+                                      .payload = bytes_of(at + EVENT_HEAD + name_size, payload_size),
+                                      .is_numbered = (at[8] & EVENT_NUMBERED) != 0};
     *offset += EVENT_HEAD + name_size + payload_size;
     return true;
 }
@@ -71,7 +77,8 @@ bool events_next(const struct events *e, uint64_t *position, struct hearsay_hear
         }
         const uint8_t *head = slot->events.data + begin;
         *hearing = (struct hearsay_hearing){.name = event.name, .payload = event.payload, .ltime = event.ltime, .at_us = bytes_get_u64(head),
-                                            .how = (enum hearsay_heard)head[8], .from = {.size = head[9], .port = bytes_get_u16(head + 10)}};
+                                            .how = (enum hearsay_heard)(head[8] & ~EVENT_NUMBERED),
+                                            .from = {.size = head[9], .port = bytes_get_u16(head + 10)}};
         bytes_copy(hearing->from.bytes, head + 12, head[9]);
         *position = (uint64_t)at << 32 | offset;
         return true;
@@ -79,15 +86,16 @@ bool events_next(const struct events *e, uint64_t *position, struct hearsay_hear
     return false;
 }
 
-static bool is_in_slot(const struct event_slot *slot, const struct serf_user_event *event)
+/* Where the event stands in the slot, or NULL. */
+static uint8_t *find_in_slot(const struct event_slot *slot, const struct serf_user_event *event)
 {
     struct serf_user_event seen;
-    for (size_t offset = 0; events_next_in_slot(slot, &offset, &seen);) {
+    for (size_t at = 0, next = 0; events_next_in_slot(slot, &next, &seen); at = next) {
         if (bytes_equal(seen.name, event->name) && bytes_equal(seen.payload, event->payload)) {
-            return true;
+            return slot->events.data + at;
         }
     }
-    return false;
+    return NULL;
 }
 
 static bool remember(struct event_slot *slot, struct turn *turn, const struct serf_user_event *event, struct event_source source)
@@ -95,7 +103,7 @@ static bool remember(struct event_slot *slot, struct turn *turn, const struct se
     uint8_t head[EVENT_HEAD] = {0};
     size_t before = slot->events.size;
     bytes_put_u64(head, turn->host_now);
-    head[8] = (uint8_t)source.how;
+    head[8] = (uint8_t)(source.how | (event->is_numbered ? EVENT_NUMBERED : 0));
     if (source.from != NULL) {
         head[9] = source.from->size;
         bytes_put_u16(head + 10, source.from->port);
@@ -159,7 +167,7 @@ static void account(struct events *e, struct turn *turn)
         const struct event_slot *slot = &e->slots[ltime % e->slot_count];
         missing -= slot->ltime == ltime && slot->count > 0;
     }
-    turn->counters->events_lost += missing;
+    turn->counters->events_lost += e->history->count == 0 || event_flow_is_mixed(&e->flow, turn) ? missing : 0; /* else numbers tell */
     e->accounted = end;
 }
 
@@ -170,55 +178,89 @@ static bool is_too_old(const struct events *e, uint64_t ltime)
     return ltime < e->least || (e->clock.time > e->slot_count && ltime < e->clock.time - e->slot_count);
 }
 
-bool events_receive(struct events *e, struct turn *turn, const struct serf_user_event *event, struct event_source source)
+enum ring_verdict { RING_NEW, RING_KNOWN, RING_DELIVERED /* known, and delivered without its number */, RING_OLD, RING_FULL };
+
+static enum ring_verdict add_to_ring(struct events *e, struct turn *turn, const struct serf_user_event *event, struct event_source source)
 {
     events_expect(e, event->ltime);
     lamport_witness(&e->clock, event->ltime);
     account(e, turn);
     if (is_too_old(e, event->ltime)) {
-        turn->counters->drop_event_old++;
-        return false;
-    }
-    if (event->name.size + event->payload.size > HEARSAY_EVENT_HARD_MAX) {
-        turn->counters->drop_event_large++;
-        return false;
+        return RING_OLD;
     }
     struct event_slot *slot = slot_of(e, turn, event->ltime);
     if (slot == NULL) {
-        return false;
+        return RING_FULL;
     }
     if (slot->ltime != event->ltime) {
         slot->ltime = event->ltime;
         buffer_clear(&slot->events);
         slot->count = 0;
-    } else if (is_in_slot(slot, event)) {
-        turn->counters->drop_event_duplicate++;
-        return false;
     }
-    if (slot->count >= SLOT_EVENTS_MAX) {
-        turn->counters->drop_queue_full++;
-        return false;
+    uint8_t *known = find_in_slot(slot, event);
+    if (known != NULL) {
+        bool is_claimed = source.how != HEARSAY_HEARD_EXCHANGE && event->is_numbered && (known[8] & EVENT_NUMBERED) == 0;
+        known[8] |= is_claimed ? EVENT_NUMBERED : 0;
+        return is_claimed ? RING_DELIVERED : RING_KNOWN;
     }
-    if (!remember(slot, turn, event, source)) {
-        return false;
-    }
-    deliver(turn, event);
-    return true;
+    turn->counters->drop_queue_full += slot->count >= SLOT_EVENTS_MAX;
+    return slot->count < SLOT_EVENTS_MAX && remember(slot, turn, event, source) ? RING_NEW : RING_FULL;
 }
 
-void events_hear(struct events *e, struct turn *turn, const struct serf_user_event *event, struct hearsay_bytes message,
-                 const struct hearsay_address *from)
+static bool is_too_large(struct turn *turn, const struct serf_user_event *event)
 {
-    uint8_t bytes[HEARSAY_EVENT_HARD_MAX + 128];
+    bool is_too_large = event->name.size + event->payload.size > HEARSAY_EVENT_HARD_MAX;
+    turn->counters->drop_event_large += is_too_large;
+    return is_too_large;
+}
+
+bool events_receive(struct events *e, struct turn *turn, const struct serf_user_event *event, struct event_source source)
+{
+    enum ring_verdict verdict = is_too_large(turn, event) ? RING_FULL : add_to_ring(e, turn, event, source);
+    turn->counters->drop_event_old += verdict == RING_OLD;
+    turn->counters->drop_event_duplicate += verdict == RING_KNOWN;
+    if (verdict == RING_NEW && (!event->is_numbered || source.ignores_numbers)) {
+        deliver(turn, event);
+    }
+    return verdict == RING_NEW;
+}
+
+void events_charge(struct events *e, const struct turn *turn, size_t size)
+{
+    bucket_charge(&e->full_at, turn->now, size * UINT64_C(1000000) / turn->options->event_bytes_per_second);
+    e->full_at = e->full_at < turn->now + DEBT_MOST_US ? e->full_at : turn->now + DEBT_MOST_US;
+}
+
+static void hear_numbered(struct events *e, struct turn *turn, const struct serf_message *m, struct hearsay_bytes message,
+                          struct event_source source)
+{
+    struct serf_user_event event = m->user_event;
+    struct history_entry *entry = history_add(e->history, turn, &m->stamp, message, (struct history_origin){.teller = source.teller});
+    if (entry == NULL) {
+        turn->counters->drop_event_duplicate++;
+        return;
+    }
+    event.is_numbered = true;
+    entry->is_spent = add_to_ring(e, turn, &event, source) == RING_DELIVERED;
+    events_charge(e, turn, entry->size);
+    if (!source.is_repair) {
+        event_flow_add(&e->flow, turn, &event, bytes_of(entry->bytes, entry->size), source.from, m->stamp.life);
+    }
+    history_deliver(e->history, turn, entry->sender);
+}
+
+void events_hear(struct events *e, struct turn *turn, const struct serf_message *m, struct hearsay_bytes message, struct event_source source)
+{
+    uint8_t bytes[EVENT_BYTES_MAX];
     struct writer w = writer_of(bytes, sizeof bytes);
-    if (events_receive(e, turn, event, (struct event_source){HEARSAY_HEARD_RUMOUR, from})) {
+    if (is_too_large(turn, &m->user_event) || message.size >= sizeof bytes) {
+        turn->counters->drop_event_large += message.size >= sizeof bytes;
+    } else if (m->stamp.number != 0 && features_repair(turn->options)) {
+        hear_numbered(e, turn, m, message, source);
+    } else if (events_receive(e, turn, &m->user_event, source)) {
         writer_u8(&w, MESSAGE_USER);
         writer_put(&w, message.data, message.size);
-        if (w.is_full) {
-            turn->counters->drop_event_large++;
-        } else {
-            event_flow_add(&e->flow, turn, event, writer_bytes(&w), from);
-        }
+        event_flow_add(&e->flow, turn, &m->user_event, writer_bytes(&w), source.from, 0);
     }
 }
 
@@ -265,7 +307,7 @@ static uint64_t time_of(struct hearsay_bytes message)
     struct serf_message m;
     bool is_event = message.size > 1 && message.data[0] == MESSAGE_USER && message.data[1] == SERF_USER_EVENT &&
                     serf_message_decode(bytes_of(message.data + 1, message.size - 1), &m);
-    return is_event ? m.user_event.ltime : 0;
+    return is_event && m.stamp.number == 0 ? m.user_event.ltime : 0;
 }
 
 void events_put_in_order(struct hearsay_bytes *messages, unsigned count)
@@ -303,25 +345,27 @@ static hearsay_err encode(struct writer *w, const struct turn *turn, const struc
     return is_fitting && w->size - 1 <= turn->options->event_bytes_max ? HEARSAY_OK : HEARSAY_ERR_TOO_LARGE;
 }
 
-static hearsay_err send_now(struct events *e, struct turn *turn, struct serf_user_event event)
+static hearsay_err send_now(struct events *e, const struct membership *b, struct turn *turn, struct serf_user_event event)
 {
-    uint8_t bytes[HEARSAY_EVENT_HARD_MAX + 128];
+    uint8_t bytes[EVENT_BYTES_MAX];
     struct writer w = writer_of(bytes, sizeof bytes);
     event.ltime = e->clock.time;
-    hearsay_err err = encode(&w, turn, &event);
-    if (err == HEARSAY_OK && !events_receive(e, turn, &event, (struct event_source){.how = HEARSAY_HEARD_OURS})) {
-        err = HEARSAY_ERR_NO_MEMORY;
+    event.is_numbered = features_repair(turn->options);
+    (void)encode(&w, turn, &event); /* its size was checked with an earlier Lamport time */
+    if (!history_add_own(e->history, turn, pool_name(members_at(&b->members, b->members.self)->identity), &w) ||
+        (!events_receive(e, turn, &event, (struct event_source){.how = HEARSAY_HEARD_OURS}) && !event.is_numbered)) {
+        return HEARSAY_ERR_NO_MEMORY;
     }
-    if (err == HEARSAY_OK) {
-        event_flow_add(&e->flow, turn, &event, writer_bytes(&w), NULL);
-    }
-    return err;
+    events_charge(e, turn, w.size);
+    event_flow_add(&e->flow, turn, &event, writer_bytes(&w), NULL, event.is_numbered ? e->history->own->life : 0);
+    return HEARSAY_OK;
 }
 
-/* A burst that took all its times at once would leave the others' clocks behind: what they send meanwhile would look old here, and be lost. */
-static bool may_leave(const struct events *e)
+/* Members without numbers recognise events by Lamport times. A burst that took all its times at once would leave their clocks behind: what
+ * they send meanwhile would look old here, and be lost. */
+static bool may_leave(const struct events *e, const struct turn *turn)
 {
-    return e->flow.own_unsent < e->slot_count / AHEAD_SHARE + 1;
+    return e->flow.own_unsent < e->slot_count / AHEAD_SHARE + 1 && bucket_ready_at(e->full_at, BURST_US) <= turn->now;
 }
 
 static hearsay_err wait(struct events *e, struct turn *turn, const struct serf_user_event *event)
@@ -341,43 +385,77 @@ static hearsay_err wait(struct events *e, struct turn *turn, const struct serf_u
     return HEARSAY_OK;
 }
 
-static void send_waiting(struct events *e, struct turn *turn)
+static void send_waiting(struct events *e, const struct membership *b, struct turn *turn)
 {
-    while (e->waiting != NULL && may_leave(e)) {
+    while (e->waiting != NULL && may_leave(e, turn)) {
         struct own_event *own = e->waiting;
+        struct serf_user_event event = {.name = bytes_of(own->bytes, own->name_size), .coalesce = own->coalesce,
+                                        .payload = bytes_of(own->bytes + own->name_size, own->payload_size)};
+        if (send_now(e, b, turn, event) != HEARSAY_OK) {
+            break; /* without memory it waits */
+        }
         e->waiting = own->next;
         e->waiting_count--;
         e->waiting_bytes -= sizeof *own + own->name_size + own->payload_size;
-        (void)send_now(e, turn, (struct serf_user_event){.name = bytes_of(own->bytes, own->name_size), .coalesce = own->coalesce,
-                                                         .payload = bytes_of(own->bytes + own->name_size, own->payload_size)});
         memory_free(turn->memory, own);
     }
-}
-
-hearsay_err events_send(struct events *e, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload, bool coalesce)
-{
-    uint8_t bytes[HEARSAY_EVENT_HARD_MAX + 128];
-    struct writer w = writer_of(bytes, sizeof bytes);
-    struct serf_user_event event = {.ltime = e->clock.time, .name = name, .payload = payload, .coalesce = coalesce};
-    if (e->waiting == NULL && may_leave(e)) {
-        return send_now(e, turn, event);
+    if (e->waiting != NULL) {
+        uint64_t at = bucket_ready_at(e->full_at, BURST_US), soon = turn->now + turn->options->eager_delay_us + 1;
+        event_flow_wake(&e->flow, turn, at > soon ? at : soon);
     }
-    event.ltime += e->waiting_count; /* about what it will be */
-    hearsay_err err = encode(&w, turn, &event);
-    return err == HEARSAY_OK ? wait(e, turn, &event) : err;
 }
 
-void events_on_timer(struct events *e, const struct membership *b, struct turn *turn, uint8_t kind)
+bool events_fit(const struct events *e, const struct turn *turn, const struct serf_user_event *event)
+{
+    uint8_t bytes[EVENT_BYTES_MAX];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct serf_user_event timed = *event;
+    timed.ltime = e->clock.time + e->waiting_count; /* about what it will be */
+    return encode(&w, turn, &timed) == HEARSAY_OK;
+}
+
+hearsay_err events_send(struct events *e, const struct membership *b, struct turn *turn, const struct serf_user_event *event)
+{
+    if (e->waiting == NULL && may_leave(e, turn)) {
+        return send_now(e, b, turn, *event);
+    }
+    hearsay_err err = wait(e, turn, event);
+    send_waiting(e, b, turn);
+    return err;
+}
+
+hearsay_err events_restore(struct events *e, struct turn *turn, const struct serf_user_event *event, uint64_t number, uint32_t age_ms)
+{
+    uint8_t bytes[EVENT_BYTES_MAX];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct history_sender *own = e->history->own;
+    if (own == NULL || number == 0 || number >= SERF_NUMBER_MAX) {
+        return HEARSAY_ERR_OPTION;
+    }
+    struct serf_stamp stamp = {own->life, number, age_ms, bytes_of(own->name, own->name_size)};
+    (void)encode(&w, turn, event);
+    serf_stamp_encode(&w, &stamp);
+    if (w.is_full || is_too_large(turn, event)) {
+        return HEARSAY_ERR_TOO_LARGE;
+    }
+    if (history_add(e->history, turn, &stamp, bytes_of(bytes + 1, w.size - 1), (struct history_origin){MEMBERS_NONE, true}) == NULL) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    history_deliver(e->history, turn, own);
+    return HEARSAY_OK;
+}
+
+void events_on_timer(struct events *e, struct membership *b, struct turn *turn, uint8_t kind)
 {
     if (kind == TIMER_EVENTS) {
         event_flow_on_timer(&e->flow, b, turn);
-        send_waiting(e, turn);
+        send_waiting(e, b, turn);
     } else {
-        event_flow_on_repeat(&e->flow, b, turn, e->clock.time);
+        event_flow_on_repeat(&e->flow, b, turn, e->history, e->clock.time);
     }
 }
 
-void events_flush(struct events *e, const struct membership *b, struct turn *turn)
+void events_flush(struct events *e, struct membership *b, struct turn *turn)
 {
     if (e->flow.timer.is_armed && e->flow.timer.at <= turn->now) {
         timers_cancel(turn->timers, &e->flow.timer);

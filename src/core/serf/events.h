@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * User events: sent, told on, delivered once. A ring of the last event_buffer Lamport times recognises duplicates and is handed to
- * newcomers with push/pull. Reference: serf serf.go (handleUserEvent).
+ * User events: sent, told on, delivered once. Those of hearsay nodes have numbers, and history.h delivers them. Those of Serf and of
+ * earlier releases have none. A ring of the last event_buffer Lamport times recognises their duplicates, and hands all events to such
+ * members with push/pull. Reference: serf serf.go (handleUserEvent).
  */
 #ifndef HEARSAY_SERF_EVENTS_H
 #define HEARSAY_SERF_EVENTS_H
@@ -9,6 +10,7 @@
 #include "core/serf/event_flow.h"
 #include "core/serf/lamport.h"
 #include "core/wire/serf_message.h"
+#include "core/serf/history.h"
 #include <hearsay/hearsay.h>
 
 struct event_slot {
@@ -21,12 +23,17 @@ struct event_slot {
 struct event_source {
     enum hearsay_heard how;
     const struct hearsay_address *from; /* NULL = unknown, or it is ours */
+    uint32_t teller;                    /* slot, or MEMBERS_NONE */
+    bool is_repair;                     /* we asked for it, so it is not passed on */
+    bool ignores_numbers;               /* a numbered event in a state is delivered like one without */
 };
 
 struct own_event;
 
 struct events {
     struct lamport clock;
+    struct history *history;
+    uint64_t full_at;         /* the bucket of event_bytes_per_second */
     uint64_t least;           /* events before this Lamport time are not delivered */
     struct event_slot *slots; /* event_buffer of them; NULL until the first event */
     uint32_t slot_count;
@@ -37,24 +44,19 @@ struct events {
     uint64_t accounted;       /* each event before this Lamport time was heard or counted as lost; 0 = none was expected so far */
 };
 
-void events_init(struct events *e, struct turn *turn);
+void events_init(struct events *e, struct turn *turn, struct history *history);
 void events_deinit(struct events *e, const struct hearsay_allocator *memory);
 /* Delivers a new event to the host. True when it was new, so that it is told on. */
 bool events_receive(struct events *e, struct turn *turn, const struct serf_user_event *event, struct event_source source);
-/* The same for what a packet or stream brought: message is the event as it came, which is told on if it is new. */
-void events_hear(struct events *e, struct turn *turn, const struct serf_user_event *event, struct hearsay_bytes message,
-                 const struct hearsay_address *from);
 /* Asks for offered events that we lack, or sends those that a reply asks for. Answers go only to the address of a member. */
 void events_on_offer(struct events *e, struct membership *b, struct turn *turn, const struct event_offer *offer);
 /* Of the messages in one packet, events come in the order of their times: Serf packs the newest first. */
 void events_put_in_order(struct hearsay_bytes *messages, unsigned count);
 /* From now on every event is expected: those that never come are counted. clock: of whom we met first. */
 void events_expect(struct events *e, uint64_t clock);
-void events_on_timer(struct events *e, const struct membership *b, struct turn *turn, uint8_t kind);
+void events_on_timer(struct events *e, struct membership *b, struct turn *turn, uint8_t kind);
 /* Tells what is due. At the end of a turn: the host's timer would come a millisecond later, at each member on the way. */
-void events_flush(struct events *e, const struct membership *b, struct turn *turn);
-/* One of ours: delivered here and told to everybody, in a burst a little later. HEARSAY_ERR_BUSY: too many wait. */
-hearsay_err events_send(struct events *e, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload, bool coalesce);
+void events_flush(struct events *e, struct membership *b, struct turn *turn);
 /* Events that are still told, or wait for that. */
 static inline uint32_t events_waiting(const struct events *e)
 {
@@ -64,5 +66,15 @@ static inline uint32_t events_waiting(const struct events *e)
 bool events_next_in_slot(const struct event_slot *slot, size_t *offset, struct serf_user_event *event);
 /* Walks all that are remembered, the oldest Lamport time first, with how they came; start with *position = 0. */
 bool events_next(const struct events *e, uint64_t *position, struct hearsay_hearing *hearing);
+/* An event came in a packet or over a stream. message: as it came, without its first byte. A new one is told on. */
+void events_hear(struct events *e, struct turn *turn, const struct serf_message *m, struct hearsay_bytes message, struct event_source source);
+/* One of ours: delivered here and told to everybody, in a burst a little later. HEARSAY_ERR_BUSY: too many wait. */
+hearsay_err events_send(struct events *e, const struct membership *b, struct turn *turn, const struct serf_user_event *event);
+/* Would events_send take it, judged by its size? */
+bool events_fit(const struct events *e, const struct turn *turn, const struct serf_user_event *event);
+/* An event of ours from a former run, under the life that history_restore has set. It is not told to anybody who does not ask. */
+hearsay_err events_restore(struct events *e, struct turn *turn, const struct serf_user_event *event, uint64_t number, uint32_t age_ms);
+/* So many bytes of events have travelled. All count against the rate, but only our own events wait for it. */
+void events_charge(struct events *e, const struct turn *turn, size_t size);
 
 #endif

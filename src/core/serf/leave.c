@@ -18,7 +18,7 @@ static void enter(struct leave *l, struct turn *turn, enum leave_stage stage)
     case LEAVE_TELLING_INTENT:
         members_at(&b->members, b->members.self)->status = MEMBERS_STATUS_LEAVING;
         members_at(&b->members, b->members.self)->status_ltime = l->presence->clock.time;
-        presence_tell_intent(l->presence, turn, true, self, false, RUMOR_NOTICE_INTENT);
+        presence_tell_intent(l->presence, b, turn, true, self, false, RUMOR_NOTICE_INTENT);
         timers_set(turn->timers, &l->timer, turn->now + turn_ms(turn->options->broadcast_timeout_ms));
         break;
     case LEAVE_SPREADING_INTENT: {

@@ -21,9 +21,9 @@ struct pending_intent {
     uint8_t name[];
 };
 
-void presence_init(struct presence *p, struct turn *turn)
+void presence_init(struct presence *p, struct turn *turn, struct history *notices)
 {
-    *p = (struct presence){.clock.time = 1, .reap.kind = TIMER_REAP};
+    *p = (struct presence){.clock.time = 1, .notices = notices, .reap.kind = TIMER_REAP};
     if (turn->options->clock > 0) {
         lamport_witness(&p->clock, turn->options->clock);
     }
@@ -248,9 +248,11 @@ void presence_on_change(struct presence *p, struct membership *b, struct turn *t
 
 /* ---- intents ----------------------------------------------------------------------------------------------------------- */
 
-void presence_tell_intent(struct presence *p, struct turn *turn, bool is_leave, struct hearsay_bytes name, bool prune, uint8_t notice)
+void presence_tell_intent(struct presence *p, const struct membership *b, struct turn *turn, bool is_leave, struct hearsay_bytes name, bool prune,
+                          uint8_t notice)
 {
-    uint8_t bytes[HEARSAY_NAME_MAX + 64];
+    const struct member *self = members_at(&b->members, b->members.self);
+    uint8_t bytes[2 * HEARSAY_NAME_MAX + 96];
     struct writer w = writer_of(bytes, sizeof bytes);
     struct serf_message m = {.type = is_leave ? SERF_LEAVE : SERF_JOIN,
                              .intent = {.ltime = p->clock.time, .node = name, .prune = prune}};
@@ -258,6 +260,9 @@ void presence_tell_intent(struct presence *p, struct turn *turn, bool is_leave, 
     p->clock.time++;
     writer_u8(&w, MESSAGE_USER);
     serf_message_encode(&w, &m);
+    if (is_leave || self->status_ltime > 0 || p->is_denying) { /* a first join overrules no earlier intent */
+        history_add_own(p->notices, turn, pool_name(self->identity), &w);
+    }
     struct rumor_source source = {.notice = notice};
     rumors_add(turn, RUMOR_INTENT, writer_bytes(&w), source);
 }
@@ -308,14 +313,15 @@ bool presence_on_intent(struct presence *p, struct membership *b, struct turn *t
         return false;
     }
     if (is_leave && slot == b->members.self && !b->members.is_leaving) {
-        presence_tell_intent(p, turn, false, intent->node, false, 0); /* the news of our leaving is exaggerated */
+        p->is_denying = true;
+        presence_tell_intent(p, b, turn, false, intent->node, false, 0); /* the news of our leaving is exaggerated */
         return false;
     }
     member->status_ltime = intent->ltime;
     if (slot == b->members.self && intent->ltime > p->announced && !b->members.is_leaving) {
         /* Differs: somebody knows of a later time of ours, from a life whose goodbye came after our greeting; it would show us as leaving
          * for good. In Serf it does. */
-        presence_tell_intent(p, turn, false, intent->node, false, 0);
+        presence_tell_intent(p, b, turn, false, intent->node, false, 0);
         return false;
     }
     if (is_leave) {

@@ -11,6 +11,7 @@
 #include "core/serf/lamport.h"
 #include "core/membership/claims.h"
 #include "core/wire/serf_message.h"
+#include "core/serf/history.h"
 
 struct pending_intent;
 
@@ -18,10 +19,12 @@ struct pending_intent;
 
 struct presence {
     struct lamport clock;
+    struct history *notices;
     struct pending_intent *pending; /* about members we do not know yet */
     uint32_t pending_count;
     uint64_t announced; /* time of our last join intent */
     struct timer reap;
+    bool is_denying; /* somebody has said that we leave */
     bool has_failed; /* some member may have that status */
     struct forgotten forgotten;
     bool is_late;    /* others may know an earlier time of a failure, which we can take over only after the purge */
@@ -30,7 +33,7 @@ struct presence {
     uint64_t disputed_until;      /* until then we ask often whether the name is free by now; 0 = never disputed */
 };
 
-void presence_init(struct presence *p, struct turn *turn);
+void presence_init(struct presence *p, struct turn *turn, struct history *notices);
 void presence_deinit(struct presence *p, const struct hearsay_allocator *memory);
 
 /* Listener of members.h. */
@@ -40,7 +43,8 @@ void presence_on_change(struct presence *p, struct membership *b, struct turn *t
 /* Handles a leave or join intent; from = who told, NULL = ourselves or a merge. True when it was news and should be told on. */
 bool presence_on_intent(struct presence *p, struct membership *b, struct turn *turn, bool is_leave, const struct serf_intent *intent);
 /* Queues an intent of our own about name at the clock's time, which then ticks. notice as rumors.h. */
-void presence_tell_intent(struct presence *p, struct turn *turn, bool is_leave, struct hearsay_bytes name, bool prune, uint8_t notice);
+void presence_tell_intent(struct presence *p, const struct membership *b, struct turn *turn, bool is_leave, struct hearsay_bytes name, bool prune,
+                          uint8_t notice);
 /* Tells a member that we show as leaving just that, with our time of it. */
 void presence_tell_leaving(const struct membership *b, struct turn *turn, uint32_t slot);
 /* Brings the timer forward if this failed member is to be forgotten before it fires. */

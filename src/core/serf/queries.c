@@ -31,7 +31,7 @@ struct own_query {
     uint64_t ltime, secret;
     uint32_t id;
     enum query_kind kind;
-    uint32_t members, acks, answers, errors, agreeing;
+    uint32_t members, acks, answers, errors, agreeing, refusals;
     uint32_t awaited; /* answers that end a query about keys: fewer than `members` once a silent one is gone */
     uint64_t *seen; /* hashes, lowest bit: of an ack; 0 = free; open addressing, at most 3/4 full */
     uint32_t seen_capacity;
@@ -44,7 +44,7 @@ struct kept_query {
     struct hearsay_address address;
     uint32_t id;
     uint8_t relay_factor;
-    bool is_sent;
+    bool is_sent, is_numbered;
     uint8_t name_size;
     uint8_t name[]; /* of who asks */
 };
@@ -139,9 +139,10 @@ static bool grow(struct own_query *own, struct turn *turn)
     return true;
 }
 
-static uint64_t hash_of_sender(const struct own_query *own, struct hearsay_bytes from, bool is_ack)
+static uint64_t hash_of_sender(const struct own_query *own, struct hearsay_bytes from, uint32_t flags)
 {
-    uint64_t hash = (bytes_hash(from, own->secret) & ~UINT64_C(1)) | is_ack;
+    bool is_ack = (flags & SERF_QUERY_ACK) != 0;
+    uint64_t hash = (bytes_hash(from, own->secret + (flags & SERF_QUERY_TOO_LARGE)) & ~UINT64_C(1)) | is_ack;
     return hash < 2 ? hash + 2 : hash;
 }
 
@@ -154,7 +155,7 @@ void queries_on_member_gone(struct queries *q, struct turn *turn, const struct m
         own->awaited = own->answers;
         for (uint32_t slot = 0; slot < m->used && own->awaited < own->members; slot++) {
             own->awaited += members_is_living(m, slot) &&
-                            *place_of(own->seen, own->seen_capacity, hash_of_sender(own, pool_name(members_at(m, slot)->identity), false)) == 0;
+                            *place_of(own->seen, own->seen_capacity, hash_of_sender(own, pool_name(members_at(m, slot)->identity), 0)) == 0;
         }
         if (own->awaited == own->answers) {
             timers_set(turn->timers, &own->timer, turn->now);
@@ -162,10 +163,10 @@ void queries_on_member_gone(struct queries *q, struct turn *turn, const struct m
     }
 }
 
-static bool is_first(struct own_query *own, struct turn *turn, struct hearsay_bytes from, bool is_ack)
+static bool is_first(struct own_query *own, struct turn *turn, struct hearsay_bytes from, uint32_t flags)
 {
-    uint64_t hash = hash_of_sender(own, from, is_ack);
-    uint32_t count = own->acks + own->answers;
+    uint64_t hash = hash_of_sender(own, from, flags);
+    uint32_t count = own->acks + own->answers + own->refusals;
     if (count >= 2 * own->members + ANSWER_SLACK || ((count + 1) * 4 > own->seen_capacity * 3 && !grow(own, turn))) {
         return false;
     }
@@ -239,14 +240,6 @@ static struct own_query *find(const struct queries *q, uint32_t ticket)
     return own;
 }
 
-static void cancel_own(struct queries *q, struct turn *turn, uint32_t ticket)
-{
-    struct own_query *own = find(q, ticket);
-    if (own != NULL) {
-        drop(q, turn, own);
-    }
-}
-
 void queries_on_timer(struct queries *q, struct turn *turn, uint32_t ticket)
 {
     struct own_query *own = find(q, ticket);
@@ -263,13 +256,20 @@ void queries_on_response(struct queries *q, struct turn *turn, const struct hear
     while (own != NULL && (own->ltime != response->ltime || own->id != response->id)) {
         own = own->next;
     }
-    if (own == NULL || response->from.size == 0 || response->from.size > HEARSAY_NAME_MAX || !is_first(own, turn, response->from, is_ack)) {
+    if (own == NULL || response->from.size == 0 || response->from.size > HEARSAY_NAME_MAX ||
+        !is_first(own, turn, response->from, response->flags)) {
         turn->counters->drop_answer++; /* asked by nobody here, over, or said before (as every relayed one is) */
         return;
     }
     char from[HEARSAY_NAME_MAX + 1];
     bytes_copy(from, response->from.data, response->from.size);
     from[response->from.size] = 0;
+    if ((response->flags & SERF_QUERY_TOO_LARGE) != 0) {
+        own->refusals++;
+        outbox_notify(turn->outbox, &(struct hearsay_event){.type = HEARSAY_ANSWER_TOO_LARGE, .ticket = own->timer.number, .from = from,
+                                                            .bytes = response->payload.size == 8 ? bytes_get_u64(response->payload.data) : 0});
+        return;
+    }
     *(is_ack ? &own->acks : &own->answers) += 1;
     struct hearsay_event event = {.type = is_ack ? HEARSAY_QUERY_ACK : HEARSAY_QUERY_RESPONSE, .ticket = own->timer.number, .from = from,
                                   .payload = is_ack ? bytes_of(NULL, 0) : response->payload, .ltime = response->ltime};
@@ -316,7 +316,7 @@ uint64_t queries_keep(struct queries *q, struct turn *turn, const struct serf_qu
     uint64_t span = query->timeout_ns <= 0 ? 0 : (uint64_t)query->timeout_ns / 1000;
     *kept = (struct kept_query){.next = q->kept, .handle = ++q->last_handle, .ltime = query->ltime, .address = query->address, .id = query->id,
                             .until = turn->now + (span < KEPT_MAX_US ? span : KEPT_MAX_US), .relay_factor = query->relay_factor,
-                            .name_size = (uint8_t)query->source_node.size};
+                            .is_numbered = query->is_numbered, .name_size = (uint8_t)query->source_node.size};
     bytes_copy(kept->name, query->source_node.data, query->source_node.size);
     q->kept = kept;
     q->kept_count++;
@@ -339,6 +339,9 @@ hearsay_err queries_respond(struct queries *q, const struct membership *b, struc
     struct serf_query query = {.ltime = kept->ltime, .id = kept->id, .address = kept->address, .relay_factor = kept->relay_factor,
                                .source_node = bytes_of(kept->name, kept->name_size)};
     if (!queries_answer(q, b, turn, &query, 0, payload)) {
+        uint8_t size[8];
+        bytes_put_u64(size, payload.size);
+        (void)(kept->is_numbered && queries_answer(q, b, turn, &query, SERF_QUERY_TOO_LARGE, bytes_of(size, sizeof size)));
         return turn_too_large(turn, "the encoded answer", "response_bytes_max", turn->options->response_bytes_max, "bytes");
     }
     kept->is_sent = true;
@@ -410,7 +413,7 @@ bool queries_answer(struct queries *q, const struct membership *b, struct turn *
     return true;
 }
 
-static bool has_answered_enough(struct turn *turn)
+bool queries_have_answered_enough(struct turn *turn)
 {
     turn->counters->drop_ack_limit += turn->query_answers >= TAKEN_UNTIL;
     return turn->query_answers >= TAKEN_UNTIL;
@@ -424,7 +427,7 @@ void queries_relay(const struct membership *b, struct turn *turn, const struct s
         turn->counters->drop_address++;
         return;
     }
-    if (!has_answered_enough(turn)) {
+    if (!queries_have_answered_enough(turn)) {
         send_user(turn, &relay->destination, relay->inner);
     }
 }
@@ -450,6 +453,9 @@ static bool remember(struct query_slot *slot, struct turn *turn, uint32_t id)
 static bool is_new(struct queries *q, struct turn *turn, const struct serf_query *query)
 {
     lamport_witness(&q->clock, query->ltime);
+    if (query->is_numbered) { /* history.h has recognised it */
+        return query->ltime >= q->least;
+    }
     if (query->ltime < q->least || (q->clock.time > q->slot_count && query->ltime < q->clock.time - q->slot_count)) {
         return false;
     }
@@ -477,7 +483,7 @@ bool queries_receive(struct queries *q, struct turn *turn, const struct membersh
 {
     const struct identity *self = members_at(&b->members, b->members.self)->identity;
     *is_for_us = false;
-    if (has_answered_enough(turn) || !is_new(q, turn, query)) {
+    if (queries_have_answered_enough(turn) || !is_new(q, turn, query)) {
         return false;
     }
     *is_for_us = filters_match(&turn->options->matcher, query->filters, pool_name(self), pool_meta(self));
@@ -527,24 +533,12 @@ static int64_t timeout_ns(const struct turn *turn, const struct hearsay_question
     return us > (uint64_t)INT64_MAX / 1000 ? INT64_MAX : (int64_t)us * 1000;
 }
 
-static hearsay_err tell(struct turn *turn, const struct serf_query *query)
+static bool fits(const struct turn *turn, const struct serf_query *query)
 {
-    size_t capacity = turn->options->query_bytes_max + (size_t)2;
-    uint8_t *bytes = memory_resize(turn->memory, NULL, capacity);
-    if (bytes == NULL) {
-        return HEARSAY_ERR_NO_MEMORY;
-    }
-    struct writer w = writer_of(bytes, capacity);
-    struct serf_message m = {.type = SERF_QUERY, .query = *query};
-    struct rumor_source source = {0};
-    writer_u8(&w, MESSAGE_USER);
-    serf_message_encode(&w, &m);
-    bool fits = !w.is_full && w.size - 1 <= turn->options->query_bytes_max;
-    if (fits) {
-        rumors_add(turn, RUMOR_QUERY, writer_bytes(&w), source);
-    }
-    memory_free(turn->memory, bytes);
-    return fits ? HEARSAY_OK : HEARSAY_ERR_TOO_LARGE;
+    uint8_t bytes[HEARSAY_EVENT_HARD_MAX + 1];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    serf_message_encode(&w, &(struct serf_message){.type = SERF_QUERY, .query = *query});
+    return !w.is_full && w.size <= turn->options->query_bytes_max;
 }
 
 hearsay_err queries_ask(struct queries *q, struct turn *turn, const struct membership *b, enum query_kind kind,
@@ -576,14 +570,7 @@ hearsay_err queries_ask(struct queries *q, struct turn *turn, const struct membe
         return HEARSAY_ERR_TOO_LARGE;
     }
     query->filters = writer_bytes(&w);
-    hearsay_err err = open_own(q, turn, kind, query, members, ticket);
-    if (err == HEARSAY_OK) {
-        err = tell(turn, query);
-        if (err != HEARSAY_OK) {
-            cancel_own(q, turn, *ticket);
-        }
-    }
-    return err;
+    return fits(turn, query) ? open_own(q, turn, kind, query, members, ticket) : HEARSAY_ERR_TOO_LARGE;
 }
 
 void queries_note_rival(struct queries *q, enum queries_rival evidence)

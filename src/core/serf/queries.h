@@ -59,7 +59,7 @@ bool queries_answer(struct queries *q, const struct membership *b, struct turn *
 /* Passes an answer on to the member it is for. Relays to strangers are dropped: nobody is to be flooded through us. */
 void queries_relay(const struct membership *b, struct turn *turn, const struct serf_relay *relay);
 
-/* Prepares a query of ours: *query gets its time, number, place and timeout; its name, payload and filters point into the question and room.
+/* Prepares a query of ours, without sending it: *query gets its time, number, place and timeout; its name, payload and filters point into the question and room.
  * *ticket names it from now on. HEARSAY_ERR_TOO_LARGE and others: nothing was begun. */
 hearsay_err queries_ask(struct queries *q, struct turn *turn, const struct membership *b, enum query_kind kind,
                         const struct hearsay_question *question, struct buffer *room, struct serf_query *query, uint32_t *ticket);
@@ -75,5 +75,7 @@ enum queries_rival { QUERIES_RIVAL_NEW, QUERIES_RIVAL_ANSWERS, QUERIES_RIVAL_LIS
 
 /* Evidence for the query that decides about our name. */
 void queries_note_rival(struct queries *q, enum queries_rival evidence);
+/* Has this input caused so many answers that further queries must count as not heard? */
+bool queries_have_answered_enough(struct turn *turn);
 
 #endif

@@ -7,6 +7,7 @@
 #include "core/serf/keyring.h"
 #include "core/turn/outbox.h"
 #include "core/wire/serf_inner.h"
+#include "core/spread/rumors.h"
 
 #define ANSWER_BYTES 4096
 
@@ -89,6 +90,18 @@ bool query_routes_receive(struct serf *s, struct membership *b, struct turn *tur
 
 /* ---- asked ----------------------------------------------------------------------------------------------------------------------- */
 
+void query_routes_tell(struct serf *s, struct turn *turn, const struct serf_query *query, struct hearsay_bytes message,
+                       const struct hearsay_address *from)
+{
+    bool flows = query->is_numbered && turn->options->eager;
+    if (flows) {
+        event_flow_add(&s->events.flow, turn, NULL, message, from, 1);
+    }
+    if (!flows || event_flow_is_mixed(&s->events.flow, turn)) {
+        rumors_add(turn, RUMOR_QUERY, message, (struct rumor_source){.from = from});
+    }
+}
+
 hearsay_err query_routes_ask(struct serf *s, struct membership *b, struct turn *turn, enum query_kind kind,
                              const struct hearsay_question *question, uint32_t *ticket)
 {
@@ -97,6 +110,12 @@ hearsay_err query_routes_ask(struct serf *s, struct membership *b, struct turn *
     buffer_init(&room, turn->memory);
     hearsay_err err = queries_ask(&s->queries, turn, b, kind, question, &room, &query, ticket);
     if (err == HEARSAY_OK) {
+        uint8_t bytes[HEARSAY_EVENT_HARD_MAX + HEARSAY_NAME_MAX + 64];
+        struct writer w = writer_of(bytes, sizeof bytes);
+        writer_u8(&w, MESSAGE_USER);
+        serf_message_encode(&w, &(struct serf_message){.type = SERF_QUERY, .query = query});
+        query.is_numbered = history_add_own(&s->histories[HISTORY_NOTICES], turn, query.source_node, &w) && features_repair(turn->options);
+        query_routes_tell(s, turn, &query, writer_bytes(&w), NULL);
         (void)query_routes_receive(s, b, turn, &query); /* we are asked too */
     }
     buffer_deinit(&room);

@@ -17,5 +17,8 @@ hearsay_err query_routes_ask(struct serf *s, struct membership *b, struct turn *
 bool query_routes_receive(struct serf *s, struct membership *b, struct turn *turn, const struct serf_query *query);
 /* Somebody else claims our name: asks everybody whose it is, unless that is being asked already. */
 void query_routes_on_conflict(struct serf *s, struct membership *b, struct turn *turn);
+/* Passes a query on. message begins with MESSAGE_USER; from: NULL = it is ours. */
+void query_routes_tell(struct serf *s, struct turn *turn, const struct serf_query *query, struct hearsay_bytes message,
+                       const struct hearsay_address *from);
 
 #endif

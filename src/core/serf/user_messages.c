@@ -10,16 +10,20 @@
 
 #define MESSAGES_REMEMBERED 256
 
-static void tell_on(struct turn *turn, enum rumor_class class, struct hearsay_bytes payload, const struct hearsay_address *from)
+/* query: NULL for all other messages. */
+static void tell_on(struct serf *s, struct turn *turn, enum rumor_class class, const struct serf_query *query, struct hearsay_bytes payload,
+                    const struct hearsay_address *from)
 {
     struct buffer message;
     static const uint8_t type = MESSAGE_USER;
     struct rumor_source source = {.from = from};
     buffer_init(&message, turn->memory);
-    if (buffer_append(&message, &type, 1) && buffer_append(&message, payload.data, payload.size)) {
-        rumors_add(turn, class, buffer_bytes(&message), source);
-    } else {
+    if (!buffer_append(&message, &type, 1) || !buffer_append(&message, payload.data, payload.size)) {
         turn->counters->drop_no_memory++;
+    } else if (query != NULL) {
+        query_routes_tell(s, turn, query, buffer_bytes(&message), from);
+    } else {
+        rumors_add(turn, class, buffer_bytes(&message), source);
     }
     buffer_deinit(&message);
 }
@@ -46,12 +50,46 @@ static void receive_raw(struct serf *s, struct turn *turn, struct hearsay_bytes 
         struct hearsay_event event = {.type = HEARSAY_MESSAGE, .payload = payload};
         outbox_notify(turn->outbox, &event);
     }
-    tell_on(turn, RUMOR_EVENT, payload, from);
+    tell_on(s, turn, RUMOR_EVENT, NULL, payload, from);
+}
+
+/* Keeps a numbered query or intent. False if it is known, or older than our membership. */
+static bool note_notice(struct serf *s, struct turn *turn, const struct serf_message *m, struct hearsay_bytes payload,
+                        struct event_source source)
+{
+    struct history *h = &s->histories[HISTORY_NOTICES];
+    if (m->stamp.number == 0 || !features_repair(turn->options)) {
+        return true;
+    }
+    struct history_origin origin = {.teller = source.teller};
+    struct history_entry *entry =
+        payload.size > 2 * (size_t)HEARSAY_EVENT_HARD_MAX ? NULL : history_add(h, turn, &m->stamp, payload, origin);
+    if (entry == NULL) {
+        return false;
+    }
+    bool concerns_us = history_concerns_us(h, turn, entry->sender, entry->sent_at);
+    history_deliver(h, turn, entry->sender);
+    return concerns_us;
+}
+
+static void receive_query(struct serf *s, struct membership *b, struct turn *turn, struct serf_message *m, struct hearsay_bytes payload,
+                          struct event_source source)
+{
+    m->query.is_numbered = m->stamp.number != 0 && features_repair(turn->options);
+    int64_t age_ns = (int64_t)m->stamp.age_ms * 1000000;
+    if (queries_have_answered_enough(turn) || !note_notice(s, turn, m, payload, source) || (age_ns > 0 && age_ns >= m->query.timeout_ns)) {
+        return;
+    }
+    m->query.timeout_ns -= age_ns;
+    if (query_routes_receive(s, b, turn, &m->query) && !source.is_repair) {
+        tell_on(s, turn, RUMOR_QUERY, &m->query, payload, source.from);
+    }
 }
 
 void user_messages_receive(struct serf *s, struct membership *b, struct turn *turn, struct hearsay_bytes payload,
-                           const struct hearsay_address *from)
+                           struct event_source source)
 {
+    const struct hearsay_address *from = source.from;
     struct serf_message m;
     if (turn->options->personality != HEARSAY_SERF) {
         receive_raw(s, turn, payload, from);
@@ -65,17 +103,16 @@ void user_messages_receive(struct serf *s, struct membership *b, struct turn *tu
     switch (m.type) {
     case SERF_LEAVE:
     case SERF_JOIN:
+        (void)note_notice(s, turn, &m, payload, source); /* its Lamport time decides whether it is news */
         if (presence_on_intent(&s->presence, b, turn, m.type == SERF_LEAVE, &m.intent)) {
-            tell_on(turn, RUMOR_INTENT, payload, from);
+            tell_on(s, turn, RUMOR_INTENT, NULL, payload, from);
         }
         break;
     case SERF_USER_EVENT:
-        events_hear(&s->events, turn, &m.user_event, payload, from);
+        events_hear(&s->events, turn, &m, payload, source);
         break;
     case SERF_QUERY:
-        if (query_routes_receive(s, b, turn, &m.query)) {
-            tell_on(turn, RUMOR_QUERY, payload, from);
-        }
+        receive_query(s, b, turn, &m, payload, source);
         break;
     case SERF_QUERY_RESPONSE:
         queries_on_response(&s->queries, turn, members_address(&b->members, b->members.self), &m.response);
@@ -92,7 +129,8 @@ void user_messages_receive_alone(struct serf *s, struct membership *b, struct tu
                                  const struct hearsay_address *from)
 {
     if (turn->options->personality == HEARSAY_SERF) {
-        user_messages_receive(s, b, turn, payload, from);
+        user_messages_receive(s, b, turn, payload,
+                              (struct event_source){.how = HEARSAY_HEARD_RUMOUR, .from = from, .teller = MEMBERS_NONE});
     } else {
         outbox_notify(turn->outbox, &(struct hearsay_event){.type = HEARSAY_MESSAGE, .payload = payload});
     }

@@ -25,6 +25,30 @@ static bool is_shown(const struct member *member)
     return member->identity != NULL && member->status != MEMBERS_STATUS_NONE && !member->is_remembered;
 }
 
+static size_t senders_bytes(const struct history *h)
+{
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < h->count; i++) {
+        bytes += h->senders[i]->end > 1 ? REPAIR_POSITION_BYTES - HEARSAY_NAME_MAX + h->senders[i]->name_size : 0;
+    }
+    return bytes;
+}
+
+static void write_senders(const struct history *h, const struct turn *turn, struct msgpack_map state)
+{
+    size_t bytes = senders_bytes(h);
+    if (bytes > 0) {
+        msgpack_add(state, "Senders");
+        writer_u8(state.w, 0xdb); /* raw, with a length of four bytes */
+        writer_u32(state.w, (uint32_t)bytes);
+    }
+    for (uint32_t i = 0; i < h->count; i++) {
+        if (h->senders[i]->end > 1) {
+            history_put_position(h, turn, h->senders[i], state.w);
+        }
+    }
+}
+
 /* What is to be written. */
 struct extent {
     size_t bytes; /* at most */
@@ -35,8 +59,9 @@ static struct extent measure(const struct serf *s, const struct membership *b)
 {
     struct extent e = {.bytes = STATE_FIXED_BYTES + failures_bytes(&s->presence, &b->members)};
     for (uint32_t i = 0; s->events.slots != NULL && i < s->events.slot_count; i++) {
-        e.bytes += s->events.slots[i].events.size + s->events.slots[i].count * 32u + 32;
+        e.bytes += s->events.slots[i].events.size + s->events.slots[i].count * 48u + 32;
     }
+    e.bytes += senders_bytes(&s->histories[HISTORY_EVENTS]) + 16;
     for (uint32_t slot = 0; slot < b->members.used; slot++) {
         const struct member *member = members_at(&b->members, slot);
         members_fetch_next(&b->members, slot);
@@ -96,6 +121,7 @@ bool user_state_write(const struct serf *s, const struct membership *b, const st
     if (turn->options->announce_abilities) {
         failures_write(&s->presence, b, turn, state);
     }
+    write_senders(&s->histories[HISTORY_EVENTS], turn, state);
     if (w.is_full) {
         return false;
     }
@@ -189,9 +215,8 @@ static void merge_intents(struct serf *s, struct membership *b, struct turn *tur
 }
 
 /* A ring is told from its first slot on, which may be in the middle of time: what is older than that comes first. */
-static void merge_events(struct events *e, struct turn *turn, const struct serf_state *state, const struct hearsay_address *from)
+static void merge_events(struct events *e, struct turn *turn, const struct serf_state *state, struct event_source source)
 {
-    struct event_source source = {HEARSAY_HEARD_EXCHANGE, from};
     uint64_t first = 0;
     for (int is_newer = 0; is_newer <= 1; is_newer++) {
         struct serf_state rest = *state;
@@ -207,7 +232,7 @@ static void merge_events(struct events *e, struct turn *turn, const struct serf_
 }
 
 bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, struct hearsay_bytes bytes,
-                      const struct hearsay_address *from, bool ignore_old)
+                      const struct hearsay_address *from, enum user_state_past past)
 {
     struct serf_state state;
     if (!serf_state_decode(bytes, &state)) {
@@ -217,18 +242,34 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     witness(&s->presence.clock, state.ltime);
     witness(&s->events.clock, state.event_ltime);
     witness(&s->queries.clock, state.query_ltime);
+    bool is_new = !s->has_merged && !s->is_restored, has_clock = turn->options->event_clock > 0 || s->is_restored;
+    bool replays = past == USER_STATE_REPLAY || turn->options->replay_on_join;
+    bool ignores_old = !replays && (s->has_merged ? past == USER_STATE_IGNORE && !s->is_restored : !has_clock);
     if (!s->has_merged) {
         s->join_query_time = s->queries.clock.time;
     }
     s->has_merged = true;
     failures_merge(&s->presence, b, turn, &state);
     merge_intents(s, b, turn, state);
-    if (ignore_old && state.event_ltime > s->events.least) {
+    if (ignores_old && state.event_ltime > s->events.least) {
         s->events.least = state.event_ltime;
     }
     if (state.event_ltime > 0) {
         events_expect(&s->events, state.event_ltime);
     }
-    merge_events(&s->events, turn, &state, from);
+    struct reader senders = reader_of(state.senders);
+    struct repair_position position;
+    while (features_repair(turn->options) && repair_message_next_position(&senders, &position)) {
+        history_hear_position(&s->histories[HISTORY_EVENTS], turn, &position, MEMBERS_NONE, is_new || ignores_old);
+    }
+    /* A newcomer starts behind these events, so it gets them from the state or never. */
+    struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = is_new || !features_repair(turn->options)};
+    merge_events(&s->events, turn, &state, source);
     return true;
+}
+
+void user_state_restore(struct serf *s, int64_t joined_at)
+{
+    s->is_restored = true;
+    history_join(&s->histories[HISTORY_EVENTS], joined_at);
 }

@@ -14,17 +14,29 @@ struct serf {
     struct presence presence;
     struct events events;
     struct queries queries;
+    struct history histories[HISTORY_KINDS];
+    struct sketch sketch; /* of both */
     struct keyring *keyring;
     uint64_t *seen_messages; /* plain personality: hashes of the last raw messages */
     uint32_t seen_next;
+    bool is_restored; /* the positions of a former run are known */
     bool has_merged; /* the state of another node, in this life */
     uint64_t join_query_time; /* the query clock after the first merge */
 };
 
 /* Appends our state. False when memory is out. */
 bool user_state_write(const struct serf *s, const struct membership *b, const struct turn *turn, struct buffer *out);
-/* Merges theirs, who came from there. ignore_old: events from before now are none of our business. False when malformed (nothing was merged). */
+/* What a merge does with the events from before it. */
+enum user_state_past {
+    USER_STATE_USUAL,  /* a newcomer skips them; a member gets what it has missed */
+    USER_STATE_IGNORE, /* we join another cluster */
+    USER_STATE_REPLAY
+};
+
+/* Merges the state that came from there. False when malformed (nothing was merged). */
 bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, struct hearsay_bytes state,
-                      const struct hearsay_address *from, bool ignore_old);
+                      const struct hearsay_address *from, enum user_state_past past);
+/* A former run became a member at this host time. */
+void user_state_restore(struct serf *s, int64_t joined_at);
 
 #endif

@@ -176,7 +176,7 @@ static bool is_newcomer(const struct streams *s, const struct turn *turn, const 
 }
 
 static bool merge_list(struct streams *s, struct turn *turn, const struct push_pull *theirs,
-                       const struct claim_source *given, bool ignore_old)
+                       const struct claim_source *given, enum user_state_past past)
 {
     struct claim_source source = *given;
     if (!push_pull_versions_fit(s->membership, theirs)) {
@@ -189,7 +189,7 @@ static bool merge_list(struct streams *s, struct turn *turn, const struct push_p
         schedule_anew(s, turn);
     }
     if (theirs->user_state.size > 0 && turn->options->personality == HEARSAY_SERF) {
-        (void)user_state_merge(s->serf, s->membership, turn, theirs->user_state, given->from, ignore_old);
+        (void)user_state_merge(s->serf, s->membership, turn, theirs->user_state, given->from, past);
     }
     return true;
 }
@@ -224,7 +224,7 @@ static void answer_push_pull(struct streams *s, struct turn *turn, uint32_t stre
     }
     if (theirs.header.nodes > 0) {
         struct claim_source source = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .from = from, .is_first_hand = is_alone};
-        if (!merge_list(s, turn, &theirs, &source, false)) {
+        if (!merge_list(s, turn, &theirs, &source, USER_STATE_USUAL)) {
             refusals_note_text(&s->refusals, turn, from, "its protocol versions do not fit ours");
         }
     }
@@ -349,12 +349,12 @@ void answers_count_fault(struct hearsay_counters *c, enum envelope_fault fault)
 }
 
 bool answers_merge_asked(struct streams *s, struct turn *turn, const struct conversation *c, const struct push_pull *theirs,
-                         enum hearsay_reason reason, bool ignore_old)
+                         enum hearsay_reason reason, enum user_state_past past)
 {
     struct claim_source source = {.reason = reason, .from = &c->address, .peer = c->target == NULL ? NULL : c->target->name,
                                   .is_quiet = reason == HEARSAY_BECAUSE_PUSH_PULL};
     s->teller = &c->address;
-    bool is_merged = merge_list(s, turn, theirs, &source, ignore_old);
+    bool is_merged = merge_list(s, turn, theirs, &source, past);
     s->teller = NULL;
     mass_join_prolong_lull(&s->mass_join, turn);
     return is_merged;

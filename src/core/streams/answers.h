@@ -35,6 +35,6 @@ enum answers_request {
 void answers_open_exchange(struct streams *s, struct turn *turn, struct conversation *c, enum answers_request request);
 /* Merges the list and user state that we asked for. False when versions do not fit (counted). */
 bool answers_merge_asked(struct streams *s, struct turn *turn, const struct conversation *c, const struct push_pull *theirs,
-                         enum hearsay_reason reason, bool ignore_old);
+                         enum hearsay_reason reason, enum user_state_past past);
 
 #endif

@@ -35,7 +35,7 @@ static void note_other_cluster(struct streams *s, struct turn *turn, const struc
 static void on_heal_list(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
 {
     if (c->rounds_left > 0) {
-        if (answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_ADDRESS_BOOK, false) && --c->rounds_left > 0) {
+        if (answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_ADDRESS_BOOK, USER_STATE_USUAL) && --c->rounds_left > 0) {
             conversation_again(s, turn, c, HEAL_PAUSE_TICKS * turn_ms(turn->options->gossip_interval_ms), true);
             return;
         }

@@ -12,6 +12,7 @@
 #include "core/membership/own_member.h"
 #include "core/streams/answers.h"
 #include "core/streams/schedule.h"
+#include "core/serf/event_flow.h"
 
 #define JOIN_PARALLEL 32         /* addresses of one join that are tried at once */
 #define JOIN_ATTEMPTS 4          /* a peer that refuses, resets or closes without a word may be busy, or about to start */
@@ -70,10 +71,14 @@ static void join_finished(struct streams *s, struct turn *turn, struct join *joi
 {
     if (join->contacted > 0 && turn->options->personality == HEARSAY_SERF) {
         struct hearsay_bytes self = bytes_of_string(members_name(&s->membership->members, s->membership->members.self));
-        presence_tell_intent(&s->serf->presence, turn, false, self, false, 0);
+        presence_tell_intent(&s->serf->presence, s->membership, turn, false, self, false, 0);
     }
     if (join->contacted > 0 && rumors_are_in_lull(turn)) { /* the seed's list passes our intent on */
         (void)packing_send_rumors(turn, &s->door, bytes_of(NULL, 0), false);
+    }
+    bool is_back = members_at(&s->membership->members, s->membership->members.self)->incarnation > 1; /* it had to deny its death */
+    if (join->contacted > 0 && is_back && features_correct_claims(turn->options) && turn->options->eager) {
+        event_flow_greet(s->membership, turn);
     }
     if (join->contacted > 0) {
         /* Differs: who joins in a crowd may miss others that come at the same time, since nobody knows yet how often to tell it. So the
@@ -160,14 +165,14 @@ static void on_join_list(struct streams *s, struct turn *turn, struct conversati
         heard_successor(s, turn, c, theirs);
         return;
     }
-    bool ignore_old = !turn->options->replay_on_join && !find_join(s, c->ticket)->replay;
-    if (s->serf->has_merged && push_pull_is_reunion(s->membership, theirs)) {
-        ignore_old = false; /* Differs: Serf drops the events that the other side of a partition has sent meanwhile */
-    }
+    /* Differs: Serf drops the events that the other side of a partition has sent meanwhile. */
+    enum user_state_past past = find_join(s, c->ticket)->replay              ? USER_STATE_REPLAY
+                                : push_pull_is_reunion(s->membership, theirs) ? USER_STATE_USUAL
+                                                                              : USER_STATE_IGNORE;
     if (theirs->header.is_crowded) {
         mass_join_begin_lull(&s->mass_join, turn);
     }
-    bool is_merged = answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_PUSH_PULL, ignore_old);
+    bool is_merged = answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_PUSH_PULL, past);
     finish(s, turn, c, is_merged ? NULL : "incompatible protocol versions: another personality, perhaps", true);
 }
 

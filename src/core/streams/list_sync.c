@@ -54,7 +54,7 @@ static void on_sync_list(struct streams *s, struct turn *turn, struct conversati
         return;
     }
     uint32_t known = s->membership->members.listed;
-    bool is_merged = answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_PUSH_PULL, false);
+    bool is_merged = answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_PUSH_PULL, USER_STATE_USUAL);
     if (c->only_asks && (theirs->header.is_crowded || s->membership->members.listed > known + RUMORS_MANY)) {
         ask_door_again(s, turn, c);
     }

@@ -77,6 +77,7 @@ enum timer_kind {
     TIMER_ITEMS,
     TIMER_LARGE_EVENTS,
     TIMER_SWARM,
+    TIMER_HISTORY,   /* number: which */
     TIMER_EVENTS,
     TIMER_EVENTS_REPEAT,
     TIMER_WATCH      /* number: which check, 0 = the round */

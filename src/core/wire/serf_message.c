@@ -153,6 +153,29 @@ static void decode_relay(struct reader *r, struct serf_relay *out)
     r->is_bad = r->is_bad || out->inner.size == 0;
 }
 
+#define STAMP_MARK 0xc1 /* msgpack never uses this byte */
+
+void serf_stamp_encode(struct writer *w, const struct serf_stamp *stamp)
+{
+    writer_u8(w, STAMP_MARK);
+    writer_u64(w, stamp->life);
+    writer_u64(w, stamp->number);
+    writer_u32(w, stamp->age_ms);
+    writer_put(w, stamp->sender.data, stamp->sender.size);
+}
+
+static struct serf_stamp decode_stamp(struct reader r)
+{
+    struct serf_stamp stamp = {0};
+    if (!r.is_bad && reader_left(&r) > SERF_STAMP_BYTES && reader_left(&r) <= SERF_STAMP_BYTES + HEARSAY_NAME_MAX && reader_u8(&r) == STAMP_MARK) {
+        stamp.life = reader_u64(&r);
+        stamp.number = reader_u64(&r);
+        stamp.age_ms = reader_u32(&r);
+        stamp.sender = reader_take(&r, reader_left(&r));
+    }
+    return stamp.life != 0 && stamp.number < SERF_NUMBER_MAX ? stamp : (struct serf_stamp){0};
+}
+
 bool serf_message_decode(struct hearsay_bytes in, struct serf_message *out)
 {
     struct reader r = reader_of(in);
@@ -180,6 +203,7 @@ bool serf_message_decode(struct hearsay_bytes in, struct serf_message *out)
     default:
         return false;
     }
+    out->stamp = decode_stamp(r);
     return !r.is_bad;
 }
 
@@ -246,6 +270,8 @@ static void get_event(struct reader *r, struct serf_user_event *out)
             out->name = msgpack_get_raw(r);
         } else if (msgpack_is(key, "Payload")) {
             out->payload = msgpack_get_raw(r);
+        } else if (msgpack_is(key, "Numbered")) {
+            out->is_numbered = msgpack_get_uint(r, 1) == 1;
         } else {
             msgpack_skip(r);
         }
@@ -323,6 +349,8 @@ bool serf_state_decode(struct hearsay_bytes in, struct serf_state *out)
             check_statuses(&r, out);
         } else if (msgpack_is(key, "Events")) {
             check_events(&r, out);
+        } else if (msgpack_is(key, "Senders")) {
+            out->senders = msgpack_get_raw(&r);
         } else if (msgpack_is(key, "Failed") || msgpack_is(key, "Pruned")) {
             *(msgpack_is(key, "Failed") ? &out->failed : &out->pruned) = r;
             msgpack_skip(&r);
@@ -490,6 +518,9 @@ void serf_state_put_slot_event(struct writer *w, const struct serf_user_event *e
     struct msgpack_map map = msgpack_begin_map(w);
     msgpack_add_raw(map, "Name", event->name);
     msgpack_add_raw_or_nil(map, "Payload", event->payload);
+    if (event->is_numbered) {
+        msgpack_add_uint(map, "Numbered", 1);
+    }
 }
 
 void serf_state_put_slot_end(struct msgpack_map slot, uint64_t ltime)

@@ -21,6 +21,16 @@ enum serf_type {
     SERF_RELAY = 9
 };
 
+/* hearsay's own, behind an event, a query or an intent. Serf relays these bytes and ignores them.
+ *     0xc1 | life 8 | number 8 | age in ms 4 | sender's name */
+#define SERF_STAMP_BYTES 21 /* without the name */
+#define SERF_NUMBER_MAX (UINT64_C(1) << 62)
+struct serf_stamp {
+    uint64_t life, number; /* number 0 = no stamp */
+    uint32_t age_ms;       /* 0 unless the message is sent again */
+    struct hearsay_bytes sender;
+};
+
 struct serf_intent { /* SERF_LEAVE, SERF_JOIN */
     uint64_t ltime;
     struct hearsay_bytes node;
@@ -31,9 +41,11 @@ struct serf_user_event {
     uint64_t ltime;
     struct hearsay_bytes name, payload;
     bool coalesce;
+    bool is_numbered; /* in a state: it also travels with a stamp */
 };
 
-enum { SERF_QUERY_ACK = 1, SERF_QUERY_NO_BROADCAST = 2 };
+/* TOO_LARGE is hearsay's own, in the response to a stamped query: the payload is the size of an answer that could not be sent. */
+enum { SERF_QUERY_ACK = 1, SERF_QUERY_NO_BROADCAST = 2, SERF_QUERY_TOO_LARGE = 0x100 };
 
 struct serf_query {
     uint64_t ltime;
@@ -44,6 +56,7 @@ struct serf_query {
     uint32_t flags;
     uint8_t relay_factor;
     int64_t timeout_ns;
+    bool is_numbered;                    /* it has a stamp */
     struct hearsay_bytes name, payload;
 };
 
@@ -63,6 +76,7 @@ struct serf_relay {
 
 struct serf_message {
     enum serf_type type;
+    struct serf_stamp stamp;
     union {
         struct serf_intent intent;
         struct serf_user_event user_event;
@@ -74,6 +88,8 @@ struct serf_message {
 
 /* LEAVE, JOIN, USER_EVENT, QUERY, QUERY_RESPONSE, RELAY. False: other type or malformed. */
 bool serf_message_decode(struct hearsay_bytes in, struct serf_message *out);
+void serf_stamp_encode(struct writer *w, const struct serf_stamp *stamp);
+/* Without the stamp. */
 void serf_message_encode(struct writer *w, const struct serf_message *message);
 
 /* The push/pull user state, read piece by piece so that nothing is allocated. */
@@ -83,6 +99,7 @@ struct serf_state {
     struct reader status_ltimes; /* at the next name -> ltime */
     struct reader events;        /* at the next slot: nil or {Events, LTime} */
     struct reader failed, pruned; /* hearsay's own, at their values, or empty; serf/failures.c checks them */
+    struct hearsay_bytes senders; /* hearsay's own: positions, as in repair_message.h */
     uint32_t left_count, status_count, event_count; /* still to come; event_count counts slots */
 };
 /* in starts with the type byte. Every piece is checked to be well-formed here, so the iterations below cannot fail midway. */

@@ -16,7 +16,7 @@
 
 #define MEMORY_BASE_BYTES (768u << 10)  /* besides its members: queues, streams, recorder */
 #define MEMORY_MEMBER_BYTES 2048u
-#define MEMORY_EVENT_BYTES 128u         /* short ones; those of event_buffer Lamport times are remembered */
+#define MEMORY_EVENT_BYTES 320u         /* short ones, in the history and among those of the last event_buffer Lamport times */
 #define MEMORY_STREAM_BYTES (64u << 10) /* lists and recent events that are still arriving: on slow links many do at a time */
 #define QUIET_NEVER UINT64_MAX
 #define HARSH_LOSS 0.05 /* more, and nothing is promised while it lasts */

@@ -8,6 +8,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/check.h"
+#include "sim/search/event_watch.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -37,6 +38,7 @@ struct run {
     struct checkers *checkers;
     uint32_t asked, acks; /* who was shown our query, and who says so */
     bool is_answered;     /* its time is over */
+    struct event_watch *events;
     struct store_watch *store; /* or NULL */
     struct search_result *result;
 };
@@ -83,6 +85,7 @@ static void draw(uint64_t seed, const struct search_options *options, struct dra
     *draft = (struct draft){.cluster = {.world = world_options_quiet(seed)}};
     draft->nodes = options->least_nodes + (uint32_t)rng_below(&rng, options->most_nodes - options->least_nodes + 1);
     draw_options(&rng, &draft->cluster.node);
+    event_watch_draw(seed, &draft->cluster.node);
     draw_link(&rng, &draft->cluster.world.link);
     draft->cluster.allocation_failures = options->allocation_failures;
     if (options->store) {
@@ -134,10 +137,15 @@ static void on_event(void *context, struct seat *seat, const struct hearsay_even
     if (run->is_traced && event->member.name != NULL) {
         trace(seat->host, event);
     }
+    if (run->is_traced && event->life != 0) {
+        fprintf(stderr, "%9.3f s  %s: %s %llu to %llu of %s\n", (double)seat->host->world->now / 1e6, seat->host->name, hearsay_event_text(event->type),
+                (unsigned long long)event->number, (unsigned long long)event->last_number, event->from);
+    }
     run->asked += event->type == HEARSAY_QUERY;
     run->acks += event->type == HEARSAY_QUERY_ACK;
     run->is_answered |= event->type == HEARSAY_QUERY_DONE;
     checkers_on_event(run->checkers, seat, event);
+    event_watch_on_event(run->events, seat, event);
     if (run->store != NULL) {
         store_watch_on_event(run->store, seat, event);
     }
@@ -147,6 +155,12 @@ static void on_event_of_strangers(void *context, struct seat *seat, const struct
 {
     struct run *run = context;
     checkers_on_event_of_strangers(run->checkers, seat, event);
+}
+
+static void on_boot(void *context, struct seat *seat, bool keeps_disk)
+{
+    struct run *run = context;
+    event_watch_on_boot(run->events, seat, keeps_disk);
 }
 
 static void on_wipe(void *context, struct seat *seat)
@@ -276,7 +290,9 @@ static void expect_repair_of_a_short_cut(struct cluster *cluster, struct run *ru
     host_drain(teller);
     run_until(cluster, run, cluster->world->now + SEARCH_CUT_US);
     host_connect(away, WAY_BOTH);
+    uint64_t until = cluster->world->now + SEARCH_REPAIR_US;
     expect_agreement(cluster, run, SEARCH_REPAIR_US);
+    event_watch_expect_all(run->events, until > cluster->world->now ? until - cluster->world->now : 0);
     run->result->converged_s = converged_s;
 }
 
@@ -303,6 +319,11 @@ static void live(struct cluster *cluster, struct draft *draft, struct run *run, 
     if (run->store != NULL) {
         store_watch_begin(run->store, options->writes_per_second);
     }
+    uint64_t jumps_us = 0;
+    for (size_t i = 0; i < fault_count; i++) {
+        jumps_us += draft->faults[i].kind == FAULT_SKEW ? draft->faults[i].ahead_us : 0;
+    }
+    event_watch_send_until(run->events, began + draft->fault_span_us, jumps_us);
     struct faults *faults = faults_start(cluster, draft->faults, fault_count, NULL, NULL);
     if (cluster->strangers != NULL) {
         cluster->strangers->options.on_event = on_event_of_strangers;
@@ -323,6 +344,9 @@ static void live(struct cluster *cluster, struct draft *draft, struct run *run, 
         double converged_s = run->result->converged_s;
         expect_agreement(cluster, run, draft->cluster.world.link.loss > 0 ? options->bound_us : 0);
         run->result->converged_s = converged_s;
+    }
+    if (!is_broken(run)) {
+        event_watch_expect_all(run->events, options->bound_us);
     }
     if (!is_broken(run) && draft->cluster.world.link.loss == 0) {
         expect_acks(cluster, run);
@@ -350,9 +374,11 @@ void search_run(uint64_t seed, uint64_t kept, const struct search_options *optio
     draft.cluster.node.cipher = cipher_toy(&nonces);
     draft.cluster.on_event = on_event;
     draft.cluster.on_wipe = on_wipe;
+    draft.cluster.on_boot = on_boot;
     draft.cluster.context = &run;
     struct cluster *cluster = cluster_create(&draft.cluster);
     run.checkers = checkers_create(cluster, options->bound_us);
+    run.events = event_watch_create(cluster, run.checkers, seed);
     run.store = options->store ? store_watch_create(cluster, run.checkers, seed) : NULL;
     live(cluster, &draft, &run, options, fault_count);
     const char *claim = checkers_verdict(run.checkers, &at);
@@ -372,6 +398,7 @@ void search_run(uint64_t seed, uint64_t kept, const struct search_options *optio
         store_watch_get_figures(run.store, &result->store);
         store_watch_destroy(run.store);
     }
+    event_watch_destroy(run.events);
     checkers_destroy(run.checkers);
     cluster_destroy(cluster);
 }

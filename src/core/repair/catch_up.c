@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See catch_up.h.
+ */
+#include "core/repair/catch_up.h"
+
+#include "core/membership/abilities.h"
+#include "core/membership/recipient.h"
+
+#define RANGES_MAX 24
+#define RESENT_PACKETS_MAX 16 /* in answer to one input */
+#define ASKS_AT_ONCE 32       /* senders that one turn asks about */
+#define ASK_AGAIN_US 200000u
+#define ASKS_QUICK 20          /* later ones follow every second */
+#define HORIZON_SLACK_MS 5000u /* for the time that the question takes */
+#define DENIALS_ENOUGH 10
+#define PATIENCE_US 3000000u         /* when members answer, but nobody has the number or has had it */
+#define PATIENCE_SENDER_US 30000000u /* the same, while the sender lives and has not answered */
+#define PATIENCE_ALONE_US 600000000u /* when nobody answers */
+
+static bool may_ask(const struct members *m, uint32_t slot)
+{
+    if (slot >= m->used || !members_is_other_living(m, slot, NULL)) {
+        return false;
+    }
+    return (abilities_of(members_at(m, slot)) & HEARSAY_CAN_REPAIR) != 0 || !members_at(m, slot)->can_fetch;
+}
+
+static uint32_t slot_of_sender(const struct members *m, const struct history_sender *s)
+{
+    return members_find(m, bytes_of(s->name, s->name_size));
+}
+
+static uint32_t choose_holder(const struct members *m, struct turn *turn, struct history_sender *s)
+{
+    struct history_search *search = &s->search;
+    uint32_t preferred = search->asks == 0 ? search->teller : search->asks % 4 == 1 ? slot_of_sender(m, s) : MEMBERS_NONE;
+    if (may_ask(m, preferred) && !(search->asks > 0 && search->has_sender_answered)) {
+        return preferred;
+    }
+    search->cursor = search->cursor == 0 ? 1 + (uint32_t)rng_below(turn->rng, m->used) : search->cursor;
+    for (uint32_t tries = 0; tries < m->used; tries++) {
+        uint32_t slot = search->cursor++ % m->used;
+        if (may_ask(m, slot)) {
+            return slot;
+        }
+    }
+    return MEMBERS_NONE;
+}
+
+static void ask(struct history *h, const struct membership *b, struct turn *turn, struct history_sender *s)
+{
+    uint8_t body[13 + 16 * RANGES_MAX];
+    struct writer w = writer_of(body, sizeof body);
+    uint32_t slot = choose_holder(&b->members, turn, s), horizon_ms = history_horizon_ms(h, turn, s);
+    s->search.ask_at = turn->now + (s->search.asks++ < ASKS_QUICK ? ASK_AGAIN_US : 5 * ASK_AGAIN_US) + turn->far_us;
+    history_wake(h, turn, s->search.ask_at);
+    writer_u8(&w, (uint8_t)h->kind);
+    writer_u64(&w, s->life);
+    writer_u32(&w, horizon_ms == UINT32_MAX ? horizon_ms : horizon_ms + HORIZON_SLACK_MS);
+    uint64_t from = s->next;
+    for (uint32_t at = history_index(s, from), last = s->first + s->count; at <= last && w.size < sizeof body; at++) {
+        uint64_t end = at < last ? s->entries[at]->number : s->end;
+        if (from < end) {
+            writer_u64(&w, from);
+            writer_u64(&w, end);
+        }
+        from = end + 1;
+    }
+    if (slot != MEMBERS_NONE) {
+        recipient_send_repair(b, turn, slot, REPAIR_ASK, writer_bytes(&w));
+    }
+}
+
+/* Gives up on the first missing numbers if the answers so far are reason enough. */
+static bool give_up(struct history *h, const struct members *m, struct turn *turn, struct history_sender *s)
+{
+    const struct history_search *search = &s->search;
+    uint32_t sender = slot_of_sender(m, s), enough = m->listed + 1 < DENIALS_ENOUGH ? m->listed + 1 : DENIALS_ENOUGH;
+    bool awaits_sender = !search->has_sender_answered && may_ask(m, sender);
+    uint64_t patience = search->answers == 0 ? PATIENCE_ALONE_US : awaits_sender ? PATIENCE_SENDER_US : PATIENCE_US + 10 * turn->far_us;
+    bool is_denied = search->denials >= (h->kind == HISTORY_NOTICES ? 2 : enough) && !awaits_sender;
+    if (!is_denied &&
+        (turn->now - search->since < patience || (search->answers < enough && turn->now - search->since < PATIENCE_SENDER_US))) {
+        return false;
+    }
+    uint64_t next = s->next;
+    history_skip(h, turn, s, search->denials > 0 ? search->kept_from : s->end, s->last_at, false);
+    return s->next != next;
+}
+
+void catch_up_on_timer(struct serf *serf, const struct membership *b, struct turn *turn, enum history_kind kind)
+{
+    struct history *h = &serf->histories[kind];
+    for (uint32_t i = 0, asked = 0; i < h->count; i++) {
+        struct history_sender *s = h->senders[i];
+        if (s->search.ask_at == 0 || s->search.ask_at > turn->now) {
+            continue;
+        }
+        history_deliver(h, turn, s); /* memory may have been short */
+        if (asked++ >= ASKS_AT_ONCE) {
+            s->search.ask_at = turn->now + ASK_AGAIN_US / 10;
+        } else if (s->next < s->end && !give_up(h, &b->members, turn, s)) {
+            ask(h, b, turn, s);
+        }
+    }
+    history_tidy(h, turn);
+}
+
+/* ---- answering ---- */
+
+static void resend(struct serf *serf, struct recipient_batch *batch, struct history_entry *e)
+{
+    uint8_t *age = e->bytes + e->size - e->sender->name_size - 4;
+    bytes_put_u32(age, history_age_ms(batch->turn, e->sent_at));
+    recipient_add(batch, bytes_of(e->bytes, e->size));
+    events_charge(&serf->events, batch->turn, e->size);
+    batch->turn->counters->events_resent++;
+}
+
+/* What the asker need not wait for: the lowest number that we can send, and when the one before it was sent. 0 = we lack `first` too. */
+static uint64_t first_kept(const struct history_sender *s, const struct turn *turn, uint64_t first, uint32_t horizon_ms, int64_t *gone_at)
+{
+    uint32_t at = history_index(s, first), last = s->first + s->count;
+    bool has_first = at < last && s->entries[at]->number == first;
+    *gone_at = has_first ? INT64_MIN / 2 : s->gone_at;
+    if (!has_first && first >= s->next) {
+        return 0;
+    }
+    for (; at < last && s->entries[at]->number < s->next && history_age_ms(turn, s->entries[at]->sent_at) > horizon_ms; at++) {
+        *gone_at = s->entries[at]->sent_at > *gone_at ? s->entries[at]->sent_at : *gone_at;
+    }
+    return has_first && at == history_index(s, first)      ? first
+           : at < last && s->entries[at]->number < s->next ? s->entries[at]->number
+                                                           : s->next;
+}
+
+static void on_ask(struct serf *serf, const struct membership *b, struct turn *turn, uint32_t slot, struct history *h, struct reader r)
+{
+    uint8_t head[REPAIR_MESSAGE_HEAD], body[29], bytes[REPAIR_MESSAGE_HEAD + sizeof body];
+    struct writer w = writer_of(head, sizeof head);
+    repair_message_encode(&w, REPAIR_FACTS, bytes_of(NULL, 0));
+    struct recipient_batch batch = {.membership = b, .turn = turn, .slot = slot, .head = writer_bytes(&w)};
+    uint64_t life = reader_u64(&r);
+    uint32_t horizon_ms = reader_u32(&r);
+    struct reader ahead = r;
+    uint64_t first = reader_u64(&ahead);
+    const struct history_sender *s = history_find(h, life);
+    int64_t gone_at = 0;
+    uint64_t kept = s == NULL ? 0 : first_kept(s, turn, first, horizon_ms, &gone_at), sent = kept;
+    while (s != NULL && reader_left(&r) >= 16) {
+        uint64_t from = reader_u64(&r), end = reader_u64(&r);
+        for (uint32_t at = history_index(s, from > sent ? from : sent);
+             at < s->first + s->count && s->entries[at]->number < end && turn->answers < RESENT_PACKETS_MAX; at++) {
+            resend(serf, &batch, s->entries[at]);
+            sent = s->entries[at]->number + 1;
+        }
+    }
+    struct writer end = writer_of(body, sizeof body), whole = writer_of(bytes, sizeof bytes);
+    writer_u8(&end, (uint8_t)h->kind);
+    writer_u64(&end, life);
+    writer_u64(&end, first);
+    writer_u64(&end, kept);
+    writer_u32(&end, history_age_ms(turn, gone_at));
+    repair_message_encode(&whole, REPAIR_RESENT, writer_bytes(&end));
+    recipient_add(&batch, writer_bytes(&whole));
+    recipient_flush(&batch);
+}
+
+static void on_resent(const struct membership *b, struct turn *turn, uint32_t slot, struct history *h, struct reader r)
+{
+    struct history_sender *s = history_find(h, reader_u64(&r));
+    uint64_t first = reader_u64(&r), kept = reader_u64(&r);
+    int64_t gone_at = (int64_t)turn->host_now - (int64_t)reader_u32(&r) * 1000;
+    if (r.is_bad || s == NULL || s->next == s->end) {
+        return;
+    }
+    struct history_search *search = &s->search;
+    if (first == s->next && kept > first && !history_concerns_us(h, turn, s, gone_at)) {
+        history_skip(h, turn, s, kept, gone_at, true);
+    } else if (first == s->next && kept != first) { /* else its answer was lost on the way */
+        search->answers++;
+        search->has_sender_answered |= slot == slot_of_sender(&b->members, s);
+        if (kept > first) {
+            search->kept_from = search->denials++ == 0 || kept < search->kept_from ? kept : search->kept_from;
+        }
+        if (!give_up(h, &b->members, turn, s) && kept > first && search->asks < 2 * DENIALS_ENOUGH) {
+            ask(h, b, turn, s);
+        }
+        return;
+    }
+    if (first < s->next && s->next < s->end && search->asks == 0) { /* it has helped, so it is asked for the rest */
+        search->teller = slot;
+        ask(h, b, turn, s);
+    }
+}
+
+void catch_up_on_message(struct serf *serf, const struct membership *b, struct turn *turn, uint32_t slot,
+                         const struct repair_message *message)
+{
+    struct reader r = reader_of(message->body);
+    struct repair_position position;
+    if (message->kind == REPAIR_POSITIONS) {
+        while (repair_message_next_position(&r, &position)) {
+            history_hear_position(&serf->histories[position.history], turn, &position, slot, false);
+        }
+        return;
+    }
+    uint8_t kind = reader_u8(&r);
+    if (kind >= HISTORY_KINDS || reader_left(&r) < 28) {
+        turn->counters->drop_malformed++;
+    } else if (message->kind == REPAIR_ASK) {
+        on_ask(serf, b, turn, slot, &serf->histories[kind], r);
+    } else {
+        on_resent(b, turn, slot, &serf->histories[kind], r);
+    }
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Fetches the numbered messages that this node lacks (serf/history.h), and sends others theirs. It asks the member that told of them, then
+ * their sender, then the others in turn. It gives up on a number only when members answer and none of them has it.
+ */
+#ifndef HEARSAY_REPAIR_CATCH_UP_H
+#define HEARSAY_REPAIR_CATCH_UP_H
+
+#include "core/serf/user_state.h"
+#include "core/wire/repair_message.h"
+
+void catch_up_on_timer(struct serf *serf, const struct membership *b, struct turn *turn, enum history_kind kind);
+/* REPAIR_POSITIONS, REPAIR_ASK or REPAIR_RESENT from the member in slot. */
+void catch_up_on_message(struct serf *serf, const struct membership *b, struct turn *turn, uint32_t slot,
+                         const struct repair_message *message);
+
+#endif

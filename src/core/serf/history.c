@@ -1,0 +1,434 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See history.h.
+ */
+#include "core/serf/history.h"
+
+#include "core/base/memory.h"
+#include "core/turn/outbox.h"
+#include "core/wire/message.h"
+
+#define SENDERS_MAX 65536
+#define OVERTAKEN_US 20000u /* a message that was only overtaken comes within this */
+#define TIDY_APART_US 100000u
+#define NOTICES_SHARE 4 /* notices may take this share of event_history_mib, in addition */
+#define MINUTE_US INT64_C(60000000)
+
+/* All nodes must agree on these two, or their sums differ. */
+static int64_t fact_us(const struct history *h)
+{
+    return h->kind == HISTORY_EVENTS ? 60 * MINUTE_US : MINUTE_US;
+}
+
+static int64_t sender_us(const struct history *h)
+{
+    return h->kind == HISTORY_EVENTS ? MINUTE_US * 60 * 24 : 2 * MINUTE_US;
+}
+
+static int64_t entry_us(const struct history *h, const struct turn *turn)
+{
+    return h->kind == HISTORY_EVENTS ? (int64_t)turn->options->event_history_s * 1000000 : MINUTE_US;
+}
+
+static int64_t host_time(const struct turn *turn, uint32_t age_ms)
+{
+    return (int64_t)turn->host_now - (int64_t)age_ms * 1000;
+}
+
+uint32_t history_age_ms(const struct turn *turn, int64_t at)
+{
+    int64_t ms = (host_time(turn, 0) - at) / 1000;
+    return ms < 0 ? 0 : ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
+}
+
+void history_init(struct history *h, enum history_kind kind, struct sketch *sketch)
+{
+    *h = (struct history){.kind = kind, .sketch = sketch, .joined_at = INT64_MAX, .timer = {.kind = TIMER_HISTORY, .number = kind}};
+}
+
+void history_deinit(struct history *h, const struct hearsay_allocator *memory)
+{
+    for (struct history_entry *e = h->oldest, *newer; e != NULL; e = newer) {
+        newer = e->newer;
+        memory_free(memory, e);
+    }
+    for (uint32_t i = 0; i < h->count; i++) {
+        memory_free(memory, h->senders[i]->entries);
+        memory_free(memory, h->senders[i]);
+    }
+    memory_free(memory, h->senders);
+}
+
+void history_join(struct history *h, int64_t at)
+{
+    h->joined_at = at < h->joined_at ? at : h->joined_at;
+}
+
+void history_wake(struct history *h, struct turn *turn, uint64_t at)
+{
+    if (!h->timer.is_armed || at < h->timer.at) {
+        timers_set(turn->timers, &h->timer, at);
+    }
+}
+
+static void wake_by_host_time(struct history *h, struct turn *turn, int64_t at)
+{
+    int64_t in = at - host_time(turn, 0);
+    history_wake(h, turn, turn->now + (in > 0 ? (uint64_t)in : 0) + TIDY_APART_US);
+}
+
+/* ---- senders ---- */
+
+static uint32_t sender_index(const struct history *h, uint64_t life)
+{
+    uint32_t low = 0, high = h->count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (h->senders[middle]->life < life) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+struct history_sender *history_find(const struct history *h, uint64_t life)
+{
+    uint32_t at = sender_index(h, life);
+    return at < h->count && h->senders[at]->life == life ? h->senders[at] : NULL;
+}
+
+static bool reserve_sender(struct history *h, struct turn *turn)
+{
+    uint32_t capacity = h->count < h->capacity ? h->capacity : 2 * h->capacity + 4;
+    void *senders = capacity == h->capacity ? h->senders : memory_resize(turn->memory, h->senders, capacity * sizeof(void *));
+    h->senders = senders != NULL ? senders : h->senders;
+    h->capacity = senders != NULL ? capacity : h->capacity;
+    return senders != NULL;
+}
+
+static struct history_sender *find_or_add(struct history *h, struct turn *turn, uint64_t life, struct hearsay_bytes name)
+{
+    struct history_sender *s = history_find(h, life);
+    if (s != NULL) {
+        return s;
+    }
+    s = h->count < SENDERS_MAX && reserve_sender(h, turn) ? memory_zeros(turn->memory, sizeof *s + name.size + 1) : NULL;
+    if (s == NULL) {
+        *(h->count < SENDERS_MAX ? &turn->counters->drop_no_memory : &turn->counters->drop_queue_full) += 1;
+        return NULL;
+    }
+    s->life = life;
+    s->next = s->end = 1;
+    s->last_at = s->gone_at = host_time(turn, UINT32_MAX);
+    s->touched_at = host_time(turn, 0);
+    s->name_size = (uint8_t)name.size;
+    bytes_copy(s->name, name.data, name.size);
+    uint32_t at = sender_index(h, life);
+    memmove(h->senders + at + 1, h->senders + at, (h->count++ - at) * sizeof(void *));
+    h->senders[at] = s;
+    wake_by_host_time(h, turn, s->touched_at + sender_us(h));
+    return s;
+}
+
+static void update_fact(struct history *h, const struct turn *turn, struct history_sender *s)
+{
+    uint64_t fact = host_time(turn, 0) - s->last_at < fact_us(h) ? sketch_fact(bytes_mix(s->life, s->end)) : 0;
+    if (fact != s->fact) {
+        sketch_toggle(h->sketch, s->fact);
+        sketch_toggle(h->sketch, fact);
+        s->fact = fact;
+    }
+}
+
+static void raise_end(struct history *h, struct turn *turn, struct history_sender *s, uint64_t end, int64_t last_at)
+{
+    if (end > s->end) {
+        s->end = end;
+        s->last_at = last_at;
+        s->touched_at = host_time(turn, 0);
+        update_fact(h, turn, s);
+        wake_by_host_time(h, turn, s->fact != 0 ? last_at + fact_us(h) : s->touched_at + sender_us(h));
+    }
+}
+
+/* If others know numbers of our life that we do not, we run from an old copy of our state. Those numbers are taken. */
+static void check_own(struct history *h, const struct history_sender *s, uint64_t end)
+{
+    h->own = s == h->own && end > s->end ? NULL : h->own;
+}
+
+/* ---- messages ---- */
+
+uint32_t history_index(const struct history_sender *s, uint64_t number)
+{
+    uint32_t low = s->first, high = s->first + s->count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (s->entries[middle]->number < number) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+static struct history_entry *entry_of(const struct history_sender *s, uint64_t number)
+{
+    uint32_t at = history_index(s, number);
+    return at < s->first + s->count && s->entries[at]->number == number ? s->entries[at] : NULL;
+}
+
+static size_t cost_of(size_t size)
+{
+    return sizeof(struct history_entry) + 2 * sizeof(void *) + size;
+}
+
+static void drop_oldest(struct history *h, struct turn *turn)
+{
+    struct history_entry *e = h->oldest;
+    struct history_sender *s = e->sender;
+    memmove(s->entries + s->first + 1, s->entries + s->first, (history_index(s, e->number) - s->first) * sizeof(void *));
+    s->first++;
+    if (--s->count == 0) {
+        memory_free(turn->memory, s->entries);
+        s->entries = NULL;
+        s->first = s->capacity = 0;
+    }
+    s->gone_at = e->sent_at > s->gone_at ? e->sent_at : s->gone_at;
+    h->oldest = e->newer;
+    h->bytes -= cost_of(e->size);
+    memory_free(turn->memory, e);
+}
+
+static bool reserve_entry(struct history_sender *s, struct turn *turn)
+{
+    if (s->first + s->count < s->capacity) {
+        return true;
+    }
+    if (s->first > s->count / 2) {
+        memmove(s->entries, s->entries + s->first, s->count * sizeof(void *));
+        s->first = 0;
+        return true;
+    }
+    uint32_t capacity = s->capacity + s->capacity / 2 + 2;
+    void *entries = memory_resize(turn->memory, s->entries, capacity * sizeof(void *));
+    s->entries = entries != NULL ? entries : s->entries;
+    s->capacity = entries != NULL ? capacity : s->capacity;
+    return entries != NULL;
+}
+
+struct history_entry *history_add(struct history *h, struct turn *turn, const struct serf_stamp *stamp, struct hearsay_bytes message,
+                                  struct history_origin origin)
+{
+    uint64_t most = ((uint64_t)turn->options->event_history_mib << 20) / (h->kind == HISTORY_EVENTS ? 1 : NOTICES_SHARE);
+    struct history_sender *s = find_or_add(h, turn, stamp->life, stamp->sender);
+    if (s == NULL || (stamp->number < s->next && !origin.is_own) || entry_of(s, stamp->number) != NULL) {
+        return NULL;
+    }
+    while (h->oldest != NULL && h->bytes + cost_of(message.size + 1) > most) {
+        drop_oldest(h, turn);
+    }
+    struct history_entry *e = reserve_entry(s, turn) ? memory_resize(turn->memory, NULL, sizeof *e + message.size + 1) : NULL;
+    if (e == NULL) {
+        turn->counters->drop_no_memory++;
+        return NULL;
+    }
+    *e = (struct history_entry){
+        .sender = s, .number = stamp->number, .sent_at = host_time(turn, stamp->age_ms), .size = (uint32_t)message.size + 1};
+    e->bytes[0] = MESSAGE_USER;
+    bytes_copy(e->bytes + 1, message.data, message.size);
+    uint32_t at = history_index(s, e->number);
+    memmove(s->entries + at + 1, s->entries + at, (s->first + s->count++ - at) * sizeof(void *));
+    s->entries[at] = e;
+    *(h->oldest == NULL ? &h->oldest : &h->newest->newer) = e;
+    h->newest = e;
+    h->bytes += cost_of(e->size);
+    if (origin.is_own) {
+        h->own = s;
+        s->is_anchored = true;
+    } else {
+        check_own(h, s, e->number + 1);
+    }
+    s->search.teller = s->search.ask_at == 0 ? origin.teller : s->search.teller;
+    raise_end(h, turn, s, e->number + 1, e->sent_at);
+    wake_by_host_time(h, turn, h->oldest->sent_at + entry_us(h, turn));
+    return e;
+}
+
+/* ---- delivering ---- */
+
+uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s)
+{
+    uint32_t age_ms = h->joined_at == INT64_MAX ? 0 : history_age_ms(turn, h->joined_at), most = (uint32_t)(sender_us(h) / 1000);
+    return s->is_anchored ? UINT32_MAX : age_ms < most ? age_ms : most; /* we may have had older ones, and forgotten the sender */
+}
+
+bool history_concerns_us(const struct history *h, const struct turn *turn, const struct history_sender *s, int64_t sent_at)
+{
+    return history_age_ms(turn, sent_at) <= history_horizon_ms(h, turn, s);
+}
+
+static void notify_event(struct turn *turn, const struct history_sender *s, const struct history_entry *e)
+{
+    char name[HEARSAY_EVENT_HARD_MAX + 1];
+    struct serf_message m;
+    if (serf_message_decode(bytes_of(e->bytes + 1, e->size - 1), &m) && m.user_event.name.size < sizeof name) {
+        bytes_copy(name, m.user_event.name.data, m.user_event.name.size);
+        name[m.user_event.name.size] = 0;
+        turn->counters->events_in++;
+        outbox_notify(turn->outbox, &(struct hearsay_event){.type = HEARSAY_USER_EVENT,
+                                                            .name = name,
+                                                            .payload = m.user_event.payload,
+                                                            .ltime = m.user_event.ltime,
+                                                            .coalesce = m.user_event.coalesce,
+                                                            .from = s->name,
+                                                            .life = s->life,
+                                                            .number = e->number,
+                                                            .last_number = e->number});
+    }
+}
+
+/* False if the event could not be handed to the host. */
+static bool deliver_one(struct history *h, struct turn *turn, struct history_sender *s, const struct history_entry *e)
+{
+    uint64_t lost = turn->counters->drop_no_memory;
+    s->is_anchored |= history_concerns_us(h, turn, s, e->sent_at);
+    if (h->kind == HISTORY_EVENTS && s->is_anchored && !e->is_spent) {
+        notify_event(turn, s, e);
+    }
+    return turn->counters->drop_no_memory == lost;
+}
+
+static void restart_search(struct history_sender *s)
+{
+    s->search = (struct history_search){.teller = s->search.teller};
+}
+
+void history_deliver(struct history *h, struct turn *turn, struct history_sender *s)
+{
+    uint32_t at = history_index(s, s->next);
+    for (; at < s->first + s->count && s->entries[at]->number == s->next && deliver_one(h, turn, s, s->entries[at]); at++) {
+        s->next++;
+        restart_search(s);
+    }
+    if (s->next < s->end && s->search.ask_at == 0) {
+        s->search.since = turn->now;
+        s->search.ask_at = turn->now + OVERTAKEN_US + turn->far_us / 2;
+        history_wake(h, turn, s->search.ask_at);
+    }
+}
+
+bool history_add_own(struct history *h, struct turn *turn, struct hearsay_bytes self, struct writer *w)
+{
+    struct writer plain = *w;
+    if (!features_repair(turn->options)) {
+        return true;
+    }
+    struct serf_stamp stamp = {.number = h->own == NULL ? 1 : h->own->end, .sender = self};
+    stamp.life = h->own != NULL ? h->own->life : bytes_hash(self, bytes_mix(rng_next(turn->rng), turn->host_now)) | 1;
+    serf_stamp_encode(w, &stamp);
+    struct history_origin origin = {.teller = UINT32_MAX, .is_own = true};
+    if (w->is_full || history_add(h, turn, &stamp, bytes_of(w->data + 1, w->size - 1), origin) == NULL) {
+        *w = plain;
+        return false;
+    }
+    history_deliver(h, turn, h->own);
+    return true;
+}
+
+void history_skip(struct history *h, struct turn *turn, struct history_sender *s, uint64_t to, int64_t gone_at, bool is_silent)
+{
+    uint32_t at = history_index(s, s->next);
+    to = at < s->first + s->count && s->entries[at]->number < to ? s->entries[at]->number : to < s->end ? to : s->end;
+    if (to > s->next && !is_silent && h->kind == HISTORY_EVENTS) {
+        uint64_t lost = turn->counters->drop_no_memory;
+        outbox_notify(turn->outbox,
+                      &(struct hearsay_event){
+                          .type = HEARSAY_EVENTS_MISSED, .from = s->name, .life = s->life, .number = s->next, .last_number = to - 1});
+        if (turn->counters->drop_no_memory != lost) {
+            return; /* the search goes on, and ends here again */
+        }
+        turn->counters->events_lost += to - s->next;
+        s->is_anchored = true;
+    }
+    if (to > s->next) {
+        s->gone_at = gone_at > s->gone_at ? gone_at : s->gone_at;
+        s->next = to;
+        restart_search(s);
+    }
+    history_deliver(h, turn, s);
+}
+
+/* ---- positions ---- */
+
+void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here)
+{
+    int64_t last_at = host_time(turn, position->age_ms);
+    bool is_forgotten = host_time(turn, 0) - last_at >= sender_us(h);
+    struct history_sender *s = is_forgotten ? history_find(h, position->life) : find_or_add(h, turn, position->life, position->sender);
+    if (s == NULL) {
+        return;
+    }
+    check_own(h, s, position->end);
+    raise_end(h, turn, s, position->end, last_at);
+    if (position->end > s->next && teller != UINT32_MAX && s->search.asks == 0) {
+        s->search.teller = teller;
+    }
+    if (!s->is_anchored && (starts_here || !history_concerns_us(h, turn, s, last_at))) {
+        history_skip(h, turn, s, position->end, last_at, true);
+    } else {
+        history_deliver(h, turn, s);
+    }
+}
+
+void history_put_position(const struct history *h, const struct turn *turn, const struct history_sender *s, struct writer *w)
+{
+    repair_message_put_position(
+        w, &(struct repair_position){(uint8_t)h->kind, s->life, s->end, history_age_ms(turn, s->last_at), bytes_of(s->name, s->name_size)});
+}
+
+bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own)
+{
+    struct history_sender *s = find_or_add(h, turn, position->life, position->sender);
+    if (s != NULL) {
+        raise_end(h, turn, s, position->end, host_time(turn, position->age_ms));
+        s->next = position->end > s->next ? position->end : s->next;
+        s->gone_at = s->last_at;
+        s->is_anchored = true;
+        h->own = is_own ? s : h->own;
+    }
+    return s != NULL;
+}
+
+void history_tidy(struct history *h, struct turn *turn)
+{
+    int64_t now = host_time(turn, 0);
+    uint32_t kept = 0;
+    while (h->oldest != NULL && now - h->oldest->sent_at >= entry_us(h, turn)) {
+        drop_oldest(h, turn);
+    }
+    if (h->oldest != NULL) {
+        wake_by_host_time(h, turn, h->oldest->sent_at + entry_us(h, turn));
+    }
+    for (uint32_t i = 0; i < h->count; i++) {
+        struct history_sender *s = h->senders[i];
+        bool is_needed = s == h->own || s->count > 0 || (s->next < s->end && h->kind == HISTORY_EVENTS);
+        update_fact(h, turn, s);
+        if (!is_needed && now - s->touched_at >= sender_us(h)) {
+            memory_free(turn->memory, s->entries);
+            memory_free(turn->memory, s);
+            continue;
+        }
+        h->senders[kept++] = s;
+        if (s->fact != 0 || !is_needed) {
+            wake_by_host_time(h, turn, s->fact != 0 ? s->last_at + fact_us(h) : s->touched_at + sender_us(h));
+        }
+        if (s->search.ask_at != 0) {
+            history_wake(h, turn, s->search.ask_at);
+        }
+    }
+    h->count = kept;
+}

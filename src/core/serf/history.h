@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Numbered messages, by sender. A sender has a random life and counts from 1. A node has two histories:
+ *  - User events. Each sender's are delivered once and in order, or reported as missed.
+ *  - Notices: queries and intents. They count as they come, and are only kept for a minute.
+ * Recent messages are kept for members that missed them. This file sends nothing: repair/catch_up.c asks and answers.
+ */
+#ifndef HEARSAY_SERF_HISTORY_H
+#define HEARSAY_SERF_HISTORY_H
+
+#include "core/base/sketch.h"
+#include "core/turn/turn.h"
+#include "core/wire/repair_message.h"
+#include "core/wire/serf_message.h"
+
+enum history_kind { HISTORY_EVENTS, HISTORY_NOTICES, HISTORY_KINDS };
+
+struct history_entry {
+    struct history_entry *newer; /* by arrival, of any sender */
+    struct history_sender *sender;
+    uint64_t number;
+    int64_t sent_at; /* host time, at the latest */
+    uint32_t size;
+    bool is_spent;   /* the host has had it without its number */
+    uint8_t bytes[]; /* the user message, with its stamp */
+};
+
+struct history_sender {
+    uint64_t life;
+    uint64_t next;                        /* all numbers below are delivered or skipped */
+    uint64_t end;                         /* one more than the highest number that is known to exist */
+    uint64_t fact;                        /* stands in the sketch; 0 = none */
+    int64_t last_at, gone_at, touched_at; /* host times: end - 1 was sent; the newest that is not kept was sent; the last change */
+    struct history_entry **entries;       /* by number, from `first` on */
+    uint32_t first, count, capacity;
+    bool is_anchored; /* we have had one of its messages, so all later ones concern us */
+    /* The search for the number `next`, while next < end. It starts anew with each progress. */
+    struct history_search {
+        uint64_t ask_at, since; /* ask_at 0 = nothing is missing */
+        uint64_t kept_from;     /* the lowest number that one of the deniers still has */
+        uint32_t teller;        /* slot of a member that may have it */
+        uint32_t asks, answers, denials, cursor;
+        bool has_sender_answered;
+    } search;
+    uint8_t name_size;
+    char name[];
+};
+
+struct history {
+    enum history_kind kind;
+    struct sketch *sketch;           /* has a fact for each sender that has sent lately */
+    struct history_sender **senders; /* by life */
+    uint32_t count, capacity;
+    struct history_sender *own; /* NULL = a new life begins with our next message */
+    struct history_entry *oldest, *newest;
+    size_t bytes;
+    int64_t joined_at;  /* host time; what was sent earlier does not concern us. INT64_MAX = we have met nobody */
+    struct timer timer; /* number: kind */
+};
+
+void history_init(struct history *h, enum history_kind kind, struct sketch *sketch);
+void history_deinit(struct history *h, const struct hearsay_allocator *memory);
+/* This node is a member since this host time, unless it has been for longer. */
+void history_join(struct history *h, int64_t at);
+
+struct history_origin {
+    uint32_t teller; /* slot, or UINT32_MAX */
+    bool is_own;
+};
+
+/* Keeps a message, given without its first byte. NULL if it is known, or if memory is out. Call history_deliver next. */
+struct history_entry *history_add(struct history *h, struct turn *turn, const struct serf_stamp *stamp, struct hearsay_bytes message,
+                                  struct history_origin origin);
+/* Appends the stamp to a message of ours in w, which begins with MESSAGE_USER, and keeps the message. It delivers an event too. Does
+ * nothing if this node does not number its messages. False without memory: then w is as it was. */
+bool history_add_own(struct history *h, struct turn *turn, struct hearsay_bytes self, struct writer *w);
+/* Delivers the sender's events as far as none is missing. */
+void history_deliver(struct history *h, struct turn *turn, struct history_sender *s);
+/* Was it sent while this node was a member? */
+bool history_concerns_us(const struct history *h, const struct turn *turn, const struct history_sender *s, int64_t sent_at);
+/* The numbers below `to` will never come; the newest was sent by gone_at. They are reported as missed, unless is_silent. */
+void history_skip(struct history *h, struct turn *turn, struct history_sender *s, uint64_t to, int64_t gone_at, bool is_silent);
+
+/* Another member says how far a sender has got. starts_here: we begin at that position, unless we have had messages of the sender. */
+void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here);
+void history_put_position(const struct history *h, const struct turn *turn, const struct history_sender *s, struct writer *w);
+/* The position that a former run had reached. False without memory. */
+bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own);
+
+struct history_sender *history_find(const struct history *h, uint64_t life);
+/* The index in s->entries of the first kept message from this number on; first + count if there is none. */
+uint32_t history_index(const struct history_sender *s, uint64_t number);
+uint32_t history_age_ms(const struct turn *turn, int64_t at);
+/* The age beyond which messages of this sender do not concern us; UINT32_MAX = all do. */
+uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s);
+/* Forgets what is too old, and sets the timer for that and for the next search. */
+void history_tidy(struct history *h, struct turn *turn);
+/* Makes the timer fire by this instant. */
+void history_wake(struct history *h, struct turn *turn, uint64_t at);
+
+#endif
