@@ -45,6 +45,11 @@ static void say_event(const struct hearsay_event *event)
         say_member(event, words[event->type]);
     }
     switch (event->type) {
+    case HEARSAY_EVENTS_MISSED:
+        log_put(LOG_WARN,
+                "agent: events were missed: numbers %llu to %llu of %s; no member has kept them (event_history_s, event_history_mib)",
+                (unsigned long long)event->number, (unsigned long long)event->last_number, event->from);
+        break;
     case HEARSAY_USER_EVENT:
         log_put(LOG_INFO, "agent: Received event: user-event: %s", event->name);
         break;

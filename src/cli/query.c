@@ -80,7 +80,7 @@ bool query_send(struct client *client, const struct query *q)
     return client_ask(client, "query", writer_bytes(&w));
 }
 
-/* One record of the answers. Type is "ack", "response" or "done". */
+/* One record of the answers. Type is "ack", "response", "too-large" or "done". */
 static bool read_record(struct hearsay_bytes object, struct hearsay_bytes *type, struct hearsay_bytes *from, struct hearsay_bytes *payload)
 {
     struct reader r = reader_of(object);
@@ -138,8 +138,14 @@ static bool read_answers(struct client *client, const struct query *q, struct aw
         if (from.size == 0) { /* Serf's agents may send empty ones at the end */
             continue;
         }
-        awaited_note(awaited, from, msgpack_is(type, "response"));
-        if (msgpack_is(type, "ack") && q->on_ack != NULL) {
+        awaited_note(awaited, from, msgpack_is(type, "response") || msgpack_is(type, "too-large"));
+        if (msgpack_is(type, "too-large")) {
+            char name[HEARSAY_NAME_MAX + 1] = "";
+            for (size_t i = 0; i < from.size && i < HEARSAY_NAME_MAX; i++) {
+                name[i] = from.data[i] < ' ' || from.data[i] == 0x7f ? '?' : (char)from.data[i];
+            }
+            fprintf(stderr, "The answer of '%s' was too large; shorten it, or raise query_response_size_limit there.\n", name);
+        } else if (msgpack_is(type, "ack") && q->on_ack != NULL) {
             q->on_ack(q->context, from);
         } else if (msgpack_is(type, "response") && q->on_answer != NULL) {
             q->on_answer(q->context, from, payload);

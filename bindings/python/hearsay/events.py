@@ -58,8 +58,12 @@ class EventType(_Number):
     ITEM_FAILED = 31
     MEMBER_LEARNED = 35
     REPAIRED = 36
+    EVENTS_MISSED = 39
+    ANSWER_TOO_LARGE = 40
     SET_ROW_FAILED = 37
     SET_SLOW = 38
+    EVENTS_MISSED = 39
+    ANSWER_TOO_LARGE = 40
 
 
 class Status(_Number):
@@ -117,6 +121,9 @@ class Event:
     copies: int = 0
     item: Optional[str] = None
     path: Optional[str] = None
+    life: int = 0
+    number: int = 0
+    last_number: int = 0
 
 
 def _number(event: int, field: bytes) -> int:
@@ -156,4 +163,7 @@ def read_event(event: int) -> Event:
         copies=_number(event, b"copies"),
         item=_text(event, b"item"),
         path=_text(event, b"path"),
+        life=_number(event, b"life"),
+        number=_number(event, b"number"),
+        last_number=_number(event, b"last_number"),
     )

@@ -7,6 +7,7 @@
 
 #include "agent/base/text.h"
 #include "agent/base/tree_walk.h"
+#include "core/base/bytes.h"
 
 #include <search.h>
 
@@ -19,6 +20,7 @@ struct kept {
     uint32_t count;
     enum hearsay_event_type told;
     bool is_told;
+    uint64_t told_as; /* hash of the address and tags that were told */
 };
 
 static bool is_member_event(enum hearsay_event_type type)
@@ -63,6 +65,7 @@ static void drop_waiting(struct kept *k)
     for (uint32_t i = 0; i < k->count; i++) {
         free((void *)k->events[i].member.meta.data);
         free((void *)k->events[i].payload.data);
+        free((void *)k->events[i].from);
     }
     free(k->events);
     k->events = NULL;
@@ -72,7 +75,9 @@ static void drop_waiting(struct kept *k)
 /* What streams and handlers look at; names are k's. */
 static void keep(struct kept *k, const struct hearsay_event *event)
 {
-    struct hearsay_event copy = {.type = event->type, .member = event->member, .ltime = event->ltime, .coalesce = event->coalesce};
+    struct hearsay_event copy = {.type = event->type, .member = event->member, .ltime = event->ltime, .coalesce = event->coalesce,
+                                 .life = event->life, .number = event->number, .last_number = event->last_number};
+    copy.from = event->from == NULL ? NULL : must(strdup(event->from));
     copy.member.name = k->name;
     copy.member.meta.data = copy_of(event->member.meta.data, event->member.meta.size);
     copy.name = event->name == NULL ? NULL : k->name;
@@ -103,8 +108,12 @@ static void tell_member(const void *node, VISIT visit, void *context)
     if ((visit != postorder && visit != leaf) || k->count == 0 || k->events[0].type != round->type) {
         return;
     }
-    bool is_news = !k->is_told || k->told != round->type || round->type == HEARSAY_MEMBER_UPDATE;
+    const struct hearsay_member *m = &k->events[0].member;
+    uint64_t as = bytes_hash(m->meta, bytes_hash(bytes_of(m->address.bytes, m->address.size), m->address.port));
+    bool is_news = !k->is_told || k->told != round->type || round->type == HEARSAY_MEMBER_UPDATE ||
+                   (round->type == HEARSAY_MEMBER_JOIN && as != k->told_as);
     k->told = round->type;
+    k->told_as = as;
     k->is_told = true;
     if (is_news) {
         round->c->deliver(round->c->context, &k->events[0]);
@@ -122,16 +131,30 @@ static void tell_members(struct coalesce *c)
     c->members.waiting = 0;
 }
 
+static int by_time(const void *a, const void *b)
+{
+    uint64_t one = (*(struct kept *const *)a)->events[0].ltime, other = (*(struct kept *const *)b)->events[0].ltime;
+    return (one > other) - (one < other);
+}
+
+/* Lamport times keep each sender's order. */
 static void tell_users(struct coalesce *c)
 {
+    struct kept **all = must(calloc(c->users.waiting + 1, sizeof *all));
+    size_t count = 0;
     while (c->users.tree != NULL) {
-        struct kept *k = *(struct kept **)c->users.tree;
-        for (uint32_t i = 0; i < k->count; i++) {
-            c->deliver(c->context, &k->events[i]);
-        }
-        forget(&c->users, k);
+        all[count] = *(struct kept **)c->users.tree;
+        tdelete(all[count++], &c->users.tree, by_name);
     }
     c->users.waiting = 0;
+    qsort(all, count, sizeof *all, by_time);
+    for (size_t at = 0; at < count; at++) {
+        for (uint32_t i = 0; i < all[at]->count; i++) {
+            c->deliver(c->context, &all[at]->events[i]);
+        }
+        forget(&c->users, all[at]);
+    }
+    free(all);
 }
 
 /* ---- gathering ---- */
@@ -147,11 +170,17 @@ void coalesce_event(struct coalesce *c, const struct hearsay_event *event, uint6
     bool is_member = is_member_event(event->type), is_user = event->type == HEARSAY_USER_EVENT && event->coalesce;
     if (event->type == HEARSAY_MEMBER_REAP) {
         struct kept *k = find(&c->members, event->member.name);
-        if (k != NULL && k->count == 0) {
+        if (k != NULL && k->count > 0) { /* its end comes first */
+            tell_members(c);
+        }
+        if (k != NULL) {
             forget(&c->members, k);
         }
     }
     if (c->period_ms == 0 || (!is_member && !is_user)) {
+        if (event->life != 0) { /* it must not overtake its sender's earlier events */
+            tell_users(c);
+        }
         c->deliver(c->context, event);
         return;
     }
@@ -161,10 +190,14 @@ void coalesce_event(struct coalesce *c, const struct hearsay_event *event, uint6
     if (is_user && k->count > 0 && k->events[0].ltime > event->ltime) {
         return;
     }
+    struct hearsay_event latest = *event;
+    if (event->type == HEARSAY_MEMBER_UPDATE && k->count > 0 && k->events[0].type == HEARSAY_MEMBER_JOIN) {
+        latest.type = HEARSAY_MEMBER_JOIN; /* the join is told, with the new tags */
+    }
     if (is_member || (k->count > 0 && k->events[0].ltime < event->ltime)) {
         drop_waiting(k);
     }
-    keep(k, event);
+    keep(k, &latest);
     if (pile->waiting >= WAITING_MAX) {
         is_member ? tell_members(c) : tell_users(c);
     }

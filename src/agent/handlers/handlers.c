@@ -14,6 +14,7 @@
 /* One event, shared by the handlers that want it. */
 struct errand {
     uint32_t owners;
+    uint64_t order; /* counts the events that were handed out */
     char *event; /* "user" */
     char *name;  /* of a user event or query, else NULL */
     struct words variables;
@@ -261,6 +262,27 @@ static void start_one(struct handler *r)
     r->h->running++;
 }
 
+static bool is_about_members(const struct errand *e)
+{
+    return strncmp(e->event, "member-", strlen("member-")) == 0;
+}
+
+/* A member event waits until all handlers have finished the earlier ones. With one script at a time, every event does. */
+static bool must_wait(const struct handlers *h, const struct errand *e)
+{
+    for (const struct handler *r = h->first; r != NULL && (h->running_max == 1 || is_about_members(e)); r = r->next) {
+        if (r->errand != NULL && r->errand->order < e->order && is_about_members(r->errand)) {
+            return true;
+        }
+        for (const struct waiting *w = r->oldest; w != NULL && w->errand->order < e->order; w = w->next) {
+            if (h->running_max == 1 || is_about_members(w->errand)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Whoever has something to do begins, in turn, as long as there is room: nobody is starved by those before. */
 static void start_some(struct handlers *h)
 {
@@ -272,7 +294,7 @@ static void start_some(struct handlers *h)
         at = 0;
         for (struct handler *r = h->first; r != NULL && h->running < h->running_max; r = r->next, at++) {
             bool is_later = at >= h->turn % (count == 0 ? 1 : count);
-            while (is_later == (pass == 0) && r->running == NULL && r->oldest != NULL) {
+            while (is_later == (pass == 0) && r->running == NULL && r->oldest != NULL && !must_wait(h, r->oldest->errand)) {
                 start_one(r);
                 h->turn = h->running == h->running_max ? at + 1 : h->turn;
             }
@@ -301,6 +323,7 @@ static void enqueue(struct handler *r, struct errand *e)
 /* Takes e. */
 static void hand_out(struct handlers *h, struct errand *e)
 {
+    e->order = ++h->handed_out;
     for (struct handler *r = h->first; r != NULL; r = r->next) {
         if (filter_wants(&r->filter, e->event, e->name)) {
             e->judges++;
@@ -366,6 +389,15 @@ static void put_payload(struct errand *e, struct hearsay_bytes payload)
     }
 }
 
+static void add_number(struct errand *e, const struct hearsay_event *event)
+{
+    if (event->life != 0) {
+        add_variable(e, "HEARSAY_EVENT_FROM=%s", event->from);
+        add_variable(e, "HEARSAY_EVENT_LIFE=%llu", (unsigned long long)event->life);
+        add_variable(e, "HEARSAY_EVENT_NUMBER=%llu", (unsigned long long)event->number);
+    }
+}
+
 static void add_item(struct errand *e, const struct hearsay_event *event)
 {
     e->file_id = must(strdup(event->item));
@@ -411,6 +443,7 @@ void handlers_event(struct handlers *h, const struct hearsay_event *event)
         struct errand *e = errand_of(h, "user", event->name);
         add_variable(e, "SERF_USER_EVENT=%s", event->name);
         add_variable(e, "SERF_USER_LTIME=%llu", (unsigned long long)event->ltime);
+        add_number(e, event);
         put_payload(e, event->payload);
         hand_out(h, e);
         break;

@@ -42,6 +42,7 @@ struct handlers {
     /* Member events of one type that are told together. */
     struct text members;
     enum hearsay_event_type member_type;
+    uint64_t handed_out;
     uint64_t dropped; /* events, because a handler was too far behind */
 };
 

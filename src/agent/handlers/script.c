@@ -193,6 +193,31 @@ static void summarize(const struct script *s, const struct script_result *result
     }
 }
 
+static void on_drained(uv_process_t *process, int64_t code, int signal_number)
+{
+    (void)code, (void)signal_number;
+    uv_close((uv_handle_t *)process, (uv_close_cb)free);
+}
+
+/* Background jobs may still hold the pipe, and would die of SIGPIPE without a reader. This reader outlives the agent too. */
+static void hand_over_output(struct script *s)
+{
+    int fd;
+    if (s->stage >= STAGE_ASKED || uv_fileno((uv_handle_t *)&s->output, &fd) != 0 || read(fd, s->room, 1) == 0) {
+        return;
+    }
+    char *arguments[] = {"/bin/sh", "-c", "exec 3<&0; cat <&3 &", NULL};
+    uv_stdio_container_t input = {.flags = UV_INHERIT_FD, .data.fd = fd};
+    uv_process_options_t options = {
+        .file = "/bin/sh", .args = arguments, .stdio = &input, .stdio_count = 1, .flags = UV_PROCESS_DETACHED, .exit_cb = on_drained};
+    uv_process_t *reader = must(malloc(sizeof *reader));
+    if (uv_spawn(s->output.loop, reader, &options) != 0) {
+        on_drained(reader, 0, 0);
+    } else {
+        uv_unref((uv_handle_t *)reader);
+    }
+}
+
 static void on_ended(uv_process_t *process, int64_t code, int signal_number)
 {
     struct script *s = process->data;
@@ -211,6 +236,7 @@ static void on_ended(uv_process_t *process, int64_t code, int signal_number)
                                    .output = {(const uint8_t *)output, size}, .printed = s->printed, .summary = summary};
     summarize(s, &result, summary);
     void (*on_end)(void *user, const struct script_result *) = s->on_end;
+    hand_over_output(s);
     close_all(s);
     if (on_end != NULL) {
         on_end(s->user, &result);

@@ -140,7 +140,7 @@ void eventlog_note(struct text *out, const char *event, uint64_t unix_ms, const 
 /* Answers to what was asked go to who asked; strangers that are refused are for the agent's log only. */
 static bool is_logged(enum hearsay_event_type type)
 {
-    return type != HEARSAY_JOIN_RESULT && type != HEARSAY_LEAVE_DONE && type != HEARSAY_REFUSED &&
+    return type != HEARSAY_JOIN_RESULT && type != HEARSAY_LEAVE_DONE && type != HEARSAY_REFUSED && type != HEARSAY_ANSWER_TOO_LARGE &&
            (type < HEARSAY_QUERY_ACK || type > HEARSAY_CONFLICT_RESOLVED);
 }
 
@@ -157,9 +157,15 @@ bool eventlog_line(struct text *out, const struct hearsay_event *event, uint64_t
         json_add(out, FIELDS(field_str("name", event->name == NULL ? "" : event->name), field_uint("ltime", event->ltime),
                              FIELD_IF(event->type == HEARSAY_QUERY, field_str("from", event->from == NULL ? "" : event->from))));
     }
+    if (event->life != 0) {
+        char life[24];
+        snprintf(life, sizeof life, "%llu", (unsigned long long)event->life); /* JavaScript would round a number */
+        json_add(out, FIELDS(field_str("from", event->from), field_str("life", life), field_uint("number", event->number),
+                             FIELD_IF(!is_user, field_uint("last_number", event->last_number))));
+    }
     if (is_user || is_message) {
         json_add(out, FIELDS(field_base64("payload", event->payload)));
-    } else {
+    } else if (event->life == 0) {
         put_member(out, &event->member);
         if (event->type == HEARSAY_CONFLICT || event->type == HEARSAY_FOREIGN_CLUSTER) {
             json_key(out, "other", "{");

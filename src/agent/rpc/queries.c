@@ -52,6 +52,8 @@ static void hear(struct agent *agent, struct query *query, const struct hearsay_
     if (event->type == HEARSAY_QUERY_DONE) {
         put_record(q, "done", "", bytes_of(NULL, 0));
         free_query(query);
+    } else if (event->type == HEARSAY_ANSWER_TOO_LARGE) {
+        put_record(q, "too-large", event->from, bytes_of(NULL, 0));
     } else {
         put_record(q, event->type == HEARSAY_QUERY_ACK ? "ack" : "response", event->from, event->payload);
     }

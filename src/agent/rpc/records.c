@@ -236,7 +236,10 @@ void records_event(struct agent *agent, const struct hearsay_event *event)
     } else if (event->type == HEARSAY_USER_EVENT) {
         struct text body = {0};
         fields_put(&body, FIELDS(field_bool("Coalesce", event->coalesce), field_str("Event", "user"), field_uint("LTime", event->ltime),
-                                 field_str("Name", event->name), field_payload("Payload", event->payload)));
+                                 field_str("Name", event->name), field_payload("Payload", event->payload),
+                                 FIELD_IF(event->life != 0, field_str("From", event->from)),
+                                 FIELD_IF(event->life != 0, field_uint("Life", event->life)),
+                                 FIELD_IF(event->life != 0, field_uint("Number", event->number))));
         put_to_all(agent, HEARSAY_USER_EVENT, event->name, &body);
     } else {
         for (struct session *s = agent->sessions; s != NULL; s = s->next) {

@@ -38,6 +38,9 @@ bool own_member_set_meta(struct membership *b, struct turn *turn, struct hearsay
 {
     struct members *m = &b->members;
     const struct identity *self = members_at(m, m->self)->identity;
+    if (bytes_equal(pool_meta(self), meta)) {
+        return true;
+    }
     if (!members_change_identity(m, turn, m->self, &self->address, meta, self->versions)) {
         return false;
     }

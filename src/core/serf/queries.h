@@ -59,7 +59,8 @@ bool queries_answer(struct queries *q, const struct membership *b, struct turn *
 /* Passes an answer on to the member it is for. Relays to strangers are dropped: nobody is to be flooded through us. */
 void queries_relay(const struct membership *b, struct turn *turn, const struct serf_relay *relay);
 
-/* Prepares a query of ours, without sending it: *query gets its time, number, place and timeout; its name, payload and filters point into the question and room.
+/* Prepares a query of ours, without sending it: *query gets its time, number, place and timeout; its name, payload and filters point
+ * into the question and room.
  * *ticket names it from now on. HEARSAY_ERR_TOO_LARGE and others: nothing was begun. */
 hearsay_err queries_ask(struct queries *q, struct turn *turn, const struct membership *b, enum query_kind kind,
                         const struct hearsay_question *question, struct buffer *room, struct serf_query *query, uint32_t *ticket);

@@ -138,8 +138,8 @@ static void on_event(void *context, struct seat *seat, const struct hearsay_even
         trace(seat->host, event);
     }
     if (run->is_traced && event->life != 0) {
-        fprintf(stderr, "%9.3f s  %s: %s %llu to %llu of %s\n", (double)seat->host->world->now / 1e6, seat->host->name, hearsay_event_text(event->type),
-                (unsigned long long)event->number, (unsigned long long)event->last_number, event->from);
+        fprintf(stderr, "%9.3f s  %s: %s %llu to %llu of %s\n", (double)seat->host->world->now / 1e6, seat->host->name,
+                hearsay_event_text(event->type), (unsigned long long)event->number, (unsigned long long)event->last_number, event->from);
     }
     run->asked += event->type == HEARSAY_QUERY;
     run->acks += event->type == HEARSAY_QUERY_ACK;
