@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Where structs that may grow enter and leave the driver, as src/core/abi/boundary.c is for the core. A node remembers the layout in which its
- * creator wants to be told of events.
+ * Where structs that may grow enter and leave the driver, as src/core/abi/boundary.c is for the core. A node remembers the layout in which
+ * its creator wants to be told of events.
  */
 #include "driver/driver.h"
 #include "driver/inside.h"

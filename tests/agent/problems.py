@@ -302,7 +302,8 @@ def a_member_that_keeps_failing_is_unstable(stage: Stage) -> None:
 
 
 def missed_events_are_reported(stage: Stage) -> None:
-    a, b = agent(stage, 1, "--set", "event_buffer=2", "--set", "queue_max=16"), join(stage, 2, "--set", "event_buffer=2")
+    flags = ("--set", "event_buffer=2", "--set", "extensions=0")  # without numbers, as among Serf agents
+    a, b = agent(stage, 1, *flags, "--set", "queue_max=16"), join(stage, 2, *flags)
 
     def loses_some() -> list[Any]:
         drop(f"ip daddr {b.ip} th dport 7946")
@@ -347,6 +348,14 @@ def an_address_that_nobody_reaches_has_its_remedy(stage: Stage) -> None:
     assert "--advertise" in shows(hidden, "address-unreachable")["remedy"]
 
 
+def why_names_a_member_that_answers_only_through_relays(stage: Stage) -> None:
+    a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
+    within("all know each other", lambda: a.run("members").count("alive") == b.run("members").count("alive") == 3)
+    drop(f"ip saddr {a.ip} ip daddr {b.ip} th dport 7946")
+    pieces = "is alive, but answers", "only through relays. Indirect pings keep it a member; look at the direct path between them"
+    within("why names the relays", lambda: all(piece in " ".join(a.call("why", "n2").stdout.split()) for piece in pieces))
+
+
 def files_that_cannot_be_written_are_reported(stage: Stage) -> None:
     data, item = stage.work / "data", stage.work / "item"
     item.write_bytes(os.urandom(8 << 20))
@@ -381,6 +390,7 @@ TESTS = [
     a_clock_that_is_seconds_off_is_a_warning,
     a_lossy_member_is_named,
     an_address_that_nobody_reaches_has_its_remedy,
+    why_names_a_member_that_answers_only_through_relays,
     files_that_cannot_be_written_are_reported,
     old_certificates_are_reported,
     a_stuck_handler_is_reported,

@@ -39,7 +39,10 @@ for host in 2 3; do # the overflow itself makes it look once
 done
 
 within 'some checks run, and the others wait' has_begun_some
+kill -STOP "$pid" # checks that hang make room for others
+within 'those that have begun have said so' has_begun_some
 before=$(wc -l <"$work/begun")
 kill "$pid"
+kill -CONT "$pid"
 wait "$pid"
 [ "$(wc -l <"$work/begun")" -eq "$before" ] || fail 'checks began after SIGTERM'

@@ -59,7 +59,7 @@ grep -q '"name":"c","nodes":10,"bytes_per_s_to":{"a":[1-9]' "$work/out" || fail 
 # The table of traffic names what was sent, also behind a label.
 echo '{"label": "blue", "enable_compression": false}' >"$work/agent.json"
 run '{"faults": [{"fault": "tags", "nodes": 1}, {"fault": "event", "nodes": 1}, {"fault": "write", "nodes": 1}]}' --config-file "$work/agent.json"
-for row in ping alive recipient event_offer store; do
+for row in ping alive recipient repair store; do
     grep -q "^  $row " "$work/out" || fail "no row for $row: $(cat "$work/out")"
 done
 ! grep -q '^  suspect ' "$work/out" || fail "nobody was suspected: $(cat "$work/out")"

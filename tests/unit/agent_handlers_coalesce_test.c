@@ -184,6 +184,45 @@ static void filters_speak_serfs_words(void **state)
     }
 }
 
+/* What a script knows of each member: 0 = gone, else its port and its one byte of tags. */
+static unsigned listed[4];
+
+static void keep_list(void *context, const struct hearsay_event *event)
+{
+    (void)context;
+    unsigned *entry = &listed[event->member.name[0] - 'a'];
+    bool is_in = event->type == HEARSAY_MEMBER_JOIN || (event->type == HEARSAY_MEMBER_UPDATE && *entry != 0);
+    *entry = is_in ? event->member.address.port * 256u + event->member.meta.data[0] : 0;
+}
+
+static void every_history_leads_a_script_to_the_true_list(void **state)
+{
+    (void)state;
+    static const enum hearsay_event_type when_alive[] = {HEARSAY_MEMBER_UPDATE, HEARSAY_MEMBER_LEAVE, HEARSAY_MEMBER_FAILED};
+    for (unsigned seed = 1; seed <= 2000; seed++) {
+        struct coalesce c = {.period_ms = 3000, .quiet_ms = 1000, .deliver = keep_list};
+        unsigned truth[4] = {0}, chance = seed;
+        uint64_t now_ms = 1;
+        memset(listed, 0, sizeof listed);
+        for (int step = 0; step < 40; step++) {
+            int who = rand_r(&chance) % 4;
+            char name[2] = {(char)('a' + who), 0};
+            uint8_t tags = (uint8_t)(rand_r(&chance) % 2);
+            struct hearsay_event event = {.member = {.name = name, .meta = {&tags, 1}, .address.port = (uint16_t)(1 + rand_r(&chance) % 2)}};
+            event.type = truth[who] != 0 ? when_alive[rand_r(&chance) % 3] : rand_r(&chance) % 5 == 0 ? HEARSAY_MEMBER_REAP : HEARSAY_MEMBER_JOIN;
+            truth[who] = event.type == HEARSAY_MEMBER_JOIN || event.type == HEARSAY_MEMBER_UPDATE ? event.member.address.port * 256u + tags : 0;
+            coalesce_event(&c, &event, now_ms);
+            now_ms += (uint64_t)(rand_r(&chance) % 1200);
+            coalesce_run(&c, now_ms, false);
+        }
+        coalesce_run(&c, now_ms, true);
+        coalesce_deinit(&c);
+        if (memcmp(listed, truth, sizeof truth) != 0) {
+            fail_msg("the list is wrong with seed %u", seed);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -192,6 +231,7 @@ int main(void)
         cmocka_unit_test(of_user_events_the_highest_time_is_told),
         cmocka_unit_test(without_a_period_nothing_waits),
         cmocka_unit_test(a_flood_is_told_early),
+        cmocka_unit_test(every_history_leads_a_script_to_the_true_list),
         cmocka_unit_test(filters_speak_serfs_words),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -58,8 +58,6 @@ class EventType(_Number):
     ITEM_FAILED = 31
     MEMBER_LEARNED = 35
     REPAIRED = 36
-    EVENTS_MISSED = 39
-    ANSWER_TOO_LARGE = 40
     SET_ROW_FAILED = 37
     SET_SLOW = 38
     EVENTS_MISSED = 39

@@ -157,12 +157,6 @@ bool eventlog_line(struct text *out, const struct hearsay_event *event, uint64_t
         json_add(out, FIELDS(field_str("name", event->name == NULL ? "" : event->name), field_uint("ltime", event->ltime),
                              FIELD_IF(event->type == HEARSAY_QUERY, field_str("from", event->from == NULL ? "" : event->from))));
     }
-    if (event->life != 0) {
-        char life[24];
-        snprintf(life, sizeof life, "%llu", (unsigned long long)event->life); /* JavaScript would round a number */
-        json_add(out, FIELDS(field_str("from", event->from), field_str("life", life), field_uint("number", event->number),
-                             FIELD_IF(!is_user, field_uint("last_number", event->last_number))));
-    }
     if (is_user || is_message) {
         json_add(out, FIELDS(field_base64("payload", event->payload)));
     } else if (event->life == 0) {
@@ -174,6 +168,12 @@ bool eventlog_line(struct text *out, const struct hearsay_event *event, uint64_t
         }
         put_cause(out, &event->cause);
         json_add(out, FIELDS(field_str("text", eventlog_sentence((char[EVENTLOG_SENTENCE]){0}, word, &event->cause))));
+    }
+    if (event->life != 0) {
+        char life[24];
+        snprintf(life, sizeof life, "%llu", (unsigned long long)event->life); /* JavaScript would round a number */
+        json_add(out, FIELDS(field_str("from", event->from), field_str("life", life), field_uint("number", event->number),
+                             FIELD_IF(!is_user, field_uint("last_number", event->last_number))));
     }
     text_puts(out, "}\n");
     return true;

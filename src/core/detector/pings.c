@@ -127,7 +127,7 @@ void pings_on_ping(struct arrival *a, const struct message_ping *ping)
     a->speaker = source;
     a->sum = ping->sum;
     learn_abilities(a, source, ping->abilities);
-    troubles_on_ping(a->detector, a->turn, source, ping, a->from);
+    troubles_on_ping(a->detector, a->turn, source, ping, a->from, a->is_tunnelled);
     uint8_t bytes[128 + COORDINATES_WIRE_BYTES], room[COORDINATES_WIRE_BYTES];
     struct writer w = writer_of(bytes, sizeof bytes);
     struct message ack = {.type = MESSAGE_ACK, .ack.sequence = ping->sequence};

@@ -60,13 +60,16 @@ static void note_complaint(struct troubles *t, const struct turn *turn, uint32_t
 }
 
 void troubles_on_ping(struct detector *d, struct turn *turn, uint32_t slot, const struct message_ping *ping,
-                      const struct hearsay_address *from)
+                      const struct hearsay_address *from, bool is_tunnelled)
 {
     struct members *m = d->members;
     if (slot == MEMBERS_NONE || slot == m->self || !address_same_place(members_address(m, slot), &ping->source)) {
         return;
     }
-    d->troubles.is_reached = true;
+    d->troubles.is_reached |= !is_tunnelled;
+    if (!d->troubles.is_reached) { /* we may have opened the tunnel ourselves */
+        troubles_on_tcp_only(&d->troubles, turn);
+    }
     if (address_same_host(members_address(m, slot), from)) {
         if ((ping->abilities & SURVEY_NO_TCP) != 0) {
             note_complaint(&d->troubles, turn, slot);

@@ -25,7 +25,7 @@ void troubles_on_probe(struct troubles *t, bool is_missed);
 void troubles_on_failure(struct detector *d, struct turn *turn, uint32_t slot);
 /* A ping for this node arrived. slot: of its sender, or MEMBERS_NONE. */
 void troubles_on_ping(struct detector *d, struct turn *turn, uint32_t slot, const struct message_ping *ping,
-                      const struct hearsay_address *from);
+                      const struct hearsay_address *from, bool is_tunnelled);
 void troubles_on_tcp_only(struct troubles *t, const struct turn *turn);
 /* So many paths are bad, and so many probes are missed, that the fault lies with this node. */
 bool troubles_are_own(const struct troubles *t, uint32_t bad_paths);

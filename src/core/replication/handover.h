@@ -20,13 +20,13 @@ struct handover {
     uint32_t cursors[HANDOVER_LANES]; /* the next position to ask for */
     uint32_t open_lanes;              /* one bit each; 0 = no handover runs */
     uint32_t silent_rounds;
-    uint32_t count;     /* handovers so far */
-    uint64_t next_at;   /* attended time before which none begins without a special reason */
+    uint32_t count;         /* handovers so far */
+    uint64_t next_at;       /* attended time before which none begins without a special reason */
     uint64_t patient_until; /* so long we wait for our purge line to reach a note */
-    bool is_awaited;    /* we are not complete before it ends */
-    uint64_t written;   /* nor before so many writes have left the queue for the disk */
-    uint64_t second_at; /* since this attended time ... */
-    uint32_t pages;     /* ... we asked for or answered so many pages */
+    bool is_awaited;        /* we are not complete before it ends */
+    uint64_t written;       /* nor before so many writes have left the queue for the disk */
+    uint64_t second_at;     /* since this attended time ... */
+    uint32_t pages;         /* ... we asked for or answered so many pages */
 };
 
 void handover_init(struct handover *h, struct exchange *exchange);

@@ -26,7 +26,8 @@ struct observer {
     uint64_t *next; /* by sender; 0 = it has had nothing of it */
     uint32_t width;
     bool is_restored;
-    uint64_t accepted; /* events of its own that it has not heard yet */
+    bool has_only_clock; /* of its snapshot: it takes the events of its downtime as Serf does */
+    uint64_t accepted;   /* events of its own that it has not heard yet */
 };
 
 struct event_watch {
@@ -142,7 +143,9 @@ void event_watch_on_event(struct event_watch *w, struct seat *seat, const struct
         return;
     }
     if (event->life == 0) {
-        checkers_blame(w->checkers, "every event has a number: %s hears one without", seat->host->name);
+        if (!o->has_only_clock) {
+            checkers_blame(w->checkers, "every event has a number: %s hears one without", seat->host->name);
+        }
         return;
     }
     uint32_t at = note_sender(w, seat, event);
@@ -177,6 +180,7 @@ void event_watch_on_boot(struct event_watch *w, struct seat *seat, bool keeps_di
     }
     o->joined_at = o->is_restored ? o->joined_at : NEVER;
     o->accepted = 0;
+    o->has_only_clock = keeps_disk && !o->is_restored;
 }
 
 static bool is_running(const struct seat *seat)
