@@ -121,6 +121,6 @@ bool dispatch_open(struct dispatch *d, struct agent *agent, struct metrics *metr
 
 void dispatch_close(struct dispatch *d)
 {
-    handlers_close(&d->handlers);
+    handlers_finish(&d->handlers);
     coalesce_deinit(&d->coalesce);
 }

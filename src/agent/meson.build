@@ -56,7 +56,7 @@ agent_sources = files(
   'handlers/coalesce.c',
   'handlers/filter.c',
   'handlers/handlers.c',
-  'handlers/orphans.c',
+  'handlers/member_line.c', 'handlers/orphans.c',
   'handlers/script.c',
   'items/arrivals.c',
   'items/spool.c',

@@ -59,6 +59,11 @@ def noted(a: Agent, event: str) -> list[str]:
     return [line["problem"]["id"] for line in lines if line["event"] == event]
 
 
+def noted_events(a: Agent) -> list[str]:
+    lines = map(json.loads, (a.stage.work / f"{a.name}.events").read_text().split("\n")[:-1])
+    return [line["name"] for line in lines if line["event"] == "user"]
+
+
 def doctor(a: Agent) -> list[str]:
     done = subprocess.run([sys.argv[1], "doctor", "--timeout", "1s", "--format", "json", a.ip], capture_output=True, text=True)
     return [finding["kind"] for finding in json.loads(done.stdout)["findings"]]
@@ -356,6 +361,31 @@ def why_names_a_member_that_answers_only_through_relays(stage: Stage) -> None:
     within("why names the relays", lambda: all(piece in " ".join(a.call("why", "n2").stdout.split()) for piece in pieces))
 
 
+def events_arrive_in_order_after_a_cut_and_the_death_of_their_sender(stage: Stage) -> None:
+    got = stage.work / "got"
+    a, b = agent(stage, 1), join(stage, 2)
+    c = join(stage, 3, "--event-handler", f"user=echo $HEARSAY_EVENT_FROM $HEARSAY_EVENT_NUMBER >>{got}")
+    within("all know each other", lambda: all(each.run("members").count("alive") == 3 for each in (a, b, c)))
+    drop(f"ip daddr {c.ip} th dport 7946")
+    for number in range(20):
+        a.run("event", "--coalesce=false", f"deploy-{number}")
+    within("n2 has all", lambda: len(noted_events(b)) == 20)
+    a.process.kill()
+    shell("nft", "flush ruleset")
+    within("n3 handles all in order", lambda: got.exists() and got.read_text().splitlines() == [f"n1 {n}" for n in range(1, 21)])
+
+
+def an_orderly_stop_runs_the_handlers_that_wait(stage: Stage) -> None:
+    got = stage.work / "got"
+    a = agent(stage, 1, "--event-handler", f"user=sleep 0.3; echo printed; echo $SERF_USER_EVENT >>{got}")
+    for name in "abcd":
+        a.run("event", "--coalesce=false", name)
+    within("n1 has all", lambda: len(noted_events(a)) == 4)
+    a.process.terminate()
+    a.process.wait(30)
+    within("all have run", lambda: got.exists() and got.read_text().split() == list("abcd"))
+
+
 def files_that_cannot_be_written_are_reported(stage: Stage) -> None:
     data, item = stage.work / "data", stage.work / "item"
     item.write_bytes(os.urandom(8 << 20))
@@ -391,6 +421,8 @@ TESTS = [
     a_lossy_member_is_named,
     an_address_that_nobody_reaches_has_its_remedy,
     why_names_a_member_that_answers_only_through_relays,
+    events_arrive_in_order_after_a_cut_and_the_death_of_their_sender,
+    an_orderly_stop_runs_the_handlers_that_wait,
     files_that_cannot_be_written_are_reported,
     old_certificates_are_reported,
     a_stuck_handler_is_reported,

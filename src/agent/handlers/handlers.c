@@ -4,9 +4,9 @@
  */
 #include "agent/handlers/handlers.h"
 
+#include "agent/handlers/member_line.h"
 #include "agent/handlers/script.h"
 #include "agent/log/log.h"
-#include "common/address.h"
 
 #include <ctype.h>
 #include <stdarg.h>
@@ -129,6 +129,7 @@ static struct errand *errand_of(const struct handlers *h, const char *event, con
 /* ---- running ---- */
 
 static void start_some(struct handlers *h);
+static void close_if_finished(struct handlers *h);
 
 static void free_handler(struct handler *r)
 {
@@ -156,21 +157,6 @@ static void answer(struct handlers *h, const struct errand *e, struct hearsay_by
     if (e->is_query && output.size > 0 && h->respond != NULL && !h->respond(h->context, e->query, output, error, sizeof error)) {
         log_put(LOG_WARN, "agent: Failed to respond to query '%s': %s", e->name, error);
     }
-}
-
-/* Other nodes see this text, so it leaves out the command, which may contain a password. */
-static char *describe_failure(const struct script_result *result)
-{
-    struct text text = {0};
-    if (result->was_stopped) {
-        text_puts(&text, "the handler exceeded handler_timeout");
-    } else if (result->signal != 0) {
-        text_printf(&text, "the handler was ended by signal %d", result->signal);
-    } else {
-        text_printf(&text, "the handler ended with exit status %d", result->exit_code);
-    }
-    text_printf(&text, "%s%s", result->summary[0] == '\0' ? "" : ": ", result->summary);
-    return text.data;
 }
 
 static void on_end(void *user, const struct script_result *result)
@@ -207,7 +193,7 @@ static void on_end(void *user, const struct script_result *result)
         answer(h, e, result->output);
     }
     if (e->is_install && e->failure == NULL && (result->was_stopped || result->signal != 0 || result->exit_code != 0)) {
-        e->failure = describe_failure(result);
+        e->failure = script_describe_failure(result);
     }
     release(e);
     if (r->is_gone) {
@@ -219,6 +205,7 @@ static void on_end(void *user, const struct script_result *result)
         free_handler(r);
     }
     start_some(h);
+    close_if_finished(h);
 }
 
 static struct errand *take(struct handler *r)
@@ -238,6 +225,10 @@ static void start_one(struct handler *r)
     char error[200];
     struct errand *e = take(r);
     struct text command = {0};
+    if (r->h->is_finishing && (e->h != NULL || e->is_query)) { /* the node has stopped, so nobody takes the result */
+        release(e);
+        return;
+    }
     int lock = e->is_install ? r->h->item_lock : 0;
     if (lock > 0) { /* a daemon that the script starts must not inherit the lock */
         text_printf(&command, "( :; %s\n) 3<&-; exit", r->script);
@@ -336,40 +327,6 @@ static void hand_out(struct handlers *h, struct errand *e)
 
 /* ---- events ---- */
 
-static void put_clean(struct text *out, struct hearsay_bytes bytes)
-{
-    for (size_t i = 0; i < bytes.size; i++) {
-        char c = (char)bytes.data[i];
-        text_put(out, c == '\t' ? "\\t" : c == '\n' ? "\\n" : &c, c == '\t' || c == '\n' ? 2 : 1);
-    }
-}
-
-/* name, address, role and tags, tabs between. */
-static void put_member(struct text *out, const struct hearsay_member *member)
-{
-    char ip[46];
-    struct hearsay_bytes key, value;
-    struct text role = {0}, tags = {0};
-    for (size_t position = 0; hearsay_next_tag(member, &position, &key, &value);) {
-        if (key.size == 4 && memcmp(key.data, "role", 4) == 0) {
-            put_clean(&role, value);
-        }
-        text_puts(&tags, tags.size == 0 ? "" : ",");
-        put_clean(&tags, key);
-        text_puts(&tags, "=");
-        put_clean(&tags, value);
-    }
-    address_host_text(&member->address, ip);
-    put_clean(out, (struct hearsay_bytes){(const uint8_t *)member->name, strlen(member->name)});
-    text_printf(out, "\t%s\t", ip);
-    text_put(out, role.data, role.size);
-    text_puts(out, "\t");
-    text_put(out, tags.data, tags.size);
-    text_puts(out, "\n");
-    text_deinit(&role);
-    text_deinit(&tags);
-}
-
 void handlers_flush(struct handlers *h)
 {
     if (h->members.size == 0) {
@@ -433,7 +390,7 @@ void handlers_event(struct handlers *h, const struct hearsay_event *event)
             handlers_flush(h);
         }
         h->member_type = event->type;
-        put_member(&h->members, &event->member);
+        member_line_put(&h->members, &event->member);
         break;
     case HEARSAY_ITEM:
         handlers_item(h, event);
@@ -657,4 +614,45 @@ void handlers_close(struct handlers *h)
     h->first = h->gone = NULL;
     h->running = 0;
     text_deinit(&h->members);
+}
+
+static uint32_t count_waiting(const struct handlers *h)
+{
+    uint32_t count = 0;
+    for (const struct handler *r = h->first; r != NULL; r = r->next) {
+        count += r->count;
+    }
+    return count;
+}
+
+static void end_finishing(uv_timer_t *timer)
+{
+    struct handlers *h = timer->data;
+    if (count_waiting(h) > 0) {
+        log_put(LOG_WARN, "agent: %u events were dropped: their handlers did not start within %d s of the stop", count_waiting(h),
+                HANDLERS_FINISH_MS / 1000);
+    }
+    h->is_finishing = false;
+    uv_close((uv_handle_t *)timer, NULL);
+    handlers_close(h);
+}
+
+static void close_if_finished(struct handlers *h)
+{
+    if (h->is_finishing && count_waiting(h) == 0) {
+        uv_timer_start(&h->patience, end_finishing, 0, 0);
+    }
+}
+
+void handlers_finish(struct handlers *h)
+{
+    if (count_waiting(h) == 0) {
+        handlers_close(h);
+        return;
+    }
+    *h = (struct handlers){.loop = h->loop, .name = h->name, .limit_ms = h->limit_ms, .running_max = h->running_max, .running = h->running,
+                           .first = h->first, .gone = h->gone, .members = h->members, .is_finishing = true}; /* without node and callbacks */
+    uv_timer_init(h->loop, &h->patience);
+    h->patience.data = h;
+    uv_timer_start(&h->patience, end_finishing, HANDLERS_FINISH_MS, 0);
 }

@@ -15,6 +15,7 @@
 
 #define HANDLERS_WAITING 1024                     /* events per handler, */
 #define HANDLERS_WAITING_BYTES ((size_t)4 << 20) /* and their size */
+#define HANDLERS_FINISH_MS 10000
 
 struct handler;
 
@@ -43,6 +44,8 @@ struct handlers {
     struct text members;
     enum hearsay_event_type member_type;
     uint64_t handed_out;
+    bool is_finishing;
+    uv_timer_t patience;
     uint64_t dropped; /* events, because a handler was too far behind */
 };
 
@@ -64,6 +67,8 @@ bool handlers_have_judge(const struct handlers *h, const char *name);
 bool handlers_judge(struct handlers *h, const struct hearsay_event *event);
 /* Visits "user:deploy" and its script. */
 void handlers_visit(const struct handlers *h, void (*visit)(void *context, const char *filter, const char *script), void *context);
+/* The agent stops. Runs the handlers of waiting events for up to HANDLERS_FINISH_MS, then closes. */
+void handlers_finish(struct handlers *h);
 /* Forgets everything; scripts that run go on by themselves, as Serf's do. */
 void handlers_close(struct handlers *h);
 

@@ -4,6 +4,7 @@
  * left running in the background may go on, but is not waited for (Differs: Serf waits until the last of them closes the pipe).
  */
 #include "agent/handlers/script.h"
+#include "agent/base/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -99,8 +100,11 @@ static void close_all(struct script *s)
     close_one(&s->breath);
 }
 
+static void hand_over_output(struct script *s);
+
 void script_forget(struct script *s)
 {
+    hand_over_output(s);
     s->on_end = NULL;
     runs_no_more(s);
     close_all(s);
@@ -421,4 +425,19 @@ struct script *script_start(uv_loop_t *loop, const struct script_order *order, c
     uv_timer_start(&s->clock, on_clock, s->limit_ms > 0 && s->limit_ms < SLOW_MS ? s->limit_ms : SLOW_MS, 0);
     give_input(s, order->input);
     return s;
+}
+
+/* Other nodes see this text, so it leaves out the command, which may contain a password. */
+char *script_describe_failure(const struct script_result *result)
+{
+    struct text text = {0};
+    if (result->was_stopped) {
+        text_puts(&text, "the handler exceeded handler_timeout");
+    } else if (result->signal != 0) {
+        text_printf(&text, "the handler was ended by signal %d", result->signal);
+    } else {
+        text_printf(&text, "the handler ended with exit status %d", result->exit_code);
+    }
+    text_printf(&text, "%s%s", result->summary[0] == '\0' ? "" : ": ", result->summary);
+    return text.data;
 }
