@@ -59,8 +59,10 @@ static void read_client(struct client *c, unsigned agent, struct tally *t)
     enum rpc_result result;
     while ((result = rpc_next(&c->rpc, 0, &object)) == RPC_DONE) {
         struct hearsay_bytes error = {NULL, 0}, kind = error, name = error;
+        struct hearsay_bytes from = {NULL, 0};
         (void)FIELDS_READ((struct reader[]){reader_of(object)}, INTO("Seq", &c->latest), INTO("Error", &error), INTO("Event", &kind),
-                          INTO("Type", &kind), INTO("Name", &name), INTO("From", &name));
+                          INTO("Type", &kind), INTO("Name", &name), INTO("From", &from));
+        name = name.size > 0 ? name : from;
         c->answered = c->latest > c->answered ? c->latest : c->answered;
         t->refused += error.size > 0;
         t->failures += bytes_equal(kind, bytes_of_string("member-failed"));
