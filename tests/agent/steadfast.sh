@@ -13,8 +13,9 @@ is_at() {
     "$program" members | grep -qF "$1:"
 }
 
+# Hung checks make room for others, until 256 hang and 16 more run.
 has_begun_some() {
-    [ "$(wc -l <"$work/begun")" -ge 8 ] && [ "$(pgrep -c -P "$pid")" -eq "$(wc -l <"$work/begun")" ]
+    [ "$(wc -l <"$work/begun")" -ge 272 ] && [ "$(pgrep -c -P "$pid")" -eq "$(wc -l <"$work/begun")" ]
 }
 
 ip link add near type veth peer name far
@@ -22,7 +23,7 @@ ip link set near up
 ip link set far up
 ip addr add 10.1.0.1/24 dev near
 checks=$(seq 10 | sed 's|.*|{"name": "c&", "script": "echo >>'"$work"'/begun; exec sleep 100", "interval": "100ms", "timeout": "300s"}|' | paste -sd,)
-services=$(for i in 1 2 3 4 5 6 7 8; do echo "{\"name\": \"s$i\", \"checks\": [$checks]}"; done | paste -sd,)
+services=$(for i in $(seq 30); do echo "{\"name\": \"s$i\", \"checks\": [$checks]}"; done | paste -sd,)
 echo "{\"services\": [$services]}" >"$work/agent.json"
 "$program" agent --node a --store --data-dir "$work/data" --tags-file "$work/tags" --config-file "$work/agent.json" >"$work/a.log" 2>&1 &
 pid=$!
@@ -39,10 +40,7 @@ for host in 2 3; do # the overflow itself makes it look once
 done
 
 within 'some checks run, and the others wait' has_begun_some
-kill -STOP "$pid" # checks that hang make room for others
-within 'those that have begun have said so' has_begun_some
 before=$(wc -l <"$work/begun")
 kill "$pid"
-kill -CONT "$pid"
 wait "$pid"
 [ "$(wc -l <"$work/begun")" -eq "$before" ] || fail 'checks began after SIGTERM'

@@ -217,7 +217,7 @@ static void hand_over_output(struct script *s)
     uv_process_t *reader = must(malloc(sizeof *reader));
     if (uv_spawn(s->output.loop, reader, &options) != 0) {
         on_drained(reader, 0, 0);
-    } else {
+    } else if (getpid() == 1) { /* script_bury_orphans may take its end from libuv */
         uv_unref((uv_handle_t *)reader);
     }
 }
