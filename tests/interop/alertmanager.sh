@@ -49,11 +49,14 @@ holds() {
     looks inspect 0 "$2 silences \(" "$net.$1:9094"
 }
 
+# Exchanges are an hour apart, and a rumour may miss a member. So members and the first silence spread by the exchange of each join.
 alertmanager 1
 tells inspect 0 "^$net.1:9094: Alertmanager, NOT ENCRYPTED, compressed, 1 member\$" "$net.1:9094"
+tells inspect 0 '^state of [0-9]+ bytes: .*0 silences \(0 bytes\)' "$net.1:9094"
+within "a silence is taken" silence 1 one 'a short one'
 alertmanager 2 --cluster.peer="$net.1:9094"
 tells inspect 0 ' 2 members$' "$net.1:9094"
-alertmanager 3 --cluster.peer="$net.1:9094" --cluster.peer="$net.2:9094" # exchanges are an hour apart: nobody may miss the rumour
+alertmanager 3 --cluster.peer="$net.1:9094" --cluster.peer="$net.2:9094"
 third=$pid
 sees_all() { # NUMBER: it holds nobody suspect either
     looks inspect 0 "^$net.$1:9094: Alertmanager, NOT ENCRYPTED, compressed, 3 members\$" --personality alertmanager "$net.$1:9094" &&
@@ -61,13 +64,10 @@ sees_all() { # NUMBER: it holds nobody suspect either
 }
 for number in 1 2 3; do
     within "$number sees all three alive" sees_all $number
-    grep -Eq "^state of [0-9]+ bytes: .*0 silences \(0 bytes\)" "$work/out" || fail "state: $(cat "$work/out")"
+    within "$number holds the silence" holds $number 1
 done
 
 # what it holds
-within "a silence is taken" silence 1 one 'a short one'
-within "told to 2" holds 2 1
-within "told to 3" holds 3 1
 tells inspect 0 '"personality": "alertmanager"' --format json "$net.2:9094"
 grep -A3 '"name": "sil"' "$work/out" | grep -q '"entries": 1' || fail "silences in JSON: $(cat "$work/out")"
 tells doctor 0 '^3 of 3 members reported their view in [0-9.]+ s: they agree, and all answer' "$net.2:9094"

@@ -28,11 +28,18 @@ for number in 1 2 3 4 5 6; do
     done
 done
 
-within "clocks agree" clocks_agree 1 2 3 4 5 6
 # who lives denies it (serf tells nobody when no third member is alive)
-serf force-leave -rpc-addr="$net.1:7373" h4 || fail "force-leave of h4"
-within "clocks agree" clocks_agree 1 2 3 4 5 6
-serf force-leave -rpc-addr="$net.4:7373" s1 || fail "force-leave of s1"
+is_denied() { # NUMBER NAME: the rumour may miss NAME, and then nobody denies it
+    within "clocks agree" clocks_agree 1 2 3 4 5 6
+    serf force-leave -rpc-addr="$net.$1:7373" "$2" || fail "force-leave of $2"
+    for _ in $(seq 20); do
+        sees "$1" "$2" alive && return 0
+        sleep 0.25
+    done
+    return 1
+}
+is_denied 1 h4 || is_denied 1 h4 || is_denied 1 h4 || fail "h4 does not deny that it left"
+is_denied 4 s1 || is_denied 4 s1 || is_denied 4 s1 || fail "s1 does not deny that it left"
 event 1 after-all
 within "h4 still hears" heard h4 after-all
 for number in 1 4; do
