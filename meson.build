@@ -36,8 +36,8 @@ subdir('src/sim')       # a host of the core: a virtual network
 subdir('src/common')    # what agent and command line share
 subdir('src/agent')
 subdir('src/cli')
-if is_variable('http_module') # the program looks for the module in a folder beside itself
-  custom_target('http folder', output : 'http', command : ['sh', '-c', 'rm -rf http && ln -s src/agent/http http'],
+if is_variable('http_module') # the module's place in earlier builds. The folder is no link, because Ninja deletes what was built there
+  custom_target('http folder', output : 'http', command : ['sh', '-c', 'rm -rf http && mkdir http && ln -s ../src/agent/http/hearsay-http.so http'],
     depends : http_module, build_by_default : true)
 endif
 bundled = []
