@@ -11,7 +11,7 @@ core_sources = files(
   'turn/outbox.c', 'spread/packing.c', 'turn/recorder.c', 'spread/rumors.c',
 
   'membership/abilities.c', 'membership/claims.c', 'membership/deaths.c',
-  'membership/gossip.c', 'membership/members.c', 'membership/own_member.c', 'membership/pool.c',
+  'membership/gossip.c', 'membership/members.c', 'membership/own_member.c', 'membership/pool.c', 'membership/roster.c',
   'membership/push_pull.c', 'membership/recipient.c', 'membership/reputation.c', 'membership/suspicion.c',
 
   'serf/digest.c', 'serf/event_flow.c', 'serf/events.c', 'serf/filters.c', 'serf/keyring.c', 'serf/presence.c', 'serf/queries.c',

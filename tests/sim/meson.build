@@ -9,6 +9,8 @@ digests = executable('digests', 'digests.c', dependencies : sim, include_directo
   override_options : test_options)
 test('sim determinism', sh, args : [files('determinism.sh'), root, digests, story_determinism], suite : 'sim', timeout : 480, priority : 20)
 test('sim warm start', sh, args : [files('warm_test.sh'), program], suite : 'sim', timeout : 120)
+test('sim sharing', executable('sharing_test', 'sharing_test.c', dependencies : sim, include_directories : include_directories('../..'),
+  c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'sim', timeout : 120)
 test('sim cluster', sh, args : [files('cluster_test.sh'), program], suite : 'sim', timeout : 300, priority : 5)
 test('sim sites', sh, args : [files('sites_test.sh'), program], suite : 'sim', timeout : 120)
 test('sim advice', sh, args : [files('advice_test.sh'), program], suite : 'sim', timeout : 120)

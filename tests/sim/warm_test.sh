@@ -28,7 +28,7 @@ small=$(number node_bytes)
 each=$((($(number node_bytes) - small) / 600))
 echo "a node that knows 300 holds $small bytes; each further member costs it $each"
 [ "$small" -le 102400 ] || fail "a node holds $small bytes"
-[ "$each" -le 56 ] || fail "a member costs $each bytes, with the allocator's own"
+[ "$each" -le 16 ] || fail "a member costs $each bytes, with the allocator's own"
 
 for seed in 1 1 2; do
     run --scenario event-and-crash --duration 60 --seed "$seed"

@@ -12,6 +12,8 @@
 #include "sim/scenario.h"
 #include "sim/world/warm.h"
 
+#include <hearsay/simulation.h>
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -189,6 +191,7 @@ static uint64_t memory_peak(void)
 static bool meet(struct cluster *cluster, uint32_t count)
 {
     if (is_warm) {
+        hearsay_pool_share_members(cluster->world->pool);
         return warm_start(cluster, count);
     }
     cluster_grow(cluster, count, SPACING_US);

@@ -5,14 +5,20 @@
 #include "core/membership/members.h"
 
 #include "core/base/check.h"
+#include "core/membership/roster.h"
 #include "core/spread/packing.h"
 
 #define CHOOSE_SHUFFLE_MAX 768 /* below 3k members memberlist shuffles; k is at most 255 */
 
-static struct hearsay_bytes name_key(const void *owner, uint32_t slot)
+static struct hearsay_bytes name_key(const void *owner, uint32_t number)
 {
     const struct members *m = owner;
-    return pool_name(m->slots[slot].identity);
+    return pool_name(members_at(m, members_slot_of(m, number))->identity);
+}
+
+static uint32_t number_of(const struct members *m, uint32_t slot)
+{
+    return slot == 0 ? m->own_number : slot - (slot <= m->own_number);
 }
 
 void members_init(struct members *m, struct turn *turn, struct hearsay_pool *pool)
@@ -25,8 +31,11 @@ void members_init(struct members *m, struct turn *turn, struct hearsay_pool *poo
 
 void members_deinit(struct members *m, struct turn *turn)
 {
+    if (m->roster != NULL) {
+        roster_leave(m, turn);
+    }
     for (uint32_t i = 0; i < m->used; i++) {
-        pool_release(m->pool, m->slots[i].identity);
+        pool_release(m->pool, members_at(m, i)->identity);
     }
     table_deinit(&m->names);
     memory_free(turn->memory, m->slots);
@@ -35,12 +44,27 @@ void members_deinit(struct members *m, struct turn *turn)
 
 uint32_t members_find(const struct members *m, struct hearsay_bytes name)
 {
-    uint32_t slot = table_find(&m->names, name);
-    return slot == TABLE_NONE ? MEMBERS_NONE : slot;
+    uint32_t number = table_find(&m->names, name);
+    return number == TABLE_NONE ? MEMBERS_NONE : members_slot_of(m, number);
+}
+
+static bool resize_records(struct members *m, struct turn *turn, uint32_t capacity)
+{
+    struct member **records = memory_resize(turn->memory, m->records, capacity * sizeof(struct member *));
+    if (records == NULL) {
+        return false;
+    }
+    for (m->records = records; m->capacity < capacity; m->capacity++) {
+        records[m->capacity] = &m->roster->members[m->roster->count];
+    }
+    return true;
 }
 
 static bool resize_slots(struct members *m, struct turn *turn, uint32_t capacity)
 {
+    if (m->roster != NULL) {
+        return resize_records(m, turn, capacity);
+    }
     struct member *slots = memory_resize(turn->memory, m->slots, capacity * sizeof *slots);
     if (slots == NULL) {
         return false;
@@ -70,14 +94,23 @@ void members_fetch(const struct members *m, const struct hearsay_bytes *names, u
     for (uint32_t i = 0; i < count; i++) {
         slots[i] = table_guess(&m->names, names[i]);
         if (slots[i] != TABLE_NONE) {
-            fetch(&m->slots[slots[i]]);
+            slots[i] = members_slot_of(m, slots[i]);
+            fetch(members_at(m, slots[i]));
         }
     }
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] != TABLE_NONE) {
-            pool_fetch(m->slots[slots[i]].identity);
+            pool_fetch(members_at(m, slots[i])->identity);
         }
     }
+}
+
+static bool reserve_names(struct members *m, uint32_t more)
+{
+    if (more > 0) {
+        roster_own_names(m);
+    }
+    return table_reserve_many(&m->names, more);
 }
 
 /* Grows by a quarter: little of the memory stands empty. */
@@ -90,7 +123,7 @@ void members_expect(struct members *m, struct turn *turn, uint32_t more)
 {
     uint32_t most = turn->options->members_max > m->names.count ? turn->options->members_max - m->names.count : 0;
     more = more < most ? more : most;
-    (void)table_reserve_many(&m->names, more);
+    (void)reserve_names(m, more);
     if (m->used + more > m->capacity) {
         (void)resize_slots(m, turn, m->used + more);
     }
@@ -107,7 +140,7 @@ uint32_t members_add(struct members *m, struct turn *turn, struct hearsay_bytes 
         return MEMBERS_NONE;
     }
     const struct identity *identity = NULL;
-    if (reserve_slot(m, turn) && table_reserve(&m->names)) {
+    if (reserve_slot(m, turn) && reserve_names(m, 1)) {
         identity = pool_intern(m->pool, name, address, meta, versions);
     }
     if (identity == NULL) {
@@ -117,20 +150,20 @@ uint32_t members_add(struct members *m, struct turn *turn, struct hearsay_bytes 
     uint32_t slot = m->used;
     if (m->free_first != 0) {
         slot = m->free_first - 1;
-        m->free_first = m->slots[slot].place;
+        m->free_first = members_at(m, slot)->place;
     } else {
         m->used++;
     }
-    m->slots[slot] = (struct member){.identity = identity, .place = MEMBERS_NONE, .state = MESSAGE_STATE_DEAD};
-    members_touch(&m->slots[slot], turn);
-    table_insert(&m->names, slot);
+    *members_at(m, slot) = (struct member){.identity = identity, .place = MEMBERS_NONE, .state = MESSAGE_STATE_DEAD};
+    members_touch(members_at(m, slot), turn);
+    table_insert(&m->names, number_of(m, slot));
     return slot;
 }
 
 bool members_change_identity(struct members *m, struct turn *turn, uint32_t slot, const struct hearsay_address *address,
                              struct hearsay_bytes meta, const uint8_t versions[6])
 {
-    const struct identity *old = m->slots[slot].identity;
+    const struct identity *old = members_at(m, slot)->identity;
     if (pool_is(old, pool_name(old), address, meta, versions)) {
         return true;
     }
@@ -139,9 +172,9 @@ bool members_change_identity(struct members *m, struct turn *turn, uint32_t slot
         turn->counters->drop_no_memory++;
         return false;
     }
-    sketch_toggle(&m->sketch, members_fact(&m->slots[slot]));
-    m->slots[slot].identity = identity; /* same name: the table need not change */
-    sketch_toggle(&m->sketch, members_fact(&m->slots[slot]));
+    sketch_toggle(&m->sketch, members_fact(members_at(m, slot)));
+    members_at(m, slot)->identity = identity; /* same name: the table need not change */
+    sketch_toggle(&m->sketch, members_fact(members_at(m, slot)));
     pool_release(m->pool, old);
     return true;
 }
@@ -149,7 +182,9 @@ bool members_change_identity(struct members *m, struct turn *turn, uint32_t slot
 static void place_at(struct members *m, uint32_t place, uint32_t slot)
 {
     m->list[place] = slot;
-    m->slots[slot].place = place;
+    if (m->roster == NULL) {
+        m->slots[slot].place = place;
+    }
 }
 
 static void swap_places(struct members *m, uint32_t a, uint32_t b)
@@ -159,73 +194,103 @@ static void swap_places(struct members *m, uint32_t a, uint32_t b)
     place_at(m, b, slot);
 }
 
+/* Room must be reserved. */
+static void place_anywhere(struct members *m, struct turn *turn, uint32_t slot)
+{
+    place_at(m, m->listed++, slot);
+    swap_places(m, m->listed - 1, (uint32_t)rng_below(turn->rng, m->listed));
+    turn->population = m->listed;
+}
+
 bool members_enlist(struct members *m, struct turn *turn, uint32_t slot)
 {
-    CHECK(m->slots[slot].place == MEMBERS_NONE);
+    CHECK(members_at(m, slot)->place == MEMBERS_NONE);
     if (m->listed == m->list_capacity) {
         if (!resize_list(m, turn, m->list_capacity == 0 ? 8 : m->list_capacity + m->list_capacity / 4)) {
             turn->counters->drop_no_memory++;
             return false;
         }
     }
-    place_at(m, m->listed++, slot);
-    swap_places(m, m->listed - 1, (uint32_t)rng_below(turn->rng, m->listed));
-    turn->population = m->listed;
+    members_at(m, slot)->place = 0;
+    place_anywhere(m, turn, slot);
     return true;
 }
 
-bool members_copy(struct members *m, struct turn *turn, const struct members *from)
+static bool share(struct members *m, struct turn *turn, const struct members *from, uint32_t ours, struct member pattern)
 {
-    bool is_new = m->names.count == 1; /* then only our own name can be known, and nothing else needs a search */
-    uint32_t ours = members_find(from, pool_name(m->slots[m->self].identity));
+    if (!m->pool->shares_members || m->used != 1 || (m->list_capacity < from->used && !resize_list(m, turn, from->used)) ||
+        !roster_adopt(m, turn, from, ours, pattern)) {
+        return false;
+    }
+    for (uint32_t slot = 1; slot < m->used; slot++) {
+        place_anywhere(m, turn, slot);
+        sketch_toggle(&m->sketch, members_fact(members_read(m, slot)));
+    }
+    return true;
+}
+
+bool members_copy(struct members *m, struct turn *turn, const struct members *from, bool have_stores)
+{
+    struct member copy = {.status = MEMBERS_STATUS_ALIVE, .state = MESSAGE_STATE_ALIVE, .can_store = have_stores, .can_fetch = have_stores};
+    members_touch(&copy, turn);
     m->changes++;
+    uint32_t ours = members_find(from, pool_name(members_at(m, m->self)->identity));
+    if (share(m, turn, from, ours, copy)) {
+        return true;
+    }
+    copy.place = MEMBERS_NONE;
+    bool is_new = m->names.count == 1; /* then only our own name can be known, and nothing else needs a search */
     members_expect(m, turn, from->listed - 1);
     for (uint32_t i = 0; i < from->used; i++) {
-        const struct member *theirs = &from->slots[i];
+        const struct member *theirs = members_at(from, i);
         if (theirs->status != MEMBERS_STATUS_ALIVE || (is_new ? i == ours : members_find(m, pool_name(theirs->identity)) != MEMBERS_NONE)) {
             continue;
         }
         uint32_t slot = m->used;
-        if (m->names.count >= turn->options->members_max || !table_reserve(&m->names) ||
+        if (m->names.count >= turn->options->members_max || !reserve_names(m, 1) ||
             (slot == m->capacity && !resize_slots(m, turn, slot + slot / 4 + 1))) {
             return false;
         }
-        m->slots[m->used++] = (struct member){.identity = pool_hold(theirs->identity), .status_ltime = theirs->status_ltime,
-                                              .incarnation = theirs->incarnation, .place = MEMBERS_NONE, .status = MEMBERS_STATUS_ALIVE,
-                                              .state = MESSAGE_STATE_ALIVE};
-        members_touch(&m->slots[slot], turn);
-        table_insert(&m->names, slot);
+        copy.identity = pool_hold(theirs->identity);
+        copy.status_ltime = theirs->status_ltime;
+        copy.incarnation = theirs->incarnation;
+        *members_at(m, m->used++) = copy;
+        table_insert(&m->names, number_of(m, slot));
         if (!members_enlist(m, turn, slot)) {
             members_drop(m, slot);
             return false;
         }
-        sketch_toggle(&m->sketch, members_fact(&m->slots[slot]));
+        sketch_toggle(&m->sketch, members_fact(members_at(m, slot)));
     }
     return true;
 }
 
 void members_delist(struct members *m, struct turn *turn, uint32_t slot)
 {
-    uint32_t place = m->slots[slot].place;
+    uint32_t place = members_at(m, slot)->place;
     CHECK(place != MEMBERS_NONE);
+    while (m->list[place] != slot) { /* with a roster */
+        place++;
+    }
     m->listed--;
     if (place != m->listed) {
         place_at(m, place, m->list[m->listed]);
     }
-    m->slots[slot].place = MEMBERS_NONE;
+    members_at(m, slot)->place = MEMBERS_NONE;
     turn->population = m->listed;
 }
 
 void members_drop(struct members *m, uint32_t slot)
 {
-    CHECK(m->slots[slot].place == MEMBERS_NONE && slot != m->self);
+    CHECK(members_at(m, slot)->place == MEMBERS_NONE && slot != m->self);
     m->drops++;
     if (m->on_drop != NULL) {
         m->on_drop(m->context, slot);
     }
-    table_remove(&m->names, slot);
-    pool_release(m->pool, m->slots[slot].identity);
-    m->slots[slot] = (struct member){.place = m->free_first};
+    roster_own_names(m);
+    table_remove(&m->names, number_of(m, slot));
+    pool_release(m->pool, members_at(m, slot)->identity);
+    *members_at(m, slot) = (struct member){.place = m->free_first};
     m->free_first = slot + 1;
 }
 
@@ -236,7 +301,7 @@ void members_shuffle(struct members *m, struct rng *rng)
         m->list[i - 1] = m->list[other];
         m->list[other] = slot;
     }
-    for (uint32_t i = 0; i < m->listed; i++) { /* afterwards, for each jump to a slot may cost a cache miss */
+    for (uint32_t i = 0; i < m->listed && m->roster == NULL; i++) { /* afterwards, for each jump to a slot may cost a cache miss */
         m->slots[m->list[i]].place = i;
     }
 }
@@ -316,14 +381,14 @@ void members_send(const struct members *m, struct turn *turn, uint32_t slot, con
 
 bool members_note_foreign(struct members *m, uint32_t slot)
 {
-    m->slots[slot].is_foreign = m->slots[slot].is_strange;
-    m->slots[slot].is_strange = true;
-    return m->slots[slot].is_foreign;
+    members_at(m, slot)->is_foreign = members_at(m, slot)->is_strange;
+    members_at(m, slot)->is_strange = true;
+    return members_at(m, slot)->is_foreign;
 }
 
 void members_believe(struct members *m, const struct turn *turn, uint32_t slot, enum message_state state, uint32_t incarnation)
 {
-    struct member *member = &m->slots[slot];
+    struct member *member = members_at(m, slot);
     sketch_toggle(&m->sketch, members_fact(member));
     if (member->state != state) {
         members_touch(member, turn);

@@ -23,7 +23,7 @@ struct member {
     const struct identity *identity; /* NULL = free slot */
     uint64_t status_ltime; /* Serf's Lamport time of the last intent */
     uint32_t incarnation;
-    uint32_t place;        /* in the list; MEMBERS_NONE = not listed. Free slots: the next free one */
+    uint32_t place;        /* in the list, or 0 with a roster; MEMBERS_NONE = not listed. Free slots: the next free one */
     /* The rest shares one word, so that a cluster of 10,000 nodes that all know each other fits into memory. */
     uint64_t changed_ms : 42;   /* host time of the last change of state, plus MEMBERS_PAST_MS */
     uint64_t abilities : 2;     /* wire version of hearsay, or 3 for any later one; 0 = none or unknown */
@@ -57,6 +57,10 @@ enum member_change {
 struct members {
     struct hearsay_pool *pool;
     struct member *slots;
+    struct member **records; /* instead of slots, if the node shares a roster: see roster.h */
+    struct roster *roster;
+    struct roster_copy *copies;
+    uint32_t own_number; /* in the roster */
     uint32_t used, capacity, free_first; /* 1 + slot, 0 = none */
     uint32_t *list;      /* slots in probe order */
     uint32_t listed, list_capacity;
@@ -81,17 +85,32 @@ void members_deinit(struct members *m, struct turn *turn);
 uint32_t members_find(const struct members *m, struct hearsay_bytes name);
 /* Brings near what finding these names (at most FETCH_AHEAD) and looking at them will touch. */
 void members_fetch(const struct members *m, const struct hearsay_bytes *names, uint32_t count);
-static inline struct member *members_at(const struct members *m, uint32_t slot)
+
+/* The member in a slot, which is const if m is. With a roster, a const member does not show later writes. */
+#define members_at(m, slot) _Generic(m, struct members *: members_edit, default: members_read)(m, slot)
+struct member *roster_edit(struct members *m, uint32_t slot);
+static inline struct member *members_edit(struct members *m, uint32_t slot)
 {
-    return &m->slots[slot];
+    return m->records == NULL ? &m->slots[slot] : roster_edit(m, slot);
 }
+static inline const struct member *members_read(const struct members *m, uint32_t slot)
+{
+    return m->records == NULL ? &m->slots[slot] : m->records[slot];
+}
+
+/* The table of names has the numbers of the roster. The slots have the same order, except that our own is the first. */
+static inline uint32_t members_slot_of(const struct members *m, uint32_t number)
+{
+    return number == m->own_number ? 0 : number + (number < m->own_number);
+}
+
 static inline const char *members_name(const struct members *m, uint32_t slot)
 {
-    return m->slots[slot].identity->name;
+    return members_at(m, slot)->identity->name;
 }
 static inline const struct hearsay_address *members_address(const struct members *m, uint32_t slot)
 {
-    return &m->slots[slot].identity->address;
+    return &members_at(m, slot)->identity->address;
 }
 
 /* Room for so many more, exactly: they stand in a list before us. Without memory for it each makes its own way later. */
@@ -100,14 +119,14 @@ void members_expect(struct members *m, struct turn *turn, uint32_t more);
 static inline void members_fetch_listed(const struct members *m, uint32_t place)
 {
     if (place + 2 * FETCH_AHEAD < m->listed) {
-        fetch(&m->slots[m->list[place + 2 * FETCH_AHEAD]]);
-        pool_fetch(m->slots[m->list[place + FETCH_AHEAD]].identity);
+        fetch(members_at(m, m->list[place + 2 * FETCH_AHEAD]));
+        pool_fetch(members_at(m, m->list[place + FETCH_AHEAD])->identity);
     }
 }
 static inline void members_fetch_next(const struct members *m, uint32_t slot)
 {
     if (slot + FETCH_AHEAD < m->used) {
-        pool_fetch(m->slots[slot + FETCH_AHEAD].identity);
+        pool_fetch(members_at(m, slot + FETCH_AHEAD)->identity);
     }
 }
 
@@ -115,7 +134,7 @@ static inline void members_fetch_next(const struct members *m, uint32_t slot)
 uint32_t members_add(struct members *m, struct turn *turn, struct hearsay_bytes name, const struct hearsay_address *address,
                      struct hearsay_bytes meta, const uint8_t versions[6]);
 /* Adds and enlists the unknown living members of a node with the same pool, and reports nothing. False when full or out of memory. */
-bool members_copy(struct members *m, struct turn *turn, const struct members *from);
+bool members_copy(struct members *m, struct turn *turn, const struct members *from, bool have_stores);
 /* Gives the slot another identity under the same name. False when memory is out. */
 bool members_change_identity(struct members *m, struct turn *turn, uint32_t slot, const struct hearsay_address *address,
                              struct hearsay_bytes meta, const uint8_t versions[6]);
@@ -134,7 +153,7 @@ static inline bool members_lives(const struct member *member)
 
 static inline bool members_is_living(const struct members *m, uint32_t slot)
 {
-    return members_lives(&m->slots[slot]);
+    return members_lives(members_at(m, slot));
 }
 
 /* A filter for members_choose: another member that is alive and not suspected. */

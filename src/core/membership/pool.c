@@ -95,11 +95,8 @@ static bool add_cells(struct hearsay_pool *pool)
     return true;
 }
 
-static void *take(struct hearsay_pool *pool, size_t size)
+void *pool_take_cell(struct hearsay_pool *pool)
 {
-    if (size > POOL_CELL) {
-        return memory_resize(&pool->memory, NULL, size);
-    }
     if (pool->free_cells == NULL && !add_cells(pool)) {
         return NULL;
     }
@@ -108,15 +105,25 @@ static void *take(struct hearsay_pool *pool, size_t size)
     return cell;
 }
 
+void pool_give_cell(struct hearsay_pool *pool, void *memory)
+{
+    struct pool_cell *cell = memory;
+    cell->next = pool->free_cells;
+    pool->free_cells = cell;
+}
+
+static void *take(struct hearsay_pool *pool, size_t size)
+{
+    return size > POOL_CELL ? memory_resize(&pool->memory, NULL, size) : pool_take_cell(pool);
+}
+
 static void give_back(struct hearsay_pool *pool, struct identity *i)
 {
     if (size_of(i->name_size, i->meta_size) > POOL_CELL) {
         memory_free(&pool->memory, i);
         return;
     }
-    struct pool_cell *cell = (struct pool_cell *)(void *)i;
-    cell->next = pool->free_cells;
-    pool->free_cells = cell;
+    pool_give_cell(pool, i);
 }
 
 static struct identity *make(struct hearsay_pool *pool, struct hearsay_bytes name, const struct hearsay_address *address,

@@ -35,6 +35,8 @@ struct hearsay_pool {
     struct identity **items;
     uint32_t used, capacity, free_first; /* free_first: 1 + number of a free place, 0 = none */
     struct table table;
+    bool shares_members;   /* see roster.h */
+    struct roster *roster; /* the latest, or NULL */
 };
 
 struct hearsay_pool *pool_create(const struct hearsay_allocator *memory);
@@ -49,6 +51,10 @@ bool pool_is(const struct identity *i, struct hearsay_bytes name, const struct h
 /* Counts one more owner of an identity in hand. */
 const struct identity *pool_hold(const struct identity *identity);
 void pool_release(struct hearsay_pool *pool, const struct identity *identity);
+
+/* POOL_CELL bytes. NULL when memory is out. */
+void *pool_take_cell(struct hearsay_pool *pool);
+void pool_give_cell(struct hearsay_pool *pool, void *memory);
 
 static inline void pool_fetch(const struct identity *i)
 {

@@ -15,6 +15,7 @@
 #include "core/membership/push_pull.h"
 
 #include "core/base/check.h"
+#include "core/membership/roster.h"
 #include "core/streams/dispute.h"
 #include "core/streams/list_sync.h"
 #include "core/repair/catch_up.h"
@@ -114,6 +115,7 @@ void node_end(struct hearsay_node *node)
     }
     keyring_look(&node->keyring, &node->turn);
     answers_forget_list(&node->streams, &node->turn);
+    roster_settle(&node->membership.members);
 }
 
 uint64_t hearsay_next_deadline(const struct hearsay_node *node)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The public call of hearsay/simulation.h.
+ * The public calls of hearsay/simulation.h.
  */
 #include "core/node/node.h"
 #include "core/streams/schedule.h"
@@ -15,7 +15,6 @@ static void assume_stores(struct hearsay_node *node, struct turn *turn, uint32_t
     struct members *m = &node->membership.members;
     struct peers *peers = &node->replication.store->exchange.peers;
     for (uint32_t slot = first; slot < m->used; slot++) {
-        members_at(m, slot)->can_store = members_at(m, slot)->can_fetch = true;
         bool is_partner = peers->count + rng_below(turn->rng, m->used - slot) < PARTNERS;
         uint32_t peer = is_partner ? peers_enter(peers, turn, m, slot) : PEERS_NONE;
         if (peer != PEERS_NONE) {
@@ -32,12 +31,18 @@ hearsay_err hearsay_copy_members(struct hearsay_node *node, uint64_t now, const 
     }
     struct turn *turn = node_begin(node, now);
     uint32_t first = m->used;
-    bool is_done = members_copy(m, turn, &from->membership.members);
-    if (node->replica != NULL && from->replica != NULL) {
+    bool have_stores = node->replica != NULL && from->replica != NULL;
+    bool is_done = members_copy(m, turn, &from->membership.members, have_stores);
+    if (have_stores) {
         assume_stores(node, turn, first);
     }
     watch_on_change(&node->detector.watch, turn, m->used - 1, MEMBERS_JOINED, &(struct hearsay_cause){0});
     schedule_anew(&node->streams, turn);
     node_end(node);
     return is_done ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
+}
+
+void hearsay_pool_share_members(struct hearsay_pool *pool)
+{
+    pool->shares_members = true;
 }
