@@ -356,7 +356,7 @@ def an_address_that_nobody_reaches_has_its_remedy(stage: Stage) -> None:
 def why_names_a_member_that_answers_only_through_relays(stage: Stage) -> None:
     a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
     within("all know each other", lambda: a.run("members").count("alive") == b.run("members").count("alive") == 3)
-    drop(f"ip saddr {a.ip} ip daddr {b.ip} th dport 7946")
+    drop(f"ip saddr {a.ip} ip daddr {b.ip}")  # replies too, or n2 opens a tunnel that n1 uses
     pieces = "is alive, but answers", "only through relays. Indirect pings keep it a member; look at the direct path between them"
     within("why names the relays", lambda: all(piece in " ".join(a.call("why", "n2").stdout.split()) for piece in pieces))
 
