@@ -170,11 +170,10 @@ static bool reach_some(struct watch *w, struct turn *turn)
     const struct members *m = w->detector->members;
     uint64_t place = watch_ring_place(m, m->self);
     uint32_t begun = 0;
-    for (uint32_t slot = 0; slot < m->used && begun < REACHED_AT_ONCE; slot++) {
+    for (uint32_t slot = 0; begun < REACHED_AT_ONCE && (slot = members_next_on_arc(m, slot, place - w->reach, w->reach)) < m->used;
+         slot++) {
         const struct member *member = members_at(m, slot);
-        members_fetch_next(m, slot);
-        if (slot == m->self || member->identity == NULL || member->place == MEMBERS_NONE || member->state != MESSAGE_STATE_ALIVE ||
-            place - watch_ring_place(m, slot) > w->reach) {
+        if (slot == m->self || member->place == MEMBERS_NONE || member->state != MESSAGE_STATE_ALIVE) {
             continue;
         }
         if (member->is_asked && connection_check_noted(&w->checks, slot) == 0 && find_own(w, slot) == NULL) {

@@ -14,17 +14,16 @@ static bool might_watch(const struct member *member)
     return can_watch(member) || (member->state == MESSAGE_STATE_ALIVE && !member->is_asked);
 }
 
-/* The ones nearest to `from` that pass, itself left out: behind it, or before it. A walk along the slots finds its memory read ahead. */
+/* The ones nearest to `from` that pass, itself left out: behind it, or before it. */
 static uint32_t nearest(const struct members *m, uint32_t from, bool is_behind, bool (*passes)(const struct member *member), uint32_t most,
                         uint32_t *slots, uint64_t *distances)
 {
-    uint64_t place = watch_ring_place(m, from);
+    uint64_t place = watch_ring_place(m, from), span = UINT64_MAX;
     uint32_t count = 0;
     most = most > RING_MOST ? RING_MOST : most;
-    for (uint32_t slot = 0; slot < m->used && most > 0; slot++) {
+    for (uint32_t slot = 0; most > 0 && (slot = members_next_on_arc(m, slot, is_behind ? place : place - span, span)) < m->used; slot++) {
         const struct member *member = members_at(m, slot);
-        members_fetch_next(m, slot);
-        if (slot == from || member->identity == NULL || member->place == MEMBERS_NONE || !passes(member)) {
+        if (slot == from || member->place == MEMBERS_NONE || !passes(member)) {
             continue;
         }
         uint64_t distance = is_behind ? watch_ring_place(m, slot) - place : place - watch_ring_place(m, slot);
@@ -39,6 +38,7 @@ static uint32_t nearest(const struct members *m, uint32_t from, bool is_behind, 
         }
         distances[at] = distance;
         slots[at] = slot;
+        span = count == most ? distances[count - 1] : span;
     }
     return count;
 }

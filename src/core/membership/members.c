@@ -48,6 +48,22 @@ uint32_t members_find(const struct members *m, struct hearsay_bytes name)
     return number == TABLE_NONE ? MEMBERS_NONE : members_slot_of(m, number);
 }
 
+uint32_t members_next_on_arc(const struct members *m, uint32_t slot, uint64_t low, uint64_t span)
+{
+    uint32_t shared = m->roster != NULL && m->drops == 0 ? m->roster->count : 0; /* so many slots still have the roster's names */
+    while (slot < shared && m->roster->ring_places[number_of(m, slot)] - low > span) {
+        slot++;
+    }
+    for (; slot < m->used; slot++) {
+        const struct identity *identity = members_at(m, slot)->identity;
+        if (identity != NULL && identity->ring_place - low <= span) {
+            break;
+        }
+        members_fetch_next(m, slot);
+    }
+    return slot;
+}
+
 static bool resize_records(struct members *m, struct turn *turn, uint32_t capacity)
 {
     struct member **records = memory_resize(turn->memory, m->records, capacity * sizeof(struct member *));

@@ -130,6 +130,9 @@ static inline void members_fetch_next(const struct members *m, uint32_t slot)
     }
 }
 
+/* The first member from `slot` on whose ring place lies in [low, low + span], or m->used. */
+uint32_t members_next_on_arc(const struct members *m, uint32_t slot, uint64_t low, uint64_t span);
+
 /* A new slot for a name that is not known, unlisted, state dead, incarnation 0. MEMBERS_NONE when full or out of memory (counted). */
 uint32_t members_add(struct members *m, struct turn *turn, struct hearsay_bytes name, const struct hearsay_address *address,
                      struct hearsay_bytes meta, const uint8_t versions[6]);

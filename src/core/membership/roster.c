@@ -50,7 +50,7 @@ static void release(struct hearsay_pool *pool, struct roster *roster)
 
 static struct roster *create(struct hearsay_pool *pool, const struct members *from, struct member pattern)
 {
-    struct roster *roster = memory_zeros(&pool->memory, sizeof *roster + (from->used + 1) * sizeof(struct member));
+    struct roster *roster = memory_zeros(&pool->memory, sizeof *roster + (from->used + 1) * (sizeof(struct member) + sizeof(uint64_t)));
     if (roster == NULL) {
         return NULL;
     }
@@ -59,9 +59,10 @@ static struct roster *create(struct hearsay_pool *pool, const struct members *fr
         memory_free(&pool->memory, roster);
         return NULL;
     }
+    roster->ring_places = (void *)&roster->members[from->used + 1];
     for (; roster->count < from->used; roster->count++) {
         roster->members[roster->count] = record_of(members_at(from, roster->count), pattern);
-        (void)pool_hold(roster->members[roster->count].identity);
+        roster->ring_places[roster->count] = pool_hold(roster->members[roster->count].identity)->ring_place;
         table_insert(&roster->names, roster->count);
     }
     pool->roster = roster;

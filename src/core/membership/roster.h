@@ -11,6 +11,7 @@
 struct roster {
     uint32_t references, count;
     struct table names;
+    uint64_t *ring_places;   /* in the same block, behind the members */
     struct member members[]; /* and an empty one behind them, for slots that are added later */
 };
 

@@ -73,7 +73,7 @@ bool warm_start(struct cluster *cluster, uint32_t count)
     }
     for (uint32_t i = 1; i < count && is_done; i++) {
         prefer_huge_pages(count);
-        is_done = copy_members(cluster->seats[i], cluster->seats[0]);
+        is_done = copy_members(cluster->seats[i], cluster->seats[0]) && cluster_is_right_at(cluster->seats[i], count);
     }
     if (is_done) {
         settle(cluster);
