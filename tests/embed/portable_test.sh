@@ -5,7 +5,7 @@
 # The core is plain C17, and driver and agent compile with musl. `./dev test --long portable` gives musl every file of the product, and
 # shows under qemu-user that the core sends the same bytes on 32-bit arm and on big-endian s390x.
 set -eu
-root=$1 program=$2
+root=$1 program=$(realpath "$2")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
