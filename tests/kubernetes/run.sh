@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Follows doc/kubernetes.md under a real kubelet: run.sh BUILD [PART...]. The chart is installed first, and all parts run by default.
+# Follows doc/kubernetes.md under a real kubelet: run.sh BUILD [--old BUILD] [PART...]. The chart is installed first, and all
+# parts run by default. --old names the build of an earlier release, as an absolute path; `upgrade` starts from its program.
 # Parts: roll scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade
 set -eu
 if [ "$1" != --on-node ]; then
@@ -12,6 +13,11 @@ if [ "$1" != --on-node ]; then
 fi
 build=$2
 shift 2
+old_build=$build
+if [ "${1:-}" = --old ]; then
+    old_build=${2:?needs the build folder of an earlier release}
+    shift 2
+fi
 # shellcheck source=tests/kubernetes/lib.sh
 . tests/kubernetes/lib.sh
 chart=packaging/kubernetes/chart
@@ -21,9 +27,10 @@ library() {
     ldconfig -p | awk -v name="$1" '$1 == name { print $NF; exit }'
 }
 
-hearsay_image() { # TAG
+hearsay_image() { # TAG BUILD
     module=src/agent/http/hearsay-http.so
-    image "hearsay:$1" '"/usr/bin/hearsay"' "$build/hearsay=/usr/bin/hearsay" "$build/$module=/usr/bin/$module" \
+    [ -e "$2/$module" ] || module=http/hearsay-http.so
+    image "hearsay:$1" '"/usr/bin/hearsay"' "$2/hearsay=/usr/bin/hearsay" "$2/$module=/usr/bin/$module" \
         "$(library libsqlite3.so.0)" "$(library libm.so.6)" /usr/bin/sh /usr/bin/mv
 }
 
@@ -35,7 +42,7 @@ part_install() {
     packaging/kubernetes/generate.sh | diff - packaging/kubernetes/cluster.yaml >$work/out || fail 'run generate.sh >cluster.yaml'
     must helm lint --strict $chart --set kind=DaemonSet,networkPolicy.enabled=true,serviceMonitor.enabled=true
     says 'kind.*one of' helm template $chart --set kind=Deployment || fail 'the chart takes any kind'
-    hearsay_image "$(sed -n 's/^appVersion: //p' $chart/Chart.yaml)"
+    hearsay_image "$(sed -n 's/^appVersion: //p' $chart/Chart.yaml)" "$build"
     volumes ReadWriteOnce 5
     must page namespace
     must page install
@@ -230,9 +237,9 @@ in_namespace() {
     must kubectl config set-context --current --namespace "$1"
 }
 
-# released.yaml is the cluster.yaml of the releases before the chart. It runs today's program here.
+# released.yaml is the cluster.yaml of the releases before the chart.
 part_upgrade() {
-    hearsay_image latest
+    hearsay_image latest "$old_build"
     for way in apply adopt; do
         in_namespace $way
         install_released
