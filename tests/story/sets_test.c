@@ -359,6 +359,39 @@ STORY(tombstones_wait_for_a_replica_that_nobody_remembers)
     expect_equal_within(c, seconds(30));
 }
 
+static void forget_after_two_minutes(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c;
+    (void)number;
+    options->forget_after_ms = 120000;
+}
+
+STORY(moments_settle_although_some_holder_is_always_down)
+{
+    prepare(c, 5, 100, UINT64_MAX);
+    start_with(c, 5, forget_after_two_minutes);
+    for (struct program *p = programs; p < programs + program_count; p++) {
+        p->options.replicas = 3;
+        fill(p);
+        open_set(p);
+    }
+    live(c, seconds(15));
+    kill_program(&programs[4]);
+    write_row(&programs[0], 7, true);
+    live(c, seconds(70));
+    kill_program(&programs[3]);
+    write_row(&programs[0], 8, true);
+    live(c, seconds(40));
+    expect(c, programs[1].table.versions[7] % 2 == 1, "the first tombstone waits for the first holder");
+    memset(programs[4].table.versions, 0, truth.keys * sizeof truth.versions[0]); /* it will come back empty */
+    live(c, seconds(45));
+    expect(c, programs[1].table.versions[7] == 0, "it goes when that holder is forgotten");
+    expect(c, programs[1].table.versions[8] % 2 == 1, "the second tombstone waits for the second holder");
+    revive(&programs[3]);
+    revive(&programs[4]);
+    expect_equal_within(c, seconds(60));
+}
+
 STORY(tombstones_wait_for_a_replica_whose_merges_fail)
 {
     prepare(c, 2, 100, UINT64_MAX);

@@ -99,6 +99,23 @@ static struct set_holder *add_holder(struct set_holders *h, struct turn *turn, u
     return holder;
 }
 
+/* Writes after this moment may arrive only now, so no other holder is known to have them. */
+static void doubt_after(struct set_holders *h, uint64_t moment)
+{
+    h->confirmed = moment < h->confirmed ? moment : h->confirmed;
+    for (uint32_t i = 0; i < h->count; i++) {
+        h->all[i].floor = moment < h->all[i].floor ? moment : h->all[i].floor;
+    }
+}
+
+static void welcome_back(struct set_holders *h, struct set_holder *holder)
+{
+    holder->is_away = false;
+    doubt_after(h, holder->floor);
+    h->candidate = 0;
+    holders_begin_round(h);
+}
+
 struct set_holder *holders_note(struct set_holders *h, struct turn *turn, uint32_t slot, struct hearsay_range range)
 {
     struct hearsay_range common = range_common(range, h->sums->range);
@@ -106,6 +123,8 @@ struct set_holder *holders_note(struct set_holders *h, struct turn *turn, uint32
     if (holder == NULL || !range_equal(holder->common, common)) {
         holders_remove(h, slot, common);
         holder = add_holder(h, turn, slot, common);
+    } else if (holder->is_away) {
+        welcome_back(h, holder);
     }
     if (holder != NULL) {
         holder->heard_at = turn->host_now;
@@ -123,7 +142,11 @@ void holders_expire(struct set_holders *h, const struct turn *turn)
 {
     for (uint32_t i = h->count; i-- > 0;) {
         const struct member *member = member_of_holder(h, &h->all[i]);
-        h->all[i].is_equal &= member != NULL && member->state != MESSAGE_STATE_DEAD;
+        if ((member == NULL || member->state == MESSAGE_STATE_DEAD) && !h->all[i].is_away) {
+            h->all[i].is_equal = false;
+            h->all[i].is_away = true;
+            h->all[i].floor = h->confirmed;
+        }
         if ((member != NULL && member->status == MEMBERS_STATUS_LEFT) ||
             turn->host_now - h->all[i].heard_at > turn_ms(turn->options->forget_after_ms)) {
             drop_holder(h, &h->all[i]);
@@ -158,6 +181,9 @@ void holders_begin_round(struct set_holders *h)
 
 void holders_on_write(struct set_holders *h, uint64_t moment)
 {
+    if (moment != 0 && moment <= h->confirmed) {
+        doubt_after(h, moment - 1);
+    }
     if (moment != 0 && moment <= h->candidate) {
         holders_begin_round(h);
     }
@@ -192,14 +218,18 @@ static bool knows_all_replicas(const struct set_holders *h, uint32_t replicas)
 
 void holders_settle(struct set_holders *h, uint32_t replicas, uint64_t own_cut)
 {
-    uint64_t oldest = own_cut;
+    uint64_t oldest = own_cut, floor = UINT64_MAX;
     for (uint32_t i = 0; i < h->count; i++) {
-        oldest = h->all[i].cut < oldest ? h->all[i].cut : oldest;
+        const struct set_holder *holder = &h->all[i];
+        oldest = !holder->is_away && holder->cut < oldest ? holder->cut : oldest;
+        floor = holder->is_away && holder->floor < floor ? holder->floor : floor;
     }
     if (oldest == 0 || replicas == 0 || !knows_all_replicas(h, replicas)) {
         return;
     }
     uint64_t confirmed = oldest < h->candidate ? oldest : h->candidate; /* a clock may have been set back */
+    h->confirmed = confirmed > h->confirmed ? confirmed : h->confirmed;
+    confirmed = floor < confirmed ? floor : confirmed;
     h->settled = confirmed > h->settled ? confirmed : h->settled;
     h->candidate = oldest;
     holders_begin_round(h);

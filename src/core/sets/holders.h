@@ -5,6 +5,9 @@
  * A moment settles in two rounds. In the first we are in sync with each holder, by equal roots or a complete comparison. So we have all
  * writes up to the oldest of their cuts, the candidate. In the second round we are in sync with each again, so they have those writes too.
  * Each cut comes from the clock of the holder whose writes it covers, so clocks need not agree.
+ *
+ * The rounds go on without a holder that is away, but nothing settles beyond what was confirmed when it went. So holders that crash one
+ * after the other delay the settling by forget_after_ms and do not stop it.
  */
 #ifndef HEARSAY_SETS_HOLDERS_H
 #define HEARSAY_SETS_HOLDERS_H
@@ -27,6 +30,8 @@ struct set_holder {
     uint64_t heard_at;  /* host time */
     uint64_t cut;       /* of its sync in this round; 0 = none yet */
     uint64_t report_at; /* when it may be reported as slow again */
+    uint64_t floor;     /* while it is away: it has all writes up to this moment, and we have its own */
+    bool is_away;       /* its member has failed, and it has not been heard since */
     bool is_due;        /* it gets our root soon */
     bool is_equal;      /* its last root was equal to ours */
     bool is_wanted;     /* it was not, and we have not called it since */
@@ -40,6 +45,7 @@ struct set_holders {
     bool has_margins;
     uint32_t round;
     uint64_t candidate, settled;
+    uint64_t confirmed; /* among the holders that are not away */
 };
 
 void holders_deinit(struct set_holders *h);
