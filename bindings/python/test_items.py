@@ -41,6 +41,29 @@ class Items(unittest.TestCase):
         self.assertRaisesRegex(hearsay.Error, "no slash", a.items.send_file, source, "../x")
         self.assertRaisesRegex(hearsay.Error, "No such file", a.items.send_file, source.with_name("none"))
 
+    def test_tags_keep_and_withdraw(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        a = hearsay.Node("a", bind="127.0.0.1:0", profile="local", items_dir=f"{folder.name}/a")
+        self.addCleanup(a.close, timeout=0.1)
+        b = hearsay.Node("b", bind="127.0.0.1:0", profile="local", items_dir=f"{folder.name}/b", tags={"ring": "1"}, items_max_age_s=1)
+        self.addCleanup(b.close, timeout=0.1)
+        b.join(a.members()[0].address)
+        source = pathlib.Path(folder.name, "app")
+        source.write_text("one")
+
+        self.assertIsNone(a.items.send_file(source, keep=True, tags={"ring": "1|2"}).path)
+        kept = pathlib.Path(next_event(b, EventType.ITEM).path or "")
+        expiring = pathlib.Path(b.items.send_file(source, "brief").path or "")
+        until(lambda: not expiring.exists())
+        self.assertEqual(kept.read_text(), "one")
+        a.items.withdraw("app")
+        until(lambda: not kept.exists())
+
+        self.assertRaisesRegex(hearsay.Error, "no such item", a.items.withdraw, "none")
+        self.assertRaises(hearsay.Error, a.items.send_file, source, tags={"ring": "("})
+        self.assertRaises(ValueError, a.items.send_file, source, tags={"ring": "1\nrole=db"})
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -60,7 +60,8 @@ struct hearsay_uv_set;
  *     send_event           t0 name, t1 payload, n0 coalesce
  *     send_large_event     t0 name, t1 payload
  *     judge_event          n0 id, n1 relay                                               the result
- *     send_item            t0 name, t1 path, n0 its flag                                 ticket
+ *     send_item            t0 name, t1 path, n0 takes the file, n1 keeps, p tags         ticket
+ *     withdraw_item        t0 name
  *     judge_item           t0 id, n0 is valid                                            the result
  *     query                p question, n0 its size                                       ticket
  *     respond              n0 query, t1 payload

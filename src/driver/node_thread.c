@@ -269,6 +269,18 @@ void hearsay_thread_release_set(struct hearsay_uv_set *set)
     uv_sets_release(set);
 }
 
+static hearsay_err call_withdraw_item(struct thread_job *job, const struct hearsay_call *call)
+{
+    char id[HEARSAY_ITEM_ID_DIGITS + 1];
+    return hearsay_uv_withdraw_item(job->uv, (const char *)call->texts[0].data, id);
+}
+
+static hearsay_err call_send_item(struct thread_job *job, const struct hearsay_call *call)
+{
+    return hearsay_uv_send_item_with(job->uv, (const char *)call->texts[0].data, (const char *)call->texts[1].data, call->numbers[0] != 0,
+                                     call->numbers[1] != 0, call->pointer, &job->ticket);
+}
+
 /* ---- all calls ---- */
 
 /* NAME, and an expression of the job j and its call c that gives a hearsay_err. */
@@ -281,7 +293,6 @@ void hearsay_thread_release_set(struct hearsay_uv_set *set)
     X(send_event, hearsay_uv_send_event(j->uv, THREAD_NAME, THREAD_PAYLOAD, c->numbers[0] != 0))                                           \
     X(send_large_event, hearsay_uv_send_large_event(j->uv, THREAD_NAME, THREAD_PAYLOAD))                                                   \
     X(judge_event, reply_number(j, hearsay_uv_judge_event(j->uv, c->numbers[0], c->numbers[1] != 0)))                                      \
-    X(send_item, hearsay_uv_send_item(j->uv, THREAD_NAME, (const char *)c->texts[1].data, c->numbers[0] != 0, &j->ticket))                 \
     X(judge_item, reply_number(j, hearsay_uv_judge_item(j->uv, THREAD_NAME, c->numbers[0] != 0)))                                          \
     X(query, hearsay_uv_query_as(j->uv, c->pointer, &j->ticket, (size_t)c->numbers[0]))                                                    \
     X(respond, hearsay_uv_respond(j->uv, c->numbers[0], THREAD_PAYLOAD))                                                                   \
@@ -332,6 +343,8 @@ static const struct {
                     {"members", run_job, call_members},
                     {"get", run_job, call_get},
                     {"keys", run_job, call_keys},
+                    {"send_item", run_job, call_send_item},
+                    {"withdraw_item", run_job, call_withdraw_item},
                     {"set_open", run_job, call_set_open},
                     {"set_stats", run_job, call_set_stats},
                     THREAD_CALLS(THREAD_ROW)};

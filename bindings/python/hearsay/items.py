@@ -3,8 +3,10 @@
 
 from __future__ import annotations
 
+import ctypes as c
 import os
 import pathlib
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Optional, Union
 
 from .errors import Error
@@ -29,13 +31,31 @@ class Items:
         """Sends up to 1 MiB from memory. Every hearsay node gets a LARGE_EVENT."""
         self._node._channel.ask("send_large_event", [_encode(name), payload])
 
-    def send_file(self, path: Union[str, os.PathLike[str]], name: Optional[str] = None) -> Event:
-        """Sends a file of up to 1 GiB. Every node with `items_dir` gets an ITEM. Returns this node's ITEM when its copy is on disk."""
+    def send_file(
+        self,
+        path: Union[str, os.PathLike[str]],
+        name: Optional[str] = None,
+        *,
+        keep: bool = False,
+        tags: Optional[Mapping[str, str]] = None,
+    ) -> Event:
+        """Sends a file of up to 1 GiB. Every node with `items_dir` gets an ITEM. Returns this node's ITEM when its copy is on disk.
+
+        With `keep` the item does not expire. `tags` maps keys to regular expressions, and only nodes whose tags match them all get the
+        ITEM. If this node is not among them, the result has no `path`.
+        """
         source, target = _encode(path), _encode(pathlib.Path(path).name if name is None else name)
-        sent = self._node._request(EventType.ITEM, "send_item", [target, source], [False]).take()
+        if any("=" in key or "\n" in key + pattern for key, pattern in (tags or {}).items()):
+            raise ValueError(f"{tags!r}: a tag must not contain a line break, and its key no =")
+        lines = c.create_string_buffer(_encode("\n".join(f"{key}={pattern}" for key, pattern in (tags or {}).items())))
+        sent = self._node._request(EventType.ITEM, "send_item", [target, source], [False, keep], lines).take()
         if not sent.is_ok:
             raise Error(sent.text)
         return sent
+
+    def withdraw(self, name: str) -> None:
+        """Removes the item from the folders of all nodes, and does not wait for that. Fails if this node knows no such name."""
+        self._node._channel.ask("withdraw_item", [_encode(name)])
 
     def judge(self, event: Event, valid: bool) -> bool:
         """With `judge_events`, decides whether an ITEM_CHECK or a LARGE_EVENT is passed on. Returns False if it waits for no verdict."""
