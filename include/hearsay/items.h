@@ -63,9 +63,10 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_item_set_extended(struct hear
 /* From now on the node compares this wall clock with those of the members. Call it again when the clock was set. Errors: ITEMS_OFF. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_item_set_clock(struct hearsay_node *node, uint64_t now, uint64_t unix_ms);
 enum hearsay_item_clock {
-    HEARSAY_CLOCK_OWN = 0,    /* no majority confirms a time */
-    HEARSAY_CLOCK_ASKING = 1, /* the same, but the node has just started and expects answers */
-    HEARSAY_CLOCK_AGREED = 2  /* most of the clocks that the node knows show this time */
+    HEARSAY_CLOCK_OWN = 0,    /* no majority confirms a time; of two clocks that differ, the earlier counts */
+    HEARSAY_CLOCK_ASKING = 1, /* the same, but the node has just started or met a member, and expects answers */
+    HEARSAY_CLOCK_AGREED = 2, /* most of the clocks that the node knows show this time, or most of those that a member knows */
+    HEARSAY_CLOCK_ALONE = 3   /* no member with items was heard for an hour, or since the start */
 };
 /* Writes the time by which to date items, or 0 before hearsay_item_set_clock. Returns where it comes from. */
 HEARSAY_API enum hearsay_item_clock hearsay_item_time(const struct hearsay_node *node, uint64_t now, uint64_t *unix_ms);

@@ -4,6 +4,7 @@
  */
 #include "driver/driver.h"
 #include "driver/items/manifest.h"
+#include "driver/storage/uptime.h"
 #include "../driver/world.h"
 
 #include <hearsay/items_uv.h>
@@ -137,7 +138,7 @@ static void items_expire_and_other_files_stay(void **state)
     tear_down(a);
     HOLDS_IN_SHELL("cmp small a/app && touch a/.hearsay/spool-1");
     start_with(w, 0, "items_max_age_s", 1);
-    world_until(w, system("[ \"$(find a -type f ! -name '*.manifest' ! -name '*.accepted')\" = a/notes ] && grep -q mine a/notes") == 0);
+    world_until(w, system("[ \"$(find a -type f ! -name remembered)\" = a/notes ] && grep -q mine a/notes") == 0);
     assert_int_equal(a->events[HEARSAY_ITEM_FAILED], 0);
 }
 
@@ -237,7 +238,7 @@ static void an_older_version_does_not_return_after_eviction(void **state)
     send_file(a, "app", "small");
     HOLDS_IN_SHELL("head -c 1048576 large >whole");
     send_file(a, "other", "whole");
-    world_until(w, system("[ ! -e a/app ]") == 0);
+    world_until(w, system("[ ! -e a/app ] && [ $(ls a/.hearsay/*.manifest | wc -l) -eq 1 ]") == 0);
     tear_down(a);
     a = start(w, 0);
     b = start(w, 1);
@@ -276,6 +277,51 @@ static void a_version_that_is_dated_ahead_wins_neither_now_nor_later(void **stat
     b = start(w, 1);
     world_until(w, b->events[HEARSAY_ITEM] == 1);
     HOLDS_IN_SHELL("cmp large a/app && cmp large b/app");
+}
+
+/* b sent its version two seconds ago, when it was alone and its clock was a day ahead. */
+static void a_version_of_a_lone_sender_is_dated_by_its_age(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start(w, 0);
+    plant_item_from_tomorrow('b');
+    uint8_t undated[32] = {0};
+    bytes_put_u64(undated + 16, uptime_boot());
+    bytes_put_u64(undated + 24, uptime_ms() - 2000);
+    FILE *shell = popen("id=$(basename b/.hearsay/*.data .data) && cat >b/.hearsay/$id.undated", "w");
+    assert_int_equal(fwrite(undated, sizeof undated, 1, shell), 1);
+    assert_int_equal(pclose(shell), 0);
+    send_file(a, "app", "small");
+    struct told *b = start(w, 1);
+    world_until(w, b->events[HEARSAY_ITEM] == 1);
+    HOLDS_IN_SHELL("cmp small a/app && cmp small b/app");
+    assert_int_equal(a->events[HEARSAY_ITEM_FAILED] + b->events[HEARSAY_ITEM_FAILED], 0);
+}
+
+static uint64_t date_of(struct told *told, const char *name, enum hearsay_item_state state)
+{
+    struct hearsay_item item;
+    for (size_t position = 0; hearsay_uv_next_item(told->uv, &position, &item);) {
+        if (strcmp(item.name, name) == 0 && item.state == state) {
+            return item.sent_ms;
+        }
+    }
+    return 0;
+}
+
+/* The sample has `lone` (undated, from the year 2060), and the records of `expired` and of `refused`, whose date has come. b offers that.
+ */
+static void the_third_format_of_the_folder_is_read(void **state)
+{
+    struct world *w = *state;
+    HOLDS_IN_SHELL("mkdir -p a b/.hearsay && cp -R '" SAMPLES "/folder-3' a/.hearsay && id=$(basename a/.hearsay/*.refused .refused) &&"
+                   "cp a/.hearsay/$id.manifest b/.hearsay && touch b/.hearsay/$id.data b/.hearsay/$id.accepted");
+    struct told *a = start(w, 0), *b = start(w, 1);
+    world_until(w, b->events[HEARSAY_ITEM] == 1 && counters(a)->item_bytes_in > 0 && date_of(a, "lone", HEARSAY_ITEM_IS_KEPT) != 0);
+    assert_true(date_of(b, "lone", HEARSAY_ITEM_IS_KEPT) / 1000 <= (uint64_t)time(NULL) + 1);
+    assert_true(date_of(a, "expired", HEARSAY_ITEM_IS_DROPPED) != 0 && date_of(a, "refused", HEARSAY_ITEM_IS_DROPPED) != 0);
+    assert_int_equal(a->events[HEARSAY_ITEM], 0);
+    HOLDS_IN_SHELL("[ \"$(cat a/* b/lone | xargs)\" = 'lone lone' ] && [ ! -e a/refused ]");
 }
 
 /* ---- a lying member ---- */
@@ -345,6 +391,8 @@ int main(void)
         FOLDER_TEST(a_node_knows_and_repairs_its_files),
         FOLDER_TEST(an_older_version_does_not_return_after_eviction),
         FOLDER_TEST(a_version_that_is_dated_ahead_wins_neither_now_nor_later),
+        FOLDER_TEST(a_version_of_a_lone_sender_is_dated_by_its_age),
+        FOLDER_TEST(the_third_format_of_the_folder_is_read),
         FOLDER_TEST(a_wrong_piece_is_not_stored),
         FOLDER_TEST(wrong_hashes_are_not_believed),
         FOLDER_TEST(a_name_cannot_leave_the_folder),

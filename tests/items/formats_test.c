@@ -103,19 +103,30 @@ static void a_minority_of_wrong_clocks_changes_nothing(struct rng *rng)
     const uint64_t right_ms = 1800000000000, now = 5000000;
     struct item_clock clock = {0};
     uint32_t count = 3 + (uint32_t)rng_below(rng, ITEM_CLOCK_PEERS - 1), first_wrong = (uint32_t)rng_below(rng, count);
-    bool is_agreed;
+    uint64_t found_ms, pair_ms;
     for (uint32_t i = 0; i < count; i++) {
         uint64_t unix_ms = (i + first_wrong) % count < (count - 1) / 2 ? rng_below(rng, 2 * right_ms) : right_ms + rng_below(rng, 100);
         if (i == 0) {
             item_clock_set(&clock, now, unix_ms);
-            HOLDS(item_clock_ms(&clock, now, &is_agreed) == unix_ms && !is_agreed, "one clock is a majority");
+            HOLDS(item_clock_time(&clock, now, 0, &found_ms) == HEARSAY_CLOCK_ALONE && found_ms == unix_ms, "one clock is a majority");
         } else {
-            item_clock_hear(&clock, now, i, rng_next(rng)); /* only a member's last word counts */
-            item_clock_hear(&clock, now, i, unix_ms);
+            item_clock_hear(&clock, now, i, rng_next(rng), 0); /* only a member's last word counts */
+            item_clock_hear(&clock, now, i, unix_ms, 0);
         }
     }
-    uint64_t found_ms = item_clock_ms(&clock, now, &is_agreed);
+    bool is_agreed = item_clock_time(&clock, now, count - 1, &found_ms) == HEARSAY_CLOCK_AGREED;
     HOLDS(is_agreed && found_ms + 1100 > right_ms && found_ms < right_ms + 1100, "%u clocks: %llu", count, (unsigned long long)found_ms);
+
+    struct item_clock pair = {0};
+    uint64_t own_ms = rng_below(rng, 2) == 0 ? right_ms - 60000 : right_ms + 60000;
+    item_clock_set(&pair, now, own_ms);
+    HOLDS(item_clock_meet(&pair, now), "it was not alone");
+    item_clock_hear(&pair, now, 1, right_ms, 0);
+    HOLDS(item_clock_time(&pair, now, 1, &pair_ms) == HEARSAY_CLOCK_OWN && pair_ms == (own_ms < right_ms ? own_ms : right_ms),
+          "of two clocks, the later counts");
+    item_clock_hear(&pair, now, 1, right_ms, item_clock_majority_ms(&clock, now));
+    HOLDS(item_clock_time(&pair, now, 1, &pair_ms) == HEARSAY_CLOCK_AGREED && pair_ms - right_ms < 100, "a member's majority is ignored");
+    HOLDS(item_clock_majority_ms(&pair, now) == 0, "it passes another member's majority on");
 }
 
 int main(int argc, char **argv)

@@ -99,8 +99,8 @@ class Round:
     def tell(self, line: str) -> None:
         self.story.append(f'{time.strftime("%T")} {line}')
 
-    def send(self) -> None:
-        sender = self.random.choice([a for a in self.current if a.process.poll() is None])
+    def send(self, sender: Agent | None = None) -> None:
+        sender = sender or self.random.choice([a for a in self.current if a.process.poll() is None])
         if sender is not self.sender:  # senders that know nothing of each other are ordered only to about a second
             time.sleep(max(0, self.sent_at + 1 - time.monotonic()))
         self.version += 1
@@ -166,6 +166,23 @@ class Round:
         self.settle()
         yield
 
+    @contextlib.contextmanager
+    def send_alone(self, victims: list[Agent]) -> Iterator[None]:
+        """An agent starts with a wrong clock, hears no other, and sends. Its clock may be set before it meets the others."""
+        agent = next((a for a in self.current if a.clock_s != 0), victims[0])
+        agent.stop(signal.SIGKILL)
+        agent.clock_s = self.random.choice(CLOCKS_S)
+        self.tell(f'{agent.name} is alone, and its clock is off by {agent.clock_s} s')
+        with self.cut([agent]):
+            agent.start()
+            within('the agent answers', lambda: agent.ask('members').returncode == 0)
+            self.send(agent)
+            yield
+            if self.random.random() < 0.5:
+                agent.stop(signal.SIGKILL)
+                agent.clock_s = 0
+                agent.start()
+
     # ---- a round ----
 
     def settle(self) -> None:
@@ -176,7 +193,7 @@ class Round:
             agent.start()
         self.settle()
         self.send()
-        kinds = [self.kill, self.cut, self.fill_disk, self.set_clock]
+        kinds = [self.kill, self.cut, self.fill_disk, self.set_clock, self.send_alone]
         for fault in self.random.sample(kinds, len(kinds)) + self.random.choices(kinds, k=faults - len(kinds)):
             victims = self.random.sample(self.current, self.random.randint(1, len(self.current) - 1))
             self.tell(f'{fault.__name__} {" ".join(a.name for a in victims)}')
@@ -208,7 +225,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description='Rolls out versions of a file with real agents and random faults.')
     parser.add_argument('program')
     parser.add_argument('--rounds', type=int, default=1)
-    parser.add_argument('--faults', type=int, default=12 if os.environ.get('HEARSAY_LONG') else 6, help='in each round; at least 4')
+    parser.add_argument('--faults', type=int, default=12 if os.environ.get('HEARSAY_LONG') else 6, help='in each round; at least 5')
     parser.add_argument('--seed', type=int, default=1, help='of the first round')
     parser.add_argument('--old', help='an earlier release, which one agent runs in every third round')
     options = parser.parse_args()

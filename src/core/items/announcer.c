@@ -69,6 +69,7 @@ static void send_entries(struct announcer *a, struct turn *turn, uint32_t slot, 
     if (has_clock) {
         uint8_t entry[ITEM_MESSAGE_ENTRY_BYTES] = {[ITEM_MESSAGE_ID_BYTES] = ITEM_MESSAGE_CLOCK};
         bytes_put_u64(entry, item_clock_own_ms(&a->clock, turn->host_now));
+        bytes_put_u64(entry + 8, item_clock_majority_ms(&a->clock, turn->host_now));
         writer_put(&w, entry, sizeof entry);
     }
     size_t beside = w.size + envelope_overhead(turn->envelope) + 5, most = ENTRIES_MAX - (size_t)has_clock;
@@ -122,7 +123,7 @@ void announcer_on_round(struct announcer *a, struct turn *turn)
 static bool hear_entry(struct announcer *a, struct turn *turn, uint32_t slot, const uint8_t *id, uint8_t flags)
 {
     if ((flags & ITEM_MESSAGE_CLOCK) != 0) {
-        item_clock_hear(&a->clock, turn->host_now, slot, bytes_get_u64(id));
+        item_clock_hear(&a->clock, turn->host_now, slot, bytes_get_u64(id), bytes_get_u64(id + 8));
         return false;
     }
     struct inventory_item *item = inventory_find(a->inventory, id);
@@ -147,6 +148,9 @@ bool announcer_on_message(struct announcer *a, struct turn *turn, uint32_t slot,
     struct members *members = &a->membership->members;
     struct reader r = reader_of(m->body);
     bool is_useful = false;
+    if (item_clock_meet(&a->clock, turn->host_now)) {
+        shorten_interval(a, turn, INTERVAL_ASKING_US);
+    }
     if (!members_at(members, slot)->is_asked) {
         abilities_ask(a->abilities, a->membership, turn, slot);
     }

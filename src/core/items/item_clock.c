@@ -17,13 +17,32 @@ static int64_t offset_of_clock(uint64_t host_now, uint64_t unix_ms)
 
 void item_clock_set(struct item_clock *c, uint64_t host_now, uint64_t unix_ms)
 {
-    c->started_at = c->started_at != 0 ? c->started_at : host_now | 1;
+    if (c->started_at == 0) {
+        c->started_at = c->met_at = host_now | 1;
+    }
     c->offset_ms = offset_of_clock(host_now, unix_ms);
 }
 
-void item_clock_hear(struct item_clock *c, uint64_t host_now, uint32_t slot, uint64_t unix_ms)
+static bool is_recent_clock(uint64_t heard_at, uint64_t host_now)
+{
+    return heard_at != 0 && heard_at + KEPT_US > host_now;
+}
+
+bool item_clock_meet(struct item_clock *c, uint64_t host_now)
+{
+    bool was_alone = c->started_at != 0 && !is_recent_clock(c->heard_at, host_now);
+    c->heard_at = host_now | 1;
+    c->met_at = was_alone ? c->heard_at : c->met_at;
+    return was_alone;
+}
+
+void item_clock_hear(struct item_clock *c, uint64_t host_now, uint32_t slot, uint64_t unix_ms, uint64_t majority_ms)
 {
     uint32_t at = 0;
+    if (majority_ms != 0) {
+        c->lent.heard_at = host_now | 1;
+        c->lent.offset_ms = offset_of_clock(host_now, majority_ms);
+    }
     for (uint32_t i = 0; i < ITEM_CLOCK_PEERS; i++) {
         if (c->peers[i].heard_at != 0 && c->peers[i].slot == slot) {
             at = i;
@@ -47,7 +66,7 @@ static uint32_t sort_clocks(const struct item_clock *c, uint64_t host_now, int64
     uint32_t count = 1;
     sorted[0] = c->offset_ms;
     for (uint32_t i = 0; i < ITEM_CLOCK_PEERS; i++) {
-        if (c->peers[i].heard_at != 0 && c->peers[i].heard_at + KEPT_US > host_now) {
+        if (is_recent_clock(c->peers[i].heard_at, host_now)) {
             uint32_t at = count++;
             for (; at > 0 && sorted[at - 1] > c->peers[i].offset_ms; at--) {
                 sorted[at] = sorted[at - 1];
@@ -61,7 +80,7 @@ static uint32_t sort_clocks(const struct item_clock *c, uint64_t host_now, int64
 bool item_clock_is_asking(const struct item_clock *c, uint64_t host_now, uint32_t others)
 {
     int64_t sorted[ITEM_CLOCK_PEERS + 1];
-    return c->started_at != 0 && c->started_at + ASKING_US > host_now && sort_clocks(c, host_now, sorted) <= (others < 2 ? others : 2);
+    return c->started_at != 0 && c->met_at + ASKING_US > host_now && sort_clocks(c, host_now, sorted) <= (others < 2 ? others : 2);
 }
 
 static bool are_clocks_within(int64_t a, int64_t b, int64_t ms)
@@ -69,14 +88,35 @@ static bool are_clocks_within(int64_t a, int64_t b, int64_t ms)
     return a - b <= ms && b - a <= ms;
 }
 
-uint64_t item_clock_ms(const struct item_clock *c, uint64_t host_now, bool *is_agreed)
+/* True if most of at least two clocks agree with it. */
+static bool find_median_clock(const struct item_clock *c, uint64_t host_now, int64_t *median)
 {
     int64_t sorted[ITEM_CLOCK_PEERS + 1];
     uint32_t count = sort_clocks(c, host_now, sorted), agreeing = 0;
-    int64_t median = sorted[count / 2];
+    *median = sorted[(count - 1) / 2];
     for (uint32_t i = 0; i < count; i++) {
-        agreeing += are_clocks_within(sorted[i], median, AGREEING_MS);
+        agreeing += are_clocks_within(sorted[i], *median, AGREEING_MS);
     }
-    *is_agreed = agreeing >= 2 && 2 * agreeing > count;
-    return host_now / 1000 + (uint64_t)(*is_agreed && !are_clocks_within(median, c->offset_ms, EXACT_MS) ? median : c->offset_ms);
+    return agreeing >= 2 && 2 * agreeing > count;
+}
+
+uint64_t item_clock_majority_ms(const struct item_clock *c, uint64_t host_now)
+{
+    int64_t median;
+    return find_median_clock(c, host_now, &median) ? host_now / 1000 + (uint64_t)median : 0;
+}
+
+enum hearsay_item_clock item_clock_time(const struct item_clock *c, uint64_t host_now, uint32_t others, uint64_t *unix_ms)
+{
+    int64_t offset_ms;
+    bool is_agreed = find_median_clock(c, host_now, &offset_ms);
+    if (!is_agreed && is_recent_clock(c->lent.heard_at, host_now)) {
+        offset_ms = c->lent.offset_ms;
+        is_agreed = true;
+    }
+    *unix_ms = host_now / 1000 + (uint64_t)(are_clocks_within(offset_ms, c->offset_ms, EXACT_MS) ? c->offset_ms : offset_ms);
+    if (is_agreed || item_clock_is_asking(c, host_now, others)) {
+        return is_agreed ? HEARSAY_CLOCK_AGREED : HEARSAY_CLOCK_ASKING;
+    }
+    return is_recent_clock(c->heard_at, host_now) ? HEARSAY_CLOCK_OWN : HEARSAY_CLOCK_ALONE;
 }

@@ -302,17 +302,11 @@ hearsay_err swarm_set_clock(struct swarm *s, const struct turn *turn, uint64_t u
 
 enum hearsay_item_clock swarm_time(const struct swarm *s, uint64_t host_now, uint64_t *unix_ms)
 {
-    bool is_agreed = false;
     if (s == NULL || s->announcer.clock.started_at == 0) {
         *unix_ms = 0;
         return HEARSAY_CLOCK_OWN;
     }
-    *unix_ms = item_clock_ms(&s->announcer.clock, host_now, &is_agreed);
-    if (is_agreed) {
-        return HEARSAY_CLOCK_AGREED;
-    }
-    return item_clock_is_asking(&s->announcer.clock, host_now, members_count_others(s->members, false)) ? HEARSAY_CLOCK_ASKING
-                                                                                                        : HEARSAY_CLOCK_OWN;
+    return item_clock_time(&s->announcer.clock, host_now, members_count_others(s->members, false), unix_ms);
 }
 
 uint32_t swarm_pieces(const struct swarm *s, const char *id)

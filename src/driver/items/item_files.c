@@ -13,6 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define REMEMBERED "remembered"
+#define REMEMBERED_BYTES_MAX (4 << 20)
+#define UNDATED_BYTES 32
 #define CLOCK_TICK_NS 20000000 /* the times of files are no finer */
 
 /* ---- paths and plain files ---- */
@@ -394,12 +397,102 @@ void item_files_evict(struct item_files *f, const struct manifest *m)
 
 void item_files_remove(struct item_files *f, const struct manifest *m)
 {
-    static const char *const endings[] = {".accepted", ".pending", ".manifest", ".refused"};
+    static const char *const endings[] = {".accepted", ".pending", ".manifest", ".refused", ".undated"};
     char path[PATH_MAX];
     item_files_evict(f, m);
     for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
         unlink(work_path(f, m->id, endings[i], path));
     }
+}
+
+/* ---- dates ---- */
+
+int item_files_note_undated(const struct item_files *f, const struct manifest *m, const struct undated *undated)
+{
+    char path[PATH_MAX];
+    const uint64_t numbers[] = {undated->floor_ms, undated->own_ms, undated->boot, undated->uptime_ms};
+    uint8_t bytes[UNDATED_BYTES];
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        bytes_put_u64(bytes + 8 * i, numbers[i]);
+    }
+    work_path(f, m->id, ".undated", path);
+    int error = undated->is_set ? save_work_file(f, m->id, ".undated", bytes, sizeof bytes) : unlink(path) == 0 ? 0 : errno;
+    return error != 0 ? error : sync_path(undated->is_set ? path : work_path(f, "", "", path));
+}
+
+static struct undated load_undated(const struct item_files *f, const struct manifest *m)
+{
+    uint8_t b[UNDATED_BYTES] = {0};
+    bool is_set = read_work_file(f, m->id, ".undated", b, sizeof b, 0) == 0 && bytes_get_u64(b) < INT64_MAX;
+    return (struct undated){is_set, bytes_get_u64(b), bytes_get_u64(b + 8), bytes_get_u64(b + 16), bytes_get_u64(b + 24)};
+}
+
+/* The old item stays whole until the new one is durable, so a crash leads to a second attempt. */
+int item_files_redate(struct item_files *f, const struct manifest *old, struct manifest *dated)
+{
+    static const char *const endings[] = {".pending", ".data", ".accepted"};
+    char from[PATH_MAX], to[PATH_MAX];
+    size_t size = manifest_size(dated), head = manifest_hash_at(dated, 0);
+    uint8_t *bytes = malloc(size);
+    int error = bytes == NULL ? ENOMEM : read_work_file(f, old->id, ".manifest", bytes + head, size - head, manifest_hash_at(old, 0));
+    if (error == 0) {
+        manifest_finish(dated, bytes);
+        error = save_work_file(f, dated->id, ".manifest", bytes, size);
+    }
+    free(bytes);
+    for (size_t i = 0; i < sizeof endings / sizeof endings[0] && error == 0; i++) {
+        error = link(work_path(f, old->id, endings[i], from), work_path(f, dated->id, endings[i], to)) == 0 || errno == ENOENT ? 0 : errno;
+    }
+    error = error != 0 ? error : sync_path(work_path(f, dated->id, ".manifest", to));
+    error = error != 0 ? error : sync_path(work_path(f, "", "", to));
+    const struct manifest *unused = error == 0 ? old : dated;
+    if (unused->id[0] != '\0') {
+        unlink(item_files_data_path(f, unused, from)); /* first, so that the name stays */
+        item_files_remove(f, unused);
+    }
+    return error;
+}
+
+/* ---- remembered items ---- */
+
+static bool take_remembered(struct reader *r, struct manifest *m)
+{
+    struct hearsay_bytes id = reader_take(r, HEARSAY_ITEM_ID_DIGITS);
+    bool is_sound = manifest_take_head(r, m);
+    bytes_copy(m->id, id.data, id.size);
+    return is_sound && strspn(m->id, "0123456789abcdef") == HEARSAY_ITEM_ID_DIGITS;
+}
+
+int item_files_remember(struct item_files *f, struct hearsay_bytes list)
+{
+    char fresh[PATH_MAX], path[PATH_MAX];
+    struct manifest m;
+    int error = save_work_file(f, REMEMBERED, ".new", list.data, list.size);
+    error = error != 0 ? error : sync_path(work_path(f, REMEMBERED, ".new", fresh));
+    error = error != 0 ? error : rename(fresh, work_path(f, REMEMBERED, "", path)) == 0 ? sync_path(work_path(f, "", "", path)) : errno;
+    for (struct reader r = reader_of(list); error == 0 && take_remembered(&r, &m);) {
+        if (has_work_file(f, m.id, ".manifest") && !has_work_file(f, m.id, ".data") && !has_work_file(f, m.id, ".pending")) {
+            unlink(work_path(f, m.id, ".manifest", path)); /* first: a manifest alone would mean a refused item */
+            item_files_remove(f, &m);
+        }
+    }
+    return error;
+}
+
+static void list_remembered(const struct item_files *f, item_files_visitor visit, void *context)
+{
+    char path[PATH_MAX];
+    struct stat status;
+    struct manifest m;
+    size_t size =
+        stat(work_path(f, REMEMBERED, "", path), &status) == 0 && status.st_size <= REMEMBERED_BYTES_MAX ? (size_t)status.st_size : 0;
+    uint8_t *bytes = malloc(size + 1);
+    if (bytes != NULL && read_work_file(f, REMEMBERED, "", bytes, size, 0) == 0) {
+        for (struct reader r = reader_of(bytes_of(bytes, size)); take_remembered(&r, &m);) {
+            visit(context, &m, (struct item_facts){.is_published = true, .is_listed = true});
+        }
+    }
+    free(bytes);
 }
 
 /* ---- what an earlier run left ---- */
@@ -424,13 +517,14 @@ static struct item_facts facts_of(const struct item_files *f, const struct manif
     return (struct item_facts){.has_data = has_work_file(f, m->id, ".data"),
                                .is_published = has_work_file(f, m->id, ".accepted"),
                                .is_refused = has_work_file(f, m->id, ".refused"),
-                               .is_pending = has_work_file(f, m->id, ".pending")};
+                               .is_pending = has_work_file(f, m->id, ".pending"),
+                               .undated = load_undated(f, m)};
 }
 
-void item_files_list(const struct item_files *f, void (*visit)(void *context, const struct manifest *m, struct item_facts facts),
-                     void *context)
+void item_files_list(const struct item_files *f, item_files_visitor visit, void *context)
 {
     char path[PATH_MAX];
+    list_remembered(f, visit, context);
     DIR *work = opendir(work_path(f, "", "", path));
     if (work == NULL) {
         return;
@@ -438,7 +532,7 @@ void item_files_list(const struct item_files *f, void (*visit)(void *context, co
     for (const struct dirent *entry; (entry = readdir(work)) != NULL;) {
         struct manifest m;
         int error = load_manifest(f, entry->d_name, &m);
-        if (error == ITEM_FILES_WRONG) {
+        if (error == ITEM_FILES_WRONG && strcmp(entry->d_name, REMEMBERED) != 0) {
             remove_leftover(f, dirfd(work), entry->d_name);
         } else if (error == 0 && has_ending(entry->d_name, ".manifest")) {
             visit(context, &m, facts_of(f, &m));
@@ -480,6 +574,7 @@ int item_files_prepare(struct item_files *f, const struct manifest *m, struct he
     struct manifest found;
     (void)make_work_folder(f);
     int error = encoded.size > 0 ? save_work_file(f, m->id, ".manifest", encoded.data, encoded.size) : load_manifest(f, m->id, &found);
+    error = error == 0 && facts->is_published ? save_work_file(f, m->id, ".accepted", NULL, 0) : error; /* it may have been only listed */
     if (error != 0) {
         return error;
     }

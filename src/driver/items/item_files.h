@@ -8,6 +8,8 @@
  *     .hearsay/ID.accepted   empty: the item has had its name. It stays with the manifest when only the data is removed
  *     .hearsay/ID.pending    the item is not installed yet; the size counts the starts since
  *     .hearsay/ID.refused    empty: the item was dated ahead
+ *     .hearsay/ID.undated    struct undated
+ *     .hearsay/remembered    id and head of the manifest of each published item whose files are gone
  *     NAME                   a hard link to the data of an accepted item
  */
 #ifndef HEARSAY_DRIVER_ITEM_FILES_H
@@ -31,11 +33,13 @@ struct item_files {
 /* What the folder says about an item. */
 struct item_facts {
     bool has_data, is_published, is_refused, is_pending;
+    bool is_listed;      /* it is known only from the file of remembered items */
     bool is_whole;       /* it was published, and its data is verified */
     bool is_restored;    /* its name was missing, and is back */
     int name_error;      /* why it does not have its name. EEXIST: another file has it */
     uint32_t starts;     /* of the node while the item was pending */
     int64_t modified_ns; /* of the verified data */
+    struct undated undated;
 };
 
 /* Creates and locks the folder. EWOULDBLOCK: another node uses it. */
@@ -44,9 +48,9 @@ void item_files_close(struct item_files *f);
 const char *item_files_data_path(const struct item_files *f, const struct manifest *m, char path[PATH_MAX]);
 const char *item_files_public_path(const struct item_files *f, const struct manifest *m, char path[PATH_MAX]);
 
-/* Visits the items of an earlier run, and removes what belongs to none. */
-void item_files_list(const struct item_files *f, void (*visit)(void *context, const struct manifest *m, struct item_facts facts),
-                     void *context);
+/* Visits the items of an earlier run, and removes what belongs to none. If it visits an item twice, the second visit counts. */
+typedef void (*item_files_visitor)(void *context, const struct manifest *m, struct item_facts facts);
+void item_files_list(const struct item_files *f, item_files_visitor visit, void *context);
 /* Makes an item of a file, and sets m->size and m->id. EFBIG: it is larger than `most`. EINVAL: it is not a regular file.
  * ETXTBSY: it changed meanwhile. */
 int item_files_import(struct item_files *f, struct manifest *m, const char *source, bool takes_file, uint64_t most);
@@ -65,6 +69,12 @@ int item_files_publish(struct item_files *f, const struct manifest *m, struct it
 void item_files_note_installed(const struct item_files *f, const struct manifest *m);
 /* Saves the manifest of an item that is not fetched. */
 int item_files_refuse(const struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded, bool is_for_good);
+/* Saves `undated`, or removes it if it is not set. */
+int item_files_note_undated(const struct item_files *f, const struct manifest *m, const struct undated *undated);
+/* Moves the files of an item to a manifest with another date, and sets its id. */
+int item_files_redate(struct item_files *f, const struct manifest *old, struct manifest *dated);
+/* Replaces the file of remembered items, and removes the files that it makes unnecessary. */
+int item_files_remember(struct item_files *f, struct hearsay_bytes list);
 /* Removes the data and its name. */
 void item_files_evict(struct item_files *f, const struct manifest *m);
 /* Also removes the record. */

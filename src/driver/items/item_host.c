@@ -7,6 +7,7 @@
 
 #include "driver/items/item_send.h"
 #include "driver/items/item_steps.h"
+#include "driver/storage/uptime.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -66,7 +67,11 @@ static void on_decoded(void *task)
     struct hearsay_bytes encoded = {t->bytes, t->size};
     struct item_record *r = t->error == 0 ? item_enter(h, &t->manifest) : NULL;
     bool is_resuming = r != NULL && r->state < HEARSAY_ITEM_IS_WAITING; /* we found it on disk, and add it when it is verified */
-    if (r != NULL && !is_resuming && (item_list_is_replaced(&h->list, r) || !refuse_if_ahead(h, r, encoded)) && item_admit(h, r, 0)) {
+    if (r != NULL && !is_resuming && item_list_undated(&h->list, r->manifest.name) != NULL) {
+        item_give_up(h, r, HEARSAY_ITEM_IS_WAITING, "this node's own version has no date yet");
+        r->is_queued = true;
+    } else if (r != NULL && !is_resuming && (item_list_is_replaced(&h->list, r) || !refuse_if_ahead(h, r, encoded)) &&
+               item_admit(h, r, 0)) {
         item_prepare(h, r, encoded, t->ticket);
         return;
     }
@@ -220,10 +225,7 @@ static void resume_items(struct item_host *h)
         if (r->attempt == 0 && !r->is_on_disk && item_list_is_replaced(&h->list, r)) {
             item_remove(h, r, true);
         } else if (r->attempt == 0 && r->is_on_disk) {
-            r->is_accepted = r->is_published;
-            if (item_admit(h, r, 0)) {
-                item_prepare(h, r, (struct hearsay_bytes){NULL, 0}, 0);
-            }
+            item_resume(h, r);
         }
     }
 }
@@ -267,10 +269,12 @@ static void on_item_tick(uv_timer_t *timer)
         h->is_resumed = true;
         resume_items(h);
     }
+    item_send_undated(h);
     review_items(h);
     if (h->wholes.running == NULL && h->checked_ms + CHECK_EVERY_MS <= item_steady_ms(h)) {
         check_some_items(h);
     }
+    item_list_remembered(h);
     item_send_held(h);
     if (!h->uv->door.is_stopping) {
         uv_timer_start(timer, on_item_tick, h->held != NULL ? TICK_ASKING_MS : TICK_MS, 0);
@@ -287,6 +291,8 @@ static void note_found_item(void *context, const struct manifest *m, struct item
         r->is_published = facts.is_published;
         r->is_noted = !facts.has_data && !facts.is_published;
         r->is_refused = facts.is_refused;
+        r->is_listed = facts.is_listed;
+        r->undated = facts.undated;
         snprintf(r->problem, sizeof r->problem, "%s", r->is_noted ? AHEAD : "its file is gone; the node remembers its version");
     }
 }
@@ -309,6 +315,7 @@ bool item_host_open(struct hearsay_uv *uv, const struct hearsay_uv_options *opti
         return false;
     }
     h->uv = uv;
+    h->boot = uptime_boot();
     h->list.bytes_max = (uint64_t)options->node.items_max_mib << 20;
     h->list.age_max_ms = (uint64_t)options->node.items_max_age_s * 1000;
     h->pieces = (struct worker){.door = &uv->door, .takes_all = true};

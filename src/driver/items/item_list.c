@@ -105,12 +105,28 @@ bool item_list_is_ahead(const struct item_list *l, const struct item_record *r, 
     return r->manifest.sent_ms > now_ms + DATE_AHEAD_MAX_MS;
 }
 
+bool item_record_is_undated(const struct item_record *r)
+{
+    return r->undated.is_set && r->is_on_disk;
+}
+
+struct item_record *item_list_undated(const struct item_list *l, const char *name)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        if (item_record_is_undated(l->records[i]) && (name == NULL || strcmp(l->records[i]->manifest.name, name) == 0)) {
+            return l->records[i];
+        }
+    }
+    return NULL;
+}
+
 uint64_t item_list_last_ms(const struct item_list *l, const char *name, uint64_t now_ms)
 {
     for (size_t i = 0; i < l->count; i++) {
         const struct item_record *r = l->records[i];
         uint64_t ahead_max_ms = r->state == HEARSAY_ITEM_IS_REJECTED ? CLOCK_AHEAD_MAX_MS : DATE_AHEAD_MAX_MS;
-        if (strcmp(r->manifest.name, name) == 0 && (r->is_published || r->manifest.sent_ms <= now_ms + ahead_max_ms)) {
+        bool is_void = r->undated.is_set && !r->is_on_disk; /* nobody has it */
+        if (strcmp(r->manifest.name, name) == 0 && (r->is_published || (!is_void && r->manifest.sent_ms <= now_ms + ahead_max_ms))) {
             return r->manifest.sent_ms;
         }
     }

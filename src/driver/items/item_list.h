@@ -23,6 +23,8 @@ struct item_record {
     bool is_queued;
     bool is_due;    /* HEARSAY_ITEM must be reported */
     bool is_marked; /* the folder says that it is not installed yet */
+    bool is_listed; /* the file of remembered items has it */
+    struct undated undated;
     enum hearsay_install install;
     uint64_t attempt; /* work for an earlier attempt is ignored */
     uint64_t seen_ms; /* an item that is dated later ranks as if it had been sent then */
@@ -46,6 +48,9 @@ bool item_list_is_replaced(const struct item_list *l, const struct item_record *
 bool item_list_is_expired(const struct item_list *l, const struct item_record *r, uint64_t now_ms);
 /* True if the item would replace a published one only because it is dated ahead. */
 bool item_list_is_ahead(const struct item_list *l, const struct item_record *r, uint64_t now_ms);
+bool item_record_is_undated(const struct item_record *r);
+/* The newest undated item with this name, or with any if that is NULL. */
+struct item_record *item_list_undated(const struct item_list *l, const char *name);
 /* The date of the newest version of this name that any member may have accepted, or 0. */
 uint64_t item_list_last_ms(const struct item_list *l, const char *name, uint64_t now_ms);
 

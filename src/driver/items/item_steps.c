@@ -119,10 +119,46 @@ bool item_admit(struct item_host *h, struct item_record *r, uint32_t ticket)
     r->attempt = ++h->attempts;
     r->active_ms = now_ms;
     r->is_on_disk = true;
-    r->is_queued = r->is_noted = false;
+    r->is_queued = r->is_noted = r->is_listed = false;
     r->problem[0] = '\0';
     load_bulk_cipher(h, r);
     return true;
+}
+
+static void run_remember(void *task)
+{
+    const struct item_task *t = task;
+    (void)item_files_remember(&t->host->files, bytes_of(t->bytes, t->size)); /* after a failure each item keeps its own files */
+}
+
+static bool is_remembered_item(const struct item_record *r)
+{
+    return r->is_published && !r->is_on_disk;
+}
+
+void item_list_remembered(struct item_host *h)
+{
+    size_t size = 0;
+    bool has_news = false;
+    for (size_t i = 0; i < h->list.count; i++) {
+        const struct item_record *r = h->list.records[i];
+        size += is_remembered_item(r) ? HEARSAY_ITEM_ID_DIGITS + manifest_hash_at(&r->manifest, 0) : 0;
+        has_news = has_news || (is_remembered_item(r) && !r->is_listed);
+    }
+    struct item_task *t = has_news ? item_task_create(h, NULL, size, run_remember, NULL) : NULL;
+    if (t == NULL) {
+        return;
+    }
+    struct writer w = writer_of(t->bytes, size);
+    for (size_t i = 0; i < h->list.count; i++) {
+        struct item_record *r = h->list.records[i];
+        r->is_listed = is_remembered_item(r);
+        if (r->is_listed) {
+            writer_put(&w, r->manifest.id, HEARSAY_ITEM_ID_DIGITS);
+            manifest_put_head(&w, &r->manifest);
+        }
+    }
+    worker_put(&h->wholes, &t->work);
 }
 
 /* ---- installing ---- */
@@ -296,7 +332,9 @@ bool item_publish(struct item_host *h, struct item_record *r, uint32_t ticket)
     r->is_accepted = true;
     t->ticket = ticket;
     worker_put(&h->wholes, &t->work);
-    (void)item_input(h, (struct input){.kind = INPUT_ITEM_ACCEPT, .text = r->manifest.id});
+    if (!item_record_is_undated(r)) {
+        (void)item_input(h, (struct input){.kind = INPUT_ITEM_ACCEPT, .text = r->manifest.id});
+    }
     return true;
 }
 
@@ -397,6 +435,14 @@ void item_prepare(struct item_host *h, struct item_record *r, struct hearsay_byt
     }
     t->ticket = ticket;
     worker_put(&h->wholes, &t->work);
+}
+
+void item_resume(struct item_host *h, struct item_record *r)
+{
+    r->is_accepted = r->is_published;
+    if (item_admit(h, r, 0)) {
+        item_prepare(h, r, (struct hearsay_bytes){NULL, 0}, 0);
+    }
 }
 
 /* ---- repairing ---- */

@@ -18,6 +18,8 @@ void item_give_up(struct item_host *h, struct item_record *r, enum hearsay_item_
 void item_fail(struct item_host *h, struct item_record *r, uint32_t ticket, int error);
 /* Makes room for the item, or gives it up. Only its sender hears that it was replaced or has expired. */
 bool item_admit(struct item_host *h, struct item_record *r, uint32_t ticket);
+/* Moves the records of published items whose data is gone into one file. */
+void item_list_remembered(struct item_host *h);
 void item_await_install(struct item_record *r);
 struct item_record *item_find(struct hearsay_uv *uv, const char *id);
 void item_run_nothing(void *task);
@@ -26,6 +28,8 @@ bool item_publish(struct item_host *h, struct item_record *r, uint32_t ticket);
 /* The node says that an item is whole only while a task finishes. */
 void item_on_whole(struct item_host *h, struct item_record *r);
 void item_prepare(struct item_host *h, struct item_record *r, struct hearsay_bytes encoded, uint32_t ticket);
+/* Takes up an item whose files are in the folder. */
+void item_resume(struct item_host *h, struct item_record *r);
 bool item_is_damage(int error);
 void item_fetch_again(struct item_host *h, struct item_record *r);
 void item_check(struct item_host *h, const struct item_record *r);

@@ -40,10 +40,17 @@ void item_tell_clock(struct item_host *h)
     }
 }
 
-uint64_t item_cluster_ms(const struct item_host *h, enum hearsay_item_clock *source)
+uint64_t item_dating_ms(const struct item_host *h, enum hearsay_item_clock *source)
 {
     uint64_t unix_ms;
-    enum hearsay_item_clock found = hearsay_item_time(h->uv->door.node, hearsay_uv_now(h->uv), &unix_ms);
+    *source = hearsay_item_time(h->uv->door.node, hearsay_uv_now(h->uv), &unix_ms);
+    return unix_ms == 0 || *source == HEARSAY_CLOCK_ALONE ? item_own_ms() : unix_ms;
+}
+
+uint64_t item_cluster_ms(const struct item_host *h, enum hearsay_item_clock *source)
+{
+    enum hearsay_item_clock found;
+    uint64_t unix_ms = item_dating_ms(h, &found);
     if (source != NULL) {
         *source = found;
     }
@@ -53,7 +60,7 @@ uint64_t item_cluster_ms(const struct item_host *h, enum hearsay_item_clock *sou
 uint64_t item_expiry_ms(const struct item_host *h)
 {
     enum hearsay_item_clock source;
-    uint64_t own = item_own_ms(), cluster = item_cluster_ms(h, &source);
+    uint64_t own = item_own_ms(), cluster = item_dating_ms(h, &source);
     if (source != HEARSAY_CLOCK_AGREED && item_steady_ms(h) < h->started_ms + START_GRACE_MS) {
         return 0;
     }
@@ -100,7 +107,8 @@ void item_drop_in_node(struct item_host *h, const char *id, enum hearsay_drop wh
 
 bool item_add_to_node(struct item_host *h, const struct item_record *r, const uint8_t *stored)
 {
-    struct input input = {.kind = INPUT_ITEM_ADD, .text = r->manifest.id, .number = r->manifest.size, .flag = r->is_withheld};
+    struct input input = {.kind = INPUT_ITEM_ADD, .text = r->manifest.id, .number = r->manifest.size};
+    input.flag = r->is_withheld || item_record_is_undated(r);
     input.bytes = (struct hearsay_bytes){stored, (manifest_pieces(&r->manifest) + 7) / 8};
     return item_input(h, input) == HEARSAY_OK &&
            (!manifest_is_extended(&r->manifest) ||

@@ -25,7 +25,7 @@ struct item_host {
     bool (*judges_item)(struct hearsay_uv *uv, const char *name, void *user);
     char self[256], path[PATH_MAX];
     int64_t clock_offset_ms; /* as the node knows it */
-    uint64_t attempts, started_ms, checked_ms;
+    uint64_t attempts, started_ms, checked_ms, boot;
     size_t next_check;
     uint32_t tickets;
 };
@@ -49,7 +49,9 @@ hearsay_err item_input(struct item_host *h, struct input input);
 /* For durations. */
 uint64_t item_steady_ms(const struct item_host *h);
 void item_tell_clock(struct item_host *h);
-/* For dates. source may be NULL. */
+/* For new dates. */
+uint64_t item_dating_ms(const struct item_host *h, enum hearsay_item_clock *source);
+/* For judging dates: the time of a majority, or else the own clock. source may be NULL. */
 uint64_t item_cluster_ms(const struct item_host *h, enum hearsay_item_clock *source);
 /* An item expires only when both clocks say so. After a start, the members get a moment to tell theirs. */
 uint64_t item_expiry_ms(const struct item_host *h);

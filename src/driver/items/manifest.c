@@ -4,7 +4,6 @@
  */
 #include "driver/items/manifest.h"
 
-#include "core/base/cursor.h"
 #include "common/nettle_digest.h"
 
 #include <nettle/base16.h>
@@ -30,6 +29,9 @@ bool manifest_has(const struct manifest *m, enum manifest_mark mark)
 
 void manifest_set(struct manifest *m, enum manifest_mark mark)
 {
+    if (manifest_has(m, mark) || strlen(m->marks) == sizeof m->marks - 1) {
+        return;
+    }
     m->marks[0] = '\t';
     m->marks[strlen(m->marks)] = (char)mark;
     m->from[sizeof m->from - sizeof m->marks] = '\0';
@@ -87,18 +89,23 @@ static void put_short_text(struct writer *w, const char *text, const char *endin
     writer_put(w, ending, strlen(ending));
 }
 
-void manifest_finish(struct manifest *m, uint8_t *bytes)
+void manifest_put_head(struct writer *w, const struct manifest *m)
 {
     uint8_t numbers[17] = {manifest_is_extended(m) ? 2 : 1};
-    struct writer w = writer_of(bytes, manifest_hash_at(m, 0));
     bytes_put_u64(numbers + 1, m->size);
     bytes_put_u64(numbers + 9, m->sent_ms);
-    writer_put(&w, numbers, sizeof numbers);
-    put_short_text(&w, m->name, "");
-    put_short_text(&w, m->from, m->marks);
+    writer_put(w, numbers, sizeof numbers);
+    put_short_text(w, m->name, "");
+    put_short_text(w, m->from, m->marks);
     if (manifest_is_extended(m)) {
-        put_short_text(&w, m->tags, "");
+        put_short_text(w, m->tags, "");
     }
+}
+
+void manifest_finish(struct manifest *m, uint8_t *bytes)
+{
+    struct writer w = writer_of(bytes, manifest_hash_at(m, 0));
+    manifest_put_head(&w, m);
     set_manifest_id(m, bytes_of(bytes, manifest_size(m)));
 }
 
@@ -119,22 +126,28 @@ static void take_marks(struct manifest *m)
     }
 }
 
+bool manifest_take_head(struct reader *r, struct manifest *m)
+{
+    uint8_t version = reader_u8(r);
+    *m = (struct manifest){.size = reader_u64(r)};
+    m->sent_ms = reader_u64(r);
+    take_short_text(r, m->name);
+    take_short_text(r, m->from);
+    take_marks(m);
+    if (version == 2) {
+        take_short_text(r, m->tags);
+    }
+    uint64_t most = manifest_has(m, MANIFEST_WITHDRAWS) ? 0 : HEARSAY_ITEM_MAX;
+    return !r->is_bad && version == (manifest_is_extended(m) ? 2 : 1) && m->size <= most && m->sent_ms <= INT64_MAX &&
+           hearsay_item_name_is_valid(m->name);
+}
+
 bool manifest_decode(struct hearsay_bytes bytes, struct manifest *m)
 {
     struct reader r = reader_of(bytes);
-    uint8_t version = reader_u8(&r);
-    *m = (struct manifest){.size = reader_u64(&r)};
-    m->sent_ms = reader_u64(&r);
-    take_short_text(&r, m->name);
-    take_short_text(&r, m->from);
-    take_marks(m);
-    if (version == 2) {
-        take_short_text(&r, m->tags);
-    }
+    bool is_sound = manifest_take_head(&r, m);
     set_manifest_id(m, bytes);
-    uint64_t most = manifest_has(m, MANIFEST_WITHDRAWS) ? 0 : HEARSAY_ITEM_MAX;
-    return !r.is_bad && version == (manifest_is_extended(m) ? 2 : 1) && m->size <= most && m->sent_ms <= INT64_MAX &&
-           bytes.size == manifest_size(m) && hearsay_item_name_is_valid(m->name);
+    return is_sound && bytes.size == manifest_size(m);
 }
 
 bool manifest_is_newer(const struct manifest *a, const struct manifest *b)

@@ -10,6 +10,8 @@
 #ifndef HEARSAY_DRIVER_MANIFEST_H
 #define HEARSAY_DRIVER_MANIFEST_H
 
+#include "core/base/cursor.h"
+
 #include <hearsay/items_uv.h>
 
 #define MANIFEST_HASH_BYTES 32
@@ -26,6 +28,13 @@ struct manifest {
     uint64_t size, sent_ms;
 };
 
+/* When an item was sent by a node that knew no other clock. Its date is provisional, and no other node has it yet. */
+struct undated {
+    bool is_set;
+    uint64_t floor_ms; /* its final date must be later */
+    uint64_t own_ms, boot, uptime_ms;
+};
+
 bool manifest_has(const struct manifest *m, enum manifest_mark mark);
 void manifest_set(struct manifest *m, enum manifest_mark mark);
 bool manifest_is_extended(const struct manifest *m);
@@ -37,6 +46,10 @@ size_t manifest_piece_size(const struct manifest *m, uint32_t piece);
 size_t manifest_hash_at(const struct manifest *m, uint32_t piece);
 size_t manifest_size(const struct manifest *m);
 
+/* The head is all that stands before the hashes. */
+void manifest_put_head(struct writer *w, const struct manifest *m);
+/* False if it is malformed. It leaves the id empty. */
+bool manifest_take_head(struct reader *r, struct manifest *m);
 /* Writes the head in front of the hashes that are in `bytes` already, and sets the id. */
 void manifest_finish(struct manifest *m, uint8_t *bytes);
 /* Sets the id in any case. False if the rest is malformed. */
