@@ -176,8 +176,8 @@ static void meet(struct node *a, struct node *b)
         return;
     }
     if (digest_equal(x.sum, y.sum)) {
-        purge_on_equal(a->replica, &a->turn, b->replica->origin, x.epoch);
-        purge_on_equal(b->replica, &b->turn, a->replica->origin, x.epoch);
+        replica_on_equal(a->replica, &a->turn, b->replica->origin, x.epoch);
+        replica_on_equal(b->replica, &b->turn, a->replica->origin, x.epoch);
         tell_rows(a, b, x.epoch);
         tell_rows(b, a, x.epoch);
     } else {
@@ -754,7 +754,7 @@ static void rows_of_jobs_are_bounded_and_do_not_displace_a_machine(void **state)
         struct hearsay_persist persist = {.batch = 0};
         struct replica *s = n->replica;
         purge_see(s, &n->turn, job);
-        purge_on_equal(s, &n->turn, job, s->store.merkle.horizon);
+        replica_on_equal(s, &n->turn, job, s->store.merkle.horizon);
         tick(&c);
         s->tombstones.has_purged = true;
         sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, &n->turn, &persist);

@@ -239,8 +239,9 @@ bool hearsay_inside_next_store_peer(const struct hearsay_node *node, size_t *pos
     *peer = (struct hearsay_store_peer){.name = p->slot == MEMBERS_NONE ? NULL : members_name(&node->membership.members, p->slot),
                                         .is_up = peers_is_up(&x->peers, &node->membership.members, number),
                                         .equal_epoch = p->equal_epoch, .root_epoch = p->beacon.epoch, .root_count = p->beacon.count,
-                                        .sessions = p->sessions, .bytes_in = p->bytes_in, .bytes_out = p->bytes_out,
-                                        .entries_in = p->entries_in, .entries_out = p->entries_out, .is_foreign = p->is_foreign};
+                                        .sessions = p->traffic.sessions, .bytes_in = p->traffic.bytes_in, .bytes_out = p->traffic.bytes_out,
+                                        .entries_in = p->traffic.entries_in, .entries_out = p->traffic.entries_out,
+                                        .is_foreign = p->is_foreign};
     put_little(peer->root, p->beacon.digest);
     return true;
 }

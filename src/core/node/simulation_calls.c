@@ -18,7 +18,7 @@ static void assume_stores(struct hearsay_node *node, struct turn *turn, uint32_t
         bool is_partner = peers->count + rng_below(turn->rng, m->used - slot) < PARTNERS;
         uint32_t peer = is_partner ? peers_enter(peers, turn, m, slot) : PEERS_NONE;
         if (peer != PEERS_NONE) {
-            peers->list[peer].standing.was_equal = true;
+            standing_assume_equal(&node->replication.store->standing, peer);
         }
     }
 }

@@ -185,7 +185,7 @@ void copies_on_receipt(struct copies *copies, struct turn *turn, uint32_t peer, 
     struct reader sections = m->sections, body;
     enum store_message_section_type type;
     uint64_t receipt;
-    copies->peers->list[peer].is_in_memory = m->is_in_memory;
+    peers_note_in_memory(copies->peers, peer, m->is_in_memory);
     while (counts_as_copy(copies, turn, peer) && store_message_next_section(&sections, &type, &body)) {
         while (type == STORE_MESSAGE_IDS && store_message_next_number(&body, &receipt)) {
             for (uint32_t i = copies->count; i-- > 0;) {

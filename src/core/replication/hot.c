@@ -38,6 +38,32 @@ void hot_sweep(struct hot *h)
     h->count = kept;
 }
 
+void hot_drop(struct hot *h, uint32_t index)
+{
+    h->list[index].id = 0;
+}
+
+void hot_on_told(struct hot *h)
+{
+    for (uint32_t i = 0; i < h->count; i++) {
+        h->list[i].tells++;
+    }
+    hot_sweep(h);
+}
+
+void hot_on_eager_copy(struct hot *h, uint32_t index)
+{
+    h->list[index].eager--;
+}
+
+void hot_clear_eager(struct hot *h)
+{
+    for (uint32_t i = 0; i < h->count; i++) {
+        h->list[i].eager = 0;
+    }
+    h->eager_count = 0;
+}
+
 bool hot_add(struct hot *h, const struct hearsay_allocator *memory, const struct hot_entry *entry)
 {
     if (h->count == HOT_MAX) { /* a quarter at once, so that it is not moved for every one */

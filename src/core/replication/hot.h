@@ -42,8 +42,13 @@ struct hot_requests {
 void hot_deinit(struct hot *h, const struct hearsay_allocator *memory);
 /* Forgets the oldest when full. False when memory is out: it is not told, and will be found by repair. */
 bool hot_add(struct hot *h, const struct hearsay_allocator *memory, const struct hot_entry *entry);
-/* Removes those marked by id 0. */
+/* Sets the entry's id to 0. It keeps its index until the next sweep. */
+void hot_drop(struct hot *h, uint32_t index);
 void hot_sweep(struct hot *h);
+/* All entries were told once more. It sweeps too. */
+void hot_on_told(struct hot *h);
+void hot_on_eager_copy(struct hot *h, uint32_t index);
+void hot_clear_eager(struct hot *h);
 
 void hot_requests_deinit(struct hot_requests *h, const struct hearsay_allocator *memory);
 /* May this peer be asked for it now? Then it counts as asked for until `until`, and nobody else is. */

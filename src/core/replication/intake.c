@@ -4,7 +4,6 @@
  */
 #include "core/replication/intake.h"
 
-#include "core/store/owned.h"
 #include "core/store/purge.h"
 
 void intake_init(struct intake *intake, struct exchange *exchange, struct copies *copies, struct fetch *fetch)
@@ -29,7 +28,7 @@ static void receive_entry(struct intake *intake, struct turn *turn, uint32_t pee
         }
         return;
     }
-    if (!owned_may_take(intake->replica, &intake->exchange->membership->members, turn, &entry)) {
+    if (!owned_may_take(&intake->owned, intake->replica, &intake->exchange->membership->members, turn, &entry)) {
         return;
     }
     if (!purge_may_take(intake->replica, turn, intake->peers->list[peer].digest, intake->peers->list[peer].purge_hlc, place, &entry)) {

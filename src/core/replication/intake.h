@@ -8,6 +8,7 @@
 
 #include "core/replication/copies.h"
 #include "core/replication/fetch.h"
+#include "core/store/owned.h"
 
 struct intake {
     struct exchange *exchange;
@@ -15,6 +16,7 @@ struct intake {
     struct peers *peers;
     struct copies *copies;
     struct fetch *fetch;
+    struct owned owned;
     uint64_t repaired; /* the newest write that repair queued for the disk */
 };
 

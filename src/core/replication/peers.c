@@ -153,3 +153,55 @@ uint32_t peers_choose(const struct peers *p, const struct members *m, struct rng
     }
     return count;
 }
+
+void peers_note_line(struct peers *p, uint32_t peer, uint64_t purge_hlc)
+{
+    p->list[peer].purge_hlc = purge_hlc;
+}
+
+void peers_note_beacon(struct peers *p, uint32_t peer, const struct store_message_beacon *beacon)
+{
+    p->list[peer].beacon = *beacon;
+}
+
+void peers_note_foreign(struct peers *p, uint32_t peer, bool is_foreign)
+{
+    p->list[peer].is_foreign = is_foreign;
+}
+
+void peers_note_in_memory(struct peers *p, uint32_t peer, bool is_in_memory)
+{
+    p->list[peer].is_in_memory = is_in_memory;
+}
+
+void peers_note_equal(struct peers *p, uint32_t peer, uint32_t epoch)
+{
+    p->list[peer].equal_epoch = epoch > p->list[peer].equal_epoch ? epoch : p->list[peer].equal_epoch;
+}
+
+uint32_t peers_note_odd_root(struct peers *p, uint32_t peer, uint32_t epoch)
+{
+    p->list[peer].odd += epoch != p->list[peer].odd_epoch;
+    p->list[peer].odd_epoch = epoch;
+    return p->list[peer].odd;
+}
+
+void peers_clear_odd_roots(struct peers *p, uint32_t peer)
+{
+    p->list[peer].odd = 0;
+}
+
+void peers_pause(struct peers *p, uint32_t peer, uint64_t until)
+{
+    p->list[peer].busy_until = until;
+}
+
+void peers_count(struct peers *p, uint32_t peer, struct peer_traffic more)
+{
+    struct peer_traffic *sum = &p->list[peer].traffic;
+    sum->sessions += more.sessions;
+    sum->bytes_in += more.bytes_in;
+    sum->bytes_out += more.bytes_out;
+    sum->entries_in += more.entries_in;
+    sum->entries_out += more.entries_out;
+}

@@ -14,7 +14,12 @@
 
 #define PEERS_NONE UINT32_MAX
 
-/* Each column has one writer: `standing` is written by standing.c, is_in_memory by copies.c, and the last two lines by reconcile.c. */
+/* What repair has exchanged with a peer. */
+struct peer_traffic {
+    uint64_t sessions, bytes_in, bytes_out, entries_in, entries_out;
+};
+
+/* Only peers.c writes these fields. standing.c keeps its own struct here. */
 struct peer {
     struct hearsay_address address; /* normal, unused bytes zero */
     uint32_t slot;                  /* of the member; MEMBERS_NONE when it is forgotten */
@@ -29,7 +34,7 @@ struct peer {
     bool is_in_memory;              /* its last receipt said that it has no disk */
     struct standing_peer standing;
     uint64_t busy_until;            /* attended time; it asked for patience */
-    uint64_t sessions, bytes_in, bytes_out, entries_in, entries_out; /* of repair */
+    struct peer_traffic traffic;
 };
 
 struct peers {
@@ -55,5 +60,19 @@ void peers_release(struct peers *p, uint32_t peer);
 bool peers_is_up(const struct peers *p, const struct members *m, uint32_t peer);
 /* Up to k distinct random peers that are up; answers how many. k <= 64. */
 uint32_t peers_choose(const struct peers *p, const struct members *m, struct rng *rng, uint32_t k, uint32_t *chosen);
+
+/* What the peer's messages tell. */
+void peers_note_line(struct peers *p, uint32_t peer, uint64_t purge_hlc);
+void peers_note_beacon(struct peers *p, uint32_t peer, const struct store_message_beacon *beacon);
+void peers_note_foreign(struct peers *p, uint32_t peer, bool is_foreign);
+void peers_note_in_memory(struct peers *p, uint32_t peer, bool is_in_memory);
+/* Its root of this epoch equals ours. */
+void peers_note_equal(struct peers *p, uint32_t peer, uint32_t epoch);
+/* An older root of ours differs from its. Returns for how many epochs in a row that was so, since peers_clear_odd_roots. */
+uint32_t peers_note_odd_root(struct peers *p, uint32_t peer, uint32_t epoch);
+void peers_clear_odd_roots(struct peers *p, uint32_t peer);
+/* No repair with it begins before this attended time. */
+void peers_pause(struct peers *p, uint32_t peer, uint64_t until);
+void peers_count(struct peers *p, uint32_t peer, struct peer_traffic more);
 
 #endif

@@ -140,7 +140,6 @@ static void report(const struct session *s, struct turn *turn, const char *text)
 static void finish(struct session *s, struct turn *turn, const char *text)
 {
     struct reconcile *repair = s->repair;
-    struct peer *p = &repair->peers->list[s->peer];
     struct session **at = &repair->sessions;
     while (*at != s) {
         at = &(*at)->next;
@@ -154,7 +153,7 @@ static void finish(struct session *s, struct turn *turn, const char *text)
     if (repair->session_count == 0) {
         replica_hold(repair->replica, turn, 0);
     }
-    p->busy_until = turn->now + PAUSE_US;
+    peers_pause(repair->peers, s->peer, turn->now + PAUSE_US);
     turn->counters->repairs_broken += text != NULL;
     turn->counters->repairs_needless += text == NULL && s->is_heard && s->ticket == 0 && s->tally.asked + s->moved_in + s->tally.moved_out == 0;
     turn->counters->repair_newer += s->tally.newer;
@@ -216,7 +215,7 @@ static void transmit(struct session *s, struct turn *turn, struct question *a)
         a->due = turn->now + ((uint64_t)PATIENCE_PACKET_US << (a->attempts - 1));
     }
     s->bytes += a->size;
-    repair->peers->list[s->peer].bytes_out += a->size;
+    peers_count(repair->peers, s->peer, (struct peer_traffic){.bytes_out = a->size});
     turn->counters->repair_bytes_out += a->size;
     pace_charge(&repair->pace, turn, a->size, 0);
 }
@@ -334,7 +333,7 @@ static struct session *create(struct reconcile *repair, struct turn *turn, uint3
     s->next = repair->sessions;
     repair->sessions = s;
     repair->session_count++;
-    repair->peers->list[peer].sessions++;
+    peers_count(repair->peers, peer, (struct peer_traffic){.sessions = 1});
     turn->counters->repairs++;
     pace_hold_tree(&repair->pace, repair->replica, turn, PACE_HOLD_US);
     return s;
@@ -546,7 +545,7 @@ static void hear_entries(struct session *s, struct turn *turn, const struct stor
         if (type == STORE_MESSAGE_ENTRIES) {
             uint32_t count = intake_receive(s->repair->intake, turn, s->peer, body, INTAKE_FROM_REPAIR);
             s->moved_in += count;
-            s->repair->peers->list[s->peer].entries_in += count;
+            peers_count(s->repair->peers, s->peer, (struct peer_traffic){.entries_in = count});
             pace_charge(&s->repair->pace, turn, 0, s->is_filling ? 0 : count); /* who has nothing has nothing better to do */
         }
     }
@@ -559,7 +558,7 @@ void reconcile_on_tell(struct reconcile *repair, struct turn *turn, uint32_t pee
     struct store_message_session session;
     struct talk t;
     turn->counters->repair_bytes_in += size;
-    repair->peers->list[peer].bytes_in += size;
+    peers_count(repair->peers, peer, (struct peer_traffic){.bytes_in = size});
     if (a == NULL || heard_status(s, turn, a, m) || !note_part(a, &m->session)) {
         return;
     }
@@ -575,7 +574,7 @@ void reconcile_on_tell(struct reconcile *repair, struct turn *turn, uint32_t pee
         }
         talk_end(&t, false);
     }
-    repair->peers->list[peer].entries_out += s->tally.moved_out - moved;
+    peers_count(repair->peers, peer, (struct peer_traffic){.entries_out = s->tally.moved_out - moved});
     turn->counters->repair_entries_out += s->tally.moved_out - moved;
     pace_charge(&repair->pace, turn, size, s->tally.work - work);
     if (is_whole(a)) {
@@ -634,7 +633,7 @@ void reconcile_on_ask(struct reconcile *repair, struct turn *turn, uint32_t peer
         while (store_message_next_section(&sections, &type, &body)) {
             if (type == STORE_MESSAGE_ENTRIES) {
                 uint32_t count = intake_receive(repair->intake, turn, peer, body, INTAKE_FROM_REPAIR);
-                repair->peers->list[peer].entries_in += count;
+                peers_count(repair->peers, peer, (struct peer_traffic){.entries_in = count});
                 tally.work += count;
             }
         }
@@ -644,8 +643,7 @@ void reconcile_on_ask(struct reconcile *repair, struct turn *turn, uint32_t peer
         }
     }
     talk_end(&t, true);
-    repair->peers->list[peer].entries_out += tally.moved_out;
-    repair->peers->list[peer].bytes_out += t.bytes;
+    peers_count(repair->peers, peer, (struct peer_traffic){.entries_out = tally.moved_out, .bytes_out = t.bytes});
     turn->counters->repair_entries_out += tally.moved_out;
     turn->counters->repair_bytes_out += t.bytes;
     pace_charge(&repair->pace, turn, t.bytes, m->has_range ? tally.work / RANGE_CHEAPER : tally.work);

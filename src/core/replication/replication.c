@@ -99,11 +99,11 @@ static bool is_of_store(const struct store_message *m)
 /* Its clocks, and what it says about what may be purged. False: its moment is too far ahead. */
 static bool hear_head(struct exchange *x, struct turn *turn, uint32_t peer, const struct store_message_head *head)
 {
-    struct peer *p = &x->peers.list[peer];
+    const struct peer *p = &x->peers.list[peer];
     if (!replica_hear_clock(x->replica, turn, p->digest, head->hlc, head->wall_ms)) {
         return false;
     }
-    p->purge_hlc = hlc_of_ms((uint64_t)head->purge_minute * TOMBSTONES_MINUTE_MS);
+    peers_note_line(&x->peers, peer, hlc_of_ms((uint64_t)head->purge_minute * TOMBSTONES_MINUTE_MS));
     purge_see(x->replica, turn, p->digest);
     purge_hear(x->replica, turn, p->digest, p->purge_hlc);
     return true;

@@ -210,6 +210,11 @@ void standing_greet(struct standing *s, struct talk *t)
     add_standing(s, t, true);
 }
 
+void standing_assume_equal(struct standing *s, uint32_t peer)
+{
+    s->peers->list[peer].standing.was_equal = true;
+}
+
 static void standing_ask(struct standing *s, struct turn *turn, uint32_t peer)
 {
     send_standing(s, turn, peer, true);

@@ -50,10 +50,10 @@ void store_gossip_on_able(struct store_gossip *gossip, struct turn *turn, uint32
     uint32_t peer = peers_enter(gossip->peers, turn, &gossip->exchange->membership->members, slot);
     struct talk t;
     if (peer != PEERS_NONE) {
-        struct peer *p = &gossip->peers->list[peer];
+        const struct peer *p = &gossip->peers->list[peer];
         purge_see(gossip->replica, turn, p->digest);
         const struct tombstones_row *row = tombstones_row(&gossip->replica->tombstones, p->digest); /* perhaps from a former life */
-        p->equal_epoch = p->equal_epoch == 0 && row != NULL ? row->met : p->equal_epoch;
+        peers_note_equal(gossip->peers, peer, p->equal_epoch == 0 && row != NULL ? row->met : 0);
     }
     if (peer != PEERS_NONE && hlc_wall_ms(&gossip->replica->hlc, turn->host_now) != 0 &&
         talk_begin(&t, gossip->exchange, turn, peer, 0, STORE_MESSAGE_PUSH, NULL)) {
@@ -92,7 +92,7 @@ static void cool(struct store_gossip *gossip, struct turn *turn)
 {
     for (uint32_t i = 0; i < gossip->hot.count; i++) {
         if (is_cold(gossip, turn, &gossip->hot.list[i])) {
-            gossip->hot.list[i].id = 0;
+            hot_drop(&gossip->hot, i);
         }
     }
     hot_sweep(&gossip->hot);
@@ -102,10 +102,10 @@ static void cool(struct store_gossip *gossip, struct turn *turn)
 static void tell_hot(struct store_gossip *gossip, struct talk *t)
 {
     for (uint32_t i = gossip->hot.count; i-- > 0 && t->sent < PACKETS_MAX;) {
-        struct hot_entry *h = &gossip->hot.list[i];
+        const struct hot_entry *h = &gossip->hot.list[i];
         const struct entry *entry = store_find_id(&gossip->replica->store, h->id);
         if (entry == NULL) {
-            h->id = 0;
+            hot_drop(&gossip->hot, i);
         } else if (h->from != t->peer || h->tells > 0) { /* it told us itself: not in the first round */
             (void)talk_entry(t, entry, 0);
         }
@@ -189,12 +189,12 @@ static void meet_others(struct store_gossip *gossip, struct turn *turn, const ui
 static void compare_early_beacons(struct store_gossip *gossip, const struct turn *turn)
 {
     for (uint32_t i = 0; i < gossip->peers->count && !purge_is_under_way(gossip->replica); i++) {
-        struct peer *p = &gossip->peers->list[i];
+        const struct peer *p = &gossip->peers->list[i];
         struct merkle_root root;
         if (p->beacon.epoch > p->equal_epoch && !p->is_foreign && merkle_root_of(&gossip->replica->store.merkle, p->beacon.epoch, &root) &&
             root.count == p->beacon.count && root.sum.lo == p->beacon.digest) {
-            p->equal_epoch = p->beacon.epoch;
-            purge_on_equal(gossip->replica, turn, p->digest, p->beacon.epoch);
+            peers_note_equal(gossip->peers, i, p->beacon.epoch);
+            replica_on_equal(gossip->replica, turn, p->digest, p->beacon.epoch);
             standing_on_equal(gossip->standing, turn, i, p->beacon.epoch);
         }
     }
@@ -228,10 +228,7 @@ void store_gossip_on_round(struct store_gossip *gossip, struct turn *turn)
     }
     if (gossip->met < gossip->to_meet) {
         open_round(gossip, turn, gossip->chosen[gossip->met++]);
-        for (uint32_t i = 0; i < gossip->hot.count; i++) {
-            gossip->hot.list[i].tells++;
-        }
-        hot_sweep(&gossip->hot);
+        hot_on_told(&gossip->hot);
     }
     uint64_t next =
         gossip->began_at + (gossip->met < gossip->to_meet ? interval_us(turn) * gossip->met / gossip->to_meet : interval_us(turn));
@@ -288,14 +285,6 @@ void store_gossip_on_write(struct store_gossip *gossip, struct turn *turn, const
     }
 }
 
-static void clear_eager(struct store_gossip *gossip)
-{
-    for (uint32_t i = 0; i < gossip->hot.count; i++) {
-        gossip->hot.list[i].eager = 0;
-    }
-    gossip->hot.eager_count = 0;
-}
-
 /* What is owed to everybody but to whom it came from, in as many packets as the rate allows. False: no more may go out. */
 static bool tell_eager(struct store_gossip *gossip, struct turn *turn, uint32_t peer)
 {
@@ -305,7 +294,7 @@ static bool tell_eager(struct store_gossip *gossip, struct turn *turn, uint32_t 
         return false;
     }
     for (uint32_t i = gossip->hot.count; i-- > 0;) {
-        struct hot_entry *h = &gossip->hot.list[i];
+        const struct hot_entry *h = &gossip->hot.list[i];
         if (h->eager == 0 || h->from == peer) {
             continue;
         }
@@ -317,7 +306,7 @@ static bool tell_eager(struct store_gossip *gossip, struct turn *turn, uint32_t 
             paid++;
         }
         const struct entry *entry = store_find_id(&gossip->replica->store, h->id);
-        h->eager--;
+        hot_on_eager_copy(&gossip->hot, i);
         if (entry != NULL) {
             (void)talk_entry(&t, entry, 0);
         }
@@ -339,7 +328,7 @@ void store_gossip_on_eager(struct store_gossip *gossip, struct turn *turn)
             break;
         }
     }
-    clear_eager(gossip);
+    hot_clear_eager(&gossip->hot);
 }
 
 /* ---- what others say ------------------------------------------------------------------------------------------------------------ */
@@ -391,7 +380,7 @@ static void answer_round(struct store_gossip *gossip, struct turn *turn, uint32_
         }
     }
     for (uint32_t i = gossip->hot.count; i-- > 0 && t.sent < PACKETS_MAX;) {
-        struct hot_entry *h = &gossip->hot.list[i];
+        const struct hot_entry *h = &gossip->hot.list[i];
         const struct entry *entry =
             h->from == peer || id_set_has(&theirs, h->id, false) ? NULL : store_find_id(&gossip->replica->store, h->id);
         if (entry != NULL) {
@@ -425,9 +414,8 @@ static void send_wanted(struct store_gossip *gossip, struct turn *turn, uint32_t
 static void note_equal(struct store_gossip *gossip, uint64_t member, uint32_t epoch)
 {
     for (uint32_t i = 0; i < gossip->peers->count && epoch > 0; i++) {
-        struct peer *p = &gossip->peers->list[i];
-        if (p->digest == member) {
-            p->equal_epoch = epoch > p->equal_epoch ? epoch : p->equal_epoch;
+        if (gossip->peers->list[i].digest == member) {
+            peers_note_equal(gossip->peers, i, epoch);
             return;
         }
     }
@@ -435,8 +423,9 @@ static void note_equal(struct store_gossip *gossip, uint64_t member, uint32_t ep
 
 /* Who tells rows begins with its own, by the keyed digest of its name. With another store_secret that is another digest, and so is
  * everything in its tree: repair would find differences without end. */
-static void check_secret(struct store_gossip *gossip, struct turn *turn, struct peer *p, uint64_t self)
+static void check_secret(struct store_gossip *gossip, struct turn *turn, uint32_t peer, uint64_t self)
 {
+    const struct peer *p = &gossip->peers->list[peer];
     bool is_foreign = self != p->digest;
     if (is_foreign && !p->is_foreign && p->slot != MEMBERS_NONE) {
         struct hearsay_event event = {.type = HEARSAY_REPAIR_DONE,
@@ -447,7 +436,7 @@ static void check_secret(struct store_gossip *gossip, struct turn *turn, struct 
     if (is_foreign && !p->is_foreign) {
         replica_note_equal(gossip->replica, 0); /* we may both have been empty */
     }
-    p->is_foreign = is_foreign;
+    peers_note_foreign(gossip->peers, peer, is_foreign);
 }
 
 /* Up to which epoch others have what the peer has: true of us, too, if it is equal with us just now, at epoch `equal`; 0: it is not. */
@@ -459,7 +448,7 @@ static void hear_rows(struct store_gossip *gossip, struct turn *turn, uint32_t p
         for (bool is_first = true; type == STORE_MESSAGE_EQUAL && reader_left(&body) >= 12; is_first = false) {
             uint64_t member = reader_u64(&body);
             if (is_first) {
-                check_secret(gossip, turn, &gossip->peers->list[peer], member);
+                check_secret(gossip, turn, peer, member);
             }
             uint32_t epoch = reader_u32(&body);
             purge_on_row(gossip->replica, gossip->peers->list[peer].digest, equal, member, epoch);
@@ -473,9 +462,9 @@ static void hear_rows(struct store_gossip *gossip, struct turn *turn, uint32_t p
 static bool hear_beacon(struct store_gossip *gossip, struct turn *turn, uint32_t peer, const struct store_message_beacon *beacon)
 {
     const struct merkle *tree = &gossip->replica->store.merkle;
-    struct peer *p = &gossip->peers->list[peer];
+    const struct peer *p = &gossip->peers->list[peer];
     struct merkle_root root = merkle_root(tree);
-    p->beacon = *beacon;
+    peers_note_beacon(gossip->peers, peer, beacon);
     if (p->is_foreign || purge_is_under_way(gossip->replica)) {
         return false;
     }
@@ -488,17 +477,13 @@ static bool hear_beacon(struct store_gossip *gossip, struct turn *turn, uint32_t
         return false;
     }
     if (root.count == beacon->count && root.sum.lo == beacon->digest) {
-        p->odd = 0;
-        p->equal_epoch = beacon->epoch > p->equal_epoch ? beacon->epoch : p->equal_epoch;
-        purge_on_equal(gossip->replica, turn, p->digest, beacon->epoch);
+        peers_clear_odd_roots(gossip->peers, peer);
+        peers_note_equal(gossip->peers, peer, beacon->epoch);
+        replica_on_equal(gossip->replica, turn, p->digest, beacon->epoch);
         return true;
     }
-    if (!is_present) {
-        p->odd += beacon->epoch != p->odd_epoch;
-        p->odd_epoch = beacon->epoch;
-    }
-    if (is_present || p->odd >= ODD_ROOTS) {
-        p->odd = 0;
+    if (is_present || peers_note_odd_root(gossip->peers, peer, beacon->epoch) >= ODD_ROOTS) {
+        peers_clear_odd_roots(gossip->peers, peer);
         reconcile_on_difference(gossip->repair, turn, peer, beacon);
     }
     return false;

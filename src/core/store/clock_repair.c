@@ -4,6 +4,8 @@
  */
 #include "core/store/clock_repair.h"
 
+#include "core/store/replica.h"
+
 #define CLOCK_REPAIR_AT_ONCE 1024
 
 /* The entry as it would be had the clock been right. False when memory is out; then it is as before. */
@@ -30,16 +32,6 @@ static bool move_back(struct replica *s, struct turn *turn, uint64_t place, stru
     return store_commit(&s->store, place, next) != STORE_NO_MEMORY; /* there is room where the old one was */
 }
 
-/* Where the tree stood by the wrong clock means nothing. What waits in it is sealed first, since to take that out one by one takes long. */
-static void step_back(struct replica *s, uint32_t epoch)
-{
-    merkle_seal(&s->store.merkle, merkle_epoch_of(s->hlc.last));
-    s->passed_epoch = epoch;
-    s->passed_count = 0;
-    merkle_step_back(&s->store.merkle, epoch);
-    merkle_forget_roots(&s->store.merkle);
-}
-
 /* The true time may have overtaken entries of the wrong clock. Ours still have to move if we wrote them after that clock's last jump, and
  * they stay newer than everything that we shared with a peer. */
 static uint64_t first_unshared(const struct replica *s, uint64_t ms)
@@ -48,19 +40,12 @@ static uint64_t first_unshared(const struct replica *s, uint64_t ms)
     return (shared > s->hlc.steady_since ? shared : s->hlc.steady_since) + hlc_of_ms(ms);
 }
 
-bool clock_repair_mend(struct replica *s, struct turn *turn)
+void clock_repair_begin(struct replica *s, struct turn *turn)
 {
     uint64_t ms = hlc_excess_ms(&s->hlc, turn->host_now), wall = hlc_wall_ms(&s->hlc, turn->host_now);
     uint64_t limit = hlc_of_ms(wall + turn->options->store_drift_max_ms);
-    if (ms == 0) {
-        return true;
-    }
-    if (clock_repair_is_moving(s) || s->batches.is_out || batches_left(&s->batches) > 0) {
-        return false;
-    }
     s->moving.own_limit = s->own_oldest <= limit && first_unshared(s, ms) < limit ? first_unshared(s, ms) : limit;
     ms = (ms + MERKLE_EPOCH_MS - 1) / MERKLE_EPOCH_MS * MERKLE_EPOCH_MS; /* others that were ahead as well shall come to the same moments */
-    step_back(s, merkle_epoch_of(hlc_of_ms(wall)) - 1);
     tombstones_move_back(&s->tombstones, limit, ms);
     hlc_move_back(&s->hlc, turn->host_now, ms);
     s->moving.by = hlc_of_ms(ms);
@@ -68,7 +53,6 @@ bool clock_repair_mend(struct replica *s, struct turn *turn)
     s->moving.at = 0;
     s->moving.rank = 0;
     clock_repair_go_on(s, turn);
-    return true;
 }
 
 void clock_repair_go_on(struct replica *s, struct turn *turn)
@@ -90,9 +74,9 @@ void clock_repair_go_on(struct replica *s, struct turn *turn)
 
 bool clock_repair_reach(struct replica *s, struct turn *turn, uint64_t place, struct hearsay_bytes key)
 {
-    if (clock_repair_is_moving(s) && s->moving.own_limit < s->moving.limit) {
+    if (clock_repair_is_moving(&s->moving) && s->moving.own_limit < s->moving.limit) {
         return place < s->moving.at; /* only the walk knows which of these entries have moved */
     }
-    struct entry *entry = clock_repair_is_moving(s) ? store_find(&s->store, place, key) : NULL;
+    struct entry *entry = clock_repair_is_moving(&s->moving) ? store_find(&s->store, place, key) : NULL;
     return entry == NULL || entry->hlc <= s->moving.limit || move_back(s, turn, place, entry);
 }

@@ -6,15 +6,25 @@
 #ifndef HEARSAY_STORE_CLOCK_REPAIR_H
 #define HEARSAY_STORE_CLOCK_REPAIR_H
 
-#include "core/store/replica.h"
+#include "core/turn/turn.h"
 
-/* Begins that, if it is needed and a peer confirms the new time: the clock is right at once, and the entries follow in turns to come.
- * False: it must wait until the disk has written; meanwhile nothing may be put. */
-bool clock_repair_mend(struct replica *s, struct turn *turn);
+struct replica;
+
+/* The walk through all entries that moves them. */
+struct clock_repair {
+    uint64_t by; /* entries beyond limit move back by this much; 0 = no repair is running */
+    uint64_t limit;
+    uint64_t own_limit; /* our own entries move from here on; at most limit */
+    uint64_t at;        /* the key hash reached */
+    unsigned rank;
+};
+
+/* Sets the clock back by its excess, and moves the first entries. No repair may be running, and no write may wait for the disk. */
+void clock_repair_begin(struct replica *s, struct turn *turn);
 /* Are entries still to be moved? */
-static inline bool clock_repair_is_moving(const struct replica *s)
+static inline bool clock_repair_is_moving(const struct clock_repair *repair)
 {
-    return s->moving.by != 0;
+    return repair->by != 0;
 }
 /* Moves some of them. */
 void clock_repair_go_on(struct replica *s, struct turn *turn);

@@ -42,6 +42,12 @@ void hlc_continue(struct hlc *h, uint64_t host_now, uint64_t former, uint64_t st
 /* So much time has passed for all clocks, but not in host time. */
 void hlc_skip(struct hlc *h, uint64_t ms);
 
+/* An entry with this moment was on the disk, so the clock never shows less. */
+static inline void hlc_on_loaded(struct hlc *h, uint64_t moment)
+{
+    h->last = moment > h->last ? moment : h->last;
+}
+
 static inline uint64_t hlc_of_ms(uint64_t ms)
 {
     return ms << HLC_COUNTER_BITS;

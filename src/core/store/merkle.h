@@ -44,7 +44,7 @@ struct merkle {
     uint32_t root_next;
     bool has_roots;
     uint64_t late;                    /* changes that came after their epoch was sealed */
-    uint32_t late_epoch;              /* the oldest epoch of such a change since the owner zeroed this; 0 = none */
+    uint32_t late_epoch;              /* the oldest epoch of such a change since merkle_take_late_epoch; 0 = none */
 };
 
 static inline uint32_t merkle_epoch_of(uint64_t hlc)
@@ -87,6 +87,12 @@ bool merkle_root_of(const struct merkle *m, uint32_t epoch, struct merkle_root *
 static inline bool merkle_is_settled(const struct entry *entry)
 {
     return entry->journal == 0;
+}
+static inline uint32_t merkle_take_late_epoch(struct merkle *m)
+{
+    uint32_t epoch = m->late_epoch;
+    m->late_epoch = 0;
+    return epoch;
 }
 uint64_t merkle_memory(const struct merkle *m);
 

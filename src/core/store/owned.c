@@ -41,12 +41,12 @@ bool owned_may_write(const struct replica *s, const struct members *m, const str
 }
 
 /* What we last said of it, or that there is no such thing. */
-static void refute(struct replica *s, struct turn *turn, const struct hearsay_entry *claim)
+static void refute(struct owned *owned, struct replica *s, struct turn *turn, const struct hearsay_entry *claim)
 {
-    if (turn->now < s->refute_at || !hlc_witness(&s->hlc, turn->host_now, claim->version.hlc)) {
+    if (turn->now < owned->refute_at || !hlc_witness(&s->hlc, turn->host_now, claim->version.hlc)) {
         return;
     }
-    s->refute_at = turn->now + turn_ms(REFUTE_EVERY_MS);
+    owned->refute_at = turn->now + turn_ms(REFUTE_EVERY_MS);
     const struct entry *ours = store_find(&s->store, entry_place(&s->store.keys, claim->key), claim->key);
     struct hearsay_entry again = {.key = claim->key, .is_tombstone = true};
     if (ours != NULL) {
@@ -55,14 +55,14 @@ static void refute(struct replica *s, struct turn *turn, const struct hearsay_en
     (void)replica_put(s, turn, &again, 0, 1, NULL); /* when that cannot be, the claim comes again */
 }
 
-bool owned_may_take(struct replica *s, const struct members *m, struct turn *turn, const struct hearsay_entry *entry)
+bool owned_may_take(struct owned *owned, struct replica *s, const struct members *m, struct turn *turn, const struct hearsay_entry *entry)
 {
     if (!owned_is_key(entry->key) || is_allowed(s, m, entry, entry->version.origin)) {
         return true;
     }
     turn->counters->drop_entry_foreign++;
     if (origin_of(s, owner_of(entry->key)) == s->origin) {
-        refute(s, turn, entry);
+        refute(owned, s, turn, entry);
     }
     return false;
 }

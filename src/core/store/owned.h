@@ -13,6 +13,10 @@
 
 #define OWNED_PREFIX "_service/"
 
+struct owned {
+    uint64_t refute_at; /* attended time before which no further claim is refuted */
+};
+
 static inline bool owned_is_key(struct hearsay_bytes key)
 {
     size_t size = sizeof OWNED_PREFIX - 1;
@@ -29,6 +33,6 @@ static inline bool owned_is_service(struct hearsay_bytes key)
 /* May this node write it? */
 bool owned_may_write(const struct replica *s, const struct members *m, const struct hearsay_entry *entry);
 /* May it be taken from others? Counts and refutes what is refused. */
-bool owned_may_take(struct replica *s, const struct members *m, struct turn *turn, const struct hearsay_entry *entry);
+bool owned_may_take(struct owned *owned, struct replica *s, const struct members *m, struct turn *turn, const struct hearsay_entry *entry);
 
 #endif

@@ -66,17 +66,16 @@ void purge_on_absence(struct replica *s, uint64_t peer)
 static void go_on(struct replica *s)
 {
     uint64_t before = s->store.tombstones;
-    bool has_more = store_purge(&s->store, s->purging, PURGE_AT_ONCE);
-    s->tombstones.has_purged = s->tombstones.has_purged || s->store.tombstones < before;
+    bool has_more = store_purge(&s->store, s->tombstones.purging, PURGE_AT_ONCE);
+    tombstones_on_purged(&s->tombstones, s->store.tombstones < before, has_more);
     if (!has_more) {
-        s->purging = 0;
         merkle_forget_roots(&s->store.merkle); /* those were with tombstones */
     }
 }
 
 static void purge_up_to(struct replica *s, uint64_t hlc)
 {
-    s->purging = hlc > s->purging ? hlc : s->purging;
+    tombstones_begin_purge(&s->tombstones, hlc);
     go_on(s);
 }
 
@@ -104,18 +103,6 @@ void purge_hear(struct replica *s, struct turn *turn, uint64_t peer, uint64_t li
     uint32_t shared = epoch_shared(s, turn, peer);
     uint64_t known = shared == 0 ? 0 : end_of(shared); /* what came later, here alone, is still to be told */
     purge_up_to(s, s->is_new || line < known ? line : known);
-}
-
-void purge_on_equal(struct replica *s, const struct turn *turn, uint64_t peer, uint32_t epoch)
-{
-    uint32_t latest = merkle_epoch_of(hlc_now(&s->hlc, turn->host_now) + hlc_of_ms(s->hlc.drift_max_ms));
-    s->refused_epoch = s->refused_epoch < latest ? s->refused_epoch : latest; /* an entry of a clock far ahead has moved back since */
-    if (epoch >= s->refused_epoch) {
-        s->refused = s->refused_epoch = 0;
-    }
-    s->equal_at = turn->now;
-    tombstones_on_equal(&s->tombstones, peer, epoch);
-    s->is_new = false;
 }
 
 void purge_on_row(struct replica *s, uint64_t peer, uint32_t equal, uint64_t member, uint32_t epoch)
@@ -218,7 +205,7 @@ static bool is_led(const struct replica *s, const struct turn *turn)
 static void purge_advance(struct replica *s, struct turn *turn)
 {
     const struct hearsay_options *o = turn->options;
-    if (s->purging != 0) {
+    if (s->tombstones.purging != 0) {
         go_on(s);
     }
     struct tombstones_terms terms = {.now = turn->host_now, .grace_us = turn_ms(o->tombstone_grace_ms),
@@ -233,7 +220,7 @@ static void purge_advance(struct replica *s, struct turn *turn)
 
 void purge_on_timer(struct replica *s, struct turn *turn)
 {
-    if (clock_repair_is_moving(s)) {
+    if (clock_repair_is_moving(&s->moving)) {
         clock_repair_go_on(s, turn);
     } else {
         purge_advance(s, turn);

@@ -6,14 +6,14 @@
 #ifndef HEARSAY_STORE_PURGE_H
 #define HEARSAY_STORE_PURGE_H
 
-#include "core/store/clock_repair.h"
+#include "core/store/replica.h"
 
 #define PURGE_AT_ONCE 512 /* tombstones that go in one turn */
 
 /* Are more of them to go, or entries to be moved? Then nothing that is said about our tree holds for the others'. */
 static inline bool purge_is_under_way(const struct replica *s)
 {
-    return s->purging != 0 || clock_repair_is_moving(s);
+    return s->tombstones.purging != 0 || clock_repair_is_moving(&s->moving);
 }
 
 /* The line to tell with every message; 0 while we are new here: what we lack then says nothing. */
@@ -22,8 +22,6 @@ uint64_t purge_told(const struct replica *s);
 void purge_see(struct replica *s, const struct turn *turn, uint64_t peer);
 /* A peer's message tells its line; before anything else of the message is looked at. */
 void purge_hear(struct replica *s, struct turn *turn, uint64_t peer, uint64_t line);
-/* Its root of this epoch is ours. */
-void purge_on_equal(struct replica *s, const struct turn *turn, uint64_t peer, uint32_t epoch);
 /* In a message whose beacon was found equal at `equal`: `member` has all that the peer has up to epoch. Whether we are equal or
  * not, a row about ourselves says what the peer remembers of us, and one about the peer itself in which epoch it came with nothing. */
 void purge_on_row(struct replica *s, uint64_t peer, uint32_t equal, uint64_t member, uint32_t epoch);

@@ -6,7 +6,6 @@
 
 #include "core/base/logarithm.h"
 #include "core/turn/outbox.h"
-#include "core/store/clock_repair.h"
 #include "core/store/owned.h"
 
 #define SEAL_DELAY_MS 2000
@@ -157,10 +156,10 @@ static void set_timer(struct replica *s, struct turn *turn)
     if (s->batches.done > 0) {
         at = earlier(at, turn->now + COMMITS_EVERY_US);
     }
-    if (s->purging > 0) {
+    if (s->tombstones.purging > 0) {
         at = earlier(at, turn->now + PURGE_EVERY_US);
     }
-    if (clock_repair_is_moving(s)) {
+    if (clock_repair_is_moving(&s->moving)) {
         at = earlier(at, turn->now + COMMITS_EVERY_US);
     }
     if (at == UINT64_MAX) {
@@ -177,9 +176,9 @@ void replica_advance(struct replica *s, struct turn *turn)
     note_passed(s, turn);
     expire(s, turn);
     seal(s, turn);
-    if (s->store.merkle.late_epoch != 0) {
-        tombstones_on_late(&s->tombstones, s->store.merkle.late_epoch);
-        s->store.merkle.late_epoch = 0;
+    uint32_t late_epoch = merkle_take_late_epoch(&s->store.merkle);
+    if (late_epoch != 0) {
+        tombstones_on_late(&s->tombstones, late_epoch);
     }
     set_timer(s, turn);
 }
@@ -192,6 +191,18 @@ void replica_listen(struct replica *s, struct replica_listener listener)
 void replica_on_tuned(struct replica *s)
 {
     s->delay_for = 0;
+}
+
+void replica_on_equal(struct replica *s, const struct turn *turn, uint64_t peer, uint32_t epoch)
+{
+    uint32_t latest = merkle_epoch_of(hlc_now(&s->hlc, turn->host_now) + hlc_of_ms(s->hlc.drift_max_ms));
+    s->refused_epoch = s->refused_epoch < latest ? s->refused_epoch : latest; /* an entry of a clock far ahead has moved back since */
+    if (epoch >= s->refused_epoch) {
+        s->refused = s->refused_epoch = 0;
+    }
+    s->equal_at = turn->now;
+    tombstones_on_equal(&s->tombstones, peer, epoch);
+    s->is_new = false;
 }
 
 void replica_note_equal(struct replica *s, uint64_t at)
@@ -213,15 +224,36 @@ void replica_hold(struct replica *s, struct turn *turn, uint32_t ms)
 
 /* ---- clocks ------------------------------------------------------------------------------------------------------------------- */
 
+static void unseal_after(struct replica *s, uint32_t epoch)
+{
+    s->passed_epoch = epoch;
+    s->passed_count = 0;
+    merkle_step_back(&s->store.merkle, epoch);
+}
+
+/* Begins a clock repair if a peer confirms the new time. False if that must wait for the disk; nothing may be put meanwhile. */
+static bool mend_clock(struct replica *s, struct turn *turn)
+{
+    if (hlc_excess_ms(&s->hlc, turn->host_now) == 0) {
+        return true;
+    }
+    if (clock_repair_is_moving(&s->moving) || s->batches.is_out || batches_left(&s->batches) > 0) {
+        return false;
+    }
+    merkle_seal(&s->store.merkle, merkle_epoch_of(s->hlc.last)); /* faster than taking the waiting changes out one by one */
+    unseal_after(s, merkle_epoch_of(hlc_of_ms(hlc_wall_ms(&s->hlc, turn->host_now))) - 1);
+    merkle_forget_roots(&s->store.merkle);
+    clock_repair_begin(s, turn);
+    return true;
+}
+
 /* What we sealed by a clock that was far ahead is not sealed: or nobody could compare with us until the time comes. */
 static void step_back(struct replica *s, struct turn *turn)
 {
     uint32_t epoch = merkle_epoch_of(hlc_now(&s->hlc, turn->host_now));
     bool has_followed_others = s->passed_epoch > epoch + s->hlc.drift_max_ms / MERKLE_EPOCH_MS; /* whose clocks were ahead */
     if ((hlc_is_astray(&s->hlc) || has_followed_others) && epoch > 0 && s->passed_epoch >= epoch) {
-        s->passed_epoch = epoch - 1;
-        s->passed_count = 0;
-        merkle_step_back(&s->store.merkle, epoch - 1);
+        unseal_after(s, epoch - 1);
     }
 }
 
@@ -242,7 +274,7 @@ void replica_set_wall_clock(struct replica *s, struct turn *turn, uint64_t unix_
         merkle_start_at(&s->store.merkle, s->passed_epoch);
     }
     step_back(s, turn);
-    (void)clock_repair_mend(s, turn);
+    (void)mend_clock(s, turn);
     replica_advance(s, turn);
 }
 
@@ -260,7 +292,7 @@ bool replica_hear_clock(struct replica *s, struct turn *turn, uint64_t peer, uin
         hlc_hear_wall_clock(&s->hlc, turn->host_now, peer, wall_ms);
     }
     step_back(s, turn);
-    (void)clock_repair_mend(s, turn);
+    (void)mend_clock(s, turn);
     if (!hlc_witness(&s->hlc, turn->host_now, hlc)) {
         turn->counters->drop_entry_clock++;
         return false;
@@ -432,7 +464,7 @@ hearsay_err replica_put(struct replica *s, struct turn *turn, struct hearsay_ent
     if (hlc_is_astray(&s->hlc) && !(owned_is_service(entry->key) && has_peers_time)) {
         return HEARSAY_ERR_CLOCK_ASTRAY;
     }
-    if (!clock_repair_mend(s, turn)) {
+    if (!mend_clock(s, turn)) {
         return HEARSAY_ERR_BUSY; /* for a moment: others would refuse it */
     }
     uint64_t place = entry_place(&s->store.keys, entry->key);
@@ -584,7 +616,7 @@ hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hear
         s->passed_epoch = merkle_epoch_of(moment);
         merkle_start_at(&s->store.merkle, s->passed_epoch);
     }
-    s->hlc.last = moment > s->hlc.last ? moment : s->hlc.last;
+    hlc_on_loaded(&s->hlc, moment);
     s->own_oldest = packed->origin == s->origin ? earlier(s->own_oldest, packed->hlc) : s->own_oldest;
     tombstones_note(&s->tombstones, merkle_epoch_of(packed->hlc));
     return store_commit(&s->store, place, packed) == STORE_NO_MEMORY ? HEARSAY_ERR_NO_MEMORY : HEARSAY_OK;
@@ -623,7 +655,7 @@ bool replica_on_persisted(struct replica *s, struct turn *turn, uint64_t batch, 
     struct pending write;
     if (batch == 0 && !is_ok) {
         s->is_disk_failing = true;
-        s->sync_points.failed_until = turn->host_now + 1;
+        sync_points_on_lost_disk(&s->sync_points, turn->host_now);
     }
     if (!s->batches.is_out || batch != s->batches.batch) {
         return false;

@@ -9,6 +9,7 @@
 
 #include "core/turn/turn.h"
 #include "core/store/batches.h"
+#include "core/store/clock_repair.h"
 #include "core/store/hlc.h"
 #include "core/store/sync_points.h"
 #include "core/store/store.h"
@@ -42,20 +43,12 @@ struct replica {
     uint64_t hold_until;   /* attended time until which no epoch is sealed */
     uint64_t origin;       /* of our own writes */
     uint64_t own_oldest;   /* none of them is older */
-    uint64_t refute_at;    /* attended time of the next claim that is refuted (owned.c) */
     struct tombstones tombstones;
     struct sync_points sync_points;
     uint32_t next_ticket;
     uint64_t refused;       /* entries of others for which there was no room, here or on the disk, since we had all of theirs … */
     uint32_t refused_epoch; /* … and the newest one's epoch */
-    uint64_t purging;       /* tombstones that are not newer are leaving: until they have, the tree is like nobody's; 0 = none */
-    struct {
-        uint64_t by;    /* entries beyond limit are moved back by so much (clock_repair.c); 0 = none */
-        uint64_t limit;
-        uint64_t own_limit; /* our own entries are moved from here on; at most limit */
-        uint64_t at;    /* the place reached */
-        unsigned rank;
-    } moving;
+    struct clock_repair moving;
     uint64_t ran_at;        /* host time of the last turn */
     uint64_t backlog_until; /* host time; until then packets may have waited through a pause, and tell old clocks */
     bool is_disk_failing;
@@ -112,6 +105,8 @@ void replica_report(struct turn *turn, uint32_t ticket, const struct hearsay_ent
 void replica_listen(struct replica *s, struct replica_listener listener);
 /* The options of gossip have changed. The delay before an epoch is sealed depends on them. */
 void replica_on_tuned(struct replica *s);
+/* A peer's root of this epoch equals ours. */
+void replica_on_equal(struct replica *s, const struct turn *turn, uint64_t peer, uint32_t epoch);
 /* We had the same entries as a peer at this attended time. 0 withdraws that. */
 void replica_note_equal(struct replica *s, uint64_t at);
 /* The host takes HEARSAY_ENTRY_CHANGED, so the next change needs a new event. Returns the number of the newest change. */

@@ -52,17 +52,16 @@ void sync_points_start(struct sync_points *m, struct tombstones *t, const struct
         m->has_birth = false;
     }
     if (are_due) {
-        for (uint32_t i = 0; i < t->count && m->count < m->capacity; i++) {
-            struct tombstones_row *row = &t->rows[i];
+        uint32_t i = 0;
+        for (; i < t->count && m->count < m->capacity; i++) {
+            const struct tombstones_row *row = &t->rows[i];
             if (row->met != row->kept) {
                 m->list[m->count++] = (struct hearsay_meeting){row->member, row->met, seen_ms(h, turn, row)};
-                row->kept = row->met;
             }
         }
-        t->has_news = false;
+        tombstones_on_saving_rows(t, i);
     }
-    m->has_purged = t->has_purged;
-    t->has_purged = false;
+    m->has_purged = tombstones_on_saving_line(t);
     persist->purge_hlc = t->purge_hlc;
     persist->meetings = m->list;
     persist->meeting_count = m->count;
@@ -70,15 +69,18 @@ void sync_points_start(struct sync_points *m, struct tombstones *t, const struct
 
 void sync_points_end(struct sync_points *m, struct tombstones *t, uint64_t host_now, bool is_ok)
 {
-    for (uint32_t i = 0; i < t->count && m->count > 0 && !is_ok; i++) {
-        t->rows[i].kept = t->rows[i].met == 0; /* all of them again, and also those that are to go */
+    if (!is_ok) {
+        tombstones_on_unsaved(t, m->count > 0, m->has_purged);
     }
     m->has_birth = m->has_birth || (m->tells_birth && !is_ok);
-    t->has_news = t->has_news || (m->count > 0 && !is_ok);
-    t->has_purged = t->has_purged || (m->has_purged && !is_ok);
     m->rest_until = m->count > 0 ? host_now + REST_US : m->rest_until;
     m->failed_until = is_ok ? 0 : host_now + REST_US;
     m->count = 0;
+}
+
+void sync_points_on_lost_disk(struct sync_points *m, uint64_t host_now)
+{
+    m->failed_until = host_now + 1;
 }
 
 hearsay_err sync_points_load(struct tombstones *t, const struct hlc *h, const struct turn *turn, const struct hearsay_meeting *meeting)

@@ -34,6 +34,8 @@ bool sync_points_are_due(const struct sync_points *m, const struct tombstones *t
 void sync_points_start(struct sync_points *m, struct tombstones *t, const struct hlc *h, struct turn *turn, struct hearsay_persist *persist);
 /* The batch is on disk, or is not. */
 void sync_points_end(struct sync_points *m, struct tombstones *t, uint64_t host_now, bool is_ok);
+/* The disk fails although no batch is out. A batch becomes due, which shows when it works again. */
+void sync_points_on_lost_disk(struct sync_points *m, uint64_t host_now);
 hearsay_err sync_points_load(struct tombstones *t, const struct hlc *h, const struct turn *turn, const struct hearsay_meeting *meeting);
 
 #endif

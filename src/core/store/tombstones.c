@@ -309,3 +309,38 @@ void tombstones_move_back(struct tombstones *t, uint64_t hlc, uint64_t ms)
         t->met_most = row->met > t->met_most ? row->met : t->met_most;
     }
 }
+
+void tombstones_begin_purge(struct tombstones *t, uint64_t hlc)
+{
+    t->purging = hlc > t->purging ? hlc : t->purging;
+}
+
+void tombstones_on_purged(struct tombstones *t, bool has_removed, bool has_more)
+{
+    t->has_purged = t->has_purged || has_removed;
+    t->purging = has_more ? t->purging : 0;
+}
+
+void tombstones_on_saving_rows(struct tombstones *t, uint32_t rows)
+{
+    for (uint32_t i = 0; i < rows; i++) {
+        t->rows[i].kept = t->rows[i].met;
+    }
+    t->has_news = false;
+}
+
+bool tombstones_on_saving_line(struct tombstones *t)
+{
+    bool has_purged = t->has_purged;
+    t->has_purged = false;
+    return has_purged;
+}
+
+void tombstones_on_unsaved(struct tombstones *t, bool had_rows, bool had_purged)
+{
+    for (uint32_t i = 0; i < t->count && had_rows; i++) {
+        t->rows[i].kept = t->rows[i].met == 0; /* so that every row is written again, also one that is to go */
+    }
+    t->has_news = t->has_news || had_rows;
+    t->has_purged = t->has_purged || had_purged;
+}

@@ -46,6 +46,7 @@ struct tombstones {
     struct tombstones_row *rows; /* sorted by member */
     uint32_t count, capacity;
     uint64_t purge_hlc;   /* the line */
+    uint64_t purging;     /* tombstones up to this moment are being removed, so our tree is like no other; 0 = none */
     uint64_t started_at;  /* host time */
     uint64_t window_at;   /* host time since when window_low is the least stable epoch */
     uint32_t window_low;
@@ -107,5 +108,15 @@ void tombstones_tidy(struct tombstones *t, const struct tombstones_terms *terms)
 bool tombstones_adopt(struct tombstones *t, uint64_t line);
 /* Our clock was ahead by so much: what is beyond hlc was meant to be earlier. */
 void tombstones_move_back(struct tombstones *t, uint64_t hlc, uint64_t ms);
+
+void tombstones_begin_purge(struct tombstones *t, uint64_t hlc);
+/* One step of the purge is done. */
+void tombstones_on_purged(struct tombstones *t, bool has_removed, bool has_more);
+/* A batch for the disk takes all that is new in the first `rows` rows. */
+void tombstones_on_saving_rows(struct tombstones *t, uint32_t rows);
+/* A batch for the disk takes the line. True if tombstones were removed since the last one. */
+bool tombstones_on_saving_line(struct tombstones *t);
+/* That batch failed. The arguments say what it had. */
+void tombstones_on_unsaved(struct tombstones *t, bool had_rows, bool had_purged);
 
 #endif
