@@ -218,9 +218,6 @@ everything that this agent knows about each node, itself first.
 
 	hearsay kv status --format json
 
-If the database is damaged, the agent refuses to start. Move *store.db* and *store.db-wal* away and start it again. It then gets everything from the other
-members. A full disk loses nothing: writes fail until there is space.
-
 ## hearsay service COMMAND [flags]
 
 Manages services and their health. Each agent checks the services beside it and publishes their state in the shared store (*--store*). Every agent answers
@@ -273,8 +270,8 @@ name is an error; Serf ignores it. The command fails if the member is alive and 
 
 ## hearsay event [--coalesce=false] NAME [PAYLOAD]
 
-Sends a user event to every member. The encoded event has at most 512 bytes, which leaves about 480 for name and payload. Of several events with one name in a short time only the
-last is delivered, unless *--coalesce=false*.
+Sends a user event to every member. The encoded event has at most 512 bytes, which leaves at least 472 for name and payload. Of several events with one name
+in a short time only the last is delivered, unless *--coalesce=false*.
 
 With *--large* the payload is a file of up to 1 MiB (*-*: standard input). All hearsay agents receive it, with or without *--store*; each fetches it
 once from a member that has it. Serf agents do not receive it. The command says how many living members are known to be hearsay agents. An agent that is
@@ -547,11 +544,7 @@ plain _memberlist_. A product that has not added anything yet counts as plain.
 
 # EVENT LOG
 
-One JSON object per line. The first is *{"schema":1,"event":"ready","name":...,"addr":...,"port":...,"rpc_addr":...,"pid":...}* once the sockets
-are open; then *{"schema":1,"time_ms":...,"event":...,"member":{"name":...,"addr":...,"port":...,"tags":{...}},"cause":{...},"text":...}* with the events
-member-join, member-suspect, member-alive, member-failed, member-leave, member-update, member-reap and foreign-cluster. A user event is *user* and
-carries *name*, *ltime* and the *payload* in base64. The events *problem-begin* and *problem-end* carry *problem*, with *id*, *severity*,
-*blocks_readiness*, *about*, *since_ms*, *text* and *remedy*. SIGHUP reopens the file. A pipe that nobody reads, or a disk that is 4 MiB behind, loses lines, which are counted.
+*/usr/share/doc/hearsay/event-log.md* describes the JSON lines of *--event-log*.
 
 # SERVICES AND DNS
 

@@ -91,7 +91,7 @@ const struct command command_event = {
     .name = "event",
     .summary = "send a user event to every member",
     .usage = "event [flags] NAME [PAYLOAD], event --large NAME FILE|-",
-    .text = "  Sends a user event to every member. Name and payload have about 480 bytes at most. With --large the payload is a file of up to\n"
+    .text = "  Sends a user event to every member. Name and payload may have 472 bytes together. With --large the payload is a file of up to\n"
             "  1 MiB; all hearsay agents receive it, Serf agents do not. For larger files, use `hearsay send`.\n\n"
             "    hearsay event --coalesce=false deploy v1.2.3; hearsay event --large config new.tar\n",
     .flags = flags,

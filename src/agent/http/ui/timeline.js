@@ -25,7 +25,7 @@ function payloadOf(event) {
 
 function evidenceOf(event, said) {
   const parts = [said];
-  if (event.from) parts.push(`asked by ${event.from}`);
+  if (event.from) parts.push(`${event.event === "query" ? "asked" : "sent"} by ${event.from}`);
   if (event.payload || event.payload_bytes) parts.push(payloadOf(event));
   if (event.other) parts.push(`also at ${event.other.addr}:${event.other.port}`);
   if (event.observer) parts.push(`as ${event.observer} saw it`);
