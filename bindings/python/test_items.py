@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import os
 import pathlib
+import socket
 import tempfile
 import unittest
 
@@ -63,6 +64,38 @@ class Items(unittest.TestCase):
         self.assertRaisesRegex(hearsay.Error, "no such item", a.items.withdraw, "none")
         self.assertRaises(hearsay.Error, a.items.send_file, source, tags={"ring": "("})
         self.assertRaises(ValueError, a.items.send_file, source, tags={"ring": "1\nrole=db"})
+
+    def test_an_item_returns_until_it_is_reported(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        source = pathlib.Path(folder.name, "app")
+        source.write_text("one")
+
+        def start() -> hearsay.Node:
+            return hearsay.Node("a", bind="127.0.0.1:0", items_dir=f"{folder.name}/a", report_items=True, leave_propagate_ms=0)
+
+        with start() as node:
+            node.items.send_file(source)
+        with start() as node:
+            self.assertTrue(node.items.report(next_event(node, EventType.ITEM), "no space"))
+        with start() as node:
+            item = next_event(node, EventType.ITEM)
+            self.assertTrue(node.items.report(item))
+            self.assertFalse(node.items.report(item, "too late"))
+        self.assertEqual(list(pathlib.Path(folder.name).rglob("*.pending")), [])
+
+    def test_a_forked_child_does_not_keep_the_folder_locked(self) -> None:
+        here, there = socket.socketpair()
+        with tempfile.TemporaryDirectory() as folder, here, there:
+            with hearsay.Node("a", bind="127.0.0.1:0", items_dir=folder, leave_propagate_ms=0):
+                if (child := os.fork()) == 0:
+                    here.close()
+                    there.send(b"!")
+                    there.recv(1)
+                    os._exit(0)
+                here.recv(1)
+            hearsay.Node("a", bind="127.0.0.1:0", items_dir=folder, leave_propagate_ms=0).close()
+        os.waitpid(child, 0)
 
 
 if __name__ == "__main__":

@@ -62,6 +62,7 @@ struct hearsay_uv_set;
  *     judge_event          n0 id, n1 relay                                               the result
  *     send_item            t0 name, t1 path, n0 takes the file, n1 keeps, p tags         ticket
  *     withdraw_item        t0 name
+ *     report_item          t0 id, n0 has failed, t1 why                                  the result
  *     judge_item           t0 id, n0 is valid                                            the result
  *     query                p question, n0 its size                                       ticket
  *     respond              n0 query, t1 payload
@@ -94,7 +95,7 @@ struct hearsay_message {
     bool is_last;
 };
 
-/* Like hearsay_settings_start. */
+/* Like hearsay_settings_start. With the setting report_items, an item counts as installed only after the call report_item. */
 HEARSAY_API struct hearsay_thread *hearsay_thread_start(const struct hearsay_settings *settings, char *error, size_t size);
 /* Returns NULL at once, or why it cannot post the call. The call and what it points to must live until its last reply. */
 HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_thread_call(struct hearsay_thread *thread, const struct hearsay_call *call);
@@ -104,7 +105,8 @@ HEARSAY_API const struct hearsay_message *hearsay_thread_next(struct hearsay_thr
 HEARSAY_API void hearsay_thread_destroy(struct hearsay_thread *thread);
 /* A set of set_open stays valid for calls until this, also when it is closed. Its calls fail then, and its moment is 0. */
 HEARSAY_API void hearsay_thread_release_set(struct hearsay_uv_set *set);
-/* For the child of a fork, which does not have the thread: closes its copies of the node's ports. Use the node no further there. */
+/* For the child of a fork, which does not have the thread: closes its copies of the node's ports and locks. Use the node no
+ * further there. */
 HEARSAY_API void hearsay_thread_forked(struct hearsay_thread *thread);
 
 #ifdef __cplusplus

@@ -2,6 +2,8 @@
  *
  * See bindings.h. Everything by name is in two tables here, and in the table of numbers of options.h.
  */
+#include "driver/driver.h"
+
 #include <hearsay/bindings.h>
 
 #include <stdio.h>
@@ -14,6 +16,7 @@ struct hearsay_settings {
     struct hearsay_uv_options options;
     struct hearsay_tag tags[TAGS_MAX]; /* their texts are ours, as are those of options */
     char problem[256];
+    bool reports_items;
 };
 
 /* ---- settings ---- */
@@ -101,6 +104,10 @@ static const char *set_number(struct hearsay_settings *s, const char *name, cons
         s->options.retry_join_ms = (uint32_t)number;
         return NULL;
     }
+    if (strcmp(name, "report_items") == 0 && is_number) {
+        s->reports_items = number != 0;
+        return NULL;
+    }
     if (is_number && hearsay_options_set(&s->options.node, name, number) == HEARSAY_OK) {
         return NULL;
     }
@@ -134,6 +141,11 @@ const char *hearsay_settings_set(struct hearsay_settings *s, const char *name, c
     free((char *)*text);
     *text = copy;
     return NULL;
+}
+
+bool settings_report_items(const struct hearsay_settings *s)
+{
+    return s->reports_items;
 }
 
 const char *hearsay_settings_add_tag(struct hearsay_settings *s, const char *key, const char *value)

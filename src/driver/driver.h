@@ -46,4 +46,8 @@ struct hearsay_uv {
     uint8_t buffer[DOOR_BUFFER_SIZE];
 };
 
+/* bindings.c */
+struct hearsay_settings;
+bool settings_report_items(const struct hearsay_settings *s);
+
 #endif

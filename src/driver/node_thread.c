@@ -4,6 +4,7 @@
  * so a reply comes before the events that the call causes. The loop never waits for the reader.
  */
 #include "driver/driver.h"
+#include "driver/items/item_host.h"
 #include "driver/thread.h"
 
 #include <hearsay/bindings.h>
@@ -30,6 +31,7 @@ struct hearsay_thread {
     uv_loop_t loop;
     struct hearsay_uv *uv;
     struct queued_message *taken; /* the reader has it */
+    bool reports_items;
 
     pthread_mutex_t mutex; /* guards what follows */
     pthread_cond_t changed;
@@ -132,10 +134,11 @@ static struct queued_message *message_of_event(const struct hearsay_event *event
 static void queue_event(struct hearsay_uv *uv, const struct hearsay_event *event, void *thread)
 {
     struct queued_message *m = message_of_event(event);
-    (void)uv;
+    bool awaits_report = event->type == HEARSAY_ITEM && ((const struct hearsay_thread *)thread)->reports_items &&
+                         hearsay_uv_report_item(uv, event->item, HEARSAY_INSTALL_RUNNING, NULL);
     if (m != NULL) {
         m->message.event = &m->event.copy;
-        m->may_drop = event->ticket == 0 && event->type != HEARSAY_LEAVE_DONE; /* else somebody may wait for it */
+        m->may_drop = event->ticket == 0 && event->type != HEARSAY_LEAVE_DONE && !awaits_report; /* else somebody may wait for it */
     }
     enqueue_message(thread, m);
 }
@@ -275,6 +278,13 @@ static hearsay_err call_withdraw_item(struct thread_job *job, const struct hears
     return hearsay_uv_withdraw_item(job->uv, (const char *)call->texts[0].data, id);
 }
 
+static hearsay_err call_report_item(struct thread_job *job, const struct hearsay_call *call)
+{
+    enum hearsay_install install = call->numbers[0] != 0 ? HEARSAY_INSTALL_FAILED : HEARSAY_INSTALL_DONE;
+    return reply_number(job,
+                        hearsay_uv_report_item(job->uv, (const char *)call->texts[0].data, install, (const char *)call->texts[1].data));
+}
+
 static hearsay_err call_send_item(struct thread_job *job, const struct hearsay_call *call)
 {
     return hearsay_uv_send_item_with(job->uv, (const char *)call->texts[0].data, (const char *)call->texts[1].data, call->numbers[0] != 0,
@@ -344,6 +354,7 @@ static const struct {
                     {"get", run_job, call_get},
                     {"keys", run_job, call_keys},
                     {"send_item", run_job, call_send_item},
+                    {"report_item", run_job, call_report_item},
                     {"withdraw_item", run_job, call_withdraw_item},
                     {"set_open", run_job, call_set_open},
                     {"set_stats", run_job, call_set_stats},
@@ -392,6 +403,7 @@ struct hearsay_thread *hearsay_thread_start(const struct hearsay_settings *setti
     struct hearsay_thread *t = malloc(sizeof *t);
     if (t != NULL) {
         *t = (struct hearsay_thread){.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER, .end = &t->first};
+        t->reports_items = settings_report_items(settings);
     }
     int err = t == NULL ? UV_ENOMEM : uv_loop_init(&t->loop);
     if (err != 0) {
@@ -426,4 +438,5 @@ void hearsay_thread_forked(struct hearsay_thread *t)
 {
     close(t->uv->packets.fd);
     close(t->uv->connections.listener);
+    item_host_forked(t->uv->items);
 }

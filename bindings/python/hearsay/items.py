@@ -62,3 +62,11 @@ class Items:
         if event.type == EventType.LARGE_EVENT:
             return bool(self._node._channel.ask("judge_event", numbers=[event.change, valid]))
         return bool(self._node._channel.ask("judge_item", [_encode(event.item or "")], [valid]))
+
+    def report(self, event: Event, failure: Optional[str] = None) -> bool:
+        """With `report_items`, tells `hearsay send` that an ITEM is installed, or why it is not. Returns False if it waits for no report.
+
+        The node repeats the ITEM after each start until it is installed.
+        """
+        line = (failure or "").partition("\n")[0]
+        return bool(self._node._channel.ask("report_item", [_encode(event.item or ""), _encode(line)], [failure is not None]))

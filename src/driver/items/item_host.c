@@ -354,6 +354,13 @@ void item_host_stop(struct item_host *h)
     }
 }
 
+void item_host_forked(struct item_host *h)
+{
+    if (h != NULL) {
+        item_files_close(&h->files);
+    }
+}
+
 void item_host_free(struct item_host *h)
 {
     if (h == NULL) {

@@ -18,6 +18,8 @@ bool item_host_on_event(struct item_host *h, const struct hearsay_event *event);
 /* Repeats the install of this item if it has failed. */
 void item_host_retry(struct item_host *h, const char *id);
 void item_host_stop(struct item_host *h);
+/* In the child of a fork: leaves the lock on the folder to the parent. */
+void item_host_forked(struct item_host *h);
 void item_host_free(struct item_host *h);
 
 #endif
