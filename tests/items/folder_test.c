@@ -296,6 +296,8 @@ static void a_version_of_a_lone_sender_is_dated_by_its_age(void **state)
     world_until(w, b->events[HEARSAY_ITEM] == 1);
     HOLDS_IN_SHELL("cmp small a/app && cmp small b/app");
     assert_int_equal(a->events[HEARSAY_ITEM_FAILED] + b->events[HEARSAY_ITEM_FAILED], 0);
+    struct hearsay_item newest;
+    assert_true(hearsay_uv_next_item(b->uv, &(size_t){0}, &newest) && newest.state == HEARSAY_ITEM_IS_KEPT);
 }
 
 static uint64_t date_of(struct told *told, const char *name, enum hearsay_item_state state)

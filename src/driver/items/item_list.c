@@ -33,6 +33,27 @@ struct item_record *item_list_find(const struct item_list *l, const char *id)
     return NULL;
 }
 
+static struct item_record *insert_record(struct item_list *l, struct item_record *r)
+{
+    size_t at = l->count++;
+    for (; at > 0 && manifest_is_newer(&r->manifest, &l->records[at - 1]->manifest); at--) {
+        l->records[at] = l->records[at - 1];
+    }
+    return l->records[at] = r;
+}
+
+void item_list_redate(struct item_list *l, struct item_record *r, uint64_t sent_ms)
+{
+    size_t at = 0;
+    while (l->records[at] != r) {
+        at++;
+    }
+    memmove(l->records + at, l->records + at + 1, (--l->count - at) * sizeof(struct item_record *));
+    r->manifest.sent_ms = sent_ms;
+    r->undated.is_set = r->is_listed = false;
+    (void)insert_record(l, r);
+}
+
 struct item_record *item_list_enter(struct item_list *l, const struct manifest *m)
 {
     struct item_record *r = item_list_find(l, m->id);
@@ -49,11 +70,7 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
         return NULL;
     }
     *r = (struct item_record){.manifest = *m, .state = HEARSAY_ITEM_IS_DROPPED};
-    size_t at = l->count++;
-    for (; at > 0 && manifest_is_newer(m, &l->records[at - 1]->manifest); at--) {
-        l->records[at] = l->records[at - 1];
-    }
-    return l->records[at] = r;
+    return insert_record(l, r);
 }
 
 /* ---- order ---- */
@@ -125,8 +142,7 @@ uint64_t item_list_last_ms(const struct item_list *l, const char *name, uint64_t
     for (size_t i = 0; i < l->count; i++) {
         const struct item_record *r = l->records[i];
         uint64_t ahead_max_ms = r->state == HEARSAY_ITEM_IS_REJECTED ? CLOCK_AHEAD_MAX_MS : DATE_AHEAD_MAX_MS;
-        bool is_void = r->undated.is_set && !r->is_on_disk; /* nobody has it */
-        if (strcmp(r->manifest.name, name) == 0 && (r->is_published || (!is_void && r->manifest.sent_ms <= now_ms + ahead_max_ms))) {
+        if (strcmp(r->manifest.name, name) == 0 && (r->is_published || r->manifest.sent_ms <= now_ms + ahead_max_ms)) {
             return r->manifest.sent_ms;
         }
     }

@@ -43,6 +43,8 @@ void item_list_deinit(struct item_list *l);
 struct item_record *item_list_find(const struct item_list *l, const char *id);
 /* The record of this item; a new one is DROPPED. NULL if there is no room. */
 struct item_record *item_list_enter(struct item_list *l, const struct manifest *m);
+/* Gives its final date to the record of an undated item whose data is gone. */
+void item_list_redate(struct item_list *l, struct item_record *r, uint64_t sent_ms);
 bool item_record_replaces(const struct item_record *newer, const struct item_record *older);
 bool item_list_is_replaced(const struct item_list *l, const struct item_record *r);
 bool item_list_is_expired(const struct item_list *l, const struct item_record *r, uint64_t now_ms);

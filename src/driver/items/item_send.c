@@ -98,6 +98,7 @@ static void on_redated(void *task)
         item_report_failure(h, &old->manifest, 0, text);
     } else if (old != NULL) {
         old->is_on_disk = old->is_published = false;
+        item_list_redate(&h->list, old, dated_manifest(t)->sent_ms - 1);
         snprintf(text, sizeof text, "its date came from a wrong clock, so it goes on as item %.12s", dated_manifest(t)->id);
         item_give_up(h, old, HEARSAY_ITEM_IS_DROPPED, text);
     }
@@ -109,10 +110,14 @@ static void on_redated(void *task)
     }
 }
 
-static void settle_date(struct item_host *h, const struct item_record *r)
+static void settle_date(struct item_host *h, struct item_record *r)
 {
     struct manifest dated = r->manifest;
     set_date(h, &dated, age_of_undated(h, &r->undated), r->undated.floor_ms);
+    if (!r->is_on_disk) { /* evicted, or replaced by a version that must stay ahead of it */
+        item_list_redate(&h->list, r, dated.sent_ms - (r->is_published ? 0 : DATE_TOLERANCE_MS));
+        return;
+    }
     dated.id[0] = '\0';
     bool is_wrong = dated.sent_ms > r->manifest.sent_ms + DATE_TOLERANCE_MS || dated.sent_ms + DATE_TOLERANCE_MS < r->manifest.sent_ms;
     struct item_task *t = is_wrong && r->state == HEARSAY_ITEM_IS_KEPT ? item_task_create(h, r, sizeof dated, run_redate, on_redated)
@@ -129,8 +134,8 @@ void item_send_undated(struct item_host *h)
     enum hearsay_item_clock source;
     (void)item_dating_ms(h, &source);
     for (size_t i = is_time_known(source) && h->wholes.running == NULL ? h->list.count : 0; i-- > 0;) {
-        const struct item_record *r = h->list.records[i];
-        if (item_record_is_undated(r) && r->active_ms <= item_steady_ms(h)) {
+        struct item_record *r = h->list.records[i];
+        if (r->undated.is_set && r->active_ms <= item_steady_ms(h)) {
             settle_date(h, r);
         }
     }
