@@ -4,7 +4,6 @@
 # The documents tell the truth about names: documents.sh ROOT. Every path and every C name between backticks exists in the tree, every link
 # leads to a file and its heading, every `./dev COMMAND` and benchmark is one, every Debian package of ./dev is explained, and the README's figures are those of
 # doc/performance.md. Every source file that a comment names exists too, and doc/rpc.md has every request.
-# The diagram in ARCHITECTURE.md has exactly the folders of src/.
 # shellcheck disable=SC2086,SC2013,SC2016 # lists of files, of words without blanks; backticks of Markdown
 set -eu
 cd "$1"
@@ -46,11 +45,6 @@ for page in $pages; do # a link is relative to its page
 done
 for request in $(sed -n 's/^    {"\([a-z-]*\)", \(true\|false\), .*/\1/p' src/agent/rpc/requests.c); do
     grep -qF -e "\`$request\`" doc/rpc.md || complain "doc/rpc.md lacks the request $request"
-done
-drawn=$(sed -n '/^## Layers/,/^- /p' ARCHITECTURE.md |
-    awk '/^src\// { print top = $1 } /^    / { for (i = 1; $i ~ /\/$/; i++) print top $i }')
-for folder in $({ echo "$drawn" && find src -mindepth 1 -type d | sed 's|$|/|'; } | sort | uniq -u); do
-    complain "ARCHITECTURE.md's diagram and the tree differ in $folder"
 done
 sources=$(find $code tests -name '*.[ch]')
 for file in $(grep -rhE --include='*.[ch]' '^ \* |/\* ' $code | grep -oE '[ (][a-z][a-z0-9_/]*\.[ch]\b' | tr -d ' (' | sort -u); do

@@ -73,9 +73,11 @@ done)
     exit 1
 }
 
-drawn=$(sed -n '/^## Layers/,/^## A/{s|^src/\([a-z]*\)/ .*|\1|p;s|^    \([a-z]*\)/ .*|core/\1|p}' ../ARCHITECTURE.md | sort)
-[ "$drawn" = "$(find [a-z]* -maxdepth 1 -type d \( ! -path '*/*' -o -path 'core/*' \) | sort)" ] || {
-    echo 'the diagram in ARCHITECTURE.md does not show exactly the folders of src/ and src/core/'
+drawn=$(sed -n '/^## Layers/,/^- /p' ../ARCHITECTURE.md |
+    awk '/^src\// { print top = substr($1, 5) } /^    / { for (i = 1; $i ~ /\/$/; i++) print top $i }')
+differing=$({ echo "$drawn" && find [a-z]* -type d | sed 's|$|/|'; } | sort | uniq -u)
+[ -z "$differing" ] || {
+    echo "the diagram in ARCHITECTURE.md and the folders of src/ differ in: $differing"
     exit 1
 }
 
