@@ -230,6 +230,7 @@ install_released() {
     must kubectl create secret generic hearsay --from-literal "key=$("$build/hearsay" keygen)" --from-literal token=token
     must kubectl apply -f $work/released.yaml
     must kubectl rollout status --timeout 3m statefulset/hearsay
+    [ "$old_build" = "$build" ] || no_alarms 'problem not-joined' # earlier releases report it at a cold start
 }
 
 in_namespace() {
