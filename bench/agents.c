@@ -77,6 +77,9 @@ static void become_agent(const struct agents *a, const struct agent *agent)
         arguments[n++] = "-items-dir";
         arguments[n++] = items;
     }
+    if (a->is_quiet) {
+        arguments[n++] = "-log-level=warn";
+    }
     if (a->has_store) {
         arguments[n++] = "-store";
     }

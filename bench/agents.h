@@ -31,6 +31,7 @@ struct agents {
     const char *first_config; /* a file of the first agent's own, or NULL */
     const char *items;  /* a folder in which each agent keeps items under its name, or NULL */
     bool does_not_wait; /* the first is not waited for */
+    bool is_quiet;      /* logs warnings only */
     bool has_store;     /* takes part in the shared store: hearsay only */
     bool is_idle_class; /* scheduled as SCHED_IDLE: any other work goes first */
     struct agent *at;

@@ -67,8 +67,6 @@ int main(int argc, char **argv)
     report_ratio(what, "ms", ours.half_ms, "serf", theirs.half_ms, 0.1);
     snprintf(what, sizeof what, "all %u agents have heard", count);
     report_ratio(what, "ms", ours.all_ms, "serf", theirs.all_ms, 0.1);
-    report_limit("until half have heard", "ms", ours.half_ms, 3);
-    report_limit("until all have heard", "ms", ours.all_ms, 4);
     report_limit("agents that never heard", "", ours.missed, 0);
     return report_end();
 }

@@ -6,7 +6,7 @@ benchmarks = []
 bench_here = include_directories('..')
 bench_lib = static_library('bench', 'agents.c', 'report.c', 'rpc.c', 'seen.c', 'store_rpc.c', c_args : bench_arguments,
   include_directories : bench_here, dependencies : [core_inside, rpc_dep, math], kwargs : on_demand)
-foreach name : ['doctor', 'dropin', 'event', 'crash', 'heal', 'idle', 'crowd', 'starvation', 'visible', 'http', 'throughput']
+foreach name : ['doctor', 'dropin', 'event', 'crash', 'heal', 'idle', 'crowd', 'starvation', 'visible', 'http', 'throughput', 'floor']
   benchmarks += executable('bench-' + name, name + '_bench.c', link_with : bench_lib, c_args : bench_arguments,
     include_directories : bench_here, dependencies : [core_inside, rpc_dep, math], kwargs : on_demand)
 endforeach

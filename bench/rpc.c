@@ -206,12 +206,12 @@ static void copy_output(char *out, size_t size, struct hearsay_bytes json)
 static void read_record(struct hearsay_bytes object, rpc_seen *seen, void *context)
 {
     char event_text[32], name_text[128];
-    struct hearsay_bytes event = {NULL, 0}, name = event, services = event;
+    struct hearsay_bytes event = {NULL, 0}, name = event, from = event, services = event;
     struct reader in = reader_of(object), members = {.is_bad = false};
-    (void)FIELDS_READ(&in, INTO("Event", &event), INTO("Type", &event), INTO("Name", &name), INTO("From", &name), INTO("Key", &name),
+    (void)FIELDS_READ(&in, INTO("Event", &event), INTO("Type", &event), INTO("Name", &name), INTO("From", &from), INTO("Key", &name),
                       INTO("Services", &services), INTO("Members", &members));
     copy_text(event_text, sizeof event_text, services.data != NULL ? bytes_of_string("services") : event);
-    copy_text(name_text, sizeof name_text, name);
+    copy_text(name_text, sizeof name_text, name.data != NULL ? name : from);
     if (services.data != NULL) {
         copy_output(name_text, sizeof name_text, services);
     }

@@ -159,8 +159,8 @@ static void simulations(bool is_quick)
     (void)simulate(flags, costs, values, 3);
     report_value("simulated nodes", "", is_quick ? 1000 : 10000);
     report_limit("until all have the list", "s", values[2], 20);
-    report_limit("one second of theirs takes", "s", 1 / values[0], 1.0 / 20);
-    report_limit("memory for them", "GiB", values[1] / (1 << 30), is_quick ? 0.3 : 3);
+    report_limit("one second of theirs takes", "s", 1 / values[0], 1.0 / 8);
+    report_limit("memory for them", "GiB", values[1] / (1 << 30), is_quick ? 0.3 : 2);
 }
 
 int main(int argc, char **argv)

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: MIT
  *
  * Events and queries at a fixed rate, with a key: the highest rate at which each reaches all agents, ours beside Serf's. Then more events
- * than a cluster carries: it may refuse or delay them, but must lose none that it accepted.
+ * than a cluster carries: it may refuse or delay them, but must lose none that it accepted. Last, how soon a member
+ * that was cut off for 5 s has what passed meanwhile.
  */
 #include "bench/agents.h"
 #include "bench/clock.h"
 #include "bench/report.h"
+#include "bench/seen.h"
 
 #include <math.h>
 #include <poll.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -17,6 +20,8 @@
 #define SENDERS_MAX 5
 #define UNANSWERED_MAX 256 /* so many requests fit into a socket, so sending never blocks */
 #define PAYLOAD_BYTES 64
+#define CUT_S 5
+#define CUT_PATIENCE_S 40
 #define QUERY_TIMEOUT_NS 1000000000u
 
 struct load {
@@ -185,6 +190,51 @@ static void overload(unsigned count, struct load load)
     report_limit("false failures", "", t.failures, 0);
 }
 
+static void run(const char *command)
+{
+    if (system(command) != 0) {
+        report_failure(command);
+    }
+}
+
+/* Seconds from the end of the cut. Serf's connections do not come from the agent's address, so all connections between agents are cut. */
+static double after_cut(enum agents_kind kind, const char *type)
+{
+    char command[400];
+    uint64_t heard_at = 0;
+    struct hearing h = {.event = type, .name = "passing", .heard_at = &heard_at, .count = 1};
+    struct agents a = gathered(kind, 5), last = {.count = 1, .at = &a.at[4]};
+    agents_watch(&last, type);
+    snprintf(command, sizeof command,
+             "nft 'add table cut; add chain cut in { type filter hook input priority 0; }; add rule cut in tcp dport 7946 drop;"
+             " add rule cut in ip protocol udp ip saddr %s drop; add rule cut in ip protocol udp ip daddr %s drop'",
+             last.at->address, last.at->address);
+    run(command);
+    (void)(type[0] == 'q' ? rpc_query(&a.at->rpc, h.name, CUT_S + CUT_PATIENCE_S) : rpc_event(&a.at->rpc, h.name));
+    sleep(CUT_S);
+    run("nft delete table cut");
+    uint64_t back_at = clock_us();
+    agents_listen(&last, clock_seconds(CUT_PATIENCE_S), seen_hear, seen_by_all, &h);
+    agents_stop(&a);
+    return heard_at == 0 ? CUT_PATIENCE_S : (double)(heard_at - back_at) / 1e6;
+}
+
+/* From here on, the benchmark has a network of its own. */
+static void cuts(void)
+{
+    if (unshare(CLONE_NEWNET) != 0) {
+        fputs("bench throughput: skips the cuts, because only root can create a network namespace\n", stderr);
+        return;
+    }
+    run("ip link set lo up");
+    for (unsigned i = 0; i < 2; i++) {
+        const char *type = i == 0 ? "user" : "query";
+        double ours = after_cut(AGENTS_HEARSAY, type), theirs = after_cut(AGENTS_SERF, type);
+        report_ratio(i == 0 ? "event after a cut (40 = never)" : "query after a cut (40 = never)", "s", ours, "serf", theirs, NAN);
+        report_limit("the same", "s", ours, 5);
+    }
+}
+
 int main(int argc, char **argv)
 {
     struct report_flags flags = report_begin("throughput", argc, argv);
@@ -199,5 +249,6 @@ int main(int argc, char **argv)
     overload(5, (struct load){.rate = 2000, .senders = SENDERS_MAX, .seconds = 2 * seconds, .patience = 22});
     overload(AGENTS_MAX, (struct load){.rate = 2000, .senders = SENDERS_MAX, .seconds = 2 * seconds, .patience = 22});
     overload(5, (struct load){.rate = 50000, .senders = 1, .seconds = seconds, .patience = 60});
+    cuts();
     return report_end();
 }
