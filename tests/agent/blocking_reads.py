@@ -77,6 +77,28 @@ def five_thousand_wait_and_other_writes_do_not_notice(stage: Stage) -> None:
     assert all(b"new" in body or b"bmV3" in body for body in map(body_of, readers))
 
 
+def reused_connections_stay_small(stage: Stage) -> None:
+    def memory_kib() -> int:
+        return int(Path(f"/proc/{a.process.pid}/status").read_text().split("RssAnon:")[1].split()[0])
+
+    def wait_after(header: str) -> None:
+        reader = stage.enter_context(socket.create_connection((a.ip, OWN), timeout=PATIENCE_S))
+        reader.sendall(f"GET /v1/kv/k HTTP/1.1\r\nHost: {a.ip}\r\n{header}\r\n\r\n".encode())
+        assert b"value" in body_of(reader)
+        reader.sendall(f"GET /v1/kv/k?index={index} HTTP/1.1\r\nHost: {a.ip}\r\n\r\n".encode())
+
+    a = start(stage)
+    ask(OWN, "PUT", "/v1/kv/k", "value")
+    index = ask(OWN, "GET", "/v1/kv/k")
+    for _ in range(512):
+        wait_after("Cookie: " + "x" * 16000)
+    before = memory_kib()
+    for _ in range(200):
+        wait_after("X: " + "x" * 8000)
+    is_sanitized = "libasan" in Path(f"/proc/{a.process.pid}/maps").read_text()
+    assert is_sanitized or memory_kib() - before < 200 * 24, f"{memory_kib() - before} KiB"
+
+
 def only_another_result_ends_the_wait(stage: Stage) -> None:
     def register(id: str, tag: str, **more: object) -> None:
         ask(CONSUL, "PUT", "/v1/agent/service/register", json.dumps({"Name": "web", "ID": id, "Tags": [tag], **more}))
@@ -123,4 +145,5 @@ def other_keys_do_not_leave_a_stream_behind(stage: Stage) -> None:
     assert next(line for line in stream if line.startswith(b"event:")) == b"event: put\n"
 
 
-play([five_thousand_wait_and_other_writes_do_not_notice, only_another_result_ends_the_wait, other_keys_do_not_leave_a_stream_behind])
+play([five_thousand_wait_and_other_writes_do_not_notice, reused_connections_stay_small, only_another_result_ends_the_wait,
+      other_keys_do_not_leave_a_stream_behind])

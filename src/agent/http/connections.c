@@ -4,6 +4,7 @@
  */
 #include "agent/http/connections.h"
 
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -37,9 +38,22 @@ static void take_seat(struct http *http, struct MHD_Connection *connection, void
     }
 }
 
+/* What a crowd has freed lies between blocks that are still in use. */
+static void give_memory_back(struct http *http)
+{
+    http->peak = http->connections > http->peak ? http->connections : http->peak;
+    if (http->peak >= CONNECTIONS_CROWD && http->connections < http->peak / 16) {
+        http->peak = 0;
+#ifdef __GLIBC__
+        malloc_trim(0);
+#endif
+    }
+}
+
 static void leave_seat(struct http *http, struct seat *seat)
 {
     link_remove(&seat->idle);
+    give_memory_back(http);
     http->connections--;
     tls_release(seat->pair);
     free(seat);

@@ -11,6 +11,8 @@
 
 #include <microhttpd.h>
 
+#define CONNECTIONS_CROWD 512
+
 /* An element of a circular list, or its head. next is NULL outside a list. */
 struct link {
     struct link *previous, *next;
@@ -56,18 +58,23 @@ struct http_talk {
     bool is_last; /* what follows on this connection cannot be trusted */
 };
 
+/* One instance of libmicrohttpd. */
+struct engine {
+    struct MHD_Daemon *daemon; /* NULL = not started */
+    uv_poll_t poll;
+};
+
 struct http {
     struct http_host host;
-    struct MHD_Daemon *daemon;
+    struct engine first, crowd; /* the second takes connections while there are many, and gives each less memory */
     struct acceptor *acceptor;
     struct tls_pair *pair; /* for new connections; NULL = no TLS */
-    uv_poll_t poll;
     uv_timer_t timer;
     uv_timer_cb on_timer; /* serves what is due */
     unsigned handles;
     struct link waiting, woken; /* streams included */
     struct link idle;           /* the seat that has been idle longest is first */
-    unsigned connections;
+    unsigned connections, peak; /* the most since memory was last given back */
     size_t held_in, held_out;
 };
 

@@ -23,7 +23,8 @@
 #define WOKEN_AT_ONCE 64     /* then the rest of the agent gets a turn; also after WOKEN_NS */
 #define WOKEN_NS 2000000
 #define HEARTBEAT_MS 15000
-#define HEAD_MAX 16384
+#define CONNECTION_BYTES 49152 /* for the heads of request and answer. libmicrohttpd dirties all of them after each request */
+#define CROWD_BYTES 12288
 #define PATIENCE 10          /* seconds in which a reader must take something */
 
 static void hold(size_t *sum, size_t *part, size_t bytes)
@@ -346,17 +347,24 @@ static void serve_woken(struct http *http)
     }
 }
 
+/* Returns when it must run again. */
+static uint64_t run_engine(const struct engine *engine, uint64_t now)
+{
+    MHD_UNSIGNED_LONG_LONG ms;
+    if (engine->daemon == NULL) {
+        return UINT64_MAX;
+    }
+    MHD_run(engine->daemon);
+    return MHD_get_timeout(engine->daemon, &ms) == MHD_YES ? now + ms : UINT64_MAX;
+}
+
 static void run(struct http *http)
 {
-    MHD_UNSIGNED_LONG_LONG own;
     uint64_t now = uv_now(http->host.loop);
     serve_woken(http);
     uv_timer_stop(&http->timer);
-    MHD_run(http->daemon);
-    uint64_t next_at = connections_watch_silence(http, now);
-    if (MHD_get_timeout(http->daemon, &own) == MHD_YES) {
-        next_at = earlier(next_at, now + own);
-    }
+    uint64_t next_at = earlier(run_engine(&http->first, now), run_engine(&http->crowd, now));
+    next_at = earlier(next_at, connections_watch_silence(http, now));
     if (next_woken(http) != NULL) {
         next_at = earlier(next_at, now + 1); /* libuv would run a timer of 0 again before it looks at sockets */
     }
@@ -386,6 +394,40 @@ static void on_handle_closed(uv_handle_t *handle)
     }
 }
 
+static bool start_engine(struct http *http, struct engine *engine, size_t bytes)
+{
+    const struct tls_pair *pair = http->pair != NULL ? http->pair : &(struct tls_pair){0};
+    struct MHD_OptionItem tls[] = {
+        {MHD_OPTION_HTTPS_MEM_CERT, 0, pair->certificate}, {MHD_OPTION_HTTPS_MEM_KEY, 0, pair->key}, {MHD_OPTION_END, 0, NULL}};
+    struct MHD_OptionItem none[] = {{MHD_OPTION_END, 0, NULL}};
+    bool is_secret = http->host.certificate != NULL;
+    struct MHD_Daemon *daemon = MHD_start_daemon(
+        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME | (is_secret ? MHD_USE_TLS : 0), 0, NULL, NULL, on_request, http,
+        MHD_OPTION_URI_LOG_CALLBACK, on_target, http, MHD_OPTION_NOTIFY_COMPLETED, on_completed, http, MHD_OPTION_NOTIFY_CONNECTION,
+        connections_on_change, http, MHD_OPTION_CONNECTION_LIMIT, http->host.connections + LEAVING, MHD_OPTION_CONNECTION_TIMEOUT, PATIENCE,
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, bytes, MHD_OPTION_STRICT_FOR_CLIENT, 1, MHD_OPTION_ARRAY, is_secret ? tls : none, MHD_OPTION_END);
+    if (daemon == NULL) {
+        return false;
+    }
+    if (uv_poll_init(http->host.loop, &engine->poll, MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd) != 0) {
+        MHD_stop_daemon(daemon);
+        return false;
+    }
+    engine->daemon = daemon;
+    engine->poll.data = http;
+    http->handles++;
+    uv_poll_start(&engine->poll, UV_READABLE, on_events);
+    return true;
+}
+
+static void stop_engine(struct engine *engine)
+{
+    if (engine->daemon != NULL) {
+        uv_close((uv_handle_t *)&engine->poll, on_handle_closed);
+        MHD_stop_daemon(engine->daemon);
+    }
+}
+
 static void http_close(struct http *http)
 {
     struct wait *wait;
@@ -393,10 +435,10 @@ static void http_close(struct http *http)
         wait->c->is_gone = true;
         connections_resume(wait->c);
     }
-    uv_close((uv_handle_t *)&http->poll, on_handle_closed);
     uv_close((uv_handle_t *)&http->timer, on_handle_closed);
     acceptor_close(http->acceptor);
-    MHD_stop_daemon(http->daemon);
+    stop_engine(&http->first);
+    stop_engine(&http->crowd);
     tls_release(http->pair);
 }
 
@@ -404,7 +446,9 @@ static void on_client(void *user, int fd, const struct sockaddr_storage *from)
 {
     struct http *http = user;
     socklen_t size = from->ss_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
-    (void)MHD_add_connection(http->daemon, fd, (const struct sockaddr *)from, size); /* which closes fd if it fails */
+    bool is_crowd = http->connections >= CONNECTIONS_CROWD && (http->crowd.daemon != NULL || start_engine(http, &http->crowd, CROWD_BYTES));
+    struct engine *engine = is_crowd ? &http->crowd : &http->first;
+    (void)MHD_add_connection(engine->daemon, fd, (const struct sockaddr *)from, size); /* which closes fd if it fails */
     if (http->connections >= http->host.connections + LEAVING) {
         acceptor_pause(http->acceptor);
     }
@@ -428,22 +472,6 @@ static struct acceptor *listen_at(struct http *http, uv_loop_t *loop, const char
     return acceptor;
 }
 
-static struct MHD_Daemon *start(struct http *http)
-{
-    const struct tls_pair *pair = http->pair != NULL ? http->pair : &(struct tls_pair){0};
-    struct MHD_OptionItem tls[] = {
-        {MHD_OPTION_HTTPS_MEM_CERT, 0, pair->certificate}, {MHD_OPTION_HTTPS_MEM_KEY, 0, pair->key}, {MHD_OPTION_END, 0, NULL}};
-    struct MHD_OptionItem none[] = {{MHD_OPTION_END, 0, NULL}};
-    bool is_secret = http->host.certificate != NULL;
-    return MHD_start_daemon(
-        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME | (is_secret ? MHD_USE_TLS : 0), 0, NULL, NULL, on_request, http,
-        MHD_OPTION_URI_LOG_CALLBACK, on_target, http, MHD_OPTION_NOTIFY_COMPLETED, on_completed, http, MHD_OPTION_NOTIFY_CONNECTION,
-        connections_on_change,
-        http, MHD_OPTION_CONNECTION_LIMIT, http->host.connections + LEAVING, MHD_OPTION_CONNECTION_TIMEOUT, PATIENCE,
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)(HEAD_MAX + 32768),
-        MHD_OPTION_STRICT_FOR_CLIENT, 1, MHD_OPTION_ARRAY, is_secret ? tls : none, MHD_OPTION_END);
-}
-
 static struct http *http_open(const struct http_host *host, int *port, char *error, size_t size)
 {
     struct tls_pair *pair = host->certificate == NULL ? NULL : tls_read(host->certificate, host->key, error, size);
@@ -463,8 +491,7 @@ static struct http *http_open(const struct http_host *host, int *port, char *err
     http->woken = (struct link){&http->woken, &http->woken};
     http->idle = (struct link){&http->idle, &http->idle};
     http->pair = pair;
-    http->daemon = start(http);
-    if (http->daemon == NULL) {
+    if (!start_engine(http, &http->first, CONNECTION_BYTES)) {
         snprintf(error, size, "HTTP on %s port %d cannot start%s", host->address, host->port,
                  host->certificate != NULL ? ": is the certificate that of the key?" : ": out of memory or descriptors");
         acceptor_close(http->acceptor);
@@ -472,13 +499,10 @@ static struct http *http_open(const struct http_host *host, int *port, char *err
         tls_release(pair);
         return NULL;
     }
-    const union MHD_DaemonInfo *info = MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_EPOLL_FD);
-    http->handles = 2;
+    http->handles++;
     http->on_timer = on_timer;
-    http->poll.data = http->timer.data = http;
+    http->timer.data = http;
     uv_timer_init(host->loop, &http->timer);
-    uv_poll_init(host->loop, &http->poll, info->epoll_fd);
-    uv_poll_start(&http->poll, UV_READABLE, on_events);
     acceptor_resume(http->acceptor);
     return http;
 }
