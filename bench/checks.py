@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # The CPU of an agent that runs 1,000 checks every 10 s, beside Consul if it is installed. checks.py PROGRAM [SECONDS]
-# HAProxy answers the checks.
+# HAProxy answers the checks: on one port, and in the last row each on a port of its own.
 import json
 import os
 import subprocess
@@ -33,19 +33,22 @@ with ExitStack() as outer:
     pem, services = work / "web.pem", work / "services.json"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=web", "-addext", f"subjectAltName=IP:{NET}.9",
                     "-keyout", pem, "-out", pem], check=True, capture_output=True)
-    (work / "web.cfg").write_text(f"frontend web\n mode http\n timeout client 9s\n bind {NET}.9:8080\n bind {NET}.9:8443 ssl crt {pem}\n"
-                                  " http-request return status 200\n")
+    (work / "web.cfg").write_text(f"global\n maxconn 3000\nfrontend web\n mode http\n timeout client 75s\n bind {NET}.9:8080\n"
+                                  f" bind {NET}.9:9000-9999 ssl crt {pem}\n http-request return status 200\n")
     start(outer, "haproxy", "-db", "-f", work / "web.cfg")
-    for kind, target in ("tcp", f"{NET}.9:8080"), ("http", f"http://{NET}.9:8080/"), ("http", f"https://{NET}.9:8443/"):
-        services.write_text(json.dumps({"services": [{"name": f"s{i}", "check": {kind: target, "interval": "10s"}} for i in range(1000)]}))
+    for title, kind, prefix, port, step in (("tcp", "tcp", "", 8080, 0), ("http", "http", "http://", 8080, 0), ("https", "http", "https://", 9000, 0),
+                                            ("https, 1,000 servers", "http", "https://", 9000, 1)):
+        defined = [{"name": f"s{i}", "check": {kind: f"{prefix}{NET}.9:{port + i * step}", "interval": "10s"}} for i in range(1000)]
+        services.write_text(json.dumps({"services": defined}))
         with ExitStack() as inner:
             agents = {"hearsay": start(inner, PROGRAM, "agent", "--bind", f"{NET}.1", "--rpc-addr", f"{NET}.1:7373", "--store", "--config-file", services)}
             if os.path.exists(f"{PEERS}/bin/consul"):
                 agents["Consul"] = start(inner, f"{PEERS}/bin/consul", "agent", "-dev", "-log-level", "err", "-bind", f"{NET}.2", "-client", f"{NET}.2",
                                          "-hcl", "disable_update_check=true", "-config-file", services)
-            time.sleep(15)
+            time.sleep(60 if prefix == "https://" else 15)  # the first handshakes
             before = {name: cpu_s(pid) for name, pid in agents.items()}
             time.sleep(SECONDS)
             shares = [f"{name} {100 * (cpu_s(pid) - before[name]) / SECONDS:.1f} %" for name, pid in agents.items()]
             checks = subprocess.check_output([PROGRAM, "service", "checks", "--rpc-addr", f"{NET}.1:7373"], text=True)
-            print(f"{target.split(':')[0] if kind == 'http' else kind:6}", ", ".join(shares), f"of a core; {checks.count(' passing ') // 2} pass", flush=True)
+            print(f"{title:21}", ", ".join(shares), f"of a core; {checks.count(' passing ') // 2} pass;",
+                  f"hearsay has {int(Path('/proc', str(agents['hearsay']), 'statm').read_text().split()[1]) / 256:.0f} MiB", flush=True)

@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: MIT
 #
 # Checks speak HTTP and HTTPS, and health stays true while the host is in trouble. checks.py PROGRAM [TEST…]
+import ctypes
 import json
+import os
 import resource
 import shutil
 import signal
@@ -11,6 +13,7 @@ import ssl
 import subprocess
 import threading
 import time
+from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any, Optional
@@ -45,21 +48,41 @@ class Page(BaseHTTPRequestHandler):
         pass
 
 
-def serve(stage: Stage, number: int, pem: Optional[Path] = None) -> str:
-    server = stage.enter_context(ThreadingHTTPServer((f"{NET}.{number}", 0), Page))
+class Lasting(BaseHTTPRequestHandler):
+    """Keeps connections open. The server at .9 is ill."""
+    protocol_version = "HTTP/1.1"
+    requests: list[socket.socket] = []
+
+    def do_GET(self) -> None:
+        self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n" % (500 if self.connection.getsockname()[0].endswith(".9") else 200))
+        self.requests.append(self.connection)
+
+
+def certificate(stage: Stage) -> Path:
+    pem = stage.work / "web.pem"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=web.test",
+                    "-addext", "subjectAltName=DNS:web.test", "-keyout", pem, "-out", pem], check=True, capture_output=True)
+    return pem
+
+
+def listen(stage: Stage, number: int, pem: Optional[Path], port: int, page: type[BaseHTTPRequestHandler]) -> ThreadingHTTPServer:
+    server = stage.enter_context(ThreadingHTTPServer((f"{NET}.{number}", port), page))
+    server.socket.listen(128)
     if pem is not None:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(pem)
         server.socket = context.wrap_socket(server.socket, server_side=True)
     threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
     stage.callback(server.shutdown)
-    return f"{NET}.{number}:{server.server_port}"
+    return server
+
+
+def serve(stage: Stage, number: int, pem: Optional[Path] = None) -> str:
+    return f"{NET}.{number}:{listen(stage, number, pem, 0, Page).server_port}"
 
 
 def requests_are_as_defined(stage: Stage) -> None:
-    pem = stage.work / "web.pem"
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=web.test",
-                    "-addext", "subjectAltName=DNS:web.test", "-keyout", pem, "-out", pem], check=True, capture_output=True)
+    pem = certificate(stage)
     plain, other, secret = serve(stage, 8), serve(stage, 9), serve(stage, 8, pem)
     a = Agent(stage, "a", 1).start(SSL_CERT_FILE=str(pem), http_proxy=f"http://{NET}.9:1")
     assert "libcurl" not in Path(f"/proc/{a.process.pid}/maps").read_text()
@@ -87,6 +110,62 @@ def requests_are_as_defined(stage: Stage) -> None:
     assert "hidden" not in a.log.read_text() + json.dumps(a.get("/v1/services?node=a"))
     refused = a.call("service register", "x", "--http", f"http://{plain}", "--header", "X: a\r\nY: b")
     assert "one line of text" in refused.stderr
+
+
+def many_https_checks_keep_their_connections(stage: Stage) -> None:
+    def healthy() -> set[str]:
+        return {one["id"] for one in a.get("/v1/services/web?healthy")["services"]}
+
+    pem = certificate(stage)
+    well, _ = (listen(stage, number, pem, 8443, Lasting) for number in (8, 9))
+    a = Agent(stage, "a", 1).start(SSL_CERT_FILE=str(pem))
+    check = {"tls_server_name": "web.test", "interval": "500ms", "timeout": "10m"}
+    a.register(*({"name": "web", "id": f"s{i}", "check": {"http": f"https://{NET}.{8 + i % 2}:8443", **check}} for i in range(40)))
+    within("each has asked its own server", lambda: healthy() == {f"s{i}" for i in range(0, 40, 2)})
+    within("most requests need no handshake", lambda: len(Lasting.requests) > 3 * len(set(Lasting.requests)))
+    for connection in set(Lasting.requests):
+        with suppress(OSError):
+            socket.socket.shutdown(connection, socket.SHUT_RDWR)
+    Lasting.requests.clear()
+    within("they ask again", lambda: len(Lasting.requests) >= 80)
+    assert a.log.read_text().count("is passing") == 20 and len(healthy()) == 20, "a closed connection, or the other server's, made a check fail"
+    well.shutdown()
+    well.socket.close()
+    within("a server that accepts no connection fails, although it serves the old ones", lambda: not healthy())
+
+
+def a_lack_of_descriptors_blames_no_service(stage: Stage) -> None:
+    config, place, times = stage.work / "services.json", serve(stage, 8), {"interval": "200ms", "timeout": "10m"}
+    kinds = [{"script": "true"}, {"tcp": place}, {"http": f"http://{place}"}]
+    config.write_text(json.dumps({"service": {"name": "web", "checks": [{**kind, **times} for kind in kinds]}}))
+    a = Agent(stage, "a", 1, "--config-file", str(config)).start()
+    within("it passes", lambda: shown(a, "web")["healthy"])
+    before = resource.prlimit(a.process.pid, resource.RLIMIT_NOFILE)
+    resource.prlimit(a.process.pid, resource.RLIMIT_NOFILE, (3, before[1]))
+    within("it says so", lambda: "cannot run the check" in a.log.read_text())
+    resource.prlimit(a.process.pid, resource.RLIMIT_NOFILE, before)
+    assert shown(a, "web")["healthy"] and "is critical" not in a.log.read_text()
+
+
+def a_script_that_does_not_die_fails(stage: Stage) -> None:
+    """The agent hears nothing of a killed process while its tracer does not wait for it. So it is with one that waits for a dead disk."""
+    config, ptrace_seize = stage.work / "services.json", 0x4206
+    script = f"[ ! -e {stage.work}/seized ] || exit 0; echo $$ >{stage.work}/pid; exec sleep 600"
+    config.write_text(json.dumps({"service": {"name": "db", "check": {"script": script, "timeout": "300ms", "interval": "100ms"}}}))
+    a = Agent(stage, "a", 1, "--config-file", str(config)).start()
+    seized: list[int] = []
+
+    def seize() -> bool:
+        with suppress(OSError, ValueError):
+            pid = int((stage.work / "pid").read_text())
+            seized.extend([pid] if ctypes.CDLL(None).ptrace(ptrace_seize, pid, None, None) == 0 else [])
+        return bool(seized)
+
+    within("the script is traced", seize)
+    (stage.work / "seized").touch()
+    within("it is reported", lambda: "cannot be killed" in shown(a, "db")["output"])
+    within("it ends", lambda: not os.WIFSTOPPED(os.waitpid(seized[0], 0)[1]))
+    within("the check runs again", lambda: shown(a, "db")["healthy"])
 
 
 def health_spreads_while_the_disk_fails(stage: Stage) -> None:
@@ -194,7 +273,8 @@ def the_stored_sample_opens(stage: Stage) -> None:
 if not all(map(shutil.which, ["dig", "faketime", "openssl"])):
     print("skipped: dig, faketime or openssl is not installed")
     raise SystemExit(77)
-play([requests_are_as_defined, health_spreads_while_the_disk_fails, health_spreads_while_the_clock_is_wrong, hung_scripts_delay_no_other_check,
+play([requests_are_as_defined, many_https_checks_keep_their_connections, a_lack_of_descriptors_blames_no_service, a_script_that_does_not_die_fails,
+      health_spreads_while_the_disk_fails, health_spreads_while_the_clock_is_wrong, hung_scripts_delay_no_other_check,
       health_spreads_while_the_store_is_full, checks_that_run_late_are_a_problem,
       a_new_reason_shows_but_floods_nobody, addresses_mean_the_same_to_everybody, an_agent_that_has_not_joined_denies_no_node,
       the_stored_sample_opens])

@@ -1,25 +1,29 @@
 /* SPDX-License-Identifier: MIT
  *
- * See check_http.h. All requests share one multi handle, which keeps the trusted certificates. It needs no timer: each socket is connected
- * already, so only sockets have news.
+ * See check_http.h. All requests share one multi handle, which keeps the trusted certificates and the open connections. It needs no timer:
+ * each socket is connected already, so only sockets have news.
  */
 #include "agent/services/check_http.h"
 
-#include "agent/config/target.h"
+#include "core/base/bytes.h"
 
 #define CURL_DISABLE_TYPECHECK
 #include <curl/curl.h>
 #include <dlfcn.h>
 #include <strings.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #define OUTPUT_BYTES 4095
 #define LINE_BYTES 200
+#define BODY_BYTES 65536 /* a longer body costs more than a new connection */
+#define KEPT_MOST 2048
 
 /* clang-format off */
 #define FUNCTIONS(X) \
     X(easy_init) X(easy_setopt) X(easy_getinfo) X(easy_cleanup) X(easy_strerror) X(slist_append) X(slist_free_all) \
-    X(multi_init) X(multi_setopt) X(multi_add_handle) X(multi_remove_handle) X(multi_socket_action) X(multi_timeout) X(multi_info_read)
+    X(multi_init) X(multi_setopt) X(multi_add_handle) X(multi_remove_handle) X(multi_socket_action) X(multi_timeout) X(multi_info_read) \
+    X(multi_assign) X(multi_cleanup)
 /* clang-format on */
 
 static struct {
@@ -29,86 +33,39 @@ static struct {
 } curl;
 
 struct check_http {
-    uv_poll_t poll;
-    int fd;
-    bool is_begun, is_given;
+    uv_loop_t *loop;
+    int fd; /* -1 unless it waits for libcurl to take it */
+    bool keeps;
+    size_t body_bytes;
     CURL *easy;
-    struct curl_slist *headers;
+    struct curl_slist *headers, *connect_to;
     struct check_http_answer answer;
     void (*on_news)(void *user);
     void *user;
     char error[CURL_ERROR_SIZE];
 };
 
-/* ---- what libcurl calls ---- */
+/* A socket for which libcurl waits. */
+struct check_socket {
+    uv_poll_t poll; /* first */
+    int fd;
+};
 
-static curl_socket_t give_socket(void *user, curlsocktype purpose, struct curl_sockaddr *address)
-{
-    struct check_http *http = user;
-    (void)purpose, (void)address;
-    bool is_first = !http->is_given;
-    http->is_given = true;
-    return is_first ? http->fd : CURL_SOCKET_BAD;
-}
-
-static int say_connected(void *user, curl_socket_t fd, curlsocktype purpose)
-{
-    (void)user, (void)fd, (void)purpose;
-    return CURL_SOCKOPT_ALREADY_CONNECTED;
-}
-
-static int keep_socket(void *user, curl_socket_t fd)
-{
-    (void)user, (void)fd;
-    return 0;
-}
-
-static size_t on_header(char *line, size_t one, size_t size, void *user)
-{
-    struct check_http_answer *answer = user;
-    char first[LINE_BYTES];
-    (void)one;
-    snprintf(first, sizeof first, "%.*s", (int)size, line);
-    const char *space = answer->code == 0 && strncmp(first, "HTTP/", 5) == 0 ? strchr(first, ' ') : NULL;
-    unsigned long code = space == NULL ? 0 : strtoul(space, NULL, 10);
-    if (code >= 200 && code <= 999) {
-        answer->code = (unsigned)code;
-        text_printf(&answer->output, "%.*s\n", (int)strcspn(first, "\r\n"), first);
-    }
-    return size;
-}
-
-static size_t on_body(char *data, size_t one, size_t size, void *user)
-{
-    struct check_http_answer *answer = user;
-    size_t room = OUTPUT_BYTES - answer->output.size;
-    (void)one;
-    text_put(&answer->output, data, size < room ? size : room);
-    return size < room || answer->code / 100 == 3 ? size : 0; /* libcurl tells the location only of a whole answer */
-}
-
-static void on_ready(uv_poll_t *poll, int status, int events);
-
-static int on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *socket_user)
+static struct check_http *request_of(CURL *easy)
 {
     char *own = NULL;
-    (void)fd, (void)user, (void)socket_user;
     curl.easy_getinfo(easy, CURLINFO_PRIVATE, &own);
-    struct check_http *http = (void *)own;
-    int events = (what == CURL_POLL_IN || what == CURL_POLL_INOUT ? UV_READABLE : 0) |
-                 (what == CURL_POLL_OUT || what == CURL_POLL_INOUT ? UV_WRITABLE : 0);
-    if (http != NULL && events != 0) {
-        uv_poll_start(&http->poll, events, on_ready);
-    }
-    return 0;
+    return (void *)own;
 }
-
-/* ---- a request ---- */
 
 static void conclude(struct check_http *http, CURLcode result)
 {
     struct check_http_answer *answer = &http->answer;
+    if (answer->is_over) {
+        return;
+    }
     answer->is_over = true;
+    answer->is_shortage = answer->code == 0 && result == CURLE_OUT_OF_MEMORY;
     if (answer->code != 0) {
         curl.easy_getinfo(http->easy, CURLINFO_REDIRECT_URL, &answer->location);
     } else if (result == CURLE_OK || result == CURLE_UNSUPPORTED_PROTOCOL || result == CURLE_GOT_NOTHING ||
@@ -118,42 +75,110 @@ static void conclude(struct check_http *http, CURLcode result)
         text_printf(&answer->output, "no answer: %s%s", http->error[0] != '\0' ? http->error : curl.easy_strerror(result),
                     result == CURLE_PEER_FAILED_VERIFICATION ? "; see tls_server_name, SSL_CERT_FILE and tls_skip_verify" : "");
     }
+    http->on_news(http->user);
 }
 
-/* A request begins here too, so libcurl never has work for another one than this. */
-static void on_ready(uv_poll_t *poll, int status, int events)
+/* ---- what libcurl calls ---- */
+
+static curl_socket_t give_socket(void *user, curlsocktype purpose, struct curl_sockaddr *address)
 {
-    struct check_http *http = poll->data;
-    unsigned code = http->answer.code;
+    struct check_http *http = user;
+    int fd = http->fd;
+    (void)purpose, (void)address;
+    http->fd = -1;
+    if (fd < 0) {
+        conclude(http, CURLE_COULDNT_CONNECT);
+    }
+    return fd;
+}
+
+static int say_connected(void *user, curl_socket_t fd, curlsocktype purpose)
+{
+    (void)user, (void)fd, (void)purpose;
+    return CURL_SOCKOPT_ALREADY_CONNECTED;
+}
+
+static size_t on_header(char *line, size_t one, size_t size, void *user)
+{
+    struct check_http *http = user;
+    struct check_http_answer *answer = &http->answer;
+    char first[LINE_BYTES];
+    (void)one;
+    snprintf(first, sizeof first, "%.*s", (int)size, line);
+    const char *space = answer->code == 0 && strncmp(first, "HTTP/", 5) == 0 ? strchr(first, ' ') : NULL;
+    unsigned long code = space == NULL ? 0 : strtoul(space, NULL, 10);
+    if (code >= 200 && code <= 999) {
+        answer->code = (unsigned)code;
+        text_printf(&answer->output, "%.*s\n", (int)strcspn(first, "\r\n"), first);
+        http->on_news(http->user);
+    }
+    return size;
+}
+
+/* libcurl keeps the connection and tells the location only after a whole answer. */
+static size_t on_body(char *data, size_t one, size_t size, void *user)
+{
+    struct check_http *http = user;
+    struct check_http_answer *answer = &http->answer;
+    size_t room = OUTPUT_BYTES - answer->output.size;
+    (void)one;
+    text_put(&answer->output, data, size < room ? size : room);
+    http->body_bytes += size;
+    return size < room || answer->code / 100 == 3 || (http->keeps && http->body_bytes <= BODY_BYTES) ? size : 0;
+}
+
+static void go_on(void)
+{
     int count;
     long ms;
-    if (http->is_begun) {
-        int flags = status < 0 ? CURL_CSELECT_IN | CURL_CSELECT_OUT
-                               : (events & UV_READABLE ? CURL_CSELECT_IN : 0) | (events & UV_WRITABLE ? CURL_CSELECT_OUT : 0);
-        curl.multi_socket_action(curl.multi, http->fd, flags, &count);
-    } else if (curl.multi_add_handle(curl.multi, http->easy) != CURLM_OK) {
-        conclude(http, CURLE_OUT_OF_MEMORY);
-    }
-    http->is_begun = true;
     while (curl.multi_timeout(curl.multi, &ms) == CURLM_OK && ms == 0) {
         curl.multi_socket_action(curl.multi, CURL_SOCKET_TIMEOUT, 0, &count);
     }
     for (CURLMsg *done; (done = curl.multi_info_read(curl.multi, &count)) != NULL;) {
-        char *own = NULL;
-        curl.easy_getinfo(done->easy_handle, CURLINFO_PRIVATE, &own);
-        struct check_http *ended = (void *)own;
-        conclude(ended, done->data.result);
-        if (ended != http) {
-            ended->on_news(ended->user);
-        }
-    }
-    if (status < 0 && !http->answer.is_over) { /* libuv polls no longer */
-        conclude(http, CURLE_RECV_ERROR);
-    }
-    if (http->easy != NULL && (http->answer.is_over || http->answer.code != code)) {
-        http->on_news(http->user);
+        conclude(request_of(done->easy_handle), done->data.result);
     }
 }
+
+/* After an error of the socket libuv polls no longer, and libcurl finds the error when it reads. */
+static void on_ready(uv_poll_t *poll, int status, int events)
+{
+    int count,
+        flags = (status < 0 || events & UV_READABLE ? CURL_CSELECT_IN : 0) | (status < 0 || events & UV_WRITABLE ? CURL_CSELECT_OUT : 0);
+    curl.multi_socket_action(curl.multi, ((struct check_socket *)poll)->fd, flags, &count);
+    go_on();
+}
+
+static void free_socket(uv_handle_t *handle)
+{
+    free(handle);
+}
+
+/* Newer libcurl also asks for connections that it is closing. These have no request, and nothing waits for them. */
+static int on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *socket_user)
+{
+    struct check_http *http = what == CURL_POLL_REMOVE ? NULL : request_of(easy);
+    struct check_socket *watched = socket_user;
+    (void)user;
+    if (http == NULL && watched != NULL) {
+        uv_close((uv_handle_t *)&watched->poll, free_socket);
+        watched = NULL;
+    } else if (http != NULL && watched == NULL) {
+        watched = must(malloc(sizeof *watched));
+        watched->fd = fd;
+        if (uv_poll_init(http->loop, &watched->poll, fd) != 0) {
+            free(watched);
+            conclude(http, CURLE_OUT_OF_MEMORY);
+            return 0;
+        }
+    }
+    curl.multi_assign(curl.multi, fd, watched);
+    if (watched != NULL) {
+        uv_poll_start(&watched->poll, (what & CURL_POLL_IN ? UV_READABLE : 0) | (what & CURL_POLL_OUT ? UV_WRITABLE : 0), on_ready);
+    }
+    return 0;
+}
+
+/* ---- a request ---- */
 
 static void add_header(struct check_http *http, const char *line)
 {
@@ -163,15 +188,14 @@ static void add_header(struct check_http *http, const char *line)
 /* libcurl takes the name for TLS from the URL, so that gets the other name, and the header Host keeps the first. */
 static void set_url(struct check_http *http, const struct check_http_order *order)
 {
-    struct target t;
-    char error[200];
+    const struct target *t = order->target;
     const char *url = order->url, *name = order->check == NULL ? NULL : order->check->tls_server_name;
     struct text text = {0};
-    if (name != NULL && target_read(&t, CHECK_HTTP, url, error, sizeof error) && t.is_tls) {
-        text_printf(&text, "Host: %.*s", (int)(t.host_end - t.host_at), url + t.host_at);
+    if (name != NULL && t->is_tls) {
+        text_printf(&text, "Host: %.*s", (int)(t->host_end - t->host_at), url + t->host_at);
         add_header(http, text.data); /* libcurl sends only the first Host */
         text_clear(&text);
-        text_printf(&text, "%.*s%s:%u%s", (int)t.host_at, url, name, t.port, url + t.host_end);
+        text_printf(&text, "%.*s%s:%u%s", (int)t->host_at, url, name, t->port, url + t->host_end);
         url = text.data;
     }
     curl.easy_setopt(http->easy, CURLOPT_URL, url);
@@ -185,7 +209,9 @@ static void set_request(struct check_http *http, const struct check_http_order *
         add_header(http, check->headers.at[i]);
     }
     set_url(http, order);
-    add_header(http, "Connection: close");
+    if (!order->keeps) {
+        add_header(http, "Connection: close");
+    }
     add_header(http, "Expect:");
     curl.easy_setopt(http->easy, CURLOPT_HTTPHEADER, http->headers);
     const char *method = check == NULL || check->method == NULL ? "GET" : check->method;
@@ -199,23 +225,28 @@ static void set_request(struct check_http *http, const struct check_http_order *
     }
 }
 
-static void set_connection(struct check_http *http, bool skips_verify)
+/* libcurl gets a numeric address, so it resolves nothing, and give_socket ignores it. The address differs for each server, because libcurl
+ * finds kept connections by it: the URLs of several hosts may have one tls_server_name. */
+static void set_connection(struct check_http *http, const struct check_http_order *order)
 {
-    static char anywhere[] = "::127.0.0.1:"; /* numeric, so nothing is resolved; give_socket ignores it */
-    static struct curl_slist connect_to = {anywhere, NULL};
+    uint64_t hash = bytes_hash(bytes_of_string(order->target->host), order->target->port);
     const char *trusted = getenv("SSL_CERT_FILE");
+    bool skips_verify = order->skips_verify;
     CURL *easy = http->easy;
-    curl.easy_setopt(easy, CURLOPT_CONNECT_TO, &connect_to);
+    char place[32];
+    snprintf(place, sizeof place, "::127.%u.%u.%u:%u", (uint8_t)hash, (uint8_t)(hash >> 8), (uint8_t)(hash >> 16),
+             (uint16_t)(hash >> 24) | 1u);
+    http->connect_to = must(curl.slist_append(NULL, place));
+    curl.easy_setopt(easy, CURLOPT_CONNECT_TO, http->connect_to);
     curl.easy_setopt(easy, CURLOPT_PROXY, "");
     curl.easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, give_socket);
     curl.easy_setopt(easy, CURLOPT_OPENSOCKETDATA, http);
     curl.easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, say_connected);
-    curl.easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, keep_socket);
-    curl.easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
-    curl.easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
+    curl.easy_setopt(easy, CURLOPT_FRESH_CONNECT, (long)(http->fd >= 0));
+    curl.easy_setopt(easy, CURLOPT_FORBID_REUSE, (long)!order->keeps);
     curl.easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl.easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    curl.easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L); /* each check sees the certificate */
+    curl.easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L); /* each connection sees the certificate */
     curl.easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, skips_verify ? 0L : 1L);
     curl.easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, skips_verify ? 0L : 2L);
     curl.easy_setopt(easy, CURLOPT_CAPATH, NULL); /* with a folder, libcurl reads all certificates again for each connection */
@@ -226,27 +257,22 @@ static void set_connection(struct check_http *http, bool skips_verify)
 
 struct check_http *check_http_start(uv_loop_t *loop, int fd, const struct check_http_order *order)
 {
-    struct check_http *http = must(calloc(1, sizeof *http));
-    if (uv_poll_init(loop, &http->poll, fd) != 0) {
-        close(fd);
-        free(http);
-        return NULL;
-    }
-    http->poll.data = http;
-    http->fd = fd;
-    http->on_news = order->on_news;
-    http->user = order->user;
+    struct check_http *http = must(malloc(sizeof *http));
+    *http = (struct check_http){.loop = loop, .fd = fd, .keeps = order->keeps, .on_news = order->on_news, .user = order->user};
     CURL *easy = http->easy = must(curl.easy_init());
     curl.easy_setopt(easy, CURLOPT_PRIVATE, http);
     curl.easy_setopt(easy, CURLOPT_ERRORBUFFER, http->error);
     curl.easy_setopt(easy, CURLOPT_USERAGENT, "hearsay");
     curl.easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
-    curl.easy_setopt(easy, CURLOPT_HEADERDATA, &http->answer);
+    curl.easy_setopt(easy, CURLOPT_HEADERDATA, http);
     curl.easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
-    curl.easy_setopt(easy, CURLOPT_WRITEDATA, &http->answer);
-    set_connection(http, order->skips_verify);
+    curl.easy_setopt(easy, CURLOPT_WRITEDATA, http);
+    set_connection(http, order);
     set_request(http, order);
-    uv_poll_start(&http->poll, UV_WRITABLE, on_ready);
+    if (curl.multi_add_handle(curl.multi, easy) != CURLM_OK) {
+        conclude(http, CURLE_OUT_OF_MEMORY);
+    }
+    go_on();
     return http;
 }
 
@@ -255,21 +281,25 @@ const struct check_http_answer *check_http_answer(const struct check_http *http)
     return &http->answer;
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    struct check_http *http = handle->data;
-    text_deinit(&http->answer.output);
-    free(http);
-}
-
 void check_http_close(struct check_http *http)
 {
     curl.multi_remove_handle(curl.multi, http->easy);
     curl.easy_cleanup(http->easy);
     curl.slist_free_all(http->headers);
-    http->easy = NULL;
-    uv_close((uv_handle_t *)&http->poll, on_closed);
-    close(http->fd);
+    curl.slist_free_all(http->connect_to);
+    if (http->fd >= 0) {
+        close(http->fd);
+    }
+    text_deinit(&http->answer.output);
+    free(http);
+}
+
+void check_http_unload(void)
+{
+    if (curl.multi != NULL) {
+        curl.multi_cleanup(curl.multi);
+        curl.multi = NULL;
+    }
 }
 
 const char *check_http_load(void)
@@ -285,6 +315,9 @@ const char *check_http_load(void)
     if (!is_whole || (curl.multi = curl.multi_init()) == NULL) {
         return "HTTP checks need libcurl.so.4, which cannot be loaded: install it (Debian: libcurl4)";
     }
+    struct rlimit files = {0};
+    (void)getrlimit(RLIMIT_NOFILE, &files);
+    curl.multi_setopt(curl.multi, CURLMOPT_MAXCONNECTS, files.rlim_cur / 4 < KEPT_MOST ? (long)(files.rlim_cur / 4) : (long)KEPT_MOST);
     curl.multi_setopt(curl.multi, CURLMOPT_SOCKETFUNCTION, on_socket);
     return NULL;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * See check_net.h. The status line of an HTTP answer decides. The body only explains, so the check hardly waits for it.
+ * A kept connection may have died unnoticed. If it gives no status, the request is repeated on a new one.
  */
 #include "agent/services/check_net.h"
 
@@ -25,6 +26,9 @@ struct check_net {
     char *url;
     struct target target, first;
     unsigned redirects;
+    enum check_connection connection;
+    bool is_reusing;
+    bool is_shortage;
     bool is_get; /* a redirect has asked for that */
     check_net_end on_end;
     void *user;
@@ -52,8 +56,10 @@ void check_net_forget(struct check_net *n)
 
 static void end(struct check_net *n, enum hearsay_service_state state, const char *output)
 {
-    n->on_end(n->user, state, bytes_of_string(output));
-    check_net_forget(n);
+    char *copy = must(strdup(output));
+    check_net_forget(n); /* first, since on_end may unload libcurl */
+    n->on_end(n->user, state, bytes_of_string(copy), n->is_shortage);
+    free(copy);
 }
 
 static void fail(struct check_net *n, const char *what, const char *why)
@@ -67,6 +73,7 @@ static void judge(struct check_net *n)
 {
     const struct check_http_answer *answer = check_http_answer(n->http);
     bool is_fine = answer->code / 100 == 2;
+    n->is_shortage = answer->is_shortage;
     end(n, is_fine ? HEARSAY_SERVICE_PASSING : answer->code == 429 ? HEARSAY_SERVICE_WARNING : HEARSAY_SERVICE_CRITICAL, answer->output.data);
 }
 
@@ -78,6 +85,23 @@ static void set_clock(struct check_net *n, uint64_t ms)
     uv_timer_start(&n->clock, on_clock, ms, 0);
 }
 
+/* ---- connecting and asking ---- */
+
+static void connect_to(struct check_net *n, const char *target);
+
+static void ask_again(struct check_net *n)
+{
+    check_http_close(n->http);
+    n->http = NULL;
+    n->is_reusing = false;
+    connect_to(n, n->url != NULL ? n->url : n->check->target);
+}
+
+static bool may_follow(const struct check_net *n, const struct check_http_answer *answer)
+{
+    return answer->code / 100 == 3 && !n->check->stays && n->redirects < REDIRECTS;
+}
+
 static void on_clock(uv_timer_t *timer)
 {
     struct check_net *n = timer->data;
@@ -85,33 +109,39 @@ static void on_clock(uv_timer_t *timer)
         judge(n);
     } else if (uv_now(timer->loop) > n->due_ms + PAUSE_MS) {
         set_clock(n, n->check->timeout_ms); /* that was not the service's fault */
+    } else if (n->is_reusing) {
+        set_clock(n, n->check->timeout_ms);
+        ask_again(n);
     } else {
         end(n, HEARSAY_SERVICE_CRITICAL, "no answer within the time limit");
     }
 }
 
-/* ---- connecting and asking ---- */
-
-static void connect_to(struct check_net *n, const char *target);
-
-static void on_news(void *user)
+static void take_news(uv_timer_t *timer)
 {
-    struct check_net *n = user;
+    struct check_net *n = timer->data;
     const struct check_http_answer *answer = check_http_answer(n->http);
-    bool may_follow = answer->code / 100 == 3 && !n->check->stays && n->redirects < REDIRECTS;
-    if (may_follow && answer->location != NULL) {
+    uint64_t now = uv_now(timer->loop);
+    uv_timer_start(timer, on_clock, n->due_ms > now ? n->due_ms - now : 0, 0);
+    if (may_follow(n, answer) && answer->location != NULL) {
         n->redirects++;
         n->is_get |= answer->code != 307 && answer->code != 308;
         free(n->url);
         n->url = must(strdup(answer->location));
-        check_http_close(n->http);
-        n->http = NULL;
-        connect_to(n, n->url);
+        ask_again(n);
+    } else if (answer->is_over && answer->code == 0 && n->is_reusing) {
+        ask_again(n);
     } else if (answer->is_over) {
         judge(n);
-    } else if (!may_follow) {
+    } else if (!may_follow(n, answer)) {
         set_clock(n, BODY_MS);
     }
+}
+
+static void on_news(void *user)
+{
+    struct check_net *n = user;
+    uv_timer_start(&n->clock, take_news, 0, 0);
 }
 
 static void ask(struct check_net *n, int fd)
@@ -120,14 +150,13 @@ static void ask(struct check_net *n, int fd)
     bool is_home = strcasecmp(n->target.host, n->first.host) == 0 && n->target.is_tls >= n->first.is_tls;
     struct check_http_order order = {.check = is_home ? n->check : NULL,
                                      .url = n->url != NULL ? n->url : n->check->target,
+                                     .target = &n->target,
                                      .has_body = !n->is_get,
                                      .skips_verify = n->check->skips_verify,
+                                     .keeps = n->connection == CHECK_REUSES_AND_KEEPS && n->redirects == 0,
                                      .on_news = on_news,
                                      .user = n};
     n->http = check_http_start(n->clock.loop, fd, &order);
-    if (n->http == NULL) {
-        fail(n, "cannot ask", "the socket cannot be watched");
-    }
 }
 
 static void on_connected(void *user, int fd, const char *error)
@@ -135,6 +164,7 @@ static void on_connected(void *user, int fd, const char *error)
     struct check_net *n = user;
     n->dial = NULL;
     if (fd < 0) {
+        n->is_shortage = fd == DIAL_SHORTAGE;
         fail(n, "cannot connect", error);
     } else if (n->check->kind == CHECK_TCP) {
         close(fd);
@@ -152,8 +182,13 @@ static void connect_to(struct check_net *n, const char *target)
         return;
     }
     n->first = n->redirects == 0 ? n->target : n->first;
+    if (n->is_reusing) {
+        ask(n, -1);
+        return;
+    }
     n->dial = dial_start(n->clock.loop, n->target.host, n->target.port, on_connected, n);
     if (n->dial == NULL) {
+        n->is_shortage = true;
         fail(n, "cannot connect", "out of memory");
     }
 }
@@ -172,10 +207,12 @@ static void on_begin(uv_timer_t *timer)
     connect_to(n, n->check->target);
 }
 
-struct check_net *check_net_start(uv_loop_t *loop, const struct check_definition *check, check_net_end on_end, void *user)
+struct check_net *check_net_start(uv_loop_t *loop, const struct check_definition *check, enum check_connection connection, check_net_end on_end,
+                                  void *user)
 {
     struct check_net *n = must(malloc(sizeof *n));
-    *n = (struct check_net){.clock.data = n, .check = check, .on_end = on_end, .user = user};
+    *n = (struct check_net){.clock.data = n, .check = check, .connection = connection, .on_end = on_end, .user = user};
+    n->is_reusing = connection != CHECK_CONNECTS_ANEW;
     uv_timer_init(loop, &n->clock);
     uv_timer_start(&n->clock, on_begin, 0, 0);
     return n;

@@ -11,9 +11,13 @@
 #include <uv.h>
 
 struct check_net;
-typedef void (*check_net_end)(void *user, enum hearsay_service_state state, struct hearsay_bytes output);
+/* is_shortage: this host could not ask, so the state says nothing about the service. */
+typedef void (*check_net_end)(void *user, enum hearsay_service_state state, struct hearsay_bytes output, bool is_shortage);
+/* The connection of an HTTP check: a new one that it closes, or a kept one if there is any. It closes that too, or keeps it. */
+enum check_connection { CHECK_CONNECTS_ANEW, CHECK_REUSES_AND_CLOSES, CHECK_REUSES_AND_KEEPS };
 /* on_end is called once, later, unless check_net_forget comes first. */
-struct check_net *check_net_start(uv_loop_t *loop, const struct check_definition *check, check_net_end on_end, void *user);
+struct check_net *check_net_start(uv_loop_t *loop, const struct check_definition *check, enum check_connection connection, check_net_end on_end,
+                                  void *user);
 /* The check has moved to an equal definition. */
 void check_net_redefine(struct check_net *look, const struct check_definition *check);
 void check_net_forget(struct check_net *look);

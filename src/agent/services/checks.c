@@ -5,14 +5,26 @@
 #include "agent/services/checks.h"
 
 #include "agent/handlers/script.h"
+#include "agent/log/problems.h"
+#include "agent/services/check_http.h"
 #include "agent/services/check_net.h"
 #include "core/base/bytes.h"
 
+#include <errno.h>
 #include <strings.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #define FIRST_WITHIN_MS 1000 /* so that many checks do not begin together */
 #define TOGETHER_MS 200
 #define PAUSE_MS 1000        /* a timer that is so late shows that the agent did not run */
+#define BUSY_MS 20 /* a timer that is so late shows that the agent is short of CPU time */
+#define RETRY_MS 2000          /* of a check that could not run */
+#define BLOCKED_MOST_MS 300000 /* then its last result is too old */
+#define DYING_MS 4000          /* after its time limit, a script has been killed for a while */
+#define FEW_HTTPS 32           /* so many checks make a handshake for each run */
+#define KEEP_PER_CHECK_MS 600  /* so fewer than two connections are renewed each second */
+#define KEEP_MOST_MS 600000
 #define SILENCE "no heartbeat in time"
 
 static void run_some(struct checks *checks, struct check_line *line);
@@ -29,10 +41,15 @@ void checks_init(struct checks *checks, uv_loop_t *loop)
     rng_init(&checks->rng, seed ^ uv_hrtime());
 }
 
+static bool is_https(const struct check_definition *d)
+{
+    return d->kind == CHECK_HTTP && strncasecmp(d->target, "https:", 6) == 0;
+}
+
 /* A TLS handshake costs as much as a process. Many at once would hold up the loop and miss their time limits. */
 static bool is_costly(const struct check_definition *d)
 {
-    return d->kind == CHECK_SCRIPT || (d->kind == CHECK_HTTP && strncasecmp(d->target, "https:", 6) == 0);
+    return d->kind == CHECK_SCRIPT || is_https(d);
 }
 
 static struct check_line *line_of(struct check *check)
@@ -111,19 +128,55 @@ static void wait_for_next(struct check *check)
 {
     uint64_t interval = check->definition->interval_ms, now = uv_now(check->checks->loop);
     uint64_t due = now + interval - interval / 10 + rng_below(&check->checks->rng, interval / 5 + 1);
-    due -= !is_costly(check->definition) && interval >= 20 * (uint64_t)TOGETHER_MS ? due % TOGETHER_MS : 0;
+    due -= check->definition->kind != CHECK_SCRIPT && interval >= 20 * (uint64_t)TOGETHER_MS ? due % TOGETHER_MS : 0;
     uv_timer_start(&check->timer, on_due, due - now, 0);
 }
 
-static void finish(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output)
+/* Resolvers, libraries and programs fail in many ways without descriptors. */
+static bool has_descriptors(void)
 {
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) {
+        return errno != EMFILE && errno != ENFILE;
+    }
+    close(fd);
+    return true;
+}
+
+/* It keeps its state, but not for ever: its service may have died meanwhile. */
+static void put_off(struct check *check, struct hearsay_bytes why)
+{
+    static const struct hearsay_problem_kind blocked = {"checks-blocked", HEARSAY_WARNING, false,
+                                                        "Give the agent more processes, open files or memory."};
+    uint64_t now = uv_now(check->checks->loop), interval = check->definition->interval_ms;
+    struct text output = {0};
+    check->blocked_ms = check->blocked_ms == 0 ? now : check->blocked_ms;
+    uv_timer_start(&check->timer, on_due, interval < RETRY_MS ? interval : RETRY_MS, 0);
+    text_puts(&output, "the agent cannot run the check: ");
+    text_put(&output, why.data, why.size);
+    problem_seen(&blocked, "", 3 * (uint64_t)RETRY_MS, "Health checks keep their last state for up to 5 minutes, because %.*s.",
+                 (int)strcspn(output.data, "\n"), output.data);
+    if (now - check->blocked_ms >= BLOCKED_MOST_MS || (!check->has_result && check->state == HEARSAY_SERVICE_CRITICAL)) {
+        conclude(check, HEARSAY_SERVICE_CRITICAL, text_bytes(&output));
+    }
+    text_deinit(&output);
+}
+
+static void finish(void *user, enum hearsay_service_state state, struct hearsay_bytes output, bool is_shortage)
+{
+    struct check *check = user;
     struct checks *checks = check->checks;
     struct check_line *line = line_of(check);
     check->running = NULL;
     line->running--;
-    check->is_slow = uv_now(checks->loop) - check->begun_ms >= CHECKS_SLOW_MS;
-    wait_for_next(check);
-    conclude(check, state, output); /* which may stop it */
+    check->is_slow &= uv_now(checks->loop) - check->begun_ms >= CHECKS_SLOW_MS;
+    if (is_shortage || (state == HEARSAY_SERVICE_CRITICAL && !has_descriptors())) {
+        put_off(check, output);
+    } else {
+        check->blocked_ms = 0;
+        wait_for_next(check);
+        conclude(check, state, output); /* which may stop it */
+    }
     run_some(checks, line);
 }
 
@@ -142,6 +195,12 @@ static void describe(const struct script_result *result, struct text *out)
     text_put(out, rest.data, rest.size);
 }
 
+/* What dash, Bash and BusyBox say. */
+static bool cannot_fork(const char *line)
+{
+    return strncmp(line, "/bin/sh: ", 9) == 0 && (strstr(line, ": Cannot fork") != NULL || strstr(line, " fork: ") != NULL);
+}
+
 static void on_script(void *user, const struct script_result *result)
 {
     struct check *check = user;
@@ -150,7 +209,8 @@ static void on_script(void *user, const struct script_result *result)
         int length = result->was_stopped ? snprintf(line, sizeof line, "stopped after its time limit of %.1f s",
                                                     (double)check->definition->timeout_ms / 1000)
                                          : snprintf(line, sizeof line, "ended by signal %d", result->signal);
-        finish(check, HEARSAY_SERVICE_CRITICAL, (struct hearsay_bytes){(const uint8_t *)line, (size_t)length});
+        finish(check, HEARSAY_SERVICE_CRITICAL, (struct hearsay_bytes){(const uint8_t *)line, (size_t)length},
+               result->was_stopped && check->was_paused);
         return;
     }
     struct text output = {0};
@@ -159,29 +219,64 @@ static void on_script(void *user, const struct script_result *result)
            result->exit_code == 0   ? HEARSAY_SERVICE_PASSING
            : result->exit_code == 1 ? HEARSAY_SERVICE_WARNING
                                     : HEARSAY_SERVICE_CRITICAL,
-           text_bytes(&output));
+           text_bytes(&output), result->exit_code != 0 && cannot_fork(result->summary));
     text_deinit(&output);
 }
 
-static void on_look(void *user, enum hearsay_service_state state, struct hearsay_bytes output)
-{
-    finish(user, state, output);
-}
-
 /* It gives its place to a quick one. Those that are slow already can take only half of the room, so some is left for this. */
-static void on_slow(uv_timer_t *timer)
+static void move_aside(struct check *check)
 {
-    struct check *check = timer->data;
     struct check_line *quick = line_of(check);
     check->is_slow = true;
     struct check_line *slow = line_of(check);
     check->is_slow = slow->running < 2 * slow->most;
     if (check->is_slow) {
-        uv_timer_stop(timer);
         quick->running--;
         slow->running++;
         run_some(check->checks, quick);
     }
+}
+
+/* No signal ends a script that waits for a dead disk. It fails all the same, and no second one is started. */
+static void on_slow(uv_timer_t *timer)
+{
+    struct check *check = timer->data;
+    const struct check_definition *d = check->definition;
+    uint64_t now = uv_now(timer->loop);
+    if (now > check->seen_ms + CHECKS_SLOW_MS + PAUSE_MS) {
+        check->was_paused = true;
+        check->begun_ms += now - check->seen_ms - CHECKS_SLOW_MS;
+    }
+    bool is_busy = now > check->seen_ms + CHECKS_SLOW_MS + BUSY_MS;
+    check->seen_ms = now;
+    if (!check->is_slow && !(is_busy && is_https(d))) { /* more handshakes at once would make the agent slower still */
+        move_aside(check);
+    }
+    if (d->kind == CHECK_SCRIPT && now >= check->begun_ms + d->timeout_ms + DYING_MS) {
+        uv_timer_stop(timer);
+        check->is_streak_good = false; /* no further result would come */
+        check->streak = d->failures;
+        conclude(check, HEARSAY_SERVICE_CRITICAL, bytes_of_string("it exceeded its time limit and cannot be killed; does a disk hang?"));
+    }
+}
+
+/* A new connection shows that the service still accepts some and has a valid certificate. But its handshake costs twenty requests. So an
+ * agent with many HTTPS checks keeps their connections, the longer the more there are. They are renewed at different times. */
+static enum check_connection choose_connection(struct check *check)
+{
+    struct checks *all = check->checks;
+    uint64_t now = uv_now(all->loop), keep_ms = (uint64_t)all->https_count * KEEP_PER_CHECK_MS;
+    keep_ms = keep_ms < KEEP_MOST_MS ? keep_ms : KEEP_MOST_MS;
+    if (!is_https(check->definition) || all->https_count <= FEW_HTTPS || keep_ms <= check->definition->interval_ms) {
+        check->renew_ms = 0;
+        return CHECK_CONNECTS_ANEW;
+    }
+    check->renew_ms = check->renew_ms == 0 ? now + rng_below(&all->rng, keep_ms) : check->renew_ms;
+    if (now < check->renew_ms) {
+        return CHECK_REUSES_AND_KEEPS;
+    }
+    check->renew_ms = now + keep_ms;
+    return CHECK_REUSES_AND_CLOSES;
 }
 
 static void run(struct check *check)
@@ -190,12 +285,11 @@ static void run(struct check *check)
     char error[200];
     line_of(check)->running++;
     check->checks->runs++;
-    check->begun_ms = uv_now(check->checks->loop);
-    if (!check->is_slow) {
-        uv_timer_start(&check->timer, on_slow, CHECKS_SLOW_MS, CHECKS_SLOW_MS);
-    }
+    check->begun_ms = check->seen_ms = uv_now(check->checks->loop);
+    check->was_paused = false;
+    uv_timer_start(&check->timer, on_slow, CHECKS_SLOW_MS, CHECKS_SLOW_MS);
     if (d->kind != CHECK_SCRIPT) {
-        check->running = check_net_start(check->checks->loop, d, on_look, check);
+        check->running = check_net_start(check->checks->loop, d, choose_connection(check), finish, check);
         return;
     }
     struct script_order order = {
@@ -203,8 +297,7 @@ static void run(struct check *check)
     check->running = script_start(check->checks->loop, &order, error, sizeof error);
     if (check->running == NULL) {
         line_of(check)->running--;
-        wait_for_next(check);
-        conclude(check, HEARSAY_SERVICE_CRITICAL, (struct hearsay_bytes){(const uint8_t *)error, strlen(error)});
+        put_off(check, bytes_of_string(error));
     }
 }
 
@@ -272,6 +365,8 @@ struct check *check_start(struct checks *checks, const struct check_definition *
                             .since_ms = (int64_t)uv_now(checks->loop),
                             .on_change = on_change,
                             .user = user};
+    checks->http_count += definition->kind == CHECK_HTTP;
+    checks->https_count += is_https(definition);
     uint64_t most = definition->interval_ms < FIRST_WITHIN_MS ? definition->interval_ms : FIRST_WITHIN_MS;
     uv_timer_init(checks->loop, &check->timer);
     check->timer.data = check;
@@ -330,6 +425,10 @@ void check_stop(struct check *check)
         }
         check->running = NULL;
         run_some(check->checks, line);
+    }
+    check->checks->https_count -= is_https(check->definition);
+    if (check->definition->kind == CHECK_HTTP && --check->checks->http_count == 0) {
+        check_http_unload();
     }
     uv_close((uv_handle_t *)&check->timer, on_closed);
 }

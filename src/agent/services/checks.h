@@ -3,7 +3,7 @@
  * Checks, one by one: when they are run, what their results mean, when the state changes. Scripts are processes of their own, looks at the
  * network wait in the loop; how many of each run at once is limited, the others stand in line. Slow checks have lines of their own,
  * so those that hang delay no quick ones. A result that differs counts only when it comes so many times in a row as the definition
- * says, so a check that flaps changes nothing.
+ * says, so a check that flaps changes nothing. A run that fails for lack of this host's resources has no result.
  */
 #ifndef HEARSAY_AGENT_CHECKS_H
 #define HEARSAY_AGENT_CHECKS_H
@@ -30,6 +30,7 @@ struct checks {
         uint32_t running, most;
     } scripts, looks, slow_scripts, slow_looks;
     uint64_t runs;
+    uint32_t http_count, https_count; /* the first includes the second */
     void (*on_result)(void *user, struct check *check); /* of any check, when it changes nothing; may be NULL */
     bool is_over; /* the agent leaves or stops: none begins any more */
 };
@@ -45,6 +46,10 @@ struct check {
     bool is_slow;
     uint64_t due_ms;   /* when it should have begun, or its heartbeat ends */
     uint64_t begun_ms; /* of its last run */
+    uint64_t seen_ms;  /* when the agent last looked at this run */
+    bool was_paused;   /* the agent, during this run */
+    uint64_t blocked_ms; /* since when it cannot run; 0 = it can */
+    uint64_t renew_ms;   /* when it closes its kept connection; 0 = it keeps none */
     uint32_t streak; /* results in a row that differ from the state, all good or all bad */
     bool is_streak_good;
     enum hearsay_service_state state;

@@ -118,8 +118,8 @@ static bool has_expired(const struct own *own, const struct check *check)
     /* What was true before a restart is not enough. */
     bool is_confirmed = (check->has_result && check->result_ms >= opened) ||
                         (d->kind == CHECK_TTL && (now - opened >= limit || now - opened >= (int64_t)d->interval_ms));
-    bool is_recovering = d->kind != CHECK_TTL && check->streak > 0;
-    return limit > 0 && check->state == HEARSAY_SERVICE_CRITICAL && now - since >= limit && is_confirmed && !is_recovering;
+    bool may_be_well = d->kind != CHECK_TTL && (check->streak > 0 || check->blocked_ms != 0);
+    return limit > 0 && check->state == HEARSAY_SERVICE_CRITICAL && now - since >= limit && is_confirmed && !may_be_well;
 }
 
 static void expire(struct registry *r, struct own *own)

@@ -32,6 +32,7 @@ struct dial {
     size_t count, next;
     unsigned handles; /* not closed yet */
     char error[160];
+    bool is_shortage;
 };
 
 static void on_time(uv_timer_t *timer);
@@ -98,6 +99,12 @@ static void tell(struct dial *d, int fd)
 /* ---- attempts --------------------------------------------------------------------------------------------------------------------------
  */
 
+static void note_error(struct dial *d, int error)
+{
+    snprintf(d->error, sizeof d->error, "%s", uv_strerror(-error));
+    d->is_shortage |= error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM || error == ENOSPC;
+}
+
 static void on_ready(uv_poll_t *poll, int status, int events)
 {
     struct attempt *attempt = poll->data;
@@ -113,7 +120,7 @@ static void on_ready(uv_poll_t *poll, int status, int events)
         tell(d, end_attempt(attempt));
         return;
     }
-    snprintf(d->error, sizeof d->error, "%s", uv_strerror(-error));
+    note_error(d, error);
     close(end_attempt(attempt));
     on_time(&d->timer); /* the next need not wait */
 }
@@ -129,7 +136,8 @@ static bool try_address(struct dial *d, const struct hearsay_address *address)
     struct attempt *attempt = is_going ? calloc(1, sizeof *attempt) : NULL;
     int error = attempt == NULL ? errno : -uv_poll_init(d->timer.loop, &attempt->poll, fd);
     if (error != 0) {
-        snprintf(d->error, sizeof d->error, "%s", uv_strerror(-error));
+        note_error(d, error);
+        d->is_shortage |= error == EADDRNOTAVAIL && family == AF_INET; /* no port is free; IPv6 says so also where it is off */
         free(attempt);
         if (fd >= 0) {
             close(fd);
@@ -156,7 +164,7 @@ static void on_time(uv_timer_t *timer)
     if (d->next < d->count) {
         uv_timer_start(&d->timer, on_time, NEXT_MS, 0);
     } else if (d->attempts == NULL) {
-        tell(d, -1);
+        tell(d, d->is_shortage ? DIAL_SHORTAGE : DIAL_FAILED);
     }
 }
 
@@ -165,6 +173,7 @@ static void on_found(void *user, const struct lookup_answer *answer)
     struct dial *d = user;
     size_t size = answer->count * sizeof *d->addresses;
     d->lookup = NULL;
+    d->is_shortage = answer->is_shortage;
     if (answer->error != NULL) {
         snprintf(d->error, sizeof d->error, "the name cannot be resolved: %s", answer->error);
     }
@@ -198,6 +207,7 @@ struct dial *dial_start(uv_loop_t *loop, const char *host, uint16_t port, dial_d
     } else {
         d->lookup = lookup_host(loop, host, port, on_found, d);
     }
+    d->is_shortage = d->count == 0 && d->lookup == NULL;
     snprintf(d->error, sizeof d->error, "no memory or descriptors left");
     uv_timer_start(&d->timer, on_time, 0, 0); /* so that done never comes before we have answered */
     return d;

@@ -10,7 +10,9 @@
 #include <uv.h>
 
 struct dial;
-/* fd: connected and non-blocking, the caller's from now on; or -1, and error says why in a few words. */
+#define DIAL_FAILED (-1)
+#define DIAL_SHORTAGE (-2) /* this host lacks descriptors, ports, memory or threads, so the other may be well */
+/* fd: connected and non-blocking, the caller's from now on; or one of the above, and error says why in a few words. */
 typedef void (*dial_done)(void *user, int fd, const char *error);
 
 /* host: a name or an address. done is called once, later, on the loop, unless dial_forget comes first. There is no time limit but the

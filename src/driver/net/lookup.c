@@ -20,7 +20,7 @@ struct lookup {
     struct lookup *next; /* waits for a thread */
     struct names_found found;
     uint16_t port;
-    bool is_service;
+    bool is_service, lacks_thread;
     bool is_forgotten, is_closed, is_finished; /* under the lock */
     char name[];
 };
@@ -91,7 +91,7 @@ static void on_answered(uv_async_t *async)
 {
     struct lookup *lookup = async->data;
     lookup_done done = lookup->done;
-    struct lookup_answer answer = {.addresses = lookup->found.addresses, .count = lookup->found.count};
+    struct lookup_answer answer = {.addresses = lookup->found.addresses, .count = lookup->found.count, .is_shortage = lookup->lacks_thread};
     if (done == NULL) {
         return;
     }
@@ -144,6 +144,7 @@ static struct lookup *start(uv_loop_t *loop, const char *name, uint16_t port, bo
         last_waiting = &lookup->next;
     } else {
         snprintf(lookup->found.error, sizeof lookup->found.error, "the system has no thread left to ask on");
+        lookup->lacks_thread = true;
         finish(lookup);
     }
     pthread_mutex_unlock(&lock);
