@@ -90,7 +90,7 @@ static void start_looking(void *part)
         lists_add_word(&a->paths, config->http_tls_key);
     }
     a->job = (struct disk_job){.run = look, .done = on_looked};
-    disk_queue_put(a->agent->disk, &a->job);
+    disk_queue_put(a->queue, &a->job);
 }
 
 void auto_reload_init(struct auto_reload *a)
@@ -98,9 +98,10 @@ void auto_reload_init(struct auto_reload *a)
     clock_gettime(CLOCK_REALTIME, &a->begun_at);
 }
 
-void auto_reload_start(struct auto_reload *a, struct agent *agent, const struct config *flags)
+void auto_reload_start(struct auto_reload *a, struct agent *agent, const struct config *flags, struct disk_queue *queue)
 {
     a->agent = agent;
     a->flags = flags;
+    a->queue = queue;
     start_looking(a);
 }

@@ -217,7 +217,9 @@ static void give_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 static void on_packet(uv_udp_t *socket, ssize_t size, const uv_buf_t *buffer, const struct sockaddr *from, unsigned flags)
 {
     struct discovery *d = socket->data;
-    if (size > 0 && from != NULL && (flags & UV_UDP_PARTIAL) == 0) {
+    if (size < 0) { /* it would be called again at once; on_time goes on */
+        uv_udp_recv_stop(socket);
+    } else if (size > 0 && from != NULL && (flags & UV_UDP_PARTIAL) == 0) {
         hear(d, socket, (struct hearsay_bytes){(const uint8_t *)buffer->base, (size_t)size}, from);
     }
 }
@@ -225,6 +227,12 @@ static void on_packet(uv_udp_t *socket, ssize_t size, const uv_buf_t *buffer, co
 static void on_time(uv_timer_t *timer)
 {
     struct discovery *d = timer->data;
+    for (size_t i = 0; i < DISCOVERY_SOCKETS; i++) {
+        if (d->sockets[i].is_open) {
+            (void)uv_udp_recv_start(&d->sockets[i].hearing, give_room, on_packet);
+            (void)uv_udp_recv_start(&d->sockets[i].asking, give_room, on_packet);
+        }
+    }
     follow_address(d);
     uint64_t now = now_ms(d);
     if (d->join_ms != 0 && now >= d->join_ms && !d->is_joining) {

@@ -32,6 +32,7 @@ agent_sources = files(
   'base/pattern.c',
   'base/places.c',
   'base/text.c',
+  'base/watches.c',
   'config/config.c',
   'config/config_json.c',
   'config/definition.c',

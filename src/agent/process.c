@@ -7,6 +7,7 @@
 #include "agent/auto_reload.h"
 #include "agent/autosave.h"
 #include "agent/base/loop_guard.h"
+#include "agent/base/watches.h"
 #include "agent/config/credentials.h"
 #include "agent/config/flags.h"
 #include "agent/config/setup.h"
@@ -59,7 +60,7 @@ struct process {
     uv_prepare_t before_sleep;
     uint64_t checked_ms;
     struct orphans orphans;
-    struct disk_queue disk;
+    struct disk_queue disk, reading; /* the configuration is read while the disk of the data hangs */
     struct logging logging;
     struct dispatch dispatch;
     struct autosave autosave;
@@ -206,10 +207,12 @@ static void open_loop(struct process *p)
 {
     static const int numbers[SIGNAL_COUNT] = {SIGHUP, SIGINT, SIGTERM, SIGUSR1};
     uv_loop_init(&p->loop);
+    watches_guard(&p->loop);
     p->agent = (struct agent){.config = &p->config, .name = p->config.node_name, .disk = &p->disk};
     agent_open(&p->agent, &p->loop);
     orphans_open(&p->orphans, &p->loop);
     disk_queue_init(&p->disk, &p->loop);
+    disk_queue_init(&p->reading, &p->loop);
     for (int i = 0; i < SIGNAL_COUNT; i++) {
         uv_signal_init(&p->loop, &p->signals[i]);
         p->signals[i].data = p;
@@ -405,10 +408,21 @@ static void feed_watchdog(void *part)
     agent_later(&p->agent, p->watchdog_ms, feed_watchdog, p);
 }
 
+static void retry_watches(void)
+{
+    static const struct hearsay_problem_kind refused = {"watches-refused", HEARSAY_WARNING, false,
+                                                        "Free memory, or raise fs.epoll.max_user_watches."};
+    int error = watches_retry();
+    if (error != 0) {
+        problem_seen(&refused, "", CHECK_LATEST_MS, "Connections wait, because the kernel refuses to watch them: %s.", strerror(error));
+    }
+}
+
 /* Probes wake the loop each second anyway, so looking for problems needs no timer of its own. */
 static void check_if_due(uv_prepare_t *handle)
 {
     struct process *p = handle->data;
+    retry_watches();
     bool is_quiet = !p->has_problems && p->agent.queries == NULL && !p->has_store;
     if (uv_now(&p->loop) >= p->checked_ms + (is_quiet ? CHECK_QUIET_MS : CHECK_EVERY_MS)) {
         p->checked_ms = uv_now(&p->loop);
@@ -439,12 +453,12 @@ static void start(struct process *p)
         agent_later(agent, p->watchdog_ms, feed_watchdog, p);
     }
     if (p->flags->files.count > 0 || p->config.data_dir != NULL || p->config.tags_file != NULL || p->config.keyring_file != NULL ||
-        p->config.items_dir != NULL || p->config.event_log != NULL) {
+        p->config.items_dir != NULL || p->config.event_log != NULL || p->config.secret_files.count > 0) {
         disk_queue_warm(&p->disk);
     }
-    reload_open(&p->reload, agent, p->flags);
+    reload_open(&p->reload, agent, p->flags, &p->reading);
     if (p->config.reloads_itself) {
-        auto_reload_start(&p->auto_reload, agent, p->flags);
+        auto_reload_start(&p->auto_reload, agent, p->flags, &p->reading);
         rekey_open(&p->rekey, agent);
     }
     agent_trim(agent, 3000);

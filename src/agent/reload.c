@@ -14,6 +14,8 @@
 #include "agent/preflight.h"
 #include "agent/storage/persist_keyring.h"
 
+#define HUNG_MS 5000
+
 static const struct hearsay_problem_kind restart_needed = {"restart-needed", HEARSAY_WARNING, false, "Restart the agent."};
 static const struct hearsay_problem_kind config_invalid = {
     "config-invalid", HEARSAY_WARNING, false, "Correct it and reload; until then the agent cannot start again."};
@@ -191,6 +193,12 @@ static void use_files(struct reload *r)
         problem_begin(&config_invalid, "", "The configuration cannot be read: %s.", r->error);
         return;
     }
+    if (r->has_unsaved_tags) {
+        lists_free_tags(&r->tags);
+        tags_of_node(agent->node, &r->tags);
+        tags_apply_changes(&r->tags, &agent->config->tags, &r->fresh.tags);
+        r->has_runtime_tags = agent->config->tags_file == NULL;
+    }
     apply(agent, &r->fresh, &r->tags, r->has_runtime_tags);
     if (r->can_start) {
         take_secrets(agent, &r->fresh);
@@ -223,14 +231,29 @@ static void on_files_read(struct disk_job *job)
     }
 }
 
+static void say_if_hung(void *part)
+{
+    struct reload *r = part;
+    uint64_t waited_ms = uv_now(r->agent->loop) - r->begun_ms;
+    if (r->is_reading && waited_ms < HUNG_MS) { /* this call was meant for an earlier reload */
+        agent_later(r->agent, HUNG_MS - waited_ms, say_if_hung, r);
+    } else if (r->is_reading) {
+        log_put(LOG_WARN, "agent: the reload waits for a disk that does not answer; the old configuration stays in use meanwhile");
+    }
+}
+
 static void start_reading(struct reload *r)
 {
     *r = (struct reload){.job = {.run = read_files, .done = on_files_read},
                          .agent = r->agent,
                          .flags = r->flags,
+                         .queue = r->queue,
                          .is_reading = true,
+                         .has_unsaved_tags = tags_are_unsaved(r->agent->disk, r->agent->config),
+                         .begun_ms = uv_now(r->agent->loop),
                          .tag_changes = r->agent->tag_changes};
-    disk_queue_put(r->agent->disk, &r->job);
+    agent_later(r->agent, HUNG_MS, say_if_hung, r);
+    disk_queue_put(r->queue, &r->job);
 }
 
 static void start(void *part)
@@ -246,8 +269,8 @@ static void start(void *part)
     }
 }
 
-void reload_open(struct reload *r, struct agent *agent, const struct config *flags)
+void reload_open(struct reload *r, struct agent *agent, const struct config *flags, struct disk_queue *queue)
 {
-    *r = (struct reload){.agent = agent, .flags = flags};
+    *r = (struct reload){.agent = agent, .flags = flags, .queue = queue};
     agent_on(agent, AGENT_RELOAD_WANTED, start, r);
 }

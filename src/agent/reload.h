@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the configuration again and tells the parts. The disk queue reads the files, so that a disk that hangs stops no gossip.
+ * Reads the configuration again and tells the parts. A disk queue of its own reads the files, so a disk that hangs stops no
+ * gossip, and writes that hang stop no reload.
  */
 #ifndef HEARSAY_AGENT_RELOAD_H
 #define HEARSAY_AGENT_RELOAD_H
@@ -13,7 +14,10 @@ struct reload {
     struct disk_job job; /* first */
     struct agent *agent;
     const struct config *flags;
+    struct disk_queue *queue;
     bool is_reading, is_due_again;
+    bool has_unsaved_tags; /* when the reading began: their file is out of date */
+    uint64_t begun_ms;
     uint64_t tag_changes; /* the agent's, when the reading began */
     /* What the job has found. */
     struct config fresh;
@@ -24,6 +28,6 @@ struct reload {
 };
 
 /* flags: as they were given at the start. From now on, AGENT_RELOAD_WANTED starts a reload. */
-void reload_open(struct reload *r, struct agent *agent, const struct config *flags);
+void reload_open(struct reload *r, struct agent *agent, const struct config *flags, struct disk_queue *queue);
 
 #endif

@@ -17,7 +17,8 @@ driver_sources = files('../common/address.c', 'appender.c', 'bindings.c', 'bound
   'uv_sets.c', 'node_thread.c',
   'items/item_files.c', 'items/item_host.c', 'items/item_list.c', 'items/item_query.c', 'items/item_send.c', 'items/item_steps.c',
   'items/item_task.c', 'items/item_tags.c', 'items/manifest.c', 'worker.c',
-  'tape/inputs.c', 'joins.c', 'net/lookup.c', 'net/machine.c', 'net/names.c', 'net/packets.c', 'postbox.c', 'released.c', 'tape/replay.c', 'net/roaming.c', 'run.c', 'net/sockets.c', 'tape/tape.c')
+  'tape/inputs.c', 'joins.c', 'net/lookup.c', 'net/machine.c', 'net/names.c', 'net/packets.c', 'net/receiver.c', 'postbox.c',
+  'released.c', 'tape/replay.c', 'net/roaming.c', 'run.c', 'net/sockets.c', 'tape/tape.c')
 
 driver_lib = static_library('hearsay-driver', driver_sources, include_directories : [public, source], c_args : driver_arguments,
   override_options : ['c_std=gnu17'], dependencies : [uv_dep, nettle_dep, cares_dep.partial_dependency(compile_args : true, includes : true), dl_dep],

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 #
 # Trouble of the host stops no gossip. strace makes each kind of system call fail or hang in turn, while clients and a peer give the agent
-# work of every kind. The agent must answer pings, must not spin, and must serve everybody again afterwards.
+# work of every kind. The agent must answer pings, must not spin, must call no healthy service critical, and must serve everybody
+# again afterwards.
 import itertools
 import json
 import re
@@ -28,6 +29,7 @@ FAILING = [
     ("fsync,fdatasync", "EIO"),
     ("setsockopt,getsockopt,getsockname,getpeername,shutdown", "ENOBUFS"),
     ("ioctl,fcntl,dup3", "ENOMEM"),
+    ("epoll_ctl", "ENOSPC"),
 ]
 FAILING_ON_FILES = [("write,pwrite64", "ENOSPC"), ("read,pread64", "EIO")]
 HANGING_ON_FILES = ["write,pwrite64", "fsync,fdatasync", "%file", "read,pread64,close"]
@@ -51,6 +53,16 @@ class Patient(Agent):
         self.start(HEARSAY_SYSLOG_SOCKET=str(folder / "syslog"), NOTIFY_SOCKET=str(folder / "notify"), WATCHDOG_USEC="200000")
         self.peer = Agent(stage, "peer", 2, "--join", self.ip, "--items-dir", str(folder / "others")).start()
         within("they meet", lambda: "peer" in self.run("members"))
+
+    def watch_peer(self) -> None:
+        times = {"interval": "500ms", "timeout": "10m"}
+        self.register({"name": "peer", "checks": [{"tcp": f"{self.peer.ip}:7380", **times}, {"http": f"{self.peer.web}/healthz", **times}]})
+        within("the checks pass", lambda: self.get("/v1/services/peer?healthy")["services"])
+
+    def configure(self, **settings: object) -> None:
+        config = self.folder / "config"
+        config.write_text(json.dumps({**json.loads(config.read_text()), **settings}))
+        self.process.send_signal(signal.SIGHUP)
 
     def files(self) -> list[str]:
         return [f"--trace-path={path}{ending}" for path in self.folder.rglob("*") if path.name != "trace" for ending in ("", ".new")]
@@ -115,10 +127,12 @@ class Patient(Agent):
         within("the event log has the event", lambda: f'"{name}"' in (self.folder / "events").read_text())
         within("the store takes writes", lambda: self.call("kv put", name, "again").returncode == 0)
         assert "EventMemberFailed" not in self.peer.log.read_text() + self.log.read_text(), "nobody is declared failed"
+        assert "is critical" not in self.log.read_text(), "no service is blamed"
 
 
 def each_kind_of_call_fails_or_hangs(stage: Stage) -> None:
     patient = Patient(stage)
+    patient.watch_peer()
     patient.recovers(patient.work())
     for calls, error in FAILING + FAILING_ON_FILES:
         print(calls, error, flush=True)
@@ -126,8 +140,9 @@ def each_kind_of_call_fails_or_hangs(stage: Stage) -> None:
         began = time.monotonic()
         with patient.traced("-f", *paths, f"--trace={calls}", f"--inject={calls}:error={error}") as trace:
             name = patient.work()
+            within("a call fails", lambda: "INJECTED" in trace.read_text())
         failed = trace.read_text().count("INJECTED")
-        assert 0 < failed < CALLS_PER_SECOND * (time.monotonic() - began), f"{failed} calls failed"
+        assert failed < CALLS_PER_SECOND * (1 + time.monotonic() - began), f"{failed} calls failed"
         patient.recovers(name)
     for calls in HANGING_ON_FILES:
         print(calls, "hang", flush=True)
@@ -137,6 +152,41 @@ def each_kind_of_call_fails_or_hangs(stage: Stage) -> None:
     patient.stop()
     replay = subprocess.run([sys.argv[1], "sim", "replay", patient.folder / "tape"], capture_output=True, text=True)
     assert replay.returncode == 0, f"the tape is whole: {replay.stderr}"
+
+
+def receiving_fails_without_a_spin(stage: Stage) -> None:
+    patient = Patient(stage)
+    patient.peer.stop(signal.SIGKILL)
+    began = time.monotonic()
+    with patient.traced("--trace=recvfrom,recvmsg", "--inject=recvfrom,recvmsg:error=ENOMEM") as trace, socket.socket(type=socket.SOCK_DGRAM) as udp:
+        for port in 7946, 8600:
+            udp.sendto(b"\0", (patient.ip, port))
+        within("it tries again", lambda: all(trace.read_text().count(call) > 5 for call in ("recvfrom", "recvmsg")))
+    assert trace.read_text().count("INJECTED") < CALLS_PER_SECOND * (1 + time.monotonic() - began), "it spins"
+    within("the agent answers pings again", patient.answers_ping)
+
+
+def a_script_check_that_cannot_start_keeps_its_state(stage: Stage) -> None:
+    patient = Patient(stage)
+    patient.configure(services=[{"name": "db", "check": {"script": "true", "interval": "200ms", "timeout": "10m"}}])
+    within("it passes", lambda: patient.get("/v1/services/db?healthy")["services"])
+    with patient.traced("--inject=clone,clone3,fork,vfork:error=EAGAIN"):
+        within("it says so", lambda: "checks-blocked" in json.dumps(patient.get("/v1/problems")))
+    assert "is critical" not in patient.log.read_text()
+
+
+def a_reload_overtakes_writes_that_hang(stage: Stage) -> None:
+    patient = Patient(stage)
+    patient.stop()
+    (patient.folder / "config").write_text(json.dumps({"data_dir": str(patient.folder / "data"), "tags": {"old": "1"}}))
+    patient.start()
+    with patient.traced("-f", "--trace=fsync,fdatasync", "--inject=fsync,fdatasync:delay_enter=600s"):
+        stage.enter_context(socket.create_connection((patient.ip, 7373))).sendall(patient.rpc_requests("unsaved"))
+        within("the tag is set", lambda: "last=unsaved" in patient.run("members"))
+        patient.configure(tags={"new": "2"})
+        within("the reload is done", lambda: "new=2" in patient.run("members"))
+    patient.stop()
+    assert {"last": "unsaved", "new": "2"} in [member["tags"] for member in patient.start().get("/v1/members")]
 
 
 def the_loop_touches_no_file(stage: Stage) -> None:
@@ -175,4 +225,5 @@ def connections_have_keepalive(stage: Stage) -> None:
             within(f"port {port} has a timer", lambda: re.search(r"keepalive,[\d.]+(sec|ms)", subprocess.check_output(sockets, text=True)))
 
 
-play([each_kind_of_call_fails_or_hangs, the_loop_touches_no_file, syslog_may_start_later, connections_have_keepalive])
+play([each_kind_of_call_fails_or_hangs, receiving_fails_without_a_spin, a_script_check_that_cannot_start_keeps_its_state,
+      a_reload_overtakes_writes_that_hang, the_loop_touches_no_file, syslog_may_start_later, connections_have_keepalive])

@@ -47,7 +47,7 @@ agent/handlers   $logs
 agent/items      agent/agent.h agent/handlers agent/config $logs
 agent/services   agent/agent.h agent/handlers agent/config $dial $logs
 agent/peers      agent/agent.h $logs
-agent/dns        agent/agent.h $logs
+agent/dns        agent/agent.h driver/net/receiver.h $logs
 agent/views      agent/agent.h agent/rpc/fields.h agent/rpc/kv_state.h agent/storage agent/peers agent/handlers $logs
 agent/rpc        agent/agent.h agent/items agent/views agent/storage/store.h agent/services agent/peers agent/handlers agent/config $logs
 agent/web        agent/agent.h agent/services agent/views agent/rpc agent/peers agent/dns agent/config agent/http/http.h $logs

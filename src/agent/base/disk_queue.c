@@ -105,6 +105,15 @@ static void on_replaced(struct disk_job *job)
     free(r);
 }
 
+bool disk_queue_replaces(const struct disk_queue *queue, const char *path)
+{
+    const struct disk_job *job = queue->oldest;
+    while (job != NULL && (job->run != replace || strcmp(((const struct replacement *)job)->path, path) != 0)) {
+        job = job->next;
+    }
+    return job != NULL;
+}
+
 /* While a disk hangs, a file that is saved again and again waits only once. */
 static struct replacement *find_outdated(const struct disk_queue *queue, const struct disk_file *file, disk_told told, const void *user)
 {

@@ -43,5 +43,7 @@ struct disk_file {
     bool is_durable;
 };
 void disk_queue_replace(struct disk_queue *queue, const struct disk_file *file, disk_told told, void *user);
+/* Is a replacement of this file waiting or under way? */
+bool disk_queue_replaces(const struct disk_queue *queue, const char *path);
 
 #endif

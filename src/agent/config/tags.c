@@ -11,6 +11,7 @@
 #include "common/input/file.h"
 #include "common/rpc/json.h"
 
+#include <hearsay/hearsay.h>
 #include <limits.h>
 #include <unistd.h>
 
@@ -90,7 +91,7 @@ static bool has_tag(const struct taglist *tags, const struct hearsay_tag *tag)
     return false;
 }
 
-static void apply_changes(struct taglist *tags, const struct taglist *before, const struct taglist *after)
+void tags_apply_changes(struct taglist *tags, const struct taglist *before, const struct taglist *after)
 {
     for (size_t i = 0; i < before->count; i++) {
         if (!has_tag(after, &before->at[i])) {
@@ -128,7 +129,7 @@ static bool read_runtime_tags(const struct config *config, struct taglist *tags)
         document_close(&file);
     }
     if (is_read) {
-        apply_changes(tags, &configured, &config->tags);
+        tags_apply_changes(tags, &configured, &config->tags);
         is_read = encoded_size(tags) <= HEARSAY_META_MAX;
         snprintf(error, sizeof error, "the configured tags and those set at run time take more than %d bytes", HEARSAY_META_MAX);
     }
@@ -159,6 +160,24 @@ bool tags_load(const struct config *config, struct taglist *tags, char *error, s
 bool tags_are_kept(const struct config *config)
 {
     return config->tags_file != NULL || config->data_dir != NULL;
+}
+
+bool tags_are_unsaved(const struct disk_queue *disk, const struct config *config)
+{
+    char path[PATH_MAX];
+    return tags_are_kept(config) && disk_queue_replaces(disk, config->tags_file != NULL ? config->tags_file : runtime_path(config, path));
+}
+
+void tags_of_node(const struct hearsay_node *node, struct taglist *tags)
+{
+    struct hearsay_member self;
+    struct hearsay_bytes key, value;
+    size_t first = 0, position = 0;
+    if (hearsay_next_member(node, &first, &self)) {
+        while (hearsay_next_tag(&self, &position, &key, &value)) {
+            lists_set_tag_bytes(tags, key, value);
+        }
+    }
 }
 
 void tags_save(struct disk_queue *disk, const struct config *config, const struct taglist *tags, disk_told told, void *user)

@@ -10,6 +10,7 @@
 
 #include "agent/dns/clients.h"
 #include "agent/dns/responder.h"
+#include "driver/net/receiver.h"
 
 #include <hearsay/services.h>
 #include <uv.h>
@@ -42,7 +43,7 @@ struct dns {
     struct dns_special special;
     struct dns_clients clients;
     struct hearsay_address bound;
-    uv_poll_t udp;
+    struct receiver udp;
     int udp_socket;
     struct acceptor *acceptor;
     uv_timer_t idle;

@@ -41,7 +41,7 @@ static void keep_address(struct msghdr *message)
     }
 }
 
-/* False when nothing is there to be read. */
+/* False, with errno, when nothing was read. */
 static bool take_packet(struct dns *dns)
 {
     union control control = {.bytes = {0}};
@@ -55,7 +55,7 @@ static bool take_packet(struct dns *dns)
                              .msg_controllen = sizeof control};
     ssize_t size = recvmsg(dns->udp_socket, &message, 0);
     if (size <= 0 || (message.msg_flags & MSG_TRUNC) != 0) {
-        return size >= 0 || errno == EINTR || errno == ECONNREFUSED; /* the last: somebody did not wait for an answer */
+        return size >= 0;
     }
     struct hearsay_bytes answer = dns_answer(dns, bytes_of(dns->room, (size_t)size), (const struct sockaddr *)&from, false);
     if (answer.size > 0) {
@@ -66,15 +66,20 @@ static bool take_packet(struct dns *dns)
     return true;
 }
 
-static void on_readable(uv_poll_t *poll, int status, int events)
+static bool take_packets(void *user)
 {
-    struct dns *dns = poll->data;
-    (void)events;
-    for (int i = 0; i < PACKETS_AT_ONCE && take_packet(dns); i++) {
+    for (int i = 0; i < PACKETS_AT_ONCE; i++) {
+        if (!take_packet(user)) {
+            return errno == EAGAIN;
+        }
     }
-    if (status < 0) { /* libuv stops polling after an error of the socket; reading has cleared it */
-        uv_poll_start(poll, UV_READABLE, on_readable);
-    }
+    return true;
+}
+
+static void on_closed(void *user)
+{
+    const struct dns *dns = user;
+    close(dns->udp_socket);
 }
 
 int dns_udp_open(struct dns *dns, uv_loop_t *loop)
@@ -88,29 +93,20 @@ int dns_udp_open(struct dns *dns, uv_loop_t *loop)
     }
     (void)(family == AF_INET ? setsockopt(dns->udp_socket, IPPROTO_IP, IP_PKTINFO, &on, sizeof on)
                              : setsockopt(dns->udp_socket, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof on));
-    int problem = bind(dns->udp_socket, (struct sockaddr *)&place, size) != 0 ? -errno : uv_poll_init(loop, &dns->udp, dns->udp_socket);
+    dns->udp = (struct receiver){.receive = take_packets, .on_closed = on_closed, .user = dns};
+    int problem = bind(dns->udp_socket, (struct sockaddr *)&place, size) != 0 ? -errno : receiver_open(&dns->udp, loop, dns->udp_socket);
     if (problem != 0) {
         close(dns->udp_socket);
-        return problem;
     }
-    dns->udp.data = dns;
-    return 0;
+    return problem;
 }
 
 void dns_udp_start(struct dns *dns)
 {
-    uv_poll_start(&dns->udp, UV_READABLE, on_readable);
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    const struct dns *dns = handle->data;
-    close(dns->udp_socket);
+    receiver_start(&dns->udp);
 }
 
 void dns_udp_close(struct dns *dns)
 {
-    if (dns->udp.data != NULL && !uv_is_closing((uv_handle_t *)&dns->udp)) {
-        uv_close((uv_handle_t *)&dns->udp, on_closed);
-    }
+    receiver_close(&dns->udp);
 }

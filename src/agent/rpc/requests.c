@@ -234,18 +234,6 @@ static bool leave(struct session *session, uint64_t seq, struct hearsay_bytes bo
 
 /* ---- tags ---- */
 
-static void current_tags(const struct agent *agent, struct taglist *tags)
-{
-    struct hearsay_member self;
-    struct hearsay_bytes key, value;
-    size_t first = 0, position = 0;
-    if (hearsay_next_member(agent->node, &first, &self)) {
-        while (hearsay_next_tag(&self, &position, &key, &value)) {
-            lists_set_tag_bytes(tags, key, value);
-        }
-    }
-}
-
 static void on_tags_kept(void *user, const char *error)
 {
     pending_reply(user, error == NULL ? "" : error, NULL);
@@ -276,7 +264,7 @@ static bool tags_kept(struct session *session, uint64_t seq, struct hearsay_byte
 static bool tags(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     struct taglist now = {0}, added = {0};
-    current_tags(session->agent, &now);
+    tags_of_node(session->agent->node, &now);
     struct reader gone = FIELD_MISSING, set = FIELD_MISSING;
     bool is_read = BODY_READ(body, INTO("DeleteTags", &gone), INTO("Tags", &set)) && fields_read_tags(set, &added, 512);
     for (uint32_t n = msgpack_get_array(&gone); n > 0 && !gone.is_bad; n--) {

@@ -7,10 +7,11 @@
 #define HEARSAY_DRIVER_PACKETS_H
 
 #include "driver/door.h"
+#include "driver/net/receiver.h"
 
 struct packets {
     struct door *door;
-    uv_poll_t poll;
+    struct receiver receiver;
     int fd, family;
     uint64_t unsent; /* the system refused them: no route, no buffer */
 };
@@ -20,9 +21,9 @@ bool packets_start(struct packets *p, struct door *door, int fd, int family);
 void packets_stop(struct packets *p);
 /* Goes on with fd, at another address. */
 void packets_move(struct packets *p, int fd, int family);
-/* Receives until nothing is left, at most PACKETS_AT_ONCE. */
+/* Receives until nothing is left, at most PACKETS_AT_ONCE. False if receiving fails. */
 #define PACKETS_AT_ONCE 4096
-void packets_drain(struct packets *p);
+bool packets_drain(struct packets *p);
 void packets_send(struct packets *p, const struct hearsay_address *to, struct hearsay_bytes bytes);
 
 #endif

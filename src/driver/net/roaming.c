@@ -8,6 +8,7 @@
 #include "driver/net/machine.h"
 #include "driver/net/sockets.h"
 
+#include <errno.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <sys/socket.h>
@@ -18,24 +19,22 @@
 #define GOODBYE_US 1000000u /* for the goodbye to spread, see hearsay_remember */
 #define LOOK_US 5000000u    /* without news from the kernel */
 
-static void on_news(uv_poll_t *poll, int status, int events)
+static bool on_news(void *user)
 {
-    struct roaming *r = poll->data;
+    struct roaming *r = user;
     char news[8192];
-    (void)events;
     while (recv(r->fd, news, sizeof news, MSG_DONTWAIT) > 0) {
     }
-    if (status < 0) { /* more news came than the socket holds. libuv stops polling after that; reading has cleared the error */
-        uv_poll_start(poll, UV_READABLE, on_news);
-    }
+    bool is_read = errno == EAGAIN; /* ENOBUFS: more news came than the socket holds */
     uint64_t soon = door_now() + SETTLE_US;
     r->deadline = r->deadline < soon ? r->deadline : soon;
     r->door->settle(r->door->owner);
+    return is_read;
 }
 
-static void on_closed(uv_handle_t *handle)
+static void on_closed(void *user)
 {
-    struct roaming *r = handle->data;
+    struct roaming *r = user;
     close(r->fd);
     door_release(r->door);
 }
@@ -47,15 +46,15 @@ static bool listen_to_kernel(struct roaming *r)
     if (r->fd < 0) {
         return false;
     }
-    if (bind(r->fd, (struct sockaddr *)&all, sizeof all) != 0 || uv_poll_init(r->door->loop, &r->poll, r->fd) != 0) {
+    r->receiver = (struct receiver){.receive = on_news, .on_closed = on_closed, .user = r};
+    if (bind(r->fd, (struct sockaddr *)&all, sizeof all) != 0 || receiver_open(&r->receiver, r->door->loop, r->fd) != 0) {
         close(r->fd);
         r->fd = -1;
         return false;
     }
     door_hold(r->door);
-    r->poll.data = r;
-    uv_poll_start(&r->poll, UV_READABLE, on_news);
-    uv_unref((uv_handle_t *)&r->poll);
+    receiver_start(&r->receiver);
+    uv_unref((uv_handle_t *)&r->receiver.poll);
     return true;
 }
 
@@ -70,7 +69,7 @@ void roaming_stop(struct roaming *r)
 {
     r->deadline = NEVER;
     if (r->fd >= 0) {
-        uv_close((uv_handle_t *)&r->poll, on_closed);
+        receiver_close(&r->receiver);
     }
 }
 

@@ -7,6 +7,7 @@
 #define HEARSAY_DRIVER_ROAMING_H
 
 #include "driver/door.h"
+#include "driver/net/receiver.h"
 
 #include <net/if.h>
 
@@ -18,7 +19,7 @@ struct roaming {
     bool is_chosen;              /* advertised stays as it is */
     char interface[IF_NAMESIZE]; /* the sockets follow its address; "" = they listen where somebody said */
     bool (*rebind)(void *owner, const struct hearsay_address *address); /* lets the owner listen there; false: not yet possible */
-    uv_poll_t poll;
+    struct receiver receiver;
     int fd;            /* of the kernel's news, or -1 */
     bool is_between;   /* said goodbye, and not come back yet */
     uint64_t deadline; /* UINT64_MAX = none */

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Watches a socket for datagrams. A socket whose reads keep failing stays readable, so it is left alone for a moment after each failure.
+ * libuv stops polling after an error of the socket; polling then goes on after the same pause.
+ */
+#ifndef HEARSAY_DRIVER_RECEIVER_H
+#define HEARSAY_DRIVER_RECEIVER_H
+
+#include <stdbool.h>
+#include <uv.h>
+
+struct receiver {
+    bool (*receive)(void *user); /* reads what has come; false if reading failed */
+    void (*on_closed)(void *user);
+    void *user;
+    uv_poll_t poll;
+    uv_timer_t pause;
+    unsigned handles; /* 0 until it is open */
+};
+
+/* r: with its first three fields. Returns 0 or an error of libuv's. fd stays the caller's. */
+int receiver_open(struct receiver *r, uv_loop_t *loop, int fd);
+void receiver_start(struct receiver *r);
+void receiver_stop(struct receiver *r);
+/* Does nothing unless it is open. */
+void receiver_close(struct receiver *r);
+
+#endif
