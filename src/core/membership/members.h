@@ -210,4 +210,36 @@ uint32_t members_choose(const struct members *m, struct rng *rng, uint32_t k, me
 /* Listed members other than ourselves that are alive (suspects count when with_suspects). */
 uint32_t members_count_others(const struct members *m, bool with_suspects);
 
+/* ---- what Serf notes about a member; none of it is a fact of the sketch ---- */
+
+static inline void member_set_status(struct member *member, unsigned status)
+{
+    member->status = status & 7;
+}
+
+static inline void member_set_status_ltime(struct member *member, uint64_t ltime)
+{
+    member->status_ltime = ltime;
+}
+
+static inline void member_set_pruned(struct member *member, bool is_pruned)
+{
+    member->is_pruned = is_pruned;
+}
+
+static inline void member_set_remembered(struct member *member, bool is_remembered)
+{
+    member->is_remembered = is_remembered;
+}
+
+static inline void member_set_marked(struct member *member, bool is_marked)
+{
+    member->is_marked = is_marked;
+}
+
+static inline void members_begin_leave(struct members *m)
+{
+    m->is_leaving = true;
+}
+
 #endif

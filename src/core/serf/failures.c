@@ -111,9 +111,9 @@ static void learn_failure(struct presence *p, struct membership *b, struct turn 
     if (slot != MEMBERS_NONE) {
         struct member *member = members_at(&b->members, slot);
         struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .incarnation = f->entry.incarnation};
-        member->is_remembered = false;
-        member->status = MEMBERS_STATUS_FAILED;
-        member->status_ltime = f->ltime;
+        member_set_remembered(member, false);
+        member_set_status(member, MEMBERS_STATUS_FAILED);
+        member_set_status_ltime(member, f->ltime);
         members_believe(&b->members, turn, slot, MESSAGE_STATE_DEAD, f->entry.incarnation);
         members_set_state_age(member, turn, f->age_ms);
         members_report(&b->members, turn, slot, MEMBERS_LEARNED, &cause);

@@ -16,8 +16,8 @@ static void enter(struct leave *l, struct turn *turn, enum leave_stage stage)
     timers_cancel(turn->timers, &l->timer);
     switch (stage) {
     case LEAVE_TELLING_INTENT:
-        members_at(&b->members, b->members.self)->status = MEMBERS_STATUS_LEAVING;
-        members_at(&b->members, b->members.self)->status_ltime = l->presence->clock.time;
+        member_set_status(members_at(&b->members, b->members.self), MEMBERS_STATUS_LEAVING);
+        member_set_status_ltime(members_at(&b->members, b->members.self), l->presence->clock.time);
         presence_tell_intent(l->presence, b, turn, true, self, false, RUMOR_NOTICE_INTENT);
         timers_set(turn->timers, &l->timer, turn->now + turn_ms(turn->options->broadcast_timeout_ms));
         break;
@@ -34,7 +34,7 @@ static void enter(struct leave *l, struct turn *turn, enum leave_stage stage)
         timers_set(turn->timers, &l->timer, turn->now + turn_ms(turn->options->leave_propagate_ms));
         break;
     case LEAVE_DONE: {
-        members_at(&b->members, b->members.self)->status = MEMBERS_STATUS_LEFT;
+        member_set_status(members_at(&b->members, b->members.self), MEMBERS_STATUS_LEFT);
         struct hearsay_event event = {.type = HEARSAY_LEAVE_DONE};
         outbox_notify(turn->outbox, &event);
         break;
@@ -70,7 +70,7 @@ static enum leave_stage after(const struct leave *l, enum leave_stage stage)
 void leave_start(struct leave *l, struct turn *turn)
 {
     bool has_intents = turn->options->personality == HEARSAY_SERF;
-    l->membership->members.is_leaving = true;
+    members_begin_leave(&l->membership->members);
     enter(l, turn, has_intents ? LEAVE_TELLING_INTENT : LEAVE_TELLING_GOODBYE);
     leave_advance(l, turn);
 }

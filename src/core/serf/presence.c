@@ -152,12 +152,12 @@ static void on_joined(struct presence *p, struct membership *b, struct turn *tur
 {
     struct member *member = members_at(&b->members, slot);
     bool is_new = member->status == MEMBERS_STATUS_NONE;
-    member->status = MEMBERS_STATUS_ALIVE;
-    member->is_pruned = false;
+    member_set_status(member, MEMBERS_STATUS_ALIVE);
+    member_set_pruned(member, false);
     struct pending_intent **at = find_pending(p, pool_name(member->identity));
     if (is_new && *at != NULL) {
-        member->status_ltime = (*at)->ltime;
-        member->status = (*at)->is_leave ? MEMBERS_STATUS_LEAVING : MEMBERS_STATUS_ALIVE;
+        member_set_status_ltime(member, (*at)->ltime);
+        member_set_status(member, (*at)->is_leave ? MEMBERS_STATUS_LEAVING : MEMBERS_STATUS_ALIVE);
     }
     if (*at != NULL) {
         drop_pending(p, turn, at);
@@ -179,8 +179,8 @@ static void erase(struct presence *p, struct membership *b, struct turn *turn, u
         presence_notify(b, turn, slot, HEARSAY_MEMBER_REAP, &cause, NULL);
         note_forgotten(p, turn, pool_name(member->identity), member->status_ltime, member->incarnation, member->is_pruned);
     }
-    member->status = MEMBERS_STATUS_NONE;
-    member->status_ltime = 0;
+    member_set_status(member, MEMBERS_STATUS_NONE);
+    member_set_status_ltime(member, 0);
     if (member->place == MEMBERS_NONE) {
         members_drop(&b->members, slot);
     }
@@ -196,7 +196,7 @@ static void on_died(struct presence *p, struct membership *b, struct turn *turn,
     } else if (member->status != MEMBERS_STATUS_LEAVING && member->status != MEMBERS_STATUS_ALIVE) {
         return;
     }
-    member->status = has_left ? MEMBERS_STATUS_LEFT : MEMBERS_STATUS_FAILED;
+    member_set_status(member, has_left ? MEMBERS_STATUS_LEFT : MEMBERS_STATUS_FAILED);
     presence_notify(b, turn, slot, has_left ? HEARSAY_MEMBER_LEAVE : HEARSAY_MEMBER_FAILED, cause, NULL);
     p->is_late |= turn->pause_ms > 0;
     presence_plan_reap(p, member, turn);
@@ -282,12 +282,12 @@ static void apply_leave(struct presence *p, struct membership *b, struct turn *t
 {
     struct member *member = members_at(&b->members, slot);
     struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_LEAVE_INTENT, .incarnation = member->incarnation};
-    member->is_pruned = prune;
+    member_set_pruned(member, prune);
     if (member->status == MEMBERS_STATUS_ALIVE) {
-        member->status = MEMBERS_STATUS_LEAVING;
+        member_set_status(member, MEMBERS_STATUS_LEAVING);
         recorder_note(turn->recorder, turn->host_now, HEARSAY_EVENT_COUNT, members_name(&b->members, slot), &cause);
     } else if (member->status == MEMBERS_STATUS_FAILED) {
-        member->status = MEMBERS_STATUS_LEFT;
+        member_set_status(member, MEMBERS_STATUS_LEFT);
         presence_notify(b, turn, slot, HEARSAY_MEMBER_LEAVE, &cause, NULL);
     }
     if (prune && member->status == MEMBERS_STATUS_LEFT) {
@@ -317,7 +317,7 @@ bool presence_on_intent(struct presence *p, struct membership *b, struct turn *t
         presence_tell_intent(p, b, turn, false, intent->node, false, 0); /* the news of our leaving is exaggerated */
         return false;
     }
-    member->status_ltime = intent->ltime;
+    member_set_status_ltime(member, intent->ltime);
     if (slot == b->members.self && intent->ltime > p->announced && !b->members.is_leaving) {
         /* Differs: somebody knows of a later time of ours, from a life whose goodbye came after our greeting; it would show us as leaving
          * for good. In Serf it does. */
@@ -327,7 +327,7 @@ bool presence_on_intent(struct presence *p, struct membership *b, struct turn *t
     if (is_leave) {
         apply_leave(p, b, turn, slot, intent->prune);
     } else if (member->status == MEMBERS_STATUS_LEAVING) {
-        member->status = MEMBERS_STATUS_ALIVE;
+        member_set_status(member, MEMBERS_STATUS_ALIVE);
     }
     return true;
 }
