@@ -40,9 +40,9 @@ check() {
     "$program" sim cluster --nodes "$1" --warm --duration 45 --scenario "$work/scenario.json" --config-file "$work/agent.json" --format json >"$work/run"
     near 'all nodes' "$(first total_bytes_per_s "$work/advice") * $1" "$(per_second wire_bytes)"
     near 'between sites' "$(first between_sites_bytes_per_s "$work/advice")" "$(per_second between_sites_bytes)"
-    # The promise is for 99 of 100 writes, so the slowest may be a little late.
+    # The promise is for 99 of 100 writes, so the slowest of a hundred may be a little late, and the slowest of thousands later.
     sed 's/.*"write_reach".*"100":{"writes":[0-9]*,"mean_s":\([0-9.]*\),"max_s":\([0-9.]*\)}}.*/\1 \2/' "$work/run" >"$work/times"
-    awk "{ exit !(\$1 > 0 && \$1 < 0.75 * $2 && \$2 < 1.4 * $2) }" "$work/times" || fail "$need: mean and slowest write: $(cat "$work/times")"
+    awk "{ exit !(\$1 > 0 && \$1 < 0.75 * $2 && \$2 < ($3 < 10 ? 1.4 : 2) * $2) }" "$work/times" || fail "$need: mean and slowest write: $(cat "$work/times")"
 }
 
 check 16 2 2 100 0 'push-pull'

@@ -50,6 +50,9 @@ void detector_on_change(struct detector *d, struct turn *turn, uint32_t slot, en
         aliases_on_change(d, slot);
     }
     witness_on_change(d, turn, slot, change, cause);
+    if (change == MEMBERS_CONFLICT && d->isolation.since != 0) { /* it blames nobody for silence, and a new life has a low incarnation */
+        claims_doubt_place(d->membership, turn, slot);
+    }
     if (change == MEMBERS_LEARNED || change == MEMBERS_DIED) {
         rejoin_on_failure(&d->rejoin, d, turn);
     }

@@ -175,18 +175,18 @@ static struct suspicion *accuse(struct membership *b, struct turn *turn, uint32_
 
 /* Differs: memberlist waits until a probe of its own fails, and then for others to confirm that. But those who know where the member lives now
  * suspect nobody. So a newer claim from another address is reason to ask at the old one, and stands for their confirmations. */
-static void doubt_place(struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim)
+void claims_doubt_place(struct membership *b, struct turn *turn, uint32_t slot)
 {
     const struct members *m = &b->members;
     const struct member *member = members_at(m, slot);
-    if (!detection_has_final_probe(turn->options) || slot == m->self || claim->incarnation <= member->incarnation) {
+    if (!detection_has_final_probe(turn->options) || slot == m->self) {
         return;
     }
     struct suspicion *s = member->state == MESSAGE_STATE_SUSPECT ? suspicion_find(&b->suspicions, slot) : NULL;
     if (member->state == MESSAGE_STATE_ALIVE) {
         struct claim_source silent = {.is_silent = true};
         struct hearsay_bytes us = pool_name(members_at(m, m->self)->identity);
-        struct message_accusation doubt = {.incarnation = member->incarnation, .node = claim->node, .from = us};
+        struct message_accusation doubt = {.incarnation = member->incarnation, .node = pool_name(member->identity), .from = us};
         s = accuse(b, turn, slot, &doubt, &silent, HEARSAY_BECAUSE_NAME_RECLAIMED);
     }
     if (s != NULL) {
@@ -225,7 +225,9 @@ static bool alive_may_reclaim(struct membership *b, struct turn *turn, uint32_t 
         turn->counters->conflicts++;
         struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_ALIVE_HEARD, .incarnation = claim->incarnation};
         b->members.on_change(b->members.context, turn, slot, MEMBERS_CONFLICT, &cause, &claim->address);
-        doubt_place(b, turn, slot, claim);
+        if (claim->incarnation > member->incarnation) {
+            claims_doubt_place(b, turn, slot);
+        }
     }
     return is_free;
 }

@@ -55,6 +55,8 @@ void claims_merge(struct membership *b, struct turn *turn, const struct message_
 bool claims_is_acceptable(struct turn *turn, const struct message_alive *entry);
 /* The suspicion of this member is over, and it has not answered. */
 void claims_convict(struct membership *b, struct turn *turn, uint32_t slot);
+/* The name of this member is claimed from another address. It is taken for gone unless it answers at the known one. */
+void claims_doubt_place(struct membership *b, struct turn *turn, uint32_t slot);
 /* The suspected member has answered us. */
 void claims_acquit(struct membership *b, struct turn *turn, uint32_t slot);
 /* Our own identity changed (set_tags) or starts: applies and tells it. */

@@ -367,7 +367,8 @@ uint32_t members_choose(const struct members *m, struct rng *rng, uint32_t k, me
             slots[count++] = slot;
         }
     }
-    return count;
+    /* The draws miss a single candidate up to one time in twenty. */
+    return count == 0 && m->listed < CHOOSE_SHUFFLE_MAX ? choose_by_shuffle(m, rng, k, passes, context, slots) : count;
 }
 
 uint32_t members_count_others(const struct members *m, bool with_suspects)
