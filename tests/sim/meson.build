@@ -8,6 +8,10 @@ test('sim replay', sh, args : [files('replay_test.sh'), program], suite : 'sim',
 digests = executable('digests', 'digests.c', dependencies : sim, include_directories : include_directories('../..'), c_args : '-D_GNU_SOURCE',
   override_options : test_options)
 test('sim determinism', sh, args : [files('determinism.sh'), root, digests, story_determinism], suite : 'sim', timeout : 480, priority : 20)
+stored = executable('stored', 'stored.c', dependencies : sim, include_directories : include_directories('../..'), c_args : '-D_GNU_SOURCE',
+  override_options : test_options)
+test('sim stored', sh, args : ['-c', 'exec nice "$0" "$((${HEARSAY_LONG:+9} + 1))" "$1"/*.txt ${HEARSAY_LONG:+"$1"/long/*.txt}', stored,
+  meson.current_source_dir() / 'stored'], suite : 'sim', timeout : 900)
 test('sim warm start', sh, args : [files('warm_test.sh'), program], suite : 'sim', timeout : 120)
 test('sim sharing', executable('sharing_test', 'sharing_test.c', dependencies : sim, include_directories : include_directories('../..'),
   c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'sim', timeout : 120)

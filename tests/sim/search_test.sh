@@ -50,19 +50,10 @@ grep -q failed_allocations "$work/scarce" || fail 'no allocation failed'
 # The shared store under the same faults: crashes with and without the disk, partitions, clocks beyond the drift allowed.
 "$program" sim search --store --seeds 1..3 --nodes 5..16 --duration 300 --format json >"$work/store" ||
     fail "the store: $(grep -v '"ok":true' "$work/store")"
-# A node stayed isolated after all others had moved.
-"$program" sim search --seed 702392 --faults 1,7,12,13 --nodes 4..10 --duration 240 --trace 2>"$work/trace"
-grep -q 'n2: isolation-over' "$work/trace" || fail 'the trace does not show the end of the isolation'
-# One node was left out in the first of these, and two clusters merged in the others.
-for run in '702803 --nodes 4..10' '300161 --nodes 4..10' '960242 --nodes 3..4 --store' '2169 --nodes 3..4 --store --writes 2 --faults 0,1,2,3,6,7'; do
-    # shellcheck disable=SC2086
-    "$program" sim search --seed $run --duration 240 >"$work/merge" || fail "$(cat "$work/merge")"
-done
-# A node stayed unready for as long as a clock had been ahead, and the checker took an older tombstone for a copy of a lost delete.
-for seed in 950883 951966; do
-    "$program" sim search --store --seed $seed --nodes 3..4 --duration 240 >"$work/known" || fail "$(cat "$work/known")"
-done
 grep -q '"acknowledged":[1-9]' "$work/store" || fail 'nothing was ever acknowledged: the oracle is blind'
+
+"$program" sim search --seed 1 --nodes 4..10 --duration 240 --trace >/dev/null 2>"$work/trace"
+grep -q 'n2: member-join n1 ' "$work/trace" || fail 'the trace does not show what nodes notice'
 
 for wrong in '--seeds 5..1' '--seeds x' '--shard 3/2' '--nodes 1..5' '--faults 99' '--duration 1' '--bound 1y' '--threads 2x' '--allocation-failures 2' '--format xml' --trace; do
     code=0
@@ -74,18 +65,3 @@ done
 
 [ -n "${HEARSAY_LONG:-}" ] || exit 0
 "$program" sim search --seeds "$first..$last"
-# Seeds that once found something: machines that lost their memory, and then were taken for having deleted what was in it (together, or started anew
-# before they were filled, or asking before they were seen to be back); what one side of a long partition took for deleted and the other for news;
-# queries that few copies did not bring to all; a node that remembered only one other; an oracle that took a newcomer for one who knew of a delete; who
-# asked for everything, and was taken for having nothing of it; newcomers that forgot tombstones which others kept for who was away; a node that
-# took others' word on what both had, and had got something late since; one that met a single other, which then met all the rest.
-for seed in 4 5 6 7 8 9 10 87 170 198 239 245 292 371 1358 1858 2149 2215 2258 3409 3735 1292 496 1571 1804 5073; do
-    "$program" sim search --store --seed "$seed" --nodes 5..16 --duration 300 --format json >>"$work/store" ||
-        fail "the store: $(grep -v '"ok":true' "$work/store")"
-done
-# Two that left, and found only each other when they came back behind a partition; one that met only newcomers there.
-for seed in '3452 --writes 60' '9240 --writes 100'; do
-    # shellcheck disable=SC2086
-    "$program" sim search --store --seed $seed --nodes 5..7 --duration 300 --format json >>"$work/store" ||
-        fail "the store: $(tail -1 "$work/store")"
-done

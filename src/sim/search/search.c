@@ -24,15 +24,6 @@
 #define SEARCH_POLL_US 250000u
 #define SEARCH_CALM_US 60000000u /* after all agree again, nobody may be buried */
 
-/* What a seed draws. */
-struct draft {
-    struct cluster_options cluster;
-    uint32_t nodes;
-    struct fault faults[SEARCH_FAULTS_MAX];
-    size_t fault_count;
-    uint64_t fault_span_us;
-};
-
 struct run {
     bool is_traced;
     struct checkers *checkers;
@@ -78,11 +69,11 @@ static void draw_link(struct rng *rng, struct link *link)
     link->loss = rng_below(rng, 2) == 0 ? 0 : rng_unit(rng) * 0.05;
 }
 
-static void draw(uint64_t seed, const struct search_options *options, struct draft *draft)
+void search_draw(uint64_t seed, const struct search_options *options, struct search_draft *draft)
 {
     struct rng rng;
     rng_init(&rng, seed);
-    *draft = (struct draft){.cluster = {.world = world_options_quiet(seed)}};
+    *draft = (struct search_draft){.cluster = {.world = world_options_quiet(seed)}};
     draft->nodes = options->least_nodes + (uint32_t)rng_below(&rng, options->most_nodes - options->least_nodes + 1);
     draw_options(&rng, &draft->cluster.node);
     event_watch_draw(seed, &draft->cluster.node);
@@ -117,8 +108,8 @@ static void draw(uint64_t seed, const struct search_options *options, struct dra
 
 size_t search_faults(uint64_t seed, const struct search_options *options, struct fault list[SEARCH_FAULTS_MAX])
 {
-    struct draft draft;
-    draw(seed, options, &draft);
+    struct search_draft draft;
+    search_draw(seed, options, &draft);
     memcpy(list, draft.faults, sizeof draft.faults);
     return draft.fault_count;
 }
@@ -296,7 +287,7 @@ static void expect_repair_of_a_short_cut(struct cluster *cluster, struct run *ru
     run->result->converged_s = converged_s;
 }
 
-static size_t keep(struct draft *draft, uint64_t kept)
+static size_t keep(struct search_draft *draft, uint64_t kept)
 {
     size_t count = 0;
     for (size_t i = 0; i < draft->fault_count; i++) {
@@ -307,7 +298,7 @@ static size_t keep(struct draft *draft, uint64_t kept)
     return count;
 }
 
-static void live(struct cluster *cluster, struct draft *draft, struct run *run, const struct search_options *options, size_t fault_count)
+static void live(struct cluster *cluster, struct search_draft *draft, struct run *run, const struct search_options *options, size_t fault_count)
 {
     uint64_t began = cluster->world->now;
     cluster_grow(cluster, draft->nodes, SEARCH_SPACING_US);
@@ -362,11 +353,15 @@ static void live(struct cluster *cluster, struct draft *draft, struct run *run, 
 
 void search_run(uint64_t seed, uint64_t kept, const struct search_options *options, struct search_result *result)
 {
-    struct draft draft;
-    struct run run = {.result = result};
-    run.is_traced = options->is_traced;
-    uint64_t at;
-    draw(seed, options, &draft);
+    struct search_draft draft;
+    search_draw(seed, options, &draft);
+    search_run_draft(draft, kept, options, result);
+}
+
+void search_run_draft(struct search_draft draft, uint64_t kept, const struct search_options *options, struct search_result *result)
+{
+    struct run run = {.result = result, .is_traced = options->is_traced};
+    uint64_t at, seed = draft.cluster.world.seed;
     kept &= ((uint64_t)1 << draft.fault_count) - 1;
     *result = (struct search_result){.seed = seed, .nodes = draft.nodes, .kept = kept, .converged_s = -1};
     size_t fault_count = keep(&draft, kept);

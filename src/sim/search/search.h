@@ -22,6 +22,15 @@ struct search_options {
     double allocation_failures; /* chance of each allocation to fail while there are faults */
 };
 
+/* What a seed draws. */
+struct search_draft {
+    struct cluster_options cluster;
+    uint32_t nodes;
+    struct fault faults[SEARCH_FAULTS_MAX];
+    size_t fault_count;
+    uint64_t fault_span_us;
+};
+
 struct search_result {
     uint64_t seed, digest, inputs;
     uint32_t nodes, faults;
@@ -37,6 +46,9 @@ struct search_result {
 struct search_options search_options_default(void);
 /* Runs a seed with those of its faults whose bit is set in `kept`. */
 void search_run(uint64_t seed, uint64_t kept, const struct search_options *options, struct search_result *result);
+/* The two halves of search_run. A draft that is kept stays the same scenario when the drawing changes. */
+void search_draw(uint64_t seed, const struct search_options *options, struct search_draft *draft);
+void search_run_draft(struct search_draft draft, uint64_t kept, const struct search_options *options, struct search_result *result);
 /* Leaves out faults of a failing run one after the other; *result is the smallest that still fails. Answers the number of runs. */
 unsigned search_shrink(const struct search_options *options, struct search_result *result);
 /* The list of faults of a seed. */
