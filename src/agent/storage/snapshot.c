@@ -157,12 +157,24 @@ static bool read_former_life(struct snapshot *s, struct places *places, char *er
     return true;
 }
 
+/* An agent that was killed while it started a script lives on in that child for a moment, with the lock and the sockets. */
+static bool lock_soon(int fd)
+{
+    for (int tries = 0; flock(fd, LOCK_EX | LOCK_NB) != 0; tries++) {
+        if (errno != EWOULDBLOCK || tries == 50) {
+            return false;
+        }
+        usleep(20000);
+    }
+    return true;
+}
+
 static int open_locked(const char *path, int flags, char *error, size_t size)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | flags, 0644);
     if (fd < 0) {
         snprintf(error, size, "cannot open snapshot %s: %s", path, strerror(errno));
-    } else if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+    } else if (!lock_soon(fd)) {
         if (errno == EWOULDBLOCK) {
             snprintf(error, size, "snapshot %s is in use by another agent", path);
         } else {
