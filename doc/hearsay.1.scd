@@ -553,7 +553,7 @@ plain _memberlist_. A product that has not added anything yet counts as plain.
 # EVENT HANDLERS
 
 A handler is a shell command that the agent runs for events. _EVENT_ selects them: *member-join*, *member-leave*, *member-failed*,
-*member-update*, *member-reap*, *user*, *user:NAME*, *query*, *query:NAME*, *item*, *item:NAME* or *\**, several with commas. Without it the handler runs for every event. In configuration
+*member-update*, *member-reap*, *user*, *user:NAME*, *query*, *query:NAME*, *item*, *item:NAME*, *events-missed* or *\**, several with commas. Without it the handler runs for every event. In configuration
 files *event_handlers* is an array of such strings. SIGHUP reads them again. Nothing on the network can set them.
 
 	hearsay agent --event-handler 'user:deploy=/opt/deploy.sh' --event-handler 'member-failed=logger -t cluster'
@@ -572,7 +572,10 @@ event in any case.
 Judges also decide about the files of *hearsay send*. The agent deletes a rejected file, and no other handler sees it. For an accepted file, *item* handlers
 read its path from standard input. Both kinds get *HEARSAY_ITEM_PATH*, *HEARSAY_ITEM_NAME*, *HEARSAY_ITEM_ID*, *HEARSAY_ITEM_SIZE* and *HEARSAY_ITEM_FROM*.
 
-Each handler runs one event at a time, in order. At most 1024 events (4 MiB) wait. The agent keeps the last 8 KiB of the output.
+User events of hearsay agents also have *HEARSAY_EVENT_FROM*, *HEARSAY_EVENT_LIFE* and *HEARSAY_EVENT_NUMBER*. The event *events-missed* has the same, and
+*HEARSAY_EVENT_LAST_NUMBER*: the handler will never get these numbers.
+
+Each handler runs one event at a time, in order. At most 16384 events (16 MiB) wait. The agent keeps the last 8 KiB of the output.
 A handler ends with its shell; what it left in the background continues.
 
 # SIGNALS

@@ -118,18 +118,25 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_leave(struct hearsay_node *no
 /* Announces that a failed member has left; prune also removes it from all lists. For an unknown name it returns HEARSAY_ERR_UNKNOWN_MEMBER
  * but still announces it, as Serf does. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_force_leave(struct hearsay_node *node, uint64_t now, const char *name, bool prune);
-/* Sends a user event to all members, this one included. The encoded event has at most event_bytes_max bytes. Serf personality. */
+/* Sends a user event to all members, this one included. Name and payload together may have event_bytes_max less 40 bytes.
+ * Returns HEARSAY_ERR_BUSY while earlier events have waited for a second; try again later. Serf personality. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_send_event(struct hearsay_node *node, uint64_t now, const char *name,
                                                               const void *payload, size_t size, bool coalesce);
 /* Says whether hearsay_send_event would take this event, apart from HEARSAY_ERR_BUSY. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_check_event(struct hearsay_node *node, const char *name, const void *payload, size_t size);
-/* For hosts that keep events over restarts; call both before the first input. The node goes on with the event `next` of this sender, whose
- * event before that is age_ms old. name NULL: this is the node's own life. life 0: the node has been a member for age_ms. */
+/* The number of the event that hearsay_send_event accepted last, or 0 if it has none. ltime is exact unless the event still waits. */
+HEARSAY_API uint64_t hearsay_last_event(const struct hearsay_node *node, uint64_t *life, uint64_t *ltime);
+/* Accepted events that wait for event_bytes_per_second. They leave in their order. */
+HEARSAY_API uint32_t hearsay_events_queued(const struct hearsay_node *node);
+/* For hosts that keep events over restarts, as the driver does; call both before the first input. The node goes on with the event `next` of
+ * this sender, whose event before that is age_ms old. name NULL: this is a former life of the node; give those oldest first.
+ * life 0: the node has been a member for age_ms. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, const char *name, uint64_t life,
                                                                   uint64_t next, uint32_t age_ms);
-/* An event that the node's own life has accepted. Members that lack it get it, and so does this node from its `next` on. */
-HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_restore_event(struct hearsay_node *node, uint64_t now, uint64_t number, uint32_t age_ms,
-                                                                 const char *name, struct hearsay_bytes payload, bool coalesce);
+/* An event of the former life that was restored last. Members that lack it get it, and so does this node from its `next` on. */
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_restore_event(struct hearsay_node *node, uint64_t now, uint64_t number, uint64_t ltime,
+                                                                 uint32_t age_ms, const char *name, struct hearsay_bytes payload,
+                                                                 bool coalesce);
 /* Sends an event of up to 1 MiB to all hearsay nodes, this one included. Nodes of memberlist and Serf do not receive it. name has 1 to 255
  * bytes. Each node fetches the event once from a member that has it. All nodes need the same store_secret and the option
  * announce_abilities. It works with both personalities, and without the store. */

@@ -51,6 +51,9 @@ struct hearsay_uv_options {
     const char *data_dir; /* NULL, or the folder that keeps the shared store. It sets node.store and replaces on_persist */
     /* May be NULL. Gets the reason whenever data_dir cannot be written, also during the start, and NULL when it works again. */
     void (*on_disk_fault)(struct hearsay_uv *uv, const char *fault, void *user);
+    /* NULL = data_dir. The folder of the event journal: with one, user events come once and in order over restarts too. An event counts as
+     * handled when on_event has returned, and comes again after a crash shortly before or after that. */
+    const char *events_dir;
 };
 
 /* Fills in the LAN profile and no callbacks. */

@@ -257,6 +257,7 @@ struct hearsay_event {
     uint64_t depth;               /* REPAIR_DONE, REPAIRED: levels of the Merkle tree that were compared below the root */
     uint64_t life;                /* USER_EVENT, EVENTS_MISSED: of the sender `from`. With number it names an event for ever */
     uint64_t number, last_number; /* they count a life's events from 1. All three are 0, and from is NULL, for an event of Serf */
+    uint64_t age_us;              /* with life: how long ago the event, or the last missed one, was sent */
 };
 
 /* A node gets all its memory here. resize works like realloc; with size 0 it frees and returns NULL. */

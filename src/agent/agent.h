@@ -70,6 +70,8 @@ struct agent {
     struct hearsay_node *node;
     struct hearsay_uv *uv;           /* inputs go through it, so that they stand on its tape; it has the time */
     const struct handlers *handlers; /* for stats; NULL = none */
+    struct event_journal *journal;   /* NULL = none */
+    struct sending *sendings, *last_sending; /* events whose senders wait for their answers (rpc/sending.h) */
     const char *rpc_auth;            /* NULL = no token is asked for */
     bool is_open;                    /* nor is one needed beyond loopback */
     uint32_t event_bytes_max, query_bytes_max, response_bytes_max;

@@ -6,6 +6,9 @@
 
 #include "agent/config/config.h"
 #include "agent/rpc/records.h"
+#include "agent/log/problems.h"
+#include "agent/rpc/sending.h"
+#include "driver/seek.h"
 
 /* Member events wait for others of their type until the loop's next turn. */
 static void flush_members(void *part)
@@ -105,6 +108,34 @@ static void reload_handlers(void *part)
     }
 }
 
+static void resume_event(void *part, uint64_t reader, const struct hearsay_event *event)
+{
+    struct dispatch *d = part;
+    if (reader == COALESCE_READER) {
+        gather_event(d, event);
+    } else if (!handlers_resume(&d->handlers, reader, event)) {
+        log_put(LOG_WARN, "agent: event %llu of %s was dropped: the handler that it waited for is no longer configured",
+                (unsigned long long)event->number, event->from);
+    }
+}
+
+static void on_journal_written(void *agent, const char *error, bool was_failing)
+{
+    if (error != NULL || was_failing) {
+        problem_file("event journal", error);
+    }
+    sending_settle(agent);
+}
+
+static void open_journal(void *part)
+{
+    struct dispatch *d = part;
+    d->agent->journal = d->handlers.journal = d->coalesce.journal = seek_event_journal(d->agent->uv);
+    event_journal_hold(d->handlers.journal, true); /* handlers may run longer than the node */
+    event_journal_watch(d->agent->journal, on_journal_written, d->agent);
+    event_journal_resume(d->agent->journal, resume_event, d);
+}
+
 bool dispatch_open(struct dispatch *d, struct agent *agent, struct metrics *metrics, char *error, size_t size)
 {
     *d = (struct dispatch){.agent = agent, .metrics = metrics, .coalesce = {.deliver = deliver, .context = d}};
@@ -114,6 +145,7 @@ bool dispatch_open(struct dispatch *d, struct agent *agent, struct metrics *metr
     set_limits(d, agent->config);
     agent_listen(agent, EVENT(HEARSAY_LARGE_EVENT), judge_event, d);
     agent_listen(agent, EVENTS_NEWS, gather_event, d);
+    agent_on(agent, AGENT_STARTED, open_journal, d);
     agent_on(agent, AGENT_RELOADED, reload_handlers, d);
     agent_on(agent, AGENT_STOPPING, deliver_due, d);
     return handlers_set(&d->handlers, &agent->config->event_handlers, error, size);
@@ -121,6 +153,6 @@ bool dispatch_open(struct dispatch *d, struct agent *agent, struct metrics *metr
 
 void dispatch_close(struct dispatch *d)
 {
-    handlers_finish(&d->handlers);
     coalesce_deinit(&d->coalesce);
+    handlers_finish(&d->handlers);
 }

@@ -32,6 +32,10 @@ static void say_member(const struct hearsay_event *event, const char *word)
     }
 }
 
+static struct {
+    uint64_t never_came, untold, said_ms;
+} losses;
+
 static void say_event(const struct hearsay_event *event)
 {
     static const char *const words[] = {
@@ -46,6 +50,7 @@ static void say_event(const struct hearsay_event *event)
     }
     switch (event->type) {
     case HEARSAY_EVENTS_MISSED:
+        losses.never_came += event->last_number - event->number + 1; /* say_losses speaks only of events without numbers */
         log_put(LOG_WARN,
                 "agent: events were missed: numbers %llu to %llu of %s; no member has kept them (event_history_s, event_history_mib)",
                 (unsigned long long)event->number, (unsigned long long)event->last_number, event->from);
@@ -81,10 +86,6 @@ static void say_event(const struct hearsay_event *event)
     }
 }
 
-static struct {
-    uint64_t never_came, untold, said_ms;
-} losses;
-
 static unsigned limit_of(const struct agent *agent, const char *option)
 {
     uint64_t limit = 0;
@@ -102,7 +103,8 @@ static void say_losses(void *part)
 {
     struct agent *agent = part;
     const struct hearsay_counters *c = hearsay_counters(agent->node);
-    uint64_t now = uv_now(agent->loop), never_came = c->events_lost - losses.never_came, untold = c->events_untold - losses.untold;
+    uint64_t now = uv_now(agent->loop), untold = c->events_untold - losses.untold;
+    uint64_t never_came = c->events_lost > losses.never_came ? c->events_lost - losses.never_came : 0;
     if (never_came + untold == 0) {
         return;
     }
@@ -118,7 +120,7 @@ static void say_losses(void *part)
         log_put(LOG_WARN, "agent: %llu user events were not passed on: the queue of %u was full (queue_max)", (unsigned long long)untold,
                 limit_of(agent, "queue_max"));
     }
-    losses.never_came = c->events_lost;
+    losses.never_came += never_came;
     losses.untold = c->events_untold;
     losses.said_ms = now;
 }

@@ -292,6 +292,7 @@ static bool open_node(struct process *p, char *error, size_t size)
         persist_set_clocks(&p->autosave.persist, &options.node);
         options.on_event = on_event;
         options.data_dir = options.node.store ? p->config.data_dir : NULL;
+        options.events_dir = p->config.data_dir;
         options.node.store_durable |= options.data_dir != NULL;
         options.on_disk_fault = on_disk_fault;
         options.judges_item = judges_item;

@@ -221,9 +221,11 @@ bool client_ask(struct client *c, const char *command, struct hearsay_bytes body
     }
     if (error[0] != 0) {
         bool needs_token = strcmp(error, "Authentication required") == 0 || strcmp(error, "Invalid authentication token") == 0;
+        const char *remedy = strstr(error, "user event exceeds") == NULL ? ""
+                             : "; name and payload together may have 40 bytes less. Send more with --large, or raise event_bytes_max everywhere";
         plain_tame(error);
         command_fail("%s%s", error, needs_token ? "; give the agent's token with --rpc-auth @FILE"
-                                                  " or HEARSAY_RPC_AUTH (package: @/etc/hearsay/rpc.token)" : "");
+                                                  " or HEARSAY_RPC_AUTH (package: @/etc/hearsay/rpc.token)" : remedy);
         return false;
     }
     return true;

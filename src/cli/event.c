@@ -67,7 +67,7 @@ static int run(int count, char **arguments)
     }
     fields_write(&w, FIELDS(field_bool("Coalesce", coalesce), field_str("Name", arguments[0]), field_bin("Payload", bytes_of_string(payload))));
     if (w.is_full) {
-        return command_fail("the payload has %zu bytes; events are limited to 512 by default", strlen(payload));
+        return command_fail("the payload has %zu bytes; name and payload may have 472 together by default. Send more with --large", strlen(payload));
     }
     if (!client_open(&client)) {
         return EXIT_FAILED;

@@ -39,7 +39,7 @@ static const char **find_text(struct hearsay_settings *s, const char *name)
     } texts[] = {
         {"name", &s->options.node.name},      {"bind", &s->options.bind},         {"advertise", &s->options.advertise},
         {"interface", &s->options.interface}, {"tape", &s->options.tape},         {"label", &s->options.node.label},
-        {"items_dir", &s->options.items_dir}, {"data_dir", &s->options.data_dir},
+        {"items_dir", &s->options.items_dir}, {"data_dir", &s->options.data_dir}, {"events_dir", &s->options.events_dir},
     };
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         if (strcmp(texts[i].name, name) == 0) {
@@ -51,7 +51,7 @@ static const char **find_text(struct hearsay_settings *s, const char *name)
 
 void hearsay_settings_destroy(struct hearsay_settings *s)
 {
-    static const char *const texts[] = {"name", "bind", "advertise", "interface", "tape", "label", "items_dir", "data_dir"};
+    static const char *const texts[] = {"name", "bind", "advertise", "interface", "tape", "label", "items_dir", "data_dir", "events_dir"};
     if (s == NULL) {
         return;
     }
@@ -236,6 +236,7 @@ static const struct place numbers[] = {
     NUMBER(life),
     NUMBER(number),
     NUMBER(last_number),
+    NUMBER(age_us),
     NUMBER(coalesce),
     NUMBER(ticket),
     NUMBER(contacted),

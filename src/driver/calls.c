@@ -32,7 +32,18 @@ hearsay_err hearsay_uv_force_leave(struct hearsay_uv *uv, const char *name, bool
 
 hearsay_err hearsay_uv_send_event(struct hearsay_uv *uv, const char *name, const void *payload, size_t size, bool coalesce)
 {
-    return door_call(&uv->door, &(struct input){.kind = INPUT_EVENT, .text = name, .bytes = {payload, size}, .flag = coalesce}, NULL);
+    struct input input = {.kind = INPUT_EVENT, .text = name, .bytes = {payload, size}, .flag = coalesce};
+    hearsay_err err = door_apply(&uv->door, &input, NULL);
+    if (err == HEARSAY_OK) {
+        event_journal_on_sent(uv->journal, name, input.bytes, coalesce);
+    }
+    door_settle_call(&uv->door);
+    return err;
+}
+
+struct event_journal *seek_event_journal(struct hearsay_uv *uv)
+{
+    return uv->journal;
 }
 
 bool hearsay_uv_judge_event(struct hearsay_uv *uv, uint64_t id, bool relay)

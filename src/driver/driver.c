@@ -110,6 +110,7 @@ static void deliver(struct hearsay_uv *uv, const struct event_copy *told)
     if (uv->on_event != NULL) {
         uv->on_event(uv, event, uv->user);
     }
+    event_journal_on_handled(uv->journal, event);
     if (event->type == HEARSAY_JOIN_RESULT && !uv->door.is_stopping) {
         joins_on_result(&uv->joins, event);
     } else if (event->type == HEARSAY_LEAVE_DONE && uv->on_left != NULL) {
@@ -317,6 +318,7 @@ static void release(struct hearsay_uv *uv)
     hearsay_destroy(uv->door.node);
     item_host_free(uv->items);
     durable_close(&uv->durable);
+    event_journal_free(uv->journal);
     tape_close(uv->door.tape);
     hearsay_cipher_nettle_free(&uv->cipher);
     event_copy_deinit(&uv->event_copy);
@@ -378,6 +380,25 @@ static bool open_tape(struct hearsay_uv *uv, const char *path, char *error, size
     return uv->door.tape != NULL;
 }
 
+static void on_journal_written(void *owner, const char *error, bool was_failing)
+{
+    struct hearsay_uv *uv = owner;
+    if (uv->durable.on_fault != NULL && !uv->door.is_stopping && (error != NULL || (was_failing && !uv->durable.is_failing))) {
+        uv->durable.on_fault(uv, error, uv->user);
+    }
+}
+
+static bool open_journal(struct hearsay_uv *uv, const struct hearsay_uv_options *options, char *error, size_t size)
+{
+    const char *folder = options->events_dir != NULL ? options->events_dir : options->data_dir;
+    if (folder == NULL || options->node.personality != HEARSAY_SERF) {
+        return true;
+    }
+    uv->journal = event_journal_open(&uv->door, folder, &options->node, error, size);
+    event_journal_watch(uv->journal, on_journal_written, uv);
+    return uv->journal != NULL;
+}
+
 static bool rebind(void *owner, const struct hearsay_address *address)
 {
     struct hearsay_uv *uv = owner;
@@ -427,8 +448,8 @@ struct hearsay_uv *hearsay_inside_uv_start(uv_loop_t *loop, const struct hearsay
     node.items = options->items_dir != NULL;
     uv->durable = (struct durable){.door = &uv->door, .on_fault = options->on_disk_fault};
     if (!durable_open(&uv->durable, options->data_dir, &node, error, size) || !open_tape(uv, options->tape, error, size) ||
-        !create_node(uv, &node, error, size) || !durable_load(&uv->durable, error, size) || !item_host_open(uv, options, error, size) ||
-        !open_parts(uv, &node, &sockets, error, size)) {
+        !create_node(uv, &node, error, size) || !durable_load(&uv->durable, error, size) || !open_journal(uv, options, error, size) ||
+        !item_host_open(uv, options, error, size) || !open_parts(uv, &node, &sockets, error, size)) {
         sockets_close(&sockets);
         if (uv->door.holds == 0) {
             release(uv);
@@ -452,6 +473,7 @@ struct hearsay_uv *hearsay_inside_uv_start(uv_loop_t *loop, const struct hearsay
     uv->armed_for = 0; /* the first outputs come from the loop, when the caller knows what we answered */
     uv_timer_start(&uv->timer, on_timer, 0, 0);
     durable_start(&uv->durable);
+    event_journal_start(uv->journal);
     return uv;
 }
 
@@ -480,6 +502,7 @@ void hearsay_uv_stop(struct hearsay_uv *uv, void (*on_stopped)(void *user), void
     uv_sets_stop(&uv->sets);
     item_host_stop(uv->items);
     durable_stop(&uv->durable);
+    event_journal_stop(uv->journal);
 }
 
 /* ---- small questions ---- */

@@ -11,6 +11,7 @@
 #include "driver/net/packets.h"
 #include "driver/postbox.h"
 #include "driver/storage/durable.h"
+#include "driver/storage/event_journal.h"
 #include "driver/uv_sets.h"
 #include "driver/net/connections.h"
 
@@ -21,6 +22,7 @@ struct hearsay_uv {
     struct joins joins;
     struct roaming roaming;
     struct durable durable;
+    struct event_journal *journal; /* NULL without events_dir */
     struct item_host *items; /* NULL without items_dir */
     struct event_copy event_copy;
     struct postbox postbox;

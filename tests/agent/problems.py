@@ -410,8 +410,9 @@ def old_certificates_are_reported(stage: Stage) -> None:
 
 
 def a_stuck_handler_is_reported(stage: Stage) -> None:
-    a = agent(stage, 1, "--event-handler", f"user=tail --pid={os.getpid()} -f /dev/null", "--set", "event_bytes_max=9000")
-    within("its queue overflows", lambda: [a.call("event", "--coalesce=false", "deploy", "x" * 8900) for _ in range(100)] and listed(a, "events-dropped"))
+    a = agent(stage, 1, "--event-handler", f"user=tail --pid={os.getpid()} -f /dev/null")
+    (stage.work / "large").write_bytes(bytes(1000000))
+    within("its queue overflows", lambda: a.call("event", "--large", "deploy", str(stage.work / "large")) and listed(a, "events-dropped"))
     assert shows(a, "events-dropped")["about"] == "event handlers"
 
 

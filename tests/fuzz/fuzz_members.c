@@ -8,14 +8,16 @@
 
 #include "../lib/neighbours.h"
 #include "core/membership/abilities.h"
+#include "core/base/sketch.h"
 #include "core/detector/watch_words.h"
+#include "core/membership/recipient.h"
 #include "core/store/entry.h"
 #include "core/wire/event_offer.h"
 #include "core/wire/frames.h"
 #include "core/wire/packet.h"
 #include "core/wire/serf_message.h"
 
-enum { STREAMS = 16, MEMBERS = 6, ROOM = 1 << 17, OUTPUT_MAX = 6 << 20 };
+enum { STREAMS = 16, MEMBERS = 6, ROOM = 1 << 17, OUTPUT_MAX = 6 << 20, REPAIR_OUTPUT_MAX = 1 << 17 };
 
 struct open_stream {
     uint32_t id;
@@ -263,6 +265,60 @@ static struct message_alive some_alive(void)
     return alive;
 }
 
+/* Few lives and small numbers, so that messages meet. */
+static uint64_t some_count(void)
+{
+    return one_in(32) ? UINT64_MAX >> choose(4) : choose(6);
+}
+
+static uint32_t some_age_ms(void)
+{
+    return one_in(8) ? UINT32_MAX >> choose(16) : choose(256) * 20;
+}
+
+static void put_stamp(struct writer *w, unsigned sender)
+{
+    struct serf_stamp stamp = {
+        .life = some_count(), .number = some_count(), .age_ms = some_age_ms(), .sender = bytes_of_string(names[sender])};
+    if (one_in(2)) {
+        stamp.former = (struct serf_former){some_count(), some_count(), some_age_ms()};
+    }
+    serf_stamp_encode(w, &stamp);
+}
+
+static void put_repair_body(struct writer *w, enum repair_kind kind, unsigned sender)
+{
+    static const unsigned widths[] = {SKETCH_NARROW, SKETCH_WIDE, 1};
+    if (kind == REPAIR_SKETCH || kind == REPAIR_WANT) {
+        struct sketch sketch = {0};
+        for (uint32_t i = choose(64); i > 0; i--) {
+            sketch_toggle(&sketch, sketch_fact(bytes_mix(some_count(), some_count())));
+        }
+        for (unsigned i = 0, width = ONE_OF(widths); i < SKETCH_ROWS * width; i++) {
+            writer_u64(w, sketch.cells[i / width][i % width]);
+        }
+    } else if (kind == REPAIR_POSITIONS) {
+        for (uint32_t i = choose(4); i > 0; i--) {
+            repair_message_put_position(w, &(struct repair_position){(uint8_t)choose(3), some_count(), some_count(), some_age_ms(),
+                                                                     bytes_of_string(names[sender])});
+        }
+    } else {
+        writer_u8(w, (uint8_t)choose(3));
+        writer_u64(w, some_count());
+        writer_put(w, (uint8_t[]){(uint8_t)choose(256), 0, 0, 0}, kind == REPAIR_ASK ? 4 : 0);
+        for (uint32_t i = kind == REPAIR_ASK ? 2 * choose(8) : 2; i > 0; i--) {
+            writer_u64(w, some_count());
+        }
+        writer_u32(w, some_age_ms());
+    }
+}
+
+static struct hearsay_bytes mark_of(unsigned sender, uint8_t mark[RECIPIENT_BYTES_MAX])
+{
+    struct hearsay_address address = neighbour_address(sender);
+    return recipient_encode(bytes_of_string(one_in(16) ? "n2" : world.options.name), bytes_of_string(names[sender]), &address, mark);
+}
+
 static void put_serf_message(struct writer *w, unsigned sender)
 {
     static const char *const queries[] = {"load", "_serf_ping", "_serf_conflict", "_serf_list-keys"};
@@ -286,6 +342,9 @@ static void put_serf_message(struct writer *w, unsigned sender)
     }
     writer_u8(w, MESSAGE_USER);
     serf_message_encode(w, &m);
+    if (one_in(2)) {
+        put_stamp(w, sender);
+    }
 }
 
 static void put_event_offer(struct writer *w, unsigned sender)
@@ -309,6 +368,7 @@ static struct message some_probe_or_claim(unsigned sender)
     struct message m = {.type = one_in(4) ? MESSAGE_ALIVE : choose(MESSAGE_DEAD + 1)};
     if (m.type == MESSAGE_PING) {
         m.ping = (struct message_ping){.source = source, .source_node = name, .abilities = can, .events_from = choose(2)};
+        m.ping.sum = some_count();
     } else if (m.type == MESSAGE_INDIRECT_PING) {
         m.indirect_ping = (struct message_indirect_ping){
             .target = about.address, .node = about.node, .nack = true, .source = source, .source_node = name, .abilities = can};
@@ -347,6 +407,11 @@ static void write_stream(uint32_t id, unsigned sender, bool has_frames)
 {
     struct buffer out = {.memory = &memory_system};
     FUZZ_CHECK(has_frames || stream_seal(&world.envelope, false, some_gossip(sender, true), &out));
+    if (has_frames && one_in(4)) {
+        uint8_t frame[1 + RECIPIENT_BYTES_MAX] = {MESSAGE_INTRODUCTION};
+        size_t size = 1 + mark_of(sender, frame + 1).size;
+        FUZZ_CHECK(frames_seal(&world.envelope, bytes_of(frame, one_in(8) ? 1 + choose(size) : size), &out));
+    }
     for (uint32_t i = has_frames ? 1 + choose(3) : 0; i > 0; i--) {
         struct hearsay_bytes message = some_store_message();
         for (uint32_t times = message.size < 100 && one_in(32) ? 200 : 1; times > 0; times--) {
@@ -394,6 +459,25 @@ static void dial(unsigned sender)
 static void send_datagram(unsigned sender)
 {
     neighbour_says(&world, sender, one_in(2) ? some_gossip(sender, false) : some_store_message());
+}
+
+static void send_repair(unsigned sender)
+{
+    uint8_t mark[RECIPIENT_BYTES_MAX], body[REPAIR_MESSAGE_BODY_MAX], message[REPAIR_MESSAGE_HEAD + sizeof body];
+    struct writer b = writer_of(body, sizeof body), w = writer_of(message, sizeof message);
+    struct hearsay_address from = neighbour_address(sender + one_in(8));
+    struct buffer out = {.memory = &memory_system};
+    enum repair_kind kind = choose(REPAIR_RESENT + 2);
+    put_repair_body(&b, kind, sender);
+    repair_message_encode(&w, kind, bytes_of(body, one_in(16) ? choose(b.size + 1) : b.size));
+    struct hearsay_bytes parts[] = {mark_of(sender, mark), writer_bytes(&w), some_gossip(sender, false)};
+    FUZZ_CHECK(packet_seal(&world.envelope, parts, 2 + one_in(2), false, world.scratch, &out));
+    neighbours_take(&world);
+    known.output_bytes = 0;
+    hearsay_receive_packet(world.node, world.now, &from, out.data, out.size);
+    neighbours_take(&world);
+    FUZZ_CHECK(known.output_bytes <= REPAIR_OUTPUT_MAX);
+    buffer_deinit(&out);
 }
 
 static hearsay_err some_call(struct hearsay_node *node, uint64_t now, unsigned member)
@@ -470,8 +554,8 @@ static void start(void)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static void (*const steps[])(unsigned) = {use_stream,    use_stream,    use_stream, use_stream, dial,
-                                              send_datagram, send_datagram, call,       pass_time};
+    static void (*const steps[])(unsigned) = {use_stream,    use_stream, use_stream, use_stream,  dial,       send_datagram,
+                                              send_datagram, call,       pass_time,  send_repair, send_repair};
     choices = reader_of(bytes_of(data, size));
     start();
     while (reader_left(&choices) > 0 && world.now < 600000000) {

@@ -18,7 +18,7 @@ fuzz_capture = declare_dependency(sources : files('../../src/cli/decode/capture.
   compile_args : '-D_GNU_SOURCE', include_directories : [source, include_directories('../..')], dependencies : [zlib_dep, input_dep])
 fuzz_targets = {'address' : [fuzz_agent], 'capture' : [fuzz_capture], 'config' : [fuzz_agent], 'dns_message' : [dns_dep], 'dns_responder' : [dns_dep], 'document' : [fuzz_agent], 'envelope' : [], 'exchange' : [fuzz_node], 'expression' : [fuzz_agent], 'frames' : [], 'hearing' : [fuzz_agent], 'inspect' : [fuzz_node], 'keyring' : [fuzz_agent],
   'documents' : [fuzz_agent, fuzz_world],
-  'definition' : [fuzz_agent],
+  'definition' : [fuzz_agent], 'event_ledger' : [fuzz_agent],
   'lzw' : [], 'message' : [],
   'msgpack' : [], 'node' : [fuzz_node], 'packet' : [], 'push_pull' : [],
   'serf_inner' : [], 'serf_message' : [], 'serf_state' : [], 'services' : [], 'session' : [fuzz_agent, fuzz_world], 'snapshot' : [fuzz_agent], 'span' : [fuzz_agent], 'store' : [fuzz_node], 'stream' : [], 'store_message' : [],

@@ -297,6 +297,7 @@ int main(int argc, char **argv)
     each("receive-tests.json", from_reaction);
     seed_choices("clients");
     seed_choices("members");
+    seed_choices("event_ledger");
     seeds_own();
     seeds_dns();
     seeds_sets();

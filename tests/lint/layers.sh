@@ -43,13 +43,13 @@ agent/base       driver/input_limit.h $program
 agent/log        agent/base driver/appender.h $dial $program
 agent/config     $logs
 agent/storage    agent/config $logs
-agent/handlers   $logs
+agent/handlers   driver/storage/event_journal.h $logs
 agent/items      agent/agent.h agent/handlers agent/config $logs
 agent/services   agent/agent.h agent/handlers agent/config $dial $logs
 agent/peers      agent/agent.h $logs
 agent/dns        agent/agent.h driver/net/receiver.h $logs
 agent/views      agent/agent.h agent/rpc/fields.h agent/rpc/kv_state.h agent/storage agent/peers agent/handlers $logs
-agent/rpc        agent/agent.h agent/items agent/views agent/storage/store.h agent/services agent/peers agent/handlers agent/config $logs
+agent/rpc        agent/agent.h agent/items agent/views agent/storage/store.h agent/services agent/peers agent/handlers agent/config driver/storage/event_journal.h $logs
 agent/web        agent/agent.h agent/services agent/views agent/rpc agent/peers agent/dns agent/config agent/http/http.h $logs
 agent/consul     agent/agent.h agent/web agent/rpc agent/services agent/config $logs
 agent/http       agent/base/acceptor.h common/input/lines.h files_table.h hearsay uv.h system

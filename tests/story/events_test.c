@@ -340,6 +340,50 @@ STORY(a_member_is_told_of_events_that_nobody_has_kept)
     expect_never_told(c, except(n5), HEARSAY_EVENTS_MISSED, nobody);
 }
 
+STORY(a_sender_that_offers_too_much_is_refused_within_a_second_and_nothing_is_lost)
+{
+    char name[40];
+    unsigned accepted = 0;
+    start(c, 3);
+    advance(c, seconds(10));
+    span began = time_of(c);
+    for (hearsay_err err = HEARSAY_OK; err == HEARSAY_OK; accepted += err == HEARSAY_OK) {
+        static const char payload[400];
+        snprintf(name, sizeof name, "flood %u", accepted + 1);
+        err = hearsay_send_event(host_of(c, n1)->node, host_now(host_of(c, n1)), name, payload, sizeof payload, false);
+        host_drain(host_of(c, n1));
+        advance(c, accepted == 4999 ? ms(1010) : 0);
+    }
+    expect(c, time_of(c) - began < ms(1100), "refused after a second");
+    advance(c, seconds(20));
+    expect_heard_in_order(c, everyone, "flood", accepted);
+}
+
+static void restore_former_life(struct story *c, nodes who, uint64_t life, const char *event)
+{
+    struct host *host = host_of(c, who);
+    expect(c, hearsay_restore_sender(host->node, host_now(host), NULL, life, 1, 0) == HEARSAY_OK, "the life is restored");
+    expect(c, hearsay_restore_event(host->node, host_now(host), 1, 1, 0, event, (struct hearsay_bytes){NULL, 0}, false) == HEARSAY_OK,
+           "its event is restored");
+    host_drain(host);
+}
+
+STORY(the_events_of_a_new_life_wait_for_those_of_the_former_ones)
+{
+    start(c, 5);
+    advance(c, seconds(10));
+    crash(c, n1);
+    restart(c, n1);
+    restore_former_life(c, n1, 7, "deploy 1");
+    restore_former_life(c, n1, 9, "deploy 2");
+    lose(c, 0.2);
+    join(c, n1, n2);
+    expect_sees_within(c, seconds(10), n1, n2, ALIVE);
+    send_event(c, n1, "deploy 3", "");
+    expect_heard_within(c, seconds(10), everyone, "deploy 3");
+    expect_heard_in_order(c, everyone, "deploy", 3);
+}
+
 STORY(the_largest_event_has_the_documented_size)
 {
     static const char payload[512];

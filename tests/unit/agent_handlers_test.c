@@ -120,18 +120,18 @@ static void a_slow_handler_keeps_a_bounded_number_of_events(void **state)
     assert_int_equal(mkfifo(pipe, 0600), 0);
     snprintf(line, sizeof line, "read x <%s # s", pipe);
     assert_true(set((const char *const[]){line, NULL}));
-    for (unsigned i = 0; i < 3000; i++) {
+    for (unsigned i = 0; i < HANDLERS_WAITING + 2000; i++) {
         tell("flood", "");
     }
     assert_int_equal(handlers.running, 1); /* one handler runs one script */
-    assert_int_equal(handlers.dropped, 3000 - 1 - HANDLERS_WAITING);
+    assert_int_equal(handlers.dropped, 2000 - 1);
     static char large[100000];
     memset(large, 'x', sizeof large - 1);
     assert_true(set((const char *const[]){"user:big=true # b", line, NULL})); /* the other keeps its place and what waits */
-    for (unsigned i = 0; i < 100; i++) {
+    for (unsigned i = 0; i < 200; i++) {
         tell("big", large);
     }
-    assert_true(handlers.dropped >= 3000 - 1 - HANDLERS_WAITING + 100 + 100 - 1 - HANDLERS_WAITING_BYTES / sizeof large);
+    assert_true(handlers.dropped >= 2000 - 1 + 200 + 200 - 1 - HANDLERS_WAITING_BYTES / sizeof large);
     int fd;
     while ((fd = open(pipe, O_WRONLY | O_NONBLOCK | O_CLOEXEC)) < 0) { /* the script would wait for ever */
         assert_int_equal(errno, ENXIO);
@@ -258,10 +258,85 @@ static void items_report_their_result_and_judges_can_be_cancelled(void **state)
     assert_string_equal(item_result, "new: the handler ended with exit status 3: one");
 }
 
+static void until_idle(void)
+{
+    while (handlers.running > 0) {
+        uv_run(&loop, UV_RUN_ONCE);
+    }
+}
+
+/* Removes the file. */
+static void expect_file(const char *path, const char *content, unsigned seed)
+{
+    char found[4096] = "";
+    FILE *file = fopen(path, "re");
+    assert_non_null(file);
+    found[fread(found, 1, sizeof found - 1, file)] = '\0';
+    fclose(file);
+    assert_int_equal(unlink(path), 0);
+    if (strcmp(found, content) != 0) {
+        fail_msg("seed %u: expected\n%s\nbut found\n%s", seed, content, found);
+    }
+}
+
+static void a_handler_that_is_too_far_behind_is_told_which_events_it_lost(void **state)
+{
+    (void)state;
+    static uint8_t large[HANDLERS_WAITING_BYTES / 4];
+    char path[100], line[300];
+    snprintf(path, sizeof path, "%s/got", folder);
+    snprintf(line, sizeof line, "echo $SERF_EVENT $HEARSAY_EVENT_NUMBER $HEARSAY_EVENT_LAST_NUMBER >>%s", path);
+    assert_true(set((const char *const[]){line, NULL}));
+    for (uint64_t number = 1; number <= 9; number++) { /* the eighth would fit, but must not come before the gap */
+        handlers_event(&handlers, &(struct hearsay_event){.type = HEARSAY_USER_EVENT, .name = "big", .from = "n2", .life = 7, .number = number,
+                                                          .last_number = number, .payload = {large, number < 8 ? sizeof large : 0}});
+        if (number == 8) {
+            until_idle();
+        }
+    }
+    until_idle();
+    expect_file(path, "user 1\nuser 2\nuser 3\nuser 4\nevents-missed 5 8\nuser 9\n", 0);
+}
+
+/* Each type of event has its own handler, and the one for joins is the slowest. */
+static void scripts_see_every_history_of_members_in_its_order(void **state)
+{
+    (void)state;
+    static const enum hearsay_event_type types[] = {HEARSAY_MEMBER_JOIN, HEARSAY_MEMBER_UPDATE, HEARSAY_MEMBER_LEAVE, HEARSAY_MEMBER_FAILED};
+    char path[100], lines[4][300];
+    snprintf(path, sizeof path, "%s/got", folder);
+    for (int i = 0; i < 4; i++) {
+        snprintf(lines[i], sizeof lines[i], "%s=%swhile read -r name rest; do echo $SERF_EVENT $name; done >>%s", hearsay_event_text(types[i]),
+                 i == 0 ? "sleep 0.01; " : "", path);
+    }
+    assert_true(set((const char *const[]){lines[0], lines[1], lines[2], lines[3], NULL}));
+    for (unsigned seed = 1; seed <= (getenv("HEARSAY_LONG") != NULL ? 200u : 8u); seed++) {
+        struct text history = {0};
+        unsigned chance = seed;
+        handlers.running_max = 1 + seed % 4;
+        for (int step = 0; step < 16; step++) {
+            char name[2] = {(char)('a' + rand_r(&chance) % 3), 0};
+            struct hearsay_event event = {.type = types[rand_r(&chance) % 4], .member = {.name = name, .address.size = 4}};
+            text_printf(&history, "%s %s\n", hearsay_event_text(event.type), name);
+            handlers_event(&handlers, &event);
+            if (rand_r(&chance) % 2 == 0) {
+                handlers_flush(&handlers);
+                uv_run(&loop, UV_RUN_NOWAIT);
+            }
+        }
+        handlers_flush(&handlers);
+        until_idle();
+        expect_file(path, history.data, seed);
+        text_deinit(&history);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         WITH_LOOP(a_slow_handler_keeps_a_bounded_number_of_events),
+        WITH_LOOP(a_handler_that_is_too_far_behind_is_told_which_events_it_lost),
+        WITH_LOOP(scripts_see_every_history_of_members_in_its_order),
         WITH_LOOP(items_report_their_result_and_judges_can_be_cancelled),
         WITH_LOOP(judges_decide_by_their_exit_code),
         WITH_LOOP(handlers_take_turns_and_few_run_at_once),

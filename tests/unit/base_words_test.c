@@ -11,6 +11,7 @@
 
 #include "core/base/base64.h"
 #include "core/base/rng.h"
+#include "core/base/sketch.h"
 #include "core/base/table.h"
 #include "core/base/timers.h"
 
@@ -177,9 +178,43 @@ static void base64_may_have_blanks_and_nothing_else(void **state)
     assert_int_equal(base64_decode(bytes_of_string("Zm9vYmE="), bytes, sizeof bytes), -1); /* no room */
 }
 
+static void two_sketches_give_the_facts_that_only_one_has(void **state)
+{
+    (void)state;
+    unsigned whole = 0, few = 0, false_facts = 0;
+    for (uint64_t seed = 1; seed <= 2000; seed++) {
+        struct sketch sides[2] = {{0}, {0}}, both = {0};
+        struct rng rng;
+        uint64_t only[200], found[SKETCH_CELLS];
+        rng_init(&rng, seed);
+        unsigned width = seed % 2 == 0 ? SKETCH_WIDE : SKETCH_NARROW, count = (unsigned)rng_below(&rng, 4 * width), found_count = 0;
+        for (unsigned i = 0; i < count + 100; i++) {
+            uint64_t fact = sketch_fact(rng_next(&rng));
+            sketch_toggle(&sides[i % 2], fact);
+            sketch_toggle(&sides[1 - i % 2], i < count ? 0 : fact);
+            only[i < count ? i : count] = fact;
+        }
+        sketch_fold(&both, &sides[0], width);
+        sketch_fold(&both, &sides[1], width);
+        bool is_whole = sketch_peel(&both, width, found, &found_count);
+        assert_true((sides[0].sum == sides[1].sum) == (count == 0) && (!is_whole || found_count == count));
+        for (unsigned i = 0, at = 0; i < found_count; i++, at = 0) {
+            while (at < count && only[at] != found[i]) {
+                at++;
+            }
+            assert_true(at < count || !is_whole);
+            false_facts += at == count;
+        }
+        few += count <= width;
+        whole += count <= width && is_whole;
+    }
+    assert_true(whole >= few * 9 / 10 && false_facts < 5);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(two_sketches_give_the_facts_that_only_one_has),
         cmocka_unit_test(timers_fire_in_order_of_time_though_set_and_cancelled_at_random),
         cmocka_unit_test(a_table_finds_exactly_what_was_put_in_and_not_taken_out),
         cmocka_unit_test(a_table_that_gets_no_memory_stays_as_it_was),

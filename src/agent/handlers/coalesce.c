@@ -18,6 +18,7 @@ struct kept {
     const char *name;
     struct hearsay_event *events; /* that wait; owned copies */
     uint32_t count;
+    uint64_t arrival; /* of the last of them */
     enum hearsay_event_type told;
     bool is_told;
     uint64_t told_as; /* hash of the address and tags that were told */
@@ -60,9 +61,10 @@ static void *copy_of(const void *data, size_t size)
     return copy;
 }
 
-static void drop_waiting(struct kept *k)
+static void drop_waiting(struct coalesce *c, struct kept *k)
 {
     for (uint32_t i = 0; i < k->count; i++) {
+        event_journal_release(c->journal, COALESCE_READER, k->events[i].life, k->events[i].number);
         free((void *)k->events[i].member.meta.data);
         free((void *)k->events[i].payload.data);
         free((void *)k->events[i].from);
@@ -76,7 +78,7 @@ static void drop_waiting(struct kept *k)
 static void keep(struct kept *k, const struct hearsay_event *event)
 {
     struct hearsay_event copy = {.type = event->type, .member = event->member, .ltime = event->ltime, .coalesce = event->coalesce,
-                                 .life = event->life, .number = event->number, .last_number = event->last_number};
+                                 .life = event->life, .number = event->number, .last_number = event->last_number, .age_us = event->age_us};
     copy.from = event->from == NULL ? NULL : must(strdup(event->from));
     copy.member.name = k->name;
     copy.member.meta.data = copy_of(event->member.meta.data, event->member.meta.size);
@@ -86,10 +88,10 @@ static void keep(struct kept *k, const struct hearsay_event *event)
     k->events[k->count++] = copy;
 }
 
-static void forget(struct coalesce_pile *pile, struct kept *k)
+static void forget(struct coalesce *c, struct coalesce_pile *pile, struct kept *k)
 {
     tdelete(k, &pile->tree, by_name);
-    drop_waiting(k);
+    drop_waiting(c, k);
     free((char *)k->name);
     free(k);
 }
@@ -118,7 +120,7 @@ static void tell_member(const void *node, VISIT visit, void *context)
     if (is_news) {
         round->c->deliver(round->c->context, &k->events[0]);
     }
-    drop_waiting(k);
+    drop_waiting(round->c, k);
 }
 
 static void tell_members(struct coalesce *c)
@@ -131,13 +133,12 @@ static void tell_members(struct coalesce *c)
     c->members.waiting = 0;
 }
 
-static int by_time(const void *a, const void *b)
+static int by_arrival(const void *a, const void *b)
 {
-    uint64_t one = (*(struct kept *const *)a)->events[0].ltime, other = (*(struct kept *const *)b)->events[0].ltime;
+    uint64_t one = (*(struct kept *const *)a)->arrival, other = (*(struct kept *const *)b)->arrival;
     return (one > other) - (one < other);
 }
 
-/* Lamport times keep each sender's order. */
 static void tell_users(struct coalesce *c)
 {
     struct kept **all = must(calloc(c->users.waiting + 1, sizeof *all));
@@ -147,12 +148,12 @@ static void tell_users(struct coalesce *c)
         tdelete(all[count++], &c->users.tree, by_name);
     }
     c->users.waiting = 0;
-    qsort(all, count, sizeof *all, by_time);
+    qsort(all, count, sizeof *all, by_arrival);
     for (size_t at = 0; at < count; at++) {
         for (uint32_t i = 0; i < all[at]->count; i++) {
             c->deliver(c->context, &all[at]->events[i]);
         }
-        forget(&c->users, all[at]);
+        forget(c, &c->users, all[at]);
     }
     free(all);
 }
@@ -174,7 +175,7 @@ void coalesce_event(struct coalesce *c, const struct hearsay_event *event, uint6
             tell_members(c);
         }
         if (k != NULL) {
-            forget(&c->members, k);
+            forget(c, &c->members, k);
         }
     }
     if (c->period_ms == 0 || (!is_member && !is_user)) {
@@ -187,17 +188,22 @@ void coalesce_event(struct coalesce *c, const struct hearsay_event *event, uint6
     struct coalesce_pile *pile = is_member ? &c->members : &c->users;
     struct kept *k = get(pile, is_member ? event->member.name : event->name);
     note(pile, now_ms);
-    if (is_user && k->count > 0 && k->events[0].ltime > event->ltime) {
+    /* A sender's events come in order, although its Lamport time may fall after a restart. */
+    const char *last_from = is_user && k->count > 0 ? k->events[k->count - 1].from : NULL;
+    bool is_same_sender = last_from != NULL && event->life != 0 && strcmp(last_from, event->from) == 0;
+    if (is_user && k->count > 0 && k->events[0].ltime > event->ltime && !is_same_sender) {
         return;
     }
     struct hearsay_event latest = *event;
     if (event->type == HEARSAY_MEMBER_UPDATE && k->count > 0 && k->events[0].type == HEARSAY_MEMBER_JOIN) {
         latest.type = HEARSAY_MEMBER_JOIN; /* the join is told, with the new tags */
     }
-    if (is_member || (k->count > 0 && k->events[0].ltime < event->ltime)) {
-        drop_waiting(k);
+    if (is_member || is_same_sender || (k->count > 0 && k->events[0].ltime < event->ltime)) {
+        drop_waiting(c, k);
     }
     keep(k, &latest);
+    k->arrival = ++c->arrivals;
+    event_journal_keep(c->journal, COALESCE_READER, event);
     if (pile->waiting >= WAITING_MAX) {
         is_member ? tell_members(c) : tell_users(c);
     }
@@ -229,9 +235,9 @@ void coalesce_run(struct coalesce *c, uint64_t now_ms, bool is_everything)
 void coalesce_deinit(struct coalesce *c)
 {
     while (c->members.tree != NULL) {
-        forget(&c->members, *(struct kept **)c->members.tree);
+        forget(c, &c->members, *(struct kept **)c->members.tree);
     }
     while (c->users.tree != NULL) {
-        forget(&c->users, *(struct kept **)c->users.tree);
+        forget(c, &c->users, *(struct kept **)c->users.tree);
     }
 }

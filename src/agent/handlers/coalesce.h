@@ -2,17 +2,21 @@
  *
  * Gathers events for a short while before streams and handlers hear of them, as Serf's agent does: of the member events of one
  * name only the last counts, and nothing if that is what was told last; of the user events of one name that may be coalesced only
- * those with the highest Lamport time. It knows no clock: the host says what time it is.
+ * the newest. It knows no clock: the host says what time it is.
  */
 #ifndef HEARSAY_AGENT_COALESCE_H
 #define HEARSAY_AGENT_COALESCE_H
 
-#include <hearsay/types.h>
+#include "driver/storage/event_journal.h"
+
+#define COALESCE_READER EVENT_JOURNAL_READER_FIRST
 
 struct coalesce {
     uint64_t period_ms, quiet_ms; /* told at the latest after the period, earlier when nothing new came for quiet; period 0 = at once */
     void (*deliver)(void *context, const struct hearsay_event *event); /* members in groups of one type */
     void *context;
+    struct event_journal *journal; /* keeps the user events that wait; may be NULL */
+    uint64_t arrivals;
     struct coalesce_pile {
         void *tree; /* of tsearch, by name */
         uint32_t waiting;

@@ -4,7 +4,8 @@
  */
 #include "agent/handlers/filter.h"
 
-static const char *const kinds[] = {"member-join", "member-leave", "member-failed", "member-update", "member-reap", "user", "query", "item", "*"};
+static const char *const kinds[] = {"member-join", "member-leave", "member-failed", "member-update", "member-reap", "user", "query", "item",
+                                    "events-missed", "*"};
 
 /* A kind, or user, item and query with a name behind a colon. */
 static bool is_word(const char *word, size_t size)

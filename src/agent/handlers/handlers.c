@@ -1,37 +1,25 @@
 /* SPDX-License-Identifier: MIT
  *
- * See handlers.h. What a script finds in its environment and input, and the lines of the log, are those of Serf's agent.
+ * See handlers.h. The lines of the log are those of Serf's agent.
  */
 #include "agent/handlers/handlers.h"
 
+#include "agent/handlers/errand.h"
 #include "agent/handlers/member_line.h"
 #include "agent/handlers/script.h"
 #include "agent/log/log.h"
-
-#include <ctype.h>
-#include <stdarg.h>
-
-/* One event, shared by the handlers that want it. */
-struct errand {
-    uint32_t owners;
-    uint64_t order; /* counts the events that were handed out */
-    char *event; /* "user" */
-    char *name;  /* of a user event or query, else NULL */
-    struct words variables;
-    struct text input;
-    uint64_t query;
-    bool is_query;
-    struct handlers *h; /* is told the result for an item or a judged large event; else NULL */
-    uint64_t item;
-    char *file_id; /* of an item; else NULL */
-    bool is_install; /* the item is handled, not judged */
-    uint32_t judges, approvals;
-    char *failure; /* of the first script that failed to install the item */
-};
+#include "core/base/bytes.h"
 
 struct waiting {
     struct waiting *next;
     struct errand *errand;
+};
+
+/* Events of one sender that a handler lost because it was too far behind. */
+struct gap {
+    struct gap *next;
+    uint64_t life, first, last;
+    char from[];
 };
 
 struct handler {
@@ -44,100 +32,40 @@ struct handler {
     struct waiting *oldest, **end;
     uint32_t count;
     size_t size;
+    uint64_t reader;  /* names it in the journal */
     uint64_t dropped; /* since it was last said */
+    struct gap *gaps; /* while there are any, it gets no user events */
     struct script *running;
     struct errand *errand; /* of running */
     uint64_t began_ms;
     bool is_gone;          /* of an older configuration; freed when its script ends */
 };
 
-/* ---- errands ---- */
-
-static void tell_result(const struct handlers *h, const struct errand *e)
-{
-    bool is_good = e->approvals == e->judges;
-    if (e->is_install && h->item_handled != NULL) {
-        h->item_handled(h->item_context, e->file_id, is_good ? NULL : e->failure != NULL ? e->failure : "the handler could not be started");
-    } else if (!e->is_install && e->file_id != NULL && h->item_judged != NULL) {
-        h->item_judged(h->item_context, e->file_id, is_good);
-    } else if (e->file_id == NULL && h->judged != NULL) {
-        h->judged(h->context, e->item, is_good);
-    }
-}
-
-static void release(struct errand *e)
-{
-    if (--e->owners == 0) {
-        if (e->h != NULL) {
-            tell_result(e->h, e);
-        }
-        free(e->failure);
-        lists_free_words(&e->variables);
-        text_deinit(&e->input);
-        free(e->event);
-        free(e->name);
-        free(e->file_id);
-        free(e);
-    }
-}
-
-static void __attribute__((format(printf, 2, 3))) add_variable(struct errand *e, const char *format, ...)
-{
-    char *line;
-    va_list list;
-    va_start(list, format);
-    int size = vasprintf(&line, format, list);
-    va_end(list);
-    must(size < 0 ? NULL : line);
-    lists_add_word(&e->variables, line);
-    free(line);
-}
-
-/* SERF_TAG_NAME, in capitals, with _ for what a variable cannot be called. */
-static void add_tag(struct errand *e, struct hearsay_bytes key, struct hearsay_bytes value)
-{
-    char *name = must(strndup((const char *)key.data, key.size));
-    for (char *p = name; *p != '\0'; p++) {
-        *p = isalnum((unsigned char)*p) ? (char)toupper((unsigned char)*p) : '_';
-    }
-    add_variable(e, "SERF_TAG_%s=%.*s", name, (int)value.size, (const char *)value.data);
-    free(name);
-}
-
-static struct errand *errand_of(const struct handlers *h, const char *event, const char *name)
-{
-    struct errand *e = must(calloc(1, sizeof *e));
-    struct hearsay_member self = {0};
-    struct hearsay_bytes key, value, role = {NULL, 0};
-    size_t first = 0, position = 0;
-    bool is_known = h->node != NULL && hearsay_next_member(h->node, &first, &self);
-    e->owners = 1;
-    e->event = must(strdup(event));
-    e->name = name == NULL ? NULL : must(strdup(name));
-    while (is_known && hearsay_next_tag(&self, &position, &key, &value)) {
-        if (key.size == 4 && memcmp(key.data, "role", 4) == 0) {
-            role = value;
-        }
-        add_tag(e, key, value);
-    }
-    add_variable(e, "SERF_EVENT=%s", event);
-    add_variable(e, "SERF_SELF_NAME=%s", h->name);
-    add_variable(e, "SERF_SELF_ROLE=%.*s", (int)role.size, role.size == 0 ? "" : (const char *)role.data);
-    return e;
-}
-
 /* ---- running ---- */
 
 static void start_some(struct handlers *h);
 static void close_if_finished(struct handlers *h);
+
+static void close_gaps(struct handler *r);
+
+/* The handler is done with the errand, or will never run it. */
+static void finish(struct handler *r, struct errand *e)
+{
+    event_journal_release(r->h->journal, r->reader, e->life, e->number);
+    errand_release(e);
+}
 
 static void free_handler(struct handler *r)
 {
     while (r->oldest != NULL) {
         struct waiting *w = r->oldest;
         r->oldest = w->next;
-        release(w->errand);
+        finish(r, w->errand);
         free(w);
+    }
+    for (struct gap *next; r->gaps != NULL; r->gaps = next) {
+        next = r->gaps->next;
+        free(r->gaps);
     }
     filter_free(&r->filter);
     free(r->cause);
@@ -195,7 +123,7 @@ static void on_end(void *user, const struct script_result *result)
     if (e->is_install && e->failure == NULL && (result->was_stopped || result->signal != 0 || result->exit_code != 0)) {
         e->failure = script_describe_failure(result);
     }
-    release(e);
+    finish(r, e);
     if (r->is_gone) {
         struct handler **at = &h->gone;
         while (*at != r) {
@@ -225,8 +153,11 @@ static void start_one(struct handler *r)
     char error[200];
     struct errand *e = take(r);
     struct text command = {0};
+    if (r->count <= HANDLERS_WAITING / 2 && r->size <= HANDLERS_WAITING_BYTES / 2) {
+        close_gaps(r);
+    }
     if (r->h->is_finishing && (e->h != NULL || e->is_query)) { /* the node has stopped, so nobody takes the result */
-        release(e);
+        errand_release(e);
         return;
     }
     int lock = e->is_install ? r->h->item_lock : 0;
@@ -245,7 +176,7 @@ static void start_one(struct handler *r)
     text_deinit(&command);
     if (r->running == NULL) {
         log_put(LOG_ERR, "agent: Error invoking script '%s': %s", r->script, error);
-        release(e);
+        finish(r, e);
         return;
     }
     r->errand = e;
@@ -295,13 +226,6 @@ static void start_some(struct handlers *h)
 
 static void enqueue(struct handler *r, struct errand *e)
 {
-    if (r->count == HANDLERS_WAITING || r->size + e->input.size > HANDLERS_WAITING_BYTES) {
-        r->h->dropped++;
-        if (r->dropped++ == 0) {
-            log_put(LOG_WARN, "agent: Script '%s' is too slow: %u events wait, dropping more of them", r->script, r->count);
-        }
-        return;
-    }
     struct waiting *w = must(malloc(sizeof *w));
     *w = (struct waiting){NULL, e};
     *r->end = w;
@@ -311,17 +235,52 @@ static void enqueue(struct handler *r, struct errand *e)
     e->owners++;
 }
 
+static void note_gap(struct handler *r, const struct hearsay_event *event)
+{
+    struct gap **at = &r->gaps;
+    while (*at != NULL && (*at)->life != event->life) {
+        at = &(*at)->next;
+    }
+    if (*at == NULL) {
+        *at = must(malloc(sizeof **at + strlen(event->from) + 1));
+        **at = (struct gap){.life = event->life, .first = event->number};
+        memcpy((*at)->from, event->from, strlen(event->from) + 1);
+    }
+    (*at)->last = event->last_number;
+}
+
+/* event is what e was made of, if it may have a number; else NULL. */
+static void offer(struct handler *r, struct errand *e, const struct hearsay_event *event)
+{
+    size_t share = is_about_members(e) ? 2 : 1;
+    bool is_full = r->count >= share * HANDLERS_WAITING || r->size + e->input.size > share * HANDLERS_WAITING_BYTES;
+    if (!is_full && (e->life == 0 || r->gaps == NULL)) {
+        enqueue(r, e);
+        if (event != NULL) {
+            event_journal_keep(r->h->journal, r->reader, event);
+        }
+        return;
+    }
+    r->h->dropped++;
+    if (r->dropped++ == 0) {
+        log_put(LOG_WARN, "agent: Script '%s' is too slow: %u events wait for it, so it loses new ones", r->script, r->count);
+    }
+    if (event != NULL && e->life != 0) {
+        note_gap(r, event);
+    }
+}
+
 /* Takes e. */
-static void hand_out(struct handlers *h, struct errand *e)
+static void hand_out(struct handlers *h, struct errand *e, const struct hearsay_event *event)
 {
     e->order = ++h->handed_out;
     for (struct handler *r = h->first; r != NULL; r = r->next) {
         if (filter_wants(&r->filter, e->event, e->name)) {
             e->judges++;
-            enqueue(r, e);
+            offer(r, e, event);
         }
     }
-    release(e);
+    errand_release(e);
     start_some(h);
 }
 
@@ -335,34 +294,43 @@ void handlers_flush(struct handlers *h)
     struct errand *e = errand_of(h, hearsay_event_text(h->member_type), NULL);
     e->input = h->members;
     h->members = (struct text){0};
-    hand_out(h, e);
+    hand_out(h, e, NULL);
 }
 
-static void put_payload(struct errand *e, struct hearsay_bytes payload)
+/* Ignores the limits: there is one gap for each sender, and the journal holds only what was within them. */
+static void enqueue_event(struct handler *r, const struct hearsay_event *event)
 {
-    if (payload.size > 0) {
-        text_put(&e->input, payload.data, payload.size);
-        text_puts(&e->input, payload.data[payload.size - 1] == '\n' ? "" : "\n");
+    struct errand *e = errand_of_event(r->h, event);
+    e->order = ++r->h->handed_out;
+    enqueue(r, e);
+    event_journal_keep(r->h->journal, r->reader, event);
+    errand_release(e);
+}
+
+static void close_gaps(struct handler *r)
+{
+    for (struct gap *gap; (gap = r->gaps) != NULL; free(gap)) {
+        r->gaps = gap->next;
+        log_put(LOG_WARN, "agent: Script '%s' is too slow: events were missed: numbers %llu to %llu of %s", r->script,
+                (unsigned long long)gap->first, (unsigned long long)gap->last, gap->from);
+        if (filter_wants(&r->filter, hearsay_event_text(HEARSAY_EVENTS_MISSED), NULL)) {
+            enqueue_event(r, &(struct hearsay_event){.type = HEARSAY_EVENTS_MISSED, .from = gap->from, .life = gap->life,
+                                                     .number = gap->first, .last_number = gap->last});
+        }
     }
 }
 
-static void add_number(struct errand *e, const struct hearsay_event *event)
+bool handlers_resume(struct handlers *h, uint64_t reader, const struct hearsay_event *event)
 {
-    if (event->life != 0) {
-        add_variable(e, "HEARSAY_EVENT_FROM=%s", event->from);
-        add_variable(e, "HEARSAY_EVENT_LIFE=%llu", (unsigned long long)event->life);
-        add_variable(e, "HEARSAY_EVENT_NUMBER=%llu", (unsigned long long)event->number);
+    struct handler *r = h->first;
+    while (r != NULL && r->reader != reader) {
+        r = r->next;
     }
-}
-
-static void add_item(struct errand *e, const struct hearsay_event *event)
-{
-    e->file_id = must(strdup(event->item));
-    add_variable(e, "HEARSAY_ITEM_PATH=%s", event->path);
-    add_variable(e, "HEARSAY_ITEM_NAME=%s", event->name);
-    add_variable(e, "HEARSAY_ITEM_ID=%s", event->item);
-    add_variable(e, "HEARSAY_ITEM_SIZE=%llu", (unsigned long long)event->bytes);
-    add_variable(e, "HEARSAY_ITEM_FROM=%s", event->from);
+    if (r != NULL) {
+        enqueue_event(r, event);
+        start_some(h);
+    }
+    return r != NULL;
 }
 
 void handlers_item(struct handlers *h, const struct hearsay_event *event)
@@ -370,9 +338,9 @@ void handlers_item(struct handlers *h, const struct hearsay_event *event)
     struct errand *e = errand_of(h, "item", event->name);
     e->h = h;
     e->is_install = true;
-    add_item(e, event);
+    errand_add_item(e, event);
     text_printf(&e->input, "%s\n", event->path);
-    hand_out(h, e);
+    hand_out(h, e, NULL);
 }
 
 void handlers_event(struct handlers *h, const struct hearsay_event *event)
@@ -395,16 +363,11 @@ void handlers_event(struct handlers *h, const struct hearsay_event *event)
     case HEARSAY_ITEM:
         handlers_item(h, event);
         break;
-    case HEARSAY_USER_EVENT: {
+    case HEARSAY_USER_EVENT:
+    case HEARSAY_EVENTS_MISSED:
         handlers_flush(h);
-        struct errand *e = errand_of(h, "user", event->name);
-        add_variable(e, "SERF_USER_EVENT=%s", event->name);
-        add_variable(e, "SERF_USER_LTIME=%llu", (unsigned long long)event->ltime);
-        add_number(e, event);
-        put_payload(e, event->payload);
-        hand_out(h, e);
+        hand_out(h, errand_of_event(h, event), event);
         break;
-    }
     default:
         break;
     }
@@ -419,10 +382,10 @@ void handlers_query(struct handlers *h, const char *name, uint64_t ltime, struct
     struct errand *e = errand_of(h, "query", name);
     e->is_query = true;
     e->query = query;
-    add_variable(e, "SERF_QUERY_NAME=%s", name);
-    add_variable(e, "SERF_QUERY_LTIME=%llu", (unsigned long long)ltime);
-    put_payload(e, payload);
-    hand_out(h, e);
+    errand_add_variable(e, "SERF_QUERY_NAME=%s", name);
+    errand_add_variable(e, "SERF_QUERY_LTIME=%llu", (unsigned long long)ltime);
+    errand_put_payload(e, payload);
+    hand_out(h, e, NULL);
 }
 
 static bool is_judge_of(const struct handler *r, const char *name)
@@ -450,19 +413,19 @@ bool handlers_judge(struct handlers *h, const struct hearsay_event *event)
             e = errand_of(h, "judge", event->name);
             e->h = h;
             e->item = event->change;
-            add_variable(e, "SERF_USER_EVENT=%s", event->name);
+            errand_add_variable(e, "SERF_USER_EVENT=%s", event->name);
             text_put(&e->input, event->payload.data, event->payload.size); /* as it is: a checksum may be of every byte */
             if (event->type == HEARSAY_ITEM_CHECK) {
-                add_item(e, event);
+                errand_add_item(e, event);
             }
         }
         e->judges++; /* whoever cannot be asked does not approve */
-        enqueue(r, e);
+        offer(r, e, NULL);
     }
     if (e == NULL) {
         return false;
     }
-    release(e);
+    errand_release(e);
     start_some(h);
     return true;
 }
@@ -473,7 +436,7 @@ static bool cancel_if_about(struct errand *e, const char *id)
         return false;
     }
     e->h = NULL;
-    release(e);
+    errand_release(e);
     return true;
 }
 
@@ -484,7 +447,7 @@ void handlers_cancel_judges(struct handlers *h, const char *id)
             struct errand *e = take(r);
             if (!cancel_if_about(e, id)) {
                 enqueue(r, e);
-                release(e);
+                errand_release(e);
             }
         }
         if (r->is_judge && r->running != NULL && cancel_if_about(r->errand, id)) {
@@ -517,13 +480,14 @@ static struct handler *parse(struct handlers *h, const char *line, char *error, 
     r->h = h;
     r->end = &r->oldest;
     r->line = must(strdup(line));
+    r->reader = bytes_hash(bytes_of_string(line), 0) | UINT64_C(1) << 63;
     r->script = equals == NULL ? r->line : r->line + (equals - line) + 1;
     size_t length = equals == NULL ? 0 : (size_t)(equals - line);
     if ((parse_judge(r, line, length) || filter_parse(&r->filter, line, length)) && r->script[0] != '\0') {
         return r;
     }
     snprintf(error, size, "event handler '%.*s...' must be SCRIPT or EVENT=SCRIPT, where EVENT is member-join, member-leave, member-failed,"
-             " member-update, member-reap, user, user:NAME, query, query:NAME, item, item:NAME or *, or several of them with commas;"
+             " member-update, member-reap, user, user:NAME, query, query:NAME, item, item:NAME, events-missed or *, or several of them with commas;"
              " or judge or judge:NAME",
              (int)strcspn(line, "= \t"), line); /* the rest may contain a password */
     free_handler(r);
@@ -598,7 +562,11 @@ static void forget_all(struct handler *r)
         next = r->next;
         if (r->running != NULL) {
             script_forget(r->running);
-            release(r->errand);
+            finish(r, r->errand); /* its script goes on */
+        }
+        close_gaps(r);
+        while (r->oldest != NULL) { /* the journal keeps these */
+            errand_release(take(r));
         }
         free_handler(r);
     }
@@ -614,6 +582,8 @@ void handlers_close(struct handlers *h)
     h->first = h->gone = NULL;
     h->running = 0;
     text_deinit(&h->members);
+    event_journal_hold(h->journal, false);
+    h->journal = NULL;
 }
 
 static uint32_t count_waiting(const struct handlers *h)
@@ -625,12 +595,23 @@ static uint32_t count_waiting(const struct handlers *h)
     return count;
 }
 
+/* With a journal, the next run goes on with the sender's next event, and must not overtake the script of this one. */
+static bool is_finished(const struct handlers *h)
+{
+    for (const struct handler *r = h->first; r != NULL; r = r->next) {
+        if (r->count > 0 || (h->journal != NULL && r->errand != NULL && r->errand->life != 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void end_finishing(uv_timer_t *timer)
 {
     struct handlers *h = timer->data;
     if (count_waiting(h) > 0) {
-        log_put(LOG_WARN, "agent: %u events were dropped: their handlers did not start within %d s of the stop", count_waiting(h),
-                HANDLERS_FINISH_MS / 1000);
+        log_put(LOG_WARN, "agent: %u events were %s: their handlers did not start within %d s of the stop", count_waiting(h),
+                h->journal == NULL ? "dropped" : "left, and the user events among them wait for the next start", HANDLERS_FINISH_MS / 1000);
     }
     h->is_finishing = false;
     uv_close((uv_handle_t *)timer, NULL);
@@ -639,19 +620,20 @@ static void end_finishing(uv_timer_t *timer)
 
 static void close_if_finished(struct handlers *h)
 {
-    if (h->is_finishing && count_waiting(h) == 0) {
+    if (h->is_finishing && is_finished(h)) {
         uv_timer_start(&h->patience, end_finishing, 0, 0);
     }
 }
 
 void handlers_finish(struct handlers *h)
 {
-    if (count_waiting(h) == 0) {
+    if (is_finished(h)) {
         handlers_close(h);
         return;
     }
     *h = (struct handlers){.loop = h->loop, .name = h->name, .limit_ms = h->limit_ms, .running_max = h->running_max, .running = h->running,
-                           .first = h->first, .gone = h->gone, .members = h->members, .is_finishing = true}; /* without node and callbacks */
+                           .first = h->first, .gone = h->gone, .members = h->members, .journal = h->journal,
+                           .handed_out = h->handed_out, .is_finishing = true}; /* without node and callbacks */
     uv_timer_init(h->loop, &h->patience);
     h->patience.data = h;
     uv_timer_start(&h->patience, end_finishing, HANDLERS_FINISH_MS, 0);

@@ -9,12 +9,13 @@
 #define HEARSAY_AGENT_HANDLERS_H
 
 #include "agent/handlers/filter.h"
+#include "driver/storage/event_journal.h"
 
 #include <hearsay/hearsay.h>
 #include <uv.h>
 
-#define HANDLERS_WAITING 1024                     /* events per handler, */
-#define HANDLERS_WAITING_BYTES ((size_t)4 << 20) /* and their size */
+#define HANDLERS_WAITING 16384                    /* events per handler, */
+#define HANDLERS_WAITING_BYTES ((size_t)16 << 20) /* and their size; member events have as much again */
 #define HANDLERS_FINISH_MS 10000
 
 struct handler;
@@ -23,6 +24,7 @@ struct handlers {
     uv_loop_t *loop;
     const struct hearsay_node *node; /* whose tags scripts are told; set before the first event is delivered */
     const char *name;
+    struct event_journal *journal; /* keeps the user events that wait or run; may be NULL */
     uint64_t limit_ms; /* of one script; 0 = none */
     uint32_t running_max, running;
     /* Answers a query with what a script printed; false with a line in error. */
@@ -56,6 +58,8 @@ bool handlers_set(struct handlers *h, const struct words *lines, char *error, si
 /* Member events wait for handlers_flush, or for one of another type. */
 void handlers_event(struct handlers *h, const struct hearsay_event *event);
 void handlers_flush(struct handlers *h);
+/* The journal has kept this event for a handler of the last run. False if that handler is no longer configured. */
+bool handlers_resume(struct handlers *h, uint64_t reader, const struct hearsay_event *event);
 /* query is what respond gets. */
 void handlers_query(struct handlers *h, const char *name, uint64_t ltime, struct hearsay_bytes payload, uint64_t query);
 /* Runs the handlers of an item. item_handled follows, perhaps at once. */
@@ -67,7 +71,7 @@ bool handlers_have_judge(const struct handlers *h, const char *name);
 bool handlers_judge(struct handlers *h, const struct hearsay_event *event);
 /* Visits "user:deploy" and its script. */
 void handlers_visit(const struct handlers *h, void (*visit)(void *context, const char *filter, const char *script), void *context);
-/* The agent stops. Runs the handlers of waiting events for up to HANDLERS_FINISH_MS, then closes. */
+/* The agent stops. Runs the handlers of waiting events for up to HANDLERS_FINISH_MS, then closes. The journal keeps the rest. */
 void handlers_finish(struct handlers *h);
 /* Forgets everything; scripts that run go on by themselves, as Serf's do. */
 void handlers_close(struct handlers *h);

@@ -223,7 +223,8 @@ void records_event(struct agent *agent, const struct hearsay_event *event)
 {
     bool is_member = event->type == HEARSAY_MEMBER_JOIN || event->type == HEARSAY_MEMBER_FAILED || event->type == HEARSAY_MEMBER_LEAVE ||
                      event->type == HEARSAY_MEMBER_UPDATE || event->type == HEARSAY_MEMBER_REAP;
-    if ((!is_member && event->type != HEARSAY_USER_EVENT && event->type != HEARSAY_QUERY) || !is_any_open(agent)) {
+    if ((!is_member && event->type != HEARSAY_USER_EVENT && event->type != HEARSAY_QUERY && event->type != HEARSAY_EVENTS_MISSED) ||
+        !is_any_open(agent)) {
         return;
     }
     if (agent->member_type != event->type) {
@@ -241,6 +242,11 @@ void records_event(struct agent *agent, const struct hearsay_event *event)
                                  FIELD_IF(event->life != 0, field_uint("Life", event->life)),
                                  FIELD_IF(event->life != 0, field_uint("Number", event->number))));
         put_to_all(agent, HEARSAY_USER_EVENT, event->name, &body);
+    } else if (event->type == HEARSAY_EVENTS_MISSED) {
+        struct text body = {0};
+        fields_put(&body, FIELDS(field_str("Event", "events-missed"), field_str("From", event->from), field_uint("Life", event->life),
+                                 field_uint("Number", event->number), field_uint("LastNumber", event->last_number)));
+        put_to_all(agent, HEARSAY_EVENTS_MISSED, NULL, &body);
     } else {
         for (struct session *s = agent->sessions; s != NULL; s = s->next) {
             put_query(s, event);

@@ -22,6 +22,7 @@
 #include "agent/rpc/spreads.h"
 #include "agent/services/leftovers.h"
 #include "agent/peers/cache.h"
+#include "agent/rpc/sending.h"
 
 #define JOIN_PEERS 1024
 
@@ -75,7 +76,11 @@ static bool event(struct session *session, uint64_t seq, struct hearsay_bytes bo
         log_put(LOG_WARN, "agent: failed to send user event: %s", error);
     }
     free(text);
-    session_reply(session, seq, error);
+    if (err == HEARSAY_OK) {
+        sending_begin(session, seq);
+    } else {
+        session_reply(session, seq, error);
+    }
     agent_flush(agent);
     return true;
 }
@@ -192,6 +197,7 @@ static void tell_reloaded(void *part)
 
 void requests_open(struct agent *agent)
 {
+    sending_open(agent);
     agent_listen(agent, EVENTS_ALL, on_event, agent);
     agent_listen(agent, EVENTS_ANSWER, query_event, agent);
     agent_on(agent, AGENT_CHECK, poll_check, agent);

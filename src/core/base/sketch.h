@@ -25,7 +25,7 @@ uint64_t sketch_fact(uint64_t hash);
 void sketch_toggle(struct sketch *s, uint64_t fact);
 /* Adds `from` to the first `width` cells of each row. width divides SKETCH_WIDE. */
 void sketch_fold(struct sketch *s, const struct sketch *from, unsigned width);
-/* Takes facts out of a sketch of this width. True if it is empty afterwards. The facts are right in either case. */
+/* Takes facts out of a sketch of this width. True if it is empty afterwards. One that is too full gives a false fact now and then. */
 bool sketch_peel(struct sketch *s, unsigned width, uint64_t facts[SKETCH_CELLS], unsigned *count);
 
 #endif

@@ -19,17 +19,23 @@ static void put_seal(uint8_t out[SEAL_BYTES], struct hearsay_bytes meant, const 
     bytes_put_u32(out, (uint32_t)(hash ^ hash >> 32));
 }
 
-struct hearsay_bytes recipient_write(const struct membership *b, uint32_t slot, uint8_t room[RECIPIENT_BYTES_MAX])
+struct hearsay_bytes recipient_encode(struct hearsay_bytes meant, struct hearsay_bytes speaker, const struct hearsay_address *address,
+                                      uint8_t room[RECIPIENT_BYTES_MAX])
 {
     uint8_t value[SEAL_BYTES + HEARSAY_NAME_MAX];
-    const struct members *m = &b->members;
-    struct hearsay_bytes speaker = pool_name(members_at(m, m->self)->identity);
     struct writer w = writer_of(room, RECIPIENT_BYTES_MAX);
-    put_seal(value, pool_name(members_at(m, slot)->identity), members_address(m, m->self));
+    put_seal(value, meant, address);
     memcpy(value + SEAL_BYTES, speaker.data, speaker.size);
     writer_put(&w, opening, sizeof opening);
     msgpack_put_raw(&w, bytes_of(value, SEAL_BYTES + speaker.size));
     return writer_bytes(&w);
+}
+
+struct hearsay_bytes recipient_write(const struct membership *b, uint32_t slot, uint8_t room[RECIPIENT_BYTES_MAX])
+{
+    const struct members *m = &b->members;
+    return recipient_encode(pool_name(members_at(m, slot)->identity), pool_name(members_at(m, m->self)->identity),
+                            members_address(m, m->self), room);
 }
 
 bool recipient_is(struct hearsay_bytes message)

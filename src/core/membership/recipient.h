@@ -21,6 +21,9 @@ enum recipient_speaker {
     RECIPIENT_SOMEBODY /* the member of this name lives elsewhere, or does not mean us */
 };
 
+/* The mark of a speaker who advertises this address. */
+struct hearsay_bytes recipient_encode(struct hearsay_bytes meant, struct hearsay_bytes speaker, const struct hearsay_address *address,
+                                      uint8_t room[RECIPIENT_BYTES_MAX]);
 /* The mark for packets to the member in slot. */
 struct hearsay_bytes recipient_write(const struct membership *b, uint32_t slot, uint8_t room[RECIPIENT_BYTES_MAX]);
 /* Is this message a mark? Then read says who speaks to us. Who is alone knows nobody, and listens to everybody who means it: the place that

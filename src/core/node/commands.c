@@ -146,7 +146,7 @@ hearsay_err hearsay_remember(struct hearsay_node *node, uint64_t now, const char
     if (slot == MEMBERS_NONE) {
         return HEARSAY_ERR_NO_MEMORY;
     }
-    members_at(m, slot)->is_remembered = true;
+    member_set_remembered(members_at(m, slot), true);
     rejoin_on_failure(&node->detector.rejoin, &node->detector, turn);
     node_end(node);
     return HEARSAY_OK;
@@ -189,6 +189,19 @@ hearsay_err hearsay_send_event(struct hearsay_node *node, uint64_t now, const ch
     return err;
 }
 
+uint64_t hearsay_last_event(const struct hearsay_node *node, uint64_t *life, uint64_t *ltime)
+{
+    const struct events *e = &node->serf.events;
+    *life = features_repair(&node->options) ? e->history->life : 0;
+    *ltime = e->clock.time + e->waiting_count - 1;
+    return *life == 0 ? 0 : (e->history->own == NULL ? 0 : e->history->own->end - 1) + e->waiting_count;
+}
+
+uint32_t hearsay_events_queued(const struct hearsay_node *node)
+{
+    return node->serf.events.waiting_count;
+}
+
 hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, const char *name, uint64_t life, uint64_t next, uint32_t age_ms)
 {
     const struct members *m = &node->membership.members;
@@ -209,13 +222,14 @@ hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, cons
     return is_done ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
 }
 
-hearsay_err hearsay_restore_event(struct hearsay_node *node, uint64_t now, uint64_t number, uint32_t age_ms, const char *name,
-                                  struct hearsay_bytes payload, bool coalesce)
+hearsay_err hearsay_restore_event(struct hearsay_node *node, uint64_t now, uint64_t number, uint64_t ltime, uint32_t age_ms,
+                                  const char *name, struct hearsay_bytes payload, bool coalesce)
 {
     if (name == NULL || bytes_are_missing(payload)) {
         return HEARSAY_ERR_NULL;
     }
     struct serf_user_event event = event_of(name, payload.data, payload.size, coalesce);
+    event.ltime = ltime;
     hearsay_err err = events_restore(&node->serf.events, node_begin(node, now), &event, number, age_ms);
     node_end(node);
     return err;

@@ -18,7 +18,7 @@
 #include "core/membership/roster.h"
 #include "core/streams/dispute.h"
 #include "core/streams/list_sync.h"
-#include "core/repair/catch_up.h"
+#include "core/serf/catch_up.h"
 
 static void on_change(void *context, struct turn *turn, uint32_t slot, enum member_change change, const struct hearsay_cause *cause,
                       const struct hearsay_address *other_address)

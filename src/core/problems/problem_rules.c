@@ -199,7 +199,8 @@ static const struct problem_rule rule_key_worn = {
     .kind = {"key-worn", HEARSAY_WARNING, false, "Replace it with `hearsay keys rotate` well before 2^32 (4294967296) messages."},
     .for_us = HEARSAY_UNTIL_ENDED};
 static const struct problem_rule rule_events_lost = {
-    .kind = {"events-lost", HEARSAY_WARNING, false, "Send fewer events at once, or raise event_buffer and queue_max."},
+    .kind = {"events-lost", HEARSAY_WARNING, false,
+             "Raise event_history_s and event_history_mib. Among Serf agents, send fewer events at once or raise event_buffer."},
     .for_us = 300 * PROBLEM_SECOND};
 static const struct problem_rule rule_cpu_starved = {
     .kind = {"cpu-starved", HEARSAY_WARNING, false, "Look for lack of CPU, a CPU limit, swapping or a paused machine."},

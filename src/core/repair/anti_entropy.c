@@ -7,7 +7,7 @@
 #include "core/membership/recipient.h"
 #include "core/spread/rumors.h"
 #include "core/streams/list_sync.h"
-#include "core/repair/catch_up.h"
+#include "core/serf/catch_up.h"
 
 #define FACT_PACKETS_MAX 8 /* in answer to one input; the next probe brings the rest */
 #define TRIES_AT_ONCE 8    /* then a difference that no repair removes is tried more and more rarely */

@@ -11,6 +11,7 @@
 
 #define SLOT_EVENTS_MAX 1024 /* events of one Lamport time; an honest cluster has a handful */
 #define WAITING_BYTES_MAX ((size_t)16 << 20)
+#define WAITING_US_MAX 1000000u /* when an event has waited for so long, new ones are refused */
 #define BURST_US 30000u /* so much of the rate may leave at once; more overflows the receivers' sockets */
 #define DEBT_MOST_US 1000000u /* a flood by others holds our own events back for at most this long after its end */
 #define AHEAD_SHARE 8        /* our clock runs ahead of the others' by this share of what they remember, at most */
@@ -22,6 +23,7 @@
 
 struct own_event {
     struct own_event *next;
+    uint64_t accepted_at;
     uint32_t name_size, payload_size;
     bool coalesce;
     uint8_t bytes[]; /* name, payload */
@@ -371,11 +373,17 @@ static bool may_leave(const struct events *e, const struct turn *turn)
 static hearsay_err wait(struct events *e, struct turn *turn, const struct serf_user_event *event)
 {
     size_t size = sizeof(struct own_event) + event->name.size + event->payload.size;
-    struct own_event *own = e->waiting_bytes + size > WAITING_BYTES_MAX ? NULL : memory_resize(turn->memory, NULL, size);
-    if (own == NULL) {
-        return e->waiting_bytes + size > WAITING_BYTES_MAX ? HEARSAY_ERR_BUSY : HEARSAY_ERR_NO_MEMORY;
+    bool is_late = e->waiting != NULL && turn->now - e->waiting->accepted_at > WAITING_US_MAX && features_repair(turn->options) &&
+                   !event_flow_is_mixed(&e->flow, turn);
+    if (is_late || e->waiting_bytes + size > WAITING_BYTES_MAX) {
+        return HEARSAY_ERR_BUSY;
     }
-    *own = (struct own_event){.name_size = (uint32_t)event->name.size, .payload_size = (uint32_t)event->payload.size, .coalesce = event->coalesce};
+    struct own_event *own = memory_resize(turn->memory, NULL, size);
+    if (own == NULL) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    *own = (struct own_event){.accepted_at = turn->now, .name_size = (uint32_t)event->name.size,
+                              .payload_size = (uint32_t)event->payload.size, .coalesce = event->coalesce};
     bytes_copy(own->bytes, event->name.data, event->name.size);
     bytes_copy(own->bytes + own->name_size, event->payload.data, event->payload.size);
     *(e->waiting == NULL ? &e->waiting : &e->last_waiting->next) = own;
@@ -419,6 +427,7 @@ hearsay_err events_send(struct events *e, const struct membership *b, struct tur
     if (e->waiting == NULL && may_leave(e, turn)) {
         return send_now(e, b, turn, *event);
     }
+    (void)history_own_life(e->history, turn, pool_name(members_at(&b->members, b->members.self)->identity));
     hearsay_err err = wait(e, turn, event);
     send_waiting(e, b, turn);
     return err;
@@ -428,11 +437,12 @@ hearsay_err events_restore(struct events *e, struct turn *turn, const struct ser
 {
     uint8_t bytes[EVENT_BYTES_MAX];
     struct writer w = writer_of(bytes, sizeof bytes);
-    struct history_sender *own = e->history->own;
+    struct history_sender *own = history_find(e->history, e->history->restored[0]);
     if (own == NULL || number == 0 || number >= SERF_NUMBER_MAX) {
         return HEARSAY_ERR_OPTION;
     }
-    struct serf_stamp stamp = {own->life, number, age_ms, bytes_of(own->name, own->name_size)};
+    struct serf_stamp stamp = {.life = own->life, .number = number, .age_ms = age_ms, .sender = bytes_of(own->name, own->name_size)};
+    stamp = history_stamp(e->history, turn, stamp, e->history->restored[1]);
     (void)encode(&w, turn, event);
     serf_stamp_encode(&w, &stamp);
     if (w.is_full || is_too_large(turn, event)) {

@@ -72,7 +72,7 @@ void events_hear(struct events *e, struct turn *turn, const struct serf_message 
 hearsay_err events_send(struct events *e, const struct membership *b, struct turn *turn, const struct serf_user_event *event);
 /* Would events_send take it, judged by its size? */
 bool events_fit(const struct events *e, const struct turn *turn, const struct serf_user_event *event);
-/* An event of ours from a former run, under the life that history_restore has set. It is not told to anybody who does not ask. */
+/* An event of ours from a former run, under the own life that history_restore got last. It is not told to anybody who does not ask. */
 hearsay_err events_restore(struct events *e, struct turn *turn, const struct serf_user_event *event, uint64_t number, uint32_t age_ms);
 /* So many bytes of events have travelled. All count against the rate, but only our own events wait for it. */
 void events_charge(struct events *e, const struct turn *turn, size_t size);

@@ -11,7 +11,8 @@
 #define SENDERS_MAX 65536
 #define OVERTAKEN_US 20000u /* a message that was only overtaken comes within this */
 #define TIDY_APART_US 100000u
-#define NOTICES_SHARE 4 /* notices may take this share of event_history_mib, in addition */
+#define NOTICES_SHARE 4           /* notices may take this share of event_history_mib, in addition */
+#define FORMER_WAIT_US 900000000u /* longer than any search, so it ends only a circle of lives that wait for each other */
 #define MINUTE_US INT64_C(60000000)
 
 /* All nodes must agree on these two, or their sums differ. */
@@ -156,7 +157,10 @@ static void raise_end(struct history *h, struct turn *turn, struct history_sende
 /* If others know numbers of our life that we do not, we run from an old copy of our state. Those numbers are taken. */
 static void check_own(struct history *h, const struct history_sender *s, uint64_t end)
 {
-    h->own = s == h->own && end > s->end ? NULL : h->own;
+    if (s == h->own && end > s->end) {
+        h->own = NULL;
+        h->life = 0;
+    }
 }
 
 /* ---- messages ---- */
@@ -247,7 +251,6 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
     h->newest = e;
     h->bytes += cost_of(e->size);
     if (origin.is_own) {
-        h->own = s;
         s->is_anchored = true;
     } else {
         check_own(h, s, e->number + 1);
@@ -255,6 +258,14 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
     s->search.teller = s->search.ask_at == 0 ? origin.teller : s->search.teller;
     raise_end(h, turn, s, e->number + 1, e->sent_at);
     wake_by_host_time(h, turn, h->oldest->sent_at + entry_us(h, turn));
+    if (e->number == 1 && stamp->former.life != 0 && h->kind == HISTORY_EVENTS) {
+        uint64_t age_ms = (uint64_t)stamp->age_ms + stamp->former.before_ms;
+        struct repair_position former = {HISTORY_EVENTS, stamp->former.life, stamp->former.end,
+                                         age_ms < UINT32_MAX ? (uint32_t)age_ms : UINT32_MAX, stamp->sender};
+        s->former_life = former.life;
+        s->former_end = former.end;
+        history_hear_position(h, turn, &former, origin.teller, false);
+    }
     return e;
 }
 
@@ -287,7 +298,8 @@ static void notify_event(struct turn *turn, const struct history_sender *s, cons
                                                             .from = s->name,
                                                             .life = s->life,
                                                             .number = e->number,
-                                                            .last_number = e->number});
+                                                            .last_number = e->number,
+                                                            .age_us = (uint64_t)(host_time(turn, 0) - e->sent_at)});
     }
 }
 
@@ -302,6 +314,12 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
     return turn->counters->drop_no_memory == lost;
 }
 
+static bool awaits_former(const struct history *h, const struct turn *turn, const struct history_sender *s)
+{
+    const struct history_sender *former = s->next == 1 ? history_find(h, s->former_life) : NULL;
+    return former != NULL && former->next < s->former_end && (s->search.ask_at == 0 || turn->now - s->search.since < FORMER_WAIT_US);
+}
+
 static void restart_search(struct history_sender *s)
 {
     s->search = (struct history_search){.teller = s->search.teller};
@@ -309,7 +327,7 @@ static void restart_search(struct history_sender *s)
 
 void history_deliver(struct history *h, struct turn *turn, struct history_sender *s)
 {
-    uint32_t at = history_index(s, s->next);
+    uint32_t at = awaits_former(h, turn, s) ? UINT32_MAX : history_index(s, s->next);
     for (; at < s->first + s->count && s->entries[at]->number == s->next && deliver_one(h, turn, s, s->entries[at]); at++) {
         s->next++;
         restart_search(s);
@@ -321,20 +339,37 @@ void history_deliver(struct history *h, struct turn *turn, struct history_sender
     }
 }
 
+uint64_t history_own_life(struct history *h, struct turn *turn, struct hearsay_bytes self)
+{
+    h->life = h->life != 0 ? h->life : bytes_hash(self, bytes_mix(rng_next(turn->rng), turn->host_now)) | 1;
+    return h->life;
+}
+
+struct serf_stamp history_stamp(const struct history *h, const struct turn *turn, struct serf_stamp stamp, uint64_t former_life)
+{
+    const struct history_sender *former = stamp.number == 1 ? history_find(h, former_life) : NULL;
+    if (former != NULL) {
+        uint32_t age_ms = history_age_ms(turn, former->last_at);
+        stamp.former = (struct serf_former){former->life, former->end, age_ms > stamp.age_ms ? age_ms - stamp.age_ms : 0};
+    }
+    return stamp;
+}
+
 bool history_add_own(struct history *h, struct turn *turn, struct hearsay_bytes self, struct writer *w)
 {
     struct writer plain = *w;
     if (!features_repair(turn->options)) {
         return true;
     }
-    struct serf_stamp stamp = {.number = h->own == NULL ? 1 : h->own->end, .sender = self};
-    stamp.life = h->own != NULL ? h->own->life : bytes_hash(self, bytes_mix(rng_next(turn->rng), turn->host_now)) | 1;
+    struct serf_stamp stamp = {.life = history_own_life(h, turn, self), .number = h->own == NULL ? 1 : h->own->end, .sender = self};
+    stamp = history_stamp(h, turn, stamp, h->restored[0]);
     serf_stamp_encode(w, &stamp);
     struct history_origin origin = {.teller = UINT32_MAX, .is_own = true};
     if (w->is_full || history_add(h, turn, &stamp, bytes_of(w->data + 1, w->size - 1), origin) == NULL) {
         *w = plain;
         return false;
     }
+    h->own = history_find(h, stamp.life);
     history_deliver(h, turn, h->own);
     return true;
 }
@@ -345,9 +380,12 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
     to = at < s->first + s->count && s->entries[at]->number < to ? s->entries[at]->number : to < s->end ? to : s->end;
     if (to > s->next && !is_silent && h->kind == HISTORY_EVENTS) {
         uint64_t lost = turn->counters->drop_no_memory;
-        outbox_notify(turn->outbox,
-                      &(struct hearsay_event){
-                          .type = HEARSAY_EVENTS_MISSED, .from = s->name, .life = s->life, .number = s->next, .last_number = to - 1});
+        outbox_notify(turn->outbox, &(struct hearsay_event){.type = HEARSAY_EVENTS_MISSED,
+                                                            .from = s->name,
+                                                            .life = s->life,
+                                                            .number = s->next,
+                                                            .last_number = to - 1,
+                                                            .age_us = (uint64_t)(host_time(turn, 0) - gone_at)});
         if (turn->counters->drop_no_memory != lost) {
             return; /* the search goes on, and ends here again */
         }
@@ -398,7 +436,10 @@ bool history_restore(struct history *h, struct turn *turn, const struct repair_p
         s->next = position->end > s->next ? position->end : s->next;
         s->gone_at = s->last_at;
         s->is_anchored = true;
-        h->own = is_own ? s : h->own;
+    }
+    if (s != NULL && is_own) {
+        h->restored[1] = h->restored[0];
+        h->restored[0] = s->life;
     }
     return s != NULL;
 }

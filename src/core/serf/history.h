@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Numbered messages, by sender. A sender has a random life and counts from 1. A node has two histories:
+ * Numbered messages, by sender. A sender has a random life and counts from 1. A life's first event names the sender's
+ * former life, if it knows one, and waits for that life's events. A node has two histories:
  *  - User events. Each sender's are delivered once and in order, or reported as missed.
  *  - Notices: queries and intents. They count as they come, and are only kept for a minute.
- * Recent messages are kept for members that missed them. This file sends nothing: repair/catch_up.c asks and answers.
+ * Recent messages are kept for members that missed them. This file sends nothing: catch_up.c asks and answers.
  */
 #ifndef HEARSAY_SERF_HISTORY_H
 #define HEARSAY_SERF_HISTORY_H
@@ -33,7 +34,8 @@ struct history_sender {
     int64_t last_at, gone_at, touched_at; /* host times: end - 1 was sent; the newest that is not kept was sent; the last change */
     struct history_entry **entries;       /* by number, from `first` on */
     uint32_t first, count, capacity;
-    bool is_anchored; /* we have had one of its messages, so all later ones concern us */
+    uint64_t former_life, former_end; /* our number 1 waits for that life's numbers below former_end */
+    bool is_anchored;                 /* we have had one of its messages, so all later ones concern us */
     /* The search for the number `next`, while next < end. It starts anew with each progress. */
     struct history_search {
         uint64_t ask_at, since; /* ask_at 0 = nothing is missing */
@@ -51,7 +53,9 @@ struct history {
     struct sketch *sketch;           /* has a fact for each sender that has sent lately */
     struct history_sender **senders; /* by life */
     uint32_t count, capacity;
-    struct history_sender *own; /* NULL = a new life begins with our next message */
+    uint64_t life;              /* ours; 0 = not chosen yet */
+    struct history_sender *own; /* NULL = that life has no message yet */
+    uint64_t restored[2];       /* our former lives: the latest, and the one before it */
     struct history_entry *oldest, *newest;
     size_t bytes;
     int64_t joined_at;  /* host time; what was sent earlier does not concern us. INT64_MAX = we have met nobody */
@@ -65,7 +69,7 @@ void history_join(struct history *h, int64_t at);
 
 struct history_origin {
     uint32_t teller; /* slot, or UINT32_MAX */
-    bool is_own;
+    bool is_own;     /* of this life or a former one */
 };
 
 /* Keeps a message, given without its first byte. NULL if it is known, or if memory is out. Call history_deliver next. */
@@ -74,6 +78,10 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
 /* Appends the stamp to a message of ours in w, which begins with MESSAGE_USER, and keeps the message. It delivers an event too. Does
  * nothing if this node does not number its messages. False without memory: then w is as it was. */
 bool history_add_own(struct history *h, struct turn *turn, struct hearsay_bytes self, struct writer *w);
+/* Our life, which begins now if there is none. */
+uint64_t history_own_life(struct history *h, struct turn *turn, struct hearsay_bytes self);
+/* Completes a stamp of ours. former_life came before the life of the stamp, or is 0. */
+struct serf_stamp history_stamp(const struct history *h, const struct turn *turn, struct serf_stamp stamp, uint64_t former_life);
 /* Delivers the sender's events as far as none is missing. */
 void history_deliver(struct history *h, struct turn *turn, struct history_sender *s);
 /* Was it sent while this node was a member? */
@@ -84,7 +92,7 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
 /* Another member says how far a sender has got. starts_here: we begin at that position, unless we have had messages of the sender. */
 void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here);
 void history_put_position(const struct history *h, const struct turn *turn, const struct history_sender *s, struct writer *w);
-/* The position that a former run had reached. False without memory. */
+/* The position that a former run had reached. Our own lives come oldest first. False without memory. */
 bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own);
 
 struct history_sender *history_find(const struct history *h, uint64_t life);

@@ -158,7 +158,7 @@ static void mark_left(struct members *m, struct serf_state state, struct strange
     while (serf_state_next_left(&state, &name)) {
         uint32_t slot = members_find(m, name);
         if (slot != MEMBERS_NONE) {
-            members_at(m, slot)->is_marked = true;
+            member_set_marked(members_at(m, slot), true);
         } else if (strangers->count < STATE_UNKNOWN_LEFT_MAX) {
             strangers->names[strangers->count++] = name;
         }
@@ -171,7 +171,7 @@ static void unmark_left(struct members *m, struct serf_state state)
     while (serf_state_next_left(&state, &name)) {
         uint32_t slot = members_find(m, name);
         if (slot != MEMBERS_NONE) {
-            members_at(m, slot)->is_marked = false;
+            member_set_marked(members_at(m, slot), false);
         }
     }
 }
@@ -242,9 +242,9 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     witness(&s->presence.clock, state.ltime);
     witness(&s->events.clock, state.event_ltime);
     witness(&s->queries.clock, state.query_ltime);
-    bool is_new = !s->has_merged && !s->is_restored, has_clock = turn->options->event_clock > 0 || s->is_restored;
+    bool is_new = !s->has_merged && !s->is_restored, has_clock = turn->options->event_clock > 0;
     bool replays = past == USER_STATE_REPLAY || turn->options->replay_on_join;
-    bool ignores_old = !replays && (s->has_merged ? past == USER_STATE_IGNORE && !s->is_restored : !has_clock);
+    bool ignores_old = !replays && (s->has_merged ? past == USER_STATE_IGNORE && !(s->is_restored && has_clock) : !has_clock);
     if (!s->has_merged) {
         s->join_query_time = s->queries.clock.time;
     }
@@ -260,7 +260,7 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     struct reader senders = reader_of(state.senders);
     struct repair_position position;
     while (features_repair(turn->options) && repair_message_next_position(&senders, &position)) {
-        history_hear_position(&s->histories[HISTORY_EVENTS], turn, &position, MEMBERS_NONE, is_new || ignores_old);
+        history_hear_position(&s->histories[HISTORY_EVENTS], turn, &position, MEMBERS_NONE, is_new || (ignores_old && !s->is_restored));
     }
     /* A newcomer starts behind these events, so it gets them from the state or never. */
     struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = is_new || !features_repair(turn->options)};

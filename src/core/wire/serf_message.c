@@ -154,9 +154,16 @@ static void decode_relay(struct reader *r, struct serf_relay *out)
 }
 
 #define STAMP_MARK 0xc1 /* msgpack never uses this byte */
+#define FORMER_MARK 0xc2
 
 void serf_stamp_encode(struct writer *w, const struct serf_stamp *stamp)
 {
+    if (stamp->former.life != 0) {
+        writer_u8(w, FORMER_MARK);
+        writer_u64(w, stamp->former.life);
+        writer_u64(w, stamp->former.end);
+        writer_u32(w, stamp->former.before_ms);
+    }
     writer_u8(w, STAMP_MARK);
     writer_u64(w, stamp->life);
     writer_u64(w, stamp->number);
@@ -167,13 +174,20 @@ void serf_stamp_encode(struct writer *w, const struct serf_stamp *stamp)
 static struct serf_stamp decode_stamp(struct reader r)
 {
     struct serf_stamp stamp = {0};
+    struct reader ahead = r;
+    if (reader_u8(&ahead) == FORMER_MARK) {
+        stamp.former.life = reader_u64(&ahead);
+        stamp.former.end = reader_u64(&ahead);
+        stamp.former.before_ms = reader_u32(&ahead);
+        r = ahead;
+    }
     if (!r.is_bad && reader_left(&r) > SERF_STAMP_BYTES && reader_left(&r) <= SERF_STAMP_BYTES + HEARSAY_NAME_MAX && reader_u8(&r) == STAMP_MARK) {
         stamp.life = reader_u64(&r);
         stamp.number = reader_u64(&r);
         stamp.age_ms = reader_u32(&r);
         stamp.sender = reader_take(&r, reader_left(&r));
     }
-    return stamp.life != 0 && stamp.number < SERF_NUMBER_MAX ? stamp : (struct serf_stamp){0};
+    return stamp.life != 0 && stamp.number < SERF_NUMBER_MAX && stamp.former.end <= SERF_NUMBER_MAX ? stamp : (struct serf_stamp){0};
 }
 
 bool serf_message_decode(struct hearsay_bytes in, struct serf_message *out)

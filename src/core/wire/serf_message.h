@@ -22,13 +22,19 @@ enum serf_type {
 };
 
 /* hearsay's own, behind an event, a query or an intent. Serf relays these bytes and ignores them.
- *     0xc1 | life 8 | number 8 | age in ms 4 | sender's name */
+ *     0xc1 | life 8 | number 8 | age in ms 4 | sender's name
+ * The first event after a restart has this before its stamp, if the sender knows its former life:
+ *     0xc2 | former life 8 | one more than its last number 8 | ms between that event and this one 4 */
 #define SERF_STAMP_BYTES 21 /* without the name */
 #define SERF_NUMBER_MAX (UINT64_C(1) << 62)
 struct serf_stamp {
     uint64_t life, number; /* number 0 = no stamp */
     uint32_t age_ms;       /* 0 unless the message is sent again */
     struct hearsay_bytes sender;
+    struct serf_former {
+        uint64_t life, end; /* life 0 = none */
+        uint32_t before_ms;
+    } former;
 };
 
 struct serf_intent { /* SERF_LEAVE, SERF_JOIN */

@@ -25,6 +25,11 @@
     X(LEAVE, 9, hearsay_leave(node, now), NO_FIELD) \
     X(FORCE_LEAVE, 10, hearsay_force_leave(node, now, in->text, in->flag), FIELD(text), FIELD(flag)) \
     X(EVENT, 11, hearsay_send_event(node, now, in->text, in->bytes.data, in->bytes.size, in->flag), FIELD(text), FIELD(bytes), FIELD(flag)) \
+    X(RESTORE_SENDER, 80, hearsay_restore_sender(node, now, in->former.name, in->former.life, in->number, in->former.age_ms), \
+      FIELD(former.name), FIELD(former.life), FIELD(number), FIELD(former.age_ms)) \
+    X(RESTORE_EVENT, 81, hearsay_restore_event(node, now, in->number, in->former.ltime, in->former.age_ms, in->former.name, \
+                                               in->former.payload, in->flag), \
+      FIELD(number), FIELD(former.ltime), FIELD(former.age_ms), FIELD(former.name), FIELD(former.payload), FIELD(flag)) \
     X(BROADCAST, 12, hearsay_broadcast(node, now, in->bytes.data, in->bytes.size), FIELD(bytes)) \
     X(TAGS, 13, hearsay_set_tags(node, now, in->tags, in->tag_count), FIELD(tags)) \
     X(META, 14, hearsay_set_meta(node, now, in->bytes), FIELD(bytes)) \
@@ -94,6 +99,12 @@ struct input {
             const char *text;
             struct hearsay_bytes bytes;
         };
+        struct former_event {
+            const char *name;
+            struct hearsay_bytes payload;
+            uint64_t life, ltime;
+            uint32_t age_ms;
+        } former;
         struct hearsay_question question;
         struct hearsay_entry entry;
         struct hearsay_meeting meeting;

@@ -4,7 +4,7 @@
  */
 #include "sim/search/event_watch.h"
 
-#include "sim/search/event_watch.h"
+#include "core/base/bytes.h"
 #include "core/base/check.h"
 #include <stdlib.h>
 #include <string.h>
@@ -19,12 +19,15 @@ struct sender {
     uint64_t life, *sent_at; /* by number */
     uint64_t end;
     const struct seat *seat;
+    uint32_t former;     /* 1 + the index of the life that its node had restored last; 0 = none */
+    uint64_t former_end; /* of that life, at that time */
 };
 
 struct observer {
     uint64_t joined_at;
     uint64_t *next; /* by sender; 0 = it has had nothing of it */
     uint32_t width;
+    uint32_t former; /* as in struct sender, for its next life */
     bool is_restored;
     bool has_only_clock; /* of its snapshot: it takes the events of its downtime as Serf does */
     uint64_t accepted;   /* events of its own that it has not heard yet */
@@ -114,7 +117,9 @@ static uint32_t note_sender(struct event_watch *w, const struct seat *seat, cons
     }
     if (at == w->sender_count) {
         w->senders = world_resize(w->senders, ++w->sender_count * sizeof *w->senders);
-        w->senders[at] = (struct sender){.life = event->life, .end = 1, .seat = seat};
+        uint32_t former = w->observers[seat->number].former;
+        w->senders[at] = (struct sender){
+            .life = event->life, .end = 1, .seat = seat, .former = former, .former_end = former == 0 ? 0 : w->senders[former - 1].end};
     }
     struct sender *s = &w->senders[at];
     if (event->last_number >= s->end && strcmp(event->from, seat->host->name) != 0) {
@@ -155,6 +160,11 @@ void event_watch_on_event(struct event_watch *w, struct seat *seat, const struct
         checkers_blame(w->checkers, "events come once and in order: %s gets number %llu of %s and expects %llu", seat->host->name,
                        (unsigned long long)event->number, event->from, (unsigned long long)o->next[at]);
     }
+    uint64_t former_next = s->former == 0 || event->number != 1 || event->name == NULL ? 0 : o->next[s->former - 1];
+    if (former_next != 0 && former_next < s->former_end) {
+        checkers_blame(w->checkers, "a sender's lives come in order: %s gets a new life of %s and expects number %llu of the former",
+                       seat->host->name, event->from, (unsigned long long)former_next);
+    }
     o->next[at] = event->last_number + 1;
 }
 
@@ -163,19 +173,30 @@ static uint32_t age_ms(const struct event_watch *w, uint64_t at)
     return (uint32_t)((w->cluster->world->now - at) / 1000);
 }
 
+/* As the driver's journal does. */
+static bool restore(const struct event_watch *w, struct seat *seat, const struct sender *s, uint64_t next)
+{
+    struct host *host = seat->host;
+    const char *name = s->seat == seat ? NULL : s->seat->host->name;
+    bool is_done = hearsay_restore_sender(host->node, host_now(host), name, s->life, next, age_ms(w, s->sent_at[next - 1])) == HEARSAY_OK;
+    for (uint64_t number = 1; is_done && name == NULL && number < s->end; number++) {
+        (void)!hearsay_restore_event(host->node, host_now(host), number, 0, age_ms(w, s->sent_at[number]), "restored", bytes_of(NULL, 0),
+                                     false);
+    }
+    return is_done;
+}
+
 void event_watch_on_boot(struct event_watch *w, struct seat *seat, bool keeps_disk)
 {
     struct observer *o = observer_of(w, seat);
     struct host *host = seat->host;
     o->is_restored = keeps_disk && o->joined_at != NEVER &&
                      hearsay_restore_sender(host->node, host_now(host), NULL, 0, 0, age_ms(w, o->joined_at)) == HEARSAY_OK;
+    o->former = 0;
     for (uint32_t i = 0; i < w->sender_count; i++) {
         const struct sender *s = &w->senders[i];
-        bool goes_on = keeps_disk && o->next[i] != 0;
-        if (goes_on && hearsay_restore_sender(host->node, host_now(host), s->seat->host->name, s->life, o->next[i],
-                                              age_ms(w, s->sent_at[o->next[i] - 1])) != HEARSAY_OK) {
-            goes_on = false; /* memory is scarce */
-        }
+        bool goes_on = keeps_disk && o->next[i] != 0 && restore(w, seat, s, o->next[i]); /* memory may be scarce */
+        o->former = goes_on && s->seat == seat && o->next[i] == s->end ? i + 1 : o->former;
         o->next[i] = goes_on ? o->next[i] : 0;
     }
     o->joined_at = o->is_restored ? o->joined_at : NEVER;

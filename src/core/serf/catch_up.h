@@ -3,8 +3,8 @@
  * Fetches the numbered messages that this node lacks (serf/history.h), and sends others theirs. It asks the member that told of them, then
  * their sender, then the others in turn. It gives up on a number only when members answer and none of them has it.
  */
-#ifndef HEARSAY_REPAIR_CATCH_UP_H
-#define HEARSAY_REPAIR_CATCH_UP_H
+#ifndef HEARSAY_SERF_CATCH_UP_H
+#define HEARSAY_SERF_CATCH_UP_H
 
 #include "core/serf/user_state.h"
 #include "core/wire/repair_message.h"

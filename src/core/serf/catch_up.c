@@ -2,11 +2,12 @@
  *
  * See catch_up.h.
  */
-#include "core/repair/catch_up.h"
+#include "core/serf/catch_up.h"
 
 #include "core/membership/abilities.h"
 #include "core/membership/recipient.h"
 
+#define ASK_HEAD 13
 #define RANGES_MAX 24
 #define RESENT_PACKETS_MAX 16 /* in answer to one input */
 #define ASKS_AT_ONCE 32       /* senders that one turn asks about */
@@ -15,6 +16,7 @@
 #define HORIZON_SLACK_MS 5000u /* for the time that the question takes */
 #define DENIALS_ENOUGH 10
 #define PATIENCE_US 3000000u         /* when members answer, but nobody has the number or has had it */
+#define PATIENCE_ABSENT_US 10000000u /* the same, while the sender is failed or unknown: all who answer may have just restarted */
 #define PATIENCE_SENDER_US 30000000u /* the same, while the sender lives and has not answered */
 #define PATIENCE_ALONE_US 600000000u /* when nobody answers */
 
@@ -50,7 +52,7 @@ static uint32_t choose_holder(const struct members *m, struct turn *turn, struct
 
 static void ask(struct history *h, const struct membership *b, struct turn *turn, struct history_sender *s)
 {
-    uint8_t body[13 + 16 * RANGES_MAX];
+    uint8_t body[ASK_HEAD + 16 * RANGES_MAX];
     struct writer w = writer_of(body, sizeof body);
     uint32_t slot = choose_holder(&b->members, turn, s), horizon_ms = history_horizon_ms(h, turn, s);
     s->search.ask_at = turn->now + (s->search.asks++ < ASKS_QUICK ? ASK_AGAIN_US : 5 * ASK_AGAIN_US) + turn->far_us;
@@ -67,7 +69,7 @@ static void ask(struct history *h, const struct membership *b, struct turn *turn
         }
         from = end + 1;
     }
-    if (slot != MEMBERS_NONE) {
+    if (slot != MEMBERS_NONE && w.size > ASK_HEAD) {
         recipient_send_repair(b, turn, slot, REPAIR_ASK, writer_bytes(&w));
     }
 }
@@ -78,8 +80,11 @@ static bool give_up(struct history *h, const struct members *m, struct turn *tur
     const struct history_search *search = &s->search;
     uint32_t sender = slot_of_sender(m, s), enough = m->listed + 1 < DENIALS_ENOUGH ? m->listed + 1 : DENIALS_ENOUGH;
     bool awaits_sender = !search->has_sender_answered && may_ask(m, sender);
-    uint64_t patience = search->answers == 0 ? PATIENCE_ALONE_US : awaits_sender ? PATIENCE_SENDER_US : PATIENCE_US + 10 * turn->far_us;
-    bool is_denied = search->denials >= (h->kind == HISTORY_NOTICES ? 2 : enough) && !awaits_sender;
+    bool is_absent = h->kind == HISTORY_EVENTS && !search->has_sender_answered && (sender == MEMBERS_NONE || !members_is_living(m, sender));
+    uint64_t patience = search->answers == 0 ? PATIENCE_ALONE_US
+                        : awaits_sender      ? PATIENCE_SENDER_US
+                                             : (is_absent ? PATIENCE_ABSENT_US : PATIENCE_US) + 10 * turn->far_us;
+    bool is_denied = search->denials >= (h->kind == HISTORY_NOTICES ? 2 : enough) && !awaits_sender && !is_absent;
     if (!is_denied &&
         (turn->now - search->since < patience || (search->answers < enough && turn->now - search->since < PATIENCE_SENDER_US))) {
         return false;
@@ -97,8 +102,10 @@ void catch_up_on_timer(struct serf *serf, const struct membership *b, struct tur
         if (s->search.ask_at == 0 || s->search.ask_at > turn->now) {
             continue;
         }
-        history_deliver(h, turn, s); /* memory may have been short */
-        if (asked++ >= ASKS_AT_ONCE) {
+        history_deliver(h, turn, s);
+        uint32_t at = history_index(s, s->next);
+        bool is_held = at < s->first + s->count && s->entries[at]->number == s->next; /* by a former life, or for lack of memory */
+        if (is_held || asked++ >= ASKS_AT_ONCE) {
             s->search.ask_at = turn->now + ASK_AGAIN_US / 10;
         } else if (s->next < s->end && !give_up(h, &b->members, turn, s)) {
             ask(h, b, turn, s);

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See errand.h.
+ */
+#include "agent/handlers/errand.h"
+
+#include <ctype.h>
+#include <stdarg.h>
+
+static void tell_result(const struct handlers *h, const struct errand *e)
+{
+    bool is_good = e->approvals == e->judges;
+    if (e->is_install && h->item_handled != NULL) {
+        h->item_handled(h->item_context, e->file_id, is_good ? NULL : e->failure != NULL ? e->failure : "the handler could not be started");
+    } else if (!e->is_install && e->file_id != NULL && h->item_judged != NULL) {
+        h->item_judged(h->item_context, e->file_id, is_good);
+    } else if (e->file_id == NULL && h->judged != NULL) {
+        h->judged(h->context, e->item, is_good);
+    }
+}
+
+void errand_release(struct errand *e)
+{
+    if (--e->owners == 0) {
+        if (e->h != NULL) {
+            tell_result(e->h, e);
+        }
+        free(e->failure);
+        lists_free_words(&e->variables);
+        text_deinit(&e->input);
+        free(e->event);
+        free(e->name);
+        free(e->file_id);
+        free(e);
+    }
+}
+
+void errand_add_variable(struct errand *e, const char *format, ...)
+{
+    char *line;
+    va_list list;
+    va_start(list, format);
+    int size = vasprintf(&line, format, list);
+    va_end(list);
+    must(size < 0 ? NULL : line);
+    lists_add_word(&e->variables, line);
+    free(line);
+}
+
+/* SERF_TAG_NAME, in capitals, with _ for what a variable cannot be called. */
+static void add_tag(struct errand *e, struct hearsay_bytes key, struct hearsay_bytes value)
+{
+    char *name = must(strndup((const char *)key.data, key.size));
+    for (char *p = name; *p != '\0'; p++) {
+        *p = isalnum((unsigned char)*p) ? (char)toupper((unsigned char)*p) : '_';
+    }
+    errand_add_variable(e, "SERF_TAG_%s=%.*s", name, (int)value.size, (const char *)value.data);
+    free(name);
+}
+
+struct errand *errand_of(const struct handlers *h, const char *event, const char *name)
+{
+    struct errand *e = must(calloc(1, sizeof *e));
+    struct hearsay_member self = {0};
+    struct hearsay_bytes key, value, role = {NULL, 0};
+    size_t first = 0, position = 0;
+    bool is_known = h->node != NULL && hearsay_next_member(h->node, &first, &self);
+    e->owners = 1;
+    e->event = must(strdup(event));
+    e->name = name == NULL ? NULL : must(strdup(name));
+    while (is_known && hearsay_next_tag(&self, &position, &key, &value)) {
+        if (key.size == 4 && memcmp(key.data, "role", 4) == 0) {
+            role = value;
+        }
+        add_tag(e, key, value);
+    }
+    errand_add_variable(e, "SERF_EVENT=%s", event);
+    errand_add_variable(e, "SERF_SELF_NAME=%s", h->name);
+    errand_add_variable(e, "SERF_SELF_ROLE=%.*s", (int)role.size, role.size == 0 ? "" : (const char *)role.data);
+    return e;
+}
+
+void errand_put_payload(struct errand *e, struct hearsay_bytes payload)
+{
+    if (payload.size > 0) {
+        text_put(&e->input, payload.data, payload.size);
+        text_puts(&e->input, payload.data[payload.size - 1] == '\n' ? "" : "\n");
+    }
+}
+
+static void add_number(struct errand *e, const struct hearsay_event *event)
+{
+    if (event->life != 0) {
+        e->life = event->life;
+        e->number = event->number;
+        errand_add_variable(e, "HEARSAY_EVENT_FROM=%s", event->from);
+        errand_add_variable(e, "HEARSAY_EVENT_LIFE=%llu", (unsigned long long)event->life);
+        errand_add_variable(e, "HEARSAY_EVENT_NUMBER=%llu", (unsigned long long)event->number);
+    }
+}
+
+struct errand *errand_of_event(const struct handlers *h, const struct hearsay_event *event)
+{
+    struct errand *e = errand_of(h, hearsay_event_text(event->type), event->name);
+    add_number(e, event);
+    if (event->type == HEARSAY_EVENTS_MISSED) {
+        errand_add_variable(e, "HEARSAY_EVENT_LAST_NUMBER=%llu", (unsigned long long)event->last_number);
+        return e;
+    }
+    errand_add_variable(e, "SERF_USER_EVENT=%s", event->name);
+    errand_add_variable(e, "SERF_USER_LTIME=%llu", (unsigned long long)event->ltime);
+    errand_put_payload(e, event->payload);
+    return e;
+}
+
+void errand_add_item(struct errand *e, const struct hearsay_event *event)
+{
+    e->file_id = must(strdup(event->item));
+    errand_add_variable(e, "HEARSAY_ITEM_PATH=%s", event->path);
+    errand_add_variable(e, "HEARSAY_ITEM_NAME=%s", event->name);
+    errand_add_variable(e, "HEARSAY_ITEM_ID=%s", event->item);
+    errand_add_variable(e, "HEARSAY_ITEM_SIZE=%llu", (unsigned long long)event->bytes);
+    errand_add_variable(e, "HEARSAY_ITEM_FROM=%s", event->from);
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * One event as its handlers get it: the environment and standard input of Serf's agent.
+ */
+#ifndef HEARSAY_AGENT_HANDLERS_ERRAND_H
+#define HEARSAY_AGENT_HANDLERS_ERRAND_H
+
+#include "agent/handlers/handlers.h"
+
+/* Shared by the handlers that want the event. */
+struct errand {
+    uint32_t owners;
+    uint64_t order; /* counts the events that were handed out */
+    char *event;    /* "user" */
+    char *name;     /* of a user event or query, else NULL */
+    struct words variables;
+    struct text input;
+    uint64_t life, number; /* of a user event or a gap; 0 = it has none */
+    uint64_t query;
+    bool is_query;
+    struct handlers *h; /* is told the result for an item or a judged large event; else NULL */
+    uint64_t item;
+    char *file_id;   /* of an item; else NULL */
+    bool is_install; /* the item is handled, not judged */
+    uint32_t judges, approvals;
+    char *failure; /* of the first script that failed to install the item */
+};
+
+/* name is that of a user event, a query or an item; else NULL. The caller is the first owner. */
+struct errand *errand_of(const struct handlers *h, const char *event, const char *name);
+/* Of a user event, or of events that were missed. */
+struct errand *errand_of_event(const struct handlers *h, const struct hearsay_event *event);
+void errand_add_variable(struct errand *e, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void errand_add_item(struct errand *e, const struct hearsay_event *event);
+void errand_put_payload(struct errand *e, struct hearsay_bytes payload);
+/* The last owner frees the errand, and reports the result for an item or a judged event. */
+void errand_release(struct errand *e);
+
+#endif

@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See event_journal.h. The first write of a run replaces the file, so nothing follows a damaged record.
+ */
+#include "driver/storage/event_journal.h"
+
+#include "core/base/bytes.h"
+#include "driver/storage/event_ledger.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define EVENT_JOURNAL_SLACK ((size_t)1 << 20) /* the file is replaced when it has doubled, and has grown by this much */
+#define EVENT_JOURNAL_RETRY_MS 5000
+#define EVENT_JOURNAL_HUNG_US 1000000u
+
+struct event_journal {
+    struct door *door;
+    struct event_ledger ledger;
+    void (*on_written)(void *context, const char *error, bool was_failing);
+    void *context;
+    uv_timer_t timer;
+    struct text fresh;       /* records for the next write */
+    size_t room;             /* bytes that may still be appended; 0 = the next write replaces the file */
+    uint64_t noted, written; /* count records */
+    bool is_writing, is_failing;
+    struct event_journal_write { /* belongs to the worker while is_writing */
+        uv_work_t work;
+        struct text path, next_path, content;
+        uint64_t mark, began_at;
+        bool replaces;
+        int fd, err;
+    } write;
+};
+
+static uint64_t event_journal_now_ms(void)
+{
+    uv_timeval64_t wall = {0};
+    (void)uv_gettimeofday(&wall);
+    return (uint64_t)wall.tv_sec * 1000 + (uint64_t)wall.tv_usec / 1000;
+}
+
+static uint32_t event_journal_age_ms(uint64_t at_ms)
+{
+    uint64_t now = event_journal_now_ms();
+    return at_ms > now ? 0 : now - at_ms < UINT32_MAX ? (uint32_t)(now - at_ms) : UINT32_MAX;
+}
+
+/* ---- on the worker ---- */
+
+static bool event_journal_put(int fd, const struct text *content)
+{
+    for (size_t at = 0; at < content->size;) {
+        ssize_t put = write(fd, content->data + at, content->size - at);
+        if (put < 0 && errno != EINTR) {
+            return false;
+        }
+        at += put < 0 ? 0 : (size_t)put;
+    }
+    return true;
+}
+
+static void event_journal_run(uv_work_t *work)
+{
+    struct event_journal_write *w = &((struct event_journal *)work->data)->write;
+    if (!w->replaces) {
+        w->err = event_journal_put(w->fd, &w->content) ? 0 : errno;
+        return;
+    }
+    if (w->fd >= 0) {
+        close(w->fd);
+    }
+    w->fd = open(w->next_path.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    bool is_done =
+        w->fd >= 0 && event_journal_put(w->fd, &w->content) && fdatasync(w->fd) == 0 && rename(w->next_path.data, w->path.data) == 0;
+    w->err = is_done ? 0 : errno;
+    if (!is_done) {
+        (void)unlink(w->next_path.data);
+    }
+}
+
+/* ---- writing ---- */
+
+static void event_journal_on_run(uv_work_t *work, int status);
+
+static void event_journal_write(struct event_journal *j)
+{
+    struct event_journal_write *w = &j->write;
+    if (j->is_writing || j->written == j->noted) {
+        return;
+    }
+    struct text spare = w->content;
+    w->content = j->fresh;
+    j->fresh = spare;
+    w->replaces = j->room == 0;
+    if (w->replaces) {
+        text_clear(&w->content);
+        event_ledger_write(&j->ledger, &w->content);
+        j->room = w->content.size + EVENT_JOURNAL_SLACK;
+    }
+    w->mark = j->noted;
+    w->began_at = door_now();
+    j->is_writing = true;
+    door_hold(j->door);
+    (void)uv_queue_work(j->door->loop, &w->work, event_journal_run, event_journal_on_run);
+}
+
+static void event_journal_on_due(uv_timer_t *timer)
+{
+    event_journal_write(timer->data);
+}
+
+/* The records of one turn of the loop share a write. */
+static void event_journal_schedule(struct event_journal *j)
+{
+    if (j->door->is_stopping) {
+        event_journal_write(j);
+    } else if (!j->is_writing && j->written != j->noted && !uv_is_active((uv_handle_t *)&j->timer)) {
+        uv_timer_start(&j->timer, event_journal_on_due, j->is_failing ? EVENT_JOURNAL_RETRY_MS : 0, 0);
+    }
+}
+
+static void event_journal_on_run(uv_work_t *work, int status)
+{
+    struct event_journal *j = work->data;
+    struct event_journal_write *w = &j->write;
+    char error[400];
+    bool was_failing = j->is_failing;
+    (void)status;
+    text_shrink(&w->content);
+    j->is_writing = false;
+    j->is_failing = w->err != 0;
+    j->room = j->is_failing ? 0 : j->room;
+    j->written = j->is_failing && !j->door->is_stopping ? j->written : w->mark; /* a node that stops does not try again */
+    if (j->is_failing) {
+        snprintf(error, sizeof error, "cannot write %s: %s", w->path.data, strerror(w->err));
+    }
+    if (j->on_written != NULL) {
+        j->on_written(j->context, j->is_failing ? error : NULL, was_failing);
+    }
+    event_journal_schedule(j);
+    door_release(j->door);
+}
+
+static void event_journal_note(struct event_journal *j, const struct ledger_record *record)
+{
+    size_t before = j->fresh.size;
+    event_ledger_note(&j->ledger, record, &j->fresh);
+    j->room -= j->fresh.size - before < j->room ? j->fresh.size - before : j->room;
+    if (j->room == 0) { /* so a disk that hangs costs bounded memory */
+        text_clear(&j->fresh);
+    }
+    j->noted++;
+    event_journal_schedule(j);
+}
+
+uint64_t event_journal_mark(const struct event_journal *j)
+{
+    return j == NULL ? 0 : j->noted;
+}
+
+bool event_journal_is_writing(const struct event_journal *j, uint64_t mark)
+{
+    return j != NULL && j->written < mark && !j->is_failing && !(j->is_writing && door_now() - j->write.began_at > EVENT_JOURNAL_HUNG_US);
+}
+
+/* ---- what is noted ---- */
+
+void event_journal_keep(struct event_journal *j, uint64_t reader, const struct hearsay_event *event)
+{
+    if (j != NULL && event->life != 0) {
+        event_journal_note(j, &(struct ledger_record){LEDGER_KEEP, event->coalesce, event->type == HEARSAY_EVENTS_MISSED, reader,
+                                                      event_journal_now_ms() - event->age_us / 1000, event->life, event->number,
+                                                      event->last_number, event->ltime, event->from, event->name, event->payload});
+    }
+}
+
+void event_journal_release(struct event_journal *j, uint64_t reader, uint64_t life, uint64_t number)
+{
+    if (j != NULL && life != 0) {
+        event_journal_note(j, &(struct ledger_record){.kind = LEDGER_RELEASE, .reader = reader, .life = life, .number = number});
+    }
+}
+
+void event_journal_on_sent(struct event_journal *j, const char *name, struct hearsay_bytes payload, bool coalesce)
+{
+    struct hearsay_event event = {.type = HEARSAY_USER_EVENT, .name = name, .payload = payload, .coalesce = coalesce};
+    event.number = j == NULL ? 0 : hearsay_last_event(j->door->node, &event.life, &event.ltime);
+    if (event.number != 0 && event_ledger_position(&j->ledger, event.life) == NULL) {
+        event_journal_note(j, &(struct ledger_record){.kind = LEDGER_POSITION,
+                                                      .reader = LEDGER_CLUSTER,
+                                                      .at_ms = event_journal_now_ms(),
+                                                      .life = event.life,
+                                                      .number = event.number});
+    }
+    event_journal_keep(j, LEDGER_CLUSTER, &event);
+}
+
+void event_journal_on_handled(struct event_journal *j, const struct hearsay_event *event)
+{
+    if (j == NULL) {
+        return;
+    }
+    bool is_first_join = event->type == HEARSAY_MEMBER_JOIN && !event->member.is_self && j->ledger.joined_ms == 0;
+    if (is_first_join || (event->type == HEARSAY_LEAVE_DONE && j->ledger.joined_ms != 0)) { /* the next cluster may be another one */
+        event_journal_note(j, &(struct ledger_record){.kind = LEDGER_JOINED, .at_ms = event_journal_now_ms()});
+    } else if (event->life != 0) {
+        const struct ledger_record *old = event_ledger_position(&j->ledger, event->life);
+        event_journal_note(j, &(struct ledger_record){.kind = LEDGER_POSITION,
+                                                      .reader = old == NULL ? 0 : old->reader,
+                                                      .at_ms = event_journal_now_ms() - event->age_us / 1000,
+                                                      .life = event->life,
+                                                      .number = event->last_number + 1,
+                                                      .from = event->from});
+    }
+}
+
+/* ---- the start and the end ---- */
+
+void event_journal_resume(struct event_journal *j, void (*visit)(void *context, uint64_t reader, const struct hearsay_event *event),
+                          void *context)
+{
+    struct event_ledger former = {.waiting = j == NULL ? (struct ledger_list){0} : j->ledger.waiting};
+    if (former.waiting.first == NULL) {
+        return;
+    }
+    j->ledger.waiting = (struct ledger_list){0};
+    j->room = 0;
+    j->noted++;
+    for (const struct ledger_entry *e = former.waiting.first; e != NULL; e = e->next) {
+        const struct ledger_record *r = &e->record;
+        visit(context, r->reader,
+              &(struct hearsay_event){.type = r->is_missed ? HEARSAY_EVENTS_MISSED : HEARSAY_USER_EVENT,
+                                      .name = r->is_missed ? NULL : r->name,
+                                      .payload = r->payload,
+                                      .ltime = r->ltime,
+                                      .coalesce = r->coalesce,
+                                      .from = r->from,
+                                      .life = r->life,
+                                      .number = r->number,
+                                      .last_number = r->last_number,
+                                      .age_us = event_journal_age_ms(r->at_ms) * UINT64_C(1000)});
+    }
+    event_ledger_deinit(&former);
+    event_journal_schedule(j);
+}
+
+static void event_journal_restore_one(struct door *door, enum input_kind kind, const char *name, const struct ledger_record *r)
+{
+    struct input input = {.kind = kind, .number = r->number, .flag = r->coalesce};
+    input.former = (struct former_event){name, r->payload, r->life, r->ltime, event_journal_age_ms(r->at_ms)};
+    (void)door_apply(door, &input, NULL); /* the node reports what it then lacks as missed */
+}
+
+static void event_journal_restore(const struct event_ledger *l, struct door *door)
+{
+    const struct ledger_entry *own = l->own.first;
+    if (l->joined_ms != 0) {
+        event_journal_restore_one(door, INPUT_RESTORE_SENDER, NULL, &(struct ledger_record){.at_ms = l->joined_ms});
+    }
+    for (const struct ledger_entry *e = l->positions.first; e != NULL; e = e->next) {
+        event_journal_restore_one(door, INPUT_RESTORE_SENDER, e->record.reader == LEDGER_CLUSTER ? NULL : e->record.from, &e->record);
+        for (; own != NULL && own->record.life == e->record.life; own = own->next) {
+            event_journal_restore_one(door, INPUT_RESTORE_EVENT, own->record.name, &own->record);
+        }
+    }
+}
+
+/* Returns 0 or an errno. */
+static int event_journal_read(const char *path, struct text *content)
+{
+    char chunk[16384];
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    ssize_t got = fd < 0 ? -1 : 1;
+    while (got > 0 && (got = read(fd, chunk, sizeof chunk)) > 0) {
+        text_put(content, chunk, (size_t)got);
+    }
+    int err = got < 0 && errno != ENOENT ? errno : 0;
+    if (fd >= 0) {
+        close(fd);
+    }
+    return err;
+}
+
+struct event_journal *event_journal_open(struct door *door, const char *folder, const struct hearsay_options *node, char *error,
+                                         size_t size)
+{
+    struct event_journal *j = must(malloc(sizeof *j));
+    struct text content = {0};
+    *j = (struct event_journal){
+        .door = door,
+        .ledger = {.own_ms = node->event_history_s * UINT64_C(1000), .own_bytes = (uint64_t)node->event_history_mib << 20},
+        .write = {.work.data = j, .fd = -1}};
+    text_printf(&j->write.path, "%s/events.journal", folder);
+    text_printf(&j->write.next_path, "%s.new", j->write.path.data);
+    (void)mkdir(folder, 0750); /* the first write explains a failure */
+    int err = event_journal_read(j->write.path.data, &content);
+    bool is_read = err == 0 && event_ledger_read(&j->ledger, text_bytes(&content));
+    text_deinit(&content);
+    if (!is_read) {
+        snprintf(error, size, "cannot read %s: %s; move it away to start without the events of the downtime", j->write.path.data,
+                 err != 0 ? strerror(err) : "it is not an event journal of this version");
+        event_journal_free(j);
+        return NULL;
+    }
+    event_journal_restore(&j->ledger, door);
+    return j;
+}
+
+void event_journal_watch(struct event_journal *j, void (*on_written)(void *context, const char *error, bool was_failing), void *context)
+{
+    if (j != NULL) {
+        j->on_written = on_written;
+        j->context = context;
+    }
+}
+
+void event_journal_start(struct event_journal *j)
+{
+    if (j != NULL) {
+        uv_timer_init(j->door->loop, &j->timer);
+        j->timer.data = j;
+        door_hold(j->door);
+    }
+}
+
+void event_journal_hold(struct event_journal *j, bool is_held)
+{
+    if (j != NULL) {
+        (is_held ? door_hold : door_release)(j->door);
+    }
+}
+
+static void event_journal_on_closed(uv_handle_t *handle)
+{
+    event_journal_hold(handle->data, false);
+}
+
+void event_journal_stop(struct event_journal *j)
+{
+    if (j != NULL) {
+        uv_close((uv_handle_t *)&j->timer, event_journal_on_closed);
+        event_journal_write(j);
+    }
+}
+
+void event_journal_free(struct event_journal *j)
+{
+    if (j == NULL) {
+        return;
+    }
+    if (j->write.fd >= 0) {
+        close(j->write.fd);
+    }
+    event_ledger_deinit(&j->ledger);
+    text_deinit(&j->fresh);
+    text_deinit(&j->write.content);
+    text_deinit(&j->write.path);
+    text_deinit(&j->write.next_path);
+    free(j);
+}

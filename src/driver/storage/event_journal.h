@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The file events.journal, with which user events come once and in order over restarts. It holds how far the host has got with each
+ * sender, this node's own recent events, and the events that wait for a reader of the host, such as a handler. A worker thread writes it.
+ * A record survives the process once it is written, and a power failure once the system has flushed it.
+ * All functions take NULL for a node without a journal.
+ */
+#ifndef HEARSAY_DRIVER_STORAGE_EVENT_JOURNAL_H
+#define HEARSAY_DRIVER_STORAGE_EVENT_JOURNAL_H
+
+#include "driver/door.h"
+
+#define EVENT_JOURNAL_READER_FIRST 2 /* the host chooses the numbers of its readers from here on */
+
+struct event_journal;
+
+/* Reads the journal, and restores the door's new node from it. Returns NULL with a line in error. */
+struct event_journal *event_journal_open(struct door *door, const char *folder, const struct hearsay_options *node, char *error,
+                                         size_t size);
+void event_journal_start(struct event_journal *j);
+/* Holds the door until all is written. Changes are still taken while somebody else holds the door. */
+void event_journal_stop(struct event_journal *j);
+void event_journal_free(struct event_journal *j);
+/* on_written is called after each write; error is NULL if it worked. A failed write is repeated. */
+void event_journal_watch(struct event_journal *j, void (*on_written)(void *context, const char *error, bool was_failing), void *context);
+
+/* The node has just accepted this event. */
+void event_journal_on_sent(struct event_journal *j, const char *name, struct hearsay_bytes payload, bool coalesce);
+/* The host has had this event, which may be of any type. */
+void event_journal_on_handled(struct event_journal *j, const struct hearsay_event *event);
+
+/* The event waits for this reader. Only events with numbers are kept. */
+void event_journal_keep(struct event_journal *j, uint64_t reader, const struct hearsay_event *event);
+void event_journal_release(struct event_journal *j, uint64_t reader, uint64_t life, uint64_t number);
+/* Hands over the events that waited at the end of the last run, oldest first. The visitor keeps anew what must wait on. */
+void event_journal_resume(struct event_journal *j, void (*visit)(void *context, uint64_t reader, const struct hearsay_event *event),
+                          void *context);
+/* Keeps the journal usable after the driver was stopped, until it is called with false. */
+void event_journal_hold(struct event_journal *j, bool is_held);
+
+/* Names the records so far. */
+uint64_t event_journal_mark(const struct event_journal *j);
+/* Is it worth waiting for these records? Not if they are written, or if the disk fails or has hung for a second. */
+bool event_journal_is_writing(const struct event_journal *j, uint64_t mark);
+
+#endif
