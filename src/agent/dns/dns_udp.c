@@ -93,7 +93,7 @@ int dns_udp_open(struct dns *dns, uv_loop_t *loop)
     }
     (void)(family == AF_INET ? setsockopt(dns->udp_socket, IPPROTO_IP, IP_PKTINFO, &on, sizeof on)
                              : setsockopt(dns->udp_socket, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof on));
-    dns->udp = (struct receiver){.receive = take_packets, .on_closed = on_closed, .user = dns};
+    dns->udp = (struct receiver){.receive = take_packets, .release = on_closed, .user = dns};
     int problem = bind(dns->udp_socket, (struct sockaddr *)&place, size) != 0 ? -errno : receiver_open(&dns->udp, loop, dns->udp_socket);
     if (problem != 0) {
         close(dns->udp_socket);

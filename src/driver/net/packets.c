@@ -25,7 +25,7 @@ static bool on_readable(void *user)
 
 bool packets_start(struct packets *p, struct door *door, int fd, int family)
 {
-    *p = (struct packets){.door = door, .receiver = {.receive = on_readable, .on_closed = on_released, .user = p}, .fd = fd, .family = family};
+    *p = (struct packets){.door = door, .receiver = {.receive = on_readable, .release = on_released, .user = p}, .fd = fd, .family = family};
     if (receiver_open(&p->receiver, door->loop, fd) != 0) {
         return false;
     }

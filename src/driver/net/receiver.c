@@ -47,7 +47,7 @@ static void on_handle_closed(uv_handle_t *handle)
 {
     struct receiver *r = handle->data;
     if (--r->handles == 0) {
-        r->on_closed(r->user);
+        r->release(r->user);
     }
 }
 

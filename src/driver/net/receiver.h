@@ -11,7 +11,7 @@
 
 struct receiver {
     bool (*receive)(void *user); /* reads what has come; false if reading failed */
-    void (*on_closed)(void *user);
+    void (*release)(void *user); /* after receiver_close */
     void *user;
     uv_poll_t poll;
     uv_timer_t pause;

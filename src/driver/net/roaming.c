@@ -46,7 +46,7 @@ static bool listen_to_kernel(struct roaming *r)
     if (r->fd < 0) {
         return false;
     }
-    r->receiver = (struct receiver){.receive = on_news, .on_closed = on_closed, .user = r};
+    r->receiver = (struct receiver){.receive = on_news, .release = on_closed, .user = r};
     if (bind(r->fd, (struct sockaddr *)&all, sizeof all) != 0 || receiver_open(&r->receiver, r->door->loop, r->fd) != 0) {
         close(r->fd);
         r->fd = -1;
