@@ -332,6 +332,10 @@ static void large_user_events_are_refused_in_serfs_words(void **state)
                                   field_bin("Payload", (struct hearsay_bytes){(const uint8_t *)payload, sizeof payload})));
     send_request();
     expect_only(4, "user event exceeds configured limit of 512 bytes before encoding");
+    begin("event", 5);
+    fields_write(&request, FIELDS(field_str("Name", "deploy"), field_bin("Payload", bytes_of(payload, 500))));
+    send_request();
+    expect_only(5, "encoded user event exceeds configured limit of 512 bytes after encoding");
 }
 
 static void members_of_one_turn_are_told_together(void **state)

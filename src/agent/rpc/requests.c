@@ -51,10 +51,12 @@ static bool authenticate(struct session *session, uint64_t seq, struct hearsay_b
     return true;
 }
 
-static const char *event_error(hearsay_err err, uint32_t limit, char room[120])
+/* The texts are Serf's. size: of name and payload. */
+static const char *event_error(hearsay_err err, size_t size, uint32_t limit, char room[120])
 {
     if (err == HEARSAY_ERR_TOO_LARGE) {
-        snprintf(room, 120, "user event exceeds configured limit of %u bytes before encoding", limit);
+        snprintf(room, 120, "%suser event exceeds configured limit of %u bytes %s encoding", size > limit ? "" : "encoded ", limit,
+                 size > limit ? "before" : "after");
         return room;
     }
     return err == HEARSAY_OK ? "" : hearsay_err_text(err);
@@ -71,7 +73,7 @@ static bool event(struct session *session, uint64_t seq, struct hearsay_bytes bo
     char *text = fields_string(name), room[120];
     log_put(LOG_DEBUG, "agent: requesting user event send: %s. Coalesced: %s", text, is_coalescing ? "true" : "false");
     hearsay_err err = hearsay_uv_send_event(agent->uv, text, payload.data, payload.size, is_coalescing);
-    const char *error = event_error(err, agent->event_bytes_max, room);
+    const char *error = event_error(err, name.size + payload.size, agent->event_bytes_max, room);
     if (err != HEARSAY_OK) {
         log_put(LOG_WARN, "agent: failed to send user event: %s", error);
     }
