@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Scenarios in which the search once found a broken promise. A seed means another scenario after each change of the drawing; a file does
- * not. stored SEEDS FILE...                                          runs each with its own seed and the next SEEDS - 1 stored --save SEED
+ * not. stored SEEDS FILE...                                          runs each with its own seed and the next SEEDS - 1; HEARSAY_TRACE=1 traces stored --save SEED
  * LEAST MOST SECONDS WRITES [FAULT,FAULT...]  prints what `sim search` draws; WRITES 0 = without the store A file has words KEY=NUMBER, and
  * "#" begins a comment. The word fault=NAME begins the next fault. What is missing is 0, or the default.
  */
@@ -166,6 +166,7 @@ int main(int argc, char **argv)
             printf("%s: cannot be read, or has an unknown word\n", argv[i]);
             return 1;
         }
+        s.options.is_traced = getenv("HEARSAY_TRACE") != NULL;
         for (unsigned long left = strtoul(argv[1], NULL, 10); left > 0; left--, s.draft.cluster.world.seed++) {
             search_run_draft(s.draft, UINT64_MAX, &s.options, &result);
             if (result.claim[0] != '\0') {

@@ -39,6 +39,10 @@ for seed in 1 1 2; do
 done
 [ "$(sort -u "$work/digests" | wc -l)" = 2 ] || fail "a seed is a digest: $(cat "$work/digests")"
 
+echo '{"faults": [{"fault": "isolate", "nodes": "1-30", "at": 1, "for": 5}, {"fault": "event", "nodes": "40-40", "at": 2}]}' >"$work/cut.json"
+run --scenario "$work/cut.json" --duration 11
+grep -q '"seen":300,"hearers":300' "$work/run.json" || fail "an event reaches those who were cut off: $(cut -c1-600 "$work/run.json")"
+
 echo '{"node_name": "any", "label": "blue", "encrypt_key": "MDEyMzQ1Njc4OWFiY2RlZg==", "profile": "wan"}' >"$work/agent.json"
 run --config-file "$work/agent.json" --duration 3
 grep -q '"coverage":1.0000' "$work/run.json" || fail 'with a label and a key'
