@@ -7,7 +7,7 @@ set -eu
 
 build=$1
 shift
-all='core dns tree storage anti-entropy repair fill heal visible doctor dropin event throughput items crash idle http crowd starvation truth services checks scale'
+all='core dns tree storage anti-entropy repair fill heal visible doctor dropin event floor throughput items crash idle http crowd starvation truth services checks scale kv start watchers answers send packet'
 names=''
 flags=''
 while [ $# -gt 0 ]; do
@@ -38,6 +38,11 @@ for name in ${names:-$all}; do
         "$(dirname "$0")/checks.py" "$build/hearsay" "$seconds" || status=1
         continue
     fi
+    case $name in kv | start | watchers | answers | send | packet)
+        "$(dirname "$0")/peers.py" "$build/hearsay" "$name" "$flags" || status=1
+        continue
+        ;;
+    esac
     if [ ! -x "$build/bench/bench-$name" ]; then
         echo "bench: there is no benchmark '$name'; there are: $all switch blocked-udp" >&2
         exit 2

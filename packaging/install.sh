@@ -9,7 +9,7 @@
 set -u
 policy=${HEARSAY_POLICY:-/usr/sbin/policy-rc.d}
 mark='# by hearsay: no daemons while ./dev setup installs'
-daemons='haproxy prometheus prometheus-alertmanager serf openssh-server'
+daemons='haproxy prometheus prometheus-alertmanager serf openssh-server etcd-server'
 
 if [ ! -e "$policy" ] || grep -qsxF "$mark" "$policy"; then # ours may be left over from a run that was killed
     trap 'rm -f "$policy"' EXIT
@@ -33,7 +33,7 @@ status=0
 DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$@" >&2 || status=1
 for package in $daemons; do # whether all went well or not
     case " $* " in *" $package "*) ;; *) continue ;; esac
-    daemon=$package
+    daemon=${package%-server}
     [ "$package" != openssh-server ] || daemon=ssh
     if command -v systemctl >/dev/null; then
         systemctl --quiet disable "$daemon" >/dev/null 2>&1

@@ -1,0 +1,295 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# The store, DNS and items beside Consul, etcd, dnsmasq and a floor, and the instructions for a datagram. peers.py PROGRAM NAME [FLAGS]
+# Each function in BENCHMARKS is one NAME. The rows look like those of report.h. A peer that is not installed is left out.
+import base64
+import json
+import os
+import re
+import resource
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass
+from http.client import HTTPConnection, HTTPException
+from pathlib import Path
+from statistics import median
+from typing import Any, Callable
+
+PROGRAM, NAME, FLAGS = sys.argv[1], sys.argv[2], " ".join(sys.argv[3:])
+IS_QUICK = "--quick" in FLAGS
+KEY = base64.b64encode(os.urandom(32)).decode()
+ADDRESSES = (f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}.{i}" for i in range(1, 250))
+PEERS = subprocess.check_output(["sh", Path(__file__).parent / "../packaging/peers.sh", "where"], text=True).strip()
+os.environ["PATH"] += f":{PEERS}/bin:/usr/sbin"
+missed = 0
+
+
+def row(what: str, unit: str, ours: float, peer: str = "", theirs: float = 1, most: float | None = None) -> None:
+    global missed
+    holds = most is None or ours / theirs <= most
+    missed += not holds
+    if "json" in FLAGS:
+        beside = {"peer": peer, "theirs": theirs, "ratio": ours / theirs} if peer else {}
+        goal = {} if most is None else {"at_most": most, "holds": holds}
+        print(json.dumps({"benchmark": NAME, "what": what, "unit": unit, "hearsay": ours, **beside, **goal}), flush=True)
+    else:
+        print(f"{NAME:10} {what + (peer and ', ' + peer):40} {unit:10} {ours:10.4g}", f"{theirs:10.4g} {ours / theirs:9.4f}" if peer else " " * 20,
+              "" if most is None else f"<= {most:9.4g}  {'ok' if holds else 'MISSED'}", flush=True)
+
+
+def output(*words: Any, text: str = "") -> str:
+    return subprocess.run([str(word) for word in words], input=text, check=True, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
+
+
+def figure(pattern: str, text: str) -> float:
+    return float(re.findall(pattern, text)[-1])
+
+
+def wait_for(condition: Callable[[], Any]) -> Any:
+    deadline = time.monotonic() + 300
+    while time.monotonic() < deadline:
+        with suppress(OSError, HTTPException):
+            if result := condition():
+                return result
+        time.sleep(0.05)
+    sys.exit(f"bench {NAME}: a server was not ready within 300 s")
+
+
+@dataclass
+class Server:
+    address: str
+    port: int
+    words: list[str]
+
+    def __post_init__(self) -> None:
+        self.process = subprocess.Popen(self.words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.http = HTTPConnection(self.address, self.port, timeout=60)
+        stack.callback(self.process.wait)
+        stack.callback(self.process.kill)
+
+    def ask(self, method: str, path: str, body: str | None = None) -> bytes:
+        """The body of a successful answer, with a blank after it."""
+        try:
+            self.http.request(method, path, body)
+            self.answer = self.http.getresponse()
+            text = self.answer.read()
+        except (OSError, HTTPException):
+            self.http.close()
+            raise
+        return text + b" " if self.answer.status == 200 else b""
+
+    def mib(self, field: str) -> float:
+        return figure(field + r":\s*(\d+)", Path(f"/proc/{self.process.pid}/status").read_text()) / 1024
+
+
+def cpu_s(servers: list[Server]) -> float:
+    return sum(time.clock_gettime(~server.process.pid << 3 | 2) for server in servers)  # as clock_getcpuclockid(3) names the clock
+
+
+def hearsay(count: int, flags: str = "--data-dir {work}/{a}") -> list[Server]:
+    places = [next(ADDRESSES) for _ in range(count)]
+    servers: list[Server] = []
+    for a in places:
+        words = f"agent --node {a} --bind {a} --rpc-addr {a}:7373 --http-addr {a}:7380 --encrypt {KEY} --store --log-level warn".split()
+        words += flags.format(a=a, work=work).split() + (["--join", places[0]] if servers else [])
+        servers.append(Server(a, 7380, [PROGRAM, *words]))
+        wait_for(lambda: servers[-1].ask("GET", "/readyz"))
+    return servers
+
+
+def consul(count: int, *flags: str) -> list[Server]:
+    """The leader comes first."""
+    places = [next(ADDRESSES) for _ in range(count)]
+    settings = ["-hcl", "disable_update_check=true", "-hcl", "limits{http_max_conns_per_client=9999}", "-hcl", "ports{serf_wan=-1}", *flags]
+    servers = [Server(a, 8500, f"consul agent -server -bootstrap-expect {count} -node n{a.split('.')[3]} -bind {a} -client {a} -data-dir {work}/{a} "
+                      f"-retry-join {places[0]} -retry-interval 1s -encrypt {KEY} -log-level err".split() + settings) for a in places]
+    wait_for(lambda: servers[0].ask("PUT", "/v1/kv/ready", "1"))
+    leader: str = json.loads(servers[0].ask("GET", "/v1/status/leader")).split(":")[0]
+    return sorted(servers, key=lambda server: server.address != leader)
+
+
+def etcd(count: int) -> list[Server]:
+    places = [next(ADDRESSES) for _ in range(count)]
+    cluster = ",".join(f"{a}=http://{a}:2380" for a in places)
+    servers = [Server(a, 2379, f"etcd --name {a} --data-dir {work}/{a} --listen-client-urls http://{a}:2379 --advertise-client-urls http://{a}:2379 "
+                      f"--listen-peer-urls http://{a}:2380 --initial-advertise-peer-urls http://{a}:2380 --initial-cluster {cluster}".split())
+               for a in places]
+    wait_for(lambda: b"true" in servers[0].ask("GET", "/health"))
+    return servers
+
+
+def installed(*starters: Callable[[int], list[Server]]) -> dict[str, Callable[[int], list[Server]]]:
+    return {starter.__name__: starter for starter in starters if starter is hearsay or shutil.which(starter.__name__)}
+
+
+def key(number: int) -> str:
+    return f"k/{number:014}"
+
+
+def b64(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+def fill(name: str, server: Server, count: int) -> None:
+    """Keys of 16 bytes and values of 64."""
+    pairs = [(key(i), b64(os.urandom(32).hex())) for i in range(count)]
+    if name == "hearsay":
+        output(PROGRAM, "kv", "import", "--rpc-addr", f"{server.address}:7373", text="".join(f'{{"key":"{k}","value":"{v}"}}\n' for k, v in pairs))
+        return
+    for batch in (pairs[i:i + 64] for i in range(0, count, 64)):
+        if name == "consul":
+            assert server.ask("PUT", "/v1/txn", json.dumps([{"KV": {"Verb": "set", "Key": k, "Value": v}} for k, v in batch]))
+        else:
+            assert server.ask("POST", "/v3/kv/txn", json.dumps({"success": [{"request_put": {"key": b64(k), "value": v}} for k, v in batch]}))
+
+
+def kv() -> None:
+    """CPU of three nodes for one request about 10,000 keys. Consul reads stale values, and writes to a majority."""
+    script = work / "requests.lua"
+    script.write_text('function init(words) method, query = words[1], words[2] end\nfunction request() return wrk.format(method, string.format('
+                      '"/v1/kv/k/%014d?%s", math.random(0, 9999), query), nil,'
+                      ' method == "PUT" and string.format("%064d", math.random(1e9)) or nil) end')
+
+    def cost_us(servers: list[Server], connections: int, method: str, query: str) -> float:
+        before = cpu_s(servers)
+        text = output("wrk", "-t1", f"-c{connections}", f"-d{1 if IS_QUICK else 3}s", "--timeout", "10s", "-s", script,
+                      f"http://{servers[0].address}:{servers[0].port}", "--", method, query)
+        refused = figure(r"responses: (\d+)", "responses: 0 " + text)
+        if refused:
+            row("requests that failed", "", refused)
+        time.sleep(0.5 if method == "PUT" else 0)  # the other nodes store it
+        return (cpu_s(servers) - before) * 1e6 / (figure(r"(\d+) requests in", text) - refused)
+
+    clusters = {name: starter(3) for name, starter in installed(hearsay, consul).items()}
+    for name, servers in clusters.items():
+        fill(name, servers[0], 10000)
+    for what, method, query, most in ("read", "GET", "", 0.4), ("write", "PUT", "", 0.4), ("write of 2 copies", "PUT", "copies=2", 0.7):
+        for connections in 1, 64:
+            ours, label = cost_us(clusters["hearsay"], connections, method, query), f"{what}, {connections} at once"
+            if "consul" in clusters:
+                row(label, "us CPU", ours, "consul", cost_us(clusters["consul"], connections, method, "stale" if method == "GET" else ""), most)
+            else:
+                row(label, "us CPU", ours)
+
+
+def start() -> None:
+    """One node starts with a million keys on disk, and returns the last."""
+    count, costs = 100000 if IS_QUICK else 1000000, {}
+    for name, starter in installed(hearsay, etcd, consul).items():
+        [old] = starter(1)
+        fill(name, old, count)
+        old.process.terminate()
+        old.process.wait()
+        new = Server(old.address, old.port, old.words)
+        last = key(count - 1)
+        if name == "etcd":
+            wait_for(lambda: b"kvs" in new.ask("POST", "/v3/kv/range", json.dumps({"key": b64(last)})))
+        else:
+            wait_for(lambda: new.ask("GET", f"/v1/kv/{last}"))
+        costs[name] = cpu_s([new]), new.mib("VmHWM")
+        new.process.kill()
+    ours = costs.pop("hearsay")
+    for peer, theirs in costs.items() or [("", (1, 1))]:
+        row(f"CPU with {count} keys", "s", ours[0], peer, theirs[0], 0.75 if peer else None)
+        row(f"memory with {count} keys", "MiB", ours[1], peer, theirs[1], 0.35 if peer and not IS_QUICK else None)
+
+
+def watchers() -> None:
+    """5,000 blocking reads wait for one key while others are written."""
+    def write_us(server: Server) -> float:
+        before = cpu_s([server])
+        assert all(server.ask("PUT", f"/v1/kv/other{i}", "1") for i in range(500))
+        return (cpu_s([server]) - before) * 1e6 / 500
+
+    grown = {}
+    for name in installed(hearsay, consul):
+        [server] = hearsay(1, "") if name == "hearsay" else consul(1)
+        assert server.ask("PUT", "/v1/kv/watched", "old") and server.ask("GET", "/v1/kv/watched")
+        index = server.answer.getheader(f"x-{name}-index")
+        alone, before = write_us(server), server.mib("VmRSS")
+        readers = [HTTPConnection(server.address, server.port, timeout=60) for _ in range(5000)]
+        for reader in readers:
+            reader.request("GET", f"/v1/kv/watched?index={index}&wait=2m")
+        time.sleep(2)
+        grown[name], beside = server.mib("VmRSS") - before, write_us(server)
+        server.ask("PUT", "/v1/kv/watched", "new")
+        told = sum(re.search(b"new|" + b64("new").encode(), reader.getresponse().read()) is not None for reader in readers)
+        for reader in readers:
+            reader.close()
+        if name == "hearsay":
+            row("of 5000 reads, missed the change", "", len(readers) - told, most=0)
+            row("a write of another key", "us CPU", beside, "without them", alone, 5)
+    row("memory for them", "MiB", grown["hearsay"], "consul" if "consul" in grown else "", grown.get("consul", 1))
+
+
+def answers() -> None:
+    """CPU for one answer with three A records, among 100 services."""
+    services = [{"name": f"s{i // 3}", "id": f"i{i}", "address": f"10.0.{i % 3}.{i // 3 + 1}", "port": 80} for i in range(300)]
+    (work / "services.json").write_text(json.dumps({"services": services}))
+    (work / "hosts").write_text("".join(f"{service['address']} {service['name']}.service.hearsay\n" for service in services))
+    (work / "questions").write_text("".join(f"s{i}.service.hearsay A\n" for i in range(100)))
+    a = next(ADDRESSES)
+    servers = {"hearsay": hearsay(1, "--dns-addr {a}:8600 --config-file {work}/services.json")[0],
+               "dnsmasq": Server(a, 8600, f"dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --addn-hosts={work}/hosts --pid-file= "
+                                 f"--bind-interfaces --listen-address={a} --port=8600".split())}
+    if installed(consul):
+        [servers["consul"]] = consul(1, "-domain", "hearsay.", "-config-file", f"{work}/services.json")
+    time.sleep(3)
+
+    def cost_us(server: Server) -> float:
+        before = cpu_s([server])
+        text = output("dnsperf", "-s", server.address, "-p", 8600, "-l", 1, "-q", 64, "-d", work / "questions")
+        return (cpu_s([server]) - before) * 1e6 / figure(r"NOERROR (\d+)", text)
+
+    rounds = [[cost_us(server) for server in servers.values()] for _ in range(3 if IS_QUICK else 7)]
+    ours, *theirs = (median(costs[i] for costs in rounds) for i in range(len(servers)))
+    for peer, cost in zip(list(servers)[1:], theirs):
+        row("an answer", "us CPU", ours, peer, cost, 1.2)
+
+
+def send() -> None:
+    """CPU for each delivered byte. The floor seals, opens and hashes it with OpenSSL, and copies it from file to file over TCP."""
+    size, copies = (64 if IS_QUICK else 256) << 20, 8
+    (work / "item").write_bytes(os.urandom(size))
+    speeds = (output("openssl", "speed", "-seconds", 1, "-bytes", 131072, "-evp", name) for name in ("aes-256-gcm", "sha256"))
+    aes, sha = (1e6 / figure(r"([\d.]+)k", text) for text in speeds)
+    before = sum(os.times()[:4])
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        for i in range(copies):
+            with socket.create_connection(listener.getsockname()) as out, listener.accept()[0] as into:
+                writer = subprocess.Popen(["dd", f"of={work}/copy{i}", "bs=128K", "conv=fsync", "status=none"], stdin=into.fileno())
+                subprocess.run(["dd", f"if={work}/item", "bs=128K", "status=none"], stdout=out.fileno(), check=True)
+            writer.wait()
+    floor = 2 * aes + sha + (sum(os.times()[:4]) - before) * 1e9 / size / copies
+    servers = hearsay(copies + 1, "--items-dir {work}/{a}")
+    time.sleep(2)
+    before = cpu_s(servers)
+    output(PROGRAM, "send", "--rpc-addr", f"{servers[0].address}:7373", work / "item")
+    assert all((work / server.address / "item").stat().st_size == size for server in servers)
+    row(f"a byte of {size >> 20} MiB to {copies} agents", "ns CPU", (cpu_s(servers) - before) * 1e9 / size / copies, "floor", floor, 1.5)
+
+
+def packet() -> None:
+    """Instructions of the core for a ping or an ack, at sender and receiver: what 100 more seconds of 20 simulated nodes add."""
+    def instructions(seconds: int) -> float:
+        calls = [f"--toggle-collect=hearsay_{name}" for name in ("tick", "receive_packet", "inside_next_output")]
+        return figure(r"Collected : (\d+)", output("valgrind", "--tool=callgrind", f"--callgrind-out-file={work}/calls", *calls,
+                                                   PROGRAM, "sim", "cluster", "--nodes", 20, "--duration", seconds))
+
+    row("a ping or an ack", "instr.", (instructions(160) - instructions(60)) / (100 * 20 * 2), most=5500)
+
+
+BENCHMARKS = {function.__name__: function for function in (kv, start, watchers, answers, send, packet)}
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the servers end too
+resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+with ExitStack() as stack:
+    work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+    BENCHMARKS[NAME]()
+sys.exit(missed > 0)
