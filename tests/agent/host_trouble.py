@@ -175,6 +175,14 @@ def a_script_check_that_cannot_start_keeps_its_state(stage: Stage) -> None:
     assert "is critical" not in patient.log.read_text()
 
 
+def a_script_check_gets_its_time_again_after_a_pause(stage: Stage) -> None:
+    script = f"mkdir {stage.work}/once || exit 0; kill -STOP $PPID; sleep 2; kill -CONT $PPID; exec sleep 600"
+    (stage.work / "config").write_text(json.dumps({"service": {"name": "db", "check": {"script": script, "timeout": "5s", "interval": "200ms"}}}))
+    agent = Agent(stage, "paused", 1, "--config-file", str(stage.work / "config")).start()
+    within("it passes", lambda: "is passing" in agent.log.read_text())
+    assert "is critical" not in agent.log.read_text()
+
+
 def a_reload_overtakes_writes_that_hang(stage: Stage) -> None:
     patient = Patient(stage)
     patient.stop()
@@ -226,4 +234,5 @@ def connections_have_keepalive(stage: Stage) -> None:
 
 
 play([each_kind_of_call_fails_or_hangs, receiving_fails_without_a_spin, a_script_check_that_cannot_start_keeps_its_state,
-      a_reload_overtakes_writes_that_hang, the_loop_touches_no_file, syslog_may_start_later, connections_have_keepalive])
+      a_script_check_gets_its_time_again_after_a_pause, a_reload_overtakes_writes_that_hang, the_loop_touches_no_file, syslog_may_start_later,
+      connections_have_keepalive])

@@ -154,9 +154,12 @@ static void put_off(struct check *check, struct hearsay_bytes why)
     uv_timer_start(&check->timer, on_due, interval < RETRY_MS ? interval : RETRY_MS, 0);
     text_puts(&output, "the agent cannot run the check: ");
     text_put(&output, why.data, why.size);
-    problem_seen(&blocked, "", 3 * (uint64_t)RETRY_MS, "Health checks keep their last state for up to 5 minutes, because %.*s.",
-                 (int)strcspn(output.data, "\n"), output.data);
-    if (now - check->blocked_ms >= BLOCKED_MOST_MS || (!check->has_result && check->state == HEARSAY_SERVICE_CRITICAL)) {
+    if (!check->was_paused) {
+        problem_seen(&blocked, "", 3 * (uint64_t)RETRY_MS, "Health checks keep their last state for up to 5 minutes, because %.*s.",
+                     (int)strcspn(output.data, "\n"), output.data);
+    }
+    bool lacks_reason = !check->has_result && check->state == HEARSAY_SERVICE_CRITICAL && !check->was_paused;
+    if (now - check->blocked_ms >= BLOCKED_MOST_MS || lacks_reason) {
         conclude(check, HEARSAY_SERVICE_CRITICAL, text_bytes(&output));
     }
     text_deinit(&output);
@@ -205,12 +208,15 @@ static void on_script(void *user, const struct script_result *result)
 {
     struct check *check = user;
     char line[120];
+    if (result->was_stopped && check->was_paused) {
+        finish(check, HEARSAY_SERVICE_CRITICAL, bytes_of_string("it is paused for longer than the time limit allows"), true);
+        return;
+    }
     if (result->was_stopped || result->signal != 0) {
         int length = result->was_stopped ? snprintf(line, sizeof line, "stopped after its time limit of %.1f s",
                                                     (double)check->definition->timeout_ms / 1000)
                                          : snprintf(line, sizeof line, "ended by signal %d", result->signal);
-        finish(check, HEARSAY_SERVICE_CRITICAL, (struct hearsay_bytes){(const uint8_t *)line, (size_t)length},
-               result->was_stopped && check->was_paused);
+        finish(check, HEARSAY_SERVICE_CRITICAL, (struct hearsay_bytes){(const uint8_t *)line, (size_t)length}, false);
         return;
     }
     struct text output = {0};
