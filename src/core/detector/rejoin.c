@@ -37,6 +37,8 @@ static void arm(struct rejoin *r, struct detector *d, struct turn *turn)
         return;
     }
     uint64_t others = members_count_others(d->members, true) + 1;
+    r->population = (uint32_t)others;
+    r->failures = 0;
     uint64_t age = turn->host_now - r->youngest_at;
     uint64_t slowing = 1 + age / REJOIN_SLOWING_US;
     slowing = slowing > REJOIN_SLOWING_MOST ? REJOIN_SLOWING_MOST : slowing;
@@ -52,7 +54,9 @@ void rejoin_on_failure(struct rejoin *r, struct detector *d, struct turn *turn)
     if (!turn->options->healing) {
         return;
     }
-    bool is_soon = r->next.is_armed && turn->host_now - r->youngest_at < REJOIN_SLOWING_US; /* when thousands fail at once, one look will do */
+    /* When thousands fail at once, the timer is set anew only each time that half of the living are gone. */
+    r->failures++;
+    bool is_soon = r->next.is_armed && turn->host_now - r->youngest_at < REJOIN_SLOWING_US && r->failures < r->population / 2;
     r->youngest_at = turn->host_now;
     if (!is_soon) {
         arm(r, d, turn);

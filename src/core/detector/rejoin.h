@@ -18,6 +18,8 @@ struct detector;
 struct rejoin {
     struct timer next;
     uint32_t cursor;               /* the walk through the slots goes on here; 0 = not begun */
+    uint32_t population;           /* living members when the timer was last set; its interval grows with them */
+    uint32_t failures;             /* since then */
     bool has_found;                /* in the last attempt: one exchange of lists finds all others */
     uint64_t youngest_at;          /* host time of the latest failure */
 };
