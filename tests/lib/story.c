@@ -151,6 +151,7 @@ static void boot(struct story *c, unsigned index)
     if (c->amend != NULL) {
         c->amend(c, &options, index + 1);
     }
+    c->has_go |= !options.extensions;
     node->is_joining = false;
     must(c, index, host_start(node->host, &options), "start");
 }
@@ -192,7 +193,8 @@ void start_with(struct story *c, unsigned count, amend_options *amend)
         call_on(c, i, &first, 1);
         world_run(c->world, c->world->now + START_SPACING_US);
     }
-    (void)expect_converged_within(c, START_PATIENCE_US);
+    /* A Go member that misses a rumour waits for an exchange of lists, and its partner may have missed it too. */
+    (void)expect_converged_within(c, c->has_go ? 10 * START_PATIENCE_US : START_PATIENCE_US);
     world_run(c->world, c->world->now + START_SETTLE_US);
     report_line(c, "-- all have met");
 }

@@ -40,6 +40,7 @@ struct story {
     struct story_node nodes[STORY_NODES];
     unsigned count;
     amend_options *amend;
+    bool has_go; /* a node behaves as memberlist */
     uint64_t seed, began_at;
     const char *title, *program;
     bool is_traced;

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Scenarios in which the search once found a broken promise. A seed means another scenario after each change of the drawing; a file does
- * not. stored SEEDS FILE...                                          runs each with its own seed and the next SEEDS - 1; HEARSAY_TRACE=1 traces stored --save SEED
- * LEAST MOST SECONDS WRITES [FAULT,FAULT...]  prints what `sim search` draws; WRITES 0 = without the store A file has words KEY=NUMBER, and
- * "#" begins a comment. The word fault=NAME begins the next fault. What is missing is 0, or the default.
+ * Scenarios in which the search once found a broken promise. A seed changes its meaning with the drawing, and a file does not.
+ *     stored SEEDS FILE...
+ * runs each file with its own seed and the next SEEDS - 1. HEARSAY_TRACE=1 prints what the nodes notice.
+ *     stored --save SEED LEAST MOST SECONDS WRITES [FAULT,FAULT...]
+ * prints what `sim search` draws for so many nodes. WRITES 0 means no store.
+ *
+ * A file has words KEY=NUMBER, and "#" begins a comment. The word fault=NAME begins the next fault. What is missing has its default.
  */
 #include "sim/search/search.h"
 #include <stdio.h>

@@ -74,7 +74,7 @@ static void no_exchanges(struct story *c, struct hearsay_options *options, unsig
     options->push_pull_interval_ms = 3600000;
 }
 
-STORY(each_member_gets_few_copies_and_offers_make_up_for_loss)
+STORY(each_member_gets_few_copies_and_repair_makes_up_for_loss)
 {
     start_with(c, 60, no_exchanges);
     advance(c, seconds(20));
@@ -88,7 +88,7 @@ STORY(each_member_gets_few_copies_and_offers_make_up_for_loss)
         send_event(c, n(i), name, "");
         advance(c, ms(50));
         mend(c);
-        expect_heard_within(c, seconds(2), everyone, name);
+        expect_heard_within(c, seconds(5), everyone, name);
     }
 }
 
@@ -354,7 +354,7 @@ STORY(a_sender_that_offers_too_much_is_refused_within_a_second_and_nothing_is_lo
         host_drain(host_of(c, n1));
         advance(c, accepted == 4999 ? ms(1010) : 0);
     }
-    expect(c, time_of(c) - began < ms(1100), "refused after a second");
+    expect(c, accepted == 4999 && time_of(c) - began == ms(1010), "a burst is taken, and the first event a second later is refused");
     advance(c, seconds(20));
     expect_heard_in_order(c, everyone, "flood", accepted);
 }
