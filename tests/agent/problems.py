@@ -192,6 +192,40 @@ def blocked_tcp_to_one_member_is_reported(stage: Stage) -> None:
     within("why names it", lambda: "n3 has the problem tcp-blocked" in b.run("why", "n3"))
 
 
+def all_have(value: str, *agents: Agent) -> None:
+    within("all have the value", lambda: all(a.call("kv get", "key").stdout.strip() == value for a in agents))
+
+
+def a_member_whose_packets_come_from_another_address_gets_and_gives_all(stage: Stage) -> None:
+    rules = (f"ip saddr {NET}.3 th dport 7946 ip saddr set {NET}.9", f"ip daddr {NET}.9 tcp sport 7946 ip daddr set {NET}.3")
+    shell("nft", "add table ip other; add chain ip other out { type route hook output priority 0; }" + "".join(f"; add rule ip other out {r}" for r in rules))
+    a, b, c = agent(stage, 1), join(stage, 2), join(stage, 3)
+    for writer, size in (c, 10), (c, 4000), (a, 10), (a, 4000):
+        value = os.urandom(size).hex()
+        writer.run("kv put", "key", value)
+        all_have(value, a, b, c)
+    c.run("event", "deploy")
+    within("n1 has the event", lambda: noted_events(a) == ["deploy"])
+
+
+def a_path_that_drops_large_packets_is_named_and_data_arrives(stage: Stage) -> None:
+    shell("ip", "link", "set", "lo", "mtu", "1500", "gso_max_segs", "1")
+    a, b = agent(stage, 1), join(stage, 2)
+    drop("th dport 7946 ip length > 1280")
+    drop("th sport 7946 ip length > 1280")
+    value = os.urandom(4000).hex()
+    a.run("kv put", "key", value)
+    within("the path is named", lambda: listed(a, "large-packets-lost") or listed(b, "large-packets-lost"))
+    all_have(value, a, b)
+
+
+def a_stable_address_is_advertised_before_a_temporary_one(stage: Stage) -> None:
+    shell("sh", "-ec", "ip link add v0 type veth peer name v1; cd /proc/sys/net/ipv6/conf/v0; echo 2 >use_tempaddr; echo 0 >accept_dad")
+    shell("sh", "-ec", "ip link set v0 up; ip link set v1 up; ip address add fd00::1/64 dev v0 mngtmpaddr")
+    within("there is a temporary address", lambda: "fd00" in shell("ip", "address", "show", "temporary", "-tentative"))
+    assert "[fd00::1]:7946" in agent(stage, 1, "--bind", "[::]:7946").run("members")
+
+
 def settings_that_would_end_detection_are_reported(stage: Stage) -> None:
     a, b = agent(stage, 1, "--set", "probe_interval_ms=0"), join(stage, 2, "--set", "probe_timeout_ms=5000")
     assert shows_everywhere(a, "setting-unsafe", b)["about"] == "probe_interval_ms"
@@ -420,6 +454,9 @@ TESTS = [
     commands_stop_waiting_when_the_silent_member_fails,
     a_clock_that_is_seconds_off_is_a_warning,
     a_lossy_member_is_named,
+    a_path_that_drops_large_packets_is_named_and_data_arrives,
+    a_member_whose_packets_come_from_another_address_gets_and_gives_all,
+    a_stable_address_is_advertised_before_a_temporary_one,
     an_address_that_nobody_reaches_has_its_remedy,
     why_names_a_member_that_answers_only_through_relays,
     events_arrive_in_order_after_a_cut_and_the_death_of_their_sender,
