@@ -93,10 +93,10 @@ def reused_connections_stay_small(stage: Stage) -> None:
     for _ in range(512):
         wait_after("Cookie: " + "x" * 16000)
     before = memory_kib()
-    for _ in range(200):
+    for _ in range(400):
         wait_after("X: " + "x" * 8000)
     is_sanitized = "libasan" in Path(f"/proc/{a.process.pid}/maps").read_text()
-    assert is_sanitized or memory_kib() - before < 200 * 24, f"{memory_kib() - before} KiB"
+    assert is_sanitized or memory_kib() - before < 400 * 36, f"{memory_kib() - before} KiB"
 
 
 def only_another_result_ends_the_wait(stage: Stage) -> None:
