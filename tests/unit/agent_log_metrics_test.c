@@ -241,6 +241,10 @@ static void the_systems_log_gets_lines_with_their_severity(void **state)
     assert_ptr_equal(strstr(packet, "<132>"), packet); /* LOCAL0 is 16, warning 4 */
     assert_non_null(strstr(packet, ": agent: but [this] one"));
     assert_true(recv(fd, packet, sizeof packet, 0) < 0);
+    log_put(LOG_INFO, "agent: %3000s", "too long");
+    size = recv(fd, packet, sizeof packet, 0);
+    assert_true(size > 1000);
+    assert_memory_equal(packet + size - 6, " [cut]", 6);
     for (unsigned i = 0; i < 5000; i++) { /* a logger that does not read does not make us wait */
         log_put(LOG_INFO, "agent: %u", i);
     }

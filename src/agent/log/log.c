@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #define LINE_MAX_BYTES 1024
+#define CUT_MARK " [cut]"
 
 static struct {
     struct sink sink, errors; /* errors is stderr, unless that is the same file */
@@ -138,7 +139,9 @@ void log_put(enum log_level level, const char *format, ...)
     size_t size = collected != NULL ? 1 : (size_t)(stpcpy(stpcpy(stpcpy(line + 1, time_stamp()), names[level]), "] ") - line);
     va_list list;
     va_start(list, format);
-    vsnprintf(line + size, sizeof line - size, format, list);
+    if ((size_t)vsnprintf(line + size, sizeof line - size, format, list) >= sizeof line - size) {
+        memcpy(line + sizeof line - sizeof CUT_MARK, CUT_MARK, sizeof CUT_MARK);
+    }
     va_end(list);
     if (collected != NULL) {
         text_put(collected, line, strlen(line) + 1);
