@@ -3,6 +3,7 @@
 #
 # Checks speak HTTP and HTTPS, and health stays true while the host is in trouble. checks.py PROGRAM [TEST…]
 import ctypes
+import glob
 import json
 import os
 import resource
@@ -20,6 +21,7 @@ from typing import Any, Optional
 
 from stage import NET, Agent, Stage, play, within
 
+FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")  # its command fails if a killed process once had the same id
 SAMPLES = Path(__file__).parent / "samples"
 
 
@@ -33,6 +35,7 @@ def dig(*words: str) -> str:
 
 class Page(BaseHTTPRequestHandler):
     """Tells what it was asked. /to/URL redirects."""
+    wbufsize = -1  # one write, because a check does not wait long for the body
 
     def answer(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
@@ -188,12 +191,11 @@ def health_spreads_while_the_disk_fails(stage: Stage) -> None:
 
 
 def health_spreads_while_the_clock_is_wrong(stage: Stage) -> None:
-    library = subprocess.check_output(["faketime", "now", "printenv", "LD_PRELOAD"], text=True).strip()
     offset = stage.work / "offset"
     offset.write_text("+0")
     a = Agent(stage, "a", 1).start()
     Agent(stage, "b", 2, "--join", a.ip).start()
-    c = Agent(stage, "c", 3, "--join", a.ip).start(LD_PRELOAD=library, FAKETIME_TIMESTAMP_FILE=str(offset), FAKETIME_CACHE_DURATION="1",
+    c = Agent(stage, "c", 3, "--join", a.ip).start(LD_PRELOAD=FAKETIME[0], FAKETIME_TIMESTAMP_FILE=str(offset), FAKETIME_CACHE_DURATION="1",
                                                    DONT_FAKE_MONOTONIC="1", ASAN_OPTIONS="verify_asan_link_order=0")
     c.register({"name": "db", "check": {"ttl": "1h", "status": "passing"}})
     within("it is known", lambda: shown(a, "db").get("healthy"))
@@ -270,7 +272,7 @@ def the_stored_sample_opens(stage: Stage) -> None:
     assert [check["name"] for check in json.loads(a.run("service checks", "--format", "json"))["services"][0]["checks"]] == ["ttl", "second"]
 
 
-if not all(map(shutil.which, ["dig", "faketime", "openssl"])):
+if not FAKETIME or not all(map(shutil.which, ["dig", "openssl"])):
     print("skipped: dig, faketime or openssl is not installed")
     raise SystemExit(77)
 play([requests_are_as_defined, many_https_checks_keep_their_connections, a_lack_of_descriptors_blames_no_service, a_script_that_does_not_die_fails,

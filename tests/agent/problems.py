@@ -4,6 +4,7 @@
 # Causes each problem with real agents, and looks for it in every place that shows problems: problems.py PROGRAM [TEST]. The tests run side
 # by side, each with a network and mounts of its own.
 import contextlib
+import glob
 import json
 import os
 import pty
@@ -17,6 +18,8 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from stage import DIRECT, NET, Agent, Stage, play, within
+
+FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")  # its command fails if a killed process once had the same id
 
 
 def agent(stage: Stage, number: int, *flags: str, **variables: str) -> Agent:
@@ -311,8 +314,7 @@ def stores_that_cannot_agree_are_reported(stage: Stage) -> None:
 
 
 def clock(offset: str) -> dict[str, str]:
-    library = shell("faketime", "-f", "+0s", "printenv", "LD_PRELOAD").strip()
-    return {"LD_PRELOAD": library, "FAKETIME": offset, "DONT_FAKE_MONOTONIC": "1", "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    return {"LD_PRELOAD": FAKETIME[0], "FAKETIME": offset, "DONT_FAKE_MONOTONIC": "1", "ASAN_OPTIONS": "verify_asan_link_order=0"}
 
 
 def a_clock_that_is_seconds_off_is_a_warning(stage: Stage) -> None:
@@ -484,7 +486,7 @@ TESTS = [
 if os.environ.get("HEARSAY_OWN_NET"):
     shell("ip", "link", "set", "lo", "up")
     play(TESTS)
-elif subprocess.run(["unshare", "-n", "-m", "faketime", "now", "nft", "list", "tables"], capture_output=True).returncode != 0:
+elif not FAKETIME or subprocess.run(["unshare", "-n", "-m", "nft", "list", "tables"], capture_output=True).returncode != 0:
     print("skipped: needs network namespaces, nftables and faketime")
     sys.exit(77)
 else:

@@ -3,6 +3,7 @@
 #
 # Healthy services stay in DNS and dead ones leave it: over restarts, reloads and upgrades, and when nodes go. service_health.py PROGRAM [TEST…]
 # With HEARSAY_EARLIER=PROGRAM the agent with 500 services begins as that release, and is upgraded under load.
+import glob
 import json
 import os
 import re
@@ -22,6 +23,7 @@ from typing import Any
 
 from stage import NET, Agent, Stage, play, within
 
+FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")  # its command fails if a killed process once had the same id
 SAMPLES = Path(__file__).parent / "samples"
 SAMPLES_WRITTEN_AT = 1798159700
 REMOVE_AFTER = "deregister_critical_service_after"
@@ -41,8 +43,7 @@ def service_events(file: Path) -> list[dict[str, Any]]:
 
 
 def clock_moved(seconds: float) -> dict[str, str]:
-    library = subprocess.check_output(["faketime", "now", "printenv", "LD_PRELOAD"], text=True).strip()
-    return {"LD_PRELOAD": library, "FAKETIME": f"{seconds:+.0f}", "DONT_FAKE_MONOTONIC": "1", "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    return {"LD_PRELOAD": FAKETIME[0], "FAKETIME": f"{seconds:+.0f}", "DONT_FAKE_MONOTONIC": "1", "ASAN_OPTIONS": "verify_asan_link_order=0"}
 
 
 def serve(stage: Stage, answer: bytes) -> str:
@@ -243,7 +244,7 @@ def a_file_takes_one_connection_and_names_a_wrong_line(stage: Stage) -> None:
     assert len(checks(a.start())) == 100
 
 
-if shutil.which("faketime") is None:
+if not FAKETIME:
     print("skipped: faketime is not installed")
     raise SystemExit(77)
 play([five_hundred_services_keep_their_health, results_last_only_while_they_are_true, stored_samples_open, services_go_with_their_node,

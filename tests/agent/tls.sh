@@ -69,7 +69,9 @@ for version in tls1:1 tls1_1:1 tls1_2:0 tls1_3:0; do
 done
 
 for age in 85d:expires 91d:expired; do
-    faketime -f "-${age%:*}" openssl req -x509 -key "$work/mac.key" -out "$work/wide.crt" -days 90 -subj /CN=old
+    # The command faketime fails if a killed process once had the same id.
+    LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketime.so.1) FAKETIME="-${age%:*}" \
+        openssl req -x509 -key "$work/mac.key" -out "$work/wide.crt" -days 90 -subj /CN=old
     kill -HUP "$pid"
     within "a certificate of $age" has_line "$work/t1.log" "wide.crt ${age#*:} at"
 done
