@@ -249,7 +249,8 @@ part_upgrade() {
         must kubectl get pods -l app.kubernetes.io/name=hearsay -o name
         [ "$(wc -l <$work/out)" -eq 3 ] && [ "$(secret key)" = "$key" ] || fail "$way: old pods, or another key"
         is_quiet 3
-        [ $way = apply ] || { export REPLICAS=2 && must page scale && must page roll && is_quiet 2; }
+        # One of two is alone while the other is replaced.
+        [ $way = apply ] || { export REPLICAS=2 && must page scale && must page roll && is_quiet 2 'problem alone'; }
         must kubectl delete statefulset hearsay
     done
     in_namespace plain
