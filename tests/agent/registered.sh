@@ -81,6 +81,7 @@ for damage in '' '\000\000\000\000' '{"services":[{"name":"web"'; do
     within "the agent starts after: $damage" service list
     has_line "$work/a.log" 'must be registered again' || fail "the log says so"
     service register anew --port 3 || fail "a service is registered anew"
+    within "the file is written again" grep -q '"anew"' "$work/data/services.json"
     killed
 done
 grep -q '"web"' "$work/data/services.json.damaged" || fail "what could not be read is set aside"

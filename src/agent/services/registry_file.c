@@ -10,7 +10,6 @@
 #include "common/input/document.h"
 #include "common/rpc/json.h"
 
-#include <errno.h>
 #include <unistd.h>
 
 #define FILE_BYTES_MAX ((size_t)512 << 20) /* above the most services with the most checks */
@@ -75,15 +74,19 @@ bool registry_restore_service(struct registry *r, const json_t *service)
     return true;
 }
 
-/* A copy of what the next change replaces. */
+/* A copy of what the next change replaces. A hard link would change too, since disk_replace keeps such links. */
 static void set_aside(const struct registry *r)
 {
     struct text path = {0};
     text_printf(&path, "%s.damaged", r->journal.file_path);
     (void)unlink(path.data);
-    if (link(r->journal.file_path, path.data) != 0) {
-        log_put(LOG_WARN, "agent: there is no copy of the damaged file: %s: %s", path.data, strerror(errno));
+    char error[512];
+    size_t length;
+    char *content = disk_read(r->journal.file_path, FILE_BYTES_MAX, &length, error, sizeof error);
+    if (content == NULL || !disk_replace(path.data, content, length, 0600, false, error, sizeof error)) {
+        log_put(LOG_WARN, "agent: there is no copy of the damaged file: %s", error);
     }
+    free(content);
     text_deinit(&path);
 }
 
