@@ -5,6 +5,7 @@
 #include "bench/agents.h"
 
 #include "bench/clock.h"
+#include "bench/store_rpc.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -165,13 +166,22 @@ unsigned agents_meet(struct agents *a, double seconds)
     return met;
 }
 
-/* An agent of Serf that missed a join waits for an exchange of lists. Among 100 members the first one comes after up to two minutes. */
+/* An agent of Serf that missed a join would wait minutes for an exchange of lists, so it is told to join again. */
 void agents_gather(struct agents *a)
 {
     agents_start(a, 20000);
-    if (!agents_connect(a, 30) || agents_meet(a, 300) != a->count) {
-        fprintf(stderr, "bench: %u %s agents did not meet within 300 s\n", a->count, agents_kind_text(a->kind));
-        exit(1);
+    bool is_connected = agents_connect(a, 30);
+    for (unsigned tries = 0; !is_connected || agents_meet(a, 10) != a->count; tries++) {
+        if (!is_connected || tries == 30) {
+            fprintf(stderr, "bench: %u %s agents did not meet within 300 s\n", a->count, agents_kind_text(a->kind));
+            exit(1);
+        }
+        for (unsigned i = 0; i < a->count && a->kind == AGENTS_SERF; i++) {
+            int alive = rpc_alive(&a->at[i].rpc);
+            if (alive > 0 && alive < (int)a->count) {
+                store_rpc_join(&a->at[i].rpc, a->at[(i + 1 + tries % (a->count - 1)) % a->count].address);
+            }
+        }
     }
 }
 

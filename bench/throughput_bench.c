@@ -149,14 +149,14 @@ struct carried {
     double rate, cpu_us;
 };
 
-/* Raises the rate in steps of 1, 2, 5, 10 until a message misses an agent. */
+/* Raises the rate in steps of 1, 2, 5, 10 until a message misses an agent. Serf misses some at any rate, so it may miss a tenth. */
 static struct carried climb(enum agents_kind kind, unsigned count, struct load load)
 {
     struct agents a = gathered(kind, count);
     struct carried carried = {0, 0};
     for (unsigned step = 0;; step++) {
         struct tally t = offer(&a, load);
-        if (t.reached_all < (unsigned)(load.rate * load.seconds)) {
+        if (t.reached_all < (unsigned)(load.rate * load.seconds * (kind == AGENTS_SERF ? 0.9 : 1))) {
             break;
         }
         carried = (struct carried){load.rate, t.cpu_ms * 1e3 / t.sent / count};
@@ -174,7 +174,8 @@ static void compare(unsigned count, struct load load, double least)
     load.rate = 10;
     struct carried theirs = climb(AGENTS_SERF, count, load);
     snprintf(what, sizeof what, "%s that reach all of %u agents", load.is_query ? "queries" : "events", count);
-    report_multiple(what, "1/s", ours.rate, "serf", theirs.rate, least);
+    report_multiple(what, "1/s", ours.rate, "serf", theirs.rate, NAN);
+    report_multiple("the same", "1/s", ours.rate, "goal", least, 1);
     report_ratio("CPU per agent for each of them", "us", ours.cpu_us, "serf", theirs.cpu_us, NAN);
 }
 
@@ -243,9 +244,9 @@ int main(int argc, char **argv)
     }
     double seconds = flags.is_quick ? 1 : 4;
     struct load events = {.senders = 1, .seconds = seconds, .patience = flags.is_quick ? 1.5 : 3};
-    compare(5, events, 100);
-    compare(AGENTS_MAX, events, 80);
-    compare(AGENTS_MAX, (struct load){.senders = 1, .seconds = seconds, .patience = 1.5, .is_query = true}, 25);
+    compare(5, events, 5000);
+    compare(AGENTS_MAX, events, 2000);
+    compare(AGENTS_MAX, (struct load){.senders = 1, .seconds = seconds, .patience = 1.5, .is_query = true}, 500);
     overload(5, (struct load){.rate = 2000, .senders = SENDERS_MAX, .seconds = 2 * seconds, .patience = 22});
     overload(AGENTS_MAX, (struct load){.rate = 2000, .senders = SENDERS_MAX, .seconds = 2 * seconds, .patience = 22});
     overload(5, (struct load){.rate = 50000, .senders = 1, .seconds = seconds, .patience = 60});
