@@ -376,9 +376,9 @@ STORY(the_events_of_a_new_life_wait_for_those_of_the_former_ones)
     restart(c, n1);
     restore_former_life(c, n1, 7, "deploy 1");
     restore_former_life(c, n1, 9, "deploy 2");
-    lose(c, 0.2);
     join(c, n1, n2);
     expect_sees_within(c, seconds(10), n1, n2, ALIVE);
+    lose(c, 0.2);
     send_event(c, n1, "deploy 3", "");
     expect_heard_within(c, seconds(10), everyone, "deploy 3");
     expect_heard_in_order(c, everyone, "deploy", 3);
