@@ -272,6 +272,16 @@ class Disk(unittest.TestCase):
             with hearsay.Node("a", bind="127.0.0.1:0", data_dir=folder + "/new") as node:
                 self.assertEqual(dict(node.store), {"kept": b"1"})
 
+    def test_events_that_were_not_taken_come_after_a_restart(self) -> None:
+        taken = []
+        with tempfile.TemporaryDirectory() as folder:
+            for names in ("abc", "", "d", ""):
+                with hearsay.Node("a", bind="127.0.0.1:0", events_dir=folder) as node:
+                    for name in names:
+                        node.send_event(name)
+                    taken.append(next(event.name for event in iter(lambda: node.wait(PATIENCE), None) if event.life != 0))
+        self.assertEqual(taken, list("abcd"))
+
 
 class Mistakes(unittest.TestCase):
     def test_errors_name_the_cause(self) -> None:

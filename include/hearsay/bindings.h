@@ -58,6 +58,7 @@ struct hearsay_uv_set;
  *     members                                             pointer: a hearsay_member
  *     set_tags             p tags, n0 count
  *     send_event           t0 name, t1 payload, n0 coalesce
+ *     event_handled        n0 life, n1 number: with an event journal, later user events come again after a restart
  *     send_large_event     t0 name, t1 payload
  *     judge_event          n0 id, n1 relay                                               the result
  *     send_item            t0 name, t1 path, n0 takes the file, n1 keeps, p tags         ticket

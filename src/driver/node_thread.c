@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #define THREAD_EVENTS_MAX 65536
+#define THREAD_JOURNAL_BYTES_MAX ((size_t)16 << 20)
 #define THREAD_EVENT_BYTES_MAX ((size_t)256 << 20)
 
 struct queued_message {
@@ -136,11 +137,19 @@ static void queue_event(struct hearsay_uv *uv, const struct hearsay_event *event
     struct queued_message *m = message_of_event(event);
     bool awaits_report = event->type == HEARSAY_ITEM && ((const struct hearsay_thread *)thread)->reports_items &&
                          hearsay_uv_report_item(uv, event->item, HEARSAY_INSTALL_RUNNING, NULL);
+    event_journal_keep(uv->journal, EVENT_JOURNAL_READER_FIRST, event);
+    event_journal_trim(uv->journal, THREAD_JOURNAL_BYTES_MAX);
     if (m != NULL) {
         m->message.event = &m->event.copy;
         m->may_drop = event->ticket == 0 && event->type != HEARSAY_LEAVE_DONE && !awaits_report; /* else somebody may wait for it */
     }
     enqueue_message(thread, m);
+}
+
+static void queue_kept_event(void *thread, uint64_t reader, const struct hearsay_event *event)
+{
+    (void)reader;
+    queue_event(((struct hearsay_thread *)thread)->uv, event, thread);
 }
 
 /* ---- replies ---- */
@@ -301,6 +310,7 @@ static hearsay_err call_send_item(struct thread_job *job, const struct hearsay_c
     X(force_leave, hearsay_uv_force_leave(j->uv, THREAD_NAME, c->numbers[0] != 0))                                                         \
     X(set_tags, hearsay_uv_set_tags(j->uv, c->pointer, (size_t)c->numbers[0]))                                                             \
     X(send_event, hearsay_uv_send_event(j->uv, THREAD_NAME, THREAD_PAYLOAD, c->numbers[0] != 0))                                           \
+    X(event_handled, (event_journal_release_through(j->uv->journal, c->numbers[0], c->numbers[1]), HEARSAY_OK))                            \
     X(send_large_event, hearsay_uv_send_large_event(j->uv, THREAD_NAME, THREAD_PAYLOAD))                                                   \
     X(judge_event, reply_number(j, hearsay_uv_judge_event(j->uv, c->numbers[0], c->numbers[1] != 0)))                                      \
     X(judge_item, reply_number(j, hearsay_uv_judge_item(j->uv, THREAD_NAME, c->numbers[0] != 0)))                                          \
@@ -413,6 +423,7 @@ struct hearsay_thread *hearsay_thread_start(const struct hearsay_settings *setti
     }
     t->uv = hearsay_settings_start(&t->loop, settings, queue_event, t, error, size);
     if (t->uv != NULL) {
+        event_journal_resume(t->uv->journal, queue_kept_event, t);
         err = thread_start(run_node_thread, t);
         if (err == 0) {
             return t;

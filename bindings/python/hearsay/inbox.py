@@ -50,7 +50,9 @@ class Result(Generic[_Value]):
 class Inbox:
     """A queue of events for `for` and `async for`. Each event goes to one reader. A full queue drops its oldest event."""
 
-    def __init__(self) -> None:
+    def __init__(self, on_handled: Optional[Callable[[Event], None]] = None) -> None:
+        self._on_handled = on_handled
+        self._taken: Optional[Event] = None
         self._events: collections.deque[Event] = collections.deque(maxlen=_EVENTS_KEPT)
         self._sleepers: dict[object, Callable[[], object]] = {}
         self._has_ended = False
@@ -72,12 +74,20 @@ class Inbox:
             with contextlib.suppress(RuntimeError):  # its asyncio loop is closed
                 wake()
 
+    def confirm(self) -> None:
+        """The program is done with the event that it took last."""
+        taken, self._taken = self._taken, None
+        if taken is not None and self._on_handled is not None:
+            self._on_handled(taken)
+
     def _poll(self) -> Optional[Event]:
         if self._pid != os.getpid():
             raise Closed(FORKED)
         has_ended = self._has_ended
+        self.confirm()
         with contextlib.suppress(IndexError):
-            return self._events.popleft()
+            self._taken = event = self._events.popleft()
+            return event
         if has_ended:
             raise Closed
         return None

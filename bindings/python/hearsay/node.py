@@ -55,7 +55,7 @@ class Node:
         profile: str = "lan",
         **options: Union[str, int],
     ) -> None:
-        self._events = Inbox()
+        self._events = Inbox(self._confirm if {"data_dir", "events_dir"} & options.keys() else None)
         self._requests: dict[tuple[EventType, int], Inbox] = {}  # by last event and ticket
         self._missed = 0
         self._left: Result[None] = Result()
@@ -104,6 +104,11 @@ class Node:
             inbox.end()
 
     # ---- from every thread ----
+
+    def _confirm(self, event: Event) -> None:
+        with contextlib.suppress(Error):  # it is closed, so the event comes again
+            if event.life != 0:
+                self._channel.post("event_handled", numbers=[event.life, event.number])
 
     def _request(self, last: EventType, name: str, texts: Sequence[bytes], numbers: Sequence[int], pointer: object = None) -> Inbox:
         """Makes a call that gives a ticket. Returns the results of that ticket, which end with an event of the type `last`."""
@@ -231,6 +236,7 @@ class Node:
     def close(self, *, timeout: float = 10) -> None:
         """Tells the cluster that this node leaves, waits until that is told, and stops. Once closed, it does nothing."""
         try:
+            self._events.confirm()
             with contextlib.suppress(Error):  # it is leaving already, or closed
                 self._channel.ask("leave")
                 self._left.wait(timeout)

@@ -183,6 +183,27 @@ void event_journal_release(struct event_journal *j, uint64_t reader, uint64_t li
     }
 }
 
+void event_journal_trim(struct event_journal *j, size_t bytes)
+{
+    while (j != NULL && j->ledger.waiting.bytes > bytes) {
+        const struct ledger_record *oldest = &j->ledger.waiting.first->record;
+        event_journal_note(
+            j, &(struct ledger_record){.kind = LEDGER_RELEASE, .reader = oldest->reader, .life = oldest->life, .number = oldest->number});
+    }
+}
+
+void event_journal_release_through(struct event_journal *j, uint64_t life, uint64_t number)
+{
+    size_t bytes = 0;
+    for (const struct ledger_entry *e = j == NULL ? NULL : j->ledger.waiting.first; e != NULL; e = e->next) {
+        bytes += e->size;
+        if (e->record.life == life && e->record.number == number) {
+            event_journal_trim(j, j->ledger.waiting.bytes - bytes);
+            return;
+        }
+    }
+}
+
 void event_journal_on_sent(struct event_journal *j, const char *name, struct hearsay_bytes payload, bool coalesce)
 {
     struct hearsay_event event = {.type = HEARSAY_USER_EVENT, .name = name, .payload = payload, .coalesce = coalesce};

@@ -32,6 +32,10 @@ void event_journal_on_handled(struct event_journal *j, const struct hearsay_even
 /* The event waits for this reader. Only events with numbers are kept. */
 void event_journal_keep(struct event_journal *j, uint64_t reader, const struct hearsay_event *event);
 void event_journal_release(struct event_journal *j, uint64_t reader, uint64_t life, uint64_t number);
+/* For a host with one reader that goes in order. The first releases that event and all before it. The second releases the oldest events
+ * until the others take at most so many bytes. */
+void event_journal_release_through(struct event_journal *j, uint64_t life, uint64_t number);
+void event_journal_trim(struct event_journal *j, size_t bytes);
 /* Hands over the events that waited at the end of the last run, oldest first. The visitor keeps anew what must wait on. */
 void event_journal_resume(struct event_journal *j, void (*visit)(void *context, uint64_t reader, const struct hearsay_event *event),
                           void *context);
