@@ -553,30 +553,10 @@ plain _memberlist_. A product that has not added anything yet counts as plain.
 # EVENT HANDLERS
 
 A handler is a shell command that the agent runs for events. _EVENT_ selects them: *member-join*, *member-leave*, *member-failed*,
-*member-update*, *member-reap*, *user*, *user:NAME*, *query*, *query:NAME*, *item*, *item:NAME*, *events-missed* or *\**, several with commas. Without it the handler runs for every event. In configuration
-files *event_handlers* is an array of such strings. SIGHUP reads them again. Nothing on the network can set them.
+*member-update*, *member-reap*, *user*[*:*_NAME_], *events-missed*, *query*[*:*_NAME_], *item*[*:*_NAME_], *judge*[*:*_NAME_] or *\**, several with commas.
+*/usr/share/doc/hearsay/events.md* describes the input, the environment and the order of handlers.
 
 	hearsay agent --event-handler 'user:deploy=/opt/deploy.sh' --event-handler 'member-failed=logger -t cluster'
-
-The environment of the command has *SERF_EVENT*, *SERF_SELF_NAME*, *SERF_SELF_ROLE*, *SERF_TAG_NAME* for every tag of this node, and for user events
-*SERF_USER_EVENT* and *SERF_USER_LTIME*, for queries *SERF_QUERY_NAME* and *SERF_QUERY_LTIME*. Its standard input has, for member events, a line of name, address,
-role and tags (KEY=VALUE with commas), tabs between; otherwise the payload. What it prints for a query, at most 1 KiB, is the answer of this
-node, if it exits with 0.
-
-With the event *judge* or *judge:NAME* the command decides about large events (*hearsay event --large*). It reads the payload from its standard input and the
-name from *SERF_USER_EVENT*. The agent passes the event on only if every such command exits with 0 in time. Other handlers and streams of this agent get the
-event in any case.
-
-	hearsay agent --event-handler 'judge:release=tar -tf - >/dev/null'
-
-Judges also decide about the files of *hearsay send*. The agent deletes a rejected file, and no other handler sees it. For an accepted file, *item* handlers
-read its path from standard input. Both kinds get *HEARSAY_ITEM_PATH*, *HEARSAY_ITEM_NAME*, *HEARSAY_ITEM_ID*, *HEARSAY_ITEM_SIZE* and *HEARSAY_ITEM_FROM*.
-
-User events of hearsay agents also have *HEARSAY_EVENT_FROM*, *HEARSAY_EVENT_LIFE* and *HEARSAY_EVENT_NUMBER*. The event *events-missed* has the same, and
-*HEARSAY_EVENT_LAST_NUMBER*: the handler will never get these numbers.
-
-Each handler runs one event at a time, in order. At most 16384 events (16 MiB) wait. The agent keeps the last 8 KiB of the output.
-A handler ends with its shell; what it left in the background continues.
 
 # SIGNALS
 
