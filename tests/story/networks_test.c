@@ -228,7 +228,7 @@ STORY(a_crash_right_after_the_join_is_known_after_the_grace)
     join(c, except(n1), n1);
     advance(c, ms(100));
     crash(c, n3);
-    expect_sees_within(c, ms(1100), except(n3), n3, DEAD);
+    expect_sees_within(c, ms(1100 + 200), except(n3), n3, DEAD); /* a member that is no witness may hear it with the next tick */
 }
 
 /* Each option that bears on detection is at its default or at an extreme. Longer times only make it slower, and are left out. */

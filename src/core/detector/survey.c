@@ -260,8 +260,9 @@ void survey_on_round(struct detector *d, struct turn *turn)
     bool has_survey = false;
     d->surveys.rounds++;
     d->surveys.lossy = 0;
+    uint32_t first = d->surveys.has_no_udp ? 0 : d->surveys.rounds; /* surveys take turns, unless the first result tells all */
     for (uint32_t i = 0; i < paths->count; i++) {
-        struct path *path = &paths->list[(d->surveys.rounds + i) % paths->count];
+        struct path *path = &paths->list[(first + i) % paths->count];
         if (path->survey.stage == SURVEY_IDLE || !members_is_living(d->members, path->slot)) {
             continue;
         }
