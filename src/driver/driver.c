@@ -133,7 +133,7 @@ static void deliver_later(struct hearsay_uv *uv, void *data)
 /* Events that come out of a call of the user's wait until it has returned, and so do those behind them. */
 static void tell(struct hearsay_uv *uv, const struct hearsay_event *event)
 {
-    if (item_host_on_event(uv->items, event) || item_query_answer(uv, event)) {
+    if (item_host_on_event(uv->items, event) || item_query_answer(uv, event) || event_journal_is_repeat(uv->journal, event)) {
         return;
     }
     if (uv->older.hears_at_once || (!uv->door.is_called && uv->events_waiting == 0)) {

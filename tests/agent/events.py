@@ -16,7 +16,7 @@ import time
 from pathlib import Path
 from typing import Union
 
-from stage import NET, PATIENCE_S, Agent, Stage, play, within
+from stage import DIRECT, NET, PATIENCE_S, Agent, Stage, play, within
 
 NOTE = "echo $SERF_EVENT $HEARSAY_EVENT_FROM $HEARSAY_EVENT_LIFE $HEARSAY_EVENT_NUMBER $SERF_USER_EVENT$HEARSAY_EVENT_LAST_NUMBER"
 
@@ -147,6 +147,21 @@ def events_that_wait_for_a_handler_survive_a_crash(stage: Stage) -> None:
     within("all have run", lambda: names(a, "deploy") == ["deploy-1", "deploy-2", "deploy-3"])
 
 
+def a_large_event_does_not_run_again_after_a_restart(stage: Stage) -> None:
+    got, file = stage.work / "got", stage.work / "file"
+    file.write_bytes(bytes(5000))
+    flags = ("--data-dir", str(stage.work / "n2"), "--retry-join", f"{NET}.1", "--event-handler", f"user=echo $SERF_USER_EVENT >>{got}")
+    a, b = Agent(stage, "n1", 1).start(), Agent(stage, "n2", 2, *flags).start()
+    a.run("event", "--large", "first", str(file))
+    within("n2 has it", got.exists)
+    b.stop()
+    b.start()
+    within("n2 has fetched it again", lambda: "hearsay_large_events_in_total 1" in DIRECT.open(b.web + "/metrics").read().decode())
+    a.run("event", "--large", "second", str(file))
+    within("n2 has the next", lambda: "second" in got.read_text())
+    assert got.read_text().split() == ["first", "second"]
+
+
 def handlers_and_streams_are_told_what_nobody_has_kept(stage: Stage) -> None:
     a, b = (member(stage, number, "--set", "event_history_s=1", "--event-log", str(stage.work / f"n{number}.events")) for number in (1, 2))
     meet(a, b)
@@ -181,6 +196,7 @@ TESTS = [
     the_promise_holds_under_kills_cuts_and_bursts,
     a_senders_order_holds_over_its_crashes,
     events_that_wait_for_a_handler_survive_a_crash,
+    a_large_event_does_not_run_again_after_a_restart,
     handlers_and_streams_are_told_what_nobody_has_kept,
     a_stored_journal_opens_and_a_foreign_file_is_named,
 ]

@@ -226,6 +226,9 @@ void event_journal_on_handled(struct event_journal *j, const struct hearsay_even
     bool is_first_join = event->type == HEARSAY_MEMBER_JOIN && !event->member.is_self && j->ledger.joined_ms == 0;
     if (is_first_join || (event->type == HEARSAY_LEAVE_DONE && j->ledger.joined_ms != 0)) { /* the next cluster may be another one */
         event_journal_note(j, &(struct ledger_record){.kind = LEDGER_JOINED, .at_ms = event_journal_now_ms()});
+    } else if (event->type == HEARSAY_LARGE_EVENT) {
+        event_journal_note(j, &(struct ledger_record){
+                                  .kind = LEDGER_POSITION, .reader = LEDGER_LARGE, .at_ms = event_journal_now_ms(), .life = event->change});
     } else if (event->life != 0) {
         const struct ledger_record *old = event_ledger_position(&j->ledger, event->life);
         event_journal_note(j, &(struct ledger_record){.kind = LEDGER_POSITION,
@@ -235,6 +238,11 @@ void event_journal_on_handled(struct event_journal *j, const struct hearsay_even
                                                       .number = event->last_number + 1,
                                                       .from = event->from});
     }
+}
+
+bool event_journal_is_repeat(const struct event_journal *j, const struct hearsay_event *event)
+{
+    return j != NULL && event->type == HEARSAY_LARGE_EVENT && event_ledger_position(&j->ledger, event->change) != NULL;
 }
 
 /* ---- the start and the end ---- */
@@ -281,7 +289,9 @@ static void event_journal_restore(const struct event_ledger *l, struct door *doo
         event_journal_restore_one(door, INPUT_RESTORE_SENDER, NULL, &(struct ledger_record){.at_ms = l->joined_ms});
     }
     for (const struct ledger_entry *e = l->positions.first; e != NULL; e = e->next) {
-        event_journal_restore_one(door, INPUT_RESTORE_SENDER, e->record.reader == LEDGER_CLUSTER ? NULL : e->record.from, &e->record);
+        if (e->record.reader != LEDGER_LARGE) {
+            event_journal_restore_one(door, INPUT_RESTORE_SENDER, e->record.reader == LEDGER_CLUSTER ? NULL : e->record.from, &e->record);
+        }
         for (; own != NULL && own->record.life == e->record.life; own = own->next) {
             event_journal_restore_one(door, INPUT_RESTORE_EVENT, own->record.name, &own->record);
         }

@@ -29,6 +29,9 @@ void event_journal_on_sent(struct event_journal *j, const char *name, struct hea
 /* The host has had this event, which may be of any type. */
 void event_journal_on_handled(struct event_journal *j, const struct hearsay_event *event);
 
+/* Is it a large event that the host has had in a former run? */
+bool event_journal_is_repeat(const struct event_journal *j, const struct hearsay_event *event);
+
 /* The event waits for this reader. Only events with numbers are kept. */
 void event_journal_keep(struct event_journal *j, uint64_t reader, const struct hearsay_event *event);
 void event_journal_release(struct event_journal *j, uint64_t reader, uint64_t life, uint64_t number);

@@ -11,6 +11,7 @@
 #define LEDGER_FRAME 12
 #define LEDGER_FIXED 50
 #define LEDGER_POSITION_MS (UINT64_C(24) * 3600 * 1000) /* as long as the node remembers a sender */
+#define LEDGER_LARGE_MS 600000u                         /* longer than members keep a large event */
 
 static void ledger_encode(const struct ledger_record *r, struct text *out)
 {
@@ -199,7 +200,7 @@ void event_ledger_write(struct event_ledger *l, struct text *out)
     const struct ledger_list *lists[] = {&l->positions, &l->own, &l->waiting};
     for (struct ledger_entry *e = l->positions.first, *next; e != NULL; e = next) {
         next = e->next;
-        if (l->newest_ms - e->record.at_ms > LEDGER_POSITION_MS) {
+        if (l->newest_ms - e->record.at_ms > (e->record.reader == LEDGER_LARGE ? LEDGER_LARGE_MS : LEDGER_POSITION_MS)) {
             ledger_remove(l, &l->positions, e);
         }
     }

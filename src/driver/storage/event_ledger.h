@@ -11,6 +11,7 @@
 #include "common/text.h"
 
 #define LEDGER_CLUSTER 1 /* the reader of this node's own events */
+#define LEDGER_LARGE 2   /* the reader in a position whose life is the id of a large event */
 
 enum ledger_kind {
     LEDGER_JOINED = 1,   /* the node has been a member since at_ms */
