@@ -88,16 +88,18 @@ static bool are_clocks_within(int64_t a, int64_t b, int64_t ms)
     return a - b <= ms && b - a <= ms;
 }
 
-/* True if most of at least two clocks agree with it. */
+/* True if most of at least two clocks agree with it. Of two middle clocks it is then the later, since a delayed packet shows a clock as
+ * behind. Otherwise it is the earlier, so that a fast clock wins nothing. */
 static bool find_median_clock(const struct item_clock *c, uint64_t host_now, int64_t *median)
 {
     int64_t sorted[ITEM_CLOCK_PEERS + 1];
     uint32_t count = sort_clocks(c, host_now, sorted), agreeing = 0;
-    *median = sorted[(count - 1) / 2];
     for (uint32_t i = 0; i < count; i++) {
-        agreeing += are_clocks_within(sorted[i], *median, AGREEING_MS);
+        agreeing += are_clocks_within(sorted[i], sorted[count / 2], AGREEING_MS);
     }
-    return agreeing >= 2 && 2 * agreeing > count;
+    bool is_agreed = agreeing >= 2 && 2 * agreeing > count;
+    *median = sorted[is_agreed ? count / 2 : (count - 1) / 2];
+    return is_agreed;
 }
 
 uint64_t item_clock_majority_ms(const struct item_clock *c, uint64_t host_now)
