@@ -31,6 +31,7 @@ RETENTION = {
     "profile": "lan" if IS_LONG else "local",
     "reconnect_timeout": f"{KEPT_S}s", "tombstone_timeout": f"{KEPT_S}s", "recent_intent_timeout": f"{KEPT_S}s", "items_max_age": f"{KEPT_S}s",
     "numbers": {"store_changes": 1024, "reap_interval_ms": 500, "leave_propagate_ms": 50, "tombstone_grace_ms": KEPT_S * 500,
+                "event_history_s": KEPT_S,
                 **dict.fromkeys(["forget_after_ms", "healing_window_ms", "gossip_to_the_dead_ms"], KEPT_S * 1000)},
 }
 # How much a figure may rise between the first and the last third of the steady state: noise, and bounded caches that fill.
