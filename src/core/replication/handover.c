@@ -54,6 +54,7 @@ static void ask_in_open_lanes(struct handover *h, struct turn *turn)
 static void begin_handover(struct handover *h, struct turn *turn, uint32_t peer)
 {
     h->peer = peer;
+    h->disk_failures = h->replica->disk_failures;
     h->open_lanes = (1U << HANDOVER_LANES) - 1;
     h->silent_rounds = 0;
     h->patient_until = turn->now + HANDOVER_PATIENCE_US;
@@ -75,13 +76,20 @@ void handover_on_standing(struct handover *h, struct turn *turn, uint32_t peer, 
     uint64_t expected = h->open_lanes == 0 ? ours->count : h->peers->list[h->peer].standing.told.notes;
     bool is_urgent = is_news && told->notes > expected + expected / 64;
     if (is_urgent || (h->open_lanes == 0 && turn->now >= h->next_at)) {
-        h->is_awaited = is_starting || (h->is_awaited && h->open_lanes != 0);
+        h->is_awaited = is_starting || handover_is_awaited(h);
         begin_handover(h, turn, peer);
     }
 }
 
 void handover_on_round(struct handover *h, struct turn *turn)
 {
+    if (h->is_awaited && h->open_lanes == 0 && h->written <= h->replica->batches.gone) {
+        h->is_awaited = h->disk_failures != h->replica->disk_failures && exchange_is_up(h->exchange, h->peer);
+        if (h->is_awaited) {
+            begin_handover(h, turn, h->peer);
+        }
+        return;
+    }
     if (h->open_lanes == 0 || ++h->silent_rounds <= HANDOVER_SILENT_ROUNDS) {
         ask_in_open_lanes(h, turn);
         return;
@@ -97,7 +105,7 @@ void handover_on_round(struct handover *h, struct turn *turn)
 
 bool handover_is_awaited(const struct handover *h)
 {
-    return h->is_awaited && (h->open_lanes != 0 || h->written > h->replica->batches.gone);
+    return h->is_awaited && (h->open_lanes != 0 || h->written > h->replica->batches.gone || h->disk_failures != h->replica->disk_failures);
 }
 
 static void answer_page(struct handover *h, struct turn *turn, uint32_t peer, const struct store_message_wanted_notes *wanted)

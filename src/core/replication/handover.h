@@ -25,6 +25,7 @@ struct handover {
     uint64_t patient_until; /* so long we wait for our purge line to reach a note */
     bool is_awaited;        /* we are not complete before it ends */
     uint64_t written;       /* nor before so many writes have left the queue for the disk */
+    uint32_t disk_failures; /* of the replica, when it began: a later one may have lost notes */
     uint64_t second_at;     /* since this attended time ... */
     uint32_t pages;         /* ... we asked for or answered so many pages */
 };

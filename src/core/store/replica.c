@@ -662,6 +662,7 @@ bool replica_on_persisted(struct replica *s, struct turn *turn, uint64_t batch, 
     }
     sync_points_end(&s->sync_points, &s->tombstones, turn->host_now, is_ok);
     s->is_disk_failing = !is_ok;
+    s->disk_failures += !is_ok;
     if (!is_ok) {
         commit_done(s, turn, UINT32_MAX); /* those before it */
     }

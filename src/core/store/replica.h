@@ -52,6 +52,7 @@ struct replica {
     uint64_t ran_at;        /* host time of the last turn */
     uint64_t backlog_until; /* host time; until then packets may have waited through a pause, and tell old clocks */
     bool is_disk_failing;
+    uint32_t disk_failures; /* batches that were refused so far */
     bool is_stuck;          /* something has expired, and there is no memory for its tombstone */
     uint64_t equal_at;      /* attended time: when we last had what another had; 0 = never */
     bool is_new;            /* we came with nothing, and were equal with nobody yet */
