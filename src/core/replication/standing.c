@@ -231,6 +231,22 @@ static bool is_former(const struct standing *s, const struct turn *turn, uint32_
     return !is_called && !is_in_use && judge_by_peer(s, turn, peer) == HEARSAY_STORE_COMPLETE && !is_awaited(s, turn, peer);
 }
 
+/* All clocks may have been set ahead together. Each node then goes by the former time, and its usual messages cannot tell its wall clock.
+ */
+static void tell_wall_clock(struct standing *s, struct turn *turn, uint32_t peer)
+{
+    struct talk t;
+    struct store_message_head head = exchange_head(s->exchange, turn, STORE_MESSAGE_PUSH);
+    head.wall_ms = hlc_wall_ms(&s->replica->hlc, turn->host_now);
+    if (head.wall_ms > hlc_ms(head.hlc) && exchange_is_up(s->exchange, peer) &&
+        talk_begin(&t, s->exchange, turn, peer, 0, STORE_MESSAGE_PUSH, NULL)) {
+        head.hlc = hlc_of_ms(head.wall_ms);
+        t.w.size = 0;
+        store_message_put_head(&t.w, &head);
+        talk_end(&t, true);
+    }
+}
+
 void standing_on_round(struct standing *s, struct turn *turn, uint32_t round)
 {
     uint32_t asked = 0;
@@ -241,6 +257,9 @@ void standing_on_round(struct standing *s, struct turn *turn, uint32_t round)
         struct standing_peer *p = &s->peers->list[peer].standing;
         bool is_in_doubt = judge_by_peer(s, turn, peer) != HEARSAY_STORE_COMPLETE || is_awaited(s, turn, peer);
         bool is_due = asked == 0 && (!was_equal || round % STANDING_EVERY_ROUNDS == 0);
+        if (i < STANDING_ASKS && hlc_is_astray(&s->replica->hlc)) {
+            tell_wall_clock(s, turn, peer);
+        }
         if (!exchange_is_up(s->exchange, peer)) {
             *p = is_in_doubt ? *p : (struct standing_peer){.was_equal = true};
         } else if ((is_in_doubt || is_due) && asked++ < STANDING_ASKS) {
