@@ -36,7 +36,8 @@ RETENTION = {
 }
 # How much a figure may rise between the first and the last third of the steady state: noise, and bounded caches that fill.
 SLACK = {"memory": 1e6, "cpu ms/s": 5, "descriptors": 8, "threads": 2, "members": 10, "peers": 10, "entries": 40, "tombstones": 300,
-         "metrics": 2000, "item files": 30, "snapshot": 140e3, "services.journal": 70e3, "store.db": 200e3, "store.db-wal": 4e6}
+         "metrics": 2000, "item files": 30, "snapshot": 140e3, "services.journal": 70e3, "store.db": 200e3, "store.db-wal": 4e6,
+         "events.journal": 1.1e6}
 OTHER_FILES_SLACK = 4000
 
 
