@@ -28,7 +28,11 @@ $net.1 pair
 $net.1 one" >>"$work/hosts"
 echo 'multi on' >"$work/host.conf"
 export RESOLV_HOST_CONF="$work/host.conf"
-mount --bind "$work/hosts" /etc/hosts
+if [ -e /etc/hosts ]; then
+    mount --bind "$work/hosts" /etc/hosts
+else # a minimal system
+    mkdir "$work/etc" && cp "$work/hosts" "$work/etc" && mount -t overlay -o "lowerdir=$work/etc:/etc" overlay /etc
+fi || skip 'cannot replace /etc/hosts'
 "$HEARSAY" keygen >"$work/key"
 chmod 600 "$work/key"
 pod() { # NUMBER FLAGS...

@@ -14,7 +14,7 @@ for number in 1 2; do
     ours h$number $number --retry-join "$net.1" --retry-interval 1s --set gossip_to_the_dead_ms=3600000 # nobody forgets in the meantime
 done
 for number in 3 4; do # they never probe and never ask who answers at an address, so they never bury anybody
-    ours h$number $number --retry-join "$net.1" --retry-interval 1s --set probe_interval_ms=0 --set healing=0
+    ours h$number $number --retry-join "$net.1" --retry-interval 1s --set probe_interval_ms=0 --set healing=0 --set push_pull_interval_ms=3600000
     eval "h$number=$pid"
 done
 for number in 1 2 3 4; do
@@ -99,13 +99,14 @@ finds clock-lag '^warning +h[34] lags [0-9]+ ticks behind in events' "$net.1" "$
 
 # who joined one half only; and takes the address of the dead whom that half believes in. A node of hearsay's own profile finds out within seconds
 # that h5 is gone; without healing, as in memberlist, nobody does.
-ours h8 5 --set probe_interval_ms=0 --set healing=0
-answers 5
 for near in 1 2; do
     drop ip daddr "$net.5" ip saddr "$net.$near"
     drop ip daddr "$net.$near" ip saddr "$net.5"
 done
+ours h8 5 --set probe_interval_ms=0 --set healing=0 --set push_pull_interval_ms=3600000
+answers 5
 calls 3 5
+calls 4 5 # a rumour may miss it
 within "3 sees h8" sees 3 h8 alive
 within "4 sees h8" sees 4 h8 alive
 finds unheard '^warning +2 of 4 members do not know h8, which is alive' "$net.1" "$net.3"
