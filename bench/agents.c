@@ -123,9 +123,10 @@ void agents_start(struct agents *a, unsigned gap_us)
         snprintf(agent->name, sizeof agent->name, "n%u", a->first + i);
         place(a, a->first + i, agent->address, sizeof agent->address);
         agent->pid = spawn(a, agent);
-        unsigned pause_us = i == 0 && !a->does_not_wait ? 300000 : gap_us; /* the first listens before others call */
-        if (pause_us > 0) {
-            usleep(pause_us);
+        if (gap_us > 0 || (i == 0 && !a->does_not_wait)) { /* on a busy machine, joins would pile up and fail */
+            (void)rpc_open(&agent->rpc, agent->address, AGENTS_RPC_PORT, clock_seconds(30));
+            rpc_close(&agent->rpc);
+            usleep(gap_us);
         }
     }
 }

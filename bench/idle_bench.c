@@ -49,7 +49,7 @@ int main(int argc, char **argv)
     }
     unsigned count = flags.is_quick ? 10 : 100;
     double settle = flags.is_quick ? 5 : 20, seconds = flags.is_quick ? 10 : 30;
-    compare(count, NULL, settle, seconds);
     compare(count, AGENTS_KEY, settle, seconds);
+    compare(count, NULL, settle, seconds);
     return report_end();
 }
