@@ -128,6 +128,8 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_check_event(struct hearsay_no
 HEARSAY_API uint64_t hearsay_last_event(const struct hearsay_node *node, uint64_t *life, uint64_t *ltime);
 /* Accepted events that wait for event_bytes_per_second. They leave in their order. */
 HEARSAY_API uint32_t hearsay_events_queued(const struct hearsay_node *node);
+/* The age beyond which no member needs an event any more, as far as this node knows. */
+HEARSAY_API uint32_t hearsay_events_needed_ms(const struct hearsay_node *node);
 /* For hosts that keep events over restarts, as the driver does; call both before the first input. The node goes on with the event `next` of
  * this sender, whose event before that is age_ms old. name NULL: this is a former life of the node; give those oldest first.
  * life 0: the node has been a member for age_ms. */

@@ -104,7 +104,7 @@ extern "C" {
     X(surveys, 1, 0, 1, "switch", "look for loss and blocked ports after a lost ping, and use TCP where UDP is blocked") \
     X(extensions, 1, 0, 1, "switch", "keep clusters apart, repair what gossip has missed, and adapt to mass joins; 0 = as memberlist") \
     X(event_history_mib, 16, 1, 4096, "MiB", "Serf: user events kept for members that missed them; the oldest make room") \
-    X(event_history_s, 3600, 1, 86400, "s", "Serf: user events are kept this long for members that missed them") \
+    X(event_history_s, 3600, 1, 86400, "s", "Serf: user events are kept at most this long for members that are away") \
     X(event_bytes_per_second, 1048576, 1024, 1000000000, "bytes", "Serf: user events of the whole cluster; senders wait above this rate") \
     X(store_eager, 1, 0, 1, "switch", "push new entries at once as eager copies, whatever store_mode, store_fanout and store_interval_ms say")
 

@@ -202,6 +202,12 @@ uint32_t hearsay_events_queued(const struct hearsay_node *node)
     return node->serf.events.waiting_count;
 }
 
+uint32_t hearsay_events_needed_ms(const struct hearsay_node *node)
+{
+    uint32_t needed = history_age_ms(&node->turn, history_needed_from(&node->serf.histories[HISTORY_EVENTS]));
+    return needed / 1000 < node->options.event_history_s ? needed : node->options.event_history_s * 1000;
+}
+
 hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, const char *name, uint64_t life, uint64_t next, uint32_t age_ms)
 {
     const struct members *m = &node->membership.members;

@@ -94,6 +94,19 @@ static bool give_up(struct history *h, const struct members *m, struct turn *tur
     return s->next != next;
 }
 
+/* A node that is alone or gets no answers does not know who is away. */
+static uint32_t longest_absence_ms(const struct membership *b, const struct turn *turn)
+{
+    const struct members *m = &b->members;
+    uint64_t longest = turn->population <= 1 || b->health.score > 0 ? UINT32_MAX : 0;
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        const struct member *member = members_at(m, slot);
+        uint64_t away = member->identity == NULL || member->state == MESSAGE_STATE_ALIVE ? 0 : members_state_age_ms(member, turn);
+        longest = member->is_remembered ? UINT32_MAX : away > longest ? away : longest;
+    }
+    return longest < UINT32_MAX ? (uint32_t)longest : UINT32_MAX;
+}
+
 void catch_up_on_timer(struct serf *serf, const struct membership *b, struct turn *turn, enum history_kind kind)
 {
     struct history *h = &serf->histories[kind];
@@ -110,6 +123,9 @@ void catch_up_on_timer(struct serf *serf, const struct membership *b, struct tur
         } else if (s->next < s->end && !give_up(h, &b->members, turn, s)) {
             ask(h, b, turn, s);
         }
+    }
+    if (history_wants_review(h, turn)) {
+        history_review(h, turn, longest_absence_ms(b, turn));
     }
     history_tidy(h, turn);
 }

@@ -13,6 +13,7 @@
 #define TIDY_APART_US 100000u
 #define NOTICES_SHARE 4           /* notices may take this share of event_history_mib, in addition */
 #define FORMER_WAIT_US 900000000u /* longer than any search, so it ends only a circle of lives that wait for each other */
+#define REVIEW_US 30000000        /* a member that is back has at least this long to ask */
 #define MINUTE_US INT64_C(60000000)
 
 /* All nodes must agree on these two, or their sums differ. */
@@ -45,6 +46,7 @@ uint32_t history_age_ms(const struct turn *turn, int64_t at)
 void history_init(struct history *h, enum history_kind kind, struct sketch *sketch)
 {
     *h = (struct history){.kind = kind, .sketch = sketch, .joined_at = INT64_MAX, .timer = {.kind = TIMER_HISTORY, .number = kind}};
+    h->needed_from[0] = h->needed_from[1] = INT64_MIN / 2;
 }
 
 void history_deinit(struct history *h, const struct hearsay_allocator *memory)
@@ -76,6 +78,12 @@ static void wake_by_host_time(struct history *h, struct turn *turn, int64_t at)
 {
     int64_t in = at - host_time(turn, 0);
     history_wake(h, turn, turn->now + (in > 0 ? (uint64_t)in : 0) + TIDY_APART_US);
+}
+
+static void wake_for_entries(struct history *h, struct turn *turn)
+{
+    int64_t expiry = h->oldest->sent_at + entry_us(h, turn), review = h->reviewed_at + REVIEW_US;
+    wake_by_host_time(h, turn, h->kind == HISTORY_EVENTS && review < expiry ? review : expiry);
 }
 
 /* ---- senders ---- */
@@ -242,6 +250,8 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
     }
     *e = (struct history_entry){
         .sender = s, .number = stamp->number, .sent_at = host_time(turn, stamp->age_ms), .size = (uint32_t)message.size + 1};
+    e->came_at = host_time(turn, 0);
+    h->reviewed_at = h->oldest == NULL ? e->came_at : h->reviewed_at;
     e->bytes[0] = MESSAGE_USER;
     bytes_copy(e->bytes + 1, message.data, message.size);
     uint32_t at = history_index(s, e->number);
@@ -257,7 +267,7 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
     }
     s->search.teller = s->search.ask_at == 0 ? origin.teller : s->search.teller;
     raise_end(h, turn, s, e->number + 1, e->sent_at);
-    wake_by_host_time(h, turn, h->oldest->sent_at + entry_us(h, turn));
+    wake_for_entries(h, turn);
     if (e->number == 1 && stamp->former.life != 0 && h->kind == HISTORY_EVENTS) {
         uint64_t age_ms = (uint64_t)stamp->age_ms + stamp->former.before_ms;
         struct repair_position former = {HISTORY_EVENTS, stamp->former.life, stamp->former.end,
@@ -444,15 +454,40 @@ bool history_restore(struct history *h, struct turn *turn, const struct repair_p
     return s != NULL;
 }
 
+/* ---- forgetting ---- */
+
+bool history_wants_review(const struct history *h, const struct turn *turn)
+{
+    return h->kind == HISTORY_EVENTS && h->oldest != NULL && host_time(turn, 0) - h->reviewed_at >= REVIEW_US;
+}
+
+void history_review(struct history *h, const struct turn *turn, uint32_t away_ms)
+{
+    h->reviewed_at = host_time(turn, 0);
+    h->needed_from[1] = h->needed_from[0];
+    h->needed_from[0] = host_time(turn, away_ms) - MINUTE_US; /* it was away before anybody noticed */
+}
+
+int64_t history_needed_from(const struct history *h)
+{
+    return h->needed_from[0] < h->needed_from[1] ? h->needed_from[0] : h->needed_from[1];
+}
+
+static bool is_expired(const struct history *h, const struct turn *turn, const struct history_entry *e)
+{
+    int64_t now = host_time(turn, 0);
+    return now - e->sent_at >= entry_us(h, turn) || (now - e->came_at >= MINUTE_US && e->sent_at < history_needed_from(h));
+}
+
 void history_tidy(struct history *h, struct turn *turn)
 {
     int64_t now = host_time(turn, 0);
     uint32_t kept = 0;
-    while (h->oldest != NULL && now - h->oldest->sent_at >= entry_us(h, turn)) {
+    while (h->oldest != NULL && is_expired(h, turn, h->oldest)) {
         drop_oldest(h, turn);
     }
     if (h->oldest != NULL) {
-        wake_by_host_time(h, turn, h->oldest->sent_at + entry_us(h, turn));
+        wake_for_entries(h, turn);
     }
     for (uint32_t i = 0; i < h->count; i++) {
         struct history_sender *s = h->senders[i];

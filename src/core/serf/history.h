@@ -20,7 +20,7 @@ struct history_entry {
     struct history_entry *newer; /* by arrival, of any sender */
     struct history_sender *sender;
     uint64_t number;
-    int64_t sent_at; /* host time, at the latest */
+    int64_t sent_at, came_at; /* host times; the first at the latest */
     uint32_t size;
     bool is_spent;   /* the host has had it without its number */
     uint8_t bytes[]; /* the user message, with its stamp */
@@ -58,8 +58,9 @@ struct history {
     uint64_t restored[2];       /* our former lives: the latest, and the one before it */
     struct history_entry *oldest, *newest;
     size_t bytes;
-    int64_t joined_at;  /* host time; what was sent earlier does not concern us. INT64_MAX = we have met nobody */
-    struct timer timer; /* number: kind */
+    int64_t joined_at;                   /* host time; what was sent earlier does not concern us. INT64_MAX = we have met nobody */
+    int64_t needed_from[2], reviewed_at; /* host times: the last two results of history_review, and when it ran */
+    struct timer timer;                  /* number: kind */
 };
 
 void history_init(struct history *h, enum history_kind kind, struct sketch *sketch);
@@ -101,6 +102,12 @@ uint32_t history_index(const struct history_sender *s, uint64_t number);
 uint32_t history_age_ms(const struct turn *turn, int64_t at);
 /* The age beyond which messages of this sender do not concern us; UINT32_MAX = all do. */
 uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s);
+/* Events are kept for a minute, and beyond that only while a member is away. Call history_review whenever this returns true. */
+bool history_wants_review(const struct history *h, const struct turn *turn);
+/* away_ms: for how long the member that has been away longest is away; UINT32_MAX = unknown. */
+void history_review(struct history *h, const struct turn *turn, uint32_t away_ms);
+/* Events that were sent before this host time are not needed any more. */
+int64_t history_needed_from(const struct history *h);
 /* Forgets what is too old, and sets the timer for that and for the next search. */
 void history_tidy(struct history *h, struct turn *turn);
 /* Makes the timer fire by this instant. */

@@ -11,7 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define EVENT_JOURNAL_SLACK ((size_t)1 << 20) /* the file is replaced when it has doubled, and has grown by this much */
+#define EVENT_JOURNAL_SLACK ((size_t)1 << 20) /* the file is replaced when it has doubled, and has grown by this much or … */
+#define EVENT_JOURNAL_CALM_US 10000000u       /* … is this old */
 #define EVENT_JOURNAL_RETRY_MS 5000
 #define EVENT_JOURNAL_HUNG_US 1000000u
 
@@ -21,8 +22,9 @@ struct event_journal {
     void (*on_written)(void *context, const char *error, bool was_failing);
     void *context;
     uv_timer_t timer;
-    struct text fresh;       /* records for the next write */
-    size_t room;             /* bytes that may still be appended; 0 = the next write replaces the file */
+    struct text fresh; /* records for the next write */
+    size_t room;       /* bytes that may still be appended; 0 = the next write replaces the file */
+    uint64_t replaced_at;
     uint64_t noted, written; /* count records */
     bool is_writing, is_failing;
     struct event_journal_write { /* belongs to the worker while is_writing */
@@ -93,10 +95,13 @@ static void event_journal_write(struct event_journal *j)
     struct text spare = w->content;
     w->content = j->fresh;
     j->fresh = spare;
-    w->replaces = j->room == 0;
+    w->replaces = j->room == 0 || (j->room < EVENT_JOURNAL_SLACK && door_now() - j->replaced_at > EVENT_JOURNAL_CALM_US);
     if (w->replaces) {
+        j->replaced_at = door_now();
+        j->ledger.own_ms = hearsay_events_needed_ms(j->door->node);
         text_clear(&w->content);
         event_ledger_write(&j->ledger, &w->content);
+        j->ledger.own_ms = UINT64_MAX; /* a member may go away before the next time */
         j->room = w->content.size + EVENT_JOURNAL_SLACK;
     }
     w->mark = j->noted;

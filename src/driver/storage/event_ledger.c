@@ -11,7 +11,7 @@
 #define LEDGER_FRAME 12
 #define LEDGER_FIXED 50
 #define LEDGER_POSITION_MS (UINT64_C(24) * 3600 * 1000) /* as long as the node remembers a sender */
-#define LEDGER_LARGE_MS 600000u                         /* longer than members keep a large event */
+#define LEDGER_LARGE_MS 180000u                         /* members offer a large event for a minute after they got it */
 
 static void ledger_encode(const struct ledger_record *r, struct text *out)
 {
