@@ -293,7 +293,7 @@ static void note_found_item(void *context, const struct manifest *m, struct item
         r->is_refused = facts.is_refused;
         r->is_listed = facts.is_listed;
         r->undated = facts.undated;
-        snprintf(r->problem, sizeof r->problem, "%s", r->is_noted ? AHEAD : "its file is gone; the node remembers its version");
+        item_record_set_text(&r->problem, r->is_noted ? AHEAD : "its file is gone; the node remembers its version");
     }
 }
 

@@ -16,10 +16,28 @@ struct item_sum {
     uint64_t bytes, count;
 };
 
+static const char no_item_text[] = "", lost_item_text[] = "out of memory";
+
+void item_record_set_text(const char **field, const char *text)
+{
+    const char *copy = text[0] == '\0' ? no_item_text : strndup(text, ITEM_TEXT_BYTES - 1);
+    if (*field != no_item_text && *field != lost_item_text) {
+        free((char *)*field);
+    }
+    *field = copy != NULL ? copy : lost_item_text;
+}
+
+static void free_item_record(struct item_record *r)
+{
+    item_record_set_text(&r->problem, "");
+    item_record_set_text(&r->failure, "");
+    free(r);
+}
+
 void item_list_deinit(struct item_list *l)
 {
     while (l->count > 0) {
-        free(l->records[--l->count]);
+        free_item_record(l->records[--l->count]);
     }
 }
 
@@ -62,14 +80,14 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
     }
     for (size_t i = l->count; l->count == ITEM_LIST_MAX && i-- > 0;) {
         if (!l->records[i]->is_on_disk && !l->records[i]->is_published && !l->records[i]->is_noted) {
-            free(l->records[i]);
+            free_item_record(l->records[i]);
             memmove(l->records + i, l->records + i + 1, (--l->count - i) * sizeof(struct item_record *));
         }
     }
     if (l->count == ITEM_LIST_MAX || (r = malloc(sizeof *r)) == NULL) {
         return NULL;
     }
-    *r = (struct item_record){.manifest = *m, .state = HEARSAY_ITEM_IS_DROPPED};
+    *r = (struct item_record){.manifest = *m, .state = HEARSAY_ITEM_IS_DROPPED, .problem = no_item_text, .failure = no_item_text};
     return insert_record(l, r);
 }
 

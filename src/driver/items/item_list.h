@@ -10,6 +10,8 @@
 #define ITEM_LIST_ON_DISK_MAX 1024
 #define ITEM_LIST_REMEMBERED_MAX 2816 /* items that are gone, but whose records stay on disk */
 #define ITEM_LIST_MAX 4096
+#define ITEM_PROBLEM_BYTES 160
+#define ITEM_TEXT_BYTES 300
 
 struct item_record {
     struct manifest manifest;
@@ -29,8 +31,8 @@ struct item_record {
     uint64_t attempt; /* work for an earlier attempt is ignored */
     uint64_t seen_ms; /* an item that is dated later ranks as if it had been sent then */
     uint64_t active_ms, verified_ms;
-    int64_t modified_ns; /* of its file when it was verified */
-    char problem[160], failure[300];
+    int64_t modified_ns;           /* of its file when it was verified */
+    const char *problem, *failure; /* never NULL; see item_record_set_text */
 };
 
 struct item_list {
@@ -39,6 +41,8 @@ struct item_list {
     uint64_t bytes_max, age_max_ms;
 };
 
+/* Replaces the problem or the failure of a record by a copy of text. Most records have neither, and thousands are kept. */
+void item_record_set_text(const char **field, const char *text);
 void item_list_deinit(struct item_list *l);
 struct item_record *item_list_find(const struct item_list *l, const char *id);
 /* The record of this item; a new one is DROPPED. NULL if there is no room. */

@@ -89,7 +89,7 @@ static void on_redated(void *task)
     struct item_task *t = task;
     struct item_host *h = t->host;
     struct item_record *old = item_list_find(&h->list, t->manifest.id);
-    char text[sizeof old->problem];
+    char text[ITEM_PROBLEM_BYTES];
     if (old != NULL && item_is_damage(t->error)) {
         on_date_kept(t);
     } else if (old != NULL && t->error != 0) {

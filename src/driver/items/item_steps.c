@@ -49,7 +49,7 @@ void item_give_up(struct item_host *h, struct item_record *r, enum hearsay_item_
     r->is_accepted = r->is_queued = false;
     r->state = state;
     r->attempt = ++h->attempts;
-    snprintf(r->problem, sizeof r->problem, "%s", problem);
+    item_record_set_text(&r->problem, problem);
     item_drop_in_node(h, r->manifest.id,
                       state == HEARSAY_ITEM_IS_REJECTED ? HEARSAY_DROP_INVALID
                       : may_return                      ? HEARSAY_DROP_FOR_NOW
@@ -69,7 +69,7 @@ static void describe_error(char *problem, size_t size, int error)
 
 void item_fail(struct item_host *h, struct item_record *r, uint32_t ticket, int error)
 {
-    char problem[sizeof r->problem];
+    char problem[ITEM_PROBLEM_BYTES];
     describe_error(problem, sizeof problem, error);
     item_give_up(h, r, ticket == 0 ? HEARSAY_ITEM_IS_WAITING : HEARSAY_ITEM_IS_DROPPED, problem);
     item_report_failure(h, &r->manifest, ticket, r->problem);
@@ -111,7 +111,7 @@ bool item_admit(struct item_host *h, struct item_record *r, uint32_t ticket)
         return false;
     }
     for (struct item_record *victim; (victim = item_list_victim(&h->list, r, now_ms)) != NULL;) {
-        char problem[sizeof r->problem];
+        char problem[ITEM_PROBLEM_BYTES];
         snprintf(problem, sizeof problem, "it made room for %.80s (items_max_mib, or 1024 items)", r->manifest.name);
         item_give_up(h, victim, HEARSAY_ITEM_IS_DROPPED, problem);
     }
@@ -120,7 +120,7 @@ bool item_admit(struct item_host *h, struct item_record *r, uint32_t ticket)
     r->active_ms = now_ms;
     r->is_on_disk = true;
     r->is_queued = r->is_noted = r->is_listed = false;
-    r->problem[0] = '\0';
+    item_record_set_text(&r->problem, "");
     load_bulk_cipher(h, r);
     return true;
 }
@@ -202,7 +202,7 @@ void item_await_install(struct item_record *r)
 {
     r->is_due = r->is_marked = true;
     r->install = HEARSAY_INSTALL_RUNNING;
-    r->failure[0] = '\0';
+    item_record_set_text(&r->failure, "");
 }
 
 struct item_record *item_find(struct hearsay_uv *uv, const char *id)
@@ -217,7 +217,7 @@ bool hearsay_uv_report_item(struct hearsay_uv *uv, const char *id, enum hearsay_
         return false;
     }
     r->install = install;
-    snprintf(r->failure, sizeof r->failure, "%s", install == HEARSAY_INSTALL_FAILED && failure != NULL ? failure : "");
+    item_record_set_text(&r->failure, install == HEARSAY_INSTALL_FAILED && failure != NULL ? failure : "");
     if (!r->is_due) {
         end_install(uv->items, r);
     }
@@ -230,9 +230,11 @@ static void on_item_kept(struct item_host *h, struct item_record *r, const struc
     bool was_blocked = r->problem[0] != '\0';
     r->verified_ms = r->modified_ns != t->facts.modified_ns ? item_steady_ms(h) : r->verified_ms;
     r->modified_ns = t->facts.modified_ns;
-    r->problem[0] = '\0';
+    item_record_set_text(&r->problem, "");
     if (t->facts.name_error != 0) {
-        describe_error(r->problem, sizeof r->problem, t->facts.name_error);
+        char problem[ITEM_PROBLEM_BYTES];
+        describe_error(problem, sizeof problem, t->facts.name_error);
+        item_record_set_text(&r->problem, problem);
         if (!was_blocked || r->active_ms + REMINDER_MS < item_steady_ms(h)) {
             r->active_ms = item_steady_ms(h);
             item_report_failure(h, &r->manifest, 0, r->problem);
@@ -394,7 +396,9 @@ static void resume_install(struct item_host *h, struct item_record *r, uint32_t 
     }
     r->is_due = false;
     r->install = HEARSAY_INSTALL_FAILED;
-    snprintf(r->failure, sizeof r->failure, "the install did not succeed in %d starts of the node", STARTS_MAX);
+    char failure[ITEM_TEXT_BYTES];
+    snprintf(failure, sizeof failure, "the install did not succeed in %d starts of the node", STARTS_MAX);
+    item_record_set_text(&r->failure, failure);
     item_tell_change(h, r, r->failure);
 }
 
@@ -456,7 +460,7 @@ void item_fetch_again(struct item_host *h, struct item_record *r)
 {
     item_give_up(h, r, HEARSAY_ITEM_IS_WAITING, "its file was changed or damaged, so the node fetches it again");
     item_report_failure(h, &r->manifest, 0, r->problem);
-    r->problem[0] = '\0';
+    item_record_set_text(&r->problem, "");
     r->modified_ns = 0;
     r->active_ms = item_steady_ms(h);
     item_prepare(h, r, (struct hearsay_bytes){NULL, 0}, 0);
