@@ -236,6 +236,7 @@ def main() -> int:
             return 77
         os.execvpe('unshare', [*unshare, sys.executable, *sys.argv], {**os.environ, 'HEARSAY_CHAOS': '1'})
     run('ip', 'link', 'set', 'lo', 'up')
+    run('mount', '-t', 'tmpfs', 'none', '/dev/shm')  # libfaketime leaves files there when its process is killed
     failed = 0
     for seed in range(options.seed, options.seed + options.rounds):
         with tempfile.TemporaryDirectory(prefix='hearsay-rollout.', ignore_cleanup_errors=True) as work:
