@@ -129,7 +129,9 @@ void item_report(struct item_host *h, const struct manifest *m, struct hearsay_e
 
 void item_report_failure(struct item_host *h, const struct manifest *m, uint32_t ticket, const char *text)
 {
-    item_report(h, m, (struct hearsay_event){.type = HEARSAY_ITEM_FAILED, .ticket = ticket, .text = text});
+    char copy[512]; /* the callback may make a call that replaces the record's text */
+    (void)snprintf(copy, sizeof copy, "%s", text);
+    item_report(h, m, (struct hearsay_event){.type = HEARSAY_ITEM_FAILED, .ticket = ticket, .text = copy});
 }
 
 /* ---- tasks ---- */
