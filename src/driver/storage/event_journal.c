@@ -25,6 +25,7 @@ struct event_journal {
     struct text fresh; /* records for the next write */
     size_t room;       /* bytes that may still be appended; 0 = the next write replaces the file */
     uint64_t replaced_at;
+    int64_t needed_from_ms;  /* of door_now: our events before it were once found to be needed by nobody */
     uint64_t noted, written; /* count records */
     bool is_writing, is_failing;
     struct event_journal_write { /* belongs to the worker while is_writing */
@@ -92,13 +93,15 @@ static void event_journal_write(struct event_journal *j)
     if (j->is_writing || j->written == j->noted) {
         return;
     }
+    int64_t now_ms = (int64_t)(door_now() / 1000), needed_from_ms = now_ms - hearsay_events_needed_ms(j->door->node);
+    j->needed_from_ms = needed_from_ms > j->needed_from_ms ? needed_from_ms : j->needed_from_ms;
     struct text spare = w->content;
     w->content = j->fresh;
     j->fresh = spare;
     w->replaces = j->room == 0 || (j->room < EVENT_JOURNAL_SLACK && door_now() - j->replaced_at > EVENT_JOURNAL_CALM_US);
     if (w->replaces) {
         j->replaced_at = door_now();
-        j->ledger.own_ms = hearsay_events_needed_ms(j->door->node);
+        j->ledger.own_ms = (uint64_t)(now_ms - j->needed_from_ms);
         text_clear(&w->content);
         event_ledger_write(&j->ledger, &w->content);
         j->ledger.own_ms = UINT64_MAX; /* a member may go away before the next time */
@@ -326,6 +329,7 @@ struct event_journal *event_journal_open(struct door *door, const char *folder, 
     struct text content = {0};
     *j = (struct event_journal){
         .door = door,
+        .needed_from_ms = INT64_MIN,
         .ledger = {.own_ms = node->event_history_s * UINT64_C(1000), .own_bytes = (uint64_t)node->event_history_mib << 20},
         .write = {.work.data = j, .fd = -1}};
     text_printf(&j->write.path, "%s/events.journal", folder);
