@@ -305,7 +305,7 @@ STORY(events_outlive_their_sender)
 
 STORY(events_are_kept_only_while_a_member_is_away)
 {
-    start(c, 5);
+    start(c, 60); /* so many that an isolated member holds its verdicts back for minutes */
     advance(c, seconds(10));
     switch_off(c, n4);
     forget_for_good(c, n1, n4);

@@ -94,11 +94,10 @@ static bool give_up(struct history *h, const struct members *m, struct turn *tur
     return s->next != next;
 }
 
-/* A node that is alone or gets no answers does not know who is away. */
-static uint32_t longest_absence_ms(const struct membership *b, const struct turn *turn)
+/* A node that is alone or isolated does not know who is away. */
+static uint32_t longest_absence_ms(const struct members *m, const struct turn *turn, bool is_isolated)
 {
-    const struct members *m = &b->members;
-    uint64_t longest = turn->population <= 1 || b->health.score > 0 ? UINT32_MAX : 0;
+    uint64_t longest = turn->population <= 1 || is_isolated ? UINT32_MAX : 0;
     for (uint32_t slot = 0; slot < m->used; slot++) {
         const struct member *member = members_at(m, slot);
         uint64_t away = member->identity == NULL || member->state == MESSAGE_STATE_ALIVE ? 0 : members_state_age_ms(member, turn);
@@ -107,7 +106,7 @@ static uint32_t longest_absence_ms(const struct membership *b, const struct turn
     return longest < UINT32_MAX ? (uint32_t)longest : UINT32_MAX;
 }
 
-void catch_up_on_timer(struct serf *serf, const struct membership *b, struct turn *turn, enum history_kind kind)
+void catch_up_on_timer(struct serf *serf, const struct membership *b, struct turn *turn, enum history_kind kind, bool is_isolated)
 {
     struct history *h = &serf->histories[kind];
     for (uint32_t i = 0, asked = 0; i < h->count; i++) {
@@ -125,7 +124,7 @@ void catch_up_on_timer(struct serf *serf, const struct membership *b, struct tur
         }
     }
     if (history_wants_review(h, turn)) {
-        history_review(h, turn, longest_absence_ms(b, turn));
+        history_review(h, turn, longest_absence_ms(&b->members, turn, is_isolated));
     }
     history_tidy(h, turn);
 }
