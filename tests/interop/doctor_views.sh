@@ -98,12 +98,12 @@ done
 finds clock-lag '^warning +h[34] lags [0-9]+ ticks behind in events' "$net.1" "$net.3"
 
 # who joined one half only; and takes the address of the dead whom that half believes in. A node of hearsay's own profile finds out within seconds
-# that h5 is gone; without healing, as in memberlist, nobody does.
+# that h5 is gone; without healing and extensions, as in memberlist, nobody does.
 for near in 1 2; do
     drop ip daddr "$net.5" ip saddr "$net.$near"
     drop ip daddr "$net.$near" ip saddr "$net.5"
 done
-ours h8 5 --set probe_interval_ms=0 --set healing=0 --set push_pull_interval_ms=3600000
+ours h8 5 --set probe_interval_ms=0 --set healing=0 --set extensions=0 --set push_pull_interval_ms=3600000
 answers 5
 calls 3 5
 calls 4 5 # a rumour may miss it

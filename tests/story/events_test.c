@@ -307,17 +307,15 @@ STORY(events_are_kept_only_while_a_member_is_away)
 {
     start(c, 60); /* so many that an isolated member holds its verdicts back for minutes */
     advance(c, seconds(10));
-    switch_off(c, n4);
-    forget_for_good(c, n1, n4);
     cut(c, n5, everyone);
     send_events(c, n1, "deploy", 1, 3, seconds(1));
     send_events(c, n5, "lonely", 1, 3, seconds(1));
     advance(c, seconds(1200));
     mend(c);
-    expect_heard_within(c, seconds(120), except(n4), "deploy 3");
-    expect_heard_within(c, seconds(5), except(n4), "lonely 3");
-    expect_heard_in_order(c, except(n4), "deploy", 3);
-    expect_heard_in_order(c, except(n4), "lonely", 3);
+    expect_heard_within(c, seconds(120), everyone, "deploy 3");
+    expect_heard_within(c, seconds(5), everyone, "lonely 3");
+    expect_heard_in_order(c, everyone, "deploy", 3);
+    expect_heard_in_order(c, everyone, "lonely", 3);
     advance(c, seconds(150));
     expect(c, hearsay_events_needed_ms(host_of(c, n1)->node) < 200000, "the events are not needed any more");
 }
