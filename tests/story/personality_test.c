@@ -54,13 +54,7 @@ STORY(a_raw_message_reaches_everybody_else_once)
     broadcast_message(c, n4, "silence");
     expect_heard_within(c, seconds(2), except(n4), "silence");
     advance(c, seconds(20));
-    unsigned hearers = 0;
-    for (unsigned i = 1; i <= 10; i++) {
-        unsigned times = times_told(c, n(i), HEARSAY_MESSAGE, nobody);
-        expect(c, times <= 1, "n%u hears it once at most", i);
-        hearers += times;
-    }
-    expect(c, hearers >= 7, "it is passed on, although memberlist's gossip may miss a member");
+    expect_heard_times(c, except(n4), "silence", 1);
     expect_heard_times(c, n4, "silence", 0);
 }
 
