@@ -70,6 +70,8 @@ enum hearsay_item_clock {
 };
 /* Writes the time by which to date items, or 0 before hearsay_item_set_clock. Returns where it comes from. */
 HEARSAY_API enum hearsay_item_clock hearsay_item_time(const struct hearsay_node *node, uint64_t now, uint64_t *unix_ms);
+/* The latest of this node's clock and the members' clocks that it knows, or 0 before hearsay_item_set_clock. */
+HEARSAY_API uint64_t hearsay_item_latest_time(const struct hearsay_node *node, uint64_t now);
 
 /* The number of pieces of this item that are stored; 0 if the item is unknown or dropped. */
 HEARSAY_API uint32_t hearsay_item_pieces(const struct hearsay_node *node, const char *id);

@@ -246,10 +246,10 @@ static void an_older_version_does_not_return_after_eviction(void **state)
     assert_int_equal(a->events[HEARSAY_ITEM] + a->events[HEARSAY_ITEM_FAILED], 0);
 }
 
-/* Makes the folder of a node whose clock was a day ahead when it sent an empty `app`. */
-static void plant_item_from_tomorrow(char folder)
+/* Makes the folder of a node whose clock was so many days ahead when it sent an empty `app`. */
+static void plant_item(char folder, int days)
 {
-    struct manifest m = {.name = "app", .sent_ms = ((uint64_t)time(NULL) + 86400) * 1000};
+    struct manifest m = {.name = "app", .sent_ms = (uint64_t)(time(NULL) + (time_t)days * 86400) * 1000};
     uint8_t encoded[64];
     char command[300];
     manifest_finish(&m, encoded);
@@ -265,7 +265,7 @@ static void a_version_that_is_dated_ahead_wins_neither_now_nor_later(void **stat
     struct world *w = *state;
     struct told *a = start(w, 0);
     send_file(a, "app", "small");
-    plant_item_from_tomorrow('b');
+    plant_item('b', 1);
     struct told *b = start(w, 1);
     world_until(w, a->events[HEARSAY_ITEM_FAILED] == 1);
     assert_non_null(strstr(failure, "dated more than 10 minutes ahead"));
@@ -279,18 +279,23 @@ static void a_version_that_is_dated_ahead_wins_neither_now_nor_later(void **stat
     HOLDS_IN_SHELL("cmp large a/app && cmp large b/app");
 }
 
-/* b sent its version two seconds ago, when it was alone and its clock was a day ahead. */
-static void a_version_of_a_lone_sender_is_dated_by_its_age(void **state)
+/* b sent its version two seconds ago, when it was alone. */
+static void plant_undated_item(int days)
 {
-    struct world *w = *state;
-    struct told *a = start(w, 0);
-    plant_item_from_tomorrow('b');
+    plant_item('b', days);
     uint8_t undated[32] = {0};
     bytes_put_u64(undated + 16, uptime_boot());
     bytes_put_u64(undated + 24, uptime_ms() - 2000);
     FILE *shell = popen("id=$(basename b/.hearsay/*.data .data) && cat >b/.hearsay/$id.undated", "w");
     assert_int_equal(fwrite(undated, sizeof undated, 1, shell), 1);
     assert_int_equal(pclose(shell), 0);
+}
+
+static void a_version_of_a_lone_sender_is_dated_by_its_age(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start(w, 0);
+    plant_undated_item(1);
     send_file(a, "app", "small");
     struct told *b = start(w, 1);
     world_until(w, b->events[HEARSAY_ITEM] == 1);
@@ -298,6 +303,35 @@ static void a_version_of_a_lone_sender_is_dated_by_its_age(void **state)
     assert_int_equal(a->events[HEARSAY_ITEM_FAILED] + b->events[HEARSAY_ITEM_FAILED], 0);
     struct hearsay_item newest;
     assert_true(hearsay_uv_next_item(b->uv, &(size_t){0}, &newest) && newest.state == HEARSAY_ITEM_IS_KEPT);
+}
+
+static void an_undated_item_does_not_expire_when_the_clock_is_set(void **state)
+{
+    struct world *w = *state;
+    struct hearsay_uv_options options;
+    struct told *a = start(w, 0);
+    plant_undated_item(-30);
+    world_options(w, 1, &options, "b", "127.0.0.1:0");
+    options.items_dir = "b";
+    struct told *b = world_start(w, 1, &options);
+    uint64_t alone_until = hearsay_uv_now(b->uv) + 3100000; /* b has then looked for expired items without knowing other clocks */
+    world_until(w, hearsay_uv_now(b->uv) > alone_until);
+    world_join(b, a);
+    world_until(w, a->events[HEARSAY_ITEM] == 1);
+}
+
+static void an_item_is_kept_if_the_only_other_clock_is_far_ahead(void **state)
+{
+    struct world *w = *state;
+    struct told *a = start_with(w, 0, "items_max_age_s", 3600), *b = start(w, 1);
+    uint64_t tomorrow_ms = ((uint64_t)time(NULL) + 86400) * 1000;
+    struct hearsay_item item;
+    struct hearsay_item_details details;
+    world_until(w, hearsay_item_latest_time(hearsay_uv_node(b->uv), hearsay_uv_now(b->uv)) != 0);
+    assert_int_equal(hearsay_item_set_clock(hearsay_uv_node(b->uv), hearsay_uv_now(b->uv), tomorrow_ms), HEARSAY_OK);
+    world_until(w, hearsay_item_latest_time(hearsay_uv_node(a->uv), hearsay_uv_now(a->uv)) + 60000 > tomorrow_ms);
+    send_file(a, "app", "small");
+    assert_true(hearsay_uv_next_item(a->uv, &(size_t){0}, &item) && hearsay_uv_item_details(a->uv, item.id, &details) && details.keeps);
 }
 
 static uint64_t date_of(struct told *told, const char *name, enum hearsay_item_state state)
@@ -394,6 +428,8 @@ int main(void)
         FOLDER_TEST(an_older_version_does_not_return_after_eviction),
         FOLDER_TEST(a_version_that_is_dated_ahead_wins_neither_now_nor_later),
         FOLDER_TEST(a_version_of_a_lone_sender_is_dated_by_its_age),
+        FOLDER_TEST(an_undated_item_does_not_expire_when_the_clock_is_set),
+        FOLDER_TEST(an_item_is_kept_if_the_only_other_clock_is_far_ahead),
         FOLDER_TEST(the_third_format_of_the_folder_is_read),
         FOLDER_TEST(a_wrong_piece_is_not_stored),
         FOLDER_TEST(wrong_hashes_are_not_believed),

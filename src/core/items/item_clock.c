@@ -77,6 +77,13 @@ static uint32_t sort_clocks(const struct item_clock *c, uint64_t host_now, int64
     return count;
 }
 
+uint64_t item_clock_latest_ms(const struct item_clock *c, uint64_t host_now)
+{
+    int64_t sorted[ITEM_CLOCK_PEERS + 1];
+    uint32_t count = sort_clocks(c, host_now, sorted);
+    return host_now / 1000 + (uint64_t)sorted[count - 1];
+}
+
 bool item_clock_is_asking(const struct item_clock *c, uint64_t host_now, uint32_t others)
 {
     int64_t sorted[ITEM_CLOCK_PEERS + 1];

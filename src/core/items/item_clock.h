@@ -33,6 +33,7 @@ bool item_clock_meet(struct item_clock *c, uint64_t host_now);
 /* majority_ms is the member's item_clock_majority_ms. */
 void item_clock_hear(struct item_clock *c, uint64_t host_now, uint32_t slot, uint64_t unix_ms, uint64_t majority_ms);
 uint64_t item_clock_own_ms(const struct item_clock *c, uint64_t host_now);
+uint64_t item_clock_latest_ms(const struct item_clock *c, uint64_t host_now);
 /* 0 unless most of at least two clocks agree. */
 uint64_t item_clock_majority_ms(const struct item_clock *c, uint64_t host_now);
 /* True for some seconds after met_at, while fewer than two members, and fewer than `others`, have told their clocks. */

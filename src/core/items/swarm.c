@@ -309,6 +309,11 @@ enum hearsay_item_clock swarm_time(const struct swarm *s, uint64_t host_now, uin
     return item_clock_time(&s->announcer.clock, host_now, members_count_others(s->members, false), unix_ms);
 }
 
+uint64_t swarm_latest_time(const struct swarm *s, uint64_t host_now)
+{
+    return s == NULL || s->announcer.clock.started_at == 0 ? 0 : item_clock_latest_ms(&s->announcer.clock, host_now);
+}
+
 uint32_t swarm_pieces(const struct swarm *s, const char *id)
 {
     const struct inventory_item *item = find_by_text(s, id);

@@ -27,6 +27,7 @@ hearsay_err swarm_piece_done(struct swarm *s, struct turn *turn, uint32_t ticket
 hearsay_err swarm_set_extended(struct swarm *s, const char *id);
 hearsay_err swarm_set_clock(struct swarm *s, const struct turn *turn, uint64_t unix_ms);
 enum hearsay_item_clock swarm_time(const struct swarm *s, uint64_t host_now, uint64_t *unix_ms);
+uint64_t swarm_latest_time(const struct swarm *s, uint64_t host_now);
 uint32_t swarm_pieces(const struct swarm *s, const char *id);
 
 #endif

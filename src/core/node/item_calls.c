@@ -73,6 +73,11 @@ enum hearsay_item_clock hearsay_item_time(const struct hearsay_node *node, uint6
     return swarm_time(node->swarm, now, unix_ms);
 }
 
+uint64_t hearsay_item_latest_time(const struct hearsay_node *node, uint64_t now)
+{
+    return swarm_latest_time(node->swarm, now);
+}
+
 uint32_t hearsay_item_pieces(const struct hearsay_node *node, const char *id)
 {
     return swarm_pieces(node->swarm, id);

@@ -232,14 +232,13 @@ static void resume_items(struct item_host *h)
 
 static void review_items(struct item_host *h)
 {
-    uint64_t now_ms = item_expiry_ms(h);
     size_t remembered = 0;
     for (size_t i = 0; i < h->list.count; i++) {
         struct item_record *r = h->list.records[i];
         if (!r->is_on_disk) {
             remembered += r->is_published || r->is_noted;
             item_remove(h, r, remembered > ITEM_LIST_REMEMBERED_MAX);
-        } else if (item_list_is_expired(&h->list, r, now_ms) && (r->install != HEARSAY_INSTALL_RUNNING || r->is_due)) {
+        } else if (item_is_expired(h, r) && (r->install != HEARSAY_INSTALL_RUNNING || r->is_due)) {
             item_give_up(h, r, HEARSAY_ITEM_IS_DROPPED, ITEM_EXPIRED);
         } else if (r->is_staged && r->state == HEARSAY_ITEM_IS_KEPT && item_is_for_us(h, &r->manifest)) { /* our tags have changed */
             r->is_staged = false;

@@ -31,8 +31,9 @@ static void set_date(const struct item_host *h, struct manifest *m, uint64_t age
     if (m->sent_ms > now_ms + FOLLOWS_FROM_MS) {
         manifest_set(m, MANIFEST_FOLLOWS);
     }
-    /* The other clock may be the wrong one. The item would expire as soon as that is set. */
-    if (source == HEARSAY_CLOCK_OWN && h->list.age_max_ms > 0 && now_ms + h->list.age_max_ms / 2 + DATE_TOLERANCE_MS < item_own_ms()) {
+    /* The earlier clock may be the wrong one. The item would expire as soon as that is set. */
+    uint64_t latest_ms = hearsay_item_latest_time(h->uv->door.node, hearsay_uv_now(h->uv));
+    if (source == HEARSAY_CLOCK_OWN && h->list.age_max_ms > 0 && now_ms + h->list.age_max_ms / 2 + DATE_TOLERANCE_MS < latest_ms) {
         manifest_set(m, MANIFEST_KEEPS);
     }
 }
@@ -44,14 +45,6 @@ static struct undated give_date(const struct item_host *h, struct manifest *m, u
     (void)item_dating_ms(h, &source);
     set_date(h, m, 0, last_ms);
     return (struct undated){!is_time_known(source), floor_ms, item_own_ms(), h->boot, uptime_ms()};
-}
-
-/* The uptime also counts while the node is stopped and its clock is set. After a reboot only the wall clock is left. */
-static uint64_t age_of_undated(const struct item_host *h, const struct undated *u)
-{
-    bool is_same_boot = u->boot != 0 && u->boot == h->boot;
-    uint64_t now_ms = is_same_boot ? uptime_ms() : item_own_ms(), then_ms = is_same_boot ? u->uptime_ms : u->own_ms;
-    return now_ms > then_ms ? now_ms - then_ms : 0;
 }
 
 static void run_keep_date(void *task)
@@ -113,7 +106,7 @@ static void on_redated(void *task)
 static void settle_date(struct item_host *h, struct item_record *r)
 {
     struct manifest dated = r->manifest;
-    set_date(h, &dated, age_of_undated(h, &r->undated), r->undated.floor_ms);
+    set_date(h, &dated, item_undated_age_ms(h, &r->undated), r->undated.floor_ms);
     if (!r->is_on_disk) { /* evicted, or replaced by a version that must stay ahead of it */
         item_list_redate(&h->list, r, dated.sent_ms - (r->is_published ? 0 : DATE_TOLERANCE_MS));
         return;

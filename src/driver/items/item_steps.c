@@ -42,7 +42,7 @@ void item_give_up(struct item_host *h, struct item_record *r, enum hearsay_item_
     bool was_active = r->state < HEARSAY_ITEM_IS_WAITING || (r->is_on_disk && state != HEARSAY_ITEM_IS_WAITING);
     bool is_replaced = item_list_is_replaced(&h->list, r);
     /* Our clock may be ahead, so an expired item gets another look while members offer it. */
-    bool may_return = state == HEARSAY_ITEM_IS_WAITING || (!is_replaced && item_list_is_expired(&h->list, r, item_expiry_ms(h)));
+    bool may_return = state == HEARSAY_ITEM_IS_WAITING || (!is_replaced && item_is_expired(h, r));
     if (state != HEARSAY_ITEM_IS_WAITING) {
         item_remove(h, r, is_replaced);
     }
@@ -96,9 +96,7 @@ bool item_admit(struct item_host *h, struct item_record *r, uint32_t ticket)
 {
     uint64_t now_ms = item_steady_ms(h);
     r->is_staged = !r->is_published && !item_is_for_us(h, &r->manifest);
-    const char *end = item_list_is_replaced(&h->list, r)                     ? REPLACED
-                      : item_list_is_expired(&h->list, r, item_expiry_ms(h)) ? ITEM_EXPIRED
-                                                                             : NULL;
+    const char *end = item_list_is_replaced(&h->list, r) ? REPLACED : item_is_expired(h, r) ? ITEM_EXPIRED : NULL;
     bool is_for_now = false;
     const char *refusal = end != NULL ? end : item_list_refusal(&h->list, r, now_ms, &is_for_now);
     if (refusal != NULL) {

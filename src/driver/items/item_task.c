@@ -4,6 +4,8 @@
  */
 #include "driver/items/item_task.h"
 
+#include "driver/storage/uptime.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -57,14 +59,20 @@ uint64_t item_cluster_ms(const struct item_host *h, enum hearsay_item_clock *sou
     return found == HEARSAY_CLOCK_AGREED ? unix_ms : item_own_ms();
 }
 
-uint64_t item_expiry_ms(const struct item_host *h)
+/* The uptime also counts while the node is stopped and its clock is set. After a reboot only the wall clock is left. */
+uint64_t item_undated_age_ms(const struct item_host *h, const struct undated *u)
+{
+    bool is_same_boot = u->boot != 0 && u->boot == h->boot;
+    uint64_t now_ms = is_same_boot ? uptime_ms() : item_own_ms(), then_ms = is_same_boot ? u->uptime_ms : u->own_ms;
+    return now_ms > then_ms ? now_ms - then_ms : 0;
+}
+
+bool item_is_expired(const struct item_host *h, const struct item_record *r)
 {
     enum hearsay_item_clock source;
-    uint64_t own = item_own_ms(), cluster = item_dating_ms(h, &source);
-    if (source != HEARSAY_CLOCK_AGREED && item_steady_ms(h) < h->started_ms + START_GRACE_MS) {
-        return 0;
-    }
-    return own < cluster ? own : cluster;
+    return item_list_is_expired(&h->list, r, item_own_ms()) && item_list_is_expired(&h->list, r, item_dating_ms(h, &source)) &&
+           (source == HEARSAY_CLOCK_AGREED || item_steady_ms(h) >= h->started_ms + START_GRACE_MS) &&
+           (!r->undated.is_set || item_undated_age_ms(h, &r->undated) >= h->list.age_max_ms);
 }
 
 bool item_is_for_us(const struct item_host *h, const struct manifest *m)

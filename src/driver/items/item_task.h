@@ -53,8 +53,10 @@ void item_tell_clock(struct item_host *h);
 uint64_t item_dating_ms(const struct item_host *h, enum hearsay_item_clock *source);
 /* For judging dates: the time of a majority, or else the own clock. source may be NULL. */
 uint64_t item_cluster_ms(const struct item_host *h, enum hearsay_item_clock *source);
-/* An item expires only when both clocks say so. After a start, the members get a moment to tell theirs. */
-uint64_t item_expiry_ms(const struct item_host *h);
+uint64_t item_undated_age_ms(const struct item_host *h, const struct undated *u);
+/* An item expires only when both clocks say so, and its age too if it is undated. After a start, the members get a moment to tell theirs.
+ */
+bool item_is_expired(const struct item_host *h, const struct item_record *r);
 bool item_is_for_us(const struct item_host *h, const struct manifest *m);
 struct hearsay_item item_describe(const struct item_host *h, const struct item_record *r);
 void item_tell_change(const struct item_host *h, const struct item_record *r, const char *change);
