@@ -245,6 +245,7 @@ static void on_event(void *context, struct host *host, const struct hearsay_even
     seat->is_recounted &= event->type > HEARSAY_MEMBER_REAP;
     if (event->type == HEARSAY_JOIN_RESULT && event->ticket == seat->ticket) {
         seat->is_met |= event->contacted && !is_lost(seat);
+        seat->ticket = event->is_last ? 0 : seat->ticket;
         if (event->is_last && !seat->is_met) {
             retry_later(seat);
         }
@@ -506,7 +507,7 @@ static bool is_any_frozen_while_joining(const struct cluster *cluster)
     bool is_any = false;
     for (uint32_t i = 0; i < cluster->count; i++) {
         const struct seat *seat = cluster->seats[i];
-        is_any |= seat->host->state == HOST_FROZEN && (!seat->is_met || seat->seek_ticket != 0);
+        is_any |= seat->host->state == HOST_FROZEN && (!seat->is_met || seat->ticket != 0 || seat->seek_ticket != 0);
     }
     return is_any;
 }

@@ -25,6 +25,7 @@
 struct watched {
     uint64_t acked_hlc; /* newest version that was acknowledged */
     uint64_t acked_origin;
+    uint64_t acked_at;          /* when that value was written, by the world's clock */
     uint64_t deleted_hlc;       /* a moment before the newest acknowledged delete */
     uint64_t deleted_at;        /* when that was acknowledged, by the world's clock */
     uint64_t maybe_deleted_hlc; /* a moment after the newest attempted delete */

@@ -176,6 +176,14 @@ static bool is_newer(uint64_t hlc, uint64_t origin, uint64_t than_hlc, uint64_t 
     return hlc != than_hlc ? hlc > than_hlc : origin > than_origin;
 }
 
+/* A value says when it was really written. */
+static uint64_t written_at(const struct hearsay_entry *e)
+{
+    char value[64] = "";
+    memcpy(value, e->value.data, e->value.size);
+    return strtoull(strchr(value, ' '), NULL, 10);
+}
+
 static bool holds(const struct seat *seat, struct hearsay_bytes key, const struct watched *k);
 
 static uint64_t drift_error(const struct store_watch *w);
@@ -233,6 +241,7 @@ void store_watch_on_event(struct store_watch *w, struct seat *seat, const struct
                    is_newer(after_moves(w, entry.version.hlc), entry.version.origin, k->acked_hlc, k->acked_origin)) {
             k->acked_hlc = after_moves(w, entry.version.hlc);
             k->acked_origin = entry.version.origin;
+            k->acked_at = written_at(&entry);
             k->is_excused = false;
         }
         t->seat = NULL;
@@ -408,15 +417,13 @@ static void check_roots(struct store_watch *w)
     }
 }
 
-/* A value says when it was really written. A later version would win against writes that came after it. */
+/* A version that is later than its write would win against writes that came after it. */
 static void check_date(struct store_watch *w, const struct hearsay_entry *e)
 {
-    char value[64] = "";
-    memcpy(value, e->value.data, e->value.size);
-    uint64_t written_ms = HOST_UNIX_MS + strtoull(strchr(value, ' '), NULL, 10) / 1000, version_ms = e->version.hlc >> 16;
+    uint64_t written_ms = HOST_UNIX_MS + written_at(e) / 1000, version_ms = e->version.hlc >> 16;
     if (version_ms > written_ms + w->lead_us / 1000 + w->cluster->options.node.store_drift_max_ms + DRIFT_MS) {
-        checkers_blame(w->checkers, "the version of %.*s (%s) is %llu ms later than its write", (int)e->key.size, (const char *)e->key.data, value,
-                       (unsigned long long)(version_ms - written_ms));
+        checkers_blame(w->checkers, "the version of %.*s (%.*s) is %llu ms later than its write", (int)e->key.size, (const char *)e->key.data,
+                       (int)e->value.size, (const char *)e->value.data, (unsigned long long)(version_ms - written_ms));
     }
 }
 
@@ -442,7 +449,8 @@ static void check_oracle(struct store_watch *w, const struct seat *seat)
             check_date(w, &e);
         }
         bool was_deleted = k->maybe_deleted_hlc + drift_error(w) >= k->acked_hlc;
-        bool is_older = is_newer(k->acked_hlc, k->acked_origin, hlc, e.version.origin);
+        bool is_later_write = is_shown && written_at(&e) > k->acked_at; /* a correction of a clock may have moved its version too far */
+        bool is_older = !is_later_write && is_newer(k->acked_hlc, k->acked_origin, hlc, e.version.origin);
         bool is_lost = k->acked_hlc != 0 && (is_shown ? is_older && (w->is_patient || !was_deleted) : !was_deleted);
         if (is_lost && !k->is_excused) {
             checkers_blame(w->checkers, "%s has lost %s, which was acknowledged (version %llu, shows %llu)", seat->host->name, text,
