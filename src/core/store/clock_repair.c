@@ -28,6 +28,9 @@ static bool move_back(struct replica *s, struct turn *turn, uint64_t place, stru
     if (next == NULL) {
         return false;
     }
+    if (entry_is_live(next)) { /* members that were equal with us at its new date do not have it, and have not deleted it */
+        tombstones_on_late_value(&s->tombstones, merkle_epoch_of(next->hlc));
+    }
     store_remove(&s->store, place, old);
     return store_commit(&s->store, place, next) != STORE_NO_MEMORY; /* there is room where the old one was */
 }
