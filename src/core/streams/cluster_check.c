@@ -6,7 +6,11 @@
 
 #include "core/turn/outbox.h"
 #include "core/membership/recipient.h"
+#include "core/streams/answers.h"
+#include "core/streams/conversations.h"
 #include "core/wire/stream.h"
+
+#define TRUST_SLACK_US 250000u
 
 bool cluster_check_is_family(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes name)
 {
@@ -103,6 +107,18 @@ bool cluster_check_is_heir(const struct streams *s, const struct push_pull *thei
 bool cluster_check_is_lone_stranger(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former)
 {
     return theirs->header.nodes <= 1 && !push_pull_names(theirs, former) && !recipient_is_alone(s->membership);
+}
+
+void cluster_check_trust(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    c->trusted_until = turn->host_now + (turn->host_now - c->began_at) + TRUST_SLACK_US;
+    conversation_again(s, turn, c, 0, true);
+}
+
+void cluster_check_look_or_join(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    c->is_looking = c->target != NULL && turn->host_now >= c->trusted_until;
+    answers_open_exchange(s, turn, c, c->is_looking ? ANSWERS_LOOK : ANSWERS_JOIN);
 }
 
 void cluster_check_note_foreign(struct streams *s, struct turn *turn, const struct identity *member)

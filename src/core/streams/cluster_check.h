@@ -21,6 +21,11 @@ const struct identity *cluster_check_former(const struct members *m, const struc
 bool cluster_check_is_heir(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former);
 /* Is this the list of a lone node under another name, while we have a cluster? It may be about to join a cluster of its own. */
 bool cluster_check_is_lone_stranger(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former);
+/* A look has found our cluster, so a join follows on a new stream. The address may change hands while that stream waits to connect. So the
+ * look only counts for about as long as it took. */
+void cluster_check_trust(struct streams *s, struct turn *turn, struct conversation *c);
+/* Opens the exchange of a stream that has connected: a join while the last look counts, and otherwise a look. */
+void cluster_check_look_or_join(struct streams *s, struct turn *turn, struct conversation *c);
 /* Another cluster answers at this member's address, so the member is gone, although pings are answered: it is declared dead, counted and
  * reported. A member of ours that inherited the address is no other cluster: then only the death is reported. */
 void cluster_check_note_foreign(struct streams *s, struct turn *turn, const struct identity *member);

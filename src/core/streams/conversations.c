@@ -104,6 +104,7 @@ void conversation_begin(struct streams *s, struct turn *turn, struct conversatio
     }
     struct hearsay_address place = address_normal(&c->address);
     c->stage = STAGE_CONNECTING;
+    c->began_at = turn->host_now;
     c->is_open = true;
     s->open_out++;
     turn->counters->streams_out++;

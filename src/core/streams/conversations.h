@@ -40,16 +40,18 @@ struct conversation {
     enum stage stage;
     struct hearsay_address address;
     const struct identity *target; /* held; healing, stream ping and exchanges; of frames: the other side, NULL until it said hello;
-                                    * JOIN: who was there before, until we have looked who is there now */
+                                    * JOIN: who was there before */
     struct stream_reader reader;
-    uint32_t ticket; /* JOIN */
-    bool is_acked;   /* the target has just answered a ping by its name */
-    bool was_lone;   /* JOIN: the first look found a stranger that had met nobody */
-    bool only_asks;  /* EXCHANGE: for a list, without telling ours */
+    uint32_t ticket;                  /* JOIN */
+    bool is_acked;                    /* the target has just answered a ping by its name */
+    bool was_lone;                    /* JOIN: the first look found a stranger that had met nobody */
+    bool only_asks;                   /* EXCHANGE: for a list, without telling ours */
+    bool is_looking;                  /* JOIN, MEET: this stream only asks who is there */
+    uint64_t began_at, trusted_until; /* host time; see cluster_check_trust */
     uint32_t attempts;
     size_t place;                         /* JOIN: in the list of addresses */
     uint32_t sequence;                    /* PING */
-    uint32_t rounds_left;                 /* MEET */
+    bool is_merged;                       /* MEET: the first exchange is over */
     struct frames frames;                 /* LINK, and answers that turned out to be links */
     const struct link_listener *listener; /* of the frames; NULL until the first one arrived on an inbound link */
     uint64_t queued, unsent;              /* bytes of frames in the outbox, and at the host */

@@ -8,13 +8,16 @@
 #include "core/streams/cluster_check.h"
 #include "core/streams/conversations.h"
 
-#define HEAL_ROUNDS 2
 #define HEAL_PAUSE_TICKS 3 /* gossip intervals between the two exchanges: time for accusations to be refuted */
 
 /* The other side may have forgotten us, so the first exchange is a join. By the second, the address may have changed hands. */
 static void on_heal_connected(struct streams *s, struct turn *turn, struct conversation *c)
 {
-    answers_open_exchange(s, turn, c, c->rounds_left == 0 ? ANSWERS_LOOK : c->rounds_left == HEAL_ROUNDS ? ANSWERS_JOIN : ANSWERS_EXCHANGE);
+    if (c->is_merged) {
+        answers_open_exchange(s, turn, c, ANSWERS_EXCHANGE);
+    } else {
+        cluster_check_look_or_join(s, turn, c);
+    }
 }
 
 static void note_other_cluster(struct streams *s, struct turn *turn, const struct conversation *c)
@@ -34,14 +37,14 @@ static void note_other_cluster(struct streams *s, struct turn *turn, const struc
 
 static void on_heal_list(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
 {
-    if (c->rounds_left > 0) {
-        if (answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_ADDRESS_BOOK, USER_STATE_USUAL) && --c->rounds_left > 0) {
+    if (!c->is_looking) {
+        if (answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_ADDRESS_BOOK, USER_STATE_USUAL) && !c->is_merged) {
+            c->is_merged = true;
             conversation_again(s, turn, c, HEAL_PAUSE_TICKS * turn_ms(turn->options->gossip_interval_ms), true);
             return;
         }
     } else if (turn->envelope->label_size > 0 || cluster_check_is_family(s, theirs, pool_name(c->target))) {
-        c->rounds_left = HEAL_ROUNDS;
-        conversation_again(s, turn, c, 0, true);
+        cluster_check_trust(s, turn, c);
         return;
     } else {
         note_other_cluster(s, turn, c);

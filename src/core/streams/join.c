@@ -136,11 +136,6 @@ static void on_join_failure(struct streams *s, struct turn *turn, struct convers
     }
 }
 
-static void on_join_connected(struct streams *s, struct turn *turn, struct conversation *c)
-{
-    answers_open_exchange(s, turn, c, c->target != NULL ? ANSWERS_LOOK : ANSWERS_JOIN);
-}
-
 /* Differs: memberlist joins whoever answers. But seeds and snapshots may be older than the cluster that has the address of one of them by now. */
 static void heard_successor(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
 {
@@ -154,17 +149,17 @@ static void heard_successor(struct streams *s, struct turn *turn, struct convers
         conversation_again(s, turn, c, SECOND_LOOK_US, true);
         return;
     }
-    pool_release(s->pool, c->target);
-    c->target = NULL;
-    conversation_again(s, turn, c, 0, true);
+    cluster_check_trust(s, turn, c);
 }
 
 static void on_join_list(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
 {
-    if (c->target != NULL) {
+    if (c->is_looking) {
         heard_successor(s, turn, c, theirs);
         return;
     }
+    pool_release(s->pool, c->target); /* it may not be the member that answers */
+    c->target = NULL;
     /* Differs: Serf drops the events that the other side of a partition has sent meanwhile. */
     enum user_state_past past = find_join(s, c->ticket)->replay              ? USER_STATE_REPLAY
                                 : push_pull_is_reunion(s->membership, theirs) ? USER_STATE_USUAL
@@ -177,7 +172,7 @@ static void on_join_list(struct streams *s, struct turn *turn, struct conversati
 }
 
 static const struct purpose joining = {
-    .on_connected = on_join_connected, .on_list = on_join_list, .on_failure = on_join_failure, .waits_for_room = true};
+    .on_connected = cluster_check_look_or_join, .on_list = on_join_list, .on_failure = on_join_failure, .waits_for_room = true};
 
 /* Nobody joins itself. */
 static const char *try_address(struct streams *s, struct turn *turn, struct join *join, size_t place)
