@@ -12,6 +12,7 @@
 #define KEYS_MAX 256
 #define SPAN_US 30000000U
 #define SILENT_US 3000000U /* a node waits so long for a member that does not answer */
+#define FOUNDING_US 10000000U
 
 struct expected {
     char key[16];
@@ -102,11 +103,24 @@ static bool is_witness(const struct store_lists *l, const char *name)
            hearsay_store_completeness(seat->host->node) == HEARSAY_STORE_COMPLETE;
 }
 
+/* A node that has reached no holder for a while takes itself for a new cluster, and those whom it fills believe it. */
+static bool has_founder(const struct store_lists *l)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < l->seat_count && !is_found; i++) {
+        const struct seat *seat = l->cluster->seats[i];
+        const struct hearsay_node *node = seat->host->node;
+        is_found = node != NULL && l->cluster->world->now - seat->up_at >= FOUNDING_US &&
+                   hearsay_store_completeness(node) == HEARSAY_STORE_COMPLETE && missing_key(l, node) != NULL;
+    }
+    return is_found;
+}
+
 static bool knows_witness(const struct store_lists *l, const struct seat *seat)
 {
     struct hearsay_member member;
     struct hearsay_store_peer peer;
-    bool is_known = false, must_wait = l->cluster->world->now - seat->up_at < SILENT_US / 2;
+    bool is_known = false, must_wait = l->cluster->world->now - seat->up_at < SILENT_US / 2 && !has_founder(l);
     for (size_t position = 0; must_wait && !is_known && hearsay_next_member(seat->host->node, &position, &member);) {
         is_known = member.status == HEARSAY_ALIVE && is_witness(l, member.name);
     }

@@ -313,6 +313,13 @@ static bool holds_from_future(const struct store_watch *w, const struct seat *se
     return row != NULL && row->version.hlc >> 16 > HOST_UNIX_MS + (w->cluster->world->now + w->lead_us) / 1000 + DRIFT_MS;
 }
 
+/* The true time may have overtaken such a version before its node corrects it. */
+static bool holds_earlier_write(const struct seat *seat, struct hearsay_bytes key, const struct watched *k)
+{
+    const struct hearsay_entry *row = disk_find(&seat->host->disk, key);
+    return row != NULL && !row->is_tombstone && row->version.hlc > k->acked_hlc && written_at(row) + DRIFT_MS * UINT64_C(1000) < k->acked_at;
+}
+
 void store_watch_on_wipe(struct store_watch *w, struct seat *seat)
 {
     char text[16];
@@ -325,7 +332,7 @@ void store_watch_on_wipe(struct store_watch *w, struct seat *seat)
         bool is_held = false;
         for (uint32_t s = 0; s < w->cluster->count && k->acked_hlc != 0 && !is_held; s++) {
             is_held = w->cluster->seats[s] != seat && holds(w->cluster->seats[s], key_of(i, text), k) &&
-                      !holds_from_future(w, w->cluster->seats[s], i);
+                      !holds_from_future(w, w->cluster->seats[s], i) && !holds_earlier_write(w->cluster->seats[s], key_of(i, text), k);
         }
         if (k->acked_hlc != 0 && !is_held && !k->is_excused) {
             k->is_excused = true;
@@ -449,8 +456,8 @@ static void check_oracle(struct store_watch *w, const struct seat *seat)
             check_date(w, &e);
         }
         bool was_deleted = k->maybe_deleted_hlc + drift_error(w) >= k->acked_hlc;
-        bool is_later_write = is_shown && written_at(&e) > k->acked_at; /* a correction of a clock may have moved its version too far */
-        bool is_older = !is_later_write && is_newer(k->acked_hlc, k->acked_origin, hlc, e.version.origin);
+        bool is_kept = is_shown && written_at(&e) >= k->acked_at; /* a correction of a clock may have moved its version too far */
+        bool is_older = !is_kept && is_newer(k->acked_hlc, k->acked_origin, hlc, e.version.origin);
         bool is_lost = k->acked_hlc != 0 && (is_shown ? is_older && (w->is_patient || !was_deleted) : !was_deleted);
         if (is_lost && !k->is_excused) {
             checkers_blame(w->checkers, "%s has lost %s, which was acknowledged (version %llu, shows %llu)", seat->host->name, text,
