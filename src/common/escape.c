@@ -32,7 +32,7 @@ bool text_is_utf8(struct hearsay_bytes string)
     return size > 0;
 }
 
-static void put_json_control(struct text *t, uint8_t c, bool is_short)
+void text_json_control(struct text *t, uint8_t c, bool is_short)
 {
     static const char controls[] = "\b\f\n\r\t", letters[] = "bfnrt";
     const char *known = is_short && c != 0 ? strchr(controls, c) : NULL;
@@ -54,7 +54,7 @@ void text_json_as(struct text *t, struct hearsay_bytes string, bool is_short)
         } else if (p[0] == '"' || p[0] == '\\') {
             text_printf(t, "\\%c", p[0]);
         } else if (p[0] < 0x20 || p[0] == 0x7f || (p[0] == 0xc2 && p[1] < 0xa0)) { /* U+0080 to U+009F steer terminals too */
-            put_json_control(t, p[size - 1], is_short);
+            text_json_control(t, p[size - 1], is_short);
         } else {
             text_put(t, p, size);
         }

@@ -13,6 +13,7 @@ void text_json(struct text *t, struct hearsay_bytes string);
 void text_json_c(struct text *t, const char *string);
 /* is_short spells control characters as jansson does: \n instead of \u000a. */
 void text_json_as(struct text *t, struct hearsay_bytes string, bool is_short);
+void text_json_control(struct text *t, uint8_t c, bool is_short);
 /* Replaces control characters that are not in `allowed`, and bytes that are not UTF-8, in place. The length stays. */
 void text_tame(char *string, const char *allowed);
 /* The last argument of a command. It is quoted only if necessary, with $'…' for what a terminal cannot show, and follows -- if it looks

@@ -18,10 +18,27 @@ static void put_base64(struct text *out, struct hearsay_bytes bytes)
     text_puts(out, "\"");
 }
 
+static void put_exact(struct text *out, double real)
+{
+    char digits[32];
+    snprintf(digits, sizeof digits, "%.17g", real);
+    const char *exponent = strchr(digits, 'e');
+    if (exponent != NULL) {
+        text_printf(out, "%.*se%ld", (int)(exponent - digits), digits, strtol(exponent + 1, NULL, 10));
+    } else {
+        text_printf(out, "%s%s", digits, strchr(digits, '.') == NULL ? ".0" : "");
+    }
+}
+
 /* JSON has no infinity and no NaN. */
 static void put_real(struct text *out, double real, uint32_t style)
 {
-    text_printf(out, (style & JSON_STYLE_FIXED) != 0 ? "%.*f" : "%.*g", style == 0 ? DIGITS : (uint8_t)style, isfinite(real) ? real : 0);
+    real = isfinite(real) ? real : 0;
+    if (style == JSON_STYLE_EXACT) {
+        put_exact(out, real);
+    } else {
+        text_printf(out, (style & JSON_STYLE_FIXED) != 0 ? "%.*f" : "%.*g", style == 0 ? DIGITS : (uint8_t)style, real);
+    }
 }
 
 /* ---- from MessagePack ---- */
@@ -117,7 +134,9 @@ static void put_value(struct text *out, const struct field *field)
         put_encoded(out, (struct reader[]){reader_of(field->bytes)}, "");
         break;
     default:
+        text_puts(out, field->count == JSON_STYLE_LIST ? "[" : field->count == JSON_STYLE_OBJECT ? "{" : "");
         text_put(out, field->bytes.data, field->bytes.size);
+        text_puts(out, field->count == JSON_STYLE_LIST ? "]" : field->count == JSON_STYLE_OBJECT ? "}" : "");
     }
 }
 
@@ -149,6 +168,34 @@ void json_pair(struct text *out, struct hearsay_bytes key, struct hearsay_bytes 
     text_json(out, value);
 }
 
+/* Returns what follows the string that begins at this quote. */
+static const char *skip_string(const char *at)
+{
+    for (at++; *at != '"'; at++) {
+        at += *at == '\\';
+    }
+    return at + 1;
+}
+
+void json_set_pair(struct text *members, struct hearsay_bytes key, struct hearsay_bytes value)
+{
+    struct text pair = {0}, rest = {0};
+    json_pair(&pair, key, value);
+    size_t key_size = (size_t)(skip_string(pair.data) - pair.data);
+    for (size_t at = 0; at < members->size;) {
+        const char *end = skip_string(skip_string(members->data + at) + 1);
+        if (strncmp(members->data + at, pair.data, key_size) == 0) {
+            text_puts(&rest, end);
+            members->size = at;
+        }
+        at = (size_t)(end + 1 - members->data);
+    }
+    json_next(members, pair.data);
+    text_put(members, rest.data, rest.size);
+    text_deinit(&pair);
+    text_deinit(&rest);
+}
+
 void json_add(struct text *out, const struct field *fields)
 {
     for (const struct field *field = fields; field != NULL && field->kind != FIELD_END; field++) {
@@ -175,6 +222,55 @@ void json_line(struct text *out, const struct field *fields)
 {
     json_open(out, fields);
     text_puts(out, "}\n");
+}
+
+void json_item(struct text *items, const struct field *fields)
+{
+    json_next(items, "");
+    json_put(items, fields);
+}
+
+void json_item_str(struct text *items, const char *string)
+{
+    json_next(items, "");
+    text_json_c(items, string);
+}
+
+/* text_json gives a number to control characters and to U+FFFD only. */
+static void respell_string(struct text *out, const char *at, const char *end)
+{
+    for (size_t size; at < end; at += size) {
+        size = at[0] != '\\' ? 1 : at[1] == 'u' ? 6 : 2;
+        unsigned long code = size == 6 ? strtoul((char[]){at[2], at[3], at[4], at[5], '\0'}, NULL, 16) : 0;
+        if (size < 6) {
+            text_put(out, at, size);
+        } else if (code < 0x20) {
+            text_json_control(out, (uint8_t)code, true);
+        } else if (code < 0xa0) {
+            text_printf(out, "%s%c", code < 0x80 ? "" : "\xc2", (int)code);
+        } else {
+            text_puts(out, "\xef\xbf\xbd");
+        }
+    }
+}
+
+void json_lay_out(struct text *out, const struct field *fields, int indent)
+{
+    struct text json = {0};
+    int depth = 0;
+    json_put(&json, fields);
+    for (const char *at = json.data, *next; *at != '\0'; at = next) {
+        next = *at == '"' ? skip_string(at) : at + 1;
+        respell_string(out, at, next);
+        bool opens = *at == '{' || *at == '[', closes = *next == '}' || *next == ']';
+        depth += opens - closes;
+        if (indent > 0 && (opens != closes || *at == ',')) {
+            text_printf(out, "\n%*s", depth * indent, "");
+        } else if (indent > 0 && *at == ':') {
+            text_puts(out, " ");
+        }
+    }
+    text_deinit(&json);
 }
 
 void json_print_between(FILE *out, const char *before, const struct field *fields, const char *after)
