@@ -12,22 +12,11 @@
 
 #include <stdlib.h>
 
-static json_t *plain_json(struct hearsay_bytes bytes)
+static char *copy_text(struct hearsay_bytes bytes)
 {
     char text[1024];
     plain_into(text, sizeof text, bytes);
-    return json_string(text);
-}
-
-static const char *text_at(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text == NULL ? "" : text;
-}
-
-static uint64_t number_at(const json_t *object, const char *key)
-{
-    return (uint64_t)json_integer_value(json_object_get(object, key));
+    return must(strdup(text));
 }
 
 const char *holders_state(const char *state, const char *install)
@@ -35,18 +24,18 @@ const char *holders_state(const char *state, const char *install)
     return strcmp(install, "running") == 0 ? "installing" : strcmp(install, "failed") == 0 ? "install-failed" : state;
 }
 
-static const char *state_of(const json_t *node)
+static const char *state_of(const struct holder *node)
 {
-    return holders_state(text_at(node, "state"), text_at(node, "install"));
+    return holders_state(node->state, node->install);
 }
 
-static bool is_in_state(const json_t *node, const char *state)
+static bool is_in_state(const struct holder *node, const char *state)
 {
     return strcmp(state_of(node), state) == 0;
 }
 
 /* A lost answer changes nothing, and neither does a crash after the install. */
-static bool stays_valid(const json_t *before, struct hearsay_bytes state)
+static bool stays_valid(const struct holder *before, struct hearsay_bytes state)
 {
     if (before == NULL || is_in_state(before, "silent") || is_in_state(before, "failed") || is_in_state(before, "skipped")) {
         return false;
@@ -54,54 +43,97 @@ static bool stays_valid(const json_t *before, struct hearsay_bytes state)
     return bytes_equal(state, bytes_of_string("failed")) ? is_in_state(before, "kept") : !bytes_equal(state, bytes_of_string("skipped"));
 }
 
-static void read_nodes(json_t *nodes, struct reader r, const json_t *earlier)
+static struct holder *find_node(const struct holders *report, const char *name)
+{
+    const json_t *place = report == NULL ? NULL : json_object_get(report->places, name);
+    return place == NULL ? NULL : &report->nodes[json_integer_value(place)];
+}
+
+static void free_node(struct holder *node)
+{
+    free(node->name);
+    free(node->state);
+    free(node->problem);
+    free(node->install);
+}
+
+/* Takes the node over. It replaces one of the same name. */
+static void put_node(struct holders *report, struct holder node)
+{
+    struct holder *place = find_node(report, node.name);
+    if (place != NULL) {
+        free_node(place);
+    } else {
+        json_object_set_new(report->places, node.name, json_integer((json_int_t)report->count));
+        report->nodes = must(realloc(report->nodes, (report->count + 1) * sizeof node));
+        place = &report->nodes[report->count++];
+    }
+    *place = node;
+}
+
+static void read_nodes(struct holders *report, struct reader r, const struct holders *earlier)
 {
     for (uint32_t count = msgpack_get_array(&r); count > 0; count--) {
         struct hearsay_bytes name = {NULL, 0}, state = name, problem = name, install = name;
         uint64_t bytes = 0;
-        char key[1024];
         if (!FIELDS_READ(&r, INTO("Name", &name), INTO("State", &state), INTO("Bytes", &bytes), INTO("Problem", &problem),
                          INTO("Install", &install))) {
             return;
         }
-        plain_into(key, sizeof key, name);
-        json_t *before = json_object_get(earlier, key);
+        char *key = copy_text(name);
+        const struct holder *before = find_node(earlier, key);
         if (stays_valid(before, state)) {
-            json_object_set(nodes, key, before);
-        } else {
-            json_object_set_new(nodes, key,
-                                json_pack("{s:o, s:I, s:o, s:o}", "state", plain_json(state), "bytes", (json_int_t)bytes, "problem",
-                                          plain_json(problem), "install", plain_json(install)));
+            state = bytes_of_string(before->state);
+            problem = bytes_of_string(before->problem);
+            install = bytes_of_string(before->install);
+            bytes = before->bytes;
         }
+        put_node(report, (struct holder){key, copy_text(state), copy_text(problem), copy_text(install), bytes});
     }
 }
 
-json_t *holders_read(struct hearsay_bytes answer, const json_t *earlier)
+struct holders *holders_read(struct hearsay_bytes answer, const struct holders *earlier)
 {
     struct reader r = reader_of(answer), members = FIELD_MISSING, answers = members;
     struct hearsay_bytes id = {NULL, 0}, name = id, from = id;
-    uint64_t size = 0, sent_ms = 0;
-    bool is_withdrawal = false, is_joining = false;
-    if (!FIELDS_READ(&r, INTO("Item", &id), INTO("Name", &name), INTO("From", &from), INTO("Size", &size), INTO("AtMs", &sent_ms),
-                     INTO("Members", &members), INTO("Answers", &answers), INTO("Withdrawal", &is_withdrawal),
-                     INTO("Joining", &is_joining)) ||
+    struct holders *report = must(calloc(1, sizeof *report));
+    if (!FIELDS_READ(&r, INTO("Item", &id), INTO("Name", &name), INTO("From", &from), INTO("Size", &report->size),
+                     INTO("AtMs", &report->began_ms), INTO("Members", &members), INTO("Answers", &answers),
+                     INTO("Withdrawal", &report->is_withdrawal), INTO("Joining", &report->is_joining)) ||
         id.size == 0) {
+        free(report);
         return NULL;
     }
-    json_t *nodes = json_object();
-    read_nodes(nodes, members, json_object_get(earlier, "nodes"));
-    read_nodes(nodes, answers, NULL);
-    return json_pack("{s:o, s:o, s:o, s:I, s:I, s:b, s:b, s:o}", "item", plain_json(id), "name", plain_json(name), "origin",
-                     plain_json(from), "size", (json_int_t)size, "began_ms", (json_int_t)sent_ms, "withdrawal", is_withdrawal, "joining",
-                     is_joining, "nodes", nodes);
+    report->item = copy_text(id);
+    report->name = copy_text(name);
+    report->origin = copy_text(from);
+    report->places = must(json_object());
+    read_nodes(report, members, earlier);
+    read_nodes(report, answers, NULL);
+    return report;
 }
 
-struct holders_tally holders_count(const json_t *report)
+void holders_free(struct holders *report)
+{
+    if (report == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < report->count; i++) {
+        free_node(&report->nodes[i]);
+    }
+    free(report->nodes);
+    free(report->item);
+    free(report->name);
+    free(report->origin);
+    json_decref(report->places);
+    free(report);
+}
+
+struct holders_tally holders_count(const struct holders *report)
 {
     struct holders_tally t = {0};
-    json_t *nodes = json_object_get(report, "nodes");
-    for (void *at = json_object_iter(nodes); at != NULL; at = json_object_iter_next(nodes, at)) {
-        const json_t *node = json_object_iter_value(at);
+    for (size_t i = 0; i < report->count; i++) {
+        const struct holder *node = &report->nodes[i];
         t.kept += is_in_state(node, "kept");
         t.refusing +=
             is_in_state(node, "rejected") || is_in_state(node, "dropped") || is_in_state(node, "waiting") || is_in_state(node, "outdated");
@@ -110,27 +142,27 @@ struct holders_tally holders_count(const json_t *report)
         t.unsupported += is_in_state(node, "unsupported");
         t.failed += is_in_state(node, "failed");
         t.off += is_in_state(node, "off");
-        t.bytes += number_at(node, "bytes");
+        t.bytes += node->bytes;
     }
-    t.busy = json_object_size(nodes) - t.kept - t.refusing - t.unsupported - t.failed - t.off - t.broken - t.skipped;
+    t.busy = report->count - t.kept - t.refusing - t.unsupported - t.failed - t.off - t.broken - t.skipped;
     return t;
 }
 
-void holders_names(const json_t *report, const char *state, char *names, size_t size)
+void holders_names(const struct holders *report, const char *state, char *names, size_t size)
 {
-    json_t *nodes = json_object_get(report, "nodes");
     size_t at = 0;
     names[0] = '\0';
-    for (void *i = json_object_iter(nodes); i != NULL && at < size; i = json_object_iter_next(nodes, i)) {
-        if (is_in_state(json_object_iter_value(i), state)) {
-            bool fits = at + strlen(json_object_iter_key(i)) + sizeof ", , ..." <= size;
-            at += (size_t)snprintf(names + at, size - at, "%s%s", at == 0 ? "" : ", ", fits ? json_object_iter_key(i) : "...");
+    for (size_t i = 0; i < report->count && at < size; i++) {
+        const struct holder *node = &report->nodes[i];
+        if (is_in_state(node, state)) {
+            bool fits = at + strlen(node->name) + sizeof ", , ..." <= size;
+            at += (size_t)snprintf(names + at, size - at, "%s%s", at == 0 ? "" : ", ", fits ? node->name : "...");
             at = fits ? at : size;
         }
     }
 }
 
-static const char *detail_of(const json_t *node)
+static const char *detail_of(const struct holder *node)
 {
     static const char *const details[][2] = {
         {"rejected", "a judge found it invalid; see that agent's log"},
@@ -148,64 +180,77 @@ static const char *detail_of(const json_t *node)
             return details[i][1];
         }
     }
-    if (is_in_state(node, "kept") && text_at(node, "install")[0] == '\0') {
+    if (is_in_state(node, "kept") && node->install[0] == '\0') {
         return "an older hearsay, which does not tell how its handlers ended";
     }
-    return text_at(node, "problem");
+    return node->problem;
 }
 
 static int compare_names(const void *a, const void *b)
 {
-    return strverscmp(*(const char *const *)a, *(const char *const *)b);
+    return strverscmp(((const struct holder *)a)->name, ((const struct holder *)b)->name);
 }
 
-static void print_nodes(json_t *nodes, uint64_t size, bool lists_all)
+static void print_nodes(const struct holders *report, bool lists_all)
 {
-    const char **names = calloc(json_object_size(nodes) + 1, sizeof *names);
+    struct holder *shown = must(calloc(report->count + 1, sizeof *shown));
     size_t count = 0;
-    for (void *at = json_object_iter(nodes); at != NULL && names != NULL; at = json_object_iter_next(nodes, at)) {
-        names[count] = json_object_iter_key(at);
-        count += lists_all || (!is_in_state(json_object_iter_value(at), "kept") && !is_in_state(json_object_iter_value(at), "skipped"));
+    for (size_t i = 0; i < report->count; i++) {
+        shown[count] = report->nodes[i];
+        count += lists_all || (!is_in_state(&shown[count], "kept") && !is_in_state(&shown[count], "skipped"));
     }
     if (count > 0) {
         struct columns table = {.what = "members", .right = 1u << 2};
-        qsort(names, count, sizeof *names, compare_names);
+        qsort(shown, count, sizeof *shown, compare_names);
         COLUMNS_ADD(&table, "NODE", "STATE", "HAS", "DETAIL");
         for (size_t i = 0; i < count; i++) {
-            const json_t *node = json_object_get(nodes, names[i]);
+            const struct holder *node = &shown[i];
             char share[16];
             snprintf(share, sizeof share, "%u %%",
-                     size == 0 ? 100u * is_in_state(node, "kept") : (unsigned)(100 * number_at(node, "bytes") / size));
-            COLUMNS_ADD(&table, names[i], state_of(node), share, detail_of(node));
+                     report->size == 0 ? 100u * is_in_state(node, "kept") : (unsigned)(100 * node->bytes / report->size));
+            COLUMNS_ADD(&table, node->name, state_of(node), share, detail_of(node));
         }
         columns_print(&table);
         putchar('\n');
     }
-    free(names);
+    free(shown);
 }
 
-void holders_print(const json_t *report, bool is_json, bool lists_all)
+static void print_json(const struct holders *report)
 {
-    json_t *nodes = json_object_get(report, "nodes");
+    struct text nodes = {0};
+    for (size_t i = 0; i < report->count; i++) {
+        const struct holder *node = &report->nodes[i];
+        json_add(&nodes, FIELDS(field_map(node->name, FIELDS(field_str("state", node->state), field_uint("bytes", node->bytes),
+                                                             field_str("problem", node->problem), field_str("install", node->install)))));
+    }
+    plain_print_json(FIELDS(field_str("item", report->item), field_str("name", report->name), field_str("origin", report->origin),
+                            field_uint("size", report->size), field_uint("began_ms", report->began_ms),
+                            field_bool("withdrawal", report->is_withdrawal), field_bool("joining", report->is_joining),
+                            field_object("nodes", &nodes)),
+                     2);
+    text_deinit(&nodes);
+}
+
+void holders_print(const struct holders *report, bool is_json, bool lists_all)
+{
     struct holders_tally t = holders_count(report);
-    uint64_t size = number_at(report, "size"), sent_ms = number_at(report, "began_ms"), now_ms = clock_unix_ms();
+    uint64_t size = report->size, sent_ms = report->began_ms, now_ms = clock_unix_ms();
     char line[2200], age[16];
     if (is_json) {
-        plain_put_json(stdout, report, JSON_INDENT(2));
-        putchar('\n');
+        print_json(report);
         return;
     }
-    bool is_withdrawal = json_is_true(json_object_get(report, "withdrawal"));
-    print_nodes(nodes, size, lists_all && !is_withdrawal);
-    if (is_withdrawal) {
-        snprintf(line, sizeof line, "%zu of %zu nodes have removed %s.", t.kept, json_object_size(nodes), text_at(report, "name"));
+    print_nodes(report, lists_all && !report->is_withdrawal);
+    if (report->is_withdrawal) {
+        snprintf(line, sizeof line, "%zu of %zu nodes have removed %s.", t.kept, report->count, report->name);
         plain_tame(line);
         puts(line);
         return;
     }
-    snprintf(line, sizeof line, "%zu of %zu nodes have %s (item %.12s, %llu bytes, sent by %s %s ago).", t.kept,
-             json_object_size(nodes) - t.skipped, text_at(report, "name"), text_at(report, "item"), (unsigned long long)size,
-             text_at(report, "origin"), columns_age(age, now_ms > sent_ms ? now_ms - sent_ms : 0));
+    snprintf(line, sizeof line, "%zu of %zu nodes have %s (item %.12s, %llu bytes, sent by %s %s ago).", t.kept, report->count - t.skipped,
+             report->name, report->item, (unsigned long long)size, report->origin,
+             columns_age(age, now_ms > sent_ms ? now_ms - sent_ms : 0));
     plain_tame(line);
     puts(line);
     if (t.off + t.unsupported > 0 && size <= 1u << 20 && t.skipped == 0) {

@@ -1,12 +1,26 @@
 /* SPDX-License-Identifier: MIT
  *
- * How far each member is with an item, for `send`, `spread` and `items`. The report is kept as the JSON that the commands print.
+ * How far each member is with an item, for `send`, `spread` and `items`.
  */
 #ifndef HEARSAY_CLI_HOLDERS_H
 #define HEARSAY_CLI_HOLDERS_H
 
 #include <hearsay/types.h>
 #include <jansson.h>
+
+struct holder {
+    char *name, *state, *problem, *install;
+    uint64_t bytes;
+};
+
+struct holders {
+    char *item, *name, *origin;
+    uint64_t size, began_ms;
+    bool is_withdrawal, is_joining;
+    struct holder *nodes;
+    size_t count;
+    json_t *places; /* the index in nodes, by name */
+};
 
 struct holders_tally {
     size_t kept, busy, refusing, broken; /* kept: and installed; broken: the install failed */
@@ -17,13 +31,14 @@ struct holders_tally {
 
 /* Reads the agent's answer to `spread`. A member that is silent now keeps its state from `earlier`, which may be NULL. Returns NULL if the
  * answer is not about an item. */
-json_t *holders_read(struct hearsay_bytes answer, const json_t *earlier);
-struct holders_tally holders_count(const json_t *report);
+struct holders *holders_read(struct hearsay_bytes answer, const struct holders *earlier);
+void holders_free(struct holders *report);
+struct holders_tally holders_count(const struct holders *report);
 /* lists_all: also the members that are done. */
-void holders_print(const json_t *report, bool is_json, bool lists_all);
+void holders_print(const struct holders *report, bool is_json, bool lists_all);
 /* The state as tables show it: "installing" and "install-failed" stand for "kept". */
 const char *holders_state(const char *state, const char *install);
 /* Writes the names of the first members in this state, with commas. */
-void holders_names(const json_t *report, const char *state, char *names, size_t size);
+void holders_names(const struct holders *report, const char *state, char *names, size_t size);
 
 #endif

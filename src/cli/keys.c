@@ -10,7 +10,6 @@
 #include "cli/rotation.h"
 #include "core/base/base64.h"
 
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,34 +43,25 @@ static void print_refusals(const struct keyring *k)
     }
 }
 
-static json_t *messages_of(const struct keyring *k)
-{
-    json_t *messages = json_object();
-    for (size_t i = 0; i < k->message_count; i++) {
-        json_object_set_new(messages, k->messages[i].name, json_string(k->messages[i].text));
-    }
-    return messages;
-}
-
 static void print_keys(const struct keyring *k, bool is_json)
 {
-    json_t *root = is_json ? json_object() : NULL;
+    struct text keys = {0}, messages = {0}; /* such as: only a part of the keys was told */
     for (size_t i = 0; i < k->key_count; i++) {
         if (is_json) {
-            json_object_set_new(root, k->keys[i].name, json_integer(k->keys[i].count));
+            json_add(&keys, FIELDS(field_uint(k->keys[i].name, k->keys[i].count)));
         } else {
             printf("%s  [%u/%u]\n", k->keys[i].name, k->keys[i].count, k->members);
         }
     }
     if (is_json) {
-        json_t *all = json_pack("{s:o, s:i}", "keys", root, "members", (int)k->members);
-        if (k->message_count > 0) { /* such as: only a part of the keys was told */
-            json_object_set_new(all, "messages", messages_of(k));
+        for (size_t i = 0; i < k->message_count; i++) {
+            json_set_pair(&messages, bytes_of_string(k->messages[i].name), bytes_of_string(k->messages[i].text));
         }
-        plain_put_json(stdout, all, JSON_INDENT(2));
-        putchar('\n');
-        json_decref(all);
+        plain_print_json(FIELDS(field_object("keys", &keys), field_uint("members", k->members),
+                                FIELD_IF(k->message_count > 0, field_object("messages", &messages))), 2);
     }
+    text_deinit(&keys);
+    text_deinit(&messages);
 }
 
 /* Before a change: whose restart would undo it? What else may be wrong, the change itself will tell. */

@@ -7,7 +7,6 @@
 #include "cli/command.h"
 #include "cli/plain.h"
 
-#include <jansson.h>
 #include <string.h>
 
 static const char *format = "text";
@@ -71,14 +70,12 @@ static void print_text(const struct report *report)
 
 static void print_json(const struct report *report)
 {
-    json_t *all = json_array();
-    for (size_t i = 0; i < report->count; i++) {
-        json_array_append_new(all, json_pack("{s:s, s:s, s:s}", "key", report->at[i].key, "serf", report->at[i].serf, "hearsay", report->at[i].ours));
+    struct text all = {0};
+    for (const struct difference *d = report->at; d < report->at + report->count; d++) {
+        json_item(&all, FIELDS(field_str("key", d->key), field_str("serf", d->serf), field_str("hearsay", d->ours)));
     }
-    json_t *root = json_pack("{s:o}", "differences", all);
-    plain_put_json(stdout, root, JSON_INDENT(2));
-    putchar('\n');
-    json_decref(root);
+    plain_print_json(FIELDS(field_list("differences", &all)), 2);
+    text_deinit(&all);
 }
 
 /* The agent starts with these, but cannot join. Serf has taken addresses with octal numbers. [NAME/]HOST[:PORT] */

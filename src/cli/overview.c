@@ -218,53 +218,44 @@ bool overview_matches(const struct overview_member *m, const char *filter)
            strcasestr(m->tags, filter) != NULL;
 }
 
-static json_t *member_json(const struct overview_member *m)
+static void add_member(struct text *members, const struct overview_member *m)
 {
-    json_t *one = json_pack("{s:s, s:s, s:s, s:b, s:I, s:s}", "name", m->name, "addr", m->address, "status", m->status, "self", m->is_self,
-                            "since_ms", (json_int_t)m->since_ms, "tags", m->tags);
-    if (m->rtt_us > 0) {
-        json_object_set_new(one, "rtt_us", json_integer((json_int_t)m->rtt_us));
-    }
-    if (m->score != UINT64_MAX) {
-        json_object_set_new(one, "health", json_pack("{s:I, s:I}", "score", (json_int_t)m->score, "age_ms", (json_int_t)m->score_age_ms));
-    }
-    if (m->event != NULL) {
-        json_object_set_new(one, "last_event",
-                            json_pack("{s:s, s:s?, s:s?, s:I}", "event", m->event, "reason", m->reason, "accuser",
-                                      m->accuser == NULL || m->accuser[0] == '\0' ? NULL : m->accuser, "ago_ms", (json_int_t)m->ago_ms));
-    }
-    return one;
+    const struct field *health = FIELDS(field_uint("score", m->score), field_uint("age_ms", m->score_age_ms));
+    const struct field *event = FIELDS(field_str("event", m->event), field_str_or_nil("reason", m->reason),
+                                       field_str_or_nil("accuser", m->accuser == NULL || m->accuser[0] == '\0' ? NULL : m->accuser),
+                                       field_uint("ago_ms", m->ago_ms));
+    json_item(members, FIELDS(field_str("name", m->name), field_str("addr", m->address), field_str("status", m->status),
+                              field_bool("self", m->is_self), field_uint("since_ms", m->since_ms), field_str("tags", m->tags),
+                              FIELD_IF(m->rtt_us > 0, field_uint("rtt_us", m->rtt_us)),
+                              FIELD_IF(m->score != UINT64_MAX, field_map("health", health)),
+                              FIELD_IF(m->event != NULL, field_map("last_event", event))));
 }
 
-static json_t *spread_json(const struct overview_spread *s)
+void overview_print_json(const struct overview *o, const char *filter)
 {
-    return json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "name", s->name, "ago_ms", (json_int_t)s->ago_ms, "members",
-                     (json_int_t)s->members, "answered", (json_int_t)s->answered, "heard", (json_int_t)s->heard, "hops",
-                     (json_int_t)s->hops, "half_us", (json_int_t)s->half_us, "last_us", (json_int_t)s->last_us);
-}
-
-json_t *overview_json(const struct overview *o, const char *filter)
-{
-    const struct {
-        const char *name;
-        uint64_t value;
-    } figures[] = {{"health", o->health},     {"packets_in", o->packets_in}, {"packets_out", o->packets_out},
-                   {"bytes_in", o->bytes_in}, {"bytes_out", o->bytes_out},   {"rumors_waiting", o->waiting},
-                   {"probes", o->probes},     {"probes_failed", o->probes_failed}};
-    json_t *root = json_pack("{s:s, s:s}", "name", o->name, "version", o->version), *members = json_array();
-    for (size_t i = 0; i < COUNT(figures); i++) {
-        json_object_set_new(root, figures[i].name, json_integer((json_int_t)figures[i].value));
-    }
-    json_object_set_new(root, "store",
-                        o->has_store ? json_pack("{s:I, s:I}", "entries", (json_int_t)o->entries, "bytes", (json_int_t)o->store_bytes) : json_null());
+    const struct overview_spread *s = &o->spread;
+    const struct field *store = FIELDS(field_uint("entries", o->entries), field_uint("bytes", o->store_bytes));
+    const struct field *spread = FIELDS(field_str("name", s->name), field_uint("ago_ms", s->ago_ms), field_uint("members", s->members),
+                                        field_uint("answered", s->answered), field_uint("heard", s->heard), field_uint("hops", s->hops),
+                                        field_int("half_us", (int64_t)s->half_us), field_int("last_us", (int64_t)s->last_us));
+    char *problems = json_dumps(json_object_get(o->problems, "problems"), JSON_COMPACT); /* NULL from an older agent */
+    char *silent = json_dumps(json_object_get(o->problems, "silent"), JSON_COMPACT);
+    struct text members = {0};
     for (size_t i = 0; i < o->count; i++) {
         if (overview_matches(&o->members[i], filter)) {
-            json_array_append_new(members, member_json(&o->members[i]));
+            add_member(&members, &o->members[i]);
         }
     }
-    json_object_set_new(root, "newest_event", o->spread.name == NULL ? json_null() : spread_json(&o->spread));
-    json_object_set(root, "problems", json_object_get(o->problems, "problems"));
-    json_object_set(root, "silent", json_object_get(o->problems, "silent"));
-    json_object_set_new(root, "members", members);
-    return root;
+    plain_print_json(FIELDS(field_str("name", o->name), field_str("version", o->version), field_uint("health", o->health),
+                            field_uint("packets_in", o->packets_in), field_uint("packets_out", o->packets_out),
+                            field_uint("bytes_in", o->bytes_in), field_uint("bytes_out", o->bytes_out),
+                            field_uint("rumors_waiting", o->waiting), field_uint("probes", o->probes),
+                            field_uint("probes_failed", o->probes_failed), o->has_store ? field_map("store", store) : field_nil("store"),
+                            s->name != NULL ? field_map("newest_event", spread) : field_nil("newest_event"),
+                            FIELD_IF(problems != NULL, field_json("problems", problems)),
+                            FIELD_IF(silent != NULL, field_json("silent", silent)), field_list("members", &members)),
+                     2);
+    text_deinit(&members);
+    free(problems);
+    free(silent);
 }

@@ -47,6 +47,6 @@ void overview_sort(struct overview *o, enum overview_order order);
 /* Does its name, address, status or a tag contain this? "" is everywhere. */
 bool overview_matches(const struct overview_member *m, const char *filter);
 /* All of it, with those members that match, in their order. */
-json_t *overview_json(const struct overview *o, const char *filter);
+void overview_print_json(const struct overview *o, const char *filter);
 
 #endif

@@ -64,6 +64,15 @@ static int put_json(const char *text, size_t size, void *out)
     return ferror(out) ? -1 : 0;
 }
 
+void plain_print_json(const struct field *fields, int indent)
+{
+    struct text json = {0};
+    json_lay_out(&json, fields, indent);
+    text_puts(&json, "\n");
+    (void)put_json(json.data, json.size, stdout);
+    text_deinit(&json);
+}
+
 void plain_put_json(FILE *out, const json_t *value, size_t flags)
 {
     (void)json_dump_callback(value, put_json, out, flags);

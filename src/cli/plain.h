@@ -5,6 +5,8 @@
 #ifndef HEARSAY_CLI_PLAIN_H
 #define HEARSAY_CLI_PLAIN_H
 
+#include "common/rpc/json.h"
+
 #include <hearsay/types.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -13,11 +15,13 @@
 char *plain_copy(struct hearsay_bytes bytes);
 /* The same into memory of the caller, cut at a whole character. */
 void plain_into(char *out, size_t size, struct hearsay_bytes bytes);
-/* Replaces control characters by '?', in place. Text that goes into JSON need not come here: it is escaped by plain_put_json. */
+/* Replaces control characters by '?', in place. Text that goes into JSON need not come here: it is escaped by plain_print_json. */
 void plain_tame(char *text);
 /* The same, but lines and tabs stay what they are. */
 void plain_tame_lines(char *text);
-/* As json_dumpf, and what steers a terminal is escaped even where JSON would let it stand: DEL and U+0080..U+009F. */
+/* Prints an object as json_lay_out spells it, and a newline. It also escapes DEL and U+0080..U+009F, which steer a terminal. */
+void plain_print_json(const struct field *fields, int indent);
+/* As json_dumpf with the same escapes, for a parsed answer that is passed on. */
 void plain_put_json(FILE *out, const json_t *value, size_t flags);
 
 #endif

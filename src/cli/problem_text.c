@@ -11,26 +11,33 @@
 
 #define NAMES_SHOWN 3
 
-const char *problem_field(const json_t *object, const char *key, char out[PROBLEM_TEXT])
+const char *problem_tame(const char *text, char out[PROBLEM_TEXT])
 {
-    plain_into(out, PROBLEM_TEXT, bytes_of_string(json_string_value(json_object_get(object, key))));
+    plain_into(out, PROBLEM_TEXT, bytes_of_string(text));
     plain_tame(out);
     return out;
 }
 
-const char *problem_nodes(const json_t *problem, char out[PROBLEM_TEXT])
+const char *problem_names(const char *const *names, long long count, char out[PROBLEM_TEXT])
 {
     struct line line = line_of(out, PROBLEM_TEXT);
-    const json_t *nodes = json_object_get(problem, "nodes");
-    json_int_t count = json_integer_value(json_object_get(problem, "node_count"));
-    for (size_t i = 0; i < NAMES_SHOWN && json_is_string(json_array_get(nodes, i)); i++) {
-        line_say(&line, "%s%s", i == 0 ? "" : ", ", json_string_value(json_array_get(nodes, i)));
+    for (size_t i = 0; i < NAMES_SHOWN && names[i] != NULL; i++) {
+        line_say(&line, "%s%s", i == 0 ? "" : ", ", names[i]);
     }
     if (count > NAMES_SHOWN) {
         line_say(&line, " and %lld more", count - NAMES_SHOWN);
     }
     plain_tame(out);
     return out;
+}
+
+const char *problem_nodes(const json_t *problem, char out[PROBLEM_TEXT])
+{
+    const char *names[NAMES_SHOWN];
+    for (size_t i = 0; i < NAMES_SHOWN; i++) {
+        names[i] = json_string_value(json_array_get(json_object_get(problem, "nodes"), i));
+    }
+    return problem_names(names, json_integer_value(json_object_get(problem, "node_count")), out);
 }
 
 const char *problem_age(const json_t *answer, const json_t *object, const char *key, char out[16])

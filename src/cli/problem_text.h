@@ -9,10 +9,12 @@
 
 #define PROBLEM_TEXT 1024
 
-/* A string of a JSON object, safe for a terminal; "" if it is missing. Returns out. */
-const char *problem_field(const json_t *object, const char *key, char out[PROBLEM_TEXT]);
-#define PROBLEM_FIELD(object, key) problem_field(object, key, (char[PROBLEM_TEXT]){0})
-/* The members that report it: "a, b, c and 5 more". */
+/* A copy that is safe for a terminal; "" for NULL. Returns out. */
+const char *problem_tame(const char *text, char out[PROBLEM_TEXT]);
+#define PROBLEM_TAME(text) problem_tame(text, (char[PROBLEM_TEXT]){0})
+#define PROBLEM_FIELD(object, key) PROBLEM_TAME(json_string_value(json_object_get(object, key)))
+/* The members that report a problem: "a, b, c and 5 more". A NULL ends the names early. */
+const char *problem_names(const char *const *names, long long count, char out[PROBLEM_TEXT]);
 const char *problem_nodes(const json_t *problem, char out[PROBLEM_TEXT]);
 /* How long before the answer's time_ms the moment under this key was. */
 const char *problem_age(const json_t *answer, const json_t *object, const char *key, char out[16]);

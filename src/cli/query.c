@@ -4,6 +4,7 @@
  */
 #include "cli/query.h"
 
+#include "agent/base/lists.h"
 #include "cli/clock.h"
 #include "cli/plain.h"
 #include "cli/value.h"
@@ -11,7 +12,6 @@
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
 
-#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -175,7 +175,8 @@ static struct flag_list nodes, tags;
 struct tally {
     bool is_json;
     unsigned acks, answers;
-    json_t *acked, *answered;
+    struct text acked;       /* items of a JSON list */
+    struct taglist answered; /* sorted by member */
 };
 
 static void on_ack(void *context, struct hearsay_bytes from)
@@ -184,7 +185,7 @@ static void on_ack(void *context, struct hearsay_bytes from)
     char *name = plain_copy(from);
     tally->acks++;
     if (name != NULL && tally->is_json) {
-        json_array_append_new(tally->acked, json_string(name));
+        json_item_str(&tally->acked, name);
     } else if (name != NULL) {
         plain_tame(name);
         printf("Ack from '%s'\n", name);
@@ -199,7 +200,7 @@ static void on_answer(void *context, struct hearsay_bytes from, struct hearsay_b
     char *name = plain_copy(from), *text = plain_copy(payload);
     tally->answers++;
     if (name != NULL && text != NULL && tally->is_json) {
-        json_object_set_new(tally->answered, name, json_string(text));
+        lists_set_tag(&tally->answered, name, text);
     } else if (name != NULL && text != NULL) {
         size_t length = strlen(text);
         if (length > 0 && text[length - 1] == '\n') {
@@ -223,11 +224,13 @@ static void show_totals(struct tally *tally)
         printf("Total Responses: %u\n", tally->answers);
         return;
     }
-    json_t *root =
-        json_pack("{s:o, s:O}", "Acks", tally->acks == 0 ? json_null() : json_incref(tally->acked), "Responses", tally->answered);
-    plain_put_json(stdout, root, JSON_INDENT(2) | JSON_SORT_KEYS);
-    putchar('\n');
-    json_decref(root);
+    struct text responses = {0};
+    for (size_t i = 0; i < tally->answered.count; i++) {
+        json_add(&responses, FIELDS(field_str(tally->answered.at[i].key, tally->answered.at[i].value)));
+    }
+    plain_print_json(FIELDS(tally->acks == 0 ? field_nil("Acks") : field_list("Acks", &tally->acked),
+                            field_object("Responses", &responses)), 2);
+    text_deinit(&responses);
 }
 
 static bool read_numbers(struct query *q)
@@ -283,11 +286,9 @@ static int run(int count, char **arguments)
     if (!command_format(format, &tally.is_json) || !read_numbers(&q)) {
         return EXIT_FAILED;
     }
-    tally.acked = json_array();
-    tally.answered = json_object();
     int result = ask(&q, &tally);
-    json_decref(tally.acked);
-    json_decref(tally.answered);
+    text_deinit(&tally.acked);
+    lists_free_tags(&tally.answered);
     return result;
 }
 

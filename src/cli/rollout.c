@@ -44,32 +44,27 @@ bool rollout_ask(struct rollout *r, const char *request, struct hearsay_bytes bo
 }
 
 /* Frees the earlier report. NULL after saying why. */
-static json_t *ask_members(struct rollout *r, json_t *earlier)
+static struct holders *ask_members(struct rollout *r, struct holders *earlier)
 {
     uint8_t request[128];
     struct writer w = writer_of(request, sizeof request);
     struct hearsay_bytes answer;
-    json_t *report = NULL;
+    struct holders *report = NULL;
     fields_write(&w, FIELDS(field_str("Name", r->id), field_bool("Items", true)));
     if (client_ask(&r->client, "spread", writer_bytes(&w)) && client_next(&r->client, &answer, false) &&
         (report = holders_read(answer, earlier)) == NULL) {
         command_fail("the agent sent an invalid answer");
     }
-    json_decref(earlier);
+    holders_free(earlier);
     return report;
 }
 
-static bool is_joining(const json_t *report)
-{
-    return json_is_true(json_object_get(report, "joining"));
-}
-
-static int judge_rollout(const struct rollout *r, const json_t *report)
+static int judge_rollout(const struct rollout *r, const struct holders *report)
 {
     struct holders_tally t = holders_count(report);
     char names[400];
     int result = EXIT_DONE;
-    if (is_joining(report)) {
+    if (report->is_joining) {
         return command_fail("the agent has not joined its cluster yet; it will pass the item on when it has");
     }
     if (t.busy > 0) {
@@ -91,13 +86,13 @@ static int judge_rollout(const struct rollout *r, const json_t *report)
                                               : result;
 }
 
-static int conclude(const struct rollout *r, json_t *report)
+static int conclude(const struct rollout *r, struct holders *report)
 {
     clear_progress();
-    holders_print(report, r->is_json, json_object_size(json_object_get(report, "nodes")) <= LISTED_MAX);
+    holders_print(report, r->is_json, report->count <= LISTED_MAX);
     fflush(stdout);
     int result = judge_rollout(r, report);
-    json_decref(report);
+    holders_free(report);
     return result;
 }
 
@@ -105,7 +100,7 @@ static int follow(struct rollout *r)
 {
     struct holders_tally last = {0};
     uint64_t progress_at = clock_now_us();
-    json_t *report = NULL;
+    struct holders *report = NULL;
     r->shown_at = 0;
     for (unsigned pause = PAUSE_FIRST_US;; pause = pause * 3 / 2 < PAUSE_MAX_US ? pause * 3 / 2 : PAUSE_MAX_US) {
         char what[80];
@@ -116,12 +111,12 @@ static int follow(struct rollout *r)
         struct holders_tally t = holders_count(report);
         progress_at = t.bytes != last.bytes || t.busy != last.busy ? clock_now_us() : progress_at;
         bool is_confirmed = t.unsupported == 0 || t.unsupported == last.unsupported; /* one answer may be lost */
-        if ((t.busy == 0 && is_confirmed && !is_joining(report)) || clock_now_us() - progress_at > r->timeout_ms * 1000) {
+        if ((t.busy == 0 && is_confirmed && !report->is_joining) || clock_now_us() - progress_at > r->timeout_ms * 1000) {
             return conclude(r, report);
         }
         size_t all = t.kept + t.busy + t.refusing + t.broken;
         snprintf(what, sizeof what, "fetched; %zu of %zu nodes are done", t.kept, all);
-        rollout_show_progress(r, what, t.bytes, (uint64_t)json_integer_value(json_object_get(report, "size")) * all);
+        rollout_show_progress(r, what, t.bytes, report->size * all);
         last = t;
     }
 }

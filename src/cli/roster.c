@@ -11,7 +11,6 @@
 #include "core/wire/msgpack.h"
 
 #include <hearsay/hearsay_uv.h>
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -153,19 +152,19 @@ void roster_print_text(const struct roster *roster, bool is_detailed)
 
 void roster_print_json(const struct roster *roster)
 {
-    json_t *members = json_array();
+    struct text members = {0};
     for (size_t i = 0; i < roster->count; i++) {
         const struct roster_member *m = &roster->at[i];
-        json_t *tags = json_object();
+        struct text tags = {0};
         for (size_t t = 0; t < m->tag_count; t++) {
-            json_object_set_new(tags, m->keys[t], json_string(m->values[t]));
+            json_set_pair(&tags, bytes_of_string(m->keys[t]), bytes_of_string(m->values[t]));
         }
-        json_array_append_new(members, json_pack("{s:s, s:s, s:i, s:o, s:s, s:{s:i, s:i, s:i}}", "name", m->name, "addr", m->address,
-                                                 "port", (int)m->port, "tags", tags, "status", m->status, "protocol", "max",
-                                                 m->protocol[1], "min", m->protocol[0], "version", m->protocol[2]));
+        json_item(&members, FIELDS(field_str("name", m->name), field_str("addr", m->address), field_uint("port", m->port),
+                                   field_object("tags", &tags), field_str("status", m->status),
+                                   field_map("protocol", FIELDS(field_uint("max", m->protocol[1]), field_uint("min", m->protocol[0]),
+                                                                field_uint("version", m->protocol[2])))));
+        text_deinit(&tags);
     }
-    json_t *root = json_pack("{s:o}", "members", members);
-    plain_put_json(stdout, root, JSON_INDENT(2));
-    putchar('\n');
-    json_decref(root);
+    plain_print_json(FIELDS(field_list("members", &members)), 2);
+    text_deinit(&members);
 }

@@ -8,7 +8,6 @@
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
 
-#include <jansson.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -90,10 +89,7 @@ static char *name_of_agent(struct client *client)
 static int show(char *a, char *b, double ms, bool is_json)
 {
     if (is_json) {
-        json_t *root = json_pack("{s:s, s:s, s:f}", "from", a, "to", b, "rtt_ms", ms);
-        plain_put_json(stdout, root, JSON_INDENT(2));
-        putchar('\n');
-        json_decref(root);
+        plain_print_json(FIELDS(field_str("from", a), field_str("to", b), field_exact("rtt_ms", ms)), 2);
     } else {
         plain_tame(a);
         plain_tame(b);

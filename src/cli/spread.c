@@ -11,7 +11,6 @@
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
 
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -163,28 +162,28 @@ static void print_text(struct spread *s)
 
 /* ---- for programs --------------------------------------------------------------------------------------------------------------- */
 
-static json_t *ms_json(int64_t us)
+static struct field field_ms(const char *name, int64_t us)
 {
-    return us < 0 ? json_null() : json_real(ms(us));
+    return us < 0 ? field_nil(name) : field_exact(name, ms(us));
 }
 
 static void print_json(const struct spread *s)
 {
-    json_t *list = json_array();
+    struct text list = {0}, json = {0};
     for (size_t i = 0; i < s->count; i++) {
         const struct heard *h = &s->nodes[i];
-        json_array_append_new(list, json_pack("{s:s, s:o, s:o, s:s, s:o}", "name", h->name, "after_ms", ms_json(h->after_us), "hops",
-                                              h->hops < 0 ? json_null() : json_integer(h->hops), "how", h->how, "from",
-                                              h->from[0] == '\0' ? json_null() : json_string(h->from)));
+        json_item(&list, FIELDS(field_str("name", h->name), field_ms("after_ms", h->after_us),
+                                h->hops < 0 ? field_nil("hops") : field_int("hops", h->hops), field_str("how", h->how),
+                                field_str_or_nil("from", h->from[0] == '\0' ? NULL : h->from)));
     }
-    json_t *root = json_pack(
-        "{s:s, s:I, s:I, s:o, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:o}", "name", s->name, "ltime", (json_int_t)s->ltime, "began_ms",
-        (json_int_t)s->began_ms, "origin", s->has_origin ? json_string(s->nodes[0].name) : json_null(), "members", (json_int_t)s->members,
-        "answered", (json_int_t)s->answered, "heard", (json_int_t)s->count, "hops", (json_int_t)s->hops, "half_ms", ms_json(s->half_us),
-        "most_ms", ms_json(s->most_us), "all_ms", ms_json(s->all_us), "moved_ms", ms_json(s->moved_us), "nodes", list);
-    json_dumpf(root, stdout, JSON_INDENT(2));
-    putchar('\n');
-    json_decref(root);
+    json_lay_out(&json, FIELDS(field_str("name", s->name), field_int("ltime", (int64_t)s->ltime), field_uint("began_ms", s->began_ms),
+                               field_str_or_nil("origin", s->has_origin ? s->nodes[0].name : NULL), field_uint("members", s->members),
+                               field_uint("answered", s->answered), field_uint("heard", s->count), field_uint("hops", s->hops),
+                               field_ms("half_ms", s->half_us), field_ms("most_ms", s->most_us), field_ms("all_ms", s->all_us),
+                               field_ms("moved_ms", s->moved_us), field_list("nodes", &list)), 2);
+    puts(json.data);
+    text_deinit(&json);
+    text_deinit(&list);
 }
 
 /* ---- asking --------------------------------------------------------------------------------------------------------------------- */
@@ -217,10 +216,10 @@ static int show(struct client *client, bool is_json)
     if (!client_next(client, &object, false)) {
         return EXIT_FAILED;
     }
-    json_t *item = holders_read(object, NULL);
+    struct holders *item = holders_read(object, NULL);
     if (item != NULL) {
         holders_print(item, is_json, true);
-        json_decref(item);
+        holders_free(item);
     } else if (!read_spread(&s, object)) {
         result = command_fail("the agent sent an invalid answer");
     } else if (is_json) {

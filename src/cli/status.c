@@ -60,13 +60,14 @@ static json_t *ask_for_status(struct client *client)
     json_t *all = ask_for_problems(client);
     json_t *own = all == NULL ? NULL : ask_for_json(client, "document", FIELDS(field_str("Name", "status")));
     json_t *store = json_object_get(own, "store");
-    json_t *services = json_is_object(store) ? ask_for_json(client, "service-list", FIELDS(field_bool("Unhealthy", true)))
-                                             : json_pack("{s:[]}", "services");
-    json_t *rest = json_pack("{s:O, s:O, s:O}", "members", json_object_get(own, "members"), "unhealthy_services",
-                             json_object_get(services, "services"), "store", store);
+    json_t *services = json_is_object(store) ? ask_for_json(client, "service-list", FIELDS(field_bool("Unhealthy", true))) : NULL;
+    bool is_merged = json_object_set(all, "members", json_object_get(own, "members")) == 0 &&
+                     json_object_set_new(all, "unhealthy_services",
+                                         json_is_object(store) ? json_incref(json_object_get(services, "services")) : json_array()) == 0 &&
+                     json_object_set(all, "store", store) == 0;
     json_decref(own);
     json_decref(services);
-    if (json_object_update_new(all, rest) != 0) {
+    if (!is_merged) {
         json_decref(all);
         return NULL;
     }

@@ -494,10 +494,7 @@ static int print_once(struct top *t, bool is_json)
         return EXIT_DONE;
     }
     overview_sort(&t->now, t->order);
-    json_t *root = overview_json(&t->now, t->filter);
-    plain_put_json(stdout, root, JSON_INDENT(2));
-    putchar('\n');
-    json_decref(root);
+    overview_print_json(&t->now, t->filter);
     return EXIT_DONE;
 }
 

@@ -9,7 +9,10 @@
 #include "agent/peers/query.h"
 #include "common/explain/problem_set.h"
 #include "common/explain/recall.h"
+#include "common/rpc/json.h"
 #include "tests/agent/small_world.h"
+
+#include <jansson.h>
 
 static struct small_world world;
 
@@ -48,14 +51,22 @@ static void as_pages(struct hearsay_bytes bytes)
 
 static void as_list(struct hearsay_bytes bytes)
 {
-    json_t *set = json_object();
-    FUZZ_CHECK(problem_set_add(set, "n1", bytes, 1000) == problem_set_add(set, "\xff", bytes, 1000));
-    json_t *list = problem_set_list(set);
+    struct problem_set set = {0};
+    struct text items = {0}, json = {0};
+    FUZZ_CHECK(problem_set_add(&set, "n1", bytes, 1000) == problem_set_add(&set, "\xff", bytes, 1000));
+    struct problem_set copy = problem_set_copy(&set);
+    problem_set_deinit(&set);
+    problem_set_json(&copy, &items);
+    json_lay_out(&json, FIELDS(field_list("problems", &items)), 0);
+    json_t *root = json_loads(json.data, 0, NULL), *list = json_object_get(root, "problems");
+    FUZZ_CHECK(list != NULL && json_array_size(list) == copy.count);
     for (size_t i = 0; i < json_array_size(list); i++) {
         FUZZ_CHECK(json_array_size(json_object_get(json_array_get(list, i), "nodes")) >= 2);
     }
-    json_decref(list);
-    json_decref(set);
+    json_decref(root);
+    problem_set_deinit(&copy);
+    text_deinit(&items);
+    text_deinit(&json);
 }
 
 static void copy_text(char *out, size_t size, struct hearsay_bytes text)

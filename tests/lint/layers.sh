@@ -53,7 +53,7 @@ agent/rpc        agent/agent.h agent/items agent/views agent/storage/store.h age
 agent/web        agent/agent.h agent/services agent/views agent/rpc agent/peers agent/dns agent/config agent/http/http.h $logs
 agent/consul     agent/agent.h agent/web agent/rpc agent/services agent/config $logs
 agent/http       agent/base/acceptor.h common/input/lines.h files_table.h hearsay uv.h system
-cli              sim agent/process.h agent/base/text.h agent/config/setup.h agent/preflight.h driver/net/names.h $program
+cli              sim agent/process.h agent/base/lists.h agent/base/text.h agent/config/setup.h agent/preflight.h driver/net/names.h $program
 ../include       hearsay uv.h features.h
 ../examples      plain_sockets.h hearsay uv.h system
 END

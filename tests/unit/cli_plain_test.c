@@ -141,6 +141,42 @@ static void json_for_programs_is_safe_to_show(void **state)
     free(text);
 }
 
+/* jansson reads the text and writes it again: nothing may change. */
+static void fields_are_laid_out_as_jansson_does_it(void **state)
+{
+    struct text none = {0}, items = {0};
+    (void)state;
+    json_item_str(&items, hostile_name);
+    json_item_str(&items, "\\u000a \"{[,:]}\" \\");
+    json_item(&items, FIELDS(field_list("list", &none), field_object("object", &none), field_nil("nil")));
+    json_item(&items,
+              FIELDS(field_exact("whole", 2), field_exact("part", -0.25), field_exact("small", 0x1p-20), field_exact("large", 1e20)));
+    for (int indent = 0; indent <= 2; indent++) {
+        struct text ours = {0};
+        json_lay_out(&ours, FIELDS(field_list(hostile_value, &items), field_int("last", -1)), indent);
+        json_t *tree = json_loads(ours.data, 0, NULL);
+        assert_true(json_is_real(json_object_get(json_array_get(json_object_iter_value(json_object_iter(tree)), 3), "whole")));
+        char *theirs = json_dumps(tree, indent == 0 ? JSON_COMPACT : JSON_INDENT(indent));
+        assert_string_equal(ours.data, theirs);
+        free(theirs);
+        json_decref(tree);
+        text_deinit(&ours);
+    }
+    text_deinit(&items);
+}
+
+static void a_repeated_key_keeps_its_place_and_takes_the_last_value(void **state)
+{
+    static const char *const pairs[][2] = {{"a", "1"}, {"ab", "\",\"c\":\\"}, {"c", "2"}, {"a", "long"}, {"c", ""}, {"", "3"}, {"ab", "4"}};
+    struct text members = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
+        json_set_pair(&members, bytes_of_string(pairs[i][0]), bytes_of_string(pairs[i][1]));
+    }
+    assert_string_equal(members.data, "\"a\":\"long\",\"ab\":\"4\",\"c\":\"\",\"\":\"3\"");
+    text_deinit(&members);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -149,6 +185,8 @@ int main(void)
         cmocka_unit_test(a_hostile_cluster_cannot_break_json),
         cmocka_unit_test(the_agents_json_is_safe_to_show),
         cmocka_unit_test(json_for_programs_is_safe_to_show),
+        cmocka_unit_test(fields_are_laid_out_as_jansson_does_it),
+        cmocka_unit_test(a_repeated_key_keeps_its_place_and_takes_the_last_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

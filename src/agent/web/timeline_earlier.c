@@ -6,7 +6,7 @@
 #include "agent/peers/documents.h"
 #include "agent/peers/query.h"
 #include "agent/web/timeline.h"
-#include "common/explain/problem_set.h"
+#include "common/escape.h"
 
 #include <jansson.h>
 
@@ -19,7 +19,10 @@ static void take_line(struct timeline *t, const char *line, size_t size)
     json_int_t at = json_integer_value(json_object_get(event, "time_ms"));
     if (at > 0 && (uint64_t)at < t->started_ms && json_is_string(json_object_get(event, "event"))) {
         if (json_object_get(event, "observer") == NULL) {
-            json_object_set_new(event, "observer", problem_set_name(t->earlier.observer));
+            struct text name = {0}; /* it may not be UTF-8 */
+            text_json_c(&name, t->earlier.observer);
+            json_object_set_new(event, "observer", json_loads(name.data, JSON_DECODE_ANY, NULL));
+            text_deinit(&name);
         }
         const json_t *ltime = json_object_get(event, "ltime");
         if (json_is_integer(ltime) && json_integer_value(ltime) == 0) { /* earlier releases keep the beginning of a large event */

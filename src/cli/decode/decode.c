@@ -10,7 +10,6 @@
 #include "cli/plain.h"
 
 #include <hearsay/hearsay_uv.h>
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,13 +24,13 @@ struct decoding {
     unsigned long port; /* 0 = any */
     bool is_json;
     unsigned shown, faults;
-    json_t *messages; /* of the datagram at hand */
+    struct text messages; /* of the datagram at hand, as items of a JSON list */
     char *text;
     size_t size;
     FILE *out; /* writes text */
 };
 
-static void field_text(const struct hearsay_field *f, FILE *out)
+static void print_field(const struct hearsay_field *f, FILE *out)
 {
     char place[64], plain[HEARSAY_NAME_MAX * 3 + 1];
     switch (f->kind) {
@@ -58,47 +57,49 @@ static void field_text(const struct hearsay_field *f, FILE *out)
     }
 }
 
-static json_t *field_json(const struct hearsay_field *f)
+static void add_field(const struct hearsay_field *f, struct text *json)
 {
-    char place[64];
-    char *text = NULL;
-    json_t *value = NULL;
+    char place[64], *plain = NULL;
     switch (f->kind) {
     case HEARSAY_FIELD_NUMBER:
-        return json_integer((json_int_t)f->number);
+        json_add(json, FIELDS(field_int(f->name, (int64_t)f->number)));
+        break;
     case HEARSAY_FIELD_ADDRESS:
         hearsay_address_text(&f->address, place, sizeof place);
-        return json_string(place);
+        json_add(json, FIELDS(field_str(f->name, place)));
+        break;
     case HEARSAY_FIELD_TEXT:
-        text = plain_copy(f->bytes);
+        plain = plain_copy(f->bytes);
+        json_add(json, FIELDS(field_str(f->name, plain)));
         break;
     case HEARSAY_FIELD_BYTES:
-        text = malloc(f->bytes.size * 2 + 1);
-        for (size_t i = 0; text != NULL && i < f->bytes.size; i++) {
-            snprintf(text + 2 * i, 3, "%02x", f->bytes.data[i]);
+        plain = must(calloc(f->bytes.size + 1, 2));
+        for (size_t i = 0; i < f->bytes.size; i++) {
+            snprintf(plain + 2 * i, 3, "%02x", f->bytes.data[i]);
         }
+        json_add(json, FIELDS(field_str(f->name, plain)));
     }
-    value = json_string(text == NULL ? "" : text);
-    free(text);
-    return value;
+    free(plain);
 }
 
 static void on_message(void *context, const struct hearsay_dissection *message)
 {
     struct decoding *d = context;
-    json_t *one = d->is_json ? json_pack("{s:s}", "type", message->type) : NULL;
-    if (!d->is_json) {
+    if (d->is_json) {
+        json_next(&d->messages, "");
+        json_open(&d->messages, FIELDS(field_str("type", message->type)));
+    } else {
         fprintf(d->out, "    %-14s", message->type);
     }
     for (size_t i = 0; i < message->count; i++) {
         if (d->is_json) {
-            json_object_set_new(one, message->fields[i].name, field_json(&message->fields[i]));
+            add_field(&message->fields[i], &d->messages);
         } else {
-            field_text(&message->fields[i], d->out);
+            print_field(&message->fields[i], d->out);
         }
     }
     if (d->is_json) {
-        json_array_append_new(d->messages, one);
+        text_puts(&d->messages, "}");
     } else {
         fputc('\n', d->out);
     }
@@ -146,15 +147,11 @@ static void print_json(struct decoding *d, const struct frame_datagram *datagram
         hearsay_address_text(&datagram->from, from, sizeof from);
         hearsay_address_text(&datagram->to, to, sizeof to);
     }
-    json_t *root = json_pack("{s:I, s:s, s:s, s:I, s:s, s:b, s:b, s:O}", "time_us", (json_int_t)datagram->at_us, "from", from, "to", to,
-                             "bytes", (json_int_t)datagram->payload.size, "label", label == NULL ? "" : label, "encrypted",
-                             facts->is_encrypted, "compressed", facts->is_compressed, "messages", d->messages);
-    if (facts->fault != NULL) {
-        json_object_set_new(root, "fault", json_string(facts->fault));
-    }
-    plain_put_json(stdout, root, JSON_COMPACT);
-    putchar('\n');
-    json_decref(root);
+    plain_print_json(FIELDS(field_int("time_us", (int64_t)datagram->at_us), field_str("from", from), field_str("to", to),
+                            field_uint("bytes", datagram->payload.size), field_str("label", label),
+                            field_bool("encrypted", facts->is_encrypted), field_bool("compressed", facts->is_compressed),
+                            field_list("messages", &d->messages), field_str_if_any("fault", facts->fault)),
+                     0);
     free(label);
 }
 
@@ -167,9 +164,8 @@ static void on_datagram(void *context, const struct frame_datagram *datagram)
     }
     d->text = NULL;
     d->size = 0;
-    d->messages = json_array();
     d->out = open_memstream(&d->text, &d->size);
-    if (d->out != NULL && d->messages != NULL) {
+    if (d->out != NULL) {
         hearsay_inspect_datagram(d->look, datagram->payload.data, datagram->payload.size, &facts, on_message, d);
         d->shown++;
         d->faults += facts.fault != NULL;
@@ -178,7 +174,7 @@ static void on_datagram(void *context, const struct frame_datagram *datagram)
     if (d->out != NULL) {
         fclose(d->out);
     }
-    json_decref(d->messages);
+    text_deinit(&d->messages);
     free(d->text);
 }
 

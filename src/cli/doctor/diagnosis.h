@@ -8,6 +8,7 @@
 
 #include "cli/doctor/census.h"
 #include "cli/doctor/findings.h"
+#include "common/explain/problem_set.h"
 
 /* Part of diagnosis_of_cluster: which products these are, whether they fit together, and whether their own states agree. */
 void diagnosis_of_products(const struct census *c, bool is_split, struct findings *f);
@@ -17,6 +18,6 @@ void diagnosis_of_views(const struct census *c, bool is_split, struct findings *
 /* Answers whether the cluster is in parts. */
 bool diagnosis_of_cluster(const struct census *c, struct findings *f);
 /* Adds the problems that the members report themselves. The findings borrow from the result: release it after them. */
-json_t *diagnosis_of_reports(const struct census *c, struct findings *f);
+struct problem_set diagnosis_of_reports(const struct census *c, struct findings *f);
 
 #endif

@@ -55,42 +55,30 @@ static void print_text(const struct census *c, const struct findings *f)
     findings_print(f, isatty(STDOUT_FILENO));
 }
 
-static json_t *looked_at(const struct census *c)
+static void print_json(const struct census *c, const struct findings *f)
 {
-    json_t *all = json_array();
+    struct text looks = {0}, findings = {0};
     for (uint32_t i = 0; i < c->look_count; i++) {
         const struct inspection *it = &c->looks[i].inspection;
         const struct observation *o = &c->observations[i];
         const struct subject *s = o->subject == CENSUS_NONE ? NULL : &c->subjects[o->subject];
-        json_t *one = json_pack("{s:s, s:s, s:b, s:b, s:i, s:i}", "name", s == NULL ? "" : s->id != NULL ? s->id : s->name, "addr",
-                                o->address, "seen", o->is_seen, "only_pinged", c->looks[i].is_brief, "pings", (int)it->pings,
-                                "answered", (int)it->acks);
-        if (o->dns_name != NULL) {
-            json_object_set_new(one, "dns_name", json_string(o->dns_name));
-        }
-        if (it->acks > 0) {
-            json_object_set_new(one, "rtt_us", json_integer((json_int_t)(it->rtt_sum_us / it->acks)));
-        }
-        if (it->has_clock) {
-            json_object_set_new(one, "clock_ahead_ms", json_integer(it->clock_ahead_ms));
-        }
-        if (o->is_seen) {
-            json_object_set_new(one, "members", json_integer(o->facts.members));
-            json_object_set_new(one, "personality", json_string(product_word(o->product.kind)));
-            json_object_set_new(one, "encrypted", json_boolean(o->facts.is_encrypted));
-        }
-        json_array_append_new(all, one);
+        json_item(&looks,
+                  FIELDS(field_str("name", s == NULL       ? ""
+                                           : s->id != NULL ? s->id
+                                                           : s->name),
+                         field_str("addr", o->address), field_bool("seen", o->is_seen), field_bool("only_pinged", c->looks[i].is_brief),
+                         field_uint("pings", it->pings), field_uint("answered", it->acks), field_str_if_any("dns_name", o->dns_name),
+                         FIELD_IF(it->acks > 0, field_uint("rtt_us", it->rtt_sum_us / it->acks)),
+                         FIELD_IF(it->has_clock, field_int("clock_ahead_ms", it->clock_ahead_ms)),
+                         FIELD_IF(o->is_seen, field_uint("members", o->facts.members)),
+                         FIELD_IF(o->is_seen, field_str("personality", product_word(o->product.kind))),
+                         FIELD_IF(o->is_seen, field_bool("encrypted", o->facts.is_encrypted))));
     }
-    return all;
-}
-
-static void print_json(const struct census *c, const struct findings *f)
-{
-    json_t *root =
-        json_pack("{s:f, s:o, s:o}", "seconds", (double)c->took_us / 1e6, "looked_at", looked_at(c), "findings", findings_json(f));
-    plain_put_json(stdout, root, JSON_INDENT(2));
-    putchar('\n');
-    json_decref(root);
+    findings_json(f, &findings);
+    plain_print_json(
+        FIELDS(field_exact("seconds", (double)c->took_us / 1e6), field_list("looked_at", &looks), field_list("findings", &findings)), 2);
+    text_deinit(&looks);
+    text_deinit(&findings);
 }
 
 /* Is all that is wrong what news on its way looks like, as after a rollout? */
@@ -114,7 +102,7 @@ static int judge(struct census *c, bool is_json, bool is_last)
     bool is_split = diagnosis_of_cluster(c, &f);
     diagnosis_of_reach(c, &f);
     diagnosis_of_views(c, is_split, &f);
-    json_t *reports = diagnosis_of_reports(c, &f);
+    struct problem_set reports = diagnosis_of_reports(c, &f);
     int answer = DOCTOR_AGAIN;
     if (is_last || !may_pass(&f)) {
         findings_sort(&f);
@@ -123,7 +111,7 @@ static int judge(struct census *c, bool is_json, bool is_last)
         answer = views_of(c) == 0 ? DOCTOR_BLIND : findings_serious(&f) > 0 || f.is_short ? DOCTOR_FINDINGS : DOCTOR_HEALTHY;
     }
     findings_free(&f);
-    json_decref(reports);
+    problem_set_deinit(&reports);
     return answer;
 }
 

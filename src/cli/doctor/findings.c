@@ -4,7 +4,7 @@
  */
 #include "cli/doctor/findings.h"
 
-#include "common/escape.h"
+#include "common/rpc/json.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -29,7 +29,7 @@ struct finding *findings_add(struct findings *f, enum severity severity, const c
         f->is_short = true;
         return &nowhere;
     }
-    f->at[f->count] = (struct finding){severity, kind, must(strdup(next)), sentence, json_array(), f->count};
+    f->at[f->count] = (struct finding){severity, kind, must(strdup(next)), sentence, {NULL, 0}, f->count};
     return &f->at[f->count++];
 }
 
@@ -53,7 +53,9 @@ void finding_show(struct finding *finding, const char *format, ...)
     int size = vasprintf(&line, format, arguments);
     va_end(arguments);
     if (size >= 0) {
-        json_array_append_new(finding->evidence, json_string(line));
+        if (finding != &nowhere && text_is_utf8(bytes_of_string(line))) {
+            lists_add_word(&finding->evidence, line);
+        }
         free(line);
     }
 }
@@ -87,11 +89,11 @@ void findings_print(const struct findings *f, bool has_colour)
 {
     for (size_t i = 0; i < f->count; i++) {
         const struct finding *one = &f->at[i];
-        size_t lines = json_array_size(one->evidence);
+        size_t lines = one->evidence.count;
         printf("\n%s%-7s%s  %s\n", has_colour ? colours[one->severity] : "", words[one->severity], has_colour ? "\033[0m" : "",
                one->sentence);
         for (size_t j = 0; j < lines && j < EVIDENCE_SHOWN; j++) {
-            printf("           %s\n", json_string_value(json_array_get(one->evidence, j)));
+            printf("           %s\n", one->evidence.at[j]);
         }
         if (lines > EVIDENCE_SHOWN) {
             printf("           and %zu more\n", lines - EVIDENCE_SHOWN);
@@ -103,15 +105,18 @@ void findings_print(const struct findings *f, bool has_colour)
     }
 }
 
-json_t *findings_json(const struct findings *f)
+void findings_json(const struct findings *f, struct text *items)
 {
-    json_t *all = json_array();
     for (size_t i = 0; i < f->count; i++) {
         const struct finding *one = &f->at[i];
-        json_array_append_new(all, json_pack("{s:s, s:s, s:s, s:O, s:s}", "severity", words[one->severity], "kind", one->kind, "finding",
-                                             one->sentence, "evidence", one->evidence, "next", one->next));
+        struct text evidence = {0};
+        for (size_t j = 0; j < one->evidence.count; j++) {
+            json_item_str(&evidence, one->evidence.at[j]);
+        }
+        json_item(items, FIELDS(field_str("severity", words[one->severity]), field_str("kind", one->kind),
+                                field_str("finding", one->sentence), field_list("evidence", &evidence), field_str("next", one->next)));
+        text_deinit(&evidence);
     }
-    return all;
 }
 
 void findings_free(struct findings *f)
@@ -119,7 +124,7 @@ void findings_free(struct findings *f)
     for (size_t i = 0; i < f->count; i++) {
         free(f->at[i].next);
         free(f->at[i].sentence);
-        json_decref(f->at[i].evidence);
+        lists_free_words(&f->at[i].evidence);
     }
     free(f->at);
 }

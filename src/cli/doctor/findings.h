@@ -5,7 +5,8 @@
 #ifndef HEARSAY_CLI_FINDINGS_H
 #define HEARSAY_CLI_FINDINGS_H
 
-#include <jansson.h>
+#include "agent/base/lists.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -16,8 +17,8 @@ struct finding {
     const char *kind; /* one word for programs */
     char *next;       /* what to do about it */
     char *sentence;
-    json_t *evidence; /* lines */
-    size_t number;    /* in the order in which they were found */
+    struct words evidence; /* lines */
+    size_t number;         /* in the order in which they were found */
 };
 
 struct findings {
@@ -37,7 +38,8 @@ void findings_sort(struct findings *f);
 /* Problems and warnings; notes do not count. */
 size_t findings_serious(const struct findings *f);
 void findings_print(const struct findings *f, bool has_colour);
-json_t *findings_json(const struct findings *f);
+/* Appends them as items of a JSON list. */
+void findings_json(const struct findings *f, struct text *items);
 void findings_free(struct findings *f);
 
 #endif

@@ -13,7 +13,6 @@
 
 #include <hearsay/hearsay.h>
 #include <hearsay/hearsay_uv.h>
-#include <jansson.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -209,60 +208,59 @@ void inspection_print_text(const struct inspection *i)
     }
 }
 
-static json_t *member_json(const struct hearsay_member *m, bool is_serf)
+static void add_member(struct text *members, const struct hearsay_member *m, bool is_serf)
 {
     char place[64], who[NAME_BYTES], key_text[TAG_BYTES], value_text[TAG_BYTES];
     struct hearsay_bytes key, value;
     plain_into(who, sizeof who, bytes_of_string(m->name)); /* JSON is UTF-8; control bytes are escaped there */
     hearsay_address_text(&m->address, place, sizeof place);
-    json_t *tags = json_object(), *versions = json_array();
+    struct text tags = {0}, versions = {0};
     for (size_t position = 0; is_serf && hearsay_next_tag(m, &position, &key, &value);) {
         plain_into(key_text, sizeof key_text, key);
         plain_into(value_text, sizeof value_text, value);
-        json_object_set_new(tags, key_text, json_string(value_text));
+        json_set_pair(&tags, bytes_of_string(key_text), bytes_of_string(value_text));
     }
     for (int v = 0; v < 6; v++) {
-        json_array_append_new(versions, json_integer(m->versions[v]));
+        text_printf(&versions, "%s%u", v == 0 ? "" : ",", m->versions[v]);
     }
-    return json_pack("{s:s, s:s, s:s, s:I, s:o, s:o}", "name", who, "addr", place, "status", hearsay_status_text(m->status), "incarnation",
-                     (json_int_t)m->incarnation, "versions", versions, "tags", tags);
+    json_item(members, FIELDS(field_str("name", who), field_str("addr", place), field_str("status", hearsay_status_text(m->status)),
+                              field_uint("incarnation", m->incarnation), field_list("versions", &versions), field_object("tags", &tags)));
+    text_deinit(&tags);
+    text_deinit(&versions);
 }
 
 void inspection_print_json(const struct inspection *i)
 {
     char finding[512];
+    struct hearsay_inspect_facts f = {0};
+    struct hearsay_member m;
+    struct product product;
+    struct text state = {0}, members = {0};
+    bool seen = is_seen(i);
     inspection_finding(i, finding, sizeof finding);
-    json_t *root = json_pack("{s:s, s:b, s:s}", "address", i->address, "seen", is_seen(i), "finding", finding);
-    json_t *pings = json_pack("{s:i, s:i}", "sent", (int)i->pings, "answered", (int)i->acks);
-    if (i->acks > 0) {
-        json_object_set_new(pings, "rtt_us", json_pack("{s:I, s:I, s:I}", "least", (json_int_t)i->rtt_least_us, "mean",
-                                                       (json_int_t)(i->rtt_sum_us / i->acks), "most", (json_int_t)i->rtt_most_us));
-    }
-    json_object_set_new(root, "pings", pings);
-    json_object_set_new(root, "transport", json_string(i->is_dskit ? "dskit" : "memberlist"));
-    json_object_set_new(root, "hearsay", json_boolean(i->abilities != 0));
-    if (i->has_clock) {
-        json_object_set_new(root, "clock_ahead_ms", json_integer(i->clock_ahead_ms));
-    }
-    if (is_seen(i)) {
-        struct hearsay_inspect_facts f;
-        struct hearsay_member m;
-        json_t *members = json_array();
+    if (seen) {
         hearsay_inspect_get_facts(i->look, &f);
         for (size_t position = 0; hearsay_inspect_next_member(i->look, &position, &m);) {
-            json_array_append_new(members, member_json(&m, f.is_serf));
+            add_member(&members, &m, f.is_serf);
         }
-        struct product product;
         product_read(&product, i->look);
-        json_object_set_new(root, "personality", json_string(product_word(product.kind)));
-        json_object_set_new(root, "state", product_json(&product));
-        json_object_set_new(root, "encrypted", json_boolean(f.is_encrypted));
-        json_object_set_new(root, "compressed", json_boolean(f.is_compressed));
-        json_object_set_new(root, "clocks", json_pack("{s:I, s:I, s:I}", "members", (json_int_t)f.member_time, "events",
-                                                      (json_int_t)f.event_time, "queries", (json_int_t)f.query_time));
-        json_object_set_new(root, "members", members);
+        product_json(&product, &state);
     }
-    plain_put_json(stdout, root, JSON_INDENT(2));
-    putchar('\n');
-    json_decref(root);
+    const struct field *rtt =
+        FIELDS(field_uint("least", i->rtt_least_us), FIELD_IF(i->acks > 0, field_uint("mean", i->rtt_sum_us / i->acks)),
+               field_uint("most", i->rtt_most_us));
+    const struct field *pings =
+        FIELDS(field_uint("sent", i->pings), field_uint("answered", i->acks), FIELD_IF(i->acks > 0, field_map("rtt_us", rtt)));
+    const struct field *clocks = FIELDS(field_int("members", (int64_t)f.member_time), field_int("events", (int64_t)f.event_time),
+                                        field_int("queries", (int64_t)f.query_time));
+    plain_print_json(
+        FIELDS(field_str("address", i->address), field_bool("seen", seen), field_str("finding", finding), field_map("pings", pings),
+               field_str("transport", i->is_dskit ? "dskit" : "memberlist"), field_bool("hearsay", i->abilities != 0),
+               FIELD_IF(i->has_clock, field_int("clock_ahead_ms", i->clock_ahead_ms)),
+               FIELD_IF(seen, field_str("personality", product_word(product.kind))), FIELD_IF(seen, field_json("state", state.data)),
+               FIELD_IF(seen, field_bool("encrypted", f.is_encrypted)), FIELD_IF(seen, field_bool("compressed", f.is_compressed)),
+               FIELD_IF(seen, field_map("clocks", clocks)), FIELD_IF(seen, field_list("members", &members))),
+        2);
+    text_deinit(&state);
+    text_deinit(&members);
 }

@@ -50,7 +50,7 @@ bool product_is(enum product_kind kind, enum product_kind wanted)
 
 /* ---- protobuf ------------------------------------------------------------------------------------------------------------------- */
 
-struct field {
+struct proto_field {
     uint32_t number;
     uint64_t value;             /* of a varint */
     struct hearsay_bytes bytes; /* of what has a length */
@@ -81,13 +81,13 @@ static struct hearsay_bytes take_sized(struct reader *r)
 }
 
 /* False at the end, or when it is no protobuf (is_bad). */
-static bool next_field(struct reader *r, struct field *f)
+static bool next_field(struct reader *r, struct proto_field *f)
 {
     if (reader_left(r) == 0) {
         return false;
     }
     uint64_t tag = take_varint(r);
-    *f = (struct field){.number = tag >> 3 <= UINT32_MAX ? (uint32_t)(tag >> 3) : 0};
+    *f = (struct proto_field){.number = tag >> 3 <= UINT32_MAX ? (uint32_t)(tag >> 3) : 0};
     switch (tag & 7) {
     case 0:
         f->value = take_varint(r);
@@ -137,7 +137,7 @@ static bool count_entries(struct hearsay_bytes data, size_t *entries, uint64_t *
 static bool read_alertmanager(struct product *p, struct hearsay_bytes state)
 {
     struct reader r = reader_of(state);
-    struct field outer, inner;
+    struct proto_field outer, inner;
     bool is_known = false;
     while (next_field(&r, &outer)) {
         struct reader body = reader_of(outer.bytes);
@@ -171,7 +171,7 @@ static bool read_dskit(struct product *p, struct hearsay_bytes state)
         struct reader body = reader_of(reader_take(&r, reader_u32(&r)));
         struct hearsay_bytes key = {NULL, 0}, codec = {NULL, 0};
         struct product_part part = {.size = 0};
-        struct field f;
+        struct proto_field f;
         while (next_field(&body, &f)) {
             key = f.number == 1 ? f.bytes : key;
             codec = f.number == 3 ? f.bytes : codec;
@@ -322,23 +322,17 @@ void product_describe(const struct product *p, char *out, size_t size)
     }
 }
 
-json_t *product_json(const struct product *p)
+void product_json(const struct product *p, struct text *out)
 {
-    json_t *parts = json_array();
+    struct text parts = {0};
+    bool has_entries = p->kind == PRODUCT_ALERTMANAGER;
     for (size_t i = 0; i < p->part_count && i < PRODUCT_PARTS; i++) {
         const struct product_part *part = &p->parts[i];
-        json_t *one = json_pack("{s:s, s:I}", "name", part->name, "bytes", (json_int_t)part->size);
-        if (p->kind == PRODUCT_ALERTMANAGER) {
-            json_object_set_new(one, "entries", json_integer((json_int_t)part->entries));
-        } else {
-            json_object_set_new(one, "codec", json_string(part->codec));
-            json_object_set_new(one, "deleted", json_boolean(part->is_deleted));
-        }
-        json_array_append_new(parts, one);
+        json_item(&parts, FIELDS(field_str("name", part->name), field_uint("bytes", part->size),
+                                 has_entries ? field_uint("entries", part->entries) : field_str("codec", part->codec),
+                                 FIELD_IF(!has_entries, field_bool("deleted", part->is_deleted))));
     }
-    json_t *state = json_pack("{s:I, s:o}", "bytes", (json_int_t)p->state_size, "parts", parts);
-    if (p->summary[0] != 0) {
-        json_object_set_new(state, "summary", json_string(p->summary));
-    }
-    return state;
+    json_put(out, FIELDS(field_uint("bytes", p->state_size), field_list("parts", &parts),
+                         FIELD_IF(p->summary[0] != 0, field_str("summary", p->summary))));
+    text_deinit(&parts);
 }

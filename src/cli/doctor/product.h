@@ -7,8 +7,9 @@
 #ifndef HEARSAY_CLI_PRODUCT_H
 #define HEARSAY_CLI_PRODUCT_H
 
+#include "common/text.h"
+
 #include <hearsay/inspect.h>
-#include <jansson.h>
 
 enum product_kind { PRODUCT_MEMBERLIST, PRODUCT_SERF, PRODUCT_ALERTMANAGER, PRODUCT_CONSUL, PRODUCT_NOMAD, PRODUCT_DSKIT, PRODUCT_KINDS };
 
@@ -46,6 +47,6 @@ enum product_kind product_of_word(const char *word);
 bool product_is(enum product_kind kind, enum product_kind wanted);
 /* The state in words for people, or "". */
 void product_describe(const struct product *p, char *out, size_t size);
-json_t *product_json(const struct product *p);
+void product_json(const struct product *p, struct text *out);
 
 #endif

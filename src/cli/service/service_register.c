@@ -8,7 +8,7 @@
 #include "cli/sim/sim.h"
 #include "cli/value.h"
 #include "common/input/document.h"
-#include "common/rpc/fields.h"
+#include "common/rpc/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,24 +21,31 @@ static struct flag_list tags, meta, headers;
 static const char *method, *body, *server_name;
 static bool skips_verify;
 
-static bool set_text(json_t *object, const char *key, const char *value)
+static bool is_utf8(const char *flag, const char *value)
 {
-    if (value == NULL) {
-        return true;
+    bool is_fine = text_is_utf8(bytes_of_string(value));
+    if (!is_fine) {
+        command_fail("--%s: give it in UTF-8", flag);
     }
-    json_t *string = json_string(value);
-    return string != NULL && json_object_set_new(object, key, string) == 0 ? true : command_misused("'%s' is not UTF-8", key);
+    return is_fine;
 }
 
-static bool set_number(json_t *object, const char *key, const char *flag, const char *value, uint64_t least, uint64_t most)
+static bool set_text(struct text *object, const char *key, const char *value)
 {
-    uint64_t number;
-    return value == NULL ||
-           (value_number(flag, value, least, most, &number) && json_object_set_new(object, key, json_integer((json_int_t)number)) == 0);
+    json_add(object, FIELDS(field_str_if_any(key, value)));
+    return text_is_utf8(bytes_of_string(value)) || command_misused("'%s' is not UTF-8", key);
+}
+
+static bool set_number(struct text *object, const char *key, const char *flag, const char *value, uint64_t least, uint64_t most)
+{
+    uint64_t number = 0;
+    bool is_fine = value == NULL || value_number(flag, value, least, most, &number);
+    json_add(object, FIELDS(FIELD_IF(value != NULL, field_uint(key, number))));
+    return is_fine;
 }
 
 /* The agent wants a unit; behind a flag a number alone is in seconds. */
-static bool set_span(json_t *object, const char *key, const char *flag, const char *value)
+static bool set_span(struct text *object, const char *key, const char *flag, const char *value)
 {
     char text[32];
     uint64_t ms;
@@ -52,56 +59,53 @@ static bool set_span(json_t *object, const char *key, const char *flag, const ch
     return set_text(object, key, text);
 }
 
-static bool set_request(json_t *check)
+static bool set_request(struct text *check)
 {
-    json_t *fields = json_object();
+    struct text fields = {0};
     bool is_set = set_text(check, "method", method) && set_text(check, "body", body) && set_text(check, "tls_server_name", server_name);
     for (size_t i = 0; i < headers.count && is_set; i++) {
         const char *line = headers.at[i], *colon = strchr(line, ':');
-        json_t *value = colon == NULL ? NULL : json_string(colon + 1 + strspn(colon + 1, " "));
-        is_set = (value != NULL && json_object_setn_new(fields, line, (size_t)(colon - line), value) == 0) ||
-                 command_misused("--header: give it as 'NAME: VALUE', in UTF-8");
+        if (colon == NULL || !text_is_utf8(bytes_of_string(line))) {
+            is_set = command_misused("--header: give it as 'NAME: VALUE', in UTF-8");
+            break;
+        }
+        json_set_pair(&fields, bytes_of(line, (size_t)(colon - line)), bytes_of_string(colon + 1 + strspn(colon + 1, " ")));
     }
-    if (headers.count > 0) {
-        json_object_set(check, "header", fields);
-    }
-    if (skips_verify) {
-        json_object_set_new(check, "tls_skip_verify", json_true());
-    }
-    json_decref(fields);
-    return is_set && (http != NULL || json_object_size(check) == 0 || command_misused("these flags need --http"));
+    json_add(check, FIELDS(FIELD_IF(headers.count > 0, field_object("header", &fields)),
+                           FIELD_IF(skips_verify, field_bool("tls_skip_verify", true))));
+    text_deinit(&fields);
+    return is_set && (http != NULL || check->size == 0 || command_misused("these flags need --http"));
 }
 
 /* The check that the flags name, if any. */
-static bool add_check(json_t *object)
+static bool add_check(struct text *object)
 {
-    json_t *check = json_object(), *list = json_array();
+    struct text check = {0};
     bool is_any = tcp != NULL || http != NULL || ttl != NULL;
     if (!is_any && (interval != NULL || timeout != NULL || successes != NULL || failures != NULL || initial != NULL || deregister != NULL)) {
-        json_decref(check);
-        json_decref(list);
         return command_misused("these flags need a check: add --tcp, --http or --ttl");
     }
-    bool is_set = set_request(check) && set_text(check, "tcp", tcp) && set_text(check, "http", http) && set_span(check, "ttl", "ttl", ttl) &&
-                  set_span(check, "interval", "interval", interval) && set_span(check, "timeout", "timeout", timeout) &&
-                  set_span(check, "deregister_critical_service_after", "deregister-critical-service-after", deregister) &&
-                  set_text(check, "initial", initial) &&
-                  set_number(check, "success_threshold", "success-threshold", successes, 1, 1000) &&
-                  set_number(check, "failure_threshold", "failure-threshold", failures, 1, 1000);
-    json_array_append_new(list, check);
+    bool is_set =
+        set_request(&check) && set_text(&check, "tcp", tcp) && set_text(&check, "http", http) && set_span(&check, "ttl", "ttl", ttl) &&
+        set_span(&check, "interval", "interval", interval) && set_span(&check, "timeout", "timeout", timeout) &&
+        set_span(&check, "deregister_critical_service_after", "deregister-critical-service-after", deregister) &&
+        set_text(&check, "initial", initial) && set_number(&check, "success_threshold", "success-threshold", successes, 1, 1000) &&
+        set_number(&check, "failure_threshold", "failure-threshold", failures, 1, 1000);
     if (is_any && is_set) {
-        json_object_set(object, "checks", list);
+        json_key(object, "checks", "[{");
+        text_printf(object, "%s}]", check.data);
     }
-    json_decref(list);
+    text_deinit(&check);
     return is_set;
 }
 
-static bool add_lists(json_t *object)
+static bool add_lists(struct text *object)
 {
-    json_t *words = json_array(), *pairs = json_object();
+    struct text words = {0}, pairs = {0};
     bool is_fine = true;
-    for (size_t i = 0; i < tags.count; i++) {
-        is_fine = is_fine && json_array_append_new(words, json_string(tags.at[i])) == 0;
+    for (size_t i = 0; i < tags.count && is_fine; i++) {
+        is_fine = is_utf8("tag", tags.at[i]);
+        json_item_str(&words, tags.at[i]);
     }
     for (size_t i = 0; i < meta.count && is_fine; i++) {
         const char *equals = strchr(meta.at[i], '=');
@@ -109,39 +113,43 @@ static bool add_lists(json_t *object)
             is_fine = command_misused("--meta %s: give it as KEY=VALUE", meta.at[i]);
             break;
         }
-        json_t *value = json_string(equals + 1);
-        is_fine = value != NULL && json_object_setn_new(pairs, meta.at[i], (size_t)(equals - meta.at[i]), value) == 0;
+        is_fine = is_utf8("meta", meta.at[i]);
+        json_set_pair(&pairs, bytes_of(meta.at[i], (size_t)(equals - meta.at[i])), bytes_of_string(equals + 1));
     }
-    json_object_set_new(object, "tags", words);
-    json_object_set_new(object, "meta", pairs);
+    json_add(object, FIELDS(field_list("tags", &words), field_object("meta", &pairs)));
+    text_deinit(&words);
+    text_deinit(&pairs);
     return is_fine;
 }
 
-/* has_more: the agent need not wait for its disk yet. False after saying why. */
-static bool send_definition(struct client *client, const json_t *object, bool has_more)
+/* A definition from a file, for send_definition. */
+static char *text_of(const json_t *object)
 {
-    char *text = json_dumps(object, JSON_COMPACT | JSON_ENCODE_ANY);
+    return must(json_dumps(object, JSON_COMPACT | JSON_ENCODE_ANY));
+}
+
+/* has_more: the agent need not wait for its disk yet. False after saying why. */
+static bool send_definition(struct client *client, const char *text, bool has_more)
+{
     struct hearsay_bytes nothing;
     struct writer w;
-    if (text == NULL || !client_writer(&w, strlen(text))) {
-        free(text);
+    if (!client_writer(&w, strlen(text))) {
         command_fail("out of memory");
         return false;
     }
     fields_write(&w, FIELDS(field_raw("Definition", text), field_bool("More", has_more)));
     bool is_taken = kv_ask(client, "service-register", writer_bytes(&w));
     free(w.data);
-    free(text);
     return is_taken && client_next(client, &nothing, false);
 }
 
-static int register_one(const json_t *object)
+static int register_one(const char *text)
 {
     struct client client;
     if (!client_open(&client)) {
         return EXIT_FAILED;
     }
-    bool is_done = send_definition(&client, object, false);
+    bool is_done = send_definition(&client, text, false);
     client_close(&client);
     return is_done ? EXIT_DONE : EXIT_FAILED;
 }
@@ -163,7 +171,9 @@ static int register_all(const struct document *document, const struct document_p
     bool is_done = true;
     for (size_t i = 0; i < count && is_done; i++) {
         command_at(file, lines[i]);
-        is_done = send_definition(&client, json_array_get(list, i), i + 1 < count);
+        char *text = text_of(json_array_get(list, i));
+        is_done = send_definition(&client, text, i + 1 < count);
+        free(text);
     }
     free(lines);
     client_close(&client);
@@ -190,7 +200,9 @@ static int register_file(void)
         result = command_fail("the file has both 'service' and 'services': move the one into the other");
     } else if (list == NULL || (json_is_object(list) && strcmp(key, "service") == 0)) {
         command_at(file, list == NULL ? 1 : document_line(document.text, &path));
-        result = register_one(list == NULL ? document.root : list);
+        char *text = text_of(list == NULL ? document.root : list);
+        result = register_one(text);
+        free(text);
     } else if (!json_is_array(list)) {
         command_at(file, document_line(document.text, &path));
         result = command_fail("'services' must be an array of objects");
@@ -211,11 +223,13 @@ static int run(int count, char **arguments)
     if (file != NULL) {
         return register_file();
     }
-    json_t *object = json_object();
-    bool is_made = set_text(object, "name", arguments[0]) && set_text(object, "id", id) && set_text(object, "address", address) &&
-                   set_number(object, "port", "port", port, 1, 65535) && add_lists(object) && add_check(object);
-    int result = is_made ? register_one(object) : EXIT_FAILED;
-    json_decref(object);
+    struct text object = {0};
+    json_open(&object, NULL);
+    bool is_made = set_text(&object, "name", arguments[0]) && set_text(&object, "id", id) && set_text(&object, "address", address) &&
+                   set_number(&object, "port", "port", port, 1, 65535) && add_lists(&object) && add_check(&object);
+    text_puts(&object, "}");
+    int result = is_made ? register_one(object.data) : EXIT_FAILED;
+    text_deinit(&object);
     return result;
 }
 

@@ -14,7 +14,6 @@
 #include "common/explain/recall.h"
 #include "core/wire/msgpack.h"
 
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -96,46 +95,43 @@ static void print_text(const struct records *records)
     printf("\n%s\n", text);
 }
 
-static json_t *record_json(const struct story_record *r)
+static struct field number_if_any(const char *name, uint64_t number)
+{
+    return FIELD_IF(number > 0, field_int(name, (int64_t)number));
+}
+
+static struct field word_if_any(const char *name, const char *word)
+{
+    return FIELD_IF(word[0] != '\0', field_str(name, word));
+}
+
+/* observer may be NULL. */
+static void add_record(struct text *list, const struct story_record *r, const char *observer)
 {
     char text[1024];
     story_sentence(r, text, sizeof text);
-    json_t *o = json_pack("{s:I, s:s, s:s, s:s, s:s}", "time_ms", (json_int_t)r->at_ms, "event", r->event, "name", r->name, "reason",
-                          r->reason, "text", text);
-    const struct {
-        const char *key;
-        uint64_t number;
-    } numbers[] = {{"incarnation", r->incarnation}, {"relays_asked", r->relays_asked}, {"nacks", r->nacks}, {"acks", r->acks},
-                   {"waited_ms", r->waited_ms}, {"confirmations", r->confirmations}, {"confirmations_wanted", r->confirmations_wanted},
-                   {"timer_min_ms", r->timer_min_ms}, {"timer_max_ms", r->timer_max_ms}, {"timer_ran_ms", r->timer_ran_ms},
-                   {"own_health", r->own_health}, {"own_pause_ms", r->own_pause_ms}};
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-        if (numbers[i].number > 0) {
-            json_object_set_new(o, numbers[i].key, json_integer((json_int_t)numbers[i].number));
-        }
-    }
-    const char *const words[][2] = {{"accuser", r->accuser}, {"probe_direct", r->direct}, {"probe_indirect", r->indirect},
-                                    {"probe_stream", r->stream}};
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        if (words[i][1][0] != 0) {
-            json_object_set_new(o, words[i][0], json_string(words[i][1]));
-        }
-    }
-    return o;
+    json_item(list,
+              FIELDS(field_int("time_ms", (int64_t)r->at_ms), field_str("event", r->event), field_str("name", r->name),
+                     field_str("reason", r->reason), field_str("text", text), number_if_any("incarnation", r->incarnation),
+                     number_if_any("relays_asked", r->relays_asked), number_if_any("nacks", r->nacks), number_if_any("acks", r->acks),
+                     number_if_any("waited_ms", r->waited_ms), number_if_any("confirmations", r->confirmations),
+                     number_if_any("confirmations_wanted", r->confirmations_wanted), number_if_any("timer_min_ms", r->timer_min_ms),
+                     number_if_any("timer_max_ms", r->timer_max_ms), number_if_any("timer_ran_ms", r->timer_ran_ms),
+                     number_if_any("own_health", r->own_health), number_if_any("own_pause_ms", r->own_pause_ms),
+                     word_if_any("accuser", r->accuser), word_if_any("probe_direct", r->direct), word_if_any("probe_indirect", r->indirect),
+                     word_if_any("probe_stream", r->stream), field_str_if_any("observer", observer)));
 }
 
 static void print_json(const struct records *records)
 {
     char text[1024];
-    json_t *list = json_array();
+    struct text list = {0};
     for (size_t i = 0; i < records->count; i++) {
-        json_array_append_new(list, record_json(&records->at[i]));
+        add_record(&list, &records->at[i], NULL);
     }
     story_diagnosis(records->at, records->count, text, sizeof text);
-    json_t *root = json_pack("{s:o, s:s}", "records", list, "diagnosis", text);
-    plain_put_json(stdout, root, JSON_INDENT(2));
-    putchar('\n');
-    json_decref(root);
+    plain_print_json(FIELDS(field_list("records", &list), field_str("diagnosis", text)), 2);
+    text_deinit(&list);
 }
 
 static int show(struct client *client, const char *name)
@@ -249,20 +245,17 @@ static void print_recall_text(const struct recall *recall, const char *name, con
 static void print_recall_json(const struct recall *recall, const char *name)
 {
     char text[2048];
-    json_t *list = json_array(), *observers = json_array();
+    struct text list = {0}, observers = {0};
     for (size_t i = 0; i < recall->count; i++) {
-        json_t *one = record_json(&recall->at[i].record);
-        json_object_set_new(one, "observer", json_string(recall->at[i].observer));
-        json_array_append_new(list, one);
+        add_record(&list, &recall->at[i].record, recall->at[i].observer);
     }
     for (size_t i = 0; i < recall->observer_count; i++) {
-        json_array_append_new(observers, json_string(recall->observers[i]));
+        json_item_str(&observers, recall->observers[i]);
     }
     recall_verdict(recall, name, text, sizeof text);
-    json_t *root = json_pack("{s:o, s:o, s:s}", "observers", observers, "records", list, "diagnosis", text);
-    plain_put_json(stdout, root, JSON_INDENT(2));
-    putchar('\n');
-    json_decref(root);
+    plain_print_json(FIELDS(field_list("observers", &observers), field_list("records", &list), field_str("diagnosis", text)), 2);
+    text_deinit(&observers);
+    text_deinit(&list);
 }
 
 struct asking {

@@ -1,75 +1,72 @@
 /* SPDX-License-Identifier: MIT
  *
- * See problem_set.h. The set has one object for each severity, in which a key identifies a problem.
+ * See problem_set.h.
  */
 #include "common/explain/problem_set.h"
 
-#include "common/escape.h"
+#include "common/rpc/json.h"
 
-#include <stdio.h>
-#include <string.h>
+#include <jansson.h>
 
 #define FIELD_BYTES_MAX 2048
 
-static const char *const severities[] = {"critical", "warning"};
-
-json_t *problem_set_name(const char *member)
+static char *copy_of(const char *string)
 {
-    struct text quoted = {0};
-    text_json_c(&quoted, member);
-    json_t *name = json_loads(quoted.data, JSON_DECODE_ANY, NULL);
-    text_deinit(&quoted);
-    return name;
+    return memcpy(must(malloc(strlen(string) + 1)), string, strlen(string) + 1);
 }
 
-static void count_one(json_t *object, const char *key)
+/* What tells problems with one id apart. */
+static const char *subject_of(const char *about, const char *text)
 {
-    json_object_set_new(object, key, json_integer(json_integer_value(json_object_get(object, key)) + 1));
+    return about[0] == '\0' ? text : about;
 }
 
-static void add_report(json_t *set, const char *member, json_t *report, json_int_t their_ms, json_int_t our_ms)
+static void add_report(struct problem_set *set, const char *member, json_t *report, json_int_t their_ms, json_int_t our_ms)
 {
     const char *id, *severity, *about, *text, *remedy;
-    char key[FIELD_BYTES_MAX + 8];
     int blocks;
     json_int_t since_ms;
     if (json_unpack(report, "{s:s, s:s, s:b, s:s, s:I, s:s, s:s}", "id", &id, "severity", &severity, "blocks_readiness", &blocks, "about",
                     &about, "since_ms", &since_ms, "text", &text, "remedy", &remedy) != 0 ||
         since_ms < 0 || strlen(id) + strlen(about) + strlen(text) + strlen(remedy) > FIELD_BYTES_MAX) {
-        count_one(set, "omitted");
+        set->omitted++;
         return;
     }
-    severity = severities[strcmp(severity, "critical") != 0];
     since_ms = since_ms < their_ms ? our_ms - (their_ms - since_ms) : our_ms;
-    snprintf(key, sizeof key, "%s %s", id, about[0] == '\0' ? text : about);
-    if (json_object_get(set, severity) == NULL) {
-        json_object_set_new(set, severity, json_object());
+    bool is_critical = strcmp(severity, "critical") == 0;
+    size_t first = is_critical ? 0 : set->critical_count, end = is_critical ? set->critical_count : set->count, i = first;
+    while (i < end &&
+           (strcmp(set->at[i].id, id) != 0 || strcmp(subject_of(set->at[i].about, set->at[i].text), subject_of(about, text)) != 0)) {
+        i++;
     }
-    json_t *group = json_object_get(set, severity);
-    if (json_object_get(group, key) == NULL && json_object_size(group) < PROBLEM_SET_MAX) {
+    if (i - first == PROBLEM_SET_MAX) {
+        set->omitted++;
+        return;
+    }
+    if (i == end) {
         struct text named = {0}; /* earlier releases send the word NAME */
         text_remedy(&named, remedy, strcmp(about, "...") == 0 ? "" : about);
-        json_object_set_new(group, key,
-                            json_pack("{s:s, s:s, s:b, s:s, s:I, s:s, s:s, s:[]}", "id", id, "severity", severity, "blocks_readiness",
-                                      blocks, "about", about, "since_ms", since_ms, "text", text, "remedy", named.data, "nodes"));
-        text_deinit(&named);
+        set->at = must(realloc(set->at, (set->count + 1) * sizeof *set->at));
+        memmove(set->at + i + 1, set->at + i, (set->count - i) * sizeof *set->at);
+        set->at[i] = (struct shared_problem){.id = copy_of(id),
+                                             .about = copy_of(about),
+                                             .text = copy_of(text),
+                                             .remedy = named.data,
+                                             .is_critical = is_critical,
+                                             .blocks_readiness = blocks != 0,
+                                             .since_ms = since_ms};
+        set->count++;
+        set->critical_count += is_critical;
     }
-    json_t *problem = json_object_get(group, key), *nodes = json_object_get(problem, "nodes"),
-           *since = json_object_get(problem, "since_ms");
-    if (problem == NULL) {
-        count_one(set, "omitted");
-        return;
+    struct shared_problem *p = &set->at[i];
+    if (p->node_count < PROBLEM_SET_NAMES) {
+        p->nodes[p->node_count] = copy_of(member);
     }
-    count_one(problem, "node_count");
-    if (json_array_size(nodes) < PROBLEM_SET_NAMES) {
-        json_array_append_new(nodes, problem_set_name(member));
-    }
-    if (since_ms < json_integer_value(since)) {
-        json_integer_set(since, since_ms);
-    }
+    p->node_count++;
+    p->since_ms = since_ms < p->since_ms ? since_ms : p->since_ms;
 }
 
-bool problem_set_add(json_t *set, const char *member, struct hearsay_bytes list, uint64_t unix_ms)
+bool problem_set_add(struct problem_set *set, const char *member, struct hearsay_bytes list, uint64_t unix_ms)
 {
     json_t *root = json_loadb((const char *)list.data, list.size, 0, NULL), *reports = json_object_get(root, "problems");
     bool is_read = json_is_array(reports);
@@ -80,19 +77,52 @@ bool problem_set_add(json_t *set, const char *member, struct hearsay_bytes list,
     return is_read;
 }
 
-json_t *problem_set_list(json_t *set)
+struct problem_set problem_set_copy(const struct problem_set *set)
 {
-    json_t *list = json_array();
-    for (size_t i = 0; i < sizeof severities / sizeof severities[0]; i++) {
-        json_t *group = json_object_get(set, severities[i]);
-        for (void *at = json_object_iter(group); at != NULL; at = json_object_iter_next(group, at)) {
-            json_array_append(list, json_object_iter_value(at));
+    struct problem_set copy = *set;
+    copy.at = must(calloc(set->count + 1, sizeof *copy.at));
+    for (size_t i = 0; i < set->count; i++) {
+        struct shared_problem *p = &copy.at[i];
+        *p = set->at[i];
+        p->id = copy_of(p->id);
+        p->about = copy_of(p->about);
+        p->text = copy_of(p->text);
+        p->remedy = copy_of(p->remedy);
+        for (size_t n = 0; n < PROBLEM_SET_NAMES && p->nodes[n] != NULL; n++) {
+            p->nodes[n] = copy_of(p->nodes[n]);
         }
     }
-    return list;
+    return copy;
 }
 
-json_int_t problem_set_omitted(const json_t *set)
+void problem_set_json(const struct problem_set *set, struct text *items)
 {
-    return json_integer_value(json_object_get(set, "omitted"));
+    for (size_t i = 0; i < set->count; i++) {
+        const struct shared_problem *p = &set->at[i];
+        struct text nodes = {0};
+        for (size_t n = 0; n < PROBLEM_SET_NAMES && p->nodes[n] != NULL; n++) {
+            json_item_str(&nodes, p->nodes[n]);
+        }
+        json_item(items, FIELDS(field_str("id", p->id), field_str("severity", p->is_critical ? "critical" : "warning"),
+                                field_bool("blocks_readiness", p->blocks_readiness), field_str("about", p->about),
+                                field_int("since_ms", p->since_ms), field_str("text", p->text), field_str("remedy", p->remedy),
+                                field_list("nodes", &nodes), field_uint("node_count", p->node_count)));
+        text_deinit(&nodes);
+    }
+}
+
+void problem_set_deinit(struct problem_set *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        struct shared_problem *p = &set->at[i];
+        free(p->id);
+        free(p->about);
+        free(p->text);
+        free(p->remedy);
+        for (size_t n = 0; n < PROBLEM_SET_NAMES; n++) {
+            free(p->nodes[n]);
+        }
+    }
+    free(set->at);
+    *set = (struct problem_set){0};
 }

@@ -6,19 +6,30 @@
 #ifndef HEARSAY_RPC_PROBLEM_SET_H
 #define HEARSAY_RPC_PROBLEM_SET_H
 
-#include <hearsay/types.h>
-#include <jansson.h>
+#include "common/text.h"
 
 #define PROBLEM_SET_MAX 256 /* of each severity */
 #define PROBLEM_SET_NAMES 8 /* for each problem */
 
-/* Adds a member's list to set, a JSON object. Times move from the member's clock to unix_ms. False if the list cannot be read. */
-bool problem_set_add(json_t *set, const char *member, struct hearsay_bytes list, uint64_t unix_ms);
-/* Returns a new array, critical problems first. Each has all fields of a problem, and "nodes" and "node_count". */
-json_t *problem_set_list(json_t *set);
-/* How many reports found no room. */
-json_int_t problem_set_omitted(const json_t *set);
-/* A name as a JSON string, also if it is not UTF-8. */
-json_t *problem_set_name(const char *member);
+struct shared_problem {
+    char *id, *about, *text, *remedy;
+    bool is_critical, blocks_readiness;
+    int64_t since_ms;
+    size_t node_count;              /* of all members that report it */
+    char *nodes[PROBLEM_SET_NAMES]; /* the first of them; the rest is NULL */
+};
+
+struct problem_set {
+    struct shared_problem *at; /* critical problems first */
+    size_t count, critical_count;
+    size_t omitted; /* reports that found no room */
+};
+
+/* Adds a member's list. Times move from the member's clock to unix_ms. False if the list cannot be read. */
+bool problem_set_add(struct problem_set *set, const char *member, struct hearsay_bytes list, uint64_t unix_ms);
+struct problem_set problem_set_copy(const struct problem_set *set);
+/* Appends the problems as items of a JSON list. */
+void problem_set_json(const struct problem_set *set, struct text *items);
+void problem_set_deinit(struct problem_set *set);
 
 #endif
