@@ -362,6 +362,8 @@ def commands_stop_waiting_when_the_silent_member_fails(stage: Stage) -> None:
     flags = ("--encrypt", shell(sys.argv[1], "keygen").strip(), "--set", "suspicion_mult=100", "--set", "query_timeout_mult=1000")
     a, b = agent(stage, 1, *flags, "--tag", "role=db", "--event-handler", "query=echo 1"), join(stage, 2, *flags, "--tag", "role=web")
     within("n1 knows n2", lambda: "n2" in a.run("members") and not a.get("/v1/problems?all")["silent"])
+    # Only a monitoring connection tells n1 of the kill below, and a frozen n2 cannot accept one.
+    within("n2 has accepted n1's connection", lambda: "bytes_sent" in shell("ss", "-Htni", "state", "established", "src", f"{b.ip}:7946"))
     a.run("event", "deploy")
     b.process.send_signal(signal.SIGSTOP)
     Terminal(a, "query", "--tag", "role=^d", "--timeout", "1h", "load").expect("Total Responses: 1")
