@@ -30,11 +30,18 @@ static uint64_t both_had(const struct replica *s, uint64_t peer)
     return row == NULL || row->met == 0 ? 0 : end_of(row->met);
 }
 
+/* A node dates its birth by its own clock, but the epochs of its former life may have followed a clock that is ahead. */
+static bool may_precede(const struct replica *s, uint32_t epoch, uint32_t born)
+{
+    return epoch <= (uint64_t)born + s->hlc.drift_max_ms / MERKLE_EPOCH_MS;
+}
+
 /* And the peer still had it, by its own word: it has not come with nothing since, nor with an older disk, which remembers less. */
 static uint64_t it_had(const struct replica *s, uint64_t peer)
 {
     const struct tombstones_row *row = tombstones_row(&s->tombstones, peer);
-    return row == NULL || !row->is_current || row->met <= row->born || row->said == 0 ? 0 : end_of(row->said < row->met ? row->said : row->met);
+    bool has_kept = row != NULL && row->is_current && !may_precede(s, row->met, row->born) && row->said != 0;
+    return has_kept ? end_of(row->said < row->met ? row->said : row->met) : 0;
 }
 
 /* Is our own disk an old one, or was nothing written since? The peer had the same as we after it ends: so what we lack, it was not we who deleted it.
@@ -110,7 +117,8 @@ void purge_on_row(struct replica *s, uint64_t peer, uint32_t equal, uint64_t mem
     if (member == peer) {
         tombstones_on_birth(&s->tombstones, peer, epoch);
     } else if (member == s->origin) { /* only if we have forgotten it, else we know better what came late here; and not of a life before this one */
-        tombstones_remind(&s->tombstones, peer, s->is_new || epoch <= s->born ? 0 : epoch, s->loaded_epoch == 0 ? UINT32_MAX : s->loaded_epoch);
+        epoch = s->is_new || may_precede(s, epoch, s->born) ? 0 : epoch;
+        tombstones_remind(&s->tombstones, peer, epoch, s->loaded_epoch == 0 ? UINT32_MAX : s->loaded_epoch);
     } else if (equal > 0) {
         tombstones_on_row(&s->tombstones, equal, member, epoch);
     }
