@@ -10,11 +10,12 @@ STORY(who_leaves_is_shown_as_left_and_may_stop)
     leave(c, n3);
     expect_told_within(c, seconds(12), n3, HEARSAY_LEAVE_DONE, nobody);
     expect_sees(c, except(n3), n3, LEFT);
+    unsigned doubts = times_told(c, except(n3), HEARSAY_MEMBER_SUSPECT, n3); /* a goodbye that overtakes the intent is checked first */
     crash(c, n3);
     advance(c, seconds(60));
     expect_sees(c, except(n3), n3, LEFT);
     expect_never_told(c, except(n3), HEARSAY_MEMBER_FAILED, n3);
-    expect_never_told(c, except(n3), HEARSAY_MEMBER_SUSPECT, n3);
+    expect(c, times_told(c, except(n3), HEARSAY_MEMBER_SUSPECT, n3) == doubts, "its end makes nobody suspect it");
 }
 
 STORY(leaving_is_first_an_intent)

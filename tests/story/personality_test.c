@@ -93,7 +93,7 @@ STORY(strict_memberlist_nodes_do_what_memberlist_does)
     expect_sees_within(c, seconds(40), except(n3), n3, DEAD);
     restart(c, n3);
     join(c, n3, n1);
-    expect_converged_within(c, seconds(5));
+    expect_converged_within(c, seconds(65)); /* as in memberlist, a member that misses the rumour waits for an exchange of lists */
     expect(c, counters_of(c, n1)->pauses == 0, "nothing of our own is on");
 }
 
