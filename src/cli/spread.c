@@ -169,20 +169,18 @@ static struct field field_ms(const char *name, int64_t us)
 
 static void print_json(const struct spread *s)
 {
-    struct text list = {0}, json = {0};
+    struct text list = {0};
     for (size_t i = 0; i < s->count; i++) {
         const struct heard *h = &s->nodes[i];
         json_item(&list, FIELDS(field_str("name", h->name), field_ms("after_ms", h->after_us),
                                 h->hops < 0 ? field_nil("hops") : field_int("hops", h->hops), field_str("how", h->how),
                                 field_str_or_nil("from", h->from[0] == '\0' ? NULL : h->from)));
     }
-    json_lay_out(&json, FIELDS(field_str("name", s->name), field_int("ltime", (int64_t)s->ltime), field_uint("began_ms", s->began_ms),
-                               field_str_or_nil("origin", s->has_origin ? s->nodes[0].name : NULL), field_uint("members", s->members),
-                               field_uint("answered", s->answered), field_uint("heard", s->count), field_uint("hops", s->hops),
-                               field_ms("half_ms", s->half_us), field_ms("most_ms", s->most_us), field_ms("all_ms", s->all_us),
-                               field_ms("moved_ms", s->moved_us), field_list("nodes", &list)), 2);
-    puts(json.data);
-    text_deinit(&json);
+    plain_print_json(FIELDS(field_str("name", s->name), field_int("ltime", (int64_t)s->ltime), field_uint("began_ms", s->began_ms),
+                            field_str_or_nil("origin", s->has_origin ? s->nodes[0].name : NULL), field_uint("members", s->members),
+                            field_uint("answered", s->answered), field_uint("heard", s->count), field_uint("hops", s->hops),
+                            field_ms("half_ms", s->half_us), field_ms("most_ms", s->most_us), field_ms("all_ms", s->all_us),
+                            field_ms("moved_ms", s->moved_us), field_list("nodes", &list)), 2);
     text_deinit(&list);
 }
 
