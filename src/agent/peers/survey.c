@@ -18,7 +18,7 @@ struct survey {
     struct cached cached;       /* first */
     struct problem_set set;     /* of the last whole round, if that is recent */
     struct problem_set growing; /* of the round under way */
-    json_t *answered_at;        /* by name, on the node's clock */
+    json_t *answered_at;        /* by name, on the node's clock; 0 if a hearsay agent was asked in vain */
     uint64_t shown_at;          /* when the round of set began; 0 if there is no set */
 };
 
@@ -39,6 +39,7 @@ static void take_list(void *user, const char *member, struct hearsay_bytes list,
 {
     struct agent *agent = user;
     struct survey *s = cache_find(agent, &surveys, CACHE_NO_KEY);
+    struct hearsay_member m;
     if (member == NULL) {
         problem_set_deinit(&s->set);
         s->set = s->growing;
@@ -47,6 +48,8 @@ static void take_list(void *user, const char *member, struct hearsay_bytes list,
         cache_finish(agent, &s->cached);
     } else if (error == NULL && strcmp(member, agent->name) != 0 && problem_set_add(&s->growing, member, list, agent_unix_ms(agent))) {
         json_object_set_new_nocheck(s->answered_at, member, json_integer((json_int_t)hearsay_uv_now(agent->uv)));
+    } else if (json_object_get(s->answered_at, member) == NULL && hearsay_find_member(agent->node, member, &m) && m.abilities != 0) {
+        json_object_set_new_nocheck(s->answered_at, member, json_integer(0));
     }
 }
 
@@ -89,15 +92,17 @@ bool survey_is_asking(const struct agent *agent)
     return cache_is_asking(agent, &surveys);
 }
 
-/* Members that should have answered. Serf agents keep no list, and a member that joined since was not asked. */
+/* Members that should have answered. Serf agents keep no list, and a member that joined since was not asked. A round does
+ * not wait for a member that has shown no abilities yet. */
 static void list_silent(const struct agent *agent, const struct survey *s, struct text *silent)
 {
     uint64_t asked_at = agent_ago_ms(agent, s->cached.asked_us) < PATIENCE_MS ? s->shown_at : s->cached.asked_us;
     struct hearsay_member m;
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
-        uint64_t at = (uint64_t)json_integer_value(json_object_get(s->answered_at, m.name));
-        bool is_expected =
-            m.status == HEARSAY_SUSPECT || (m.status == HEARSAY_ALIVE && m.status_since_us < asked_at && (m.abilities != 0 || at != 0));
+        const json_t *answer = json_object_get(s->answered_at, m.name);
+        uint64_t at = (uint64_t)json_integer_value(answer);
+        bool is_awaited = answer != NULL || (m.abilities != 0 && asked_at != s->shown_at);
+        bool is_expected = m.status == HEARSAY_SUSPECT || (m.status == HEARSAY_ALIVE && m.status_since_us < asked_at && is_awaited);
         if (!m.is_self && is_expected && at < asked_at) {
             uint64_t last_ms = at == 0 ? 0 : agent_unix_ms(agent) - agent_ago_ms(agent, at);
             json_item(silent, FIELDS(field_str("name", m.name), field_uint("last_answer_ms", last_ms)));
