@@ -18,7 +18,8 @@ struct survey {
     struct cached cached;       /* first */
     struct problem_set set;     /* of the last whole round, if that is recent */
     struct problem_set growing; /* of the round under way */
-    json_t *answered_at;        /* by name, on the node's clock; 0 if a hearsay agent was asked in vain */
+    json_t *answered_at;        /* by name, on the node's clock */
+    json_t *awaited_at;         /* the same: the first round that began when the member had shown abilities */
     uint64_t shown_at;          /* when the round of set began; 0 if there is no set */
 };
 
@@ -39,7 +40,6 @@ static void take_list(void *user, const char *member, struct hearsay_bytes list,
 {
     struct agent *agent = user;
     struct survey *s = cache_find(agent, &surveys, CACHE_NO_KEY);
-    struct hearsay_member m;
     if (member == NULL) {
         problem_set_deinit(&s->set);
         s->set = s->growing;
@@ -48,8 +48,6 @@ static void take_list(void *user, const char *member, struct hearsay_bytes list,
         cache_finish(agent, &s->cached);
     } else if (error == NULL && strcmp(member, agent->name) != 0 && problem_set_add(&s->growing, member, list, agent_unix_ms(agent))) {
         json_object_set_new_nocheck(s->answered_at, member, json_integer((json_int_t)hearsay_uv_now(agent->uv)));
-    } else if (json_object_get(s->answered_at, member) == NULL && hearsay_find_member(agent->node, member, &m) && m.abilities != 0) {
-        json_object_set_new_nocheck(s->answered_at, member, json_integer(0));
     }
 }
 
@@ -66,7 +64,15 @@ static hearsay_err ask_members(struct agent *agent, struct cached *entry)
         s->shown_at = 0;
     }
     s->answered_at = s->answered_at != NULL ? s->answered_at : must(json_object());
+    s->awaited_at = s->awaited_at != NULL ? s->awaited_at : must(json_object());
     forget_former_members(agent, s->answered_at);
+    forget_former_members(agent, s->awaited_at);
+    struct hearsay_member m;
+    for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
+        if (m.abilities != 0 && json_object_get(s->awaited_at, m.name) == NULL) {
+            json_object_set_new_nocheck(s->awaited_at, m.name, json_integer((json_int_t)entry->asked_us));
+        }
+    }
     documents_fetch_all(agent, "problems", take_list, agent);
     return HEARSAY_OK;
 }
@@ -77,6 +83,7 @@ static void free_lists(struct cached *entry)
     problem_set_deinit(&s->set);
     problem_set_deinit(&s->growing);
     json_decref(s->answered_at);
+    json_decref(s->awaited_at);
 }
 
 static const struct cache_kind surveys = {sizeof(struct survey), 1, ask_members, free_lists};
@@ -99,9 +106,9 @@ static void list_silent(const struct agent *agent, const struct survey *s, struc
     uint64_t asked_at = agent_ago_ms(agent, s->cached.asked_us) < PATIENCE_MS ? s->shown_at : s->cached.asked_us;
     struct hearsay_member m;
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
-        const json_t *answer = json_object_get(s->answered_at, m.name);
-        uint64_t at = (uint64_t)json_integer_value(answer);
-        bool is_awaited = answer != NULL || (m.abilities != 0 && asked_at != s->shown_at);
+        uint64_t at = (uint64_t)json_integer_value(json_object_get(s->answered_at, m.name));
+        uint64_t awaited_at = (uint64_t)json_integer_value(json_object_get(s->awaited_at, m.name));
+        bool is_awaited = at != 0 || (m.abilities != 0 && awaited_at != 0 && awaited_at <= asked_at);
         bool is_expected = m.status == HEARSAY_SUSPECT || (m.status == HEARSAY_ALIVE && m.status_since_us < asked_at && is_awaited);
         if (!m.is_self && is_expected && at < asked_at) {
             uint64_t last_ms = at == 0 ? 0 : agent_unix_ms(agent) - agent_ago_ms(agent, at);
