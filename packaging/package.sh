@@ -11,7 +11,8 @@ out=${HEARSAY_DEB_BUILD:-$root/build-deb}
 echo "building the packages; the log is $out/build.log" >&2
 rm -rf "$out"
 mkdir -p "$out/hearsay"
-tar -cf "$out/tree.tar" -C "$root" --exclude=./.git --exclude='./build*' .
+# tar exits with 1 if a file changes meanwhile, as when tests run beside it.
+tar -cf "$out/tree.tar" -C "$root" --exclude=./.git --exclude='./build*' . || [ $? = 1 ]
 tar -xf "$out/tree.tar" -C "$out/hearsay"
 rm "$out/tree.tar"
 cp -R "$out/hearsay/packaging/debian" "$out/hearsay/debian"

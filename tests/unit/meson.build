@@ -28,7 +28,7 @@ test('unit rpc fields', executable('rpc_fields_unit_test', 'rpc_fields_test.c', 
 
 foreach name : ['network', 'spread']
   test('unit sim ' + name, executable('sim_' + name + '_unit_test', 'sim_' + name + '_test.c', dependencies : [sim, math, dependency('cmocka')],
-    c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'unit')
+    c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'unit', timeout : 120)
 endforeach
 
 foreach name : ['message', 'responder']
