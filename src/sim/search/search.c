@@ -20,7 +20,7 @@
 #define SEARCH_REPAIR_US 10000000u /* all agree so soon after a short cut */
 #define SEARCH_MEET_US 180000000u /* whoever was missed by all rumours is met by a push/pull */
 #define SEARCH_SPACING_US 20000u
-#define SEARCH_ASK_US 60000000u  /* a query of a hundred nodes lasts 6.4 s */
+#define SEARCH_ASK_US 60000000u  /* four times the query's timeout */
 #define SEARCH_POLL_US 250000u
 #define SEARCH_CALM_US 60000000u /* after all agree again, nobody may be buried */
 
@@ -245,7 +245,8 @@ static uint32_t least_hearers(const struct hearsay_options *o, uint32_t n)
 /* Where nothing is lost, whoever hears a query acknowledges it, and the asker hears that. */
 static void expect_acks(struct cluster *cluster, struct run *run)
 {
-    struct hearsay_question question = {.name = "search", .wants_acks = true};
+    /* Repair may bring the query seconds later. With a short timeout, the ack would then come after the end. */
+    struct hearsay_question question = {.name = "search", .wants_acks = true, .timeout_us = SEARCH_ASK_US / 4};
     uint64_t until = cluster->world->now + SEARCH_ASK_US;
     uint32_t i = 0, ticket, running = cluster_running(cluster);
     while (i < cluster->count && cluster->seats[i]->host->state != HOST_RUNNING) {
