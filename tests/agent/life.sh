@@ -74,10 +74,10 @@ within "a6 tells that it drops lines" has_line "$work/a6.log" 'event log: [0-9]+
 cat "$work/pipe" >"$work/read" &
 reader=$!
 within "what was not dropped can be read" has_line "$work/read" '"name":"e1"'
-kill $reader
+kill -9 $a6
+exits $reader 0 # at the end of the pipe: a reader that is killed may have written half a line
 head -n 1 "$work/read" | grep -q '^{"schema":1,"event":"ready"' || fail "the first line is ready"
 grep -vqE '^\{"schema":1,.*\}$' "$work/read" && fail "a line is cut: $(grep -vE '^\{"schema":1,.*\}$' "$work/read")"
-kill -9 $a6
 
 # ---- snapshot: a crashed agent finds its cluster again ---------------------------------------------------------------------------
 start a7 7 --join "$net.1" --snapshot "$work/s7" --tags-file "$work/t7"
