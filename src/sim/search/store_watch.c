@@ -441,6 +441,13 @@ static uint64_t drift_error(const struct store_watch *w)
     return lead_ms > DRIFT_MS ? (lead_ms + DRIFT_MS) << 16 : 0;
 }
 
+/* A correction of a clock may have moved a version too far. Before that, it was later than its write by as much as a clock was ahead. */
+static uint64_t latest_date(const struct store_watch *w, const struct hearsay_entry *e)
+{
+    bool is_moved = (e->version.hlc >> 16) + DRIFT_MS < HOST_UNIX_MS + written_at(e) / 1000;
+    return written_at(e) + (is_moved ? w->lead_us : 0);
+}
+
 static void check_oracle(struct store_watch *w, const struct seat *seat)
 {
     char text[16];
@@ -456,7 +463,7 @@ static void check_oracle(struct store_watch *w, const struct seat *seat)
             check_date(w, &e);
         }
         bool was_deleted = k->maybe_deleted_hlc + drift_error(w) >= k->acked_hlc;
-        bool is_kept = is_shown && written_at(&e) >= k->acked_at; /* a correction of a clock may have moved its version too far */
+        bool is_kept = is_shown && latest_date(w, &e) >= k->acked_at;
         bool is_older = !is_kept && is_newer(k->acked_hlc, k->acked_origin, hlc, e.version.origin);
         bool is_lost = k->acked_hlc != 0 && (is_shown ? is_older && (w->is_patient || !was_deleted) : !was_deleted);
         if (is_lost && !k->is_excused) {
