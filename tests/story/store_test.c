@@ -1357,6 +1357,51 @@ STORY(a_clock_that_went_ahead_in_steps_moves_writes_back_by_at_most_its_last_err
     }
 }
 
+/* A simulated disk refuses a write now and then. */
+static void put_until_shown(struct story *c, nodes who, const char *key, const char *value)
+{
+    for (; !has(c, who, key, value); advance(c, seconds(0.1))) {
+        put(c, who, key, value);
+    }
+}
+
+/* The clock of n2 is 8 s ahead. That is tolerated, and it takes the versions of both along. */
+static void write_beside_an_early_clock(struct story *c)
+{
+    start_apart_with(c, 2, with_quick_purge);
+    join(c, n1, n2);
+    advance(c, seconds(20));
+    put_clock_ahead(c, n2, 8000);
+    put_until_shown(c, n2, "k", "first");
+    expect_all_have_within(c, seconds(5), 1, 2, "k", "first");
+    put_until_shown(c, n1, "k", "second");
+    expect_all_have_within(c, seconds(5), 1, 2, "k", "second");
+}
+
+STORY(a_write_that_moves_back_stays_later_than_the_one_it_replaced)
+{
+    write_beside_an_early_clock(c);
+    partition(c, n1, n2);
+    crash(c, n1);
+    host_of(c, n1)->wall_ahead_ms = 3600000;
+    restart(c, n1);
+    put_until_shown(c, n1, "k", "third");
+    put_clock_ahead(c, n1, 0);
+    mend(c);
+    join(c, n1, n2);
+    expect_equal_within(c, seconds(60), 1, 2);
+    expect(c, has(c, n2, "k", "third"), "the last write wins");
+}
+
+STORY(a_write_from_before_a_short_jump_of_the_clock_does_not_move)
+{
+    write_beside_an_early_clock(c);
+    int64_t version_ms = written_ms(c, n1, "k");
+    put_clock_ahead(c, n1, 11000);
+    put_clock_ahead(c, n1, 0);
+    expect(c, written_ms(c, n1, "k") == version_ms, "it has moved by %" PRId64 " ms", version_ms - written_ms(c, n1, "k"));
+}
+
 STORY(an_entry_that_moved_with_another_clock_gets_its_version_back_from_a_peer)
 {
     start_apart_with(c, 3, with_store);

@@ -12,7 +12,11 @@
 static bool move_back(struct replica *s, struct turn *turn, uint64_t place, struct entry *old)
 {
     struct hearsay_entry view = entry_view(old);
-    uint64_t by = s->moving.by;
+    uint64_t by = s->moving.by, jump = s->moving.jump, lead = hlc_of_ms(s->hlc.drift_max_ms + MERKLE_EPOCH_MS);
+    if (old->origin == s->origin && old->hlc > jump && old->hlc - by <= jump && old->hlc - by + lead > jump) {
+        by = old->hlc - jump - 1; /* a right clock would have put it after all that we knew before the jump */
+        hlc_on_loaded(&s->hlc, jump + 1);
+    }
     view.version.hlc -= by;
     view.expires_hlc -= view.expires_hlc > by ? by : 0;
     struct entry *next = entry_create(turn->memory, &s->store.keys, place, &view);
@@ -49,6 +53,7 @@ void clock_repair_begin(struct replica *s, struct turn *turn)
     uint64_t ms = hlc_excess_ms(&s->hlc, turn->host_now), wall = hlc_wall_ms(&s->hlc, turn->host_now);
     uint64_t limit = hlc_of_ms(wall + turn->options->store_drift_max_ms);
     s->moving.own_limit = s->own_oldest <= limit && first_unshared(s, ms) < limit ? first_unshared(s, ms) : limit;
+    s->moving.jump = s->hlc.steady_since < limit ? s->hlc.steady_since : 0;
     ms = (ms + MERKLE_EPOCH_MS - 1) / MERKLE_EPOCH_MS * MERKLE_EPOCH_MS; /* others that were ahead as well shall come to the same moments */
     tombstones_move_back(&s->tombstones, limit, ms);
     hlc_move_back(&s->hlc, turn->host_now, ms);

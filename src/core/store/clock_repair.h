@@ -15,6 +15,7 @@ struct clock_repair {
     uint64_t by; /* entries beyond limit move back by this much; 0 = no repair is running */
     uint64_t limit;
     uint64_t own_limit; /* our own entries move from here on; at most limit */
+    uint64_t jump;      /* the newest moment before our clock jumped; 0 = unknown */
     uint64_t at;        /* the key hash reached */
     unsigned rank;
 };

@@ -28,7 +28,7 @@ void hlc_set_wall_clock(struct hlc *h, uint64_t host_now, uint64_t unix_ms)
     if (before > unix_ms + h->drift_max_ms) {
         h->set_back_ms += before - unix_ms;
     } else if (before != 0 && unix_ms > before + h->drift_max_ms) { /* and forward again */
-        h->steady_since = hlc_of_ms(before);
+        h->steady_since = h->last > hlc_of_ms(before) ? h->last : hlc_of_ms(before);
         h->set_back_ms -= unix_ms - before < h->set_back_ms ? unix_ms - before : h->set_back_ms;
     }
     h->median_ms -= before != 0 && h->peer_count >= 2 ? (int64_t)unix_ms - (int64_t)before : 0;
