@@ -176,7 +176,7 @@ static void print_json(const struct spread *s)
                                 h->hops < 0 ? field_nil("hops") : field_int("hops", h->hops), field_str("how", h->how),
                                 field_str_or_nil("from", h->from[0] == '\0' ? NULL : h->from)));
     }
-    plain_print_json(FIELDS(field_str("name", s->name), field_int("ltime", (int64_t)s->ltime), field_uint("began_ms", s->began_ms),
+    plain_print_json(FIELDS(field_str("name", s->name), field_uint("ltime", s->ltime), field_uint("began_ms", s->began_ms),
                             field_str_or_nil("origin", s->has_origin ? s->nodes[0].name : NULL), field_uint("members", s->members),
                             field_uint("answered", s->answered), field_uint("heard", s->count), field_uint("hops", s->hops),
                             field_ms("half_ms", s->half_us), field_ms("most_ms", s->most_us), field_ms("all_ms", s->all_us),

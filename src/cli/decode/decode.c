@@ -62,7 +62,7 @@ static void add_field(const struct hearsay_field *f, struct text *json)
     char place[64], *plain = NULL;
     switch (f->kind) {
     case HEARSAY_FIELD_NUMBER:
-        json_add(json, FIELDS(field_int(f->name, (int64_t)f->number)));
+        json_add(json, FIELDS(field_uint(f->name, f->number)));
         break;
     case HEARSAY_FIELD_ADDRESS:
         hearsay_address_text(&f->address, place, sizeof place);
@@ -147,7 +147,7 @@ static void print_json(struct decoding *d, const struct frame_datagram *datagram
         hearsay_address_text(&datagram->from, from, sizeof from);
         hearsay_address_text(&datagram->to, to, sizeof to);
     }
-    plain_print_json(FIELDS(field_int("time_us", (int64_t)datagram->at_us), field_str("from", from), field_str("to", to),
+    plain_print_json(FIELDS(field_uint("time_us", datagram->at_us), field_str("from", from), field_str("to", to),
                             field_uint("bytes", datagram->payload.size), field_str("label", label),
                             field_bool("encrypted", facts->is_encrypted), field_bool("compressed", facts->is_compressed),
                             field_list("messages", &d->messages), field_str_if_any("fault", facts->fault)),

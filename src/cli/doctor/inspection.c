@@ -251,8 +251,8 @@ void inspection_print_json(const struct inspection *i)
                field_uint("most", i->rtt_most_us));
     const struct field *pings =
         FIELDS(field_uint("sent", i->pings), field_uint("answered", i->acks), FIELD_IF(i->acks > 0, field_map("rtt_us", rtt)));
-    const struct field *clocks = FIELDS(field_int("members", (int64_t)f.member_time), field_int("events", (int64_t)f.event_time),
-                                        field_int("queries", (int64_t)f.query_time));
+    const struct field *clocks = FIELDS(field_uint("members", f.member_time), field_uint("events", f.event_time),
+                                        field_uint("queries", f.query_time));
     plain_print_json(
         FIELDS(field_str("address", i->address), field_bool("seen", seen), field_str("finding", finding), field_map("pings", pings),
                field_str("transport", i->is_dskit ? "dskit" : "memberlist"), field_bool("hearsay", i->abilities != 0),

@@ -97,7 +97,7 @@ static void print_text(const struct records *records)
 
 static struct field number_if_any(const char *name, uint64_t number)
 {
-    return FIELD_IF(number > 0, field_int(name, (int64_t)number));
+    return FIELD_IF(number > 0, field_uint(name, number));
 }
 
 static struct field word_if_any(const char *name, const char *word)
@@ -111,7 +111,7 @@ static void add_record(struct text *list, const struct story_record *r, const ch
     char text[1024];
     story_sentence(r, text, sizeof text);
     json_item(list,
-              FIELDS(field_int("time_ms", (int64_t)r->at_ms), field_str("event", r->event), field_str("name", r->name),
+              FIELDS(field_uint("time_ms", r->at_ms), field_str("event", r->event), field_str("name", r->name),
                      field_str("reason", r->reason), field_str("text", text), number_if_any("incarnation", r->incarnation),
                      number_if_any("relays_asked", r->relays_asked), number_if_any("nacks", r->nacks), number_if_any("acks", r->acks),
                      number_if_any("waited_ms", r->waited_ms), number_if_any("confirmations", r->confirmations),
