@@ -48,32 +48,21 @@ void plain_tame_lines(char *text)
     text_tame(text, "\n\t");
 }
 
-/* Such characters are in strings only, and jansson hands a run of them over whole. */
-static int put_json(const char *text, size_t size, void *out)
-{
-    const uint8_t *p = (const uint8_t *)text;
-    for (size_t i = 0; i < size; i++) {
-        bool is_c1 = p[i] == 0xc2 && i + 1 < size && p[i + 1] >= 0x80 && p[i + 1] < 0xa0;
-        if (is_c1 || p[i] == 0x7f) {
-            i += is_c1;
-            fprintf(out, "\\u%04x", p[i]);
-        } else {
-            putc(p[i], out);
-        }
-    }
-    return ferror(out) ? -1 : 0;
-}
-
 void plain_print_json(const struct field *fields, int indent)
 {
-    struct text json = {0};
+    struct text json = {0}, safe = {0};
     json_lay_out(&json, fields, indent);
-    text_puts(&json, "\n");
-    (void)put_json(json.data, json.size, stdout);
+    (void)text_json_pass(json.data, json.size, &safe); /* a field may hold what jansson has written */
+    puts(safe.data);
     text_deinit(&json);
+    text_deinit(&safe);
 }
 
 void plain_put_json(FILE *out, const json_t *value, size_t flags)
 {
-    (void)json_dump_callback(value, put_json, out, flags);
+    struct text json = {0};
+    if (json_dump_callback(value, text_json_pass, &json, flags) == 0) {
+        fputs(json.data, out);
+    }
+    text_deinit(&json);
 }

@@ -73,6 +73,24 @@ void text_json_c(struct text *t, const char *string)
     text_json(t, (struct hearsay_bytes){(const uint8_t *)string, strlen(string)});
 }
 
+/* Such characters are in strings only, and jansson hands a run of them over whole. */
+int text_json_pass(const char *json, size_t size, void *text)
+{
+    const uint8_t *p = (const uint8_t *)json;
+    size_t done = 0;
+    for (size_t i = 0; i < size; i++) {
+        bool is_c1 = p[i] == 0xc2 && i + 1 < size && p[i + 1] >= 0x80 && p[i + 1] < 0xa0;
+        if (is_c1 || p[i] == 0x7f) {
+            text_put(text, p + done, i - done);
+            i += is_c1;
+            text_json_control(text, p[i], false);
+            done = i + 1;
+        }
+    }
+    text_put(text, p + done, size - done);
+    return 0;
+}
+
 void text_base64(struct text *t, struct hearsay_bytes bytes)
 {
     base64_encode(text_extend(t, 4 * ((bytes.size + 2) / 3)), bytes.data, bytes.size);

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "agent/base/text.h"
+#include "cli/command.h"
 #include "cli/doctor/inspection.h"
 #include "cli/plain.h"
 #include "core/wire/message.h"
@@ -69,15 +70,17 @@ static char *printed(void (*print)(const struct inspection *i), const struct ins
 static void look_at(struct inspection *i)
 {
     static uint8_t bytes[1024], meta[300];
+    static const char clocks[] = "\x02\x81\xa5LTime\xcf\xff\xff\xff\xff\xff\xff\xff\xff";
     struct hearsay_inspect_options options = {.label = NULL};
     struct hearsay_tag tag = {"role\x1b", hostile_value};
     struct writer tags = writer_of(meta, sizeof meta), w = writer_of(bytes, sizeof bytes);
     serf_tags_encode(&tags, &tag, 1);
-    message_encode_push_pull_header(&w, &(struct message_push_pull_header){.nodes = 1, .user_state_size = 0});
+    message_encode_push_pull_header(&w, &(struct message_push_pull_header){.nodes = 1, .user_state_size = sizeof clocks - 1});
     struct message_alive member = {.incarnation = 1, .node = {(const uint8_t *)hostile_name, sizeof hostile_name - 1},
                                    .address = {.bytes = {10, 0, 0, 1}, .size = 4, .port = 1}, .meta = writer_bytes(&tags),
                                    .versions = {(const uint8_t[]){1, 5, 2, 2, 5, 5}, 6}};
     message_encode_push_pull_entry(&w, &member, MESSAGE_STATE_ALIVE);
+    writer_put(&w, clocks, sizeof clocks - 1);
     assert_false(w.is_full);
     *i = (struct inspection){.address = "10.0.0.1:1", .has_connected = true, .look = hearsay_inspect_create(&options)};
     assert_non_null(i->look);
@@ -103,12 +106,30 @@ static void a_hostile_cluster_cannot_break_json(void **state)
     (void)state;
     look_at(&i);
     char *text = printed(inspection_print_json, &i);
-    json_t *root = json_loads(text, 0, NULL), *members = json_object_get(root, "members");
+    assert_non_null(strstr(text, "\"members\": 18446744073709551615,"));
+    json_t *root = json_loads(text, JSON_DECODE_INT_AS_REAL, NULL), *members = json_object_get(root, "members");
     assert_int_equal(json_array_size(members), 1);
     assert_non_null(json_string_value(json_object_get(json_array_get(members, 0), "name")));
     json_decref(root);
     free(text);
     hearsay_inspect_destroy(i.look);
+}
+
+static void decode_as_json(const struct inspection *unused)
+{
+    (void)unused;
+    assert_int_equal(command_run(&command_decode, 3, (char *[]){"decode", "--format", "json", NULL}), EXIT_DONE);
+}
+
+static void decode_prints_large_numbers_without_a_sign(void **state)
+{
+    static const char join[] = "0801 82 a54c54696d65 cf8000000000000000 a44e6f6465 a161\n";
+    int ends[2];
+    (void)state;
+    assert_true(pipe(ends) == 0 && write(ends[1], join, strlen(join)) > 0 && close(ends[1]) == 0 && dup2(ends[0], STDIN_FILENO) >= 0);
+    char *text = printed(decode_as_json, NULL);
+    assert_non_null(strstr(text, "\"ltime\":9223372036854775808,"));
+    free(text);
 }
 
 static void the_agents_json_is_safe_to_show(void **state)
@@ -141,7 +162,7 @@ static void json_for_programs_is_safe_to_show(void **state)
     free(text);
 }
 
-/* jansson reads the text and writes it again: nothing may change. */
+/* jansson reads the text and writes it again: nothing may change, once DEL and C1 are escaped. */
 static void fields_are_laid_out_as_jansson_does_it(void **state)
 {
     struct text none = {0}, items = {0};
@@ -152,13 +173,13 @@ static void fields_are_laid_out_as_jansson_does_it(void **state)
     json_item(&items,
               FIELDS(field_exact("whole", 2), field_exact("part", -0.25), field_exact("small", 0x1p-20), field_exact("large", 1e20)));
     for (int indent = 0; indent <= 2; indent++) {
-        struct text ours = {0};
+        struct text ours = {0}, theirs = {0};
         json_lay_out(&ours, FIELDS(field_list(hostile_value, &items), field_int("last", -1)), indent);
         json_t *tree = json_loads(ours.data, 0, NULL);
         assert_true(json_is_real(json_object_get(json_array_get(json_object_iter_value(json_object_iter(tree)), 3), "whole")));
-        char *theirs = json_dumps(tree, indent == 0 ? JSON_COMPACT : JSON_INDENT(indent));
-        assert_string_equal(ours.data, theirs);
-        free(theirs);
+        assert_int_equal(json_dump_callback(tree, text_json_pass, &theirs, indent == 0 ? JSON_COMPACT : JSON_INDENT(indent)), 0);
+        assert_string_equal(ours.data, theirs.data);
+        text_deinit(&theirs);
         json_decref(tree);
         text_deinit(&ours);
     }
@@ -183,6 +204,7 @@ int main(void)
         cmocka_unit_test(strangers_text_is_made_harmless),
         cmocka_unit_test(a_hostile_cluster_cannot_steer_the_terminal),
         cmocka_unit_test(a_hostile_cluster_cannot_break_json),
+        cmocka_unit_test(decode_prints_large_numbers_without_a_sign),
         cmocka_unit_test(the_agents_json_is_safe_to_show),
         cmocka_unit_test(json_for_programs_is_safe_to_show),
         cmocka_unit_test(fields_are_laid_out_as_jansson_does_it),

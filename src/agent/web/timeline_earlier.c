@@ -28,9 +28,11 @@ static void take_line(struct timeline *t, const char *line, size_t size)
         if (json_is_integer(ltime) && json_integer_value(ltime) == 0) { /* earlier releases keep the beginning of a large event */
             json_object_set_new(event, "payload", json_string(""));
         }
-        char *text = must(json_dumps(event, JSON_COMPACT));
-        backlog_put(&t->earlier.lines, text, strlen(text));
-        free(text);
+        struct text text = {0};
+        if (json_dump_callback(event, text_json_pass, &text, JSON_COMPACT) == 0) {
+            backlog_put(&t->earlier.lines, text.data, text.size);
+        }
+        text_deinit(&text);
     }
     json_decref(event);
 }

@@ -244,10 +244,8 @@ static void respell_string(struct text *out, const char *at, const char *end)
         unsigned long code = size == 6 ? strtoul((char[]){at[2], at[3], at[4], at[5], '\0'}, NULL, 16) : 0;
         if (size < 6) {
             text_put(out, at, size);
-        } else if (code < 0x20) {
-            text_json_control(out, (uint8_t)code, true);
         } else if (code < 0xa0) {
-            text_printf(out, "%s%c", code < 0x80 ? "" : "\xc2", (int)code);
+            text_json_control(out, (uint8_t)code, true);
         } else {
             text_puts(out, "\xef\xbf\xbd");
         }

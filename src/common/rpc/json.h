@@ -88,7 +88,8 @@ void json_line(struct text *out, const struct field *fields);
 /* Prints `before`, an object and `after`. json_print prints an object as one line. */
 void json_print_between(FILE *out, const char *before, const struct field *fields, const char *after);
 void json_print(FILE *out, const struct field *fields);
-/* Appends an object as jansson spells it: with short escapes such as \n, and with `indent` blanks for each level unless that is 0. */
+/* Appends an object as jansson spells it: with short escapes such as \n, and with `indent` blanks for each level unless that is 0.
+ * DEL and U+0080..U+009F stay escaped. */
 void json_lay_out(struct text *out, const struct field *fields, int indent);
 
 /* Appends an object or a string to the items of a list. */
