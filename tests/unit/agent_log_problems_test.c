@@ -3,7 +3,10 @@
  * The library's list of problems in virtual time, and the pages and the JSON in which agents pass it on.
  */
 #include "agent/peers/documents.h"
+#include "agent/peers/survey.h"
 #include "agent/rpc/fields.h"
+#include "agent/web/timeline.h"
+#include "core/wire/message.h"
 #include "../agent/small_world.h"
 
 #include <hearsay/problems.h>
@@ -192,6 +195,83 @@ static void open_fetches_share_one_limit_of_size(void **state)
     assert_int_equal(outcomes.whole, 1);
 }
 
+static void write_string(void *string, struct text *out)
+{
+    text_puts(out, string);
+}
+
+static void assert_survey_has(const char *part)
+{
+    struct text json = {0};
+    survey_json(&world.nodes[0].agent, &json);
+    if (strstr(json.data, part) == NULL) {
+        fail_msg("%s lacks %s", json.data, part);
+    }
+    text_deinit(&json);
+}
+
+/* Nodes of the small world announce no abilities, so the test sends the ping that shows them. */
+static void show_abilities(const struct small_node *n)
+{
+    uint8_t bytes[128];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct message_ping ping = {.source = n->place, .source_node = bytes_of_string(n->name), .abilities = HEARSAY_WIRE_VERSION};
+    message_encode(&w, &(struct message){.type = MESSAGE_PING, .ping = ping});
+    hearsay_receive_packet(world.nodes[0].node, world.now, &n->place, bytes, w.size);
+}
+
+static void a_member_is_silent_only_if_a_round_has_waited_for_it(void **state)
+{
+    const struct small_node *mute = small_world_add(&world, "n2", 2, "", NULL, true);
+    static const char *const silent[] = {"\"silent\":[]", "\"silent\":[{\"name\":\"n2\""};
+    (void)state;
+    small_world_pass(&world, 1000);
+    for (int round = 0; round < 2; round++) { /* n2 shows its abilities between the two */
+        survey_want(&world.nodes[0].agent, 0);
+        small_world_pass(&world, 4000);
+        show_abilities(mute);
+        assert_survey_has(silent[round]);
+    }
+    survey_want(&world.nodes[0].agent, 0); /* the agent stops during a round */
+    assert_true(survey_is_asking(&world.nodes[0].agent));
+}
+
+static void the_problems_of_all_members_cannot_steer_a_terminal(void **state)
+{
+    (void)state;
+    small_world_add(&world, "n\x7f\xc2\x9b", 2, "", NULL, true);
+    small_world_pass(&world, 1000);
+    show_abilities(&world.nodes[1]);
+    survey_want(&world.nodes[0].agent, 0);
+    small_world_pass(&world, 4000);
+    show_abilities(&world.nodes[1]);
+    assert_survey_has("\"n\\u007f\\u009b\"");
+}
+
+static void the_timeline_of_another_member_cannot_steer_a_terminal(void **state)
+{
+    struct agent *agent = &world.nodes[0].agent, *older = &small_world_add(&world, "n2", 2, "", NULL, true)->agent;
+    struct timeline timeline;
+    uint64_t cursor = 0, lost;
+    uv_loop_t loop;
+    (void)state;
+    documents_offer(older, TIMELINE_START_DOCUMENT, write_string, "1");
+    documents_offer(older, TIMELINE_DOCUMENT, write_string, "{\"time_ms\":1,\"event\":\"\\u007f\\u009b\"}\n");
+    uv_loop_init(&loop);
+    agent_open(agent, &loop);
+    timeline_open(&timeline, agent);
+    timeline_want_earlier(&timeline);
+    small_world_pass(&world, 1000);
+    uv_run(&loop, UV_RUN_NOWAIT);
+    small_world_pass(&world, 1000);
+    assert_true(timeline.earlier.is_complete);
+    assert_string_equal(backlog_next(&timeline.earlier.lines, &cursor, &lost), "{\"time_ms\":1,\"event\":\"\\u007f\\u009b\",\"observer\":\"n2\"}");
+    timeline_deinit(&timeline);
+    agent_close(agent);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    uv_loop_close(&loop);
+}
+
 static void fields_become_json(void **state)
 {
     struct text json = {0};
@@ -214,6 +294,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(without_memory_a_problem_is_left_out, start, tear_down),
         cmocka_unit_test_setup_teardown(a_document_of_any_length_arrives_whole, start, tear_down),
         cmocka_unit_test_setup_teardown(open_fetches_share_one_limit_of_size, start, tear_down),
+        cmocka_unit_test_setup_teardown(a_member_is_silent_only_if_a_round_has_waited_for_it, start, tear_down),
+        cmocka_unit_test_setup_teardown(the_problems_of_all_members_cannot_steer_a_terminal, start, tear_down),
+        cmocka_unit_test_setup_teardown(the_timeline_of_another_member_cannot_steer_a_terminal, start, tear_down),
         cmocka_unit_test_setup_teardown(fields_become_json, start, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
