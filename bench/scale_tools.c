@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 #define MIB (1u << 20)
-#define RUNS 3 /* the one that others disturbed least counts */
+#define RUNS 3
 
 struct cost {
     double cpu_ms, peak_mib; /* NAN: it failed */
@@ -45,6 +45,7 @@ static struct cost run_once(const char *command, const char *argument)
     return (struct cost){s * 1e3 + us / 1e3, (double)usage.ru_maxrss / 1024};
 }
 
+/* The run that others disturbed least counts. */
 static struct cost run(const char *command, const char *argument)
 {
     struct cost least = run_once(command, argument);
@@ -99,31 +100,39 @@ static size_t make_record(uint8_t *room, size_t size)
     return w.size;
 }
 
-static struct cost read_capture(unsigned mib)
+static void write_capture(char *path, unsigned mib)
 {
-    char path[] = "/tmp/hearsay-capture.XXXXXX";
     uint8_t record[512];
     size_t size = make_record(record, sizeof record), written = 0;
     int fd = mkstemp(path);
     FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
-    if (file == NULL) {
+    bool is_written = file != NULL && fwrite((const uint32_t[]){0xa1b2c3d4, 4 << 16 | 2, 0, 0, 65536, 1}, 24, 1, file) == 1;
+    for (; is_written && written < (size_t)mib * MIB; written += size) {
+        is_written = fwrite(record, size, 1, file) == 1;
+    }
+    if (!is_written || fclose(file) != 0) {
         fprintf(stderr, "bench scale: cannot write %s\n", path);
+        unlink(path);
         exit(1);
     }
-    fwrite((const uint32_t[]){0xa1b2c3d4, 4 << 16 | 2, 0, 0, 65536, 1}, 24, 1, file);
-    for (; written < (size_t)mib * MIB; written += size) {
-        fwrite(record, size, 1, file);
-    }
-    bool is_written = fclose(file) == 0;
-    struct cost cost = is_written ? run("decode", path) : (struct cost){NAN, NAN};
-    unlink(path);
-    return cost;
 }
 
+/* The machine's speed drifts, and a short run finds a fast moment more often than a long one. So eight small runs surround each large one,
+ * and all count. */
 static void decode(unsigned mib)
 {
-    struct cost small = read_capture(mib), large = read_capture(8 * mib);
-    char what[64];
+    char what[64], small_path[] = "/tmp/hearsay-capture.XXXXXX", large_path[] = "/tmp/hearsay-capture.XXXXXX";
+    struct cost small = {0}, large = {0};
+    write_capture(small_path, mib);
+    write_capture(large_path, 8 * mib);
+    for (unsigned i = 0; i < 9 * RUNS; i++) {
+        bool is_large = i % 9 == 4;
+        struct cost cost = run_once("decode", is_large ? large_path : small_path), *mean = is_large ? &large : &small;
+        mean->cpu_ms += cost.cpu_ms / (is_large ? RUNS : 8 * RUNS);
+        mean->peak_mib += cost.peak_mib / (is_large ? RUNS : 8 * RUNS);
+    }
+    unlink(small_path);
+    unlink(large_path);
     snprintf(what, sizeof what, "decode: CPU for a capture of %u MiB", 8 * mib);
     report_ratio(what, "ms", large.cpu_ms, "an eighth", small.cpu_ms, 9);
     snprintf(what, sizeof what, "decode: memory for a capture of %u MiB", 8 * mib);
