@@ -265,7 +265,8 @@ static void the_timeline_of_another_member_cannot_steer_a_terminal(void **state)
     uv_run(&loop, UV_RUN_NOWAIT);
     small_world_pass(&world, 1000);
     assert_true(timeline.earlier.is_complete);
-    assert_string_equal(backlog_next(&timeline.earlier.lines, &cursor, &lost), "{\"time_ms\":1,\"event\":\"\\u007f\\u009b\",\"observer\":\"n2\"}");
+    assert_string_equal(backlog_next(&timeline.earlier.lines, &cursor, &lost),
+                        "{\"time_ms\":1,\"event\":\"\\u007f\\u009b\",\"observer\":\"n2\"}");
     timeline_deinit(&timeline);
     agent_close(agent);
     uv_run(&loop, UV_RUN_DEFAULT);
