@@ -3,6 +3,7 @@
  * Failures outlive restarts: nodes learn from each other who has failed and since when, and forget together.
  */
 #include "lib/story.h"
+#include "sim/world/world.h"
 
 static void renew(struct story *c, nodes who, nodes through)
 {
@@ -83,6 +84,20 @@ STORY(a_node_that_missed_a_prune_does_not_bring_the_member_back)
     mend(c);
     expect_never_sees_for(c, seconds(90), n1 | n2, n4, DEAD);
     expect_sees(c, except(n4), n4, NONE);
+}
+
+STORY(a_member_that_is_pruned_before_it_fails_stays_away)
+{
+    start(c, 6);
+    struct rng *rng = &story_world(c)->rng;
+    switch_off(c, n6);
+    cut(c, n5, everyone);
+    advance(c, ms((double)rng_below(rng, 3000)));
+    forget_for_good(c, n1, n6);
+    advance(c, ms((double)rng_below(rng, 1000u << rng_below(rng, 7))));
+    mend(c);
+    expect_sees_within(c, seconds(60), except(n6), n6, NONE);
+    expect_never_sees_for(c, seconds(90), except(n6), n6, DEAD);
 }
 
 STORY(a_pruned_member_can_join_and_fail_again)

@@ -307,9 +307,10 @@ bool presence_on_intent(struct presence *p, struct membership *b, struct turn *t
     }
     struct member *member = members_at(&b->members, slot);
     /* Differs: of two of the same time the greeting wins. A merge tells a goodbye one later than it was, which may just be the time of the
-     * greeting that followed it. */
-    bool ends_tie = intent->ltime == member->status_ltime && !is_leave && member->status == MEMBERS_STATUS_LEAVING;
-    if (intent->ltime <= member->status_ltime && !ends_tie) {
+     * greeting that followed it. A prune wins if the member is gone, because a merge tells the time of a leaving member as a greeting. */
+    bool is_gone = member->status == MEMBERS_STATUS_FAILED || member->status == MEMBERS_STATUS_LEFT;
+    bool wins_tie = is_leave ? intent->prune && is_gone : member->status == MEMBERS_STATUS_LEAVING;
+    if (intent->ltime < member->status_ltime || (intent->ltime == member->status_ltime && !wins_tie)) {
         return false;
     }
     if (is_leave && slot == b->members.self && !b->members.is_leaving) {
