@@ -100,6 +100,62 @@ STORY(a_member_that_is_pruned_before_it_fails_stays_away)
     expect_never_sees_for(c, seconds(90), except(n6), n6, DEAD);
 }
 
+static enum hearsay_status status_at(struct story *c, nodes who, nodes whom)
+{
+    struct hearsay_member member;
+    return hearsay_find_member(host_of(c, who)->node, host_of(c, whom)->name, &member) ? member.status : NONE;
+}
+
+/* n1 to n3 stay. Whatever happens to the others, and whoever misses it, all end with the same failures. */
+STORY(all_agree_on_who_has_failed_after_random_comings_and_goings)
+{
+    start(c, 6);
+    struct rng *rng = &story_world(c)->rng;
+    nodes down = nobody;
+    for (unsigned step = 0; step < 12; step++) {
+        nodes stayer = n(1 + (unsigned)rng_below(rng, 3)), other = n(4 + (unsigned)rng_below(rng, 3));
+        bool is_known = status_at(c, stayer, other) != NONE, is_down = (down & other) != 0;
+        switch (rng_below(rng, 7)) {
+        case 0:
+            cut(c, stayer, everyone);
+            break;
+        case 1:
+            mend(c);
+            break;
+        case 2:
+            is_known ? force_leave(c, stayer, other) : mend(c);
+            break;
+        case 3:
+            is_known ? forget_for_good(c, stayer, other) : mend(c);
+            break;
+        default:
+            if (is_down) {
+                restart(c, other);
+                join(c, other, n1 | n2 | n3);
+            } else if (rng_below(rng, 3) == 0) {
+                leave(c, other);
+                advance(c, ms((double)rng_below(rng, 4000)));
+                crash(c, other);
+            } else {
+                rng_below(rng, 2) == 0 ? crash(c, other) : switch_off(c, other);
+            }
+            down ^= other;
+        }
+        advance(c, ms((double)rng_below(rng, 500u << rng_below(rng, 8))));
+    }
+    mend(c);
+    join(c, from_to(4, 6) & ~down, n1);
+    expect_converged_within(c, seconds(25));
+    advance(c, seconds(120)); /* only exchanges of lists compare the members that are gone */
+    expect_converged_within(c, 0);
+    for (unsigned gone = 4; gone <= 6; gone++) {
+        for (unsigned i = 2; i <= 6; i++) {
+            expect(c, (down & n(i)) != 0 || (status_at(c, n(i), n(gone)) == DEAD) == (status_at(c, n1, n(gone)) == DEAD),
+                   "n1 and n%u agree whether n%u has failed", i, gone);
+        }
+    }
+}
+
 STORY(a_pruned_member_can_join_and_fail_again)
 {
     start(c, 4);

@@ -40,7 +40,8 @@ static bool move_back(struct replica *s, struct turn *turn, uint64_t place, stru
 }
 
 /* The true time may have overtaken entries of the wrong clock. Ours still have to move if we wrote them after that clock's last jump, and
- * they stay newer than everything that we shared with a peer. The moment of that jump may come from a peer whose clock is a little ahead. */
+ * they stay newer than everything that we shared with a peer. The moment of that jump may come from a peer whose clock is a little ahead.
+ */
 static uint64_t first_unshared(const struct replica *s, uint64_t ms)
 {
     uint64_t shared = hlc_of_ms(((uint64_t)s->tombstones.met_most + 1) * MERKLE_EPOCH_MS);
