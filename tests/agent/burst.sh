@@ -31,6 +31,7 @@ heard() { # LAST
 }
 
 start a 1
+started a
 start b 2 --join "$net.1" --event-log "$work/events"
 second=$pid
 within "two agents meet" meets 1

@@ -16,6 +16,7 @@ reports() {
 
 for i in $(seq 20); do
     start "n$i" "$i" --profile lan --join "$net.1"
+    started n1
 done
 for i in $(seq 20); do
     within "n$i knows all" reports "n$i" Join 'n[0-9]+' 20

@@ -19,7 +19,8 @@ knows() { # NUMBER COUNT
 }
 
 for i in 1 2 3 4; do
-    start "n$i" $i --http-addr "$net.$i:7380" --join "$net.$((i % 4 + 1))"
+    start "n$i" $i --http-addr "$net.$i:7380" --join "$net.1"
+    started n1
 done
 for i in 1 2 3 4; do
     within "n$i knows all" knows $i 4

@@ -32,7 +32,7 @@ member a1 1 --store
 member a2 2 --store
 member b1 3
 member b2 4 --event-handler "judge:bad=false"
-start_serf s1 5 -encrypt "$(cat "$work/key")" -join "$net.1"
+start_serf s1 5 -encrypt "$(cat "$work/key")" -retry-join "$net.1" -retry-interval 1s
 for name in a1 a2 b1 b2; do
     within "Serf joins" sees 5 "$name" alive
     within "all see Serf" sees 3 s1 alive

@@ -51,9 +51,15 @@ need_serf() {
 start() {
     name=$1 number=$2
     shift 2
+    case " $* " in *' --join '*) set -- --set stream_timeout_ms=10000 "$@" ;; esac # the agent would exit if its seed stalled for 1 s
     $AGENT --node "$name" --bind "$net.$number" --rpc-addr "$net.$number:7373" --profile local "$@" \
         >>"$work/$name.log" 2>&1 &
     pid=$!
+}
+
+# started NAME: waits until that agent listens. An agent with --join tries for about a second only.
+started() {
+    within "$1 starts" has_line "$work/$1.log" 'agent running!'
 }
 
 start_serf() {

@@ -134,7 +134,7 @@ has_line "$work/a8.log" 'skipped 1 damaged' || fail "damaged line is told"
 # ---- an event log whose reader has ended ------------------------------------------------------------
 mkfifo "$work/ended"
 head -n 1 <"$work/ended" >/dev/null &
-$AGENT --node unheard --bind "$net.20" --rpc-addr "$net.20:7373" --profile local --event-log - --join "$net.1" >"$work/ended" 2>"$work/unheard.log" &
+$AGENT --node unheard --bind "$net.20" --rpc-addr "$net.20:7373" --event-log - --join "$net.1" >"$work/ended" 2>"$work/unheard.log" &
 unheard=$!
 loses_lines() {
     serf event -rpc-addr="$net.1:7373" again

@@ -24,6 +24,7 @@ tells() { # EXPRESSION: of the newest deploy
 }
 
 start s1 1 --http-addr "$net.1:7380"
+started s1
 for i in 2 3 4 5 6; do
     start "s$i" $i --join "$net.1"
     [ $i -ne 6 ] || s6=$pid

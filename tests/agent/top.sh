@@ -16,6 +16,7 @@ has() { # PATTERN FLAGS…
 }
 
 start t1 1 --tag role=web
+started t1
 start t2 2 --join "$net.1" --store --tag "steer=$(printf '\033[2Jgone')"
 start t3 3 --join "$net.1"
 t3=$pid
