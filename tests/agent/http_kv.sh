@@ -57,7 +57,7 @@ done
 expect 200 '"copies"' -X PUT -H 'Transfer-Encoding: chunked' --data-binary pieces "$kv/pieces"
 expect 200 '^pieces$' "$kv/pieces"
 printf 'PUT /v1/kv/asked HTTP/1.1\r\nHost: 127.0.0.1\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n' >"$work/request"
-curl -s -m 1 "telnet://$net.1:7380" <"$work/request" | grep -aq '^HTTP/1.1 100 ' || fail "who asks before it sends a body is not told to go on"
+within "who asks before it sends a body is told to go on" sh -c "curl -s -m 1 telnet://$net.1:7380 <'$work/request' | grep -aq '^HTTP/1.1 100 '"
 raw 'PUT /v1/kv/x HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: x\r\n\r\n' | grep -aqi '^connection: close' || fail "it hangs up without saying so"
 
 # ---- lists ----------------------------------------------------------------------------------------------------------------------

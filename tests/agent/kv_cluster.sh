@@ -107,7 +107,7 @@ member a4 4 --retry-join "$net.1" --retry-interval 100ms
 within "who comes empty is filled" same '1 2 3 4'
 all '1 2 3 4' not has bulk/7 bulk || fail "what was deleted came back"
 at=1
-"$HEARSAY" repair a4 --rpc-addr "$net.1:7373" >"$work/out" || fail "repair: $(cat "$work/out")"
+within "repair" sh -c "'$HEARSAY' repair a4 --rpc-addr $net.1:7373 >'$work/out' 2>&1"
 grep -q 'member = a4' "$work/out" && grep -Eq 'found = [0-9]+' "$work/out" && grep -Eq 'moved = [0-9]+' "$work/out" || fail "repair says what it found: $(cat "$work/out")"
 finds_nothing() {
     "$HEARSAY" repair --format json --rpc-addr "$net.1:7373" >"$work/out" && grep -q '"found": 0' "$work/out"
@@ -124,7 +124,7 @@ fill theirs 700
 kv put both b || fail "put"
 at=2
 kv put both a || fail "put" # the later one
-"$HEARSAY" join --rpc-addr "$net.11:7373" "$net.1" >/dev/null || fail "join"
+within "join" "$HEARSAY" join --rpc-addr "$net.11:7373" "$net.1"
 within "two clusters become one" same '1 2 3 4 11 12'
 all '1 2 3 4 11 12' has both a || fail "the newer write wins"
 all '1 4 12' has theirs/700 theirs || fail "both sides' writes are everywhere"
@@ -140,13 +140,13 @@ head -c 1048576 /dev/urandom >"$work/payload"
 "$HEARSAY" event --rpc-addr "$net.2:7373" --large blob "$work/payload" | grep -q 'of 1048576 bytes dispatched' || fail "event --large"
 within "a large event reaches a handler" test -e "$work/blob"
 cmp "$work/payload" "$work/blob" || fail "byte for byte"
-has_line "$work/a6.events" '"event":"large-event","name":"blob"' || fail "the event log says that it is large"
+within "the event log says that it is large" has_line "$work/a6.events" '"event":"large-event","name":"blob"'
 wrong 1 'longer than 1048576 bytes' sh -c "head -c 1048577 /dev/zero | '$HEARSAY' event --rpc-addr $net.2:7373 --large blob -"
 wrong 2 '\-\-large needs a file' "$HEARSAY" event --rpc-addr "$net.2:7373" --large blob
 
 # ---- Serf among them ----------------------------------------------------------------------------------------------------------------------
 if command -v serf >/dev/null; then
-    start_serf s5 5 -encrypt "$(cat "$work/key")" -join "$net.1"
+    start_serf s5 5 -encrypt "$(cat "$work/key")" -retry-join "$net.1" -retry-interval 1s
     serf=$pid
     within "Serf joins" sees 5 a4 alive
     at=4

@@ -54,7 +54,7 @@ has_line "$work/reset" '^reset' || fail "and is told so"
 
 # ---- a watcher that does not read ------------------------------------------------------------------------------------------------
 mkfifo "$work/pipe"
-watches "$work/pipe" --format json big/
+watches "$work/pipe" --format json --after "$(figure change)" big/
 slow=$watcher
 exec 9<"$work/pipe" # opened and not read
 head -c 700000 /dev/urandom | base64 -w 0 >"$work/big"

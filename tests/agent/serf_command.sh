@@ -17,7 +17,7 @@ within "a1 is ready" has_line "$work/a1.events" '^{"schema":1,"event":"ready","n
 within "a2 is ready" has_line "$work/a2.events" '"event":"ready"'
 within "s3 answers" serf members -rpc-addr="$net.3:7373"
 
-serf join $rpc "$net.2" "$net.3" | grep -q 'Successfully joined cluster by contacting 2 nodes' || fail "join"
+within "join" sh -c "serf join $rpc $net.2 $net.3 | grep -q 'Successfully joined cluster by contacting 2 nodes'"
 for number in 1 2 3; do
     for name in a1 a2 s3; do
         within "$number sees $name" sees $number $name alive
@@ -63,7 +63,7 @@ within "a query is acknowledged by all three" asks
 kill -9 $s3
 wait $s3 2>/dev/null
 within "a1 sees s3 failed" sees 1 s3 failed
-has_line "$work/a1.events" '"event":"member-failed","member":{"name":"s3".*"cause":{"reason":"[a-z-]+"' || fail "cause of failure"
+within "cause of failure" has_line "$work/a1.events" '"event":"member-failed","member":{"name":"s3".*"cause":{"reason":"[a-z-]+"'
 serf force-leave $rpc s3 || fail "force-leave"
 within "a2 sees s3 left" sees 2 s3 left
 

@@ -22,7 +22,7 @@ within "the stranger calls" has_line "$work/held" held
 
 kill -9 "$second"
 within "the crash is noticed" sees 1 d2 failed
-grep -q process-gone "$work"/d[13].log || fail "the cause is not known"
+within "the cause is known" grep -q process-gone "$work/d1.log" "$work/d3.log"
 start d4 4 --retry-join "$net.1" --retry-interval 1s
 within "a newcomer gets in" sees 1 d4 alive
 files=$(find "/proc/$first/fd" -type l | wc -l)

@@ -53,9 +53,12 @@ cat >"$work/fish" <<'END'
 hearsay completion fish | source
 complete -C $argv[1] | cut -f 1
 END
-completes() { # SHELL COMMAND BEGINNING NAME
-    offered=$(HOME=$work "$1" "$work/$1" "hearsay $2 --rpc-addr $net.1:7373 $3")
-    [ "$offered" = "$4" ] || fail "$1 completes '$2 $3' with '$offered' instead of '$4'"
+offers() {
+    HOME=$work "$1" "$work/$1" "hearsay $2 --rpc-addr $net.1:7373 $3" >"$work/out"
+    [ "$(cat "$work/out")" = "$4" ]
+}
+completes() { # SHELL COMMAND BEGINNING NAME; completion gives up after 2 s
+    within "$1 completes '$2 $3' with '$4'" offers "$@"
 }
 for shell in bash zsh fish; do
     completes $shell why '' web-1

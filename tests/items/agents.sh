@@ -35,8 +35,11 @@ head -c 3000001 /dev/urandom >"$work/app"
 says 0 '^2 of 3 nodes have app ' send "$work/app"
 cmp "$work/app" "$work/b/app" || fail "b has other bytes"
 within "the handler gets the path" has_line "$work/handled" '^app 3000001$'
-says 0 '^b +kept +100 %' spread
-says 0 '^plain +off' spread app
+shows() { # PATTERN [ITEM]; a member that stalls misses one round of questions
+    "$HEARSAY" spread ${2:+"$2"} >"$work/out" && has_line "$work/out" "$1"
+}
+within "b keeps it" shows '^b +kept +100 %'
+within "plain keeps no items" shows '^plain +off' app
 says 0 '"size": 3000001' spread --format json app
 says 0 'nodes have' send /dev/null --name '$(false) "x"'
 within "a name stays text" has_line "$work/handled" '^\$\(false\) "x" 0$'

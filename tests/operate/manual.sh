@@ -90,6 +90,7 @@ on 3 ss -Hlntu >"$work/out"
 grep hearsay "$work/out"
 has_line "$work/out" '127\.0\.0\.1:7946' || fail 'it does not listen on its own host'
 has_line "$work/out" '(0\.0\.0\.0|\*|\]):7946' && fail 'it listens to others without a key'
+within 'the journal has the warning' logged 3 hearsay 'RUNNING WITHOUT ENCRYPTION'
 on 3 journalctl -u hearsay -p warning -o cat >"$work/out"
 says 'RUNNING WITHOUT ENCRYPTION.*/etc/hearsay/cluster.key'
 on 3 systemctl stop hearsay
@@ -105,6 +106,7 @@ all_see 3
 manual 'Three hosts from scratch' 4
 says 'they agree, and all answer'
 manual 'Three hosts from scratch' 5
+within 'n3 knows the service' on 3 sh -c 'hearsay service list web --healthy | grep -q ^n1'
 manual 'Three hosts from scratch' 6
 says '^be kind'
 says '^10\.0\.0\.1$'
