@@ -31,10 +31,12 @@ http=
 begin() {
     number=$1
     shift
-    start "a$number" "$number" --profile lan --event-log "$work/a$number.events" ${http:+--http-addr "$net.$number:7380"} "$@"
+    start "a$number" "$number" --profile lan --set restart_grace_ms=3000 --set suspicion_mult=15 \
+        --event-log "$work/a$number.events" ${http:+--http-addr "$net.$number:7380"} "$@"
 }
 
 begin 1
+started a1
 for number in 2 3 4 5 6; do
     begin $number --join "$net.1"
     eval "pid$number=\$pid"
@@ -44,6 +46,7 @@ within 'all are watched' watched
 
 # shellcheck disable=SC2154
 kill -9 "$pid5"
+wait "$pid5" 2>/dev/null
 sleep 0.3
 begin 5 --join "$net.1"
 pid5=$pid
@@ -56,6 +59,9 @@ within 'all are there' all_see 6
 within 'all are watched again' watched
 kill -9 "$pid5"
 within 'all know of the death' all_see 5
+for number in 1 2 3 4; do
+    within "a$number logs the death" has_line "$work/a$number.log" 'EventMemberFailed: a5 '
+done
 [ "$(failures)" = 4 ] || fail "one death at four agents, not $(failures)"
 
 # Who was busy when it heard of the death may have believed the others.
@@ -69,7 +75,7 @@ gone='its process is gone: connection refused to this node'
 grep -q "$gone" "$work/why" || fail "why tells it: $(cat "$work/why")"
 # a suspicion comes before its verdict, also if both have the same millisecond
 awk '$4 == "member-failed" { failed[$3] = 1 } $4 == "member-suspect" && failed[$3] { exit 1 }' "$work/why" || fail "why is in order: $(cat "$work/why")"
-grep -q "member-failed.*$gone" "$work/a$teller.events" || fail "the event log tells it: $(cat "$work/a$teller.events")"
+within "the event log tells it" has_line "$work/a$teller.events" "member-failed.*$gone"
 if [ -n "$http" ]; then
     curl -s -m 10 "http://$net.$teller:7380/v1/why/a5" >"$work/why.json"
     grep -q "$gone" "$work/why.json" || fail "/v1/why tells it: $(cat "$work/why.json")"

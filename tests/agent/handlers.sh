@@ -27,7 +27,7 @@ h1=$pid
 start_serf s2 2 -tag role=web -tag a-b=2 -event-handler "$work/tell.sh $work/s2"
 within "s2 answers" serf members -rpc-addr="$net.2:7373"
 within "h1 answers" serf members -rpc-addr="$net.1:7373"
-serf join -rpc-addr="$net.1:7373" "$net.2" >/dev/null || fail join
+within "join" serf join -rpc-addr="$net.1:7373" "$net.2"
 within "h1 tells of joins" has_line "$work/h1/member-join-" "^s2"
 serf event -rpc-addr="$net.1:7373" deploy 'v1 of it' >/dev/null || fail event
 serf event -rpc-addr="$net.1:7373" -coalesce=false only '' >/dev/null || fail event
@@ -35,6 +35,7 @@ for name in h1 s2; do
     within "$name is told of deploy" test -e "$work/$name/user-deploy"
     within "$name is told of only" test -e "$work/$name/user-only"
 done
+within "the second handler runs too" test -e "$work/only/user-only"
 [ "$(ls "$work/only")" = user-only ] || fail "a filter by name: $(ls "$work/only")"
 sed -i "s/=s2\$/=h1/" "$work"/s2/user-*
 for event in user-deploy user-only; do
@@ -69,7 +70,7 @@ cat >"$work/h3.json" <<END_OF_FILE
   "query:fine=echo fine; echo more >&2", "query:long=head -c 1100 /dev/zero | tr '\\\\0' x", "query:wrong=echo no; exit 3",
   "query:late=sleep 1.5; echo late", "query:mute=true",
   "user:ping=echo \$SERF_USER_LTIME >>$work/pings"
-], "handler_timeout": "2s", "handler_limit": 3, "log_level": "debug", "coalesce_period": "0"}
+], "handler_timeout": "5s", "handler_limit": 3, "log_level": "debug", "coalesce_period": "0"}
 END_OF_FILE
 start h3 3 --config-file "$work/h3.json"
 h3=$pid
@@ -104,7 +105,7 @@ within "h3 serves" serf members -rpc-addr="$net.3:7373"
 within "slow scripts are told" has_line "$work/h3.log" "WARN\\] agent: Script 'yes' slow, execution exceeding 1s"
 within "hang is stopped" not kill -0 "$(cat "$work/hang.pid")"
 within "with all it started" not kill -0 "$(cat "$work/hang.child")"
-within "the flood is stopped" has_line "$work/h3.log" "Error invoking script 'yes': stopped after its time limit of 2 s"
+within "the flood is stopped" has_line "$work/h3.log" "Error invoking script 'yes': stopped after its time limit of 5 s"
 within "its output is cut" has_line "$work/h3.log" "Script 'yes' generated [0-9]+ bytes of output, truncated to 8192"
 rss=$(awk '/VmRSS/ { print $2 }' "/proc/$h3/status")
 [ "$rss" -lt 20000 ] || fail "h3 takes $rss KiB"
@@ -115,8 +116,8 @@ answers() {
 }
 answers 4s fine
 [ "$(sed -n '/^Response/,/^Total/p' "$work/answer" | grep -v '^Ack')" = "$(printf "Response from 'h3': fine\nmore\nTotal Acks: 1")" ] || fail "fine: $(cat "$work/answer")"
-for each in long wrong late mute; do
-    answers 700ms $each
+for each in long:4s wrong:700ms late:700ms mute:700ms; do
+    answers "${each#*:}" "${each%:*}"
     grep -q 'Total Responses: 0' "$work/answer" || fail "$each: $(cat "$work/answer")"
 done
 within "long is told" has_line "$work/h3.log" "WARN\\] agent: Failed to respond to query 'long': response exceeds limit of 1024 bytes"

@@ -4,7 +4,7 @@
 # The cluster's keys from the command line: lists of many keys are complete, a rotation leaves one key, whoever was started with a data folder
 # still has it after a restart, and the command warns of those who will not.
 HEARSAY=$1
-AGENT="$HEARSAY agent"
+AGENT="$HEARSAY agent --set query_timeout_mult=80" # a change of keys waits for the disk
 . "$(dirname "$0")/lib.sh"
 
 keys() { # FROM WORD…: standard output into $work/keys, the rest into $work/warnings

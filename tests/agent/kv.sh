@@ -75,7 +75,7 @@ kv import "$work/many" >"$work/out" || fail "import again"
 
 # ---- backup and restore ------------------------------------------------------------------------------------------------------------
 "$HEARSAY" service register --rpc-addr "$net.2:7373" web --port 80 --ttl 1h --initial passing || fail "a service"
-kv put --ttl 2s short x || fail "put"
+kv put --ttl 10s short x || fail "put" # it must outlive the backup
 kv backup "$work/backup" | grep -q 'entries backed up$' || fail "backup"
 kv backup - | tail -n 1 | grep -q '^{"entries":[1-9]' || fail "a backup to standard output"
 [ "$(stat -c %a "$work/backup")" = 600 ] || fail "others can read the backup"

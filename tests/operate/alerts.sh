@@ -29,8 +29,9 @@ targets() { # NUMBER…
     for number; do printf ', "%s:7380"' "$net.$number"; done
     echo ']}]'
 }
-alerts() { # those that fired since Prometheus runs
-    curl -s -m 5 "$prometheus/api/v1/query" --data-urlencode 'query=count by (alertname, id) (last_over_time(ALERTS{alertstate="firing"}[1h]))' >"$work/fired" &&
+alerts() { # those that fired since Prometheus runs; cpu-starved is true on a busy machine
+    curl -s -m 5 "$prometheus/api/v1/query" \
+        --data-urlencode 'query=count by (alertname, id) (last_over_time(ALERTS{alertstate="firing",id!="cpu-starved"}[1h]))' >"$work/fired" &&
         grep -q '"status":"success"' "$work/fired"
 }
 has_fired() {
