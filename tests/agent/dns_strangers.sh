@@ -6,6 +6,7 @@
 . "$(dirname "$0")/../interop/own_net.sh"
 AGENT="$1 agent"
 . "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/kv_lib.sh"
 command -v dig >/dev/null || { echo 'skipped: dig is not installed (bind9-dnsutils)'; exit 77; }
 
 here=10.11.12.13
