@@ -153,7 +153,7 @@ if command -v serf >/dev/null; then
     fill serf 200
     within "the store goes on" same '1 2 3 4 11 12'
     serf event -rpc-addr="$net.5:7373" still here >/dev/null || fail "Serf's events"
-    complaints s5 && fail "Serf complains"
+    complaints s5 | grep -v "[Jj]oin.*: 1 error occurred" && fail "Serf complains" # a slow seed fails an attempt to join
     kill "$serf"
 fi
 exit 0

@@ -69,5 +69,5 @@ grep -q "does not support large events: it is a Serf agent" "$work/err" || fail 
 start c1 6 --encrypt "@$work/key" --set announce_abilities=0 --retry-join "$net.1" --retry-interval 100ms
 within "who hides that it is hearsay joins" sees 3 c1 alive
 wrong 1 'this needs the option announce_abilities' large 6 blob "$work/little"
-complaints s1 && fail "Serf complains"
+complaints s1 | grep -v "[Jj]oin.*: 1 error occurred" && fail "Serf complains" # a slow seed fails an attempt to join
 exit 0
