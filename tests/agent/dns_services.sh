@@ -56,9 +56,9 @@ hex=$(echo "$net.33" | awk -F. '{ printf "%02x%02x%02x%02x", $1, $2, $3, $4 }')
 are "1 1 8001 n1.node.hearsay. 1 1 8002 n2.node.hearsay. 1 1 8003 $hex.addr.hearsay. " SRV _web._tcp.service.hearsay || fail "SRV"
 are "$net.33 " "$hex.addr.hearsay" || fail "the name of an address"
 expect "^n2.node.hearsay. 0 IN A $net.2\$" SRV web.service.hearsay # it comes along
-expect 'status: NXDOMAIN' v3.web.service.hearsay
-expect 'status: NXDOMAIN' mail.service.hearsay
-expect 'status: NXDOMAIN' "$(printf '%063d' 0).service.hearsay"
+within "the agent knows that it lacks nothing" answers 'status: NXDOMAIN' v3.web.service.hearsay
+within "an unknown service" answers 'status: NXDOMAIN' mail.service.hearsay
+within "the longest name" answers 'status: NXDOMAIN' "$(printf '%063d' 0).service.hearsay"
 expect 'ANSWER: 0' AAAA web.service.hearsay
 
 # all orders come
