@@ -111,7 +111,7 @@ static bool force_leave(struct session *session, uint64_t seq, struct hearsay_by
     return true;
 }
 
-/* ---- join: answered when the driver is through with all addresses ---- */
+/* ---- join: answered when all addresses are decided, or soon after the first answer (driver/joins.c) ---- */
 
 static void on_joined(void *user, size_t contacted, const char *error)
 {
