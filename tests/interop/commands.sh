@@ -10,6 +10,7 @@ HEARSAY=$1
 handler='query:load=echo "$SERF_SELF_NAME $(cat) "' # what a member answers
 theirs s1 1 -tag role=db -event-handler "$handler"
 ours h2 2 --tag role=web --tag b=2 --event-handler "$handler"
+h2=$pid
 theirs s3 3
 s3=$pid
 for number in 1 2 3; do
@@ -105,19 +106,21 @@ same rtt s1 nobody
 # sour COMMAND FLAGS…: the same, when it fails with lines on standard output; serf prints its error there too.
 sour() {
     for number in $at; do
-        command=$1
-        shift
-        serf "$command" -rpc-addr="$net.$number:7373" "$@" >"$work/serf.out" 2>/dev/null
-        wanted=$?
-        "$HEARSAY" "$command" "-rpc-addr=$net.$number:7373" "$@" >"$work/hearsay.out" 2>&1
-        got=$?
-        [ $got -eq 1 ] && [ $wanted -eq 1 ] || fail "$command $*: exit codes $got and $wanted at $number"
-        for each in serf hearsay; do
-            sed -e "s/^hearsay $command: //" "$work/$each.out" | grep . | sort >"$work/$each.sorted"
-        done
-        diff "$work/serf.sorted" "$work/hearsay.sorted" || fail "$command $*: prints something else at $number"
-        set -- "$command" "$@"
+        within "$* at $number: the same failure (difference.log)" is_sour "$@"
     done
+}
+is_sour() {
+    command=$1
+    shift
+    serf "$command" -rpc-addr="$net.$number:7373" "$@" >"$work/serf.out" 2>/dev/null
+    wanted=$?
+    "$HEARSAY" "$command" "-rpc-addr=$net.$number:7373" "$@" >"$work/hearsay.out" 2>&1
+    got=$?
+    [ $got -eq 1 ] && [ $wanted -eq 1 ] || differs "exit codes $got and $wanted" || return 1
+    for each in serf hearsay; do
+        sed -e "s/^hearsay $command: //" "$work/$each.out" | grep . | sort >"$work/$each.sorted"
+    done
+    diff "$work/serf.sorted" "$work/hearsay.sorted" >"$work/difference.log"
 }
 # The command alone asks so many that fail in one run.
 same reachability
@@ -128,7 +131,7 @@ sour keys -install HtkMFm5yzXnIqFdAe1Q1Hg==
 # ---- keys ----------------------------------------------------------------------------------------------------------------------------
 old=cg8StVXbQJ0gPvMd9o7yrg==
 new=HtkMFm5yzXnIqFdAe1Q1Hg==
-theirs s4 4 -encrypt "$old"
+theirs s4 4 -profile lan -encrypt "$old" # waits twice as long for h5, which syncs each key before it answers
 ours h5 5 --encrypt "$old" --data-dir "$work/h5" # keeps its keys, so no warning
 h5=$pid
 answers 4
@@ -174,6 +177,7 @@ grep -q 'no member is called nobody' "$work/out" || fail "strict says why"
 
 "$HEARSAY" leave -rpc-addr="$net.1:7373" | grep -qx 'Graceful leave complete' || fail "leave at Serf's agent"
 "$HEARSAY" leave --rpc-addr "$net.2:7373" | grep -qx 'Graceful leave complete' || fail "leave at ours"
+exits "$h2" 0
 "$HEARSAY" members --rpc-addr "$net.2:7373" >"$work/out" 2>&1 && fail "members of nobody"
 [ "$(wc -l <"$work/out")" -eq 1 ] && grep -q "$net.2:7373" "$work/out" || fail "one line that names the address: $(cat "$work/out")"
 exit 0

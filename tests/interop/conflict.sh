@@ -28,7 +28,9 @@ kill -0 $twin || fail "who was there first stays"
 theirs first 7
 answers 7
 calls 1 7
-within "h2 sees first" sees 2 first alive
+for number in 2 3 4; do # whoever hears of the second one first votes for it
+    within "$number sees first" sees $number first alive
+done
 ours first 8
 second=$pid
 answers 8

@@ -49,7 +49,9 @@ pod 6 --retry-join $net.99
 
 pod 1 --retry-join one
 within 'the only agent says that it is alone' has_line "$work/p1.log" 'problem alone'
-"$HEARSAY" status >"$work/out" || fail 'a cluster of one is no failure'
+within 'p6 has not joined' has_line "$work/p6.log" 'problem not-joined'
+! has_line "$work/p5.log" 'problem not-joined' || fail 'no patience with DNS' # it lasts 45 s
+within 'a cluster of one is no failure' "$HEARSAY" status
 expect 0 '^1 of 1 members reported .* they agree'
 
 mkdir "$work/root"
@@ -62,11 +64,11 @@ pod 2 --retry-join pods
 pod 3 --retry-join pods
 third=$pid
 expect 0 '^3 of 3 members reported .* they agree'
-"$HEARSAY" keys rotate >"$work/out" 2>&1 || fail 'cannot rotate'
+within 'cannot rotate' "$HEARSAY" keys rotate
 expect 0 '^3 of 4 members reported .* they agree' --rpc-addr $net.2
 has_line "$work/out" "^note +nobody answers at $net.4:7946" || fail 'an address to join may be empty'
 has_line "$work/out" "$net.4:7946 is pod-4.pods.test" || fail 'the address has no name'
-"$HEARSAY" keys rotate "@$work/key" >"$work/out" 2>&1 || fail 'cannot rotate back'
+within 'cannot rotate back' "$HEARSAY" keys rotate "@$work/key"
 
 pod 7
 stray=$pid
@@ -86,6 +88,3 @@ kill -9 "$third"
 nft flush chain ip broken in
 finds down '^problem +p3 is down'
 has_line "$work/out" 'start it again' || fail 'a dead process needs a start'
-
-within 'p6 has not joined' has_line "$work/p6.log" 'problem not-joined'
-! has_line "$work/p5.log" 'problem not-joined' || fail 'no patience with DNS'

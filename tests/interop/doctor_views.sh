@@ -40,8 +40,11 @@ for number in 1 2 3 4; do
     within "$number sees h5" sees $number h5 alive
 done
 finds clock-skew "^warning +the clock of h5 is 90.0 s ahead of the others'" "$net.1"
-"$HEARSAY" inspect "$net.5" >"$work/out" 2>&1
-grep -Eq 'by a hearsay node, its clock (89.9|90.0)[0-9]+ s ahead of ours' "$work/out" || fail "inspect tells the clock: $(cat "$work/out")"
+tells_clock() { # a late answer shifts the estimate
+    "$HEARSAY" inspect "$net.5" >"$work/out" 2>&1
+    grep -Eq 'by a hearsay node, its clock (89.9|90.0)[0-9]+ s ahead of ours' "$work/out"
+}
+within "inspect tells the clock" tells_clock
 theirs s6 6
 answers 6
 finds clocks-unknown '^note +the clock of 1 member cannot be checked' "$net.1" "$net.6"

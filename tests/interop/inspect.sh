@@ -13,6 +13,7 @@ theirs s1 1 -tag role=db
 theirs s2 2 -encrypt "$(cat "$work/key")"
 ours h3 3 --encrypt "@$work/key" --label blue --tag role=web
 ours h4 4 --protocol-personality memberlist
+answers 1
 ours h5 5 --join "$net.1"
 for number in 1 2 3 4 5; do
     answers $number

@@ -81,9 +81,11 @@ answers 6
 answers 7
 calls 6 7
 within "h6 sees s7" sees 6 s7 alive
+both_refuse() {
+    ! keys "$1" -list && grep -q 'h6.*Keyring is empty (encryption not enabled)' "$work/keys" &&
+        grep -q 's7.*Keyring is empty (encryption not enabled)' "$work/keys"
+}
 for from in 6 7; do
-    keys $from -list && fail "no keyring: an error"
-    grep -q 'h6.*Keyring is empty (encryption not enabled)' "$work/keys" \
-        && grep -q 's7.*Keyring is empty (encryption not enabled)' "$work/keys" || fail "both say why: $(cat "$work/keys")"
+    within "asked by $from, both say that they have no keyring" both_refuse $from
 done
 exit 0

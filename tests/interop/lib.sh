@@ -21,9 +21,13 @@ answers() {
     within "the agent at $1 answers" serf members -rpc-addr="$net.$1:7373"
 }
 
-# calls NUMBER BY: BY joins through NUMBER
+contacts() {
+    serf join -rpc-addr="$net.$2:7373" "$net.$1" | grep -q 'contacting 1 nodes'
+}
+
+# calls NUMBER BY: BY joins through NUMBER. The profile local gives each attempt only a second.
 calls() {
-    serf join -rpc-addr="$net.$2:7373" "$net.$1" | grep -q 'contacting 1 nodes' || fail "$2 joins through $1"
+    within "$2 joins through $1" contacts "$@"
 }
 
 all_meet() {

@@ -63,7 +63,7 @@ for number in 3 4; do
     within "$number sees s1 failed" sees $number s1 failed
     within "$number sees h2 failed" sees $number h2 failed
 done
-has_line "$work/h3.events" '"event":"member-failed","member":{"name":"s1".*"cause":{"reason":"[a-z-]+"' || fail "the failure has a cause"
+within "the failure has a cause" has_line "$work/h3.events" '"event":"member-failed","member":{"name":"s1".*"cause":{"reason":"[a-z-]+"'
 theirs s1 1 -profile lan -tag side=back
 ours h2 2 --profile lan --tag side=back
 answers 1

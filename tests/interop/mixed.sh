@@ -33,7 +33,8 @@ for name in $all; do
     within "$name hears hearsay" heard "$name" from-hearsay
 done
 eval "kill -9 \$pid_s5 \$pid_h5; wait \$pid_s5 \$pid_h5" 2>/dev/null
-eval "kill -INT \$pid_s4 \$pid_h4"
+eval "kill -INT \$pid_h4"
+serf leave -rpc-addr="$net.4:7373" >/dev/null || fail "s4 leaves" # after a signal, Serf exits with 1 if its leave takes 3 s
 eval "exits \$pid_s4 0; exits \$pid_h4 0"
 for number in 1 2 3 6 7 8; do
     within "$number sees two failed" agrees $number failed 2

@@ -55,7 +55,7 @@ for number in 1 3 4 6; do
     within "$number sees s2 left" sees $number s2 left
     within "$number sees h5 left" sees $number h5 left
 done
-has_line "$work/h4.events" '"event":"member-leave","member":{"name":"s2"' || fail "h4 tells of s2's leave"
+within "h4 tells of s2's leave" has_line "$work/h4.events" '"event":"member-leave","member":{"name":"s2"'
 grep -q '"event":"member-failed"' "$work/h4.events" && fail "nobody failed so far"
 
 kill -9 $s3 $h6

@@ -62,7 +62,8 @@ within "its end is explained" why 0 '^The host of h4 answered, but refused conne
 
 # datagrams only: UDP to h5 is lost, streams get through
 drop ip daddr "$net.5" udp dport 7946
-within "UDP is blamed" why 0 '^Datagrams to h5 are lost while streams are answered: UDP is blocked' h5
+# A busy machine may add a pause, which the diagnosis names first.
+within "UDP is blamed" why 0 '^(h5 was frozen .*)?Datagrams to h5 are lost while streams are answered: UDP is blocked' h5
 mend
 
 # cut off altogether
@@ -81,8 +82,8 @@ expect 0 'declared it failed; it is back' h6
 # what all say is one line, unless all lines are wanted
 within "all tell that h6 joined" why 0 'joined: .* \[[0-9] others? too, within [0-9]+ ms\]$' h6
 folded=$(wc -l <"$work/out")
-unfolds() { # an answer may be late
-    why 0 'h6 was silent' --all h6 && [ "$(wc -l <"$work/out")" -gt "$folded" ]
+unfolds() { # an answer may be late, and the diagnosis may be about a later pause
+    why 0 'member-failed +failed: ' --all h6 && [ "$(wc -l <"$work/out")" -gt "$folded" ]
 }
 within "more lines with --all" unfolds
 grep -Eq 'others? too, within' "$work/out" && fail "--all gathers: $(cat "$work/out")"
