@@ -125,7 +125,8 @@ def a_failed_member_stays_a_problem_also_after_a_restart(stage: Stage) -> None:
     within("the service is known", lambda: "web" in a.run("service list"))
     within("force-leave refuses", lambda: "n3 is alive" in a.call("force-leave", "n3").stderr)
     c.stop(signal.SIGKILL)
-    since_ms = shows_everywhere(a, "member-failed", b)["since_ms"]
+    shows_everywhere(a, "member-failed", b)
+    since_ms = shows(b, "member-failed")["since_ms"]
     assert subprocess.run([sys.argv[1], "doctor", a.ip], capture_output=True).returncode == 1
     within("HTTP has the diagnosis", lambda: "process was gone" in a.get("/v1/why/n3?ask")["diagnosis"])
     b.stop()
@@ -154,7 +155,7 @@ def a_frozen_agent_is_named_by_all_who_wait_for_it(stage: Stage) -> None:
     top.expect("the agent does not answer; last answer")
     assert "no answer from n2" in a.run("why", "--timeout", "60s", "n2")
     assert [member["name"] for member in a.get("/v1/problems?all")["silent"]] == ["n2"]
-    assert "frozen" in doctor(a)
+    within("doctor names it", lambda: "frozen" in doctor(a))
     b.process.send_signal(signal.SIGCONT)
     shows_everywhere(b, "cpu-starved", a)
     top.expect("cpu-starved")
@@ -242,8 +243,8 @@ def a_renewed_certificate_is_reported_until_it_is_loaded(stage: Stage) -> None:
     a, b = agent(stage, 1), agent(stage, 2, "--join", f"{NET}.1", "--http-tls-cert", certificate, "--http-tls-key", key)
     shell(*renew)
     kind = "certificate-not-loaded"
-    within("the event log has it", lambda: kind in noted(b, "problem-begin"))
-    assert kind in b.log.read_text() and kind in shell("curl", "-sk", "--noproxy", "*", f"https://{b.ip}:7380/metrics")
+    within("log and event log have it", lambda: kind in b.log.read_text() and kind in noted(b, "problem-begin"))
+    assert kind in shell("curl", "-sk", "--noproxy", "*", f"https://{b.ip}:7380/metrics")
     within("the commands have it", lambda: kind in a.call("status").stdout and kind in a.run("top", "--once") and kind in doctor(a))
     b.process.send_signal(signal.SIGHUP)
     within("it ends", lambda: kind in noted(b, "problem-end"))
@@ -267,7 +268,7 @@ def rotation_reload_restart_and_leave_raise_no_alarm(stage: Stage) -> None:
     config.write_text("{}")
     a, b = agent(stage, 1, "--encrypt", key), join(stage, 2, "--encrypt", key, "--data-dir", str(stage.work / "data"), "--config-file", str(config))
     a.register({"name": "batch", "port": 80})
-    b.run("keys rotate", shell(sys.argv[1], "keygen").strip())
+    within("the key is rotated", lambda: b.call("keys rotate", shell(sys.argv[1], "keygen").strip()).returncode == 0)
     b.process.send_signal(signal.SIGHUP)
     within("it reloads", lambda: "Reloading" in b.log.read_text())
     b.stop()
