@@ -126,10 +126,22 @@ static void a_stopped_process_accuses_nobody(void **state)
         world_until(w, hearsay_counters(hearsay_uv_node(parent->uv))->probes_failed > failed);
         /* Only this ping is judged: on a busy machine others may have come late. It is hardly counted yet; the next one follows its verdict. */
         uint64_t probes = window->probes, probes_failed = window->probes_failed, suspects = window->suspects;
+        uint64_t longest_ns = 0, ran_at = uv_hrtime();
+        bool has_accused = false;
         assert_int_equal(kill(child, SIGCONT), 0);
-        world_until(w, window->probes >= probes + 2);
-        assert_int_equal(window->probes_failed, probes_failed);
-        assert_int_equal(window->suspects, suspects);
+        for (unsigned pass = 0, is_over = 0; !is_over; pass++) {
+            assert_true(pass < WORLD_PATIENCE_MS / 10);
+            world_run(w, 10);
+            is_over = window->probes >= probes + 2;
+            has_accused = window->probes_failed != probes_failed || window->suspects != suspects;
+            uint64_t now = uv_hrtime();
+            longest_ns = now - ran_at > longest_ns ? now - ran_at : longest_ns;
+            ran_at = now;
+        }
+        if (has_accused) { /* If we stalled, the child's next ping failed by our fault, and the round is repeated. */
+            assert_true(longest_ns > 250000000);
+            round--;
+        }
         assert_int_equal(window->failures, 0);
     }
     assert_true(parent->events[HEARSAY_MEMBER_SUSPECT] > 0);

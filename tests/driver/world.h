@@ -58,11 +58,11 @@ void world_join_text(struct told *told, const char *peer);
 #define world_until(w, is_true) \
     do { \
         world_guard(w, WORLD_PATIENCE_MS); \
-        while (!(is_true) && !(w)->is_late) { \
+        while (!(is_true)) { \
+            if ((w)->is_late) { \
+                fail_msg("not true within %d s: %s", WORLD_PATIENCE_MS / 1000, #is_true); \
+            } \
             uv_run(&(w)->loop, UV_RUN_ONCE); \
-        } \
-        if (!(is_true)) { \
-            fail_msg("not true within %d s: %s", WORLD_PATIENCE_MS / 1000, #is_true); \
         } \
     } while (0)
 /* Runs the loop for so long. */

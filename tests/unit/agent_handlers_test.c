@@ -151,6 +151,12 @@ static void handlers_take_turns_and_few_run_at_once(void **state)
     }
     assert_int_equal(handlers.running, 2);
     until_ran(20);
+    handlers.running_max = 1; /* beside a script that stalls, any number of others may end */
+    text_clear(&ran);
+    for (unsigned i = 0; i < 5; i++) {
+        tell("go", "");
+    }
+    until_ran(20);
     for (const char *name = "abcd"; *name != '\0'; name++) { /* nobody is starved: each was served twice before anybody was done */
         unsigned early = 0;
         for (size_t i = 0; i < 12; i++) {
