@@ -288,7 +288,15 @@ def a_move_is_no_name_conflict_but_a_twin_is(stage: Stage) -> None:
     b.process.send_signal(signal.SIGSTOP)
     moved = Agent(stage, "n2", 4, "--profile", "local", "--retry-join", a.ip, "--retry-interval", "1s").start()
     twin = Agent(stage, "n3", 5, "--profile", "local", "--retry-join", a.ip)  # it gives up with exit code 1
-    stage.callback(subprocess.Popen([sys.argv[1], "agent", *twin.flags], stdout=subprocess.DEVNULL).kill)
+    claimed_at: list[float] = []
+
+    def claims_name() -> list[Any]:
+        if not claimed_at or time.monotonic() > claimed_at[-1] + 12:  # a suspicion of n3 ends the conflict, so the twin tries again
+            stage.callback(subprocess.Popen([sys.argv[1], "agent", *twin.flags], stdout=subprocess.DEVNULL).kill)
+            claimed_at.append(time.monotonic())
+        return listed(a, "name-conflict")
+
+    within("the twin is noticed", claims_name)
     within("n2 has moved", lambda: any(m["addr"] == moved.ip and m["status"] == "alive" for m in a.get("/v1/members")))
     shows(a, "name-conflict")
     assert [problem["about"] for problem in listed(a, "name-conflict")] == ["n3"]

@@ -5,6 +5,7 @@
 # With HEARSAY_EARLIER=PROGRAM the agent with 500 services begins as that release, and is upgraded under load.
 import glob
 import json
+import math
 import os
 import re
 import select
@@ -82,6 +83,7 @@ class Resolver(threading.Thread):
         super().__init__(daemon=True)
         self.agent, self.expected, self.answers, self.is_over = agent, expected, 0, threading.Event()
         self.wrong: Counter[str] = Counter()
+        self.may_fail_at = math.inf  # from then on, SERVFAIL is right
         agent.stage.callback(self.is_over.set)
         self.start()
 
@@ -90,12 +92,13 @@ class Resolver(threading.Thread):
             if self.is_over.wait(0.001):
                 return
             with socket.socket(type=socket.SOCK_DGRAM) as udp, suppress(OSError):
+                may_fail_at = self.may_fail_at
                 udp.settimeout(0.5)
                 udp.connect((self.agent.ip, 8600))
                 udp.send(struct.pack(">6HB", 1, 0, 1, 0, 0, 0, len(name)) + name.encode() + b"\7service\7hearsay\0\0\1\0\1")
                 _, flags, _, found = struct.unpack(">4H", udp.recv(512)[:8])
                 self.answers += 1
-                if (flags & 15, found) != (0, count):
+                if (flags & 15, found) != (0, count) and not (flags & 15 == 2 and time.monotonic() > may_fail_at):
                     self.wrong[name] += 1
 
 
@@ -132,11 +135,13 @@ def five_hundred_services_keep_their_health(stage: Stage) -> None:
             b.process.send_signal(how)
         else:
             b.stop(how)
+            resolvers[1].may_fail_at = time.monotonic() + 1  # b holds questions only so long, also if a stalls
             b.start()
         b.register(*registered)
         goals = [one.answers + 400 for one in resolvers]
         within("DNS answers", lambda: all(one.answers > goal for one, goal in zip(resolvers, goals)))
         within(f"the tag {tag} arrives", lambda: len(a.get(f"/v1/services?node=b&tag={tag}")["services"]) == 500)
+        resolvers[1].may_fail_at = math.inf
 
     a.register({"name": "end"})
     within("the event log is complete", lambda: any(event["service"]["id"] == "end" for event in service_events(events)))

@@ -21,8 +21,8 @@ expect() {
 }
 
 for number in 1 2 3 4 5 6; do
-    # awareness_max: whoever judges is well, however busy this machine is
-    ours h$number $number --retry-join "$net.1" --retry-interval 1s --set awareness_max=1
+    # awareness_max: whoever judges is well, however busy this machine is; indirect_checks: a single relay may stall and report nothing
+    ours h$number $number --retry-join "$net.1" --retry-interval 1s --set awareness_max=1 --set indirect_checks=3
     eval "h$number=$pid"
 done
 for number in 1 2 3 4 5 6; do
