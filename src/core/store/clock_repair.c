@@ -8,6 +8,24 @@
 
 #define CLOCK_REPAIR_AT_ONCE 1024
 
+/* Queues a copy of an entry that counts already. False when memory is out. */
+static bool save(struct replica *s, struct turn *turn, uint64_t place, const struct hearsay_entry *view)
+{
+    struct pending write = {.entry = entry_create(turn->memory, &s->store.keys, place, view), .place = place, .is_moved = true};
+    write.is_committed = s->moving.limit == UINT64_MAX;
+    if (write.entry == NULL || !batches_add(&s->batches, &write)) {
+        memory_free(turn->memory, write.entry);
+        return false;
+    }
+    return true;
+}
+
+static bool save_again(struct replica *s, struct turn *turn, uint64_t place, const struct entry *entry)
+{
+    struct hearsay_entry view = entry_view(entry);
+    return batches_find(&s->batches, place, view.key) != NULL || save(s, turn, place, &view);
+}
+
 /* The entry as it would be had the clock been right. False when memory is out; then it is as before. */
 static bool move_back(struct replica *s, struct turn *turn, uint64_t place, struct entry *old)
 {
@@ -20,16 +38,8 @@ static bool move_back(struct replica *s, struct turn *turn, uint64_t place, stru
     view.version.hlc -= by;
     view.expires_hlc -= view.expires_hlc > by ? by : 0;
     struct entry *next = entry_create(turn->memory, &s->store.keys, place, &view);
-    struct pending write = {.place = place};
-    if (next != NULL && turn->options->store_durable) {
-        write.entry = entry_create(turn->memory, &s->store.keys, place, &view);
-        if (write.entry == NULL || !batches_add(&s->batches, &write)) {
-            memory_free(turn->memory, write.entry);
-            memory_free(turn->memory, next);
-            next = NULL;
-        }
-    }
-    if (next == NULL) {
+    if (next == NULL || (turn->options->store_durable && !save(s, turn, place, &view))) {
+        memory_free(turn->memory, next);
         return false;
     }
     if (entry_is_live(next)) { /* members that were equal with us at its new date do not have it, and have not deleted it */
@@ -65,6 +75,13 @@ void clock_repair_begin(struct replica *s, struct turn *turn)
     clock_repair_go_on(s, turn);
 }
 
+void clock_repair_on_saved(struct clock_repair *repair)
+{
+    if (repair->is_unsaved && !clock_repair_is_moving(repair)) {
+        *repair = (struct clock_repair){.by = 1, .limit = UINT64_MAX, .own_limit = UINT64_MAX};
+    }
+}
+
 void clock_repair_go_on(struct replica *s, struct turn *turn)
 {
     struct index_item item;
@@ -75,7 +92,8 @@ void clock_repair_go_on(struct replica *s, struct turn *turn)
             return;
         }
         uint64_t limit = item.entry->origin == s->origin ? s->moving.own_limit : s->moving.limit;
-        if (item.entry->hlc > limit && !move_back(s, turn, item.place, item.entry)) {
+        if (limit == UINT64_MAX ? !save_again(s, turn, item.place, item.entry)
+                                : item.entry->hlc > limit && !move_back(s, turn, item.place, item.entry)) {
             s->moving.rank--;
             return; /* the rest follows when there is memory */
         }

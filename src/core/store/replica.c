@@ -665,6 +665,8 @@ bool replica_on_persisted(struct replica *s, struct turn *turn, uint64_t batch, 
     s->disk_failures += !is_ok;
     if (!is_ok) {
         commit_done(s, turn, UINT32_MAX); /* those before it */
+    } else {
+        clock_repair_on_saved(&s->moving);
     }
     batches_end(&s->batches);
     if (is_ok && s->batches.done > COMMITS_AT_ONCE) {
@@ -673,6 +675,7 @@ bool replica_on_persisted(struct replica *s, struct turn *turn, uint64_t batch, 
     }
     while (!is_ok && batches_take(&s->batches, &write)) {
         uint64_t hlc = write.entry->hlc;
+        s->moving.is_unsaved |= write.is_moved;
         memory_free(turn->memory, write.entry);
         if (write.ticket != 0) {
             replica_report(turn, write.ticket, &write.version, 0, false, "the storage could not write it");
