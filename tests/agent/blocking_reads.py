@@ -135,6 +135,14 @@ def only_another_result_ends_the_wait(stage: Stage) -> None:
     within("the readers of nodes return", lambda: len(answered(readers)) == len(readers))
 
 
+def many_different_reads_keep_their_results_apart(stage: Stage) -> None:
+    a = start(stage)
+    a.register({"name": "web", "id": "first"})
+    reads = [(OWN, path, ask(OWN, "GET", path)) for path in (f"/v1/services/web?tag=t{i}" for i in range(500))]
+    a.register({"name": "web", "id": "second"})  # it has none of those tags
+    assert answered([block(stage, *read) for read in reads]) == set()
+
+
 def other_keys_do_not_leave_a_stream_behind(stage: Stage) -> None:
     start(stage, "--set", "store_changes=64")
     stream = block(stage, OWN, "/v1/kv/mine?watch", ask(OWN, "GET", "/v1/kv/mine")).makefile("rb")
@@ -146,4 +154,4 @@ def other_keys_do_not_leave_a_stream_behind(stage: Stage) -> None:
 
 
 play([five_thousand_wait_and_other_writes_do_not_notice, reused_connections_stay_small, only_another_result_ends_the_wait,
-      other_keys_do_not_leave_a_stream_behind])
+      many_different_reads_keep_their_results_apart, other_keys_do_not_leave_a_stream_behind])

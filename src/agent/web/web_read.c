@@ -9,6 +9,7 @@
 #include "core/base/bytes.h"
 
 #define RESULTS 32768u
+#define WAYS 16u /* results whose keys share a set; the oldest makes room */
 
 struct web_result {
     uint64_t key, digest;
@@ -32,15 +33,33 @@ static uint64_t key_of(uint64_t query, uint64_t index)
     return bytes_hash(bytes_of(&index, sizeof index), query);
 }
 
+static struct web_result *set_of(const struct web *web, uint64_t key)
+{
+    return &web->results[key % (RESULTS / WAYS) * WAYS];
+}
+
+/* The result has another key if this one is unknown. */
+static struct web_result recall(const struct web *web, uint64_t key)
+{
+    const struct web_result *set = set_of(web, key);
+    unsigned way = 0;
+    while (way < WAYS - 1 && set[way].key != key) {
+        way++;
+    }
+    return set[way];
+}
+
 /* Readers of the same query share the work. */
 static uint64_t present_digest(struct web *web, uint64_t query, const struct web_read *read)
 {
     uint64_t key = key_of(query, read->index);
-    struct web_result *result = &web->results[key % RESULTS];
-    if (result->key != key) {
-        *result = (struct web_result){key, read->digest(read->context)};
+    struct web_result result = recall(web, key), *set = set_of(web, key);
+    if (result.key != key) {
+        result = (struct web_result){key, read->digest(read->context)};
+        memmove(set + 1, set, (WAYS - 1) * sizeof *set);
+        *set = result;
     }
-    return result->digest;
+    return result.digest;
 }
 
 static bool is_untouched(const struct web *web, const struct web_read *read)
@@ -62,7 +81,7 @@ bool web_read_waits(struct web *web, const struct http_request *request, const s
     web->results = web->results != NULL ? web->results : must(calloc(RESULTS, sizeof *web->results));
     struct web_talk *talk = *request->memory;
     uint64_t query = hash_query(request, read), key = key_of(query, read->asked);
-    struct web_result known = web->results[key % RESULTS];
+    struct web_result known = recall(web, key);
     uint64_t digest = present_digest(web, query, read);
     if (read->asked == 0 || read->wait_ms <= 0 || request->is_last_try ||
         !(talk != NULL       ? talk->digest == digest
