@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * A program of a release: compiled against tests/abi/released or released_2, run with the library of today. Everything that the library
- * fills in has bytes behind it that must stay as they are. RELEASE is 1, 2 or 3; 4 are the headers of today.
+ * A program of a release: compiled against the headers in tests/abi/released*, run with the library of today. Everything that the library
+ * fills in has bytes behind it that must stay as they are. RELEASE is 1 to 4; 5 are the headers of today.
  */
 #include <hearsay/hearsay_uv.h>
 #if RELEASE > 1
@@ -88,6 +88,11 @@ static void see_events(struct hearsay_node *node)
         if (output.it.type == HEARSAY_NOTIFY && event->type == HEARSAY_USER_EVENT) {
             CHECK(strcmp(event->name, "deploy") == 0 && event->payload.size == 2 && memcmp(event->payload.data, "v7", 2) == 0);
             CHECK(event->coalesce && event->ltime > 0);
+#if RELEASE > 3
+            uint64_t life, ltime;
+            CHECK(hearsay_last_event(node, &life, &ltime) == 1 && event->number == 1 && event->life == life && event->ltime == ltime);
+            CHECK(strcmp(event->from, "a") == 0 && event->age_us == 0);
+#endif
             events++;
         } else if (output.it.type == HEARSAY_NOTIFY && event->type == HEARSAY_MEMBER_JOIN) {
             CHECK(strcmp(event->member.name, "a") == 0 && event->member.is_self && event->member.address.port == 7946);
@@ -182,6 +187,9 @@ static void live_on_a_loop(void)
     uv_loop_t *loop = uv_default_loop();
     hearsay_uv_options(&options.it);
     CHECK_FENCE(options);
+#if RELEASE > 3
+    CHECK(options.it.events_dir == NULL);
+#endif
     options.it.node.name = "b";
     options.it.bind = "127.0.0.1:0";
     options.it.on_event = on_event;
