@@ -34,6 +34,13 @@ echo '0x02, 0x82, 0xa7, 0x50, 0x61, 0x79, 0x6c, 0x6f, 0x61, 0x64, 0xc0, 0xa5, 0x
 printf '%s\n' '\x02\x82\xa7\x50\x61\x79\x6c\x6f\x61\x64\xc0\xa5\x53\x65\x71\x4e\x6f\x01' | decodes 0 '^    ack +sequence=1$'
 echo '0x0282a75061796c6f6164c0a55365714e6f01' | decodes 0 '^    ack +sequence=1$'
 echo '0x0010:  6f01' | decodes 1 'line 1 is not hex'
+# the messages of repair, and the stamps of the events that they bring
+sed -n 's/.*"hex": "\([0-9a-f]*\)".*/\1/p' "$vectors/udp-repair.json" | decodes 0 ' 0 unreadable'
+for line in 'name="sketch" cells=36 ' 'name="want" facts=[1-9]' 'name="facts"$' 'positions=1 history="events" life=[0-9]+ sender="a" end=3 ' \
+    'name="ask" history="events" life=[0-9]+ horizon_ms=[0-9]+ ranges=1 first=1 end=3 ' 'name="resent" history="notices" .* first=1 kept=1 gone_ms=' \
+    'user-event .* sender="a" life=[0-9]+ number=2 age_ms=[1-9]'; do
+    grep -Eq -- "$line" "$work/out" || fail "no line with $line: $(cat "$work/out")"
+done
 # every message of the store has a name
 for kind in 1 2 3 4 5 6 7 8 9 a b c; do
     echo "48 1$kind 0000018d 00000000 ffff ffff" | decodes 0 '^    store-[a-z0-9-]+ +hlc_ms='

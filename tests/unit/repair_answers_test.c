@@ -18,12 +18,28 @@
 #define STRANGER 99
 
 static struct neighbours play;
-static unsigned packets_to[STRANGER + 1], closed, heard;
+static unsigned packets_to[STRANGER + 1], closed, heard, resent;
+
+/* Events of life 77 come again as they were, and say how old they are. */
+static void check_resent_events(struct neighbours *n, struct hearsay_bytes datagram)
+{
+    struct packet packet;
+    struct serf_message m;
+    assert_int_equal(packet_open(&n->envelope, datagram, n->scratch, &packet), ENVELOPE_OK);
+    for (unsigned i = 0; i < packet.count; i++) {
+        struct hearsay_bytes part = packet.parts[i];
+        if (part.data[0] == MESSAGE_USER && serf_message_decode(bytes_of(part.data + 1, part.size - 1), &m) && m.stamp.life == 77) {
+            assert_true(bytes_equal(m.user_event.payload, bytes_of_string("release 7")));
+            assert_int_equal(m.stamp.age_ms, 2000);
+            resent++;
+        }
+    }
+}
 
 static void on_output(struct neighbours *n, const struct hearsay_output *output)
 {
-    (void)n;
     if (output->type == HEARSAY_SEND_PACKET) {
+        check_resent_events(n, output->bytes);
         packets_to[output->address.bytes[3]]++;
     }
     closed += output->type == HEARSAY_CLOSE_STREAM;
@@ -83,11 +99,7 @@ static void a_question_for_all_events_gets_a_bounded_answer_at_the_members_addre
     neighbours_wait(&play, 30000000);
     assert_int_equal(hearsay_last_event(play.node, &life, &ltime), 500);
     struct writer w = writer_of(body, sizeof body);
-    writer_u8(&w, 0);
-    writer_u64(&w, life);
-    writer_u32(&w, UINT32_MAX);
-    writer_u64(&w, 1);
-    writer_u64(&w, UINT64_MAX);
+    repair_ask_encode(&w, &(struct repair_ask){.life = life, .horizon_ms = UINT32_MAX, .count = 1, .ranges = {{1, UINT64_MAX}}});
     say(2, REPAIR_ASK, writer_bytes(&w), bytes_of(NULL, 0));
     assert_in_range(packets_to[2], 8, 18);
     say(STRANGER, REPAIR_ASK, writer_bytes(&w), bytes_of(NULL, 0));
@@ -125,6 +137,26 @@ static void an_event_that_was_asked_for_is_not_passed_on(void **state)
     }
 }
 
+static void events_are_sent_again_unharmed_although_their_sender_changed_its_name(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"ip-10-0-12-34.internal", "web", "ip-10-0-12-34.eu-central-1.internal"};
+    uint8_t bytes[200];
+    for (uint64_t number = 1; number <= 3; number++) {
+        struct writer w = writer_of(bytes, sizeof bytes);
+        struct serf_user_event event = {.ltime = number, .name = bytes_of_string("deploy"), .payload = bytes_of_string("release 7")};
+        writer_u8(&w, MESSAGE_USER);
+        serf_message_encode(&w, &(struct serf_message){.type = SERF_USER_EVENT, .user_event = event});
+        serf_stamp_encode(&w, &(struct serf_stamp){.life = 77, .number = number, .sender = bytes_of_string(names[number - 1])});
+        say(2, REPAIR_FACTS, bytes_of(NULL, 0), writer_bytes(&w));
+    }
+    neighbours_wait(&play, 2000000);
+    struct writer w = writer_of(bytes, sizeof bytes);
+    repair_ask_encode(&w, &(struct repair_ask){.life = 77, .horizon_ms = UINT32_MAX, .count = 1, .ranges = {{1, 4}}});
+    say(2, REPAIR_ASK, writer_bytes(&w), bytes_of(NULL, 0));
+    assert_int_equal(resent, 3);
+}
+
 static void a_member_that_introduces_itself_may_call_from_another_address(void **state)
 {
     (void)state;
@@ -152,6 +184,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_question_for_all_events_gets_a_bounded_answer_at_the_members_address, start, tear_down),
         cmocka_unit_test_setup_teardown(a_wanted_fact_is_sent_if_the_node_has_it, start, tear_down),
         cmocka_unit_test_setup_teardown(an_event_that_was_asked_for_is_not_passed_on, start, tear_down),
+        cmocka_unit_test_setup_teardown(events_are_sent_again_unharmed_although_their_sender_changed_its_name, start, tear_down),
         cmocka_unit_test_setup_teardown(a_member_that_introduces_itself_may_call_from_another_address, start, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -108,6 +108,12 @@ static bool take_serf(struct hearsay_dissection *d, struct hearsay_bytes in)
         d->type = "serf";
         number(d, "number", m.type);
     }
+    if (m.stamp.number != 0) {
+        text(d, "sender", m.stamp.sender);
+        number(d, "life", m.stamp.life);
+        number(d, "number", m.stamp.number);
+        number(d, "age_ms", m.stamp.age_ms);
+    }
     return true;
 }
 
@@ -154,6 +160,9 @@ static void take_ping(struct hearsay_dissection *d, const struct message *m)
     if (!is_indirect && m->ping.events_from != 0) {
         number(d, "events_from", m->ping.events_from);
     }
+    if (!is_indirect && m->ping.sum != 0) {
+        number(d, "sum", m->ping.sum);
+    }
 }
 
 static bool take_set_message(struct hearsay_dissection *d, struct hearsay_bytes in)
@@ -177,18 +186,69 @@ static void take_alive(struct hearsay_dissection *d, const struct message_alive 
     bytes(d, "meta", m->meta);
 }
 
+static void take_life(struct hearsay_dissection *d, uint8_t history, uint64_t life)
+{
+    text(d, "history", bytes_of_string(history == 0 ? "events" : "notices"));
+    number(d, "life", life);
+}
+
+/* Shows the first position, and counts all. */
+static bool take_positions(struct hearsay_dissection *d, struct reader r)
+{
+    struct repair_position position;
+    uint64_t *count = &add(d, "positions", HEARSAY_FIELD_NUMBER)->number;
+    while (reader_left(&r) > 0) {
+        if (!repair_message_next_position(&r, &position)) {
+            return false;
+        }
+        if (++*count == 1) {
+            take_life(d, position.history, position.life);
+            text(d, "sender", position.sender);
+            number(d, "end", position.end);
+            number(d, "age_ms", position.age_ms);
+        }
+    }
+    return true;
+}
+
+static bool take_repair(struct hearsay_dissection *d, const struct repair_message *m)
+{
+    static const char *const kinds[] = {"sketch", "want", "facts", "positions", "ask", "resent"};
+    struct repair_words words;
+    struct repair_ask ask;
+    struct repair_resent resent;
+    bool is_read = true;
+    d->type = "repair";
+    number(d, "kind", m->kind);
+    text(d, "name", bytes_of_string(m->kind < sizeof kinds / sizeof kinds[0] ? kinds[m->kind] : "unknown"));
+    if (m->kind == REPAIR_SKETCH || m->kind == REPAIR_WANT) {
+        repair_words_decode(m->body, &words);
+        number(d, m->kind == REPAIR_SKETCH ? "cells" : "facts", words.count);
+    } else if (m->kind == REPAIR_POSITIONS) {
+        is_read = take_positions(d, reader_of(m->body));
+    } else if (m->kind == REPAIR_ASK && repair_ask_decode(m->body, &ask)) {
+        take_life(d, ask.history, ask.life);
+        number(d, "horizon_ms", ask.horizon_ms);
+        number(d, "ranges", ask.count);
+        number(d, "first", ask.ranges[0].first);
+        number(d, "end", ask.ranges[ask.count - 1].end);
+    } else if (m->kind == REPAIR_RESENT && repair_resent_decode(m->body, &resent)) {
+        take_life(d, resent.history, resent.life);
+        number(d, "first", resent.first);
+        number(d, "kept", resent.kept);
+        number(d, "gone_ms", resent.gone_ms);
+    } else {
+        is_read = m->kind != REPAIR_ASK && m->kind != REPAIR_RESENT;
+    }
+    bytes(d, "body", m->body);
+    return is_read;
+}
+
 /* Messages of hearsay that have the type of a suspicion and a single field, so that memberlist ignores them. */
 static bool take_disguised(struct hearsay_dissection *d, struct hearsay_bytes in)
 {
     static const uint8_t recipient[] = {MESSAGE_SUSPECT, 0x81, 0xa2, 'T', 'o'};
     struct event_offer offer;
-    struct repair_message repair;
-    if (repair_message_decode(in, &repair)) {
-        d->type = "repair";
-        number(d, "kind", repair.kind);
-        bytes(d, "body", repair.body);
-        return true;
-    }
     if (event_offer_decode(in, &offer)) {
         d->type = offer.kind == EVENT_OFFER_REPLY ? "event-request" : "event-offer";
         text(d, "from", offer.sender);
@@ -207,8 +267,12 @@ static bool take_disguised(struct hearsay_dissection *d, struct hearsay_bytes in
 static bool take_message(struct hearsay_dissection *d, struct hearsay_bytes in)
 {
     struct message m;
+    struct repair_message repair;
     if (in.data[0] == MESSAGE_STORE) {
         return take_store_message(d, in);
+    }
+    if (repair_message_decode(in, &repair)) {
+        return take_repair(d, &repair);
     }
     if (take_set_message(d, in) || take_disguised(d, in)) {
         return true;

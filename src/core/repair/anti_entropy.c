@@ -13,6 +13,8 @@
 #define TRIES_AT_ONCE 8    /* then a difference that no repair removes is tried more and more rarely */
 #define TRIES_APART_MOST 32
 
+_Static_assert(SKETCH_CELLS == REPAIR_WORDS_MAX, "a message holds a wide sketch, or the facts that it gives");
+
 /* While many join, all differ from all, and lists tell more for less. */
 static bool is_repairing(const struct anti_entropy *a, const struct turn *turn)
 {
@@ -39,17 +41,25 @@ static size_t body_space(const struct anti_entropy *a, const struct turn *turn)
     return space < REPAIR_MESSAGE_BODY_MAX ? space : REPAIR_MESSAGE_BODY_MAX;
 }
 
-static void send_sketch(const struct anti_entropy *a, struct turn *turn, uint32_t slot, unsigned width)
+static void send_words(const struct anti_entropy *a, struct turn *turn, uint32_t slot, enum repair_kind kind,
+                       const struct repair_words *words)
 {
     uint8_t body[REPAIR_MESSAGE_BODY_MAX];
     struct writer w = writer_of(body, sizeof body);
+    repair_words_encode(&w, words);
+    recipient_send_repair(a->membership, turn, slot, kind, writer_bytes(&w));
+}
+
+static void send_sketch(const struct anti_entropy *a, struct turn *turn, uint32_t slot, unsigned width)
+{
+    struct repair_words cells = {.count = SKETCH_ROWS * width};
     struct sketch sketch;
     fold_own(a, &sketch, width);
-    for (unsigned i = 0; i < SKETCH_ROWS * width; i++) {
-        writer_u64(&w, sketch.cells[i / width][i % width]);
+    for (unsigned i = 0; i < cells.count; i++) {
+        cells.words[i] = sketch.cells[i / width][i % width];
     }
     turn->counters->sketches++;
-    recipient_send_repair(a->membership, turn, slot, REPAIR_SKETCH, writer_bytes(&w));
+    send_words(a, turn, slot, REPAIR_SKETCH, &cells);
 }
 
 void anti_entropy_on_sum(struct anti_entropy *a, struct turn *turn, uint32_t slot, uint64_t sum)
@@ -67,17 +77,16 @@ void anti_entropy_on_sum(struct anti_entropy *a, struct turn *turn, uint32_t slo
 
 /* Facts to look for among many. */
 struct fact_set {
-    uint64_t facts[SKETCH_CELLS];
-    unsigned count;
+    struct repair_words facts;
     uint8_t filter[256];
 };
 
 /* Removes the fact if the set has it. */
 static bool take_fact(struct fact_set *set, uint64_t fact)
 {
-    for (unsigned i = 0; (set->filter[fact >> 3 & 255] >> (fact & 7) & 1) != 0 && i < set->count; i++) {
-        if (set->facts[i] == fact) {
-            set->facts[i] = set->facts[--set->count];
+    for (unsigned i = 0; (set->filter[fact >> 3 & 255] >> (fact & 7) & 1) != 0 && i < set->facts.count; i++) {
+        if (set->facts.words[i] == fact) {
+            set->facts.words[i] = set->facts.words[--set->facts.count];
             return true;
         }
     }
@@ -86,7 +95,7 @@ static bool take_fact(struct fact_set *set, uint64_t fact)
 
 static void add_positions(const struct history *h, struct recipient_batch *batch, struct fact_set *set)
 {
-    for (uint32_t i = 0; i < h->count && set->count > 0; i++) {
+    for (uint32_t i = 0; i < h->count && set->facts.count > 0; i++) {
         uint8_t body[REPAIR_POSITION_BYTES], bytes[REPAIR_MESSAGE_HEAD + sizeof body];
         struct writer position = writer_of(body, sizeof body), w = writer_of(bytes, sizeof bytes);
         if (h->senders[i]->fact != 0 && take_fact(set, h->senders[i]->fact) && batch->turn->answers < FACT_PACKETS_MAX) {
@@ -106,12 +115,12 @@ static void send_facts(const struct anti_entropy *a, struct turn *turn, uint32_t
     struct writer w = writer_of(head, sizeof head);
     repair_message_encode(&w, REPAIR_FACTS, bytes_of(NULL, 0));
     struct recipient_batch batch = {.membership = a->membership, .turn = turn, .slot = to, .head = writer_bytes(&w)};
-    for (unsigned i = 0; i < set->count; i++) {
-        set->filter[set->facts[i] >> 3 & 255] |= (uint8_t)(1 << (set->facts[i] & 7));
+    for (unsigned i = 0; i < set->facts.count; i++) {
+        set->filter[set->facts.words[i] >> 3 & 255] |= (uint8_t)(1 << (set->facts.words[i] & 7));
     }
     add_positions(&a->streams->serf->histories[HISTORY_EVENTS], &batch, set);
     add_positions(&a->streams->serf->histories[HISTORY_NOTICES], &batch, set);
-    for (uint32_t slot = 0; slot < m->used && set->count > 0; slot++) {
+    for (uint32_t slot = 0; slot < m->used && set->facts.count > 0; slot++) {
         members_fetch_next(m, slot);
         if (members_is_living(m, slot) && take_fact(set, members_fact(members_at(m, slot))) && turn->answers < FACT_PACKETS_MAX) {
             recipient_add(&batch,
@@ -122,15 +131,15 @@ static void send_facts(const struct anti_entropy *a, struct turn *turn, uint32_t
     recipient_flush(&batch);
 }
 
-static void on_sketch(struct anti_entropy *a, struct turn *turn, uint32_t slot, struct reader r, unsigned width)
+static void on_sketch(struct anti_entropy *a, struct turn *turn, uint32_t slot, const struct repair_words *cells, unsigned width)
 {
     struct sketch sketch;
-    struct fact_set set = {.count = 0};
+    struct fact_set set = {.facts.count = 0};
     fold_own(a, &sketch, width);
     for (unsigned i = 0; i < SKETCH_ROWS * width; i++) {
-        sketch.cells[i / width][i % width] ^= reader_u64(&r);
+        sketch.cells[i / width][i % width] ^= cells->words[i];
     }
-    if (!sketch_peel(&sketch, width, set.facts, &set.count)) {
+    if (!sketch_peel(&sketch, width, set.facts.words, &set.facts.count)) {
         if (width == SKETCH_NARROW && body_space(a, turn) == REPAIR_MESSAGE_BODY_MAX) {
             send_sketch(a, turn, slot, SKETCH_WIDE);
             return;
@@ -138,36 +147,26 @@ static void on_sketch(struct anti_entropy *a, struct turn *turn, uint32_t slot, 
         list_sync_with(a->streams, turn, slot);
     }
     send_facts(a, turn, slot, &set);
-    uint8_t body[REPAIR_MESSAGE_BODY_MAX];
-    struct writer w = writer_of(body, body_space(a, turn));
-    for (unsigned i = 0; i < set.count && w.size + 8 <= w.capacity; i++) {
-        writer_u64(&w, set.facts[i]);
+    unsigned most = (unsigned)(body_space(a, turn) / sizeof(uint64_t));
+    set.facts.count = set.facts.count < most ? set.facts.count : most;
+    if (set.facts.count > 0) {
+        send_words(a, turn, slot, REPAIR_WANT, &set.facts);
     }
-    if (w.size > 0) {
-        recipient_send_repair(a->membership, turn, slot, REPAIR_WANT, writer_bytes(&w));
-    }
-}
-
-static void on_want(const struct anti_entropy *a, struct turn *turn, uint32_t slot, struct reader r)
-{
-    struct fact_set set = {.count = 0};
-    while (reader_left(&r) >= 8 && set.count < SKETCH_CELLS) {
-        set.facts[set.count++] = reader_u64(&r);
-    }
-    send_facts(a, turn, slot, &set);
 }
 
 void anti_entropy_on_message(struct anti_entropy *a, struct turn *turn, uint32_t slot, const struct repair_message *message)
 {
-    unsigned width = (unsigned)(message->body.size / SKETCH_ROWS / 8);
+    struct repair_words words;
+    repair_words_decode(message->body, &words);
+    unsigned width = words.count / SKETCH_ROWS;
     if (!features_repair(turn->options) || !members_is_other_living(&a->membership->members, slot, NULL)) {
         return;
     }
     abilities_note(&a->membership->members, slot, HEARSAY_CAN_REPAIR);
     if (message->kind == REPAIR_SKETCH && (width == SKETCH_NARROW || width == SKETCH_WIDE)) {
-        on_sketch(a, turn, slot, reader_of(message->body), width);
+        on_sketch(a, turn, slot, &words, width);
     } else if (message->kind == REPAIR_WANT) {
-        on_want(a, turn, slot, reader_of(message->body));
+        send_facts(a, turn, slot, &(struct fact_set){.facts = words});
     } else if (message->kind >= REPAIR_POSITIONS && message->kind <= REPAIR_RESENT && turn->options->personality == HEARSAY_SERF) {
         catch_up_on_message(a->streams->serf, a->membership, turn, slot, message);
     } else if (message->kind != REPAIR_FACTS) {

@@ -7,7 +7,6 @@
 #include "core/membership/abilities.h"
 #include "core/membership/recipient.h"
 
-#define ASK_HEAD 13
 #define RANGES_MAX 24
 #define RESENT_PACKETS_MAX 16 /* in answer to one input */
 #define ASKS_AT_ONCE 32       /* senders that one turn asks about */
@@ -52,24 +51,23 @@ static uint32_t choose_holder(const struct members *m, struct turn *turn, struct
 
 static void ask(struct history *h, const struct membership *b, struct turn *turn, struct history_sender *s)
 {
-    uint8_t body[ASK_HEAD + 16 * RANGES_MAX];
+    uint8_t body[REPAIR_MESSAGE_BODY_MAX];
     struct writer w = writer_of(body, sizeof body);
     uint32_t slot = choose_holder(&b->members, turn, s), horizon_ms = history_horizon_ms(h, turn, s);
     s->search.ask_at = turn->now + (s->search.asks++ < ASKS_QUICK ? ASK_AGAIN_US : 5 * ASK_AGAIN_US) + turn->far_us;
     history_wake(h, turn, s->search.ask_at);
-    writer_u8(&w, (uint8_t)h->kind);
-    writer_u64(&w, s->life);
-    writer_u32(&w, horizon_ms == UINT32_MAX ? horizon_ms : horizon_ms + HORIZON_SLACK_MS);
+    struct repair_ask question = {
+        .history = (uint8_t)h->kind, .life = s->life, .horizon_ms = horizon_ms == UINT32_MAX ? horizon_ms : horizon_ms + HORIZON_SLACK_MS};
     uint64_t from = s->next;
-    for (uint32_t at = history_index(s, from), last = s->first + s->count; at <= last && w.size < sizeof body; at++) {
+    for (uint32_t at = history_index(s, from), last = s->first + s->count; at <= last && question.count < RANGES_MAX; at++) {
         uint64_t end = at < last ? s->entries[at]->number : s->end;
         if (from < end) {
-            writer_u64(&w, from);
-            writer_u64(&w, end);
+            question.ranges[question.count++] = (struct repair_range){from, end};
         }
         from = end + 1;
     }
-    if (slot != MEMBERS_NONE && w.size > ASK_HEAD) {
+    if (slot != MEMBERS_NONE && question.count > 0) {
+        repair_ask_encode(&w, &question);
         recipient_send_repair(b, turn, slot, REPAIR_ASK, writer_bytes(&w));
     }
 }
@@ -133,8 +131,7 @@ void catch_up_on_timer(struct serf *serf, const struct membership *b, struct tur
 
 static void resend(struct serf *serf, struct recipient_batch *batch, struct history_entry *e)
 {
-    uint8_t *age = e->bytes + e->size - e->sender->name_size - 4;
-    bytes_put_u32(age, history_age_ms(batch->turn, e->sent_at));
+    serf_message_set_age(e->bytes + 1, e->size - 1, history_age_ms(batch->turn, e->sent_at));
     recipient_add(batch, bytes_of(e->bytes, e->size));
     events_charge(&serf->events, batch->turn, e->size);
     batch->turn->counters->events_resent++;
@@ -157,44 +154,37 @@ static uint64_t first_kept(const struct history_sender *s, const struct turn *tu
                                                            : s->next;
 }
 
-static void on_ask(struct serf *serf, const struct membership *b, struct turn *turn, uint32_t slot, struct history *h, struct reader r)
+static void on_ask(struct serf *serf, const struct membership *b, struct turn *turn, uint32_t slot, const struct repair_ask *question)
 {
-    uint8_t head[REPAIR_MESSAGE_HEAD], body[29], bytes[REPAIR_MESSAGE_HEAD + sizeof body];
+    uint8_t head[REPAIR_MESSAGE_HEAD], body[REPAIR_RESENT_BYTES], bytes[REPAIR_MESSAGE_HEAD + sizeof body];
     struct writer w = writer_of(head, sizeof head);
     repair_message_encode(&w, REPAIR_FACTS, bytes_of(NULL, 0));
     struct recipient_batch batch = {.membership = b, .turn = turn, .slot = slot, .head = writer_bytes(&w)};
-    uint64_t life = reader_u64(&r);
-    uint32_t horizon_ms = reader_u32(&r);
-    struct reader ahead = r;
-    uint64_t first = reader_u64(&ahead);
-    const struct history_sender *s = history_find(h, life);
+    const struct history_sender *s = history_find(&serf->histories[question->history], question->life);
     int64_t gone_at = 0;
-    uint64_t kept = s == NULL ? 0 : first_kept(s, turn, first, horizon_ms, &gone_at), sent = kept;
-    while (s != NULL && reader_left(&r) >= 16) {
-        uint64_t from = reader_u64(&r), end = reader_u64(&r);
-        for (uint32_t at = history_index(s, from > sent ? from : sent);
-             at < s->first + s->count && s->entries[at]->number < end && turn->answers < RESENT_PACKETS_MAX; at++) {
+    uint64_t first = question->ranges[0].first;
+    uint64_t kept = s == NULL ? 0 : first_kept(s, turn, first, question->horizon_ms, &gone_at), sent = kept;
+    for (unsigned i = 0; s != NULL && i < question->count; i++) {
+        struct repair_range range = question->ranges[i];
+        for (uint32_t at = history_index(s, range.first > sent ? range.first : sent);
+             at < s->first + s->count && s->entries[at]->number < range.end && turn->answers < RESENT_PACKETS_MAX; at++) {
             resend(serf, &batch, s->entries[at]);
             sent = s->entries[at]->number + 1;
         }
     }
     struct writer end = writer_of(body, sizeof body), whole = writer_of(bytes, sizeof bytes);
-    writer_u8(&end, (uint8_t)h->kind);
-    writer_u64(&end, life);
-    writer_u64(&end, first);
-    writer_u64(&end, kept);
-    writer_u32(&end, history_age_ms(turn, gone_at));
+    repair_resent_encode(&end, &(struct repair_resent){question->history, question->life, first, kept, history_age_ms(turn, gone_at)});
     repair_message_encode(&whole, REPAIR_RESENT, writer_bytes(&end));
     recipient_add(&batch, writer_bytes(&whole));
     recipient_flush(&batch);
 }
 
-static void on_resent(const struct membership *b, struct turn *turn, uint32_t slot, struct history *h, struct reader r)
+static void on_resent(struct history *h, const struct membership *b, struct turn *turn, uint32_t slot, const struct repair_resent *resent)
 {
-    struct history_sender *s = history_find(h, reader_u64(&r));
-    uint64_t first = reader_u64(&r), kept = reader_u64(&r);
-    int64_t gone_at = (int64_t)turn->host_now - (int64_t)reader_u32(&r) * 1000;
-    if (r.is_bad || s == NULL || s->next == s->end) {
+    struct history_sender *s = history_find(h, resent->life);
+    uint64_t first = resent->first, kept = resent->kept;
+    int64_t gone_at = (int64_t)turn->host_now - (int64_t)resent->gone_ms * 1000;
+    if (s == NULL || s->next == s->end) {
         return;
     }
     struct history_search *search = &s->search;
@@ -222,18 +212,17 @@ void catch_up_on_message(struct serf *serf, const struct membership *b, struct t
 {
     struct reader r = reader_of(message->body);
     struct repair_position position;
+    struct repair_ask question;
+    struct repair_resent resent;
     if (message->kind == REPAIR_POSITIONS) {
         while (repair_message_next_position(&r, &position)) {
             history_hear_position(&serf->histories[position.history], turn, &position, slot, false);
         }
-        return;
-    }
-    uint8_t kind = reader_u8(&r);
-    if (kind >= HISTORY_KINDS || reader_left(&r) < 28) {
-        turn->counters->drop_malformed++;
-    } else if (message->kind == REPAIR_ASK) {
-        on_ask(serf, b, turn, slot, &serf->histories[kind], r);
+    } else if (message->kind == REPAIR_ASK && repair_ask_decode(message->body, &question)) {
+        on_ask(serf, b, turn, slot, &question);
+    } else if (message->kind == REPAIR_RESENT && repair_resent_decode(message->body, &resent)) {
+        on_resent(&serf->histories[resent.history], b, turn, slot, &resent);
     } else {
-        on_resent(b, turn, slot, &serf->histories[kind], r);
+        turn->counters->drop_malformed++;
     }
 }

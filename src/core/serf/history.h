@@ -45,7 +45,7 @@ struct history_sender {
         bool has_sender_answered;
     } search;
     uint8_t name_size;
-    char name[];
+    char name[]; /* as we first heard it. A sender that restarts under another name puts the new one into its stamps */
 };
 
 struct history {

@@ -27,6 +27,65 @@ bool repair_message_decode(struct hearsay_bytes message, struct repair_message *
     return bytes_get_u16(message.data + sizeof repair_opening) == 1 + out->body.size && out->body.size <= REPAIR_MESSAGE_BODY_MAX;
 }
 
+void repair_words_encode(struct writer *w, const struct repair_words *words)
+{
+    for (unsigned i = 0; i < words->count; i++) {
+        writer_u64(w, words->words[i]);
+    }
+}
+
+void repair_words_decode(struct hearsay_bytes body, struct repair_words *out)
+{
+    struct reader r = reader_of(body);
+    for (out->count = 0; reader_left(&r) >= 8 && out->count < REPAIR_WORDS_MAX; out->count++) {
+        out->words[out->count] = reader_u64(&r);
+    }
+}
+
+void repair_ask_encode(struct writer *w, const struct repair_ask *ask)
+{
+    writer_u8(w, ask->history);
+    writer_u64(w, ask->life);
+    writer_u32(w, ask->horizon_ms);
+    for (unsigned i = 0; i < ask->count; i++) {
+        writer_u64(w, ask->ranges[i].first);
+        writer_u64(w, ask->ranges[i].end);
+    }
+}
+
+bool repair_ask_decode(struct hearsay_bytes body, struct repair_ask *out)
+{
+    struct reader r = reader_of(body);
+    out->history = reader_u8(&r);
+    out->life = reader_u64(&r);
+    out->horizon_ms = reader_u32(&r);
+    for (out->count = 0; reader_left(&r) >= 16 && out->count < REPAIR_RANGES_MAX; out->count++) {
+        out->ranges[out->count].first = reader_u64(&r);
+        out->ranges[out->count].end = reader_u64(&r);
+    }
+    return out->history <= 1 && out->count > 0;
+}
+
+void repair_resent_encode(struct writer *w, const struct repair_resent *resent)
+{
+    writer_u8(w, resent->history);
+    writer_u64(w, resent->life);
+    writer_u64(w, resent->first);
+    writer_u64(w, resent->kept);
+    writer_u32(w, resent->gone_ms);
+}
+
+bool repair_resent_decode(struct hearsay_bytes body, struct repair_resent *out)
+{
+    struct reader r = reader_of(body);
+    out->history = reader_u8(&r);
+    out->life = reader_u64(&r);
+    out->first = reader_u64(&r);
+    out->kept = reader_u64(&r);
+    out->gone_ms = reader_u32(&r);
+    return !r.is_bad && out->history <= 1;
+}
+
 void repair_message_put_position(struct writer *w, const struct repair_position *position)
 {
     writer_u8(w, position->history);

@@ -12,12 +12,12 @@
 #define REPAIR_MESSAGE_BODY_MAX 1152
 
 enum repair_kind {
-    REPAIR_SKETCH,    /* the cells of a sketch, row by row, 8 bytes each */
-    REPAIR_WANT,      /* facts that the sender lacks, 8 bytes each */
+    REPAIR_SKETCH,    /* struct repair_words: the cells of a sketch, row by row */
+    REPAIR_WANT,      /* struct repair_words: facts that the sender lacks */
     REPAIR_FACTS,     /* empty: the messages behind it answer a difference, and are not passed on at once */
-    REPAIR_POSITIONS, /* how far senders have got: see struct repair_position */
-    REPAIR_ASK,       /* history 1 | life 8 | only what is younger than this, in ms 4 | ranges of numbers: first 8, end 8, … */
-    REPAIR_RESENT /* ends the answer to an ASK: history 1 | life 8 | first asked 8 | first kept 8, or 0 | age of the one before, in ms 4 */
+    REPAIR_POSITIONS, /* any number of struct repair_position: how far senders have got */
+    REPAIR_ASK,       /* struct repair_ask: numbered messages that the sender lacks */
+    REPAIR_RESENT     /* struct repair_resent: ends the answer to an ASK */
 };
 
 struct repair_message {
@@ -28,6 +28,46 @@ struct repair_message {
 void repair_message_encode(struct writer *w, enum repair_kind kind, struct hearsay_bytes body);
 /* False for any other message. The result borrows the bytes. */
 bool repair_message_decode(struct hearsay_bytes message, struct repair_message *out);
+
+/* The bodies. Their decoders return false for a malformed one, and ignore bytes behind the last field. */
+
+/* word 8, … */
+#define REPAIR_WORDS_MAX (REPAIR_MESSAGE_BODY_MAX / 8)
+struct repair_words {
+    unsigned count;
+    uint64_t words[REPAIR_WORDS_MAX];
+};
+
+void repair_words_encode(struct writer *w, const struct repair_words *words);
+void repair_words_decode(struct hearsay_bytes body, struct repair_words *out);
+
+/* history 1 | life 8 | horizon 4 | first 8, end 8, … */
+#define REPAIR_RANGES_MAX ((REPAIR_MESSAGE_BODY_MAX - 13) / 16)
+struct repair_ask {
+    uint8_t history; /* 0 events, 1 notices */
+    uint64_t life;
+    uint32_t horizon_ms; /* older messages are not wanted */
+    unsigned count;      /* at least 1 */
+    struct repair_range {
+        uint64_t first, end;
+    } ranges[REPAIR_RANGES_MAX];
+};
+
+void repair_ask_encode(struct writer *w, const struct repair_ask *ask);
+bool repair_ask_decode(struct hearsay_bytes body, struct repair_ask *out);
+
+/* history 1 | life 8 | first 8 | kept 8 | gone 4 */
+#define REPAIR_RESENT_BYTES 29
+struct repair_resent {
+    uint8_t history;
+    uint64_t life;
+    uint64_t first;   /* the first number that was asked for */
+    uint64_t kept;    /* the lowest number from there on that can be sent; 0 = the sender lacks `first` too */
+    uint32_t gone_ms; /* the age of the message before `kept` */
+};
+
+void repair_resent_encode(struct writer *w, const struct repair_resent *resent);
+bool repair_resent_decode(struct hearsay_bytes body, struct repair_resent *out);
 
 /* history 1 | life 8 | end 8 | age 4 | size of name 1 | name */
 #define REPAIR_POSITION_BYTES (22 + HEARSAY_NAME_MAX)

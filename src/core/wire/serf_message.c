@@ -221,6 +221,14 @@ bool serf_message_decode(struct hearsay_bytes in, struct serf_message *out)
     return !r.is_bad;
 }
 
+void serf_message_set_age(uint8_t *message, size_t size, uint32_t age_ms)
+{
+    struct serf_message m;
+    if (serf_message_decode(bytes_of(message, size), &m) && m.stamp.number != 0) {
+        bytes_put_u32(message + size - m.stamp.sender.size - sizeof age_ms, age_ms);
+    }
+}
+
 /* ---- filters ------------------------------------------------------------------------------------------------------ */
 
 struct reader serf_filters_begin(struct hearsay_bytes filters)
