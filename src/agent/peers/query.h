@@ -14,7 +14,7 @@ struct query {
     uint32_t ticket;
     struct session *session; /* of the client who asks; NULL = it is gone, or there is none */
     uint64_t seq;            /* of its request */
-    /* HEARSAY_QUERY_ACK, _RESPONSE, HEARSAY_KEY_RESULT, and last HEARSAY_QUERY_DONE: the query is off the list by then. */
+    /* Any of EVENTS_ANSWER, whatever was asked: members choose what they send. Only HEARSAY_QUERY_DONE takes the query off the list. */
     void (*hear)(struct agent *agent, struct query *query, const struct hearsay_event *event);
     void (*free)(struct query *query); /* the agent ends; NULL = it is freed elsewhere */
 };

@@ -23,8 +23,7 @@ struct key_count {
 /* One request that waits for the cluster. */
 struct key_round {
     struct query query; /* first */
-    bool is_list, is_started;
-    bool is_over; /* before it was started: we are alone */
+    bool is_list;
     struct text messages; /* encoded pairs */
     struct text unkept;   /* encoded names of those who lose a changed keyring with their process */
     uint32_t message_count, unkept_count, answers, errors, members, key_count;
@@ -167,13 +166,9 @@ static void hear(struct agent *agent, struct query *query, const struct hearsay_
     (void)agent;
     if (event->type == HEARSAY_KEY_RESULT) {
         on_result(round, event);
-        return;
-    }
-    round->members = event->members;
-    if (round->is_started) {
+    } else if (event->type == HEARSAY_QUERY_DONE) {
+        round->members = event->members;
         finish(round);
-    } else {
-        round->is_over = true;
     }
 }
 
@@ -193,16 +188,11 @@ static void ask(struct session *session, uint64_t seq, enum hearsay_key_wish wis
     query_add(agent, &round->query);
     session->is_busy = true;
     hearsay_err err = hearsay_uv_query_keys(agent->uv, wish, key, 0, &round->query.ticket);
-    round->is_started = true;
     if (err != HEARSAY_OK) {
         reply(session, seq, key_error(err), round);
         query_drop(agent, &round->query);
         free_round((struct query *)round);
         session->is_busy = false;
-        return;
-    }
-    if (round->is_over) {
-        finish(round);
         return;
     }
     agent_flush(agent);

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The life of the agent's own queries: members may send any kind of answer, and the agent may stop before they have answered.
+ */
+#include "../agent/small_world.h"
+#include "agent/peers/query.h"
+#include "agent/rpc/fields.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+static struct small_world world;
+static struct agent *agent;
+static struct session *session;
+
+/* The second member never answers. */
+static int start(void **state)
+{
+    const struct hearsay_key key = {.size = 16};
+    (void)state;
+    small_world_open(&world);
+    agent = &small_world_add(&world, "n1", 1, "", &key, false)->agent;
+    small_world_add(&world, "n2", 2, "", &key, true)->place.port = 1;
+    session = &world.nodes[0].sessions[0];
+    session->is_shaken = true;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    small_world_close(&world);
+    return 0;
+}
+
+static void send_request(const char *command, const struct field *body)
+{
+    struct text request = {0};
+    fields_put(&request, FIELDS(field_str("Command", command), field_uint("Seq", 1)));
+    if (body != NULL) {
+        fields_put(&request, body);
+    }
+    session_feed(session, request.data, request.size);
+    text_deinit(&request);
+}
+
+static void expect_output(const char *part)
+{
+    assert_true(session->output.size > 0);
+    assert_non_null(memmem(session->output.data, session->output.size, part, strlen(part)));
+    text_clear(&session->output);
+}
+
+static void expect_to_survive_odd_answers(const char *command, const struct field *body, const char *outcome)
+{
+    const enum hearsay_event_type types[] = {HEARSAY_ANSWER_TOO_LARGE, HEARSAY_QUERY_ACK, HEARSAY_QUERY_RESPONSE, HEARSAY_KEY_RESULT};
+    send_request(command, body);
+    assert_non_null(agent->queries);
+    uint32_t ticket = agent->queries->ticket;
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+        agent_hear(agent, &(struct hearsay_event){.type = types[i], .ticket = ticket, .from = "n3"});
+        assert_true(session->is_busy);
+    }
+    small_world_pass(&world, 10000);
+    assert_false(session->is_busy);
+    assert_null(agent->queries);
+    expect_output(outcome);
+}
+
+static void only_its_end_ends_a_key_command(void **state)
+{
+    (void)state;
+    expect_to_survive_odd_answers("list-keys", NULL, "nodes reported failure");
+}
+
+static void only_its_end_ends_a_fetch(void **state)
+{
+    (void)state;
+    expect_to_survive_odd_answers("documents", FIELDS(field_str("Name", "log")), "it does not answer");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(only_its_end_ends_a_key_command, start, tear_down),
+        cmocka_unit_test_setup_teardown(only_its_end_ends_a_fetch, start, tear_down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
