@@ -300,6 +300,7 @@ void small_world_close(struct small_world *w)
     for (unsigned i = 0; i < w->count; i++) {
         session_deinit(&w->nodes[i].sessions[0]);
         session_deinit(&w->nodes[i].sessions[1]);
+        agent_stop(&w->nodes[i].agent, 0);
         hearsay_destroy(w->nodes[i].node);
         requests_deinit(&w->nodes[i].agent);
         agent_deinit(&w->nodes[i].agent);

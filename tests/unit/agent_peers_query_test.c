@@ -4,6 +4,7 @@
  */
 #include "../agent/small_world.h"
 #include "agent/peers/query.h"
+#include "agent/peers/survey.h"
 #include "agent/rpc/fields.h"
 
 #include <setjmp.h>
@@ -81,11 +82,25 @@ static void only_its_end_ends_a_fetch(void **state)
     expect_to_survive_odd_answers("documents", FIELDS(field_str("Name", "log")), "it does not answer");
 }
 
+/* The node is freed soon after the notice, and the owners of queries use it. */
+static void an_agent_that_stops_ends_its_queries_at_once(void **state)
+{
+    (void)state;
+    survey_want(agent, 0);
+    send_request("documents", FIELDS(field_str("Name", "log")));
+    assert_true(survey_is_asking(agent));
+    agent_stop(agent, 0);
+    assert_null(agent->queries);
+    assert_false(survey_is_asking(agent));
+    expect_output("this agent is stopping");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_its_end_ends_a_key_command, start, tear_down),
         cmocka_unit_test_setup_teardown(only_its_end_ends_a_fetch, start, tear_down),
+        cmocka_unit_test_setup_teardown(an_agent_that_stops_ends_its_queries_at_once, start, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

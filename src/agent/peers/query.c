@@ -55,8 +55,9 @@ void query_forget(struct agent *agent, const struct session *session)
     }
 }
 
-void query_deinit(struct agent *agent)
+void query_abandon_all(void *part)
 {
+    struct agent *agent = part;
     while (agent->queries != NULL) {
         struct query *query = agent->queries;
         agent->queries = query->next;

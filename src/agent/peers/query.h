@@ -16,7 +16,7 @@ struct query {
     uint64_t seq;            /* of its request */
     /* Any of EVENTS_ANSWER, whatever was asked: members choose what they send. Only HEARSAY_QUERY_DONE takes the query off the list. */
     void (*hear)(struct agent *agent, struct query *query, const struct hearsay_event *event);
-    void (*free)(struct query *query); /* the agent ends; NULL = it is freed elsewhere */
+    void (*free)(struct query *query); /* the agent stops; NULL = it is freed elsewhere */
 };
 
 /* On the list, so that it hears its answers; some may come while it is being asked. */
@@ -27,7 +27,8 @@ void query_event(void *part, const struct hearsay_event *event);
 bool query_is_asked_by(const struct agent *agent, const struct session *session);
 /* The client is gone. */
 void query_forget(struct agent *agent, const struct session *session);
-void query_deinit(struct agent *agent);
+/* Ends all queries. Their owners may still use the node, so it must exist. part is the agent. */
+void query_abandon_all(void *part);
 
 /* A query whose answers the agent reads: from members only, from each once. It is over when all have answered. */
 struct poll {

@@ -203,6 +203,7 @@ void requests_open(struct agent *agent)
     agent_listen(agent, EVENTS_ALL, on_event, agent);
     agent_listen(agent, EVENTS_ANSWER, query_event, agent);
     agent_on(agent, AGENT_CHECK, poll_check, agent);
+    agent_on(agent, AGENT_STOPPING, query_abandon_all, agent);
     item_requests_open(agent);
     agent_on(agent, AGENT_CHANGED, tell_watchers, agent);
     agent_on(agent, AGENT_RELOAD_DONE, tell_reloaded, agent);
@@ -224,7 +225,6 @@ void requests_deinit(struct agent *agent)
     hearsay_services_destroy(agent->catalog);
     agent->catalog = NULL;
     text_deinit(&agent->members);
-    query_deinit(agent);
     cache_deinit(agent);
     spool_deinit(agent);
     documents_deinit(agent);
