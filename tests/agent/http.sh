@@ -28,7 +28,11 @@ expect 200 '"event":"member-join","cause":\{"reason":".*"text":"joined: ' "$web/
 for path in members status store why/h2 spread events timeline timeline/earlier; do
     expect 400 "unknown parameter 'index'.*cannot wait" "$web/v1/$path?index=1&wait=2s"
 done
-expect 400 "unknown parameter 'status'.*only health=ask" "$web/v1/members?status=alive"
+for path in healthz readyz metrics v1/members v1/status v1/store v1/why/h2 v1/spread v1/timeline v1/timeline/earlier openapi.json ui/; do
+    expect 200 . "$web/$path?t=171234&status=alive"
+done
+curl -s -m 1 -I "$web/v1/events?t=1" | grep -q '^HTTP/1.1 200' || fail "events ignore a parameter"
+curl -s -I "$web/v1/members?status=alive" | grep -qi '^x-hearsay-warning: .*ignored' || fail "a header says that it was ignored"
 expect 200 h2 "$web/v1/members?pretty&_=1"
 expect 404 'no member has this name' "$web/v1/why/h3"
 within "both are counted" asks 200 '"members":\{"all":2,"alive":2' "$web/v1/status"

@@ -117,7 +117,7 @@ static const struct route {
     {"/healthz", true, false, web_answer_health, NULL},
     {"/readyz", true, false, web_answer_ready, NULL},
     {"/metrics", false, false, web_answer_metrics, NULL},
-    {"/v1/members", false, false, web_answer_members, "health=ask"},
+    {"/v1/members", false, false, web_answer_members, "health"},
     {"/v1/problems", false, false, web_answer_problems, NULL},
     {"/v1/status", false, false, web_answer_status, ""},
     {"/v1/store", false, false, web_answer_store, ""},
@@ -181,21 +181,20 @@ static bool refuse_request(void *context, const struct http_request *request, st
     return !is_allowed;
 }
 
-/* A client that sends Consul's index and wait, or a filter, must learn that they have no effect. _ and pretty change no result. */
+/* A client that sends index or wait would ask in a loop, so it is refused. Earlier releases ignored all other parameters. */
 static bool refuse_parameters(const struct route *route, const struct http_request *request, struct http_answer *answer)
 {
+    static const char *const ignored[] = {"x-hearsay-warning", "unknown parameters were ignored", NULL};
     for (size_t i = 0; route->parameter != NULL && i < HTTP_ARGUMENTS && request->arguments[i] != NULL; i++) {
-        const char *given = request->arguments[i];
         char name[64], error[300];
-        snprintf(name, sizeof name, "%.*s", (int)strcspn(given, "="), given);
-        if (strcmp(given, route->parameter) != 0 && strcmp(name, route->parameter) != 0 && strcmp(name, "_") != 0 &&
-            strcmp(name, "pretty") != 0) {
-            bool wants_to_wait = strcmp(name, "index") == 0 || strcmp(name, "wait") == 0;
-            snprintf(error, sizeof error, "unknown parameter '%s': %s takes %s%s%s", name, route->path,
-                     route->parameter[0] == '\0' ? "none" : "only ", route->parameter,
-                     wants_to_wait ? "; it cannot wait for a change, so follow /v1/events instead" : "");
+        snprintf(name, sizeof name, "%.*s", (int)strcspn(request->arguments[i], "="), request->arguments[i]);
+        if (strcmp(name, "index") == 0 || strcmp(name, "wait") == 0) {
+            snprintf(error, sizeof error, "unknown parameter '%s': %s cannot wait for a change, so follow /v1/events instead", name, route->path);
             web_complain(answer, 400, error);
             return true;
+        }
+        if (strcmp(name, route->parameter) != 0) {
+            answer->fields = ignored;
         }
     }
     return false;
