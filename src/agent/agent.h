@@ -11,7 +11,7 @@
 #include <hearsay/hearsay_uv.h>
 
 struct config;
-struct disk_queue;
+struct worker;
 struct dns;
 struct handlers;
 struct hearsay_services;
@@ -84,7 +84,7 @@ struct agent {
     struct spool *spools;     /* files that clients are sending */
     uint64_t items_bytes_max; /* 0 = this agent keeps no items */
     struct agent_store store;
-    struct disk_queue *disk;            /* whatever is written there besides the store */
+    struct worker *disk;            /* whatever is written there besides the store */
     struct kv_wish *wishes, *last_wish; /* of kv.c */
     uint64_t accepted, commands;        /* connections and requests so far */
     struct query *queries;              /* of ours, under way (peers/query.h) */

@@ -98,7 +98,7 @@ void auto_reload_init(struct auto_reload *a)
     clock_gettime(CLOCK_REALTIME, &a->begun_at);
 }
 
-void auto_reload_start(struct auto_reload *a, struct agent *agent, const struct config *flags, struct disk_queue *queue)
+void auto_reload_start(struct auto_reload *a, struct agent *agent, const struct config *flags, struct worker *queue)
 {
     a->agent = agent;
     a->flags = flags;

@@ -13,7 +13,7 @@ struct auto_reload {
     struct disk_job job; /* first */
     struct agent *agent;
     const struct config *flags;
-    struct disk_queue *queue;
+    struct worker *queue;
     struct timespec begun_at;
     bool is_recent;                  /* a file has changed since then */
     struct words paths;              /* the job's */
@@ -23,6 +23,6 @@ struct auto_reload {
 /* Before the files are first read, so that no change goes unnoticed. */
 void auto_reload_init(struct auto_reload *a);
 /* flags: as they were given at the start. */
-void auto_reload_start(struct auto_reload *a, struct agent *agent, const struct config *flags, struct disk_queue *queue);
+void auto_reload_start(struct auto_reload *a, struct agent *agent, const struct config *flags, struct worker *queue);
 
 #endif

@@ -60,7 +60,7 @@ struct process {
     uv_prepare_t before_sleep;
     uint64_t checked_ms;
     struct orphans orphans;
-    struct disk_queue disk, reading; /* the configuration is read while the disk of the data hangs */
+    struct worker disk, reading; /* the configuration is read while the disk of the data hangs */
     struct logging logging;
     struct dispatch dispatch;
     struct autosave autosave;
@@ -211,8 +211,7 @@ static void open_loop(struct process *p)
     p->agent = (struct agent){.config = &p->config, .name = p->config.node_name, .disk = &p->disk};
     agent_open(&p->agent, &p->loop);
     orphans_open(&p->orphans, &p->loop);
-    disk_queue_init(&p->disk, &p->loop);
-    disk_queue_init(&p->reading, &p->loop);
+    p->disk = p->reading = (struct worker){.loop = &p->loop};
     for (int i = 0; i < SIGNAL_COUNT; i++) {
         uv_signal_init(&p->loop, &p->signals[i]);
         p->signals[i].data = p;

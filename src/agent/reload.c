@@ -269,7 +269,7 @@ static void start(void *part)
     }
 }
 
-void reload_open(struct reload *r, struct agent *agent, const struct config *flags, struct disk_queue *queue)
+void reload_open(struct reload *r, struct agent *agent, const struct config *flags, struct worker *queue)
 {
     *r = (struct reload){.agent = agent, .flags = flags, .queue = queue};
     agent_on(agent, AGENT_RELOAD_WANTED, start, r);

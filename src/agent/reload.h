@@ -14,7 +14,7 @@ struct reload {
     struct disk_job job; /* first */
     struct agent *agent;
     const struct config *flags;
-    struct disk_queue *queue;
+    struct worker *queue;
     bool is_reading, is_due_again;
     bool has_unsaved_tags; /* when the reading began: their file is out of date */
     uint64_t begun_ms;
@@ -28,6 +28,6 @@ struct reload {
 };
 
 /* flags: as they were given at the start. From now on, AGENT_RELOAD_WANTED starts a reload. */
-void reload_open(struct reload *r, struct agent *agent, const struct config *flags, struct disk_queue *queue);
+void reload_open(struct reload *r, struct agent *agent, const struct config *flags, struct worker *queue);
 
 #endif

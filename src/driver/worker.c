@@ -4,6 +4,8 @@
  */
 #include "driver/worker.h"
 
+#include "driver/door.h"
+
 #include <stdlib.h>
 
 static void start_tasks(struct worker *w);
@@ -16,14 +18,21 @@ static void run_tasks(uv_work_t *work)
     }
 }
 
+static bool drops_tasks(const struct worker *w)
+{
+    return w->owns_tasks && w->door->is_stopping;
+}
+
 static void finish_tasks(const struct worker *w, struct worker_task *task)
 {
     for (struct worker_task *next; task != NULL; task = next) {
         next = task->next;
-        if (task->finish != NULL && !w->door->is_stopping) {
+        if (task->finish != NULL && !drops_tasks(w)) {
             task->finish(task);
         }
-        free(task);
+        if (w->owns_tasks) {
+            free(task);
+        }
     }
 }
 
@@ -34,12 +43,14 @@ static void on_tasks_run(uv_work_t *work, int status)
     finish_tasks(w, w->running);
     w->running = NULL;
     start_tasks(w);
-    door_release(w->door);
+    if (w->door != NULL) {
+        door_release(w->door);
+    }
 }
 
 static void start_tasks(struct worker *w)
 {
-    if (w->door->is_stopping) {
+    if (drops_tasks(w)) {
         finish_tasks(w, w->first);
         w->first = NULL;
     }
@@ -51,14 +62,20 @@ static void start_tasks(struct worker *w)
     w->first = last->next;
     last->next = NULL;
     w->work.data = w;
-    door_hold(w->door);
-    (void)uv_queue_work(w->door->loop, &w->work, run_tasks, on_tasks_run);
+    if (w->door != NULL) {
+        door_hold(w->door);
+    }
+    (void)uv_queue_work(w->loop, &w->work, run_tasks, on_tasks_run);
 }
 
 void worker_put(struct worker *w, struct worker_task *task)
 {
     task->next = NULL;
-    *(w->first == NULL ? &w->first : &w->last->next) = task;
+    if (w->first == NULL) {
+        w->first = task;
+    } else {
+        w->last->next = task;
+    }
     w->last = task;
     start_tasks(w);
 }

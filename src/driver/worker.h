@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Runs tasks in their order on one thread of libuv's pool, and finishes each on the loop. A disk that hangs therefore holds one thread.
+ * The queue for work that must not keep the loop waiting. It runs tasks in their order on one thread of libuv's pool, and finishes each on
+ * the loop. A disk that hangs therefore holds one thread.
  */
 #ifndef HEARSAY_DRIVER_WORKER_H
 #define HEARSAY_DRIVER_WORKER_H
 
-#include "driver/door.h"
+#include <stdbool.h>
+#include <uv.h>
 
-/* The start of a block from malloc, which the worker frees. After the driver was stopped, neither function is called any more. */
 struct worker_task {
     struct worker_task *next;
     void (*run)(void *task);
@@ -15,12 +16,15 @@ struct worker_task {
 };
 
 struct worker {
-    struct door *door;
-    bool takes_all; /* its tasks are short, so all that wait go to the thread together */
+    uv_loop_t *loop;
+    struct door *door; /* held while a task runs; NULL outside the driver */
+    bool takes_all;    /* its tasks are short, so all that wait go to the thread together */
+    bool owns_tasks;   /* each begins a block from malloc, which it frees; after the driver was stopped, it calls neither function */
     uv_work_t work;
     struct worker_task *running, *first, *last;
 };
 
+/* The loop does not end before the task is finished. */
 void worker_put(struct worker *w, struct worker_task *task);
 
 #endif

@@ -39,7 +39,7 @@ common/explain   common core/base core/wire/msgpack.h hearsay system
 driver           common/nettle_digest.h common/address.h common/expression.h common/text.h core/abi core/base/bytes.h core/base/cursor.h core/base/prefetch.h hearsay uv.h system
 sim              core/base hearsay system
 agent            driver/input_limit.h driver/seek.h $dial $program
-agent/base       driver/input_limit.h $program
+agent/base       driver/input_limit.h driver/worker.h $program
 agent/log        agent/base driver/appender.h $dial $program
 agent/config     $logs
 agent/storage    agent/config $logs

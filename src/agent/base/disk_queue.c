@@ -6,49 +6,22 @@
 
 #include "agent/base/disk.h"
 
-static void work(uv_work_t *request)
+static void run_job(void *task)
 {
-    struct disk_queue *queue = request->data;
-    queue->oldest->is_fine = queue->oldest->run(queue->oldest);
+    struct disk_job *job = task;
+    job->is_fine = job->run(job);
 }
 
-static void start(struct disk_queue *queue);
-
-static void on_worked(uv_work_t *request, int status)
+static void finish_job(void *task)
 {
-    struct disk_queue *queue = request->data;
-    struct disk_job *job = queue->oldest;
-    (void)status; /* it is never cancelled */
-    queue->oldest = job->next;
-    if (queue->oldest == NULL) {
-        queue->end = &queue->oldest;
-    } else {
-        start(queue);
-    }
+    struct disk_job *job = task;
     job->done(job);
 }
 
-static void start(struct disk_queue *queue)
+void disk_queue_put(struct worker *queue, struct disk_job *job)
 {
-    (void)uv_queue_work(queue->loop, &queue->work, work, on_worked);
-}
-
-void disk_queue_init(struct disk_queue *queue, uv_loop_t *loop)
-{
-    *queue = (struct disk_queue){.loop = loop};
-    queue->work.data = queue;
-    queue->end = &queue->oldest;
-}
-
-void disk_queue_put(struct disk_queue *queue, struct disk_job *job)
-{
-    bool was_idle = disk_queue_is_idle(queue);
-    job->next = NULL;
-    *queue->end = job;
-    queue->end = &job->next;
-    if (was_idle) {
-        start(queue);
-    }
+    job->task = (struct worker_task){.run = run_job, .finish = finish_job};
+    worker_put(queue, &job->task);
 }
 
 static bool run_nothing(struct disk_job *job)
@@ -62,16 +35,11 @@ static void free_job(struct disk_job *job)
     free(job);
 }
 
-void disk_queue_warm(struct disk_queue *queue)
+void disk_queue_warm(struct worker *queue)
 {
     struct disk_job *job = must(malloc(sizeof *job));
     *job = (struct disk_job){.run = run_nothing, .done = free_job};
     disk_queue_put(queue, job);
-}
-
-bool disk_queue_is_idle(const struct disk_queue *queue)
-{
-    return queue->oldest == NULL;
 }
 
 /* ---- whole files ---- */
@@ -105,28 +73,34 @@ static void on_replaced(struct disk_job *job)
     free(r);
 }
 
-bool disk_queue_replaces(const struct disk_queue *queue, const char *path)
+/* The first replacement of this file, beginning with this task. */
+static struct replacement *find_replacement(struct worker_task *task, const char *path)
 {
-    const struct disk_job *job = queue->oldest;
-    while (job != NULL && (job->run != replace || strcmp(((const struct replacement *)job)->path, path) != 0)) {
-        job = job->next;
-    }
-    return job != NULL;
-}
-
-/* While a disk hangs, a file that is saved again and again waits only once. */
-static struct replacement *find_outdated(const struct disk_queue *queue, const struct disk_file *file, disk_told told, const void *user)
-{
-    for (struct disk_job *job = queue->oldest; job != NULL && !file->is_durable; job = job->next) {
-        struct replacement *r = (struct replacement *)job;
-        if (job != queue->oldest && job->run == replace && r->told == told && r->user == user && strcmp(r->path, file->path) == 0) {
+    for (; task != NULL; task = task->next) {
+        struct replacement *r = (struct replacement *)task;
+        if (((struct disk_job *)task)->run == replace && strcmp(r->path, path) == 0) {
             return r;
         }
     }
     return NULL;
 }
 
-void disk_queue_replace(struct disk_queue *queue, const struct disk_file *file, disk_told told, void *user)
+bool disk_queue_replaces(const struct worker *queue, const char *path)
+{
+    return find_replacement(queue->running, path) != NULL || find_replacement(queue->first, path) != NULL;
+}
+
+/* While a disk hangs, a file that is saved again and again waits only once. */
+static struct replacement *find_outdated(const struct worker *queue, const struct disk_file *file, disk_told told, const void *user)
+{
+    struct replacement *r = file->is_durable ? NULL : find_replacement(queue->first, file->path);
+    while (r != NULL && (r->told != told || r->user != user)) {
+        r = find_replacement(r->job.task.next, file->path);
+    }
+    return r;
+}
+
+void disk_queue_replace(struct worker *queue, const struct disk_file *file, disk_told told, void *user)
 {
     struct replacement *r = find_outdated(queue, file, told, user);
     if (r != NULL) {

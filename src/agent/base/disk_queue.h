@@ -1,37 +1,27 @@
 /* SPDX-License-Identifier: MIT
  *
  * Work with the disk that must not keep the loop waiting: jobs run one after the other, in their order, on a worker thread, and each is
- * answered on the loop. A disk that hangs therefore stops no gossip. The store's transactions have a queue of their own
- * (storage/commits.h).
+ * answered on the loop (driver/worker.h). A disk that hangs therefore stops no gossip.
  */
 #ifndef HEARSAY_AGENT_DISK_QUEUE_H
 #define HEARSAY_AGENT_DISK_QUEUE_H
 
 #include "agent/base/text.h"
-
-#include <uv.h>
+#include "driver/worker.h"
 
 /* Begins whatever is to be written. It owns all that the worker reads: the loop goes on changing its own. */
 struct disk_job {
-    struct disk_job *next;
+    struct worker_task task;
     bool (*run)(struct disk_job *job);  /* on the worker; false with a line in error */
     void (*done)(struct disk_job *job); /* on the loop; it frees the job */
     bool is_fine;
     char error[400];
 };
 
-struct disk_queue {
-    uv_loop_t *loop;
-    uv_work_t work;
-    struct disk_job *oldest, **end; /* the oldest is under way */
-};
-
-void disk_queue_init(struct disk_queue *queue, uv_loop_t *loop);
 /* Starts the threads now. libuv starts them with the first job, and aborts if the host has none left by then. */
-void disk_queue_warm(struct disk_queue *queue);
+void disk_queue_warm(struct worker *queue);
 /* The loop does not end before the job is done. */
-void disk_queue_put(struct disk_queue *queue, struct disk_job *job);
-bool disk_queue_is_idle(const struct disk_queue *queue);
+void disk_queue_put(struct worker *queue, struct disk_job *job);
 
 /* Replaces a file as disk_replace does; takes the content over, and wipes it. told is called on the loop, or NULL; error is NULL when it
  * worked. A file that is not durable may take the place of its waiting predecessor; told is then called once for both. */
@@ -42,8 +32,8 @@ struct disk_file {
     unsigned mode;
     bool is_durable;
 };
-void disk_queue_replace(struct disk_queue *queue, const struct disk_file *file, disk_told told, void *user);
+void disk_queue_replace(struct worker *queue, const struct disk_file *file, disk_told told, void *user);
 /* Is a replacement of this file waiting or under way? */
-bool disk_queue_replaces(const struct disk_queue *queue, const char *path);
+bool disk_queue_replaces(const struct worker *queue, const char *path);
 
 #endif

@@ -162,7 +162,7 @@ bool tags_are_kept(const struct config *config)
     return config->tags_file != NULL || config->data_dir != NULL;
 }
 
-bool tags_are_unsaved(const struct disk_queue *disk, const struct config *config)
+bool tags_are_unsaved(const struct worker *disk, const struct config *config)
 {
     char path[PATH_MAX];
     return tags_are_kept(config) && disk_queue_replaces(disk, config->tags_file != NULL ? config->tags_file : runtime_path(config, path));
@@ -180,7 +180,7 @@ void tags_of_node(const struct hearsay_node *node, struct taglist *tags)
     }
 }
 
-void tags_save(struct disk_queue *disk, const struct config *config, const struct taglist *tags, disk_told told, void *user)
+void tags_save(struct worker *disk, const struct config *config, const struct taglist *tags, disk_told told, void *user)
 {
     char path[PATH_MAX];
     struct disk_file file = {.path = config->tags_file, .mode = 0600 | DISK_NO_SECRET, .is_durable = true};
@@ -203,7 +203,7 @@ void tags_save(struct disk_queue *disk, const struct config *config, const struc
     disk_queue_replace(disk, &file, told, user);
 }
 
-void tags_confirm(struct disk_queue *disk, const struct config *config, const struct taglist *tags)
+void tags_confirm(struct worker *disk, const struct config *config, const struct taglist *tags)
 {
     if (tags_have_runtime_file(config)) {
         tags_save(disk, config, tags, NULL, NULL); /* if this fails, the old file gives the same tags */

@@ -17,9 +17,9 @@ bool tags_load(const struct config *config, struct taglist *tags, char *error, s
 /* Do tags that are set at run time survive a restart? */
 bool tags_are_kept(const struct config *config);
 /* told is called when they are on disk, or at once if they are not kept. */
-void tags_save(struct disk_queue *disk, const struct config *config, const struct taglist *tags, disk_told told, void *user);
+void tags_save(struct worker *disk, const struct config *config, const struct taglist *tags, disk_told told, void *user);
 /* Does a save of the tags wait in the queue? */
-bool tags_are_unsaved(const struct disk_queue *disk, const struct config *config);
+bool tags_are_unsaved(const struct worker *disk, const struct config *config);
 /* Adds the tags that the node has now. */
 void tags_of_node(const struct hearsay_node *node, struct taglist *tags);
 /* Makes the changes that lead from before to after. */
@@ -27,6 +27,6 @@ void tags_apply_changes(struct taglist *tags, const struct taglist *before, cons
 /* Looks on the disk, as tags_confirm does. */
 bool tags_have_runtime_file(const struct config *config);
 /* The node took what tags_load gave. Notes which configuration they now belong to. */
-void tags_confirm(struct disk_queue *disk, const struct config *config, const struct taglist *tags);
+void tags_confirm(struct worker *disk, const struct config *config, const struct taglist *tags);
 
 #endif

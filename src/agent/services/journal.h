@@ -12,7 +12,7 @@
 struct journal_waiter;
 
 struct journal {
-    struct disk_queue *disk;
+    struct worker *disk;
     void (*describe)(void *user, struct text *file); /* the whole file as it should be now */
     void *user;
     char *file_path, *path; /* NULL = nothing is kept */

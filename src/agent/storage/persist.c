@@ -61,7 +61,7 @@ static bool open_book(struct persist *p, const char *folder, char *error, size_t
     return true;
 }
 
-bool persist_open(struct persist *p, struct disk_queue *disk, struct config *config, char *error, size_t size)
+bool persist_open(struct persist *p, struct worker *disk, struct config *config, char *error, size_t size)
 {
     *p = (struct persist){.snapshot.fd = -1, .rejoins = config->rejoins != 0, .config = config, .disk = disk};
     p->is_kept = config->snapshot_path != NULL || config->data_dir != NULL;

@@ -17,7 +17,7 @@ struct persist {
     struct places places;
     struct snapshot snapshot;
     struct config *config;
-    struct disk_queue *disk;
+    struct worker *disk;
     char *book_path; /* NULL = none */
     bool is_kept, rejoins, has_left;
     bool is_writing, is_due; /* the snapshot: a step is under way, and another is wanted after it */
@@ -28,7 +28,7 @@ struct persist {
 };
 
 /* Opens what the configuration names; damaged lines are reported in the log. From then on disk does all the writing. */
-bool persist_open(struct persist *p, struct disk_queue *disk, struct config *config, char *error, size_t size);
+bool persist_open(struct persist *p, struct worker *disk, struct config *config, char *error, size_t size);
 /* The Lamport times of the former life, and how much the key in use has sealed in it. An agent that was given a key and a data folder also gets its
  * keys from there, and keeps them there: the configuration names that keyring file afterwards. */
 void persist_set_clocks(const struct persist *p, struct hearsay_options *options);

@@ -317,8 +317,8 @@ bool item_host_open(struct hearsay_uv *uv, const struct hearsay_uv_options *opti
     h->boot = uptime_boot();
     h->list.bytes_max = (uint64_t)options->node.items_max_mib << 20;
     h->list.age_max_ms = (uint64_t)options->node.items_max_age_s * 1000;
-    h->pieces = (struct worker){.door = &uv->door, .takes_all = true};
-    h->wholes = (struct worker){.door = &uv->door};
+    h->pieces = (struct worker){.loop = uv->door.loop, .door = &uv->door, .takes_all = true, .owns_tasks = true};
+    h->wholes = (struct worker){.loop = uv->door.loop, .door = &uv->door, .owns_tasks = true};
     h->judges_all = options->node.judge_events;
     h->judges_item = options->judges_item;
     snprintf(h->self, sizeof h->self, "%s", options->node.name);

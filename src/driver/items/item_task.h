@@ -9,6 +9,7 @@
 #include "driver/driver.h"
 #include "driver/items/item_files.h"
 #include "driver/items/item_list.h"
+#include "driver/door.h"
 #include "driver/worker.h"
 
 struct item_host {

@@ -6,6 +6,7 @@
 
 #include "core/base/bytes.h"
 #include "driver/storage/event_ledger.h"
+#include "driver/worker.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -22,6 +23,7 @@ struct event_journal {
     void (*on_written)(void *context, const char *error, bool was_failing);
     void *context;
     uv_timer_t timer;
+    struct worker worker;
     struct text fresh; /* records for the next write */
     size_t room;       /* bytes that may still be appended; 0 = the next write replaces the file */
     uint64_t replaced_at;
@@ -29,7 +31,8 @@ struct event_journal {
     uint64_t noted, written; /* count records */
     bool is_writing, is_failing;
     struct event_journal_write { /* belongs to the worker while is_writing */
-        uv_work_t work;
+        struct worker_task task; /* first */
+        struct event_journal *journal;
         struct text path, next_path, content;
         uint64_t mark, began_at;
         bool replaces;
@@ -64,9 +67,9 @@ static bool event_journal_put(int fd, const struct text *content)
     return true;
 }
 
-static void event_journal_run(uv_work_t *work)
+static void event_journal_run(void *task)
 {
-    struct event_journal_write *w = &((struct event_journal *)work->data)->write;
+    struct event_journal_write *w = task;
     if (!w->replaces) {
         w->err = event_journal_put(w->fd, &w->content) ? 0 : errno;
         return;
@@ -84,8 +87,6 @@ static void event_journal_run(uv_work_t *work)
 }
 
 /* ---- writing ---- */
-
-static void event_journal_on_run(uv_work_t *work, int status);
 
 static void event_journal_write(struct event_journal *j)
 {
@@ -109,9 +110,9 @@ static void event_journal_write(struct event_journal *j)
     }
     w->mark = j->noted;
     w->began_at = door_now();
+    j->worker.loop = j->door->loop;
     j->is_writing = true;
-    door_hold(j->door);
-    (void)uv_queue_work(j->door->loop, &w->work, event_journal_run, event_journal_on_run);
+    worker_put(&j->worker, &w->task);
 }
 
 static void event_journal_on_due(uv_timer_t *timer)
@@ -129,13 +130,12 @@ static void event_journal_schedule(struct event_journal *j)
     }
 }
 
-static void event_journal_on_run(uv_work_t *work, int status)
+static void event_journal_on_run(void *task)
 {
-    struct event_journal *j = work->data;
-    struct event_journal_write *w = &j->write;
+    struct event_journal_write *w = task;
+    struct event_journal *j = w->journal;
     char error[400];
     bool was_failing = j->is_failing;
-    (void)status;
     text_shrink(&w->content);
     j->is_writing = false;
     j->is_failing = w->err != 0;
@@ -148,7 +148,6 @@ static void event_journal_on_run(uv_work_t *work, int status)
         j->on_written(j->context, j->is_failing ? error : NULL, was_failing);
     }
     event_journal_schedule(j);
-    door_release(j->door);
 }
 
 static void event_journal_note(struct event_journal *j, const struct ledger_record *record)
@@ -329,9 +328,10 @@ struct event_journal *event_journal_open(struct door *door, const char *folder, 
     struct text content = {0};
     *j = (struct event_journal){
         .door = door,
+        .worker.door = door,
         .needed_from_ms = INT64_MIN,
         .ledger = {.own_ms = node->event_history_s * UINT64_C(1000), .own_bytes = (uint64_t)node->event_history_mib << 20},
-        .write = {.work.data = j, .fd = -1}};
+        .write = {.task = {.run = event_journal_run, .finish = event_journal_on_run}, .journal = j, .fd = -1}};
     text_printf(&j->write.path, "%s/events.journal", folder);
     text_printf(&j->write.next_path, "%s.new", j->write.path.data);
     (void)mkdir(folder, 0750); /* the first write explains a failure */
