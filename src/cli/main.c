@@ -2,7 +2,7 @@
  *
  * hearsay: one program, one command per file.
  */
-#include "agent/process.h"
+#include "agent/process/process.h"
 #include "cli/command.h"
 #include "cli/kv/kv.h"
 #include "cli/service/service.h"

@@ -2,7 +2,7 @@
  *
  * hearsay migrate-check: reads the configuration of a Serf agent as our agent would, and says what will be different with it.
  */
-#include "agent/preflight.h"
+#include "agent/reload/preflight.h"
 #include "cli/columns.h"
 #include "cli/command.h"
 #include "cli/plain.h"

@@ -2,7 +2,7 @@
  *
  * `hearsay agent` without the rest of the command line, for tests.
  */
-#include "agent/process.h"
+#include "agent/process/process.h"
 
 int main(int argc, char **argv)
 {

@@ -7,7 +7,7 @@
 #include "fuzz.h"
 
 #include "agent/rpc/catalog.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/rpc/kv.h"
 #include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"

@@ -38,22 +38,27 @@ common/rpc       common/input common/address.h common/escape.h core/base core/wi
 common/explain   common core/base core/wire/msgpack.h hearsay system
 driver           common/nettle_digest.h common/address.h common/expression.h common/text.h core/abi core/base/bytes.h core/base/cursor.h core/base/prefetch.h hearsay uv.h system
 sim              core/base hearsay system
-agent            driver/input_limit.h driver/seek.h $dial $program
+agent            agent/base $program
 agent/base       driver/input_limit.h driver/worker.h $program
 agent/log        agent/base driver/appender.h $dial $program
 agent/config     $logs
-agent/storage    agent/config $logs
+agent/storage    agent/agent.h agent/config $logs
 agent/handlers   driver/storage/event_journal.h $logs
 agent/items      agent/agent.h agent/handlers agent/config $logs
 agent/services   agent/agent.h agent/handlers agent/config $dial $logs
 agent/peers      agent/agent.h $logs
 agent/dns        agent/agent.h driver/net/receiver.h $logs
-agent/views      agent/agent.h agent/rpc/fields.h agent/rpc/kv_state.h agent/storage agent/peers agent/handlers $logs
+agent/views      agent/agent.h agent/rpc/catalog.h agent/rpc/kv_state.h agent/services agent/dns agent/config agent/storage agent/peers agent/handlers $logs
 agent/rpc        agent/agent.h agent/items agent/views agent/storage/store.h agent/services agent/peers agent/handlers agent/config driver/storage/event_journal.h $logs
 agent/web        agent/agent.h agent/services agent/views agent/rpc agent/peers agent/dns agent/config agent/http/http.h $logs
 agent/consul     agent/agent.h agent/web agent/rpc agent/services agent/config $logs
+agent/keyring    agent/agent.h agent/storage agent/peers agent/config driver/seek.h $logs
+agent/join       agent/agent.h agent/keyring agent/dns/message.h agent/config driver/seek.h $logs
+agent/delivery   agent/agent.h agent/rpc agent/handlers agent/config driver/seek.h $logs
+agent/reload     agent/agent.h agent/join agent/consul agent/web agent/rpc agent/dns agent/services agent/handlers agent/storage agent/config $logs
+agent/process    agent driver/seek.h $program
 agent/http       agent/base/acceptor.h common/input/lines.h files_table.h hearsay uv.h system
-cli              sim agent/process.h agent/base/lists.h agent/base/text.h agent/config/setup.h agent/preflight.h driver/net/names.h $program
+cli              sim agent/process/process.h agent/base/lists.h agent/base/text.h agent/config/setup.h agent/reload/preflight.h driver/net/names.h $program
 ../include       hearsay uv.h features.h
 ../examples      plain_sockets.h hearsay uv.h system
 END

@@ -4,7 +4,7 @@
  */
 #include "agent/peers/documents.h"
 #include "agent/peers/survey.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/web/timeline.h"
 #include "core/wire/message.h"
 #include "../agent/small_world.h"

@@ -3,7 +3,7 @@
  * Messages of multicast DNS between agents that look for each other: question and answer, whom an answer tells of, what is not for us, and that no
  * bytes do harm.
  */
-#include "agent/mdns.h"
+#include "agent/join/mdns.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,7 +5,7 @@
 #include "../agent/small_world.h"
 #include "agent/peers/query.h"
 #include "agent/peers/survey.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,7 +5,7 @@
  */
 #include "agent/rpc/catalog.h"
 
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/rpc/pending.h"
 #include "agent/services/registry.h"
 

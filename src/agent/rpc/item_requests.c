@@ -7,7 +7,7 @@
 #include "agent/items/spool.h"
 #include "agent/peers/hearing.h"
 #include "agent/peers/query.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/rpc/pending.h"
 #include "agent/rpc/records.h"
 

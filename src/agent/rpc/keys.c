@@ -4,12 +4,9 @@
  */
 #include "agent/rpc/keys.h"
 
-#include "agent/base/disk_queue.h"
 #include "agent/config/config.h"
-#include "agent/config/secret.h"
-#include "agent/log/problems.h"
 #include "agent/peers/query.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "core/base/base64.h"
 
 #define KEYS_KNOWN 64 /* different keys counted; a keyring has at most 16 */
@@ -284,50 +281,4 @@ bool keys_seeds(struct session *session, uint64_t seq, struct hearsay_bytes body
     explicit_bzero(&key, sizeof key);
     text_deinit(&seeds);
     return true;
-}
-
-/* ---- our own --------------------------------------------------------------------------------------------------------------------- */
-
-struct saving {
-    agent_kept kept;
-    void *user;
-    size_t count;
-    char path[];
-};
-
-static void on_saved(void *user, const char *error)
-{
-    struct saving *saving = user;
-    if (error == NULL) {
-        log_put(LOG_INFO, "agent: the keyring was changed; %s now has %zu keys", saving->path, saving->count);
-    } else {
-        log_put(LOG_ERR, "agent: the keyring was changed, but cannot be saved: %s", error);
-    }
-    problem_file("keyring", error);
-    saving->kept(saving->user, error);
-    free(saving);
-}
-
-void keys_save(const struct agent *agent, const char *path, agent_kept kept, void *user)
-{
-    struct hearsay_key keys[HEARSAY_KEYS_MAX];
-    size_t count = 0;
-    if (path == NULL) {
-        if (agent->config == NULL || agent->config->reloads_itself <= 0) {
-            log_put(LOG_WARN, "agent: the keyring was changed, but not saved to a file: the change is lost when the agent stops;"
-                              " use --data-dir or --keyring-file");
-        }
-        kept(user, NULL);
-        return;
-    }
-    while (count < HEARSAY_KEYS_MAX && hearsay_key_at(agent->node, count, &keys[count])) {
-        count++;
-    }
-    struct disk_file file = {.path = path, .mode = 0600, .is_durable = true};
-    secret_put_keyring(&file.content, keys, count);
-    explicit_bzero(keys, sizeof keys);
-    struct saving *saving = must(malloc(sizeof *saving + strlen(path) + 1));
-    *saving = (struct saving){.kept = kept, .user = user, .count = count};
-    strcpy(saving->path, path);
-    disk_queue_replace(agent->disk, &file, on_saved, saving);
 }

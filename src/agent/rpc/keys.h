@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keys of the cluster through RPC: every member is asked to install, use, remove or list, and what each said is summed up as Serf does. And our own
- * keyring file, which follows what queries did to our keyring.
+ * Keys of the cluster through RPC: every member is asked to install, use, remove or list, and what each said is summed up as Serf does.
  */
 #ifndef HEARSAY_AGENT_KEYS_H
 #define HEARSAY_AGENT_KEYS_H
@@ -15,9 +14,5 @@ bool keys_remove(struct session *session, uint64_t seq, struct hearsay_bytes bod
 bool keys_list(struct session *session, uint64_t seq, struct hearsay_bytes body);
 /* What `hearsay doctor` needs to reach the cluster: addresses, label, and the keys if the client may have them. */
 bool keys_seeds(struct session *session, uint64_t seq, struct hearsay_bytes body);
-
-/* Writes our keyring into its file (NULL = it is kept nowhere), and says in the log how that went. Without a file kept is called at once, and without
- * an error: nobody expects more of such an agent. */
-void keys_save(const struct agent *agent, const char *path, agent_kept kept, void *user);
 
 #endif

@@ -5,10 +5,10 @@
 #include "agent/rpc/kv.h"
 
 #include "agent/log/log.h"
-#include "agent/rpc/fields.h"
-#include "agent/rpc/kv_write.h"
+#include "agent/base/fields.h"
+#include "agent/views/kv_write.h"
 #include "agent/views/view.h"
-#include "agent/rpc/kv_writers.h"
+#include "agent/views/kv_writers.h"
 
 #include <hearsay/services.h>
 

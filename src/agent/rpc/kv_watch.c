@@ -3,9 +3,9 @@
  * Watching the shared store: a watcher takes changes from the node as fast as its connection takes them, so a slow one holds nothing up and
  * costs no memory. One that is further behind than the node remembers is told to forget what it knows, and gets everything again.
  */
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/rpc/kv.h"
-#include "agent/rpc/kv_write.h"
+#include "agent/views/kv_write.h"
 
 #define OUTPUT_BYTES ((size_t)64 << 10) /* written at once */
 

@@ -5,7 +5,7 @@
  */
 #include "agent/peers/survey.h"
 #include "agent/peers/vitals.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/rpc/requests.h"
 #include "agent/rpc/spreads.h"
 #include "agent/views/view.h"

@@ -4,7 +4,7 @@
  */
 #include "agent/rpc/pending.h"
 
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 
 struct pending {
     struct session *session; /* NULL = it is gone */

@@ -5,7 +5,7 @@
 #include "agent/rpc/queries.h"
 
 #include "agent/peers/query.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "core/wire/msgpack.h"
 
 #define OFFERS_MAX 1024 /* queries that one connection may still answer */

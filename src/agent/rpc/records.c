@@ -6,7 +6,7 @@
 
 #include "agent/handlers/filter.h"
 #include "agent/rpc/catalog.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/rpc/kv.h"
 #include "agent/rpc/queries.h"
 #include "agent/rpc/requests.h"

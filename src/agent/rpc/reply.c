@@ -2,7 +2,7 @@
  *
  * How requests answer a session. See session.h.
  */
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/rpc/session.h"
 
 void session_put_reply(struct text *out, uint64_t seq, const char *error)

@@ -6,7 +6,7 @@
 
 #include "agent/peers/documents.h"
 #include "agent/peers/survey.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/rpc/pending.h"
 
 static void reply_with_document(void *pending, struct hearsay_bytes content, const char *error)

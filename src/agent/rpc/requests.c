@@ -10,7 +10,7 @@
 #include "agent/peers/documents.h"
 #include "agent/peers/vitals.h"
 #include "agent/rpc/catalog.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/items/spool.h"
 #include "agent/rpc/item_requests.h"
 #include "agent/rpc/keys.h"

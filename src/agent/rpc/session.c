@@ -6,7 +6,7 @@
 
 #include "agent/base/turn_clock.h"
 #include "agent/config/secret.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
 #include "core/base/check.h"

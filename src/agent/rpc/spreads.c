@@ -4,7 +4,7 @@
  */
 #include "agent/rpc/spreads.h"
 
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/rpc/item_requests.h"
 
 #include <math.h>

@@ -7,7 +7,7 @@
 #include "agent/handlers/handlers.h"
 #include "agent/log/problems.h"
 #include "agent/peers/documents.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 #include "agent/rpc/kv_state.h"
 #include "agent/log/eventlog.h"
 

@@ -8,7 +8,7 @@
 #define HEARSAY_AGENT_VIEW_H
 
 #include "agent/agent.h"
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 
 enum face { FACE_RPC, FACE_HTTP };
 
@@ -23,6 +23,8 @@ void view_json(const struct agent *agent, view *write, struct text *out);
 
 /* Appends the flight recorder's records about this member, or about all if name is empty: the newest `most`. Returns their number. */
 uint32_t view_records(const struct agent *agent, enum face face, struct hearsay_bytes name, size_t most, struct text *out);
+/* prometheus.c: Prometheus' text format. accept is the request's header, by which scrapers are known. */
+void view_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out);
 
 #define VIEW_TAGS_BYTES ((size_t)2 * HEARSAY_META_MAX)
 /* The tags as a map. */

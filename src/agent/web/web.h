@@ -169,7 +169,5 @@ void web_spread(struct web *web, const struct http_request *request, struct http
 typedef void web_route(struct web *web, const struct http_request *request, struct http_answer *answer);
 web_route web_answer_health, web_answer_ready, web_answer_problems, web_answer_metrics, web_answer_members, web_answer_status,
     web_answer_store, web_answer_why;
-/* web_metrics.c: Prometheus' text format. accept: the request's, by which scrapers are known. */
-void web_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out);
 
 #endif

@@ -5,7 +5,7 @@
  */
 #include "agent/config/config.h"
 #include "agent/rpc/kv.h"
-#include "agent/rpc/kv_write.h"
+#include "agent/views/kv_write.h"
 #include "agent/web/web.h"
 
 #include "core/base/base64.h"

@@ -44,7 +44,7 @@ void web_answer_metrics(struct web *web, const struct http_request *request, str
 {
     struct text body = {0};
     health_check(web->agent);
-    web_metrics(web->agent, web->agent->config->http_metrics, request->accept, &body);
+    view_metrics(web->agent, web->agent->config->http_metrics, request->accept, &body);
     answer->type = "text/plain; version=0.0.4; charset=utf-8";
     web_give(answer, 200, &body);
 }

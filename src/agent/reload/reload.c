@@ -3,15 +3,15 @@
  * A reload: tags, tokens, event handlers, services, log level and which signals leave come from the files again, and the event log is opened
  * anew for those who rotate it. A file that is wrong now changes nothing. What else was changed waits for a restart, and the log says so.
  */
-#include "agent/reload.h"
+#include "agent/reload/reload.h"
 
 #include "agent/config/secret.h"
-#include "agent/exposure.h"
+#include "agent/config/exposure.h"
 #include "agent/log/log.h"
 #include "agent/log/notify.h"
 #include "agent/log/problems.h"
 #include "agent/log/syslog.h"
-#include "agent/preflight.h"
+#include "agent/reload/preflight.h"
 #include "agent/storage/persist_keyring.h"
 
 #define HUNG_MS 5000

@@ -2,14 +2,13 @@
  *
  * See support.h.
  */
-#include "agent/support.h"
+#include "agent/views/support.h"
 
 #include "agent/config/config.h"
 #include "agent/log/log.h"
 #include "agent/peers/documents.h"
 #include "agent/rpc/catalog.h"
 #include "agent/views/view.h"
-#include "agent/web/web.h"
 #include "common/rpc/json.h"
 
 #define WHOLE_LINE_BYTES 1000
@@ -31,7 +30,7 @@ static void write_store(void *agent, struct text *out)
 
 static void write_metrics(void *agent, struct text *out)
 {
-    web_metrics(agent, "hearsay", "", out);
+    view_metrics(agent, "hearsay", "", out);
 }
 
 /* Each member lists its own instances. */

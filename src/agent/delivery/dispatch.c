@@ -2,7 +2,7 @@
  *
  * See dispatch.h.
  */
-#include "agent/dispatch.h"
+#include "agent/delivery/dispatch.h"
 
 #include "agent/config/config.h"
 #include "agent/rpc/records.h"

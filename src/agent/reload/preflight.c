@@ -2,12 +2,12 @@
  *
  * See preflight.h.
  */
-#include "agent/preflight.h"
+#include "agent/reload/preflight.h"
 
 #include "agent/config/credentials.h"
 #include "agent/config/definition.h"
 #include "agent/consul/consul.h"
-#include "agent/discovery.h"
+#include "agent/join/discovery.h"
 #include "agent/dns/dns.h"
 #include "agent/handlers/handlers.h"
 #include "agent/log/metrics.h"

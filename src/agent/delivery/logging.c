@@ -2,7 +2,7 @@
  *
  * See logging.h.
  */
-#include "agent/logging.h"
+#include "agent/delivery/logging.h"
 
 #include "agent/config/config.h"
 #include "agent/log/log.h"

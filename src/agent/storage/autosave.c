@@ -2,9 +2,11 @@
  *
  * See autosave.h.
  */
-#include "agent/autosave.h"
+#include "agent/storage/autosave.h"
 
-#include "agent/rpc/keys.h"
+#include "agent/config/secret.h"
+#include "agent/log/log.h"
+#include "agent/log/problems.h"
 
 /* A keyring on its way to its file. */
 struct keeping {
@@ -36,13 +38,57 @@ static void save_snapshot(void *part)
     }
 }
 
+struct saving {
+    agent_kept kept;
+    void *user;
+    size_t count;
+    char path[];
+};
+
+static void on_saved(void *user, const char *error)
+{
+    struct saving *saving = user;
+    if (error == NULL) {
+        log_put(LOG_INFO, "agent: the keyring was changed; %s now has %zu keys", saving->path, saving->count);
+    } else {
+        log_put(LOG_ERR, "agent: the keyring was changed, but cannot be saved: %s", error);
+    }
+    problem_file("keyring", error);
+    saving->kept(saving->user, error);
+    free(saving);
+}
+
+void autosave_keyring(const struct agent *agent, const char *path, agent_kept kept, void *user)
+{
+    struct hearsay_key keys[HEARSAY_KEYS_MAX];
+    size_t count = 0;
+    if (path == NULL) {
+        if (agent->config == NULL || agent->config->reloads_itself <= 0) {
+            log_put(LOG_WARN, "agent: the keyring was changed, but not saved to a file: the change is lost when the agent stops;"
+                              " use --data-dir or --keyring-file");
+        }
+        kept(user, NULL);
+        return;
+    }
+    while (count < HEARSAY_KEYS_MAX && hearsay_key_at(agent->node, count, &keys[count])) {
+        count++;
+    }
+    struct disk_file file = {.path = path, .mode = 0600, .is_durable = true};
+    secret_put_keyring(&file.content, keys, count);
+    explicit_bzero(keys, sizeof keys);
+    struct saving *saving = must(malloc(sizeof *saving + strlen(path) + 1));
+    *saving = (struct saving){.kept = kept, .user = user, .count = count};
+    strcpy(saving->path, path);
+    disk_queue_replace(agent->disk, &file, on_saved, saving);
+}
+
 static void keep_keyring(void *part, const struct hearsay_event *event)
 {
     struct autosave *a = part;
     struct keeping *keeping = must(malloc(sizeof *keeping));
     *keeping = (struct keeping){a->agent, event->query};
     save_snapshot(a); /* with the query clock, so that a crash does not let us carry out this change again */
-    keys_save(a->agent, a->agent->config->keyring_file, on_keyring_kept, keeping);
+    autosave_keyring(a->agent, a->agent->config->keyring_file, on_keyring_kept, keeping);
 }
 
 static void save_book(void *part)

@@ -6,7 +6,7 @@
 #include "agent/dns/dns.h"
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
-#include "agent/web/web.h"
+#include "agent/views/view.h"
 
 #include <hearsay/services.h>
 
@@ -200,7 +200,7 @@ static void put_serf(const struct agent *agent, const struct hearsay_stats *s, s
     counter(out, "serf_queries", "as Serf's serf.queries", c->queries_in);
 }
 
-void web_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out)
+void view_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out)
 {
     struct hearsay_stats stats;
     struct hearsay_store_stats store;

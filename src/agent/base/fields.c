@@ -2,7 +2,7 @@
  *
  * See fields.h.
  */
-#include "agent/rpc/fields.h"
+#include "agent/base/fields.h"
 
 #include "core/base/check.h"
 

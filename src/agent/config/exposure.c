@@ -2,7 +2,7 @@
  *
  * See exposure.h.
  */
-#include "agent/exposure.h"
+#include "agent/config/exposure.h"
 
 #include "agent/log/log.h"
 #include "agent/log/problems.h"

@@ -2,7 +2,7 @@
  *
  * See kv_writers.h.
  */
-#include "agent/rpc/kv_writers.h"
+#include "agent/views/kv_writers.h"
 
 #define REST_US_PER_MEMBER 20 /* between two readings of the members, so that unknown writers cost little */
 

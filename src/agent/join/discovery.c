@@ -4,7 +4,7 @@
  * another; so answers come back to who asked, as Serf's responder sends them anyway. What reaches us from elsewhere than a network of ours is not
  * answered more than a hundred times a second: an answer is longer than its question.
  */
-#include "agent/discovery.h"
+#include "agent/join/discovery.h"
 
 #include "agent/log/log.h"
 #include "core/base/bytes.h"

@@ -7,7 +7,7 @@
 #define HEARSAY_AGENT_DISCOVERY_H
 
 #include "agent/config/config.h"
-#include "agent/mdns.h"
+#include "agent/join/mdns.h"
 #include "agent/agent.h"
 
 #include <uv.h>

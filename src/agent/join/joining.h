@@ -6,7 +6,7 @@
 #define HEARSAY_AGENT_JOINING_H
 
 #include "agent/agent.h"
-#include "agent/given_key.h"
+#include "agent/keyring/given_key.h"
 
 struct joining {
     struct agent *agent;

@@ -4,7 +4,7 @@
  * The names of --retry-join are asked again for as long as the agent runs, since a name server may know only some of the others at first, and
  * groups that found each other separately would stay apart.
  */
-#include "agent/joining.h"
+#include "agent/join/joining.h"
 
 #include "agent/config/config.h"
 #include "agent/log/log.h"

@@ -2,10 +2,10 @@
  *
  * See kv_write.h.
  */
-#include "agent/rpc/kv_write.h"
+#include "agent/views/kv_write.h"
 
-#include "agent/rpc/fields.h"
-#include "agent/rpc/kv_writers.h"
+#include "agent/base/fields.h"
+#include "agent/views/kv_writers.h"
 
 static uint64_t ttl_left_ms(const struct hearsay_entry *entry, uint64_t unix_ms)
 {

@@ -3,7 +3,7 @@
  * See mdns.h. The records are those of hashicorp/mdns, whose client wants all of them in the section of answers of one message. Our instance is
  * its own host: no other program speaks for that name.
  */
-#include "agent/mdns.h"
+#include "agent/join/mdns.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,12 +2,12 @@
  *
  * See given_key.h.
  */
-#include "agent/given_key.h"
+#include "agent/keyring/given_key.h"
 
 #include "agent/config/config.h"
 #include "agent/config/secret.h"
 #include "agent/log/log.h"
-#include "agent/rpc/keys.h"
+#include "agent/storage/autosave.h"
 #include "driver/seek.h"
 
 #include <sys/stat.h>
@@ -18,7 +18,7 @@
 static void on_saved(void *user, const char *error)
 {
     (void)user;
-    (void)error; /* keys_save reports it */
+    (void)error; /* autosave_keyring reports it */
 }
 
 static void end_trial(struct hearsay_uv *uv, size_t contacted, const char *error, void *user)
@@ -33,7 +33,7 @@ static void end_trial(struct hearsay_uv *uv, size_t contacted, const char *error
     }
     if (contacted > 0) {
         log_put(LOG_WARN, "agent: %s uses the given key, which a rotation had replaced; this agent now uses it again", given->peer);
-        keys_save(agent, agent->config->keyring_file, on_saved, NULL);
+        autosave_keyring(agent, agent->config->keyring_file, on_saved, NULL);
     } else if (seek_change_key(uv, HEARSAY_KEYS_USE, &given->primary) == HEARSAY_OK) {
         (void)seek_change_key(uv, HEARSAY_KEYS_REMOVE, &given->key);
     }

@@ -3,7 +3,7 @@
  * See rekey.h. A member that refuses stops the rotation. One that is silent only delays it: it rotates by itself when it gets the file, and
  * an agent that is cut off must not wait for answers that the others can no longer give under the old key.
  */
-#include "agent/rekey.h"
+#include "agent/keyring/rekey.h"
 
 #include "agent/config/config.h"
 #include "agent/config/secret.h"

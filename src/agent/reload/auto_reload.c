@@ -2,7 +2,7 @@
  *
  * See auto_reload.h.
  */
-#include "agent/auto_reload.h"
+#include "agent/reload/auto_reload.h"
 
 #include "agent/config/config.h"
 #include "core/base/bytes.h"
