@@ -92,8 +92,8 @@ spec:
     metadata:
       labels:
         app: hearsay
+        app.kubernetes.io/instance: hearsay
         app.kubernetes.io/name: hearsay
-        app.kubernetes.io/instance: "hearsay"
       annotations:
         checksum/config: "44136fa355b3678a"
     spec:

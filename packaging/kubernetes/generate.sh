@@ -11,4 +11,4 @@ cat <<'END'
 # Three agents without a store, for those who do not use Helm. doc/kubernetes.md says which Secret and which label to create first.
 # generate.sh writes this file from the chart.
 END
-printf '%s\n' "$rendered" | sed '/^# Source: /d; /^$/d'
+printf '%s\n' "$rendered" | sed -E '/^# Source: /d; /^$/d; /helm.sh\/chart:|kubernetes.io\/(managed-by|version):/d; /^  annotations:$/d; /hearsay\/chart:/d'

@@ -154,7 +154,7 @@ start() {
     daemon kube-apiserver --bind-address $node --advertise-address $node --etcd-servers http://127.0.0.1:2379 --cert-dir tls \
         --authorization-mode RBAC --token-auth-file tokens.csv --service-cluster-ip-range 10.96.0.0/24 \
         --service-account-issuer node --service-account-signing-key-file accounts.pem --service-account-key-file accounts.pem \
-        --kubelet-preferred-address-types InternalIP
+        --kubelet-preferred-address-types InternalIP --feature-gates PodTopologyLabelsAdmission=true # the default from 1.35 on
     await containerd ctr version
     image pause:1 '"/usr/bin/sleep", "infinity"' /usr/bin/sleep
     await 'the API server' kubectl get --raw /readyz

@@ -3,7 +3,7 @@
 #
 # Follows doc/kubernetes.md under a real kubelet: run.sh BUILD [--old BUILD] [PART...]. The chart is installed first, and all
 # parts run by default. --old names the build of an earlier release, as an absolute path; `upgrade` starts from its program.
-# Parts: roll scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade
+# Parts: roll scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade site, and those of history.sh: history releases
 set -eu
 if [ "$1" != --on-node ]; then
     build=$(realpath "$1")
@@ -20,6 +20,8 @@ if [ "${1:-}" = --old ]; then
 fi
 # shellcheck source=tests/kubernetes/lib.sh
 . tests/kubernetes/lib.sh
+# shellcheck source=tests/kubernetes/history.sh
+. tests/kubernetes/history.sh
 chart=packaging/kubernetes/chart
 members=3
 
@@ -40,8 +42,6 @@ has_value() { # POD
 
 part_install() {
     packaging/kubernetes/generate.sh | diff - packaging/kubernetes/cluster.yaml >$work/out || fail 'run generate.sh >cluster.yaml'
-    must helm lint --strict $chart --set kind=DaemonSet,networkPolicy.enabled=true,serviceMonitor.enabled=true
-    says 'kind.*one of' helm template $chart --set kind=Deployment || fail 'the chart takes any kind'
     hearsay_image "$(sed -n 's/^appVersion: //p' $chart/Chart.yaml)" "$build"
     volumes ReadWriteOnce 5
     must page namespace
@@ -186,6 +186,18 @@ part_second() {
     is_quiet $members 'problem wrong-label'
 }
 
+part_site() {
+    must kubectl label node node topology.kubernetes.io/zone=north
+    for site in name=south fromZone=true; do
+        must helm upgrade --install sited $chart --set existingSecret=hearsay,replicas=1,store.enabled=false,site.$site
+        must kubectl rollout status --timeout 3m statefulset/sited-hearsay
+        must at sited-hearsay-0 members
+        said "site=$(echo $site | sed 's/name=//; s/fromZone=true/north/')" || fail "site.$site gives no tag"
+    done
+    must helm uninstall sited
+    no_alarms 'problem alone'
+}
+
 has_forgotten() {
     says ' 2 members$' "$build/hearsay" inspect "$(address alertmanager-0):9094" &&
         says ' 1 member$' "$build/hearsay" inspect "$(address alertmanager-2):9094"
@@ -265,7 +277,7 @@ part_upgrade() {
     no_alarms 'problem wrong-label'
 }
 
-[ $# -gt 0 ] || set -- roll settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade
+[ $# -gt 0 ] || set -- roll settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade site history releases
 for part; do
     command -v "part_$part" >/dev/null || { echo "kubernetes: there is no part '$part'" && exit 2; }
 done

@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: MIT
 #
 # The tables of the configuration page are those of the program, and each setting stands under exactly one topic:
-# configuration.sh SETTINGS PAGE [--write]. --write puts the tables there.
+# configuration.sh SETTINGS PAGE [--write]. --write puts the tables there, and their keys into the Helm chart.
 set -eu
 settings=$1 page=$2
+kubernetes=$(dirname "$0")/../../packaging/kubernetes
 work=$(mktemp)
 trap 'rm -f "$work"' EXIT
 
@@ -17,8 +18,9 @@ awk -v settings="$settings" '
 
 if [ "${3:-}" = --write ]; then
     cat "$work" >"$page"
-elif ! diff "$page" "$work"; then
-    echo "the page has other settings than the program; sh tests/lint/configuration.sh build/tests/lint/settings doc/configuration.md --write"
+    "$kubernetes/keys.sh" >"$kubernetes/chart/config-keys.yaml"
+elif ! diff "$page" "$work" || ! "$kubernetes/keys.sh" | diff "$kubernetes/chart/config-keys.yaml" -; then
+    echo "the page or the Helm chart has other settings than the program; sh tests/lint/configuration.sh build/tests/lint/settings doc/configuration.md --write"
     exit 1
 fi
 

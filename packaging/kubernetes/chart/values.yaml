@@ -2,6 +2,10 @@
 #
 # doc/kubernetes.md shows how to install, scale and upgrade.
 
+# The objects are named RELEASE-hearsay, or RELEASE if that contains "hearsay". The name cannot change later.
+nameOverride: "" # replaces "hearsay"
+fullnameOverride: "" # replaces the whole name
+
 image:
   repository: registry.example/hearsay
   tag: "" # default: the chart's appVersion
@@ -25,6 +29,22 @@ label: auto
 
 # Keys of the agent's configuration file, for example {log_level: debug, tags: {role: cache}}.
 config: {}
+
+# Gossip crosses less often between sites. Set name or fromZone.
+site:
+  name: "" # the site of all pods
+  fromZone: false # the label topology.kubernetes.io/zone of each pod's node; needs Kubernetes 1.35
+  tag: "" # the tag that holds the site; default: site
+
+dns:
+  enabled: false # port 53 of the Service NAME-dns, 8600 of the pods
+consul:
+  enabled: false # Consul's API on port 8500 of the Service NAME-client
+
+extraEnv: [] # as env of a container
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
 
 # A limit on CPU freezes the agent for moments, and the others suspect it. The store needs memory beyond this request.
 resources:
@@ -56,10 +76,12 @@ podDisruptionBudget:
 
 networkPolicy:
   enabled: false # gossip only from the agents, and from pods of the namespace with the label hearsay-member: NAME
-  httpFrom: # who may use HTTP; add Prometheus if it runs in another namespace
+  httpFrom: # who may use HTTP and Consul's API; add Prometheus if it runs in another namespace
     - podSelector: {}
+  dnsFrom: [] # who may use DNS; default: httpFrom. Add CoreDNS if it forwards to the agents
 
 serviceMonitor:
   enabled: false # needs prometheus-operator
   interval: 30s
   labels: {}
+  tlsConfig: {} # how Prometheus checks the certificate, if config has one

@@ -1,5 +1,7 @@
 {{- /* SPDX-License-Identifier: MIT */ -}}
 {{- $name := include "hearsay.name" . }}
+{{- $config := include "hearsay.config" . | fromJson }}
+{{- $security := .Values.podSecurityContext | default dict }}
 {{- $isStateful := eq .Values.kind "StatefulSet" -}}
 apiVersion: apps/v1
 kind: {{ .Values.kind }}
@@ -19,29 +21,30 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "hearsay.labels" . | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "hearsay.texts" (merge dict (.Values.podLabels | default dict) (include "hearsay.labels" . | fromYaml)) | nindent 8 }}
       annotations:
-        checksum/config: {{ toJson .Values.config | sha256sum | trunc 16 | quote }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
+        checksum/config: {{ toJson $config | sha256sum | trunc 16 | quote }}
+        {{- with omit (.Values.podAnnotations | default dict) "checksum/config" }}
+        {{- include "hearsay.texts" . | nindent 8 }}
         {{- end }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
       securityContext:
-        {{- toYaml .Values.podSecurityContext | nindent 8 }}
-      {{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+        {{- toYaml $security | nindent 8 }}
+      {{- range $key, $value := pick .Values "imagePullSecrets" "tolerations" "affinity" "priorityClassName" }}
       {{- if $value }}
       {{- dict $key $value | toYaml | nindent 6 }}
       {{- end }}
       {{- end }}
+      {{- with .Values.nodeSelector }}
+      nodeSelector:
+        {{- include "hearsay.texts" . | nindent 8 }}
+      {{- end }}
       {{- if and $isStateful .Values.spreadOver }}
       topologySpreadConstraints:
-        {{- range .Values.spreadOver }}
+        {{- range uniq .Values.spreadOver }}
         - topologyKey: {{ . }}
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -78,6 +81,15 @@ spec:
             - --store
             - --data-dir=/var/lib/hearsay
             {{- end }}
+            {{- if (.Values.dns).enabled }}
+            - --dns-addr=[::]:8600
+            {{- end }}
+            {{- if (.Values.consul).enabled }}
+            - --consul-addr=[::]:8500
+            {{- end }}
+            {{- if (.Values.site).fromZone }}
+            - --tag={{ $config.site_tag }}=$(POD_ZONE)
+            {{- end }}
           env:
             - name: NAME
               valueFrom:
@@ -87,6 +99,20 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
+            {{- if (.Values.site).fromZone }}
+            - name: POD_ZONE # Kubernetes copies this label from the node when it schedules the pod
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['topology.kubernetes.io/zone']
+            {{- end }}
+            {{- range .Values.extraEnv }}
+            {{- $text := ternary (dict "value" (include "hearsay.text" .value)) dict (hasKey . "value") }}
+            {{- list (merge (omit . "value") $text) | toYaml | nindent 12 }}
+            {{- end }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - name: gossip-tcp
               containerPort: 7946
@@ -97,6 +123,16 @@ spec:
             - name: http
               containerPort: 7380
               protocol: TCP
+            {{- if (.Values.dns).enabled }}
+            - name: dns # and TCP. Helm 3 cannot add two entries with one number to a running workload.
+              containerPort: 8600
+              protocol: UDP
+            {{- end }}
+            {{- if (.Values.consul).enabled }}
+            - name: consul
+              containerPort: 8500
+              protocol: TCP
+            {{- end }}
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           readinessProbe:
@@ -106,6 +142,9 @@ spec:
             httpGet:
               path: /readyz
               port: http
+              {{- if $config.http_tls_cert }}
+              scheme: HTTPS
+              {{- end }}
           livenessProbe:
             periodSeconds: 10
             timeoutSeconds: 5
@@ -113,6 +152,9 @@ spec:
             httpGet:
               path: /healthz
               port: http
+              {{- if $config.http_tls_cert }}
+              scheme: HTTPS
+              {{- end }}
           volumeMounts:
             - name: secrets
               mountPath: /run/secrets/hearsay
@@ -124,11 +166,18 @@ spec:
             - name: data
               mountPath: /var/lib/hearsay
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: secrets
           secret:
-            secretName: {{ include "hearsay.secret" . }}
+            secretName: {{ include "hearsay.secret" . | toYaml }}
+            {{- if or (not (kindIs "invalid" $security.fsGroup)) (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
             defaultMode: 288 # 0440
+            {{- else }}
+            defaultMode: 292 # 0444: without fsGroup the files belong to root
+            {{- end }}
         - name: config
           projected:
             sources:
@@ -141,6 +190,9 @@ spec:
         - name: data
           emptyDir: {}
         {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
   {{- if and .Values.store.enabled $isStateful }}
   volumeClaimTemplates:
     - apiVersion: v1
@@ -150,7 +202,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.store.storageClass }}
-        storageClassName: {{ . }}
+        storageClassName: {{ quote . }}
         {{- end }}
         resources:
           requests:

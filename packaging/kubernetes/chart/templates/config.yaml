@@ -7,4 +7,4 @@ metadata:
     {{- include "hearsay.labels" . | nindent 4 }}
 data:
   hearsay.json: |
-    {{- toPrettyJson .Values.config | nindent 4 }}
+    {{- include "hearsay.config" . | nindent 4 }}

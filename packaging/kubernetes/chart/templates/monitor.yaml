@@ -5,10 +5,7 @@ kind: ServiceMonitor
 metadata:
   name: {{ include "hearsay.name" . }}
   labels:
-    {{- include "hearsay.labels" . | nindent 4 }}
-    {{- with .Values.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "hearsay.texts" (merge dict (.Values.serviceMonitor.labels | default dict) (include "hearsay.labels" . | fromYaml)) | nindent 4 }}
 spec:
   selector:
     matchLabels:
@@ -17,12 +14,19 @@ spec:
   endpoints:
     - port: http
       interval: {{ .Values.serviceMonitor.interval }}
+      {{- if (include "hearsay.config" . | fromJson).http_tls_cert }}
+      scheme: https
+      {{- with .Values.serviceMonitor.tlsConfig }}
+      tlsConfig:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- end }}
       relabelings: # some alerts compare the members of a job, so each cluster has its own
         - action: replace
           targetLabel: job
           replacement: {{ .Release.Namespace }}/{{ include "hearsay.name" . }}
       authorization:
         credentials:
-          name: {{ include "hearsay.secret" . }}
+          name: {{ include "hearsay.secret" . | toYaml }}
           key: read-token
 {{- end }}

@@ -27,5 +27,15 @@ spec:
         {{- toYaml . | nindent 8 }}
       ports:
         - {port: 7380, protocol: TCP}
+        {{- if ($.Values.consul).enabled }}
+        - {port: 8500, protocol: TCP}
+        {{- end }}
+    {{- end }}
+    {{- if and (.Values.dns).enabled (or .Values.networkPolicy.dnsFrom .Values.networkPolicy.httpFrom) }}
+    - from:
+        {{- toYaml (.Values.networkPolicy.dnsFrom | default .Values.networkPolicy.httpFrom) | nindent 8 }}
+      ports:
+        - {port: 8600, protocol: UDP}
+        - {port: 8600, protocol: TCP}
     {{- end }}
 {{- end }}

@@ -7,6 +7,8 @@ metadata:
   labels:
     {{- include "hearsay.labels" . | nindent 4 }}
     app.kubernetes.io/component: gossip
+  annotations:
+    hearsay/chart: {{ include "hearsay.copy" . }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -40,3 +42,33 @@ spec:
     - name: http
       port: 7380
       protocol: TCP
+    {{- if (.Values.consul).enabled }}
+    - name: consul
+      port: 8500
+      protocol: TCP
+    {{- end }}
+{{- if (.Values.dns).enabled }}
+---
+# DNS has its own Service, because Helm 3 cannot add UDP and TCP with one number to an existing one.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "hearsay.name" . }}-dns
+  labels:
+    {{- include "hearsay.labels" . | nindent 4 }}
+spec:
+  {{- if eq .Values.kind "DaemonSet" }}
+  internalTrafficPolicy: Local
+  {{- end }}
+  selector:
+    {{- include "hearsay.selector" . | nindent 4 }}
+  ports:
+    - name: dns-udp
+      port: 53
+      targetPort: 8600
+      protocol: UDP
+    - name: dns-tcp
+      port: 53
+      targetPort: 8600
+      protocol: TCP
+{{- end }}

@@ -1,0 +1,42 @@
+{{- /* SPDX-License-Identifier: MIT */ -}}
+# The agents find each other here. It lists pods that are not ready, or nobody would meet the first one.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "hearsay.name" . }}
+  labels:
+    {{- include "hearsay.labels" . | nindent 4 }}
+    app.kubernetes.io/component: gossip
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "hearsay.selector" . | nindent 4 }}
+  ports:
+    - name: gossip-tcp
+      port: 7946
+      protocol: TCP
+    - name: gossip-udp
+      port: 7946
+      protocol: UDP
+    - name: http
+      port: 7380
+      protocol: TCP
+---
+# Clients use this one. It leads to ready pods only.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "hearsay.name" . }}-client
+  labels:
+    {{- include "hearsay.labels" . | nindent 4 }}
+spec:
+  {{- if eq .Values.kind "DaemonSet" }}
+  internalTrafficPolicy: Local
+  {{- end }}
+  selector:
+    {{- include "hearsay.selector" . | nindent 4 }}
+  ports:
+    - name: http
+      port: 7380
+      protocol: TCP

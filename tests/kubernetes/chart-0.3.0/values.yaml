@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: MIT
+#
+# doc/kubernetes.md shows how to install, scale and upgrade.
+
+image:
+  repository: registry.example/hearsay
+  tag: "" # default: the chart's appVersion
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+kind: StatefulSet # or DaemonSet: one agent on each node, with the node's name
+replicas: 3
+
+store:
+  enabled: true # a StatefulSet keeps it on volumes, a DaemonSet in an emptyDir
+  size: 1Gi
+  storageClass: "" # default: the cluster's default class
+
+# A Secret of yours with the entries key and token, and read-token if serviceMonitor is enabled. Default: the chart makes a random one.
+# Set it if a tool renders the chart without the cluster (Argo CD, helm template), or each rendering has new secrets.
+existingSecret: ""
+
+# The gossip label, which cannot change later. "auto" is NAMESPACE/NAME, unless the cluster already runs without a label. "" is none.
+label: auto
+
+# Keys of the agent's configuration file, for example {log_level: debug, tags: {role: cache}}.
+config: {}
+
+# A limit on CPU freezes the agent for moments, and the others suspect it. The store needs memory beyond this request.
+resources:
+  requests:
+    cpu: 20m
+    memory: 32Mi
+
+spreadOver: [kubernetes.io/hostname, topology.kubernetes.io/zone] # where possible
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ""
+podLabels: {}
+podAnnotations: {}
+
+# OpenShift assigns the user itself: set runAsUser, runAsGroup and fsGroup to null there.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65534
+  runAsGroup: 65534
+  fsGroup: 65534
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+
+podDisruptionBudget:
+  enabled: true # for a StatefulSet
+  maxUnavailable: 1
+
+networkPolicy:
+  enabled: false # gossip only from the agents, and from pods of the namespace with the label hearsay-member: NAME
+  httpFrom: # who may use HTTP; add Prometheus if it runs in another namespace
+    - podSelector: {}
+
+serviceMonitor:
+  enabled: false # needs prometheus-operator
+  interval: 30s
+  labels: {}
