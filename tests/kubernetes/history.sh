@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# shellcheck shell=sh disable=SC2154 # run.sh, lib.sh and cluster.sh set the variables
+# shellcheck shell=sh disable=SC2154,SC2086 # run.sh, lib.sh and cluster.sh set the variables, to single words
 #
 # The parts of run.sh about upgrades and rollbacks, each with Helm 4 and Helm 3. chart-0.3.0 is the chart as it was released.
 old_chart=tests/kubernetes/chart-0.3.0
@@ -158,8 +158,11 @@ idle_releases() {
     in_namespace marked-$major
     must helm install hearsay $old_chart --set replicas=0
     must page keep
-    rotate_all
+    watch_secret hearsay
     spares helm upgrade hearsay "$chart" --reuse-values --no-hooks
+    try helm rollback hearsay 1 || [ $major = 3 ] || fail 'no rollback to chart 0.3.0'
+    watch_secret hearsay
+    spares helm rollback hearsay 2
 
     in_namespace unmarked-$major
     must helm install hearsay $old_chart --set replicas=0

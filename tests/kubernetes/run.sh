@@ -3,7 +3,7 @@
 #
 # Follows doc/kubernetes.md under a real kubelet: run.sh BUILD [--old BUILD] [PART...]. The chart is installed first, and all
 # parts run by default. --old names the build of an earlier release, as an absolute path; `upgrade` starts from its program.
-# Parts: roll scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade site, and those of history.sh: history releases
+# Parts: roll scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade tls site, and those of history.sh: history releases
 set -eu
 if [ "$1" != --on-node ]; then
     build=$(realpath "$1")
@@ -186,6 +186,20 @@ part_second() {
     is_quiet $members 'problem wrong-label'
 }
 
+# With a certificate the probes use HTTPS. The agent can use Secret and volume although podSecurityContext lacks fsGroup.
+part_tls() {
+    must openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=hearsay -keyout $work/tls.key -out $work/tls.crt
+    must kubectl create secret tls certificate --cert $work/tls.crt --key $work/tls.key
+    volumes ReadWriteOnce 1
+    must helm install tls $chart --set replicas=1,podSecurityContext.fsGroup=null,config.http_tls_cert=/tls/tls.crt,config.http_tls_key=/tls/tls.key \
+        --set-json 'extraVolumes=[{"name": "tls", "secret": {"secretName": "certificate", "defaultMode": 288}}]' \
+        --set-json 'extraVolumeMounts=[{"name": "tls", "mountPath": "/tls", "readOnly": true}]'
+    must kubectl rollout status --timeout 3m statefulset/tls-hearsay
+    must curl -sf --cacert $work/tls.crt --resolve "hearsay:7380:$(address tls-hearsay-0)" https://hearsay:7380/readyz
+    no_alarms 'problem alone'
+    must helm uninstall tls
+}
+
 part_site() {
     must kubectl label node node topology.kubernetes.io/zone=north
     for site in name=south fromZone=true; do
@@ -195,6 +209,7 @@ part_site() {
         said "site=$(echo $site | sed 's/name=//; s/fromZone=true/north/')" || fail "site.$site gives no tag"
     done
     must helm uninstall sited
+    within 'the pod ends' has_pods sited-hearsay 0
     no_alarms 'problem alone'
 }
 
@@ -277,7 +292,7 @@ part_upgrade() {
     no_alarms 'problem wrong-label'
 }
 
-[ $# -gt 0 ] || set -- roll settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade site history releases
+[ $# -gt 0 ] || set -- roll settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade tls site history releases
 for part; do
     command -v "part_$part" >/dev/null || { echo "kubernetes: there is no part '$part'" && exit 2; }
 done

@@ -101,6 +101,7 @@ for helm in "$tools/conda/bin/helm" "$tools/helm3/bin/helm"; do
     refused 'config: {log_level: warning}' 'log_level must be'
     refused 'config: {profile: fast}' 'one of lan'
     refused 'config: {dns_ttl: 5}' 'with a unit'
+    refused 'config: {handler_limit: -1}' 'whole number'
     refused 'config: {retry_join: other}' 'list of texts'
     refused 'config: {enable_compression: "no"}' 'true or false'
     refused 'config: {numbers: {packet_bytes_max: 1}}' 'from 256 to'

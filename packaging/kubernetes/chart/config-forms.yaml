@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: MIT
 #
-# What the chart asks of a value under `config`: by its type in config-keys.yaml, and by its key. Each pattern must match the value as JSON.
+# What the chart asks of a value under `config`: by its key, or else by its type in config-keys.yaml. Each pattern must match the value as JSON.
 types:
   text: {pattern: '^"', wanted: a text}
   secret: {pattern: '^"', wanted: a text in quotes}
   switch: {pattern: '^(true|false)$', wanted: true or false}
-  number: {pattern: '^-?[0-9]+$', wanted: a whole number}
+  number: {pattern: '^[0-9]+$', wanted: a whole number of 0 or more}
   time: {pattern: '^" *\+?(0|([0-9.]+ *(ns|us|µs|μs|ms|s|m|h|d) *)*)"$', wanted: 'a time with a unit, such as 30s'}
   list: {pattern: '^\[("([^"\\]|\\.)*",?)*\]$', wanted: a list of texts}
   object: {pattern: '^\{', wanted: a map}
   list of objects: {pattern: '^\[(\{.*\})?\]$', wanted: a list of maps}
 keys:
   log_level: {pattern: '(?i)^"(trace|debug|info|warn|err)?"$', wanted: 'trace, debug, info, warn or err'}
-  protocol: {pattern: '^(-.*|[02-5])$', wanted: from 2 to 5}
-  handler_limit: {pattern: '^[0-9]', wanted: positive}
+  protocol: {pattern: '^(-[0-9]+|[02-5])$', wanted: from 2 to 5}
+  retry_max_attempts: {pattern: '^-?[0-9]+$', wanted: a whole number}
   label: {pattern: '^"([^\\]|\\.){0,255}"$', wanted: at most 255 bytes long}
   store_secret: {pattern: '^"(@.*|.{16,})?"$', wanted: '@FILE, or at least 16 characters long'}
   keyring_file: {pattern: '^""$', wanted: 'left out, because the key comes from the Secret'}

@@ -1,8 +1,8 @@
 {{/* SPDX-License-Identifier: MIT */}}
 
-{{/* Tells the copies of this chart within one release apart, for example shop/charts/edge. */}}
+{{/* Tells the copies of this chart within one release apart, for example ./charts/edge. */}}
 {{- define "hearsay.copy" -}}
-{{ dir .Template.BasePath }}
+{{ regexReplaceAll "^[^/]*" (dir .Template.BasePath) "." }}
 {{- end -}}
 
 {{/* The name of the objects. All copies of the chart share .Release, so each chooses once, and sees the choice of the others. */}}

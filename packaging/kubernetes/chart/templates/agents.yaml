@@ -1,7 +1,12 @@
 {{- /* SPDX-License-Identifier: MIT */ -}}
 {{- $name := include "hearsay.name" . }}
 {{- $config := include "hearsay.config" . | fromJson }}
-{{- $security := .Values.podSecurityContext | default dict }}
+{{- $security := .Values.podSecurityContext | default dict | deepCopy }}
+{{- /* The agent needs fsGroup for the Secret and its volume. OpenShift assigns one. Helm knows kinds only if it sees the cluster. */}}
+{{- $isOpenShift := .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
+{{- if and (kindIs "invalid" $security.fsGroup) (not $isOpenShift) (.Capabilities.APIVersions.Has "apps/v1/StatefulSet") }}
+{{- $_ := set $security "fsGroup" 65534 }}
+{{- end }}
 {{- $isStateful := eq .Values.kind "StatefulSet" -}}
 apiVersion: apps/v1
 kind: {{ .Values.kind }}
@@ -173,7 +178,7 @@ spec:
         - name: secrets
           secret:
             secretName: {{ include "hearsay.secret" . | toYaml }}
-            {{- if or (not (kindIs "invalid" $security.fsGroup)) (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+            {{- if or (not (kindIs "invalid" $security.fsGroup)) $isOpenShift }}
             defaultMode: 288 # 0440
             {{- else }}
             defaultMode: 292 # 0444: without fsGroup the files belong to root

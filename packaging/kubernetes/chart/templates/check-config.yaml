@@ -11,12 +11,10 @@
 {{- if not $type }}
 {{- include "hearsay.refuse" (printf "config.%s is no key of the agent: doc/configuration.md lists the keys" $key) }}
 {{- end }}
-{{- $form := get $forms.types (regexReplaceAll "^[0-9]+( to |[.][.])[0-9]+$" $type "number") }}
+{{- $form := get $forms.keys $key | default (get $forms.types (regexReplaceAll "^[0-9]+( to |[.][.])[0-9]+$" $type "number")) }}
 {{- $form = $form | default (dict "pattern" (printf "^\"(%s)?\"$" $type) "wanted" (printf "one of %s" $type)) }}
-{{- range list $form (get $forms.keys $key) | compact }}
-{{- if not (regexMatch .pattern (toRawJson $value)) }}
-{{- include "hearsay.refuse" (printf "config.%s must be %s" $key .wanted) }}
-{{- end }}
+{{- if not (regexMatch $form.pattern (toRawJson $value)) }}
+{{- include "hearsay.refuse" (printf "config.%s must be %s" $key $form.wanted) }}
 {{- end }}
 {{- end }}
 {{- range $name, $value := $config.numbers }}

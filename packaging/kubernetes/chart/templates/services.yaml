@@ -8,7 +8,7 @@ metadata:
     {{- include "hearsay.labels" . | nindent 4 }}
     app.kubernetes.io/component: gossip
   annotations:
-    hearsay/chart: {{ include "hearsay.copy" . }}
+    hearsay/chart: {{ include "hearsay.copy" . | quote }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
