@@ -71,7 +71,6 @@ struct agent {
     struct hearsay_uv *uv;           /* inputs go through it, so that they stand on its tape; it has the time */
     const struct handlers *handlers; /* for stats; NULL = none */
     struct event_journal *journal;   /* NULL = none */
-    struct sending *sendings, *last_sending; /* events whose senders wait for their answers (rpc/sending.h) */
     const char *rpc_auth;            /* NULL = no token is asked for */
     bool is_open;                    /* nor is one needed beyond loopback */
     uint32_t event_bytes_max, query_bytes_max, response_bytes_max;
@@ -85,7 +84,7 @@ struct agent {
     uint64_t items_bytes_max; /* 0 = this agent keeps no items */
     struct agent_store store;
     struct worker *disk;            /* whatever is written there besides the store */
-    struct kv_wish *wishes, *last_wish; /* of kv.c */
+    struct op *ops, *last_op;           /* requests under way (ops/op.h) */
     uint64_t accepted, commands;        /* connections and requests so far */
     struct query *queries;              /* of ours, under way (peers/query.h) */
     struct cached *cache;               /* the answers of other agents */

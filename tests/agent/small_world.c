@@ -64,7 +64,7 @@ static void notify(struct small_node *n, const struct hearsay_event *event)
         return;
     }
     if (event->type == HEARSAY_LEAVE_DONE) {
-        requests_left(&n->agent);
+        ops_left(&n->agent);
         return;
     }
     agent_hear(&n->agent, event);
@@ -255,6 +255,7 @@ struct small_node *small_world_add_node(struct small_world *w, const struct hear
     n->uv.door = (struct door){.node = n->node, .clock_due = UINT64_MAX, .owner = n, .now = now_us, .settle = settle_later};
     n->agent = (struct agent){.node = n->node, .uv = &n->uv, .name = n->name, .event_bytes_max = 512, .query_bytes_max = 1024,
                                   .response_bytes_max = 1024};
+    ops_open(&n->agent);
     requests_open(&n->agent);
     agent_on(&n->agent, AGENT_LEAVING, leave, n);
     session_init(&n->sessions[0], &n->agent);
@@ -303,6 +304,7 @@ void small_world_close(struct small_world *w)
         agent_stop(&w->nodes[i].agent, 0);
         hearsay_destroy(w->nodes[i].node);
         requests_deinit(&w->nodes[i].agent);
+        ops_deinit(&w->nodes[i].agent);
         agent_deinit(&w->nodes[i].agent);
         lists_free_tags(&w->nodes[i].saved);
     }

@@ -6,9 +6,8 @@
 #include "choices.h"
 #include "fuzz.h"
 
-#include "agent/rpc/catalog.h"
 #include "agent/base/fields.h"
-#include "agent/rpc/kv.h"
+#include "agent/rpc/watching.h"
 #include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
 #include "common/expression.h"
@@ -131,9 +130,8 @@ static void pass_time(struct session *client)
     node->is_disk_slow = one_in(4);
     hearsay_persisted(node->node, world.now, node->batch, !one_in(8));
     small_world_pass(&world, step * choose(256));
-    kv_tell_watchers(client->agent);
-    catalog_tell_watchers(client->agent);
-    kv_expire(client->agent);
+    watching_tell_all(client->agent);
+    op_expire(client->agent);
 }
 
 static void add_agent(uint8_t number, bool has_key)

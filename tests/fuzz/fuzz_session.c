@@ -6,8 +6,7 @@
 #include "fuzz.h"
 
 #include "common/expression.h"
-#include "agent/rpc/catalog.h"
-#include "agent/rpc/kv.h"
+#include "agent/rpc/watching.h"
 #include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
 #include "tests/agent/small_world.h"
@@ -91,12 +90,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (!(settings & SESSION_JOIN_LATER)) {
             finish_join();
         }
-        if (session.is_leaving) {
-            requests_left(agent);
+        if (session_has_asked(&session, "leave")) {
+            ops_left(agent);
         }
-        kv_tell_watchers(agent);
-        catalog_tell_watchers(agent);
-        kv_expire(agent);
+        watching_tell_all(agent);
+        op_expire(agent);
         take_output(&session);
     }
     session_deinit(&session);

@@ -47,14 +47,15 @@ agent/handlers   driver/storage/event_journal.h $logs
 agent/items      agent/agent.h agent/handlers agent/config $logs
 agent/services   agent/agent.h agent/handlers agent/config $dial $logs
 agent/peers      agent/agent.h $logs
-agent/dns        agent/agent.h driver/net/receiver.h $logs
-agent/views      agent/agent.h agent/rpc/catalog.h agent/rpc/kv_state.h agent/services agent/dns agent/config agent/storage agent/peers agent/handlers $logs
-agent/rpc        agent/agent.h agent/items agent/views agent/storage/store.h agent/services agent/peers agent/handlers agent/config driver/storage/event_journal.h $logs
-agent/web        agent/agent.h agent/services agent/views agent/rpc agent/peers agent/dns agent/config agent/http/http.h $logs
-agent/consul     agent/agent.h agent/web agent/rpc agent/services agent/config $logs
+agent/ops        agent/agent.h agent/services agent/peers agent/storage/store.h driver/storage/event_journal.h $logs
+agent/dns        agent/agent.h agent/ops driver/net/receiver.h $logs
+agent/views      agent/agent.h agent/ops agent/services agent/dns agent/config agent/storage agent/peers agent/handlers $logs
+agent/rpc        agent/agent.h agent/ops agent/items agent/views agent/services agent/peers agent/handlers agent/config $logs
+agent/web        agent/agent.h agent/services agent/views agent/ops agent/peers agent/config agent/http/http.h $logs
+agent/consul     agent/agent.h agent/web agent/ops agent/services agent/config $logs
 agent/keyring    agent/agent.h agent/storage agent/peers agent/config driver/seek.h $logs
 agent/join       agent/agent.h agent/keyring agent/dns/message.h agent/config driver/seek.h $logs
-agent/delivery   agent/agent.h agent/rpc agent/handlers agent/config driver/seek.h $logs
+agent/delivery   agent/agent.h agent/ops agent/rpc agent/handlers agent/config driver/seek.h $logs
 agent/reload     agent/agent.h agent/join agent/consul agent/web agent/rpc agent/dns agent/services agent/handlers agent/storage agent/config $logs
 agent/process    agent driver/seek.h $program
 agent/http       agent/base/acceptor.h common/input/lines.h files_table.h hearsay uv.h system

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "agent/rpc/kv.h"
+#include "agent/rpc/watching.h"
 #include "core/base/cursor.h"
 #include "common/rpc/fields.h"
 #include "../agent/small_world.h"
@@ -185,7 +185,7 @@ static void many_puts_are_under_way_at_once_and_too_many_wait(void **state)
 {
     (void)state;
     node->is_disk_slow = true;
-    for (uint64_t i = 0; i < KV_PUTS + 5; i++) {
+    for (uint64_t i = 0; i < SESSION_WRITES + 5; i++) {
         char key[16];
         snprintf(key, sizeof key, "k%llu", (unsigned long long)i);
         put(i, key, "v");
@@ -194,18 +194,18 @@ static void many_puts_are_under_way_at_once_and_too_many_wait(void **state)
     assert_true(session.is_busy);
     disk_answers(true); /* the first alone */
     assert_false(session.output.size == 0);
-    for (int i = 0; i < 50 && agent->wishes != NULL; i++) {
+    for (int i = 0; i < 50 && agent->ops != NULL; i++) {
         disk_answers(true); /* those that gathered behind it, and so on */
     }
     struct reader r = answers();
-    for (uint64_t i = 0; i < KV_PUTS + 5; i++) {
+    for (uint64_t i = 0; i < SESSION_WRITES + 5; i++) {
         assert_int_equal(header(&r, ""), i);
         assert_int_equal(number(r, "Copies"), 1);
         msgpack_skip(&r);
     }
     assert_int_equal(reader_left(&r), 0);
     assert_false(session.is_busy);
-    assert_null(agent->wishes);
+    assert_null(agent->ops);
 }
 
 static void who_does_not_want_to_wait_longer_is_told(void **state)
@@ -219,15 +219,15 @@ static void who_does_not_want_to_wait_longer_is_told(void **state)
     send_it();
     assert_int_equal(agent->tasks->due_ms, 50);
     world.now += 49000;
-    kv_expire(agent);
+    op_expire(agent);
     expect_nothing();
     assert_int_equal(agent->tasks->due_ms, 2);
     world.now += 1000;
-    kv_expire(agent);
+    op_expire(agent);
     expect_error(1, "not confirmed in time; the write stays and may still spread");
     disk_answers(true);
     expect_nothing();
-    assert_null(agent->wishes);
+    assert_null(agent->ops);
 }
 
 static void a_client_that_went_away_is_not_answered(void **state)
@@ -237,7 +237,7 @@ static void a_client_that_went_away_is_not_answered(void **state)
     put(1, "k", "v");
     session_deinit(&session);
     disk_answers(true);
-    assert_null(agent->wishes);
+    assert_null(agent->ops);
     session_init(&session, agent);
     session.is_shaken = true;
     node->is_disk_slow = false;
@@ -373,7 +373,7 @@ static void watchers_hear_what_they_asked_for(void **state)
     assert_int_equal(header(&r, ""), 11);
     session.output.size -= (size_t)(r.at - (const uint8_t *)session.output.data);
     memmove(session.output.data, r.at, session.output.size);
-    kv_tell_watchers(agent);
+    watching_tell_all(agent);
     assert_string_equal(told(), "11:reset 11:put=a/1 11:listed ");
     put(2, "a/2", "v");
     put(3, "b/1", "v");
@@ -382,7 +382,7 @@ static void watchers_hear_what_they_asked_for(void **state)
     send_it();
     text_clear(&session.output); /* the answers */
     assert_non_null(agent->tasks);
-    kv_tell_watchers(agent);
+    watching_tell_all(agent);
     assert_string_equal(told(), "11:put=a/2 11:put=b/1 11:delete=a/1 10:put=a/2 10:delete=a/1 ");
     begin("stop", 5, 1);
     msgpack_put_text(&request, "Stop");
@@ -390,14 +390,14 @@ static void watchers_hear_what_they_asked_for(void **state)
     send_it();
     put(6, "a/3", "v");
     text_clear(&session.output);
-    kv_tell_watchers(agent);
+    watching_tell_all(agent);
     assert_string_equal(told(), "10:put=a/3 ");
 }
 
 static void watchers_have_limits(void **state)
 {
     (void)state;
-    for (uint64_t i = 0; i < KV_WATCHES; i++) {
+    for (uint64_t i = 0; i < SESSION_STREAMS; i++) {
         watch(i, "", UINT64_MAX);
         expect_error(i, "");
     }

@@ -448,7 +448,7 @@ static void a_leave_is_answered_when_it_is_done(void **state)
     send_request();
     assert_int_equal(agent->state, AGENT_IS_LEAVING);
     assert_int_equal(session.output.size, 0);
-    requests_left(agent);
+    ops_left(agent);
     expect_only(2, "");
 }
 

@@ -447,7 +447,7 @@ static void who_asked_for_the_leave_is_answered_and_closes_itself(void **state)
     int asker = call_and_shake_hands(), other = call_and_shake_hands();
     say(asker, request("leave", NULL, NULL, room));
     UNTIL(PATIENCE_MS, agent->commands == 3);
-    requests_left(agent);
+    ops_left(agent);
     server_close(&server, false);
     UNTIL(PATIENCE_MS, is_over(other) && has_answer(asker));
     assert_true(recv(asker, answer, sizeof answer, 0) > 0);

@@ -3,7 +3,7 @@
  * See consul.h: routes, their parameters, and what is refused. A parameter that a route does not know is refused too, so that no filter
  * and no condition is ever ignored.
  */
-#include "agent/consul/call.h"
+#include "agent/consul/routes.h"
 
 #include "common/address.h"
 
@@ -64,25 +64,21 @@ static void answer_leader(struct call *call)
 {
     struct hearsay_member self;
     char address[ADDRESS_TEXT_MAX] = "";
-    if (call_catalog_gap(call) == NULL && hearsay_find_member(call->agent->node, call->agent->name, &self)) {
+    if (ops_gap(call->agent, NEED_SERVICES) == NULL && hearsay_find_member(call->agent->node, call->agent->name, &self)) {
         hearsay_address_text(&self.address, address, sizeof address);
     }
     text_json_c(&call->body, address);
     call_give(call);
 }
 
-static void answer_event(struct call *call)
+static void reply_fired(struct call *call, struct op_result result)
 {
     struct hearsay_bytes payload = call->request->body;
     uint64_t unique[] = {uv_hrtime(), agent_unix_ms(call->agent)};
     char id[CONSUL_ID_SIZE];
-    hearsay_err err = hearsay_uv_send_event(call->agent->uv, call->name, payload.data, payload.size, false);
-    agent_flush(call->agent);
-    if (err == HEARSAY_ERR_TOO_LARGE) {
+    if (result.code == OP_TOO_LARGE) {
         call_fail(call, 413, "name and payload of an event have at most %u bytes", call->agent->event_bytes_max);
-    } else if (err != HEARSAY_OK) {
-        call_fail(call, 500, "%s", hearsay_err_text(err));
-    } else {
+    } else if (!call_refuses(call, result)) {
         shapes_id(bytes_of(unique, sizeof unique), id);
         json_put(&call->body,
                  FIELDS(field_str("ID", id), field_str("Name", call->name), field_bin("Payload", payload), field_str("NodeFilter", ""),
@@ -91,42 +87,45 @@ static void answer_event(struct call *call)
     }
 }
 
+static void answer_event(struct call *call)
+{
+    ops_send_event(&(struct event_request){.name = call->name, .payload = call->request->body}, call_op(call, reply_fired));
+}
+
 /* ---- routes ---- */
 
 #define ANY_CALL "dc,token,pretty,stale,consistent,leader,cached,max_stale,index,wait" /* Go's client sends its options with every call */
+#define ASKS_NOTHING "filter=,ns=,ns=default,partition=default"
 #define NO_CONSENSUS "hearsay has no consensus, so it cannot promise mutual exclusion or order; nothing was changed"
 
-static const struct route {
-    const char *method, *path; /* with a '/' at its end: a name follows */
-    consul_route *answer;
-    const char *parameters;
-} routes[] = {
-    {"GET", "/v1/catalog/services", find_services, "node-meta"},
-    {"GET", "/v1/catalog/service/", find_service, "node-meta,near,tag"},
-    {"GET", "/v1/catalog/nodes", find_nodes, "node-meta,near"},
-    {"GET", "/v1/catalog/node/", find_node, ""},
-    {"GET", "/v1/catalog/datacenters", answer_datacenters, ""},
-    {"GET", "/v1/health/service/", find_health, "node-meta,near,tag,passing"},
-    {"GET", "/v1/health/checks/", find_checks, "node-meta,near"},
-    {"GET", "/v1/health/node/", find_node_checks, ""},
-    {"GET", "/v1/health/state/", find_state, "node-meta,near"},
-    {"GET", "/v1/kv/", store_read, "recurse,keys,separator,raw"},
-    {"PUT", "/v1/kv/", store_write, "flags"},
-    {"DELETE", "/v1/kv/", store_erase, "recurse"},
-    {"PUT", "/v1/agent/service/register", register_service, "replace-existing-checks"},
-    {"PUT", "/v1/agent/service/deregister/", register_remove, ""},
-    {"PUT", "/v1/agent/service/maintenance/", register_maintain, "enable,reason"},
-    {"PUT", "/v1/agent/check/pass/", register_pass, "note"},
-    {"PUT", "/v1/agent/check/warn/", register_warn, "note"},
-    {"PUT", "/v1/agent/check/fail/", register_fail, "note"},
-    {"PUT", "/v1/agent/check/update/", register_update, ""},
-    {"GET", "/v1/agent/service/", register_services, ""},
-    {"GET", "/v1/agent/services", register_services, ""},
-    {"GET", "/v1/agent/checks", register_checks, ""},
-    {"GET", "/v1/agent/self", answer_self, ""},
-    {"GET", "/v1/agent/members", answer_members, "segment"},
-    {"GET", "/v1/status/leader", answer_leader, ""},
-    {"PUT", "/v1/event/fire/", answer_event, ""},
+static const struct route routes[] = {
+    {"GET", "/v1/catalog/services", find_services, "node-meta", ROUTE_STRICT},
+    {"GET", "/v1/catalog/service/", find_service, "node-meta,near,tag", ROUTE_STRICT},
+    {"GET", "/v1/catalog/nodes", find_nodes, "node-meta,near", ROUTE_STRICT},
+    {"GET", "/v1/catalog/node/", find_node, "", ROUTE_STRICT},
+    {"GET", "/v1/catalog/datacenters", answer_datacenters, "", ROUTE_STRICT},
+    {"GET", "/v1/health/service/", find_health, "node-meta,near,tag,passing", ROUTE_STRICT},
+    {"GET", "/v1/health/checks/", find_checks, "node-meta,near", ROUTE_STRICT},
+    {"GET", "/v1/health/node/", find_node_checks, "", ROUTE_STRICT},
+    {"GET", "/v1/health/state/", find_state, "node-meta,near", ROUTE_STRICT},
+    {"GET", "/v1/kv/", store_read, "recurse,keys,separator,raw", ROUTE_STRICT},
+    {"PUT", "/v1/kv/", store_write, "flags", ROUTE_STRICT},
+    {"DELETE", "/v1/kv/", store_erase, "recurse", ROUTE_STRICT},
+    {"PUT", "/v1/agent/service/register", register_service, "replace-existing-checks", ROUTE_STRICT},
+    {"PUT", "/v1/agent/service/deregister/", register_remove, "", ROUTE_STRICT},
+    {"PUT", "/v1/agent/service/maintenance/", register_maintain, "enable,reason", ROUTE_STRICT},
+    {"PUT", "/v1/agent/check/pass/", register_pass, "note", ROUTE_STRICT},
+    {"PUT", "/v1/agent/check/warn/", register_warn, "note", ROUTE_STRICT},
+    {"PUT", "/v1/agent/check/fail/", register_fail, "note", ROUTE_STRICT},
+    {"PUT", "/v1/agent/check/update/", register_update, "", ROUTE_STRICT},
+    {"GET", "/v1/agent/service/", register_services, "", ROUTE_STRICT},
+    {"GET", "/v1/agent/services", register_services, "", ROUTE_STRICT},
+    {"GET", "/v1/agent/checks", register_checks, "", ROUTE_STRICT},
+    {"GET", "/v1/agent/self", answer_self, "", ROUTE_STRICT},
+    {"GET", "/v1/agent/members", answer_members, "segment", ROUTE_STRICT},
+    {"GET", "/v1/status/leader", answer_leader, "", ROUTE_STRICT},
+    {"PUT", "/v1/event/fire/", answer_event, "", ROUTE_STRICT},
+    {NULL},
 };
 
 /* Beginnings of paths, and parameters. */
@@ -146,21 +145,11 @@ static const struct refusal {
     {"ns,partition,peer,wan", "namespaces, partitions, peers and the WAN pool are", "hearsay has one cluster"},
 };
 
-static bool is_listed(const char *list, struct hearsay_bytes name)
-{
-    for (struct hearsay_bytes next; lists_next_name(&list, &next);) {
-        if (bytes_equal(next, next.data[0] == '/' && name.size > next.size ? bytes_of(name.data, next.size) : name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* False if it is none of the refusals. */
 static bool explain(struct call *call, struct hearsay_bytes name)
 {
     for (const struct refusal *r = refusals; r < refusals + sizeof refusals / sizeof refusals[0]; r++) {
-        if (is_listed(r->names, name)) {
+        if (router_is_listed(r->names, name)) {
             call_fail(call, 501, "%s not supported: %s", r->what, r->why);
             return true;
         }
@@ -168,51 +157,27 @@ static bool explain(struct call *call, struct hearsay_bytes name)
     return false;
 }
 
-/* NULL after an answer. */
-static const struct route *find_route(struct call *call)
+static void refuse_route(struct call *call, const struct route *other)
 {
-    const char *path = call->request->path, *method = strcmp(call->request->method, "HEAD") == 0 ? "GET" : call->request->method;
-    const struct route *other = NULL;
-    for (const struct route *route = routes; route < routes + sizeof routes / sizeof routes[0]; route++) {
-        size_t size = strlen(route->path);
-        if (strncmp(path, route->path, size) != 0 || (route->path[size - 1] != '/' && path[size] != '\0')) {
-            continue;
-        }
-        if (other != NULL && strcmp(other->path, route->path) != 0) {
-            break; /* a shorter path with another method */
-        }
-        other = route;
-        call->name = path + size;
-        if (strcmp(method, route->method) == 0) {
-            return route;
-        }
-    }
     if (other != NULL) {
         call->answer->allow = other->answer == store_erase ? "GET, PUT, DELETE" : other->method;
-        call_fail(call, 405, "method %s not allowed", method);
-    } else if (!explain(call, bytes_of_string(path))) {
+        call_fail(call, 405, "method %s not allowed", call->request->method);
+    } else if (!explain(call, bytes_of_string(call->request->path))) {
         call_fail(call, 404, "hearsay does not serve this path of Consul's API; doc/consul.md lists those that it does");
     }
-    return NULL;
 }
 
-/* False after an answer. */
-static bool knows_parameters(struct call *call, const struct route *route)
+static bool tolerates(struct call *call, const struct route *route, const char *parameter)
 {
-    for (size_t i = 0; i < HTTP_ARGUMENTS && call->request->arguments[i] != NULL; i++) {
-        const char *argument = call->request->arguments[i];
-        struct hearsay_bytes name = bytes_of(argument, strcspn(argument, "="));
-        bool asks_nothing = strcmp(argument, "filter=") == 0 || strcmp(argument, "ns=default") == 0 || strcmp(argument, "ns=") == 0 ||
-                            strcmp(argument, "partition=default") == 0;
-        if (!asks_nothing && !is_listed(ANY_CALL, name) && !is_listed(route->parameters, name)) {
-            if (!explain(call, name)) {
-                call_fail(call, 400, "the parameter '%.*s' is not supported here%s%s", (int)name.size, argument,
-                          route->parameters[0] == '\0' ? "" : "; this path takes ", route->parameters);
-            }
-            return false;
-        }
+    struct hearsay_bytes name = bytes_of(parameter, strcspn(parameter, "="));
+    if (router_is_listed(ANY_CALL, name) || router_is_listed(ASKS_NOTHING, bytes_of_string(parameter))) {
+        return true;
     }
-    return true;
+    if (!explain(call, name)) {
+        call_fail(call, 400, "the parameter '%.*s' is not supported here%s%s", (int)name.size, parameter,
+                  route->parameters[0] == '\0' ? "" : "; this path takes ", route->parameters);
+    }
+    return false;
 }
 
 /* False after an answer. */
@@ -236,34 +201,6 @@ static bool read_options(struct call *call, const struct route *route)
         return true;
     }
     return false;
-}
-
-static struct call call_of(void *context, const struct http_request *request, struct http_answer *answer)
-{
-    struct consul *consul = context;
-    struct web *web = consul->listener.web;
-    answer->type = CONSUL_TEXT; /* of errors */
-    return (struct call){.consul = consul, .web = web, .agent = web->agent, .request = request, .answer = answer};
-}
-
-static bool refuse_request(void *context, const struct http_request *request, struct http_answer *answer)
-{
-    struct call call = call_of(context, request, answer);
-    const char *token = call_argument(&call, "token");
-    token = token != NULL ? token : request->consul_token[0] != '\0' ? request->consul_token : web_bearer(request);
-    bool is_refused = web_refuses_client(call.web, request, token, false, answer);
-    answer->status = answer->status == 401 ? 403 : answer->status; /* as Consul */
-    return is_refused;
-}
-
-static void answer_request(void *context, const struct http_request *request, struct http_answer *answer)
-{
-    struct call call = call_of(context, request, answer);
-    const struct route *route = refuse_request(context, request, answer) ? NULL : find_route(&call);
-    if (route != NULL && knows_parameters(&call, route) && read_options(&call, route)) {
-        route->answer(&call);
-    }
-    text_deinit(&call.body);
 }
 
 /* ---- life ---- */
@@ -290,7 +227,18 @@ static void on_member(void *part, const struct hearsay_event *event)
 
 static struct web_api api_of(const struct config *config)
 {
-    return (struct web_api){"Consul's API", config->consul_addr, CONSUL_PORT, answer_request, refuse_request};
+    static const char *const read_fields[] = {"X-Consul-KnownLeader", "true", "X-Consul-LastContact", "0", NULL};
+    return (struct web_api){.title = "Consul's API",
+                            .address = config->consul_addr,
+                            .default_port = CONSUL_PORT,
+                            .routes = routes,
+                            .statuses = WEB_STATUSES(500, 500),
+                            .is_consul = true,
+                            .index_field = "X-Consul-Index",
+                            .read_fields = read_fields,
+                            .refuse_route = refuse_route,
+                            .tolerates = tolerates,
+                            .read_options = read_options};
 }
 
 bool consul_check(const struct config *config, char *error, size_t size)

@@ -11,7 +11,6 @@
 struct consul {
     struct web_listener listener; /* first: its callbacks get a pointer to it */
     uint64_t member_changes;
-    uint64_t writes; /* numbers the requests that wait for the disk */
 };
 
 /* Checks the settings without listening. */

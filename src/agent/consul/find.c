@@ -3,7 +3,7 @@
  * /v1/catalog and /v1/health. Each route gathers rows of nodes or instances, filters and sorts them as Consul does, and writes them.
  * A node is in the catalog until it leaves. If it has failed, its check serfHealth is critical.
  */
-#include "agent/consul/call.h"
+#include "agent/consul/routes.h"
 
 #include "agent/services/instances.h"
 
@@ -317,18 +317,27 @@ static void write_state(struct call *call)
 
 /* ---- routes ---- */
 
-/* An empty list from an agent that does not know yet would make proxies drop their routes, so it gives an error. */
-static void answer(struct call *call, const char *service, void (*write)(struct call *call))
+static uint64_t digest_result(struct call *call, const void *write)
 {
-    struct hearsay_services *catalog = call->agent->catalog;
-    struct web_read read = {.subject = ABOUT_SERVICE, .name = bytes_of_string(service)};
-    const char *gap = call_catalog_gap(call);
+    call->is_digest = true;
+    (*(web_route *const *)write)(call);
+    call->is_digest = false;
+    uint64_t digest = bytes_hash(text_bytes(&call->body), 0);
+    text_clear(&call->body);
+    return digest;
+}
+
+/* An empty list from an agent that does not know yet would make proxies drop their routes, so it gives an error. */
+static void answer(struct call *call, const char *service, web_route *write)
+{
+    struct web_read read = {.subject = ABOUT_SERVICE, .name = bytes_of_string(service), .digest = digest_result, .context = &write};
+    const char *gap = ops_gap(call->agent, NEED_SERVICES);
     if (gap != NULL) {
-        call_fail(call, 503, "%s: try again, or ask another agent", gap);
-    } else if (write == write_nodes || call_has_store(call, false)) {
-        read.index = call->consul->member_changes +
-                     (service[0] == '\0' ? hearsay_services_update(catalog) : hearsay_services_change(catalog, read.name));
-        if (call_read(call, &read, write)) {
+        (void)call_refuses(call, OP_ERROR(OP_NOT_KNOWN_YET, gap));
+    } else if (write == write_nodes || !call_refuses(call, ops_check_store(call->agent, NEED_NOTHING))) {
+        read.index = ((struct consul *)call->listener)->member_changes + ops_catalog_index(call->agent, read.name);
+        if (!web_read_waits(call, &read)) {
+            write(call);
             call_give(call);
         }
     }

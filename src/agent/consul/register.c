@@ -3,7 +3,7 @@
  * /v1/agent/service and /v1/agent/check: the services of this agent. The registry reads Consul's definitions itself. A change is answered
  * when it is on disk.
  */
-#include "agent/consul/call.h"
+#include "agent/consul/routes.h"
 
 #include "agent/services/own.h"
 
@@ -12,94 +12,51 @@
 
 /* ---- changes ---- */
 
-struct keeping {
-    struct web *web;
-    uint64_t topic;
-};
-
-static void on_kept(void *user, const char *error)
+static void reply_changed(struct call *call, struct op_result result)
 {
-    struct keeping *keeping = user;
-    struct web_talk *talk = web_next_talk(keeping->web, keeping->topic, NULL);
-    if (talk != NULL) {
-        talk->is_done = true;
-        talk->is_ok = error == NULL;
-        snprintf(talk->error, sizeof talk->error, "%s", error == NULL ? "" : error);
-        web_wake(keeping->web, keeping->topic);
-    }
-    free(keeping);
-}
-
-/* The first try makes the change, and further ones look whether it is on disk. */
-static void change(struct call *call, const char *(*make)(struct call *call))
-{
-    struct web_talk *talk = *call->request->memory;
-    const char *refusal = talk == NULL ? make(call) : "";
-    if (refusal[0] != '\0') {
-        call_fail(call, 400, "%s", refusal);
-        return;
-    }
-    if (talk == NULL) {
-        uint64_t number = ++call->consul->writes;
-        struct keeping *keeping = must(malloc(sizeof *keeping));
-        *keeping = (struct keeping){call->web, web_topic(ABOUT_WRITE, bytes_of(&number, sizeof number))};
-        talk = web_talk_about(call->web, call->request, TALK_WISH, keeping->topic, call->answer);
-        registry_sync(call->agent->registry, on_kept, keeping);
-    }
-    if (talk->is_done && talk->is_ok) {
+    if (result.code == OP_FAILED || result.code == OP_TIMEOUT) {
+        call_fail(call, 500, "done, but it may not survive a restart: %s", result.text);
+    } else if (!call_refuses(call, result)) {
         call->answer->status = 200;
-    } else if (talk->is_done || call->request->is_last_try) {
-        call_fail(call, 500, "done, but it may not survive a restart: %s", talk->is_done ? talk->error : "the disk does not answer");
-    } else {
-        call->answer->wait_ms = KEEP_MS;
+        call->answer->type = WEB_TEXT;
     }
 }
 
-static const char *add(struct call *call)
+static void change(struct call *call, struct service_request request)
 {
-    struct hearsay_bytes body = call->request->body;
-    return registry_register(call->agent->registry, body.size > 0 ? body : bytes_of("", 0), false);
+    request.id = call->name;
+    request.timeout_ms = KEEP_MS;
+    if (!call_refuses(call, ops_check_store(call->agent, NEED_NOTHING))) {
+        ops_change_service(&request, call_op(call, reply_changed));
+    }
 }
 
 void register_service(struct call *call)
 {
-    if (call_has_store(call, false)) {
-        change(call, add);
-    }
-}
-
-/* Consul takes an unknown id for done. */
-static const char *drop(struct call *call)
-{
-    return registry_find(call->agent->registry, call->name) == NULL ? "" : registry_deregister(call->agent->registry, call->name);
+    struct hearsay_bytes body = call->request->body;
+    change(call, (struct service_request){.kind = SERVICE_REGISTER, .definition = body.size > 0 ? body : bytes_of("", 0)});
 }
 
 void register_remove(struct call *call)
 {
-    if (call_has_store(call, false)) {
-        change(call, drop);
-    }
-}
-
-static const char *maintain(struct call *call)
-{
-    const char *enable = call_argument(call, "enable"), *reason = call_argument(call, "reason");
-    bool is_on;
-    if (enable == NULL || !switch_read(enable, &is_on)) {
-        return "Missing value for enable: give ?enable=true or ?enable=false";
-    }
-    if (reason != NULL && !text_is_utf8(bytes_of_string(reason))) {
-        return "the reason is not UTF-8";
-    }
-    return registry_maintain(call->agent->registry, call->name, !is_on ? NULL : reason == NULL || reason[0] == '\0' ? NO_REASON : reason);
+    change(call, (struct service_request){.kind = SERVICE_DEREGISTER, .may_be_absent = true});
 }
 
 void register_maintain(struct call *call)
 {
-    if (*call->request->memory == NULL && registry_find(call->agent->registry, call->name) == NULL) {
+    const char *enable = call_argument(call, "enable"), *reason = call_argument(call, "reason");
+    bool is_on;
+    if (reason == NULL || reason[0] == '\0') {
+        reason = NO_REASON;
+    }
+    if (registry_find(call->agent->registry, call->name) == NULL) {
         call_fail(call, 404, "No service registered with ID \"%s\"", call->name);
+    } else if (enable == NULL || !switch_read(enable, &is_on)) {
+        call_fail(call, 400, "Missing value for enable: give ?enable=true or ?enable=false");
+    } else if (!text_is_utf8(bytes_of_string(reason))) {
+        call_fail(call, 400, "the reason is not UTF-8");
     } else {
-        change(call, maintain);
+        change(call, (struct service_request){.kind = SERVICE_MAINTAIN, .reason = is_on ? reason : NULL});
     }
 }
 
@@ -130,6 +87,7 @@ static void report(struct call *call, enum hearsay_service_state state, const ch
             if (own->d.checks[i].kind == CHECK_TTL && has_id(own, i, call->name)) {
                 check_report(own->checks[i], state, bytes_of_string(output == NULL ? "" : output));
                 call->answer->status = 200;
+                call->answer->type = WEB_TEXT;
                 return;
             }
         }

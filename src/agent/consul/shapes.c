@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * See call.h: nodes, services and checks as Consul 1.7 writes them. The tags of a member are the meta of its node.
+ * See routes.h: nodes, services and checks as Consul 1.7 writes them. The tags of a member are the meta of its node.
  */
-#include "agent/consul/call.h"
+#include "agent/consul/routes.h"
 
 #include "common/address.h"
 

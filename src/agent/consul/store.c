@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * /v1/kv on the shared store. Lists and recursive deletes leave out the entries of services. Consul has no pages, so a list has a limit.
+ * /v1/kv on the shared store. Lists and recursive deletes leave out the entries of services. Consul has no pages, so a long list
+ * is sent in slices, each built when the client has taken the one before.
  */
-#include "agent/consul/call.h"
+#include "agent/consul/routes.h"
 
-#include "agent/rpc/kv.h"
-
-#define LIST_BYTES_MAX ((size_t)64 << 20)
-#define CONFIRM_MS 10000
+#define SLICE_BYTES ((size_t)64 << 10)
+#define DIGEST_BYTES ((size_t)1 << 20)
 
 /* ---- reading ---- */
 
@@ -18,48 +17,134 @@ static uint64_t index_of(const struct hearsay_entry *entry)
     return (entry->version.hlc >> 16 << 10) + (counter < 1023 ? counter : 1023);
 }
 
-static void put_entry(struct call *call, const struct hearsay_entry *entry)
+static void put_entry(struct text *out, const struct hearsay_entry *entry)
 {
-    json_open(&call->body, FIELDS(field_uint("LockIndex", 0), field_text("Key", entry->key), field_uint("Flags", 0),
-                                  entry->value.size == 0 ? field_nil("Value") : field_bin("Value", entry->value)));
-    shapes_indexes(call, index_of(entry));
-    text_puts(&call->body, "}");
+    json_put(out, FIELDS(field_uint("LockIndex", 0), field_text("Key", entry->key), field_uint("Flags", 0),
+                         entry->value.size == 0 ? field_nil("Value") : field_bin("Value", entry->value),
+                         field_uint("CreateIndex", index_of(entry)), field_uint("ModifyIndex", index_of(entry))));
 }
 
-/* Each writes nothing if it finds nothing. */
-static void write_one(struct call *call)
+/* separator NULL = with values. */
+static struct page page_of(const char *prefix, const char *separator, size_t bytes_max)
 {
-    struct hearsay_entry entry;
-    if (hearsay_get(call->agent->node, bytes_of_string(call->name), &entry)) {
-        text_puts(&call->body, "[");
-        put_entry(call, &entry);
-        text_puts(&call->body, "]");
+    return (struct page){.prefix = bytes_of_string(prefix),
+                         .separator = bytes_of_string(separator),
+                         .entries_max = SIZE_MAX,
+                         .bytes_max = bytes_max,
+                         .has_values = separator == NULL,
+                         .hides_services = true};
+}
+
+static const char *separator_of(const struct call *call)
+{
+    const char *separator = call_argument(call, "separator");
+    if (call_argument(call, "keys") == NULL) {
+        return NULL;
     }
+    return separator == NULL ? "" : separator;
 }
 
-static void write_list(struct call *call)
+static uint64_t digest_list(struct call *call, const void *unused)
 {
-    struct hearsay_bytes prefix = bytes_of_string(call->name), after = {NULL, 0}, last = {NULL, 0};
-    struct hearsay_bytes separator = bytes_of_string(call_argument(call, "separator"));
+    struct page page = page_of(call->name, separator_of(call), DIGEST_BYTES);
     struct hearsay_entry entry;
-    bool is_keys = call_argument(call, "keys") != NULL;
-    while (call->body.size <= LIST_BYTES_MAX && hearsay_next_entry(call->agent->node, prefix, &after, &entry)) {
-        const uint8_t *cut = !is_keys || separator.size == 0
-                                 ? NULL
-                                 : memmem(entry.key.data + prefix.size, entry.key.size - prefix.size, separator.data, separator.size);
-        struct hearsay_bytes key = cut == NULL ? entry.key : bytes_of(entry.key.data, (size_t)(cut - entry.key.data) + separator.size);
-        if (kv_is_reserved(entry.key) || bytes_equal(key, last)) {
-            continue;
-        }
-        text_puts(&call->body, last.size == 0 ? "[" : ",");
-        last = key;
-        if (is_keys) {
-            text_json(&call->body, key);
+    uint64_t digest = 0;
+    (void)unused;
+    while (ops_next_entry(call->agent, &page, &entry)) {
+        digest = bytes_hash(page.has_values ? entry.value : entry.key, bytes_hash(entry.key, digest));
+    }
+    return page.is_more ? WEB_NO_DIGEST : digest;
+}
+
+static uint64_t digest_one(struct call *call, const void *entry)
+{
+    (void)call;
+    return entry == NULL ? 0 : bytes_hash(((const struct hearsay_entry *)entry)->value, 1);
+}
+
+/* Ends the array after the last slice. */
+static void put_slice(const struct agent *agent, struct page *page, struct text *out)
+{
+    struct hearsay_entry entry;
+    for (bool is_first = page->after.size == 0; ops_next_entry(agent, page, &entry); is_first = false) {
+        text_puts(out, is_first ? "" : ",");
+        if (page->has_values) {
+            put_entry(out, &entry);
         } else {
-            put_entry(call, &entry);
+            text_json(out, entry.key);
         }
     }
-    text_puts(&call->body, last.size == 0 ? "" : "]");
+    text_puts(out, page->is_more ? "" : "]");
+}
+
+static enum http_next next_slice(struct web *web, struct web_talk *talk)
+{
+    struct text *after = &talk->watch.after;
+    struct page page = page_of(talk->prefix, talk->separator, SLICE_BYTES);
+    if (after->size == 0) {
+        return HTTP_END;
+    }
+    page.after = text_bytes(after);
+    put_slice(web->agent, &page, &web->chunk);
+    text_clear(after);
+    text_put(after, page.after.data, page.is_more ? page.after.size : 0);
+    return HTTP_CHUNK;
+}
+
+static void answer_missing(struct call *call)
+{
+    call->answer->status = 404;
+    call->answer->type = WEB_TEXT;
+}
+
+static void answer_list(struct call *call)
+{
+    struct web_read read = {ops_newest_change(call->agent), ABOUT_PREFIX, bytes_of_string(call->name), digest_list, NULL};
+    struct page page = page_of(call->name, separator_of(call), SLICE_BYTES);
+    if (call_refuses(call, ops_check_store(call->agent, NEED_MOST_ENTRIES)) || web_read_waits(call, &read)) {
+        return;
+    }
+    text_puts(&call->body, "[");
+    put_slice(call->agent, &page, &call->body);
+    if (page.count == 0 && (call->name[0] != '\0' || page.has_values)) {
+        answer_missing(call);
+        return;
+    }
+    call_give(call);
+    if (page.is_more) {
+        struct web_talk *talk = web_talk(call, ABOUT_NOTHING, read.name);
+        talk->next_chunk = next_slice;
+        talk->prefix = call->name;
+        talk->separator = separator_of(call);
+        text_put(&talk->watch.after, page.after.data, page.after.size);
+        call->answer->is_stream = true;
+    }
+}
+
+static void answer_one(struct call *call)
+{
+    struct hearsay_entry entry;
+    struct op_result result = ops_get(call->agent, bytes_of_string(call->name), NEED_MOST_ENTRIES, &entry);
+    bool is_there = result.code == OP_OK;
+    struct web_read read = {ops_newest_change(call->agent), ABOUT_KEY, bytes_of_string(call->name), digest_one, is_there ? &entry : NULL};
+    if (is_there && call->index == index_of(&entry)) { /* some clients wait with ModifyIndex */
+        call->index = read.index;
+    }
+    if ((result.code != OP_NOT_FOUND && call_refuses(call, result)) || web_read_waits(call, &read)) {
+        return;
+    }
+    if (!is_there) {
+        answer_missing(call);
+    } else if (call_argument(call, "raw") != NULL) {
+        text_put(&call->body, entry.value.data, entry.value.size);
+        call->answer->type = WEB_TEXT;
+        call_give(call);
+    } else {
+        text_puts(&call->body, "[");
+        put_entry(&call->body, &entry);
+        text_puts(&call->body, "]");
+        call_give(call);
+    }
 }
 
 static bool has_key(struct call *call)
@@ -72,81 +157,30 @@ static bool has_key(struct call *call)
 
 void store_read(struct call *call)
 {
-    struct hearsay_entry entry;
-    bool is_list = call_argument(call, "keys") != NULL || call_argument(call, "recurse") != NULL;
-    struct web_read read = {
-        .index = web_newest_change(call->web), .subject = is_list ? ABOUT_PREFIX : ABOUT_KEY, .name = bytes_of_string(call->name)};
-    bool is_there = !is_list && hearsay_get(call->agent->node, read.name, &entry);
-    if (is_there && call->index == index_of(&entry)) { /* some clients wait with ModifyIndex */
-        call->index = read.index;
-    }
-    if (!(is_list || has_key(call)) || !call_has_store(call, !is_there) || !call_read(call, &read, is_list ? write_list : write_one)) {
-        return;
-    }
-    if (call->body.size > LIST_BYTES_MAX) {
-        call_fail(call, 400, "the list has more than 64 MiB: ask for a longer prefix");
-    } else if (call->body.size == 0) {
-        call->answer->status = call->name[0] == '\0' && call_argument(call, "keys") != NULL ? 200 : 404;
-        call->answer->type = call->answer->status == 200 ? NULL : CONSUL_TEXT;
-        call->answer->bytes = call->answer->status == 200 ? "[]" : "";
-        call->answer->size = strlen(call->answer->bytes);
-    } else if (is_there && call_argument(call, "raw") != NULL) {
-        text_clear(&call->body);
-        text_put(&call->body, entry.value.data == NULL ? (const uint8_t *)"" : entry.value.data, entry.value.size);
-        call_give(call);
-        call->answer->type = CONSUL_TEXT;
-    } else {
-        call_give(call);
+    if (call_argument(call, "keys") != NULL || call_argument(call, "recurse") != NULL) {
+        answer_list(call);
+    } else if (has_key(call)) {
+        answer_one(call);
     }
 }
 
 /* ---- writing ---- */
 
-/* The first try writes, and further ones look whether that is done. Writes are done in the order of their tickets. */
-static void change(struct call *call, hearsay_err (*make)(struct call *call, uint32_t *ticket))
+static void reply_true(struct call *call, struct op_result result)
 {
-    struct web_talk *talk = *call->request->memory;
-    uint32_t ticket = 0;
-    hearsay_err err = talk != NULL ? HEARSAY_OK : kv_is_reserved(bytes_of_string(call->name)) ? HEARSAY_ERR_RESERVED : make(call, &ticket);
-    if (err != HEARSAY_OK) {
-        agent_flush(call->agent);
-        call_fail(call, web_kv_status(err), "%s%s", hearsay_err_text(err), ticket != 0 ? "; some keys were deleted: ask again" : "");
-        return;
-    }
-    talk = ticket != 0 ? web_kv_await(call->web, call->request, ticket) : talk;
-    if (talk == NULL || (talk->is_done && talk->is_ok)) {
+    if (!call_refuses(call, result)) {
         text_puts(&call->body, "true");
         call_give(call);
-    } else if (talk->is_done || call->request->is_last_try) {
-        call_fail(call, 500, "%s", talk->is_done ? talk->error : "not confirmed in time; the write stays and may still spread");
-    } else {
-        call->answer->wait_ms = CONFIRM_MS;
     }
 }
 
-static hearsay_err put(struct call *call, uint32_t *ticket)
+static void write_key(struct call *call, bool is_delete)
 {
-    return hearsay_uv_put(call->agent->uv, bytes_of_string(call->name), call->request->body, 0, 1, ticket);
-}
-
-static hearsay_err erase_one(struct call *call, uint32_t *ticket)
-{
-    return hearsay_uv_delete(call->agent->uv, bytes_of_string(call->name), 1, ticket);
-}
-
-static hearsay_err erase_all(struct call *call, uint32_t *ticket)
-{
-    uint8_t key[HEARSAY_KEY_MAX];
-    struct hearsay_bytes after = {NULL, 0};
-    struct hearsay_entry entry;
-    hearsay_err err = HEARSAY_OK;
-    while (err == HEARSAY_OK && hearsay_next_entry(call->agent->node, bytes_of_string(call->name), &after, &entry)) {
-        uint32_t next = *ticket;
-        after = bytes_of(memcpy(key, entry.key.data, entry.key.size), entry.key.size); /* a delete may move the entry */
-        err = kv_is_reserved(after) ? HEARSAY_OK : hearsay_uv_delete(call->agent->uv, after, 1, &next);
-        *ticket = err == HEARSAY_OK ? next : *ticket;
+    struct write_request request = {
+        .key = bytes_of_string(call->name), .value = call->request->body, .timeout_ms = WEB_CONFIRM_MS, .copies = 1, .is_delete = is_delete};
+    if (has_key(call)) {
+        ops_write(&request, call_op(call, reply_true));
     }
-    return err;
 }
 
 void store_write(struct call *call)
@@ -154,15 +188,16 @@ void store_write(struct call *call)
     const char *flags = call_argument(call, "flags");
     if (flags != NULL && strcmp(flags, "0") != 0) {
         call_fail(call, 501, "flags are not supported, and nothing was changed: an entry has only a value");
-    } else if (has_key(call) && call_has_store(call, false)) {
-        change(call, put);
+    } else {
+        write_key(call, false);
     }
 }
 
 void store_erase(struct call *call)
 {
-    bool is_all = call_argument(call, "recurse") != NULL;
-    if ((is_all || has_key(call)) && call_has_store(call, is_all && *call->request->memory == NULL)) {
-        change(call, is_all ? erase_all : erase_one);
+    if (call_argument(call, "recurse") != NULL) {
+        ops_delete_prefix(bytes_of_string(call->name), WEB_CONFIRM_MS, call_op(call, reply_true));
+    } else {
+        write_key(call, true);
     }
 }

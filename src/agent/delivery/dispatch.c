@@ -7,7 +7,7 @@
 #include "agent/config/config.h"
 #include "agent/rpc/records.h"
 #include "agent/log/problems.h"
-#include "agent/rpc/sending.h"
+#include "agent/ops/ops.h"
 #include "driver/seek.h"
 
 /* Member events wait for others of their type until the loop's next turn. */
@@ -124,7 +124,7 @@ static void on_journal_written(void *agent, const char *error, bool was_failing)
     if (error != NULL || was_failing) {
         problem_file("event journal", error);
     }
-    sending_settle(agent);
+    ops_settle_events(agent);
 }
 
 static void open_journal(void *part)

@@ -6,6 +6,7 @@
 
 #include "agent/base/places.h"
 #include "agent/base/turn_clock.h"
+#include "agent/ops/ops.h"
 #include "common/address.h"
 
 struct showing {
@@ -165,14 +166,12 @@ static bool has_tag_below(void *context, struct hearsay_bytes name, struct hears
 
 static bool lacks_nodes(void *context)
 {
-    const struct agent *agent = ((const struct dns *)context)->agent;
-    return agent->is_seeking || agent->is_rejoining;
+    return ops_gap(((const struct dns *)context)->agent, NEED_MEMBERS) != NULL;
 }
 
 static bool is_incomplete(void *context)
 {
-    const struct agent *agent = ((const struct dns *)context)->agent;
-    return lacks_nodes(context) || hearsay_store_completeness(agent->node) != HEARSAY_STORE_COMPLETE;
+    return ops_gap(((const struct dns *)context)->agent, NEED_ALL_ENTRIES) != NULL;
 }
 
 static const char *node_at(void *context, const struct hearsay_address *address, size_t *position)

@@ -54,7 +54,7 @@ struct http_talk {
     uint64_t heartbeat_at; /* of a stream; 0 = it has just sent something */
     bool is_known;         /* its head was looked at */
     bool is_due;           /* its time to wait is over */
-    bool is_target_bad, has_answer, is_gone, is_crowded_out;
+    bool is_target_bad, has_answer, is_complete, is_gone, is_crowded_out;
     bool is_last; /* what follows on this connection cannot be trusted */
 };
 

@@ -10,13 +10,13 @@
 #include <hearsay/types.h>
 #include <uv.h>
 
-#define HTTP_DOOR 9u /* changes when this header does */
+#define HTTP_DOOR 10u /* changes when this header does */
 #define HTTP_ARGUMENTS 32
 #define HTTP_BODY_MAX (1u << 20)
 
 struct http_talk; /* one request, for as long as it lasts */
 
-/* Everything borrowed; lives until answer returns. */
+/* Everything borrowed; what it points to lives until forget. */
 struct http_request {
     const char *method;    /* "GET", "PUT", … */
     const char *path;      /* percent-decoded, begins with '/' */
@@ -25,7 +25,7 @@ struct http_request {
     struct hearsay_bytes body;
     void **memory;         /* the agent's, for this request: NULL at first, kept from one try to the next and for the stream */
     struct http_talk *talk; /* for wake, until forget */
-    bool is_last_try;      /* its time to wait is over: an answer is due */
+    bool is_last_try;      /* its time to wait is over; it may ask for more */
     const char *condition; /* name of a header field that makes the request conditional or partial; NULL = none */
 };
 
@@ -38,12 +38,14 @@ struct http_answer {
     size_t size;
     const char *bytes;  /* instead of body: content that lives for ever */
     const char *cache;  /* Cache-Control; NULL = no-store */
-    bool is_stream;     /* server-sent events follow until somebody hangs up */
+    bool is_stream;     /* chunks from next_chunk follow the body */
     const char *index_field; /* name of the header field for index; NULL = none */
     uint64_t index;
     const char *const *fields; /* further names and values, static, up to a NULL; may be NULL */
     uint32_t wait_ms;   /* not 0: nothing to say yet; ask again when it is woken, and at last after so long */
 };
+
+enum http_next { HTTP_NOTHING, HTTP_CHUNK, HTTP_END, HTTP_CUT };
 
 struct http_host {
     uv_loop_t *loop;
@@ -57,8 +59,8 @@ struct http_host {
     bool (*refuse)(void *context, const struct http_request *request, struct http_answer *answer);
     /* Fills in an answer that reports an error. */
     void (*complain)(struct http_answer *answer, int status, const char *what);
-    /* What a stream is to be sent next; false when there is nothing yet. bytes live until the next call. */
-    bool (*next_event)(void *context, void *memory, struct hearsay_bytes *bytes);
+    /* What a stream is to be sent next. bytes live until the next call. */
+    enum http_next (*next_chunk)(void *context, void *memory, struct hearsay_bytes *bytes);
     /* The request or stream with this memory is over. */
     void (*forget)(void *context, void *memory);
 };

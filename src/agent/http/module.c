@@ -68,13 +68,18 @@ static void put_headers(const struct http_talk *c, struct MHD_Response *response
     }
 }
 
-/* The next piece of a stream, or a sign that it goes on. */
+/* Takes the next piece of a stream, a sign that it goes on, or its end. False if there is none of these. */
 static bool next_chunk(struct http_talk *c)
 {
-    struct hearsay_bytes bytes = {(const uint8_t *)":\n\n", 3};
-    bool is_late = uv_now(c->http->host.loop) >= c->heartbeat_at && c->heartbeat_at != 0;
-    if (!c->http->host.next_event(c->http->host.context, c->memory, &bytes)) {
-        if (!is_late) {
+    struct hearsay_bytes bytes;
+    enum http_next next = c->http->host.next_chunk(c->http->host.context, c->memory, &bytes);
+    if (next == HTTP_END || next == HTTP_CUT) {
+        c->is_complete = next == HTTP_END;
+        c->is_gone = next == HTTP_CUT;
+        return true;
+    }
+    if (next == HTTP_NOTHING) {
+        if (c->heartbeat_at == 0 || uv_now(c->http->host.loop) < c->heartbeat_at) {
             return false;
         }
         bytes = (struct hearsay_bytes){(const uint8_t *)":\n\n", 3};
@@ -96,16 +101,18 @@ static ssize_t on_readable(void *cls, uint64_t position, char *to, size_t most)
 {
     struct http_talk *c = cls;
     (void)position;
-    if (c->is_gone) {
-        return MHD_CONTENT_READER_END_WITH_ERROR;
-    }
-    if (c->chunk_sent == c->chunk_size && !next_chunk(c)) {
+    bool needs_chunk = c->chunk_sent == c->chunk_size && !c->is_gone && !c->is_complete;
+    if (needs_chunk && !next_chunk(c)) {
         uint64_t now = uv_now(c->http->host.loop);
+        c->is_due = false;
         c->heartbeat_at = c->heartbeat_at > now ? c->heartbeat_at : now + HEARTBEAT_MS;
         free(c->chunk);
         c->chunk = NULL;
         hold(&c->http->held_out, &c->held_out, 0);
         return connections_suspend(c, c->heartbeat_at - now) ? 0 : MHD_CONTENT_READER_END_WITH_ERROR;
+    }
+    if (c->is_gone || c->is_complete) {
+        return c->is_gone ? MHD_CONTENT_READER_END_WITH_ERROR : MHD_CONTENT_READER_END_OF_STREAM;
     }
     size_t left = c->chunk_size - c->chunk_sent, size = left < most ? left : most;
     memcpy(to, c->chunk + c->chunk_sent, size);
@@ -123,7 +130,11 @@ static enum MHD_Result send_answer(struct http_talk *c)
     if (response == NULL) {
         return MHD_NO;
     }
-    a->body = NULL; /* the response frees it */
+    if (a->is_stream) {
+        c->chunk = a->body;
+        c->chunk_size = a->size;
+    }
+    a->body = NULL; /* the response frees it, or it is the first chunk */
     put_headers(c, response);
     enum MHD_Result result = MHD_queue_response(c->connection, (unsigned)a->status, response);
     MHD_destroy_response(response);
@@ -182,7 +193,7 @@ static bool ask(struct http_talk *c, bool is_last_try)
     struct http_request request = request_of(c, is_last_try);
     c->answer = (struct http_answer){.status = 500};
     c->http->host.answer(c->http->host.context, &request, &c->answer);
-    c->has_answer = c->answer.wait_ms == 0 || is_last_try;
+    c->has_answer = c->answer.wait_ms == 0;
     hold(&c->http->held_out, &c->held_out, c->answer.body == NULL ? 0 : c->answer.size);
     return c->has_answer;
 }
@@ -284,7 +295,9 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *connection, 
         return refuse(c, 413, "the body is larger than 1 MiB");
     }
     if (!c->has_answer && !c->is_crowded_out) {
-        if (!ask(c, false)) {
+        bool is_last_try = c->is_due;
+        c->is_due = false;
+        if (!ask(c, is_last_try)) {
             return connections_suspend(c, c->answer.wait_ms) ? MHD_YES : MHD_NO;
         }
         c->is_crowded_out = c->held_out > SMALL_BYTES && c->http->held_out - c->held_out > HELD_MAX;
@@ -340,8 +353,7 @@ static void serve_woken(struct http *http)
         struct http_talk *c = wait->c;
         wait->is_woken = false;
         link_before(&http->waiting, &wait->link);
-        if (c->answer.is_stream ? next_chunk(c) || c->is_due : ask(c, c->is_due)) {
-            c->is_due = false;
+        if ((c->answer.is_stream ? next_chunk(c) : ask(c, c->is_due)) || c->is_due) {
             connections_resume(c);
         }
     }

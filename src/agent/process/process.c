@@ -84,7 +84,7 @@ struct process {
 
 static void finish_leaving(void *agent)
 {
-    requests_left(agent);
+    ops_left(agent);
     agent_stop(agent, 0);
 }
 
@@ -164,6 +164,7 @@ static void free_parts(struct process *p)
 {
     eventlog_close(&p->logging.events);
     requests_deinit(&p->agent);
+    ops_deinit(&p->agent);
     web_deinit(&p->web);
     dns_deinit(&p->dns);
     agent_deinit(&p->agent);
@@ -275,6 +276,7 @@ static void init_agent(struct process *p, const struct hearsay_options *node)
     agent_serve(agent, HEARING_QUERY, hearing_answer);
     agent_serve(agent, RECALL_QUERY, recall_answer);
     agent_serve(agent, VITALS_QUERY, vitals_answer);
+    ops_open(agent);
     requests_open(agent);
     health_open(agent);
     support_offer(agent);

@@ -8,7 +8,6 @@
 #include "agent/peers/hearing.h"
 #include "agent/peers/query.h"
 #include "agent/base/fields.h"
-#include "agent/rpc/pending.h"
 #include "agent/rpc/records.h"
 
 #include <hearsay/items_uv.h>
@@ -20,7 +19,7 @@
 
 struct item_poll {
     struct poll poll; /* first */
-    struct pending *pending;
+    struct op *op;
     char id[HEARSAY_ITEM_ID_DIGITS + 1], name[256], from[256], tags[256];
     bool is_withdrawal;
     struct words acks;
@@ -29,9 +28,9 @@ struct item_poll {
     size_t count;
 };
 
-static void answer_chunk(void *pending, const char *error, const char *id)
+static void answer_chunk(void *op, const char *error, const char *id)
 {
-    pending_reply(pending, error, error[0] == '\0' ? FIELDS(field_str("Item", id)) : NULL);
+    op_finish(op, error[0] == '\0' ? OP_SUCCESS(FIELDS(field_str("Item", id))) : OP_ERROR(OP_FAILED, error));
 }
 
 bool item_requests_send(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -45,7 +44,7 @@ bool item_requests_send(struct session *session, uint64_t seq, struct hearsay_by
     char *text = fields_string(name), *lines = fields_string(tags);
     chunk.tags = strlen(lines) == tags.size ? lines : "=";
     chunk.name = strlen(text) == name.size ? text : "";
-    chunk.user = pending_begin(session, seq);
+    chunk.user = session_op(session, seq, session_end_with_fields);
     spool_put(session->agent, &chunk);
     free(text);
     free(lines);
@@ -62,7 +61,7 @@ bool item_requests_withdraw(struct session *session, uint64_t seq, struct hearsa
     char *text = fields_string(name);
     hearsay_err err = hearsay_uv_withdraw_item(session->agent->uv, strlen(text) == name.size ? text : "", id);
     const char *error = err == HEARSAY_ERR_ITEMS_OFF ? NO_FOLDER : err == HEARSAY_ERR_UNKNOWN_ITEM ? NO_ITEM : hearsay_err_text(err);
-    answer_chunk(pending_begin(session, seq), err == HEARSAY_OK ? "" : error, id);
+    answer_chunk(session_op(session, seq, session_end_with_fields), err == HEARSAY_OK ? "" : error, id);
     free(text);
     return true;
 }
@@ -94,9 +93,11 @@ bool item_requests_list(struct session *session, uint64_t seq, struct hearsay_by
     }
     uint64_t time_ms;
     (void)hearsay_item_time(session->agent->node, hearsay_uv_now(session->agent->uv), &time_ms);
-    bool is_off = session->agent->items_bytes_max == 0;
-    pending_reply(pending_begin(session, seq), is_off ? NO_FOLDER : "",
-                  is_off ? NULL : FIELDS(field_uint("TimeMs", time_ms), field_array("Items", count, text_bytes(&items))));
+    if (session->agent->items_bytes_max == 0) {
+        session_reply(session, seq, NO_FOLDER);
+    } else {
+        session_answer(session, seq, FIELDS(field_uint("TimeMs", time_ms), field_array("Items", count, text_bytes(&items))));
+    }
     text_deinit(&items);
     return true;
 }
@@ -135,7 +136,7 @@ static void on_item_answer(struct agent *agent, struct poll *poll, const struct 
 
 static void end_item_poll(struct item_poll *p, const char *error, const struct field *body)
 {
-    pending_reply(p->pending, error, body);
+    op_finish(p->op, body != NULL ? OP_SUCCESS(body) : OP_ERROR(OP_FAILED, error));
     text_deinit(&p->answers);
     lists_free_words(&p->acks);
     free(p);
@@ -187,7 +188,7 @@ static void on_item_poll_done(struct agent *agent, struct poll *poll)
     end_item_poll(p, "",
                   FIELDS(field_str("Item", p->id), field_str("Name", p->name), field_str("From", p->from), field_uint("Size", p->size),
                          field_uint("AtMs", p->sent_ms), field_bool("Withdrawal", p->is_withdrawal),
-                         field_bool("Joining", agent->is_seeking), field_array("Members", count, text_bytes(&members)),
+                         field_bool("Joining", ops_gap(agent, NEED_MEMBERS) != NULL), field_array("Members", count, text_bytes(&members)),
                          field_array("Answers", p->count, text_bytes(&p->answers))));
     text_deinit(&members);
 }
@@ -211,7 +212,8 @@ static void poll_members(struct session *session, uint64_t seq, const struct hea
     (void)hearsay_uv_item_details(agent->uv, item->id, &details);
     struct item_poll *p = must(malloc(sizeof *p));
     *p = (struct item_poll){
-        .pending = pending_begin(session, seq), .size = item->size, .sent_ms = item->sent_ms, .is_withdrawal = details.is_withdrawal};
+        .op = session_op(session, seq, session_end_with_fields),
+        .size = item->size, .sent_ms = item->sent_ms, .is_withdrawal = details.is_withdrawal};
     p->poll = (struct poll){.query.free = abandon_item_poll, .on_answer = on_item_answer, .on_done = on_item_poll_done};
     snprintf(p->id, sizeof p->id, "%s", item->id);
     snprintf(p->name, sizeof p->name, "%s", item->name);
@@ -252,7 +254,7 @@ bool item_requests_retry(struct session *session, uint64_t seq, struct hearsay_b
     if (name.size > 0 && find_item(session->agent, name, &item)) {
         poll_members(session, seq, &item, true);
     } else {
-        pending_reply(pending_begin(session, seq), session->agent->items_bytes_max == 0 ? NO_FOLDER : NO_ITEM, NULL);
+        session_reply(session, seq, session->agent->items_bytes_max == 0 ? NO_FOLDER : NO_ITEM);
     }
     return true;
 }

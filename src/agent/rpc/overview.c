@@ -7,7 +7,6 @@
 #include "agent/peers/vitals.h"
 #include "agent/base/fields.h"
 #include "agent/rpc/requests.h"
-#include "agent/rpc/spreads.h"
 #include "agent/views/view.h"
 
 #define RECORDS 256u /* the newest of the recorder */

@@ -5,9 +5,8 @@
 #include "agent/rpc/records.h"
 
 #include "agent/handlers/filter.h"
-#include "agent/rpc/catalog.h"
 #include "agent/base/fields.h"
-#include "agent/rpc/kv.h"
+#include "agent/rpc/watching.h"
 #include "agent/rpc/queries.h"
 #include "agent/rpc/requests.h"
 
@@ -131,8 +130,7 @@ bool records_stop(struct session *session, uint64_t seq, struct hearsay_bytes bo
             break;
         }
     }
-    kv_unwatch(session, stop);
-    catalog_unwatch(session, stop);
+    watching_stop(session, stop);
     session_reply(session, seq, "");
     return true;
 }
@@ -140,6 +138,9 @@ bool records_stop(struct session *session, uint64_t seq, struct hearsay_bytes bo
 void records_forget(struct session *session)
 {
     session->is_monitoring = false;
+    while (session->watches != NULL) {
+        watching_stop(session, session->watches->seq);
+    }
     while (session->subscriptions != NULL) {
         struct subscription *gone = session->subscriptions;
         session->subscriptions = gone->next;

@@ -28,6 +28,27 @@ void session_wake(struct session *session)
     }
 }
 
+struct op *session_op(struct session *session, uint64_t seq, op_done *done)
+{
+    session->is_busy = true;
+    return op_begin(session->agent, done, session, seq);
+}
+
+void session_end(const struct op *op, const char *error, const struct field *body)
+{
+    struct session *session = op->client;
+    session_reply(session, op->seq, error);
+    if (body != NULL) {
+        fields_put(&session->output, body);
+    }
+    session_ready(session);
+}
+
+void session_end_with_fields(const struct op *op, struct op_result result)
+{
+    session_end(op, result.text, result.value);
+}
+
 void session_ready(struct session *session)
 {
     session->is_busy = false;

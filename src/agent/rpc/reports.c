@@ -7,11 +7,12 @@
 #include "agent/peers/documents.h"
 #include "agent/peers/survey.h"
 #include "agent/base/fields.h"
-#include "agent/rpc/pending.h"
+#include "agent/rpc/item_requests.h"
+#include "agent/views/view.h"
 
-static void reply_with_document(void *pending, struct hearsay_bytes content, const char *error)
+static void reply_with_document(void *op, struct hearsay_bytes content, const char *error)
 {
-    pending_reply(pending, error == NULL ? "" : error, error == NULL ? FIELDS(field_bin("Content", content)) : NULL);
+    op_finish(op, error == NULL ? OP_SUCCESS(FIELDS(field_bin("Content", content))) : OP_ERROR(OP_FAILED, error));
 }
 
 bool reports_document(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -22,14 +23,14 @@ bool reports_document(struct session *session, uint64_t seq, struct hearsay_byte
     }
     char *member = fields_string(node), *document = fields_string(name);
     documents_fetch(session->agent, node.size == 0 ? session->agent->name : member, document, reply_with_document,
-                    pending_begin(session, seq));
+                    session_op(session, seq, session_end_with_fields));
     free(member);
     free(document);
     return true;
 }
 
 struct collection {
-    struct pending *pending;
+    struct op *op;
     struct text items;
     size_t count;
 };
@@ -43,7 +44,7 @@ static void collect_document(void *user, const char *member, struct hearsay_byte
         c->count++;
         return;
     }
-    pending_reply(c->pending, "", FIELDS(field_array("Documents", c->count, text_bytes(&c->items))));
+    op_finish(c->op, OP_SUCCESS(FIELDS(field_array("Documents", c->count, text_bytes(&c->items)))));
     text_deinit(&c->items);
     free(c);
 }
@@ -56,7 +57,7 @@ bool reports_documents(struct session *session, uint64_t seq, struct hearsay_byt
     }
     char *document = fields_string(name);
     struct collection *c = must(calloc(1, sizeof *c));
-    c->pending = pending_begin(session, seq);
+    c->op = session_op(session, seq, session_end_with_fields);
     documents_fetch_all(session->agent, document, collect_document, c);
     free(document);
     return true;
@@ -75,5 +76,27 @@ bool reports_problems(struct session *session, uint64_t seq, struct hearsay_byte
     survey_json(session->agent, &json);
     session_answer(session, seq, FIELDS(field_bin("Content", text_bytes(&json))));
     text_deinit(&json);
+    return true;
+}
+
+static void end_spread(const struct op *op, struct op_result result)
+{
+    session_end(op, result.text, NULL);
+    if (result.code == OP_OK) {
+        view_spread(result.value, FACE_RPC, &((struct session *)op->client)->output);
+    }
+}
+
+bool reports_spread(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    struct hearsay_bytes name = {NULL, 0};
+    uint64_t ltime = 0;
+    bool may_be_item = false;
+    if (!BODY_READ(body, INTO("Name", &name), INTO("LTime", &ltime), INTO("Items", &may_be_item))) {
+        return false;
+    }
+    if (!may_be_item || !item_requests_spread(session, seq, name)) {
+        ops_spread(name, ltime, session_op(session, seq, end_spread));
+    }
     return true;
 }

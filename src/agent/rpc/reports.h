@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * RPC requests for what members report: their documents and their problems.
+ * RPC requests for what members report: their documents, their problems, and when they heard an event.
  */
 #ifndef HEARSAY_AGENT_REPORTS_H
 #define HEARSAY_AGENT_REPORTS_H
@@ -13,5 +13,7 @@ bool reports_document(struct session *session, uint64_t seq, struct hearsay_byte
 bool reports_documents(struct session *session, uint64_t seq, struct hearsay_bytes body);
 /* "problems" {Fresh} answers at once with {Content}: the JSON of GET /v1/problems?all. Fresh begins a new round. */
 bool reports_problems(struct session *session, uint64_t seq, struct hearsay_bytes body);
+/* "spread" {Name, LTime, Items} */
+bool reports_spread(struct session *session, uint64_t seq, struct hearsay_bytes body);
 
 #endif

@@ -6,23 +6,19 @@
 
 #include "agent/config/secret.h"
 #include "agent/config/tags.h"
-#include "agent/log/problems.h"
-#include "agent/peers/documents.h"
-#include "agent/peers/vitals.h"
 #include "agent/rpc/catalog.h"
 #include "agent/base/fields.h"
 #include "agent/items/spool.h"
 #include "agent/rpc/item_requests.h"
 #include "agent/rpc/keys.h"
 #include "agent/rpc/kv.h"
-#include "agent/rpc/pending.h"
 #include "agent/rpc/queries.h"
 #include "agent/rpc/records.h"
 #include "agent/rpc/reports.h"
-#include "agent/rpc/spreads.h"
 #include "agent/services/leftovers.h"
-#include "agent/peers/cache.h"
-#include "agent/rpc/sending.h"
+#include "agent/peers/query.h"
+#include "agent/rpc/watching.h"
+#include "agent/views/kv_writers.h"
 
 #define JOIN_PEERS 1024
 
@@ -51,39 +47,17 @@ static bool authenticate(struct session *session, uint64_t seq, struct hearsay_b
     return true;
 }
 
-/* The texts are Serf's. size: of name and payload. */
-static const char *event_error(hearsay_err err, size_t size, uint32_t limit, char room[120])
-{
-    if (err == HEARSAY_ERR_TOO_LARGE) {
-        snprintf(room, 120, "%suser event exceeds configured limit of %u bytes %s encoding", size > limit ? "" : "encoded ", limit,
-                 size > limit ? "before" : "after");
-        return room;
-    }
-    return err == HEARSAY_OK ? "" : hearsay_err_text(err);
-}
-
 static bool event(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
-    struct hearsay_bytes name = {NULL, 0}, payload = {NULL, 0};
-    bool is_coalescing = false;
-    if (!BODY_READ(body, INTO("Name", &name), INTO("Payload", &payload), INTO("Coalesce", &is_coalescing))) {
+    struct hearsay_bytes name = {NULL, 0};
+    struct event_request request = {.name = NULL};
+    if (!BODY_READ(body, INTO("Name", &name), INTO("Payload", &request.payload), INTO("Coalesce", &request.is_coalescing))) {
         return false;
     }
-    struct agent *agent = session->agent;
-    char *text = fields_string(name), room[120];
-    log_put(LOG_DEBUG, "agent: requesting user event send: %s. Coalesced: %s", text, is_coalescing ? "true" : "false");
-    hearsay_err err = hearsay_uv_send_event(agent->uv, text, payload.data, payload.size, is_coalescing);
-    const char *error = event_error(err, name.size + payload.size, agent->event_bytes_max, room);
-    if (err != HEARSAY_OK) {
-        log_put(LOG_WARN, "agent: failed to send user event: %s", error);
-    }
+    char *text = fields_string(name);
+    request.name = text;
+    ops_send_event(&request, session_op(session, seq, session_end_with_fields));
     free(text);
-    if (err == HEARSAY_OK) {
-        sending_begin(session, seq);
-    } else {
-        session_reply(session, seq, error);
-    }
-    agent_flush(agent);
     return true;
 }
 
@@ -113,14 +87,9 @@ static bool force_leave(struct session *session, uint64_t seq, struct hearsay_by
 
 /* ---- join: answered when all addresses are decided, or soon after the first answer (driver/joins.c) ---- */
 
-static void on_joined(void *user, size_t contacted, const char *error)
+static void end_join(const struct op *op, struct op_result result)
 {
-    const char *reason = contacted > 0 ? "" : error == NULL ? "nobody answered" : error;
-    if (contacted == 0) {
-        log_put(LOG_WARN, "agent: error joining: %s", reason);
-    }
-    log_put(LOG_INFO, "agent: joined: %zu nodes", contacted);
-    pending_reply(user, reason, FIELDS(field_uint("Num", contacted)));
+    session_end(op, result.text, FIELDS(field_uint("Num", *(const size_t *)result.value)));
 }
 
 static bool join(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -130,135 +99,32 @@ static bool join(struct session *session, uint64_t seq, struct hearsay_bytes bod
     bool is_replaying = false;
     bool is_read = BODY_READ(body, INTO("Existing", &existing), INTO("Replay", &is_replaying)) && fields_read_words(existing, &peers, JOIN_PEERS);
     if (is_read) {
-        struct agent *agent = session->agent;
-        log_put(LOG_INFO, "agent: joining: %zu addresses, the first is %s, replay: %s", peers.count,
-                peers.count == 0 ? "missing" : peers.at[0], is_replaying ? "true" : "false");
-        agent_join(agent, (const char *const *)peers.at, peers.count, is_replaying, on_joined, pending_begin(session, seq));
+        ops_join(&peers, is_replaying, session_op(session, seq, end_join));
     }
     lists_free_words(&peers);
     return is_read;
 }
 
-void requests_forget(struct session *session)
+static void end_reload(const struct op *op, struct op_result result)
 {
-    pending_forget(session);
-    spool_forget(session->agent, session);
-    query_forget(session->agent, session);
-    session_forget_offers(session);
-    kv_forget(session);
-    catalog_forget(session);
-}
-
-static void on_event(void *part, const struct hearsay_event *event)
-{
-    struct agent *agent = part;
-    catalog_event(agent, event);
-    if (event->type == HEARSAY_PUT_DONE || event->type == HEARSAY_REPAIR_DONE) {
-        kv_event(agent, event);
-    } else if (event->type == HEARSAY_ENTRY_CHANGED && (kv_is_watched(agent) || catalog_is_watched(agent))) {
-        agent_changed(agent);
-    }
-}
-
-static void tell_watchers(void *agent)
-{
-    kv_tell_watchers(agent);
-    catalog_tell_watchers(agent);
+    session_end(op, result.text, result.value == NULL ? NULL : FIELDS(field_str("Waiting", result.value)));
 }
 
 static bool reload(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     (void)body;
-    if (session->agent->state != AGENT_IS_RUNNING || session->agent->loop == NULL) {
-        session_reply(session, seq, "the agent is not running any more");
-        return true;
-    }
-    session->is_busy = session->is_reloading = true;
-    session->busy_seq = seq;
-    agent_notify(session->agent, AGENT_RELOAD_WANTED);
+    ops_reload(session_op(session, seq, end_reload));
     return true;
-}
-
-static void tell_reloaded(void *part)
-{
-    struct agent *agent = part;
-    const char *error = "", *waiting = "";
-    for (const struct hearsay_problem *p = problems_next(NULL); p != NULL; p = problems_next(p)) {
-        error = strcmp(p->kind->id, "config-invalid") == 0 || strcmp(p->kind->id, "certificate-not-loaded") == 0 ? p->text : error;
-        waiting = strcmp(p->kind->id, "restart-needed") == 0 ? p->text : waiting;
-    }
-    for (struct session *s = agent->sessions; s != NULL; s = s->next) {
-        if (s->is_reloading) {
-            s->is_reloading = false;
-            session_reply(s, s->busy_seq, error);
-            fields_put(&s->output, FIELDS(field_str("Waiting", waiting)));
-            session_ready(s);
-        }
-    }
-}
-
-void requests_open(struct agent *agent)
-{
-    sending_open(agent);
-    agent_listen(agent, EVENTS_ALL, on_event, agent);
-    agent_listen(agent, EVENTS_ANSWER, query_event, agent);
-    agent_on(agent, AGENT_CHECK, poll_check, agent);
-    agent_on(agent, AGENT_STOPPING, query_abandon_all, agent);
-    item_requests_open(agent);
-    agent_on(agent, AGENT_CHANGED, tell_watchers, agent);
-    agent_on(agent, AGENT_RELOAD_DONE, tell_reloaded, agent);
-}
-
-void requests_left(struct agent *agent)
-{
-    for (struct session *s = agent->sessions; s != NULL; s = s->next) {
-        if (s->is_busy && s->is_leaving) {
-            session_reply(s, s->busy_seq, "");
-            session_ready(s);
-        }
-    }
-}
-
-void requests_deinit(struct agent *agent)
-{
-    kv_forget_all(agent);
-    hearsay_services_destroy(agent->catalog);
-    agent->catalog = NULL;
-    text_deinit(&agent->members);
-    cache_deinit(agent);
-    spool_deinit(agent);
-    documents_deinit(agent);
 }
 
 static bool leave(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     (void)body;
-    session->is_busy = true;
-    session->is_leaving = true;
-    session->busy_seq = seq;
-    agent_leave(session->agent);
+    ops_leave(session_op(session, seq, session_end_with_fields));
     return true;
 }
 
 /* ---- tags ---- */
-
-static void on_tags_kept(void *user, const char *error)
-{
-    pending_reply(user, error == NULL ? "" : error, NULL);
-}
-
-static void change_tags(struct session *session, uint64_t seq, const struct taglist *tags)
-{
-    struct agent *agent = session->agent;
-    hearsay_err err = hearsay_uv_set_tags(agent->uv, tags->at, tags->count);
-    if (err != HEARSAY_OK) {
-        session_reply(session, seq, err == HEARSAY_ERR_TOO_LARGE ? "Encoded length of tags exceeds limit of 512 bytes" : hearsay_err_text(err));
-        return;
-    }
-    struct pending *pending = pending_begin(session, seq);
-    agent_flush(agent);
-    agent_save_tags(agent, tags, on_tags_kept, pending);
-}
 
 /* A request of its own, because Serf's reply to "tags" has no room for it. */
 static bool tags_kept(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -281,7 +147,7 @@ static bool tags(struct session *session, uint64_t seq, struct hearsay_bytes bod
     is_read = is_read && !gone.is_bad;
     if (is_read) {
         lists_copy_tags(&now, &added);
-        change_tags(session, seq, &now);
+        ops_set_tags(&now, session_op(session, seq, session_end_with_fields));
     }
     lists_free_tags(&now);
     lists_free_tags(&added);
@@ -317,7 +183,7 @@ static const struct request_kind kinds[] = {
     {"documents", true, reports_documents},
     {"problems", true, reports_problems},
     {"why", true, views_why},
-    {"spread", true, spreads_answer},
+    {"spread", true, reports_spread},
     {"health", false, views_health},
     {"event-large", true, kv_event_large},
     {"item-list", false, item_requests_list},
@@ -329,7 +195,7 @@ static const struct request_kind kinds[] = {
     {"kv-delete", true, kv_delete},
     {"kv-get", true, kv_get},
     {"kv-list", true, kv_list},
-    {"kv-watch", true, kv_watch},
+    {"kv-watch", true, watching_keys},
     {"kv-status", false, kv_status},
     {"kv-repair", true, kv_repair},
     {"kv-tune", true, kv_tune},
@@ -339,7 +205,7 @@ static const struct request_kind kinds[] = {
     {"service-prune", true, catalog_prune},
     {"service-report", true, catalog_report},
     {"service-list", true, catalog_list},
-    {"service-watch", true, catalog_watch},
+    {"service-watch", true, watching_services},
     {"service-checks", false, catalog_checks},
 };
 
@@ -355,5 +221,26 @@ const struct request_kind *requests_find(const char *name)
 
 bool requests_follows(const struct request_kind *kind)
 {
-    return kind->run == records_stream || kind->run == records_monitor || kind->run == kv_watch || kind->run == catalog_watch;
+    return kind->run == records_stream || kind->run == records_monitor || kind->run == watching_keys || kind->run == watching_services;
+}
+
+void requests_forget(struct session *session)
+{
+    op_cancel_all(session->agent, session);
+    spool_forget(session->agent, session);
+    query_forget(session->agent, session);
+    session_forget_offers(session);
+}
+
+void requests_open(struct agent *agent)
+{
+    item_requests_open(agent);
+    watching_open(agent);
+}
+
+void requests_deinit(struct agent *agent)
+{
+    kv_writers_deinit(agent);
+    text_deinit(&agent->members);
+    spool_deinit(agent);
 }

@@ -21,8 +21,6 @@ bool requests_follows(const struct request_kind *kind);
 void requests_forget(struct session *session);
 /* Registers for the events that clients wait for or watch. */
 void requests_open(struct agent *agent);
-/* The leaving that some client may have asked for is done. */
-void requests_left(struct agent *agent);
 /* The agent ends. */
 void requests_deinit(struct agent *agent);
 

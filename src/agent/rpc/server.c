@@ -116,7 +116,7 @@ static void on_written(uv_write_t *request, int status)
     }
     if (c->session.is_paused && uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp) < QUEUE_PAUSE / 2) {
         c->session.is_paused = false;
-        c->session.has_untold = c->session.watches != NULL || c->session.catalog_watches != NULL;
+        c->session.has_untold = c->session.watches != NULL;
         wake(c);
     }
     settle(c);
@@ -420,7 +420,7 @@ void server_close(struct server *server, bool at_once)
         next = c->next;
         /* Who asked for the leave has just been answered, and ends the connection itself: Go's client, finding an answer and the end at once, may
          * take the end for the answer. Nothing more is done for it. */
-        bool is_theirs = !at_once && c->session.is_leaving;
+        bool is_theirs = !at_once && session_has_asked(&c->session, "leave");
         c->session.is_busy |= is_theirs;
         c->is_ending = !is_theirs;
         if (at_once) {

@@ -36,7 +36,7 @@ void session_deinit(struct session *session)
 
 bool session_follows(const struct session *session)
 {
-    return session->subscriptions != NULL || session->is_monitoring || session->watches != NULL || session->catalog_watches != NULL;
+    return session->subscriptions != NULL || session->is_monitoring || session->watches != NULL;
 }
 
 /* Who follows something keeps the place, so there is a limit. */

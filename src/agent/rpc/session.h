@@ -6,8 +6,8 @@
 #ifndef HEARSAY_AGENT_SESSION_H
 #define HEARSAY_AGENT_SESSION_H
 
-#include "agent/agent.h"
 #include "agent/log/log.h"
+#include "agent/ops/ops.h"
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
 
@@ -15,14 +15,12 @@
 #define SESSION_REQUEST_BYTES ((size_t)1088 << 10) /* and after: a value of the store, its key and some words */
 #define SESSION_ANSWER_BYTES ((size_t)64 << 10) /* when so much of its output waits, no further request is begun */
 #define SESSION_AT_ONCE 64 /* requests; then others have their turn */
-#define SESSION_STREAMS 32
+#define SESSION_STREAMS 32 /* also watches of keys, and of services */
+#define SESSION_WRITES 1024 /* under way; further requests wait */
 #define SESSION_FOLLOWERS 1536 /* connections that follow something: streams, monitors, watches */
 
 struct subscription; /* of stream */
 struct offer;
-struct spreading;
-struct watch;        /* of kv-watch */
-struct catalog_watch; /* of service-watch */
 
 struct session {
     struct agent *agent;
@@ -45,22 +43,15 @@ struct session {
     bool has_untold; /* a watch has more to tell than fits into the output */
     bool is_closing; /* send what is in output, then close */
     bool is_refused; /* there is no place: it is told so, and ends */
-    bool is_leaving; /* it asked for the leave, and waits while it is busy */
-    bool is_reloading; /* the same for a reload */
-    uint64_t busy_seq;
     struct subscription *subscriptions;
     uint32_t subscription_count;
     struct log_reader monitor;
     uint64_t monitor_seq;
     bool is_monitoring;
-    struct pending *pending; /* the answer that it is busy with (pending.h), or NULL */
-    const struct spreading *spreading; /* what it is busy with, or NULL */
     struct offer *offers; /* queries it may answer (queries.c) */
     uint64_t last_offer;
-    struct watch *watches;
-    struct catalog_watch *catalog_watches;
-    uint32_t wishes;   /* puts and repairs under way */
-    bool is_crowded;   /* it is busy because of them */
+    struct session_watch *watches;
+    uint32_t writes; /* puts and repairs under way */
     struct session *next;
 };
 
@@ -82,5 +73,17 @@ void session_answer(struct session *session, uint64_t seq, const struct field *f
 void session_wake(struct session *session);
 /* Ends the waiting of is_busy. The reply must have been appended. */
 void session_ready(struct session *session);
+/* Was this the last request? */
+static inline bool session_has_asked(const struct session *session, const char *command)
+{
+    return strcmp(session->command, command) == 0;
+}
+
+/* Begins a request, during which the session begins no other. op->client is the session. done must call session_end. */
+struct op *session_op(struct session *session, uint64_t seq, op_done *done);
+/* Answers with the header, and with body unless that is NULL. */
+void session_end(const struct op *op, const char *error, const struct field *body);
+/* A done for results whose value is a list of fields, or NULL. */
+op_done session_end_with_fields;
 
 #endif

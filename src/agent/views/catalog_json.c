@@ -2,9 +2,8 @@
  *
  * The services of all nodes as JSON: the names, or the instances. It asks the library's catalog and knows neither RPC nor HTTP.
  */
-#include "agent/rpc/catalog.h"
+#include "agent/views/view.h"
 
-#include "agent/rpc/kv_state.h"
 #include "agent/services/extras.h"
 #include "agent/services/instances.h"
 #include "core/base/bytes.h"
@@ -33,18 +32,12 @@ static void put_tags(const struct hearsay_service *service, struct text *out)
     text_puts(out, "}");
 }
 
-static bool is_wanted(const struct catalog_query *query, const struct hearsay_service *service)
-{
-    return !(query->is_unhealthy_only && service->is_healthy) &&
-           (query->node.size == 0 || bytes_equal(query->node, bytes_of_string(service->node)));
-}
-
 static bool put_instance(void *context, const struct hearsay_service *service)
 {
     struct writing *w = context;
     struct extras extras;
     char ip[46];
-    if (!is_wanted(w->query, service)) {
+    if (!ops_wants_instance(w->query, service)) {
         return true;
     }
     struct hearsay_service_detail detail = instances_detail(w->agent, service);
@@ -93,11 +86,6 @@ static void put_name(struct writing *w, const struct hearsay_services_name *name
                             field_uint("warning", warnings)));
 }
 
-bool catalog_wants_instances(const struct catalog_query *query)
-{
-    return query->name.size > 0 || query->node.size > 0 || query->is_unhealthy_only;
-}
-
 /* The catalog has caught up and the node gets no input meanwhile, so the names stay valid. */
 static void put_all(struct writing *w)
 {
@@ -112,7 +100,7 @@ static void put_all(struct writing *w)
     }
     qsort(names, count, sizeof *names, by_name);
     for (size_t i = 0; i < count; i++) {
-        if (!catalog_wants_instances(w->query)) {
+        if (!ops_wants_instances(w->query)) {
             put_name(w, &names[i]);
         } else if (!w->query->is_unhealthy_only || names[i].healthy < names[i].instances) {
             put_instances(w, names[i].name);
@@ -121,51 +109,17 @@ static void put_all(struct writing *w)
     free(names);
 }
 
-struct digesting {
-    const struct agent *agent;
-    const struct catalog_query *query;
-    uint64_t sum; /* so the order does not count */
-};
-
-static bool add_instance(void *context, const struct hearsay_service *s)
-{
-    struct digesting *d = context;
-    uint64_t hash = bytes_hash(s->name, s->is_healthy ? 1u + s->state : 0); /* all that a list of names shows of it */
-    if (catalog_wants_instances(d->query)) {
-        struct hearsay_bytes parts[] = {bytes_of_string(s->node), s->id, bytes_of(s->address.bytes, s->address.size),
-                                        bytes_of_string(hearsay_status_text(s->node_status)), instances_value(d->agent, s)};
-        for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-            hash = bytes_hash(parts[i], hash);
-        }
-    }
-    d->sum += is_wanted(d->query, s) ? hash : 0;
-    return true;
-}
-
-uint64_t catalog_digest(const struct agent *agent, const struct catalog_query *query)
-{
-    struct digesting d = {agent, query, 0};
-    instances_each(agent, (struct hearsay_services_query){.name = query->name, .tag = query->tag, .is_healthy_only = query->is_healthy_only},
-                   add_instance, &d);
-    return d.sum;
-}
-
-uint64_t catalog_index(const struct agent *agent, struct hearsay_bytes name)
-{
-    return name.size == 0 ? hearsay_services_update(agent->catalog) : hearsay_services_change(agent->catalog, name);
-}
-
 void catalog_json(const struct agent *agent, const struct catalog_query *query, struct text *out)
 {
     struct writing writing = {agent, query, out};
-    json_open(out, FIELDS(field_uint("index", catalog_index(agent, query->name))));
+    json_open(out, FIELDS(field_uint("index", ops_catalog_index(agent, query->name))));
     json_key(out, "services", "[");
     if (query->name.size == 0) {
         put_all(&writing);
     } else {
         put_instances(&writing, query->name);
     }
-    const char *gap = kv_state(agent).gap;
+    const char *gap = ops_gap(agent, NEED_ALL_ENTRIES);
     text_puts(out, "]");
     if (gap != NULL) {
         json_add(out, FIELDS(field_bool("complete", false), field_str("warning", gap)));

@@ -8,7 +8,7 @@
 #include "agent/log/problems.h"
 #include "agent/peers/documents.h"
 #include "agent/base/fields.h"
-#include "agent/rpc/kv_state.h"
+#include "agent/ops/ops.h"
 #include "agent/log/eventlog.h"
 
 #define DROPS_SHOWN_MS 300000
@@ -50,21 +50,20 @@ void health_check(struct agent *agent)
     static uint64_t by_handlers, by_event_log;
     check_drops("event handlers", agent->handlers == NULL ? 0 : agent->handlers->dropped, &by_handlers);
     check_drops("event log", agent->event_lines_dropped, &by_event_log);
-    check_disk(kv_state(agent).disk_fault);
+    check_disk(ops_disk_fault(agent));
     hearsay_problems_check(problems_list(), hearsay_uv_now(agent->uv), agent->node, agent->catalog);
 }
 
 /* Starting and leaving are no problems, but clients should use another agent meanwhile. */
 static const char *passing_obstacle(const struct agent *agent)
 {
-    struct kv_state store = kv_state(agent);
     if (agent->state != AGENT_IS_RUNNING) {
         return "leaving the cluster";
     }
-    if (agent->is_seeking) {
+    if (ops_gap(agent, NEED_MEMBERS) != NULL) {
         return "no other member found yet";
     }
-    return store.lacking != NULL ? store.lacking : store.unchecked;
+    return ops_gap(agent, NEED_MOST_ENTRIES);
 }
 
 bool health_is_ready(struct agent *agent, struct text *why)

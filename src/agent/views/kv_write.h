@@ -7,6 +7,8 @@
 
 #include "agent/views/view.h"
 
+#define KV_INCOMPLETE "it is not here, but %s: ask another agent" /* with the gap */
+
 /* {Key, Size, Hlc, Origin, Writer, TTL, Value}; TTL is what is left of it in ms, 0 = it stays. HTTP gets its JSON. */
 void kv_write_entry(struct text *out, enum face face, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value);
 /* The same with Change and Event: "put" or "delete". */

@@ -7,7 +7,6 @@
 #include "agent/config/config.h"
 #include "agent/log/log.h"
 #include "agent/peers/documents.h"
-#include "agent/rpc/catalog.h"
 #include "agent/views/view.h"
 #include "common/rpc/json.h"
 

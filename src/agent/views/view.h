@@ -7,8 +7,9 @@
 #ifndef HEARSAY_AGENT_VIEW_H
 #define HEARSAY_AGENT_VIEW_H
 
-#include "agent/agent.h"
 #include "agent/base/fields.h"
+#include "agent/ops/ops.h"
+#include "agent/ops/spreads.h"
 
 enum face { FACE_RPC, FACE_HTTP };
 
@@ -23,6 +24,10 @@ void view_json(const struct agent *agent, view *write, struct text *out);
 
 /* Appends the flight recorder's records about this member, or about all if name is empty: the newest `most`. Returns their number. */
 uint32_t view_records(const struct agent *agent, enum face face, struct hearsay_bytes name, size_t most, struct text *out);
+/* Appends a spread that is over, in msgpack. */
+void view_spread(const struct spreading *s, enum face face, struct text *out);
+/* {"index":…,"services":[…]}, for RPC too. */
+void catalog_json(const struct agent *agent, const struct catalog_query *query, struct text *out);
 /* prometheus.c: Prometheus' text format. accept is the request's header, by which scrapers are known. */
 void view_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out);
 

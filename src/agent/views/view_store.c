@@ -2,7 +2,6 @@
  *
  * The state of the store, and of the members that hold it. See view.h.
  */
-#include "agent/rpc/kv_state.h"
 #include "agent/views/view.h"
 
 static const char *mode_word(uint32_t mode)
@@ -70,11 +69,14 @@ void view_store_figures(const struct agent *agent, enum face face, struct text *
 {
     char root[33];
     struct hearsay_store_stats s;
-    struct kv_state state = kv_state(agent);
+    const char *unwritable = ops_disk_fault(agent);
     hearsay_get_store_stats(agent->node, &s);
     if (!s.is_on) {
         text_puts(out, "\xc0"); /* nil */
         return;
+    }
+    if (unwritable == NULL && s.is_clock_astray) {
+        unwritable = "the store refuses writes, because this machine's clock is too far from the others'";
     }
     fields_put(out, FIELDS(field_str("name", agent->name), field_uint("entries", s.entries), field_uint("tombstones", s.tombstones),
                            field_uint("bytes", s.bytes), field_uint("memory_bytes", s.memory), root_field(s.root, sizeof s.root, root),
@@ -83,8 +85,8 @@ void view_store_figures(const struct agent *agent, enum face face, struct text *
                            field_uint("purged_until_ms", s.purge_hlc >> 16), field_int("clock_ahead_ms", s.clock_ahead_ms),
                            field_bool("clock_astray", s.is_clock_astray), field_str("mode", mode_word(agent->store.mode)),
                            field_uint("fanout", agent->store.fanout), field_uint("interval_ms", agent->store.interval_ms),
-                           field_bool("eager_copies", agent->store.is_eager), field_str_if_any("incomplete", state.gap),
-                           field_str_if_any("unwritable", state.disk_fault != NULL ? state.disk_fault : state.clock_fault),
+                           field_bool("eager_copies", agent->store.is_eager), field_str_if_any("incomplete", ops_gap(agent, NEED_ALL_ENTRIES)),
+                           field_str_if_any("unwritable", unwritable),
                            FOR_HTTP(field_bool("durable", agent->store.path != NULL)),
                            field_str("kept_in", agent->store.path == NULL ? "memory" : agent->store.path),
                            field_uint("waiting_for_disk_bytes", agent->store.disk == NULL ? 0 : hearsay_uv_disk_waiting(agent->uv))));

@@ -6,8 +6,8 @@
 #ifndef HEARSAY_AGENT_WEB_H
 #define HEARSAY_AGENT_WEB_H
 
-#include "agent/agent.h"
 #include "agent/config/config.h"
+#include "agent/ops/ops.h"
 #include "agent/web/backlog.h"
 #include "agent/web/certificate.h"
 #include "agent/web/timeline.h"
@@ -16,39 +16,77 @@
 #include "common/rpc/switch.h"
 #include "common/rpc/json.h"
 
-#define WEB_INDEX "x-hearsay-index"
+#define WEB_TEXT "text/plain; charset=utf-8"
+#define WEB_WAIT_MS 300000 /* of a blocking read; Consul's, if the request says nothing */
+#define WEB_WAIT_MOST_MS 600000
+#define WEB_CONFIRM_MS 10000 /* for a write, if the request says nothing */
+
+/* One request to either API, for one try. */
+struct call {
+    struct web_listener *listener;
+    struct web *web;
+    struct agent *agent;
+    const struct http_request *request;
+    struct http_answer *answer;
+    const char *name;  /* the rest of the path */
+    const char *fault; /* what is wrong with the value of a parameter; NULL = nothing */
+    uint64_t index;    /* of a blocking read; 0 = it does not wait */
+    int64_t wait_ms;
+    struct text body;
+    bool is_digest; /* the body is written only to compare it */
+};
+
+typedef void web_route(struct call *call);
+typedef void web_reply(struct call *call, struct op_result result);
 
 /* What a request keeps from one try to the next, and a stream from one chunk to the next. */
 struct web_talk {
     struct web_talk *next, **here; /* in its list of web->topics */
     struct http_talk *request;
     uint64_t topic;
-    enum talk_kind { TALK_EVENTS, TALK_CHANGES, TALK_SERVICES, TALK_WAIT, TALK_WISH } kind;
-    uint64_t number;               /* of the last event or change that was told, or looked at */
-    uint64_t digest;               /* of the result that the client has */
-    struct text prefix, after;     /* TALK_CHANGES: which keys; of the last one listed. TALK_SERVICES: name and tag */
-    struct text node;              /* TALK_SERVICES */
-    bool is_unhealthy_only;
-    bool is_resumed, is_listing, is_reset, is_healthy_only;
-    bool is_caught_up;             /* TALK_CHANGES: none of its keys has changed up to web->change */
-    bool is_done, is_ok;           /* TALK_WISH: the node or the disk has reported */
-    uint32_t copies;
-    uint64_t hlc, origin;
-    char error[128];
+    bool is_counted;       /* in web->waiting */
+    bool is_caught_up;     /* none of the keys that it watches has changed up to web->change */
+    struct watch watch;    /* where a stream is; a blocking read has only the digest of its client's result */
+    const char *prefix, *separator; /* of a list that is sent in slices */
+    struct web_later *later; /* of an operation; NULL = it has none */
+    /* Of a stream: appends the next chunk to web->chunk. */
+    enum http_next (*next_chunk)(struct web *web, struct web_talk *talk);
 };
 
-/* An API at an address of its own. Its functions get the struct web_listener as their context. */
+struct route {
+    const char *method, *path; /* with a '/' at its end: everything below. GET includes HEAD */
+    web_route *answer;
+    const char *parameters; /* names between commas; NULL = it ignores all */
+    enum { ROUTE_STRICT, ROUTE_LENIENT, ROUTE_OPEN } kind; /* lenient: it ignores other parameters; open: it needs no token */
+};
+
+/* The statuses for the codes of operations. The two APIs differ only in these. */
+#define WEB_STATUSES(failed, timeout)                                                                                                      \
+    {[OP_NOT_FOUND] = 404, [OP_NOT_KNOWN_YET] = 503, [OP_STORE_OFF] = 501,  [OP_INVALID] = 400,      [OP_FORBIDDEN] = 403,                 \
+     [OP_TOO_LARGE] = 413, [OP_UNAVAILABLE] = 503,   [OP_FAILED] = (failed), [OP_TIMEOUT] = (timeout)}
+
+/* An API at an address of its own. */
 struct web_api {
     const char *title;
     const char *address; /* NULL = it is off */
     uint16_t default_port;
-    void (*answer)(void *context, const struct http_request *request, struct http_answer *answer);
-    bool (*refuse)(void *context, const struct http_request *request, struct http_answer *answer);
+    const struct route *routes; /* the first path that fits counts; they end with one without a path */
+    int statuses[OP_CODE_END];
+    bool is_consul;             /* its errors are plain text, and it takes a token as Consul does */
+    const char *index_field;    /* the header for the index of a read */
+    const char *const *read_fields;
+    /* No route fits. other has this path and another method, or is NULL. */
+    void (*refuse_route)(struct call *call, const struct route *other);
+    /* The route does not list this "name=value". False after an answer. */
+    bool (*tolerates)(struct call *call, const struct route *route, const char *parameter);
+    /* Reads what all routes share. False after an answer. May be NULL. */
+    bool (*read_options)(struct call *call, const struct route *route);
 };
 
 struct web_listener {
     struct web *web;
     struct web_listener *next;
+    struct web_api api;
     struct http *http; /* NULL = it is off */
     struct hearsay_address bound;
     struct certificate certificate;
@@ -75,20 +113,49 @@ bool web_open(struct web *web, struct agent *agent, char *error, size_t size);
 /* The same two for another API, after web_open. It has the same tokens and certificate, and closes with web_close. */
 bool web_check_api(const struct config *config, const struct web_api *api, char *error, size_t size);
 bool web_serve(struct web *web, struct web_listener *listener, const struct web_api *api, char *error, size_t size);
-/* The token in the header Authorization, or "". */
-const char *web_bearer(const struct http_request *request);
-/* Checks token, host and origin. is_open: it needs no token. True: answer has been filled in. */
-bool web_refuses_client(const struct web *web, const struct http_request *request, const char *token, bool is_open, struct http_answer *answer);
 /* web_news.c: registers for the events that streams and waiting requests need. */
 void web_listen(struct web *web);
 void web_close(struct web *web);
 void web_deinit(struct web *web);
 
-/* An answer of JSON, which takes the body; and one that says what is wrong, as plain text if answer->type is set. */
-void web_give(struct http_answer *answer, int status, struct text *body);
-void web_complain(struct http_answer *answer, int status, const char *what);
-/* The value of a parameter of the query: "" if it has none, NULL if it is absent. */
-const char *web_parameter(const struct http_request *request, const char *name);
+/* ---- router.c: checks the client, finds the route and checks the names of parameters. The context is a struct web_listener. ---- */
+
+bool router_refuse(void *context, const struct http_request *request, struct http_answer *answer);
+void router_answer(void *context, const struct http_request *request, struct http_answer *answer);
+/* Is name in this list with commas? An item that begins with '/' stands for all that begins so. */
+bool router_is_listed(const char *list, struct hearsay_bytes name);
+static inline bool web_wants_token(const struct config *c)
+{
+    return c->http_token != NULL || c->http_read_token != NULL;
+}
+
+/* ---- call.c: parameters and answers ---- */
+
+/* "name=value"; NULL after the last. */
+const char *call_parameter_at(const struct call *call, size_t position);
+/* The next value of a parameter, or NULL. Start with *position = 0. */
+const char *call_next(const struct call *call, const char *name, size_t *position);
+/* The first value, or NULL. */
+const char *call_argument(const struct call *call, const char *name);
+/* These read the last value, if there is one. A wrong one sets call->fault. */
+void call_text(const struct call *call, const char *name, const char **text);
+void call_switch(struct call *call, const char *name, bool *is_on, const char *fault);
+void call_number(struct call *call, const char *name, uint64_t least, uint64_t most, uint64_t *number, const char *fault);
+void call_span(struct call *call, const char *name, int64_t least_ms, int64_t *ms, const char *fault);
+/* Reads index and wait. */
+void call_read_blocking(struct call *call);
+/* Answers with call->body as JSON. */
+void call_give(struct call *call);
+void call_fail(struct call *call, int status, const char *format, ...) __attribute__((format(printf, 3, 4)));
+/* These answer and return true if there is an error. */
+bool call_refuses(struct call *call, struct op_result result);
+bool call_has_fault(struct call *call);
+/* Begins a request for an operation. reply writes the answer, now or later. The route does not run again. */
+struct op *call_op(struct call *call, web_reply *reply);
+/* If the request has an operation: takes its answer, or lets the request wait. */
+bool call_collect(struct call *call);
+/* The request or stream with this memory is over. context is a struct web_listener. */
+void call_forget(void *context, void *memory);
 
 /* ---- web_talk.c: each request that waits has one topic, and news wakes only the requests of its topic ---- */
 
@@ -98,76 +165,41 @@ enum web_subject {
     ABOUT_KEY,     /* this key */
     ABOUT_PREFIX,  /* all keys that begin so */
     ABOUT_SERVICE, /* this name; "" = all services and members */
-    ABOUT_WRITE,   /* the bytes of a ticket */
+    ABOUT_NOTHING, /* it does not wait for news, so it is not counted */
 };
 uint64_t web_topic(enum web_subject subject, struct hearsay_bytes name);
-/* Iterates over the talks of a topic. Start with NULL. */
-struct web_talk *web_next_talk(const struct web *web, uint64_t topic, const struct web_talk *previous);
 void web_wake(struct web *web, uint64_t topic);
 /* Wakes the readers of the keys that have changed since the last call. */
 void web_wake_keys(struct web *web);
-/* Memory for this request. NULL, and an answer that says so, when too many wait already. */
-struct web_talk *web_talk_about(struct web *web, const struct http_request *request, enum talk_kind kind, uint64_t topic,
-                                struct http_answer *answer);
-/* The same for ABOUT_AGENT. */
-struct web_talk *web_talk(struct web *web, const struct http_request *request, enum talk_kind kind, struct http_answer *answer);
-/* The request or stream with this memory is over. context is a struct web_listener. */
-void web_forget(void *context, void *memory);
-/* Begins a stream, unless too many are open; is_resumed when the reader says where it was. */
-void web_follow(struct web *web, const struct http_request *request, enum talk_kind kind, uint64_t topic, struct http_answer *answer);
+/* Memory for this request, or the one that it has. NULL, and an answer that says so, when too many wait already. */
+struct web_talk *web_talk(struct call *call, enum web_subject subject, struct hearsay_bytes name);
+void web_talk_free(struct web *web, struct web_talk *talk);
+/* The same for server-sent events. */
+struct web_talk *web_follow(struct call *call, enum web_subject subject, struct hearsay_bytes name,
+                            enum http_next (*next_chunk)(struct web *web, struct web_talk *talk));
+/* An answer that says what is wrong: JSON, or plain text if answer->type is set. */
+void web_complain(struct http_answer *answer, int status, const char *what);
 
 /* ---- web_read.c: blocking reads ---- */
 
-#define WEB_WAIT_MS 300000 /* Consul's, if the request says nothing */
-#define WEB_WAIT_MOST_MS 600000
+#define WEB_NO_DIGEST UINT64_MAX /* the result is too long for one, so any change of the subject counts */
 
 struct web_read {
-    uint64_t asked; /* the client's index; 0 = it does not wait */
     uint64_t index; /* ours; it changes whenever the result does, and perhaps more often */
-    int64_t wait_ms;
     enum web_subject subject;
     struct hearsay_bytes name;
-    uint64_t (*digest)(void *context); /* of the result, without times and distances */
-    void *context;
+    uint64_t (*digest)(struct call *call, const void *context); /* of the result, without times and distances */
+    const void *context;
 };
-/* True if the request waits, or was refused because too many do. Otherwise the caller answers, with read->index. */
-bool web_read_waits(struct web *web, const struct http_request *request, const struct web_read *read, struct http_answer *answer);
-uint64_t web_newest_change(const struct web *web);
+/* True if the request waits, or was refused because too many do. Otherwise the caller answers, and the index is in the header. */
+bool web_read_waits(struct call *call, const struct web_read *read);
 
-/* ?watch, ?watch=true and ?watch=0; *is_on stays when value is something else, such as a letter that was meant as a key. */
-static inline bool web_switch(const char *value, bool *is_on)
-{
-    bool is_letter = value[0] > '9' && value[1] == '\0', is_given;
-    const char *word = strcmp(value, "yes") == 0 || strcmp(value, "on") == 0   ? "true"
-                       : strcmp(value, "no") == 0 || strcmp(value, "off") == 0 ? "false"
-                                                                               : value;
-    bool is_read = !is_letter && switch_read(word[0] == '\0' ? NULL : word, &is_given);
-    *is_on = is_read ? is_given : *is_on;
-    return is_read;
-}
+/* ---- the routes of our own API ---- */
 
-/* web_kv.c: /v1/kv/, and the next chunk of a TALK_CHANGES into web->chunk. */
-void web_kv(struct web *web, const struct http_request *request, struct http_answer *answer);
-bool web_kv_next(struct web *web, struct web_talk *talk);
-/* The status for a write that the node refuses. */
-int web_kv_status(hearsay_err err);
-/* Makes the request wait for HEARSAY_PUT_DONE, which fills in the talk. */
-struct web_talk *web_kv_await(struct web *web, const struct http_request *request, uint32_t ticket);
-
-/* web_services.c: /v1/services, and the next chunk of a TALK_SERVICES. */
-void web_services(struct web *web, const struct http_request *request, struct http_answer *answer);
-bool web_services_next(struct web *web, struct web_talk *talk);
-
-/* web_timeline.c: /v1/timeline and /v1/timeline/earlier. */
-void web_timeline(struct web *web, const struct http_request *request, struct http_answer *answer);
-void web_timeline_earlier(struct web *web, const struct http_request *request, struct http_answer *answer);
-
-/* web_spread.c: /v1/spread. */
-void web_spread(struct web *web, const struct http_request *request, struct http_answer *answer);
-
-/* web_views.c: routes that only look. */
-typedef void web_route(struct web *web, const struct http_request *request, struct http_answer *answer);
+web_route web_kv_get, web_kv_write, web_services, web_timeline, web_timeline_earlier, web_spread_list, web_spread;
 web_route web_answer_health, web_answer_ready, web_answer_problems, web_answer_metrics, web_answer_members, web_answer_status,
     web_answer_store, web_answer_why;
+/* Only looks for wrong values. */
+web_route web_kv_check;
 
 #endif

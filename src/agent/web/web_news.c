@@ -3,7 +3,6 @@
  * Keeps events for /v1/events, and wakes the requests that wait for news.
  */
 #include "agent/log/eventlog.h"
-#include "agent/rpc/kv.h"
 #include "agent/services/registry.h"
 #include "agent/web/web.h"
 #include "core/base/bytes.h"
@@ -42,22 +41,6 @@ static void on_entry(void *part, const struct hearsay_event *event)
     web_wake_keys(part);
 }
 
-static void on_write(void *part, const struct hearsay_event *event)
-{
-    struct web *web = part;
-    uint64_t topic = web_topic(ABOUT_WRITE, bytes_of(&event->ticket, sizeof event->ticket));
-    struct web_talk *talk = web_next_talk(web, topic, NULL);
-    if (talk != NULL && !talk->is_done) {
-        talk->is_done = true;
-        talk->is_ok = event->is_ok;
-        talk->copies = event->copies;
-        talk->hlc = event->hlc;
-        talk->origin = event->origin;
-        snprintf(talk->error, sizeof talk->error, "%s", kv_failure(web->agent, event));
-        web_wake(web, topic);
-    }
-}
-
 static void on_service(void *part, struct hearsay_bytes name)
 {
     web_wake(part, web_topic(ABOUT_SERVICE, name));
@@ -75,7 +58,6 @@ void web_listen(struct web *web)
 {
     agent_listen(web->agent, EVENTS_NEWS, keep_event, web);
     agent_listen(web->agent, EVENT(HEARSAY_ENTRY_CHANGED), on_entry, web);
-    agent_listen(web->agent, EVENT(HEARSAY_PUT_DONE), on_write, web);
     agent_on(web->agent, AGENT_STARTED, on_started, web);
     agent_on(web->agent, AGENT_NOTED, keep_note, web);
     agent_on(web->agent, AGENT_CHANGED, on_changed, web);

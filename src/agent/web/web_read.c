@@ -16,11 +16,11 @@ struct web_result {
 };
 
 /* Two APIs may have the same path, but not the same function for its digest. */
-static uint64_t hash_query(const struct http_request *request, const struct web_read *read)
+static uint64_t hash_query(const struct call *call, const struct web_read *read)
 {
-    uint64_t hash = bytes_hash(bytes_of_string(request->path), (uintptr_t)read->digest);
-    for (size_t i = 0; i < HTTP_ARGUMENTS && request->arguments[i] != NULL; i++) {
-        const char *argument = request->arguments[i];
+    uint64_t hash = bytes_hash(bytes_of_string(call->request->path), (uintptr_t)read->digest);
+    const char *argument;
+    for (size_t i = 0; (argument = call_parameter_at(call, i)) != NULL; i++) {
         if (strncmp(argument, "index=", 6) != 0 && strncmp(argument, "wait=", 5) != 0) {
             hash += bytes_hash(bytes_of_string(argument), 1); /* in any order */
         }
@@ -50,49 +50,53 @@ static struct web_result recall(const struct web *web, uint64_t key)
 }
 
 /* Readers of the same query share the work. */
-static uint64_t present_digest(struct web *web, uint64_t query, const struct web_read *read)
+static uint64_t present_digest(struct call *call, uint64_t query, const struct web_read *read)
 {
     uint64_t key = key_of(query, read->index);
-    struct web_result result = recall(web, key), *set = set_of(web, key);
+    struct web_result result = recall(call->web, key), *set = set_of(call->web, key);
     if (result.key != key) {
-        result = (struct web_result){key, read->digest(read->context)};
+        result = (struct web_result){key, read->digest(call, read->context)};
         memmove(set + 1, set, (WAYS - 1) * sizeof *set);
         *set = result;
     }
     return result.digest;
 }
 
-static bool is_untouched(const struct web *web, const struct web_read *read)
+static bool is_untouched(const struct call *call, const struct web_read *read)
 {
-    struct hearsay_entry entry;
-    enum hearsay_change found;
-    uint64_t number = read->asked;
-    if (read->subject == ABOUT_SERVICE || read->asked >= read->index) {
-        return read->asked == read->index; /* a larger one is of another agent: its client hears the true one */
+    if (read->subject == ABOUT_SERVICE || call->index >= read->index) {
+        return call->index == read->index; /* a larger one is of another agent: its client hears the true one */
     }
-    do {
-        found = hearsay_next_change(web->agent->node, read->name, &number, &entry);
-    } while (found == HEARSAY_CHANGE_FOUND && read->subject == ABOUT_KEY && entry.key.size != read->name.size);
-    return found == HEARSAY_CHANGE_NONE;
+    return !ops_has_changed(call->agent, read->name, read->subject == ABOUT_PREFIX, call->index);
 }
 
-bool web_read_waits(struct web *web, const struct http_request *request, const struct web_read *read, struct http_answer *answer)
+static bool has_result_already(const struct call *call, const struct web_read *read, uint64_t key, struct web_result known, uint64_t digest)
 {
-    web->results = web->results != NULL ? web->results : must(calloc(RESULTS, sizeof *web->results));
-    struct web_talk *talk = *request->memory;
-    uint64_t query = hash_query(request, read), key = key_of(query, read->asked);
-    struct web_result known = recall(web, key);
-    uint64_t digest = present_digest(web, query, read);
-    if (read->asked == 0 || read->wait_ms <= 0 || request->is_last_try ||
-        !(talk != NULL       ? talk->digest == digest
-          : known.key == key ? known.digest == digest
-                             : is_untouched(web, read))) {
+    const struct web_talk *talk = *call->request->memory;
+    if (digest == WEB_NO_DIGEST || (talk == NULL && known.key != key)) {
+        return is_untouched(call, read);
+    }
+    return digest == (talk != NULL ? talk->watch.digest : known.digest);
+}
+
+bool web_read_waits(struct call *call, const struct web_read *read)
+{
+    if (call->web->results == NULL) {
+        call->web->results = must(calloc(RESULTS, sizeof *call->web->results));
+    }
+    uint64_t query = hash_query(call, read), key = key_of(query, call->index);
+    struct web_result known = recall(call->web, key);
+    uint64_t digest = present_digest(call, query, read);
+    if (call->index == 0 || call->wait_ms <= 0 || call->request->is_last_try || !has_result_already(call, read, key, known, digest)) {
+        call->answer->index_field = call->listener->api.index_field;
+        call->answer->index = read->index;
+        call->answer->fields = call->listener->api.read_fields;
         return false;
     }
-    talk = talk != NULL ? talk : web_talk_about(web, request, TALK_WAIT, web_topic(read->subject, read->name), answer);
+    struct web_talk *talk = web_talk(call, read->subject, read->name);
     if (talk != NULL) {
-        talk->digest = digest;
-        answer->wait_ms = (uint32_t)(read->wait_ms < WEB_WAIT_MOST_MS ? read->wait_ms : WEB_WAIT_MOST_MS);
+        talk->watch.digest = digest;
+        call->answer->wait_ms = (uint32_t)(call->wait_ms < WEB_WAIT_MOST_MS ? call->wait_ms : WEB_WAIT_MOST_MS);
     }
     return true;
 }

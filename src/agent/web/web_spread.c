@@ -3,80 +3,52 @@
  * /v1/spread lists the user events that this node remembers; /v1/spread/NAME asks the cluster how one of them spread, and waits for what it
  * says.
  */
-#include "agent/rpc/spreads.h"
+#include "agent/views/view.h"
 #include "agent/web/web.h"
 #include "core/base/bytes.h"
 
 #define LISTED_MOST 100u
 
 /* The newest first. */
-static void answer_list(struct web *web, struct http_answer *answer)
+void web_spread_list(struct call *call)
 {
-    const struct agent *agent = web->agent;
+    const struct agent *agent = call->agent;
     struct hearsay_hearing h, last[LISTED_MOST];
     size_t count = 0;
     uint64_t unix_ms = agent_unix_ms(agent);
     for (uint64_t position = 0; hearsay_next_hearing(agent->node, &position, &h);) {
         last[count++ % LISTED_MOST] = h;
     }
-    struct text body = {0};
-    text_puts(&body, "[");
+    text_puts(&call->body, "[");
     for (size_t i = 0; i < count && i < LISTED_MOST; i++) {
         const struct hearsay_hearing *one = &last[(count - 1 - i) % LISTED_MOST];
-        text_puts(&body, i == 0 ? "\n" : ",\n");
-        json_put(&body, FIELDS(field_text("name", one->name), field_uint("ltime", one->ltime),
+        text_puts(&call->body, i == 0 ? "\n" : ",\n");
+        json_put(&call->body, FIELDS(field_text("name", one->name), field_uint("ltime", one->ltime),
                                field_uint("heard_ms", unix_ms - agent_ago_ms(agent, one->at_us)), field_str("how", spreads_how(one->how)),
                                field_str_or_nil("from", hearsay_name_at(agent->node, &one->from))));
     }
-    text_puts(&body, "\n]\n");
-    web_give(answer, 200, &body);
+    text_puts(&call->body, "\n]\n");
+    call_give(call);
 }
 
-static void answer_one(const struct spreading *s, struct http_answer *answer)
+static void reply_spread(struct call *call, struct op_result result)
 {
-    struct text encoded = {0}, body = {0};
-    spreads_view(s, FACE_HTTP, &encoded);
-    json_from_msgpack(&body, text_bytes(&encoded));
-    text_deinit(&encoded);
-    web_give(answer, 200, &body);
+    struct text encoded = {0};
+    if (!call_refuses(call, result)) {
+        view_spread(result.value, FACE_HTTP, &encoded);
+        json_from_msgpack(&call->body, text_bytes(&encoded));
+        text_deinit(&encoded);
+        call_give(call);
+    }
 }
 
-static bool read_ltime(const struct http_request *request, uint64_t *ltime)
+void web_spread(struct call *call)
 {
-    *ltime = 0;
-    for (size_t i = 0; i < HTTP_ARGUMENTS && request->arguments[i] != NULL; i++) {
-        bool is_it = strncmp(request->arguments[i], "ltime=", 6) == 0;
-        const char *digits = request->arguments[i] + (is_it ? 6 : 0);
-        size_t length = strspn(digits, "0123456789");
-        if (!is_it || length == 0 || length > 19 || digits[length] != '\0') {
-            return false;
-        }
-        *ltime = strtoull(digits, NULL, 10);
-    }
-    return true;
-}
-
-void web_spread(struct web *web, const struct http_request *request, struct http_answer *answer)
-{
-    const char *name = request->path + strlen("/v1/spread"), *error = NULL;
-    int status;
-    uint64_t ltime;
-    if (*name == '\0' || strcmp(name, "/") == 0) {
-        answer_list(web, answer);
-        return;
-    }
-    if (!read_ltime(request, &ltime)) {
-        web_complain(answer, 400, "the only parameter is ltime=NUMBER; it selects one of several events with this name");
-        return;
-    }
-    const struct spreading *s = spreads_want(web->agent, bytes_of_string(name + 1), ltime, &error, &status);
-    if (s == NULL) {
-        web_complain(answer, status, error);
-    } else if (!s->cached.is_asking) {
-        answer_one(s, answer);
-    } else if (request->is_last_try) {
-        web_complain(answer, 504, "the cluster did not answer in time");
-    } else if (*request->memory != NULL || web_talk(web, request, TALK_WAIT, answer) != NULL) {
-        answer->wait_ms = SPREADS_WAIT_MS + 1000;
+    uint64_t ltime = 0;
+    call_number(call, "ltime", 0, UINT64_MAX, &ltime, "the only parameter is ltime=NUMBER; it selects one of several events with this name");
+    if (call->name[0] == '\0') {
+        web_spread_list(call);
+    } else if (!call_has_fault(call)) {
+        ops_spread(bytes_of_string(call->name), ltime, call_op(call, reply_spread));
     }
 }

@@ -1,20 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * What all routes use: answers, and memory for requests that wait or stream. See web.h.
+ * See web.h: memory for requests that wait or stream, and what wakes them.
  */
 #include "agent/web/web.h"
 
 #include <ctype.h>
-#include <inttypes.h>
 
 #define TOPICS 8192u
-
-void web_give(struct http_answer *answer, int status, struct text *body)
-{
-    answer->status = status;
-    answer->body = body->data;
-    answer->size = body->size;
-}
 
 void web_complain(struct http_answer *answer, int status, const char *what)
 {
@@ -24,7 +16,9 @@ void web_complain(struct http_answer *answer, int status, const char *what)
     } else {
         text_puts(&body, what);
     }
-    web_give(answer, status, &body);
+    answer->status = status;
+    answer->body = body.data;
+    answer->size = body.size;
 }
 
 /* FNV-1a, because one pass over a key gives the topics of all its prefixes. */
@@ -42,28 +36,21 @@ uint64_t web_topic(enum web_subject subject, struct hearsay_bytes name)
     return topic;
 }
 
-struct web_talk *web_next_talk(const struct web *web, uint64_t topic, const struct web_talk *previous)
-{
-    struct web_talk *talk = previous != NULL ? previous->next : web->topics == NULL ? NULL : web->topics[topic % TOPICS];
-    while (talk != NULL && talk->topic != topic) {
-        talk = talk->next;
-    }
-    return talk;
-}
-
 static void wake(struct web *web, struct web_talk *talk)
 {
-    if (talk->is_caught_up) { /* the changes of other keys must not leave a stream behind */
-        talk->number = talk->number > web->change ? talk->number : web->change;
-        talk->is_caught_up = false;
+    if (talk->is_caught_up && talk->watch.number < web->change) { /* the changes of other keys must not leave a stream behind */
+        talk->watch.number = web->change;
     }
+    talk->is_caught_up = false;
     web->module->wake(talk->request);
 }
 
 void web_wake(struct web *web, uint64_t topic)
 {
-    for (struct web_talk *talk = NULL; (talk = web_next_talk(web, topic, talk)) != NULL;) {
-        wake(web, talk);
+    for (struct web_talk *talk = web->topics == NULL ? NULL : web->topics[topic % TOPICS]; talk != NULL; talk = talk->next) {
+        if (talk->topic == topic) {
+            wake(web, talk);
+        }
     }
 }
 
@@ -71,9 +58,9 @@ void web_wake_keys(struct web *web)
 {
     struct hearsay_entry entry;
     struct hearsay_bytes all = {NULL, 0};
-    enum hearsay_change found = HEARSAY_CHANGE_NONE;
-    uint64_t number = web->change;
-    while (web->waiting > 0 && (found = hearsay_next_change(web->agent->node, all, &number, &entry)) == HEARSAY_CHANGE_FOUND) {
+    struct watch changes = {.next = WATCH_CHANGE, .number = web->change};
+    enum watch_step step = WATCH_NOTHING;
+    while (web->waiting > 0 && (step = ops_watch_next(web->agent, &changes, &entry)) == WATCH_CHANGE) {
         uint64_t prefix = web_topic(ABOUT_PREFIX, all);
         web_wake(web, prefix);
         for (size_t i = 0; i < entry.key.size; i++) {
@@ -81,84 +68,67 @@ void web_wake_keys(struct web *web)
         }
         web_wake(web, web_topic(ABOUT_KEY, entry.key));
     }
-    for (size_t i = 0; found == HEARSAY_CHANGE_TOO_OLD && i < TOPICS; i++) {
+    for (size_t i = 0; step == WATCH_RESET && i < TOPICS; i++) {
         for (struct web_talk *talk = web->topics[i]; talk != NULL; talk = talk->next) {
             wake(web, talk);
         }
     }
-    web->change = number;
+    web->change = changes.number;
 }
 
-struct web_talk *web_talk_about(struct web *web, const struct http_request *request, enum talk_kind kind, uint64_t topic,
-                                struct http_answer *answer)
+struct web_talk *web_talk(struct call *call, enum web_subject subject, struct hearsay_bytes name)
 {
-    if (kind != TALK_WISH && web->waiting >= web->waiting_most) {
+    struct web *web = call->web;
+    if (*call->request->memory != NULL) {
+        return *call->request->memory;
+    }
+    if (subject != ABOUT_NOTHING && web->waiting >= web->waiting_most) {
         char error[200];
         snprintf(error, sizeof error,
                  "%u requests are waiting already: try again later, ask another agent, or raise its limit of open files", web->waiting);
-        web_complain(answer, 503, error);
+        call->answer->type = call->listener->api.is_consul ? WEB_TEXT : NULL;
+        web_complain(call->answer, 503, error);
         return NULL;
     }
-    web->topics = web->topics != NULL ? web->topics : must(calloc(TOPICS, sizeof(struct web_talk *)));
-    web->change = web->waiting > 0 ? web->change : web_newest_change(web);
+    if (web->topics == NULL) {
+        web->topics = must(calloc(TOPICS, sizeof(struct web_talk *)));
+    }
+    if (web->waiting == 0) {
+        web->change = ops_newest_change(web->agent);
+    }
+    uint64_t topic = web_topic(subject, name);
     struct web_talk *talk = must(malloc(sizeof *talk)), **list = &web->topics[topic % TOPICS];
-    *talk = (struct web_talk){.next = *list, .here = list, .request = request->talk, .topic = topic, .kind = kind};
+    *talk = (struct web_talk){.next = *list, .here = list, .request = call->request->talk, .topic = topic};
     if (talk->next != NULL) {
         talk->next->here = &talk->next;
     }
     *list = talk;
-    web->waiting += kind != TALK_WISH;
-    *request->memory = talk;
+    talk->is_counted = subject != ABOUT_NOTHING;
+    web->waiting += talk->is_counted;
+    *call->request->memory = talk;
     return talk;
 }
 
-struct web_talk *web_talk(struct web *web, const struct http_request *request, enum talk_kind kind, struct http_answer *answer)
+void web_talk_free(struct web *web, struct web_talk *talk)
 {
-    return web_talk_about(web, request, kind, web_topic(ABOUT_AGENT, (struct hearsay_bytes){NULL, 0}), answer);
-}
-
-uint64_t web_newest_change(const struct web *web)
-{
-    struct hearsay_store_stats stats;
-    hearsay_get_store_stats(web->agent->node, &stats);
-    return stats.change;
-}
-
-void web_forget(void *context, void *memory)
-{
-    struct web *web = ((struct web_listener *)context)->web;
-    struct web_talk *talk = memory;
     *talk->here = talk->next;
     if (talk->next != NULL) {
         talk->next->here = talk->here;
     }
-    web->waiting -= talk->kind != TALK_WISH;
-    text_deinit(&talk->prefix);
-    text_deinit(&talk->after);
-    text_deinit(&talk->node);
+    web->waiting -= talk->is_counted;
+    ops_watch_deinit(&talk->watch);
     free(talk);
 }
 
-void web_follow(struct web *web, const struct http_request *request, enum talk_kind kind, uint64_t topic, struct http_answer *answer)
+struct web_talk *web_follow(struct call *call, enum web_subject subject, struct hearsay_bytes name,
+                            enum http_next (*next_chunk)(struct web *web, struct web_talk *talk))
 {
-    struct web_talk *talk = web_talk_about(web, request, kind, topic, answer);
-    if (talk == NULL) {
-        return;
+    struct web_talk *talk = web_talk(call, subject, name);
+    if (talk != NULL) {
+        talk->next_chunk = next_chunk;
+        call->answer->status = 200;
+        call->answer->type = "text/event-stream";
+        call->answer->is_stream = true;
     }
-    answer->status = 200;
-    answer->type = "text/event-stream";
-    answer->is_stream = true;
-    talk->is_resumed = kind == TALK_CHANGES && sscanf(request->last_event_id, "%" SCNu64, &talk->number) == 1;
-}
-
-const char *web_parameter(const struct http_request *request, const char *name)
-{
-    size_t size = strlen(name);
-    for (size_t i = 0; i < HTTP_ARGUMENTS && request->arguments[i] != NULL; i++) {
-        const char *given = request->arguments[i];
-        if (strncmp(given, name, size) == 0 && (given[size] == '=' || given[size] == '\0')) {
-            return given + size + (given[size] == '=');
-        }
-    }
-    return NULL;
+    return talk;
 }

@@ -5,8 +5,9 @@
 #include "agent/web/web.h"
 
 /* Ends the object with the lines after the cursor. */
-static void give_events(struct http_answer *answer, struct text *body, const struct backlog *lines, uint64_t cursor)
+static void give_events(struct call *call, const struct backlog *lines, uint64_t cursor)
 {
+    struct text *body = &call->body;
     uint64_t lost, all_lost = 0;
     json_key(body, "events", "[");
     for (const char *line; (line = backlog_next(lines, &cursor, &lost)) != NULL;) {
@@ -17,30 +18,27 @@ static void give_events(struct http_answer *answer, struct text *body, const str
     text_puts(body, "]");
     json_add(body, FIELDS(field_uint("lost", all_lost)));
     text_puts(body, "}\n");
-    web_give(answer, 200, body);
+    call_give(call);
 }
 
 /* since is START-NUMBER. With the start of another process, the reader gets everything. */
-void web_timeline(struct web *web, const struct http_request *request, struct http_answer *answer)
+void web_timeline(struct call *call)
 {
-    const struct timeline *t = &web->timeline;
-    const char *since = web_parameter(request, "since");
+    const struct timeline *t = &call->web->timeline;
+    const char *since = call_argument(call, "since");
     char *end;
     bool is_ours = strtoull(since == NULL ? "" : since, &end, 10) == t->started_ms && *end == '-';
-    struct text body = {0};
     char last[48];
     snprintf(last, sizeof last, "%llu-%llu", (unsigned long long)t->started_ms, (unsigned long long)t->lines.newest);
-    json_open(&body, FIELDS(field_uint("started_ms", t->started_ms), field_str("last", last)));
-    give_events(answer, &body, &t->lines, is_ours ? strtoull(end + 1, NULL, 10) : 0);
+    json_open(&call->body, FIELDS(field_uint("started_ms", t->started_ms), field_str("last", last)));
+    give_events(call, &t->lines, is_ours ? strtoull(end + 1, NULL, 10) : 0);
 }
 
-void web_timeline_earlier(struct web *web, const struct http_request *request, struct http_answer *answer)
+void web_timeline_earlier(struct call *call)
 {
-    const struct timeline_earlier *earlier = &web->timeline.earlier;
-    struct text body = {0};
-    (void)request;
-    timeline_want_earlier(&web->timeline);
-    json_open(&body, FIELDS(field_bool("asking", earlier->is_asking), field_bool("complete", earlier->is_complete),
+    const struct timeline_earlier *earlier = &call->web->timeline.earlier;
+    timeline_want_earlier(&call->web->timeline);
+    json_open(&call->body, FIELDS(field_bool("asking", earlier->is_asking), field_bool("complete", earlier->is_complete),
                             field_str("observer", earlier->observer)));
-    give_events(answer, &body, &earlier->lines, 0);
+    give_events(call, &earlier->lines, 0);
 }

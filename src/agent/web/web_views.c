@@ -20,104 +20,82 @@ static void put_why(const struct agent *agent, const char *name, const char *dia
     text_deinit(&records);
 }
 
-/* Reads the only parameter of a route: ?NAME, or ?NAME=true. */
-static bool read_switch(const struct http_request *request, const char *name, bool *is_on)
-{
-    const char *given = request->arguments[0];
-    size_t size = strlen(name);
-    *is_on = false;
-    return given == NULL || (request->arguments[1] == NULL && strncmp(given, name, size) == 0 &&
-                             (given[size] == '\0' || given[size] == '=') && web_switch(given + size + (given[size] == '='), is_on));
-}
-
-void web_answer_health(struct web *web, const struct http_request *request, struct http_answer *answer)
+void web_answer_health(struct call *call)
 {
     struct hearsay_stats stats;
-    struct text body = {0};
-    (void)request;
-    hearsay_get_stats(web->agent->node, &stats);
-    json_line(&body, FIELDS(field_str("status", "alive"), field_uint("health_score", stats.health_score)));
-    web_give(answer, 200, &body);
+    hearsay_get_stats(call->agent->node, &stats);
+    json_line(&call->body, FIELDS(field_str("status", "alive"), field_uint("health_score", stats.health_score)));
+    call_give(call);
 }
 
-void web_answer_metrics(struct web *web, const struct http_request *request, struct http_answer *answer)
+void web_answer_metrics(struct call *call)
 {
-    struct text body = {0};
-    health_check(web->agent);
-    view_metrics(web->agent, web->agent->config->http_metrics, request->accept, &body);
-    answer->type = "text/plain; version=0.0.4; charset=utf-8";
-    web_give(answer, 200, &body);
+    health_check(call->agent);
+    view_metrics(call->agent, call->agent->config->http_metrics, call->request->accept, &call->body);
+    call->answer->type = "text/plain; version=0.0.4; charset=utf-8";
+    call_give(call);
 }
 
-void web_answer_members(struct web *web, const struct http_request *request, struct http_answer *answer)
+void web_answer_members(struct call *call)
 {
-    struct text body = {0};
-    if (web_parameter(request, "health") != NULL) {
-        vitals_want(web->agent);
+    if (call_argument(call, "health") != NULL) {
+        vitals_want(call->agent);
     }
-    view_json(web->agent, view_members, &body);
-    web_give(answer, 200, &body);
+    view_json(call->agent, view_members, &call->body);
+    call_give(call);
 }
 
-void web_answer_status(struct web *web, const struct http_request *request, struct http_answer *answer)
+void web_answer_status(struct call *call)
 {
-    struct text body = {0};
-    (void)request;
-    view_json(web->agent, view_status, &body);
-    web_give(answer, 200, &body);
+    view_json(call->agent, view_status, &call->body);
+    call_give(call);
 }
 
-void web_answer_store(struct web *web, const struct http_request *request, struct http_answer *answer)
+void web_answer_store(struct call *call)
 {
-    struct text body = {0};
-    (void)request;
-    view_json(web->agent, view_store, &body);
-    web_give(answer, 200, &body);
+    view_json(call->agent, view_store, &call->body);
+    call_give(call);
 }
 
-void web_answer_why(struct web *web, const struct http_request *request, struct http_answer *answer)
+void web_answer_why(struct call *call)
 {
-    struct text body = {0};
-    const char *name = request->path + strlen("/v1/why/");
+    const char *name = call->name;
     struct hearsay_member member;
-    if (!hearsay_find_member(web->agent->node, name, &member)) {
-        web_complain(answer, 404, "no member has this name");
+    if (!hearsay_find_member(call->agent->node, name, &member)) {
+        call_fail(call, 404, "no member has this name");
         return;
     }
-    const char *ask = web_parameter(request, "ask");
     bool is_asking = false;
-    if (ask != NULL && !web_switch(ask, &is_asking)) {
-        web_complain(answer, 400, "ask is true or false");
+    call_switch(call, "ask", &is_asking, "ask is true or false");
+    if (call_has_fault(call)) {
         return;
     }
-    const char *diagnosis = is_asking ? verdicts_want(web->agent, name) : NULL;
-    if (!is_asking || diagnosis != NULL || request->is_last_try) {
-        put_why(web->agent, name, diagnosis, &body);
-        web_give(answer, 200, &body);
-    } else if (*request->memory != NULL || web_talk(web, request, TALK_WAIT, answer) != NULL) {
-        answer->wait_ms = 2 * VERDICT_WAIT_MS;
+    const char *diagnosis = is_asking ? verdicts_want(call->agent, name) : NULL;
+    if (!is_asking || diagnosis != NULL || call->request->is_last_try) {
+        put_why(call->agent, name, diagnosis, &call->body);
+        call_give(call);
+    } else if (web_talk(call, ABOUT_AGENT, bytes_of(NULL, 0)) != NULL) {
+        call->answer->wait_ms = 2 * VERDICT_WAIT_MS;
     }
 }
 
-void web_answer_ready(struct web *web, const struct http_request *request, struct http_answer *answer)
+void web_answer_ready(struct call *call)
 {
-    struct text body = {0}, why = {0};
-    bool is_ready = health_is_ready(web->agent, &why);
-    (void)request;
-    json_put(&body, FIELDS(field_bool("ready", is_ready), field_text("why", text_bytes(&why))));
-    text_puts(&body, "\n");
+    struct text why = {0};
+    bool is_ready = health_is_ready(call->agent, &why);
+    json_put(&call->body, FIELDS(field_bool("ready", is_ready), field_text("why", text_bytes(&why))));
+    text_puts(&call->body, "\n");
     text_deinit(&why);
-    web_give(answer, is_ready ? 200 : 503, &body);
+    call_give(call);
+    call->answer->status = is_ready ? 200 : 503;
 }
 
-void web_answer_problems(struct web *web, const struct http_request *request, struct http_answer *answer)
+void web_answer_problems(struct call *call)
 {
-    struct text body = {0};
-    bool is_all;
-    if (!read_switch(request, "all", &is_all)) {
-        web_complain(answer, 400, "the only parameter is `all`; it adds the problems of the other members");
-        return;
+    bool is_all = false;
+    call_switch(call, "all", &is_all, "the only parameter is `all`; it adds the problems of the other members");
+    if (!call_has_fault(call)) {
+        (is_all ? survey_json : health_json)(call->agent, &call->body);
+        call_give(call);
     }
-    (is_all ? survey_json : health_json)(web->agent, &body);
-    web_give(answer, 200, &body);
 }

@@ -6,10 +6,9 @@
 #ifndef HEARSAY_AGENT_SPREADS_H
 #define HEARSAY_AGENT_SPREADS_H
 
+#include "agent/ops/op.h"
 #include "agent/peers/cache.h"
 #include "agent/peers/spread.h"
-#include "agent/rpc/session.h"
-#include "agent/views/view.h"
 
 #define SPREADS_KEPT 4
 #define SPREADS_WAIT_MS 4000u /* for answers */
@@ -22,20 +21,15 @@ struct spreading {
     uint64_t began_ms;             /* once finished: Unix time of the sending, or of the first hearing */
 };
 
-/* The spread of the newest event of that name (size 0 = any) and Lamport time (0 = any); finished, or under way. NULL with a line in *error
- * and its HTTP status: this node remembers no such event, or too much is asked at once. */
-const struct spreading *spreads_want(struct agent *agent, struct hearsay_bytes name, uint64_t ltime, const char **error, int *status);
+/* Asks how the newest event of that name (size 0 = any) and Lamport time (0 = any) spread. The value is a struct spreading. */
+void ops_spread(struct hearsay_bytes name, uint64_t ltime, struct op *op);
 /* The same of the newest event for those who look at it again and again: it is asked seldom, and not before the event had time. NULL =
  * nothing to show. */
 const struct spreading *spreads_glance(struct agent *agent);
-/* Appends a spread that is over, in msgpack. */
-void spreads_view(const struct spreading *s, enum face face, struct text *out);
 static inline const char *spreads_how(enum hearsay_heard how)
 {
     static const char *const words[] = {"ours", "rumour", "exchange"};
     return words[how];
 }
-/* The RPC request "spread". */
-bool spreads_answer(struct session *session, uint64_t seq, struct hearsay_bytes body);
 
 #endif

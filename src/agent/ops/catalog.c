@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See ops.h: what queries of the catalog select, and changes of this agent's own services.
+ */
+#include "agent/ops/ops.h"
+
+#include "agent/services/own.h"
+#include "core/base/bytes.h"
+
+struct op_result ops_check_catalog(const struct agent *agent)
+{
+    if (ops_check_store(agent, NEED_NOTHING).code == OP_OK && agent->catalog != NULL) {
+        return OP_SUCCESS(NULL);
+    }
+    return OP_ERROR(OP_STORE_OFF, "the store of this agent is off, and services are kept there: start it with --store"
+                                  " (package: \"store\": true in /etc/hearsay/settings.json)");
+}
+
+bool ops_wants_instance(const struct catalog_query *query, const struct hearsay_service *service)
+{
+    return !(query->is_unhealthy_only && service->is_healthy) &&
+           (query->node.size == 0 || bytes_equal(query->node, bytes_of_string(service->node)));
+}
+
+bool ops_wants_instances(const struct catalog_query *query)
+{
+    return query->name.size > 0 || query->node.size > 0 || query->is_unhealthy_only;
+}
+
+struct digesting {
+    const struct agent *agent;
+    const struct catalog_query *query;
+    uint64_t sum; /* so the order does not count */
+};
+
+static bool add_instance(void *context, const struct hearsay_service *s)
+{
+    struct digesting *d = context;
+    uint64_t hash = bytes_hash(s->name, s->is_healthy ? 1u + s->state : 0); /* all that a list of names shows of it */
+    if (ops_wants_instances(d->query)) {
+        struct hearsay_bytes parts[] = {bytes_of_string(s->node), s->id, bytes_of(s->address.bytes, s->address.size),
+                                        bytes_of_string(hearsay_status_text(s->node_status)), instances_value(d->agent, s)};
+        for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+            hash = bytes_hash(parts[i], hash);
+        }
+    }
+    d->sum += ops_wants_instance(d->query, s) ? hash : 0;
+    return true;
+}
+
+uint64_t ops_catalog_digest(const struct agent *agent, const struct catalog_query *query)
+{
+    struct digesting d = {agent, query, 0};
+    instances_each(agent, (struct hearsay_services_query){.name = query->name, .tag = query->tag, .is_healthy_only = query->is_healthy_only},
+                   add_instance, &d);
+    return d.sum;
+}
+
+uint64_t ops_catalog_index(const struct agent *agent, struct hearsay_bytes name)
+{
+    return name.size == 0 ? hearsay_services_update(agent->catalog) : hearsay_services_change(agent->catalog, name);
+}
+
+/* op->text is the refusal, if there was one. */
+static void on_kept(void *user, const char *error)
+{
+    struct op *op = user;
+    if (op->text.size > 0) {
+        op_finish(op, OP_ERROR(OP_INVALID, op->text.data));
+    } else {
+        op_finish(op, error == NULL ? OP_SUCCESS(NULL) : OP_ERROR(OP_FAILED, error));
+    }
+}
+
+void ops_change_service(const struct service_request *request, struct op *op)
+{
+    struct registry *registry = op->agent->registry;
+    if (registry == NULL) {
+        op_finish(op, OP_ERROR(OP_UNAVAILABLE, "services are not kept here"));
+        return;
+    }
+    if (request->kind == SERVICE_REGISTER) {
+        text_puts(&op->text, registry_register(registry, request->definition, request->has_more));
+    } else if (request->kind == SERVICE_MAINTAIN) {
+        text_puts(&op->text, registry_maintain(registry, request->id, request->reason));
+    } else if (!request->may_be_absent || registry_find(registry, request->id) != NULL) {
+        text_puts(&op->text, registry_deregister(registry, request->id));
+    }
+    if (op->text.size > 0 ? !request->may_end_series : request->has_more) {
+        on_kept(op, NULL);
+    } else {
+        op_set_timeout(op, request->timeout_ms, "the disk does not answer");
+        registry_sync(registry, on_kept, op);
+    }
+}

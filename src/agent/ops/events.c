@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See ops.h: user events. op->key is the number of an event, and op->mark its place in the journal.
+ */
+#include "agent/ops/ops.h"
+
+#include "agent/log/log.h"
+#include "driver/storage/event_journal.h"
+
+#define RECHECK_MS 250 /* a disk that hangs reports nothing */
+
+static bool must_wait(const struct agent *agent, const struct op *op)
+{
+    uint64_t life, ltime, last = hearsay_last_event(agent->node, &life, &ltime);
+    bool is_queued = op->key != 0 && last - op->key < hearsay_events_queued(agent->node);
+    return agent->state != AGENT_IS_STOPPING && (is_queued || event_journal_is_writing(agent->journal, op->mark));
+}
+
+void ops_settle_events(void *part)
+{
+    struct agent *agent = part;
+    for (struct op *op = agent->ops, *next; op != NULL; op = next) {
+        next = op->next;
+        if (op->awaits == OP_AWAITS_SENDING && must_wait(agent, op)) {
+            agent_later(agent, RECHECK_MS, ops_settle_events, agent);
+            return;
+        }
+        if (op->awaits == OP_AWAITS_SENDING) {
+            op_finish(op, OP_SUCCESS(NULL));
+        }
+    }
+}
+
+void ops_send_event(const struct event_request *request, struct op *op)
+{
+    struct agent *agent = op->agent;
+    uint64_t life, ltime;
+    log_put(LOG_DEBUG, "agent: requesting user event send: %s. Coalesced: %s", request->name, request->is_coalescing ? "true" : "false");
+    hearsay_err err = hearsay_uv_send_event(agent->uv, request->name, request->payload.data, request->payload.size, request->is_coalescing);
+    if (err == HEARSAY_OK) {
+        op->awaits = OP_AWAITS_SENDING;
+        op->key = hearsay_last_event(agent->node, &life, &ltime);
+        op->mark = event_journal_mark(agent->journal);
+        ops_settle_events(agent);
+    } else {
+        char text[120]; /* Serf's */
+        bool fits_unencoded = strlen(request->name) + request->payload.size <= agent->event_bytes_max;
+        snprintf(text, sizeof text, "%suser event exceeds configured limit of %u bytes %s encoding", fits_unencoded ? "encoded " : "",
+                 agent->event_bytes_max, fits_unencoded ? "after" : "before");
+        struct op_result result = err == HEARSAY_ERR_TOO_LARGE ? OP_ERROR(OP_TOO_LARGE, text) : OP_ERROR(OP_FAILED, hearsay_err_text(err));
+        log_put(LOG_WARN, "agent: failed to send user event: %s", result.text);
+        op_finish(op, result);
+    }
+    agent_flush(agent);
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See op.h.
+ */
+#include "agent/ops/op.h"
+
+#define FOR_EVER_MS 86400000u
+
+struct op *op_begin(struct agent *agent, op_done *done, void *client, uint64_t seq)
+{
+    struct op *op = must(malloc(sizeof *op));
+    *op = (struct op){.previous = agent->last_op, .agent = agent, .done = done, .client = client, .seq = seq, .deadline_us = UINT64_MAX};
+    if (agent->ops == NULL) {
+        agent->ops = op;
+    } else {
+        agent->last_op->next = op;
+    }
+    agent->last_op = op;
+    return op;
+}
+
+void op_set_timeout(struct op *op, uint64_t timeout_ms, const char *too_late)
+{
+    if (timeout_ms > 0 && timeout_ms < FOR_EVER_MS) {
+        op->deadline_us = hearsay_uv_now(op->agent->uv) + timeout_ms * 1000;
+        op->too_late = too_late;
+        agent_later(op->agent, timeout_ms, op_expire, op->agent);
+    }
+}
+
+void op_finish(struct op *op, struct op_result result)
+{
+    if (op->previous == NULL) {
+        op->agent->ops = op->next;
+    } else {
+        op->previous->next = op->next;
+    }
+    if (op->next == NULL) {
+        op->agent->last_op = op->previous;
+    } else {
+        op->next->previous = op->previous;
+    }
+    if (op->done != NULL) {
+        op->done(op, result);
+    }
+    text_deinit(&op->text);
+    text_deinit(&op->after);
+    free(op);
+}
+
+struct op *op_find(const struct agent *agent, enum op_wait awaits, uint64_t key)
+{
+    struct op *op = agent->ops;
+    while (op != NULL && (op->awaits != awaits || op->key != key)) {
+        op = op->next;
+    }
+    return op;
+}
+
+void op_finish_all(struct agent *agent, enum op_wait awaits, uint64_t key, struct op_result result)
+{
+    for (struct op *op; (op = op_find(agent, awaits, key)) != NULL;) {
+        op_finish(op, result);
+    }
+}
+
+void op_cancel_all(struct agent *agent, const void *client)
+{
+    for (struct op *op = agent->ops; op != NULL; op = op->next) {
+        if (op->client == client) {
+            op_cancel(op);
+        }
+    }
+}
+
+void op_expire(void *part)
+{
+    struct agent *agent = part;
+    uint64_t now = hearsay_uv_now(agent->uv), next = UINT64_MAX;
+    for (struct op *op = agent->ops; op != NULL; op = op->next) {
+        if (op->done != NULL && op->deadline_us <= now) {
+            op->done(op, OP_ERROR(OP_TIMEOUT, op->too_late));
+            op_cancel(op);
+        } else if (op->done != NULL && op->deadline_us < next) {
+            next = op->deadline_us;
+        }
+    }
+    if (next != UINT64_MAX) {
+        agent_later(agent, (next - now) / 1000 + 1, op_expire, agent);
+    }
+}

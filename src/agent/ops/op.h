@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A request under way, from whichever API: the one mechanism that answers later. An API begins it and hands it to an operation, which
+ * finishes it exactly once, perhaps before it returns. The API hears the result, unless it has cancelled or the deadline came first.
+ */
+#ifndef HEARSAY_AGENT_OPS_OP_H
+#define HEARSAY_AGENT_OPS_OP_H
+
+#include "agent/agent.h"
+
+enum op_code {
+    OP_OK,
+    OP_NOT_FOUND,
+    OP_NOT_KNOWN_YET, /* the agent cannot say that there is none; the text is the gap */
+    OP_STORE_OFF,
+    OP_INVALID,
+    OP_FORBIDDEN,
+    OP_TOO_LARGE,
+    OP_UNAVAILABLE, /* refused for now */
+    OP_FAILED,
+    OP_TIMEOUT, /* it may still take effect */
+    OP_CODE_END
+};
+
+/* Borrowed until the callback returns. */
+struct op_result {
+    enum op_code code;
+    const char *text;  /* "" with OP_OK */
+    const void *value; /* each operation says what it is */
+};
+
+#define OP_SUCCESS(result) ((struct op_result){OP_OK, "", result})
+#define OP_ERROR(code, text) ((struct op_result){code, text, NULL})
+
+enum op_wait { OP_AWAITS_CALLBACK, OP_AWAITS_TICKET, OP_AWAITS_SENDING, OP_AWAITS_LEAVE, OP_AWAITS_RELOAD, OP_AWAITS_SPREAD };
+
+/* It must not begin or finish another request. */
+typedef void op_done(const struct op *op, struct op_result result);
+
+struct op {
+    struct op *previous, *next; /* the oldest is first, which is nearly the order of their ends */
+    struct agent *agent;
+    op_done *done; /* NULL = nobody waits any more */
+    void *client;
+    uint64_t seq;         /* the client's number for it */
+    uint64_t deadline_us; /* UINT64_MAX = none */
+    const char *too_late; /* the text of OP_TIMEOUT */
+    /* The rest belongs to the operation. */
+    enum op_wait awaits;
+    uint64_t key, mark;
+    struct text text, after;
+};
+
+struct op *op_begin(struct agent *agent, op_done *done, void *client, uint64_t seq);
+/* timeout_ms 0 = it may take any time. */
+void op_set_timeout(struct op *op, uint64_t timeout_ms, const char *too_late);
+/* Tells the client, and frees op. */
+void op_finish(struct op *op, struct op_result result);
+/* The oldest that awaits this, or NULL. */
+struct op *op_find(const struct agent *agent, enum op_wait awaits, uint64_t key);
+void op_finish_all(struct agent *agent, enum op_wait awaits, uint64_t key, struct op_result result);
+/* The client is gone. The operation goes on. */
+static inline void op_cancel(struct op *op)
+{
+    op->done = NULL;
+}
+void op_cancel_all(struct agent *agent, const void *client);
+/* Tells the clients whose time is up. part is the agent. */
+void op_expire(void *part);
+
+#endif

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What clients can ask of the agent, written once for RPC, HTTP, Consul's API and DNS. Nothing here knows a connection, a status code or
+ * JSON. An operation returns its result, or finishes the request that it is given (op.h).
+ */
+#ifndef HEARSAY_AGENT_OPS_OPS_H
+#define HEARSAY_AGENT_OPS_OPS_H
+
+#include "agent/ops/op.h"
+
+#include <hearsay/services.h>
+
+/* ---- control.c ---- */
+
+/* Registers for what operations wait for. */
+void ops_open(struct agent *agent);
+/* No client may be left. */
+void ops_deinit(struct agent *agent);
+/* The value is the number of members that answered, a size_t; also after an error. */
+void ops_join(const struct words *peers, bool replay, struct op *op);
+void ops_leave(struct op *op);
+/* The leave is done. */
+void ops_left(struct agent *agent);
+/* The value is a sentence about what waits for a restart, or ""; NULL if no reload took place. */
+void ops_reload(struct op *op);
+/* It ends when the tags are on disk. */
+void ops_set_tags(const struct taglist *tags, struct op *op);
+
+/* ---- knowledge.c: may this agent say "there is none"? ---- */
+
+/* What an answer relies on. Each includes the ones before it. */
+enum ops_need {
+    NEED_NOTHING,
+    NEED_MEMBERS,      /* the agent has met its cluster, or has none to meet */
+    NEED_SERVICES,     /* it has compared its store and lacks nothing, except for what waits for a failing disk: services do not */
+    NEED_MOST_ENTRIES, /* it is at most behind. Readiness needs this */
+    NEED_ALL_ENTRIES,
+};
+
+/* Why the agent lacks what is needed, or NULL. */
+const char *ops_gap(const struct agent *agent, enum ops_need need);
+/* Does the present gap usually close within seconds? */
+bool ops_gap_is_brief(const struct agent *agent);
+/* OP_STORE_OFF, OP_NOT_KNOWN_YET or OP_OK. */
+struct op_result ops_check_store(const struct agent *agent, enum ops_need need);
+/* Why writes fail, or NULL. */
+const char *ops_disk_fault(const struct agent *agent);
+
+/* ---- store.c ---- */
+
+/* need says when a missing key is OP_NOT_FOUND. */
+struct op_result ops_get(const struct agent *agent, struct hearsay_bytes key, enum ops_need need, struct hearsay_entry *entry);
+uint64_t ops_newest_change(const struct agent *agent);
+
+#define PAGE_ENTRIES 1000u
+#define PAGE_BYTES ((size_t)256 << 10)
+
+/* A cursor over as much of a list as one turn of the loop can afford. It borrows from the store. */
+struct page {
+    struct hearsay_bytes prefix, after; /* the next page begins with the same two */
+    struct hearsay_bytes separator;     /* keys are cut behind the first one after the prefix, and each cut key comes once */
+    const char *words;                  /* in lower case: only keys that contain all of them; may be NULL */
+    size_t entries_max, bytes_max;
+    bool has_values, hides_services;
+    bool is_more; /* after its end: there is another page */
+    size_t count, bytes, work;
+    uint8_t skipped[HEARSAY_KEY_MAX];
+};
+
+bool ops_next_entry(const struct agent *agent, struct page *page, struct hearsay_entry *entry);
+
+struct write_request {
+    struct hearsay_bytes key, value;
+    uint64_t ttl_ms, timeout_ms;
+    uint32_t copies;
+    bool is_delete;
+};
+
+/* The value is the node's HEARSAY_PUT_DONE. */
+void ops_write(const struct write_request *request, struct op *op);
+/* Deletes page by page, and leaves services alone. Each page has timeout_ms. */
+void ops_delete_prefix(struct hearsay_bytes prefix, uint64_t timeout_ms, struct op *op);
+/* member NULL = any. The value is the node's HEARSAY_REPAIR_DONE. */
+void ops_repair(const char *member, uint64_t timeout_ms, struct op *op);
+void ops_on_store_report(void *agent, const struct hearsay_event *event);
+
+/* ---- catalog.c ---- */
+
+struct catalog_query {
+    struct hearsay_bytes name, tag, node; /* name "": all names */
+    bool is_healthy_only, is_unhealthy_only;
+};
+
+/* OP_STORE_OFF or OP_OK. */
+struct op_result ops_check_catalog(const struct agent *agent);
+/* Does it ask for instances, and not for the names? */
+bool ops_wants_instances(const struct catalog_query *query);
+/* Applies the filters that the library's catalog lacks. */
+bool ops_wants_instance(const struct catalog_query *query, const struct hearsay_service *service);
+/* Changes when the result does, apart from its distances and order. */
+uint64_t ops_catalog_digest(const struct agent *agent, const struct catalog_query *query);
+/* Grows with every change of this service, or with an empty name of any. */
+uint64_t ops_catalog_index(const struct agent *agent, struct hearsay_bytes name);
+
+struct service_request {
+    enum { SERVICE_REGISTER, SERVICE_DEREGISTER, SERVICE_MAINTAIN } kind;
+    struct hearsay_bytes definition;
+    const char *id, *reason; /* reason NULL = the maintenance ends */
+    uint64_t timeout_ms;
+    bool has_more;       /* further registrations follow, and only the last one waits for the disk */
+    bool may_end_series; /* a refusal waits for the disk too */
+    bool may_be_absent;  /* an unknown id counts as deregistered */
+};
+
+/* It ends when the change is on disk. With OP_FAILED and OP_TIMEOUT the change is made, and the text says what is wrong with the disk. */
+void ops_change_service(const struct service_request *request, struct op *op);
+
+/* ---- watch.c: cursors that move as fast as their clients read, so a slow client costs nothing ---- */
+
+enum watch_step {
+    WATCH_NOTHING,
+    WATCH_RESET,    /* the client must forget what it knows; all entries follow */
+    WATCH_ENTRY,    /* one of them */
+    WATCH_LISTED,   /* that was all */
+    WATCH_CHANGE,   /* an entry or a tombstone, with watch->number */
+    WATCH_SERVICES, /* watch->query has another result, with the index watch->number */
+};
+
+struct watch {
+    enum watch_step next;
+    bool is_of_services;
+    uint64_t number, digest;
+    struct catalog_query query;
+    struct text name, after, tag, node; /* name: of the service, or the prefix */
+};
+
+/* after: the last change that the client knows; 0 = it knows nothing, UINT64_MAX = it wants only what comes. */
+void ops_watch_keys(const struct agent *agent, struct watch *watch, struct hearsay_bytes prefix, uint64_t after);
+void ops_watch_services(struct watch *watch, const struct catalog_query *query);
+enum watch_step ops_watch_next(const struct agent *agent, struct watch *watch, struct hearsay_entry *entry);
+/* Has any key with this prefix, or just this key, changed after that number? True also if the node does not remember. */
+bool ops_has_changed(const struct agent *agent, struct hearsay_bytes key, bool is_prefix, uint64_t after);
+void ops_watch_deinit(struct watch *watch);
+
+/* ---- events.c ---- */
+
+struct event_request {
+    const char *name;
+    struct hearsay_bytes payload;
+    bool is_coalescing;
+};
+
+/* It ends when the event has left the node's queue and stands in the journal, so a sender goes only as fast as the cluster. */
+void ops_send_event(const struct event_request *request, struct op *op);
+/* Ends the requests whose events are on their way. part is the agent. */
+void ops_settle_events(void *part);
+
+#endif
