@@ -6,6 +6,7 @@
 #ifndef HEARSAY_HTTP_CONNECTIONS_H
 #define HEARSAY_HTTP_CONNECTIONS_H
 
+#include "agent/base/slice.h"
 #include "agent/http/target.h"
 #include "agent/http/tls.h"
 
@@ -29,7 +30,7 @@ struct seat {
 
 /* A suspended request. libmicrohttpd watches neither its time nor its socket. */
 struct wait {
-    struct link link; /* in http->waiting or http->woken */
+    struct link link; /* in http->waiting, woken or deferred */
     struct http_talk *c;
     uv_timer_t timer;
     uv_poll_t poll;
@@ -53,6 +54,7 @@ struct http_talk {
     size_t chunk_size, chunk_sent;
     uint64_t heartbeat_at; /* of a stream; 0 = it has just sent something */
     bool is_known;         /* its head was looked at */
+    bool was_asked;        /* it has had its first turn */
     bool is_due;           /* its time to wait is over */
     bool is_target_bad, has_answer, is_complete, is_gone, is_crowded_out;
     bool is_last; /* what follows on this connection cannot be trusted */
@@ -73,6 +75,9 @@ struct http {
     uv_timer_cb on_timer; /* serves what is due */
     unsigned handles;
     struct link waiting, woken; /* streams included */
+    struct link deferred;       /* they came after the slice was over */
+    struct slice slice;
+    uv_prepare_t turn;          /* renews the slice */
     struct link idle;           /* the seat that has been idle longest is first */
     unsigned connections, peak; /* the most since memory was last given back */
     size_t held_in, held_out;

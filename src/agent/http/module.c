@@ -33,6 +33,17 @@ static void hold(size_t *sum, size_t *part, size_t bytes)
     *part = bytes;
 }
 
+/* It goes on in a later turn of the loop. False without memory. */
+static bool defer(struct http_talk *c)
+{
+    if (!connections_suspend(c, PATIENCE * UINT64_C(1000))) {
+        return false;
+    }
+    c->wait->is_woken = true;
+    link_before(&c->http->deferred, &c->wait->link);
+    return true;
+}
+
 /* ---- an answer -------------------------------------------------------------------------------------------------------------- */
 
 /* Names in small letters, as scripts look for them that know no better. */
@@ -102,6 +113,9 @@ static ssize_t on_readable(void *cls, uint64_t position, char *to, size_t most)
     struct http_talk *c = cls;
     (void)position;
     bool needs_chunk = c->chunk_sent == c->chunk_size && !c->is_gone && !c->is_complete;
+    if (needs_chunk && slice_is_over(&c->http->slice)) {
+        return defer(c) ? 0 : MHD_CONTENT_READER_END_WITH_ERROR;
+    }
     if (needs_chunk && !next_chunk(c)) {
         uint64_t now = uv_now(c->http->host.loop);
         c->is_due = false;
@@ -195,6 +209,8 @@ static bool ask(struct http_talk *c, bool is_last_try)
     c->http->host.answer(c->http->host.context, &request, &c->answer);
     c->has_answer = c->answer.wait_ms == 0;
     hold(&c->http->held_out, &c->held_out, c->answer.body == NULL ? 0 : c->answer.size);
+    c->is_crowded_out = !c->was_asked && c->held_out > SMALL_BYTES && c->http->held_out - c->held_out > HELD_MAX;
+    c->was_asked = true;
     return c->has_answer;
 }
 
@@ -294,13 +310,15 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *connection, 
     if (c->body_size > HTTP_BODY_MAX) {
         return refuse(c, 413, "the body is larger than 1 MiB");
     }
+    if (!c->was_asked && slice_is_over(&c->http->slice)) {
+        return defer(c) ? MHD_YES : MHD_NO;
+    }
     if (!c->has_answer && !c->is_crowded_out) {
         bool is_last_try = c->is_due;
         c->is_due = false;
         if (!ask(c, is_last_try)) {
             return connections_suspend(c, c->answer.wait_ms) ? MHD_YES : MHD_NO;
         }
-        c->is_crowded_out = c->held_out > SMALL_BYTES && c->http->held_out - c->held_out > HELD_MAX;
     }
     if (c->is_crowded_out) {
         free(c->answer.body);
@@ -359,6 +377,21 @@ static void serve_woken(struct http *http)
     }
 }
 
+static void serve_deferred(struct http *http)
+{
+    for (struct wait *wait; !slice_is_over(&http->slice) && (wait = link_first(&http->deferred)) != NULL;) {
+        struct http_talk *c = wait->c;
+        c->is_due = false;
+        if (c->answer.is_stream) {
+            (void)next_chunk(c);
+        } else if (!c->is_crowded_out) {
+            (void)ask(c, false);
+        }
+        c->was_asked = true;
+        connections_resume(c);
+    }
+}
+
 /* Returns when it must run again. */
 static uint64_t run_engine(const struct engine *engine, uint64_t now)
 {
@@ -373,12 +406,18 @@ static uint64_t run_engine(const struct engine *engine, uint64_t now)
 static void run(struct http *http)
 {
     uint64_t now = uv_now(http->host.loop);
-    serve_woken(http);
+    if (!slice_is_over(&http->slice)) {
+        serve_woken(http);
+        serve_deferred(http);
+    }
     uv_timer_stop(&http->timer);
     uint64_t next_at = earlier(run_engine(&http->first, now), run_engine(&http->crowd, now));
     next_at = earlier(next_at, connections_watch_silence(http, now));
-    if (next_woken(http) != NULL) {
-        next_at = earlier(next_at, now + 1); /* libuv would run a timer of 0 again before it looks at sockets */
+    if (next_woken(http) != NULL || link_first(&http->deferred) != NULL) {
+        next_at = earlier(next_at, now + 1);
+    }
+    if (next_at <= now && slice_is_over(&http->slice)) {
+        next_at = now + 1; /* libuv would run a timer of 0 again before it looks at sockets */
     }
     if (next_at != UINT64_MAX) {
         connections_look_again(http, next_at > now ? next_at - now : 0);
@@ -388,6 +427,11 @@ static void run(struct http *http)
 static void on_timer(uv_timer_t *timer)
 {
     run(timer->data);
+}
+
+static void on_turn(uv_prepare_t *turn)
+{
+    ((struct http *)turn->data)->slice = (struct slice){0};
 }
 
 static void on_events(uv_poll_t *poll, int status, int events)
@@ -442,11 +486,14 @@ static void stop_engine(struct engine *engine)
 
 static void http_close(struct http *http)
 {
-    struct wait *wait;
-    while ((wait = link_first(&http->waiting)) != NULL || (wait = link_first(&http->woken)) != NULL) { /* or libmicrohttpd would not stop */
-        wait->c->is_gone = true;
-        connections_resume(wait->c);
+    struct link *const lists[] = {&http->waiting, &http->woken, &http->deferred};
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        for (struct wait *wait; (wait = link_first(lists[i])) != NULL;) { /* or libmicrohttpd would not stop */
+            wait->c->is_gone = true;
+            connections_resume(wait->c);
+        }
     }
+    uv_close((uv_handle_t *)&http->turn, on_handle_closed);
     uv_close((uv_handle_t *)&http->timer, on_handle_closed);
     acceptor_close(http->acceptor);
     stop_engine(&http->first);
@@ -501,6 +548,7 @@ static struct http *http_open(const struct http_host *host, int *port, char *err
     http->host = *host;
     http->waiting = (struct link){&http->waiting, &http->waiting};
     http->woken = (struct link){&http->woken, &http->woken};
+    http->deferred = (struct link){&http->deferred, &http->deferred};
     http->idle = (struct link){&http->idle, &http->idle};
     http->pair = pair;
     if (!start_engine(http, &http->first, CONNECTION_BYTES)) {
@@ -511,9 +559,11 @@ static struct http *http_open(const struct http_host *host, int *port, char *err
         tls_release(pair);
         return NULL;
     }
-    http->handles++;
+    http->handles += 2;
     http->on_timer = on_timer;
-    http->timer.data = http;
+    http->timer.data = http->turn.data = http;
+    uv_prepare_init(host->loop, &http->turn);
+    uv_prepare_start(&http->turn, on_turn);
     uv_timer_init(host->loop, &http->timer);
     acceptor_resume(http->acceptor);
     return http;

@@ -9,7 +9,7 @@
 #include "agent/peers/query.h"
 #include "agent/rpc/peer.h"
 #include "agent/rpc/records.h"
-#include "agent/rpc/session.h"
+#include "agent/rpc/watching.h"
 #include "common/address.h"
 
 #include <errno.h>
@@ -169,11 +169,8 @@ static void plan_turn(struct connection *c)
     if (session->is_paused || c->is_ending) {
         return;
     }
-    if (session->has_untold) {
-        session->has_untold = false;
-        agent_changed(session->agent);
-    }
-    if ((session->has_more && !session->is_busy) || (session->is_monitoring && session->monitor.next < log_count())) {
+    if (session->has_untold || (session->has_more && !session->is_busy) ||
+        (session->is_monitoring && session->monitor.next < log_count())) {
         wake(c);
     }
 }
@@ -211,17 +208,42 @@ static void go_on(struct connection *c)
     if (!c->is_ending && !c->session.is_paused) {
         records_put_lines(&c->session);
         session_resume(&c->session);
+        if (c->session.has_untold) {
+            watching_tell(&c->session);
+        }
     }
     settle(c);
+}
+
+/* Those who were served go to the end of the list, so that the next turn begins with this one. */
+static void put_first(struct server *server, struct connection *first)
+{
+    struct connection **end = &first->next, **cut = &server->connections;
+    while (*cut != first) {
+        cut = &(*cut)->next;
+    }
+    while (*end != NULL) {
+        end = &(*end)->next;
+    }
+    *cut = NULL;
+    *end = server->connections;
+    server->connections = first;
 }
 
 static void on_turn(uv_idle_t *idle)
 {
     struct server *server = idle->data;
+    struct slice turn = {0};
     uv_idle_stop(idle);
     for (struct connection *c = server->connections, *next; c != NULL; c = next) {
         next = c->next;
+        if (c->is_woken && slice_is_over(&turn)) {
+            put_first(server, c);
+            wake(c);
+            return;
+        }
         if (c->is_woken) {
+            server->slice = (struct slice){0};
             go_on(c);
         }
     }
@@ -230,6 +252,7 @@ static void on_turn(uv_idle_t *idle)
 static void on_reading(uv_prepare_t *reading)
 {
     struct server *server = reading->data;
+    server->slice = (struct slice){0};
     if (server->lines == log_count()) {
         return;
     }
@@ -334,6 +357,7 @@ static void on_connection(void *user, int fd, const struct sockaddr_storage *fro
     session_init(&c->session, server->agent);
     c->session.owner = c;
     c->session.wake = on_wake;
+    c->session.slice = &server->slice;
     c->session.may_use_keys = may_use_keys;
     c->session.is_refused = others >= SERVER_CONNECTIONS;
     c->next = server->connections;

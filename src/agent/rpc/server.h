@@ -7,8 +7,7 @@
 #define HEARSAY_AGENT_SERVER_H
 
 #include "agent/agent.h"
-
-#include <uv.h>
+#include "agent/base/slice.h"
 
 #define SERVER_PORT 7373 /* unless the address has another */
 #define SERVER_CONNECTIONS 256 /* that follow nothing; one more makes room for itself: the longest idle one goes */
@@ -21,6 +20,7 @@ struct server {
     uv_timer_t greeting;
     uv_idle_t turn;       /* runs when a session is to go on */
     uv_prepare_t reading; /* before the loop waits: has the log news for those who monitor it? */
+    struct slice slice;
     uint64_t lines;       /* of the log, at the last look */
     struct connection *connections;
     uint32_t count;

@@ -150,17 +150,18 @@ static bool handle_one(struct session *session)
 
 void session_resume(struct session *session)
 {
-    unsigned count = 0;
     if (session->is_running) {
         return; /* the loop below goes on by itself */
     }
     session->is_running = true;
-    while (!session->is_closing && !session->is_busy && !session->is_paused && count < SESSION_AT_ONCE &&
-           session->output.size < SESSION_ANSWER_BYTES && handle_one(session)) {
-        count++;
+    session->has_more = false;
+    for (unsigned count = 0; !session->is_closing && !session->is_busy && !session->is_paused && session->input.size > 0; count++) {
+        session->has_more = count == SESSION_AT_ONCE || session->output.size >= SESSION_ANSWER_BYTES || slice_is_over(session->slice);
+        if (session->has_more || !handle_one(session)) {
+            break;
+        }
     }
     session->is_running = false;
-    session->has_more = !session->is_closing && session->input.size > 0 && (count == SESSION_AT_ONCE || session->output.size >= SESSION_ANSWER_BYTES);
     if (session->input.size == 0 || session->is_closing) {
         text_shrink(&session->input);
     }

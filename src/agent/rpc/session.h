@@ -6,6 +6,7 @@
 #ifndef HEARSAY_AGENT_SESSION_H
 #define HEARSAY_AGENT_SESSION_H
 
+#include "agent/base/slice.h"
 #include "agent/log/log.h"
 #include "agent/ops/ops.h"
 #include "common/rpc/fields.h"
@@ -29,6 +30,7 @@ struct session {
      * of all. NULL = the owner looks by itself. */
     void (*wake)(struct session *session);
     bool (*may_use_keys)(const struct session *session); /* NULL = yes */
+    struct slice *slice; /* shared with the other sessions; may be NULL */
     struct text input, output;
     struct msgpack_scan scan; /* of the object of which input[scanned] is a part */
     size_t scanned;
@@ -40,7 +42,7 @@ struct session {
     bool is_busy;    /* a request waits for something; no other is begun */
     bool is_paused;  /* by the owner: output is not taken */
     bool has_more;   /* the input may hold another request, which waits for its turn */
-    bool has_untold; /* a watch has more to tell than fits into the output */
+    bool has_untold; /* a watch has more to tell than fits into the output or the slice */
     bool is_closing; /* send what is in output, then close */
     bool is_refused; /* there is no place: it is told so, and ends */
     struct subscription *subscriptions;

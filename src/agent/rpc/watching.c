@@ -34,11 +34,13 @@ void watching_tell(struct session *session)
 {
     uint64_t unix_ms = agent_unix_ms(session->agent);
     size_t before = session->output.size;
-    for (struct session_watch *w = session->watches; w != NULL; w = w->next) {
-        while (session->output.size < SESSION_ANSWER_BYTES && tell_one(session, w, unix_ms)) {
+    session->has_untold = false;
+    for (struct session_watch *w = session->watches; w != NULL && !session->has_untold;) {
+        session->has_untold = session->output.size >= SESSION_ANSWER_BYTES || slice_is_over(session->slice);
+        if (!session->has_untold && !tell_one(session, w, unix_ms)) {
+            w = w->next;
         }
     }
-    session->has_untold = session->output.size >= SESSION_ANSWER_BYTES;
     if (session->has_untold || session->output.size > before) {
         session_wake(session);
     }

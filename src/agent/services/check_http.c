@@ -5,6 +5,7 @@
  */
 #include "agent/services/check_http.h"
 
+#include "agent/base/slice.h"
 #include "core/base/bytes.h"
 
 #define CURL_DISABLE_TYPECHECK
@@ -17,6 +18,8 @@
 #define OUTPUT_BYTES 4095
 #define LINE_BYTES 200
 #define BODY_BYTES 65536 /* a longer body costs more than a new connection */
+#define HEAD_BYTES ((size_t)256 << 10) /* of headers and trailers */
+#define REDIRECT_BYTES ((size_t)1 << 20)
 #define KEPT_MOST 2048
 
 /* clang-format off */
@@ -30,13 +33,14 @@ static struct {
 #define DECLARE(name) __typeof__(curl_##name) *name; /* NOLINT(bugprone-macro-parentheses) */
     FUNCTIONS(DECLARE)
     CURLM *multi;
+    bool is_resting; /* a timer will go on */
 } curl;
 
 struct check_http {
     uv_loop_t *loop;
     int fd; /* -1 unless it waits for libcurl to take it */
     bool keeps;
-    size_t body_bytes;
+    size_t head_bytes, body_bytes;
     CURL *easy;
     struct curl_slist *headers, *connect_to;
     struct check_http_answer answer;
@@ -68,6 +72,8 @@ static void conclude(struct check_http *http, CURLcode result)
     answer->is_shortage = answer->code == 0 && result == CURLE_OUT_OF_MEMORY;
     if (answer->code != 0) {
         curl.easy_getinfo(http->easy, CURLINFO_REDIRECT_URL, &answer->location);
+    } else if (http->head_bytes > HEAD_BYTES) {
+        text_puts(&answer->output, "the headers of the answer have more than 256 KiB");
     } else if (result == CURLE_OK || result == CURLE_UNSUPPORTED_PROTOCOL || result == CURLE_GOT_NOTHING ||
                result == CURLE_WEIRD_SERVER_REPLY) {
         text_puts(&answer->output, "the answer is not HTTP");
@@ -112,7 +118,8 @@ static size_t on_header(char *line, size_t one, size_t size, void *user)
         text_printf(&answer->output, "%.*s\n", (int)strcspn(first, "\r\n"), first);
         http->on_news(http->user);
     }
-    return size;
+    http->head_bytes += size;
+    return http->head_bytes <= HEAD_BYTES ? size : 0;
 }
 
 /* libcurl keeps the connection and tells the location only after a whole answer. */
@@ -124,18 +131,43 @@ static size_t on_body(char *data, size_t one, size_t size, void *user)
     (void)one;
     text_put(&answer->output, data, size < room ? size : room);
     http->body_bytes += size;
-    return size < room || answer->code / 100 == 3 || (http->keeps && http->body_bytes <= BODY_BYTES) ? size : 0;
+    bool is_redirect = answer->code / 100 == 3 && http->body_bytes <= REDIRECT_BYTES;
+    return size < room || is_redirect || (http->keeps && http->body_bytes <= BODY_BYTES) ? size : 0;
 }
 
-static void go_on(void)
+static void free_handle(uv_handle_t *handle)
 {
+    free(handle);
+}
+
+static void on_rested(uv_timer_t *timer);
+
+/* A service that never stops sending gives libcurl work for ever. */
+static void go_on(uv_loop_t *loop)
+{
+    struct slice slice = {0};
     int count;
-    long ms;
-    while (curl.multi_timeout(curl.multi, &ms) == CURLM_OK && ms == 0) {
+    long ms = -1;
+    while (curl.multi_timeout(curl.multi, &ms) == CURLM_OK && ms == 0 && !slice_is_over(&slice)) {
         curl.multi_socket_action(curl.multi, CURL_SOCKET_TIMEOUT, 0, &count);
+    }
+    if (ms == 0 && !curl.is_resting) {
+        uv_timer_t *timer = must(malloc(sizeof *timer));
+        uv_timer_init(loop, timer);
+        uv_timer_start(timer, on_rested, 1, 0);
+        curl.is_resting = true;
     }
     for (CURLMsg *done; (done = curl.multi_info_read(curl.multi, &count)) != NULL;) {
         conclude(request_of(done->easy_handle), done->data.result);
+    }
+}
+
+static void on_rested(uv_timer_t *timer)
+{
+    curl.is_resting = false;
+    uv_close((uv_handle_t *)timer, free_handle);
+    if (curl.multi != NULL) {
+        go_on(timer->loop);
     }
 }
 
@@ -145,12 +177,7 @@ static void on_ready(uv_poll_t *poll, int status, int events)
     int count,
         flags = (status < 0 || events & UV_READABLE ? CURL_CSELECT_IN : 0) | (status < 0 || events & UV_WRITABLE ? CURL_CSELECT_OUT : 0);
     curl.multi_socket_action(curl.multi, ((struct check_socket *)poll)->fd, flags, &count);
-    go_on();
-}
-
-static void free_socket(uv_handle_t *handle)
-{
-    free(handle);
+    go_on(poll->loop);
 }
 
 /* Newer libcurl also asks for connections that it is closing. These have no request, and nothing waits for them. */
@@ -160,7 +187,7 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *s
     struct check_socket *watched = socket_user;
     (void)user;
     if (http == NULL && watched != NULL) {
-        uv_close((uv_handle_t *)&watched->poll, free_socket);
+        uv_close((uv_handle_t *)&watched->poll, free_handle);
         watched = NULL;
     } else if (http != NULL && watched == NULL) {
         watched = must(malloc(sizeof *watched));
@@ -272,7 +299,7 @@ struct check_http *check_http_start(uv_loop_t *loop, int fd, const struct check_
     if (curl.multi_add_handle(curl.multi, easy) != CURLM_OK) {
         conclude(http, CURLE_OUT_OF_MEMORY);
     }
-    go_on();
+    go_on(loop);
     return http;
 }
 

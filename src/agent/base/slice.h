@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The share of one turn of the loop that the clients of one server get together. What is left waits for the next turn, so that pings are
+ * answered however many clients ask.
+ */
+#ifndef HEARSAY_AGENT_BASE_SLICE_H
+#define HEARSAY_AGENT_BASE_SLICE_H
+
+#include <stdbool.h>
+#include <uv.h>
+
+#define SLICE_NS 5000000u
+
+/* Its owner zeroes it on each turn. */
+struct slice {
+    uint64_t ends_ns;
+};
+
+/* The first call of a turn begins the slice, so each turn makes progress. A slice that is NULL never ends. */
+static inline bool slice_is_over(struct slice *slice)
+{
+    if (slice != NULL && slice->ends_ns == 0) {
+        slice->ends_ns = uv_hrtime() + SLICE_NS;
+        return false;
+    }
+    return slice != NULL && uv_hrtime() > slice->ends_ns;
+}
+
+#endif
