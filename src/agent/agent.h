@@ -46,6 +46,7 @@ enum agent_notice {
     AGENT_RELOAD_WANTED, /* by SIGHUP, a client or a changed file */
     AGENT_READING,  /* then on the thread of the disk queue: open files again; of the agent, use only the log */
     AGENT_HANGUP,   /* then on the loop, also if the configuration is wrong */
+    AGENT_RPC_TOKEN_ENDED, /* the files have replaced or removed it */
     AGENT_RELOADED, /* agent->reloaded is what the files say now */
     AGENT_RELOAD_DONE, /* well or not: the problems say how */
     AGENT_LEAVING,  /* the node is about to say goodbye */

@@ -13,6 +13,7 @@
 #include "agent/log/syslog.h"
 #include "agent/reload/preflight.h"
 #include "agent/storage/persist_keyring.h"
+#include "core/base/check.h"
 
 #define HUNG_MS 5000
 
@@ -53,24 +54,38 @@ static bool is_same_text(const char *a, const char *b)
     return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
 }
 
-/* To add or drop a token needs a restart, since that decides who may listen where. */
-static void take_token(char **token, const char *fresh, const char *name)
+/* With must_lock, a removed token is replaced by one that nobody knows. True if it has changed. */
+static bool take_token(char **token, const char *fresh, bool must_lock, const char *name)
 {
-    if (*token != NULL && fresh != NULL && strcmp(*token, fresh) != 0) {
-        secret_forget(*token);
-        *token = must(strdup(fresh));
-        log_put(LOG_INFO, "agent: the new %s is in use", name);
+    struct text unknown = {0};
+    uint8_t random[32];
+    if (is_same_text(*token, fresh)) {
+        return false;
     }
+    log_put(LOG_INFO, fresh != NULL ? "agent: the new %s is in use" : "agent: the removed %s is refused", name);
+    if (fresh == NULL && must_lock) {
+        CHECK(uv_random(NULL, NULL, random, sizeof random, 0, NULL) == 0);
+        text_base64(&unknown, (struct hearsay_bytes){random, sizeof random});
+    }
+    secret_forget(*token);
+    *token = fresh != NULL ? must(strdup(fresh)) : unknown.data;
+    return true;
 }
 
+/* A reload neither locks nor opens a port, since tokens decide who may listen where. That needs a restart. */
 static void take_secrets(struct agent *agent, struct config *fresh)
 {
     struct config *now = agent->config;
     struct words files = now->secret_files;
-    take_token(&now->http_token, fresh->http_token, "http_token");
-    take_token(&now->http_read_token, fresh->http_read_token, "http_read_token");
-    take_token(&now->rpc_auth, fresh->rpc_auth, "rpc_auth");
-    agent->rpc_auth = now->rpc_auth;
+    bool lacks_http = fresh->http_token == NULL && fresh->http_read_token == NULL;
+    if (now->http_token != NULL || now->http_read_token != NULL) {
+        (void)take_token(&now->http_token, fresh->http_token, lacks_http, "http_token");
+        (void)take_token(&now->http_read_token, fresh->http_read_token, lacks_http, "http_read_token");
+    }
+    if (now->rpc_auth != NULL && take_token(&now->rpc_auth, fresh->rpc_auth, true, "rpc_auth")) {
+        agent->rpc_auth = now->rpc_auth;
+        agent_notify(agent, AGENT_RPC_TOKEN_ENDED);
+    }
     now->secret_files = fresh->secret_files;
     fresh->secret_files = files;
 }
@@ -89,8 +104,7 @@ static bool is_same(const struct config_field *field, const struct config *now, 
     const void *a = (const char *)now + field->offset, *b = (const char *)fresh + field->offset;
     switch (field->kind) {
     case CONFIG_SECRET:
-        /* One that is gone from the configuration may have come from the environment, where it is not any more. */
-        return *(char *const *)b == NULL || is_same_text(*(char *const *)a, *(char *const *)b);
+        return (b == &fresh->encrypt_key && fresh->encrypt_key == NULL) || is_same_text(*(char *const *)a, *(char *const *)b);
     case CONFIG_TEXT:
         return is_same_text(*(char *const *)a, *(char *const *)b);
     case CONFIG_SWITCH:

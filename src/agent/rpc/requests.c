@@ -107,7 +107,9 @@ static bool join(struct session *session, uint64_t seq, struct hearsay_bytes bod
 
 static void end_reload(const struct op *op, struct op_result result)
 {
+    struct session *session = op->client;
     session_end(op, result.text, result.value == NULL ? NULL : FIELDS(field_str("Waiting", result.value)));
+    session->is_closing |= !session->is_trusted;
 }
 
 static bool reload(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -232,8 +234,23 @@ void requests_forget(struct session *session)
     session_forget_offers(session);
 }
 
+/* A client that waits for the reload gets its answer first. */
+static void end_trusted_sessions(void *part)
+{
+    for (struct session *s = ((struct agent *)part)->sessions; s != NULL; s = s->next) {
+        if (s->is_trusted) {
+            s->is_trusted = false;
+            s->is_closing |= !s->is_busy || !session_has_asked(s, "reload");
+            records_forget(s);
+            query_forget(s->agent, s);
+            session_wake(s);
+        }
+    }
+}
+
 void requests_open(struct agent *agent)
 {
+    agent_on(agent, AGENT_RPC_TOKEN_ENDED, end_trusted_sessions, agent);
     item_requests_open(agent);
     watching_open(agent);
 }

@@ -194,7 +194,7 @@ static void settle(struct connection *c)
         c->session.is_paused = true;
     }
     c->is_ending |= c->session.is_closing;
-    if (c->is_ending && queue == 0) {
+    if (c->is_ending && (queue == 0 || !c->session.is_trusted)) {
         end(c);
         return;
     }

@@ -16,6 +16,16 @@ static bool is_token(const char *shown, const char *token)
     return token != NULL && secret_equal(token, bytes_of_string(shown));
 }
 
+static uint64_t hash_token(const char *token)
+{
+    return token == NULL ? 0 : bytes_hash(bytes_of_string(token), 0) | 1;
+}
+
+bool router_knows_token(const struct config *c, uint64_t token)
+{
+    return token == 0 || token == hash_token(c->http_token) || token == hash_token(c->http_read_token);
+}
+
 static bool is_reading(const struct http_request *request)
 {
     return strcmp(request->method, "GET") == 0 || strcmp(request->method, "HEAD") == 0;
@@ -64,6 +74,7 @@ static bool admits_client(struct call *call, bool is_open, bool is_known)
     } else if (!is_reading(request) && !may_write && (is_known || call->listener->api.is_consul)) {
         call_fail(call, 403, "this token may only read: send the token of --http-token (package: /etc/hearsay/http.token)");
     } else {
+        call->token = hash_token(may_write ? c->http_token : c->http_read_token);
         return true;
     }
     return false;

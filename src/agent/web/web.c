@@ -135,7 +135,7 @@ static enum http_next next_chunk(void *context, void *memory, struct hearsay_byt
     struct web_talk *talk = memory;
     uint64_t begun = turn_clock();
     text_shrink(&web->chunk);
-    enum http_next next = talk->next_chunk(web, talk);
+    enum http_next next = router_knows_token(web->agent->config, talk->token) ? talk->next_chunk(web, talk) : HTTP_CUT;
     *bytes = text_bytes(&web->chunk);
     turn_clock_check(begun);
     return next;

@@ -30,6 +30,7 @@ struct call {
     struct http_answer *answer;
     const char *name;  /* the rest of the path */
     const char *fault; /* what is wrong with the value of a parameter; NULL = nothing */
+    uint64_t token;    /* a hash of the one that admitted it; 0 = it needs none */
     uint64_t index;    /* of a blocking read; 0 = it does not wait */
     int64_t wait_ms;
     struct text body;
@@ -43,7 +44,7 @@ typedef void web_reply(struct call *call, struct op_result result);
 struct web_talk {
     struct web_talk *next, **here; /* in its list of web->topics */
     struct http_talk *request;
-    uint64_t topic;
+    uint64_t topic, token;
     bool is_counted;       /* in web->waiting */
     bool is_caught_up;     /* none of the keys that it watches has changed up to web->change */
     struct watch watch;    /* where a stream is; a blocking read has only the digest of its client's result */
@@ -122,6 +123,8 @@ void web_deinit(struct web *web);
 
 bool router_refuse(void *context, const struct http_request *request, struct http_answer *answer);
 void router_answer(void *context, const struct http_request *request, struct http_answer *answer);
+/* Does the token with this hash still admit readers? */
+bool router_knows_token(const struct config *c, uint64_t token);
 /* Is name in this list with commas? An item that begins with '/' stands for all that begins so. */
 bool router_is_listed(const char *list, struct hearsay_bytes name);
 static inline bool web_wants_token(const struct config *c)
@@ -169,6 +172,7 @@ enum web_subject {
 };
 uint64_t web_topic(enum web_subject subject, struct hearsay_bytes name);
 void web_wake(struct web *web, uint64_t topic);
+void web_wake_all(struct web *web);
 /* Wakes the readers of the keys that have changed since the last call. */
 void web_wake_keys(struct web *web);
 /* Memory for this request, or the one that it has. NULL, and an answer that says so, when too many wait already. */

@@ -54,11 +54,18 @@ static void on_started(void *part)
     web->agent->registry->instances.user = web;
 }
 
+/* Each request shows its token again. */
+static void on_reloaded(void *web)
+{
+    web_wake_all(web);
+}
+
 void web_listen(struct web *web)
 {
     agent_listen(web->agent, EVENTS_NEWS, keep_event, web);
     agent_listen(web->agent, EVENT(HEARSAY_ENTRY_CHANGED), on_entry, web);
     agent_on(web->agent, AGENT_STARTED, on_started, web);
+    agent_on(web->agent, AGENT_RELOADED, on_reloaded, web);
     agent_on(web->agent, AGENT_NOTED, keep_note, web);
     agent_on(web->agent, AGENT_CHANGED, on_changed, web);
 }

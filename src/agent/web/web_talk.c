@@ -54,6 +54,15 @@ void web_wake(struct web *web, uint64_t topic)
     }
 }
 
+void web_wake_all(struct web *web)
+{
+    for (size_t i = 0; web->topics != NULL && i < TOPICS; i++) {
+        for (struct web_talk *talk = web->topics[i]; talk != NULL; talk = talk->next) {
+            wake(web, talk);
+        }
+    }
+}
+
 void web_wake_keys(struct web *web)
 {
     struct hearsay_entry entry;
@@ -68,10 +77,8 @@ void web_wake_keys(struct web *web)
         }
         web_wake(web, web_topic(ABOUT_KEY, entry.key));
     }
-    for (size_t i = 0; step == WATCH_RESET && i < TOPICS; i++) {
-        for (struct web_talk *talk = web->topics[i]; talk != NULL; talk = talk->next) {
-            wake(web, talk);
-        }
+    if (step == WATCH_RESET) {
+        web_wake_all(web);
     }
     web->change = changes.number;
 }
@@ -98,7 +105,7 @@ struct web_talk *web_talk(struct call *call, enum web_subject subject, struct he
     }
     uint64_t topic = web_topic(subject, name);
     struct web_talk *talk = must(malloc(sizeof *talk)), **list = &web->topics[topic % TOPICS];
-    *talk = (struct web_talk){.next = *list, .here = list, .request = call->request->talk, .topic = topic};
+    *talk = (struct web_talk){.next = *list, .here = list, .request = call->request->talk, .topic = topic, .token = call->token};
     if (talk->next != NULL) {
         talk->next->here = &talk->next;
     }
