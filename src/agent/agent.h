@@ -18,7 +18,6 @@ struct hearsay_services;
 struct registry;
 struct session;
 struct query;
-struct store;
 
 /* error is NULL when somebody was contacted. */
 typedef void (*agent_joined)(void *user, size_t contacted, const char *error);
@@ -31,7 +30,8 @@ struct agent_store {
     uint32_t mode, fanout, interval_ms;
     bool is_eager;
     const char *path; /* NULL = in memory */
-    const struct store *disk;
+    char fault[400];  /* why the last batch could not be written; empty if it was */
+    bool is_disk_full;
     struct kv_writers *writers; /* NULL until somebody asks */
 };
 

@@ -119,7 +119,6 @@ agent_sources = files(
   'storage/persist.c',
   'storage/persist_keyring.c',
   'storage/snapshot.c',
-  'storage/store.c',
   'views/catalog_json.c',
   'views/health.c',
   'views/kv_write.c',

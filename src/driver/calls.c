@@ -5,6 +5,7 @@
 #include "driver/driver.h"
 #include "driver/inside.h"
 #include "driver/seek.h"
+#include "driver/storage/commits.h"
 
 void hearsay_uv_join(struct hearsay_uv *uv, const char *const *peers, size_t count, bool replay, hearsay_uv_joined done, void *user)
 {
@@ -39,6 +40,11 @@ hearsay_err hearsay_uv_send_event(struct hearsay_uv *uv, const char *name, const
     }
     door_settle_call(&uv->door);
     return err;
+}
+
+bool seek_is_disk_full(const struct hearsay_uv *uv)
+{
+    return commits_was_full(uv->durable.commits);
 }
 
 struct event_journal *seek_event_journal(struct hearsay_uv *uv)

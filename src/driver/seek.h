@@ -14,6 +14,8 @@ void seek_company(struct hearsay_uv *uv, const char *const *peers, size_t count,
 void seek_former(struct hearsay_uv *uv, const char *const *peers, size_t count, hearsay_uv_joined done, void *user);
 /* Changes only this node's keyring, to try whether a peer has that key. wish is INSTALL, USE or REMOVE. */
 hearsay_err seek_change_key(struct hearsay_uv *uv, enum hearsay_key_wish wish, const struct hearsay_key *key);
+/* In on_disk_fault: is it a lack of room? */
+bool seek_is_disk_full(const struct hearsay_uv *uv);
 /* NULL without a folder for it. */
 struct event_journal *seek_event_journal(struct hearsay_uv *uv);
 /* In done: was our own address among the peers? Then it is no failure to be the first. */

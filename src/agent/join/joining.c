@@ -10,6 +10,7 @@
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
 #include "common/address.h"
+#include "core/base/join_fault.h"
 #include "driver/seek.h"
 
 #define ALONE_ATTEMPTS 3 /* a second apart, since a name server may learn of the others a little later */
@@ -58,8 +59,8 @@ static void on_join_result(void *part, const struct hearsay_event *event)
     struct joining *joining = part;
     struct hearsay_store_stats store;
     hearsay_get_store_stats(joining->agent->node, &store);
-    bool is_empty = !store.is_on && event->text != NULL && strstr(event->text, "connection refused") != NULL;
-    joining->may_have_others |= !is_empty;
+    joining->may_have_others |= store.is_on || event->errors != JOIN_FAULT_REFUSED;
+    joining->met_other_cluster = event->errors == JOIN_FAULT_CLUSTER;
 }
 
 /* Without an error, every address led to this agent, perhaps through a load balancer. */
@@ -157,7 +158,7 @@ static void on_retry_joined(struct hearsay_uv *uv, size_t contacted, const char 
         return;
     }
     if (has_company(agent)) { /* an address at which nobody is any more is no problem of ours; but who reinstalled its machine should hear of it */
-        bool is_news = error != NULL && strstr(error, "another cluster") != NULL && strcmp(error, joining->refusal) != 0;
+        bool is_news = error != NULL && joining->met_other_cluster && strcmp(error, joining->refusal) != 0;
         if (is_news) {
             snprintf(joining->refusal, sizeof joining->refusal, "%s", error);
         }
@@ -196,7 +197,7 @@ static void retry_join(void *part)
     }
     log_put(has_company(agent) || joining->times_alone > 0 ? LOG_DEBUG : LOG_INFO, "agent: Joining cluster...(replay: %s)",
             agent->config->is_replaying ? "true" : "false");
-    joining->may_have_others = false;
+    joining->may_have_others = joining->met_other_cluster = false;
     seek_company(agent->uv, peers_of(peers), peers->count, agent->config->is_replaying != 0, on_retry_joined, joining);
 }
 

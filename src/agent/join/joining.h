@@ -15,6 +15,7 @@ struct joining {
     char refusal[256];    /* the last seed's address that another cluster has, as it was logged */
     char failure[256];    /* of the last attempt */
     bool may_have_others; /* in this attempt, some address may belong to a cluster */
+    bool met_other_cluster; /* at the last address that was tried */
     unsigned times_alone; /* attempts in a row that found only this agent */
     bool has_met;         /* retry_join has worked at least once */
 };

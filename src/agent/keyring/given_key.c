@@ -8,6 +8,7 @@
 #include "agent/config/secret.h"
 #include "agent/log/log.h"
 #include "agent/storage/autosave.h"
+#include "core/base/join_fault.h"
 #include "driver/seek.h"
 
 #include <sys/stat.h>
@@ -62,8 +63,7 @@ static void on_join_result(void *part, const struct hearsay_event *event)
 {
     struct given_key *given = part;
     uint64_t now = uv_now(given->agent->loop);
-    if (!given->is_candidate || given->is_on_trial || now < given->not_before_ms || event->text == NULL ||
-        strstr(event->text, "key") == NULL) {
+    if (!given->is_candidate || given->is_on_trial || now < given->not_before_ms || event->errors != JOIN_FAULT_KEY) {
         return;
     }
     hearsay_address_text(&event->other_address, given->peer, sizeof given->peer);

@@ -4,8 +4,6 @@
  */
 #include "agent/ops/ops.h"
 
-#include "agent/storage/store.h"
-
 const char *ops_disk_fault(const struct agent *agent)
 {
     struct hearsay_store_stats stats;
@@ -13,7 +11,7 @@ const char *ops_disk_fault(const struct agent *agent)
     if (!stats.is_on || !stats.is_disk_failing) {
         return NULL;
     }
-    return agent->store.disk == NULL ? "cannot write the store" : agent->store.disk->fault;
+    return agent->store.fault[0] == '\0' ? "cannot write the store" : agent->store.fault;
 }
 
 const char *ops_gap(const struct agent *agent, enum ops_need need)

@@ -31,12 +31,12 @@
 #include "agent/rpc/requests.h"
 #include "agent/rpc/server.h"
 #include "agent/services/registry.h"
-#include "agent/storage/store.h"
 #include "agent/log/problems.h"
 #include "agent/views/support.h"
 #include "agent/views/health.h"
 #include "agent/web/web.h"
 #include "common/explain/recall.h"
+#include "driver/seek.h"
 
 #include <malloc.h>
 #include <signal.h>
@@ -72,7 +72,6 @@ struct process {
     struct web web;
     struct consul consul;
     struct dns dns;
-    struct store store;
     struct registry registry;
     struct discovery *discovery; /* NULL = none */
     struct hearsay_address rpc;
@@ -235,9 +234,14 @@ static bool open_log(struct process *p, char *error, size_t size)
 
 static void on_disk_fault(struct hearsay_uv *uv, const char *fault, void *user)
 {
-    struct process *p = user;
-    (void)uv;
-    store_on_fault(&p->store, fault);
+    struct agent_store *store = &((struct process *)user)->agent.store;
+    if (fault != NULL && store->fault[0] == '\0') {
+        log_put(LOG_ERR, "agent: %s; writes are refused until this is fixed", fault);
+    } else if (fault == NULL && store->fault[0] != '\0') {
+        log_put(LOG_INFO, "agent: the store can be written again");
+    }
+    snprintf(store->fault, sizeof store->fault, "%s", fault == NULL ? "" : fault);
+    store->is_disk_full = seek_is_disk_full(uv);
 }
 
 static void on_event(struct hearsay_uv *uv, const struct hearsay_event *event, void *user)
@@ -271,8 +275,7 @@ static void init_agent(struct process *p, const struct hearsay_options *node)
                                         .fanout = node->store_fanout,
                                         .interval_ms = node->store_interval_ms,
                                         .is_eager = node->eager && node->store_eager,
-                                        .path = node->store ? p->config.data_dir : NULL,
-                                        .disk = &p->store};
+                                        .path = node->store ? p->config.data_dir : NULL};
     agent_serve(agent, HEARING_QUERY, hearing_answer);
     agent_serve(agent, RECALL_QUERY, recall_answer);
     agent_serve(agent, VITALS_QUERY, vitals_answer);

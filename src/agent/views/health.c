@@ -21,11 +21,11 @@ static const struct hearsay_problem_kind disk_full = {"disk-full", HEARSAY_CRITI
 static const struct hearsay_problem_kind disk_failing = {"disk-failing", HEARSAY_CRITICAL, true,
                                                          "Check the disk; writing resumes by itself."};
 
-static void check_disk(const char *fault)
+static void check_disk(const char *fault, bool is_full)
 {
     const struct hearsay_problem_kind *kind = NULL;
     if (fault != NULL) {
-        kind = strstr(fault, "is full") != NULL || strstr(fault, strerror(ENOSPC)) != NULL ? &disk_full : &disk_failing;
+        kind = is_full ? &disk_full : &disk_failing;
         problem_begin(kind, "", "The store cannot be written: %s.", fault);
     }
     if (kind != &disk_full) {
@@ -50,7 +50,7 @@ void health_check(struct agent *agent)
     static uint64_t by_handlers, by_event_log;
     check_drops("event handlers", agent->handlers == NULL ? 0 : agent->handlers->dropped, &by_handlers);
     check_drops("event log", agent->event_lines_dropped, &by_event_log);
-    check_disk(ops_disk_fault(agent));
+    check_disk(ops_disk_fault(agent), agent->store.is_disk_full);
     hearsay_problems_check(problems_list(), hearsay_uv_now(agent->uv), agent->node, agent->catalog);
 }
 

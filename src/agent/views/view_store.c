@@ -89,7 +89,7 @@ void view_store_figures(const struct agent *agent, enum face face, struct text *
                            field_str_if_any("unwritable", unwritable),
                            FOR_HTTP(field_bool("durable", agent->store.path != NULL)),
                            field_str("kept_in", agent->store.path == NULL ? "memory" : agent->store.path),
-                           field_uint("waiting_for_disk_bytes", agent->store.disk == NULL ? 0 : hearsay_uv_disk_waiting(agent->uv))));
+                           field_uint("waiting_for_disk_bytes", hearsay_uv_disk_waiting(agent->uv))));
 }
 
 /* RPC lists all other members, and HTTP those that hold the store. */

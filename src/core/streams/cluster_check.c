@@ -48,7 +48,7 @@ bool cluster_check_is_welcome(struct streams *s, struct turn *turn, uint32_t str
         return true;
     }
     turn->counters->drop_foreign++;
-    refuse(turn, stream, "this is another cluster");
+    refuse(turn, stream, CLUSTER_CHECK_OTHER);
     return false;
 }
 

@@ -31,6 +31,7 @@ void cluster_check_look_or_join(struct streams *s, struct turn *turn, struct con
 void cluster_check_note_foreign(struct streams *s, struct turn *turn, const struct identity *member);
 
 /* The refusal of a node's own request to join. */
+#define CLUSTER_CHECK_OTHER "this is another cluster"
 #define CLUSTER_CHECK_OWN "this address leads back to this node itself"
 
 #endif

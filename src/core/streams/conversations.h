@@ -6,6 +6,7 @@
 #ifndef HEARSAY_STREAMS_CONVERSATIONS_H
 #define HEARSAY_STREAMS_CONVERSATIONS_H
 
+#include "core/base/join_fault.h"
 #include "core/streams/streams.h"
 #include "core/wire/frames.h"
 
@@ -17,6 +18,7 @@ struct conversation_failure {
     const char *text;
     enum hearsay_close how; /* if is_closed */
     bool is_closed;         /* the host has closed the stream already */
+    enum join_fault fault;
     bool is_refusal;        /* the other side answered with this text */
 };
 

@@ -56,13 +56,14 @@ static bool is_over(const struct join *join)
     return join->next_place == join->count && join->open == 0;
 }
 
-static void join_result(struct turn *turn, const struct join *j, size_t place, const char *text)
+static void join_result(struct turn *turn, const struct join *j, size_t place, const char *text, enum join_fault fault)
 {
     struct hearsay_event event = {.type = HEARSAY_JOIN_RESULT,
                                   .ticket = j->ticket,
                                   .other_address = j->targets[place].address,
                                   .contacted = text == NULL,
                                   .text = text,
+                                  .errors = fault,
                                   .is_last = is_over(j)};
     outbox_notify(turn->outbox, &event);
 }
@@ -93,7 +94,7 @@ static void join_finished(struct streams *s, struct turn *turn, struct join *joi
     free_join(join, s->pool, turn->memory);
 }
 
-static void report_result(struct streams *s, struct turn *turn, uint32_t ticket, size_t place, const char *text)
+static void report_result(struct streams *s, struct turn *turn, uint32_t ticket, size_t place, const char *text, enum join_fault fault)
 {
     struct join *join = find_join(s, ticket);
     if (join == NULL) {
@@ -105,7 +106,7 @@ static void report_result(struct streams *s, struct turn *turn, uint32_t ticket,
         s->door = join->targets[place].address;
         s->on_seed(s->context, &join->targets[place].address);
     }
-    join_result(turn, join, place, text);
+    join_result(turn, join, place, text, fault);
     join_more(s, turn, join);
 }
 
@@ -119,12 +120,12 @@ static bool retry(struct streams *s, struct turn *turn, struct conversation *c, 
     return true;
 }
 
-static void finish(struct streams *s, struct turn *turn, struct conversation *c, const char *error, bool has_stream)
+static void finish(struct streams *s, struct turn *turn, struct conversation *c, const char *error, enum join_fault fault, bool has_stream)
 {
     uint32_t ticket = c->ticket;
     size_t place = c->place;
     conversation_drop(s, turn, c, has_stream);
-    report_result(s, turn, ticket, place, error);
+    report_result(s, turn, ticket, place, error, fault);
 }
 
 static void on_join_failure(struct streams *s, struct turn *turn, struct conversation *c, const struct conversation_failure *failure)
@@ -132,7 +133,7 @@ static void on_join_failure(struct streams *s, struct turn *turn, struct convers
     /* A load balancer that led us to ourselves may choose another node next time. */
     bool is_own = failure->is_refusal && bytes_equal(bytes_of_string(failure->text), bytes_of_string(CLUSTER_CHECK_OWN));
     if (!(is_own || failure->is_closed) || !retry(s, turn, c, is_own ? HEARSAY_CLOSE_END : failure->how, !failure->is_closed)) {
-        finish(s, turn, c, failure->text, !failure->is_closed);
+        finish(s, turn, c, failure->text, failure->fault, !failure->is_closed);
     }
 }
 
@@ -141,7 +142,8 @@ static void heard_successor(struct streams *s, struct turn *turn, struct convers
 {
     if (!cluster_check_is_heir(s, theirs, pool_name(c->target))) {
         turn->counters->drop_foreign++;
-        finish(s, turn, c, "a former member's address belongs to another cluster now; to merge the two, join another of its members", true);
+        finish(s, turn, c, "a former member's address belongs to another cluster now; to merge the two, join another of its members",
+               JOIN_FAULT_CLUSTER, true);
         return;
     }
     if (!c->was_lone && cluster_check_is_lone_stranger(s, theirs, pool_name(c->target))) {
@@ -168,7 +170,7 @@ static void on_join_list(struct streams *s, struct turn *turn, struct conversati
         mass_join_begin_lull(&s->mass_join, turn);
     }
     bool is_merged = answers_merge_asked(s, turn, c, theirs, HEARSAY_BECAUSE_PUSH_PULL, past);
-    finish(s, turn, c, is_merged ? NULL : "incompatible protocol versions: another personality, perhaps", true);
+    finish(s, turn, c, is_merged ? NULL : "incompatible protocol versions: another personality, perhaps", JOIN_FAULT_OTHER, true);
 }
 
 static const struct purpose joining = {
@@ -204,7 +206,7 @@ static void join_more(struct streams *s, struct turn *turn, struct join *join)
         size_t place = join->next_place++;
         const char *problem = try_address(s, turn, join, place);
         if (problem != NULL) {
-            join_result(turn, join, place, problem);
+            join_result(turn, join, place, problem, JOIN_FAULT_OTHER);
         }
     }
     if (is_over(join)) {

@@ -66,7 +66,8 @@ void streams_on_closed(struct streams *s, struct turn *turn, uint32_t id, enum h
 {
     struct conversation *c = conversation_find(s, id);
     if (c != NULL && c->stage != STAGE_WAITING) {
-        end(s, turn, c, (struct conversation_failure){.text = close_text(how, c), .is_closed = true, .how = how});
+        enum join_fault fault = how == HEARSAY_CLOSE_REFUSED ? JOIN_FAULT_REFUSED : JOIN_FAULT_OTHER;
+        end(s, turn, c, (struct conversation_failure){.text = close_text(how, c), .is_closed = true, .how = how, .fault = fault});
     }
 }
 
@@ -116,6 +117,15 @@ void streams_on_timer(struct streams *s, struct turn *turn, uint32_t id)
     failed(s, turn, c, close_text(HEARSAY_CLOSE_TIMEOUT, c));
 }
 
+/* The wire has only a text for it. memberlist begins the one about keys with a capital or without. */
+static enum join_fault fault_of_refusal(const char *text)
+{
+    if (text[0] != 0 && bytes_equal(bytes_of_string(text + 1), bytes_of_string(answers_fault_text(ENVELOPE_CIPHER) + 1))) {
+        return JOIN_FAULT_KEY;
+    }
+    return bytes_equal(bytes_of_string(text), bytes_of_string(CLUSTER_CHECK_OTHER)) ? JOIN_FAULT_CLUSTER : JOIN_FAULT_OTHER;
+}
+
 static void hear_answer(struct streams *s, struct turn *turn, struct conversation *c, struct hearsay_bytes body)
 {
     char text[256] = "the other side reported an error";
@@ -127,7 +137,7 @@ static void hear_answer(struct streams *s, struct turn *turn, struct conversatio
             bytes_copy(text, m.error.data, size);
             text[size] = 0;
         }
-        end(s, turn, c, (struct conversation_failure){.text = text, .is_refusal = true});
+        end(s, turn, c, (struct conversation_failure){.text = text, .is_refusal = true, .fault = fault_of_refusal(text)});
     } else if (c->purpose->on_answer != NULL) {
         c->purpose->on_answer(s, turn, c, body);
     } else if (push_pull_read(body, &theirs)) {
@@ -170,7 +180,11 @@ static void hear_bytes(struct streams *s, struct turn *turn, uint32_t id, struct
         if (c->is_inbound) {
             answers_refuse(turn, id, c->reader.fault, c->reader.was_encrypted);
         }
-        failed(s, turn, c, c->reader.fault == ENVELOPE_CIPHER ? KEY_MISSING : answers_fault_text(c->reader.fault));
+        if (c->reader.fault == ENVELOPE_CIPHER) {
+            end(s, turn, c, (struct conversation_failure){.text = KEY_MISSING, .fault = JOIN_FAULT_KEY});
+        } else {
+            failed(s, turn, c, answers_fault_text(c->reader.fault));
+        }
         return;
     case STREAM_WHOLE:
         break;

@@ -33,7 +33,7 @@ struct commits {
     void *context;
     struct load filling, writing;
     uint64_t storm_at; /* on the loop's clock */
-    bool is_writing, is_fine, is_timer_closed;
+    bool is_writing, is_fine, was_full, is_timer_closed;
     void (*finished)(void *context);
     char error[400];
 };
@@ -69,6 +69,11 @@ void commits_put(struct commits *c, const struct hearsay_entry *entry)
 void commits_put_meeting(struct commits *c, const struct hearsay_meeting *meeting)
 {
     text_put(&c->filling.meetings, meeting, sizeof *meeting);
+}
+
+bool commits_was_full(const struct commits *c)
+{
+    return c != NULL && c->was_full;
 }
 
 size_t commits_waiting(const struct commits *c)
@@ -163,6 +168,7 @@ static void on_worked(uv_work_t *request, int status)
     c->is_writing = false;
     struct load written = c->writing;
     bool is_fine = c->is_fine;
+    c->was_full = storage_was_full(c->storage);
     char error[sizeof c->error];
     memcpy(error, c->error, sizeof error);
     c->writing = (struct load){0};

@@ -23,6 +23,8 @@ void commits_put(struct commits *commits, const struct hearsay_entry *entry);
 void commits_put_meeting(struct commits *commits, const struct hearsay_meeting *meeting);
 /* The batch is complete: done will be called for it from the loop. mark and purge as in storage_commit. */
 void commits_end(struct commits *commits, uint64_t batch, uint64_t mark, uint64_t purge);
+/* Did the last batch that failed lack room? */
+bool commits_was_full(const struct commits *commits);
 /* Bytes that wait for the disk. */
 size_t commits_waiting(const struct commits *commits);
 /* Reports no further batch. Calls finished (may be NULL) when all complete batches are written. */

@@ -66,8 +66,9 @@ void database_explain_damage(const struct database *d, const char *what, char *e
         d->path, what);
 }
 
-void database_explain(const struct database *d, const char *what, int code, char *error, size_t size)
+void database_explain(struct database *d, const char *what, int code, char *error, size_t size)
 {
+    d->was_full = (code & 0xff) == SQLITE_FULL || (d->db != NULL && d->sql->system_errno(d->db) == ENOSPC);
     if (is_damage(code)) {
         database_explain_damage(d, d->sql->errmsg(d->db), error, size);
     } else {
@@ -153,7 +154,7 @@ static bool open_file(struct database *d, char *error, size_t size)
 
 /* A file that was made without the means to shrink step by step is written anew, when it is half empty: that takes as long as reading it
  * does. */
-static bool loosen(const struct database *d, char *error, size_t size)
+static bool loosen(struct database *d, char *error, size_t size)
 {
     int64_t means = 0, free_pages = 0, pages = 0;
     int code = database_ask(d, "PRAGMA auto_vacuum", &means);
@@ -208,7 +209,7 @@ static bool is_disk_full(const struct database *d)
     return (disk.f_blocks > 0 && blocks * disk.f_frsize < ROOM_BYTES) || (disk.f_files > 0 && disk.f_ffree == 0);
 }
 
-bool database_has_room(const struct database *d, char *error, size_t size)
+bool database_has_room(struct database *d, char *error, size_t size)
 {
     if (d->is_stand_in || is_disk_full(d)) {
         database_explain(d, "write", SQLITE_FULL, error, size);

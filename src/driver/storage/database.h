@@ -16,6 +16,7 @@ struct database {
     sqlite3 *db;
     char *folder, *path;
     bool is_stand_in; /* the disk had no room to open the file for writing: db can only be read */
+    bool was_full;    /* at the last failure */
     bool is_new;      /* its tables were made just now */
 };
 
@@ -23,7 +24,7 @@ struct database {
 bool database_open(struct database *d, const char *folder, char *error, size_t size);
 void database_close(struct database *d);
 /* Is there room on the disk for some writes? False with a line in error. */
-bool database_has_room(const struct database *d, char *error, size_t size);
+bool database_has_room(struct database *d, char *error, size_t size);
 
 /* Runs statements that answer nothing; answers SQLite's code. */
 int database_run(const struct database *d, const char *text);
@@ -31,7 +32,7 @@ int database_run(const struct database *d, const char *text);
 int database_ask(const struct database *d, const char *query, int64_t *answer);
 
 /* One line for a code of SQLite: what could not be done to the store, why, and the remedy. */
-void database_explain(const struct database *d, const char *what, int code, char *error, size_t size);
+void database_explain(struct database *d, const char *what, int code, char *error, size_t size);
 void database_explain_damage(const struct database *d, const char *what, char *error, size_t size);
 
 /* Gives some of the unused pages back to the disk, if there are many. True when there are more. */

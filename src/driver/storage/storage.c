@@ -303,6 +303,11 @@ static bool open_for_writing(struct storage *s, char *error, size_t size)
     return !s->d.is_stand_in;
 }
 
+bool storage_was_full(const struct storage *s)
+{
+    return s->d.was_full;
+}
+
 bool storage_has_room(struct storage *s, char *error, size_t size)
 {
     if (!s->d.is_stand_in && !database_has_room(&s->d, error, size)) {

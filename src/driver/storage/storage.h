@@ -34,6 +34,8 @@ bool storage_load(struct storage *storage, storage_visit visit, void *context, c
 typedef void (*storage_visit_meeting)(void *context, const struct hearsay_meeting *meeting);
 bool storage_load_meetings(struct storage *storage, storage_visit_meeting visit, void *context, char *error, size_t size);
 struct storage_facts storage_facts(const struct storage *storage);
+/* Was the last failure for lack of room? */
+bool storage_was_full(const struct storage *storage);
 /* Is there room on the disk for some writes? It makes what room it can first. False with a line in error. */
 bool storage_has_room(struct storage *storage, char *error, size_t size);
 
