@@ -122,7 +122,6 @@ agent_sources = files(
   'views/catalog_json.c',
   'views/health.c',
   'views/kv_write.c',
-  'views/kv_writers.c',
   'views/prometheus.c',
   'views/support.c',
   'views/view.c',
@@ -139,9 +138,7 @@ agent_sources = files(
   'web/web_news.c',
   'web/web_read.c',
   'web/web_services.c',
-  'web/web_spread.c',
   'web/web_talk.c',
-  'web/web_timeline.c',
   'web/web_views.c',
 )
 

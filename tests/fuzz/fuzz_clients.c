@@ -7,9 +7,8 @@
 #include "fuzz.h"
 
 #include "agent/base/fields.h"
-#include "agent/rpc/watching.h"
-#include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
+#include "agent/rpc/records.h"
 #include "common/expression.h"
 #include "tests/agent/small_world.h"
 

@@ -6,9 +6,8 @@
 #include "fuzz.h"
 
 #include "common/expression.h"
-#include "agent/rpc/watching.h"
-#include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
+#include "agent/rpc/records.h"
 #include "tests/agent/small_world.h"
 
 static struct small_world world;

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "agent/rpc/watching.h"
+#include "agent/rpc/requests.h"
 #include "core/base/cursor.h"
 #include "common/rpc/fields.h"
 #include "../agent/small_world.h"

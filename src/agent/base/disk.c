@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static bool write_all(int fd, const char *data, size_t length)
+bool disk_write_all(int fd, const char *data, size_t length)
 {
     while (length > 0) {
         ssize_t put = write(fd, data, length);
@@ -55,7 +55,7 @@ static int write_in_place(const char *path, const void *data, size_t length, mod
     memcpy(padded, data == NULL ? "" : data, length);
     (void)fchmod(fd, mode); /* fails unless we own it */
     int error = size > 0 && fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, (off_t)size) != 0 && (errno == ENOSPC || errno == EDQUOT) ? errno : 0;
-    if (error == 0 && (!write_all(fd, padded, size) || ftruncate(fd, (off_t)length) != 0 || (is_durable && fsync(fd) != 0))) {
+    if (error == 0 && (!disk_write_all(fd, padded, size) || ftruncate(fd, (off_t)length) != 0 || (is_durable && fsync(fd) != 0))) {
         error = errno;
     }
     file_forget(padded, size);
@@ -70,7 +70,7 @@ static int write_and_rename(const char *path, const void *data, size_t length, c
     text_printf(&name, "%s.new", path);
     int fd = open(name.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     bool is_done = fd >= 0 && (like->st_uid == (uid_t)-1 || fchown(fd, like->st_uid, like->st_gid) == 0) && fchmod(fd, like->st_mode) == 0 &&
-                   write_all(fd, data, length) && (!is_durable || fsync(fd) == 0) && rename(name.data, path) == 0;
+                   disk_write_all(fd, data, length) && (!is_durable || fsync(fd) == 0) && rename(name.data, path) == 0;
     int error = is_done ? 0 : errno;
     if (fd >= 0) {
         close(fd);

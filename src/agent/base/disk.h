@@ -28,6 +28,8 @@ static inline char *disk_read(const char *path, size_t most, size_t *length, cha
  * is_durable: also waits for the disk, which may take long. */
 #define DISK_NO_SECRET 010000u
 bool disk_replace(const char *path, const void *data, size_t length, unsigned mode, bool is_durable, char *error, size_t size);
+/* False with errno. */
+bool disk_write_all(int fd, const char *data, size_t length);
 /* Makes a rename or a new file in the folder of path durable. */
 void disk_sync_folder(const char *path);
 

@@ -39,22 +39,6 @@ void query_event(void *part, const struct hearsay_event *event)
     }
 }
 
-bool query_is_asked_by(const struct agent *agent, const struct session *session)
-{
-    const struct query *query = agent->queries;
-    while (query != NULL && query->session != session) {
-        query = query->next;
-    }
-    return query != NULL;
-}
-
-void query_forget(struct agent *agent, const struct session *session)
-{
-    for (struct query *query = agent->queries; query != NULL; query = query->next) {
-        query->session = query->session == session ? NULL : query->session;
-    }
-}
-
 void query_abandon_all(void *part)
 {
     struct agent *agent = part;

@@ -12,21 +12,16 @@
 struct query {
     struct query *next;
     uint32_t ticket;
-    struct session *session; /* of the client who asks; NULL = it is gone, or there is none */
-    uint64_t seq;            /* of its request */
     /* Any of EVENTS_ANSWER, whatever was asked: members choose what they send. Only HEARSAY_QUERY_DONE takes the query off the list. */
     void (*hear)(struct agent *agent, struct query *query, const struct hearsay_event *event);
     void (*free)(struct query *query); /* the agent stops; NULL = it is freed elsewhere */
 };
 
-/* On the list, so that it hears its answers; some may come while it is being asked. */
+/* On the list, so that it hears its answers. None comes before agent_flush. */
 void query_add(struct agent *agent, struct query *query);
 void query_drop(struct agent *agent, struct query *query);
 /* Listens to EVENTS_ANSWER, and gives each to the query that it belongs to. part is the agent. */
 void query_event(void *part, const struct hearsay_event *event);
-bool query_is_asked_by(const struct agent *agent, const struct session *session);
-/* The client is gone. */
-void query_forget(struct agent *agent, const struct session *session);
 /* Ends all queries. Their owners may still use the node, so it must exist. part is the agent. */
 void query_abandon_all(void *part);
 

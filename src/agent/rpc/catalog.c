@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * See catalog.h.
+ * RPC requests about services. They change those of this agent, and show those of all nodes in the JSON that HTTP gives.
  */
-#include "agent/rpc/catalog.h"
+#include "agent/rpc/requests.h"
 
 #include "agent/services/registry.h"
 #include "agent/views/view.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * See item_requests.h.
+ * RPC requests about items, and the part of `spread` that asks all members how far they are. doc/items-wire.md has the fields.
  */
-#include "agent/rpc/item_requests.h"
+#include "agent/rpc/requests.h"
 
 #include "agent/items/spool.h"
 #include "agent/peers/hearing.h"

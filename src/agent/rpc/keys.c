@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * See keys.h. Bodies and texts of errors are Serf's (keymanager.go, agent/ipc.go).
+ * Keys of the cluster through RPC: every member is asked to install, use, remove or list, and what each said is summed up as Serf does.
+ * Bodies and texts of errors are Serf's (keymanager.go, agent/ipc.go).
  */
-#include "agent/rpc/keys.h"
+#include "agent/rpc/requests.h"
 
 #include "agent/config/config.h"
 #include "agent/peers/query.h"
@@ -20,6 +21,7 @@ struct key_count {
 /* One request that waits for the cluster. */
 struct key_round {
     struct query query; /* first */
+    struct op *op;
     bool is_list;
     struct text messages; /* encoded pairs */
     struct text unkept;   /* encoded names of those who lose a changed keyring with their process */
@@ -69,24 +71,24 @@ static struct text encode_keys(const struct key_round *round)
 }
 
 /* The answer of a round that is over, or was never begun. Serf's answers have no NotKept. */
-static void reply(struct session *session, uint64_t seq, const char *error, const struct key_round *round)
+static void reply(const struct op *op, struct op_result result)
 {
+    const struct key_round *round = result.value;
     struct text keys = encode_keys(round), messages = {0};
     put_map(&messages, round->message_count);
     text_put(&messages, round->messages.data, round->messages.size);
-    session_reply(session, seq, error);
-    fields_put(&session->output,
-               FIELDS(field_encoded("Keys", text_bytes(&keys)), field_encoded("Messages", text_bytes(&messages)),
-                      field_uint("NumErr", round->errors), field_uint("NumNodes", round->members), field_uint("NumResp", round->answers),
-                      round->unkept_count > 0 ? field_array("NotKept", round->unkept_count, text_bytes(&round->unkept)) : field_none()));
+    session_end(op, result.text,
+                FIELDS(field_encoded("Keys", text_bytes(&keys)), field_encoded("Messages", text_bytes(&messages)),
+                       field_uint("NumErr", round->errors), field_uint("NumNodes", round->members), field_uint("NumResp", round->answers),
+                       FIELD_IF(round->unkept_count > 0, field_array("NotKept", round->unkept_count, text_bytes(&round->unkept)))));
     explicit_bzero(keys.data, keys.size);
     text_deinit(&keys);
     text_deinit(&messages);
 }
 
-static void free_round(struct query *query)
+static void end_round(struct key_round *round, const char *error)
 {
-    struct key_round *round = (struct key_round *)query;
+    op_finish(round->op, (struct op_result){error[0] == '\0' ? OP_OK : OP_FAILED, error, round});
     text_deinit(&round->messages);
     text_deinit(&round->unkept);
     explicit_bzero(round, sizeof *round);
@@ -142,19 +144,17 @@ static void on_result(struct key_round *round, const struct hearsay_event *event
 static void finish(struct key_round *round)
 {
     char error[100] = "";
-    struct session *session = round->query.session;
     if (round->errors > 0) {
         snprintf(error, sizeof error, "%u/%u nodes reported failure", round->errors, round->members);
     } else if (round->answers != round->members) {
         snprintf(error, sizeof error, "%u/%u nodes reported success", round->answers, round->members);
     }
-    if (session != NULL) {
-        reply(session, round->query.seq, error, round);
-    }
-    free_round((struct query *)round);
-    if (session != NULL) {
-        session_ready(session);
-    }
+    end_round(round, error);
+}
+
+static void abandon(struct query *query)
+{
+    end_round((struct key_round *)query, "the agent is stopping");
 }
 
 static void hear(struct agent *agent, struct query *query, const struct hearsay_event *event)
@@ -171,28 +171,16 @@ static void hear(struct agent *agent, struct query *query, const struct hearsay_
 
 /* ---- commands ---------------------------------------------------------------------------------------------------------------------- */
 
-static const char *key_error(hearsay_err err)
+static void ask(struct agent *agent, struct key_round *round, enum hearsay_key_wish wish, const struct hearsay_key *key)
 {
-    return err == HEARSAY_OK ? "" : err == HEARSAY_ERR_KEY ? "key size must be 16, 24 or 32 bytes" : hearsay_err_text(err);
-}
-
-static void ask(struct session *session, uint64_t seq, enum hearsay_key_wish wish, const struct hearsay_key *key)
-{
-    struct agent *agent = session->agent;
-    struct key_round *round = must(calloc(1, sizeof *round));
-    round->query = (struct query){.session = session, .seq = seq, .hear = hear, .free = free_round};
     round->is_list = wish == HEARSAY_KEYS_LIST;
-    query_add(agent, &round->query);
-    session->is_busy = true;
     hearsay_err err = hearsay_uv_query_keys(agent->uv, wish, key, 0, &round->query.ticket);
     if (err != HEARSAY_OK) {
-        reply(session, seq, key_error(err), round);
-        query_drop(agent, &round->query);
-        free_round((struct query *)round);
-        session->is_busy = false;
-        return;
+        end_round(round, err == HEARSAY_ERR_KEY ? "key size must be 16, 24 or 32 bytes" : hearsay_err_text(err));
+    } else {
+        query_add(agent, &round->query);
+        agent_flush(agent);
     }
-    agent_flush(agent);
 }
 
 static bool run(struct session *session, uint64_t seq, struct hearsay_bytes body, enum hearsay_key_wish wish, const char *what)
@@ -201,10 +189,11 @@ static bool run(struct session *session, uint64_t seq, struct hearsay_bytes body
     if (wish != HEARSAY_KEYS_LIST && !BODY_READ(body, INTO("Key", &base64))) {
         return false;
     }
+    struct key_round *round = must(malloc(sizeof *round));
+    *round = (struct key_round){.query = {.hear = hear, .free = abandon}, .op = session_op(session, seq, reply)};
     if (session->may_use_keys != NULL && !session->may_use_keys(session)) {
-        struct key_round nothing = {.is_list = false};
-        reply(session, seq, "keys are for root and the agent's own user; use sudo, or give the agent a token with --rpc-auth @FILE"
-                            " (package: /etc/hearsay/rpc.token)", &nothing);
+        end_round(round, "keys are for root and the agent's own user; use sudo, or give the agent a token with --rpc-auth @FILE"
+                         " (package: /etc/hearsay/rpc.token)");
         return true;
     }
     struct hearsay_key key = {.size = 0};
@@ -212,12 +201,11 @@ static bool run(struct session *session, uint64_t seq, struct hearsay_bytes body
     int size = base64_decode(base64, bytes, sizeof bytes);
     log_put(LOG_INFO, "agent: Initiating %s", what);
     if (size < 0) {
-        struct key_round nothing = {.is_list = false};
-        reply(session, seq, "illegal base64 data: a key is 16, 24 or 32 bytes in base64; make one with `hearsay keygen`", &nothing);
+        end_round(round, "illegal base64 data: a key is 16, 24 or 32 bytes in base64; make one with `hearsay keygen`");
     } else {
         key.size = (uint8_t)size;
         memcpy(key.bytes, bytes, size > 32 ? 32 : (size_t)size);
-        ask(session, seq, wish, &key);
+        ask(session->agent, round, wish, &key);
     }
     explicit_bzero(bytes, sizeof bytes);
     explicit_bzero(&key, sizeof key);

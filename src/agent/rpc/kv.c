@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * See kv.h: the requests that end at once or when the node says so. Watching is in watching.c.
+ * RPC requests of the shared store, and large events. Writes of one session may be under way together; each answer carries the number of
+ * its request. Keys and values are any bytes.
  */
-#include "agent/rpc/kv.h"
+#include "agent/rpc/requests.h"
 
 #include "agent/views/kv_write.h"
 

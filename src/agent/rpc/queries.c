@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * See queries.h. Texts of errors are Serf's.
+ * Queries through RPC: those of a client, with a record for every ack and answer; and those of others, which clients that stream them
+ * may answer. Queries are numbered per connection, and texts of errors are Serf's.
  */
-#include "agent/rpc/queries.h"
+#include "agent/rpc/requests.h"
 
 #include "agent/peers/query.h"
 #include "agent/base/fields.h"
@@ -14,8 +15,7 @@
 /* A query of a client that is under way. */
 struct client_query {
     struct query query; /* first */
-    bool is_held;       /* the request is not answered yet: records wait */
-    struct text held;
+    struct op *op;
 };
 
 /* A query that was shown to a client. */
@@ -26,36 +26,40 @@ struct offer {
 
 /* ---- of clients --------------------------------------------------------------------------------------------------------------------- */
 
-static void put_record(struct client_query *q, const char *type, const char *from, struct hearsay_bytes payload)
+static void put_record(const struct op *op, const char *type, const char *from, struct hearsay_bytes payload)
 {
-    const struct field *fields = FIELDS(field_str("From", from), field_payload("Payload", payload), field_str("Type", type));
-    struct session *session = q->query.session;
-    if (q->is_held) {
-        session_put_reply(&q->held, q->query.seq, "");
-        fields_put(&q->held, fields);
-    } else if (session != NULL && !session->is_closing) {
-        session_answer(session, q->query.seq, fields);
+    struct session *session = op->client;
+    if (op->done != NULL && session->is_trusted && !session->is_closing) {
+        session_answer(session, op->seq, FIELDS(field_str("From", from), field_payload("Payload", payload), field_str("Type", type)));
         session_wake(session);
     }
 }
 
-static void free_query(struct query *query)
+static void end_query(const struct op *op, struct op_result result)
 {
-    text_deinit(&((struct client_query *)query)->held);
+    ((struct session *)op->client)->queries--;
+    if (result.code == OP_OK) {
+        put_record(op, "done", "", bytes_of(NULL, 0));
+    }
+}
+
+static void abandon_query(struct query *query)
+{
+    op_finish(((struct client_query *)query)->op, OP_ERROR(OP_UNAVAILABLE, "the agent is stopping"));
     free(query);
 }
 
 static void hear(struct agent *agent, struct query *query, const struct hearsay_event *event)
 {
-    struct client_query *q = (struct client_query *)query;
+    struct op *op = ((struct client_query *)query)->op;
     (void)agent;
     if (event->type == HEARSAY_QUERY_DONE) {
-        put_record(q, "done", "", bytes_of(NULL, 0));
-        free_query(query);
+        op_finish(op, OP_SUCCESS(NULL));
+        free(query);
     } else if (event->type == HEARSAY_ANSWER_TOO_LARGE) {
-        put_record(q, "too-large", event->from, bytes_of(NULL, 0));
+        put_record(op, "too-large", event->from, bytes_of(NULL, 0));
     } else {
-        put_record(q, event->type == HEARSAY_QUERY_ACK ? "ack" : "response", event->from, event->payload);
+        put_record(op, event->type == HEARSAY_QUERY_ACK ? "ack" : "response", event->from, event->payload);
     }
 }
 
@@ -102,23 +106,20 @@ static const char *query_error(hearsay_err err, uint32_t limit, char room[100])
 static void ask(struct session *session, uint64_t seq, const struct hearsay_question *question)
 {
     struct agent *agent = session->agent;
-    struct client_query *q = must(calloc(1, sizeof *q));
+    uint32_t ticket = 0;
     char room[100];
-    *q = (struct client_query){.query = {.session = session, .seq = seq, .hear = hear, .free = free_query}, .is_held = true};
-    query_add(agent, &q->query);
     log_put(LOG_DEBUG, "agent: Requesting query send: %s", question->name);
-    hearsay_err err = hearsay_uv_query(agent->uv, question, &q->query.ticket);
+    hearsay_err err = hearsay_uv_query(agent->uv, question, &ticket);
     const char *error = query_error(err, agent->query_bytes_max, room);
     session_reply(session, seq, error);
     if (err != HEARSAY_OK) {
         log_put(LOG_WARN, "agent: failed to start user query: %s", error);
-        query_drop(agent, &q->query);
-        free_query(&q->query);
         return;
     }
-    text_put(&session->output, q->held.data, q->held.size);
-    text_deinit(&q->held);
-    q->is_held = false;
+    struct client_query *q = must(malloc(sizeof *q));
+    *q = (struct client_query){{.ticket = ticket, .hear = hear, .free = abandon_query}, op_begin(agent, end_query, session, seq)};
+    session->queries++;
+    query_add(agent, &q->query);
     agent_flush(agent);
 }
 

@@ -6,8 +6,6 @@
 
 #include "agent/handlers/filter.h"
 #include "agent/base/fields.h"
-#include "agent/rpc/watching.h"
-#include "agent/rpc/queries.h"
 #include "agent/rpc/requests.h"
 
 #include <ctype.h>

@@ -5,14 +5,9 @@
 #include "agent/base/fields.h"
 #include "agent/rpc/session.h"
 
-void session_put_reply(struct text *out, uint64_t seq, const char *error)
-{
-    fields_put(out, FIELDS(field_text("Error", bytes_of(error, strnlen(error, 900))), field_uint("Seq", seq)));
-}
-
 void session_reply(struct session *session, uint64_t seq, const char *error)
 {
-    session_put_reply(&session->output, seq, error);
+    fields_put(&session->output, FIELDS(field_text("Error", bytes_of(error, strnlen(error, 900))), field_uint("Seq", seq)));
 }
 
 void session_answer(struct session *session, uint64_t seq, const struct field *fields)
@@ -41,16 +36,11 @@ void session_end(const struct op *op, const char *error, const struct field *bod
     if (body != NULL) {
         fields_put(&session->output, body);
     }
-    session_ready(session);
+    session->is_busy = false;
+    session_wake(session);
 }
 
 void session_end_with_fields(const struct op *op, struct op_result result)
 {
     session_end(op, result.text, result.value);
-}
-
-void session_ready(struct session *session)
-{
-    session->is_busy = false;
-    session_wake(session);
 }

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * See reports.h.
+ * RPC requests for what members report: their documents, their problems, and when they heard an event.
  */
-#include "agent/rpc/reports.h"
+#include "agent/rpc/requests.h"
 
 #include "agent/peers/documents.h"
 #include "agent/peers/survey.h"
 #include "agent/base/fields.h"
-#include "agent/rpc/item_requests.h"
 #include "agent/views/view.h"
 
 static void reply_with_document(void *op, struct hearsay_bytes content, const char *error)

@@ -6,19 +6,11 @@
 
 #include "agent/config/secret.h"
 #include "agent/config/tags.h"
-#include "agent/rpc/catalog.h"
 #include "agent/base/fields.h"
 #include "agent/items/spool.h"
-#include "agent/rpc/item_requests.h"
-#include "agent/rpc/keys.h"
-#include "agent/rpc/kv.h"
-#include "agent/rpc/queries.h"
 #include "agent/rpc/records.h"
-#include "agent/rpc/reports.h"
 #include "agent/services/leftovers.h"
-#include "agent/peers/query.h"
-#include "agent/rpc/watching.h"
-#include "agent/views/kv_writers.h"
+#include "agent/views/kv_write.h"
 
 #define JOIN_PEERS 1024
 
@@ -230,7 +222,6 @@ void requests_forget(struct session *session)
 {
     op_cancel_all(session->agent, session);
     spool_forget(session->agent, session);
-    query_forget(session->agent, session);
     session_forget_offers(session);
 }
 
@@ -242,7 +233,6 @@ static void end_trusted_sessions(void *part)
             s->is_trusted = false;
             s->is_closing |= !s->is_busy || !session_has_asked(s, "reload");
             records_forget(s);
-            query_forget(s->agent, s);
             session_wake(s);
         }
     }

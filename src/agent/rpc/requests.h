@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: MIT
  *
- * What RPC requests mean: one function per command.
+ * What RPC requests mean: one function per command, in the file of its topic. doc/rpc.md has their fields.
  */
 #ifndef HEARSAY_AGENT_REQUESTS_H
 #define HEARSAY_AGENT_REQUESTS_H
 
 #include "agent/rpc/session.h"
 
+/* Appends the answer, or begins an operation with session_op. False: the body makes no sense, close the connection. */
+typedef bool request_handler(struct session *session, uint64_t seq, struct hearsay_bytes body);
+
 struct request_kind {
     const char *name;
     bool has_body;
-    /* Appends the answer, or makes the session busy. False: the body makes no sense, close the connection. */
-    bool (*run)(struct session *session, uint64_t seq, struct hearsay_bytes body);
+    request_handler *run;
 };
 
 const struct request_kind *requests_find(const char *name);
@@ -24,16 +26,35 @@ void requests_open(struct agent *agent);
 /* The agent ends. */
 void requests_deinit(struct agent *agent);
 
-/* Those that only look, in views.c. */
-bool views_members(struct session *session, uint64_t seq, struct hearsay_bytes body);
-bool views_members_filtered(struct session *session, uint64_t seq, struct hearsay_bytes body);
-bool views_stats(struct session *session, uint64_t seq, struct hearsay_bytes body);
-bool views_coordinate(struct session *session, uint64_t seq, struct hearsay_bytes body);
-bool views_why(struct session *session, uint64_t seq, struct hearsay_bytes body);
-bool views_health(struct session *session, uint64_t seq, struct hearsay_bytes body);
-/* overview.c: everything that `hearsay top` shows. */
-bool overview_answer(struct session *session, uint64_t seq, struct hearsay_bytes body);
+request_handler views_members, views_members_filtered, views_stats, views_coordinate, views_why, views_health, overview_answer;
 /* Appends one member as RPC has it. */
 void views_put_member(struct text *out, const struct hearsay_member *member);
+
+request_handler keys_install, keys_use, keys_remove, keys_list, keys_seeds;
+request_handler reports_document, reports_documents, reports_problems, reports_spread;
+request_handler kv_put, kv_delete, kv_get, kv_list, kv_status, kv_repair, kv_tune, kv_event_large;
+
+request_handler catalog_register, catalog_deregister, catalog_maint, catalog_report, catalog_prune, catalog_list, catalog_checks;
+/* What service-watch shares with service-list. */
+bool catalog_read_query(struct hearsay_bytes body, struct catalog_query *query);
+void catalog_show(struct session *session, uint64_t seq, const struct catalog_query *query);
+
+request_handler watching_keys, watching_services;
+void watching_open(struct agent *agent);
+/* Appends news, as much as is written at once. */
+void watching_tell(struct session *session);
+/* The same for all sessions. part is the agent. */
+void watching_tell_all(void *part);
+void watching_stop(struct session *session, uint64_t seq);
+
+request_handler item_requests_send, item_requests_list, item_requests_withdraw, item_requests_retry;
+void item_requests_open(struct agent *agent);
+/* name is an item's name or id, or empty for the newest. False, without an answer, if it means no item or a newer event. */
+bool item_requests_spread(struct session *session, uint64_t seq, struct hearsay_bytes name);
+
+request_handler session_query, session_respond;
+/* The number under which this client may answer a query. */
+uint64_t session_offer(struct session *session, const struct hearsay_event *event);
+void session_forget_offers(struct session *session);
 
 #endif

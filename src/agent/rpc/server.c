@@ -6,10 +6,9 @@
 
 #include "agent/base/acceptor.h"
 #include "agent/base/places.h"
-#include "agent/peers/query.h"
 #include "agent/rpc/peer.h"
 #include "agent/rpc/records.h"
-#include "agent/rpc/watching.h"
+#include "agent/rpc/requests.h"
 #include "common/address.h"
 
 #include <errno.h>
@@ -159,7 +158,7 @@ static bool is_stranger(const struct connection *c)
 /* Records that nobody can hold back: of events, and of answers to queries. */
 static bool has_records(const struct session *session)
 {
-    return session->subscriptions != NULL || query_is_asked_by(session->agent, session);
+    return session->subscriptions != NULL || session->queries > 0;
 }
 
 /* There is something to do without the client, when others had their turn. */
@@ -270,7 +269,7 @@ static struct connection *most_idle(const struct server *server)
 {
     struct connection *found = NULL;
     for (struct connection *c = server->connections; c != NULL; c = c->next) {
-        if (c->session.is_busy || session_follows(&c->session) || query_is_asked_by(c->session.agent, &c->session)) {
+        if (c->session.is_busy || session_follows(&c->session) || c->session.queries > 0) {
             continue;
         }
         bool is_better = found == NULL || is_stranger(c) > is_stranger(found)

@@ -23,6 +23,12 @@
 struct subscription; /* of stream */
 struct offer;
 
+struct session_watch {
+    struct session_watch *next;
+    uint64_t seq;
+    struct watch watch;
+};
+
 struct session {
     struct agent *agent;
     void *owner;
@@ -53,7 +59,7 @@ struct session {
     struct offer *offers; /* queries it may answer (queries.c) */
     uint64_t last_offer;
     struct session_watch *watches;
-    uint32_t writes; /* puts and repairs under way */
+    uint32_t writes, queries; /* under way; repairs count as writes */
     struct session *next;
 };
 
@@ -66,15 +72,12 @@ void session_feed(struct session *session, const void *data, size_t size);
 void session_resume(struct session *session);
 /* Do records come by themselves, so that silence is no idleness? */
 bool session_follows(const struct session *session);
-/* Appends a response header to some text, or to the output. */
-void session_put_reply(struct text *out, uint64_t seq, const char *error);
+/* Appends a response header to the output. */
 void session_reply(struct session *session, uint64_t seq, const char *error);
 /* The header of a success, and what it brings. */
 void session_answer(struct session *session, uint64_t seq, const struct field *fields);
 /* Tells the owner that output was appended. */
 void session_wake(struct session *session);
-/* Ends the waiting of is_busy. The reply must have been appended. */
-void session_ready(struct session *session);
 /* Was this the last request? */
 static inline bool session_has_asked(const struct session *session, const char *command)
 {

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * See watching.h.
+ * The requests kv-watch and service-watch. A session takes from its watches only as much as its connection takes from it.
  */
-#include "agent/rpc/watching.h"
+#include "agent/rpc/requests.h"
 
-#include "agent/rpc/catalog.h"
 #include "agent/views/kv_write.h"
 
 /* False if there is nothing to tell. */

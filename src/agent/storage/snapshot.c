@@ -333,18 +333,6 @@ bool snapshot_flush(struct snapshot *s, char *error, size_t size)
 
 /* ---- the file ------------------------------------------------------------------------------------------------------------------- */
 
-static bool write_all(int fd, const struct text *t)
-{
-    for (size_t done = 0; done < t->size;) {
-        ssize_t put = write(fd, t->data + done, t->size - done);
-        if (put < 0 && errno != EINTR) {
-            return false;
-        }
-        done += put > 0 ? (size_t)put : 0;
-    }
-    return true;
-}
-
 /* PATH.compact is written, locked and renamed onto PATH; at every moment one of the two is whole. Returns false if the file can only be
  * written in place: it is a device, is mounted singly, or lies in a folder that we cannot write. */
 static bool replace(struct snapshot_write *write)
@@ -356,7 +344,7 @@ static bool replace(struct snapshot_write *write)
     struct text path = {0};
     text_printf(&path, "%s.compact", write->path);
     int fd = open_locked(path.data, O_TRUNC, write->error, sizeof write->error);
-    write->is_fine = fd >= 0 && write_all(fd, &write->lines) && fsync(fd) == 0 && rename(path.data, write->path) == 0;
+    write->is_fine = fd >= 0 && disk_write_all(fd, write->lines.data, write->lines.size) && fsync(fd) == 0 && rename(path.data, write->path) == 0;
     bool is_refused = !write->is_fine && !write->is_missing && (errno == EBUSY || errno == EACCES || errno == EROFS);
     if (write->is_fine) {
         disk_sync_folder(write->path);
@@ -374,7 +362,7 @@ static bool replace(struct snapshot_write *write)
 
 static void append(struct snapshot_write *write)
 {
-    write->is_fine = write_all(write->fd, &write->lines);
+    write->is_fine = disk_write_all(write->fd, write->lines.data, write->lines.size);
     if (write->is_fine) {
         write->written += write->lines.size;
         return;

@@ -19,5 +19,7 @@ void kv_write_mark(struct text *out, const char *event, uint64_t change, const c
 void kv_write_done(struct text *out, const struct hearsay_event *event);
 /* {member, found, moved, bytes}: a repair. */
 void kv_write_repaired(struct text *out, const struct hearsay_event *event);
+/* Frees the names of writers. */
+void kv_writers_deinit(struct agent *agent);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The routes that only look: health, readiness, problems, metrics, and the views of src/agent/views as JSON.
+ * The routes that only look: health, readiness, problems, metrics, the timeline, and the views of src/agent/views as JSON.
  */
 #include "agent/peers/survey.h"
 #include "agent/peers/verdicts.h"
@@ -97,5 +97,91 @@ void web_answer_problems(struct call *call)
     if (!call_has_fault(call)) {
         (is_all ? survey_json : health_json)(call->agent, &call->body);
         call_give(call);
+    }
+}
+
+/* Ends the object with the lines after the cursor. */
+static void give_events(struct call *call, const struct backlog *lines, uint64_t cursor)
+{
+    struct text *body = &call->body;
+    uint64_t lost, all_lost = 0;
+    json_key(body, "events", "[");
+    for (const char *line; (line = backlog_next(lines, &cursor, &lost)) != NULL;) {
+        json_next(body, "\n");
+        text_puts(body, line);
+        all_lost += lost;
+    }
+    text_puts(body, "]");
+    json_add(body, FIELDS(field_uint("lost", all_lost)));
+    text_puts(body, "}\n");
+    call_give(call);
+}
+
+/* It answers at once, so a page that polls it holds no connection. since is START-NUMBER.
+ * With the start of another process, the reader gets everything. */
+void web_timeline(struct call *call)
+{
+    const struct timeline *t = &call->web->timeline;
+    const char *since = call_argument(call, "since");
+    char *end;
+    bool is_ours = strtoull(since == NULL ? "" : since, &end, 10) == t->started_ms && *end == '-';
+    char last[48];
+    snprintf(last, sizeof last, "%llu-%llu", (unsigned long long)t->started_ms, (unsigned long long)t->lines.newest);
+    json_open(&call->body, FIELDS(field_uint("started_ms", t->started_ms), field_str("last", last)));
+    give_events(call, &t->lines, is_ours ? strtoull(end + 1, NULL, 10) : 0);
+}
+
+void web_timeline_earlier(struct call *call)
+{
+    const struct timeline_earlier *earlier = &call->web->timeline.earlier;
+    timeline_want_earlier(&call->web->timeline);
+    json_open(&call->body, FIELDS(field_bool("asking", earlier->is_asking), field_bool("complete", earlier->is_complete),
+                            field_str("observer", earlier->observer)));
+    give_events(call, &earlier->lines, 0);
+}
+
+#define LISTED_MOST 100u
+
+/* The newest first. */
+void web_spread_list(struct call *call)
+{
+    const struct agent *agent = call->agent;
+    struct hearsay_hearing h, last[LISTED_MOST];
+    size_t count = 0;
+    uint64_t unix_ms = agent_unix_ms(agent);
+    for (uint64_t position = 0; hearsay_next_hearing(agent->node, &position, &h);) {
+        last[count++ % LISTED_MOST] = h;
+    }
+    text_puts(&call->body, "[");
+    for (size_t i = 0; i < count && i < LISTED_MOST; i++) {
+        const struct hearsay_hearing *one = &last[(count - 1 - i) % LISTED_MOST];
+        text_puts(&call->body, i == 0 ? "\n" : ",\n");
+        json_put(&call->body, FIELDS(field_text("name", one->name), field_uint("ltime", one->ltime),
+                               field_uint("heard_ms", unix_ms - agent_ago_ms(agent, one->at_us)), field_str("how", spreads_how(one->how)),
+                               field_str_or_nil("from", hearsay_name_at(agent->node, &one->from))));
+    }
+    text_puts(&call->body, "\n]\n");
+    call_give(call);
+}
+
+static void reply_spread(struct call *call, struct op_result result)
+{
+    struct text encoded = {0};
+    if (!call_refuses(call, result)) {
+        view_spread(result.value, FACE_HTTP, &encoded);
+        json_from_msgpack(&call->body, text_bytes(&encoded));
+        text_deinit(&encoded);
+        call_give(call);
+    }
+}
+
+void web_spread(struct call *call)
+{
+    uint64_t ltime = 0;
+    call_number(call, "ltime", 0, UINT64_MAX, &ltime, "the only parameter is ltime=NUMBER; it selects one of several events with this name");
+    if (call->name[0] == '\0') {
+        web_spread_list(call);
+    } else if (!call_has_fault(call)) {
+        ops_spread(bytes_of_string(call->name), ltime, call_op(call, reply_spread));
     }
 }
