@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * hearsay spread: how a user event spread through the cluster: when each node first heard of it and from whom, the curve, the figures. The
- * agent asks the others and counts (src/agent/ops/spreads.h); this prints what it says, as a table or as the JSON that /v1/spread has.
+ * agent asks the others and counts (src/agent/ops/spreads.c); this prints what it says, as a table or as the JSON that /v1/spread has.
  */
 #include "cli/client.h"
 #include "cli/columns.h"

@@ -5,7 +5,6 @@
 #include "small_world.h"
 
 #include "common/expression.h"
-#include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
 
 #include <assert.h>

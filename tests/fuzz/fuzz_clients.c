@@ -8,7 +8,6 @@
 
 #include "agent/base/fields.h"
 #include "agent/rpc/requests.h"
-#include "agent/rpc/records.h"
 #include "common/expression.h"
 #include "tests/agent/small_world.h"
 

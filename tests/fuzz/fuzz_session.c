@@ -7,7 +7,6 @@
 
 #include "common/expression.h"
 #include "agent/rpc/requests.h"
-#include "agent/rpc/records.h"
 #include "tests/agent/small_world.h"
 
 static struct small_world world;

@@ -9,7 +9,6 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
 #include "common/rpc/fields.h"
 #include "../agent/small_world.h"

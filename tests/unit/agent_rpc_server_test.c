@@ -13,7 +13,6 @@
 #include "agent/rpc/session.h"
 #include "core/base/cursor.h"
 #include "core/base/rng.h"
-#include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
 #include "common/rpc/fields.h"
 #include "../agent/small_world.h"

@@ -5,7 +5,7 @@
 #include "agent/delivery/dispatch.h"
 
 #include "agent/config/config.h"
-#include "agent/rpc/records.h"
+#include "agent/rpc/requests.h"
 #include "agent/log/problems.h"
 #include "agent/ops/ops.h"
 #include "driver/seek.h"

@@ -6,7 +6,6 @@
 
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
-#include "agent/peers/cache.h"
 #include "agent/peers/documents.h"
 
 static void on_joined(void *op, size_t contacted, const char *error)

@@ -7,6 +7,8 @@
 #define HEARSAY_AGENT_OPS_OPS_H
 
 #include "agent/ops/op.h"
+#include "agent/peers/cache.h"
+#include "agent/peers/spread.h"
 
 #include <hearsay/services.h>
 
@@ -154,5 +156,26 @@ struct event_request {
 void ops_send_event(const struct event_request *request, struct op *op);
 /* Ends the requests whose events are on their way. part is the agent. */
 void ops_settle_events(void *part);
+
+/* ---- spreads.c ---- */
+
+struct spreading {
+    struct cached cached;          /* first; the key is the question as it is sent */
+    struct hearing_question event; /* borrows from the key */
+    struct spread spread;          /* finished unless the entry is asking */
+    uint32_t members;              /* who were there to answer */
+    uint64_t began_ms;             /* once finished: Unix time of the sending, or of the first hearing */
+};
+
+/* Asks how the newest event of that name (size 0 = any) and Lamport time (0 = any) spread. The value is a struct spreading. */
+void ops_spread(struct hearsay_bytes name, uint64_t ltime, struct op *op);
+/* The same of the newest event for those who look at it again and again: it is asked seldom, and not before the event had time. NULL =
+ * nothing to show. */
+const struct spreading *spreads_glance(struct agent *agent);
+static inline const char *spreads_how(enum hearsay_heard how)
+{
+    static const char *const words[] = {"ours", "rumour", "exchange"};
+    return words[how];
+}
 
 #endif

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * See spreads.h.
+ * See ops.h: how the events that somebody looks at have spread. What the cluster says is kept for a while, and shared by all who ask.
  */
-#include "agent/ops/spreads.h"
+#include "agent/ops/ops.h"
 
 #include "core/base/bytes.h"
 
 #include <math.h>
 
+#define SPREADS_KEPT 4
+#define SPREADS_WAIT_MS 4000u /* for answers */
 #define FRESH_MS 2000u         /* who asks again within this gets the same */
 #define FRESH_WHOLE_MS 60000u  /* when all have answered that they heard it, nothing can be new */
 #define GLANCE_AGE_MS 1000u    /* by then an event has usually reached all */

@@ -71,6 +71,9 @@ static void hear_poll(struct agent *agent, struct query *query, const struct hea
         poll->answers++;
         poll->on_answer(agent, poll, &from, event->payload);
     }
+    if (event->type == HEARSAY_QUERY_ACK && poll->on_ack != NULL) {
+        poll->on_ack(poll, event->from);
+    }
     if (event->type == HEARSAY_QUERY_ACK) {
         poll->acks++;
         poll->acked_at = hearsay_uv_now(agent->uv);

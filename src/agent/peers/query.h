@@ -30,6 +30,7 @@ struct poll {
     struct query query; /* first */
     uint32_t expected, answers, acks;
     uint64_t acked_at;
+    void (*on_ack)(struct poll *poll, const char *from); /* may be NULL */
     void (*on_answer)(struct agent *agent, struct poll *poll, const struct hearsay_member *from, struct hearsay_bytes payload);
     /* All have answered, or the time is over. It may come before poll_begin returns. */
     void (*on_done)(struct agent *agent, struct poll *poll);

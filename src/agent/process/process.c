@@ -32,7 +32,7 @@
 #include "agent/rpc/server.h"
 #include "agent/services/registry.h"
 #include "agent/log/problems.h"
-#include "agent/views/support.h"
+#include "agent/views/view.h"
 #include "agent/views/health.h"
 #include "agent/web/web.h"
 #include "common/explain/recall.h"

@@ -8,7 +8,6 @@
 #include "agent/peers/hearing.h"
 #include "agent/peers/query.h"
 #include "agent/base/fields.h"
-#include "agent/rpc/records.h"
 
 #include <hearsay/items_uv.h>
 
@@ -147,13 +146,9 @@ static void abandon_item_poll(struct query *query)
     end_item_poll((struct item_poll *)query, "the agent is stopping", NULL);
 }
 
-static void on_ack(void *part, const struct hearsay_event *event)
+static void on_ack(struct poll *poll, const char *from)
 {
-    for (struct query *query = ((struct agent *)part)->queries; query != NULL; query = query->next) {
-        if (query->ticket == event->ticket && query->free == abandon_item_poll) {
-            lists_add_word(&((struct item_poll *)query)->acks, event->from);
-        }
-    }
+    lists_add_word(&((struct item_poll *)poll)->acks, from);
 }
 
 /* A member whose abilities we have not learned may have crashed. Only its ack shows that it lives and does not know the query. */
@@ -214,7 +209,7 @@ static void poll_members(struct session *session, uint64_t seq, const struct hea
     *p = (struct item_poll){
         .op = session_op(session, seq, session_end_with_fields),
         .size = item->size, .sent_ms = item->sent_ms, .is_withdrawal = details.is_withdrawal};
-    p->poll = (struct poll){.query.free = abandon_item_poll, .on_answer = on_item_answer, .on_done = on_item_poll_done};
+    p->poll = (struct poll){.query.free = abandon_item_poll, .on_ack = on_ack, .on_answer = on_item_answer, .on_done = on_item_poll_done};
     snprintf(p->id, sizeof p->id, "%s", item->id);
     snprintf(p->name, sizeof p->name, "%s", item->name);
     snprintf(p->from, sizeof p->from, "%s", item->from);
@@ -270,5 +265,4 @@ void item_requests_open(struct agent *agent)
 {
     spool_open(agent);
     agent_listen(agent, EVENT(HEARSAY_ITEM), stream_item, agent);
-    agent_listen(agent, EVENT(HEARSAY_QUERY_ACK), on_ack, agent);
 }

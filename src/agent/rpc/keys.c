@@ -6,6 +6,7 @@
 #include "agent/rpc/requests.h"
 
 #include "agent/config/config.h"
+#include "agent/config/secret.h"
 #include "agent/peers/query.h"
 #include "agent/base/fields.h"
 #include "core/base/base64.h"
@@ -39,50 +40,28 @@ static void put_str(struct text *out, const char *string)
     free(room);
 }
 
-static void put_map(struct text *out, uint32_t count)
-{
-    uint8_t head[8];
-    struct writer w = writer_of(head, sizeof head);
-    msgpack_put_map(&w, count);
-    text_put(out, head, w.size);
-}
-
-/* How many members have each key; nil unless they were asked for it. */
-static struct text encode_keys(const struct key_round *round)
-{
-    struct text out = {0};
-    if (!round->is_list) {
-        text_put(&out, "\xc0", 1);
-        return out;
-    }
-    put_map(&out, round->key_count);
-    for (uint32_t i = 0; i < round->key_count; i++) {
-        struct text base64 = {0};
-        uint8_t room[16];
-        struct writer w = writer_of(room, sizeof room);
-        text_base64(&base64, bytes_of(round->keys[i].key.bytes, round->keys[i].key.size));
-        put_str(&out, base64.data);
-        msgpack_put_uint(&w, round->keys[i].count);
-        text_put(&out, room, w.size);
-        explicit_bzero(base64.data, base64.size);
-        text_deinit(&base64);
-    }
-    return out;
-}
-
-/* The answer of a round that is over, or was never begun. Serf's answers have no NotKept. */
+/* The answer of a round that is over, or was never begun. Keys is nil unless members were asked for it. Serf's answers have no NotKept. */
 static void reply(const struct op *op, struct op_result result)
 {
     const struct key_round *round = result.value;
-    struct text keys = encode_keys(round), messages = {0};
-    put_map(&messages, round->message_count);
+    struct field keys[KEYS_KNOWN + 1] = {0};
+    struct text names[KEYS_KNOWN] = {0}, messages = {0};
+    uint8_t head[8];
+    struct writer w = writer_of(head, sizeof head);
+    for (uint32_t i = 0; i < round->key_count; i++) {
+        text_base64(&names[i], bytes_of(round->keys[i].key.bytes, round->keys[i].key.size));
+        keys[i] = field_uint(names[i].data, round->keys[i].count);
+    }
+    msgpack_put_map(&w, round->message_count);
+    text_put(&messages, head, w.size);
     text_put(&messages, round->messages.data, round->messages.size);
     session_end(op, result.text,
-                FIELDS(field_encoded("Keys", text_bytes(&keys)), field_encoded("Messages", text_bytes(&messages)),
+                FIELDS(round->is_list ? field_map("Keys", keys) : field_nil("Keys"), field_encoded("Messages", text_bytes(&messages)),
                        field_uint("NumErr", round->errors), field_uint("NumNodes", round->members), field_uint("NumResp", round->answers),
                        FIELD_IF(round->unkept_count > 0, field_array("NotKept", round->unkept_count, text_bytes(&round->unkept)))));
-    explicit_bzero(keys.data, keys.size);
-    text_deinit(&keys);
+    for (uint32_t i = 0; i < round->key_count; i++) {
+        secret_forget(names[i].data);
+    }
     text_deinit(&messages);
 }
 

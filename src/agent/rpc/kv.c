@@ -5,7 +5,7 @@
  */
 #include "agent/rpc/requests.h"
 
-#include "agent/views/kv_write.h"
+#include "agent/views/view.h"
 
 /* ---- writing ---- */
 
@@ -19,8 +19,13 @@ static void end_write(const struct op *op, struct op_result result)
         result.text = "the value is larger than this agent's store_value_max";
     }
     session_reply(session, op->seq, result.text);
-    if (result.code == OP_OK) {
-        (report->type == HEARSAY_REPAIR_DONE ? kv_write_repaired : kv_write_done)(&session->output, report);
+    if (result.code == OP_OK && report->type == HEARSAY_REPAIR_DONE) {
+        fields_put(&session->output, FIELDS(field_str_if_any("member", report->member.name), field_uint("found", report->found),
+                                            field_uint("moved", report->moved), field_uint("bytes", report->bytes),
+                                            field_uint("depth", report->depth)));
+    } else if (result.code == OP_OK) {
+        fields_put(&session->output,
+                   FIELDS(field_uint("Copies", report->copies), field_uint("Hlc", report->hlc), field_uint("Origin", report->origin)));
     }
     if (session->writes-- == SESSION_WRITES) {
         session->is_busy = false;

@@ -1,64 +1,69 @@
 /* SPDX-License-Identifier: MIT
  *
- * See records.h.
+ * What clients follow: events (stream), log lines (monitor), and the list of their subscriptions.
  */
-#include "agent/rpc/records.h"
-
-#include "agent/handlers/filter.h"
-#include "agent/base/fields.h"
 #include "agent/rpc/requests.h"
+
+#include "agent/base/fields.h"
 
 #include <ctype.h>
 
 #define FILTER_BYTES 1024
 
-/* One stream and what it wants. */
-struct subscription {
-    struct subscription *next;
-    uint64_t seq;
-    struct filter filter;
-};
-
-static bool parse_filter(struct subscription *s, struct hearsay_bytes text)
+struct subscription *records_subscribe(struct session *session, uint64_t seq, enum subscription_kind kind, const char *error)
 {
-    return text.size <= FILTER_BYTES && filter_parse(&s->filter, (const char *)text.data, text.size);
-}
-
-static void free_subscription(struct subscription *s)
-{
-    filter_free(&s->filter);
-    free(s);
-}
-
-static bool has_seq(const struct session *session, uint64_t seq)
-{
-    const struct subscription *s = session->subscriptions;
-    while (s != NULL && s->seq != seq) {
-        s = s->next;
+    uint32_t count = 0;
+    for (const struct subscription *s = session->subscriptions; s != NULL; s = s->next) {
+        if (s->kind == kind && s->seq == seq) {
+            error = "Stream with given sequence exists";
+            break;
+        }
+        if (s->kind == kind && ++count == SESSION_STREAMS) {
+            error = "Too many streams on this connection";
+        }
     }
-    return s != NULL;
+    session_reply(session, seq, error);
+    if (error[0] != '\0') {
+        return NULL;
+    }
+    struct subscription *added = must(malloc(sizeof *added));
+    *added = (struct subscription){.next = session->subscriptions, .seq = seq, .kind = kind};
+    session->subscriptions = added;
+    session->subscription_count += kind == FOLLOWS_EVENTS;
+    session->watch_count += kind != FOLLOWS_EVENTS;
+    return added;
+}
+
+static void unsubscribe(struct session *session, uint64_t seq)
+{
+    for (struct subscription **at = &session->subscriptions, *s; (s = *at) != NULL;) {
+        if (s->seq != seq) {
+            at = &s->next;
+            continue;
+        }
+        *at = s->next;
+        session->subscription_count -= s->kind == FOLLOWS_EVENTS;
+        session->watch_count -= s->kind != FOLLOWS_EVENTS;
+        filter_free(&s->filter);
+        ops_watch_deinit(&s->watch);
+        free(s);
+    }
 }
 
 bool records_stream(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     struct hearsay_bytes type = {NULL, 0};
+    struct filter filter = {0};
     if (!BODY_READ(body, INTO("Type", &type))) {
         return false;
     }
-    struct subscription *s = must(calloc(1, sizeof *s));
-    s->seq = seq;
-    const char *error = has_seq(session, seq)                            ? "Stream with given sequence exists"
-                        : session->subscription_count >= SESSION_STREAMS ? "Too many streams on this connection"
-                        : !parse_filter(s, type)                         ? "Invalid event filter"
-                                                                         : "";
-    session_reply(session, seq, error);
-    if (error[0] != '\0') {
-        free_subscription(s);
-        return true;
+    bool is_valid = type.size <= FILTER_BYTES && filter_parse(&filter, (const char *)type.data, type.size);
+    struct subscription *s = records_subscribe(session, seq, FOLLOWS_EVENTS, is_valid ? "" : "Invalid event filter");
+    if (s != NULL) {
+        s->filter = filter;
+    } else {
+        filter_free(&filter);
     }
-    s->next = session->subscriptions;
-    session->subscriptions = s;
-    session->subscription_count++;
     return true;
 }
 
@@ -119,16 +124,7 @@ bool records_stop(struct session *session, uint64_t seq, struct hearsay_bytes bo
     if (session->is_monitoring && session->monitor_seq == stop) {
         session->is_monitoring = false;
     }
-    for (struct subscription **at = &session->subscriptions; *at != NULL; at = &(*at)->next) {
-        if ((*at)->seq == stop) {
-            struct subscription *gone = *at;
-            *at = gone->next;
-            free_subscription(gone);
-            session->subscription_count--;
-            break;
-        }
-    }
-    watching_stop(session, stop);
+    unsubscribe(session, stop);
     session_reply(session, seq, "");
     return true;
 }
@@ -136,13 +132,8 @@ bool records_stop(struct session *session, uint64_t seq, struct hearsay_bytes bo
 void records_forget(struct session *session)
 {
     session->is_monitoring = false;
-    while (session->watches != NULL) {
-        watching_stop(session, session->watches->seq);
-    }
     while (session->subscriptions != NULL) {
-        struct subscription *gone = session->subscriptions;
-        session->subscriptions = gone->next;
-        free_subscription(gone);
+        unsubscribe(session, session->subscriptions->seq);
     }
 }
 
@@ -151,7 +142,7 @@ static void put_event(struct session *session, enum hearsay_event_type type, con
 {
     bool is_any = false;
     for (const struct subscription *s = session->subscriptions; s != NULL && !session->is_closing; s = s->next) {
-        if (filter_wants(&s->filter, hearsay_event_text(type), name)) {
+        if (s->kind == FOLLOWS_EVENTS && filter_wants(&s->filter, hearsay_event_text(type), name)) {
             session_reply(session, s->seq, "");
             text_put(&session->output, body->data, body->size);
             is_any = true;
@@ -166,7 +157,7 @@ static void put_event(struct session *session, enum hearsay_event_type type, con
 static void put_query(struct session *session, const struct hearsay_event *event)
 {
     const struct subscription *s = session->subscriptions;
-    while (s != NULL && !filter_wants(&s->filter, "query", event->name)) {
+    while (s != NULL && (s->kind != FOLLOWS_EVENTS || !filter_wants(&s->filter, "query", event->name))) {
         s = s->next;
     }
     if (s == NULL || session->is_closing) {
@@ -204,7 +195,7 @@ void records_flush(struct agent *agent)
 static bool is_any_open(const struct agent *agent)
 {
     const struct session *s = agent->sessions;
-    while (s != NULL && s->subscriptions == NULL) {
+    while (s != NULL && s->subscription_count == 0) {
         s = s->next;
     }
     return s != NULL;

@@ -28,24 +28,16 @@ bool reports_document(struct session *session, uint64_t seq, struct hearsay_byte
     return true;
 }
 
-struct collection {
-    struct op *op;
-    struct text items;
-    size_t count;
-};
-
+/* op->text has the documents so far, and op->mark their number. */
 static void collect_document(void *user, const char *member, struct hearsay_bytes content, const char *error)
 {
-    struct collection *c = user;
-    if (member != NULL) {
-        fields_put(&c->items,
-                   FIELDS(field_str("Node", member), field_bin("Content", content), field_str("Error", error == NULL ? "" : error)));
-        c->count++;
-        return;
+    struct op *op = user;
+    if (member == NULL) {
+        op_finish(op, OP_SUCCESS(FIELDS(field_array("Documents", (size_t)op->mark, text_bytes(&op->text)))));
+    } else {
+        fields_put(&op->text, FIELDS(field_str("Node", member), field_bin("Content", content), field_str("Error", error == NULL ? "" : error)));
+        op->mark++;
     }
-    op_finish(c->op, OP_SUCCESS(FIELDS(field_array("Documents", c->count, text_bytes(&c->items)))));
-    text_deinit(&c->items);
-    free(c);
 }
 
 bool reports_documents(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -55,9 +47,7 @@ bool reports_documents(struct session *session, uint64_t seq, struct hearsay_byt
         return false;
     }
     char *document = fields_string(name);
-    struct collection *c = must(calloc(1, sizeof *c));
-    c->op = session_op(session, seq, session_end_with_fields);
-    documents_fetch_all(session->agent, document, collect_document, c);
+    documents_fetch_all(session->agent, document, collect_document, session_op(session, seq, session_end_with_fields));
     free(document);
     return true;
 }

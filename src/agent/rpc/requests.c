@@ -8,9 +8,8 @@
 #include "agent/config/tags.h"
 #include "agent/base/fields.h"
 #include "agent/items/spool.h"
-#include "agent/rpc/records.h"
 #include "agent/services/leftovers.h"
-#include "agent/views/kv_write.h"
+#include "agent/views/view.h"
 
 #define JOIN_PEERS 1024
 

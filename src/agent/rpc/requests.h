@@ -39,13 +39,25 @@ request_handler catalog_register, catalog_deregister, catalog_maint, catalog_rep
 bool catalog_read_query(struct hearsay_bytes body, struct catalog_query *query);
 void catalog_show(struct session *session, uint64_t seq, const struct catalog_query *query);
 
+request_handler records_stream, records_monitor, records_stop;
+/* Answers the request. NULL if error or a limit refuses it. */
+struct subscription *records_subscribe(struct session *session, uint64_t seq, enum subscription_kind kind, const char *error);
+/* An event for streams. Member events are held until records_flush or an event of another type, and told together. */
+void records_event(struct agent *agent, const struct hearsay_event *event);
+/* Listens to HEARSAY_ITEM. */
+void records_item(void *agent, const struct hearsay_event *event);
+void records_flush(struct agent *agent);
+/* Lines of the log for a session that monitors it, as many as fit. */
+void records_put_lines(struct session *session);
+/* The session ends. */
+void records_forget(struct session *session);
+
 request_handler watching_keys, watching_services;
 void watching_open(struct agent *agent);
 /* Appends news, as much as is written at once. */
 void watching_tell(struct session *session);
 /* The same for all sessions. part is the agent. */
 void watching_tell_all(void *part);
-void watching_stop(struct session *session, uint64_t seq);
 
 request_handler item_requests_send, item_requests_list, item_requests_withdraw, item_requests_retry;
 void item_requests_open(struct agent *agent);

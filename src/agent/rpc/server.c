@@ -7,7 +7,6 @@
 #include "agent/base/acceptor.h"
 #include "agent/base/places.h"
 #include "agent/rpc/peer.h"
-#include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
 #include "common/address.h"
 
@@ -115,7 +114,7 @@ static void on_written(uv_write_t *request, int status)
     }
     if (c->session.is_paused && uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp) < QUEUE_PAUSE / 2) {
         c->session.is_paused = false;
-        c->session.has_untold = c->session.watches != NULL;
+        c->session.has_untold = c->session.watch_count > 0;
         wake(c);
     }
     settle(c);
@@ -158,7 +157,7 @@ static bool is_stranger(const struct connection *c)
 /* Records that nobody can hold back: of events, and of answers to queries. */
 static bool has_records(const struct session *session)
 {
-    return session->subscriptions != NULL || session->queries > 0;
+    return session->subscription_count > 0 || session->queries > 0;
 }
 
 /* There is something to do without the client, when others had their turn. */

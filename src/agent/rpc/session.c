@@ -7,7 +7,6 @@
 #include "agent/base/turn_clock.h"
 #include "agent/config/secret.h"
 #include "agent/base/fields.h"
-#include "agent/rpc/records.h"
 #include "agent/rpc/requests.h"
 #include "core/base/check.h"
 
@@ -36,7 +35,7 @@ void session_deinit(struct session *session)
 
 bool session_follows(const struct session *session)
 {
-    return session->subscriptions != NULL || session->is_monitoring || session->watches != NULL;
+    return session->subscriptions != NULL || session->is_monitoring;
 }
 
 /* Who follows something keeps the place, so there is a limit. */

@@ -7,6 +7,7 @@
 #define HEARSAY_AGENT_SESSION_H
 
 #include "agent/base/slice.h"
+#include "agent/handlers/filter.h"
 #include "agent/log/log.h"
 #include "agent/ops/ops.h"
 #include "common/rpc/fields.h"
@@ -20,13 +21,15 @@
 #define SESSION_WRITES 1024 /* under way; further requests wait */
 #define SESSION_FOLLOWERS 1536 /* connections that follow something: streams, monitors, watches */
 
-struct subscription; /* of stream */
 struct offer;
 
-struct session_watch {
-    struct session_watch *next;
+/* What a request follows until its client stops it. */
+struct subscription {
+    struct subscription *next;
     uint64_t seq;
-    struct watch watch;
+    enum subscription_kind { FOLLOWS_EVENTS, FOLLOWS_KEYS, FOLLOWS_SERVICES } kind;
+    struct filter filter; /* of events */
+    struct watch watch;   /* of the others */
 };
 
 struct session {
@@ -52,13 +55,12 @@ struct session {
     bool is_closing; /* send what is in output, then close */
     bool is_refused; /* there is no place: it is told so, and ends */
     struct subscription *subscriptions;
-    uint32_t subscription_count;
+    uint32_t subscription_count, watch_count; /* of events; of the others */
     struct log_reader monitor;
     uint64_t monitor_seq;
     bool is_monitoring;
     struct offer *offers; /* queries it may answer (queries.c) */
     uint64_t last_offer;
-    struct session_watch *watches;
     uint32_t writes, queries; /* under way; repairs count as writes */
     struct session *next;
 };

@@ -4,13 +4,13 @@
  */
 #include "agent/rpc/requests.h"
 
-#include "agent/views/kv_write.h"
+#include "agent/views/view.h"
 
 /* False if there is nothing to tell. */
-static bool tell_one(struct session *session, struct session_watch *w, uint64_t unix_ms)
+static bool tell_one(struct session *session, struct subscription *w, uint64_t unix_ms)
 {
     struct hearsay_entry entry;
-    enum watch_step step = ops_watch_next(session->agent, &w->watch, &entry);
+    enum watch_step step = w->kind == FOLLOWS_EVENTS ? WATCH_NOTHING : ops_watch_next(session->agent, &w->watch, &entry);
     if (step == WATCH_NOTHING) {
         return false;
     }
@@ -18,12 +18,14 @@ static bool tell_one(struct session *session, struct session_watch *w, uint64_t 
         catalog_show(session, w->seq, &w->watch.query);
         return true;
     }
-    session_reply(session, w->seq, "");
     if (step == WATCH_RESET) {
-        kv_write_mark(&session->output, "reset", 0, NULL);
+        session_answer(session, w->seq, FIELDS(field_str("Event", "reset"), field_uint("Change", 0)));
     } else if (step == WATCH_LISTED) {
-        kv_write_mark(&session->output, "listed", w->watch.number, ops_gap(session->agent, NEED_ALL_ENTRIES));
+        session_answer(session, w->seq,
+                       FIELDS(field_str("Event", "listed"), field_uint("Change", w->watch.number),
+                              field_str_if_any("Incomplete", ops_gap(session->agent, NEED_ALL_ENTRIES))));
     } else {
+        session_reply(session, w->seq, "");
         kv_write_change(&session->output, session->agent, &entry, unix_ms, step == WATCH_CHANGE ? w->watch.number : 0);
     }
     return true;
@@ -34,7 +36,7 @@ void watching_tell(struct session *session)
     uint64_t unix_ms = agent_unix_ms(session->agent);
     size_t before = session->output.size;
     session->has_untold = false;
-    for (struct session_watch *w = session->watches; w != NULL && !session->has_untold;) {
+    for (struct subscription *w = session->subscriptions; w != NULL && !session->has_untold;) {
         session->has_untold = session->output.size >= SESSION_ANSWER_BYTES || slice_is_over(session->slice);
         if (!session->has_untold && !tell_one(session, w, unix_ms)) {
             w = w->next;
@@ -48,34 +50,10 @@ void watching_tell(struct session *session)
 void watching_tell_all(void *part)
 {
     for (struct session *s = ((struct agent *)part)->sessions; s != NULL; s = s->next) {
-        if (s->watches != NULL && !s->is_paused && !s->is_closing) {
+        if (s->watch_count > 0 && !s->is_paused && !s->is_closing) {
             watching_tell(s);
         }
     }
-}
-
-/* Answers the request. NULL if it is refused. */
-static struct watch *add_watch(struct session *session, uint64_t seq, bool is_of_services, const char *error)
-{
-    uint32_t count = 0;
-    for (const struct session_watch *w = session->watches; w != NULL && error[0] == '\0'; w = w->next) {
-        if (w->watch.is_of_services == is_of_services && w->seq == seq) {
-            error = "Stream with given sequence exists";
-        }
-        count += w->watch.is_of_services == is_of_services;
-    }
-    if (error[0] == '\0' && count >= SESSION_STREAMS) {
-        error = "Too many streams on this connection";
-    }
-    session_reply(session, seq, error);
-    if (error[0] != '\0') {
-        return NULL;
-    }
-    struct session_watch *added = must(malloc(sizeof *added));
-    *added = (struct session_watch){.next = session->watches, .seq = seq};
-    session->watches = added;
-    agent_changed(session->agent);
-    return &added->watch;
 }
 
 bool watching_keys(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -89,9 +67,10 @@ bool watching_keys(struct session *session, uint64_t seq, struct hearsay_bytes b
     if (error[0] == '\0' && prefix.size > HEARSAY_KEY_MAX) {
         error = "the prefix is longer than a key can be";
     }
-    struct watch *watch = add_watch(session, seq, false, error);
-    if (watch != NULL) {
-        ops_watch_keys(session->agent, watch, prefix, after);
+    struct subscription *s = records_subscribe(session, seq, FOLLOWS_KEYS, error);
+    if (s != NULL) {
+        ops_watch_keys(session->agent, &s->watch, prefix, after);
+        agent_changed(session->agent);
     }
     return true;
 }
@@ -102,24 +81,12 @@ bool watching_services(struct session *session, uint64_t seq, struct hearsay_byt
     if (!catalog_read_query(body, &query)) {
         return false;
     }
-    struct watch *watch = add_watch(session, seq, true, ops_check_catalog(session->agent).text);
-    if (watch != NULL) {
-        ops_watch_services(watch, &query);
+    struct subscription *s = records_subscribe(session, seq, FOLLOWS_SERVICES, ops_check_catalog(session->agent).text);
+    if (s != NULL) {
+        ops_watch_services(&s->watch, &query);
+        agent_changed(session->agent);
     }
     return true;
-}
-
-void watching_stop(struct session *session, uint64_t seq)
-{
-    for (struct session_watch **at = &session->watches, *w; (w = *at) != NULL;) {
-        if (w->seq == seq) {
-            *at = w->next;
-            ops_watch_deinit(&w->watch);
-            free(w);
-        } else {
-            at = &w->next;
-        }
-    }
 }
 
 static void on_change(void *part, const struct hearsay_event *event)
@@ -127,7 +94,7 @@ static void on_change(void *part, const struct hearsay_event *event)
     struct agent *agent = part;
     const struct session *s = agent->sessions;
     (void)event;
-    while (s != NULL && s->watches == NULL) {
+    while (s != NULL && s->watch_count == 0) {
         s = s->next;
     }
     if (s != NULL) {

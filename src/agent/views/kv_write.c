@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * See kv_write.h.
+ * See view.h: entries of the store, with the names of their writers.
  */
-#include "agent/views/kv_write.h"
+#include "agent/views/view.h"
 
 #define REST_US_PER_MEMBER 20 /* between two readings of the members, so that unknown writers cost little */
 
@@ -109,21 +109,4 @@ void kv_write_entry(struct text *out, enum face face, struct agent *agent, const
 void kv_write_change(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, uint64_t change)
 {
     write_entry(out, FACE_RPC, agent, entry, unix_ms, !entry->is_tombstone, entry->is_tombstone ? "delete" : "put", change);
-}
-
-void kv_write_mark(struct text *out, const char *event, uint64_t change, const char *gap)
-{
-    fields_put(out, FIELDS(field_str("Event", event), field_uint("Change", change), field_str_if_any("Incomplete", gap)));
-}
-
-void kv_write_done(struct text *out, const struct hearsay_event *event)
-{
-    fields_put(out, FIELDS(field_uint("Copies", event->copies), field_uint("Hlc", event->hlc), field_uint("Origin", event->origin)));
-}
-
-void kv_write_repaired(struct text *out, const struct hearsay_event *event)
-{
-    fields_put(out, FIELDS(event->member.name == NULL ? field_none() : field_str("member", event->member.name),
-                           field_uint("found", event->found), field_uint("moved", event->moved), field_uint("bytes", event->bytes),
-                           field_uint("depth", event->depth)));
 }

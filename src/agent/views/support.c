@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * See support.h.
+ * See view.h: the documents for `hearsay status` and `hearsay debug`.
  */
-#include "agent/views/support.h"
+#include "agent/views/view.h"
 
 #include "agent/config/config.h"
 #include "agent/log/log.h"
 #include "agent/peers/documents.h"
-#include "agent/views/view.h"
 #include "common/rpc/json.h"
 
 #define WHOLE_LINE_BYTES 1000

@@ -9,7 +9,6 @@
 
 #include "agent/base/fields.h"
 #include "agent/ops/ops.h"
-#include "agent/ops/spreads.h"
 
 enum face { FACE_RPC, FACE_HTTP };
 
@@ -30,6 +29,17 @@ void view_spread(const struct spreading *s, enum face face, struct text *out);
 void catalog_json(const struct agent *agent, const struct catalog_query *query, struct text *out);
 /* prometheus.c: Prometheus' text format. accept is the request's header, by which scrapers are known. */
 void view_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out);
+
+#define KV_INCOMPLETE "it is not here, but %s: ask another agent" /* with the gap */
+/* {Key, Size, Hlc, Origin, Writer, TTL, Value}; TTL is what is left of it in ms, 0 = it stays. HTTP gets its JSON. */
+void kv_write_entry(struct text *out, enum face face, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value);
+/* The same with Change and Event: "put" or "delete". */
+void kv_write_change(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, uint64_t change);
+/* Frees the names of writers. */
+void kv_writers_deinit(struct agent *agent);
+
+/* Offers the documents that `hearsay status` and `hearsay debug` collect from members (peers/documents.h). */
+void support_offer(struct agent *agent);
 
 #define VIEW_TAGS_BYTES ((size_t)2 * HEARSAY_META_MAX)
 /* The tags as a map. */

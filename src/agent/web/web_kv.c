@@ -3,7 +3,7 @@
  * The shared store over HTTP, under /v1/kv/: the key is the rest of the path (or ?key= where a path cannot carry it). Reading can wait for a
  * change as Consul's blocking queries do (?index=), or follow all changes as a stream (?watch). A write is answered when the node reports it.
  */
-#include "agent/views/kv_write.h"
+#include "agent/views/view.h"
 #include "agent/web/web.h"
 #include "core/base/base64.h"
 
