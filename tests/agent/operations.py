@@ -13,6 +13,7 @@ import threading
 import time
 from http.client import HTTPConnection
 from pathlib import Path
+from typing import Any
 
 from stage import NET, PATIENCE_S, Agent, Stage, play, within
 
@@ -182,6 +183,29 @@ def long_lists_come_whole_and_hold_nobody_up(stage: Stage) -> None:
     assert ask(CONSUL, "GET", "/v1/kv/?keys")[:2] == (200, b"[]") and a.get("/v1/services/web")["services"]
 
 
+def a_long_catalog_comes_in_slices(stage: Stage) -> None:
+    def listed(path: str) -> list[Any]:
+        return list(json.loads(ask(CONSUL, "GET", path)[1]))
+
+    a = agent(stage).start()
+    ids = [f"w{i:04}" for i in range(2000)]
+    a.register(*({"name": "web", "id": name, "port": 80, "tags": [name], "meta": {"k": "v"}} for name in ids))
+    a.register({"name": "web", "id": "x", "port": 80, "address": "127.0.0.9", "tags": ["x"], "check": {"ttl": "1h"}})
+    within("all are listed", lambda: len(listed("/v1/catalog/service/web")) == 2001)
+    for path in "/v1/health/service/web", "/v1/catalog/service/web":
+        whole = listed(path)
+        assert [whole[0], whole[1999], whole[2000]] == [listed(f"{path}?tag={tag}")[0] for tag in ("w0000", "w1999", "x")]
+    assert [entry["ServiceID"] for entry in listed("/v1/catalog/service/web")] == [*ids, "x"]
+    assert [check["CheckID"] for check in listed("/v1/health/state/any")] == ["serfHealth", "service:x"]
+    assert [check["CheckID"] for check in listed("/v1/health/state/critical")] == ["service:x"]
+
+    blocked = send(stage, CONSUL, get(f"/v1/health/service/web?index={ask(CONSUL, 'GET', '/v1/health/service/web')[2]}&wait=5m"))
+    assert ask(CONSUL, "PUT", "/v1/agent/check/pass/service:x?note=revived")[0] == 200
+    read_until(blocked, b"revived")
+    readers = [send(stage, CONSUL, get("/v1/health/service/web")) for _ in range(30)]
+    assert max(ping_ms(a) for _ in readers) <= 50
+
+
 def an_endless_answer_to_a_check_is_given_up(stage: Stage) -> None:
     chunked = b"Transfer-Encoding: chunked\r\n\r\n"
     answers = [(b"HTTP/1.1 200 OK\r\n" + chunked + b"0\r\n", b"T: " + b"y" * 1000 + b"\r\n"),
@@ -271,5 +295,6 @@ def a_token_ends_with_all_that_it_opened(stage: Stage) -> None:
     assert a.call("info", "--rpc-auth", "new").returncode != 0 and a.call("info").returncode != 0
 
 
-play([all_apis_agree_on_what_is_missing, long_lists_come_whole_and_hold_nobody_up, an_endless_answer_to_a_check_is_given_up,
-      events_above_the_rate_wait_in_both_apis, a_write_refuses_what_would_change_its_meaning, a_token_ends_with_all_that_it_opened])
+play([all_apis_agree_on_what_is_missing, long_lists_come_whole_and_hold_nobody_up, a_long_catalog_comes_in_slices,
+      an_endless_answer_to_a_check_is_given_up, events_above_the_rate_wait_in_both_apis,
+      a_write_refuses_what_would_change_its_meaning, a_token_ends_with_all_that_it_opened])

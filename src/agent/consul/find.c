@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * /v1/catalog and /v1/health. Each route gathers rows of nodes or instances, filters and sorts them as Consul does, and writes them.
- * A node is in the catalog until it leaves. If it has failed, its check serfHealth is critical.
+ * A node is in the catalog until it leaves. If it has failed, its check serfHealth is critical. Of a long list only the names are
+ * kept, and each slice shows those rows as they are by then.
  */
 #include "agent/consul/routes.h"
 
@@ -9,10 +10,17 @@
 
 #include <math.h>
 
+#define SLICE_ROWS 256
+
+typedef void row_writer(struct call *call, const struct row *row);
+
 struct rows {
     struct call *call;
-    const char *node; /* NULL = any */
-    bool is_passing_only;
+    const char *service; /* "" = all, NULL = none */
+    const char *node;    /* NULL = any */
+    bool has_nodes, is_passing_only;
+    row_writer *put;                  /* for an array; or */
+    void (*write)(struct rows *rows); /* for an object */
     struct row *at;
     size_t count, capacity;
 };
@@ -65,19 +73,17 @@ static bool add_instance(void *context, const struct hearsay_service *service)
     return true;
 }
 
-/* name "" = of all services. */
-static void gather_instances(struct rows *rows, const char *name)
+static void gather(struct rows *rows)
 {
-    instances_each(rows->call->agent, (struct hearsay_services_query){.name = bytes_of_string(name)}, add_instance, rows);
-}
-
-static void gather_nodes(struct rows *rows)
-{
+    const struct agent *agent = rows->call->agent;
     struct row row = {.distance = 0};
-    for (size_t position = 0; hearsay_next_member(rows->call->agent->node, &position, &row.member);) {
+    for (size_t position = 0; rows->has_nodes && hearsay_next_member(agent->node, &position, &row.member);) {
         if (rows->node == NULL || strcmp(rows->node, row.member.name) == 0) {
             add_row(rows, &row);
         }
+    }
+    if (rows->service != NULL) {
+        instances_each(agent, (struct hearsay_services_query){.name = bytes_of_string(rows->service)}, add_instance, rows);
     }
 }
 
@@ -163,6 +169,7 @@ static void put_checks(struct call *call, const struct row *row, bool is_of_node
 
 static void put_health(struct call *call, const struct row *row)
 {
+    json_next(&call->body, "");
     json_open(&call->body, NULL);
     json_key(&call->body, "Node", "");
     put_node(call, row);
@@ -174,33 +181,26 @@ static void put_health(struct call *call, const struct row *row)
     text_puts(&call->body, "]}");
 }
 
+static void put_listed_node(struct call *call, const struct row *row)
+{
+    json_next(&call->body, "");
+    put_node(call, row);
+}
+
 static void put_flat(struct call *call, const struct row *row)
 {
+    json_next(&call->body, "");
     put_service(call, row, true);
 }
 
-/* These two free the rows. */
-static void put_list(struct rows *rows, void (*put)(struct call *call, const struct row *row))
+static void put_any_checks(struct call *call, const struct row *row)
 {
-    sort(rows, by_place);
-    text_puts(&rows->call->body, "[");
-    for (size_t i = 0; i < rows->count; i++) {
-        json_next(&rows->call->body, "");
-        put(rows->call, &rows->at[i]);
-    }
-    text_puts(&rows->call->body, "]");
-    free(rows->at);
+    put_checks(call, row, row->service.name.size == 0, "any");
 }
 
-static void put_check_list(struct rows *rows, const char *state)
+static void put_checks_in_state(struct call *call, const struct row *row)
 {
-    sort(rows, by_place);
-    text_puts(&rows->call->body, "[");
-    for (size_t i = 0; i < rows->count; i++) {
-        put_checks(rows->call, &rows->at[i], rows->at[i].service.name.size == 0, state);
-    }
-    text_puts(&rows->call->body, "]");
-    free(rows->at);
+    put_checks(call, row, row->service.name.size == 0, call->name);
 }
 
 static void put_key(struct text *out, struct hearsay_bytes key, const char *start)
@@ -213,17 +213,16 @@ static void put_key(struct text *out, struct hearsay_bytes key, const char *star
 /* ---- results ---- */
 
 /* Each name with the tags of all its instances. */
-static void write_services(struct call *call)
+static void write_services(struct rows *rows)
 {
-    struct rows rows = {.call = call};
+    struct call *call = rows->call;
     struct hearsay_bytes tag;
     json_t *seen = must(json_object());
-    gather_instances(&rows, "");
-    sort(&rows, by_service);
+    sort(rows, by_service);
     text_puts(&call->body, "{");
-    for (size_t i = 0; i < rows.count; i++) {
-        const struct hearsay_service *service = &rows.at[i].service;
-        if (i == 0 || !bytes_equal(service->name, rows.at[i - 1].service.name)) {
+    for (size_t i = 0; i < rows->count; i++) {
+        const struct hearsay_service *service = &rows->at[i].service;
+        if (i == 0 || !bytes_equal(service->name, rows->at[i - 1].service.name)) {
             text_puts(&call->body, i == 0 ? "" : "]");
             put_key(&call->body, service->name, "[");
             json_object_clear(seen);
@@ -236,108 +235,134 @@ static void write_services(struct call *call)
             }
         }
     }
-    text_puts(&call->body, rows.count == 0 ? "}" : "]}");
+    text_puts(&call->body, rows->count == 0 ? "}" : "]}");
     json_decref(seen);
-    free(rows.at);
 }
 
-static void write_service(struct call *call)
+static void write_node(struct rows *rows)
 {
-    struct rows rows = {.call = call};
-    gather_instances(&rows, call->name);
-    put_list(&rows, put_flat);
-}
-
-static void write_nodes(struct call *call)
-{
-    struct rows rows = {.call = call};
-    gather_nodes(&rows);
-    put_list(&rows, put_node);
-}
-
-static void write_node(struct call *call)
-{
-    struct rows rows = {.call = call, .node = call->name};
-    gather_nodes(&rows);
-    if (rows.count == 0) {
+    struct call *call = rows->call;
+    if (rows->count == 0) {
         text_puts(&call->body, "null");
         return;
     }
-    gather_instances(&rows, "");
-    sort(&rows, by_place); /* the node is first */
+    sort(rows, by_place); /* the node is first */
     json_open(&call->body, NULL);
     json_key(&call->body, "Node", "");
-    put_node(call, &rows.at[0]);
+    put_node(call, &rows->at[0]);
     json_key(&call->body, "Services", "{");
-    for (size_t i = 1; i < rows.count; i++) {
-        put_key(&call->body, rows.at[i].service.id, "");
-        put_service(call, &rows.at[i], false);
+    for (size_t i = 1; i < rows->count; i++) {
+        put_key(&call->body, rows->at[i].service.id, "");
+        put_service(call, &rows->at[i], false);
     }
     text_puts(&call->body, "}}");
-    free(rows.at);
 }
 
-static bool read_passing(const struct call *call, bool *is_on)
+/* ---- long lists: talk->rest has the change, the node and the id of each row that is still to come ---- */
+
+static enum http_next next_slice(struct web *web, struct web_talk *talk)
 {
-    const char *value = call_argument(call, "passing");
-    *is_on = false;
-    return value == NULL || switch_read(value[0] == '\0' ? NULL : value, is_on);
+    struct call call = {.agent = web->agent, .name = talk->name, .body = web->chunk};
+    struct text *rest = &talk->rest;
+    if (talk->sent == rest->size) {
+        return HTTP_END;
+    }
+    text_puts(&call.body, talk->has_items ? "}" : "["); /* stands for what was sent, so that json_next knows */
+    for (int i = 0; i < SLICE_ROWS && talk->sent < rest->size; i++) {
+        struct row row = {.distance = 0};
+        struct hearsay_entry entry;
+        char *end;
+        uint64_t change = strtoull(rest->data + talk->sent, &end, 10);
+        const char *node = end + 1, *id = node + strlen(node) + 1;
+        talk->sent = (size_t)(id - rest->data) + strlen(id) + 1;
+        if (hearsay_find_member(web->agent->node, node, &row.member) &&
+            (id[0] == '\0' ||
+             (instances_entry(web->agent, node, bytes_of_string(id), &entry) && hearsay_service_decode(entry.value, &row.service)))) {
+            row.service.node = node;
+            row.service.id = bytes_of_string(id);
+            row.service.change = change;
+            talk->put(&call, &row);
+        }
+    }
+    talk->has_items |= call.body.size > 1;
+    call.body.data[0] = ' ';
+    text_puts(&call.body, talk->sent == rest->size ? "]" : "");
+    web->chunk = call.body;
+    return HTTP_CHUNK;
 }
 
-static void write_health(struct call *call)
+static void begin_slices(const struct rows *rows)
 {
-    struct rows rows = {.call = call};
-    (void)read_passing(call, &rows.is_passing_only);
-    gather_instances(&rows, call->name);
-    put_list(&rows, put_health);
-}
-
-static void write_checks(struct call *call)
-{
-    struct rows rows = {.call = call};
-    gather_instances(&rows, call->name);
-    put_check_list(&rows, "any");
-}
-
-static void write_node_checks(struct call *call)
-{
-    struct rows rows = {.call = call, .node = call->name};
-    gather_nodes(&rows);
-    gather_instances(&rows, "");
-    put_check_list(&rows, "any");
-}
-
-static void write_state(struct call *call)
-{
-    struct rows rows = {.call = call};
-    gather_nodes(&rows);
-    gather_instances(&rows, "");
-    put_check_list(&rows, call->name);
+    struct web_talk *talk = web_talk(rows->call, ABOUT_NOTHING, bytes_of(NULL, 0));
+    for (const struct row *row = rows->at; row < rows->at + rows->count; row++) {
+        text_printf(&talk->rest, "%llu ", (unsigned long long)row->service.change);
+        text_put(&talk->rest, row->member.name, strlen(row->member.name) + 1);
+        text_put(&talk->rest, row->service.id.data, row->service.id.size);
+        text_put(&talk->rest, "", 1);
+    }
+    talk->name = rows->call->name;
+    talk->put = rows->put;
+    talk->next_chunk = next_slice;
+    rows->call->answer->is_stream = true;
 }
 
 /* ---- routes ---- */
 
-static uint64_t digest_result(struct call *call, const void *write)
+static void write_result(struct rows *rows)
 {
-    call->is_digest = true;
-    (*(web_route *const *)write)(call);
-    call->is_digest = false;
-    uint64_t digest = bytes_hash(text_bytes(&call->body), 0);
-    text_clear(&call->body);
+    struct call *call = rows->call;
+    if (rows->write != NULL) {
+        rows->write(rows);
+        return;
+    }
+    sort(rows, by_place);
+    text_puts(&call->body, "[");
+    if (rows->count > SLICE_ROWS) {
+        begin_slices(rows);
+        return;
+    }
+    for (size_t i = 0; i < rows->count; i++) {
+        rows->put(call, &rows->at[i]);
+    }
+    text_puts(&call->body, "]");
+}
+
+/* A long list is not written for this, so any change of one of its rows counts. */
+static uint64_t digest_result(struct call *call, const void *query)
+{
+    struct rows rows = *(const struct rows *)query;
+    uint64_t digest = 0;
+    gather(&rows);
+    if (rows.put == NULL || rows.count <= SLICE_ROWS) {
+        call->is_digest = true;
+        write_result(&rows);
+        call->is_digest = false;
+        digest = bytes_hash(text_bytes(&call->body), 0);
+        text_clear(&call->body);
+    }
+    for (size_t i = 0; rows.put != NULL && rows.count > SLICE_ROWS && i < rows.count; i++) {
+        const struct hearsay_member *m = &rows.at[i].member;
+        uint64_t seed = bytes_hash(bytes_of_string(m->name), 2 * rows.at[i].service.change + (m->status == HEARSAY_FAILED));
+        digest += bytes_hash(m->meta, bytes_hash(bytes_of(m->address.bytes, m->address.size), seed));
+    }
+    free(rows.at);
     return digest;
 }
 
 /* An empty list from an agent that does not know yet would make proxies drop their routes, so it gives an error. */
-static void answer(struct call *call, const char *service, web_route *write)
+static void answer(struct rows rows)
 {
-    struct web_read read = {.subject = ABOUT_SERVICE, .name = bytes_of_string(service), .digest = digest_result, .context = &write};
+    struct call *call = rows.call;
+    struct web_read read = {.subject = ABOUT_SERVICE, .name = bytes_of_string(rows.service), .digest = digest_result, .context = &rows};
     const char *gap = ops_gap(call->agent, NEED_SERVICES);
     if (gap != NULL) {
         (void)call_refuses(call, OP_ERROR(OP_NOT_KNOWN_YET, gap));
-    } else if (write == write_nodes || !call_refuses(call, ops_check_store(call->agent, NEED_NOTHING))) {
+    } else if (rows.service == NULL || !call_refuses(call, ops_check_store(call->agent, NEED_NOTHING))) {
         read.index = ((struct consul *)call->listener)->member_changes + ops_catalog_index(call->agent, read.name);
         if (!web_read_waits(call, &read)) {
-            write(call);
+            gather(&rows);
+            write_result(&rows);
+            free(rows.at);
             call_give(call);
         }
     }
@@ -345,29 +370,30 @@ static void answer(struct call *call, const char *service, web_route *write)
 
 void find_services(struct call *call)
 {
-    answer(call, "", write_services);
+    answer((struct rows){call, .service = "", .write = write_services});
 }
 
 void find_service(struct call *call)
 {
-    answer(call, call->name, write_service);
+    answer((struct rows){call, .service = call->name, .put = put_flat});
 }
 
 void find_nodes(struct call *call)
 {
-    answer(call, "", write_nodes);
+    answer((struct rows){call, .has_nodes = true, .put = put_listed_node});
 }
 
 void find_node(struct call *call)
 {
-    answer(call, "", write_node);
+    answer((struct rows){call, .service = "", .node = call->name, .has_nodes = true, .write = write_node});
 }
 
 void find_health(struct call *call)
 {
-    bool is_on;
-    if (read_passing(call, &is_on)) {
-        answer(call, call->name, write_health);
+    const char *passing = call_argument(call, "passing");
+    struct rows rows = {call, .service = call->name, .put = put_health};
+    if (passing == NULL || switch_read(passing[0] == '\0' ? NULL : passing, &rows.is_passing_only)) {
+        answer(rows);
     } else {
         call_fail(call, 400, "Invalid value for ?passing: give true or false");
     }
@@ -375,15 +401,15 @@ void find_health(struct call *call)
 
 void find_checks(struct call *call)
 {
-    answer(call, call->name, write_checks);
+    answer((struct rows){call, .service = call->name, .put = put_any_checks});
 }
 
 void find_node_checks(struct call *call)
 {
-    answer(call, "", write_node_checks);
+    answer((struct rows){call, .service = "", .node = call->name, .has_nodes = true, .put = put_any_checks});
 }
 
 void find_state(struct call *call)
 {
-    answer(call, "", write_state);
+    answer((struct rows){call, .service = "", .has_nodes = true, .put = put_checks_in_state});
 }

@@ -79,8 +79,8 @@ static void put_slice(const struct agent *agent, struct page *page, struct text 
 
 static enum http_next next_slice(struct web *web, struct web_talk *talk)
 {
-    struct text *after = &talk->watch.after;
-    struct page page = page_of(talk->prefix, talk->separator, SLICE_BYTES);
+    struct text *after = &talk->rest;
+    struct page page = page_of(talk->name, talk->separator, SLICE_BYTES);
     if (after->size == 0) {
         return HTTP_END;
     }
@@ -114,9 +114,9 @@ static void answer_list(struct call *call)
     if (page.is_more) {
         struct web_talk *talk = web_talk(call, ABOUT_NOTHING, read.name);
         talk->next_chunk = next_slice;
-        talk->prefix = call->name;
+        talk->name = call->name;
         talk->separator = separator_of(call);
-        text_put(&talk->watch.after, page.after.data, page.after.size);
+        text_put(&talk->rest, page.after.data, page.after.size);
         call->answer->is_stream = true;
     }
 }

@@ -37,6 +37,7 @@ struct call {
     bool is_digest; /* the body is written only to compare it */
 };
 
+struct row;
 typedef void web_route(struct call *call);
 typedef void web_reply(struct call *call, struct op_result result);
 
@@ -48,7 +49,12 @@ struct web_talk {
     bool is_counted;       /* in web->waiting */
     bool is_caught_up;     /* none of the keys that it watches has changed up to web->change */
     struct watch watch;    /* where a stream is; a blocking read has only the digest of its client's result */
-    const char *prefix, *separator; /* of a list that is sent in slices */
+    /* Of a list that is sent in slices. */
+    const char *name, *separator;
+    void (*put)(struct call *call, const struct row *row);
+    struct text rest;
+    size_t sent;
+    bool has_items;
     struct web_later *later; /* of an operation; NULL = it has none */
     /* Of a stream: appends the next chunk to web->chunk. */
     enum http_next (*next_chunk)(struct web *web, struct web_talk *talk);
