@@ -125,7 +125,7 @@ static const struct route routes[] = {
     {"GET", "/v1/agent/members", answer_members, "segment", ROUTE_STRICT},
     {"GET", "/v1/status/leader", answer_leader, "", ROUTE_STRICT},
     {"PUT", "/v1/event/fire/", answer_event, "", ROUTE_STRICT},
-    {NULL},
+    {0},
 };
 
 /* Beginnings of paths, and parameters. */

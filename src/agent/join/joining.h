@@ -11,13 +11,13 @@
 struct joining {
     struct agent *agent;
     struct given_key given_key;
-    int64_t attempts;     /* of retry_join */
-    char refusal[256];    /* the last seed's address that another cluster has, as it was logged */
-    char failure[256];    /* of the last attempt */
-    bool may_have_others; /* in this attempt, some address may belong to a cluster */
+    int64_t attempts;       /* of retry_join */
+    char refusal[256];      /* the last seed's address that another cluster has, as it was logged */
+    char failure[256];      /* of the last attempt */
+    bool may_have_others;   /* in this attempt, some address may belong to a cluster */
     bool met_other_cluster; /* at the last address that was tried */
-    unsigned times_alone; /* attempts in a row that found only this agent */
-    bool has_met;         /* retry_join has worked at least once */
+    unsigned times_alone;   /* attempts in a row that found only this agent */
+    bool has_met;           /* retry_join has worked at least once */
 };
 
 /* former: "name/addr:port" of the members before the restart. The list is freed. */

@@ -51,7 +51,8 @@ static bool add_instance(void *context, const struct hearsay_service *s)
 uint64_t ops_catalog_digest(const struct agent *agent, const struct catalog_query *query)
 {
     struct digesting d = {agent, query, 0};
-    instances_each(agent, (struct hearsay_services_query){.name = query->name, .tag = query->tag, .is_healthy_only = query->is_healthy_only},
+    instances_each(agent,
+                   (struct hearsay_services_query){.name = query->name, .tag = query->tag, .is_healthy_only = query->is_healthy_only},
                    add_instance, &d);
     return d.sum;
 }

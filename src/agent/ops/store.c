@@ -193,7 +193,8 @@ void ops_repair(const char *member, uint64_t timeout_ms, struct op *op)
     uint32_t ticket = 0;
     hearsay_err err = hearsay_uv_repair(op->agent->uv, member, &ticket);
     if (err == HEARSAY_ERR_UNKNOWN_MEMBER) {
-        op_finish(op, OP_ERROR(OP_NOT_FOUND, member == NULL ? "no other member has the store now" : "this member has no store, or is not alive"));
+        op_finish(
+            op, OP_ERROR(OP_NOT_FOUND, member == NULL ? "no other member has the store now" : "this member has no store, or is not alive"));
     } else {
         await_ticket(op, err, ticket, timeout_ms);
     }

@@ -33,7 +33,6 @@
 #include "agent/services/registry.h"
 #include "agent/log/problems.h"
 #include "agent/views/view.h"
-#include "agent/views/health.h"
 #include "agent/web/web.h"
 #include "common/explain/recall.h"
 #include "driver/seek.h"

@@ -206,9 +206,10 @@ static void poll_members(struct session *session, uint64_t seq, const struct hea
     char payload[HEARSAY_ITEM_ID_DIGITS + 8];
     (void)hearsay_uv_item_details(agent->uv, item->id, &details);
     struct item_poll *p = must(malloc(sizeof *p));
-    *p = (struct item_poll){
-        .op = session_op(session, seq, session_end_with_fields),
-        .size = item->size, .sent_ms = item->sent_ms, .is_withdrawal = details.is_withdrawal};
+    *p = (struct item_poll){.op = session_op(session, seq, session_end_with_fields),
+                            .size = item->size,
+                            .sent_ms = item->sent_ms,
+                            .is_withdrawal = details.is_withdrawal};
     p->poll = (struct poll){.query.free = abandon_item_poll, .on_ack = on_ack, .on_answer = on_item_answer, .on_done = on_item_poll_done};
     snprintf(p->id, sizeof p->id, "%s", item->id);
     snprintf(p->name, sizeof p->name, "%s", item->name);
@@ -254,15 +255,8 @@ bool item_requests_retry(struct session *session, uint64_t seq, struct hearsay_b
     return true;
 }
 
-static void stream_item(void *agent, const struct hearsay_event *event)
-{
-    if (event->path != NULL) {
-        records_item(agent, event);
-    }
-}
-
 void item_requests_open(struct agent *agent)
 {
     spool_open(agent);
-    agent_listen(agent, EVENT(HEARSAY_ITEM), stream_item, agent);
+    agent_listen(agent, EVENT(HEARSAY_ITEM), records_item, agent);
 }

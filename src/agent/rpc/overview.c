@@ -5,7 +5,6 @@
  */
 #include "agent/peers/survey.h"
 #include "agent/peers/vitals.h"
-#include "agent/base/fields.h"
 #include "agent/rpc/requests.h"
 #include "agent/views/view.h"
 

@@ -204,6 +204,9 @@ static bool is_any_open(const struct agent *agent)
 void records_item(void *agent, const struct hearsay_event *event)
 {
     struct text body = {0};
+    if (event->path == NULL) {
+        return;
+    }
     fields_put(&body, FIELDS(field_str("Event", "item"), field_str("From", event->from), field_str("Item", event->item),
                              field_str("Name", event->name), field_str("Path", event->path), field_uint("Size", event->bytes)));
     put_to_all(agent, HEARSAY_ITEM, event->name, &body);

@@ -6,7 +6,6 @@
 
 #include "agent/peers/documents.h"
 #include "agent/peers/survey.h"
-#include "agent/base/fields.h"
 #include "agent/views/view.h"
 
 static void reply_with_document(void *op, struct hearsay_bytes content, const char *error)
@@ -35,7 +34,8 @@ static void collect_document(void *user, const char *member, struct hearsay_byte
     if (member == NULL) {
         op_finish(op, OP_SUCCESS(FIELDS(field_array("Documents", (size_t)op->mark, text_bytes(&op->text)))));
     } else {
-        fields_put(&op->text, FIELDS(field_str("Node", member), field_bin("Content", content), field_str("Error", error == NULL ? "" : error)));
+        fields_put(&op->text,
+                   FIELDS(field_str("Node", member), field_bin("Content", content), field_str("Error", error == NULL ? "" : error)));
         op->mark++;
     }
 }

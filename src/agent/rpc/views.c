@@ -4,7 +4,6 @@
  */
 #include "agent/base/pattern.h"
 #include "agent/handlers/handlers.h"
-#include "agent/base/fields.h"
 #include "agent/rpc/requests.h"
 #include "agent/views/view.h"
 

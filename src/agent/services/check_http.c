@@ -17,7 +17,7 @@
 
 #define OUTPUT_BYTES 4095
 #define LINE_BYTES 200
-#define BODY_BYTES 65536 /* a longer body costs more than a new connection */
+#define BODY_BYTES 65536               /* a longer body costs more than a new connection */
 #define HEAD_BYTES ((size_t)256 << 10) /* of headers and trailers */
 #define REDIRECT_BYTES ((size_t)1 << 20)
 #define KEPT_MOST 2048

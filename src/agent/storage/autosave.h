@@ -14,8 +14,8 @@ struct autosave {
 };
 
 bool autosave_open(struct autosave *autosave, struct agent *agent, char *error, size_t size);
-/* Writes our keyring into its file (NULL = it is kept nowhere), and says in the log how that went. Without a file kept is called at once, and without
- * an error: nobody expects more of such an agent. */
+/* Writes our keyring into its file (NULL = it is kept nowhere), and says in the log how that went. Without a file kept is called at once,
+ * and without an error: nobody expects more of such an agent. */
 void autosave_keyring(const struct agent *agent, const char *path, agent_kept kept, void *user);
 
 #endif

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * See health.h.
+ * Keeps the list of problems (log/problems.h) up to date, and shows it: as lines of the event log, as a document and as readiness. The
+ * rules here need the agent; those that need only the node are in src/core/problems.
  */
-#include "agent/views/health.h"
+#include "agent/views/view.h"
 
 #include "agent/handlers/handlers.h"
 #include "agent/log/problems.h"
 #include "agent/peers/documents.h"
-#include "agent/base/fields.h"
-#include "agent/ops/ops.h"
 #include "agent/log/eventlog.h"
 
 #define DROPS_SHOWN_MS 300000

@@ -32,7 +32,8 @@ void view_metrics(const struct agent *agent, const char *names, const char *acce
 
 #define KV_INCOMPLETE "it is not here, but %s: ask another agent" /* with the gap */
 /* {Key, Size, Hlc, Origin, Writer, TTL, Value}; TTL is what is left of it in ms, 0 = it stays. HTTP gets its JSON. */
-void kv_write_entry(struct text *out, enum face face, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, bool has_value);
+void kv_write_entry(struct text *out, enum face face, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms,
+                    bool has_value);
 /* The same with Change and Event: "put" or "delete". */
 void kv_write_change(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, uint64_t change);
 /* Frees the names of writers. */
@@ -40,6 +41,14 @@ void kv_writers_deinit(struct agent *agent);
 
 /* Offers the documents that `hearsay status` and `hearsay debug` collect from members (peers/documents.h). */
 void support_offer(struct agent *agent);
+
+void health_open(struct agent *agent);
+/* Applies the rules now, so that a reader sees no stale entry. */
+void health_check(struct agent *agent);
+/* Appends why this agent is not ready, if it is not. */
+bool health_is_ready(struct agent *agent, struct text *why);
+/* Appends the JSON of GET /v1/problems. */
+void health_json(struct agent *agent, struct text *out);
 
 #define VIEW_TAGS_BYTES ((size_t)2 * HEARSAY_META_MAX)
 /* The tags as a map. */

@@ -12,10 +12,11 @@ static struct field span_field(enum face face, const char *in_us, const char *in
 
 static void put_node(struct text *out, enum face face, const struct spread_node *n)
 {
-    fields_put(out, FIELDS(field_str(NAMED("Name", "name"), n->name), span_field(face, "AfterUs", "after_ms", n->after_us),
-                           n->hops == SPREAD_NO_HOPS ? NAMED(field_int("Hops", -1), field_nil("hops")) : field_int(NAMED("Hops", "hops"), n->hops),
-                           field_str(NAMED("How", "how"), spreads_how(n->how)),
-                           field_str_or_nil(NAMED("From", "from"), n->from != NULL ? n->from : NAMED("", NULL))));
+    fields_put(
+        out, FIELDS(field_str(NAMED("Name", "name"), n->name), span_field(face, "AfterUs", "after_ms", n->after_us),
+                    n->hops == SPREAD_NO_HOPS ? NAMED(field_int("Hops", -1), field_nil("hops")) : field_int(NAMED("Hops", "hops"), n->hops),
+                    field_str(NAMED("How", "how"), spreads_how(n->how)),
+                    field_str_or_nil(NAMED("From", "from"), n->from != NULL ? n->from : NAMED("", NULL))));
 }
 
 void view_spread(const struct spreading *s, enum face face, struct text *out)

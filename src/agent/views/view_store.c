@@ -78,18 +78,18 @@ void view_store_figures(const struct agent *agent, enum face face, struct text *
     if (unwritable == NULL && s.is_clock_astray) {
         unwritable = "the store refuses writes, because this machine's clock is too far from the others'";
     }
-    fields_put(out, FIELDS(field_str("name", agent->name), field_uint("entries", s.entries), field_uint("tombstones", s.tombstones),
-                           field_uint("bytes", s.bytes), field_uint("memory_bytes", s.memory), root_field(s.root, sizeof s.root, root),
-                           field_uint("root_epoch", s.root_epoch), field_uint("root_entries", s.root_count),
-                           field_uint("unsettled", s.unsettled), field_uint("pending", s.pending), field_uint("change", s.change),
-                           field_uint("purged_until_ms", s.purge_hlc >> 16), field_int("clock_ahead_ms", s.clock_ahead_ms),
-                           field_bool("clock_astray", s.is_clock_astray), field_str("mode", mode_word(agent->store.mode)),
-                           field_uint("fanout", agent->store.fanout), field_uint("interval_ms", agent->store.interval_ms),
-                           field_bool("eager_copies", agent->store.is_eager), field_str_if_any("incomplete", ops_gap(agent, NEED_ALL_ENTRIES)),
-                           field_str_if_any("unwritable", unwritable),
-                           FOR_HTTP(field_bool("durable", agent->store.path != NULL)),
-                           field_str("kept_in", agent->store.path == NULL ? "memory" : agent->store.path),
-                           field_uint("waiting_for_disk_bytes", hearsay_uv_disk_waiting(agent->uv))));
+    fields_put(out,
+               FIELDS(field_str("name", agent->name), field_uint("entries", s.entries), field_uint("tombstones", s.tombstones),
+                      field_uint("bytes", s.bytes), field_uint("memory_bytes", s.memory), root_field(s.root, sizeof s.root, root),
+                      field_uint("root_epoch", s.root_epoch), field_uint("root_entries", s.root_count),
+                      field_uint("unsettled", s.unsettled), field_uint("pending", s.pending), field_uint("change", s.change),
+                      field_uint("purged_until_ms", s.purge_hlc >> 16), field_int("clock_ahead_ms", s.clock_ahead_ms),
+                      field_bool("clock_astray", s.is_clock_astray), field_str("mode", mode_word(agent->store.mode)),
+                      field_uint("fanout", agent->store.fanout), field_uint("interval_ms", agent->store.interval_ms),
+                      field_bool("eager_copies", agent->store.is_eager), field_str_if_any("incomplete", ops_gap(agent, NEED_ALL_ENTRIES)),
+                      field_str_if_any("unwritable", unwritable), FOR_HTTP(field_bool("durable", agent->store.path != NULL)),
+                      field_str("kept_in", agent->store.path == NULL ? "memory" : agent->store.path),
+                      field_uint("waiting_for_disk_bytes", hearsay_uv_disk_waiting(agent->uv))));
 }
 
 /* RPC lists all other members, and HTTP those that hold the store. */

@@ -94,7 +94,7 @@ static const struct route routes[] = {
     {"GET", "/v1/timeline", web_timeline, "since", ROUTE_LENIENT},
     {"GET", "/v1/timeline/earlier", web_timeline_earlier, "", ROUTE_LENIENT},
     {"GET", "/", answer_file, NULL, ROUTE_OPEN},
-    {NULL},
+    {0},
 };
 
 static void refuse_method(struct call *call, const struct route *other)

@@ -5,7 +5,6 @@
 #include "agent/peers/survey.h"
 #include "agent/peers/verdicts.h"
 #include "agent/peers/vitals.h"
-#include "agent/views/health.h"
 #include "agent/views/view.h"
 #include "agent/web/web.h"
 
