@@ -106,7 +106,8 @@ extern "C" {
     X(event_history_mib, 16, 1, 4096, "MiB", "Serf: user events kept for members that missed them; the oldest make room") \
     X(event_history_s, 3600, 1, 86400, "s", "Serf: user events are kept at most this long for members that are away") \
     X(event_bytes_per_second, 1048576, 1024, 1000000000, "bytes", "Serf: user events of the whole cluster; senders wait above this rate") \
-    X(store_eager, 1, 0, 1, "switch", "push new entries at once as eager copies, whatever store_mode, store_fanout and store_interval_ms say")
+    X(store_eager, 1, 0, 1, "switch", "push new entries at once as eager copies, whatever store_mode, store_fanout and store_interval_ms say") \
+    X(rings, 1, 0, 1, "switch", "among more than 32 members, news and writes go to three successors on hash rings; 0 = to random members")
 
 struct hearsay_pool;
 
@@ -132,6 +133,7 @@ struct hearsay_options {
     uint8_t store_secret[16];        /* the key for hashes of entries and large events; the same on all nodes */
     uint64_t store_hlc_mark, store_purge_hlc; /* from the last HEARSAY_PERSIST before a restart; 0 = none */
     uint64_t clock, event_clock, query_clock; /* Serf: the Lamport times before a restart; 0 = none */
+    const char *site_tag;            /* Serf: the tag that holds each member's site, such as a zone; NULL or "" = no sites; copied */
 
 #define HEARSAY_NUMBER_FIELD(field, lan, least, most, unit, sentence) uint32_t field;
     HEARSAY_NUMBERS(HEARSAY_NUMBER_FIELD)

@@ -218,7 +218,7 @@ enum hearsay_event_type {
     HEARSAY_PIECE_WRITE = 32,   /* only hosts of the core get these three: see items.h */
     HEARSAY_PIECE_READ = 33,
     HEARSAY_PIECES_WHOLE = 34,
-    HEARSAY_MEMBER_LEARNED = 35, /* others told of a member that failed before this node met it; it is now listed as failed: member */
+    HEARSAY_MEMBER_LEARNED = 35, /* others told of a member that went before this node met it; it is now listed as failed or left: member */
     HEARSAY_REPAIRED = 36,       /* a repair that the node began by itself has found differences: the fields of REPAIR_DONE, without ticket */
     HEARSAY_SET_ROW_FAILED = 37, /* sets.h describes these two */
     HEARSAY_SET_SLOW = 38,
@@ -388,7 +388,8 @@ struct hearsay_tag {
     X(sketches, "sketches sent to members whose sum of facts differed from ours") \
     X(facts_sent, "facts sent to members that lacked them") \
     X(drop_stale, "claims that a member is alive which were older than its death") \
-    X(events_resent, "user events and queries sent to members that had missed them")
+    X(events_resent, "user events and queries sent to members that had missed them") \
+    X(bytes_to_other_sites, "bytes sent to members of other sites, in datagrams and on streams")
 
 struct hearsay_counters {
 #define HEARSAY_COUNTER_FIELD(field, sentence) uint64_t field;

@@ -12,6 +12,7 @@ core_sources = files(
 
   'membership/abilities.c', 'membership/claims.c', 'membership/deaths.c',
   'membership/gossip.c', 'membership/members.c', 'membership/own_member.c', 'membership/pool.c', 'membership/roster.c',
+  'membership/news.c', 'membership/rings.c', 'membership/site_map.c',
   'membership/push_pull.c', 'membership/recipient.c', 'membership/reputation.c', 'membership/suspicion.c',
 
   'serf/digest.c', 'serf/event_flow.c', 'serf/events.c', 'serf/filters.c', 'serf/keyring.c', 'serf/presence.c', 'serf/queries.c',
@@ -51,7 +52,7 @@ core_sources = files(
   'detector/connection_check.c', 'detector/coordinates.c', 'detector/corrections.c', 'detector/detector.c', 'detector/final_probe.c',
   'detector/isolation.c', 'detector/paths.c', 'detector/pauses.c', 'detector/ping_table.c', 'detector/pings.c', 'detector/probe.c',
   'detector/rejoin.c', 'detector/relay.c', 'detector/round_trips.c', 'detector/stream_pings.c', 'detector/survey.c', 'detector/troubles.c',
-  'detector/tunnels.c', 'detector/watch.c', 'detector/watch_ring.c', 'detector/witness.c',
+  'detector/sweep.c', 'detector/tunnels.c', 'detector/watch.c', 'detector/watch_ring.c', 'detector/witness.c',
 
   'repair/anti_entropy.c', 'serf/catch_up.c', 'serf/history.c', 'wire/repair_message.c',
 

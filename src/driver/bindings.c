@@ -40,6 +40,7 @@ static const char **find_text(struct hearsay_settings *s, const char *name)
         {"name", &s->options.node.name},      {"bind", &s->options.bind},         {"advertise", &s->options.advertise},
         {"interface", &s->options.interface}, {"tape", &s->options.tape},         {"label", &s->options.node.label},
         {"items_dir", &s->options.items_dir}, {"data_dir", &s->options.data_dir}, {"events_dir", &s->options.events_dir},
+        {"site_tag", &s->options.node.site_tag},
     };
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         if (strcmp(texts[i].name, name) == 0) {
@@ -51,7 +52,8 @@ static const char **find_text(struct hearsay_settings *s, const char *name)
 
 void hearsay_settings_destroy(struct hearsay_settings *s)
 {
-    static const char *const texts[] = {"name", "bind", "advertise", "interface", "tape", "label", "items_dir", "data_dir", "events_dir"};
+    static const char *const texts[] = {"name", "bind", "advertise", "interface", "tape", "label", "items_dir", "data_dir", "events_dir",
+                                        "site_tag"};
     if (s == NULL) {
         return;
     }

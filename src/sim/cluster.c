@@ -134,10 +134,11 @@ static void call_on_others(struct seat *seat)
     if (cluster->count < 2) {
         return;
     }
-    for (uint32_t i = 0; i < CLUSTER_TARGETS; i++) {
+    uint32_t count = cluster->told_count == 1 ? 1 : CLUSTER_TARGETS;
+    for (uint32_t i = 0; i < count; i++) {
         targets[i] = target_of(cluster->seats[pick_target(seat)]);
     }
-    if (hearsay_join(seat->host->node, host_now(seat->host), targets, CLUSTER_TARGETS, false, &seat->ticket) != HEARSAY_OK) {
+    if (hearsay_join(seat->host->node, host_now(seat->host), targets, count, false, &seat->ticket) != HEARSAY_OK) {
         retry_later(seat);
     }
     host_drain(seat->host);

@@ -16,10 +16,9 @@ static void on_change(void *context, struct turn *turn, uint32_t slot, enum memb
     }
 }
 
-static uint64_t no_sum(const void *context, const struct turn *turn)
+static void no_sums(void *context, const struct turn *turn, struct message_ping *ping)
 {
-    (void)context, (void)turn;
-    return 0;
+    (void)context, (void)turn, (void)ping;
 }
 
 static struct hearsay_address address_of(const char *name)
@@ -51,7 +50,7 @@ void parts_init(struct parts *p)
     members_init(m, &p->turn, p->pool);
     m->on_change = on_change;
     m->context = p;
-    p->detector = (struct detector){.members = m, .membership = &p->membership, .read_sum = no_sum};
+    p->detector = (struct detector){.members = m, .membership = &p->membership, .add_sums = no_sums};
     struct hearsay_address own = address_of("me");
     m->self = members_add(m, &p->turn, bytes_of_string("me"), &own, bytes_of(NULL, 0), (const uint8_t[6]){1, 5, 2, 2, 5, 5});
     members_believe(m, &p->turn, m->self, MESSAGE_STATE_ALIVE, 0);
@@ -64,6 +63,7 @@ bool parts_deinit(struct parts *p)
 {
     ping_table_deinit(&p->detector.pings, &p->memory);
     paths_deinit(&p->detector.paths, &p->memory);
+    buffer_deinit(&p->membership.news.log);
     suspicions_deinit(&p->membership.suspicions, &p->memory);
     members_deinit(&p->membership.members, &p->turn);
     rumors_deinit(&p->rumors, &p->memory);

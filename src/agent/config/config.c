@@ -66,6 +66,8 @@ const struct config_field config_fields[] = {
      "label of the cluster; nodes with another one are ignored", false},
     {"tags", "tag", CONFIG_TAGS, AT(tags), NULL, "KEY=VALUE", "a tag of this node (repeatable)", true},
     {"role", "role", CONFIG_TEXT, AT(role), NULL, "NAME", "the same as --tag role=NAME, which it replaces", true},
+    {"site_tag", "site-tag", CONFIG_TEXT, AT(site_tag), NULL, "KEY",
+     "the tag that holds each member's site; most traffic then stays within sites", false},
     {"tags_file", "tags-file", CONFIG_TEXT, AT(tags_file), NULL, "FILE", "keep the tags in this file; instead of --tag", false},
     {"profile", "profile", CONFIG_TEXT, AT(profile), NULL, "lan|wan|local", "timings (default lan)", false},
     {NULL, "config-file", CONFIG_WORDS, AT(files), NULL, "FILE",

@@ -23,6 +23,7 @@ struct config_mdns {
 /* Strings are NULL and integers -1 while unset. Switches are 0 or 1. */
 struct config {
     char *node_name, *role, *bind, *advertise, *interface, *encrypt_key, *keyring_file, *rpc_addr, *rpc_auth, *label, *tags_file;
+    char *site_tag;
     char *snapshot_path, *data_dir, *store_secret, *store_profile, *event_log, *record, *log_level, *profile, *personality;
     char *items_dir;
     int64_t items_max_age_ms;

@@ -306,6 +306,7 @@ bool setup_options(const struct config *config, const struct taglist *tags, stru
     }
     node->name = config->node_name;
     node->label = config->label;
+    node->site_tag = config->site_tag;
     node->tags = tags->at;
     node->tag_count = tags->count;
     node->compression = config->is_compressing != 0;

@@ -50,6 +50,9 @@ void detector_on_change(struct detector *d, struct turn *turn, uint32_t slot, en
         aliases_on_change(d, slot);
     }
     witness_on_change(d, turn, slot, change, cause);
+    if (change == MEMBERS_SUSPECTED) {
+        sweep_on_suspicion(d, turn);
+    }
     if (change == MEMBERS_CONFLICT && d->isolation.since != 0) { /* it blames nobody for silence, and a new life has a low incarnation */
         claims_doubt_place(d->membership, turn, slot);
     }
@@ -61,6 +64,7 @@ void detector_on_change(struct detector *d, struct turn *turn, uint32_t slot, en
 void detector_deinit(struct detector *d, struct turn *turn)
 {
     watch_deinit(&d->watch, turn);
+    sweep_deinit(&d->sweep, turn->memory);
     tunnels_deinit(&d->tunnels, turn->memory);
     paths_deinit(&d->paths, turn->memory);
     ping_table_deinit(&d->pings, turn->memory);
@@ -114,6 +118,9 @@ void detector_on_timer(struct detector *d, struct turn *turn, const struct timer
         break;
     case TIMER_SUSPICION:
         final_probe_on_timer(d, turn, timer->number);
+        break;
+    case TIMER_SWEEP:
+        sweep_on_timer(d, turn);
         break;
     case TIMER_HEAL:
         rejoin_on_next(&d->rejoin, d, turn);

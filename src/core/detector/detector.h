@@ -16,6 +16,7 @@
 #include "core/detector/probe.h"
 #include "core/detector/round_trips.h"
 #include "core/detector/survey.h"
+#include "core/detector/sweep.h"
 #include "core/detector/troubles.h"
 #include "core/detector/tunnels.h"
 #include "core/detector/watch.h"
@@ -31,8 +32,8 @@ struct detector {
     /* A member has told its abilities. `fresh` are those that were not known. */
     void (*on_able)(void *context, struct turn *turn, uint32_t slot, uint32_t abilities, uint32_t fresh);
     uint64_t (*read_clock_ms)(const void *context); /* Unix time, or 0 */
-    /* The sum of all facts that this node knows, or 0. */
-    uint64_t (*read_sum)(const void *context, const struct turn *turn);
+    /* Adds the sums of all facts that this node knows. */
+    void (*add_sums)(void *context, const struct turn *turn, struct message_ping *ping);
     /* Handles a datagram that came through a tunnel. */
     void (*receive)(void *context, struct turn *turn, const struct hearsay_address *from, struct hearsay_bytes packet);
     /* No datagram gets through: the node calls tunnels_keep_warm for the members that it needs most. */
@@ -53,6 +54,7 @@ struct detector {
     struct tunnels tunnels;
 
     struct probe probe;
+    struct sweep sweep;
     struct coordinates coordinates;
     struct relays relays;
     struct rejoin rejoin;

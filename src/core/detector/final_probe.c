@@ -24,7 +24,7 @@ static void ask(struct detector *d, struct turn *turn, struct suspicion *s)
     ping_table_send_accusation(d, turn, slot, sequence);
     round_trips_time(d, turn, sequence);
     survey_repeat_over_tcp(d, turn, slot, sequence);
-    isolation_ask(d, turn, slot);
+    isolation_ask_briefly(d, turn, slot);
 }
 
 static bool is_silent(struct detector *d, struct turn *turn, struct suspicion *s)
@@ -59,7 +59,10 @@ void final_probe_on_timer(struct detector *d, struct turn *turn, uint32_t slot)
 {
     struct suspicion *s = suspicion_find(&d->membership->suspicions, slot);
     CHECK(s != NULL);
-    if (is_silent(d, turn, s)) {
+    if (suspicion_take_recheck(s, turn)) {
+        survey_repeat_over_tcp(d, turn, slot, ping_table_send(d, turn, PING_FINAL, slot, 0));
+        suspicion_arm(s, turn);
+    } else if (is_silent(d, turn, s)) {
         claims_convict(d->membership, turn, slot);
     }
 }
@@ -67,7 +70,12 @@ void final_probe_on_timer(struct detector *d, struct turn *turn, uint32_t slot)
 bool final_probe_on_ack(struct detector *d, struct turn *turn, uint32_t slot, uint32_t sequence)
 {
     const struct suspicion *s = suspicion_find(&d->membership->suspicions, slot);
-    if (s == NULL || s->is_goodbye || s->sequence != sequence) {
+    const struct ping *ping = ping_table_find(&d->pings, sequence);
+    if (s == NULL || s->is_goodbye) {
+        return false;
+    }
+    bool is_recheck = s->rechecks > 0 && ping != NULL && ping->purpose == PING_FINAL && ping->sent_at >= s->started_at;
+    if (s->sequence != sequence && !is_recheck) {
         return false;
     }
     claims_acquit(d->membership, turn, slot);

@@ -13,6 +13,8 @@
 #define RECOVERY_PERCENT 10       /* more than otherwise must answer before isolation is over */
 #define CONTROLS_FRESH_US 100000u /* for so long, controls do for the next question too */
 #define MISSES_ISOLATED 2
+#define BRIEF_CONTROLS 3
+#define BRIEF_PERCENT 60 /* a minority of a tenth gets two answers once in 36 rounds, and three of ten once in 14 */
 #define ENDING_US 10000000u      /* beyond a suspicion: so long after a process has ended, refusals are trusted */
 #define VOICE_FRESH_US 20000000u /* of ten that we do not reach, each pings us every 100 s or so, and most packets may be lost */
 
@@ -21,10 +23,15 @@ static bool is_control(const struct members *m, uint32_t slot, const void *excep
     return slot != *(const uint32_t *)except && members_is_other_living(m, slot, NULL);
 }
 
+static bool is_brief_control(const struct members *m, uint32_t slot, const void *except)
+{
+    return is_control(m, slot, except) && members_at(m, slot)->state == MESSAGE_STATE_ALIVE;
+}
+
 /* Not all: half of the cluster may really be gone. But more than a few: those who share our fate may answer. */
 static bool is_enough(const struct isolation *i, const struct turn *turn)
 {
-    unsigned percent = turn->options->isolation_percent + (i->since != 0 ? RECOVERY_PERCENT : 0);
+    unsigned percent = i->is_brief ? BRIEF_PERCENT : turn->options->isolation_percent + (i->since != 0 ? RECOVERY_PERCENT : 0);
     return detection_count_bits(i->answered | i->refused) * 100 >= i->asked * (percent < 100 ? percent : 100);
 }
 
@@ -49,6 +56,10 @@ static void note_heard(struct detector *d, struct turn *turn)
 {
     struct isolation *i = &d->isolation;
     bool is_over = i->since != 0;
+    bool was_unheard = is_over || (i->misses > 0 && i->is_alone); /* then our suspicions prove nothing */
+    for (struct suspicion *s = d->membership->suspicions.first; was_unheard && s != NULL; s = s->next) {
+        suspicion_recheck(s, turn);
+    }
     i->heard_at = i->asked_at;
     i->misses = 0;
     i->since = 0;
@@ -127,7 +138,7 @@ void isolation_on_refused(struct detector *d, struct turn *turn, uint32_t sequen
     }
 }
 
-void isolation_ask(struct detector *d, struct turn *turn, uint32_t except)
+static void ask_controls(struct detector *d, struct turn *turn, uint32_t except, bool is_brief)
 {
     struct isolation *i = &d->isolation;
     uint32_t slots[DETECTION_CONTROLS];
@@ -135,15 +146,18 @@ void isolation_ask(struct detector *d, struct turn *turn, uint32_t except)
     if (!detection_has_controls(turn->options) || (i->asked_at != 0 && turn->now - i->asked_at < pause)) {
         return;
     }
-    if (is_open(i)) {
+    if (is_open(i) && !i->is_brief) {
         note_miss(d, turn);
     }
     suspect_refusers(d, turn);
     i->asked_at = turn->now;
     i->answered = 0;
-    i->asked = (uint8_t)members_choose(d->members, turn->rng, DETECTION_CONTROLS, is_control, &except, slots);
+    i->is_brief = is_brief;
+    i->asked = (uint8_t)members_choose(d->members, turn->rng, is_brief ? BRIEF_CONTROLS : DETECTION_CONTROLS,
+                                       is_brief ? is_brief_control : is_control, &except, slots);
     for (uint32_t k = 0; k < i->asked; k++) {
-        uint32_t sequence = ping_table_send(d, turn, PING_CONTROL, slots[k], k == 0 ? PING_WITH_SUM : 0); /* a cut may just have ended */
+        uint32_t words = k == 0 && !is_brief ? PING_WITH_SUM : 0; /* a cut may just have ended */
+        uint32_t sequence = ping_table_send(d, turn, PING_CONTROL, slots[k], words);
         i->first_sequence = sequence - k;
         if (turn->now < i->ending_until) {
             (void)ping_table_dial(d, turn, members_at(d->members, slots[k])->identity, sequence, turn->now + pause_us(d, turn));
@@ -158,6 +172,20 @@ void isolation_ask(struct detector *d, struct turn *turn, uint32_t except)
             note_heard(d, turn);
         }
     }
+}
+
+void isolation_ask(struct detector *d, struct turn *turn, uint32_t except)
+{
+    ask_controls(d, turn, except, false);
+}
+
+/* Brief controls leave the suspects out, so those must be few enough to pass the usual controls. */
+void isolation_ask_briefly(struct detector *d, struct turn *turn, uint32_t except)
+{
+    uint64_t others = members_count_others(d->members), unsuspected = others - d->membership->suspicions.count;
+    bool is_well = !is_open(&d->isolation) && d->isolation.since == 0 && turn->options->isolation_percent < BRIEF_PERCENT &&
+                   unsuspected * 100 >= others * (turn->options->isolation_percent + RECOVERY_PERCENT);
+    ask_controls(d, turn, except, is_well && others > RUMORS_SMALL_CLUSTER);
 }
 
 bool isolation_on_ack(struct detector *d, struct turn *turn, uint32_t sequence)
@@ -198,7 +226,7 @@ static bool may_be_deserted(const struct detector *d, const struct turn *turn)
     const struct isolation *i = &d->isolation;
     bool is_open_long = i->misses > 0 || turn->now - i->asked_at >= round_trips_timeout_us(d, turn, MEMBERS_NONE);
     uint64_t accused_at = d->membership->accused_at; /* the accuser lives, so it is our line that does not work */
-    return is_open(i) && is_open_long && (accused_at == 0 || turn->now - accused_at >= VOICE_FRESH_US);
+    return is_open(i) && !i->is_brief && is_open_long && (accused_at == 0 || turn->now - accused_at >= VOICE_FRESH_US);
 }
 
 bool isolation_allows_blame(const struct detector *d, const struct turn *turn, uint64_t pinged_at)

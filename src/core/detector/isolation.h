@@ -21,11 +21,14 @@ struct isolation {
     uint16_t answered;           /* which of them (bits) */
     uint8_t asked;               /* how many they were */
     uint8_t misses;              /* rounds of controls in a row that stayed without enough answers */
+    bool is_brief;               /* the last controls were a few unsuspected members */
     bool is_alone;               /* the last of those rounds had none at all */
 };
 
 /* Pings some controls, unless that happened just now. except: a slot that is no control, or MEMBERS_NONE. */
 void isolation_ask(struct detector *d, struct turn *turn, uint32_t except);
+/* The same with fewer pings while all is well, for a question that every member asks. If too few answer, the usual controls follow. */
+void isolation_ask_briefly(struct detector *d, struct turn *turn, uint32_t except);
 /* True when the sequence was a control's. */
 bool isolation_on_ack(struct detector *d, struct turn *turn, uint32_t sequence);
 /* A probe round is due: counts controls that did not answer, and asks others. */

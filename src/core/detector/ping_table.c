@@ -86,7 +86,9 @@ uint32_t ping_table_send(struct detector *d, struct turn *turn, enum ping_purpos
     const struct identity *to = members_at(d->members, slot)->identity;
     struct message m = ping_table_message(d->members, turn, pool_name(to), ping_table_add(&d->pings, turn, purpose, slot));
     m.ping.abilities |= words & ~PING_WITH_SUM;
-    m.ping.sum = (words & PING_WITH_SUM) != 0 ? d->read_sum(d->context, turn) : 0;
+    if ((words & PING_WITH_SUM) != 0) {
+        d->add_sums(d->context, turn, &m.ping);
+    }
     struct hearsay_bytes ping = message_bytes(&m, bytes);
     ((words & SURVEY_UDP_ONLY) != 0 ? packing_send_datagram : packing_send_parts)(turn, &to->address, &ping, 1, false);
     return m.ping.sequence;

@@ -17,6 +17,7 @@ enum ping_purpose {
     PING_RELAYED,   /* relay.h */
     PING_FINAL,     /* final_probe.h */
     PING_CONTROL,   /* isolation.h */
+    PING_SWEEP,     /* sweep.h */
     PING_SURVEY,    /* survey.h: the ack shows that datagrams pass both ways */
     PING_CHECK,     /* connection_check.h: to the member in question */
     PING_WITNESSES, /* the same: to those who watch it too */

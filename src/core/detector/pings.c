@@ -43,6 +43,7 @@ static void learn_abilities(struct arrival *a, uint32_t slot, uint32_t abilities
         if ((abilities & HEARSAY_TAKES_OFFERS) == 0) {
             rumors_on_other_program(a->turn);
         }
+        rings_on_able(a->detector->membership, a->turn, slot, abilities, fresh);
         a->detector->on_able(a->detector->context, a->turn, slot, abilities, fresh);
         if ((fresh & HEARSAY_CAN_WATCH) != 0) {
             watch_on_able(&a->detector->watch, a->turn, slot);
@@ -126,6 +127,7 @@ void pings_on_ping(struct arrival *a, const struct message_ping *ping)
     }
     a->speaker = source;
     a->sum = ping->sum;
+    a->gone_sum = (ping->abilities & HEARSAY_COMPARES_GONE) != 0 ? ping->gone_sum | 1 : 0;
     learn_abilities(a, source, ping->abilities);
     troubles_on_ping(a->detector, a->turn, source, ping, a->from, a->is_tunnelled);
     uint8_t bytes[128 + COORDINATES_WIRE_BYTES], room[COORDINATES_WIRE_BYTES];
@@ -190,6 +192,9 @@ static bool route_ack(struct arrival *a, struct ping ping, const struct message_
         return final_probe_on_ack(d, a->turn, ping.slot, ack->sequence);
     case PING_CONTROL:
         return isolation_on_ack(d, a->turn, ack->sequence);
+    case PING_SWEEP:
+        sweep_on_ack(&d->sweep, ping.slot);
+        return false;
     case PING_SURVEY:
         if (!a->is_tunnelled) {
             survey_on_ack(d, a->turn, ping.slot, ack->sequence);

@@ -17,7 +17,7 @@ struct arrival {
     struct turn *turn;
     struct hearsay_address *from; /* an alias is replaced: see aliases.h */
     uint32_t speaker;             /* the member that its mark or its ping names, or MEMBERS_NONE */
-    uint64_t sum;                 /* of its ping */
+    uint64_t sum, gone_sum;       /* of its ping; 0 = it tells none */
     unsigned answers;
     bool is_repair; /* its claims answer a difference */
     bool is_tunnelled;

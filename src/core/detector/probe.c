@@ -43,7 +43,7 @@ static void send_probe(const struct probe_flight *p, struct detector *d, struct 
     uint8_t ping[MESSAGE_BYTES_MAX], rider[64];
     struct message m = ping_table_message(d->members, turn, pool_name(member->identity), p->sequence);
     size_t size = member->can_store && turn->write_rider != NULL ? turn->write_rider(turn->rider, turn, rider, sizeof rider) : 0;
-    m.ping.sum = d->read_sum(d->context, turn);
+    d->add_sums(d->context, turn, &m.ping);
     if (size == 0) {
         packing_send(turn, &p->target->address, message_bytes(&m, ping), true);
     } else {
@@ -110,7 +110,7 @@ static uint32_t next_target(struct probe *p, struct detector *d, struct turn *tu
             p->next_place = 0;
         }
         uint32_t slot = m->list[p->next_place++];
-        if (members_is_other_living(m, slot, NULL)) {
+        if (members_is_other_living(m, slot, NULL) && site_map_admits(&d->membership->sites, m, turn, slot, SITE_BUDGET_PROBES)) {
             return slot;
         }
     }
@@ -228,6 +228,9 @@ bool probe_on_ack(struct probe *all, struct detector *d, struct turn *turn, uint
     bool is_relayed = !p->timeout.is_armed && !address_same_place(from, &p->target->address);
     uint32_t slot = is_relayed || d->paths.count > 0 ? members_find(d->members, pool_name(p->target)) : MEMBERS_NONE;
     turn->counters->probes_indirect += is_relayed;
+    if (!p->timeout.is_armed) {
+        rings_on_loss(&d->membership->rings, turn);
+    }
     if (slot != MEMBERS_NONE && is_relayed) {
         survey_begin(d, turn, slot);
         paths_on_relayed(paths_add(&d->paths, turn, slot), turn, p->target->name);
@@ -302,6 +305,7 @@ void probe_on_end(struct probe_flight *p, struct detector *d, struct turn *turn)
         recorder_note(turn->recorder, turn->host_now, HEARSAY_EVENT_COUNT, p->target->name, &p->evidence);
         health_change(&d->membership->health, turn, -1);
         troubles_on_tcp_only(&d->troubles, turn);
+        rings_on_loss(&d->membership->rings, turn);
         if (slot != MEMBERS_NONE) {
             survey_on_tcp_only(d, turn, slot, p->started_at);
         }

@@ -27,7 +27,8 @@ static bool is_wanted(const struct members *m, uint32_t slot, const struct turn 
     return members_state_age_ms(member, turn) <= turn->options->healing_window_ms;
 }
 
-static void arm(struct rejoin *r, struct detector *d, struct turn *turn)
+/* All nodes begin their first wait together. It therefore starts at zero, or nobody would look for a time that grows with the cluster. */
+static void arm(struct rejoin *r, struct detector *d, struct turn *turn, bool is_first)
 {
     uint64_t interval = turn_ms(turn->options->reconnect_interval_ms);
     if (interval > 0) { /* as Serf, but not all in step */
@@ -36,14 +37,14 @@ static void arm(struct rejoin *r, struct detector *d, struct turn *turn)
         }
         return;
     }
-    uint64_t others = members_count_others(d->members, true) + 1;
+    uint64_t others = members_count_others(d->members) + 1;
     r->population = (uint32_t)others;
     r->failures = 0;
     uint64_t age = turn->host_now - r->youngest_at;
     uint64_t slowing = 1 + age / REJOIN_SLOWING_US;
     slowing = slowing > REJOIN_SLOWING_MOST ? REJOIN_SLOWING_MOST : slowing;
     uint64_t mean = turn_ms(turn->options->healing_interval_ms) * others * slowing;
-    uint64_t at = turn->now + mean / 2 + rng_below(turn->rng, mean + 1);
+    uint64_t at = turn->now + (is_first ? 0 : mean / 2) + rng_below(turn->rng, mean + 1);
     if (!r->next.is_armed || at < r->next.at) {
         timers_set(turn->timers, &r->next, at);
     }
@@ -59,14 +60,14 @@ void rejoin_on_failure(struct rejoin *r, struct detector *d, struct turn *turn)
     bool is_soon = r->next.is_armed && turn->host_now - r->youngest_at < REJOIN_SLOWING_US && r->failures < r->population / 2;
     r->youngest_at = turn->host_now;
     if (!is_soon) {
-        arm(r, d, turn);
+        arm(r, d, turn, true);
     }
 }
 
 /* Of reconnect_interval: so that all members together try each missing one about as often, however many they are. */
 static bool is_our_turn(struct detector *d, struct turn *turn, uint32_t missing)
 {
-    return turn->options->reconnect_interval_ms == 0 || rng_below(turn->rng, members_count_others(d->members, true) + 1) < missing;
+    return turn->options->reconnect_interval_ms == 0 || rng_below(turn->rng, members_count_others(d->members) + 1) < missing;
 }
 
 void rejoin_on_next(struct rejoin *r, struct detector *d, struct turn *turn)
@@ -79,7 +80,7 @@ void rejoin_on_next(struct rejoin *r, struct detector *d, struct turn *turn)
     if (missing == 0) {
         return; /* the next failure arms the timer again */
     }
-    arm(r, d, turn);
+    arm(r, d, turn, false);
     if (!is_our_turn(d, turn, missing)) {
         return;
     }

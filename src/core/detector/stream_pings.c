@@ -24,6 +24,7 @@ static void on_tcp_ack(struct detector *d, struct turn *turn, const struct ident
     }
     abilities_set_tunnel(d->members, slot, (ack->abilities & HEARSAY_CAN_TUNNEL) != 0);
     survey_on_tcp_ack(d, slot);
+    sweep_on_ack(&d->sweep, slot);
     tunnels_on_tcp_ack(d, turn, slot);
     if (!isolation_on_ack(d, turn, ack->sequence)) {
         (void)final_probe_on_ack(d, turn, slot, ack->sequence);

@@ -5,7 +5,6 @@
 #include "core/detector/survey.h"
 
 #include "core/membership/detection.h"
-#include "core/detector/watch_ring.h"
 #include "core/detector/detector.h"
 
 #define BURST_PINGS 16
@@ -243,7 +242,9 @@ static void dial_neighbour(struct detector *d, struct turn *turn)
 {
     struct surveys *all = &d->surveys;
     if (all->neighbour_as_of != d->members->changes) {
-        all->neighbour = watch_ring_next(d->members);
+        struct ring_member next = {.slot = MEMBERS_NONE};
+        (void)rings_walk(d->membership, 0, 0, members_is_other_alive, NULL, &next, 1);
+        all->neighbour = next.slot;
         all->neighbour_as_of = d->members->changes;
     }
     uint32_t slot = all->dial_at == 0 ? MEMBERS_NONE : all->neighbour;

@@ -133,7 +133,7 @@ static bool is_own_fault(const struct detector *d, enum path_state state, uint32
     if (state == PATH_NO_TCP && d->troubles.complaints.count > 1) {
         return true;
     }
-    return troubles_are_own(&d->troubles, affected) || (affected > 1 && affected >= members_count_others(d->members, true));
+    return troubles_are_own(&d->troubles, affected) || (affected > 1 && affected >= members_count_others(d->members));
 }
 
 static void list_surveys(const struct trouble_walk *walk, enum path_state state, enum hearsay_trouble_kind kind)

@@ -56,15 +56,3 @@ uint32_t watch_ring_watched(const struct members *m, uint32_t most, uint32_t wat
     *reach = count < watchers || watchers == 0 ? UINT64_MAX : distances[watchers - 1];
     return count;
 }
-
-static bool is_unsuspected(const struct member *member)
-{
-    return member->state == MESSAGE_STATE_ALIVE;
-}
-
-uint32_t watch_ring_next(const struct members *m)
-{
-    uint64_t distance;
-    uint32_t slot;
-    return nearest(m, m->self, true, is_unsuspected, 1, &slot, &distance) == 1 ? slot : MEMBERS_NONE;
-}

@@ -16,8 +16,6 @@ uint32_t watch_ring_watchers(const struct members *m, uint32_t slot, uint32_t mo
 /* Those whom we watch among the able, and among those who were not asked yet: at least the nearest `most` before us, nearest first. reach:
  * how far before us somebody may stand whom we watch, if each has so many watchers; UINT64_MAX = anywhere. */
 uint32_t watch_ring_watched(const struct members *m, uint32_t most, uint32_t watchers, uint32_t *slots, uint64_t *reach);
-/* The living member behind us, of whatever kind, or MEMBERS_NONE. */
-uint32_t watch_ring_next(const struct members *m);
 /* Where it stands: before us are the lower places. */
 static inline uint64_t watch_ring_place(const struct members *m, uint32_t slot)
 {

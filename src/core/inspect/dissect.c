@@ -163,6 +163,9 @@ static void take_ping(struct hearsay_dissection *d, const struct message *m)
     if (!is_indirect && m->ping.sum != 0) {
         number(d, "sum", m->ping.sum);
     }
+    if (!is_indirect && m->ping.gone_sum != 0) {
+        number(d, "gone_sum", m->ping.gone_sum);
+    }
 }
 
 static bool take_set_message(struct hearsay_dissection *d, struct hearsay_bytes in)
@@ -213,17 +216,19 @@ static bool take_positions(struct hearsay_dissection *d, struct reader r)
 
 static bool take_repair(struct hearsay_dissection *d, const struct repair_message *m)
 {
-    static const char *const kinds[] = {"sketch", "want", "facts", "positions", "ask", "resent"};
+    static const char *const kinds[] = {"sketch", "want", "facts", "positions", "ask", "resent", "gone-sketch", "gone-want", "gone"};
     struct repair_words words;
     struct repair_ask ask;
     struct repair_resent resent;
+    struct repair_gone gone;
+    bool is_sketch = m->kind == REPAIR_SKETCH || m->kind == REPAIR_GONE_SKETCH;
     bool is_read = true;
     d->type = "repair";
     number(d, "kind", m->kind);
     text(d, "name", bytes_of_string(m->kind < sizeof kinds / sizeof kinds[0] ? kinds[m->kind] : "unknown"));
-    if (m->kind == REPAIR_SKETCH || m->kind == REPAIR_WANT) {
+    if (is_sketch || m->kind == REPAIR_WANT || m->kind == REPAIR_GONE_WANT) {
         repair_words_decode(m->body, &words);
-        number(d, m->kind == REPAIR_SKETCH ? "cells" : "facts", words.count);
+        number(d, is_sketch ? "cells" : "facts", words.count);
     } else if (m->kind == REPAIR_POSITIONS) {
         is_read = take_positions(d, reader_of(m->body));
     } else if (m->kind == REPAIR_ASK && repair_ask_decode(m->body, &ask)) {
@@ -237,8 +242,12 @@ static bool take_repair(struct hearsay_dissection *d, const struct repair_messag
         number(d, "first", resent.first);
         number(d, "kept", resent.kept);
         number(d, "gone_ms", resent.gone_ms);
+    } else if (m->kind == REPAIR_GONE && repair_gone_decode(m->body, &gone)) {
+        text(d, gone.has_left ? "left" : "failed", gone.entry.node);
+        number(d, "incarnation", gone.entry.incarnation);
+        number(d, "age_ms", gone.age_ms);
     } else {
-        is_read = m->kind != REPAIR_ASK && m->kind != REPAIR_RESENT;
+        is_read = m->kind != REPAIR_ASK && m->kind != REPAIR_RESENT && m->kind != REPAIR_GONE;
     }
     bytes(d, "body", m->body);
     return is_read;

@@ -103,7 +103,8 @@ void announcer_on_round(struct announcer *a, struct turn *turn)
 {
     uint32_t slots[NEWS_FANOUT];
     bool is_quiet = a->interval_us == INTERVAL_QUIET_US;
-    uint32_t count = members_choose(&a->membership->members, turn->rng, is_quiet ? 1 : NEWS_FANOUT, takes_items, NULL, slots);
+    struct membership *b = a->membership;
+    uint32_t count = site_map_choose(&b->sites, &b->members, turn, is_quiet ? 1 : NEWS_FANOUT, takes_items, NULL, slots);
     for (uint32_t i = 0; i < count; i++) {
         send_entries(a, turn, slots[i], ITEM_MESSAGE_ANNOUNCE);
     }

@@ -216,13 +216,30 @@ static bool may_ask_holder(const struct downloads *s, const struct turn *turn, c
            (is_last_resort || !reputation_is_bad(s->reputation, turn, member));
 }
 
-/* A random one, so that announcing more often gains a member nothing. */
+/* Is a holder in our own site known, or serving us? */
+static bool has_near_holder(const struct downloads *s, const struct turn *turn, const struct inventory_item *item)
+{
+    for (const struct download *d = s->list; d < s->list + DOWNLOADS_MAX; d++) {
+        if (d->item == item && members_is_living(s->members, d->holder.slot) && site_map_is_near(s->sites, s->members, d->holder.slot)) {
+            return true;
+        }
+    }
+    for (const struct inventory_holder *h = item->holders; h < item->holders + INVENTORY_HOLDERS; h++) {
+        if (h->until > turn->now && members_is_living(s->members, h->slot) && site_map_is_near(s->sites, s->members, h->slot)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A random one, so that announcing more often gains a member nothing. Other sites serve only while our own has nothing to give. */
 static struct inventory_holder *choose_holder(const struct downloads *s, struct turn *turn, struct inventory_item *item)
 {
     uint64_t first = rng_below(turn->rng, INVENTORY_HOLDERS);
+    bool stays_near = s->sites->tag != 0 && turn->now - item->progress_at < STALLED_US && has_near_holder(s, turn, item);
     for (uint32_t i = 0; i < INVENTORY_HOLDERS; i++) {
         struct inventory_holder *h = &item->holders[(first + i) % INVENTORY_HOLDERS];
-        if (may_ask_holder(s, turn, item, h)) {
+        if (may_ask_holder(s, turn, item, h) && (!stays_near || site_map_is_near(s->sites, s->members, h->slot))) {
             return h;
         }
     }

@@ -9,6 +9,7 @@
 
 #include "core/items/transfer.h"
 #include "core/membership/reputation.h"
+#include "core/membership/site_map.h"
 
 #define DOWNLOADS_MAX 10
 
@@ -27,6 +28,7 @@ struct download {
 
 struct downloads {
     const struct members *members;
+    const struct site_map *sites;
     struct reputation *reputation;
     struct download list[DOWNLOADS_MAX];
     uint32_t count;

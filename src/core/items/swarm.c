@@ -139,6 +139,7 @@ struct swarm *swarm_create(struct turn *turn, struct membership *membership, str
         return NULL;
     }
     s->downloads.members = s->members = &membership->members;
+    s->downloads.sites = &membership->sites;
     s->downloads.reputation = s->reputation = reputation;
     s->announcer = (struct announcer){.membership = membership, .abilities = abilities, .inventory = &s->inventory};
     s->review.kind = TIMER_SWARM;
@@ -306,7 +307,7 @@ enum hearsay_item_clock swarm_time(const struct swarm *s, uint64_t host_now, uin
         *unix_ms = 0;
         return HEARSAY_CLOCK_OWN;
     }
-    return item_clock_time(&s->announcer.clock, host_now, members_count_others(s->members, false), unix_ms);
+    return item_clock_time(&s->announcer.clock, host_now, members_count_others(s->members) - s->announcer.membership->suspicions.count, unix_ms);
 }
 
 uint64_t swarm_latest_time(const struct swarm *s, uint64_t host_now)

@@ -17,6 +17,12 @@ uint32_t abilities_own(const struct hearsay_options *options)
     if (features_repair(options)) {
         own |= HEARSAY_CAN_REPAIR;
     }
+    if (features_rings(options)) {
+        own |= HEARSAY_CAN_RINGS;
+    }
+    if (features_repair(options) && options->personality == HEARSAY_SERF) {
+        own |= HEARSAY_COMPARES_GONE;
+    }
     if (options->store) {
         own |= HEARSAY_CAN_STORE;
     }

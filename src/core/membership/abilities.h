@@ -15,6 +15,9 @@
 #define ABILITIES_MORE (0x1fu << ABILITIES_MORE_FROM)
 #define HEARSAY_CAN_REPAIR 0x200000u /* compares facts, numbers its events, and introduces itself on links */
 #define HEARSAY_TAKES_OFFERS 0x400000u /* asks for offered user events, and needs no repeated copies */
+#define HEARSAY_CAN_RINGS 0x800000u /* passes news and writes on to its successors */
+#define HEARSAY_KNOWS_SITES 0x1000000u /* orders its rings by site; not kept */
+#define HEARSAY_COMPARES_GONE 0x2000000u /* its probes sum up the members that went lately; not kept */
 
 /* The detector sends the questions. */
 struct abilities {

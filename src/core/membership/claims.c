@@ -31,8 +31,8 @@ static bool is_name(struct hearsay_bytes name)
     return name.size > 0 && name.size <= HEARSAY_NAME_MAX && memchr(name.data, 0, name.size) == NULL;
 }
 
-static void tell(struct turn *turn, const struct message *message, struct hearsay_bytes subject, const struct claim_source *source,
-                 uint8_t notice)
+static void tell(struct membership *b, struct turn *turn, const struct message *message, struct hearsay_bytes subject,
+                 const struct claim_source *source, uint8_t notice)
 {
     uint8_t bytes[CLAIM_BYTES_MAX];
     struct writer w = writer_of(bytes, sizeof bytes);
@@ -45,8 +45,8 @@ static void tell(struct turn *turn, const struct message *message, struct hearsa
         return;
     }
     struct rumor_source rumor = {.subject = subject, .from = source->from, .notice = notice, .is_quiet = source->is_quiet,
-                                  .is_greeting = source->is_greeting, .copies = source->copies};
-    rumors_add(turn, RUMOR_MEMBER, writer_bytes(&w), rumor);
+                                  .is_greeting = source->is_greeting, .is_return = source->is_return, .copies = source->copies};
+    news_tell(b, turn, RUMOR_MEMBER, writer_bytes(&w), rumor);
 }
 
 static void note(struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_cause *cause)
@@ -68,7 +68,7 @@ static void tell_self(struct membership *b, struct turn *turn)
 {
     struct claim_source own = {.reason = HEARSAY_BECAUSE_SELF};
     struct message m = {.type = MESSAGE_ALIVE, .alive = claims_alive_of(b, b->members.self)};
-    tell(turn, &m, m.alive.node, &own, 0);
+    tell(b, turn, &m, m.alive.node, &own, 0);
 }
 
 static void refute(struct membership *b, struct turn *turn, uint32_t accused, struct hearsay_bytes accuser)
@@ -270,7 +270,8 @@ static void alive_apply(struct membership *b, struct turn *turn, uint32_t slot, 
     struct message again = {.type = MESSAGE_ALIVE, .alive = *claim};
     struct claim_source told = *source;
     told.is_greeting = was == MESSAGE_STATE_DEAD || was == MESSAGE_STATE_LEFT;
-    tell(turn, &again, claim->node, &told, 0);
+    told.is_return = member->status != MEMBERS_STATUS_NONE;
+    tell(b, turn, &again, claim->node, &told, 0);
     if (told.is_greeting) {
         members_report(m, turn, slot, MEMBERS_JOINED, &cause);
         return;
@@ -415,7 +416,7 @@ static void confirm(struct membership *b, struct turn *turn, struct suspicion *s
     fill_timers(&cause, s, turn);
     note(b, turn, s->timer.number, &cause);
     struct message again = {.type = MESSAGE_SUSPECT, .accusation = *claim};
-    tell(turn, &again, claim->node, source, 0);
+    tell(b, turn, &again, claim->node, source, 0);
 }
 
 /* It becomes suspect, and has the time of a suspicion to deny it. */
@@ -435,7 +436,7 @@ static struct suspicion *accuse(struct membership *b, struct turn *turn, uint32_
     turn->counters->suspicions++;
     members_believe(&b->members, turn, slot, MESSAGE_STATE_SUSPECT, claim->incarnation);
     struct message again = {.type = MESSAGE_SUSPECT, .accusation = *claim};
-    tell(turn, &again, claim->node, source, 0);
+    tell(b, turn, &again, claim->node, source, 0);
     members_report(&b->members, turn, slot, MEMBERS_SUSPECTED, &cause);
     return started;
 }
@@ -479,7 +480,7 @@ static void dead_about_self(struct membership *b, struct turn *turn, const struc
     }
     members_believe(&b->members, turn, b->members.self, MESSAGE_STATE_LEFT, claim->incarnation);
     struct message again = {.type = MESSAGE_DEAD, .accusation = *claim};
-    tell(turn, &again, claim->node, source, RUMOR_NOTICE_DEAD);
+    tell(b, turn, &again, claim->node, source, RUMOR_NOTICE_DEAD);
 }
 
 /* Differs: memberlist believes whoever declares a member dead. We ask the member first, and pass on only what we found ourselves. */
@@ -509,7 +510,7 @@ static void hear_goodbye(struct membership *b, struct turn *turn, uint32_t slot,
     }
     if (s != NULL && !s->is_goodbye) {
         struct message again = {.type = MESSAGE_DEAD, .accusation = *claim};
-        tell(turn, &again, claim->node, source, 0);
+        tell(b, turn, &again, claim->node, source, 0);
         s->is_goodbye = true;
         s->due_at = turn->now + turn_ms(detection_second_opinion_ms(turn->options));
         suspicion_arm(s, turn);
@@ -541,7 +542,7 @@ static void bury(struct membership *b, struct turn *turn, uint32_t slot, const s
     }
     members_believe(m, turn, slot, is_goodbye ? MESSAGE_STATE_LEFT : MESSAGE_STATE_DEAD, claim->incarnation);
     struct message again = {.type = MESSAGE_DEAD, .accusation = *claim};
-    tell(turn, &again, claim->node, source, 0);
+    tell(b, turn, &again, claim->node, source, 0);
     members_report(m, turn, slot, MEMBERS_DIED, &cause);
 }
 
@@ -634,6 +635,7 @@ void claims_merge(struct membership *b, struct turn *turn, const struct message_
     uint32_t slot = state == MESSAGE_STATE_ALIVE ? MEMBERS_NONE : members_find(&b->members, entry->node);
     if (slot != MEMBERS_NONE && !address_same_place(members_address(&b->members, slot), &entry->address)) {
         note_move(b, slot, &entry->address);
+        b->is_displaced |= slot == b->members.self && state != MESSAGE_STATE_LEFT;
     }
     switch (state) {
     case MESSAGE_STATE_ALIVE:

@@ -9,6 +9,9 @@
 
 #include "core/membership/health.h"
 #include "core/membership/members.h"
+#include "core/membership/news.h"
+#include "core/membership/rings.h"
+#include "core/membership/site_map.h"
 #include "core/membership/suspicion.h"
 
 #define CLAIM_BYTES_MAX (HEARSAY_NAME_MAX * 2 + HEARSAY_META_MAX + 256)
@@ -19,9 +22,13 @@ struct membership {
     struct members members;
     struct suspicions suspicions;
     struct health health;
+    struct site_map sites;
+    struct rings rings;
+    struct news news;
     /* The last incarnation of a member whose slot is gone, or 0. Gets the context of `members`; may be NULL. */
-    uint32_t (*find_forgotten)(void *context, struct hearsay_bytes name);
+    uint32_t (*find_forgotten)(void *context, struct hearsay_bytes name, bool *has_left);
     uint64_t accused_at; /* when another member last accused us; 0 = never */
+    bool is_displaced;   /* a list has shown our name as suspect or dead at another address */
     struct move {
         struct hearsay_address address;
         uint32_t slot;
@@ -43,6 +50,7 @@ struct claim_source {
     bool is_proven;                       /* a death that needs no final probe */
     uint32_t copies;                      /* wanted at once, if more than usual */
     bool is_greeting;                     /* told on as the news that somebody joined */
+    bool is_return;                       /* … who had been a member before */
 };
 
 void claims_alive(struct membership *b, struct turn *turn, const struct message_alive *claim, const struct claim_source *source);

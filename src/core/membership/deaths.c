@@ -45,7 +45,7 @@ bool deaths_refuse_claim(struct membership *b, struct turn *turn, uint32_t slot,
         t.incarnation = member->incarnation;
         t.has_left = member->state == MESSAGE_STATE_LEFT || member->status == MEMBERS_STATUS_LEFT;
     } else if (b->find_forgotten != NULL) {
-        t.incarnation = b->find_forgotten(b->members.context, claim->node);
+        t.incarnation = b->find_forgotten(b->members.context, claim->node, &t.has_left);
     }
     if (claim->incarnation > t.incarnation || t.incarnation == 0 ||
         (member != NULL && member->place != MEMBERS_NONE && !(is_there && source->is_repair))) {

@@ -38,7 +38,7 @@ void gossip_on_tick(struct membership *b, struct turn *turn)
     uint8_t head[RECIPIENT_BYTES_MAX];
     uint32_t most = turn->options->gossip_nodes;
     uint32_t wanted = most > 1 && rumors_are_of_a_crowd(turn) ? 1 : most; /* fewer and fuller packets */
-    uint32_t count = members_choose(&b->members, turn->rng, wanted, may_be_told, turn, slots);
+    uint32_t count = site_map_choose(&b->sites, &b->members, turn, wanted, may_be_told, turn, slots);
     for (uint32_t i = 0; i < count && rumors_any(r); i++) {
         const struct member *member = members_at(&b->members, slots[i]);
         if (member->state == MESSAGE_STATE_DEAD && features_check_cluster(turn->options)) {
@@ -61,7 +61,7 @@ void gossip_on_eager(struct membership *b, struct turn *turn)
     uint8_t head[RECIPIENT_BYTES_MAX];
     uint32_t wanted = rumors_eager_most(r) + 1; /* one more: a rumour never goes back to whom it came from */
     wanted = wanted > GOSSIP_EAGER_MAX ? GOSSIP_EAGER_MAX : wanted;
-    uint32_t count = members_choose(&b->members, turn->rng, wanted, members_is_other_alive, NULL, slots);
+    uint32_t count = site_map_choose(&b->sites, &b->members, turn, wanted, members_is_other_alive, NULL, slots);
     bool sent = false;
     for (uint32_t i = 0; i < count && r->eager_count > 0; i++) {
         const struct identity *to = members_at(&b->members, slots[i])->identity;

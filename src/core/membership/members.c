@@ -240,14 +240,16 @@ static bool share(struct members *m, struct turn *turn, const struct members *fr
     }
     for (uint32_t slot = 1; slot < m->used; slot++) {
         place_anywhere(m, turn, slot);
+        m->living++;
         sketch_toggle(&m->sketch, members_fact(members_read(m, slot)));
     }
     return true;
 }
 
-bool members_copy(struct members *m, struct turn *turn, const struct members *from, bool have_stores)
+bool members_copy(struct members *m, struct turn *turn, const struct members *from, struct member copy)
 {
-    struct member copy = {.status = MEMBERS_STATUS_ALIVE, .state = MESSAGE_STATE_ALIVE, .can_store = have_stores, .can_fetch = have_stores};
+    copy.status = MEMBERS_STATUS_ALIVE;
+    copy.state = MESSAGE_STATE_ALIVE;
     members_touch(&copy, turn);
     m->changes++;
     uint32_t ours = members_find(from, pool_name(members_at(m, m->self)->identity));
@@ -276,6 +278,7 @@ bool members_copy(struct members *m, struct turn *turn, const struct members *fr
             members_drop(m, slot);
             return false;
         }
+        m->living++;
         sketch_toggle(&m->sketch, members_fact(members_at(m, slot)));
     }
     return true;
@@ -371,13 +374,9 @@ uint32_t members_choose(const struct members *m, struct rng *rng, uint32_t k, me
     return count == 0 && m->listed < CHOOSE_SHUFFLE_MAX ? choose_by_shuffle(m, rng, k, passes, context, slots) : count;
 }
 
-uint32_t members_count_others(const struct members *m, bool with_suspects)
+uint32_t members_count_others(const struct members *m)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < m->listed; i++) {
-        count += (with_suspects ? members_is_other_living : members_is_other_alive)(m, m->list[i], NULL);
-    }
-    return count;
+    return m->living - members_is_living(m, m->self);
 }
 
 bool members_is_other_living(const struct members *m, uint32_t slot, const void *unused)
@@ -410,7 +409,9 @@ void members_believe(struct members *m, const struct turn *turn, uint32_t slot, 
     if (member->state != state) {
         members_touch(member, turn);
     }
+    m->living -= members_lives(member);
     member->state = state;
     member->incarnation = incarnation;
+    m->living += members_lives(member);
     sketch_toggle(&m->sketch, members_fact(member));
 }

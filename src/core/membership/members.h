@@ -50,7 +50,7 @@ enum member_change {
     MEMBERS_CLEARED,   /* suspicion refuted */
     MEMBERS_DIED,      /* dead or left, memberlist makes no difference to its listeners */
     MEMBERS_CONFLICT,  /* other_address claims the name */
-    MEMBERS_LEARNED,   /* it failed before we met it, and is not in the list */
+    MEMBERS_LEARNED,   /* others told that it failed or left, and we did not see it go */
     MEMBERS_PURGED     /* left the list; the listener may drop the slot */
 };
 
@@ -64,6 +64,7 @@ struct members {
     uint32_t used, capacity, free_first; /* 1 + slot, 0 = none */
     uint32_t *list;      /* slots in probe order */
     uint32_t listed, list_capacity;
+    uint32_t living;     /* alive or suspected, ourselves included */
     struct table names;
     struct sketch sketch; /* of the living: see members_fact */
     uint32_t self;
@@ -136,8 +137,9 @@ uint32_t members_next_on_arc(const struct members *m, uint32_t slot, uint64_t lo
 /* A new slot for a name that is not known, unlisted, state dead, incarnation 0. MEMBERS_NONE when full or out of memory (counted). */
 uint32_t members_add(struct members *m, struct turn *turn, struct hearsay_bytes name, const struct hearsay_address *address,
                      struct hearsay_bytes meta, const uint8_t versions[6]);
-/* Adds and enlists the unknown living members of a node with the same pool, and reports nothing. False when full or out of memory. */
-bool members_copy(struct members *m, struct turn *turn, const struct members *from, bool have_stores);
+/* Adds and enlists the unknown living members of a node with the same pool, and reports nothing. Each new record starts as `copy`.
+ * False when full or out of memory. */
+bool members_copy(struct members *m, struct turn *turn, const struct members *from, struct member copy);
 /* Gives the slot another identity under the same name. False when memory is out. */
 bool members_change_identity(struct members *m, struct turn *turn, uint32_t slot, const struct hearsay_address *address,
                              struct hearsay_bytes meta, const uint8_t versions[6]);
@@ -207,8 +209,8 @@ void members_report(struct members *m, struct turn *turn, uint32_t slot, enum me
 typedef bool (*members_filter)(const struct members *m, uint32_t slot, const void *context);
 uint32_t members_choose(const struct members *m, struct rng *rng, uint32_t k, members_filter passes, const void *context, uint32_t *slots);
 
-/* Listed members other than ourselves that are alive (suspects count when with_suspects). */
-uint32_t members_count_others(const struct members *m, bool with_suspects);
+/* Members other than ourselves that are alive or suspected. */
+uint32_t members_count_others(const struct members *m);
 
 /* ---- what Serf notes about a member; none of it is a fact of the sketch ---- */
 

@@ -255,8 +255,8 @@ bool push_pull_is_kin(const struct membership *b, const struct push_pull *theirs
     return false;
 }
 
-uint32_t push_pull_choose(const struct membership *b, struct turn *turn)
+uint32_t push_pull_choose(struct membership *b, struct turn *turn)
 {
     uint32_t slot;
-    return members_choose(&b->members, turn->rng, 1, members_is_other_alive, NULL, &slot) == 1 ? slot : MEMBERS_NONE;
+    return site_map_choose(&b->sites, &b->members, turn, 1, members_is_other_alive, NULL, &slot) == 1 ? slot : MEMBERS_NONE;
 }

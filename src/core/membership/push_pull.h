@@ -49,6 +49,6 @@ bool push_pull_is_reunion(const struct membership *b, const struct push_pull *th
 /* Does the list name this member? */
 bool push_pull_names(const struct push_pull *theirs, struct hearsay_bytes name);
 /* A random alive member to exchange with, or MEMBERS_NONE. */
-uint32_t push_pull_choose(const struct membership *b, struct turn *turn);
+uint32_t push_pull_choose(struct membership *b, struct turn *turn);
 
 #endif

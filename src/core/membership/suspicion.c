@@ -11,6 +11,8 @@
 #include "core/base/memory.h"
 
 #define SUSPICION_EXACT 1e-9 /* log10(1000) is 3, whatever rounding makes of it */
+#define SUSPICION_BUCKETS_LEAST 8
+#define SUSPICION_RECHECKS_FAST 3 /* at the pace of the probe timeout; then the pauses double */
 
 void suspicions_deinit(struct suspicions *s, const struct hearsay_allocator *memory)
 {
@@ -19,6 +21,31 @@ void suspicions_deinit(struct suspicions *s, const struct hearsay_allocator *mem
         memory_free(memory, s->first);
         s->first = next;
     }
+    memory_free(memory, s->buckets);
+    *s = (struct suspicions){0};
+}
+
+static void enter_bucket(struct suspicions *s, struct suspicion *n)
+{
+    struct suspicion **bucket = &s->buckets[n->timer.number & (s->bucket_count - 1)];
+    n->next_in_bucket = *bucket;
+    *bucket = n;
+}
+
+/* False if there are no buckets at all. */
+static bool reserve_bucket(struct suspicions *s, const struct turn *turn)
+{
+    uint32_t count = s->bucket_count == 0 ? SUSPICION_BUCKETS_LEAST : 2 * s->bucket_count;
+    struct suspicion **buckets = s->count < s->bucket_count ? NULL : memory_zeros(turn->memory, count * sizeof(struct suspicion *));
+    if (buckets != NULL) {
+        memory_free(turn->memory, s->buckets);
+        s->buckets = buckets;
+        s->bucket_count = count;
+        for (struct suspicion *n = s->first; n != NULL; n = n->next) {
+            enter_bucket(s, n);
+        }
+    }
+    return s->buckets != NULL;
 }
 
 uint32_t suspicion_least_ms(const struct turn *turn)
@@ -42,7 +69,8 @@ bool suspicion_start(struct suspicions *s, struct turn *turn, uint32_t slot, str
         wanted = 0;
     }
     struct suspicion *n = memory_zeros(turn->memory, sizeof *n + (wanted + 1) * sizeof n->seen[0] + accuser.size + 1);
-    if (n == NULL) {
+    if (n == NULL || !reserve_bucket(s, turn)) {
+        memory_free(turn->memory, n);
         turn->counters->drop_no_memory++;
         return false;
     }
@@ -58,9 +86,14 @@ bool suspicion_start(struct suspicions *s, struct turn *turn, uint32_t slot, str
     n->accuser = (const char *)(n->seen + wanted + 1);
     bytes_copy((char *)(n->seen + wanted + 1), accuser.data, accuser.size);
     n->next = s->first;
+    if (n->next != NULL) {
+        n->next->previous = n;
+    }
     s->first = n;
+    s->count++;
     n->timer.kind = TIMER_SUSPICION;
     n->timer.number = slot;
+    enter_bucket(s, n);
     n->due_at = turn->now + turn_ms(wanted < 1 ? n->min_ms : n->max_ms);
     suspicion_arm(n, turn);
     return true;
@@ -68,9 +101,9 @@ bool suspicion_start(struct suspicions *s, struct turn *turn, uint32_t slot, str
 
 struct suspicion *suspicion_find(const struct suspicions *s, uint32_t slot)
 {
-    struct suspicion *i = s->first;
+    struct suspicion *i = s->count == 0 ? NULL : s->buckets[slot & (s->bucket_count - 1)];
     while (i != NULL && i->timer.number != slot) {
-        i = i->next;
+        i = i->next_in_bucket;
     }
     return i;
 }
@@ -147,20 +180,36 @@ void suspicion_arm(struct suspicion *n, struct turn *turn)
         bool is_last = n->pinged_at != 0 && n->due_at <= n->pinged_at + lead_us(n, turn);
         at = is_last ? n->due_at : next_probe_at(n, turn);
         at = at < silent_at ? silent_at : at;
+        if (n->recheck_at != 0 && n->recheck_at < at) {
+            at = n->recheck_at;
+        }
     }
     timers_set(turn->timers, &n->timer, at < turn->now ? turn->now : at);
 }
 
 void suspicion_stop(struct suspicions *s, struct turn *turn, uint32_t slot)
 {
-    for (struct suspicion **at = &s->first; *at != NULL; at = &(*at)->next) {
-        struct suspicion *n = *at;
-        if (n->timer.number == slot) {
-            timers_cancel(turn->timers, &n->timer);
-            *at = n->next;
-            memory_free(turn->memory, n);
-            return;
-        }
+    struct suspicion *n = suspicion_find(s, slot);
+    if (n == NULL) {
+        return;
+    }
+    struct suspicion **at = &s->buckets[slot & (s->bucket_count - 1)];
+    while (*at != n) {
+        at = &(*at)->next_in_bucket;
+    }
+    *at = n->next_in_bucket;
+    if (n->next != NULL) {
+        n->next->previous = n->previous;
+    }
+    if (n->previous != NULL) {
+        n->previous->next = n->next;
+    } else {
+        s->first = n->next;
+    }
+    timers_cancel(turn->timers, &n->timer);
+    memory_free(turn->memory, n);
+    if (--s->count == 0) {
+        suspicions_deinit(s, turn->memory);
     }
 }
 
@@ -178,4 +227,22 @@ void suspicion_await(struct suspicion *n, uint32_t sequence, uint64_t pinged_at)
 {
     n->sequence = sequence;
     n->pinged_at = pinged_at;
+}
+
+void suspicion_recheck(struct suspicion *n, struct turn *turn)
+{
+    n->recheck_at = turn->now;
+    n->rechecks = 0;
+    suspicion_arm(n, turn);
+}
+
+bool suspicion_take_recheck(struct suspicion *n, const struct turn *turn)
+{
+    if (n->recheck_at == 0 || n->recheck_at > turn->now) {
+        return false;
+    }
+    uint32_t doublings = n->rechecks > SUSPICION_RECHECKS_FAST ? n->rechecks - SUSPICION_RECHECKS_FAST : 0;
+    n->recheck_at = turn->now + (lead_us(n, turn) << doublings);
+    n->rechecks++;
+    return true;
 }

@@ -15,9 +15,12 @@ struct suspicion {
     uint64_t due_at;        /* no verdict before */
     uint64_t pinged_at;     /* the last final probe; 0 = none yet */
     uint64_t far_us;        /* how long the answer of a far member may take; 0 = it is near */
-    uint32_t sequence;      /* its */
+    uint32_t sequence;      /* of a probe whose late ack ends the suspicion */
     uint32_t declarer;      /* slot of who declared the member dead meanwhile, or SUSPICION_UNDECLARED */
-    struct suspicion *next;
+    uint64_t recheck_at;    /* the silence may have been ours, so the member is pinged then; 0 = it is not */
+    uint32_t rechecks;      /* so far */
+    struct suspicion *next, *previous; /* the newest first */
+    struct suspicion *next_in_bucket;
     uint64_t started_at;    /* attended time */
     uint32_t min_ms, max_ms;
     uint32_t wanted, confirmed; /* k and C of the formula */
@@ -30,6 +33,8 @@ struct suspicion {
 
 struct suspicions {
     struct suspicion *first;
+    struct suspicion **buckets; /* by slot */
+    uint32_t count, bucket_count;
 };
 
 void suspicions_deinit(struct suspicions *s, const struct hearsay_allocator *memory);
@@ -55,5 +60,9 @@ uint32_t suspicion_ran_ms(const struct suspicion *suspicion, const struct turn *
 void suspicion_set_distance(struct suspicion *suspicion, uint64_t far_us);
 /* An ack with this sequence ends the suspicion. pinged_at: of a final probe, or 0. */
 void suspicion_await(struct suspicion *suspicion, uint32_t sequence, uint64_t pinged_at);
+/* The member is to be pinged now, and then at growing intervals until it answers. */
+void suspicion_recheck(struct suspicion *suspicion, struct turn *turn);
+/* Is such a ping due? Then it plans the next. */
+bool suspicion_take_recheck(struct suspicion *suspicion, const struct turn *turn);
 
 #endif

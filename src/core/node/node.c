@@ -16,7 +16,9 @@
 
 #include "core/base/check.h"
 #include "core/membership/roster.h"
+#include "core/streams/conversations.h"
 #include "core/streams/dispute.h"
+#include "core/streams/join.h"
 #include "core/streams/list_sync.h"
 #include "core/serf/catch_up.h"
 
@@ -24,6 +26,10 @@ static void on_change(void *context, struct turn *turn, uint32_t slot, enum memb
                       const struct hearsay_address *other_address)
 {
     struct hearsay_node *node = context;
+    rings_on_change(&node->membership, slot);
+    if (change == MEMBERS_SUSPECTED) {
+        news_on_suspicion(&node->membership, turn, slot, cause);
+    }
     presence_on_change(&node->serf.presence, &node->membership, turn, slot, change, cause, other_address);
     if (change == MEMBERS_JOINED && slot != node->membership.members.self) {
         history_join(&node->serf.histories[HISTORY_EVENTS], (int64_t)turn->host_now);
@@ -56,10 +62,9 @@ static void on_drop(void *context, uint32_t slot)
 static void on_tcp_only(void *context, struct turn *turn)
 {
     struct hearsay_node *node = context;
-    struct event_flow *flow = &node->serf.events.flow;
-    event_flow_choose_links(flow, &node->membership.members, turn);
-    for (uint32_t i = 0; i < flow->link_count; i++) {
-        tunnels_keep_warm(&node->detector, turn, flow->links[i]);
+    struct ring_links links = rings_links(&node->membership, turn);
+    for (uint32_t i = 0; i < links.count; i++) {
+        tunnels_keep_warm(&node->detector, turn, links.slots[i]);
     }
 }
 
@@ -71,16 +76,17 @@ static void route_abilities(void *context, struct turn *turn, uint32_t slot, uin
     sets_on_able(node->sets, turn, slot, abilities);
 }
 
-static uint64_t sum_of_node(const void *context, const struct turn *turn)
+static void add_sums(void *context, const struct turn *turn, struct message_ping *ping)
 {
-    const struct hearsay_node *node = context;
-    return anti_entropy_sum(&node->anti_entropy, turn);
+    struct hearsay_node *node = context;
+    anti_entropy_add_sums(&node->anti_entropy, turn, ping);
 }
 
-static uint32_t find_forgotten(void *context, struct hearsay_bytes name)
+static uint32_t find_forgotten(void *context, struct hearsay_bytes name, bool *has_left)
 {
     const struct hearsay_node *node = context;
     const struct forgotten_member *gone = forgotten_find(&node->serf.presence.forgotten, name);
+    *has_left = gone != NULL && gone->has_left;
     return gone == NULL ? 0 : gone->incarnation;
 }
 
@@ -108,9 +114,11 @@ struct turn *node_begin(struct hearsay_node *node, uint64_t now)
 void node_end(struct hearsay_node *node)
 {
     connection_checks_flush(&node->detector.watch.checks, &node->turn);
+    news_flush(&node->membership, &node->turn);
     gossip_flush(&node->membership, &node->turn);
     events_flush(&node->serf.events, &node->membership, &node->turn);
     if (node->leave.stage != LEAVE_NOT) {
+        node->leave.is_joining = join_has_sent_list(&node->streams);
         leave_advance(&node->leave, &node->turn);
     }
     keyring_look(&node->keyring, &node->turn);
@@ -148,6 +156,7 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
     case TIMER_RELAY:
     case TIMER_SUSPICION:
     case TIMER_HEAL:
+    case TIMER_SWEEP:
     case TIMER_WATCH:
         detector_on_timer(&node->detector, turn, timer);
         break;
@@ -156,6 +165,9 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
         break;
     case TIMER_EAGER:
         gossip_on_eager(b, turn);
+        break;
+    case TIMER_NEWS:
+        news_on_timer(b, turn);
         break;
     case TIMER_PUSH_PULL:
         list_sync_on_round(&node->streams, turn);
@@ -208,9 +220,25 @@ void hearsay_receive_packet(struct hearsay_node *node, uint64_t now, const struc
     node_end(node);
 }
 
+static void count_crossing(struct hearsay_node *node, const struct hearsay_output *output)
+{
+    struct membership *b = &node->membership;
+    const struct conversation *c = output->type == HEARSAY_SEND_STREAM ? conversation_find(&node->streams, output->stream) : NULL;
+    struct hearsay_address to = c != NULL ? c->address : output->address;
+    if (c != NULL && c->is_inbound) {
+        to.port = 0;
+    }
+    if ((c != NULL || output->type == HEARSAY_SEND_PACKET) && site_map_is_far(&b->sites, &b->members, &node->turn, &to)) {
+        node->counters.bytes_to_other_sites += output->bytes.size;
+    }
+}
+
 bool hearsay_inside_next_output(struct hearsay_node *node, struct hearsay_output *output)
 {
     if (outbox_next(&node->outbox, output)) {
+        if (node->membership.sites.tag != 0) {
+            count_crossing(node, output);
+        }
         if (output->type == HEARSAY_NOTIFY && output->event.type == HEARSAY_ENTRY_CHANGED) {
             output->event.change = replica_take_change(node->replica);
         } else if (output->type == HEARSAY_SEND_STREAM) {
@@ -263,6 +291,7 @@ static void forget_pointers(struct hearsay_options *o)
 {
     o->name = NULL;
     o->label = NULL;
+    o->site_tag = NULL;
     o->tags = NULL;
     o->meta = bytes_of(NULL, 0);
     memory_wipe(o->keys, sizeof o->keys); /* the envelope has them */
@@ -283,12 +312,14 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
     node->membership.members.context = node;
     node->membership.members.on_drop = on_drop;
     node->membership.find_forgotten = find_forgotten;
+    node->membership.rings.abilities = &node->abilities;
+    site_map_init(&node->membership.sites, o->personality == HEARSAY_SERF ? o->site_tag : NULL);
+    turn->abilities |= node->membership.sites.tag != 0 && o->announce_abilities ? HEARSAY_KNOWS_SITES : 0;
     node->anti_entropy = (struct anti_entropy){.membership = &node->membership, .streams = &node->streams};
     history_init(&node->serf.histories[HISTORY_EVENTS], HISTORY_EVENTS, &node->serf.sketch);
     history_init(&node->serf.histories[HISTORY_NOTICES], HISTORY_NOTICES, &node->serf.sketch);
     presence_init(&node->serf.presence, turn, &node->serf.histories[HISTORY_NOTICES]);
     events_init(&node->serf.events, turn, &node->serf.histories[HISTORY_EVENTS]);
-    node->serf.events.flow.abilities = &node->abilities;
     queries_init(&node->serf.queries, turn);
     node->serf.keyring = &node->keyring;
     node->leave = (struct leave){.membership = &node->membership, .presence = &node->serf.presence};
@@ -298,7 +329,7 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
     streams_start(&node->streams, turn);
     node->detector = (struct detector){.members = &node->membership.members, .membership = &node->membership, .streams = &node->streams,
                                        .on_able = route_abilities, .read_clock_ms = clock_of_node, .receive = receive_tunnelled,
-                                       .read_sum = sum_of_node, .on_tcp_only = on_tcp_only, .context = node};
+                                       .add_sums = add_sums, .on_tcp_only = on_tcp_only, .context = node};
     detector_init(&node->detector, turn, &node->abilities);
 }
 
@@ -364,6 +395,8 @@ void hearsay_destroy(struct hearsay_node *node)
     history_deinit(&node->serf.histories[HISTORY_NOTICES], &memory);
     queries_deinit(&node->serf.queries, &memory);
     suspicions_deinit(&node->membership.suspicions, &memory);
+    buffer_deinit(&node->membership.news.log);
+    site_map_deinit(&node->membership.sites, &memory);
     members_deinit(&node->membership.members, &node->turn);
     rumors_deinit(&node->rumors, &memory);
     recorder_deinit(&node->recorder);

@@ -83,7 +83,7 @@ void receive_packet(struct hearsay_node *node, struct arrival a, const struct he
             sets_on_packet(node->sets, a.turn, packet.parts[i], from);
         } else if (repair_message_decode(packet.parts[i], &repair)) {
             a.is_repair |= repair.kind == REPAIR_FACTS;
-            if (a.speaker != MEMBERS_NONE && (repair.kind == REPAIR_POSITIONS || pings_may_answer(&a))) {
+            if (a.speaker != MEMBERS_NONE && (repair.kind == REPAIR_POSITIONS || repair.kind == REPAIR_GONE || pings_may_answer(&a))) {
                 anti_entropy_on_message(&node->anti_entropy, a.turn, a.speaker, &repair);
             }
         } else if (event_offer_decode(packet.parts[i], &offer)) {
@@ -103,7 +103,7 @@ void receive_packet(struct hearsay_node *node, struct arrival a, const struct he
         }
     }
     if (!a.is_doubtful && a.speaker != MEMBERS_NONE) { /* only now, since the rumours behind the ping may have made us equal */
-        anti_entropy_on_sum(&node->anti_entropy, a.turn, a.speaker, a.sum);
+        anti_entropy_on_sum(&node->anti_entropy, a.turn, a.speaker, a.sum, a.gone_sum);
     }
 }
 

@@ -32,7 +32,10 @@ hearsay_err hearsay_copy_members(struct hearsay_node *node, uint64_t now, const 
     struct turn *turn = node_begin(node, now);
     uint32_t first = m->used;
     bool have_stores = node->replica != NULL && from->replica != NULL;
-    bool is_done = members_copy(m, turn, &from->membership.members, have_stores);
+    uint32_t more = abilities_own(&from->options) & HEARSAY_CAN_RINGS;
+    struct member copy = {.can_store = have_stores, .can_fetch = have_stores, .can_more = more >> ABILITIES_MORE_FROM & 0x1f};
+    bool is_done = members_copy(m, turn, &from->membership.members, copy);
+    node->membership.rings.count = 0;
     if (have_stores) {
         assume_stores(node, turn, first);
     }

@@ -8,10 +8,14 @@
 #include "core/spread/rumors.h"
 #include "core/streams/list_sync.h"
 #include "core/serf/catch_up.h"
+#include "core/serf/failures.h"
 
 #define FACT_PACKETS_MAX 8 /* in answer to one input; the next probe brings the rest */
 #define TRIES_AT_ONCE 8    /* then a difference that no repair removes is tried more and more rarely */
 #define TRIES_APART_MOST 32
+#define GONE_LATELY_MS 300000u  /* after a longer cut, nodes exchange their lists */
+#define GONE_SETTLED_US 2000000u /* verdicts and their expiry differ by less among the nodes */
+#define FLOW_PATIENCE_US 5000000u /* so long flowing news may explain that sketches overflow */
 
 _Static_assert(SKETCH_CELLS == REPAIR_WORDS_MAX, "a message holds a wide sketch, or the facts that it gives");
 
@@ -21,16 +25,68 @@ static bool is_repairing(const struct anti_entropy *a, const struct turn *turn)
     return features_repair(turn->options) && !rumors_are_of_a_crowd(turn) && !a->membership->members.is_leaving;
 }
 
-uint64_t anti_entropy_sum(const struct anti_entropy *a, const struct turn *turn)
+static uint64_t own_sum(const struct anti_entropy *a, const struct turn *turn)
 {
     return is_repairing(a, turn) ? (a->membership->members.sketch.sum ^ a->streams->serf->sketch.sum) | 1 : 0;
 }
 
-static void fold_own(const struct anti_entropy *a, struct sketch *sketch, unsigned width)
+static uint64_t gone_fact(const struct member *member, const struct turn *turn)
+{
+    bool is_gone = member->status == MEMBERS_STATUS_FAILED || member->status == MEMBERS_STATUS_LEFT;
+    if (!is_gone || members_lives(member) || members_state_age_ms(member, turn) >= GONE_LATELY_MS) {
+        return 0;
+    }
+    return sketch_fact(bytes_hash(pool_name(member->identity), member->status == MEMBERS_STATUS_LEFT));
+}
+
+/* Makes the sketch of those who went lately, and notes its sum. */
+static void sketch_gone(struct anti_entropy *a, const struct turn *turn, struct sketch *sketch)
+{
+    const struct members *m = &a->membership->members;
+    uint64_t oldest_ms = 0;
+    *sketch = (struct sketch){0};
+    for (uint32_t slot = 0; slot < m->used && m->living < m->names.count; slot++) {
+        uint64_t fact = gone_fact(members_at(m, slot), turn);
+        if (fact != 0 && members_state_age_ms(members_at(m, slot), turn) > oldest_ms) {
+            oldest_ms = members_state_age_ms(members_at(m, slot), turn);
+        }
+        sketch_toggle(sketch, fact);
+    }
+    if (a->gone.sum != sketch->sum) {
+        a->gone.changed_at = turn->now;
+    }
+    a->gone.sum = sketch->sum;
+    a->gone.as_of = a->streams->serf->presence.changes;
+    a->gone.until = turn->host_now + turn_ms(GONE_LATELY_MS - oldest_ms);
+}
+
+static uint64_t own_gone_sum(struct anti_entropy *a, const struct turn *turn)
+{
+    struct sketch sketch;
+    if (a->gone.as_of != a->streams->serf->presence.changes || turn->host_now >= a->gone.until) {
+        sketch_gone(a, turn, &sketch);
+    }
+    return a->gone.sum;
+}
+
+void anti_entropy_add_sums(struct anti_entropy *a, const struct turn *turn, struct message_ping *ping)
+{
+    ping->sum = own_sum(a, turn);
+    ping->gone_sum = ping->sum != 0 && turn->options->personality == HEARSAY_SERF ? own_gone_sum(a, turn) : 0;
+}
+
+/* kind: REPAIR_SKETCH or REPAIR_GONE_SKETCH. */
+static void fold_own(struct anti_entropy *a, const struct turn *turn, enum repair_kind kind, struct sketch *sketch, unsigned width)
 {
     *sketch = (struct sketch){0};
-    sketch_fold(sketch, &a->membership->members.sketch, width);
-    sketch_fold(sketch, &a->streams->serf->sketch, width);
+    if (kind == REPAIR_GONE_SKETCH) {
+        struct sketch gone;
+        sketch_gone(a, turn, &gone);
+        sketch_fold(sketch, &gone, width);
+    } else {
+        sketch_fold(sketch, &a->membership->members.sketch, width);
+        sketch_fold(sketch, &a->streams->serf->sketch, width);
+    }
 }
 
 /* Bytes for the body of a message. */
@@ -50,28 +106,34 @@ static void send_words(const struct anti_entropy *a, struct turn *turn, uint32_t
     recipient_send_repair(a->membership, turn, slot, kind, writer_bytes(&w));
 }
 
-static void send_sketch(const struct anti_entropy *a, struct turn *turn, uint32_t slot, unsigned width)
+static void send_sketch(struct anti_entropy *a, struct turn *turn, uint32_t slot, enum repair_kind kind, unsigned width)
 {
     struct repair_words cells = {.count = SKETCH_ROWS * width};
     struct sketch sketch;
-    fold_own(a, &sketch, width);
+    fold_own(a, turn, kind, &sketch, width);
     for (unsigned i = 0; i < cells.count; i++) {
         cells.words[i] = sketch.cells[i / width][i % width];
     }
     turn->counters->sketches++;
-    send_words(a, turn, slot, REPAIR_SKETCH, &cells);
+    send_words(a, turn, slot, kind, &cells);
 }
 
-void anti_entropy_on_sum(struct anti_entropy *a, struct turn *turn, uint32_t slot, uint64_t sum)
+void anti_entropy_on_sum(struct anti_entropy *a, struct turn *turn, uint32_t slot, uint64_t sum, uint64_t gone_sum)
 {
-    uint64_t own = anti_entropy_sum(a, turn);
-    if (own == 0 || sum == 0 || own == sum || !members_is_other_living(&a->membership->members, slot, NULL)) {
+    uint64_t own = own_sum(a, turn), difference = own ^ sum;
+    if (own == 0 || sum == 0 || !members_is_other_living(&a->membership->members, slot, NULL)) {
         return;
     }
-    a->repeats = a->difference == (own ^ sum) ? a->repeats + 1 : 0;
-    a->difference = own ^ sum;
+    if (own == sum && gone_sum != 0 && turn->options->personality == HEARSAY_SERF) {
+        difference = (own_gone_sum(a, turn) | 1) ^ gone_sum;
+    }
+    if (difference == 0) {
+        return;
+    }
+    a->repeats = a->difference == difference ? a->repeats + 1 : 0;
+    a->difference = difference;
     if (a->repeats < TRIES_AT_ONCE || (a->repeats & (a->repeats - 1)) == 0 || a->repeats % TRIES_APART_MOST == 0) {
-        send_sketch(a, turn, slot, SKETCH_NARROW);
+        send_sketch(a, turn, slot, own == sum ? REPAIR_GONE_SKETCH : REPAIR_SKETCH, SKETCH_NARROW);
     }
 }
 
@@ -80,6 +142,13 @@ struct fact_set {
     struct repair_words facts;
     uint8_t filter[256];
 };
+
+static void fill_filter(struct fact_set *set)
+{
+    for (unsigned i = 0; i < set->facts.count; i++) {
+        set->filter[set->facts.words[i] >> 3 & 255] |= (uint8_t)(1 << (set->facts.words[i] & 7));
+    }
+}
 
 /* Removes the fact if the set has it. */
 static bool take_fact(struct fact_set *set, uint64_t fact)
@@ -115,9 +184,7 @@ static void send_facts(const struct anti_entropy *a, struct turn *turn, uint32_t
     struct writer w = writer_of(head, sizeof head);
     repair_message_encode(&w, REPAIR_FACTS, bytes_of(NULL, 0));
     struct recipient_batch batch = {.membership = a->membership, .turn = turn, .slot = to, .head = writer_bytes(&w)};
-    for (unsigned i = 0; i < set->facts.count; i++) {
-        set->filter[set->facts.words[i] >> 3 & 255] |= (uint8_t)(1 << (set->facts.words[i] & 7));
-    }
+    fill_filter(set);
     add_positions(&a->streams->serf->histories[HISTORY_EVENTS], &batch, set);
     add_positions(&a->streams->serf->histories[HISTORY_NOTICES], &batch, set);
     for (uint32_t slot = 0; slot < m->used && set->facts.count > 0; slot++) {
@@ -131,26 +198,109 @@ static void send_facts(const struct anti_entropy *a, struct turn *turn, uint32_t
     recipient_flush(&batch);
 }
 
-static void on_sketch(struct anti_entropy *a, struct turn *turn, uint32_t slot, const struct repair_words *cells, unsigned width)
+/* The same for members that went lately. An empty set stands for any of them. */
+static void send_gone(const struct anti_entropy *a, struct turn *turn, uint32_t to, struct fact_set *set)
+{
+    const struct members *m = &a->membership->members;
+    struct recipient_batch batch = {.membership = a->membership, .turn = turn, .slot = to};
+    bool takes_any = set->facts.count == 0;
+    if (takes_any && turn->now - a->gone.changed_at < GONE_SETTLED_US) {
+        return;
+    }
+    fill_filter(set);
+    for (uint32_t i = 0, first = (uint32_t)rng_below(turn->rng, m->used); i < m->used && turn->answers < FACT_PACKETS_MAX; i++) {
+        uint32_t slot = (first + i) % m->used;
+        const struct member *member = members_at(m, slot);
+        uint64_t fact = gone_fact(member, turn);
+        if (fact != 0 && (takes_any || take_fact(set, fact))) {
+            uint8_t body[REPAIR_MESSAGE_BODY_MAX], bytes[REPAIR_MESSAGE_HEAD + sizeof body];
+            struct writer inner = writer_of(body, sizeof body), w = writer_of(bytes, sizeof bytes);
+            repair_gone_encode(&inner, &(struct repair_gone){(uint32_t)members_state_age_ms(member, turn), member->status_ltime,
+                                                             claims_alive_of(a->membership, slot), member->status == MEMBERS_STATUS_LEFT});
+            repair_message_encode(&w, REPAIR_GONE, writer_bytes(&inner));
+            recipient_add(&batch, writer_bytes(&w));
+            turn->counters->facts_sent++;
+        }
+    }
+    recipient_flush(&batch);
+}
+
+/* Puts the facts that only one side has into the set. False if they are too many. */
+static bool find_difference(struct anti_entropy *a, const struct turn *turn, enum repair_kind kind, const struct repair_words *cells,
+                            struct fact_set *set)
 {
     struct sketch sketch;
-    struct fact_set set = {.facts.count = 0};
-    fold_own(a, &sketch, width);
+    unsigned width = cells->count / SKETCH_ROWS;
+    fold_own(a, turn, kind, &sketch, width);
     for (unsigned i = 0; i < SKETCH_ROWS * width; i++) {
         sketch.cells[i / width][i % width] ^= cells->words[i];
     }
-    if (!sketch_peel(&sketch, width, set.facts.words, &set.facts.count)) {
+    return sketch_peel(&sketch, width, set->facts.words, &set->facts.count);
+}
+
+static void send_want(const struct anti_entropy *a, struct turn *turn, uint32_t slot, enum repair_kind kind, struct repair_words *facts)
+{
+    unsigned most = (unsigned)(body_space(a, turn) / sizeof(uint64_t));
+    facts->count = facts->count < most ? facts->count : most;
+    send_words(a, turn, slot, kind, facts);
+}
+
+/* While much news is under way, it probably brings what a sketch cannot tell. Under endless load the node stops waiting for that. */
+static bool waits_for_news(struct anti_entropy *a, const struct turn *turn)
+{
+    if (turn->now - a->overflowed_at > FLOW_PATIENCE_US) {
+        a->overflowed_since = turn->now;
+    }
+    a->overflowed_at = turn->now;
+    return news_is_busy(&a->membership->news, turn) && turn->now - a->overflowed_since < FLOW_PATIENCE_US;
+}
+
+static void on_sketch(struct anti_entropy *a, struct turn *turn, uint32_t slot, const struct repair_words *cells, unsigned width)
+{
+    struct fact_set set = {.facts.count = 0};
+    if (!find_difference(a, turn, REPAIR_SKETCH, cells, &set)) {
+        if (waits_for_news(a, turn)) {
+            return;
+        }
         if (width == SKETCH_NARROW && body_space(a, turn) == REPAIR_MESSAGE_BODY_MAX) {
-            send_sketch(a, turn, slot, SKETCH_WIDE);
+            send_sketch(a, turn, slot, REPAIR_SKETCH, SKETCH_WIDE);
             return;
         }
         list_sync_with(a->streams, turn, slot);
     }
     send_facts(a, turn, slot, &set);
-    unsigned most = (unsigned)(body_space(a, turn) / sizeof(uint64_t));
-    set.facts.count = set.facts.count < most ? set.facts.count : most;
     if (set.facts.count > 0) {
-        send_words(a, turn, slot, REPAIR_WANT, &set.facts);
+        send_want(a, turn, slot, REPAIR_WANT, &set.facts);
+    }
+}
+
+static void on_gone_sketch(struct anti_entropy *a, struct turn *turn, uint32_t slot, const struct repair_words *cells)
+{
+    struct fact_set set = {.facts.count = 0};
+    bool is_read = find_difference(a, turn, REPAIR_GONE_SKETCH, cells, &set);
+    if (!is_read) {
+        set.facts.count = 0;
+    }
+    if (!is_read || set.facts.count > 0) {
+        send_gone(a, turn, slot, &set);
+    }
+    if (!is_read || set.facts.count > 0) {
+        send_want(a, turn, slot, REPAIR_GONE_WANT, &set.facts);
+    }
+}
+
+static void on_serf_message(struct anti_entropy *a, struct turn *turn, uint32_t slot, const struct repair_message *message,
+                            const struct repair_words *words)
+{
+    struct repair_gone gone;
+    if (message->kind == REPAIR_GONE_SKETCH && words->count == SKETCH_ROWS * SKETCH_NARROW) {
+        on_gone_sketch(a, turn, slot, words);
+    } else if (message->kind == REPAIR_GONE_WANT) {
+        send_gone(a, turn, slot, &(struct fact_set){.facts = *words});
+    } else if (message->kind == REPAIR_GONE && repair_gone_decode(message->body, &gone)) {
+        failures_hear(&a->streams->serf->presence, a->membership, turn, &gone);
+    } else {
+        catch_up_on_message(a->streams->serf, a->membership, turn, slot, message);
     }
 }
 
@@ -167,8 +317,8 @@ void anti_entropy_on_message(struct anti_entropy *a, struct turn *turn, uint32_t
         on_sketch(a, turn, slot, &words, width);
     } else if (message->kind == REPAIR_WANT) {
         send_facts(a, turn, slot, &(struct fact_set){.facts = words});
-    } else if (message->kind >= REPAIR_POSITIONS && message->kind <= REPAIR_RESENT && turn->options->personality == HEARSAY_SERF) {
-        catch_up_on_message(a->streams->serf, a->membership, turn, slot, message);
+    } else if (message->kind >= REPAIR_POSITIONS && turn->options->personality == HEARSAY_SERF) {
+        on_serf_message(a, turn, slot, message, &words);
     } else if (message->kind != REPAIR_FACTS) {
         turn->counters->drop_malformed++;
     }

@@ -11,6 +11,9 @@
  *
  * A side that cannot read the difference from a narrow sketch answers with a wide one. If that fails too, the two exchange their lists.
  * Facts travel as ordinary claims, so claims.c judges them, and as positions, which catch_up.h follows up.
+ *
+ * Members that failed or left in the last minutes are facts of a second set. Older versions lack it, so it has its own sum and sketch.
+ * Two nodes compare it once their first sets are equal. If the sketch overflows, each sends a random part of its set.
  */
 #ifndef HEARSAY_REPAIR_ANTI_ENTROPY_H
 #define HEARSAY_REPAIR_ANTI_ENTROPY_H
@@ -23,11 +26,17 @@ struct anti_entropy {
     struct streams *streams;
     uint64_t difference; /* between the sums, when they last differed */
     uint32_t repeats;    /* of that difference */
+    uint64_t overflowed_since, overflowed_at; /* sketches, while news was flowing */
+    struct {
+        uint64_t sum;
+        uint64_t as_of, until; /* it holds for this count of changes, and until this host time */
+        uint64_t changed_at;
+    } gone;
 };
 
-/* For a ping; 0 = none. */
-uint64_t anti_entropy_sum(const struct anti_entropy *a, const struct turn *turn);
-void anti_entropy_on_sum(struct anti_entropy *a, struct turn *turn, uint32_t slot, uint64_t sum);
+void anti_entropy_add_sums(struct anti_entropy *a, const struct turn *turn, struct message_ping *ping);
+/* A sum of 0 is absent. */
+void anti_entropy_on_sum(struct anti_entropy *a, struct turn *turn, uint32_t slot, uint64_t sum, uint64_t gone_sum);
 /* slot: of the member that sent it. */
 void anti_entropy_on_message(struct anti_entropy *a, struct turn *turn, uint32_t slot, const struct repair_message *message);
 

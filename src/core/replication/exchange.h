@@ -36,7 +36,14 @@ static inline bool exchange_is_up(const struct exchange *exchange, uint32_t peer
 /* Chooses up to `most` random peers that are up, and returns their number. */
 static inline uint32_t exchange_choose(const struct exchange *exchange, struct turn *turn, uint32_t most, uint32_t *chosen)
 {
-    return peers_choose(&exchange->peers, &exchange->membership->members, turn->rng, most, chosen);
+    return peers_choose(&exchange->peers, &exchange->membership->members, NULL, turn, most, chosen);
+}
+
+/* The same, mostly in our own site. */
+static inline uint32_t exchange_choose_near(const struct exchange *exchange, struct turn *turn, uint32_t most, uint32_t *chosen)
+{
+    uint32_t count = peers_choose(&exchange->peers, &exchange->membership->members, &exchange->membership->sites, turn, most, chosen);
+    return count > 0 || exchange->membership->sites.tag == 0 ? count : exchange_choose(exchange, turn, most, chosen);
 }
 
 #endif

@@ -138,16 +138,17 @@ bool peers_is_up(const struct peers *p, const struct members *m, uint32_t peer)
     return member->identity != NULL && member->can_store && member->state == MESSAGE_STATE_ALIVE;
 }
 
-uint32_t peers_choose(const struct peers *p, const struct members *m, struct rng *rng, uint32_t k, uint32_t *chosen)
+uint32_t peers_choose(const struct peers *p, const struct members *m, struct site_map *sites, struct turn *turn, uint32_t k, uint32_t *chosen)
 {
     uint32_t count = 0;
     uint64_t draws = 4 * (uint64_t)p->count + 16;
     for (uint64_t i = 0; i < draws && count < k && p->count > 0; i++) {
-        uint32_t number = (uint32_t)rng_below(rng, p->count), known = 0;
+        uint32_t number = (uint32_t)rng_below(turn->rng, p->count), known = 0;
         while (known < count && chosen[known] != number) {
             known++;
         }
-        if (known == count && peers_is_up(p, m, number)) {
+        if (known == count && peers_is_up(p, m, number) &&
+            (sites == NULL || site_map_admits(sites, m, turn, p->list[number].slot, SITE_BUDGET_GOSSIP))) {
             chosen[count++] = number;
         }
     }

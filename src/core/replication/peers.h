@@ -58,8 +58,8 @@ void peers_forget_slot(struct peers *p, uint32_t slot);
 void peers_release(struct peers *p, uint32_t peer);
 /* Alive, and able. */
 bool peers_is_up(const struct peers *p, const struct members *m, uint32_t peer);
-/* Up to k distinct random peers that are up; answers how many. k <= 64. */
-uint32_t peers_choose(const struct peers *p, const struct members *m, struct rng *rng, uint32_t k, uint32_t *chosen);
+/* Up to k distinct random peers that are up; answers how many. k <= 64. sites: they are mostly of our own; may be NULL. */
+uint32_t peers_choose(const struct peers *p, const struct members *m, struct site_map *sites, struct turn *turn, uint32_t k, uint32_t *chosen);
 
 /* What the peer's messages tell. */
 void peers_note_line(struct peers *p, uint32_t peer, uint64_t purge_hlc);

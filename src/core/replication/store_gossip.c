@@ -214,7 +214,7 @@ static void begin_round(struct store_gossip *gossip, struct turn *turn)
     compare_early_beacons(gossip, turn);
     standing_on_round(gossip->standing, turn, gossip->rounds);
     handover_on_round(gossip->handover, turn);
-    gossip->to_meet = exchange_choose(gossip->exchange, turn, turn->options->store_fanout, gossip->chosen);
+    gossip->to_meet = exchange_choose_near(gossip->exchange, turn, turn->options->store_fanout, gossip->chosen);
     if (turn->options->store_cassandra) {
         meet_others(gossip, turn, gossip->chosen, gossip->to_meet);
     }
@@ -285,8 +285,9 @@ void store_gossip_on_write(struct store_gossip *gossip, struct turn *turn, const
     }
 }
 
-/* What is owed to everybody but to whom it came from, in as many packets as the rate allows. False: no more may go out. */
-static bool tell_eager(struct store_gossip *gossip, struct turn *turn, uint32_t peer)
+/* What is owed to everybody but to whom it came from, in as many packets as the rate allows. Copies on the rings are not counted.
+ * False: no more may go out. */
+static bool tell_eager(struct store_gossip *gossip, struct turn *turn, uint32_t peer, bool is_counted)
 {
     struct talk t;
     uint32_t paid = 0;
@@ -306,7 +307,9 @@ static bool tell_eager(struct store_gossip *gossip, struct turn *turn, uint32_t 
             paid++;
         }
         const struct entry *entry = store_find_id(&gossip->replica->store, h->id);
-        hot_on_eager_copy(&gossip->hot, i);
+        if (is_counted) {
+            hot_on_eager_copy(&gossip->hot, i);
+        }
         if (entry != NULL) {
             (void)talk_entry(&t, entry, 0);
         }
@@ -315,16 +318,40 @@ static bool tell_eager(struct store_gossip *gossip, struct turn *turn, uint32_t 
     return true;
 }
 
+/* True if no random copies are needed: the rings suffice, and all our successors hold the store. */
+static bool tell_successors(struct store_gossip *gossip, struct turn *turn)
+{
+    struct membership *b = gossip->exchange->membership;
+    struct ring_links links = rings_links(b, turn);
+    bool is_enough = rings_suffice(b, turn);
+    for (uint32_t i = 0; i < links.count; i++) {
+        const struct member *member = members_read(&b->members, links.slots[i]);
+        if (member->state != MESSAGE_STATE_ALIVE) {
+            continue;
+        }
+        uint32_t peer = member->can_store ? peers_find(gossip->peers, &member->identity->address) : PEERS_NONE;
+        if (member->can_store && peer == PEERS_NONE) {
+            peer = peers_enter(gossip->peers, turn, &b->members, links.slots[i]);
+        }
+        is_enough &= peer != PEERS_NONE && tell_eager(gossip, turn, peer, false);
+    }
+    return is_enough;
+}
+
 void store_gossip_on_eager(struct store_gossip *gossip, struct turn *turn)
 {
     uint32_t chosen[EAGER_PEERS_MAX], most = 0;
+    if (rings_carry_news(turn) && tell_successors(gossip, turn)) {
+        hot_clear_eager(&gossip->hot);
+        return;
+    }
     for (uint32_t i = 0; i < gossip->hot.count; i++) {
         most = gossip->hot.list[i].eager > most ? gossip->hot.list[i].eager : most;
     }
     most = most + 1 > EAGER_PEERS_MAX ? EAGER_PEERS_MAX : most + 1; /* one may be whom it came from */
-    uint32_t count = exchange_choose(gossip->exchange, turn, most, chosen);
+    uint32_t count = exchange_choose_near(gossip->exchange, turn, most, chosen);
     for (uint32_t i = 0; i < count; i++) {
-        if (!tell_eager(gossip, turn, chosen[i])) {
+        if (!tell_eager(gossip, turn, chosen[i], true)) {
             break;
         }
     }

@@ -219,6 +219,9 @@ void catch_up_on_message(struct serf *serf, const struct membership *b, struct t
             history_hear_position(&serf->histories[position.history], turn, &position, slot, false);
         }
     } else if (message->kind == REPAIR_ASK && repair_ask_decode(message->body, &question)) {
+        if (question.history == HISTORY_EVENTS) {
+            event_flow_on_asked(&serf->events.flow, turn);
+        }
         on_ask(serf, b, turn, slot, &question);
     } else if (message->kind == REPAIR_RESENT && repair_resent_decode(message->body, &resent)) {
         on_resent(&serf->histories[resent.history], b, turn, slot, &resent);

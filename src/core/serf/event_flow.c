@@ -14,16 +14,13 @@
 #include "core/membership/claims.h"
 
 #define BYTES_MAX ((size_t)8 << 20) /* of events that wait or are repeated */
-#define CHOSEN_US 100000u           /* the orders of all members are looked at no more often */
 #define RIDE_US 20000u              /* what left so shortly before travels again, in case it was lost or overtaken */
 #define MIXED_US 60000000u
 #define PACKETS_USUAL 200 /* among hearsay nodes event_bytes_per_second paces events, unless eager_packets_per_second is lower */
 #define POSITION_OFFERS 2 /* members that hear of each batch of numbered events */
 #define OFFERED_SENDERS 4
-#define SHARED_ORDER 11  /* salt of the hash that puts members into the first order that all share */
 #define WANTED_PACKETS 8 /* in answer to one input; later offers bring the rest */
 #define OFFERS_LEAST 12  /* offers are cheap; a member whose three tellers crashed depends on them */
-#define ORDERS (EVENT_FLOW_LINKS_MAX / 2)
 
 struct flowing_event {
     struct flowing_event *next, *previous;
@@ -132,69 +129,6 @@ void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_u
     arm_repeat(f, turn);
 }
 
-/* ---- whom we tell first ------------------------------------------------------------------------------------------------------------- */
-
-static void link_to(struct event_flow *f, uint32_t slot)
-{
-    for (uint32_t i = 0; i < f->link_count; i++) {
-        if (f->links[i] == slot) {
-            return;
-        }
-    }
-    if (slot != MEMBERS_NONE) {
-        f->links[f->link_count++] = slot;
-    }
-}
-
-/* Passes events on at once, as far as we know. */
-static bool is_relay(const struct members *m, uint32_t slot)
-{
-    return members_is_other_alive(m, slot, NULL) && !abilities_is_go(members_at(m, slot));
-}
-
-/* The next member in one of the orders that all nodes share. If it is suspected or waits for its ticks, the next that passes events on,
- * too. */
-static void link_next(struct event_flow *f, const struct members *m, uint32_t order)
-{
-    uint64_t own = bytes_hash(pool_name(members_at(m, m->self)->identity), order), nearest = UINT64_MAX, nearest_relay = UINT64_MAX;
-    uint32_t next = MEMBERS_NONE, next_relay = MEMBERS_NONE;
-    for (uint32_t i = 0; i < m->listed; i++) {
-        members_fetch_listed(m, i);
-        uint32_t slot = m->list[i];
-        if (!members_is_other_living(m, slot, NULL)) {
-            continue;
-        }
-        uint64_t distance = bytes_hash(pool_name(members_at(m, slot)->identity), order) - own;
-        if (distance < nearest) {
-            nearest = distance;
-            next = slot;
-        }
-        if (distance < nearest_relay && is_relay(m, slot)) {
-            nearest_relay = distance;
-            next_relay = slot;
-        }
-    }
-    link_to(f, next);
-    link_to(f, next_relay);
-}
-
-/* The member before us in one of these orders: we are next for it. */
-static uint32_t find_previous(const struct members *m, uint32_t order)
-{
-    uint64_t own = bytes_hash(pool_name(members_at(m, m->self)->identity), order), nearest = UINT64_MAX;
-    uint32_t previous = MEMBERS_NONE;
-    for (uint32_t i = 0; i < m->listed; i++) {
-        members_fetch_listed(m, i);
-        uint32_t slot = m->list[i];
-        uint64_t distance = own - bytes_hash(pool_name(members_at(m, slot)->identity), order);
-        if (distance < nearest && is_relay(m, slot)) {
-            nearest = distance;
-            previous = slot;
-        }
-    }
-    return previous;
-}
-
 void event_flow_greet(const struct membership *b, struct turn *turn)
 {
     const struct members *m = &b->members;
@@ -202,31 +136,12 @@ void event_flow_greet(const struct membership *b, struct turn *turn)
     struct message alive = {.type = MESSAGE_ALIVE, .alive = claims_alive_of(b, m->self)};
     struct writer w = writer_of(bytes, sizeof bytes);
     message_encode(&w, &alive);
-    for (uint32_t i = 0; i < ORDERS && !w.is_full; i++) {
-        uint32_t slot = find_previous(m, SHARED_ORDER + i);
+    for (uint32_t i = 0; i < RINGS && !w.is_full; i++) {
+        uint32_t slot = rings_predecessor(b, turn, i);
         if (slot != MEMBERS_NONE) {
             struct hearsay_bytes parts[2] = {recipient_write(b, slot, mark), writer_bytes(&w)};
             members_send(m, turn, slot, parts, 2);
         }
-    }
-}
-
-/* Somebody tells each member, whoever else is gone. While the members stay the links stay, so that each of them hears everything in order.
- */
-void event_flow_choose_links(struct event_flow *f, const struct members *m, struct turn *turn)
-{
-    bool is_stale = f->link_count == 0 || (f->population != turn->population && turn->now > f->chosen_at + CHOSEN_US);
-    for (uint32_t i = 0; i < f->link_count; i++) {
-        is_stale |= !members_is_other_alive(m, f->links[i], NULL);
-    }
-    if (!is_stale) {
-        return;
-    }
-    f->population = turn->population;
-    f->chosen_at = turn->now;
-    f->link_count = 0;
-    for (uint32_t i = 0; i < ORDERS; i++) {
-        link_next(f, m, SHARED_ORDER + i);
     }
 }
 
@@ -238,7 +153,14 @@ struct load {
     struct flowing_event *first, *fresh, *end;
 };
 
-static struct load load_from(struct flowing_event *fresh, const struct membership *b, const struct turn *turn, uint64_t not_after)
+/* Recent events travel again only where that can help, since it multiplies the cost of a steady flow. */
+static bool lets_events_ride(const struct event_flow *f, const struct membership *b, const struct turn *turn)
+{
+    return !rings_carry_news(turn) || turn->now < f->rides_until || turn->now < b->rings.mixed_until || rings_are_lossy(&b->rings, turn);
+}
+
+static struct load load_from(const struct event_flow *f, struct flowing_event *fresh, const struct membership *b, const struct turn *turn,
+                             uint64_t not_after)
 {
     struct load load = {fresh, fresh, fresh};
     size_t space = recipient_space(b, turn), size = 0;
@@ -249,8 +171,8 @@ static struct load load_from(struct flowing_event *fresh, const struct membershi
         count++;
         load.end = load.end->next;
     }
-    for (struct flowing_event *e = fresh->previous; e != NULL && e->sent_at + RIDE_US > turn->now && count < PACKET_PARTS_MAX;
-         e = e->previous) {
+    struct flowing_event *recent = lets_events_ride(f, b, turn) ? fresh->previous : NULL;
+    for (struct flowing_event *e = recent; e != NULL && e->sent_at + RIDE_US > turn->now && count < PACKET_PARTS_MAX; e = e->previous) {
         size += e->size + 2;
         if (size > space) {
             break;
@@ -303,6 +225,11 @@ void event_flow_wake(struct event_flow *f, struct turn *turn, uint64_t at)
     }
 }
 
+void event_flow_on_asked(struct event_flow *f, const struct turn *turn)
+{
+    f->rides_until = turn->now + MIXED_US;
+}
+
 void event_flow_on_able(struct event_flow *f, const struct turn *turn, uint32_t abilities)
 {
     f->mixed_until = (abilities & HEARSAY_CAN_REPAIR) == 0 ? turn->now + MIXED_US : f->mixed_until;
@@ -310,33 +237,22 @@ void event_flow_on_able(struct event_flow *f, const struct turn *turn, uint32_t 
 
 static bool can_repair(const struct members *m, uint32_t slot)
 {
-    return (abilities_of(members_at(m, slot)) & HEARSAY_CAN_REPAIR) != 0;
-}
-
-/* In a large cluster few nodes know that a member has no numbers. Those that link to it find out. */
-static void ask_links(struct event_flow *f, struct membership *b, struct turn *turn)
-{
-    for (uint32_t i = 0; i < f->link_count && f->abilities != NULL && features_repair(turn->options); i++) {
-        if (!members_at(&b->members, f->links[i])->is_asked) {
-            abilities_ask(f->abilities, b, turn, f->links[i]);
-        }
-    }
+    return (abilities_of(members_at(m, slot)) & (HEARSAY_CAN_REPAIR | HEARSAY_CAN_RINGS)) != 0;
 }
 
 void event_flow_on_timer(struct event_flow *f, struct membership *b, struct turn *turn)
 {
-    event_flow_choose_links(f, &b->members, turn);
-    ask_links(f, b, turn);
+    f->links = rings_links(b, turn);
     while (f->unsent != NULL) {
-        uint64_t cost = f->link_count * UINT64_C(1000000) / turn->options->eager_packets_per_second;
+        uint64_t cost = f->links.count * UINT64_C(1000000) / turn->options->eager_packets_per_second;
         bool is_paced = event_flow_is_mixed(f, turn) || turn->options->eager_packets_per_second < PACKETS_USUAL;
         if (is_paced && !bucket_take(&f->tokens_at, turn->now, cost, BUCKET_BURST_US)) {
             timers_set(turn->timers, &f->timer, bucket_ready_at(f->tokens_at, BUCKET_BURST_US));
             return;
         }
-        struct load load = load_from(f->unsent, b, turn, 0);
-        for (uint32_t i = 0; i < f->link_count; i++) {
-            send(&load, b, turn, f->links[i]);
+        struct load load = load_from(f, f->unsent, b, turn, 0);
+        for (uint32_t i = 0; i < f->links.count; i++) {
+            send(&load, b, turn, f->links.slots[i]);
         }
         for (struct flowing_event *e = load.fresh; e != load.end; e = e->next) {
             e->sent_at = turn->now;
@@ -404,7 +320,7 @@ void event_flow_on_wanted(struct event_flow *f, const struct membership *b, stru
 {
     for (struct flowing_event *e = f->first; e != f->unsent && turn->answers < WANTED_PACKETS;) {
         if (is_wanted(e, ids)) { /* those that follow it fill the packet */
-            struct load load = load_from(e, b, turn, turn->now);
+            struct load load = load_from(f, e, b, turn, turn->now);
             send(&load, b, turn, slot);
             turn->answers++;
             while (e != load.end && e != f->unsent) {
@@ -435,15 +351,14 @@ static void drop_told(struct event_flow *f, struct turn *turn, uint64_t clock)
 /* In a large cluster few nodes know that a member takes no offers. So those that link to it find out, and send it the copies. */
 static void repeat_to_links(struct event_flow *f, const struct load *load, const struct membership *b, struct turn *turn)
 {
-    event_flow_choose_links(f, &b->members, turn);
-    for (uint32_t i = 0; i < f->link_count; i++) {
-        if (takes_offers(&b->members, f->links[i])) {
+    for (uint32_t i = 0; i < f->links.count; i++) {
+        if (takes_offers(&b->members, f->links.slots[i])) {
             continue;
         }
         if (load->fresh->repeats == 0) {
-            offer(load, b, turn, f->links[i], EVENT_OFFER_ASKING);
+            offer(load, b, turn, f->links.slots[i], EVENT_OFFER_ASKING);
         } else {
-            send(load, b, turn, f->links[i]);
+            send(load, b, turn, f->links.slots[i]);
         }
     }
 }
@@ -462,14 +377,14 @@ static bool may_be_able(const struct members *m, uint32_t slot, const void *cont
 static bool are_all_able(const struct event_flow *f, const struct members *m, const struct turn *turn)
 {
     bool are_able = makes_offers(turn->options) && !event_flow_is_mixed(f, turn);
-    for (uint32_t i = 0; i < f->link_count; i++) {
-        are_able &= can_repair(m, f->links[i]) || members_at(m, f->links[i])->state != MESSAGE_STATE_ALIVE;
+    for (uint32_t i = 0; i < f->links.count; i++) {
+        are_able &= can_repair(m, f->links.slots[i]) || members_at(m, f->links.slots[i])->state != MESSAGE_STATE_ALIVE;
     }
     return are_able;
 }
 
 /* Numbered events are not repeated. A few members hear how far their senders have got. */
-static void offer_positions(struct event_flow *f, const struct membership *b, struct turn *turn, const struct history *history,
+static void offer_positions(struct event_flow *f, struct membership *b, struct turn *turn, const struct history *history,
                             uint64_t settled)
 {
     uint8_t body[OFFERED_SENDERS * REPAIR_POSITION_BYTES];
@@ -491,20 +406,21 @@ static void offer_positions(struct event_flow *f, const struct membership *b, st
             drop(f, turn, e);
         }
     }
-    count = count == 0 ? 0 : members_choose(&b->members, turn->rng, POSITION_OFFERS, may_be_able, NULL, slots);
+    count = count == 0 ? 0 : site_map_choose(&b->sites, &b->members, turn, POSITION_OFFERS, may_be_able, NULL, slots);
     for (uint32_t i = 0; i < count; i++) {
         recipient_send_repair(b, turn, slots[i], REPAIR_POSITIONS, writer_bytes(&w));
     }
 }
 
-void event_flow_on_repeat(struct event_flow *f, const struct membership *b, struct turn *turn, const struct history *history,
+void event_flow_on_repeat(struct event_flow *f, struct membership *b, struct turn *turn, const struct history *history,
                           uint64_t clock)
 {
     uint32_t slots[255];
     uint64_t interval = turn_ms(turn->options->gossip_interval_ms);
     uint64_t settled =
         turn->now > interval / 4 ? turn->now - interval / 4 : 0; /* those who were told first pass it on meanwhile, in order */
-    uint32_t count = members_choose(&b->members, turn->rng, turn->options->gossip_nodes, members_is_other_living, NULL, slots);
+    uint32_t count = site_map_choose(&b->sites, &b->members, turn, turn->options->gossip_nodes, members_is_other_living, NULL, slots);
+    f->links = rings_links(b, turn);
     if (are_all_able(f, &b->members, turn)) {
         offer_positions(f, b, turn, history, settled);
     }
@@ -515,7 +431,7 @@ void event_flow_on_repeat(struct event_flow *f, const struct membership *b, stru
         if (from == NULL || from->sent_at == 0 || from->sent_at > settled) {
             break;
         }
-        struct load load = load_from(from, b, turn, settled);
+        struct load load = load_from(f, from, b, turn, settled);
         if (needs_copies(&b->members, turn, slots[i])) {
             send(&load, b, turn, slots[i]);
         } else {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * How user events travel. Each node passes what it hears on to the next member in each of three orders that all nodes share, so that nobody
+ * How user events travel. Each node passes what it hears on to its successors on the rings (membership/rings.h), so that nobody
  * is left out. Queries take the same way. A little later it tells a few random members how far the sender has got, and these ask for what
  * no packet has brought them (lazy push, as in J. Leitão et al., "Epidemic broadcast trees", 2007). Events without numbers, and all events
  * while members without numbers are near, travel as those members need it: at a limited rate, and then repeatedly as offers or copies. This
@@ -14,8 +14,6 @@
 #include "core/serf/history.h"
 #include "core/membership/abilities.h"
 
-#define EVENT_FLOW_LINKS_MAX 6 /* the next in three orders, and one more in each if that one may not pass events on at once */
-
 struct flowing_event;
 
 struct event_flow {
@@ -25,13 +23,10 @@ struct event_flow {
     uint32_t count, own_unsent;
     size_t bytes;
     struct timer timer, repeat;
-    uint32_t links[EVENT_FLOW_LINKS_MAX]; /* slots of those whom we tell first */
-    uint32_t link_count;
-    uint32_t population; /* when the first link was chosen */
-    uint64_t chosen_at;
+    struct ring_links links; /* those whom we tell first */
     uint64_t sent_at;
     uint64_t mixed_until;        /* a member without numbers has shown itself */
-    struct abilities *abilities; /* may be NULL */
+    uint64_t rides_until;        /* a member had to ask for events */
     uint64_t tokens_at;          /* the rate: the bucket is full again at this instant */
 };
 
@@ -44,11 +39,9 @@ void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_u
                     const struct hearsay_address *from, uint64_t life);
 /* For a node that comes back: the members that pass events to it may believe it dead, and hear from it now. */
 void event_flow_greet(const struct membership *b, struct turn *turn);
-/* Brings f->links up to date. */
-void event_flow_choose_links(struct event_flow *f, const struct members *m, struct turn *turn);
 void event_flow_on_timer(struct event_flow *f, struct membership *b, struct turn *turn);
 /* clock: events that are too old to be recognised there are not repeated any more. */
-void event_flow_on_repeat(struct event_flow *f, const struct membership *b, struct turn *turn, const struct history *history,
+void event_flow_on_repeat(struct event_flow *f, struct membership *b, struct turn *turn, const struct history *history,
                           uint64_t clock);
 void event_flow_send_offer(const struct membership *b, struct turn *turn, uint32_t slot, enum event_offer_kind kind,
                            struct hearsay_bytes ids);
@@ -56,6 +49,8 @@ void event_flow_send_offer(const struct membership *b, struct turn *turn, uint32
 void event_flow_on_wanted(struct event_flow *f, const struct membership *b, struct turn *turn, uint32_t slot, struct hearsay_bytes ids);
 /* Makes the timer fire at this instant, unless it is set. */
 void event_flow_wake(struct event_flow *f, struct turn *turn, uint64_t at);
+/* A member has asked for events that it missed. */
+void event_flow_on_asked(struct event_flow *f, const struct turn *turn);
 /* A ping or an ack of a member has shown these abilities. */
 void event_flow_on_able(struct event_flow *f, const struct turn *turn, uint32_t abilities);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See failures.h. Both fields are flat arrays with three values for each member; doc/wire-policy.md lists them.
+ * See failures.h. The fields are flat arrays with three values for each member; doc/wire-policy.md lists them.
  */
 #include "core/serf/failures.h"
 
@@ -17,10 +17,11 @@ static bool has_failed(const struct member *member)
 
 size_t failures_bytes(const struct presence *p, const struct members *m)
 {
-    size_t bytes = FAILURE_FIXED_BYTES + (size_t)p->forgotten.count * PRUNED_BYTES;
+    size_t bytes = FAILURE_FIXED_BYTES + (size_t)p->forgotten.count * 2 * PRUNED_BYTES;
     for (uint32_t slot = 0; slot < m->used; slot++) {
         const struct member *member = members_at(m, slot);
         bytes += has_failed(member) ? FAILURE_FIXED_BYTES + member->identity->name_size + member->identity->meta_size : 0;
+        bytes += member->status == MEMBERS_STATUS_LEFT ? PRUNED_BYTES : 0;
     }
     return bytes;
 }
@@ -74,19 +75,41 @@ static void write_pruned(const struct forgotten *f, const struct turn *turn, str
     }
 }
 
+/* Those who left and are still listed, or else forgotten. Without a writer it only counts them. */
+static uint32_t put_left(const struct forgotten *f, const struct members *m, const struct turn *turn, struct writer *w)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < m->used + f->count && count < FORGOTTEN_MAX; i++) {
+        const struct member *member = i < m->used ? members_at(m, i) : NULL;
+        struct forgotten_member gone = member == NULL ? f->list[i - m->used] : (struct forgotten_member){0};
+        if (member != NULL && member->status == MEMBERS_STATUS_LEFT) {
+            const struct forgotten_member *twin = forgotten_find(f, pool_name(member->identity));
+            gone = (struct forgotten_member){.hash = forgotten_hash(pool_name(member->identity)), .incarnation = member->incarnation,
+                                             .at = turn->host_now - turn_ms(members_state_age_ms(member, turn))};
+            gone.has_left = twin == NULL || !twin->has_left || twin->incarnation < gone.incarnation;
+        }
+        if (!gone.has_left || gone.incarnation == 0) {
+            continue;
+        }
+        count++;
+        if (w != NULL) {
+            put_age(w, (turn->host_now - gone.at) / 1000);
+            msgpack_put_uint(w, gone.incarnation);
+            msgpack_put_uint(w, gone.hash);
+        }
+    }
+    return count;
+}
+
 void failures_write(const struct presence *p, const struct membership *b, const struct turn *turn, struct msgpack_map state)
 {
     write_failed(b, turn, state);
     write_pruned(&p->forgotten, turn, state);
+    begin_field(state, "Left", put_left(&p->forgotten, &b->members, turn, NULL));
+    (void)put_left(&p->forgotten, &b->members, turn, state.w);
 }
 
 /* ---- merging ---- */
-
-struct failure {
-    struct message_alive entry;
-    uint64_t ltime;
-    uint32_t age_ms;
-};
 
 /* The slot stays outside the list, as a tombstone. Half of all slots are kept for the living. */
 static uint32_t enter_failed(struct members *m, struct turn *turn, const struct message_alive *entry)
@@ -101,26 +124,58 @@ static uint32_t enter_failed(struct members *m, struct turn *turn, const struct 
     return members_change_identity(m, turn, slot, &entry->address, entry->meta, entry->versions.data) ? slot : MEMBERS_NONE;
 }
 
-static void learn_failure(struct presence *p, struct membership *b, struct turn *turn, const struct failure *f)
+static bool is_forgotten(const struct presence *p, const struct turn *turn, const struct repair_gone *f)
 {
     const struct forgotten_member *gone = forgotten_find(&p->forgotten, f->entry.node);
-    if (f->age_ms >= turn->options->reconnect_timeout_ms || (gone != NULL && gone->ltime >= f->ltime)) {
-        return;
+    if (f->age_ms >= (f->has_left ? turn->options->tombstone_timeout_ms : turn->options->reconnect_timeout_ms)) {
+        return true;
     }
-    uint32_t slot = enter_failed(&b->members, turn, &f->entry);
+    if (gone != NULL && gone->has_left && !gone->is_pruned) {
+        return !f->has_left && f->entry.incarnation <= gone->incarnation;
+    }
+    return gone != NULL && gone->ltime >= f->ltime;
+}
+
+static void learn_failure(struct presence *p, struct membership *b, struct turn *turn, const struct repair_gone *f)
+{
+    uint32_t slot = is_forgotten(p, turn, f) ? MEMBERS_NONE : enter_failed(&b->members, turn, &f->entry);
     if (slot != MEMBERS_NONE) {
         struct member *member = members_at(&b->members, slot);
         struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_PUSH_PULL, .incarnation = f->entry.incarnation};
         member_set_remembered(member, false);
-        member_set_status(member, MEMBERS_STATUS_FAILED);
+        member_set_status(member, f->has_left ? MEMBERS_STATUS_LEFT : MEMBERS_STATUS_FAILED);
         member_set_status_ltime(member, f->ltime);
-        members_believe(&b->members, turn, slot, MESSAGE_STATE_DEAD, f->entry.incarnation);
+        members_believe(&b->members, turn, slot, f->has_left ? MESSAGE_STATE_LEFT : MESSAGE_STATE_DEAD, f->entry.incarnation);
         members_set_state_age(member, turn, f->age_ms);
         members_report(&b->members, turn, slot, MEMBERS_LEARNED, &cause);
     }
 }
 
-static void merge_failure(struct presence *p, struct membership *b, struct turn *turn, const struct failure *f)
+/* A later life wins. Of one life, a leave wins over a failure. */
+void failures_hear(struct presence *p, struct membership *b, struct turn *turn, const struct repair_gone *gone)
+{
+    uint32_t slot = members_find(&b->members, gone->entry.node);
+    struct member *member = slot == MEMBERS_NONE ? NULL : members_at(&b->members, slot);
+    lamport_witness(&p->clock, gone->ltime);
+    if (member == NULL || member->is_remembered) {
+        learn_failure(p, b, turn, gone);
+        return;
+    }
+    if (slot == b->members.self || members_lives(member) || member->status == MEMBERS_STATUS_NONE) {
+        return;
+    }
+    uint64_t age_ms = members_state_age_ms(member, turn);
+    bool is_earlier_life = gone->entry.incarnation < member->incarnation && gone->age_ms > age_ms;
+    if (gone->has_left && has_failed(member) && !is_earlier_life) {
+        uint64_t ltime = gone->ltime > member->status_ltime ? gone->ltime : member->status_ltime + 1;
+        (void)presence_on_intent(p, b, turn, true, &(struct serf_intent){.ltime = ltime, .node = gone->entry.node});
+    }
+    if (gone->entry.incarnation > member->incarnation && gone->age_ms < age_ms) {
+        learn_failure(p, b, turn, gone);
+    }
+}
+
+static void merge_failure(struct presence *p, struct membership *b, struct turn *turn, const struct repair_gone *f)
 {
     uint32_t slot = members_find(&b->members, f->entry.node);
     struct member *member = slot == MEMBERS_NONE ? NULL : members_at(&b->members, slot);
@@ -133,6 +188,7 @@ static void merge_failure(struct presence *p, struct membership *b, struct turn 
     if (member->place != MEMBERS_NONE) { /* while it is listed, its age decides about claims */
         p->is_late |= is_earlier;
     } else if (has_failed(member) && (is_earlier || f->ltime > member->status_ltime)) {
+        p->changes++;
         members_set_state_age(member, turn, f->age_ms);
         presence_plan_reap(p, member, turn);
     }
@@ -160,14 +216,23 @@ static uint32_t count_members(struct reader *r, uint32_t most)
 
 void failures_merge(struct presence *p, struct membership *b, struct turn *turn, const struct serf_state *theirs)
 {
-    struct reader pruned = theirs->pruned, failed = theirs->failed;
+    struct reader pruned = theirs->pruned, failed = theirs->failed, left = theirs->left_hashes;
     p->is_late &= !p->wants_list;
     p->wants_list = false;
     for (uint32_t n = count_members(&pruned, FORGOTTEN_MAX); n > 0 && !pruned.is_bad; n--) {
-        struct forgotten_member gone = {.at = turn->host_now - turn_ms(msgpack_get_uint(&pruned, UINT32_MAX)), .is_pruned = true};
+        struct forgotten_member gone = {.at = turn->host_now - turn_ms(msgpack_get_uint(&pruned, UINT32_MAX)), .is_pruned = true,
+                                        .has_left = true};
         gone.ltime = msgpack_get_uint(&pruned, theirs->ltime);
         gone.hash = msgpack_get_uint(&pruned, UINT64_MAX);
         if (!pruned.is_bad) {
+            forgotten_add(&p->forgotten, turn, &gone);
+        }
+    }
+    for (uint32_t n = count_members(&left, FORGOTTEN_MAX); n > 0 && !left.is_bad && p->forgotten.count < FORGOTTEN_MAX; n--) {
+        struct forgotten_member gone = {.at = turn->host_now - turn_ms(msgpack_get_uint(&left, UINT32_MAX)), .has_left = true};
+        gone.incarnation = (uint32_t)msgpack_get_uint(&left, UINT32_MAX);
+        gone.hash = msgpack_get_uint(&left, UINT64_MAX);
+        if (!left.is_bad) {
             forgotten_add(&p->forgotten, turn, &gone);
         }
     }
@@ -175,12 +240,12 @@ void failures_merge(struct presence *p, struct membership *b, struct turn *turn,
         apply_prunes(p, b, turn);
     }
     for (uint32_t n = count_members(&failed, FAILURES_TOLD_MAX); n > 0 && !failed.is_bad; n--) {
-        struct failure f = {.age_ms = (uint32_t)msgpack_get_uint(&failed, UINT32_MAX)};
+        struct repair_gone f = {.age_ms = (uint32_t)msgpack_get_uint(&failed, UINT32_MAX)};
         enum message_state state;
         f.ltime = msgpack_get_uint(&failed, theirs->ltime);
         if (message_decode_push_pull_entry(&failed, &f.entry, &state) && !failed.is_bad) {
             merge_failure(p, b, turn, &f);
         }
     }
-    turn->counters->drop_malformed += pruned.is_bad || failed.is_bad;
+    turn->counters->drop_malformed += pruned.is_bad || failed.is_bad || left.is_bad;
 }

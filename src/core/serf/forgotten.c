@@ -66,8 +66,8 @@ void forgotten_add(struct forgotten *f, struct turn *turn, const struct forgotte
 {
     uint32_t at = forgotten_place(f, member->hash);
     if (at < f->count && f->list[at].hash == member->hash) {
-        uint32_t incarnation = member->incarnation != 0 ? member->incarnation : f->list[at].incarnation;
-        if (member->ltime > f->list[at].ltime) {
+        uint32_t incarnation = member->incarnation > f->list[at].incarnation ? member->incarnation : f->list[at].incarnation;
+        if (member->ltime > f->list[at].ltime || (member->is_pruned && !f->list[at].is_pruned && member->ltime == f->list[at].ltime)) {
             f->list[at] = *member;
         }
         f->list[at].incarnation = incarnation;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Members that this node has reaped or pruned. A node that missed it still tells of their failure (failures.h), and that must not bring
- * them back. Each is kept for reconnect_timeout_ms; by then every other node has reaped it too.
+ * Members that this node has reaped or pruned, or that left before it came. A node that missed that still tells of their life or their
+ * failure (failures.h), which must not bring them back. Each is kept for reconnect_timeout_ms; by then every other node has reaped it too.
  */
 #ifndef HEARSAY_SERF_FORGOTTEN_H
 #define HEARSAY_SERF_FORGOTTEN_H
@@ -17,6 +17,7 @@ struct forgotten {
         uint64_t at;          /* host time; may lie before zero */
         uint32_t incarnation; /* its last; 0 = unknown */
         bool is_pruned;
+        bool has_left;
     } * list; /* ordered by hash */
     uint32_t count, capacity;
 };

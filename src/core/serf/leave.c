@@ -60,7 +60,7 @@ static bool has_strangers(const struct members *m)
 static enum leave_stage after(const struct leave *l, enum leave_stage stage)
 {
     const struct members *m = &l->membership->members;
-    bool is_alone = members_count_others(m, true) == 0;
+    bool is_alone = members_count_others(m) == 0;
     if (stage == LEAVE_TELLING_INTENT && (is_alone || !has_strangers(m))) {
         return LEAVE_TELLING_GOODBYE;
     }
@@ -72,7 +72,6 @@ void leave_start(struct leave *l, struct turn *turn)
     bool has_intents = turn->options->personality == HEARSAY_SERF;
     members_begin_leave(&l->membership->members);
     enter(l, turn, has_intents ? LEAVE_TELLING_INTENT : LEAVE_TELLING_GOODBYE);
-    leave_advance(l, turn);
 }
 
 void leave_advance(struct leave *l, struct turn *turn)
@@ -80,7 +79,7 @@ void leave_advance(struct leave *l, struct turn *turn)
     for (;;) {
         enum leave_stage stage = l->stage;
         uint8_t told = turn->rumors->told;
-        bool is_alone = members_count_others(&l->membership->members, true) == 0;
+        bool is_alone = members_count_others(&l->membership->members) == 0 && !l->is_joining;
         bool goes_on = (stage == LEAVE_TELLING_INTENT && (is_alone || (told & RUMOR_NOTICE_INTENT))) ||
                        (stage == LEAVE_TELLING_GOODBYE && (is_alone || (told & RUMOR_NOTICE_DEAD)));
         if (!goes_on) {
@@ -92,6 +91,7 @@ void leave_advance(struct leave *l, struct turn *turn)
 
 void leave_on_timer(struct leave *l, struct turn *turn)
 {
+    l->is_joining = false;
     enter(l, turn, after(l, l->stage));
     leave_advance(l, turn);
 }

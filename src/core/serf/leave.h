@@ -15,6 +15,7 @@ struct leave {
     struct presence *presence;
     struct timer timer;
     enum leave_stage stage;
+    bool is_joining; /* a seed has our list and has not answered: it will list us, so we are not alone */
 };
 
 void leave_start(struct leave *l, struct turn *turn);

@@ -165,9 +165,11 @@ static void on_joined(struct presence *p, struct membership *b, struct turn *tur
     presence_notify(b, turn, slot, HEARSAY_MEMBER_JOIN, cause, NULL);
 }
 
-static void note_forgotten(struct presence *p, struct turn *turn, struct hearsay_bytes name, uint64_t ltime, uint32_t incarnation, bool is_pruned)
+static void note_forgotten(struct presence *p, struct turn *turn, struct hearsay_bytes name, struct forgotten_member gone)
 {
-    forgotten_add(&p->forgotten, turn, &(struct forgotten_member){forgotten_hash(name), ltime, turn->host_now, incarnation, is_pruned});
+    gone.hash = forgotten_hash(name);
+    gone.at = turn->host_now;
+    forgotten_add(&p->forgotten, turn, &gone);
 }
 
 /* Forgets a member that is gone; while memberlist still lists it, it only becomes invisible. */
@@ -177,8 +179,11 @@ static void erase(struct presence *p, struct membership *b, struct turn *turn, u
     struct member *member = members_at(&b->members, slot);
     if (member->status != MEMBERS_STATUS_NONE && !member->is_remembered) {
         presence_notify(b, turn, slot, HEARSAY_MEMBER_REAP, &cause, NULL);
-        note_forgotten(p, turn, pool_name(member->identity), member->status_ltime, member->incarnation, member->is_pruned);
+        struct forgotten_member gone = {.ltime = member->status_ltime, .incarnation = member->incarnation, .is_pruned = member->is_pruned,
+                                        .has_left = member->status == MEMBERS_STATUS_LEFT};
+        note_forgotten(p, turn, pool_name(member->identity), gone);
     }
+    p->changes++;
     member_set_status(member, MEMBERS_STATUS_NONE);
     member_set_status_ltime(member, 0);
     if (member->place == MEMBERS_NONE) {
@@ -208,6 +213,7 @@ static void on_died(struct presence *p, struct membership *b, struct turn *turn,
 void presence_on_change(struct presence *p, struct membership *b, struct turn *turn, uint32_t slot, enum member_change change,
                         const struct hearsay_cause *cause, const struct hearsay_address *other_address)
 {
+    p->changes += change == MEMBERS_JOINED || change == MEMBERS_DIED || change == MEMBERS_LEARNED;
     switch (change) {
     case MEMBERS_JOINED:
         on_joined(p, b, turn, slot, cause);
@@ -248,7 +254,7 @@ void presence_on_change(struct presence *p, struct membership *b, struct turn *t
 
 /* ---- intents ----------------------------------------------------------------------------------------------------------- */
 
-void presence_tell_intent(struct presence *p, const struct membership *b, struct turn *turn, bool is_leave, struct hearsay_bytes name, bool prune,
+void presence_tell_intent(struct presence *p, struct membership *b, struct turn *turn, bool is_leave, struct hearsay_bytes name, bool prune,
                           uint8_t notice)
 {
     const struct member *self = members_at(&b->members, b->members.self);
@@ -264,7 +270,7 @@ void presence_tell_intent(struct presence *p, const struct membership *b, struct
         history_add_own(p->notices, turn, pool_name(self->identity), &w);
     }
     struct rumor_source source = {.notice = notice};
-    rumors_add(turn, RUMOR_INTENT, writer_bytes(&w), source);
+    news_tell(b, turn, RUMOR_INTENT, writer_bytes(&w), source);
 }
 
 void presence_tell_leaving(const struct membership *b, struct turn *turn, uint32_t slot)
@@ -287,6 +293,7 @@ static void apply_leave(struct presence *p, struct membership *b, struct turn *t
         member_set_status(member, MEMBERS_STATUS_LEAVING);
         recorder_note(turn->recorder, turn->host_now, HEARSAY_EVENT_COUNT, members_name(&b->members, slot), &cause);
     } else if (member->status == MEMBERS_STATUS_FAILED) {
+        p->changes++;
         member_set_status(member, MEMBERS_STATUS_LEFT);
         presence_notify(b, turn, slot, HEARSAY_MEMBER_LEAVE, &cause, NULL);
     }
@@ -301,7 +308,7 @@ bool presence_on_intent(struct presence *p, struct membership *b, struct turn *t
     uint32_t slot = members_find(&b->members, intent->node);
     if (slot == MEMBERS_NONE || members_at(&b->members, slot)->status == MEMBERS_STATUS_NONE) {
         if (is_leave && intent->prune) {
-            note_forgotten(p, turn, intent->node, intent->ltime, 0, true);
+            note_forgotten(p, turn, intent->node, (struct forgotten_member){.ltime = intent->ltime, .is_pruned = true, .has_left = true});
         }
         return keep_pending(p, turn, is_leave, intent);
     }

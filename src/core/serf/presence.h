@@ -23,6 +23,7 @@ struct presence {
     struct pending_intent *pending; /* about members we do not know yet */
     uint32_t pending_count;
     uint64_t announced; /* time of our last join intent */
+    uint64_t changes;   /* of who has failed or left */
     struct timer reap;
     bool is_denying; /* somebody has said that we leave */
     bool has_failed; /* some member may have that status */
@@ -43,7 +44,7 @@ void presence_on_change(struct presence *p, struct membership *b, struct turn *t
 /* Handles a leave or join intent; from = who told, NULL = ourselves or a merge. True when it was news and should be told on. */
 bool presence_on_intent(struct presence *p, struct membership *b, struct turn *turn, bool is_leave, const struct serf_intent *intent);
 /* Queues an intent of our own about name at the clock's time, which then ticks. notice as rumors.h. */
-void presence_tell_intent(struct presence *p, const struct membership *b, struct turn *turn, bool is_leave, struct hearsay_bytes name, bool prune,
+void presence_tell_intent(struct presence *p, struct membership *b, struct turn *turn, bool is_leave, struct hearsay_bytes name, bool prune,
                           uint8_t notice);
 /* Tells a member that we show as leaving just that, with our time of it. */
 void presence_tell_leaving(const struct membership *b, struct turn *turn, uint32_t slot);

@@ -545,7 +545,7 @@ hearsay_err queries_ask(struct queries *q, struct turn *turn, const struct membe
                         const struct hearsay_question *question, struct buffer *room, struct serf_query *query, uint32_t *ticket)
 {
     const struct identity *self = members_at(&b->members, b->members.self)->identity;
-    uint32_t members = 1 + members_count_others(&b->members, true);
+    uint32_t members = 1 + members_count_others(&b->members);
     *query = (struct serf_query){.ltime = q->clock.time, .id = (uint32_t)rng_below(turn->rng, QUERY_NUMBERS), .address = self->address,
                                  .source_node = pool_name(self), .flags = question->wants_acks ? SERF_QUERY_ACK : 0,
                                  .relay_factor = question->relay_factor, .timeout_ns = timeout_ns(turn, question, members),

@@ -11,8 +11,8 @@
 #define MESSAGES_REMEMBERED 256
 
 /* query: NULL for all other messages. */
-static void tell_on(struct serf *s, struct turn *turn, enum rumor_class class, const struct serf_query *query, struct hearsay_bytes payload,
-                    const struct hearsay_address *from)
+static void tell_on(struct serf *s, struct membership *b, struct turn *turn, enum rumor_class class, const struct serf_query *query,
+                    struct hearsay_bytes payload, const struct hearsay_address *from)
 {
     struct buffer message;
     static const uint8_t type = MESSAGE_USER;
@@ -22,6 +22,8 @@ static void tell_on(struct serf *s, struct turn *turn, enum rumor_class class, c
         turn->counters->drop_no_memory++;
     } else if (query != NULL) {
         query_routes_tell(s, turn, query, buffer_bytes(&message), from);
+    } else if (class == RUMOR_INTENT) {
+        news_tell(b, turn, class, buffer_bytes(&message), source);
     } else {
         rumors_add(turn, class, buffer_bytes(&message), source);
     }
@@ -29,7 +31,7 @@ static void tell_on(struct serf *s, struct turn *turn, enum rumor_class class, c
 }
 
 /* Plain personality: delivered and told on unless it was among the last seen. */
-static void receive_raw(struct serf *s, struct turn *turn, struct hearsay_bytes payload, const struct hearsay_address *from)
+static void receive_raw(struct serf *s, struct membership *b, struct turn *turn, struct hearsay_bytes payload, const struct hearsay_address *from)
 {
     if (s->seen_messages == NULL) {
         s->seen_messages = memory_zeros(turn->memory, MESSAGES_REMEMBERED * sizeof *s->seen_messages);
@@ -50,7 +52,7 @@ static void receive_raw(struct serf *s, struct turn *turn, struct hearsay_bytes 
         struct hearsay_event event = {.type = HEARSAY_MESSAGE, .payload = payload};
         outbox_notify(turn->outbox, &event);
     }
-    tell_on(s, turn, RUMOR_EVENT, NULL, payload, from);
+    tell_on(s, b, turn, RUMOR_EVENT, NULL, payload, from);
 }
 
 /* Keeps a numbered query or intent. False if it is known, or older than our membership. */
@@ -82,7 +84,7 @@ static void receive_query(struct serf *s, struct membership *b, struct turn *tur
     }
     m->query.timeout_ns -= age_ns;
     if (query_routes_receive(s, b, turn, &m->query) && !source.is_repair) {
-        tell_on(s, turn, RUMOR_QUERY, &m->query, payload, source.from);
+        tell_on(s, b, turn, RUMOR_QUERY, &m->query, payload, source.from);
     }
 }
 
@@ -92,7 +94,7 @@ void user_messages_receive(struct serf *s, struct membership *b, struct turn *tu
     const struct hearsay_address *from = source.from;
     struct serf_message m;
     if (turn->options->personality != HEARSAY_SERF) {
-        receive_raw(s, turn, payload, from);
+        receive_raw(s, b, turn, payload, from);
         return;
     }
     if (!serf_message_decode(payload, &m)) {
@@ -105,7 +107,7 @@ void user_messages_receive(struct serf *s, struct membership *b, struct turn *tu
     case SERF_JOIN:
         (void)note_notice(s, turn, &m, payload, source); /* its Lamport time decides whether it is news */
         if (presence_on_intent(&s->presence, b, turn, m.type == SERF_LEAVE, &m.intent)) {
-            tell_on(s, turn, RUMOR_INTENT, NULL, payload, from);
+            tell_on(s, b, turn, RUMOR_INTENT, NULL, payload, from);
         }
         break;
     case SERF_USER_EVENT:

@@ -323,6 +323,16 @@ void rumors_add(struct turn *turn, enum rumor_class class, struct hearsay_bytes 
     }
 }
 
+void rumors_pass_over(struct turn *turn, enum rumor_class class, const struct rumor_source *source)
+{
+    if (source->subject.size > 0) {
+        (void)replace_older(turn, &turn->rumors->queues[class], source->subject);
+    }
+    if (source->is_greeting && !source->is_return) {
+        note_greeting(turn->rumors, turn);
+    }
+}
+
 /* It counts as told `times` more. */
 static void count_told(struct turn *turn, struct rumor *rumor, uint32_t times)
 {

@@ -64,10 +64,13 @@ struct rumor_source {
     uint8_t notice;
     bool is_quiet;                       /* no eager copies: ticks only */
     bool is_greeting;                    /* MEMBER: somebody joined */
+    bool is_return;                      /* … who had been a member before */
     uint32_t copies;                     /* eager ones, if more than usual */
 };
 /* Queues a copy of message, which starts with its type byte. Arms the gossip and eager timers. */
 void rumors_add(struct turn *turn, enum rumor_class class, struct hearsay_bytes message, struct rumor_source source);
+/* Instead of rumors_add, for news that travels otherwise. It still replaces an older rumour, and counts towards a mass join. */
+void rumors_pass_over(struct turn *turn, enum rumor_class class, const struct rumor_source *source);
 
 /* While many wait: true when the same waits here. Whoever says it knows it, and so do others by now: it is told less often (Demers et al. 1987,
  * section 1.4, "feedback" and "counter"). */

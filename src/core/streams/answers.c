@@ -9,6 +9,7 @@
 #include "core/spread/rumors.h"
 #include "core/wire/stream.h"
 #include "core/streams/conversations.h"
+#include "core/streams/dispute.h"
 #include "core/streams/schedule.h"
 #include "core/spread/packing.h"
 
@@ -187,6 +188,11 @@ static bool merge_list(struct streams *s, struct turn *turn, const struct push_p
     push_pull_merge(s->membership, turn, theirs, &source);
     if (source.is_silent) {
         schedule_anew(s, turn);
+    }
+    if (s->membership->is_displaced) { /* the others ignore our new address until the name is free, so we ask until they list us */
+        s->membership->is_displaced = false;
+        s->serf->presence.disputed_until = turn->now + PRESENCE_DISPUTE_US;
+        schedule_soon(s, turn, DISPUTE_EXCHANGE_US);
     }
     if (theirs->user_state.size > 0 && turn->options->personality == HEARSAY_SERF) {
         (void)user_state_merge(s->serf, s->membership, turn, theirs->user_state, given->from, past);

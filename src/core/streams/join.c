@@ -70,7 +70,7 @@ static void join_result(struct turn *turn, const struct join *j, size_t place, c
 
 static void join_finished(struct streams *s, struct turn *turn, struct join *join)
 {
-    if (join->contacted > 0 && turn->options->personality == HEARSAY_SERF) {
+    if (join->contacted > 0 && turn->options->personality == HEARSAY_SERF && !s->membership->members.is_leaving) {
         struct hearsay_bytes self = bytes_of_string(members_name(&s->membership->members, s->membership->members.self));
         presence_tell_intent(&s->serf->presence, s->membership, turn, false, self, false, 0);
     }
@@ -176,6 +176,16 @@ static void on_join_list(struct streams *s, struct turn *turn, struct conversati
 static const struct purpose joining = {
     .on_connected = cluster_check_look_or_join, .on_list = on_join_list, .on_failure = on_join_failure, .waits_for_room = true};
 
+bool join_has_sent_list(const struct streams *s)
+{
+    for (const struct conversation *c = s->joins == NULL ? NULL : s->first; c != NULL; c = c->next) {
+        if (c->purpose == &joining && c->stage == STAGE_TALKING && !c->is_looking) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Nobody joins itself. */
 static const char *try_address(struct streams *s, struct turn *turn, struct join *join, size_t place)
 {
@@ -259,7 +269,7 @@ void join_forget_all(struct streams *s, const struct hearsay_allocator *memory)
 
 hearsay_err join_from_new_address(struct streams *s, struct turn *turn, const struct hearsay_address *address)
 {
-    if (!s->membership->members.is_leaving && members_count_others(&s->membership->members, true) > 0) {
+    if (!s->membership->members.is_leaving && members_count_others(&s->membership->members) > 0) {
         claims_leave(s->membership, turn); /* memberlist lets only a member that has left change its address */
         return HEARSAY_ERR_BUSY;
     }

@@ -80,6 +80,8 @@ enum timer_kind {
     TIMER_HISTORY,   /* number: which */
     TIMER_EVENTS,
     TIMER_EVENTS_REPEAT,
+    TIMER_NEWS,
+    TIMER_SWEEP,
     TIMER_WATCH      /* number: which check, 0 = the round */
 };
 

@@ -54,6 +54,8 @@ static bool decode_ping(struct reader *r, struct message_ping *out)
             out->abilities = get_u32(r);
         } else if (msgpack_is(key, "Sum")) {
             out->sum = msgpack_get_uint(r, UINT64_MAX);
+        } else if (msgpack_is(key, "Gone")) {
+            out->gone_sum = msgpack_get_uint(r, UINT64_MAX);
         } else if (msgpack_is(key, "EventsFrom")) {
             out->events_from = msgpack_get_uint(r, UINT64_MAX);
         } else {
@@ -362,6 +364,9 @@ static void encode_ping(struct writer *w, const struct message_ping *m)
     put_source(map, &m->source, m->source_node);
     if (m->sum != 0) {
         msgpack_add_uint(map, "Sum", m->sum);
+    }
+    if (m->gone_sum != 0) {
+        msgpack_add_uint(map, "Gone", m->gone_sum);
     }
 }
 

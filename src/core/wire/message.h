@@ -47,6 +47,7 @@ struct message_ping {
     struct hearsay_bytes source_node;
     uint32_t abilities;
     uint64_t sum;                        /* of all facts that the sender knows; 0 = absent */
+    uint64_t gone_sum;                   /* of the members that went lately; 0 = absent */
     uint64_t events_from;                /* asks for a digest: of events from this Lamport time on; 0 = absent */
 };
 

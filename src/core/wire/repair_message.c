@@ -4,7 +4,6 @@
  */
 #include "core/wire/repair_message.h"
 
-#include "core/wire/message.h"
 #include "core/wire/serf_message.h"
 
 static const uint8_t repair_opening[] = {MESSAGE_SUSPECT, 0x81, 0xa6, 'R', 'e', 'p', 'a', 'i', 'r', 0xda};
@@ -40,6 +39,24 @@ void repair_words_decode(struct hearsay_bytes body, struct repair_words *out)
     for (out->count = 0; reader_left(&r) >= 8 && out->count < REPAIR_WORDS_MAX; out->count++) {
         out->words[out->count] = reader_u64(&r);
     }
+}
+
+void repair_gone_encode(struct writer *w, const struct repair_gone *gone)
+{
+    writer_u32(w, gone->age_ms);
+    writer_u64(w, gone->ltime);
+    message_encode_push_pull_entry(w, &gone->entry, gone->has_left ? MESSAGE_STATE_LEFT : MESSAGE_STATE_DEAD);
+}
+
+bool repair_gone_decode(struct hearsay_bytes body, struct repair_gone *out)
+{
+    struct reader r = reader_of(body);
+    enum message_state state = MESSAGE_STATE_ALIVE;
+    out->age_ms = reader_u32(&r);
+    out->ltime = reader_u64(&r);
+    bool is_read = message_decode_push_pull_entry(&r, &out->entry, &state) && !r.is_bad;
+    out->has_left = state == MESSAGE_STATE_LEFT;
+    return is_read && (out->has_left || state == MESSAGE_STATE_DEAD);
 }
 
 void repair_ask_encode(struct writer *w, const struct repair_ask *ask)

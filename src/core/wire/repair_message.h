@@ -6,7 +6,7 @@
 #ifndef HEARSAY_WIRE_REPAIR_MESSAGE_H
 #define HEARSAY_WIRE_REPAIR_MESSAGE_H
 
-#include "core/base/cursor.h"
+#include "core/wire/message.h"
 
 #define REPAIR_MESSAGE_HEAD 13
 #define REPAIR_MESSAGE_BODY_MAX 1152
@@ -17,7 +17,10 @@ enum repair_kind {
     REPAIR_FACTS,     /* empty: the messages behind it answer a difference, and are not passed on at once */
     REPAIR_POSITIONS, /* any number of struct repair_position: how far senders have got */
     REPAIR_ASK,       /* struct repair_ask: numbered messages that the sender lacks */
-    REPAIR_RESENT     /* struct repair_resent: ends the answer to an ASK */
+    REPAIR_RESENT,    /* struct repair_resent: ends the answer to an ASK */
+    REPAIR_GONE_SKETCH, /* struct repair_words: a narrow sketch of the members that went lately */
+    REPAIR_GONE_WANT,   /* struct repair_words: such facts that the sender lacks; none = too many to name */
+    REPAIR_GONE         /* struct repair_gone */
 };
 
 struct repair_message {
@@ -68,6 +71,17 @@ struct repair_resent {
 
 void repair_resent_encode(struct writer *w, const struct repair_resent *resent);
 bool repair_resent_decode(struct hearsay_bytes body, struct repair_resent *out);
+
+/* age 4 | Lamport time 8 | entry as in a list, with the state dead or left */
+struct repair_gone {
+    uint32_t age_ms;
+    uint64_t ltime; /* of its last intent */
+    struct message_alive entry;
+    bool has_left;
+};
+
+void repair_gone_encode(struct writer *w, const struct repair_gone *gone);
+bool repair_gone_decode(struct hearsay_bytes body, struct repair_gone *out);
 
 /* history 1 | life 8 | end 8 | age 4 | size of name 1 | name */
 #define REPAIR_POSITION_BYTES (22 + HEARSAY_NAME_MAX)

@@ -376,6 +376,9 @@ bool serf_state_decode(struct hearsay_bytes in, struct serf_state *out)
         } else if (msgpack_is(key, "Failed") || msgpack_is(key, "Pruned")) {
             *(msgpack_is(key, "Failed") ? &out->failed : &out->pruned) = r;
             msgpack_skip(&r);
+        } else if (msgpack_is(key, "Left")) {
+            out->left_hashes = r;
+            msgpack_skip(&r);
         } else {
             msgpack_skip(&r);
         }

@@ -106,7 +106,7 @@ struct serf_state {
     struct reader left_members;  /* at the next name */
     struct reader status_ltimes; /* at the next name -> ltime */
     struct reader events;        /* at the next slot: nil or {Events, LTime} */
-    struct reader failed, pruned; /* hearsay's own, at their values, or empty; serf/failures.c checks them */
+    struct reader failed, pruned, left_hashes; /* hearsay's own, at their values, or empty; serf/failures.c checks them */
     struct hearsay_bytes senders; /* hearsay's own: positions, as in repair_message.h */
     uint32_t left_count, status_count, event_count; /* still to come; event_count counts slots */
 };

@@ -297,6 +297,16 @@ static void load_disk(struct host *host)
     }
 }
 
+bool host_site_tag(const struct host *host, struct hearsay_tag *tag)
+{
+    const struct sites *sites = host->world->options.sites;
+    if (sites == NULL || sites->count == 0) {
+        return false;
+    }
+    *tag = (struct hearsay_tag){"site", sites->list[sites_of(sites, host->number)].name};
+    return true;
+}
+
 hearsay_err host_start(struct host *host, const struct hearsay_options *options)
 {
     struct world *world = host->world;
@@ -307,6 +317,12 @@ hearsay_err host_start(struct host *host, const struct hearsay_options *options)
     o.advertise = world_address(host->place);
     o.seed = rng_next(&world->rng);
     o.pool = world->pool;
+    struct hearsay_tag site;
+    if (o.tag_count == 0 && o.personality == HEARSAY_SERF && host_site_tag(host, &site)) {
+        o.site_tag = site.key;
+        o.tags = &site;
+        o.tag_count = 1;
+    }
     o.store_hlc_mark = host->disk.hlc_mark;
     o.store_purge_hlc = host->disk.purge_hlc;
     host->node = hearsay_create(&o, host_now(host), &err);

@@ -110,6 +110,8 @@ void host_move(struct host *host, uint32_t place);
 
 /* Starts the process with these options; name, advertise, seed and pool are filled in here (a name that is set stays). */
 hearsay_err host_start(struct host *host, const struct hearsay_options *options);
+/* The tag that names the host's site. False if the world has no sites. */
+bool host_site_tag(const struct host *host, struct hearsay_tag *tag);
 void host_crash(struct host *host);
 void host_switch_off(struct host *host);
 void host_freeze(struct host *host);

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See sweep.h. Each step lasts one probe timeout. It accuses those who were silent twice, asks again those who were silent once, and looks
+ * further along the ring if too few have answered.
+ */
+#include "core/detector/sweep.h"
+
+#include "core/detector/detector.h"
+
+#define SWEEP_LEAST_MEMBERS 9 /* among fewer, the probes of a few seconds reach everybody */
+#define SWEEP_SUSPICIONS 3
+#define SWEEP_APART_PROBES 5 /* probe intervals. A suspicion is fresh for so long, and wrong ones are refuted meanwhile */
+#define SWEEP_ANSWERS 2
+#define SWEEP_FIRST_WINDOW 6
+#define SWEEP_GROWTH 16 /* a lost site is one long run on each ring */
+#define SWEEP_WINDOW_MAX 1536
+#define SWEEP_DIALS 3 /* for each ring and step. Loss and blocked UDP hardly explain a longer silent run */
+
+enum sweep_state { SWEEP_ASKED, SWEEP_ASKED_AGAIN, SWEEP_JUDGED, SWEEP_ANSWERED };
+
+struct sweep_target {
+    uint32_t slot, incarnation;
+    enum sweep_state state;
+};
+
+static void end_ring(struct sweep_ring *ring, const struct hearsay_allocator *memory)
+{
+    memory_free(memory, ring->targets);
+    *ring = (struct sweep_ring){0};
+}
+
+void sweep_deinit(struct sweep *s, const struct hearsay_allocator *memory)
+{
+    for (unsigned i = 0; i < RINGS; i++) {
+        end_ring(&s->rings[i], memory);
+    }
+}
+
+static uint64_t apart_us(const struct turn *turn)
+{
+    return SWEEP_APART_PROBES * turn_ms(turn->options->probe_interval_ms);
+}
+
+/* Do enough suspicions stand that began lately, and after the last sweep began? */
+static bool is_called_for(const struct detector *d, const struct turn *turn)
+{
+    uint32_t count = 0;
+    const struct suspicion *s = d->membership->suspicions.first;
+    for (; s != NULL && count < SWEEP_SUSPICIONS && s->started_at > d->sweep.began_at && turn->now - s->started_at <= apart_us(turn);
+         s = s->next) {
+        count += !s->is_goodbye && s->declarer == SUSPICION_UNDECLARED;
+    }
+    return count == SWEEP_SUSPICIONS && d->isolation.since == 0 && !d->members->is_leaving;
+}
+
+void sweep_on_suspicion(struct detector *d, struct turn *turn)
+{
+    struct sweep *s = &d->sweep;
+    bool is_on = features_repair(turn->options) && detection_has_rounds(turn->options) && detection_has_final_probe(turn->options);
+    if (is_on && turn->population >= SWEEP_LEAST_MEMBERS && !s->timer.is_armed && s->step == 0 && is_called_for(d, turn)) {
+        uint64_t earliest = s->began_at == 0 ? 0 : s->began_at + apart_us(turn);
+        s->timer.kind = TIMER_SWEEP;
+        timers_set(turn->timers, &s->timer, earliest > turn->now ? earliest : turn->now);
+    }
+}
+
+void sweep_on_ack(struct sweep *s, uint32_t slot)
+{
+    for (struct sweep_ring *ring = s->rings; ring < s->rings + RINGS; ring++) {
+        for (uint32_t i = 0; i < ring->count; i++) {
+            if (ring->targets[i].slot == slot) {
+                ring->targets[i].state = SWEEP_ANSWERED;
+                s->is_answered = true;
+            }
+        }
+    }
+}
+
+static bool needs_accusers(const struct members *m, uint32_t slot, const void *suspicions)
+{
+    const struct suspicion *s = members_at(m, slot)->state == MESSAGE_STATE_SUSPECT ? suspicion_find(suspicions, slot) : NULL;
+    return s == NULL || s->confirmed < s->wanted;
+}
+
+/* False if nobody is left on this ring, or memory is out. */
+static bool ask_further(struct detector *d, struct turn *turn, unsigned number)
+{
+    struct sweep_ring *ring = &d->sweep.rings[number];
+    uint32_t most = ring->count == 0 ? SWEEP_FIRST_WINDOW : ring->count * SWEEP_GROWTH;
+    most = most < SWEEP_WINDOW_MAX ? most : SWEEP_WINDOW_MAX;
+    struct ring_member *found = memory_resize(turn->memory, NULL, most * sizeof *found);
+    struct sweep_target *targets = found == NULL ? NULL : memory_resize(turn->memory, ring->targets, (ring->count + most) * sizeof *targets);
+    uint32_t count = 0;
+    if (targets == NULL) {
+        turn->counters->drop_no_memory++;
+    } else {
+        ring->targets = targets;
+        count = rings_walk(d->membership, number, ring->distance, needs_accusers, &d->membership->suspicions, found, most);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        targets[ring->count++] = (struct sweep_target){found[i].slot, members_read(d->members, found[i].slot)->incarnation, SWEEP_ASKED};
+        ring->distance = found[i].distance;
+        (void)ping_table_send(d, turn, PING_SWEEP, found[i].slot, 0);
+    }
+    memory_free(turn->memory, found);
+    return count > 0;
+}
+
+static void ask_again(struct detector *d, struct turn *turn, uint32_t slot, bool dials)
+{
+    uint32_t sequence = ping_table_send(d, turn, PING_SWEEP, slot, 0);
+    (void)ping_table_send(d, turn, PING_SWEEP, slot, 0);
+    if (dials) {
+        (void)ping_table_dial(d, turn, members_read(d->members, slot)->identity, sequence, d->sweep.timer.at);
+    }
+}
+
+static void accuse_target(struct detector *d, struct turn *turn, const struct sweep_target *target)
+{
+    struct hearsay_cause evidence = {.probe = {.direct = HEARSAY_PATH_SILENT, .waited_ms = (uint32_t)((turn->now - d->sweep.began_at) / 1000)}};
+    struct claim_source source = {.reason = HEARSAY_BECAUSE_PROBE_FAILED, .evidence = &evidence};
+    struct message_accusation claim = {target->incarnation, pool_name(members_read(d->members, target->slot)->identity),
+                                       pool_name(members_read(d->members, d->members->self)->identity)};
+    claims_suspect(d->membership, turn, &claim, &source);
+}
+
+/* False if this ring is done. */
+static bool step_on_ring(struct detector *d, struct turn *turn, unsigned number)
+{
+    struct sweep_ring *ring = &d->sweep.rings[number];
+    uint32_t answers = 0, asked = 0, first_answer = 0;
+    for (uint32_t i = 0; i < ring->count && answers < SWEEP_ANSWERS; i++) {
+        struct sweep_target *target = &ring->targets[i];
+        if (!members_is_other_living(d->members, target->slot, NULL)) {
+            continue;
+        }
+        if (target->state == SWEEP_ANSWERED && answers++ == 0) {
+            first_answer = i;
+        } else if (target->state == SWEEP_ASKED) {
+            target->state = SWEEP_ASKED_AGAIN;
+            ask_again(d, turn, target->slot, asked++ < SWEEP_DIALS);
+        } else if (target->state == SWEEP_ASKED_AGAIN) {
+            target->state = SWEEP_JUDGED;
+            accuse_target(d, turn, target);
+        }
+    }
+    if ((answers < SWEEP_ANSWERS && ask_further(d, turn, number)) || asked > 0) {
+        return true;
+    }
+    if (first_answer > 0) {
+        news_repeat(d->membership, turn, ring->targets[first_answer].slot);
+    }
+    return false;
+}
+
+void sweep_on_timer(struct detector *d, struct turn *turn)
+{
+    struct sweep *s = &d->sweep;
+    if (s->step == 0) {
+        if (!is_called_for(d, turn)) {
+            return;
+        }
+        s->began_at = turn->now;
+        s->is_answered = false;
+    }
+    bool may_blame = (s->is_answered || s->step < 2) && d->isolation.since == 0; /* else the fault may be ours */
+    bool goes_on = false;
+    timers_set(turn->timers, &s->timer, turn->now + round_trips_timeout_us(d, turn, MEMBERS_NONE));
+    for (unsigned i = 0; i < RINGS; i++) {
+        if (may_blame && (s->step == 0 || s->rings[i].targets != NULL) && step_on_ring(d, turn, i)) {
+            goes_on = true;
+        } else {
+            end_ring(&s->rings[i], turn->memory);
+        }
+    }
+    s->step = goes_on ? s->step + 1 : 0;
+    if (!goes_on) {
+        timers_cancel(turn->timers, &s->timer);
+        sweep_on_suspicion(d, turn);
+    }
+}

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See news.h.
+ */
+#include "core/membership/news.h"
+
+#include "core/membership/recipient.h"
+
+#define NEWS_KEPT_US 6000000u
+#define NEWS_BYTES_MAX ((size_t)4 << 20)
+#define NEWS_BURST_BYTES ((size_t)32 << 10)  /* of the log at once, so that the receiver's socket holds them */
+#define NEWS_REPEAT_BYTES ((size_t)128 << 10)
+#define NEWS_COST_US 20000u                  /* a node is busy above 50 messages a second */
+#define NEWS_BUSY_US UINT64_C(1000000)
+#define NEWS_BUSY_DELAY_US 30000u /* then messages wait this long to travel together */
+
+struct news_head {
+    uint64_t at;
+    struct hearsay_address from; /* size 0 = ours */
+    uint32_t size;
+};
+
+static struct news_head head_at(const struct news *n, size_t offset)
+{
+    struct news_head head;
+    memcpy(&head, n->log.data + offset, sizeof head);
+    return head;
+}
+
+static size_t after_entry(const struct news *n, size_t offset)
+{
+    return offset + sizeof(struct news_head) + head_at(n, offset).size;
+}
+
+bool news_is_busy(const struct news *n, const struct turn *turn)
+{
+    return n->busy_until > turn->now + NEWS_BUSY_US;
+}
+
+/* The first message leaves with its turn. */
+static void plan_flush(struct news *n, struct turn *turn)
+{
+    uint64_t spaced = n->sent_at + (news_is_busy(n, turn) ? NEWS_BUSY_DELAY_US : turn->options->eager_delay_us);
+    uint64_t at = spaced > turn->now ? spaced : turn->now;
+    n->timer.kind = TIMER_NEWS;
+    if (!n->timer.is_armed || at < n->timer.at) {
+        timers_set(turn->timers, &n->timer, at);
+    }
+}
+
+static bool append_news(struct news *n, struct turn *turn, struct hearsay_bytes message, const struct hearsay_address *from)
+{
+    struct news_head head = {.at = turn->now, .size = (uint32_t)message.size};
+    if (from != NULL) {
+        head.from = *from;
+    }
+    n->log.memory = turn->memory;
+    if (n->log.size - n->unsent > NEWS_BYTES_MAX || !buffer_reserve(&n->log, sizeof head + message.size)) {
+        return false;
+    }
+    (void)buffer_append(&n->log, &head, sizeof head);
+    (void)buffer_append(&n->log, message.data, message.size);
+    if (n->busy_until < turn->now + 2 * NEWS_BUSY_US) {
+        n->busy_until = (n->busy_until > turn->now ? n->busy_until : turn->now) + NEWS_COST_US;
+    }
+    plan_flush(n, turn);
+    return true;
+}
+
+static bool is_about_us(const struct members *m, enum rumor_class class, const struct rumor_source *source)
+{
+    return class == RUMOR_INTENT ? source->from == NULL : bytes_equal(source->subject, pool_name(members_at(m, m->self)->identity));
+}
+
+void news_tell(struct membership *b, struct turn *turn, enum rumor_class class, struct hearsay_bytes message, struct rumor_source source)
+{
+    bool is_mass_join = rumors_are_of_a_crowd(turn) || rumors_are_in_lull(turn); /* the rings change faster than news travels */
+    bool is_on_rings = rings_carry_news(turn) && !is_mass_join && append_news(&b->news, turn, message, source.from);
+    if (is_on_rings && source.copies == 0 && !is_about_us(&b->members, class, &source) && rings_suffice(b, turn)) {
+        rumors_pass_over(turn, class, &source);
+    } else {
+        rumors_add(turn, class, message, source);
+    }
+}
+
+static void send_news(const struct membership *b, struct turn *turn, uint32_t slot, size_t from, size_t to)
+{
+    const struct news *n = &b->news;
+    struct recipient_batch batch = {.membership = b, .turn = turn, .slot = slot};
+    for (size_t at = from; at < to; at = after_entry(n, at)) {
+        struct news_head head = head_at(n, at);
+        if (!address_same_place(&head.from, members_address(&b->members, slot))) {
+            recipient_add(&batch, bytes_of(n->log.data + at + sizeof head, head.size));
+        }
+    }
+    recipient_flush(&batch);
+}
+
+static void forget_old_news(struct news *n, const struct turn *turn)
+{
+    while (n->kept < n->unsent && (head_at(n, n->kept).at + NEWS_KEPT_US <= turn->now || n->unsent - n->kept > NEWS_REPEAT_BYTES)) {
+        n->kept = after_entry(n, n->kept);
+    }
+    if (n->kept == n->log.size) {
+        buffer_deinit(&n->log);
+        n->kept = n->unsent = 0;
+    } else if (n->kept > n->log.size / 2) {
+        memmove(n->log.data, n->log.data + n->kept, n->log.size - n->kept);
+        n->log.size -= n->kept;
+        n->unsent -= n->kept;
+        n->kept = 0;
+    }
+}
+
+void news_on_timer(struct membership *b, struct turn *turn)
+{
+    struct news *n = &b->news;
+    size_t end = n->unsent;
+    while (end < n->log.size && end - n->unsent < NEWS_BURST_BYTES) {
+        end = after_entry(n, end);
+    }
+    if (end > n->unsent) {
+        struct ring_links links = rings_links(b, turn);
+        for (uint32_t i = 0; i < links.count; i++) {
+            if (members_is_other_alive(&b->members, links.slots[i], NULL)) {
+                send_news(b, turn, links.slots[i], n->unsent, end);
+            }
+        }
+        n->unsent = end;
+        n->sent_at = turn->now;
+    }
+    forget_old_news(n, turn);
+    if (n->unsent < n->log.size) {
+        plan_flush(n, turn);
+    } else if (n->log.size > 0) {
+        timers_set(turn->timers, &n->timer, turn->now + NEWS_KEPT_US);
+    }
+}
+
+void news_flush(struct membership *b, struct turn *turn)
+{
+    if (b->news.timer.is_armed && b->news.timer.at <= turn->now) {
+        timers_cancel(turn->timers, &b->news.timer);
+        news_on_timer(b, turn);
+    }
+}
+
+void news_repeat(struct membership *b, struct turn *turn, uint32_t slot)
+{
+    forget_old_news(&b->news, turn);
+    send_news(b, turn, slot, b->news.kept, b->news.unsent);
+}
+
+void news_on_suspicion(struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_cause *cause)
+{
+    bool is_goodbye = cause->reason == HEARSAY_BECAUSE_SAID_GOODBYE;
+    bool is_hearsay = cause->reason == HEARSAY_BECAUSE_ACCUSED || cause->reason == HEARSAY_BECAUSE_PUSH_PULL ||
+                      cause->reason == HEARSAY_BECAUSE_ADDRESS_BOOK;
+    if (!(is_goodbye || is_hearsay) || !rings_carry_news(turn) || !rings_lead_to(b, turn, slot)) {
+        return;
+    }
+    uint8_t bytes[MESSAGE_BYTES_MAX];
+    struct message_alive suspect = claims_alive_of(b, slot);
+    struct hearsay_bytes accuser = is_goodbye ? suspect.node : pool_name(members_read(&b->members, b->members.self)->identity);
+    struct message m = {.type = is_goodbye ? MESSAGE_DEAD : MESSAGE_SUSPECT, .accusation = {suspect.incarnation, suspect.node, accuser}};
+    recipient_send(b, turn, slot, message_bytes(&m, bytes));
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * How claims and intents travel. What a node hears or concludes goes once to its successors on the rings (rings.h). Where the rings do not
+ * suffice, it also enters the queue of random gossip (spread/rumors.h), as a member's news about itself always does. Repair on every probe
+ * brings what is lost on the way.
+ */
+#ifndef HEARSAY_MEMBERSHIP_NEWS_H
+#define HEARSAY_MEMBERSHIP_NEWS_H
+
+#include "core/membership/members.h"
+#include "core/spread/rumors.h"
+
+struct membership;
+
+struct news {
+    struct buffer log;   /* the messages of the last seconds, each behind a struct news_head */
+    size_t kept, unsent; /* offsets in the log */
+    struct timer timer;
+    uint64_t sent_at;
+    uint64_t busy_until; /* each message adds to this */
+};
+
+/* As rumors_add. */
+void news_tell(struct membership *b, struct turn *turn, enum rumor_class class, struct hearsay_bytes message, struct rumor_source source);
+/* Sends what is due. Each turn ends with this. */
+void news_flush(struct membership *b, struct turn *turn);
+void news_on_timer(struct membership *b, struct turn *turn);
+/* The member has replaced a successor that was silent. It gets the news of the last seconds. */
+void news_repeat(struct membership *b, struct turn *turn, uint32_t slot);
+/* The rings skip a suspect, so its predecessors tell it what is held against it. */
+void news_on_suspicion(struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_cause *cause);
+/* Is so much under way that any two members differ? */
+bool news_is_busy(const struct news *n, const struct turn *turn);
+
+#endif

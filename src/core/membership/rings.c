@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See rings.h.
+ */
+#include "core/membership/rings.h"
+
+#include "core/membership/abilities.h"
+#include "core/spread/rumors.h"
+
+#define FIRST_RING_SEED 11 /* part of the wire format: all nodes must see the same rings */
+#define SITE_BITS 24
+#define LOSSY_PROBES 10 /* a loss counts for so many probe intervals */
+#define ASK_AGAIN_US 5000000u
+
+/* Rings from RINGS on are those without sites. */
+static uint64_t place_on_ring(const struct membership *b, const struct identity *identity, uint32_t site, unsigned ring)
+{
+    uint64_t hash = bytes_hash(pool_name(identity), FIRST_RING_SEED + ring % RINGS);
+    if (b->sites.tag == 0 || ring >= RINGS) {
+        return hash;
+    }
+    uint64_t order = bytes_mix(bytes_mix(ring / 2, site), site);
+    return (ring == 1 ? ~order : order) >> (64 - SITE_BITS) << (64 - SITE_BITS) | hash >> SITE_BITS;
+}
+
+static uint64_t place_of_slot(const struct membership *b, uint32_t slot, unsigned ring)
+{
+    const struct identity *identity = members_at(&b->members, slot)->identity;
+    return place_on_ring(b, identity, site_map_site(&b->sites, identity), ring);
+}
+
+static bool takes_news(const struct member *member)
+{
+    return (abilities_of(member) & HEARSAY_CAN_RINGS) != 0;
+}
+
+static bool may_be_relay(const struct member *member, const struct turn *turn)
+{
+    bool is_able = features_rings(turn->options) ? !member->is_asked || takes_news(member) : !abilities_is_go(member);
+    return member->state == MESSAGE_STATE_ALIVE && is_able;
+}
+
+static void look_up(struct membership *b, const struct turn *turn, uint32_t count)
+{
+    const struct members *m = &b->members;
+    struct ring *list = b->rings.list;
+    uint64_t own[2 * RINGS], nearest[2 * RINGS];
+    for (unsigned ring = 0; ring < count; ring++) {
+        list[ring] = (struct ring){MEMBERS_NONE, MEMBERS_NONE, UINT64_MAX};
+        own[ring] = place_of_slot(b, m->self, ring);
+        nearest[ring] = UINT64_MAX;
+    }
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        const struct member *member = members_at(m, slot);
+        members_fetch_next(m, slot);
+        if (slot == m->self || !members_lives(member)) {
+            continue;
+        }
+        uint32_t site = site_map_site(&b->sites, member->identity);
+        for (unsigned ring = 0; ring < count; ring++) {
+            uint64_t distance = place_on_ring(b, member->identity, site, ring) - own[ring];
+            if (distance < nearest[ring]) {
+                nearest[ring] = distance;
+                list[ring].next = slot;
+            }
+            if (distance < list[ring].reach && may_be_relay(member, turn)) {
+                list[ring].reach = distance;
+                list[ring].relay = slot;
+            }
+        }
+    }
+    b->rings.count = count;
+}
+
+static void refresh_rings(struct membership *b, const struct turn *turn)
+{
+    uint32_t count = b->sites.tag != 0 && turn->now < b->rings.mixed_until ? 2 * RINGS : RINGS;
+    if (b->rings.count != count) {
+        look_up(b, turn, count);
+    }
+}
+
+static void add_link(struct ring_links *links, uint32_t slot)
+{
+    for (uint32_t i = 0; i < links->count; i++) {
+        if (links->slots[i] == slot) {
+            return;
+        }
+    }
+    if (slot != MEMBERS_NONE) {
+        links->slots[links->count++] = slot;
+    }
+}
+
+/* In a large cluster few nodes know what a member can do. Those that link to it find out, and ask again in case the answer was lost. */
+static void ask_links(struct membership *b, struct turn *turn, const struct ring_links *links)
+{
+    struct rings *r = &b->rings;
+    bool asks_again = rings_carry_news(turn) && turn->now - r->asked_at > ASK_AGAIN_US;
+    for (uint32_t i = 0; i < links->count && r->abilities != NULL && features_repair(turn->options); i++) {
+        const struct member *member = members_read(&b->members, links->slots[i]);
+        if (!takes_news(member) && (!member->is_asked || (asks_again && member->state == MESSAGE_STATE_ALIVE))) {
+            r->asked_at = turn->now;
+            abilities_ask(r->abilities, b, turn, links->slots[i]);
+        }
+    }
+}
+
+struct ring_links rings_links(struct membership *b, struct turn *turn)
+{
+    struct ring_links links = {0};
+    refresh_rings(b, turn);
+    for (unsigned ring = 0; ring < b->rings.count; ring++) {
+        add_link(&links, b->rings.list[ring].next);
+        add_link(&links, b->rings.list[ring].relay);
+    }
+    ask_links(b, turn, &links);
+    return links;
+}
+
+bool rings_carry_news(const struct turn *turn)
+{
+    return features_rings(turn->options) && turn->population > RUMORS_SMALL_CLUSTER;
+}
+
+bool rings_suffice(struct membership *b, struct turn *turn)
+{
+    const struct rings *r = &b->rings;
+    bool has_far_members = turn->far_us > 0 && b->sites.tag == 0;
+    if (!rings_carry_news(turn) || turn->now < r->mixed_until || rings_are_lossy(r, turn) || has_far_members) {
+        return false;
+    }
+    struct ring_links links = rings_links(b, turn);
+    for (uint32_t i = 0; i < links.count; i++) {
+        const struct member *member = members_read(&b->members, links.slots[i]);
+        if (member->state == MESSAGE_STATE_ALIVE && !takes_news(member)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_within_reach(const struct membership *b, uint32_t slot)
+{
+    for (unsigned ring = 0; ring < b->rings.count; ring++) {
+        const struct ring *r = &b->rings.list[ring];
+        if (slot == r->next || slot == r->relay || place_of_slot(b, slot, ring) - place_of_slot(b, b->members.self, ring) <= r->reach) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool rings_lead_to(struct membership *b, struct turn *turn, uint32_t slot)
+{
+    refresh_rings(b, turn);
+    return is_within_reach(b, slot);
+}
+
+uint32_t rings_walk(const struct membership *b, unsigned ring, uint64_t beyond, members_filter passes, const void *context,
+                    struct ring_member *found, uint32_t most)
+{
+    const struct members *m = &b->members;
+    uint64_t own = place_of_slot(b, m->self, ring);
+    uint32_t count = 0;
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        members_fetch_next(m, slot);
+        uint64_t distance = members_is_other_living(m, slot, NULL) ? place_of_slot(b, slot, ring) - own : 0;
+        if (distance <= beyond || (count == most && distance >= found[count - 1].distance) || !passes(m, slot, context)) {
+            continue;
+        }
+        count += count < most;
+        uint32_t at = count - 1;
+        for (; at > 0 && found[at - 1].distance > distance; at--) {
+            found[at] = found[at - 1];
+        }
+        found[at] = (struct ring_member){distance, slot};
+    }
+    return count;
+}
+
+uint32_t rings_predecessor(const struct membership *b, const struct turn *turn, unsigned ring)
+{
+    const struct members *m = &b->members;
+    uint64_t own = place_of_slot(b, m->self, ring), nearest = UINT64_MAX;
+    uint32_t found = MEMBERS_NONE;
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        bool is_relay = members_is_other_living(m, slot, NULL) && may_be_relay(members_at(m, slot), turn);
+        uint64_t distance = is_relay ? own - place_of_slot(b, slot, ring) : UINT64_MAX;
+        if (distance < nearest) {
+            nearest = distance;
+            found = slot;
+        }
+    }
+    return found;
+}
+
+void rings_on_change(struct membership *b, uint32_t slot)
+{
+    if (is_within_reach(b, slot)) {
+        b->rings.count = 0;
+    }
+}
+
+void rings_on_able(struct membership *b, const struct turn *turn, uint32_t slot, uint32_t abilities, uint32_t fresh)
+{
+    bool has_rings = (abilities & HEARSAY_CAN_RINGS) != 0;
+    if (!has_rings || ((abilities & HEARSAY_KNOWS_SITES) != 0) != (b->sites.tag != 0)) {
+        b->rings.mixed_until = turn->now + RUMORS_MIXED_US;
+        b->sites.ignored_until = features_rings(turn->options) ? b->rings.mixed_until : 0;
+    }
+    for (unsigned ring = 0; ring < b->rings.count; ring++) {
+        if (b->rings.list[ring].relay == slot && !may_be_relay(members_read(&b->members, slot), turn)) {
+            b->rings.count = 0;
+        }
+    }
+    if ((fresh & HEARSAY_CAN_RINGS) != 0) {
+        rings_on_change(b, slot);
+    }
+}
+
+void rings_on_loss(struct rings *r, const struct turn *turn)
+{
+    r->lossy_until = turn->now + LOSSY_PROBES * turn_ms(turn->options->probe_interval_ms);
+}

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The fast path for all news. All nodes put the living members on the same three rings, by hashes of their names. A node passes events,
+ * claims and writes to its successor on each ring. So three others tell each member, whatever the size of the cluster.
+ *
+ * With sites, a ring goes through one site after the other and so enters each site once. The second ring visits the sites in reverse, and
+ * the third in another order. While members are near that order the rings otherwise, a node also serves the rings without sites.
+ * Reference: the observers of L. Suresh et al., "Stable and consistent membership at scale with Rapid" (2018), section 4.1.
+ */
+#ifndef HEARSAY_MEMBERSHIP_RINGS_H
+#define HEARSAY_MEMBERSHIP_RINGS_H
+
+#include "core/membership/members.h"
+
+#define RINGS 3
+#define RINGS_LINKS_MAX (4 * RINGS)
+
+struct abilities;
+struct membership;
+
+struct rings {
+    struct ring {
+        uint32_t next;  /* the successor, even if it is a suspect or runs another program; or MEMBERS_NONE */
+        uint32_t relay; /* the first successor that passes news on, as far as we know; or MEMBERS_NONE */
+        uint64_t reach; /* the distance to the relay */
+    } list[2 * RINGS];
+    uint32_t count; /* 0 = they must be looked up again */
+    uint64_t mixed_until, lossy_until, asked_at;
+    struct abilities *abilities; /* may be NULL */
+};
+
+struct ring_links {
+    uint32_t count;
+    uint32_t slots[RINGS_LINKS_MAX];
+};
+
+struct ring_member {
+    uint64_t distance;
+    uint32_t slot;
+};
+
+/* The successors and relays of all rings. It asks those for their abilities that have not shown them. */
+struct ring_links rings_links(struct membership *b, struct turn *turn);
+/* Does news travel on the rings at all? A small cluster gossips at random, which costs little there. */
+bool rings_carry_news(const struct turn *turn);
+/* Do the rings alone reach every member as fast as random copies do? Not under loss, with far members, or beside other programs. */
+bool rings_suffice(struct membership *b, struct turn *turn);
+/* Does the member stand between this node and one of its relays? */
+bool rings_lead_to(struct membership *b, struct turn *turn, uint32_t slot);
+/* The next members that pass, beyond a distance, nearest first. Returns how many. */
+uint32_t rings_walk(const struct membership *b, unsigned ring, uint64_t beyond, members_filter passes, const void *context,
+                    struct ring_member *found, uint32_t most);
+/* The relay whose successor we are, or MEMBERS_NONE. */
+uint32_t rings_predecessor(const struct membership *b, const struct turn *turn, unsigned ring);
+
+/* The member has changed its state or its tags. */
+void rings_on_change(struct membership *b, uint32_t slot);
+/* A ping or an ack of the member has shown these abilities. `fresh` are those that were not known. */
+void rings_on_able(struct membership *b, const struct turn *turn, uint32_t slot, uint32_t abilities, uint32_t fresh);
+/* A datagram to or from a living member was lost. */
+void rings_on_loss(struct rings *r, const struct turn *turn);
+
+static inline bool rings_are_lossy(const struct rings *r, const struct turn *turn)
+{
+    return turn->now < r->lossy_until;
+}
+
+#endif

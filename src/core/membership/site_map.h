@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Sites, such as zones or data centres. The option site_tag names the tag that holds a member's site. Members without that tag form one
+ * site together. A node chooses random partners mostly in its own site, and counts the bytes that it sends to other sites.
+ */
+#ifndef HEARSAY_MEMBERSHIP_SITE_MAP_H
+#define HEARSAY_MEMBERSHIP_SITE_MAP_H
+
+#include "core/membership/members.h"
+
+#define SITE_MAP_COUNTED 64 /* sites whose sizes are known; further ones count as small */
+
+/* How many choices each site makes in another, while each of its members makes one choice. */
+enum site_budget { SITE_BUDGET_GOSSIP = 1, SITE_BUDGET_PROBES = 5 };
+
+struct site_census;
+
+struct site_map {
+    uint64_t tag;               /* a hash of the tag's name; 0 = there are no sites */
+    uint64_t ignored_until;     /* partners are chosen anywhere until then */
+    struct site_census *census; /* follows the members within a second; NULL = none yet */
+};
+
+void site_map_init(struct site_map *map, const char *tag);
+void site_map_deinit(struct site_map *map, const struct hearsay_allocator *memory);
+
+/* A hash of the member's site. It is 0 if the member has none. */
+uint32_t site_map_site(const struct site_map *map, const struct identity *identity);
+bool site_map_is_near(const struct site_map *map, const struct members *m, uint32_t slot);
+/* Decides by chance whether a random choice may fall on this member. A small site is always open, so that others watch its members. */
+bool site_map_admits(struct site_map *map, const struct members *m, struct turn *turn, uint32_t slot, enum site_budget budget);
+/* As members_choose, within the budget for gossip. */
+uint32_t site_map_choose(struct site_map *map, const struct members *m, struct turn *turn, uint32_t k, members_filter passes,
+                         const void *context, uint32_t *slots);
+/* Is a member of another site at this address? With port 0: on this host? */
+bool site_map_is_far(struct site_map *map, const struct members *m, struct turn *turn, const struct hearsay_address *address);
+
+#endif
