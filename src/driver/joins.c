@@ -22,6 +22,8 @@
 #define MET_US UINT64_C(600000000)
 #define MET_BROKEN_US UINT64_C(20000000) /* while somebody has failed: who answered may have others for alive than we */
 #define PEERS_AT_ONCE 128       /* more would only wait for a stream, in lists that each result has to search */
+#define ADDRESSES_FIRST 8       /* of one name. The others are tried only if none of these answers */
+#define ADDRESSES_LATER 32      /* … so many at a time */
 #define NEXT_FORMER_US 500000u  /* so long the next one waits for the answer of the one before */
 
 struct peer {
@@ -30,6 +32,9 @@ struct peer {
     const char *name, *place;   /* name: NULL = none was given */
     struct lookup *lookup;      /* NULL = no name server is being asked */
     uint32_t ticket;
+    struct hearsay_target *targets; /* of this round; those from `asked` on have not been tried */
+    size_t target_count, asked;
+    bool is_contacted;
     struct peer *next_asking;   /* among those with a ticket */
 };
 
@@ -61,6 +66,7 @@ static void release_memory(struct join *join)
             lookup_forget(join->peers[i].lookup);
         }
         free(join->peers[i].text);
+        free(join->peers[i].targets);
     }
     free(join);
 }
@@ -164,6 +170,53 @@ static void close_peer(struct join *join)
     }
 }
 
+static void swap_targets(struct hearsay_target *a, struct hearsay_target *b)
+{
+    struct hearsay_target kept = *a;
+    *a = *b;
+    *b = kept;
+}
+
+/* Draws the addresses that are tried first. Those of strangers go before those of living members, so that a join merges clusters. */
+static void draw_first(struct joins *j, struct hearsay_target *targets, size_t count)
+{
+    struct hearsay_member member;
+    size_t strangers = count;
+    for (size_t position = 0; hearsay_next_member(j->door->node, &position, &member);) {
+        for (size_t i = strangers; member.status == HEARSAY_ALIVE && i-- > 0;) {
+            if (address_is_same(&targets[i].address, &member.address)) {
+                swap_targets(&targets[i], &targets[--strangers]);
+            }
+        }
+    }
+    for (size_t i = 0; i < ADDRESSES_FIRST && i < strangers; i++) {
+        uint32_t chance = 0;
+        (void)uv_random(NULL, NULL, &chance, sizeof chance, 0, NULL);
+        swap_targets(&targets[i], &targets[i + chance % (strangers - i)]);
+    }
+}
+
+/* The next addresses of the peer. */
+static void ask_targets(struct peer *peer)
+{
+    struct join *join = peer->join;
+    size_t left = peer->target_count - peer->asked, count = peer->asked == 0 && left > ADDRESSES_FIRST ? ADDRESSES_FIRST : left;
+    if (peer->asked > 0 && count > ADDRESSES_LATER) {
+        count = ADDRESSES_LATER;
+    }
+    struct input input = {.kind = INPUT_JOIN, .targets = peer->targets + peer->asked, .target_count = count, .flag = join->replay};
+    hearsay_err err = door_apply(join->owner->door, &input, &peer->ticket);
+    peer->asked += count;
+    join->had_targets = true;
+    if (err == HEARSAY_OK) {
+        join->open++;
+        peer->next_asking = join->asking;
+        join->asking = peer;
+    } else {
+        snprintf(join->error, sizeof join->error, "cannot join: %s", hearsay_err_text(err));
+    }
+}
+
 static void ask_node(struct peer *peer, const struct hearsay_address *addresses, size_t count)
 {
     struct join *join = peer->join;
@@ -178,19 +231,17 @@ static void ask_node(struct peer *peer, const struct hearsay_address *addresses,
         }
     }
     wanted = join->kind == JOINS_SEEK ? leave_out_known(j, targets, wanted) : wanted;
-    if (wanted > 0) {
-        struct input input = {.kind = INPUT_JOIN, .targets = targets, .target_count = wanted, .flag = join->replay};
-        hearsay_err err = door_apply(j->door, &input, &peer->ticket);
-        join->had_targets = true;
-        if (err == HEARSAY_OK) {
-            join->open++;
-            peer->next_asking = join->asking;
-            join->asking = peer;
-        } else {
-            snprintf(join->error, sizeof join->error, "cannot join: %s", hearsay_err_text(err));
-        }
+    if (wanted > ADDRESSES_FIRST) {
+        draw_first(j, targets, wanted);
     }
-    free(targets);
+    free(peer->targets);
+    peer->targets = targets;
+    peer->target_count = wanted;
+    peer->asked = 0;
+    peer->is_contacted = false;
+    if (wanted > 0) {
+        ask_targets(peer);
+    }
 }
 
 static void on_found(void *user, const struct lookup_answer *answer)
@@ -332,6 +383,7 @@ void joins_on_result(struct joins *j, const struct hearsay_event *event)
     }
     struct join *join = (*at)->join;
     if (event->contacted) {
+        (*at)->is_contacted = true;
         note_met(j, &event->other_address);
         if (join->contacted++ == 0 && join->done != NULL) {
             uint64_t now = door_now(), took = now - join->began_at;
@@ -344,7 +396,11 @@ void joins_on_result(struct joins *j, const struct hearsay_event *event)
         snprintf(join->error, sizeof join->error, "cannot join through %s: %s", place, event->text == NULL ? "no answer" : event->text);
     }
     if (event->is_last) {
-        *at = (*at)->next_asking;
+        struct peer *peer = *at;
+        *at = peer->next_asking;
+        if (!peer->is_contacted && peer->asked < peer->target_count) {
+            ask_targets(peer);
+        }
         close_peer(join);
     }
 }
