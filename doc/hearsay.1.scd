@@ -101,6 +101,8 @@ Starts a node and runs until it is interrupted.
 	Label of the cluster. Nodes with another label are ignored.
 *--tag* _KEY=VALUE_, *--role* _NAME_
 	A tag of this node (repeatable); a role is the tag *role*.
+*--site-tag* _KEY_
+	The tag that holds each member's site, such as a zone. Most traffic then stays within the sites. Give all members the same.
 *--tags-file* _FILE_
 	Keep the tags in this JSON file, instead of *--tag*.
 *--profile* _lan_|_wan_|_local_

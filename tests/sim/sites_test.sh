@@ -33,10 +33,10 @@ writes='"faults": [{"fault": "write", "nodes": "a", "at": 1, "for": 5, "rate": 2
     holds 'write reach  *50 %' '$9 < 0.3'
     holds 'a to c$' '$1 > 0'
 
-    # Nodes choose partners at random, so 1 - (15 * 14 + 5 * 4 + 10 * 9) / (30 * 29) = 63 % of the bytes cross.
+    # With random partners 1 - (15 * 14 + 5 * 4 + 10 * 9) / (30 * 29) = 63 % of the bytes would cross. Nodes prefer their own site.
     run "{$sites, $writes}"
     all=$(awk '/^per node second/ { print $13 * 30 }' "$work/out")
-    holds '^between sites' "\$3 > 0.58 * $all && \$3 < 0.68 * $all"
+    holds '^between sites' "\$3 > 0.1 * $all && \$3 < 0.45 * $all"
 
     # Loss hits only its route, and connections too: b hears nothing of a write, a and c do.
     run "{$sites, \"between\": [{\"loss\": 1}, {\"sites\": [\"a\", \"c\"]}], $writes}"

@@ -48,6 +48,102 @@ STORY(a_rolling_restart_keeps_a_failure_and_its_time)
     expect_never_sees_for(c, seconds(100), except(n4), n4, DEAD);
 }
 
+STORY(a_node_learns_of_lives_that_began_and_ended_while_it_was_cut_off)
+{
+    start(c, 4);
+    start_apart(c, 2);
+    cut(c, n4, everyone);
+    join(c, n5 | n6, n1);
+    expect_sees_within(c, seconds(1), n2, n5 | n6, ALIVE);
+    advance(c, ms(500));
+    crash(c, n5);
+    leave(c, n6);
+    expect_sees_within(c, seconds(30), n2, n5, DEAD);
+    expect_sees_within(c, seconds(4), n2, n6, LEFT);
+    advance(c, seconds(2));
+    mend(c);
+    expect_sees_within(c, seconds(6), n4, n5, DEAD);
+    expect_sees_within(c, seconds(1), n4, n6, LEFT);
+}
+
+STORY(a_newcomer_learns_of_more_departures_than_a_sketch_holds)
+{
+    start(c, 44);
+    leave(c, from_to(5, 44));
+    advance(c, seconds(60));
+    start_apart(c, 1);
+    join(c, n(45), n1);
+    expect_sees_within(c, seconds(10), n(45), from_to(5, 44), LEFT);
+    expect_never_told(c, n(45), HEARSAY_MEMBER_LEAVE, nobody);
+}
+
+static void expect_it_stays_gone(struct story *c, bool is_pruned)
+{
+    start(c, 4);
+    freeze(c, n3);
+    cut(c, n3, everyone);
+    leave(c, n4);
+    expect_sees_within(c, seconds(10), n1 | n2, n4, LEFT);
+    advance(c, seconds(10));
+    crash(c, n4);
+    if (is_pruned) {
+        forget_for_good(c, n1, n4);
+    }
+    advance(c, seconds(400));
+    renew(c, n1, n2);
+    renew(c, n2, n1);
+    mend(c);
+    thaw(c, n3);
+    expect_agree_within(c, seconds(20), n1 | n2 | n3);
+    advance(c, seconds(60));
+    expect_never_told(c, n1 | n2, HEARSAY_MEMBER_JOIN, n4);
+    expect_never_sees_for(c, seconds(1), n1 | n2, n4, DEAD);
+}
+
+STORY(a_member_that_left_does_not_return_at_nodes_that_have_restarted)
+{
+    expect_it_stays_gone(c, false);
+}
+
+STORY(a_member_that_was_pruned_does_not_return_at_nodes_that_have_restarted)
+{
+    expect_it_stays_gone(c, true);
+}
+
+static void reclaims_names(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c;
+    (void)number;
+    options->dead_reclaim_ms = 1000;
+}
+
+STORY(a_member_that_moves_while_it_is_suspected_soon_has_its_name_again)
+{
+    start_with(c, 4, reclaims_names);
+    switch_off(c, n4);
+    expect_sees_within(c, seconds(10), n1, n4, SUSPECT);
+    restart_at_new_address(c, n4);
+    join(c, n4, n1);
+    expect_told_within(c, seconds(20), n1, HEARSAY_MEMBER_FAILED, n4);
+    expect_converged_within(c, seconds(6));
+}
+
+STORY(a_node_that_leaves_while_its_seed_stalls_is_listed_as_left)
+{
+    start(c, 2);
+    start_apart(c, 1);
+    freeze(c, n1);
+    join(c, n3, n1);
+    advance(c, ms(400));
+    leave(c, n3);
+    advance(c, ms(500));
+    expect_never_told(c, n3, HEARSAY_LEAVE_DONE, nobody);
+    thaw(c, n1);
+    expect_told_within(c, seconds(10), n3, HEARSAY_LEAVE_DONE, nobody);
+    crash(c, n3);
+    expect_sees(c, n1 | n2, n3, LEFT);
+}
+
 STORY(a_node_that_was_away_takes_over_the_time_of_a_failure)
 {
     start_with(c, 5, forgets_after_five_minutes);

@@ -4,6 +4,7 @@
 keys:
   node_name: "text"
   tags: "object"
+  site_tag: "text"
   role: "text"
   tags_file: "text"
   data_dir: "text"
@@ -137,6 +138,7 @@ numbers:
   eager: [0, 1]
   eager_delay_us: [0, 1000000]
   eager_packets_per_second: [1, 1000000]
+  rings: [0, 1]
   event_buffer: [1, 65536]
   event_bytes_max: [1, 9216]
   event_history_mib: [1, 4096]

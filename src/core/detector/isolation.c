@@ -14,7 +14,7 @@
 #define CONTROLS_FRESH_US 100000u /* for so long, controls do for the next question too */
 #define MISSES_ISOLATED 2
 #define BRIEF_CONTROLS 3
-#define BRIEF_PERCENT 60 /* a minority of a tenth gets two answers once in 36 rounds, and three of ten once in 14 */
+#define BRIEF_PERCENT 60         /* a minority of a tenth gets two answers once in 36 rounds, and three of ten once in 14 */
 #define ENDING_US 10000000u      /* beyond a suspicion: so long after a process has ended, refusals are trusted */
 #define VOICE_FRESH_US 20000000u /* of ten that we do not reach, each pings us every 100 s or so, and most packets may be lost */
 

@@ -89,7 +89,8 @@ static bool ask_further(struct detector *d, struct turn *turn, unsigned number)
     uint32_t most = ring->count == 0 ? SWEEP_FIRST_WINDOW : ring->count * SWEEP_GROWTH;
     most = most < SWEEP_WINDOW_MAX ? most : SWEEP_WINDOW_MAX;
     struct ring_member *found = memory_resize(turn->memory, NULL, most * sizeof *found);
-    struct sweep_target *targets = found == NULL ? NULL : memory_resize(turn->memory, ring->targets, (ring->count + most) * sizeof *targets);
+    struct sweep_target *targets =
+        found == NULL ? NULL : memory_resize(turn->memory, ring->targets, (ring->count + most) * sizeof *targets);
     uint32_t count = 0;
     if (targets == NULL) {
         turn->counters->drop_no_memory++;
@@ -117,7 +118,8 @@ static void ask_again(struct detector *d, struct turn *turn, uint32_t slot, bool
 
 static void accuse_target(struct detector *d, struct turn *turn, const struct sweep_target *target)
 {
-    struct hearsay_cause evidence = {.probe = {.direct = HEARSAY_PATH_SILENT, .waited_ms = (uint32_t)((turn->now - d->sweep.began_at) / 1000)}};
+    struct hearsay_cause evidence = {
+        .probe = {.direct = HEARSAY_PATH_SILENT, .waited_ms = (uint32_t)((turn->now - d->sweep.began_at) / 1000)}};
     struct claim_source source = {.reason = HEARSAY_BECAUSE_PROBE_FAILED, .evidence = &evidence};
     struct message_accusation claim = {target->incarnation, pool_name(members_read(d->members, target->slot)->identity),
                                        pool_name(members_read(d->members, d->members->self)->identity)};

@@ -307,7 +307,8 @@ enum hearsay_item_clock swarm_time(const struct swarm *s, uint64_t host_now, uin
         *unix_ms = 0;
         return HEARSAY_CLOCK_OWN;
     }
-    return item_clock_time(&s->announcer.clock, host_now, members_count_others(s->members) - s->announcer.membership->suspicions.count, unix_ms);
+    return item_clock_time(&s->announcer.clock, host_now, members_count_others(s->members) - s->announcer.membership->suspicions.count,
+                           unix_ms);
 }
 
 uint64_t swarm_latest_time(const struct swarm *s, uint64_t host_now)

@@ -8,9 +8,9 @@
 
 #define NEWS_KEPT_US 6000000u
 #define NEWS_BYTES_MAX ((size_t)4 << 20)
-#define NEWS_BURST_BYTES ((size_t)32 << 10)  /* of the log at once, so that the receiver's socket holds them */
+#define NEWS_BURST_BYTES ((size_t)32 << 10) /* of the log at once, so that the receiver's socket holds them */
 #define NEWS_REPEAT_BYTES ((size_t)128 << 10)
-#define NEWS_COST_US 20000u                  /* a node is busy above 50 messages a second */
+#define NEWS_COST_US 20000u /* a node is busy above 50 messages a second */
 #define NEWS_BUSY_US UINT64_C(1000000)
 #define NEWS_BUSY_DELAY_US 30000u /* then messages wait this long to travel together */
 
@@ -20,25 +20,25 @@ struct news_head {
     uint32_t size;
 };
 
-static struct news_head head_at(const struct news *n, size_t offset)
+static struct news_head head_at(const struct news_log *n, size_t offset)
 {
     struct news_head head;
     memcpy(&head, n->log.data + offset, sizeof head);
     return head;
 }
 
-static size_t after_entry(const struct news *n, size_t offset)
+static size_t after_entry(const struct news_log *n, size_t offset)
 {
     return offset + sizeof(struct news_head) + head_at(n, offset).size;
 }
 
-bool news_is_busy(const struct news *n, const struct turn *turn)
+bool news_is_busy(const struct news_log *n, const struct turn *turn)
 {
     return n->busy_until > turn->now + NEWS_BUSY_US;
 }
 
 /* The first message leaves with its turn. */
-static void plan_flush(struct news *n, struct turn *turn)
+static void plan_flush(struct news_log *n, struct turn *turn)
 {
     uint64_t spaced = n->sent_at + (news_is_busy(n, turn) ? NEWS_BUSY_DELAY_US : turn->options->eager_delay_us);
     uint64_t at = spaced > turn->now ? spaced : turn->now;
@@ -48,7 +48,7 @@ static void plan_flush(struct news *n, struct turn *turn)
     }
 }
 
-static bool append_news(struct news *n, struct turn *turn, struct hearsay_bytes message, const struct hearsay_address *from)
+static bool append_news(struct news_log *n, struct turn *turn, struct hearsay_bytes message, const struct hearsay_address *from)
 {
     struct news_head head = {.at = turn->now, .size = (uint32_t)message.size};
     if (from != NULL) {
@@ -85,7 +85,7 @@ void news_tell(struct membership *b, struct turn *turn, enum rumor_class class, 
 
 static void send_news(const struct membership *b, struct turn *turn, uint32_t slot, size_t from, size_t to)
 {
-    const struct news *n = &b->news;
+    const struct news_log *n = &b->news;
     struct recipient_batch batch = {.membership = b, .turn = turn, .slot = slot};
     for (size_t at = from; at < to; at = after_entry(n, at)) {
         struct news_head head = head_at(n, at);
@@ -96,7 +96,7 @@ static void send_news(const struct membership *b, struct turn *turn, uint32_t sl
     recipient_flush(&batch);
 }
 
-static void forget_old_news(struct news *n, const struct turn *turn)
+static void forget_old_news(struct news_log *n, const struct turn *turn)
 {
     while (n->kept < n->unsent && (head_at(n, n->kept).at + NEWS_KEPT_US <= turn->now || n->unsent - n->kept > NEWS_REPEAT_BYTES)) {
         n->kept = after_entry(n, n->kept);
@@ -114,7 +114,7 @@ static void forget_old_news(struct news *n, const struct turn *turn)
 
 void news_on_timer(struct membership *b, struct turn *turn)
 {
-    struct news *n = &b->news;
+    struct news_log *n = &b->news;
     size_t end = n->unsent;
     while (end < n->log.size && end - n->unsent < NEWS_BURST_BYTES) {
         end = after_entry(n, end);

@@ -12,7 +12,7 @@
 
 struct membership;
 
-struct news {
+struct news_log {
     struct buffer log;   /* the messages of the last seconds, each behind a struct news_head */
     size_t kept, unsent; /* offsets in the log */
     struct timer timer;
@@ -30,6 +30,6 @@ void news_repeat(struct membership *b, struct turn *turn, uint32_t slot);
 /* The rings skip a suspect, so its predecessors tell it what is held against it. */
 void news_on_suspicion(struct membership *b, struct turn *turn, uint32_t slot, const struct hearsay_cause *cause);
 /* Is so much under way that any two members differ? */
-bool news_is_busy(const struct news *n, const struct turn *turn);
+bool news_is_busy(const struct news_log *n, const struct turn *turn);
 
 #endif

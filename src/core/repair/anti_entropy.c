@@ -13,8 +13,8 @@
 #define FACT_PACKETS_MAX 8 /* in answer to one input; the next probe brings the rest */
 #define TRIES_AT_ONCE 8    /* then a difference that no repair removes is tried more and more rarely */
 #define TRIES_APART_MOST 32
-#define GONE_LATELY_MS 300000u  /* after a longer cut, nodes exchange their lists */
-#define GONE_SETTLED_US 2000000u /* verdicts and their expiry differ by less among the nodes */
+#define GONE_LATELY_MS 300000u    /* after a longer cut, nodes exchange their lists */
+#define GONE_SETTLED_US 2000000u  /* verdicts and their expiry differ by less among the nodes */
 #define FLOW_PATIENCE_US 5000000u /* so long flowing news may explain that sketches overflow */
 
 _Static_assert(SKETCH_CELLS == REPAIR_WORDS_MAX, "a message holds a wide sketch, or the facts that it gives");

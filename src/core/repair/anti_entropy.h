@@ -24,8 +24,8 @@
 struct anti_entropy {
     struct membership *membership;
     struct streams *streams;
-    uint64_t difference; /* between the sums, when they last differed */
-    uint32_t repeats;    /* of that difference */
+    uint64_t difference;                      /* between the sums, when they last differed */
+    uint32_t repeats;                         /* of that difference */
     uint64_t overflowed_since, overflowed_at; /* sketches, while news was flowing */
     struct {
         uint64_t sum;

@@ -384,8 +384,7 @@ static bool are_all_able(const struct event_flow *f, const struct members *m, co
 }
 
 /* Numbered events are not repeated. A few members hear how far their senders have got. */
-static void offer_positions(struct event_flow *f, struct membership *b, struct turn *turn, const struct history *history,
-                            uint64_t settled)
+static void offer_positions(struct event_flow *f, struct membership *b, struct turn *turn, const struct history *history, uint64_t settled)
 {
     uint8_t body[OFFERED_SENDERS * REPAIR_POSITION_BYTES];
     struct writer w = writer_of(body, sizeof body);
@@ -412,8 +411,7 @@ static void offer_positions(struct event_flow *f, struct membership *b, struct t
     }
 }
 
-void event_flow_on_repeat(struct event_flow *f, struct membership *b, struct turn *turn, const struct history *history,
-                          uint64_t clock)
+void event_flow_on_repeat(struct event_flow *f, struct membership *b, struct turn *turn, const struct history *history, uint64_t clock)
 {
     uint32_t slots[255];
     uint64_t interval = turn_ms(turn->options->gossip_interval_ms);

@@ -25,9 +25,9 @@ struct event_flow {
     struct timer timer, repeat;
     struct ring_links links; /* those whom we tell first */
     uint64_t sent_at;
-    uint64_t mixed_until;        /* a member without numbers has shown itself */
-    uint64_t rides_until;        /* a member had to ask for events */
-    uint64_t tokens_at;          /* the rate: the bucket is full again at this instant */
+    uint64_t mixed_until; /* a member without numbers has shown itself */
+    uint64_t rides_until; /* a member had to ask for events */
+    uint64_t tokens_at;   /* the rate: the bucket is full again at this instant */
 };
 
 void event_flow_init(struct event_flow *f);
@@ -41,8 +41,7 @@ void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_u
 void event_flow_greet(const struct membership *b, struct turn *turn);
 void event_flow_on_timer(struct event_flow *f, struct membership *b, struct turn *turn);
 /* clock: events that are too old to be recognised there are not repeated any more. */
-void event_flow_on_repeat(struct event_flow *f, struct membership *b, struct turn *turn, const struct history *history,
-                          uint64_t clock);
+void event_flow_on_repeat(struct event_flow *f, struct membership *b, struct turn *turn, const struct history *history, uint64_t clock);
 void event_flow_send_offer(const struct membership *b, struct turn *turn, uint32_t slot, enum event_offer_kind kind,
                            struct hearsay_bytes ids);
 /* Sends the events with these ids. */

@@ -84,7 +84,8 @@ static uint32_t put_left(const struct forgotten *f, const struct members *m, con
         struct forgotten_member gone = member == NULL ? f->list[i - m->used] : (struct forgotten_member){0};
         if (member != NULL && member->status == MEMBERS_STATUS_LEFT) {
             const struct forgotten_member *twin = forgotten_find(f, pool_name(member->identity));
-            gone = (struct forgotten_member){.hash = forgotten_hash(pool_name(member->identity)), .incarnation = member->incarnation,
+            gone = (struct forgotten_member){.hash = forgotten_hash(pool_name(member->identity)),
+                                             .incarnation = member->incarnation,
                                              .at = turn->host_now - turn_ms(members_state_age_ms(member, turn))};
             gone.has_left = twin == NULL || !twin->has_left || twin->incarnation < gone.incarnation;
         }
@@ -220,8 +221,8 @@ void failures_merge(struct presence *p, struct membership *b, struct turn *turn,
     p->is_late &= !p->wants_list;
     p->wants_list = false;
     for (uint32_t n = count_members(&pruned, FORGOTTEN_MAX); n > 0 && !pruned.is_bad; n--) {
-        struct forgotten_member gone = {.at = turn->host_now - turn_ms(msgpack_get_uint(&pruned, UINT32_MAX)), .is_pruned = true,
-                                        .has_left = true};
+        struct forgotten_member gone = {
+            .at = turn->host_now - turn_ms(msgpack_get_uint(&pruned, UINT32_MAX)), .is_pruned = true, .has_left = true};
         gone.ltime = msgpack_get_uint(&pruned, theirs->ltime);
         gone.hash = msgpack_get_uint(&pruned, UINT64_MAX);
         if (!pruned.is_bad) {

@@ -31,7 +31,8 @@ static void tell_on(struct serf *s, struct membership *b, struct turn *turn, enu
 }
 
 /* Plain personality: delivered and told on unless it was among the last seen. */
-static void receive_raw(struct serf *s, struct membership *b, struct turn *turn, struct hearsay_bytes payload, const struct hearsay_address *from)
+static void receive_raw(struct serf *s, struct membership *b, struct turn *turn, struct hearsay_bytes payload,
+                        const struct hearsay_address *from)
 {
     if (s->seen_messages == NULL) {
         s->seen_messages = memory_zeros(turn->memory, MESSAGES_REMEMBERED * sizeof *s->seen_messages);

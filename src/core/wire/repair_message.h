@@ -12,12 +12,12 @@
 #define REPAIR_MESSAGE_BODY_MAX 1152
 
 enum repair_kind {
-    REPAIR_SKETCH,    /* struct repair_words: the cells of a sketch, row by row */
-    REPAIR_WANT,      /* struct repair_words: facts that the sender lacks */
-    REPAIR_FACTS,     /* empty: the messages behind it answer a difference, and are not passed on at once */
-    REPAIR_POSITIONS, /* any number of struct repair_position: how far senders have got */
-    REPAIR_ASK,       /* struct repair_ask: numbered messages that the sender lacks */
-    REPAIR_RESENT,    /* struct repair_resent: ends the answer to an ASK */
+    REPAIR_SKETCH,      /* struct repair_words: the cells of a sketch, row by row */
+    REPAIR_WANT,        /* struct repair_words: facts that the sender lacks */
+    REPAIR_FACTS,       /* empty: the messages behind it answer a difference, and are not passed on at once */
+    REPAIR_POSITIONS,   /* any number of struct repair_position: how far senders have got */
+    REPAIR_ASK,         /* struct repair_ask: numbered messages that the sender lacks */
+    REPAIR_RESENT,      /* struct repair_resent: ends the answer to an ASK */
     REPAIR_GONE_SKETCH, /* struct repair_words: a narrow sketch of the members that went lately */
     REPAIR_GONE_WANT,   /* struct repair_words: such facts that the sender lacks; none = too many to name */
     REPAIR_GONE         /* struct repair_gone */

@@ -9,6 +9,7 @@
 #include "core/base/bytes.h"
 #include "core/base/check.h"
 #include "sim/search/event_watch.h"
+#include "sim/world/network.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -22,6 +23,9 @@
 #define SEARCH_SPACING_US 20000u
 #define SEARCH_ASK_US 60000000u  /* four times the query's timeout */
 #define SEARCH_POLL_US 250000u
+#define SEARCH_MASS_LEAST 9 /* members; among fewer, detection does not sweep */
+#define SEARCH_SWEEP_US 6000000u /* beyond the shortest suspicion, all know of a mass failure */
+#define SEARCH_HEAL_US 12000000u
 #define SEARCH_CALM_US 60000000u /* after all agree again, nobody may be buried */
 
 struct run {
@@ -78,6 +82,8 @@ void search_draw(uint64_t seed, const struct search_options *options, struct sea
     draw_options(&rng, &draft->cluster.node);
     event_watch_draw(seed, &draft->cluster.node);
     draw_link(&rng, &draft->cluster.world.link);
+    static const struct sites three = {.count = 3, .list = {{.name = "a", .count = 1}, {.name = "b"}, {.name = "c"}}};
+    draft->cluster.world.sites = seed % 3 == 0 ? &three : NULL;
     draft->cluster.allocation_failures = options->allocation_failures;
     if (options->store) {
         store_watch_draw(seed, &draft->cluster.node);
@@ -288,6 +294,48 @@ static void expect_repair_of_a_short_cut(struct cluster *cluster, struct run *ru
     run->result->converged_s = converged_s;
 }
 
+static uint64_t mass_failure_bound_us(const struct cluster *cluster)
+{
+    const struct hearsay_options *o = &cluster->options.node;
+    double digits = log10(cluster->count < 10 ? 10 : cluster->count);
+    return SEARCH_SWEEP_US + (uint64_t)ceil(o->suspicion_mult * digits) * o->probe_interval_ms * 1000;
+}
+
+static void expect_members_within(struct cluster *cluster, struct run *run, uint64_t bound_us, const char *what, uint32_t count)
+{
+    uint64_t until = cluster->world->now + bound_us;
+    while (!cluster_agrees(cluster) && !is_broken(run)) {
+        if (cluster->world->now >= until) {
+            checkers_blame(run->checkers, "all agree within %.0f s after %s %u of %u nodes", (double)bound_us / 1e6, what, count,
+                           cluster->count);
+        }
+        world_run(cluster->world, cluster->world->now + SEARCH_POLL_US);
+    }
+}
+
+/* Up to half of the nodes are cut off together and return. Then they fall silent for good. */
+static void expect_mass_failures_to_be_known(struct cluster *cluster, struct run *run, uint64_t seed)
+{
+    struct rng rng;
+    rng_init(&rng, seed ^ 0x6d617373u);
+    uint32_t running = cluster_running(cluster);
+    if (running < SEARCH_MASS_LEAST || running < cluster->count) {
+        return;
+    }
+    uint32_t count = 3 + (uint32_t)rng_below(&rng, running / 2 - 2);
+    for (uint32_t i = 0; i < count; i++) {
+        cluster->seats[i]->host->group = 1;
+    }
+    run_until(cluster, run, cluster->world->now + rng_below(&rng, 3 * mass_failure_bound_us(cluster)));
+    network_mend_all(cluster->world);
+    expect_members_within(cluster, run, SEARCH_HEAL_US, "the end of a partition with", count);
+    run_until(cluster, run, cluster->world->now + mass_failure_bound_us(cluster));
+    for (uint32_t i = 0; i < count; i++) {
+        cluster_crash(cluster->seats[i], true);
+    }
+    expect_members_within(cluster, run, mass_failure_bound_us(cluster), "the failure of", count);
+}
+
 static size_t keep(struct search_draft *draft, uint64_t kept)
 {
     size_t count = 0;
@@ -348,6 +396,9 @@ static void live(struct cluster *cluster, struct search_draft *draft, struct run
     }
     if (!is_broken(run)) {
         expect_repair_of_a_short_cut(cluster, run, draft->cluster.world.seed);
+    }
+    if (!is_broken(run) && run->store == NULL) {
+        expect_mass_failures_to_be_known(cluster, run, draft->cluster.world.seed);
     }
     faults_destroy(faults);
 }

@@ -6,7 +6,7 @@
 {{- $forms := .Files.Get "config-forms.yaml" | fromYaml }}
 
 {{- /* Each key exists, and its value has the right form. */}}
-{{- range $key, $value := omit $config "service" "site_tag" }}
+{{- range $key, $value := omit $config "service" }}
 {{- $type := get $known.keys $key }}
 {{- if not $type }}
 {{- include "hearsay.refuse" (printf "config.%s is no key of the agent: doc/configuration.md lists the keys" $key) }}

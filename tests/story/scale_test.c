@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Clusters that are large enough for the rings: mass failures, the cost of news, sites, and neighbours that run other programs.
+ */
+#include "lib/story.h"
+#include "sim/world/world.h"
+
+#include <string.h>
+
+#define MEMBERS 60
+
+static void start_calm(struct story *c, amend_options *amend)
+{
+    start_with(c, MEMBERS, amend);
+    advance(c, seconds(70));
+}
+
+static uint64_t packets_of_all(struct story *c)
+{
+    uint64_t sum = 0;
+    for (unsigned i = 1; i <= MEMBERS; i++) {
+        sum += counters_of(c, n(i))->packets_out;
+    }
+    return sum;
+}
+
+static uint64_t crossing_of_all(struct story *c)
+{
+    uint64_t sum = 0;
+    for (unsigned i = 1; i <= MEMBERS; i++) {
+        sum += counters_of(c, n(i))->bytes_to_other_sites;
+    }
+    return sum;
+}
+
+STORY(half_of_the_machines_fall_silent_and_all_know_as_soon_as_of_one)
+{
+    start_calm(c, NULL);
+    lose(c, 0.02);
+    switch_off(c, from_to(31, 60));
+    expect_agree_within(c, seconds(11), from_to(1, 30));
+    expect_never_told(c, from_to(1, 30), HEARSAY_MEMBER_FAILED, from_to(1, 30));
+}
+
+STORY(halves_look_for_each_other_as_soon_as_they_have_parted)
+{
+    start_calm(c, NULL);
+    partition(c, from_to(1, 30), from_to(31, 60));
+    expect_agree_within(c, seconds(11), from_to(1, 30));
+    expect_agree_within(c, seconds(2), from_to(31, 60));
+    mend(c);
+    expect_converged_within(c, seconds(7));
+    expect_never_told(c, from_to(1, 30), HEARSAY_MEMBER_FAILED, from_to(1, 30));
+}
+
+STORY(a_node_drops_its_suspicions_when_its_cut_ends)
+{
+    start_calm(c, NULL);
+    cut(c, n1, everyone);
+    expect_told_within(c, seconds(5), n1, HEARSAY_MEMBER_SUSPECT, nobody);
+    advance(c, seconds(1));
+    mend(c);
+    expect_sees_within(c, seconds(3), n1, everyone, ALIVE);
+}
+
+static uint64_t suspicions_in_a_minute(struct story *c)
+{
+    uint64_t before = counters_of(c, n1)->suspicions;
+    advance(c, seconds(60));
+    return counters_of(c, n1)->suspicions - before;
+}
+
+STORY(a_sweep_does_not_feed_itself_under_heavy_loss)
+{
+    start_calm(c, NULL);
+    lose(c, 0.2);
+    uint64_t usual = suspicions_in_a_minute(c);
+    switch_off(c, from_to(56, 60));
+    expect_sees_within(c, seconds(30), n1, from_to(56, 60), DEAD);
+    uint64_t later = suspicions_in_a_minute(c);
+    expect(c, later < 2 * usual + 20, "n1 has about %llu suspicions a minute again, not %llu", (unsigned long long)usual,
+           (unsigned long long)later);
+}
+
+STORY(a_change_costs_each_member_three_copies)
+{
+    start_calm(c, NULL);
+    uint64_t before = packets_of_all(c);
+    advance(c, seconds(2));
+    uint64_t idle = packets_of_all(c) - before;
+    before = packets_of_all(c);
+    set_tag(c, n7, "role", "db");
+    span took = expect_tag_within(c, ms(50), everyone, n7, "role", "db");
+    advance(c, seconds(2) - took);
+    uint64_t cost = packets_of_all(c) - before - idle;
+    expect(c, cost <= 3 * MEMBERS + 40, "three packets for each, and the gossip of n7, but they are %llu", (unsigned long long)cost);
+}
+
+STORY(a_suspect_hears_of_it_from_its_predecessors)
+{
+    start_calm(c, NULL);
+    freeze(c, n9);
+    expect_sees_within(c, seconds(10), n1, n9, SUSPECT);
+    advance(c, ms(50));
+    thaw(c, n9);
+    expect_sees_within(c, ms(50), everyone, n9, ALIVE);
+}
+
+STORY(events_reach_a_member_at_once_after_it_has_restarted)
+{
+    start_calm(c, NULL);
+    crash(c, n7);
+    expect_sees_within(c, seconds(3), except(n7), n7, DEAD);
+    send_event(c, n1, "meanwhile", "");
+    restart(c, n7);
+    join(c, n7, n2);
+    expect_converged_within(c, seconds(5));
+    advance(c, seconds(2));
+    send_event(c, n1, "afterwards", "");
+    expect_heard_within(c, ms(50), everyone, "afterwards");
+}
+
+static void make_one_go(struct hearsay_options *options)
+{
+    options->eager = options->extensions = options->announce_abilities = options->watch_connections = options->final_probe = 0;
+}
+
+static void one_is_of_serf(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c;
+    if (number == 5) {
+        make_one_go(options);
+    }
+}
+
+static void most_are_of_serf(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c;
+    if (number > 6) {
+        make_one_go(options);
+    }
+}
+
+STORY(a_lone_member_of_serf_hears_news_at_once)
+{
+    start_calm(c, one_is_of_serf);
+    set_tag(c, n2, "role", "db");
+    expect_tag_within(c, ms(50), everyone, n2, "role", "db");
+}
+
+STORY(news_reaches_a_cluster_that_is_mostly_serf)
+{
+    start_calm(c, most_are_of_serf);
+    set_tag(c, n2, "role", "db");
+    expect_tag_within(c, ms(1500), everyone, n2, "role", "db");
+}
+
+static void give_site(struct hearsay_options *options, const char *site)
+{
+    static struct hearsay_tag tag;
+    tag = (struct hearsay_tag){"zone", site};
+    options->site_tag = "zone";
+    options->tags = &tag;
+    options->tag_count = site != NULL;
+}
+
+/* n1 has a site of its own, and n2 to n5 lack the tag. */
+static void have_uneven_sites(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c;
+    give_site(options, number == 1 ? "lone" : number <= 5 ? NULL : number <= 40 ? "large" : "small");
+}
+
+static void have_two_sites(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c;
+    give_site(options, number <= 30 ? "a" : "b");
+}
+
+static void half_know_of_sites(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    have_two_sites(c, options, number);
+    options->site_tag = number % 2 == 0 ? options->site_tag : NULL;
+}
+
+STORY(sites_of_any_size_get_news_and_are_watched)
+{
+    start_calm(c, have_uneven_sites);
+    send_event(c, n1, "deploy", "");
+    expect_heard_within(c, ms(50), everyone, "deploy");
+    switch_off(c, n1);
+    expect_sees_within(c, seconds(14), except(n1), n1, DEAD);
+    switch_off(c, from_to(41, 60));
+    expect_agree_within(c, seconds(13), from_to(2, 40));
+}
+
+STORY(an_event_crosses_between_two_sites_a_few_times)
+{
+    static char payload[401];
+    memset(payload, 'x', sizeof payload - 1);
+    start_calm(c, have_two_sites);
+    uint64_t before = crossing_of_all(c);
+    advance(c, seconds(10));
+    uint64_t idle = crossing_of_all(c) - before;
+    expect(c, idle > 0 && idle < 40000, "about ten probes cross each second, but %llu bytes did", (unsigned long long)idle);
+    before = crossing_of_all(c);
+    send_event(c, n1, "deploy", payload);
+    expect_heard_within(c, ms(50), everyone, "deploy");
+    expect(c, crossing_of_all(c) - before < 8 * 500, "six copies cross");
+}
+
+STORY(news_stays_fast_while_only_some_members_know_of_sites)
+{
+    start_calm(c, half_know_of_sites);
+    for (unsigned i = 1; i <= 4; i++) {
+        char name[] = {'e', (char)('0' + i), 0};
+        send_event(c, n(i), name, "");
+        expect_heard_within(c, ms(50), everyone, name);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    return story_main(argc, argv);
+}
