@@ -99,7 +99,7 @@ static void a_question_for_all_events_gets_a_bounded_answer_at_the_members_addre
     neighbours_wait(&play, 30000000);
     assert_int_equal(hearsay_last_event(play.node, &life, &ltime), 500);
     struct writer w = writer_of(body, sizeof body);
-    repair_ask_encode(&w, &(struct repair_ask){.life = life, .horizon_ms = UINT32_MAX, .count = 1, .ranges = {{1, UINT64_MAX}}});
+    repair_message_encode_ask(&w, &(struct repair_ask){.life = life, .horizon_ms = UINT32_MAX, .count = 1, .ranges = {{1, UINT64_MAX}}});
     say(2, REPAIR_ASK, writer_bytes(&w), bytes_of(NULL, 0));
     assert_in_range(packets_to[2], 8, 18);
     say(STRANGER, REPAIR_ASK, writer_bytes(&w), bytes_of(NULL, 0));
@@ -152,7 +152,7 @@ static void events_are_sent_again_unharmed_although_their_sender_changed_its_nam
     }
     neighbours_wait(&play, 2000000);
     struct writer w = writer_of(bytes, sizeof bytes);
-    repair_ask_encode(&w, &(struct repair_ask){.life = 77, .horizon_ms = UINT32_MAX, .count = 1, .ranges = {{1, 4}}});
+    repair_message_encode_ask(&w, &(struct repair_ask){.life = 77, .horizon_ms = UINT32_MAX, .count = 1, .ranges = {{1, 4}}});
     say(2, REPAIR_ASK, writer_bytes(&w), bytes_of(NULL, 0));
     assert_int_equal(resent, 3);
 }

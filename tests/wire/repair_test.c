@@ -23,12 +23,12 @@ static void copy_words(struct hearsay_bytes body, struct vector_fields *f, struc
 {
     const json_t *wanted = vector_field(f, "words");
     struct repair_words words;
-    repair_words_decode(body, &words);
+    repair_message_decode_words(body, &words);
     vector_expect(words.count == json_array_size(wanted), "the number of words");
     for (unsigned i = 0; i < words.count; i++) {
         expect_word(words.words[i], json_array_get(wanted, i), "a word");
     }
-    repair_words_encode(w, &words);
+    repair_message_encode_words(w, &words);
 }
 
 static void copy_positions(struct hearsay_bytes body, struct vector_fields *f, struct writer *w)
@@ -52,8 +52,8 @@ static void copy_ask(struct hearsay_bytes body, struct vector_fields *f, struct 
 {
     const json_t *wanted = vector_field(f, "ranges");
     struct repair_ask ask;
-    vector_expect(!repair_ask_decode(bytes_of(body.data, 28), &ask), "an ASK without a whole range is refused");
-    vector_expect(repair_ask_decode(body, &ask) && ask.count == json_array_size(wanted), "an ASK");
+    vector_expect(!repair_message_decode_ask(bytes_of(body.data, 28), &ask), "an ASK without a whole range is refused");
+    vector_expect(repair_message_decode_ask(body, &ask) && ask.count == json_array_size(wanted), "an ASK");
     expect_life(f, ask.history, ask.life);
     vector_field_number(f, "horizon_ms", ask.horizon_ms);
     for (unsigned i = 0; i < ask.count; i++) {
@@ -61,19 +61,19 @@ static void copy_ask(struct hearsay_bytes body, struct vector_fields *f, struct 
         vector_expect((json_int_t)ask.ranges[i].first == json_integer_value(json_array_get(range, 0)), "the first of a range");
         vector_expect((json_int_t)ask.ranges[i].end == json_integer_value(json_array_get(range, 1)), "the end of a range");
     }
-    repair_ask_encode(w, &ask);
+    repair_message_encode_ask(w, &ask);
 }
 
 static void copy_resent(struct hearsay_bytes body, struct vector_fields *f, struct writer *w)
 {
     struct repair_resent resent;
-    vector_expect(!repair_resent_decode(bytes_of(body.data, body.size - 1), &resent), "a RESENT that is cut short is refused");
-    vector_expect(repair_resent_decode(body, &resent), "a RESENT");
+    vector_expect(!repair_message_decode_resent(bytes_of(body.data, body.size - 1), &resent), "a RESENT that is cut short is refused");
+    vector_expect(repair_message_decode_resent(body, &resent), "a RESENT");
     expect_life(f, resent.history, resent.life);
     vector_field_number(f, "first", (int64_t)resent.first);
     vector_field_number(f, "kept", (int64_t)resent.kept);
     vector_field_number(f, "gone_ms", resent.gone_ms);
-    repair_resent_encode(w, &resent);
+    repair_message_encode_resent(w, &resent);
 }
 
 static void compare_message(struct hearsay_bytes bytes, const struct repair_message *m, const json_t *reading)

@@ -227,22 +227,22 @@ static bool take_repair(struct hearsay_dissection *d, const struct repair_messag
     number(d, "kind", m->kind);
     text(d, "name", bytes_of_string(m->kind < sizeof kinds / sizeof kinds[0] ? kinds[m->kind] : "unknown"));
     if (is_sketch || m->kind == REPAIR_WANT || m->kind == REPAIR_GONE_WANT) {
-        repair_words_decode(m->body, &words);
+        repair_message_decode_words(m->body, &words);
         number(d, is_sketch ? "cells" : "facts", words.count);
     } else if (m->kind == REPAIR_POSITIONS) {
         is_read = take_positions(d, reader_of(m->body));
-    } else if (m->kind == REPAIR_ASK && repair_ask_decode(m->body, &ask)) {
+    } else if (m->kind == REPAIR_ASK && repair_message_decode_ask(m->body, &ask)) {
         take_life(d, ask.history, ask.life);
         number(d, "horizon_ms", ask.horizon_ms);
         number(d, "ranges", ask.count);
         number(d, "first", ask.ranges[0].first);
         number(d, "end", ask.ranges[ask.count - 1].end);
-    } else if (m->kind == REPAIR_RESENT && repair_resent_decode(m->body, &resent)) {
+    } else if (m->kind == REPAIR_RESENT && repair_message_decode_resent(m->body, &resent)) {
         take_life(d, resent.history, resent.life);
         number(d, "first", resent.first);
         number(d, "kept", resent.kept);
         number(d, "gone_ms", resent.gone_ms);
-    } else if (m->kind == REPAIR_GONE && repair_gone_decode(m->body, &gone)) {
+    } else if (m->kind == REPAIR_GONE && repair_message_decode_gone(m->body, &gone)) {
         text(d, gone.has_left ? "left" : "failed", gone.entry.node);
         number(d, "incarnation", gone.entry.incarnation);
         number(d, "age_ms", gone.age_ms);

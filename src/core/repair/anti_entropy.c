@@ -102,7 +102,7 @@ static void send_words(const struct anti_entropy *a, struct turn *turn, uint32_t
 {
     uint8_t body[REPAIR_MESSAGE_BODY_MAX];
     struct writer w = writer_of(body, sizeof body);
-    repair_words_encode(&w, words);
+    repair_message_encode_words(&w, words);
     recipient_send_repair(a->membership, turn, slot, kind, writer_bytes(&w));
 }
 
@@ -215,7 +215,8 @@ static void send_gone(const struct anti_entropy *a, struct turn *turn, uint32_t 
         if (fact != 0 && (takes_any || take_fact(set, fact))) {
             uint8_t body[REPAIR_MESSAGE_BODY_MAX], bytes[REPAIR_MESSAGE_HEAD + sizeof body];
             struct writer inner = writer_of(body, sizeof body), w = writer_of(bytes, sizeof bytes);
-            repair_gone_encode(&inner, &(struct repair_gone){(uint32_t)members_state_age_ms(member, turn), member->status_ltime,
+            repair_message_encode_gone(&inner,
+                                       &(struct repair_gone){(uint32_t)members_state_age_ms(member, turn), member->status_ltime,
                                                              claims_alive_of(a->membership, slot), member->status == MEMBERS_STATUS_LEFT});
             repair_message_encode(&w, REPAIR_GONE, writer_bytes(&inner));
             recipient_add(&batch, writer_bytes(&w));
@@ -297,7 +298,7 @@ static void on_serf_message(struct anti_entropy *a, struct turn *turn, uint32_t 
         on_gone_sketch(a, turn, slot, words);
     } else if (message->kind == REPAIR_GONE_WANT) {
         send_gone(a, turn, slot, &(struct fact_set){.facts = *words});
-    } else if (message->kind == REPAIR_GONE && repair_gone_decode(message->body, &gone)) {
+    } else if (message->kind == REPAIR_GONE && repair_message_decode_gone(message->body, &gone)) {
         failures_hear(&a->streams->serf->presence, a->membership, turn, &gone);
     } else {
         catch_up_on_message(a->streams->serf, a->membership, turn, slot, message);
@@ -307,7 +308,7 @@ static void on_serf_message(struct anti_entropy *a, struct turn *turn, uint32_t 
 void anti_entropy_on_message(struct anti_entropy *a, struct turn *turn, uint32_t slot, const struct repair_message *message)
 {
     struct repair_words words;
-    repair_words_decode(message->body, &words);
+    repair_message_decode_words(message->body, &words);
     unsigned width = words.count / SKETCH_ROWS;
     if (!features_repair(turn->options) || !members_is_other_living(&a->membership->members, slot, NULL)) {
         return;

@@ -67,7 +67,7 @@ static void ask(struct history *h, const struct membership *b, struct turn *turn
         from = end + 1;
     }
     if (slot != MEMBERS_NONE && question.count > 0) {
-        repair_ask_encode(&w, &question);
+        repair_message_encode_ask(&w, &question);
         recipient_send_repair(b, turn, slot, REPAIR_ASK, writer_bytes(&w));
     }
 }
@@ -173,7 +173,8 @@ static void on_ask(struct serf *serf, const struct membership *b, struct turn *t
         }
     }
     struct writer end = writer_of(body, sizeof body), whole = writer_of(bytes, sizeof bytes);
-    repair_resent_encode(&end, &(struct repair_resent){question->history, question->life, first, kept, history_age_ms(turn, gone_at)});
+    repair_message_encode_resent(&end,
+                                 &(struct repair_resent){question->history, question->life, first, kept, history_age_ms(turn, gone_at)});
     repair_message_encode(&whole, REPAIR_RESENT, writer_bytes(&end));
     recipient_add(&batch, writer_bytes(&whole));
     recipient_flush(&batch);
@@ -218,12 +219,12 @@ void catch_up_on_message(struct serf *serf, const struct membership *b, struct t
         while (repair_message_next_position(&r, &position)) {
             history_hear_position(&serf->histories[position.history], turn, &position, slot, false);
         }
-    } else if (message->kind == REPAIR_ASK && repair_ask_decode(message->body, &question)) {
+    } else if (message->kind == REPAIR_ASK && repair_message_decode_ask(message->body, &question)) {
         if (question.history == HISTORY_EVENTS) {
             event_flow_on_asked(&serf->events.flow, turn);
         }
         on_ask(serf, b, turn, slot, &question);
-    } else if (message->kind == REPAIR_RESENT && repair_resent_decode(message->body, &resent)) {
+    } else if (message->kind == REPAIR_RESENT && repair_message_decode_resent(message->body, &resent)) {
         on_resent(&serf->histories[resent.history], b, turn, slot, &resent);
     } else {
         turn->counters->drop_malformed++;

@@ -26,14 +26,14 @@ bool repair_message_decode(struct hearsay_bytes message, struct repair_message *
     return bytes_get_u16(message.data + sizeof repair_opening) == 1 + out->body.size && out->body.size <= REPAIR_MESSAGE_BODY_MAX;
 }
 
-void repair_words_encode(struct writer *w, const struct repair_words *words)
+void repair_message_encode_words(struct writer *w, const struct repair_words *words)
 {
     for (unsigned i = 0; i < words->count; i++) {
         writer_u64(w, words->words[i]);
     }
 }
 
-void repair_words_decode(struct hearsay_bytes body, struct repair_words *out)
+void repair_message_decode_words(struct hearsay_bytes body, struct repair_words *out)
 {
     struct reader r = reader_of(body);
     for (out->count = 0; reader_left(&r) >= 8 && out->count < REPAIR_WORDS_MAX; out->count++) {
@@ -41,14 +41,14 @@ void repair_words_decode(struct hearsay_bytes body, struct repair_words *out)
     }
 }
 
-void repair_gone_encode(struct writer *w, const struct repair_gone *gone)
+void repair_message_encode_gone(struct writer *w, const struct repair_gone *gone)
 {
     writer_u32(w, gone->age_ms);
     writer_u64(w, gone->ltime);
     message_encode_push_pull_entry(w, &gone->entry, gone->has_left ? MESSAGE_STATE_LEFT : MESSAGE_STATE_DEAD);
 }
 
-bool repair_gone_decode(struct hearsay_bytes body, struct repair_gone *out)
+bool repair_message_decode_gone(struct hearsay_bytes body, struct repair_gone *out)
 {
     struct reader r = reader_of(body);
     enum message_state state = MESSAGE_STATE_ALIVE;
@@ -59,7 +59,7 @@ bool repair_gone_decode(struct hearsay_bytes body, struct repair_gone *out)
     return is_read && (out->has_left || state == MESSAGE_STATE_DEAD);
 }
 
-void repair_ask_encode(struct writer *w, const struct repair_ask *ask)
+void repair_message_encode_ask(struct writer *w, const struct repair_ask *ask)
 {
     writer_u8(w, ask->history);
     writer_u64(w, ask->life);
@@ -70,7 +70,7 @@ void repair_ask_encode(struct writer *w, const struct repair_ask *ask)
     }
 }
 
-bool repair_ask_decode(struct hearsay_bytes body, struct repair_ask *out)
+bool repair_message_decode_ask(struct hearsay_bytes body, struct repair_ask *out)
 {
     struct reader r = reader_of(body);
     out->history = reader_u8(&r);
@@ -83,7 +83,7 @@ bool repair_ask_decode(struct hearsay_bytes body, struct repair_ask *out)
     return out->history <= 1 && out->count > 0;
 }
 
-void repair_resent_encode(struct writer *w, const struct repair_resent *resent)
+void repair_message_encode_resent(struct writer *w, const struct repair_resent *resent)
 {
     writer_u8(w, resent->history);
     writer_u64(w, resent->life);
@@ -92,7 +92,7 @@ void repair_resent_encode(struct writer *w, const struct repair_resent *resent)
     writer_u32(w, resent->gone_ms);
 }
 
-bool repair_resent_decode(struct hearsay_bytes body, struct repair_resent *out)
+bool repair_message_decode_resent(struct hearsay_bytes body, struct repair_resent *out)
 {
     struct reader r = reader_of(body);
     out->history = reader_u8(&r);

@@ -41,8 +41,8 @@ struct repair_words {
     uint64_t words[REPAIR_WORDS_MAX];
 };
 
-void repair_words_encode(struct writer *w, const struct repair_words *words);
-void repair_words_decode(struct hearsay_bytes body, struct repair_words *out);
+void repair_message_encode_words(struct writer *w, const struct repair_words *words);
+void repair_message_decode_words(struct hearsay_bytes body, struct repair_words *out);
 
 /* history 1 | life 8 | horizon 4 | first 8, end 8, … */
 #define REPAIR_RANGES_MAX ((REPAIR_MESSAGE_BODY_MAX - 13) / 16)
@@ -56,8 +56,8 @@ struct repair_ask {
     } ranges[REPAIR_RANGES_MAX];
 };
 
-void repair_ask_encode(struct writer *w, const struct repair_ask *ask);
-bool repair_ask_decode(struct hearsay_bytes body, struct repair_ask *out);
+void repair_message_encode_ask(struct writer *w, const struct repair_ask *ask);
+bool repair_message_decode_ask(struct hearsay_bytes body, struct repair_ask *out);
 
 /* history 1 | life 8 | first 8 | kept 8 | gone 4 */
 #define REPAIR_RESENT_BYTES 29
@@ -69,8 +69,8 @@ struct repair_resent {
     uint32_t gone_ms; /* the age of the message before `kept` */
 };
 
-void repair_resent_encode(struct writer *w, const struct repair_resent *resent);
-bool repair_resent_decode(struct hearsay_bytes body, struct repair_resent *out);
+void repair_message_encode_resent(struct writer *w, const struct repair_resent *resent);
+bool repair_message_decode_resent(struct hearsay_bytes body, struct repair_resent *out);
 
 /* age 4 | Lamport time 8 | entry as in a list, with the state dead or left */
 struct repair_gone {
@@ -80,8 +80,8 @@ struct repair_gone {
     bool has_left;
 };
 
-void repair_gone_encode(struct writer *w, const struct repair_gone *gone);
-bool repair_gone_decode(struct hearsay_bytes body, struct repair_gone *out);
+void repair_message_encode_gone(struct writer *w, const struct repair_gone *gone);
+bool repair_message_decode_gone(struct hearsay_bytes body, struct repair_gone *out);
 
 /* history 1 | life 8 | end 8 | age 4 | size of name 1 | name */
 #define REPAIR_POSITION_BYTES (22 + HEARSAY_NAME_MAX)
