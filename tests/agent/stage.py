@@ -42,10 +42,12 @@ class Agent:
         self.flags = ["--node", name, "--bind", self.ip, "--rpc-addr", f"{self.ip}:7373", "--http-addr", f"{self.ip}:7380", "--store", *flags]
 
     def start(self, program: Optional[str] = None, **variables: str) -> "Agent":
+        is_first = not hasattr(self, "process")
         with self.log.open("ab") as log:
             self.process = subprocess.Popen([program or sys.argv[1], "agent", *self.flags], stdout=log, stderr=log,
                                             env={**os.environ, "HEARSAY_STRICT": "1", **variables})
-        self.stage.callback(self.stop, signal.SIGKILL)
+        if is_first:
+            self.stage.callback(self.stop, signal.SIGKILL)
         within(f"{self.name} answers", lambda: self.process.poll() is not None or self.call("info").returncode == 0)
         assert self.process.poll() is None, f"{self.name} did not start"
         return self

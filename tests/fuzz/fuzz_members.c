@@ -29,7 +29,7 @@ static const char *const keys[] = {"a", "b", "c", "d", "e", "f", "_service/n1/we
 static const char *const events[] = {"00000001\1ax", "00000002\1by", "00000003\1cz"}; /* large ones: time, name, payload */
 static const uint32_t sizes[] = {0, 1, 10, 10, 40, 40, 1000, 1000, 2000, 70000};
 static const uint8_t zeros[70000];
-static uint8_t room[ROOM];
+static uint8_t long_name[HEARSAY_NAME_MAX], room[ROOM];
 static struct neighbours world;
 
 /* What the members have learned from the node, so that they can answer it. */
@@ -40,6 +40,7 @@ static struct knowledge {
     struct store_message_session question;
     uint64_t number, batch, query;
     uint32_t sequence;
+    struct serf_response response; /* to its last query */
     size_t output_bytes;
     struct buffer echo; /* its last output on a stream */
 } known;
@@ -50,10 +51,14 @@ static void overhear(struct hearsay_bytes bytes)
 {
     struct store_message m;
     struct message swim;
+    struct serf_message serf;
     struct reader body;
     enum store_message_section_type type;
     if (message_decode(bytes, &swim) && swim.type == MESSAGE_PING) {
         known.sequence = swim.ping.sequence;
+    }
+    if (bytes.data[0] == MESSAGE_USER && serf_message_decode(bytes_of(bytes.data + 1, bytes.size - 1), &serf) && serf.type == SERF_QUERY) {
+        known.response = (struct serf_response){.ltime = serf.query.ltime, .id = serf.query.id};
     }
     if (bytes.data[0] != MESSAGE_STORE) {
         return;
@@ -280,6 +285,9 @@ static void put_stamp(struct writer *w, unsigned sender)
 {
     struct serf_stamp stamp = {
         .life = some_count(), .number = some_count(), .age_ms = some_age_ms(), .sender = bytes_of_string(names[sender])};
+    if (one_in(8)) { /* it has restarted under another name */
+        stamp.sender = bytes_of(long_name, 1 + choose(sizeof long_name));
+    }
     if (one_in(2)) {
         stamp.former = (struct serf_former){some_count(), some_count(), some_age_ms()};
     }
@@ -322,7 +330,8 @@ static struct hearsay_bytes mark_of(unsigned sender, uint8_t mark[RECIPIENT_BYTE
 static void put_serf_message(struct writer *w, unsigned sender)
 {
     static const char *const queries[] = {"load", "_serf_ping", "_serf_conflict", "_serf_list-keys"};
-    static const enum serf_type types[] = {SERF_JOIN, SERF_LEAVE, SERF_USER_EVENT, SERF_USER_EVENT, SERF_QUERY};
+    static const enum serf_type types[] = {SERF_JOIN, SERF_LEAVE, SERF_USER_EVENT, SERF_USER_EVENT, SERF_QUERY, SERF_QUERY_RESPONSE};
+    static const uint32_t flags[] = {0, SERF_QUERY_ACK, SERF_QUERY_TOO_LARGE};
     struct serf_message m = {.type = ONE_OF(types)};
     struct hearsay_bytes name = bytes_of_string(ONE_OF(names));
     uint64_t ltime = one_in(32) ? some_number() : choose(256);
@@ -337,6 +346,11 @@ static void put_serf_message(struct writer *w, unsigned sender)
                                       .timeout_ns = 1000000000,
                                       .name = bytes_of_string(ONE_OF(queries)),
                                       .payload = name};
+    } else if (m.type == SERF_QUERY_RESPONSE) {
+        m.response = known.response;
+        m.response.from = bytes_of_string(names[sender]);
+        m.response.flags = ONE_OF(flags);
+        m.response.payload = bytes_of(zeros, choose(10));
     } else {
         m.intent = (struct serf_intent){.ltime = ltime, .node = name, .prune = one_in(2)};
     }
@@ -543,6 +557,7 @@ static void start(void)
     o->push_pulls_max = one_in(4) ? 3 : o->push_pulls_max;
     o->key_count = one_in(4);
     o->keys[0].size = 16;
+    memset(long_name, 'n', sizeof long_name);
     known = (struct knowledge){.echo.memory = &memory_system};
     entry_keys_init(&known.keys, o->store_secret);
     neighbours_start(&world);

@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: MIT
  *
  * Runs a fuzz target over files and folders of files, without libFuzzer: the corpus as a test.
+ * With --seeds A..B it runs a random input for each seed instead. That suits targets which read their input as choices (choices.h).
  */
 #include "fuzz.h"
 
+#include "core/base/rng.h"
+
 #include <dirent.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 static size_t runs;
 
@@ -45,8 +51,46 @@ static int run_folder(const char *path, DIR *folder)
     return result;
 }
 
+static void run_seed(uint64_t seed)
+{
+    uint8_t bytes[6000];
+    struct rng rng;
+    rng_init(&rng, seed);
+    for (size_t i = 0; i < sizeof bytes; i++) {
+        bytes[i] = (uint8_t)rng_next(&rng);
+    }
+    (void)LLVMFuzzerTestOneInput(bytes, sizeof bytes);
+}
+
+/* Each seed runs in a process of its own, so that this one can name the seed that crashed. */
+static int run_seeds(const char *program, const char *range)
+{
+    uint64_t first, last;
+    if (sscanf(range, "%" SCNu64 "..%" SCNu64, &first, &last) != 2 || last < first) {
+        fprintf(stderr, "%s: --seeds needs A..B\n", program);
+        return 2;
+    }
+    for (uint64_t seed = first; seed <= last; seed++) {
+        int status = 1;
+        pid_t child = fork();
+        if (child == 0) {
+            run_seed(seed);
+            exit(0);
+        }
+        if (child < 0 || waitpid(child, &status, 0) != child || status != 0) {
+            printf("FAILED. Run it again with: %s --seeds %" PRIu64 "..%" PRIu64 "\n", program, seed, seed);
+            return 1;
+        }
+    }
+    printf("%" PRIu64 " inputs\n", last - first + 1);
+    return 0;
+}
+
 int main(int argc, char **argv)
 {
+    if (argc == 3 && strcmp(argv[1], "--seeds") == 0) {
+        return run_seeds(argv[0], argv[2]);
+    }
     int result = 0;
     for (int i = 1; i < argc; i++) {
         DIR *folder = opendir(argv[i]);

@@ -52,7 +52,7 @@ fi
 
 # These targets read their input as choices (choices.h). Tracing comparisons finds no magic bytes there, and takes most of the time.
 tracing='' entropic=1
-case $target in clients | members) build=$build/choices tracing=-fno-sanitize-coverage=trace-cmp entropic=0 ;; esac
+case $target in clients | history | members) build=$build/choices tracing=-fno-sanitize-coverage=trace-cmp entropic=0 ;; esac
 
 mkdir -p "$build/corpus/$target" "$build/broken"
 if ! {

@@ -289,6 +289,7 @@ int main(int argc, char **argv)
         seed_stop(output, strerror(errno));
     }
     each("udp-plain.json", from_datagram);
+    each("udp-repair.json", from_datagram);
     each("udp-encrypted.json", from_datagram);
     each("tcp-streams.json", from_both_streams);
     each("lzw.json", from_lzw);
@@ -297,6 +298,7 @@ int main(int argc, char **argv)
     each("receive-tests.json", from_reaction);
     seed_choices("clients");
     seed_choices("members");
+    seed_choices("history");
     seed_choices("event_ledger");
     seeds_own();
     seeds_dns();
