@@ -1,14 +1,14 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# The list of what catches the planted bugs is whole: each patch of tests/mutants fits the code and has a line in caught.txt, and none has
+# The list of what catches the planted bugs is whole: each patch of tests/mutants fits the code exactly and has a line in caught.txt, and none has
 # survived.
 set -eu
 cd "$1"
 failed=0
 for file in tests/mutants/*.patch; do
     name=$(basename "$file" .patch)
-    patch -p1 -s -f --dry-run <"$file" >/dev/null || { echo "$name.patch does not fit the code any more"; failed=1; }
+    patch -p1 -F0 -s -f --dry-run <"$file" >/dev/null || { echo "$name.patch does not fit the code any more"; failed=1; }
     grep -q "^$name  *[a-z]" tests/mutants/caught.txt || { echo "nothing is known to catch $name: ./dev test-the-tests $name"; failed=1; }
 done
 while read -r name by; do

@@ -1,108 +1,145 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Who judges the judge? Plants known bugs one by one, each a patch of this folder, in a copy of the tree whose tests all pass, and shows which tests
-# catch them: run.sh [--whole] [NAME…]. Exit code 1 when a bug survives. caught.txt is the list of what catches which: first the test is tried that
-# caught the bug before, and all tests only if it no longer does. --whole tries all of them on every bug and writes the list anew.
+# Plants known bugs one by one in a copy of the tree, and shows which check catches each: run.sh [NAME…]. Each bug is a patch in this folder.
+# The exit code is 1 if a check fails without a bug, or if a bug does not apply, does not compile or survives.
 #
-# Tests of real processes are left out: what they would catch, virtual time catches sooner. With all tests goes the search: shortly at each bug, long at
-# what no test caught (with the shared store where the bug is in it). "search N" is its first seed that fails, which `hearsay sim search --seed N`
-# of a tree with the bug shows again.
+# caught.txt names one check for each bug: a test, `story TOPIC --story TITLE`, or `search [--store] SEED`. If a story misses its bug, the
+# other stories of its topic are tried. A bug that is named on the command line then also meets all tests in virtual time, and the search.
+# A new check counts only if it passes without the bug, and then goes into caught.txt.
 set -eu
 
-is_whole=false
-[ "${1:-}" != --whole ] || { is_whole=true; shift; }
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 root=$(CDPATH='' cd -- "$here/../.." && pwd)
 work=${HEARSAY_MUTANTS_BUILD:-$root/build-mutants}
-[ $# -gt 0 ] && names="$*" || names=$(cd "$here" && ls -- *.patch | sed 's/\.patch$//')
-long=${HEARSAY_MUTANTS_SEEDS:-40}
-short=${HEARSAY_MUTANTS_SHORT:-6}
-suites='--suite unit --suite story --suite wire'
+named=$*
+names=${named:-$(cd "$here" && printf '%s\n' *.patch | sed 's/\.patch$//')}
+search_seeds=${HEARSAY_MUTANTS_SEEDS:-20}
+limit_s=300                # a check that never ends has failed
+export MALLOC_PERTURB_=165 # freed memory is overwritten, as under Meson
 
-rm -rf "$work/tree"
-mkdir -p "$work/tree"
-(cd "$root" && git ls-files -z | xargs -0 tar -cf - --) | tar -xf - -C "$work/tree"
-cd "$work/tree"
-meson setup ../build . --wipe >/dev/null 2>&1 || meson setup ../build . >/dev/null
-# shellcheck disable=SC2086 # a list
-meson test -C ../build -t 4 $suites >../test.log 2>&1 || {
-    grep -e FAIL -e TIMEOUT -e rror: ../test.log >&2
-    echo 'these tests fail without any bug: whatever they say of bugs means nothing' >&2
+die() {
+    echo "test-the-tests: $*" >&2
     exit 1
 }
 
-# failing NAME… or --suite SUITE…: which of these tests fail now, as one line; meson builds just what they need
-failing() {
-    meson test -C ../build -t 4 "$@" >../test.log 2>&1 || true
-    sed -n 's/^ *[0-9]*\/[0-9]* hearsay:[a-z]* \/ \(.*[^ ]\)  *\(FAIL\|TIMEOUT\).*/\1/p' ../test.log | sort | tr '\n' ',' | sed 's/,$//; s/,/, /g'
+listed_check() { # BUG
+    sed -n "s/^$1  *\([^,]*\).*/\1/p" "$here/caught.txt"
 }
 
-# searched SEEDS [--store]: the first seed of these that fails, or nothing. A run that never ends or aborts is one that fails.
-searched() {
-    seeds=$1 store=${2:-} code=0
-    # shellcheck disable=SC2086 # one flag or none
-    timeout $((60 + (${seeds#*..} + 1 - ${seeds%%..*}) * 15)) \
-        ../build/hearsay sim search $store --seeds "$seeds" --first-failure --format json >../search.log 2>&1 || code=$?
-    case $code in
-    0) ;;
-    1) sed -n "s/^{\"seed\":\([0-9]*\),\"ok\":false.*/search ${store:+$store }\1/p" ../search.log | tail -n 1 ;;
-    124) echo "search${store:+ $store} (never ends)" ;;
-    *) echo "search${store:+ $store} (exit code $code)" ;;
+column() { # CHECK NUMBER: of its test in the output of tests.py
+    awk -F '\t' -v name="${1%% --story *}" -v number="$2" '$1 == name { print $number }' "$work/tests.txt"
+}
+
+targets() { # CHECK
+    case $1 in
+    search*) echo hearsay ;;
+    *) column "$1" 2 ;;
     esac
 }
 
-# What caught it before, if it still does: a unit test rather than a story, a story rather than a search.
-as_before() {
-    sed -n "s/^$1  *//p" "$here/caught.txt" | sed 's/, /\n/g' | sort -r | head -n 1 >../before.txt
-    read -r before <../before.txt || return 0
-    case $before in
-    'search --store '[0-9]*) searched "${before##* }..${before##* }" --store ;;
-    'search '[0-9]*) searched "${before##* }..${before##* }" ;;
-    search*) ;;
-    *) failing "$before" ;;
+compile() { # CHECK…
+    # shellcheck disable=SC2046 # a list
+    ninja src/core/libhearsay-core.a $(for each; do targets "$each"; done) >"$work/build.log" 2>&1
+}
+
+passes() { # CHECK
+    case $1 in
+    search*) command="./hearsay sim ${1% *} --first-failure --format json --seeds ${1##* }" ;;
+    *' --story '*) command="$(column "$1" 3) --story ${1##* }" ;;
+    *) command=$(column "$1" 3) ;;
+    esac
+    [ -n "$command" ] || die "caught.txt names the test \"$1\", which does not exist"
+    timeout "$limit_s" sh -c "exec $command" >"$work/check.log" 2>&1 </dev/null
+}
+
+# Prints the check if it fails. For a topic of stories it prints those that began and did not pass, and for a search its failed seed.
+failures() { # CHECK
+    ! passes "$1" || return 0
+    case $1 in
+    search*..*) sed -n "s/^{\"seed\":\([0-9]*\),\"ok\":false.*/${1% *} \1/p" "$work/check.log" ;;
+    *' --story '*) echo "$1" ;;
+    'story '*)
+        sed -n "s/^\[ *\(RUN\|OK\) *\] \([a-z0-9_]*\), seed.*/$1 --story \2/p" "$work/check.log" | uniq -u
+        echo "$1"
+        ;;
+    *) echo "$1" ;;
     esac
 }
 
-# All that catches it.
-catchers() {
-    # shellcheck disable=SC2086 # a list
-    by=$(failing $suites)
-    search=$(searched "1..$([ -n "$by" ] && echo "$short" || echo "$long")" "$(! grep -q '^+++ b/src/core/\(store\|replication\)/' "$here/$1.patch" || echo --store)")
-    echo "$by${search:+${by:+, }$search}"
+all_failures() { # BUG
+    meson test -t 4 --suite unit --suite story --suite wire >"$work/meson.log" 2>&1 || true
+    sed -n 's/^ *[0-9]*\/[0-9]* hearsay:[a-z]* \/ \(.*[^ ]\)  *\(FAIL\|TIMEOUT\).*/\1/p' "$work/meson.log" | sort -ru |
+        while read -r failed; do failures "$failed"; done | grep . && return
+    store=$(! grep -q '^+++ b/src/core/\(store\|replication\)/' "$here/$1.patch" || echo ' --store')
+    ! compile search || failures "search$store 1..$search_seeds"
 }
 
-# Keeps what catches a bug in the list.
-note() {
-    awk -v bug="$1" '$1 != bug' "$here/caught.txt" >"$work/list.txt"
-    printf '%-53s %s\n' "$1" "$2" >>"$work/list.txt"
-    LC_ALL=C sort -k1,1 "$work/list.txt" >"$here/caught.txt"
+# The checks that fail while the bug is planted; the cheapest way that finds one is enough.
+catchers() { # BUG CHECK
+    if [ -n "$2" ]; then
+        failures "$2" | grep . && return
+        case $2 in *' --story '*) failures "${2%% --story *}" | grep . && return ;; esac
+    fi
+    [ -z "$named" ] || all_failures "$1"
 }
 
-caught=0 total=$(echo "$names" | wc -w) survivors=''
-for name in $names; do
-    [ -t 2 ] && printf '\r\033[K%s of %s: %s…' "$caught" "$total" "$name" >&2
-    patch -s -p1 <"$here/$name.patch"
-    by=''
-    if ninja -C ../build hearsay >../build.log 2>&1; then
-        $is_whole || by=$(as_before "$name")
-        if [ -z "$by" ]; then
-            by=$(catchers "$name")
-            [ -n "$by" ] || ! $is_whole || by=$(as_before "$name") # a bug of driver or agent needs the test that the list names
-            [ -z "$by" ] || note "$name" "$by"
+note() { # BUG CHECK
+    { awk -v bug="$1" '$1 != bug' "$here/caught.txt" && printf '%-53s %s\n' "$1" "$2"; } >"$work/caught.txt"
+    LC_ALL=C sort -k1,1 "$work/caught.txt" >"$here/caught.txt"
+}
+
+plant() { # BUG [-R]
+    patch -d .. -p1 -F0 -s -f --no-backup-if-mismatch -i "$here/$1.patch" ${2:+"$2"} >&2
+}
+
+# Prints the check that catches the bug, or in capitals what went wrong.
+judge() { # BUG
+    check=$(listed_check "$1")
+    plant "$1" --dry-run || { echo 'DOES NOT APPLY' && return; }
+    plant "$1"
+    if ! compile "$check"; then
+        grep -A 3 'error' "$work/build.log" >&2
+        plant "$1" -R
+        echo 'DOES NOT COMPILE' && return
+    fi
+    catchers "$1" "$check" >"$work/catchers.txt" || true
+    plant "$1" -R
+    while read -r catcher; do
+        if [ "$catcher" = "$check" ] || { compile "$catcher" && passes "$catcher"; }; then
+            [ "$catcher" = "$check" ] || note "$1" "$catcher"
+            echo "$catcher" && return
         fi
-    else
-        echo "$name does not compile:" >&2
-        tail -n 5 ../build.log >&2
-    fi
-    patch -s -R -p1 <"$here/$name.patch"
-    [ -t 2 ] && printf '\r\033[K' >&2
-    if [ -n "$by" ]; then
-        caught=$((caught + 1))
-    else
-        survivors="$survivors $name"
-    fi
-    printf '%-53s %s\n' "$name" "${by:-SURVIVED}"
+    done <"$work/catchers.txt"
+    echo SURVIVED
+}
+
+for name in $names; do
+    [ -e "$here/$name.patch" ] || die "there is no tests/mutants/$name.patch"
+done
+rm -rf "$work/tree"
+mkdir -p "$work/tree"
+(cd "$root" && git ls-files -z --cached --others --exclude-standard | xargs -0 tar -cf - --ignore-failed-read --) | tar -xf - -C "$work/tree"
+meson setup "$work/tree/build" "$work/tree" -Doptimization=1 -Ddebug=false >"$work/build.log" || die "meson failed; see $work/build.log"
+cd "$work/tree/build"
+python3 "$here/tests.py" . >"$work/tests.txt"
+
+for name in $names; do listed_check "$name"; done | sort -u >"$work/checks.txt"
+set --
+while read -r check; do set -- "$@" "$check"; done <"$work/checks.txt"
+echo "$# checks run without a bug"
+compile "$@" || die "the tree does not compile; see $work/build.log"
+for check; do
+    passes "$check" || die "\"$check\" fails without a bug, so it can catch none; see $work/check.log"
+done
+
+caught=0 total=0
+for name in $names; do
+    verdict=$(judge "$name")
+    printf '%-53s %s\n' "$name" "$verdict"
+    total=$((total + 1))
+    case $verdict in SURVIVED | DOES*) ;; *) caught=$((caught + 1)) ;; esac
 done
 echo "$caught of $total planted bugs were caught"
-[ -z "$survivors" ]
+[ $caught -eq $total ] || [ -n "$named" ] || echo './dev test-the-tests NAME tries all tests on a bug that survived'
+[ $caught -eq $total ]

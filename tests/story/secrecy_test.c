@@ -186,6 +186,24 @@ STORY(a_newcomer_does_not_repeat_earlier_changes_of_keys)
     rotate_twice(c);
 }
 
+static void one_key_and_no_repair(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    all_have_one_key(c, options, number);
+    options->announce_abilities = 0;
+}
+
+/* Serf's queries have no stamp that tells their age. */
+STORY(a_newcomer_does_not_repeat_changes_of_keys_that_have_no_stamp)
+{
+    start_with(c, 2, one_key_and_no_repair);
+    rotate_twice(c);
+    start_apart_with(c, 1, one_key_and_no_repair);
+    join(c, n3, n1);
+    advance(c, seconds(10));
+    expect_only_key_7(c, n3);
+    expect_never_told(c, n3, HEARSAY_KEYRING_CHANGED, nobody);
+}
+
 STORY(a_restarted_node_does_not_repeat_changes_of_keys_before_it_joins)
 {
     start_with(c, 2, all_have_one_key);
