@@ -21,7 +21,8 @@
 #define SEARCH_REPAIR_US 10000000u /* all agree so soon after a short cut */
 #define SEARCH_MEET_US 180000000u /* whoever was missed by all rumours is met by a push/pull */
 #define SEARCH_SPACING_US 20000u
-#define SEARCH_ASK_US 60000000u  /* four times the query's timeout */
+#define SEARCH_ASK_US 60000000u  /* a query of a hundred nodes lasts 6.4 s */
+#define SEARCH_HEAR_US 1000000u  /* repair may bring a query later, and then its end may overtake the ack */
 #define SEARCH_POLL_US 250000u
 #define SEARCH_MASS_LEAST 9 /* members; among fewer, detection does not sweep */
 #define SEARCH_SWEEP_US 6000000u /* beyond the shortest suspicion, all know of a mass failure */
@@ -251,8 +252,7 @@ static uint32_t least_hearers(const struct hearsay_options *o, uint32_t n)
 /* Where nothing is lost, whoever hears a query acknowledges it, and the asker hears that. */
 static void expect_acks(struct cluster *cluster, struct run *run)
 {
-    /* Repair may bring the query seconds later. With a short timeout, the ack would then come after the end. */
-    struct hearsay_question question = {.name = "search", .wants_acks = true, .timeout_us = SEARCH_ASK_US / 4};
+    struct hearsay_question question = {.name = "search", .wants_acks = true};
     uint64_t until = cluster->world->now + SEARCH_ASK_US;
     uint32_t i = 0, ticket, running = cluster_running(cluster);
     while (i < cluster->count && cluster->seats[i]->host->state != HOST_RUNNING) {
@@ -264,10 +264,12 @@ static void expect_acks(struct cluster *cluster, struct run *run)
     struct host *host = cluster->seats[i]->host;
     CHECK(hearsay_query(host->node, host_now(host), &question, &ticket) == HEARSAY_OK);
     host_drain(host);
+    world_run(cluster->world, cluster->world->now + SEARCH_HEAR_US);
+    uint32_t in_time = run->asked;
     while (!run->is_answered && cluster->world->now < until) {
         world_run(cluster->world, cluster->world->now + SEARCH_POLL_US);
     }
-    if (!run->is_answered || run->acks != run->asked || run->asked < least_hearers(&cluster->options.node, running)) {
+    if (!run->is_answered || run->acks < in_time || run->acks > run->asked || run->asked < least_hearers(&cluster->options.node, running)) {
         checkers_blame(run->checkers, "a query of %s is acknowledged by all who hear it: %u run, %u heard, %u acknowledged%s", host->name, running,
                        run->asked, run->acks, run->is_answered ? "" : ", and it never ended");
     }
