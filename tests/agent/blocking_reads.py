@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # Blocking reads of both APIs: thousands wait at once, and each returns only when its own result has changed. blocking_reads.py PROGRAM [TEST…]
+import ctypes
 import json
 import resource
 import select
@@ -87,6 +88,7 @@ def reused_connections_stay_small(stage: Stage) -> None:
         assert b"value" in body_of(reader)
         reader.sendall(f"GET /v1/kv/k?index={index} HTTP/1.1\r\nHost: {a.ip}\r\n\r\n".encode())
 
+    assert ctypes.CDLL(None).prctl(41, 1, 0, 0, 0) == 0  # PR_SET_THP_DISABLE: one huge page in the heap would count as 2 MiB
     a = start(stage)
     ask(OWN, "PUT", "/v1/kv/k", "value")
     index = ask(OWN, "GET", "/v1/kv/k")
@@ -96,7 +98,7 @@ def reused_connections_stay_small(stage: Stage) -> None:
     for _ in range(400):
         wait_after("X: " + "x" * 8000)
     is_sanitized = "libasan" in Path(f"/proc/{a.process.pid}/maps").read_text()
-    assert is_sanitized or memory_kib() - before < 400 * 36, f"{memory_kib() - before} KiB"
+    assert is_sanitized or memory_kib() - before < 400 * 24, f"{memory_kib() - before} KiB"
 
 
 def only_another_result_ends_the_wait(stage: Stage) -> None:

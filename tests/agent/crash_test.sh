@@ -31,8 +31,7 @@ http=
 begin() {
     number=$1
     shift
-    start "a$number" "$number" --profile lan --set restart_grace_ms=3000 --set suspicion_mult=15 \
-        --event-log "$work/a$number.events" ${http:+--http-addr "$net.$number:7380"} "$@"
+    start "a$number" "$number" --profile lan --event-log "$work/a$number.events" ${http:+--http-addr "$net.$number:7380"} "$@"
 }
 
 begin 1
@@ -47,11 +46,10 @@ within 'all are watched' watched
 # shellcheck disable=SC2154
 kill -9 "$pid5"
 wait "$pid5" 2>/dev/null
-sleep 0.3
 begin 5 --join "$net.1"
 pid5=$pid
 kill -STOP "$pid6"
-sleep 5
+sleep 3 # longer than the grace of a restart, and shorter than a suspicion
 kill -CONT "$pid6"
 within 'all are there' all_see 6
 [ "$(failures)" = 0 ] || fail "nobody was gone, but $(failures) said so"

@@ -11,7 +11,8 @@ export HEARSAY_RPC_ADDR="$net.1:7373" HEARSAY_RPC_AUTH=secret-token
 start n1 1 --store --encrypt "$key" --profile lan --set suspicion_mult=100 --event-handler 'echo secret-password; false' \
     --retry-join 'provider=example secret_access_key=secret-cloud' --retry-join 'https://user:secret-url@127.0.0.1/?token=secret-query'
 first=$pid
-within 'n1 takes a key' "$HEARSAY" kv put mode secret-value
+started n1
+act 'n1 takes a key' "$HEARSAY" kv put mode secret-value
 start n2 2 --node ../up --store --encrypt "$key" --join "$net.1"
 within 'both meet' sh -c "'$HEARSAY' members | grep -q up"
 within 'the handler fails' has_line "$work/n1.log" 'Error invoking'

@@ -4,6 +4,7 @@
 # hearsay decode on datagrams captured between Go agents: every one is read, named as its notes name it, and opened with its key; and on captures
 # and hex that are not what they should be.
 HEARSAY=$1
+AGENT="$HEARSAY agent"
 vectors=$(dirname "$0")/../wire/vectors
 . "$(dirname "$0")/lib.sh"
 
@@ -104,7 +105,7 @@ od -t x1 "$work/datagram" | iconv -t UTF-16 | decodes 0 '^    ack +sequence=1$'
 tail -c +25 "$work/many" >"$work/record"
 for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18; do cat "$work/record" "$work/record" >"$work/twice" && mv "$work/twice" "$work/record"; done
 { pcap; cat "$work/record"; } >"$work/many"
-(ulimit -v 120000 && "$HEARSAY" decode --port 9 "$work/many") | grep -q '^0 datagrams' || fail "a capture of $(wc -c <"$work/many") bytes"
+(is_sanitized || ulimit -v 120000 && "$HEARSAY" decode --port 9 "$work/many") | grep -q '^0 datagrams' || fail "a capture of $(wc -c <"$work/many") bytes"
 
 # what is no gossip
 echo 0 | decodes 1 'line 1 is not hex'

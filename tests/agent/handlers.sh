@@ -27,7 +27,7 @@ h1=$pid
 start_serf s2 2 -tag role=web -tag a-b=2 -event-handler "$work/tell.sh $work/s2"
 within "s2 answers" serf members -rpc-addr="$net.2:7373"
 within "h1 answers" serf members -rpc-addr="$net.1:7373"
-within "join" serf join -rpc-addr="$net.1:7373" "$net.2"
+act "join" serf join -rpc-addr="$net.1:7373" "$net.2"
 within "h1 tells of joins" has_line "$work/h1/member-join-" "^s2"
 serf event -rpc-addr="$net.1:7373" deploy 'v1 of it' >/dev/null || fail event
 serf event -rpc-addr="$net.1:7373" -coalesce=false only '' >/dev/null || fail event
@@ -108,7 +108,7 @@ within "with all it started" not kill -0 "$(cat "$work/hang.child")"
 within "the flood is stopped" has_line "$work/h3.log" "Error invoking script 'yes': stopped after its time limit of 5 s"
 within "its output is cut" has_line "$work/h3.log" "Script 'yes' generated [0-9]+ bytes of output, truncated to 8192"
 rss=$(awk '/VmRSS/ { print $2 }' "/proc/$h3/status")
-[ "$rss" -lt 20000 ] || fail "h3 takes $rss KiB"
+[ "$rss" -lt 20000 ] || is_sanitized || fail "h3 takes $rss KiB"
 
 # ---- answers to queries ----------------------------------------------------------------------------------------------------------
 answers() {

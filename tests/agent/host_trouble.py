@@ -125,7 +125,8 @@ class Patient(Agent):
         assert self.get("/v1/members"), "HTTP answers"
         self.run("tags", "--set", f"last={name}")
         within("the event log has the event", lambda: f'"{name}"' in (self.folder / "events").read_text())
-        within("the store takes writes", lambda: self.call("kv put", name, "again").returncode == 0)
+        within("it is ready for writes", lambda: not any(p["id"].startswith("disk") for p in self.get("/v1/problems")["problems"]))
+        self.run("kv put", name, "again")
         assert "EventMemberFailed" not in self.peer.log.read_text() + self.log.read_text(), "nobody is declared failed"
         assert "is critical" not in self.log.read_text(), "no service is blamed"
 
@@ -208,7 +209,7 @@ def the_loop_touches_no_file(stage: Stage) -> None:
         patient.run("service register", "web", "--port", "80")
         patient.run("send", "--name", "own", str(patient.folder / "config"))
         patient.run("kv status")
-        assert patient.call("status").stdout, "status answers"  # with exit code 1 if a busy machine has starved an agent
+        within("status finds no problem", lambda: patient.call("status").returncode == 0)
         within("it reloads", lambda: "loaded the certificate" in patient.log.read_text())
         within("it has the item", (patient.folder / "items" / name).exists)
     touched = [line for line in trace.read_text().splitlines() if str(patient.folder) in line]

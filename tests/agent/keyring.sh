@@ -4,7 +4,7 @@
 # The cluster's keys from the command line: lists of many keys are complete, a rotation leaves one key, whoever was started with a data folder
 # still has it after a restart, and the command warns of those who will not.
 HEARSAY=$1
-AGENT="$HEARSAY agent --set query_timeout_mult=80" # a change of keys waits for the disk
+AGENT="$HEARSAY agent"
 . "$(dirname "$0")/lib.sh"
 
 keys() { # FROM WORD…: standard output into $work/keys, the rest into $work/warnings
@@ -31,16 +31,13 @@ within "two meet" alive 2 2
 
 # As many keys as a ring holds: a full list fits into one answer.
 for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14; do
-    within "a key is installed" keys 1 install "$("$HEARSAY" keygen)"
+    act "a key is installed" keys 1 install "$("$HEARSAY" keygen)"
     [ ! -s "$work/warnings" ] || fail "nobody loses a key, so there is no warning: $(cat "$work/warnings")"
 done
-within "all 15 keys are listed" listed 1 15
+act "all 15 keys are listed" listed 1 15
 [ ! -s "$work/warnings" ] || fail "a complete list needs no remark: $(cat "$work/warnings")"
-rotated() {
-    keys 1 rotate
-}
-within "the keys are rotated" rotated
-within "one key is left" listed 2 1
+act "the keys are rotated" keys 1 rotate
+act "one key is left" listed 2 1
 new=$(sed -n 's/ *\[2.*//p' "$work/keys")
 [ "$new" != "$(cat "$work/key")" ] || fail "the old key is still used"
 
@@ -59,7 +56,7 @@ grep -qF "$new" "$work/d2/keyring.json" || fail "the new key is kept"
 # Another key on the command line is what the administrator wants now: it comes first, and the kept ones still open what the others send.
 cp "$work/key" "$work/old"
 "$HEARSAY" keygen >"$work/key"
-within "the next key is installed" keys 1 install "$(cat "$work/key")"
+act "the next key is installed" keys 1 install "$(cat "$work/key")"
 kill -9 $second
 wait $second 2>/dev/null
 kept 2
@@ -76,13 +73,14 @@ start m3 3 --encrypt "@$work/key"
 within "a third agent answers" alive 3 1
 for deed in "install $(cat "$work/old")" "use $(cat "$work/old")" rotate; do
     # shellcheck disable=SC2086 # a verb and a key
-    within "$deed" keys 3 $deed
+    act "$deed" keys 3 $deed
     grep -q 'memory only: m3\..*--data-dir' "$work/warnings" || fail "no warning at $deed: $(cat "$work/warnings")"
 done
 
 # The cluster returned to the first key while an agent was down. The agent tries that key only if its file was written after its keyring.
 start back 6 --encrypt "@$work/old" --data-dir "$work/d6"
-within "a rotation alone" keys 6 rotate
+within "it answers" alive 6 1
+act "a rotation alone" keys 6 rotate
 kill -9 "$pid"
 wait "$pid"
 start first 7 --encrypt "@$work/old"

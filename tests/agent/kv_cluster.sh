@@ -49,7 +49,8 @@ member a2 2 --data-dir "$work/d2" --retry-join "$net.1" --retry-interval 100ms
 member a3 3 --retry-join "$net.1" --retry-interval 100ms
 a3=$pid
 at=3 # without a disk of its own it counts all copies
-kv put --copies 3 --format json first 1 >"$work/out" 2>&1 || within "three have it" kv put --copies 3 first 1
+within "a3 knows the others" knows_stores 2
+act "three have it" kv put --copies 3 first 1
 all '1 2' has first 1 || fail "whoever confirmed a copy shows it"
 at=1
 kv put --copies 2 first 1 || fail "two disks" # the receipt of a disk has no mark, like that of an older version
@@ -107,24 +108,30 @@ member a4 4 --retry-join "$net.1" --retry-interval 100ms
 within "who comes empty is filled" same '1 2 3 4'
 all '1 2 3 4' not has bulk/7 bulk || fail "what was deleted came back"
 at=1
-within "repair" sh -c "'$HEARSAY' repair a4 --rpc-addr $net.1:7373 >'$work/out' 2>&1"
+within "a1 knows a4" knows_stores 3
+"$HEARSAY" repair a4 --rpc-addr "$net.1:7373" >"$work/out" 2>&1 || fail "repair: $(cat "$work/out")"
 grep -q 'member = a4' "$work/out" && grep -Eq 'found = [0-9]+' "$work/out" && grep -Eq 'moved = [0-9]+' "$work/out" || fail "repair says what it found: $(cat "$work/out")"
 finds_nothing() {
     "$HEARSAY" repair --format json --rpc-addr "$net.1:7373" >"$work/out" && grep -q '"found": 0' "$work/out"
 }
-within "repair of equals finds nothing" finds_nothing # trees are equal a little later than entries
+roots_agree() { # trees are equal a little later than entries
+    [ "$(all '1 2 3 4' figure unsettled | sort -u)" = 0 ] && [ "$(all '1 2 3 4' figure root | sort -u | wc -l)" -eq 1 ]
+}
+within "the trees are equal" roots_agree
+act "repair of equals finds nothing" finds_nothing
 wrong 1 'has no store, or is not alive' "$HEARSAY" repair nobody --rpc-addr "$net.1:7373"
 
 # ---- two clusters that were one, or never met --------------------------------------------------------------------------------------------
 member b1 11 --data-dir "$work/e1"
 member b2 12 --data-dir "$work/e2" --retry-join "$net.11" --retry-interval 100ms
 at=11
-within "b1 and b2 meet" kv put --copies 2 --timeout 500ms theirs b
+within "b1 and b2 meet" knows_stores 1
+act "two have it" kv put --copies 2 theirs b
 fill theirs 700
 kv put both b || fail "put"
 at=2
 kv put both a || fail "put" # the later one
-within "join" "$HEARSAY" join --rpc-addr "$net.11:7373" "$net.1"
+act "join" "$HEARSAY" join --rpc-addr "$net.11:7373" "$net.1"
 within "two clusters become one" same '1 2 3 4 11 12'
 all '1 2 3 4 11 12' has both a || fail "the newer write wins"
 all '1 4 12' has theirs/700 theirs || fail "both sides' writes are everywhere"
@@ -146,14 +153,14 @@ wrong 2 '\-\-large needs a file' "$HEARSAY" event --rpc-addr "$net.2:7373" --lar
 
 # ---- Serf among them ----------------------------------------------------------------------------------------------------------------------
 if command -v serf >/dev/null; then
-    start_serf s5 5 -encrypt "$(cat "$work/key")" -retry-join "$net.1" -retry-interval 1s
+    start_serf s5 5 -encrypt "$(cat "$work/key")" -join "$net.1"
     serf=$pid
     within "Serf joins" sees 5 a4 alive
     at=4
     fill serf 200
     within "the store goes on" same '1 2 3 4 11 12'
     serf event -rpc-addr="$net.5:7373" still here >/dev/null || fail "Serf's events"
-    complaints s5 | grep -v "[Jj]oin.*: 1 error occurred" && fail "Serf complains" # a slow seed fails an attempt to join
+    complaints s5 && fail "Serf complains"
     kill "$serf"
 fi
 exit 0

@@ -16,6 +16,11 @@ stores() {
     within "$name answers" kv status
 }
 
+# knows_stores COUNT: the agent knows of so many other members with a store
+knows_stores() {
+    [ "$(kv status --format json | grep -c '"name"')" -eq $(($1 + 1)) ]
+}
+
 # has KEY VALUE
 has() {
     [ "$(kv get "$1" 2>/dev/null)" = "$2" ]

@@ -120,7 +120,7 @@ AGENT="$HEARSAY agent"
 kv put contested older || fail "put"
 kv put --ttl 1h lease 1 || fail "put"
 written_s=$(date +%s)
-within "join" "$HEARSAY" join --rpc-addr "$net.3:7373" "$net.1"
+act "join" "$HEARSAY" join --rpc-addr "$net.3:7373" "$net.1"
 within "an agent that refuses writes is not ready" answers 503 'clock' /readyz
 wrong 1 clock kv put refused 1
 stop $pid
@@ -143,7 +143,7 @@ serves 5
 serves 6 --set leave_propagate_ms=60000
 AGENT="$HEARSAY agent"
 has gone old || fail "the older copy has the key"
-within "join" "$HEARSAY" join --rpc-addr "$net.6:7373" "$net.5"
+act "join" "$HEARSAY" join --rpc-addr "$net.6:7373" "$net.5"
 within "the note deletes the key" answers 404 'no such key' /v1/kv/gone
 has kept 1 || fail "the other key stays"
 kill -INT $pid

@@ -32,7 +32,8 @@ member a1 1 --store
 member a2 2 --store
 member b1 3
 member b2 4 --event-handler "judge:bad=false"
-start_serf s1 5 -encrypt "$(cat "$work/key")" -retry-join "$net.1" -retry-interval 1s
+started a1
+start_serf s1 5 -encrypt "$(cat "$work/key")" -join "$net.1"
 for name in a1 a2 b1 b2; do
     within "Serf joins" sees 5 "$name" alive
     within "all see Serf" sees 3 s1 alive
@@ -58,7 +59,7 @@ within "an agent without a store judges" has_line "$work/b2.log" "judged large e
 
 # A store and Serf go on beside it.
 at=1
-kv put --copies 2 --timeout 500ms here still || within "two have it" kv put --copies 2 --timeout 500ms here still
+act "two have it" kv put --copies 2 here still
 at=3
 wrong 1 'the store of this agent is off' kv get here
 serf event -rpc-addr="$net.5:7373" small too >/dev/null || fail "Serf's events"
@@ -69,5 +70,5 @@ grep -q "does not support large events: it is a Serf agent" "$work/err" || fail 
 start c1 6 --encrypt "@$work/key" --set announce_abilities=0 --retry-join "$net.1" --retry-interval 100ms
 within "who hides that it is hearsay joins" sees 3 c1 alive
 wrong 1 'this needs the option announce_abilities' large 6 blob "$work/little"
-complaints s1 | grep -v "[Jj]oin.*: 1 error occurred" && fail "Serf complains" # a slow seed fails an attempt to join
+complaints s1 && fail "Serf complains"
 exit 0

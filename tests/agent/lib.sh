@@ -7,6 +7,9 @@ set -u
 export HEARSAY_STRICT="${HEARSAY_STRICT:-disk}" # an agent that syncs a file on its loop ends
 work=$(mktemp -d "${TMPDIR:-/tmp}/hearsay-agent.XXXXXX")
 net=127.$(($$ / 250 % 250 + 1)).$(($$ % 250 + 1))
+# With the profile local, gossip sends so few copies that a query often misses a member, and Serf repairs no query.
+# Tests that count answers in a cluster with Serf therefore set the default profile, lan.
+profile=local
 
 finish() {
     status=$?
@@ -51,8 +54,7 @@ need_serf() {
 start() {
     name=$1 number=$2
     shift 2
-    case " $* " in *' --join '*) set -- --set stream_timeout_ms=10000 "$@" ;; esac # the agent would exit if its seed stalled for 1 s
-    $AGENT --node "$name" --bind "$net.$number" --rpc-addr "$net.$number:7373" --profile local "$@" \
+    $AGENT --node "$name" --bind "$net.$number" --rpc-addr "$net.$number:7373" --profile "$profile" "$@" \
         >>"$work/$name.log" 2>&1 &
     pid=$!
 }
@@ -65,11 +67,19 @@ started() {
 start_serf() {
     name=$1 number=$2
     shift 2
-    serf agent -node "$name" -bind "$net.$number" -rpc-addr "$net.$number:7373" -profile local "$@" >>"$work/$name.log" 2>&1 &
+    serf agent -node "$name" -bind "$net.$number" -rpc-addr "$net.$number:7373" -profile "$profile" "$@" >>"$work/$name.log" 2>&1 &
     pid=$!
 }
 
-# within WHAT COMMAND…: the command must succeed before patience ends. How fast a thing is, is for the benches to say: a machine may be busy, and a
+# act WHAT COMMAND…: the command must succeed at its first attempt.
+act() {
+    what=$1
+    shift
+    "$@" >"$work/act" 2>&1 || fail "$what: $(cat "$work/act")"
+}
+
+# within WHAT COMMAND…: the command must succeed before patience ends. It may only look, since a repeated action hides its failures.
+# How fast a thing is, is for the benches to say: a machine may be busy, and a
 # rumour that missed somebody waits for the exchange every 15 s.
 patience_s=90
 within() {
@@ -88,6 +98,11 @@ exits() {
     wait "$1"
     code=$?
     [ $code -eq "$2" ] || fail "exit code $code instead of $2"
+}
+
+# Sanitizers take much memory of their own.
+is_sanitized() {
+    grep -q libasan "${AGENT%% *}"
 }
 
 not() {

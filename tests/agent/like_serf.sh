@@ -3,7 +3,7 @@
 #
 # What scripts and deployments of Serf rely on: its signals, its keys, and how it writes the keyring and the tags.
 HEARSAY=$1
-AGENT="$HEARSAY agent --set query_timeout_mult=80" # a change of keys waits for the disk
+AGENT="$HEARSAY agent"
 # shellcheck source=tests/agent/lib.sh
 . "$(dirname "$0")/lib.sh"
 

@@ -114,7 +114,7 @@ def main(work: str, agents: list[subprocess.Popen[bytes]]) -> None:
     within("all meet", lambda: run("members").stdout.count(b" alive ") == len(agents))
     for number, name in enumerate(NAMES, 2):
         rpc = f"--rpc-addr={NET}.{number}:7373"
-        within("a write", lambda: run("kv", "put", rpc, "--", name, "v").returncode == 0)
+        assert run("kv", "put", rpc, "--", name, "v").returncode == 0, "a write"
         within("it spreads", lambda: run("kv", "get", "--", name).returncode == 0)
         run("service", "register", rpc, "web", "--port", "80")
         run("event", rpc, "--", name)

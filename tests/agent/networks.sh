@@ -13,7 +13,7 @@ counts() { # NUMBER STATUS COUNT
     [ "$("$hearsay" members --rpc-addr "$net.$1:7373" --status "$2" | grep -c '^n[0-9]')" -eq "$3" ]
 }
 all_acknowledge() {
-    "$hearsay" query --rpc-addr "$net.2:7373" --timeout 1s hello | grep -q 'Total Acks: 4'
+    "$hearsay" query --rpc-addr "$net.2:7373" hello | grep -q 'Total Acks: 4'
 }
 
 drop meta l4proto udp
@@ -29,8 +29,11 @@ for i in 2 3 4; do
     start "n$i" $i --store --join "$net.9"
 done
 within "n2 knows all" counts 2 alive 4
-within "a query reaches all" all_acknowledge
-within "n2 writes" "$hearsay" kv put --rpc-addr "$net.2:7373" colour green
+for i in 1 2 3 4; do
+    within "n$i finds that UDP is blocked" has_line "$work/n$i.log" 'problem udp-blocked'
+done
+act "a query reaches all" all_acknowledge
+act "n2 writes" "$hearsay" kv put --rpc-addr "$net.2:7373" colour green
 within "n3 reads" "$hearsay" kv get --rpc-addr "$net.3:7373" colour
 kill -9 "$pid"
 within "n1 knows of the crash" counts 1 failed 1

@@ -123,7 +123,7 @@ def a_failed_member_stays_a_problem_also_after_a_restart(stage: Stage) -> None:
     a, b, c = agent(stage, 1, *flags), join(stage, 2, *flags, "--data-dir", str(stage.work / "data")), join(stage, 3)
     c.register({"name": "web", "port": 80})
     within("the service is known", lambda: "web" in a.run("service list"))
-    within("force-leave refuses", lambda: "n3 is alive" in a.call("force-leave", "n3").stderr)
+    assert "n3 is alive" in a.call("force-leave", "n3").stderr
     c.stop(signal.SIGKILL)
     shows_everywhere(a, "member-failed", b)
     since_ms = shows(b, "member-failed")["since_ms"]
@@ -268,7 +268,7 @@ def rotation_reload_restart_and_leave_raise_no_alarm(stage: Stage) -> None:
     config.write_text("{}")
     a, b = agent(stage, 1, "--encrypt", key), join(stage, 2, "--encrypt", key, "--data-dir", str(stage.work / "data"), "--config-file", str(config))
     a.register({"name": "batch", "port": 80})
-    within("the key is rotated", lambda: b.call("keys rotate", shell(sys.argv[1], "keygen").strip()).returncode == 0)
+    b.run("keys rotate", shell(sys.argv[1], "keygen").strip())
     b.process.send_signal(signal.SIGHUP)
     within("it reloads", lambda: "Reloading" in b.log.read_text())
     b.stop()
@@ -288,15 +288,7 @@ def a_move_is_no_name_conflict_but_a_twin_is(stage: Stage) -> None:
     b.process.send_signal(signal.SIGSTOP)
     moved = Agent(stage, "n2", 4, "--profile", "local", "--retry-join", a.ip, "--retry-interval", "1s").start()
     twin = Agent(stage, "n3", 5, "--profile", "local", "--retry-join", a.ip)  # it gives up with exit code 1
-    claimed_at: list[float] = []
-
-    def claims_name() -> list[Any]:
-        if not claimed_at or time.monotonic() > claimed_at[-1] + 12:  # a suspicion of n3 ends the conflict, so the twin tries again
-            stage.callback(subprocess.Popen([sys.argv[1], "agent", *twin.flags], stdout=subprocess.DEVNULL).kill)
-            claimed_at.append(time.monotonic())
-        return listed(a, "name-conflict")
-
-    within("the twin is noticed", claims_name)
+    stage.callback(subprocess.Popen([sys.argv[1], "agent", *twin.flags], stdout=subprocess.DEVNULL).kill)
     within("n2 has moved", lambda: any(m["addr"] == moved.ip and m["status"] == "alive" for m in a.get("/v1/members")))
     shows(a, "name-conflict")
     assert [problem["about"] for problem in listed(a, "name-conflict")] == ["n3"]

@@ -3,7 +3,7 @@
 #
 # hearsay reload and --auto-reload, with files that are replaced as the kubelet does it: settings, tokens, and the key of the cluster.
 # shellcheck disable=SC2034,SC2154 # lib.sh's variables
-AGENT="$1 agent --set query_timeout_mult=80" # a change of keys waits for the disk
+AGENT="$1 agent"
 HEARSAY=$1
 # shellcheck source=tests/agent/lib.sh
 . "$(dirname "$0")/lib.sh"

@@ -17,7 +17,7 @@ within "a1 is ready" has_line "$work/a1.events" '^{"schema":1,"event":"ready","n
 within "a2 is ready" has_line "$work/a2.events" '"event":"ready"'
 within "s3 answers" serf members -rpc-addr="$net.3:7373"
 
-within "join" sh -c "serf join $rpc $net.2 $net.3 | grep -q 'Successfully joined cluster by contacting 2 nodes'"
+act "join" sh -c "serf join $rpc $net.2 $net.3 | grep -q 'Successfully joined cluster by contacting 2 nodes'"
 for number in 1 2 3; do
     for name in a1 a2 s3; do
         within "$number sees $name" sees $number $name alive
@@ -57,7 +57,7 @@ asks() {
     serf query $rpc -timeout=1s uptime >"$work/query" && grep -q "^Ack from '.*'$" "$work/query" &&
         grep -q '^Total Acks: 3$' "$work/query" && grep -q '^Total Responses: 0$' "$work/query"
 }
-within "a query is acknowledged by all three" asks
+act "a query is acknowledged by all three" asks
 
 # a crash is failed, force-leave makes it left
 kill -9 $s3

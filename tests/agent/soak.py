@@ -116,7 +116,7 @@ class Load:
     def keys(self, agent: Permanent, k: int) -> None:
         agent.request("PUT", f"/v1/kv/expiring/{k}?ttl=2s", b"x" * 200)
         agent.request("PUT", f"/v1/kv/deleted/{k}", b"x" * 200)
-        self.later(2, lambda: within("the key is deleted", lambda: agent.call("kv delete", f"deleted/{k}").returncode == 0))
+        self.later(2, lambda: agent.run("kv delete", f"deleted/{k}"))
 
     def service(self, agent: Permanent, k: int) -> None:
         agent.register({"name": f"s{k}", "port": 80, "tags": [f"t{k}"], "checks": [{"tcp": f"{agent.ip}:{7380 + k % 2}", "interval": "1s"}]})

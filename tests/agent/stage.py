@@ -20,6 +20,7 @@ DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def within(what: str, is_so: Callable[[], object]) -> None:
+    """is_so may only look, since a repeated action hides its failures."""
     began = time.monotonic()
     while not is_so():
         waited = time.monotonic() - began

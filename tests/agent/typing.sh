@@ -16,7 +16,8 @@ says() { # CODE TEXT ARGUMENTS…
 }
 
 start web-1 1 --store
-within 'the agent takes a key' hearsay kv put app/mode fast
+started web-1
+act 'the agent takes a key' hearsay kv put app/mode fast
 hearsay kv put 'odd:a;b' x >/dev/null || fail 'put'
 hearsay service register billing --id billing-7 >/dev/null || fail 'register'
 

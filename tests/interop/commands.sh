@@ -34,11 +34,12 @@ steady() {
     sed -e 's/role=web,b=2/b=2,role=web/' -e '/goroutines/d' -e '/_time/d' -e 's/rtt: [0-9.]* ms/rtt: N ms/' -e 's/[0-9.]* sec/N sec/g' -e '/"[a-z]*_queue"/d' -e '/ [a-z]*_queue = /d' -e 's/,$//' -e 's/ *$//' | sort
 }
 
-# same COMMAND FLAGS…: at both agents. Asked again while they differ: between the one's answer and the other's, the world may move, and an answer may be late.
+# same COMMAND FLAGS…: at both agents. A view is read again while they differ, because the cluster may change between two answers.
 at='1 2'
 same() {
+    case $1 in members | info | rtt) how=within ;; *) how=act ;; esac
     for number in $at; do
-        within "$* at $number: the same (difference.log)" is_same "$number" "$@"
+        $how "$* at $number: the same (difference.log)" is_same "$number" "$@"
     done
 }
 
@@ -106,7 +107,7 @@ same rtt s1 nobody
 # sour COMMAND FLAGS…: the same, when it fails with lines on standard output; serf prints its error there too.
 sour() {
     for number in $at; do
-        within "$* at $number: the same failure (difference.log)" is_sour "$@"
+        act "$* at $number: the same failure (difference.log)" is_sour "$@"
     done
 }
 is_sour() {
@@ -131,7 +132,7 @@ sour keys -install HtkMFm5yzXnIqFdAe1Q1Hg==
 # ---- keys ----------------------------------------------------------------------------------------------------------------------------
 old=cg8StVXbQJ0gPvMd9o7yrg==
 new=HtkMFm5yzXnIqFdAe1Q1Hg==
-theirs s4 4 -profile lan -encrypt "$old" # waits twice as long for h5, which syncs each key before it answers
+theirs s4 4 -encrypt "$old"
 ours h5 5 --encrypt "$old" --data-dir "$work/h5" # keeps its keys, so no warning
 h5=$pid
 answers 4

@@ -64,11 +64,11 @@ pod 2 --retry-join pods
 pod 3 --retry-join pods
 third=$pid
 expect 0 '^3 of 3 members reported .* they agree'
-within 'cannot rotate' "$HEARSAY" keys rotate
+act 'cannot rotate' "$HEARSAY" keys rotate
 expect 0 '^3 of 4 members reported .* they agree' --rpc-addr $net.2
 has_line "$work/out" "^note +nobody answers at $net.4:7946" || fail 'an address to join may be empty'
 has_line "$work/out" "$net.4:7946 is pod-4.pods.test" || fail 'the address has no name'
-within 'cannot rotate back' "$HEARSAY" keys rotate "@$work/key"
+act 'cannot rotate back' "$HEARSAY" keys rotate "@$work/key"
 
 pod 7
 stray=$pid

@@ -87,7 +87,7 @@ consul event -name deploy v7 >/dev/null || fail "Consul sends an event"
 within "h3 hears Consul's event" has_line "$work/h3.events" '"event":"user","name":"consul:event:deploy"'
 
 new=$("$HEARSAY" keygen)
-within "Consul installs a key on all members" consul keyring -install "$new" # its query is a rumour, which may miss one
+act "Consul installs a key on all members" consul keyring -install "$new"
 keys() {
     "$HEARSAY" keys list --rpc-addr "$net.3:7373" | grep -qF "$new  [3/3]"
 }

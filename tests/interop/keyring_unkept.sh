@@ -5,6 +5,7 @@
 # new key is in use there, but only until the process ends.
 AGENT=$1
 . "$(dirname "$0")/lib.sh"
+profile=lan
 
 key=$(head -c 16 /dev/urandom | base64 | tr -d '\n')
 for name in s1 h2 h3; do
@@ -18,7 +19,7 @@ ours h3 3 --keyring-file "$work/h3/keys"
 gather 3
 rm -r "$work/s1" "$work/h2"
 
-# These two say that they could not, and h3 has kept the key. A rumour may miss somebody, and nothing repairs that for keys: so it may be asked again.
+# These two say that they could not, and h3 has kept the key.
 told_by_both() { # FROM KEY
     serf keys -rpc-addr="$net.$1:7373" -install "$2" >"$work/keys" 2>&1 && return 1
     grep -q '2/3 nodes reported failure' "$work/keys" && grep -q 's1.*no such file' "$work/keys" &&
@@ -26,14 +27,14 @@ told_by_both() { # FROM KEY
 }
 for from in 1 2 3; do
     new=$(head -c 16 /dev/urandom | base64 | tr -d '\n')
-    within "asked by $from, both say that they could not keep it" told_by_both $from "$new"
+    act "asked by $from, both say that they could not keep it" told_by_both $from "$new"
     grep -q 'h3' "$work/keys" && fail "h3 has nothing to complain of: $(cat "$work/keys")"
 done
 mkdir "$work/s1" "$work/h2"
 use() {
     serf keys -rpc-addr="$net.2:7373" -use "$new" >"$work/keys" 2>&1
 }
-within "with the folders back, all is well" use
+act "with the folders back, all is well" use
 within "h2 has written it" grep -qF "$new" "$work/h2/keys"
 [ "$(stat -c %a "$work/h2/keys")" = 600 ] || fail "mode of the keyring"
 exit 0

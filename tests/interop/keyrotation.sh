@@ -5,6 +5,7 @@
 # a removed key opens nothing any more.
 AGENT=$1
 . "$(dirname "$0")/lib.sh"
+profile=lan
 
 old=$(head -c 32 /dev/urandom | base64 | tr -d '\n')
 new=$(head -c 16 /dev/urandom | base64 | tr -d '\n')
@@ -25,11 +26,11 @@ keys() {
     shift
     serf keys -rpc-addr="$net.$from:7373" "$@" >"$work/keys" 2>&1
 }
-# A rumour may miss somebody, so what shall succeed may be asked a few times. done_by WHAT FROM FLAGS…
+# done_by WHAT FROM FLAGS…
 done_by() {
     what=$1
     shift
-    within "$what" keys "$@"
+    keys "$@" || fail "$what: $(cat "$work/keys")"
 }
 # counted KEY NUMBER/NUMBER
 counted() {
@@ -58,7 +59,7 @@ all_refuse() {
     keys "$@"
     grep -q '4/4 nodes reported failure' "$work/keys"
 }
-within "the key in use cannot be removed" all_refuse 2 -remove "$new"
+act "the key in use cannot be removed" all_refuse 2 -remove "$new"
 keys 2 -use "$(head -c 16 /dev/urandom | base64)" && fail "an unknown key cannot be used"
 done_by "remove from ours" 2 -remove "$old"
 done_by "remove from theirs" 1 -remove "$third"
@@ -81,11 +82,12 @@ answers 6
 answers 7
 calls 6 7
 within "h6 sees s7" sees 6 s7 alive
+within "s7 sees h6" sees 7 h6 alive
 both_refuse() {
     ! keys "$1" -list && grep -q 'h6.*Keyring is empty (encryption not enabled)' "$work/keys" &&
         grep -q 's7.*Keyring is empty (encryption not enabled)' "$work/keys"
 }
 for from in 6 7; do
-    within "asked by $from, both say that they have no keyring" both_refuse $from
+    act "asked by $from, both say that they have no keyring" both_refuse $from
 done
 exit 0

@@ -21,13 +21,10 @@ answers() {
     within "the agent at $1 answers" serf members -rpc-addr="$net.$1:7373"
 }
 
-contacts() {
-    serf join -rpc-addr="$net.$2:7373" "$net.$1" | grep -q 'contacting 1 nodes'
-}
-
-# calls NUMBER BY: BY joins through NUMBER. The profile local gives each attempt only a second.
+# calls NUMBER BY: BY joins through NUMBER
 calls() {
-    within "$2 joins through $1" contacts "$@"
+    act "$2 joins through $1" serf join -rpc-addr="$net.$2:7373" "$net.$1"
+    has_line "$work/act" 'contacting 1 nodes' || fail "$2 joins through $1: $(cat "$work/act")"
 }
 
 all_meet() {

@@ -48,11 +48,11 @@ has_line "$work/h3.events" '"name":"from-go","ltime":[0-9]+,"payload":"YSBwYXlsb
 reaches() {
     serf reachability -rpc-addr="$net.1:7373" 2>&1 | grep -q 'Successfully contacted all live nodes'
 }
-within "all four acknowledge" reaches
-names_h2() { # a rumour may miss it
+act "all four acknowledge" reaches
+names_h2() {
     serf query -rpc-addr="$net.1:7373" -timeout 2s -node h2 -relay-factor 1 whoami >"$work/out" 2>&1 && grep -q "Ack from 'h2'" "$work/out"
 }
-within "h2 acknowledges a query that names it" names_h2
+act "h2 acknowledges a query that names it" names_h2
 grep -q "Ack from 'h3'" "$work/out" && fail "h3 was not named"
 
 # kill -9, both ways, and the return under the same name

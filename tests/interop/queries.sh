@@ -5,6 +5,7 @@
 # answers from scripts. Serf's own command is the client, whatever the agent.
 AGENT=$1
 . "$(dirname "$0")/lib.sh"
+profile=lan
 
 theirs s1 1 -tag role=db -tag rack=r1 -event-handler 'query:ask=echo from $SERF_SELF_NAME: $(cat)'
 ours h2 2 --tag role=db --tag rack=r2 --event-handler 'query:ask=echo from $SERF_SELF_NAME: $(cat)'
@@ -12,16 +13,14 @@ theirs s3 3 -tag role=web -event-handler 'query:ask=echo from $SERF_SELF_NAME: $
 ours h4 4 --tag role=web --event-handler 'query:ask=echo from $SERF_SELF_NAME: $(cat)'
 gather 4
 
-# A rumour may miss somebody, and nothing repairs that for queries: so each may be asked a few times. once FROM ACKS RESPONSES FLAGS…
-once() {
+# ask FROM ACKS RESPONSES FLAGS…
+ask() {
     from=$1 acks=$2 responses=$3
     shift 3
-    serf query -rpc-addr="$net.$from:7373" -timeout=800ms "$@" ask hello >"$work/raw" 2>&1 || fail "query from $from: $(cat "$work/raw")"
+    serf query -rpc-addr="$net.$from:7373" -timeout=1500ms "$@" ask hello >"$work/raw" 2>&1 || fail "query from $from: $(cat "$work/raw")"
     sort -u "$work/raw" >"$work/answer"
-    grep -q "^Total Acks: $acks\$" "$work/raw" && grep -q "^Total Responses: $responses\$" "$work/raw"
-}
-ask() {
-    within "from $*: not so many" once "$@"
+    grep -q "^Total Acks: $acks\$" "$work/raw" && grep -q "^Total Responses: $responses\$" "$work/raw" ||
+        fail "from $from, $*: $(cat "$work/raw")"
 }
 reaches_all() {
     serf reachability -rpc-addr="$net.$1:7373" >"$work/reach" 2>&1 && grep -q 'Successfully contacted all live nodes' "$work/reach"
@@ -38,6 +37,6 @@ for from in 1 2; do
     ask $from 0 0 -tag 'role=(' # no expression: nobody is meant
     serf query -rpc-addr="$net.$from:7373" -timeout=800ms -no-ack ask hello | grep '^Ack' && fail "nobody was asked for an ack"
     ask $from 4 4 -relay-factor 2
-    within "$from reaches all" reaches_all $from
+    act "$from reaches all" reaches_all $from
 done
 exit 0

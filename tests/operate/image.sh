@@ -32,7 +32,8 @@ image() {
     # HTTP and the store on disk load their libraries at run time.
     builder run "$pod" -- timeout 120 hearsay agent --bind "$net.1" --rpc-addr "$net.1" --http-addr "$net.1" --store --data-dir /tmp/data >"$work/pod.log" 2>&1 &
     agent=$!
-    within 'the agent in the image stores a value' curl -sf -X PUT -d 1 "http://$net.1:7380/v1/kv/a"
+    within 'the agent in the image is ready' curl -sf "http://$net.1:7380/readyz"
+    act 'the agent in the image stores a value' curl -sf -X PUT -d 1 "http://$net.1:7380/v1/kv/a"
     builder run "$pod" -- hearsay leave --rpc-addr "$net.1" || fail 'it does not leave'
     exits $agent 0
 }

@@ -26,12 +26,14 @@ done <topics
 trap 'kill $demos 2>/dev/null; wait $demos; false; finish' INT TERM HUP
 
 start web-7 7 --record web-7.tape
-within 'an agent records' hearsay leave --rpc-addr "$net.7:7373"
+started web-7
+act 'an agent records' hearsay leave --rpc-addr "$net.7:7373"
 exits "$pid" 0
 start n1 1 --store
 start n2 2 --store --retry-join "$net.1" --retry-interval 1s
 start n3 3 --store --retry-join "$net.1" --retry-interval 1s
-within 'the stores meet' hearsay repair n2
+within 'the stores meet' sh -c 'hearsay kv status | grep -q n2'
+act 'a repair' hearsay repair n2
 
 scale() {
     [ -z "${HEARSAY_LONG:-}" ] || { cat && return; }

@@ -120,8 +120,10 @@ STORY(ours_tell_all_of_a_crash_at_once)
     start_with(c, 40, three_of_ours);
     advance(c, seconds(30));
     crash(c, n(40));
-    expect_told_within(c, seconds(20), n1, HEARSAY_MEMBER_FAILED, n(40)); /* nobody watches it, so a probe must happen to meet it */
-    expect_sees_within(c, ms(150 + 300), except(n(40)), n(40), DEAD); /* ours may wait for their final probe */
+    expect_told_within(c, seconds(20), n1, HEARSAY_MEMBER_SUSPECT, n(40)); /* nobody watches it, so a probe must happen to meet it */
+    expect_told_within(c, seconds(2), n1, HEARSAY_MEMBER_FAILED, n(40));
+    expect_sees_within(c, ms(150), from_to(4, 39), n(40), DEAD);
+    expect_sees_within(c, ms(300), n2 | n3, n(40), DEAD); /* ours make a final probe first */
 }
 
 STORY(a_machine_that_is_switched_off_is_noticed_like_a_crash)

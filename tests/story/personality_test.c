@@ -91,9 +91,13 @@ STORY(strict_memberlist_nodes_do_what_memberlist_does)
     start_with(c, 10, strict);
     crash(c, n3);
     expect_sees_within(c, seconds(40), except(n3), n3, DEAD);
+    unsigned joins = times_told(c, except(n3), HEARSAY_MEMBER_JOIN, n3);
     restart(c, n3);
     join(c, n3, n1);
-    expect_converged_within(c, seconds(65)); /* as in memberlist, a member that misses the rumour waits for an exchange of lists */
+    advance(c, seconds(5));
+    unsigned informed = times_told(c, except(n3), HEARSAY_MEMBER_JOIN, n3) - joins;
+    expect(c, informed >= 7, "gossip tells seven of the other nine within 5 s, not %u", informed);
+    expect_converged_within(c, seconds(60)); /* as in memberlist, a member that misses the rumour waits for an exchange of lists */
     expect(c, counters_of(c, n1)->pauses == 0, "nothing of our own is on");
 }
 
