@@ -23,6 +23,14 @@ STORY(an_order_to_leave_is_passed_on)
     expect_sees_within(c, seconds(1), except(n3), n3, LEFT);
 }
 
+STORY(an_event_is_heard_once_although_many_copies_come)
+{
+    start_with(c, 5, without_repair);
+    send_event(c, n1, "deploy", "");
+    advance(c, seconds(3));
+    expect_heard_times(c, everyone, "deploy", 1);
+}
+
 static void with_a_short_memory(struct story *c, struct hearsay_options *options, unsigned number)
 {
     without_repair(c, options, number);

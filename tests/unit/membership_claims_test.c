@@ -182,6 +182,16 @@ static void a_newer_claim_from_elsewhere_makes_the_old_address_suspect(void **st
     assert_int_equal(parts_member(p, "x")->state, SUSPECT);
 }
 
+static void a_refutation_ends_the_suspicion(void **state)
+{
+    struct parts *p = *state;
+    bring_to(p, SUSPECT);
+    uint32_t slot = members_find(&p->membership.members, bytes_of_string("x"));
+    assert_non_null(suspicion_find(&p->membership.suspicions, slot));
+    parts_alive(p, "x", 6);
+    assert_null(suspicion_find(&p->membership.suspicions, slot));
+}
+
 static void a_push_pull_that_calls_a_member_dead_only_accuses_it(void **state)
 {
     struct parts *p = *state;
@@ -233,6 +243,7 @@ int main(void)
         TEST(only_plain_names_are_taken_where_that_is_wished),
         TEST(old_news_revives_nobody_who_moved_and_left),
         TEST(a_newer_claim_from_elsewhere_makes_the_old_address_suspect),
+        TEST(a_refutation_ends_the_suspicion),
         TEST(a_push_pull_that_calls_a_member_dead_only_accuses_it),
         TEST(whoever_accuses_us_is_denied_with_a_newer_incarnation),
         TEST(a_failed_probe_costs_health_and_a_success_restores_it),
