@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: MIT
 #
 # Types the commands of a page into one shell, at loopback addresses of its own: tutorial.sh PROGRAM PAGE. A block of text after a block
-# of commands is what the last one prints. The test repeats a command until it works and prints that, as a reader would. .ci/fresh.sh
-# runs the blocks with ./dev.
+# of commands is what the last one prints. The test repeats a command that only looks until it prints that, as a reader would.
+# Any other command runs once, when its agent answers. .ci/fresh.sh runs the blocks with ./dev.
 program=$(realpath "$1") page=$(realpath "$2")
 # shellcheck source=tests/agent/lib.sh
 . "$(dirname "$0")/../agent/lib.sh"
@@ -37,7 +37,14 @@ for number in $(seq "$count"); do
     command=$(cat "$work/command.$number")
     case $command in
     *'&') eval "$command" && agents="$agents $!" ;;
-    hearsay* | cat*) within "$command" prints "$number" ;;
+    cat* | 'hearsay members'* | 'hearsay kv get'* | 'hearsay why'* | 'hearsay status'* | 'hearsay doctor'* | 'hearsay spread'* | 'hearsay service list'*)
+        within "$command" prints "$number"
+        ;;
+    hearsay*)
+        address=$(sed -n 's/.*--rpc-addr \([^ ]*\).*/\1/p' "$work/command.$number")
+        [ -z "$agents" ] || within "the agent of $command" "$program" info --rpc-addr "${address:-$HEARSAY_RPC_ADDR}"
+        act "$command" prints "$number"
+        ;;
     *) eval "$command" || fail "$command" ;;
     esac
 done
