@@ -127,7 +127,7 @@ static enum repair_kind put_ask(struct writer *w, uint8_t history, uint64_t life
         ask.ranges[ask.count].first = some_number();
         ask.ranges[ask.count].end = some_number();
     }
-    repair_ask_encode(w, &ask);
+    repair_message_encode_ask(w, &ask);
     return REPAIR_ASK;
 }
 
@@ -136,7 +136,7 @@ static enum repair_kind put_resent(struct writer *w, uint8_t history, uint64_t l
     struct repair_resent resent = {.history = history, .life = life, .first = one_in(2) ? reported[life] + 1 : some_number()};
     resent.kept = some_number();
     resent.gone_ms = some_age_ms();
-    repair_resent_encode(w, &resent);
+    repair_message_encode_resent(w, &resent);
     return REPAIR_RESENT;
 }
 
