@@ -297,7 +297,7 @@ static void put_stamp(struct writer *w, unsigned sender)
 static void put_repair_body(struct writer *w, enum repair_kind kind, unsigned sender)
 {
     static const unsigned widths[] = {SKETCH_NARROW, SKETCH_WIDE, 1};
-    if (kind == REPAIR_SKETCH || kind == REPAIR_WANT) {
+    if (kind == REPAIR_SKETCH || kind == REPAIR_WANT || kind == REPAIR_GONE_SKETCH || kind == REPAIR_GONE_WANT) {
         struct sketch sketch = {0};
         for (uint32_t i = choose(64); i > 0; i--) {
             sketch_toggle(&sketch, sketch_fact(bytes_mix(some_count(), some_count())));
@@ -305,6 +305,12 @@ static void put_repair_body(struct writer *w, enum repair_kind kind, unsigned se
         for (unsigned i = 0, width = ONE_OF(widths); i < SKETCH_ROWS * width; i++) {
             writer_u64(w, sketch.cells[i / width][i % width]);
         }
+    } else if (kind == REPAIR_GONE) {
+        struct repair_gone gone = {.entry = some_alive()};
+        gone.age_ms = some_age_ms();
+        gone.ltime = some_count();
+        gone.has_left = one_in(2);
+        repair_message_encode_gone(w, &gone);
     } else if (kind == REPAIR_POSITIONS) {
         for (uint32_t i = choose(4); i > 0; i--) {
             repair_message_put_position(w, &(struct repair_position){(uint8_t)choose(3), some_count(), some_count(), some_age_ms(),
@@ -481,7 +487,7 @@ static void send_repair(unsigned sender)
     struct writer b = writer_of(body, sizeof body), w = writer_of(message, sizeof message);
     struct hearsay_address from = neighbour_address(sender + one_in(8));
     struct buffer out = {.memory = &memory_system};
-    enum repair_kind kind = choose(REPAIR_RESENT + 2);
+    enum repair_kind kind = choose(REPAIR_GONE + 2);
     put_repair_body(&b, kind, sender);
     repair_message_encode(&w, kind, bytes_of(body, one_in(16) ? choose(b.size + 1) : b.size));
     struct hearsay_bytes parts[] = {mark_of(sender, mark), writer_bytes(&w), some_gossip(sender, false)};
