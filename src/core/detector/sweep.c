@@ -8,11 +8,9 @@
 #include "core/detector/detector.h"
 
 #define SWEEP_LEAST_MEMBERS 9 /* among fewer, the probes of a few seconds reach everybody */
-#define SWEEP_SUSPICIONS 3
-#define SWEEP_APART_PROBES 5 /* probe intervals. A suspicion is fresh for so long, and wrong ones are refuted meanwhile */
-#define SWEEP_ANSWERS 2
-#define SWEEP_FIRST_WINDOW 6
-#define SWEEP_GROWTH 16 /* a lost site is one long run on each ring */
+#define SWEEP_APART_PROBES 5  /* probe intervals. A suspicion is fresh for so long, and wrong ones are refuted meanwhile */
+#define SWEEP_FIRST_WINDOW 3  /* for each answer that is needed */
+#define SWEEP_GROWTH 16       /* a lost site is one long run on each ring */
 #define SWEEP_WINDOW_MAX 1536
 #define SWEEP_DIALS 3 /* for each ring and step. Loss and blocked UDP hardly explain a longer silent run */
 
@@ -41,16 +39,28 @@ static uint64_t apart_us(const struct turn *turn)
     return SWEEP_APART_PROBES * turn_ms(turn->options->probe_interval_ms);
 }
 
+/* A small cluster sweeps sooner and further: that costs little there, and its rings often give a member the same accusers. */
+static uint32_t suspicions_needed(const struct turn *turn)
+{
+    return turn->population > RUMORS_SMALL_CLUSTER ? 3 : 2;
+}
+
+static uint32_t answers_needed(const struct turn *turn)
+{
+    uint32_t confirmations = turn->options->suspicion_mult > 4 ? turn->options->suspicion_mult - 2 : 2;
+    return confirmations + (turn->population <= RUMORS_SMALL_CLUSTER);
+}
+
 /* Do enough suspicions stand that began lately, and after the last sweep began? */
 static bool is_called_for(const struct detector *d, const struct turn *turn)
 {
     uint32_t count = 0;
     const struct suspicion *s = d->membership->suspicions.first;
-    for (; s != NULL && count < SWEEP_SUSPICIONS && s->started_at > d->sweep.began_at && turn->now - s->started_at <= apart_us(turn);
+    for (; s != NULL && count < suspicions_needed(turn) && s->started_at > d->sweep.began_at && turn->now - s->started_at <= apart_us(turn);
          s = s->next) {
         count += !s->is_goodbye && s->declarer == SUSPICION_UNDECLARED;
     }
-    return count == SWEEP_SUSPICIONS && d->isolation.since == 0 && !d->members->is_leaving;
+    return count == suspicions_needed(turn) && d->isolation.since == 0 && !d->members->is_leaving;
 }
 
 void sweep_on_suspicion(struct detector *d, struct turn *turn)
@@ -86,7 +96,7 @@ static bool needs_accusers(const struct members *m, uint32_t slot, const void *s
 static bool ask_further(struct detector *d, struct turn *turn, unsigned number)
 {
     struct sweep_ring *ring = &d->sweep.rings[number];
-    uint32_t most = ring->count == 0 ? SWEEP_FIRST_WINDOW : ring->count * SWEEP_GROWTH;
+    uint32_t most = ring->count == 0 ? SWEEP_FIRST_WINDOW * answers_needed(turn) : ring->count * SWEEP_GROWTH;
     most = most < SWEEP_WINDOW_MAX ? most : SWEEP_WINDOW_MAX;
     struct ring_member *found = memory_resize(turn->memory, NULL, most * sizeof *found);
     struct sweep_target *targets =
@@ -131,7 +141,7 @@ static bool step_on_ring(struct detector *d, struct turn *turn, unsigned number)
 {
     struct sweep_ring *ring = &d->sweep.rings[number];
     uint32_t answers = 0, asked = 0, first_answer = 0;
-    for (uint32_t i = 0; i < ring->count && answers < SWEEP_ANSWERS; i++) {
+    for (uint32_t i = 0; i < ring->count && answers < answers_needed(turn); i++) {
         struct sweep_target *target = &ring->targets[i];
         if (!members_is_other_living(d->members, target->slot, NULL)) {
             continue;
@@ -146,7 +156,7 @@ static bool step_on_ring(struct detector *d, struct turn *turn, unsigned number)
             accuse_target(d, turn, target);
         }
     }
-    if ((answers < SWEEP_ANSWERS && ask_further(d, turn, number)) || asked > 0) {
+    if ((answers < answers_needed(turn) && ask_further(d, turn, number)) || asked > 0) {
         return true;
     }
     if (first_answer > 0) {

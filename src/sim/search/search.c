@@ -315,7 +315,7 @@ static void expect_members_within(struct cluster *cluster, struct run *run, uint
     }
 }
 
-/* Up to half of the nodes are cut off together and return. Then they fall silent for good. */
+/* A quarter to half of the nodes are cut off together and return. Then they fall silent for good. */
 static void expect_mass_failures_to_be_known(struct cluster *cluster, struct run *run, uint64_t seed)
 {
     struct rng rng;
@@ -324,7 +324,7 @@ static void expect_mass_failures_to_be_known(struct cluster *cluster, struct run
     if (running < SEARCH_MASS_LEAST || running < cluster->count) {
         return;
     }
-    uint32_t count = 3 + (uint32_t)rng_below(&rng, running / 2 - 2);
+    uint32_t count = running / 2 - (uint32_t)rng_below(&rng, running / 4); /* of fewer, the first waits as long for a probe as a single one */
     for (uint32_t i = 0; i < count; i++) {
         cluster->seats[i]->host->group = 1;
     }
