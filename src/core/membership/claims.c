@@ -13,6 +13,7 @@
 
 #include "core/base/check.h"
 #include "core/membership/deaths.h"
+#include "core/membership/recipient.h"
 
 struct name_text {
     char text[HEARSAY_NAME_MAX + 1];
@@ -311,13 +312,14 @@ static void tell_rivals(const struct membership *b, struct turn *turn, uint32_t 
 {
     uint8_t bytes[2][CLAIM_BYTES_MAX];
     const struct message messages[2] = {{.type = MESSAGE_ALIVE, .alive = *claim}, {.type = MESSAGE_ALIVE, .alive = claims_alive_of(b, slot)}};
-    struct hearsay_bytes parts[2];
+    uint8_t mark[RECIPIENT_BYTES_MAX]; /* the address may belong to another cluster by now */
+    struct hearsay_bytes parts[3] = {recipient_write(b, slot, mark)};
     for (unsigned i = 0; i < 2; i++) {
         struct writer w = writer_of(bytes[i], CLAIM_BYTES_MAX);
         message_encode(&w, &messages[i]);
-        parts[i] = writer_bytes(&w);
+        parts[i + 1] = writer_bytes(&w);
     }
-    members_send(&b->members, turn, slot, parts, 2);
+    members_send(&b->members, turn, slot, parts, 3);
 }
 
 void claims_alive(struct membership *b, struct turn *turn, const struct message_alive *given, const struct claim_source *source)
