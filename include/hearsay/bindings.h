@@ -19,7 +19,8 @@ HEARSAY_API struct hearsay_settings *hearsay_settings_create(void);
 /* Frees the settings. */
 HEARSAY_API void hearsay_settings_destroy(struct hearsay_settings *settings);
 /* Sets one option: profile (lan, wan, local; before all others), name, bind, advertise, interface, label, tape, data_dir, items_dir,
- * retry_join_ms, personality (serf, memberlist), or a number of options.h. Answers NULL, or a line that says what is wrong. */
+ * events_dir, site_tag, store_secret (as text), retry_join_ms, personality (serf, memberlist), newest_event, or a number of options.h.
+ * Answers NULL, or a line that says what is wrong. */
 HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_set(struct hearsay_settings *settings, const char *name, const char *value);
 /* Adds a tag of the node. Returns NULL, or a line that says what is wrong. */
 HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_add_tag(struct hearsay_settings *settings, const char *key, const char *value);
@@ -27,7 +28,7 @@ HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_add_tag(struct hears
 HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_add_key(struct hearsay_settings *settings, const void *key, size_t size);
 
 /* hearsay_uv_start with settings, which may be destroyed afterwards. A binding cannot call inline functions: it calls
- * hearsay_settings_start_as with NULL as one more argument, and receives all events that the library knows. */
+ * hearsay_settings_start_as with NULL as one more argument, and receives the types of events up to the setting newest_event (40). */
 HEARSAY_INLINE struct hearsay_uv *hearsay_settings_start(uv_loop_t *loop, const struct hearsay_settings *settings,
                                                          void (*on_event)(struct hearsay_uv *uv, const struct hearsay_event *event,
                                                                           void *user),
@@ -60,6 +61,12 @@ struct hearsay_uv_set;
  *     send_event           t0 name, t1 payload, n0 coalesce
  *     event_handled        n0 life, n1 number: with an event journal, later user events come again after a restart
  *     send_large_event     t0 name, t1 payload
+ *     send_best_effort     t0 member, t1 payload
+ *     send_reliable        t0 member, t1 payload                                         ticket; 0 = busy
+ *     messages_taken       n0 bytes: of reliable messages that the program took, 512 more for each. Senders wait while 4 MiB are not taken
+ *     owners               t0 key, n0 count, p placement  bytes: a name
+ *     metrics                                             bytes: the text
+ *     problems                                            bytes: id, about, text, remedy, severity, readiness and age in ms, NUL between
  *     judge_event          n0 id, n1 relay                                               the result
  *     send_item            t0 name, t1 path, n0 takes the file, n1 keeps, p tags         ticket
  *     withdraw_item        t0 name
@@ -71,6 +78,8 @@ struct hearsay_uv_set;
  *     delete               t0 key, n0 copies                                             ticket
  *     get                  t0 key                         bytes: the value, if any       without a value: hearsay_completeness
  *     keys                 t0 prefix, t1 after, n0 limit  bytes: a key
+ *     changes              t0 prefix, n0 after, n1 limit  bytes: a key; then its value,  the last change * 2, + 1 if too old
+ *                                                         with number 1 if it is gone
  *     store_completeness                                                                 hearsay_completeness
  *     set_open             p options, n0 wants settled    pointer: the set, then each of its requests
  *     set_stats            p set                          bytes: hearsay_set_stats

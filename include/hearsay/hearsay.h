@@ -149,6 +149,19 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_send_large_event(struct hears
 HEARSAY_API bool hearsay_judge_event(struct hearsay_node *node, uint64_t now, uint64_t id, bool relay);
 /* Sends a raw message to all other members, without a guarantee of delivery. Memberlist personality. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_broadcast(struct hearsay_node *node, uint64_t now, const void *data, size_t size);
+/* Sends one datagram to a living member, also to this node through its address. The message may be lost, repeated or overtaken. With the names of both
+ * nodes it must fit into packet_bytes_max; by default 1,200 bytes do, unless the names are very long. It arrives as
+ * HEARSAY_DIRECT_MESSAGE, or as HEARSAY_MESSAGE with the memberlist personality. */
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_send_best_effort(struct hearsay_node *node, uint64_t now, const char *member,
+                                                                    const void *data, size_t size);
+/* Sends up to HEARSAY_MESSAGE_MAX bytes over TCP. Messages to one member arrive in their order, and each at most once. One
+ * HEARSAY_MESSAGE_DONE with *ticket follows. Returns HEARSAY_ERR_BUSY while too much waits; try again after a HEARSAY_MESSAGE_DONE. */
+#define HEARSAY_MESSAGE_MAX 16777216
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_send_reliable(struct hearsay_node *node, uint64_t now, const char *member,
+                                                                 const void *data, size_t size, uint32_t *ticket);
+/* For a program that queues messages for later: while is_held, the senders of reliable messages wait. Up to 512 KiB of each may still
+ * arrive. Serf personality. */
+HEARSAY_API void hearsay_hold_messages(struct hearsay_node *node, uint64_t now, bool is_held);
 /* Replaces all tags (Serf) or the meta (plain) and tells everybody. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_set_tags(struct hearsay_node *node, uint64_t now, const struct hearsay_tag *tags,
                                                             size_t count);
@@ -200,6 +213,17 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_key_remove(struct hearsay_nod
 HEARSAY_INLINE bool hearsay_next_member(const struct hearsay_node *node, size_t *position, struct hearsay_member *member);
 /* Returns false if no member has this name. */
 HEARSAY_INLINE bool hearsay_find_member(const struct hearsay_node *node, const char *name, struct hearsay_member *member);
+/* Which members may own keys. Every field may be NULL. */
+struct hearsay_placement {
+    const char *tag;      /* only members that have this tag */
+    const char *value;    /* ... with exactly this value */
+    const char *site_tag; /* the tag that names a member's site: no site gets another owner before all sites have as many */
+};
+/* Writes the names of the first `count` living members for a key, and returns how many it wrote; 0 also if memory is out. placement may be
+ * NULL. Nodes with the same members get the same answer, on every platform and in every release. The names stay valid while you send
+ * messages. */
+HEARSAY_API size_t hearsay_owners(struct hearsay_node *node, struct hearsay_bytes key, const struct hearsay_placement *placement,
+                                  const char **names, size_t count);
 /* Reads the last known network coordinate of a member or of this node. Returns false if there is none. */
 HEARSAY_API bool hearsay_get_coordinate(const struct hearsay_node *node, const char *name, struct hearsay_coordinate *coordinate);
 /* Estimates the round trip between two coordinates, in seconds. */
@@ -213,6 +237,9 @@ HEARSAY_API bool hearsay_next_tag(const struct hearsay_member *member, size_t *p
 HEARSAY_API bool hearsay_find_tag(const struct hearsay_member *member, const char *key, struct hearsay_bytes *value);
 /* Returns the counters of HEARSAY_COUNTERS. They live as long as the node. */
 HEARSAY_API const struct hearsay_counters *hearsay_counters(const struct hearsay_node *node);
+/* Writes the node's metrics in Prometheus' text format, under the agent's names. Like snprintf it writes at most size bytes with the NUL,
+ * and returns the length of the whole text. 32 KiB are enough. */
+HEARSAY_API size_t hearsay_metrics(const struct hearsay_node *node, char *text, size_t size);
 
 struct hearsay_stats {
     uint32_t members, alive, suspect, failed, left;

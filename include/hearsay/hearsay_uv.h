@@ -58,6 +58,8 @@ struct hearsay_uv_options {
 
 /* Fills in the LAN profile and no callbacks. */
 HEARSAY_INLINE void hearsay_uv_options(struct hearsay_uv_options *options);
+/* Makes the option store_secret from the text that agents get as --store-secret. Returns false if it has fewer than 16 bytes. */
+HEARSAY_MUST_CHECK HEARSAY_API bool hearsay_uv_store_secret(const char *text, uint8_t secret[16]);
 
 /* Opens the sockets on loop and starts the node. NULL on failure; then error (size bytes) has one line naming the thing that is
  * wrong and what to do. */
@@ -84,6 +86,11 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_force_leave(struct hearsay
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_send_event(struct hearsay_uv *uv, const char *name, const void *payload,
                                                                  size_t size, bool coalesce);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_broadcast(struct hearsay_uv *uv, const void *data, size_t size);
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_send_best_effort(struct hearsay_uv *uv, const char *member, const void *data,
+                                                                       size_t size);
+HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_send_reliable(struct hearsay_uv *uv, const char *member, const void *data,
+                                                                    size_t size, uint32_t *ticket);
+HEARSAY_API void hearsay_uv_hold_messages(struct hearsay_uv *uv, bool is_held);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_tags(struct hearsay_uv *uv, const struct hearsay_tag *tags, size_t count);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_meta(struct hearsay_uv *uv, struct hearsay_bytes meta);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_set_report(struct hearsay_uv *uv, struct hearsay_bytes report);

@@ -107,7 +107,8 @@ extern "C" {
     X(event_history_s, 3600, 1, 86400, "s", "Serf: user events are kept at most this long for members that are away") \
     X(event_bytes_per_second, 1048576, 1024, 1000000000, "bytes", "Serf: user events of the whole cluster; senders wait above this rate") \
     X(store_eager, 1, 0, 1, "switch", "push new entries at once as eager copies, whatever store_mode, store_fanout and store_interval_ms say") \
-    X(rings, 1, 0, 1, "switch", "among more than 32 members, news and writes go to three successors on hash rings; 0 = to random members")
+    X(rings, 1, 0, 1, "switch", "among more than 32 members, news and writes go to three successors on hash rings; 0 = to random members") \
+    X(diagnosis, 1, 0, 1, "switch", "a library node keeps its problems and answers status, why and spread; the agent does that itself")
 
 struct hearsay_pool;
 
@@ -130,7 +131,7 @@ struct hearsay_options {
     struct hearsay_matcher matcher;  /* needed to receive queries that filter by tag; the driver has a default */
     struct hearsay_allocator allocator; /* resize NULL = realloc and free */
     struct hearsay_pool *pool;       /* identities shared with other nodes of one thread, or NULL */
-    uint8_t store_secret[16];        /* the key for hashes of entries and large events; the same on all nodes */
+    uint8_t store_secret[16];        /* hashes entries and large events; the same on all nodes. See hearsay_uv_store_secret */
     uint64_t store_hlc_mark, store_purge_hlc; /* from the last HEARSAY_PERSIST before a restart; 0 = none */
     uint64_t clock, event_clock, query_clock; /* Serf: the Lamport times before a restart; 0 = none */
     const char *site_tag;            /* Serf: the tag that holds each member's site, such as a zone; NULL or "" = no sites; copied */

@@ -3,8 +3,8 @@
  * The current problems of a node, in words and with a remedy: the list that the agent shows in its log, its metrics and `hearsay status`.
  * doc/problems.md describes every kind.
  *
- * Give the list each event of the node, and let it check the node about once a second. A program may report its own problems too. The list
- * belongs to the node's thread, and `now` is the node's clock.
+ * Each node keeps such a list. For a list of your own, give it each event of the node, and let it check the node about once a second. A
+ * program may report its own problems too. A list belongs to the node's thread, and `now` is the node's clock.
  */
 #ifndef HEARSAY_PROBLEMS_H
 #define HEARSAY_PROBLEMS_H
@@ -42,6 +42,8 @@ struct hearsay_problems;
 /* Called when a problem begins and when it ends. It must not change the list. */
 typedef void hearsay_problems_observer(void *context, const struct hearsay_problem *problem, bool has_ended);
 
+/* Returns the node's own list, which `hearsay status` shows, or NULL without the option diagnosis. The node updates and frees it. */
+HEARSAY_API struct hearsay_problems *hearsay_node_problems(struct hearsay_node *node);
 /* Creates a list; allocator and observer may be NULL. Returns NULL if memory is out. A problem that finds no memory later is left out. */
 HEARSAY_API struct hearsay_problems *hearsay_problems_create(const struct hearsay_allocator *allocator, hearsay_problems_observer *observer,
                                                              void *context);

@@ -60,7 +60,7 @@ typedef enum hearsay_err {
     HEARSAY_ERR_LEFT = 10,       /* this node is leaving or has left */
     HEARSAY_ERR_BUSY = 11,       /* too many exchanges under way: try again */
     HEARSAY_ERR_PERSONALITY = 12,/* the cluster's personality has no such thing */
-    HEARSAY_ERR_UNKNOWN_MEMBER = 13,
+    HEARSAY_ERR_UNKNOWN_MEMBER = 13, /* for a message: also one that has failed or left */
     HEARSAY_ERR_RESERVED = 14,   /* Serf owns queries named "_serf_…"; each node owns its keys under "_service/" */
     HEARSAY_ERR_UNKNOWN_QUERY = 15, /* no such query waits for an answer: it never came, or its time is over */
     HEARSAY_ERR_ANSWERED = 16,   /* a query is answered once */
@@ -224,6 +224,9 @@ enum hearsay_event_type {
     HEARSAY_SET_SLOW = 38,
     HEARSAY_EVENTS_MISSED = 39,  /* this node will never get these user events: from, life, number to last_number */
     HEARSAY_ANSWER_TOO_LARGE = 40, /* a member could not send its answer to our query: ticket, from, bytes (of the answer) */
+    HEARSAY_MEMBER_RESTART = 41, /* a new process has this member's name, so the member has lost its memory: member */
+    HEARSAY_DIRECT_MESSAGE = 42, /* a message for this node alone (Serf personality): from, payload, is_ok (it was sent reliably) */
+    HEARSAY_MESSAGE_DONE = 43,   /* a hearsay_send_reliable is over: ticket, member (name only), is_ok (it arrived), contacted, text */
     HEARSAY_EVENT_END          /* one more than the newest type that this header knows */
 };
 
@@ -389,7 +392,10 @@ struct hearsay_tag {
     X(facts_sent, "facts sent to members that lacked them") \
     X(drop_stale, "claims that a member is alive which were older than its death") \
     X(events_resent, "user events and queries sent to members that had missed them") \
-    X(bytes_to_other_sites, "bytes sent to members of other sites, in datagrams and on streams")
+    X(bytes_to_other_sites, "bytes sent to members of other sites, in datagrams and on streams") \
+    X(direct_messages_in, "messages for this node alone that were delivered") \
+    X(direct_messages_out, "messages to one member that were accepted") \
+    X(direct_messages_unconfirmed, "reliable messages of which it is unknown whether they arrived")
 
 struct hearsay_counters {
 #define HEARSAY_COUNTER_FIELD(field, sentence) uint64_t field;

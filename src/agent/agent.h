@@ -119,7 +119,8 @@ void agent_deinit(struct agent *agent);
 /* What users see in logs, streams and handlers. */
 #define EVENTS_NEWS                                                                                                                        \
     (~(EVENTS_STORE | EVENTS_ANSWER | EVENT(HEARSAY_LARGE_EVENT) | EVENT(HEARSAY_LEAVE_DONE) | EVENT(HEARSAY_KEYRING_CHANGED) |            \
-       EVENT(HEARSAY_CONFLICT_RESOLVED) | EVENT(HEARSAY_ITEM) | EVENT(HEARSAY_ITEM_CHECK) | EVENT(HEARSAY_ITEM_FAILED)))
+       EVENT(HEARSAY_CONFLICT_RESOLVED) | EVENT(HEARSAY_ITEM) | EVENT(HEARSAY_ITEM_CHECK) | EVENT(HEARSAY_ITEM_FAILED) |                   \
+       EVENT(HEARSAY_MEMBER_RESTART) | EVENT(HEARSAY_DIRECT_MESSAGE)))
 
 typedef void (*agent_listener)(void *part, const struct hearsay_event *event);
 typedef void (*agent_task)(void *part);

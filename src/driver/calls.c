@@ -70,6 +70,21 @@ hearsay_err hearsay_uv_broadcast(struct hearsay_uv *uv, const void *data, size_t
     return door_call(&uv->door, &(struct input){.kind = INPUT_BROADCAST, .bytes = {data, size}}, NULL);
 }
 
+hearsay_err hearsay_uv_send_best_effort(struct hearsay_uv *uv, const char *member, const void *data, size_t size)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_BEST_EFFORT, .text = member, .bytes = {data, size}}, NULL);
+}
+
+hearsay_err hearsay_uv_send_reliable(struct hearsay_uv *uv, const char *member, const void *data, size_t size, uint32_t *ticket)
+{
+    return door_call(&uv->door, &(struct input){.kind = INPUT_RELIABLE, .text = member, .bytes = {data, size}}, ticket);
+}
+
+void hearsay_uv_hold_messages(struct hearsay_uv *uv, bool is_held)
+{
+    (void)door_call(&uv->door, &(struct input){.kind = INPUT_HOLD, .flag = is_held}, NULL);
+}
+
 hearsay_err hearsay_uv_set_tags(struct hearsay_uv *uv, const struct hearsay_tag *tags, size_t count)
 {
     return door_call(&uv->door, &(struct input){.kind = INPUT_TAGS, .tags = tags, .tag_count = count}, NULL);

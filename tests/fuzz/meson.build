@@ -22,7 +22,7 @@ fuzz_targets = {'address' : [fuzz_agent], 'capture' : [fuzz_capture], 'config' :
   'lzw' : [], 'message' : [],
   'msgpack' : [], 'node' : [fuzz_node], 'packet' : [], 'push_pull' : [],
   'serf_inner' : [], 'serf_message' : [], 'serf_state' : [], 'services' : [], 'session' : [fuzz_agent, fuzz_world], 'snapshot' : [fuzz_agent], 'span' : [fuzz_agent], 'store' : [fuzz_node], 'stream' : [], 'store_message' : [],
-  'clients' : [fuzz_agent, fuzz_world], 'members' : [fuzz_node], 'history' : [fuzz_node],
+  'clients' : [fuzz_agent, fuzz_world], 'members' : [fuzz_node], 'direct' : [fuzz_node], 'history' : [fuzz_node],
   'tags' : [fuzz_agent], 'tape' : [fuzz_agent]}
 
 fuzz_targets += {'sets' : [fuzz_node, repair_model]}

@@ -298,6 +298,7 @@ int main(int argc, char **argv)
     each("receive-tests.json", from_reaction);
     seed_choices("clients");
     seed_choices("members");
+    seed_choices("direct");
     seed_choices("history");
     seed_choices("event_ledger");
     seeds_own();

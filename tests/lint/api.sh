@@ -11,7 +11,7 @@ trap 'rm -f "$work"' EXIT
 # The order of the page. A header that is missing here comes last.
 headers=$({
     printf '%s.h\n' hearsay_uv hearsay options store services items_uv items sets_uv sets compare problems network inspect bindings
-    find include/hearsay -name '*.h' ! -name compat.h ! -name types.h | sed 's|.*/||' | sort
+    find include/hearsay -name '*.h' ! -name compat.h | sed 's|.*/||' | sort
 } | awk '!seen[$0]++')
 
 # shellcheck disable=SC2086 # a list of files
@@ -39,6 +39,14 @@ headers=$({
             put("#### " (count > 3 ? first " and " count - 1 " more" : names))
             put("```c\n" code "```")
             put(comment)
+            section = ""
+        } else if (match(code, /(^|\n)(struct|enum|typedef enum) hearsay_[a-z_]+ \{/)) {
+            names = substr(code, RSTART, RLENGTH - 2)
+            sub(/^\n?(typedef )?/, "", names)
+            if (section != "") put("### " section)
+            put("#### " names)
+            put("```c\n" code "```")
+            if (comment != "") put(comment)
             section = ""
         } else if (code == "" && comment != "") {
             put(comment)
@@ -79,17 +87,20 @@ headers=$({
     }
     /^\/\*/ && !is_in_comment { end_group(); is_in_comment = 1 }
     is_in_comment { is_in_comment = $0 !~ /\*\/$/; add_comment($0); next }
+    /^(struct|enum) .*\{$/ { is_in_type = 1 }
+    /^\}/ { is_in_type = 0 }
+    /^$/ && is_in_type { add_code($0); next }
     /^$|^#ifndef HEARSAY_/ { end_group(); next }
     { add_code($0) }
     END {
         end_group()
         print "# C API reference\n\n<!-- Made from include/hearsay/ by: sh tests/lint/api.sh . --write -->"
-        print "This page has every public function. [The library](library.md) explains how they work together."
-        print "[types.h](../include/hearsay/types.h) has the events, errors and counters.\n\n| header | functions |\n|---|---|"
+        print "This page has every public function and type. [The library](library.md) explains how they work together."
+        print "[types.h](../include/hearsay/types.h) lists the counters.\n\n| header | functions |\n|---|---|"
         for (i = 1; i <= file_count; i++) {
             anchor = files[i]
             sub(/\./, "", anchor)
-            print "| [" files[i] "](#" anchor ") | " functions[files[i]] " |"
+            print "| [" files[i] "](#" anchor ") | " functions[files[i]] + 0 " |"
         }
         printf "%s", body
         exit is_bad

@@ -27,6 +27,7 @@ core/replication core/compare core/store $members
 core/streams     core/serf $members
 core/detector    core/streams core/serf $members
 core/repair      core/streams core/serf $members
+core/direct      core/streams core/serf $members
 core/abi         core/base hearsay
 core/services    core/abi core/wire core/base hearsay
 core/problems    core/base hearsay

@@ -171,3 +171,4 @@ numbers:
   items_max_mib: [1, 1048576]
   items_max_age_s: [0, 2000000000]
   recorder_records: [0, 1000000]
+  diagnosis: [0, 1]

@@ -15,7 +15,7 @@ uint32_t abilities_own(const struct hearsay_options *options)
         own |= HEARSAY_TAKES_OFFERS;
     }
     if (features_repair(options)) {
-        own |= HEARSAY_CAN_REPAIR;
+        own |= HEARSAY_CAN_REPAIR | HEARSAY_TELLS_LIFE;
     }
     if (features_rings(options)) {
         own |= HEARSAY_CAN_RINGS;

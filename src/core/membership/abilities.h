@@ -18,6 +18,7 @@
 #define HEARSAY_CAN_RINGS 0x800000u /* passes news and writes on to its successors */
 #define HEARSAY_KNOWS_SITES 0x1000000u /* orders its rings by site; not kept */
 #define HEARSAY_COMPARES_GONE 0x2000000u /* its probes sum up the members that went lately; not kept */
+#define HEARSAY_TELLS_LIFE 0x4000000u /* its claims have a life, and it takes reliable messages; kept as that life */
 
 /* The detector sends the questions. */
 struct abilities {

@@ -149,7 +149,7 @@ static uint32_t alive_admit(struct membership *b, struct turn *turn, const struc
     if (slot == MEMBERS_NONE) {
         uint8_t versions[6];
         copy_versions(versions, claim->versions, none);
-        slot = members_add(m, turn, claim->node, &claim->address, claim->meta, versions);
+        slot = members_add(m, turn, claim->node, &claim->address, claim->meta, versions, claim->life);
         if (slot == MEMBERS_NONE) {
             return slot;
         }
@@ -259,7 +259,9 @@ static void alive_apply(struct membership *b, struct turn *turn, uint32_t slot, 
     uint8_t versions[6];
     copy_versions(versions, claim->versions, old->versions);
     bool is_updated = !bytes_equal(pool_meta(old), claim->meta) || !address_equal(&old->address, &claim->address);
-    if (!members_change_identity(m, turn, slot, &claim->address, claim->meta, versions)) {
+    bool is_restart = lives_differ(old->life, claim->life);
+    uint32_t life = claim->life != 0 ? claim->life : old->life & ~LIVES_SURE;
+    if (!members_change_identity(m, turn, slot, &claim->address, claim->meta, versions, life)) {
         return;
     }
     struct hearsay_cause cause = alive_cause(b, turn, claim, source, was == MESSAGE_STATE_SUSPECT, is_reclaim);
@@ -275,51 +277,58 @@ static void alive_apply(struct membership *b, struct turn *turn, uint32_t slot, 
     tell(b, turn, &again, claim->node, &told, 0);
     if (told.is_greeting) {
         members_report(m, turn, slot, MEMBERS_JOINED, &cause);
-        return;
     }
     if (was == MESSAGE_STATE_SUSPECT) {
         members_report(m, turn, slot, MEMBERS_CLEARED, &cause);
     }
-    if (is_updated) {
+    if (is_updated && !told.is_greeting) {
         members_report(m, turn, slot, MEMBERS_UPDATED, &cause);
+    }
+    if (is_restart) {
+        members_report(m, turn, slot, MEMBERS_RESTARTED, &cause);
     }
 }
 
 /* 4. and 6. Somebody speaks about us. */
-static void alive_about_self(struct membership *b, struct turn *turn, const struct message_alive *claim)
+static void alive_about_self(struct membership *b, struct turn *turn, const struct message_alive *claim, const struct claim_source *source)
 {
     const struct member *self = members_at(&b->members, b->members.self);
+    if (claim->life == LIVES_QUESTION && source->from != NULL && turn->strangers_told++ == 0) {
+        struct message own = {.type = MESSAGE_ALIVE, .alive = claims_alive_of(b, b->members.self)};
+        packing_send(turn, source->from, message_bytes(&own, (uint8_t[MESSAGE_BYTES_MAX]){0}), false);
+    }
     if (claim->incarnation < self->incarnation) {
         return;
     }
     bool is_same = bytes_equal(pool_meta(self->identity), claim->meta) &&
                    bytes_equal(bytes_of(self->identity->versions, 6), claim->versions);
-    if (claim->incarnation == self->incarnation && is_same) {
-        return;
+    if (claim->incarnation != self->incarnation || !is_same) {
+        refute(b, turn, claim->incarnation, bytes_of(NULL, 0));
+    } else if (lives_differ(self->identity->life, claim->life)) {
+        claims_announce_self(b, turn);
     }
-    refute(b, turn, claim->incarnation, bytes_of(NULL, 0));
 }
 
 /* A member that restarted counts up from 1 again. So two of its lives may have announced different tags with one incarnation. */
-static bool is_rival(const struct member *member, const struct message_alive *claim)
+static bool is_rival(const struct member *member, const struct message_alive *claim, const struct claim_source *source)
 {
-    return claim->incarnation == member->incarnation && member->state == MESSAGE_STATE_ALIVE &&
-           !bytes_equal(pool_meta(member->identity), claim->meta);
+    bool is_other_life = lives_differ(member->identity->life, claim->life);
+    if (claim->incarnation != member->incarnation) { /* an old rumour, unless the member itself says so */
+        return is_other_life && members_lives(member) && source->from != NULL && address_same_place(source->from, &claim->address);
+    }
+    return member->state == MESSAGE_STATE_ALIVE && (is_other_life || !bytes_equal(pool_meta(member->identity), claim->meta));
 }
 
-/* Differs: memberlist keeps what it heard first, for good. Only the member knows which one is right: told of both, it announces it anew. */
+/* Differs: memberlist keeps what it heard first, for good. Only the member knows which one is right: told of both, it announces it anew.
+ * Our own claim follows, since a member that has restarted may know nobody. The mark protects another cluster at its address. */
 static void tell_rivals(const struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim)
 {
-    uint8_t bytes[2][CLAIM_BYTES_MAX];
-    const struct message messages[2] = {{.type = MESSAGE_ALIVE, .alive = *claim}, {.type = MESSAGE_ALIVE, .alive = claims_alive_of(b, slot)}};
-    uint8_t mark[RECIPIENT_BYTES_MAX]; /* the address may belong to another cluster by now */
-    struct hearsay_bytes parts[3] = {recipient_write(b, slot, mark)};
-    for (unsigned i = 0; i < 2; i++) {
-        struct writer w = writer_of(bytes[i], CLAIM_BYTES_MAX);
-        message_encode(&w, &messages[i]);
-        parts[i + 1] = writer_bytes(&w);
+    const struct message_alive claims[] = {*claim, claims_alive_of(b, slot), claims_alive_of(b, b->members.self)};
+    struct recipient_batch batch = {.membership = b, .turn = turn, .slot = slot};
+    for (unsigned i = 0; i < 3; i++) {
+        recipient_add(&batch, message_bytes(&(struct message){.type = MESSAGE_ALIVE, .alive = claims[i]}, (uint8_t[MESSAGE_BYTES_MAX]){0}));
     }
-    members_send(&b->members, turn, slot, parts, 3);
+    recipient_flush(&batch);
 }
 
 void claims_alive(struct membership *b, struct turn *turn, const struct message_alive *given, const struct claim_source *source)
@@ -356,16 +365,33 @@ void claims_alive(struct membership *b, struct turn *turn, const struct message_
         return;
     }
     if (is_self) {
-        alive_about_self(b, turn, &claim);
+        alive_about_self(b, turn, &claim, source);
         return;
     }
     if (claim.incarnation <= members_at(m, slot)->incarnation && !is_reclaim) {
-        if (features_correct_claims(turn->options) && is_rival(members_at(m, slot), &claim)) {
+        lives_confirm(m, turn, slot, &claim);
+        if (features_correct_claims(turn->options) && is_rival(members_at(m, slot), &claim, source)) {
             tell_rivals(b, turn, slot, &claim);
         }
         return; /* 4. */
     }
     alive_apply(b, turn, slot, &claim, source, is_reclaim);
+}
+
+void claims_ask_life(struct membership *b, struct turn *turn, uint32_t slot, bool tells_life)
+{
+    const struct members *m = &b->members;
+    if (!features_repair(turn->options) || !members_is_other_living(m, slot, NULL)) {
+        return;
+    }
+    if (!tells_life) {
+        lives_set(&b->members, turn, slot, 0);
+    } else if (lives_sure(members_at(m, slot)->identity) == 0) {
+        struct message_alive question = claims_alive_of(b, slot);
+        question.incarnation = 0;
+        question.life = LIVES_QUESTION;
+        tell_rivals(b, turn, slot, &question);
+    }
 }
 
 void claims_announce_self(struct membership *b, struct turn *turn)
@@ -436,6 +462,9 @@ static struct suspicion *accuse(struct membership *b, struct turn *turn, uint32_
     struct suspicion *started = b->suspicions.first;
     fill_timers(&cause, started, turn);
     turn->counters->suspicions++;
+    if (claim->incarnation > members_at(&b->members, slot)->incarnation) {
+        lives_set(&b->members, turn, slot, members_at(&b->members, slot)->identity->life & ~LIVES_SURE);
+    }
     members_believe(&b->members, turn, slot, MESSAGE_STATE_SUSPECT, claim->incarnation);
     struct message again = {.type = MESSAGE_SUSPECT, .accusation = *claim};
     tell(b, turn, &again, claim->node, source, 0);

@@ -8,7 +8,7 @@
 #define HEARSAY_MEMBERSHIP_CLAIMS_H
 
 #include "core/membership/health.h"
-#include "core/membership/members.h"
+#include "core/membership/lives.h"
 #include "core/membership/news.h"
 #include "core/membership/rings.h"
 #include "core/membership/site_map.h"
@@ -67,6 +67,8 @@ void claims_convict(struct membership *b, struct turn *turn, uint32_t slot);
 void claims_doubt_place(struct membership *b, struct turn *turn, uint32_t slot);
 /* The suspected member has answered us. */
 void claims_acquit(struct membership *b, struct turn *turn, uint32_t slot);
+/* A packet of the member has shown whether it tells its life. Asks for the life if this node is not sure of it. */
+void claims_ask_life(struct membership *b, struct turn *turn, uint32_t slot, bool tells_life);
 /* Our own identity changed (set_tags) or starts: applies and tells it. */
 void claims_announce_self(struct membership *b, struct turn *turn);
 /* Tells a member what we hold it for, dead or left, so that it may deny it. */
@@ -83,7 +85,8 @@ static inline struct message_alive claims_alive_of(const struct membership *b, u
     const struct member *member = members_at(&b->members, slot);
     const struct identity *i = member->identity;
     return (struct message_alive){.incarnation = member->incarnation, .node = pool_name(i), .address = i->address,
-                                  .meta = i->meta_size == 0 ? bytes_of(NULL, 0) : pool_meta(i), .versions = bytes_of(i->versions, 6)};
+                                  .meta = i->meta_size == 0 ? bytes_of(NULL, 0) : pool_meta(i), .versions = bytes_of(i->versions, 6),
+                                  .life = members_lives(member) ? lives_sure(i) : 0};
 }
 
 #endif

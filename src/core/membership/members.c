@@ -149,7 +149,7 @@ void members_expect(struct members *m, struct turn *turn, uint32_t more)
 }
 
 uint32_t members_add(struct members *m, struct turn *turn, struct hearsay_bytes name, const struct hearsay_address *address,
-                     struct hearsay_bytes meta, const uint8_t versions[6])
+                     struct hearsay_bytes meta, const uint8_t versions[6], uint32_t life)
 {
     if (m->names.count >= turn->options->members_max) {
         turn->counters->drop_members_full++;
@@ -157,7 +157,7 @@ uint32_t members_add(struct members *m, struct turn *turn, struct hearsay_bytes 
     }
     const struct identity *identity = NULL;
     if (reserve_slot(m, turn) && reserve_names(m, 1)) {
-        identity = pool_intern(m->pool, name, address, meta, versions);
+        identity = pool_intern(m->pool, name, address, meta, versions, life);
     }
     if (identity == NULL) {
         turn->counters->drop_no_memory++;
@@ -177,13 +177,13 @@ uint32_t members_add(struct members *m, struct turn *turn, struct hearsay_bytes 
 }
 
 bool members_change_identity(struct members *m, struct turn *turn, uint32_t slot, const struct hearsay_address *address,
-                             struct hearsay_bytes meta, const uint8_t versions[6])
+                             struct hearsay_bytes meta, const uint8_t versions[6], uint32_t life)
 {
     const struct identity *old = members_at(m, slot)->identity;
-    if (pool_is(old, pool_name(old), address, meta, versions)) {
+    if (old->life == life && pool_is(old, pool_name(old), address, meta, versions)) {
         return true;
     }
-    const struct identity *identity = pool_intern(m->pool, pool_name(old), address, meta, versions);
+    const struct identity *identity = pool_intern(m->pool, pool_name(old), address, meta, versions, life);
     if (identity == NULL) {
         turn->counters->drop_no_memory++;
         return false;

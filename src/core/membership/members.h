@@ -45,6 +45,7 @@ struct member {
 enum member_change {
     MEMBERS_JOINED,    /* alive, was dead, left or unknown */
     MEMBERS_UPDATED,   /* meta or address changed */
+    MEMBERS_RESTARTED, /* another process has its name */
     MEMBERS_SUSPECTED,
     MEMBERS_DECLARED,  /* a suspect: another member has declared it dead */
     MEMBERS_CLEARED,   /* suspicion refuted */
@@ -136,13 +137,13 @@ uint32_t members_next_on_arc(const struct members *m, uint32_t slot, uint64_t lo
 
 /* A new slot for a name that is not known, unlisted, state dead, incarnation 0. MEMBERS_NONE when full or out of memory (counted). */
 uint32_t members_add(struct members *m, struct turn *turn, struct hearsay_bytes name, const struct hearsay_address *address,
-                     struct hearsay_bytes meta, const uint8_t versions[6]);
+                     struct hearsay_bytes meta, const uint8_t versions[6], uint32_t life);
 /* Adds and enlists the unknown living members of a node with the same pool, and reports nothing. Each new record starts as `copy`.
  * False when full or out of memory. */
 bool members_copy(struct members *m, struct turn *turn, const struct members *from, struct member copy);
 /* Gives the slot another identity under the same name. False when memory is out. */
 bool members_change_identity(struct members *m, struct turn *turn, uint32_t slot, const struct hearsay_address *address,
-                             struct hearsay_bytes meta, const uint8_t versions[6]);
+                             struct hearsay_bytes meta, const uint8_t versions[6], uint32_t life);
 /* Puts the slot at a random place of the list. False when memory is out. */
 bool members_enlist(struct members *m, struct turn *turn, uint32_t slot);
 void members_delist(struct members *m, struct turn *turn, uint32_t slot);

@@ -18,7 +18,8 @@ bool own_member_enter(struct membership *b, struct turn *turn, const struct hear
         serf_tags_encode(&w, o->tags, o->tag_count);
         meta = writer_bytes(&w); /* hearsay_options_check saw that it fits */
     }
-    uint32_t slot = members_add(m, turn, bytes_of_string(o->name), &o->advertise, meta, versions);
+    uint32_t life = features_repair(o) ? (uint32_t)bytes_mix(m->life, turn->host_now) | LIVES_SURE | 2 : 0;
+    uint32_t slot = members_add(m, turn, bytes_of_string(o->name), &o->advertise, meta, versions, life);
     if (slot == MEMBERS_NONE) {
         return false;
     }
@@ -41,7 +42,7 @@ bool own_member_set_meta(struct membership *b, struct turn *turn, struct hearsay
     if (bytes_equal(pool_meta(self), meta)) {
         return true;
     }
-    if (!members_change_identity(m, turn, m->self, &self->address, meta, self->versions)) {
+    if (!members_change_identity(m, turn, m->self, &self->address, meta, self->versions, self->life)) {
         return false;
     }
     claims_announce_self(b, turn);
@@ -53,7 +54,7 @@ bool own_member_move(struct membership *b, struct turn *turn, const struct hears
 {
     struct members *m = &b->members;
     const struct identity *self = members_at(m, m->self)->identity;
-    if (!members_change_identity(m, turn, m->self, address, pool_meta(self), self->versions)) {
+    if (!members_change_identity(m, turn, m->self, address, pool_meta(self), self->versions, self->life)) {
         return false;
     }
     m->is_leaving = false;

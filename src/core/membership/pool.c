@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See pool.h. The table is keyed by a 64-bit fingerprint of the content; in the rare case that two contents share one, the
+ * See pool.h. The table is keyed by a 64-bit fingerprint and the life; in the rare case that two contents share one, the
  * newcomer simply gets a copy of its own outside the table.
  */
 #include "core/membership/pool.h"
@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 
 #define UNSHARED UINT32_MAX
+#define KEY_BYTES 12 /* fingerprint and life */
 #define RING_SEED 11 /* the same everywhere, for ever: all must see the same ring */
 #define BLOCK_CELLS_LEAST 8
 #define BLOCK_CELLS_MOST 1024
@@ -23,7 +24,7 @@ struct pool_block {
 static struct hearsay_bytes fingerprint_key(const void *owner, uint32_t number)
 {
     const struct hearsay_pool *pool = owner;
-    return bytes_of(&pool->items[number]->fingerprint, sizeof(uint64_t));
+    return bytes_of(&pool->items[number]->fingerprint, KEY_BYTES);
 }
 
 struct hearsay_pool *pool_create(const struct hearsay_allocator *memory)
@@ -134,7 +135,7 @@ static struct identity *make(struct hearsay_pool *pool, struct hearsay_bytes nam
         return NULL;
     }
     *i = (struct identity){.references = 1, .number = UNSHARED, .address = *address, .name_size = (uint8_t)name.size,
-                           .meta_size = (uint16_t)meta.size, .ring_place = bytes_hash(name, RING_SEED)};
+                           .meta_size = meta.size & 0x3ff, .ring_place = bytes_hash(name, RING_SEED)};
     memcpy(i->versions, versions, 6);
     bytes_copy(i->name, name.data, name.size);
     i->name[name.size] = 0;
@@ -168,18 +169,19 @@ static void share(struct hearsay_pool *pool, struct identity *i)
 }
 
 const struct identity *pool_intern(struct hearsay_pool *pool, struct hearsay_bytes name, const struct hearsay_address *address,
-                                   struct hearsay_bytes meta, const uint8_t versions[6])
+                                   struct hearsay_bytes meta, const uint8_t versions[6], uint32_t life)
 {
     CHECK(name.size <= HEARSAY_NAME_MAX && meta.size <= HEARSAY_META_MAX);
-    uint64_t fingerprint = fingerprint_of(name, address, meta, versions);
-    uint32_t number = table_find(&pool->table, bytes_of(&fingerprint, sizeof fingerprint));
+    struct identity key = {.fingerprint = fingerprint_of(name, address, meta, versions), .life = life};
+    uint32_t number = table_find(&pool->table, bytes_of(&key.fingerprint, KEY_BYTES));
     if (number != TABLE_NONE && pool_is(pool->items[number], name, address, meta, versions)) {
         pool->items[number]->references++;
         return pool->items[number];
     }
     struct identity *i = make(pool, name, address, meta, versions);
     if (i != NULL) {
-        i->fingerprint = fingerprint;
+        i->fingerprint = key.fingerprint;
+        i->life = life;
         if (number == TABLE_NONE) {
             share(pool, i);
         }

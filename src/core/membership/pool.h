@@ -10,14 +10,14 @@
 #include "core/base/table.h"
 
 struct identity {
-    uint32_t references;
+    uint32_t references : 22, meta_size : 10;
     uint32_t number;       /* place in the pool */
     uint64_t ring_place;   /* a hash of the name: see watch_ring.h */
-    uint64_t fingerprint;  /* of all that follows */
+    uint64_t fingerprint;  /* of name, address, versions and meta */
+    uint32_t life;         /* see lives.h */
     struct hearsay_address address;
     uint8_t versions[6];
     uint8_t name_size;
-    uint16_t meta_size;
     char name[];           /* NUL-terminated, then meta */
 };
 
@@ -44,7 +44,7 @@ void pool_destroy(struct hearsay_pool *pool);
 
 /* The identity of this content, counted once more. NULL when memory is out. name must not contain NUL; name <= 255 bytes. */
 const struct identity *pool_intern(struct hearsay_pool *pool, struct hearsay_bytes name, const struct hearsay_address *address,
-                                   struct hearsay_bytes meta, const uint8_t versions[6]);
+                                   struct hearsay_bytes meta, const uint8_t versions[6], uint32_t life);
 /* Is this its content? */
 bool pool_is(const struct identity *i, struct hearsay_bytes name, const struct hearsay_address *address, struct hearsay_bytes meta,
              const uint8_t versions[6]);

@@ -84,7 +84,7 @@ void push_pull_mark_known(struct membership *b, const struct push_pull *theirs)
             continue;
         }
         struct member *member = members_at(m, slot);
-        bool is_known = member->state == state && member->incarnation == e.incarnation;
+        bool is_known = member->state == state && member->incarnation == e.incarnation && !lives_differ(member->identity->life, e.life);
         if (is_known && kept < KEPT_FOR_CLUSTER_CHECK) {
             kept++;
         } else {

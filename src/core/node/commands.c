@@ -142,7 +142,7 @@ hearsay_err hearsay_remember(struct hearsay_node *node, uint64_t now, const char
         return known == m->self ? move(node, now, address) : HEARSAY_OK;
     }
     struct turn *turn = node_begin(node, now);
-    uint32_t slot = members_add(m, turn, bytes_of_string(name), address, bytes_of(NULL, 0), none);
+    uint32_t slot = members_add(m, turn, bytes_of_string(name), address, bytes_of(NULL, 0), none, 0);
     if (slot == MEMBERS_NONE) {
         return HEARSAY_ERR_NO_MEMORY;
     }

@@ -30,7 +30,11 @@ static void on_change(void *context, struct turn *turn, uint32_t slot, enum memb
     if (change == MEMBERS_SUSPECTED) {
         news_on_suspicion(&node->membership, turn, slot, cause);
     }
+    channels_on_member(&node->direct, turn, slot, change);
     presence_on_change(&node->serf.presence, &node->membership, turn, slot, change, cause, other_address);
+    if (change == MEMBERS_RESTARTED) {
+        return; /* it is for the program; the parts have their own signs */
+    }
     if (change == MEMBERS_JOINED && slot != node->membership.members.self) {
         history_join(&node->serf.histories[HISTORY_EVENTS], (int64_t)turn->host_now);
         history_join(&node->serf.histories[HISTORY_NOTICES], (int64_t)turn->host_now);
@@ -74,6 +78,7 @@ static void route_abilities(void *context, struct turn *turn, uint32_t slot, uin
     replication_on_able(&node->replication, turn, slot, fresh);
     event_flow_on_able(&node->serf.events.flow, turn, abilities);
     sets_on_able(node->sets, turn, slot, abilities);
+    claims_ask_life(&node->membership, turn, slot, (abilities & HEARSAY_TELLS_LIFE) != 0);
 }
 
 static void add_sums(void *context, const struct turn *turn, struct message_ping *ping)
@@ -137,6 +142,9 @@ static void on_data_timer(struct hearsay_node *node, struct turn *turn, const st
     switch (timer->kind) {
     case TIMER_SWARM:
         swarm_on_timer(node->swarm, turn, timer);
+        break;
+    case TIMER_CHANNEL:
+        channels_on_timer(&node->direct, turn, timer->number);
         break;
     case TIMER_SETS:
         sets_on_timer(node->sets, turn, timer->number);
@@ -327,6 +335,7 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
                                      .serf = &node->serf,
                                      .on_seed = replication_on_seed, .context = &node->replication};
     streams_start(&node->streams, turn);
+    channels_init(&node->direct, turn, &node->streams);
     node->detector = (struct detector){.members = &node->membership.members, .membership = &node->membership, .streams = &node->streams,
                                        .on_able = route_abilities, .read_clock_ms = clock_of_node, .receive = receive_tunnelled,
                                        .add_sums = add_sums, .on_tcp_only = on_tcp_only, .context = node};
@@ -383,11 +392,13 @@ void hearsay_destroy(struct hearsay_node *node)
         return;
     }
     struct hearsay_allocator memory = node->memory;
+    channels_deinit(&node->direct, &node->turn);
     replication_deinit(&node->replication, &memory);
     sets_destroy(node->sets, &memory);
     swarm_destroy(node->swarm, &memory);
     detector_deinit(&node->detector, &node->turn);
     replica_destroy(node->replica, &memory);
+    owners_deinit(&node->owners, &memory);
     streams_deinit(&node->streams, &memory);
     presence_deinit(&node->serf.presence, &memory);
     events_deinit(&node->serf.events, &memory);

@@ -10,6 +10,8 @@
 #include "core/detector/detector.h"
 #include "core/detector/pauses.h"
 #include "core/detector/pings.h"
+#include "core/direct/direct.h"
+#include "core/membership/owners.h"
 #include "core/serf/leave.h"
 #include "core/streams/streams.h"
 #include "core/serf/keyring.h"
@@ -47,6 +49,8 @@ struct hearsay_node {
     struct streams streams;
     struct anti_entropy anti_entropy;
     struct leave leave;
+    struct direct direct;
+    struct owners owners;
     struct abilities abilities;
     struct replication replication;
     struct swarm *swarm; /* NULL without the option `items` */

@@ -72,6 +72,7 @@ void receive_packet(struct hearsay_node *node, struct arrival a, const struct he
     for (unsigned i = 0; fault == ENVELOPE_OK && !a.is_doubtful && i < packet.count; i++) {
         struct message message;
         struct event_offer offer;
+        struct direct_message direct;
         struct repair_message repair;
         if (packet.parts[i].data[0] == MESSAGE_STORE) {
             replication_on_packet(&node->replication, a.turn, packet.parts[i], from);
@@ -86,6 +87,8 @@ void receive_packet(struct hearsay_node *node, struct arrival a, const struct he
             if (a.speaker != MEMBERS_NONE && (repair.kind == REPAIR_POSITIONS || repair.kind == REPAIR_GONE || pings_may_answer(&a))) {
                 anti_entropy_on_message(&node->anti_entropy, a.turn, a.speaker, &repair);
             }
+        } else if (packet.count == 1 && direct_message_decode(packet.parts[0], false, &direct)) {
+            inlets_on_datagram(&node->direct, a.turn, &direct);
         } else if (event_offer_decode(packet.parts[i], &offer)) {
             if (pings_may_answer(&a)) {
                 events_on_offer(&node->serf.events, &node->membership, a.turn, &offer);

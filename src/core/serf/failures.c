@@ -120,9 +120,9 @@ static uint32_t enter_failed(struct members *m, struct turn *turn, const struct 
     }
     uint32_t slot = members_find(m, entry->node);
     if (slot == MEMBERS_NONE) {
-        return members_add(m, turn, entry->node, &entry->address, entry->meta, entry->versions.data);
+        return members_add(m, turn, entry->node, &entry->address, entry->meta, entry->versions.data, 0);
     }
-    return members_change_identity(m, turn, slot, &entry->address, entry->meta, entry->versions.data) ? slot : MEMBERS_NONE;
+    return members_change_identity(m, turn, slot, &entry->address, entry->meta, entry->versions.data, 0) ? slot : MEMBERS_NONE;
 }
 
 static bool is_forgotten(const struct presence *p, const struct turn *turn, const struct repair_gone *f)

@@ -224,6 +224,12 @@ void presence_on_change(struct presence *p, struct membership *b, struct turn *t
     case MEMBERS_SUSPECTED:
         presence_notify(b, turn, slot, HEARSAY_MEMBER_SUSPECT, cause, NULL);
         break;
+    case MEMBERS_RESTARTED: {
+        struct hearsay_event event = {.type = HEARSAY_MEMBER_RESTART, .cause = *cause};
+        fill_view(b, slot, &event.member);
+        outbox_notify(turn->outbox, &event);
+        break;
+    }
     case MEMBERS_DECLARED:
         break;
     case MEMBERS_CLEARED:

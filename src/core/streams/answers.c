@@ -159,6 +159,17 @@ void answers_send_ping(struct streams *s, struct turn *turn, uint32_t stream, co
     send_packed(turn, stream, true, writer_bytes(&w));
 }
 
+void answers_send_user(struct turn *turn, uint32_t stream, struct hearsay_bytes message)
+{
+    struct buffer room = {.memory = turn->memory};
+    if (buffer_reserve(&room, MESSAGE_BYTES_MAX + message.size)) {
+        struct writer w = writer_of(room.data, room.capacity);
+        message_encode_user_stream(&w, message);
+        send_packed(turn, stream, true, writer_bytes(&w));
+    }
+    buffer_deinit(&room);
+}
+
 void answers_send_ack(struct turn *turn, uint32_t stream, uint32_t sequence, uint32_t abilities)
 {
     uint8_t bytes[64];
@@ -262,6 +273,9 @@ void answers_to(struct streams *s, struct turn *turn, struct conversation *c, st
     case MESSAGE_USER:
         if (message_decode_user_stream(&r, &payload)) {
             user_messages_receive_alone(s->serf, s->membership, turn, payload, &c->address);
+            if (turn->options->personality != HEARSAY_SERF) {
+                answers_send_ack(turn, c->timer.number, 0, 0); /* Differs: memberlist sends none, and has closed by now */
+            }
         } else {
             turn->counters->drop_malformed++;
         }

@@ -241,7 +241,7 @@ hearsay_err join_start(struct streams *s, struct turn *turn, const struct hearsa
         struct hearsay_bytes name = bytes_of_string(targets[i].name);
         join->targets[i].address = targets[i].address;
         if (name.size > 0 && name.size <= HEARSAY_NAME_MAX) {
-            join->targets[i].former = pool_intern(s->pool, name, &targets[i].address, bytes_of(NULL, 0), none);
+            join->targets[i].former = pool_intern(s->pool, name, &targets[i].address, bytes_of(NULL, 0), none, 0);
             if (join->targets[i].former == NULL) {
                 free_join(join, s->pool, turn->memory);
                 return HEARSAY_ERR_NO_MEMORY;

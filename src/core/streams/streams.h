@@ -31,6 +31,7 @@ struct streams {
     /* Answers a ping that came over a stream. */
     void (*on_ping)(struct streams *s, struct turn *turn, struct conversation *c, const struct message_ping *ping);
     void *detector; /* for on_ping, and for the purposes of the detector's conversations */
+    struct direct *direct; /* for the purpose of its conversations */
 
     struct links links;
     struct link_listener listeners[STREAMS_LISTENERS];

@@ -81,6 +81,7 @@ enum timer_kind {
     TIMER_EVENTS,
     TIMER_EVENTS_REPEAT,
     TIMER_NEWS,
+    TIMER_CHANNEL,
     TIMER_SWEEP,
     TIMER_WATCH      /* number: which check, 0 = the round */
 };

@@ -154,7 +154,8 @@ static inline bool takes(struct reader *r, const char *bytes, size_t size)
 static bool decode_usual_alive(struct reader *r, bool is_entry, struct message_alive *out, uint32_t *state)
 {
     struct reader ahead = *r;
-    if (!(is_entry ? TAKES(&ahead, "\x87\xa4" "Addr") : TAKES(&ahead, "\x86\xa4" "Addr"))) {
+    uint8_t head = reader_u8(&ahead), usual = is_entry ? 0x87 : 0x86;
+    if ((head != usual && head != usual + 1) || !TAKES(&ahead, "\xa4" "Addr")) {
         return false;
     }
     msgpack_get_address(&ahead, &out->address);
@@ -172,6 +173,10 @@ static bool decode_usual_alive(struct reader *r, bool is_entry, struct message_a
     }
     is_usual = is_usual && TAKES(&ahead, "\xa3" "Vsn");
     out->versions = msgpack_get_raw(&ahead);
+    if (head != usual) {
+        is_usual = is_usual && TAKES(&ahead, "\xa4" "Life");
+        out->life = get_u32(&ahead);
+    }
     if (!is_usual || ahead.is_bad) {
         return false;
     }
@@ -204,6 +209,8 @@ static bool decode_alive(struct reader *r, bool is_entry, struct message_alive *
             out->address.port = get_port(r);
         } else if (msgpack_is(key, "Vsn")) {
             out->versions = msgpack_get_raw(r);
+        } else if (msgpack_is(key, "Life")) {
+            out->life = get_u32(r);
         } else if (msgpack_is(key, "State")) {
             *state = get_u32(r);
         } else {
@@ -423,6 +430,9 @@ static void put_alive(struct writer *w, const struct message_alive *m, const cha
         msgpack_add_uint(map, "State", *state);
     }
     msgpack_add_raw_or_nil(map, "Vsn", m->versions);
+    if (m->life != 0) {
+        msgpack_add_uint(map, "Life", m->life);
+    }
 }
 
 void message_encode(struct writer *w, const struct message *m)

@@ -28,6 +28,7 @@
     X(STORE, 72, "store")                                                                                                                 \
     X(TUNNEL, 75, "tunnel")                                                                                                                \
     X(INTRODUCTION, 76, "introduction")                                                                                                    \
+    X(DIRECT, 77, "direct")                                                                                                                \
     X(LABEL, 244, "label")
 
 enum message_type {
@@ -82,6 +83,7 @@ struct message_alive {
     struct hearsay_address address;      /* port 0 = receiver's own */
     struct hearsay_bytes meta;           /* data NULL = nil */
     struct hearsay_bytes versions;       /* 6 bytes by rule; any length is decoded */
+    uint32_t life;                       /* names the process; hearsay's own, omitted when 0 */
 };
 
 enum message_state { MESSAGE_STATE_ALIVE = 0, MESSAGE_STATE_SUSPECT = 1, MESSAGE_STATE_DEAD = 2, MESSAGE_STATE_LEFT = 3 };

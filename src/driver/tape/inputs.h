@@ -31,6 +31,9 @@
                                                in->former.payload, in->flag), \
       FIELD(number), FIELD(former.ltime), FIELD(former.age_ms), FIELD(former.name), FIELD(former.payload), FIELD(flag)) \
     X(BROADCAST, 12, hearsay_broadcast(node, now, in->bytes.data, in->bytes.size), FIELD(bytes)) \
+    X(BEST_EFFORT, 90, hearsay_send_best_effort(node, now, in->text, in->bytes.data, in->bytes.size), FIELD(text), FIELD(bytes)) \
+    X(RELIABLE, 91, hearsay_send_reliable(node, now, in->text, in->bytes.data, in->bytes.size, answer), FIELD(text), FIELD(bytes)) \
+    X(HOLD, 92, DONE(hearsay_hold_messages(node, now, in->flag)), FIELD(flag)) \
     X(TAGS, 13, hearsay_set_tags(node, now, in->tags, in->tag_count), FIELD(tags)) \
     X(META, 14, hearsay_set_meta(node, now, in->bytes), FIELD(bytes)) \
     X(REPORT, 39, hearsay_set_report(node, now, in->bytes), FIELD(bytes)) \

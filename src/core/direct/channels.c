@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The sending side of direct.h.
+ */
+#include "core/direct/direct.h"
+
+#include "core/streams/answers.h"
+#include "core/streams/conversations.h"
+#include "core/turn/outbox.h"
+
+#define CHANNEL_BYTES_MAX (4u << 20) /* a channel below these limits takes one more message of any size */
+#define CHANNEL_MESSAGES_MAX 16384
+#define CHANNELS_BYTES_MAX (128u << 20)
+#define CHANNEL_FRAME_BYTES (32u << 10)
+#define CHANNEL_SMALL_FRAMES 8 /* between two acks; further small messages wait, and share a frame */
+#define CHANNEL_RETRY_US 100000u
+#define CHANNEL_IDLE_US 5000000u
+
+struct channel {
+    struct channel *next;
+    struct timer timer;  /* number: the member's slot */
+    struct buffer queue; /* records; those before `head` are done */
+    size_t head;
+    uint64_t head_at, sent, limit; /* offsets on the link */
+    uint64_t used_at;              /* when it began, or finished its last message */
+    uint32_t stream, messages, frames, life;
+    bool is_ready;
+};
+
+/* By stream, or by slot if stream is 0. */
+static struct channel **find_channel(struct direct *d, uint32_t stream, uint32_t slot)
+{
+    struct channel **at = &d->channels;
+    while (*at != NULL && (stream != 0 ? (*at)->stream != stream : (*at)->timer.number != slot)) {
+        at = &(*at)->next;
+    }
+    return at;
+}
+
+static size_t oldest_size(const struct channel *c)
+{
+    return DIRECT_RECORD_HEAD + bytes_get_u32(c->queue.data + c->head);
+}
+
+/* problem NULL: it has arrived. is_read: the member has read it. */
+static void finish_oldest(struct direct *d, struct turn *turn, struct channel *c, const char *problem, bool is_read)
+{
+    struct hearsay_event done = {.type = HEARSAY_MESSAGE_DONE, .is_ok = problem == NULL, .contacted = is_read, .text = problem};
+    done.ticket = bytes_get_u32(c->queue.data + c->head + 4);
+    done.member.name = members_name(d->members, c->timer.number);
+    outbox_notify(turn->outbox, &done);
+    turn->counters->direct_messages_unconfirmed += problem != NULL;
+    d->queued -= oldest_size(c);
+    c->head_at += oldest_size(c);
+    c->head += oldest_size(c);
+    c->used_at = turn->now;
+    if (c->head > c->queue.size / 2) {
+        memmove(c->queue.data, c->queue.data + c->head, c->queue.size -= c->head);
+        c->head = 0;
+    }
+    if (--c->messages == 0) {
+        buffer_deinit(&c->queue);
+    }
+}
+
+/* The channel goes on after the delay. */
+static void drop_stream(struct direct *d, struct turn *turn, struct channel *c, uint64_t delay_us)
+{
+    struct conversation *conversation = conversation_find(d->streams, c->stream);
+    if (conversation != NULL) {
+        conversation_drop(d->streams, turn, conversation, true);
+    }
+    d->links_out -= c->stream != 0;
+    c->stream = 0;
+    timers_set(turn->timers, &c->timer, turn->now + delay_us);
+}
+
+static void end_channel(struct direct *d, struct turn *turn, struct channel *c, const char *problem)
+{
+    while (c->messages > 0) {
+        finish_oldest(d, turn, c, problem, false);
+    }
+    drop_stream(d, turn, c, 0);
+    timers_cancel(turn->timers, &c->timer);
+    *find_channel(d, 0, c->timer.number) = c->next;
+    memory_free(turn->memory, c);
+}
+
+static void on_plain_connected(struct streams *s, struct turn *turn, struct conversation *conversation)
+{
+    const struct channel *c = *find_channel(s->direct, conversation->timer.number, 0);
+    answers_send_user(turn, c->stream, bytes_of(c->queue.data + c->head + DIRECT_RECORD_HEAD, oldest_size(c) - DIRECT_RECORD_HEAD));
+}
+
+static void on_plain_end(struct streams *s, struct turn *turn, struct conversation *conversation, const struct conversation_failure *f)
+{
+    struct channel *c = *find_channel(s->direct, conversation->timer.number, 0);
+    if (f != NULL && !(f->is_closed && f->how == HEARSAY_CLOSE_END)) {
+        end_channel(s->direct, turn, c, f->text);
+        return;
+    }
+    finish_oldest(s->direct, turn, c, f == NULL ? NULL : "it was sent, but memberlist confirms no messages", true);
+    drop_stream(s->direct, turn, c, 1);
+}
+
+static void on_plain_answer(struct streams *s, struct turn *turn, struct conversation *conversation, struct hearsay_bytes body)
+{
+    on_plain_end(s, turn, conversation, body.data[0] == MESSAGE_ACK ? NULL : &(struct conversation_failure){.text = "an odd answer came"});
+}
+
+static const struct purpose plain_purpose = {.on_connected = on_plain_connected, .on_answer = on_plain_answer, .on_failure = on_plain_end};
+
+/* If memory is out, the frame is missing, and the member ends the link at the next one. */
+static void send_bytes(struct direct *d, struct turn *turn, struct channel *c, struct direct_message m)
+{
+    m.offset = c->sent;
+    c->sent += m.bytes.size;
+    c->frames++;
+    if (buffer_reserve(&d->frame, DIRECT_HEAD_MAX + m.bytes.size)) {
+        struct writer w = writer_of(d->frame.data, d->frame.capacity);
+        direct_message_encode(&w, true, &m);
+        links_send(turn, c->stream, writer_bytes(&w));
+    }
+}
+
+static void send_queue(struct direct *d, struct turn *turn, struct channel *c)
+{
+    while (c->sent < c->limit && links_have_room(turn, c->stream)) {
+        size_t from = c->head + (size_t)(c->sent - c->head_at), size = c->queue.size - from;
+        if (size == 0 || (size < CHANNEL_FRAME_BYTES && c->frames >= CHANNEL_SMALL_FRAMES)) {
+            return;
+        }
+        size = size < CHANNEL_FRAME_BYTES ? size : CHANNEL_FRAME_BYTES;
+        size = size < c->limit - c->sent ? size : (size_t)(c->limit - c->sent);
+        send_bytes(d, turn, c, (struct direct_message){.bytes = {c->queue.data + from, size}});
+    }
+}
+
+static void say_hello(void *context, struct turn *turn, uint32_t stream)
+{
+    struct direct *d = context;
+    struct channel *c = *find_channel(d, stream, 0);
+    struct hearsay_bytes self = bytes_of_string(members_name(d->members, d->members->self));
+    send_bytes(d, turn, c, (struct direct_message){.from = self, .to = bytes_of_string(members_name(d->members, c->timer.number))});
+}
+
+static bool on_direct_frame(void *context, struct turn *turn, uint32_t stream, const struct identity **who,
+                            const struct hearsay_address *from, struct hearsay_bytes frame)
+{
+    struct direct *d = context;
+    struct channel *c = *who == NULL ? NULL : *find_channel(d, stream, 0);
+    struct direct_message m;
+    (void)from;
+    if (!direct_message_decode(frame, true, &m) || (c != NULL && m.offset > c->sent)) {
+        turn->counters->drop_stream_bad++;
+        return false;
+    }
+    if (c == NULL) {
+        return inlets_on_frame(d, turn, stream, &m);
+    }
+    while (c->messages > 0 && c->head_at + oldest_size(c) <= m.offset) {
+        finish_oldest(d, turn, c, NULL, true);
+    }
+    c->is_ready = true;
+    c->life = m.life;
+    c->limit = m.limit;
+    c->frames = 0;
+    send_queue(d, turn, c);
+    if (c->messages == 0 && (m.is_crowded || d->links_out > DIRECT_LINKS_MANY(turn))) {
+        end_channel(d, turn, c, NULL);
+    }
+    return true;
+}
+
+static void on_direct_closed(void *context, struct turn *turn, uint32_t stream)
+{
+    struct channel *c = *find_channel(context, stream, 0);
+    if (c == NULL) {
+        inlets_end(context, turn, stream);
+    } else if (c->is_ready) {
+        end_channel(context, turn, c, "the connection broke");
+    } else {
+        drop_stream(context, turn, c, CHANNEL_RETRY_US);
+    }
+}
+
+void channels_init(struct direct *d, struct turn *turn, struct streams *streams)
+{
+    *d = (struct direct){.streams = streams, .members = &streams->membership->members, .frame.memory = turn->memory};
+    streams->direct = d;
+    links_listen(turn, &(struct link_listener){MESSAGE_DIRECT, d, say_hello, on_direct_frame, NULL, on_direct_closed});
+}
+
+void channels_deinit(struct direct *d, struct turn *turn)
+{
+    while (d->channels != NULL) {
+        end_channel(d, turn, d->channels, "the node ends");
+    }
+    inlets_end(d, turn, 0);
+    buffer_deinit(&d->frame);
+}
+
+void channels_on_timer(struct direct *d, struct turn *turn, uint32_t slot)
+{
+    struct channel *c = *find_channel(d, 0, slot);
+    const struct identity *to = members_at(d->members, slot)->identity;
+    bool is_plain = turn->options->personality != HEARSAY_SERF, is_able = is_plain || to->life != 0;
+    if (c->messages == 0 && (!c->is_ready || turn->now - c->used_at >= CHANNEL_IDLE_US)) {
+        end_channel(d, turn, c, NULL);
+        return;
+    }
+    if (!c->is_ready && turn->now - c->used_at >= turn_ms(turn->options->stream_timeout_ms)) {
+        end_channel(d, turn, c, is_able ? "no connection within stream_timeout_ms" : "the member takes no messages: it needs hearsay 0.4");
+        return;
+    }
+    if (c->is_ready) { /* the ack shows that a member which makes us wait is still there */
+        send_bytes(d, turn, c, (struct direct_message){0});
+    } else if (!is_able) {
+        abilities_ask(d->streams->abilities, d->streams->membership, turn, slot);
+    } else if (c->stream == 0 && d->links_out < DIRECT_LINKS_MAX(turn)) {
+        c->stream = is_plain ? conversation_start(d->streams, turn, &plain_purpose, to) : links_open(turn, MESSAGE_DIRECT, to);
+        d->links_out += c->stream != 0;
+    }
+    timers_set(turn->timers, &c->timer, turn->now + (c->stream == 0 ? CHANNEL_RETRY_US : CHANNEL_IDLE_US));
+}
+
+hearsay_err channels_send(struct direct *d, struct turn *turn, uint32_t slot, struct hearsay_bytes message, uint32_t *ticket)
+{
+    struct channel **at = find_channel(d, 0, slot), *c = *at;
+    if (c == NULL && (c = *at = memory_zeros(turn->memory, sizeof *c)) != NULL) {
+        *c = (struct channel){.timer = {.kind = TIMER_CHANNEL, .number = slot}, .queue.memory = turn->memory, .used_at = turn->now};
+        timers_set(turn->timers, &c->timer, turn->now + 1);
+    }
+    bool is_full = c != NULL && (c->messages >= CHANNEL_MESSAGES_MAX || c->queue.size - c->head >= CHANNEL_BYTES_MAX);
+    if (is_full || d->queued >= CHANNELS_BYTES_MAX) {
+        return HEARSAY_ERR_BUSY;
+    }
+    if (c == NULL || !buffer_append(&c->queue, NULL, DIRECT_RECORD_HEAD + message.size)) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    uint8_t *record = c->queue.data + c->queue.size - message.size - DIRECT_RECORD_HEAD;
+    *ticket = d->last_ticket += 1 + (d->last_ticket == UINT32_MAX);
+    bytes_put_u64(record, (uint64_t)message.size << 32 | *ticket);
+    bytes_copy(record + DIRECT_RECORD_HEAD, message.data, message.size);
+    d->queued += DIRECT_RECORD_HEAD + message.size;
+    c->messages++;
+    send_queue(d, turn, c);
+    return HEARSAY_OK;
+}
+
+void channels_on_member(struct direct *d, struct turn *turn, uint32_t slot, enum member_change change)
+{
+    struct channel *c = *find_channel(d, 0, slot);
+    const struct member *member = members_at(d->members, slot);
+    if (c != NULL && (!members_lives(member) || (change == MEMBERS_RESTARTED && lives_differ(c->life, member->identity->life)))) {
+        end_channel(d, turn, c, members_lives(member) ? "the member has restarted" : "the member has failed or left");
+    }
+}

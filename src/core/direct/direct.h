@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Messages to one member. A channel keeps a member's reliable messages until its inlet at that member confirms them. Each ack says how far
+ * the sender may go on, as TCP's window does, so the receiver decides how much memory it spends. A channel sends no message before the
+ * first ack, so until then it may connect again. After that, a broken link ends the channel and all its messages: none is sent twice.
+ *
+ * With the memberlist personality each message takes a stream of its own, as with memberlist's SendReliable, one after the other.
+ */
+#ifndef HEARSAY_DIRECT_DIRECT_H
+#define HEARSAY_DIRECT_DIRECT_H
+
+#include "core/streams/streams.h"
+#include "core/wire/direct_message.h"
+
+#define DIRECT_LINKS_MAX(turn) ((turn)->options->streams_max / 3)  /* in each direction; the protocol keeps the other streams */
+#define DIRECT_LINKS_MANY(turn) ((turn)->options->streams_max / 4) /* above this, idle links are closed at once */
+
+struct direct {
+    const struct members *members;
+    struct streams *streams;
+    struct channel *channels;
+    struct inlet *inlets;
+    struct buffer frame;
+    size_t queued, reserved; /* bytes in all channels, and for the large messages of all inlets */
+    uint32_t links_out, links_in, last_ticket;
+    bool is_held;
+};
+
+void channels_init(struct direct *d, struct turn *turn, struct streams *streams);
+void channels_deinit(struct direct *d, struct turn *turn);
+hearsay_err channels_send(struct direct *d, struct turn *turn, uint32_t slot, struct hearsay_bytes message, uint32_t *ticket);
+void channels_on_timer(struct direct *d, struct turn *turn, uint32_t slot);
+void channels_on_member(struct direct *d, struct turn *turn, uint32_t slot, enum member_change change);
+
+void inlets_on_datagram(const struct direct *d, struct turn *turn, const struct direct_message *m);
+bool inlets_on_frame(struct direct *d, struct turn *turn, uint32_t stream, const struct direct_message *m);
+/* Ends the inlet of this stream, or with 0 all inlets. */
+void inlets_end(struct direct *d, struct turn *turn, uint32_t stream);
+/* Tells the senders that wait whether they may go on. */
+void inlets_resume(struct direct *d, struct turn *turn);
+
+#endif

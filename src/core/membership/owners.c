@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See owners.h. Reading tags is slow, so a table keeps the candidates of a placement, sorted by site, until a member changes.
+ */
+#include "core/membership/owners.h"
+
+#include "core/membership/site_map.h"
+
+#define OWNERS_KEY_SEED 29
+
+struct owner {
+    uint64_t score; /* in a table: the hash of the name */
+    uint32_t slot;
+    uint32_t rank; /* in a table: the site */
+};
+
+struct owner_table {
+    uint64_t placement, changes;
+    uint32_t count;
+    struct owner at[]; /* the candidates, then twice as much room for a lookup */
+};
+
+void owners_deinit(struct owners *o, const struct hearsay_allocator *memory)
+{
+    for (size_t i = 0; i < OWNERS_TABLES; i++) {
+        memory_free(memory, o->tables[i]);
+    }
+}
+
+static bool has_tag(const struct member *member, const struct hearsay_placement *p)
+{
+    struct hearsay_bytes value;
+    return hearsay_find_tag(&(struct hearsay_member){.meta = pool_meta(member->identity)}, p->tag, &value) &&
+           (p->value == NULL || bytes_equal(value, bytes_of_string(p->value)));
+}
+
+/* Shell sort. */
+static void sort_by_site(struct owner *at, uint32_t count)
+{
+    for (uint32_t gap = count; gap > 1;) {
+        gap = gap / 3 + 1;
+        for (uint32_t i = gap; i < count; i++) {
+            struct owner moved = at[i];
+            uint32_t k = i;
+            for (; k >= gap && at[k - gap].rank > moved.rank; k -= gap) {
+                at[k] = at[k - gap];
+            }
+            at[k] = moved;
+        }
+    }
+}
+
+static struct owner_table *table_for(struct owners *o, const struct members *m, const struct hearsay_allocator *memory,
+                                     const struct hearsay_placement *p)
+{
+    struct site_map sites;
+    site_map_init(&sites, p->site_tag);
+    uint64_t placement = bytes_hash(bytes_of_string(p->value), bytes_hash(bytes_of_string(p->tag), sites.tag) + (p->value == NULL));
+    uint64_t changes = m->changes ^ m->sketch.sum;
+    for (size_t i = 0; i < OWNERS_TABLES; i++) {
+        if (o->tables[i] != NULL && o->tables[i]->placement == placement && o->tables[i]->changes == changes) {
+            return o->tables[i];
+        }
+    }
+    struct owner_table **place = &o->tables[o->next++ % OWNERS_TABLES];
+    struct owner_table *t = memory_resize(memory, *place, sizeof *t + 3 * sizeof t->at[0] * m->used);
+    if (t == NULL) {
+        return NULL;
+    }
+    *t = (struct owner_table){.placement = placement, .changes = changes};
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        const struct member *member = members_at(m, slot);
+        if (members_lives(member) && (p->tag == NULL || has_tag(member, p))) {
+            t->at[t->count++] = (struct owner){member->identity->ring_place, slot, site_map_site(&sites, member->identity)};
+        }
+    }
+    sort_by_site(t->at, t->count);
+    return *place = t;
+}
+
+/* Puts the owner into a sorted list that keeps the first `most`. Returns the new length. */
+static size_t insert(struct owner *list, size_t length, size_t most, struct owner owner)
+{
+    size_t at = length;
+    for (; at > 0 && (owner.rank != list[at - 1].rank ? owner.rank < list[at - 1].rank : owner.score > list[at - 1].score); at--) {
+        if (at < most) {
+            list[at] = list[at - 1];
+        }
+    }
+    if (at < most) {
+        list[at] = owner;
+    }
+    return length + (length < most);
+}
+
+size_t owners_find(struct owners *o, const struct members *m, const struct hearsay_allocator *memory, struct hearsay_bytes key,
+                   const struct hearsay_placement *placement, const char **names, size_t count)
+{
+    struct owner_table *t = table_for(o, m, memory, placement);
+    if (t == NULL) {
+        return 0;
+    }
+    const struct owner *candidate = t->at, *end = t->at + t->count;
+    struct owner *best = t->at + t->count, *of_site = best + t->count;
+    uint64_t hash = bytes_hash(key, OWNERS_KEY_SEED);
+    size_t found = 0;
+    while (candidate < end) {
+        size_t length = 0;
+        uint64_t least = 0;
+        for (uint32_t site = candidate->rank; candidate < end && candidate->rank == site; candidate++) {
+            uint64_t score = bytes_mix(bytes_mix(hash, candidate->score), 0);
+            if (score >= least) {
+                length = insert(of_site, length, count, (struct owner){score, candidate->slot, 0});
+                least = length == count ? of_site[length - 1].score : 0;
+            }
+        }
+        for (uint32_t rank = 0; rank < length; rank++) {
+            of_site[rank].rank = rank;
+            found = insert(best, found, count, of_site[rank]);
+        }
+    }
+    for (size_t i = 0; i < found; i++) {
+        names[i] = members_name(m, best[i].slot);
+    }
+    return found;
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The calls that find the owners of a key, and that send a message to one member.
+ */
+#include "core/node/node.h"
+
+size_t hearsay_owners(struct hearsay_node *node, struct hearsay_bytes key, const struct hearsay_placement *placement, const char **names,
+                      size_t count)
+{
+    struct hearsay_placement given = placement == NULL ? (struct hearsay_placement){0} : *placement;
+    bool is_sound = !bytes_are_missing(key) && names != NULL && count > 0;
+    return is_sound ? owners_find(&node->owners, &node->membership.members, &node->memory, key, &given, names, count) : 0;
+}
+
+static hearsay_err send_datagram(struct direct *d, struct turn *turn, uint32_t slot, const struct direct_message *m)
+{
+    size_t taken = envelope_overhead(turn->envelope) + 5 /* the checksum */, most = turn->options->packet_bytes_max;
+    if (!buffer_reserve(&d->frame, most)) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    struct writer w = writer_of(d->frame.data, most > taken ? most - taken : 0);
+    if (turn->options->personality == HEARSAY_SERF) {
+        direct_message_encode(&w, false, m);
+    } else {
+        message_encode(&w, &(struct message){.type = MESSAGE_USER, .user = m->bytes});
+    }
+    if (w.is_full) {
+        return turn_too_large(turn, "the best-effort message", "packet_bytes_max", w.capacity - w.size, "bytes");
+    }
+    members_send(d->members, turn, slot, &(struct hearsay_bytes){w.data, w.size}, 1);
+    return HEARSAY_OK;
+}
+
+/* ticket NULL: best effort. */
+static hearsay_err send_to_member(struct hearsay_node *node, uint64_t now, const char *member, struct hearsay_bytes bytes, uint32_t *ticket)
+{
+    const struct members *all = &node->membership.members;
+    struct direct_message m = {.from = bytes_of_string(members_name(all, all->self)), .to = bytes_of_string(member), .bytes = bytes};
+    uint32_t slot = members_find(all, m.to);
+    if (bytes_are_missing(bytes) || slot == MEMBERS_NONE || !members_is_living(all, slot)) {
+        return bytes_are_missing(bytes) ? HEARSAY_ERR_NULL : HEARSAY_ERR_UNKNOWN_MEMBER;
+    }
+    struct turn *turn = node_begin(node, now);
+    hearsay_err err =
+        ticket == NULL ? send_datagram(&node->direct, turn, slot, &m) : channels_send(&node->direct, turn, slot, bytes, ticket);
+    node->counters.direct_messages_out += err == HEARSAY_OK;
+    node_end(node);
+    return err;
+}
+
+hearsay_err hearsay_send_best_effort(struct hearsay_node *node, uint64_t now, const char *member, const void *data, size_t size)
+{
+    return send_to_member(node, now, member, bytes_of(data, size), NULL);
+}
+
+hearsay_err hearsay_send_reliable(struct hearsay_node *node, uint64_t now, const char *member, const void *data, size_t size,
+                                  uint32_t *ticket)
+{
+    if (size > HEARSAY_MESSAGE_MAX) {
+        return turn_too_large(&node->turn, "the message", "HEARSAY_MESSAGE_MAX", HEARSAY_MESSAGE_MAX, "bytes");
+    }
+    return send_to_member(node, now, member, bytes_of(data, size), ticket == NULL ? &(uint32_t){0} : ticket);
+}
+
+void hearsay_hold_messages(struct hearsay_node *node, uint64_t now, bool is_held)
+{
+    node->direct.is_held = is_held;
+    inlets_resume(&node->direct, node_begin(node, now));
+    node_end(node);
+}
