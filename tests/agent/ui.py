@@ -4,6 +4,7 @@
 # The agent's page in one real browser, used as an operator would: ui.py PROGRAM. HEARSAY_SHOTS=FOLDER keeps screenshots. Skipped where there is no
 # Chromium; in CI that is a failure.
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -20,6 +21,25 @@ from stage import NET, Agent, Stage, play, within
 
 MARKUP, HEBREW = '<img src=x onerror=document.title="pwned">', "שרת-4"
 TIMELINE = "#timeline-lines"
+
+
+def loading(tab: Tab, n1: Agent) -> None:
+    """The browser holds back all answers of the agent."""
+    tab.call("Fetch.enable", patterns=[{"urlPattern": "*/v1/*"}])
+    tab.open(f"{n1.web}/ui/#members/n2")
+    tab.shows("#members-section", "Loading")
+    tab.shoot("loading")
+    for view in ("map", "timeline", "store", "services", "spread", "members"):
+        tab.click(f"#tab-{view}")
+        tab.shows(f"#{view}-section", "Loading …")
+        assert not re.search(r"\d|\b[Nn]ot?\b|healthy|--store", tab.text("body")), tab.text("body")
+    tab.call("Fetch.disable")
+    tab.shows("#detail", "n2", "alive")
+    tab.click("#detail-close")
+    tab.shows("#tile-health", "healthy")
+    tab.shows("#tile-packets", " in ", " out")
+    tab.shows("#tile-store-box", "4 of 4 replicas agree on")
+    assert "Loading" not in tab.text("body")
 
 
 def members_and_address(tab: Tab) -> None:
@@ -61,6 +81,7 @@ def store(tab: Tab, n1: Agent, n2: Agent) -> None:
     n2.run("kv put", "app/web/../port?#", "80")
     tab.shows("#peers", "n2")
     tab.counts("#keys tr", 2)
+    tab.shows("#keys-hidden", "entries include those of services")
     tab.press("/", *"PORT web")
     tab.shows("#keys", "app/web/../port?# 2 B", "by n2")
     tab.counts("#keys tr", 1)
@@ -81,7 +102,9 @@ def events(tab: Tab, n2: Agent) -> None:
     tab.shows(TIMELINE, time.strftime("%Y-"), "this agent started", "event earlier", "as n2 saw it")
     n2.run("event", "<b>deploy</b>", MARKUP)
     tab.click(f"{TIMELINE} [title='<b>deploy</b>']")
-    tab.shows("#spread-section", "<b>deploy</b>: ", "Sent by n2 at", "sent here", "gossip")
+    tab.shows("#spread-section", "<b>deploy</b>: ", "Sent by n2 at", "sent here", "gossip", "Lamport time")
+    within("the sentence and the plot give one time", lambda: (label := re.search(r"all ([\d.]+ ms)", tab.text("#spread-picture")))
+           and f"all after {label[1]}" in tab.text("#spread-word"))
 
 
 def failure(tab: Tab, n1: Agent, n3: Agent) -> None:
@@ -93,6 +116,9 @@ def failure(tab: Tab, n1: Agent, n3: Agent) -> None:
     assert tab.text("[data-event=member-failed] .diagnosis")[:30] in " ".join(n1.call("why", "n3").stdout.split())
     shapes = tab.each("#service-names td:nth-child(2) .status", "getComputedStyle(e, '::before').clipPath")
     assert len(set(shapes)) == 3, "states differ by more than their colour"
+    tab.click("#tab-members")
+    tab.shows("[data-name=n3]", "failed")
+    assert tab.text("[data-name=n3] .rtt") == "–"
 
 
 def screens(tab: Tab) -> None:
@@ -164,7 +190,8 @@ def the_page(stage: Stage) -> None:
     within("all met", lambda: len(n1.get("/v1/members")) == 4)
     n2.register({"name": "web", "port": 80, "checks": checks}, {"name": "queue", "checks": checks}, *({"name": f"svc-{i}", "port": i} for i in range(60)))
     n3.register({"name": "web", "port": 80, "tags": ["v1"]})
-    tab = Tab(browser, f"{n1.web}/ui/")
+    tab = Tab(browser, "about:blank")
+    loading(tab, n1)
     members_and_address(tab)
     services(tab, n2)
     store(tab, n1, n2)

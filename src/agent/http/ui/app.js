@@ -5,7 +5,7 @@
 import { VIEWS, bind, go, isFound, place, startAddress } from "./address.js";
 import { read, repeat } from "./ask.js";
 import { refreshDetail, showDetail } from "./detail.js";
-import { agentTime, at, bytes, chips, endpoint, facts, make, patch, setAgentTime, short, sparkline, statusOf, tagsOf } from "./draw.js";
+import { agentTime, at, bytes, chips, endpoint, facts, loaded, make, patch, setAgentTime, short, sparkline, statusOf, tagsOf } from "./draw.js";
 import { refreshKeys, wantMoreKeys } from "./keys.js";
 import { showMap, showWord, startMap } from "./map.js";
 import { moveFocus, showMembers } from "./members.js";
@@ -16,7 +16,7 @@ import { inShort, showStore } from "./store.js";
 import { refreshEarlier, refreshTimeline, showDiagnoses, showTimeline } from "./timeline.js";
 
 const STATUSES = ["failed", "suspect", "leaving", "alive", "left"];
-const state = { members: [], problems: [], store: null };
+const state = { members: [], problems: null, store: null }; // an agent lists at least itself, so no members means no answer yet
 const FEW = 16; // so many members leave room for the map below them
 const HISTORY = 90;
 const history = { in: [], out: [], rumours: [], repairs: [] };
@@ -28,10 +28,10 @@ const update = {
   members: repeat(refreshMembers, 10000),
   events: repeat(async () => onEvents(await refreshTimeline()), 1000),
   earlier: repeat(() => refreshEarlier(state.members), 500),
-  problems: repeat(async () => { state.problems = await refreshProblems(state.members); }, 2000),
+  problems: repeat(async () => { state.problems = await refreshProblems(state.members); showHealth(); }, 2000),
   detail: repeat(() => refreshDetail(state.members), 2000),
   services: repeat(refreshServices, 3000),
-  keys: repeat(async () => place.view === "store" && state.store && refreshKeys(state.store.store.change), 2000),
+  keys: repeat(async () => place.view === "store" && state.store && refreshKeys(state.store.store), 2000),
   spread: repeat(async () => place.view === "spread" && refreshSpread(), 5000),
 };
 
@@ -52,6 +52,8 @@ function showCounts() {
 }
 
 function show() {
+  showStage();
+  if (state.members.length === 0) return;
   const found = state.members.filter((m) => isFound(`${m.name} ${endpoint(m)} ${m.status} ${tagsOf(m).join(" ")}`));
   const shown = found.filter((m) => !place.status || m.status === place.status);
   chips(at("counts"), "status", STATUSES, found.map((m) => m.status));
@@ -59,7 +61,6 @@ function show() {
   at("alone-how").textContent = `hearsay agent --join ${state.members.length === 1 ? endpoint(state.members[0]) : ""}`;
   showCounts();
   showMembers(shown, state.members, place.member);
-  showStage();
   showMap(shown, place.member);
   showDetail(state.members);
   update.detail();
@@ -67,6 +68,9 @@ function show() {
 
 async function refreshMembers() {
   state.members = await read(`/v1/members${document.hidden ? "" : "?health=ask"}`);
+  for (const m of state.members.filter((one) => one.status === "failed" || one.status === "left")) [m.map_ms, m.rtt_ms] = [m.rtt_ms, undefined]; // nothing measures it any more, but the map keeps its place
+  loaded("members");
+  loaded("map");
   show();
 }
 
@@ -100,24 +104,31 @@ function remember(s) {
   return rates;
 }
 
+// Needs both the status and the problems.
+function showHealth() {
+  if (before === null || state.problems === null || document.body.classList.contains("is-stale")) return;
+  const isReady = !state.problems.some((problem) => problem.blocks_readiness && problem.nodes?.includes(before.name) !== false);
+  const isHealthy = isReady && before.health_score === 0;
+  at("tile-health").textContent = isHealthy ? "healthy" : isReady ? `score ${before.health_score}` : "not ready";
+  at("tile-health").className = `value ${isHealthy ? "alive" : "suspect"}`;
+}
+
 async function refreshStatus() {
   const s = await read("/v1/status", 5000).catch(noteSilence);
   if (!s) return;
   noteAnswer();
   setAgentTime(s.unix_ms);
   state.store = s.store && await read("/v1/store", 5000); // first all that is asked, then all that is drawn, at once
-  const rates = remember(s), isReady = !state.problems.some((problem) => problem.blocks_readiness && problem.nodes?.includes(s.name) !== false);
-  const isHealthy = isReady && s.health_score === 0;
+  const rates = remember(s);
   patch(at("node"), [s.name]);
-  document.title = `${state.problems.length > 0 ? `(${state.problems.length}) ` : ""}${s.name} · hearsay`;
+  document.title = `${state.problems?.length > 0 ? `(${state.problems.length}) ` : ""}${s.name} · hearsay`;
   at("badges").replaceChildren(make("span", "badge", `hearsay ${s.version}`),
     make("span", `badge ${s.encrypted ? "good" : "warn"}`, s.encrypted ? "encrypted" : "not encrypted"), s.leaving ? make("span", "badge warn", "leaving") : "");
-  at("tile-health").textContent = isHealthy ? "healthy" : isReady ? `score ${s.health_score}` : "not ready";
-  at("tile-health").className = `value ${isHealthy ? "alive" : "suspect"}`;
+  showHealth();
   at("tile-probes").textContent = `${s.counters.probes_failed} of ${short(s.counters.probes)} probes failed`;
   const isMeasured = history.in.length > 0; // a rate needs two readings
-  at("tile-packets").textContent = isMeasured ? `${short(rates.in)} / ${short(rates.out)}` : "–";
-  at("tile-bytes").textContent = isMeasured ? `${bytes(rates.bytes_in)} in, ${bytes(rates.bytes_out)} out` : "";
+  patch(at("tile-packets"), isMeasured ? [short(rates.in), make("small", "", " in "), short(rates.out), make("small", "", " out")] : ["–"]);
+  at("tile-bytes").textContent = isMeasured ? `${bytes(rates.bytes_in)}/s in, ${bytes(rates.bytes_out)}/s out` : "";
   at("tile-rumours").textContent = short(rates.rumours);
   at("tile-queues").textContent = `${s.counters.events_in} ${s.counters.events_in === 1 ? "event" : "events"} received`;
   sparkline(at("spark-packets"), [history.in, history.out]);
@@ -128,6 +139,7 @@ async function refreshStatus() {
     suspicions: s.counters.suspicions, "refuted suspicions": s.counters.refutations, conflicts: s.counters.conflicts, pauses: s.counters.pauses,
     "open streams": s.streams, "rumours waiting": list(Object.entries(s.queues)) || "none", dropped: list(drops) || "nothing",
   });
+  loaded("node");
   refreshStore(s);
 }
 
@@ -140,9 +152,9 @@ function refreshStore(s) {
     return;
   }
   const { up, equal, status } = inShort(state.store.store, state.store.peers);
-  at("tile-store").textContent = up === 0 ? "alone" : `${equal} of ${up}`;
+  at("tile-store").textContent = up === 0 ? "alone" : `${equal + 1} of ${up + 1}`; // this node is a replica too
   at("tile-store").className = `value ${status}`;
-  at("tile-root").textContent = `${up === 0 ? "" : "have the same "}${short(s.store.entries)} ${s.store.entries === 1 ? "entry" : "entries"}`;
+  at("tile-root").textContent = `${up === 0 ? "" : "replicas agree on "}${short(s.store.entries)} ${s.store.entries === 1 ? "entry" : "entries"}`;
   if (place.view === "store") {
     showStore(state.store);
     update.keys();
@@ -206,6 +218,7 @@ function onKey(event) {
 }
 
 function start() {
+  for (const section of document.querySelectorAll("[aria-busy]")) section.append(make("p", "empty loading", "Loading …"));
   for (const [i, one] of VIEWS.entries()) {
     at(`tab-${one}`).addEventListener("click", () => look(one));
     at(`tab-${one}`).addEventListener("keydown", (event) => {

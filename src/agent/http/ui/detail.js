@@ -15,6 +15,7 @@ function open(name) {
   const hasFocus = at("detail").contains(document.activeElement);
   shown = name;
   at("detail").hidden = !name;
+  at("why-none").hidden = true;
   document.body.classList.toggle("has-detail", Boolean(name));
   patch(at("detail-title"), [make("bdi", "", name)]);
   for (const id of ["diagnosis", "member-services", "why"]) at(id).replaceChildren();
@@ -26,8 +27,8 @@ export function showDetail(members) {
   if (shown !== place.member) open(place.member);
   const m = members.find((one) => one.name === shown);
   facts(at("facts"), !m ? { status: "not a member" } : {
-    status: make("span", `status ${m.status}`, m.status), since: moment(m.since_ms), "round trip": m.self ? "this node" : milliseconds(m.rtt_ms), health: healthOf(m),
-    address: endpoint(m), incarnation: m.incarnation, software: m.hearsay ? "hearsay" : m.status === "alive" ? "memberlist or Serf" : "",
+    status: make("span", `status ${m.status}`, m.status), since: moment(m.since_ms), "estimated round trip": m.self ? "this node" : milliseconds(m.rtt_ms), health: healthOf(m),
+    address: endpoint(m), incarnation: m.incarnation, software: m.hearsay ? "hearsay" : m.status === "alive" ? "not known to be hearsay" : "",
     tags: make("span", "", ...tagsOf(m).map((tag) => make("span", "tag", tag))),
   });
 }

@@ -16,6 +16,12 @@ export function make(tag, className, ...children) {
   return element;
 }
 
+// The section has its first answer.
+export function loaded(name) {
+  at(`${name}-section`).removeAttribute("aria-busy");
+  at(`${name}-section`).querySelector(".loading")?.remove();
+}
+
 // Cut by the style when it is long; the pointer shows the whole.
 export function titled(tag, className, text) {
   const element = make(tag, className, text);

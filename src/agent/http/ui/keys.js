@@ -7,7 +7,7 @@ import { read, unless } from "./ask.js";
 import { age, at, bytes, link, make, moment, patch, prose } from "./draw.js";
 
 const PAGE = 100, SHOWN = 65536, SERVICES = "_service/";
-let search = "", pages = 1, listed = "", entries = [], opened = { key: "", version: "" };
+let search = "", pages = 1, listed = "", entries = [], hasHidden = false, opened = { key: "", version: "" };
 
 const decode = (base64) => Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
 const bytesOf = (entry) => (entry.key === undefined ? decode(entry.key_base64) : new TextEncoder().encode(entry.key));
@@ -36,15 +36,16 @@ const isHidden = (entry) => entry.key?.startsWith(SERVICES) && !place.prefix && 
 // The agent searches a limited number of keys for each request, and says where to go on.
 async function list() {
   const wanted = search, found = [], path = `/v1/kv/?key=${encodeURIComponent(place.prefix)}&keys&partial&limit=${PAGE}&match=${encodeURIComponent(place.q)}`;
-  let answer = { more: true };
+  let answer = { more: true }, skips = false;
   for (let after = ""; found.length < pages * PAGE && wanted === searchOf();) {
     answer = await read(path + after);
     found.push(...answer.entries.filter((entry) => !isHidden(entry)).map((entry) => ({ ...entry, read_ms: Date.now() })));
+    skips ||= answer.entries.some(isHidden);
     if (!answer.more) break;
     const next = answer.next ? atob(answer.next) : String.fromCharCode(...bytesOf(answer.entries.at(-1)));
     after = `&after_base64=${encodeURIComponent(btoa(isHidden({ key: next }) && next < `${SERVICES}\xff` ? `${SERVICES}\xff` : next))}`;
   }
-  entries = found;
+  [entries, hasHidden] = [found, skips];
   at("keys-more").hidden = !answer.more;
   at("keys-none").hidden = entries.length > 0;
   at("keys-warning").textContent = answer.warning ?? "";
@@ -72,12 +73,13 @@ async function open(key) {
 
 const searchOf = () => JSON.stringify([place.prefix, place.q]);
 
-// change: the number of the store's newest change. Nothing is read again while it stays.
-export async function refreshKeys(change) {
+// Nothing is read again while the number of the store's newest change stays.
+export async function refreshKeys({ change, entries: count }) {
   if (search !== searchOf()) [search, pages, listed] = [searchOf(), 1, ""];
   const now = `${change} ${pages}`, isStale = now !== listed || at("keys-warning").textContent !== "";
   if (isStale) await list().catch(showFailure);
   patch(at("keys"), entries.map(rowOf));
+  at("keys-hidden").textContent = hasHidden ? `The store's ${count} entries include those of services. The prefix ${SERVICES} lists them.` : "";
   if (isStale || opened.key !== place.key) await open(place.key);
   listed = now;
 }

@@ -153,7 +153,7 @@ export function showMap(members, selected) {
   if (able.length < 2 || at("map-section").hidden) return;
   able.sort((a, b) => a.self - b.self || ORDER.indexOf(a.status) - ORDER.indexOf(b.status) ); /* trouble lies on top, this node above it */
   const points = project(able), own = points[able.findIndex((m) => m.self)];
-  placed = able.map((m, i) => ({ m, at: own ? asFar(points[i], own, m.rtt_ms) : points[i] }));
+  placed = able.map((m, i) => ({ m, at: own ? asFar(points[i], own, m.rtt_ms ?? m.map_ms) : points[i] }));
   others = new Map(placed.map((p) => [p.m.name, p]));
   draw();
 }

@@ -10,7 +10,7 @@ const columns = [
   ["name", "Name", (m) => m.name],
   ["status", "Status", (m) => ORDER.indexOf(m.status)],
   ["health", "Health", (m) => -(m.health?.score ?? 0.5)],
-  ["rtt_ms", "RTT", (m) => m.rtt_ms ?? (m.self ? -1 : Infinity)],
+  ["rtt_ms", "RTT (est.)", (m) => m.rtt_ms ?? (m.self ? -1 : Infinity)],
   ["addr", "Address", (m) => m.addr.padStart(45)],
   ["since_ms", "Since", (m) => -m.since_ms],
   ["tags", "Tags", (m) => tagsOf(m).join()],
@@ -33,22 +33,20 @@ function tagCell(tags) {
   return cell;
 }
 
-function cells(m, slowest) {
-  const bar = make("span", "bar");
-  bar.style.width = `${m.rtt_ms === undefined ? 0 : Math.max(2, 48 * m.rtt_ms / slowest)}px`;
+function cells(m) {
   return [
     make("td", "name", titled("span", "", m.name), m.self ? make("span", "tag own", "this node") : null),
     make("td", "", make("span", `status ${m.status}`, m.status)),
     make("td", "health", healthOf(m)),
-    make("td", "number rtt", make("span", "amount", m.self ? "–" : milliseconds(m.rtt_ms), bar)),
+    make("td", "number rtt", milliseconds(m.self ? undefined : m.rtt_ms) || "–"),
     make("td", "number address", endpoint(m)),
     make("td", "number since", age(m.since_ms)),
     tagCell(tagsOf(m)),
   ];
 }
 
-function rowOf(m, slowest, selected) {
-  const shown = JSON.stringify([m.status, m.health?.score, m.health?.pauses, m.rtt_ms?.toPrecision(2), m.addr, m.port, age(m.since_ms), m.tags, slowest.toPrecision(2)]);
+function rowOf(m, selected) {
+  const shown = JSON.stringify([m.status, m.health?.score, m.health?.pauses, m.rtt_ms?.toPrecision(2), m.addr, m.port, age(m.since_ms), m.tags]);
   let row = rows.get(m.name);
   if (!row) {
     row = { line: make("tr"), shown: "" };
@@ -57,7 +55,7 @@ function rowOf(m, slowest, selected) {
     rows.set(m.name, row);
   }
   if (row.shown !== shown) {
-    row.line.replaceChildren(...cells(m, slowest));
+    row.line.replaceChildren(...cells(m));
     row.shown = shown;
   }
   row.line.setAttribute("aria-selected", String(m.name === selected));
@@ -66,8 +64,7 @@ function rowOf(m, slowest, selected) {
 
 export function showMembers(shown, all, selected) {
   showColumns();
-  const slowest = shown.reduce((most, m) => Math.max(most, m.rtt_ms ?? 0), 1e-3);
-  const lines = shown.toSorted(compare).map((m) => rowOf(m, slowest, selected));
+  const lines = shown.toSorted(compare).map((m) => rowOf(m, selected));
   const body = at("member-rows"), focused = document.activeElement;
   if (body.children.length !== lines.length || lines.some((one, i) => body.children[i] !== one)) {
     body.replaceChildren(...lines);

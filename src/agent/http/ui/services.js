@@ -4,7 +4,7 @@
 
 import { isFound, place } from "./address.js";
 import { read, unless } from "./ask.js";
-import { at, chips, endpoint, link, make, milliseconds, patch, prose, since } from "./draw.js";
+import { at, chips, endpoint, link, loaded, make, milliseconds, patch, prose, since } from "./draw.js";
 
 const HEALTHS = ["unhealthy", "warning", "healthy"], STATES = ["failed", "critical", "maintenance", "warning", "passing"];
 const NAMES_MOST = 1000, INSTANCES_MOST = 200, TROUBLES_MOST = 3;
@@ -23,7 +23,7 @@ export const reasonOf = (one) => (stateOf(one) === "failed" ? "" : [one.check &&
 function instanceOf(one, title) {
   const tags = [...one.tags, ...Object.entries(one.meta).map(([key, value]) => `${key}=${value}`)];
   return make("div", "instance", badgeOf(one), make("strong", "", title), one.id === one.name ? null : make("span", "", one.id), since(one.since_ms),
-    make("span", "dim", endpoint({ addr: one.address, port: one.port })), one.rtt_ms ? make("span", "number", milliseconds(one.rtt_ms)) : null,
+    make("span", "dim", endpoint({ addr: one.address, port: one.port })), one.rtt_ms && stateOf(one) !== "failed" ? make("span", "number", milliseconds(one.rtt_ms)) : null,
     make("span", "", ...tags.map((tag) => make("span", "tag", tag))), make("div", "cause", ...prose(reasonOf(one))));
 }
 
@@ -88,6 +88,7 @@ export async function refreshServices() {
     troubles = Map.groupBy(worstFirst(await readServices("?unhealthy")), (one) => one.name);
     opened = { name, instances: all.some((one) => one.name === name) ? await readServices(`/${name}`) : [] };
   }
+  loaded("services");
   showServices();
   if (isFresh && name) at("instances")?.scrollIntoView({ block: "nearest" });
 }

@@ -5,7 +5,7 @@
 
 import { go, isFound, place } from "./address.js";
 import { read } from "./ask.js";
-import { age, at, clock, make, milliseconds, svg } from "./draw.js";
+import { age, at, clock, loaded, make, milliseconds, svg } from "./draw.js";
 
 const CURVE = 170, BAND = 46, LEFT = 56, RIGHT = 60;
 const WAYS = { ours: "sent here", rumour: "gossip", exchange: "push/pull exchange" };
@@ -108,13 +108,11 @@ function showPicture(s) {
 
 function words(s) {
   const silent = s.members - s.answered, parts = [`${s.name}: ${s.heard} of ${s.answered} nodes that answered have received it`];
-  if (s.all_ms !== null && s.all_ms <= s.moved_ms) parts.push(`all within ${milliseconds(s.moved_ms)}`); // less than the times are exact to
-  else {
-    if (s.half_ms !== null) parts.push(`half after ${milliseconds(s.half_ms)}`);
-    if (s.all_ms !== null) parts.push(`all after ${milliseconds(s.all_ms)}`);
-  }
+  const doubt = s.all_ms !== null && s.all_ms <= s.moved_ms ? ` The times may be wrong by ${milliseconds(s.moved_ms)}.` : "";
+  if (s.half_ms !== null) parts.push(`half after ${milliseconds(s.half_ms)}`);
+  if (s.all_ms !== null) parts.push(`all after ${milliseconds(s.all_ms)}`);
   if (s.hops > 0) parts.push(`over at most ${s.hops} ${s.hops === 1 ? "hop" : "hops"}`);
-  return `${parts.join(", ")}.${silent > 0 ? ` ${silent} of ${s.members} did not answer.` : ""}`;
+  return `${parts.join(", ")}.${doubt}${silent > 0 ? ` ${silent} of ${s.members} did not answer.` : ""}`;
 }
 
 function showSpread() {
@@ -167,6 +165,7 @@ async function pick(event) {
 
 export async function refreshSpread() {
   events = await read("/v1/spread/");
+  loaded("spread");
   const asked = place.event ? { name: place.event, ltime: Number(place.ltime) } : null;
   if (asked && (chosen === null || keyOf(chosen) !== keyOf(asked))) [chosen, shown, tries] = [asked, null, 0];
   showEvents();

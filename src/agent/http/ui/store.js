@@ -3,7 +3,7 @@
 // The shared store as this node has it, and what it knows of the other holders: do our roots agree, what did repairs move.
 
 import { isFound } from "./address.js";
-import { age, at, bytes, clock, facts, link, make, patch, short } from "./draw.js";
+import { age, at, bytes, clock, facts, link, loaded, make, patch, short } from "./draw.js";
 
 const FRESH_S = 60;
 
@@ -20,6 +20,7 @@ export function inShort(store, peers) {
 }
 
 export function showStore({ store, peers }) {
+  loaded("store");
   at("store-off").hidden = store !== null;
   at("store-on").hidden = store === null;
   if (store === null) return;
@@ -34,7 +35,7 @@ export function showStore({ store, peers }) {
     "root at": `${clock(store.root_epoch * 1000)} (epoch ${store.root_epoch}, ${store.root_entries} entries)`,
     "changes since": store.unsettled, "waiting for the disk": store.pending, "kept": store.durable ? "on disk" : "in memory",
     spreading: `${store.mode}, fanout ${store.fanout}, every ${store.interval_ms} ms${store.eager_copies ? ", and eager copies at once" : ""}`,
-    "clock": store.clock_astray ? "too far from the other members': writes are refused" : `${Math.abs(store.clock_ahead_ms)} ms ${store.clock_ahead_ms > 0 ? "behind" : "ahead of"} the other members`,
+    "clock": store.clock_astray ? "too far from the other members': writes are refused" : up === 0 ? "" : `${Math.abs(store.clock_ahead_ms)} ms ${store.clock_ahead_ms > 0 ? "behind" : "ahead of"} the other members`,
   });
   const shown = peers.filter((p) => isFound(p.name));
   const order = ["suspect", "", "alive", "left"], rank = (p) => order.indexOf(agreement(p, store)[0]);

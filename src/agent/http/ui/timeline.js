@@ -6,7 +6,7 @@
 import { isFound, place } from "./address.js";
 import { read } from "./ask.js";
 import { diagnosisOf } from "./diagnosis.js";
-import { agentTime, at, chips, endpoint, inWords, line, link, make, patch, prose, statusOf, tagsOf, withDates } from "./draw.js";
+import { agentTime, at, chips, endpoint, inWords, line, link, loaded, make, patch, prose, statusOf, tagsOf, withDates } from "./draw.js";
 import { readServices, reasonOf } from "./services.js";
 
 const KEPT = 2000, SHOWN = 500, DIAGNOSED = 3;
@@ -95,6 +95,7 @@ export async function refreshTimeline() {
   }
   heardAt = agentTime();
   last = answer.last;
+  loaded("timeline");
   recent = [...recent, ...news.filter((event) => !isFirstMeeting(event)).map(itemOf)].slice(-KEPT);
   showTimeline();
   return news;
