@@ -28,6 +28,8 @@ struct seat {
     uint64_t clock, event_clock;      /* what its snapshot says */
     uint32_t *remembered, remembered_count; /* members in it, by number */
     uint64_t change;         /* the last change of its store that the report has seen; 0 in a new life */
+    uint64_t identity;       /* a hash of its address and tags at the report's last look */
+    bool is_news, is_right;  /* others may not know that identity yet; it knew all others at that look */
     size_t bytes, bytes_peak;         /* memory of its node */
     uint32_t shown;                   /* as alive or suspect by its node, when last counted */
     bool is_recounted;                /* no member changed there since */

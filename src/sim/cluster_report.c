@@ -4,6 +4,8 @@
  */
 #include "sim/cluster_report.h"
 
+#include "sim/world/network.h"
+
 #include "core/base/bytes.h"
 #include "core/base/check.h"
 
@@ -69,7 +71,25 @@ static void note_death(struct cluster_report *report, const struct seat *subject
 {
     struct report_death *death = death_of(report, subject);
     death->last_at = report->cluster->world->now;
+    report->slowest_death_us = death->last_at - death->at > report->slowest_death_us ? death->last_at - death->at : report->slowest_death_us;
     death->first_at = death->seen++ == 0 ? death->last_at : death->first_at;
+}
+
+/* By datagrams or by connections. A line that comes and goes counts as working. */
+static bool can_talk(const struct host *a, const struct host *b)
+{
+    return a->is_flapping || b->is_flapping || !(network_is_cut(a, b) || network_is_cut(b, a)) || !network_is_barred(a, b);
+}
+
+/* Directly, or through a relay. */
+static bool can_reach(const struct cluster *cluster, const struct host *from, const struct host *to)
+{
+    bool is_reached = can_talk(from, to);
+    for (uint32_t i = 0; i < cluster->count && !is_reached && from->group == to->group; i++) {
+        const struct host *relay = cluster->seats[i]->host;
+        is_reached = relay->node != NULL && can_talk(from, relay) && can_talk(relay, to);
+    }
+    return is_reached;
 }
 
 const unsigned report_shares[REPORT_SHARES] = {50, 90, 99, 100};
@@ -78,7 +98,7 @@ static struct report_news *add_news(const struct cluster_report *report, struct 
 {
     list->at = world_resize(list->at, (list->count + 1) * sizeof *list->at);
     list->at[list->count] = (struct report_news){.number = seat->number, .hash = hash, .at = report->cluster->world->now,
-                                                 .hearers = cluster_running(report->cluster)};
+                                                 .hearers = cluster_running(report->cluster), .reach_s = {-1, -1, -1, -1}};
     return &list->at[list->count++];
 }
 
@@ -98,8 +118,8 @@ static void note_news(const struct cluster_report *report, struct report_news *n
     news->last_at = report->cluster->world->now;
     news->seen++;
     for (unsigned i = 0; i < REPORT_SHARES; i++) {
-        if (news->reached_at[i] == 0 && (uint64_t)news->seen * 100 >= (uint64_t)report_shares[i] * news->hearers) {
-            news->reached_at[i] = news->last_at;
+        if (news->reach_s[i] < 0 && (uint64_t)news->seen * 100 >= (uint64_t)report_shares[i] * news->hearers) {
+            news->reach_s[i] = (double)(news->last_at - news->at) / 1e6;
         }
     }
 }
@@ -139,16 +159,18 @@ void report_on_fault(void *context, const struct fault *fault, bool begins)
     struct cluster_report *report = context;
     uint64_t now = report->cluster->world->now;
     struct report_mark *mark = NULL;
+    if (!begins || fault->kind == FAULT_EVENT || fault->kind == FAULT_WRITE) {
+        return;
+    }
     for (size_t i = report->mark_count; i-- > 0 && mark == NULL;) {
         mark = report->marks[i].fault == fault ? &report->marks[i] : NULL;
     }
-    if (mark == NULL || (mark->open == 0 && now > mark->until + MARK_GAP_US)) {
+    if (mark == NULL || now > mark->until + MARK_GAP_US) {
         report->marks = world_resize(report->marks, (report->mark_count + 1) * sizeof *report->marks);
         mark = &report->marks[report->mark_count++];
         *mark = (struct report_mark){.fault = fault, .at = now};
     }
-    mark->until = now;
-    mark->open = begins ? mark->open + (fault->for_us > 0) : mark->open - 1;
+    mark->until = now + fault->for_us;
 }
 
 void report_on_event(struct cluster_report *report, struct seat *seat, const struct hearsay_event *event)
@@ -171,16 +193,19 @@ void report_on_event(struct cluster_report *report, struct seat *seat, const str
     }
     const struct seat *subject = cluster_find(report->cluster, event->member.name);
     report->verdicts++;
+    report->converged_s = -1; /* even if that is mended before the next look */
     if (subject == NULL) {
         return;
     }
     if (subject->host->node == NULL) {
         note_death(report, subject);
-        return;
+    } else if (!can_reach(report->cluster, seat->host, subject->host)) {
+        report->behind_partition++;
+    } else if (world_find(report->cluster->world, &event->member.address) == subject->host) { /* else it has moved away from there */
+        report->wrong++;
+        report->wrong_of_healthy += !subject->is_harmed;
+        report->wrong_at_healthy += !subject->is_harmed && !seat->is_harmed;
     }
-    report->wrong++;
-    report->wrong_of_healthy += !subject->is_harmed;
-    report->wrong_at_healthy += !subject->is_harmed && !seat->is_harmed;
 }
 
 /* ---- messages ------------------------------------------------------------------------------------------------------------------------- */
@@ -231,48 +256,57 @@ void report_on_packet(struct cluster_report *report, struct hearsay_bytes bytes)
 
 /* ---- looks ----------------------------------------------------------------------------------------------------------------------------- */
 
-static struct host_traffic traffic_of(const struct cluster *cluster)
+/* Finds the nodes that lack the present address or tags of a member. Only members that have changed are looked up, until all know. */
+static void check_identity(const struct cluster_report *report, struct seat *subject)
 {
-    struct host_traffic sum = {0};
-    for (uint32_t i = 0; i < cluster->count; i++) {
-        const struct host_traffic *one = &cluster->seats[i]->host->traffic;
-        sum.packets_out += one->packets_out;
-        sum.packet_bytes_out += one->packet_bytes_out;
-        sum.stream_bytes_out += one->stream_bytes_out;
-        sum.streams_out += one->streams_out;
-        sum.lost += one->lost;
+    struct hearsay_member own, shown;
+    if (subject->host->node == NULL || subject->has_left || !hearsay_find_member(subject->host->node, subject->host->name, &own)) {
+        return;
     }
-    return sum;
-}
-
-uint64_t report_site_bytes(const struct cluster_report *report, uint32_t from, uint32_t to)
-{
-    return report->cluster->world->wire_bytes[from][to] - report->wire_before[from][to];
+    uint64_t identity = bytes_hash(own.meta, subject->host->place);
+    bool is_news = subject->is_news || (identity != subject->identity && report->sample_count > 0);
+    subject->identity = identity;
+    subject->is_news = false;
+    for (uint32_t i = 0; is_news && i < report->cluster->count; i++) {
+        struct seat *seat = report->cluster->seats[i];
+        seat->is_right = seat->is_right && hearsay_find_member(seat->host->node, subject->host->name, &shown) &&
+                         bytes_equal(shown.meta, own.meta) && address_equal(&shown.address, &own.address);
+        subject->is_news |= seat->host->node != NULL && !seat->has_left && !seat->is_right;
+    }
 }
 
 static void look(struct cluster_report *report)
 {
     struct cluster *cluster = report->cluster;
-    struct host_traffic traffic = traffic_of(cluster);
     uint32_t running = cluster_running(cluster), right = 0;
     struct report_sample sample = {.at_s = (double)(cluster->world->now - report->began_at) / 1e6, .failed = report->verdicts,
-                                   .wrong = report->wrong, .packets = traffic.packets_out - report->before.packets_out,
-                                   .bytes = traffic.packet_bytes_out - report->before.packet_bytes_out,
-                                   .stream_bytes = traffic.stream_bytes_out - report->before.stream_bytes_out, .running = running};
+                                   .wrong = report->wrong, .running = running};
     for (uint32_t i = 0; i < cluster->count; i++) {
         struct seat *seat = cluster->seats[i];
-        if (seat->host->node == NULL || seat->has_left) {
-            continue;
-        }
-        right += cluster_is_right_at(seat, running);
-        uint32_t queue = hearsay_rumors_waiting(seat->host->node);
+        bool is_in = seat->host->node != NULL && !seat->has_left;
+        seat->is_right = is_in && cluster_is_right_at(seat, running);
+        sample.packets += seat->host->traffic.packets_out;
+        sample.bytes += seat->host->traffic.packet_bytes_out;
+        sample.stream_bytes += seat->host->traffic.stream_bytes_out;
+        uint32_t queue = is_in ? hearsay_rumors_waiting(seat->host->node) : 0;
         sample.queue_max = queue > sample.queue_max ? queue : sample.queue_max;
+    }
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        check_identity(report, cluster->seats[i]);
+    }
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        right += cluster->seats[i]->is_right;
     }
     for (uint32_t from = 0; from < SITES_MAX; from++) {
         for (uint32_t to = 0; to < SITES_MAX; to++) {
-            sample.wire_bytes += report_site_bytes(report, from, to);
-            sample.crossing_bytes += from == to ? 0 : report_site_bytes(report, from, to);
+            sample.wire_bytes += cluster->world->wire_bytes[from][to];
+            sample.crossing_bytes += from == to ? 0 : cluster->world->wire_bytes[from][to];
         }
+    }
+    if (report->sample_count > 0) {
+        const struct report_sample *before = &report->samples[report->sample_count - 1];
+        sample.node_rate = (double)(sample.wire_bytes - before->wire_bytes) / (running + (running == 0)) / (sample.at_s - before->at_s);
+        sample.crossing_rate = (double)(sample.crossing_bytes - before->crossing_bytes) / (sample.at_s - before->at_s);
     }
     trouble_report_look(&report->troubles, cluster, sample.at_s);
     sample.coverage = running == 0 ? 1 : (double)right / running;
@@ -281,43 +315,47 @@ static void look(struct cluster_report *report)
     } else if (report->converged_s < 0) {
         report->converged_s = sample.at_s;
     }
+    report->queue_max = sample.queue_max > report->queue_max ? sample.queue_max : report->queue_max;
+    report->crossing_peak = sample.crossing_rate > report->crossing_peak ? sample.crossing_rate : report->crossing_peak;
     report->samples = world_resize(report->samples, (report->sample_count + 1) * sizeof *report->samples);
     report->samples[report->sample_count++] = sample;
 }
 
-uint64_t report_node_bytes(const struct cluster_report *report)
+/* What is only counted at the end. */
+static void sum_up(struct cluster_report *report)
 {
-    uint64_t bytes = 0, count = 0;
+    uint64_t running = 0, memory = 0;
     for (uint32_t i = 0; i < report->cluster->count; i++) {
         const struct seat *seat = report->cluster->seats[i];
-        bytes += seat->host->node == NULL ? 0 : seat->bytes;
-        count += seat->host->node != NULL;
+        uint64_t bytes = seat->host->traffic.packet_bytes_out + seat->host->traffic.stream_bytes_out;
+        if (bytes > report->busiest_bytes) {
+            report->busiest = i;
+            report->busiest_bytes = bytes;
+        }
+        if (seat->host->node != NULL) {
+            report->indirect_probes += hearsay_counters(seat->host->node)->probes_indirect;
+            memory += seat->bytes;
+            running++;
+        }
     }
-    return count == 0 ? 0 : bytes / count;
-}
-
-static uint64_t count_indirect_probes(const struct cluster *cluster)
-{
-    uint64_t sum = 0;
-    for (uint32_t i = 0; i < cluster->count; i++) {
-        const struct hearsay_node *node = cluster->seats[i]->host->node;
-        sum += node == NULL ? 0 : hearsay_counters(node)->probes_indirect;
-    }
-    return sum;
+    report->node_bytes = running == 0 ? 0 : memory / running;
 }
 
 void report_run(struct cluster_report *report, uint64_t duration_us)
 {
     struct world *world = report->cluster->world;
     report->began_at = world->now;
+    report->seconds = (double)duration_us / 1e6;
     report->inputs_before = world->inputs;
-    report->before = traffic_of(report->cluster);
-    memcpy(report->wire_before, world->wire_bytes, sizeof report->wire_before);
+    memset(world->wire_bytes, 0, sizeof world->wire_bytes);
+    for (uint32_t i = 0; i < report->cluster->count; i++) {
+        report->cluster->seats[i]->host->traffic = (struct host_traffic){0};
+    }
     look(report);
     for (uint64_t end = world->now + duration_us; world->now < end;) {
         uint64_t next = world->now + 1000000;
         world_run(world, next < end ? next : end);
         look(report);
     }
-    report->indirect_probes = count_indirect_probes(report->cluster);
+    sum_up(report);
 }

@@ -49,9 +49,9 @@ writes='"faults": [{"fault": "write", "nodes": "a", "at": 1, "for": 5, "rate": 2
     holds 'write reach  *100 %' '$9 > 11 && $15 == 1'
 }
 grep -q '<li>partition of n16-n20 at 1.0 s for 12.0 s</li>' "$work/page.html" || fail 'the page does not list the partition'
-[ "$(grep -c '<rect class="fault"' "$work/page.html")" = 12 ] || fail 'each of four plots marks three faults'
+[ "$(grep -c '<rect class="fault"' "$work/page.html")" = 10 ] || fail 'each of five plots marks two faults'
 grep -q '>10 s</text>' "$work/page.html" || fail 'the time axis has no ticks'
-grep -q '>60</text>' "$work/page.html" || fail 'the axis of percents has no ticks'
+grep -q '>60 %</text>' "$work/page.html" || fail 'the axis of percents has no ticks'
 
 run "{$sites}" --format json
 grep -q '"name":"c","nodes":10,"bytes_per_s_to":{"a":[1-9]' "$work/out" || fail "the JSON lacks the sites: $(cut -c1-1500 "$work/out")"

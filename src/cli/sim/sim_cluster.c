@@ -140,30 +140,25 @@ static void on_event(void *context, struct seat *seat, const struct hearsay_even
     }
 }
 
-static void on_packet(struct job *job, struct hearsay_bytes bytes)
+static void on_packet_of_cluster(void *context, struct host *from, struct host *to, struct hearsay_bytes bytes)
 {
+    struct job *job = ((struct cluster *)context)->options.context;
+    (void)from;
+    (void)to;
     if (job->report != NULL) {
         report_on_packet(job->report, bytes);
     }
 }
 
-static void on_packet_of_cluster(void *context, struct host *from, struct host *to, struct hearsay_bytes bytes)
-{
-    struct cluster *cluster = context;
-    (void)from;
-    (void)to;
-    on_packet(cluster->options.context, bytes);
-}
-
 static int tell(const struct job *job)
 {
+    struct report_subject subject = {scenario_name, job->scenario.description, config_file != NULL ? config_file : "the LAN settings", job->seed};
     if (job->is_json) {
         report_json(job->report, scenario_name, job->seed, job->options.node.compression != 0, stdout);
     } else {
-        printf("%s: %s\n%u nodes, %.10g s, seed %s, compression %s\n\n", scenario_name, job->scenario.description, job->nodes,
-               (double)job->duration_us / 1e6, seed,
-               job->options.node.compression != 0 ? "on" : "off");
-        report_text(job->report, stdout);
+        report_conclusion(job->report, &subject, stdout);
+        putchar('\n');
+        report_details(job->report, stdout);
     }
     if (html == NULL) {
         return EXIT_DONE;
@@ -172,7 +167,7 @@ static int tell(const struct job *job)
     if (file == NULL) {
         return command_fail("cannot write %s: %s", html, strerror(errno));
     }
-    report_page(job->report, scenario_name, job->scenario.description, file);
+    report_page(job->report, &subject, file);
     return fclose(file) == 0 ? EXIT_DONE : command_fail("cannot write %s: %s", html, strerror(errno));
 }
 

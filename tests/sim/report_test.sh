@@ -1,0 +1,68 @@
+#!/bin/sh
+# SPDX-License-Identifier: MIT
+#
+# The report of `sim cluster` says what happened, as text and as a page. report_test.sh PROGRAM ROOT
+set -eu
+program=$1 root=$2
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+fail() {
+    echo "FAIL: $*" >&2
+    exit 1
+}
+
+run() { # FAULTS FLAGS…
+    echo "{\"description\": \"a <b> & c\", \"faults\": [$1]}" >"$work/scenario.json"
+    shift
+    "$program" sim cluster --nodes 20 --warm --duration 50 --scenario "$work/scenario.json" --html "$work/page" "$@" >"$work/text"
+}
+
+has() { # FILE PATTERN
+    grep -Eq -e "$2" "$work/$1" || fail "the $1 lacks '$2': $(cat "$work/text")"
+}
+
+lacks() {
+    ! grep -Eq -e "$2" "$work/$1" || fail "the $1 has '$2': $(cat "$work/text")"
+}
+
+# A node that misses a change of tags or of an address does not agree, although it counts the members right.
+for change in tags move; do
+    run "{\"at\": 5, \"fault\": \"isolate\", \"nodes\": \"1-1\", \"for\": 4}, {\"at\": 5.1, \"fault\": \"$change\", \"nodes\": \"2-2\"}" --seed 3
+    has text '^All nodes agree on members and tags from 1[0-4] s on'
+done
+head -n 1 "$work/text" | grep -q '^Simulated 20 nodes for 50 s, with seed 3, the LAN settings' || fail "the first line: $(cat "$work/text")"
+has page '<p>Simulated 20 nodes for 50 s, with seed 3'
+has page 'a &#60;b> &#38; c'
+run '{"at": 47, "fault": "isolate", "nodes": "1-1"}, {"at": 47.1, "fault": "tags", "nodes": "2-2"}'
+has text '^The nodes do not agree at the end: 95.0 %'
+
+# It is right to declare a member failed that is cut off, however that came about. It is wrong if the member is only frozen.
+for fault in partition cut; do
+    run "{\"at\": 1, \"fault\": \"$fault\", \"nodes\": \"50%\", \"for\": 35}"
+    has text '^verdicts +200, behind a partition 200, wrong 0,'
+    lacks page 'class="wrong"'
+done
+run '{"at": 1, "fault": "freeze", "nodes": 1, "for": 30}'
+has text '^19 of 19 verdicts were wrong'
+has page 'class="wrong"'
+has page '<rect class="fault" x="2.00%" y="20" width="60.10%"'
+
+run '{"at": 1, "fault": "switch_off", "nodes": 8}'
+has text '^The nodes noticed 8 deaths, the slowest node after [0-9.]+ s'
+lacks text '^death of'
+
+# Writes are the load, and no fault. The page plots them, and nothing that stays flat.
+run '{"at": 0.9995, "fault": "write", "nodes": "7-7", "every": 1, "bytes": 20000}'
+has text '^49 of 50 writes reached all nodes, .*\. 1 was still under way'
+has text 'The busiest node, n7, sent [0-9.]+ kB/s'
+[ "$(grep -c '^<circle' "$work/page")" = 49 ] || fail 'each write that arrived has a dot'
+lacks page 'class="fault"|Verdicts|know all members'
+run '{"at": 1, "fault": "write", "nodes": "7-7", "bytes": 20000}' --format json
+has text '"busiest_node":\{"node":"n[0-9]+","bytes":[1-9]'
+
+grep -o -e '--[a-z]*:#[0-9a-f]*' "$work/page" | sed 's/:/: /' >"$work/colours"
+[ -s "$work/colours" ] || fail 'the page has no colours'
+while read -r colour; do
+    grep -qF -e "$colour;" "$root/src/agent/http/ui/style.css" || fail "the agent's page does not have $colour"
+done <"$work/colours"
