@@ -31,6 +31,8 @@ wrong 'give the number of nodes and the time' advise --nodes 10
 wrong 'give a time' advise --nodes 10 --within 3x
 wrong 'as in --sites 3' advise --nodes 10 --within 3s --budget 1MB
 wrong 'as in 5MB or 40Mbit' advise --nodes 10 --within 3s --sites 2 --budget 1Mb
+wrong 'add up to --nodes' advise --nodes 10 --within 3s --sites 5,4
+wrong 'add up to --nodes' advise --nodes 10 --within 3s --sites 5,5,
 wrong '1 to 10' advise --nodes 10 --within 3s --sites 11
 wrong '100 to 1000000' paper --trials 1
 wrong 'it must be all, rounds' paper --only round

@@ -23,19 +23,20 @@ per_second() { # KEY
 }
 
 near() { # WHAT PROMISED MEASURED
-    awk "BEGIN { exit !($2 >= 0.8 * $3 && $2 <= 1.2 * $3) }" || fail "$need: $1: $2 bytes per second promised, $3 sent"
+    awk "BEGIN { exit !($2 >= 0.8 * $3 && $2 <= 1.2 * $3) }" || fail "$need: $1: $2 promised, $3 measured"
 }
 
-# check NODES SECONDS RATE BYTES SITE_LATENCY_MS START: the advice begins with START.
+# check NODES SECONDS RATE BYTES SITE_LATENCY_MS START [FIRST_SITE FLAGS]: the advice for two sites begins with START.
 check() {
-    need="--nodes $1 --within $2s --rate $3 --rumor-bytes $4 --sites 2 --site-latency $5ms"
+    size=${7:-$(($1 / 2))}
+    need="--nodes $1 --within $2s --rate $3 --rumor-bytes $4 --sites $size,$(($1 - size)) --site-latency $5ms ${8:-}"
     # shellcheck disable=SC2086 # a list of flags
     "$program" sim advise $need >"$work/text" && "$program" sim advise $need --format json >"$work/advice"
     head -n 1 "$work/text" | grep -q "^$6" || fail "$need: $(cat "$work/text")"
     tail -n 1 "$work/text" >"$work/agent.json"
     grep -qF "\"config\":$(cat "$work/agent.json")" "$work/advice" || fail "$need: text and JSON differ"
     "$program" migrate-check "$work/agent.json" >"$work/check" || fail "an agent refuses the configuration: $(cat "$work/check")"
-    echo "{\"sites\": [{\"name\": \"a\"}, {\"name\": \"b\"}], \"between\": [{\"latency\": $5e-3}],
+    echo "{\"sites\": [{\"name\": \"a\", \"nodes\": $size}, {\"name\": \"b\"}], \"between\": [{\"latency\": $5e-3}],
         \"faults\": [{\"fault\": \"write\", \"at\": 2, \"rate\": $3, \"bytes\": $(($4 - 4))}]}" >"$work/scenario.json"
     "$program" sim cluster --nodes "$1" --warm --duration 45 --scenario "$work/scenario.json" --config-file "$work/agent.json" --format json >"$work/run"
     near 'all nodes' "$(first total_bytes_per_s "$work/advice") * $1" "$(per_second wire_bytes)"
@@ -46,12 +47,30 @@ check() {
 }
 
 check 16 2 2 100 0 'push-pull'
-check 40 2 2 1000 40 'push-pull'
+check 30 2 2 1000 40 'pu'
 check 12 2 100 50 0 'push with'
 check 40 0.3 2 100 0 'pull .*eager copies'
 check 12 2 1 8000 0 'pu'
+grep -q '^  push-pull  *3  *1 s  *on .* defaults' "$work/text" || fail "the defaults are missing: $(cat "$work/text")"
+check 60 2 2 500 40 'pull .*eager copies' 45 '--budget 100kbit'
+
+# A budget that the defaults meet keeps them. They are as fast as promised, and so is the detection of failures.
+check 60 2 2 500 40 'Keep the defaults' 45 '--budget 20Mbit'
+awk "{ exit !(\$2 * 1000 <= $(first delivery_ms "$work/advice") && \$2 * 2000 > $(first delivery_ms "$work/advice")) }" "$work/times" ||
+    fail "mean and slowest write with the defaults: $(cat "$work/times")"
+for pair in crash:crash switch_off:silence; do
+    echo "{\"sites\": [{\"name\": \"a\", \"nodes\": 45}, {\"name\": \"b\"}], \"between\": [{\"latency\": 0.04}],
+        \"faults\": [{\"fault\": \"${pair%:*}\", \"at\": 5, \"nodes\": 1}]}" >"$work/scenario.json"
+    "$program" sim cluster --nodes 60 --warm --duration 25 --scenario "$work/scenario.json" --format json >"$work/run"
+    near "seconds to detect a ${pair#*:}" "$(first "${pair#*:}_detection_s" "$work/advice")" "$(first last_s "$work/run")"
+done
 
 code=0
-"$program" sim advise --nodes 100 --within 2s --sites 3 --budget 10kB >"$work/text" || code=$?
+"$program" sim advise --nodes 100 --within 2s --sites 3 --budget 1kB >"$work/text" 2>"$work/error" || code=$?
 [ $code = 1 ] || fail "exit code $code for a budget that is too small"
 grep -q '^Nothing is in time and within the budget' "$work/text" || fail "$(cat "$work/text")"
+[ -z "$(tail -n 1 "$work/text")" ] && [ -s "$work/error" ] && ! grep -q '{' "$work/text" || fail "a refusal looks like a configuration: $(cat "$work/text")"
+
+# The budget that a refusal names is one that works.
+budget=$(sed -n 's/.*raise the budget to \(.*\)\.$/\1/p' "$work/text")
+"$program" sim advise --nodes 100 --within 2s --sites 3 --budget "$budget" >"$work/text" || fail "the budget '$budget' does not do"

@@ -5,14 +5,13 @@
 #include "cli/sim/sim.h"
 #include "cli/value.h"
 
+#include "sim/amount.h"
 #include "sim/model/spread_advice.h"
 #include "sim/model/spread_report.h"
-#include "sim/world/sites.h"
 #include "common/input/span.h"
 #include "common/rpc/json.h"
 
 #include <hearsay/hearsay.h>
-#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -53,14 +52,34 @@ static bool read_budget(double *bytes_per_s)
     return command_misused("--budget %s: give the traffic per second, as in 5MB or 40Mbit", budget);
 }
 
+/* "3", or "80,50,20" */
+static bool read_site_sizes(struct spread_need *need)
+{
+    uint64_t count = 0, sum = 0;
+    if (strchr(sites, ',') == NULL) {
+        bool is_read = value_number("sites", sites, 1, need->nodes < SITES_MAX ? need->nodes : SITES_MAX, &count);
+        for (; is_read && need->sites < count; need->sites++) {
+            need->site_nodes[need->sites] = (uint32_t)((need->nodes + need->sites) / count);
+        }
+        return is_read;
+    }
+    const char *at = sites;
+    for (char *end; need->sites < SITES_MAX && *at >= '1' && *at <= '9' && (count = strtoull(at, &end, 10)) <= need->nodes;) {
+        need->site_nodes[need->sites++] = (uint32_t)count;
+        sum += count;
+        at = end + (end[0] == ',' && end[1] != 0);
+    }
+    return (*at == 0 && sum == need->nodes) ||
+           command_misused("--sites %s: give up to %d sizes that add up to --nodes, as in --nodes 150 --sites 80,50,20", sites, SITES_MAX);
+}
+
 static bool read_sites(struct spread_need *need)
 {
-    uint64_t count;
     int64_t latency_ms = 0;
-    if (!value_number("sites", sites, 1, need->nodes < SITES_MAX ? need->nodes : SITES_MAX, &count)) {
+    if (!read_site_sizes(need)) {
         return false;
     }
-    if (count == 1 && (site_latency != NULL || site_loss != NULL || budget != NULL)) {
+    if (need->sites == 1 && (site_latency != NULL || site_loss != NULL || budget != NULL)) {
         return command_misused("--site-latency, --site-loss and --budget are about traffic between sites: give their number, as in --sites 3");
     }
     if (site_latency != NULL && (!span_read(site_latency, SPAN_UNIT_NEEDED, &latency_ms) || latency_ms > 5000)) {
@@ -69,7 +88,6 @@ static bool read_sites(struct spread_need *need)
     if ((site_loss != NULL && !read_loss("site-loss", site_loss, &need->site_loss)) || (budget != NULL && !read_budget(&need->budget))) {
         return false;
     }
-    need->sites = (uint32_t)count;
     need->site_latency_ms = (double)latency_ms;
     return spread_need_loss(need) <= 0.9 + 1e-9 || command_misused("--loss and --site-loss together lose more than 0.9 of the packets");
 }
@@ -97,64 +115,72 @@ static bool read_need(struct spread_need *need)
 }
 
 /* Appends the members of an agent's configuration to an open object. */
-static void add_config(struct text *json, const struct spread_advice *a)
+static void add_config(struct text *json, const struct spread_need *need, const struct spread_advice *a)
 {
-    json_add(json, FIELDS(field_bool("store", true),
-                          field_map("numbers", FIELDS(field_uint("store_mode", HEARSAY_PUSH + a->mode), field_uint("store_fanout", a->fanout),
-                                                      field_uint("store_interval_ms", (uint64_t)a->interval_ms),
-                                                      field_uint("store_eager", a->is_eager),
-                                                      FIELD_IF(a->mode == SPREAD_PUSH, field_uint("retransmit_mult", a->retransmit_mult))))));
+    json_add(json, FIELDS(field_bool("store", true), FIELD_IF(need->sites > 1, field_str("site_tag", "site"))));
+    if (!a->is_default) {
+        json_add(json, FIELDS(field_map("numbers", FIELDS(field_uint("store_mode", HEARSAY_PUSH + a->mode), field_uint("store_fanout", a->fanout),
+                                                          field_uint("store_interval_ms", (uint64_t)a->interval_ms),
+                                                          field_uint("store_eager", a->is_eager),
+                                                          FIELD_IF(a->mode == SPREAD_PUSH, field_uint("retransmit_mult", a->retransmit_mult))))));
+    }
 }
 
 static void print_choice(const struct spread_need *need, const struct spread_advice *a)
 {
-    printf("%s with fan-out %u every %.0f ms%s: all %u nodes have a write within %g ms in 99 of 100 cases,\n", spread_report_mode(a->mode),
-           a->fanout, a->interval_ms, a->is_eager ? ", with eager copies" : "", need->nodes, need->within_ms);
-    printf("for %.1f bytes per second and node, or %.0f with membership (writes of %u bytes, %g a second, loss %g)\n", a->bytes_per_s,
-           a->total_bytes_per_s, need->rumor_bytes, need->rumors_per_s, need->loss);
+    printf("%s with fan-out %u every %.0f ms%s:\n", spread_report_mode(a->mode), a->fanout, a->interval_ms, a->is_eager ? ", with eager copies" : "");
+    printf("  All %u nodes have a write within %s, in 99 of 100 cases. Each sends %s.\n", need->nodes,
+           amount_of_time(a->delivery_ms / 1000).text, amount_of_traffic(a->total_bytes_per_s).text);
     if (need->sites > 1) {
-        printf("Between the %u sites: %.0f bytes per second in all (%.2f Mbit/s), %.0f from each site to each other one\n", need->sites,
-               a->site_bytes_per_s, a->site_bytes_per_s * 8 / 1e6, a->site_bytes_per_s / need->sites / (need->sites - 1));
-    }
-    if (need->budget > 0) {
-        printf("That is %.0f %% of the budget\n", 100 * a->site_bytes_per_s / need->budget);
+        printf("  %s cross between the %u sites", amount_of(a->site_bytes_per_s * 8 / 1e6, "Mbit/s").text, need->sites);
+        printf(need->budget > 0 ? ", %s of the budget.\n" : ".\n", amount_of(100 * a->site_bytes_per_s / need->budget, "%").text);
     }
 }
 
-static void print_table(const struct spread_advice *advice, size_t count)
+static void print_table(const struct spread_need *need, const struct spread_advice *advice, size_t count)
 {
-    static const char *const remarks[] = {[SPREAD_POSSIBLE] = "", [SPREAD_OVER_BUDGET] = "  over budget", [SPREAD_TOO_FAST] = "  too fast",
+    static const char *const remarks[] = {[SPREAD_POSSIBLE] = "", [SPREAD_OVER_BUDGET] = "  over budget", [SPREAD_TOO_FAST] = "  too slow",
                                           [SPREAD_MISSES] = "  misses some nodes", [SPREAD_OVERLOADED] = "  too many writes"};
-    printf("\n  %-9s  %6s  %8s  %12s  %6s  %5s  %13s  %13s  %14s\n", "mode", "fanout", "periods", "interval", "copies", "eager", "idle bytes/s",
-           "bytes/write", "bytes/s, all");
+    printf("\n  mode       fan-out  interval  eager  all have it  a node sends     at rest%s\n", need->sites > 1 ? "  between sites" : "");
     for (const struct spread_advice *a = advice; a < advice + count; a++) {
-        char copies[16] = "-";
-        if (a->copies > 0) {
-            snprintf(copies, sizeof copies, "%u", a->copies);
-        }
-        printf("  %-9s  %6u  %8.2f  %9.0f ms  %6s  %5s  %13.1f  %13.1f  %14.1f%s\n", spread_report_mode(a->mode), a->fanout, a->periods,
-               a->interval_ms, copies, a->is_eager ? "on" : "off", a->idle_bytes_per_s, a->rumor_bytes, a->bytes_per_s, remarks[a->verdict]);
+        printf("  %-9s  %7u  %8s  %5s  %11s  %12s  %10s%*s%s%s\n", spread_report_mode(a->mode), a->fanout,
+               amount_of_time(a->interval_ms / 1000).text, a->is_eager ? "on" : "off", amount_of_time(a->delivery_ms / 1000).text,
+               amount_of_traffic(a->total_bytes_per_s).text, amount_of_traffic(a->total_bytes_per_s - a->bytes_per_s + a->idle_bytes_per_s).text,
+               need->sites > 1 ? 15 : 0, need->sites > 1 ? amount_of_traffic(a->site_bytes_per_s).text : "", a->is_default ? "  defaults" : "",
+               remarks[a->verdict]);
     }
-    printf("\nThe table shows what the store of one node sends, with the headers of IP and UDP. periods: until all have a write (p99).\n");
+    printf("\nThis is for writes of %u bytes, %g a second, and loss %g. Traffic includes membership and all headers.\n\n", need->rumor_bytes,
+           need->rumors_per_s, need->loss);
 }
 
+/* People take the last line for the configuration, so it is empty if there is none. */
 static void print_text(const struct spread_need *need, const struct spread_advice *advice, size_t count)
 {
     if (advice->verdict == SPREAD_POSSIBLE) {
+        fputs(advice->is_default ? "Keep the defaults, " : "", stdout);
         print_choice(need, advice);
     } else if (advice->verdict == SPREAD_OVER_BUDGET) {
-        printf("Nothing is in time and within the budget; allow more time or traffic, or write less. The cheapest way is\n");
-        print_choice(need, advice);
+        printf("Nothing is in time and within the budget. Write less, or raise the budget to %s.\n",
+               amount_of(advice->site_bytes_per_s * 1.01 * 8 / 1e6, "Mbit/s").text);
     } else {
-        printf("Nothing reaches all %u nodes within %g ms with an interval of 10 ms or more; allow more time, or write less\n", need->nodes,
-               need->within_ms);
+        printf("Nothing reaches all %u nodes within %g ms. The table says why.\n", need->nodes, need->within_ms);
     }
-    print_table(advice, count);
+    for (size_t i = advice->verdict == SPREAD_POSSIBLE; i < count; i++) {
+        if (advice[i].is_default) {
+            fputs("The defaults are ", stdout);
+            print_choice(need, &advice[i]);
+        }
+    }
+    printf("With the default profile, lan, all detect a crashed process after about %.1f s, and a silent machine after about %.0f s.\n",
+           spread_advice_detection_s(need, false), spread_advice_detection_s(need, true));
+    print_table(need, advice, count);
     if (advice->verdict == SPREAD_POSSIBLE) {
         struct text json = {0};
         json_open(&json, NULL);
-        add_config(&json, advice);
-        printf("\nGive every agent this configuration, for example as /etc/hearsay/gossip.json:\n\n%s}\n", json.data);
+        add_config(&json, need, advice);
+        printf("Give every agent %sthis configuration, for example as /etc/hearsay/gossip.json", need->sites > 1 ? "--tag site=NAME and " : "");
+        printf(advice->is_default ? "." : ". store_mode %d is %s.", HEARSAY_PUSH + (int)advice->mode, spread_report_mode(advice->mode));
+        printf("\n\n%s}\n", json.data);
         text_deinit(&json);
     }
 }
@@ -165,6 +191,8 @@ static void print_json(const struct spread_need *need, const struct spread_advic
     json_open(&json, FIELDS(field_uint("nodes", need->nodes), field_rounded("loss", need->loss, 6), field_rounded("within_ms", need->within_ms, 6),
                             field_uint("rumor_bytes", need->rumor_bytes), field_rounded("rumors_per_s", need->rumors_per_s, 6),
                             field_uint("sites", need->sites), FIELD_IF(need->budget > 0, field_fixed("budget_bytes_per_s", need->budget, 0))));
+    json_add(&json, FIELDS(field_fixed("crash_detection_s", spread_advice_detection_s(need, false), 2),
+                           field_fixed("silence_detection_s", spread_advice_detection_s(need, true), 2)));
     json_key(&json, "ways", "[");
     for (const struct spread_advice *a = advice; a < advice + count; a++) {
         json_next(&json, "");
@@ -174,12 +202,13 @@ static void print_json(const struct spread_need *need, const struct spread_advic
                                field_rounded("idle_bytes_per_s", a->idle_bytes_per_s, 6), field_rounded("bytes_per_rumor", a->rumor_bytes, 6),
                                field_rounded("bytes_per_s", a->bytes_per_s, 6), field_bool("possible", a->verdict == SPREAD_POSSIBLE),
                                field_bool("eager", a->is_eager), field_fixed("total_bytes_per_s", a->total_bytes_per_s, 1),
-                               field_fixed("between_sites_bytes_per_s", a->site_bytes_per_s, 0)));
+                               field_fixed("between_sites_bytes_per_s", a->site_bytes_per_s, 0),
+                               field_fixed("delivery_ms", a->delivery_ms, 0), field_bool("defaults", a->is_default)));
     }
     text_puts(&json, "]");
     if (advice->verdict == SPREAD_POSSIBLE) {
         json_key(&json, "config", "{");
-        add_config(&json, advice);
+        add_config(&json, need, advice);
         text_puts(&json, "}");
     }
     printf("%s}\n", json.data);
@@ -201,7 +230,8 @@ static int run(int count, char **arguments)
         return command_fail("out of memory");
     }
     (is_json ? print_json : print_text)(&need, advice, found);
-    return advice[0].verdict == SPREAD_POSSIBLE ? EXIT_DONE : EXIT_FAILED;
+    (void)fflush(stdout);
+    return advice[0].verdict == SPREAD_POSSIBLE ? EXIT_DONE : command_fail("no settings fit, so there is no configuration");
 }
 
 static const struct flag flags[] = {{"nodes", FLAG_TEXT, &nodes, "N", "2 to 10000000"},
@@ -210,7 +240,7 @@ static const struct flag flags[] = {{"nodes", FLAG_TEXT, &nodes, "N", "2 to 1000
                                     {"rumor-bytes", FLAG_TEXT, &rumor_bytes, "B", "size of a write, key and value (default 100)"},
                                     {"rate", FLAG_TEXT, &rate, "R", "writes per second in the whole cluster (default 1)"},
                                     {"encrypted", FLAG_SWITCH, &is_encrypted, NULL, "the agents have a key, which makes packets larger"},
-                                    {"sites", FLAG_TEXT, &sites, "COUNT", "data centres of equal size (default 1)"},
+                                    {"sites", FLAG_TEXT, &sites, "COUNT|N,N", "data centres of equal size, or their sizes: 80,50,20 (default 1)"},
                                     {"site-latency", FLAG_TEXT, &site_latency, "TIME", "from site to site, one way: 40ms (default 0)"},
                                     {"site-loss", FLAG_TEXT, &site_loss, "P", "further loss from site to site (default 0)"},
                                     {"budget", FLAG_TEXT, &budget, "RATE", "most traffic per second between all sites: 5MB, 40Mbit"},
@@ -222,9 +252,9 @@ const struct command command_sim_advise = {
     .name = "sim advise",
     .summary = "propose mode, fan-out and interval for a cluster",
     .usage = "sim advise --nodes N --within TIME [flags]",
-    .text = "  Compares push, pull and push-pull with 1 to 3 partners, and eager copies. Proposes the cheapest settings with which all nodes have\n"
-            "  a write to the store in time in 99 of 100 cases. The last line is the configuration for the agents. Exit code 1 if nothing is\n"
-            "  fast enough, or within the budget.\n\n"
+    .text = "  Compares the defaults with push, pull and push-pull with 1 to 3 partners. Proposes the cheapest settings with which all nodes\n"
+            "  have a write to the store in time in 99 of 100 cases. With a budget it proposes the defaults if they fit, and prefers eager\n"
+            "  copies. The last line is the configuration for the agents. If nothing fits, it is empty and the exit code is 1.\n\n"
             "    hearsay sim advise --nodes 1000 --loss 0.05 --within 2s\n"
             "    hearsay sim advise --nodes 5000 --sites 3 --site-latency 40ms --within 5s --budget 50Mbit\n",
     .flags = flags,

@@ -7,7 +7,7 @@
 
 #include "sim/model/store_traffic.h"
 
-#include <math.h>
+#include <hearsay/hearsay.h>
 #include <stdlib.h>
 
 #define INTERVAL_LEAST_MS 10
@@ -17,6 +17,15 @@
 #define MISSES 0.005      /* share of the writes that may be late for each of two reasons: too few copies, too few calls */
 #define SPARE_CALLS 0.7   /* ln 2: turns the model's 1 % of late writes into half as many */
 #define EAGER_DELAY_MS 3
+#define BUSY_MS 300       /* a holder of a large value that many ask at once lets some wait so long */
+#define CROSSING_CALLS 3  /* a site calls each other site once in a period; a slow write waits for so many */
+#define LOSSY_PROBES 10   /* for so many probes after a lost one, a node adds random copies to the rings */
+#define DETECTION_TRIPS 8 /* between sites, until all know of a failure */
+
+static double crossing_loss(const struct spread_need *need)
+{
+    return 1 - (1 - need->loss) * (1 - need->site_loss);
+}
 
 /* Push leaves a node out if all copies of the others miss it. */
 static void choose_copies(const struct spread_need *need, struct spread_advice *a)
@@ -30,12 +39,17 @@ static void choose_copies(const struct spread_need *need, struct spread_advice *
     a->complete = 1 - fmin(others * pow(missed, a->copies), 1);
 }
 
-/* Sets a->periods to the calls that each node makes until all have a write. */
+/* Sets a->periods to the calls that each node makes until all have a write. With sites, a write spreads in its own site, waits for one of the
+ * few calls to the next, and spreads there. */
 static bool count_calls(const struct spread_need *need, struct spread_advice *a)
 {
-    struct spread_setting s = {.mode = a->mode, .nodes = need->nodes, .fanout = 1, .loss = spread_need_loss(need), .seed = need->seed,
+    uint32_t nodes = need->sites > 1 ? 2 : need->nodes;
+    for (uint32_t i = 0; i < need->sites; i++) {
+        nodes = need->site_nodes[i] > nodes ? need->site_nodes[i] : nodes;
+    }
+    struct spread_setting s = {.mode = a->mode, .nodes = nodes, .fanout = 1, .loss = spread_need_loss(need), .seed = need->seed,
                                .has_timers = true, .rounds_max = 10000,
-                               .trials = need->nodes <= 1000 ? 1000 : need->nodes <= 10000 ? 400 : need->nodes <= 100000 ? 30 : 4};
+                               .trials = nodes <= 1000 ? 1000 : nodes <= 10000 ? 400 : nodes <= 100000 ? 30 : 4};
     struct spread_result result;
     if (a->mode == SPREAD_PUSH) {
         choose_copies(need, a);
@@ -46,31 +60,49 @@ static bool count_calls(const struct spread_need *need, struct spread_advice *a)
         return false;
     }
     a->periods = result.rounds.p99 + SPARE_CALLS;
+    if (need->sites > 1) {
+        double arrives = 1 - crossing_loss(need), crossings = a->mode == SPREAD_PUSH ? arrives : arrives * arrives;
+        a->periods += result.coverage[0] + CROSSING_CALLS / (a->mode == SPREAD_PUSH_PULL ? 2 * crossings : crossings);
+    }
     return true;
 }
 
-/* Eager copies reach nearly all nodes at once, unless all copies of the writer are lost. The others pull. */
+/* Eager copies reach nearly all nodes at once, unless all copies of the writer are lost. The others pull. On the rings a node adds random
+ * copies only for a while after it has lost a probe. Sets a->periods to 0 if hardly any write needs a call. */
 static void count_calls_after_eager(const struct spread_need *need, struct spread_advice *a)
 {
-    double loss = spread_need_loss(need), missed = 0;
-    a->copies = (spread_model_transmits(a->retransmit_mult, need->nodes) + 1) / 2;
+    double loss = spread_need_loss(need), rings = spread_need_has_rings(need) ? SPREAD_RINGS : 0, missed = 0;
+    double probe_arrives = (1 - need->loss) * (1 - spread_need_crossing(need, SPREAD_PROBE_BUDGET) * need->site_loss);
+    uint32_t random = (spread_model_transmits(a->retransmit_mult, need->nodes) + 1) / 2;
+    a->copies = rings > 0 ? SPREAD_RINGS : random;
+    a->random_copies = rings > 0 ? random * (1 - pow(probe_arrives, 2 * LOSSY_PROBES)) : random;
     for (int i = 0; i < 100; i++) {
-        missed = exp(-(double)a->copies * (1 - loss) * (1 - missed));
+        missed = pow(1 - (1 - loss) * (1 - missed), rings) * exp(-a->random_copies * (1 - loss) * (1 - missed));
     }
     double fails = fmin(1 - (1 - loss) * (1 - loss) * (1 - missed), 0.999);
-    a->periods = fmax(ceil(log(MISSES / (missed * need->nodes)) / log(fails)), 1);
-    a->complete = 1 - pow(loss, a->copies < need->nodes ? a->copies : need->nodes - 1);
+    a->periods = missed * need->nodes <= MISSES ? 0 : fmax(ceil(log(MISSES / (missed * need->nodes)) / log(fails)), 1);
+    if (need->sites > 1) {
+        double arrives = 1 - crossing_loss(need);
+        double sites_missed = (need->sites - 1) * pow(1 - arrives, rings) * exp(-a->random_copies * arrives);
+        a->periods = sites_missed <= MISSES ? a->periods : fmax(a->periods, log(sites_missed / MISSES) / (arrives * arrives));
+    }
+    a->periods /= a->fanout;
+    a->complete = 1 - pow(loss, fmin(rings + a->random_copies, need->nodes - 1));
 }
 
 /* The time that a write spends on the network. It passes about ln n nodes on its way to the last one. Push-pull needs three packets for
- * every other hop, and a large value needs a connection for each. */
+ * every other hop, and a large value needs a connection for each. The rings connect each site with about three others. */
 static double travel_ms(const struct spread_need *need, const struct spread_advice *a)
 {
-    double latency_ms = spread_need_latency_ms(need), fetch = store_traffic_is_fetched(need) ? 4 : 0;
-    if (a->is_eager) {
-        return (log(need->nodes) / log(a->copies) + 3) * ((1 + fetch) * latency_ms + EAGER_DELAY_MS) + 2 * need->site_latency_ms;
+    double fetch = store_traffic_is_fetched(need) ? 4 : 0, packets = (a->mode == SPREAD_PUSH_PULL ? 2 : 1) + fetch;
+    double crossings = need->sites <= 3 ? need->sites > 1 : ceil(log2(need->sites));
+    if (!a->is_eager) {
+        return ((log(need->nodes) + 1) + (crossings + 1) * need->site_latency_ms) * packets;
     }
-    return (log(need->nodes) + 1) * ((a->mode == SPREAD_PUSH_PULL ? 2 : 1) + fetch) * latency_ms;
+    double hops = (log((double)need->nodes / fmax(need->sites, 1) + 1) / log(a->copies) + 1) * (crossings + 1) + 2;
+    bool has_detours = need->sites > 2 && (!spread_need_has_rings(need) || crossing_loss(need) > 0);
+    double busy_ms = fetch > 0 ? BUSY_MS * spread_model_transmits(1, need->nodes) : 0;
+    return hops * (1 + fetch + EAGER_DELAY_MS) + busy_ms + (crossings + has_detours) * (1 + fetch) * need->site_latency_ms;
 }
 
 /* The longest interval that is in time is the cheapest, unless writes are so many that they overflow the packets of a round. */
@@ -87,24 +119,31 @@ static void shorten_interval(const struct spread_need *need, struct spread_advic
     }
 }
 
+/* Even if eager copies suffice, each node makes one call within the deadline. */
 static void price(const struct spread_need *need, double membership, struct spread_advice *a)
 {
-    double interval_ms = floor((need->within_ms - travel_ms(need, a)) / a->periods);
-    a->interval_ms = fmin(fmax(interval_ms, 1), INTERVAL_MOST_MS);
-    shorten_interval(need, a);
+    double interval_ms = floor((need->within_ms - travel_ms(need, a)) / (a->periods > 0 ? a->periods : 1));
+    if (!a->is_default) {
+        a->interval_ms = fmin(fmax(interval_ms, 1), INTERVAL_MOST_MS);
+        shorten_interval(need, a);
+    }
     struct store_traffic idle = store_traffic_of(need, a, 0), busy = store_traffic_of(need, a, need->rumors_per_s);
     double rate = need->rumors_per_s > 0 ? need->rumors_per_s : 1e-3;
+    a->delivery_ms = travel_ms(need, a) + a->periods * (a->is_default ? a->interval_ms : fmax(a->interval_ms, INTERVAL_LEAST_MS));
     a->idle_bytes_per_s = idle.bytes_per_s;
     a->rumor_bytes = (store_traffic_of(need, a, rate).bytes_per_s - idle.bytes_per_s) / rate;
     a->bytes_per_s = busy.bytes_per_s;
     a->total_bytes_per_s = a->bytes_per_s + membership;
-    a->site_bytes_per_s = a->total_bytes_per_s * need->nodes * spread_need_crossing(need);
+    a->site_bytes_per_s = busy.site_bytes_per_s + membership * need->nodes * spread_need_crossing(need, SPREAD_PROBE_BUDGET);
+    bool is_late = a->is_default ? a->delivery_ms > need->within_ms : interval_ms < INTERVAL_LEAST_MS;
     bool is_over_budget = need->budget > 0 && a->site_bytes_per_s > need->budget;
-    a->verdict = a->complete < 1 - MISSES          ? SPREAD_MISSES
-                 : interval_ms < INTERVAL_LEAST_MS ? SPREAD_TOO_FAST
-                 : busy.is_overloaded              ? SPREAD_OVERLOADED
-                 : is_over_budget                  ? SPREAD_OVER_BUDGET
-                                                   : SPREAD_POSSIBLE;
+    a->verdict = a->complete < 1 - MISSES ? SPREAD_MISSES
+                 : is_late                ? SPREAD_TOO_FAST
+                 : busy.is_overloaded     ? SPREAD_OVERLOADED
+                 : is_over_budget         ? SPREAD_OVER_BUDGET
+                                          : SPREAD_POSSIBLE;
+    a->rank = need->sites > 1 ? a->site_bytes_per_s : a->bytes_per_s;
+    a->rank = need->budget > 0 && a->is_eager && !is_over_budget ? -1 - a->is_default : a->rank;
 }
 
 static int compare(const void *left, const void *right)
@@ -113,7 +152,7 @@ static int compare(const void *left, const void *right)
     if (a->verdict != b->verdict) {
         return a->verdict < b->verdict ? -1 : 1;
     }
-    return (a->bytes_per_s > b->bytes_per_s) - (a->bytes_per_s < b->bytes_per_s);
+    return (a->rank > b->rank) - (a->rank < b->rank);
 }
 
 size_t spread_advice_find(const struct spread_need *need, struct spread_advice advice[SPREAD_ADVICE_MAX])
@@ -131,10 +170,26 @@ size_t spread_advice_find(const struct spread_need *need, struct spread_advice a
     }
     advice[count] = (struct spread_advice){.mode = SPREAD_PULL, .fanout = 1, .retransmit_mult = RETRANSMIT_MULT, .is_eager = true};
     count_calls_after_eager(need, &advice[count++]);
+    struct hearsay_options o;
+    hearsay_options_lan(&o);
+    advice[count] = (struct spread_advice){.mode = (enum spread_mode)(o.store_mode - HEARSAY_PUSH), .interval_ms = o.store_interval_ms,
+                                           .fanout = o.store_fanout < need->nodes ? o.store_fanout : need->nodes - 1,
+                                           .retransmit_mult = o.retransmit_mult, .is_eager = true, .is_default = true};
+    count_calls_after_eager(need, &advice[count++]);
     double membership = store_traffic_of_membership(need);
     for (size_t i = 0; i < count; i++) {
         price(need, membership, &advice[i]);
     }
     qsort(advice, count, sizeof *advice, compare);
     return count;
+}
+
+/* A crash is checked, and again after the grace. A silent machine misses a probe, is a suspect for a time that grows with log n, and misses the
+ * final probe. doc/detection.md has the steps. */
+double spread_advice_detection_s(const struct spread_need *need, bool is_silent)
+{
+    struct hearsay_options o;
+    hearsay_options_lan(&o);
+    double suspicion = o.suspicion_mult * fmax(log(need->nodes) / log(10), 1);
+    return ((is_silent ? (2 + suspicion) * o.probe_interval_ms : o.restart_grace_ms + 50) + DETECTION_TRIPS * need->site_latency_ms) / 1000;
 }

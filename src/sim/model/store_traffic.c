@@ -7,8 +7,6 @@
 #include "sim/world/cipher.h"
 #include "sim/world/warm.h"
 
-#include <math.h>
-
 /* Sizes in bytes. */
 enum {
     HEAD = 14 + 3, /* of a message, and of its list */
@@ -28,6 +26,7 @@ enum {
 /* The core's limits. */
 enum { IDS_MAX = 150, PACKETS_MAX = 16, ROWS_MAX = 60, ROWS_EVERY = 8, STANDING_EVERY = 64, HOT_MAX = 8192, EAGER_PER_SECOND = 2000 };
 
+#define SITE_REPEATS 0.15 /* share of the repeats between sites that each node sees again */
 #define SAMPLE_NODES 32
 #define SAMPLE_SETTLE_US 30000000u
 #define SAMPLE_US 60000000u
@@ -62,7 +61,7 @@ static struct store_traffic push(const struct prices *p, const struct spread_adv
 {
     double hot = rate * (a->copies + (a->fanout - 1) / 2.0) * p->gap_s, packets = packets_for(p, hot);
     double call = busy_share(hot) * p->opening + packets * p->packet + hot * p->entry;
-    return (struct store_traffic){call / p->gap_s + (1 - busy_share(hot)) * RIDER, packets > PACKETS_MAX * 0.8 || hot > HOT_MAX};
+    return (struct store_traffic){call / p->gap_s + (1 - busy_share(hot)) * RIDER, 0, packets > PACKETS_MAX * 0.8 || hot > HOT_MAX};
 }
 
 /* An entry is hot for a number of rounds, and until its epoch is sealed. */
@@ -79,12 +78,16 @@ static struct store_traffic pull(const struct spread_need *need, const struct pr
 {
     double hot = rate * hot_seconds(need, a), fresh = rate * p->gap_s, both = a->mode == SPREAD_PUSH_PULL;
     double on_the_way = 2 * spread_need_latency_ms(need) / 1000 / p->gap_s;
-    double copies = a->is_eager ? 0.2 : 1 / p->arrives + (both > 0 ? 0.6 : 0.9) + on_the_way * (both > 0 ? 1 : 0.7);
-    double entries = fresh * copies + fmax(hot - IDS_MAX, 0) * p->arrives, packets = packets_for(p, entries);
-    double wishes = both * busy_share(fresh / 2); /* and the entries that are wished for travel in a packet of their own */
+    double copies = a->is_eager ? (spread_need_has_rings(need) ? 0.3 * a->fanout : 0.2)
+                                : 1 / p->arrives + (both > 0 ? 0.6 : 0.9) + on_the_way * (both > 0 ? 1 : 0.7);
+    double entries = fmin(fresh * copies + fmax(hot - IDS_MAX, 0) * p->arrives, PACKETS_MAX * floor(ROOM / p->entry));
+    double packets = packets_for(p, entries);
+    bool is_carrier = !a->is_eager || !spread_need_has_rings(need);
+    double wishes = both * !a->is_eager * busy_share(fresh / 2); /* and the entries that are wished for travel in a packet of their own */
     double call =
         p->packet + p->opening + fmin(hot, IDS_MAX) * ID + (packets + wishes) * p->packet + entries * p->entry + both * fresh * ID / 2;
-    return (struct store_traffic){call / p->gap_s + (1 - busy_share(hot)) * RIDER, packets > PACKETS_MAX * 0.8 || hot > HOT_MAX};
+    return (struct store_traffic){call / p->gap_s + (1 - busy_share(hot)) * RIDER, 0,
+                                  (is_carrier && packets > PACKETS_MAX * 0.8) || hot > HOT_MAX};
 }
 
 struct store_traffic store_traffic_of(const struct spread_need *need, const struct spread_advice *a, double rate)
@@ -97,14 +100,22 @@ struct store_traffic store_traffic_of(const struct spread_need *need, const stru
                        .arrives = 1 - spread_need_loss(need)};
     struct store_traffic traffic = a->mode == SPREAD_PUSH ? push(&p, a, rate) : pull(need, &p, a, rate);
     traffic.bytes_per_s += 2 * (p.packet + STANDING) * 1000 / a->interval_ms / STANDING_EVERY;
-    if (a->is_eager) {
-        double copies = fmin(a->copies, need->nodes - 2 + 1.0 / need->nodes);
-        traffic.bytes_per_s += rate * copies * (p.packet + p.entry);
-        traffic.is_overloaded |= rate * copies > EAGER_PER_SECOND;
+    double copy = rate * (p.packet + p.entry), copies = fmin(a->random_copies, need->nodes - 2 + 1.0 / need->nodes);
+    double ring_copies = a->is_eager && spread_need_has_rings(need) ? SPREAD_RINGS : 0;
+    double crossing = spread_need_crossing(need, SPREAD_GOSSIP_BUDGET);
+    double fetches = is_fetched ? rate * (FETCH + need->rumor_bytes * 1.055) : 0;
+    traffic.bytes_per_s += copies * copy;
+    traffic.is_overloaded |= rate * (copies + ring_copies) > EAGER_PER_SECOND;
+    if (need->sites > 1) {
+        /* A site that hears late cools late, and repeats its entries to the others meanwhile. Each ring enters each site once. A site
+         * fetches a large value from outside two or three times. */
+        double repeats = a->is_eager || a->mode == SPREAD_PUSH ? 0 : fmax(-log(2 * crossing), 0);
+        traffic.site_bytes_per_s = traffic.bytes_per_s * need->nodes * crossing + (need->sites - 1) * need->sites * repeats * copy +
+                                   ring_copies * need->sites * copy +
+                                   fmin((ring_copies > 0 ? 2 : 3) * (need->sites - 1), need->nodes - 1) * fetches;
+        traffic.bytes_per_s += SITE_REPEATS * repeats * rate * p.entry;
     }
-    if (is_fetched) {
-        traffic.bytes_per_s += rate * (FETCH + need->rumor_bytes * 1.055) * (need->nodes - 1) / need->nodes;
-    }
+    traffic.bytes_per_s += ring_copies * copy + fetches * (need->nodes - 1) / need->nodes;
     return traffic;
 }
 

@@ -11,6 +11,7 @@
 
 struct store_traffic {
     double bytes_per_s;
+    double site_bytes_per_s; /* of all nodes, between sites */
     bool is_overloaded; /* gossip would leave writes to repair */
 };
 
