@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # The store, DNS and items beside Consul, etcd, dnsmasq and a floor, and the instructions for a datagram. peers.py PROGRAM NAME [FLAGS]
-# Each function in BENCHMARKS is one NAME. The rows look like those of report.h. A peer that is not installed is left out.
+# Each function in BENCHMARKS is one NAME. A peer that is not installed is left out.
 import base64
 import json
 import os
@@ -22,26 +22,12 @@ from pathlib import Path
 from statistics import median
 from typing import Any, Callable
 
-PROGRAM, NAME, FLAGS = sys.argv[1], sys.argv[2], " ".join(sys.argv[3:])
-IS_QUICK = "--quick" in FLAGS
+from rows import IS_QUICK, NAME, PROGRAM, missed, row
+
 KEY = base64.b64encode(os.urandom(32)).decode()
 ADDRESSES = (f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}.{i}" for i in range(1, 250))
 PEERS = subprocess.check_output(["sh", Path(__file__).parent / "../packaging/peers.sh", "where"], text=True).strip()
 os.environ["PATH"] += f":{PEERS}/bin:/usr/sbin"
-missed = 0
-
-
-def row(what: str, unit: str, ours: float, peer: str = "", theirs: float = 1, most: float | None = None) -> None:
-    global missed
-    holds = most is None or ours / theirs <= most
-    missed += not holds
-    if "json" in FLAGS:
-        beside = {"peer": peer, "theirs": theirs, "ratio": ours / theirs} if peer else {}
-        goal = {} if most is None else {"at_most": most, "holds": holds}
-        print(json.dumps({"benchmark": NAME, "what": what, "unit": unit, "hearsay": ours, **beside, **goal}), flush=True)
-    else:
-        print(f"{NAME:10} {what + (peer and ', ' + peer):40} {unit:10} {ours:10.4g}", f"{theirs:10.4g} {ours / theirs:9.4f}" if peer else " " * 20,
-              "" if most is None else f"<= {most:9.4g}  {'ok' if holds else 'MISSED'}", flush=True)
 
 
 def output(*words: Any, text: str = "") -> str:
@@ -292,4 +278,4 @@ resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_N
 with ExitStack() as stack:
     work = Path(stack.enter_context(tempfile.TemporaryDirectory()))
     BENCHMARKS[NAME]()
-sys.exit(missed > 0)
+sys.exit(len(missed) > 0)
