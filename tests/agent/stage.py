@@ -35,10 +35,10 @@ class Stage(ExitStack):
 
 
 class Agent:
-    """An agent with a store and HTTP at NET.number."""
+    """An agent with a store and HTTP at NET.number, or at `ip`."""
 
-    def __init__(self, stage: Stage, name: str, number: int, *flags: str) -> None:
-        self.stage, self.name, self.ip = stage, name, f"{NET}.{number}"
+    def __init__(self, stage: Stage, name: str, number: int, *flags: str, ip: str = "") -> None:
+        self.stage, self.name, self.ip = stage, name, ip or f"{NET}.{number}"
         self.web, self.log = f"http://{self.ip}:7380", stage.work / f"{number}.log"
         self.flags = ["--node", name, "--bind", self.ip, "--rpc-addr", f"{self.ip}:7373", "--http-addr", f"{self.ip}:7380", "--store", *flags]
 
