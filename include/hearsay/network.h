@@ -19,7 +19,8 @@ enum hearsay_trouble_kind {
     HEARSAY_TROUBLE_LOSSY = 2,       /* figure: percent of the pings that get no answer */
     HEARSAY_TROUBLE_UNSTABLE = 3,    /* it fails and returns again and again; figure: failures so far */
     HEARSAY_TROUBLE_ADDRESS = 4,     /* it reaches others, but they do not reach the address that it advertises */
-    HEARSAY_TROUBLE_LARGE_PACKETS = 5 /* the path to it drops large packets; figure: the size in bytes that this node keeps to */
+    HEARSAY_TROUBLE_LARGE_PACKETS = 5, /* the path to it drops large packets; figure: the size in bytes that this node keeps to */
+    HEARSAY_TROUBLE_NO_DIRECT_PATH = 6 /* it answers this node only through other members; never about the node itself */
 };
 
 /* A trouble that a node has with nearly all members is reported once, about the node itself. */
@@ -29,7 +30,7 @@ struct hearsay_trouble {
     uint64_t since_us;              /* on the host's clock */
     const char *name;               /* of the member; valid during the visit */
     struct hearsay_address address; /* that it advertises */
-    struct hearsay_address seen_at; /* HEARSAY_TROUBLE_ADDRESS of another member: where its packets come from */
+    struct hearsay_address seen_at; /* HEARSAY_TROUBLE_ADDRESS of another member: where its packets come from; size 0 = unknown */
     bool is_self;
 };
 

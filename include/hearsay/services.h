@@ -76,7 +76,7 @@ struct hearsay_service {
     enum hearsay_status node_status;
     enum hearsay_service_state state; /* as its owner last said */
     bool is_healthy;                  /* passing or warning, and the node is alive or suspect */
-    double rtt;                       /* estimated round trip to its node in seconds; negative = nothing is known; 0 = it is here */
+    double rtt;                       /* estimated round trip to its node in seconds; 0 = it is here; -1 = unknown; -2 = no direct path */
     uint64_t change;                  /* number of its newest change */
     struct hearsay_bytes output;
     struct hearsay_bytes tags, meta; /* encoded: for the calls below */

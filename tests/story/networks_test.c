@@ -29,7 +29,7 @@ static uint64_t packets_of(struct story *c, unsigned count)
 }
 
 struct named {
-    nodes by_kind[HEARSAY_TROUBLE_ADDRESS + 1];
+    nodes by_kind[HEARSAY_TROUBLE_NO_DIRECT_PATH + 1];
 };
 
 static void note_trouble(void *context, const struct hearsay_trouble *trouble)
@@ -96,6 +96,8 @@ STORY(a_cluster_works_without_udp)
     advance(c, seconds(60));
     thaw(c, n8);
     expect_converged_within(c, seconds(30));
+    advance(c, seconds(15));
+    expect_names_within(c, seconds(10), n8, HEARSAY_TROUBLE_UDP_BLOCKED, n8); /* its address works */
     mend(c);
     expect_names_within(c, seconds(5), n4, HEARSAY_TROUBLE_UDP_BLOCKED, nobody);
     advance(c, seconds(45));
@@ -130,6 +132,55 @@ STORY(a_member_that_only_relays_reach_is_counted_and_recorded)
     mend(c);
     advance(c, seconds(45));
     expect(c, last_reason(c, n1, "n2") == HEARSAY_BECAUSE_ANSWERED, "n1 records that n2 answers directly again");
+}
+
+STORY(two_members_that_cannot_reach_each_other_name_each_other)
+{
+    start(c, 5);
+    (story_seed(c) % 2 == 0 ? cut : cut_one_way)(c, n1, n2);
+    expect_names_within(c, seconds(25), n1, HEARSAY_TROUBLE_NO_DIRECT_PATH, n2);
+    expect_names_within(c, seconds(25), n2, HEARSAY_TROUBLE_NO_DIRECT_PATH, n1);
+    for (unsigned i = 0; i < 60; i++) {
+        advance(c, seconds(1));
+        expect_names_within(c, 0, n1, HEARSAY_TROUBLE_NO_DIRECT_PATH, n2);
+        expect_names_within(c, 0, n3, HEARSAY_TROUBLE_NO_DIRECT_PATH, nobody);
+    }
+    ask(c, n1, "answer", "ab");
+    advance(c, seconds(1));
+    expect_answer(c, n1, n2, "ba");
+    mend(c);
+    expect_names_within(c, seconds(12), n1, HEARSAY_TROUBLE_NO_DIRECT_PATH, nobody);
+}
+
+STORY(a_member_that_stops_after_a_lost_ping_is_not_said_to_answer_through_relays)
+{
+    start(c, 20);
+    cut(c, n1, n2);
+    for (unsigned i = 0; i < 450 && counters_of(c, n1)->probes_indirect == 0; i++) {
+        advance(c, ms(100));
+    }
+    freeze(c, n2);
+    for (unsigned i = 0; i < 20; i++) {
+        advance(c, ms(500));
+        expect(c, last_reason(c, n1, "n2") != HEARSAY_BECAUSE_RELAYED, "no relay has answered since");
+        expect_names_within(c, 0, n1, HEARSAY_TROUBLE_NO_DIRECT_PATH, nobody);
+    }
+}
+
+STORY(a_member_whose_address_stops_working_is_not_said_to_lack_udp)
+{
+    unsigned count = 3 + (unsigned)(story_seed(c) % 4);
+    start(c, count);
+    advance(c, seconds(10));
+    bar(c, count, everyone, n3, BARRIER_NO_UDP);
+    bar(c, count, everyone, n3, BARRIER_IGNORING);
+    expect_names_within(c, seconds(40), n3, HEARSAY_TROUBLE_ADDRESS, n3);
+    advance(c, seconds(30));
+    expect_names_within(c, 0, n3, HEARSAY_TROUBLE_ADDRESS, n3);
+    expect_names_within(c, 0, n1, HEARSAY_TROUBLE_ADDRESS, n3);
+    mend(c);
+    expect_names_within(c, seconds(15), n3, HEARSAY_TROUBLE_ADDRESS, nobody);
+    expect_names_within(c, seconds(15), n1, HEARSAY_TROUBLE_ADDRESS, nobody);
 }
 
 STORY(a_member_without_udp_in_one_direction_is_named_and_served)

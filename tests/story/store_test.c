@@ -809,6 +809,26 @@ STORY(copies_are_confirmed_by_those_who_have_them)
     expect(c, times_told(c, n2, HEARSAY_PUT_DONE, nobody) == 2, "and says in the end that there are none");
 }
 
+/* The cut is fresh, or older than the cluster, so that n1 never learns that n2 holds the store. */
+STORY(a_copy_counts_although_the_writer_cannot_reach_its_holder)
+{
+    static uint8_t large[70000];
+    unsigned count = 3 + (unsigned)(story_seed(c) % 3) * 4;
+    start_apart_with(c, count, with_store);
+    if (story_seed(c) % 2 == 0) {
+        cut(c, n1, n2);
+    }
+    join(c, except(n3), n3);
+    advance(c, seconds(20));
+    cut(c, n1, n2);
+    (void)put_ttl(c, n1, "small", text("x"), 0, count);
+    (void)put_ttl(c, n1, "large", (struct hearsay_bytes){large, sizeof large}, 0, count);
+    (void)put_ttl(c, n1, "too many", text("x"), 0, count + 1);
+    advance(c, seconds(9)); /* failures are reported after 10 s */
+    expect(c, times_told(c, n1, HEARSAY_PUT_DONE, nobody) == 2, "two writes have all copies, and no holder counts twice");
+    expect(c, has(c, n2, "small", "x") && has(c, n2, "large", NULL), "n2 has them");
+}
+
 /* ---- what is larger than a packet ---------------------------------------------------------------------------------------------------- */
 
 STORY(values_larger_than_a_packet_reach_everybody)

@@ -65,7 +65,7 @@ static bool on_instance(void *user, const struct dns_instance *instance)
 static bool is_as_near(const struct dns_instance *first, const struct dns_instance *other)
 {
     double nearest = first->rtt > NEAR_S ? first->rtt : NEAR_S;
-    return first->rtt < 0 ? other->rtt < 0 : other->rtt >= 0 && other->rtt <= 2 * nearest;
+    return first->rtt < 0 ? other->rtt >= first->rtt : other->rtt >= 0 && other->rtt <= 2 * nearest;
 }
 
 static void shuffle(struct rng *rng, struct dns_instance *at, size_t count)

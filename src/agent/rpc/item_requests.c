@@ -168,6 +168,8 @@ static const char *state_without_answer(const struct item_poll *p, const struct 
     return "silent";
 }
 
+static bool lacked_answers; /* in the last poll; then the next one asks for relays */
+
 static void on_item_poll_done(struct agent *agent, struct poll *poll)
 {
     struct item_poll *p = (struct item_poll *)poll;
@@ -180,6 +182,7 @@ static void on_item_poll_done(struct agent *agent, struct poll *poll)
             count++;
         }
     }
+    lacked_answers = poll->answers < poll_population(agent);
     end_item_poll(p, "",
                   FIELDS(field_str("Item", p->id), field_str("Name", p->name), field_str("From", p->from), field_uint("Size", p->size),
                          field_uint("AtMs", p->sent_ms), field_bool("Withdrawal", p->is_withdrawal),
@@ -216,8 +219,8 @@ static void poll_members(struct session *session, uint64_t seq, const struct hea
     snprintf(p->from, sizeof p->from, "%s", item->from);
     snprintf(p->tags, sizeof p->tags, "%s", details.tags);
     snprintf(payload, sizeof payload, "%s%s", p->id, retries ? " retry" : "");
-    struct hearsay_question question = {
-        .name = HEARSAY_ITEM_QUERY, .payload = bytes_of_string(payload), .wants_acks = !may_all_answer(agent), .timeout_us = POLL_US};
+    struct hearsay_question question = {.name = HEARSAY_ITEM_QUERY, .payload = bytes_of_string(payload), .timeout_us = POLL_US,
+                                        .wants_acks = !may_all_answer(agent), .relay_factor = lacked_answers ? 2 : 0};
     hearsay_err err = poll_begin(agent, &p->poll, &question);
     if (err != HEARSAY_OK) {
         end_item_poll(p,

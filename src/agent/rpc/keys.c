@@ -153,7 +153,8 @@ static void hear(struct agent *agent, struct query *query, const struct hearsay_
 static void ask(struct agent *agent, struct key_round *round, enum hearsay_key_wish wish, const struct hearsay_key *key)
 {
     round->is_list = wish == HEARSAY_KEYS_LIST;
-    hearsay_err err = hearsay_uv_query_keys(agent->uv, wish, key, 0, &round->query.ticket);
+    /* One relay: nobody asks again, and the detector may not know yet that a path is cut. */
+    hearsay_err err = hearsay_uv_query_keys(agent->uv, wish, key, 1, &round->query.ticket);
     if (err != HEARSAY_OK) {
         end_round(round, err == HEARSAY_ERR_KEY ? "key size must be 16, 24 or 32 bytes" : hearsay_err_text(err));
     } else {

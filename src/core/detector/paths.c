@@ -89,6 +89,17 @@ void paths_on_relayed(struct path *path, struct turn *turn, const char *name)
     }
 }
 
+bool paths_need_relay(const struct paths *p, const struct members *m, uint32_t slot)
+{
+    for (uint32_t i = 0; i < p->count; i++) {
+        const struct path *path = &p->list[i];
+        if (path->relayed >= RELAYED_FROM && (slot == MEMBERS_NONE ? members_is_living(m, path->slot) : path->slot == slot)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void paths_on_direct(struct path *path, struct turn *turn, const char *name)
 {
     static const struct hearsay_cause cause = {.reason = HEARSAY_BECAUSE_ANSWERED, .probe.direct = HEARSAY_PATH_ANSWERED};

@@ -6,10 +6,11 @@
 #ifndef HEARSAY_DETECTOR_PATHS_H
 #define HEARSAY_DETECTOR_PATHS_H
 
-#include "core/turn/turn.h"
+#include "core/membership/members.h"
 
 enum survey_stage { SURVEY_IDLE, SURVEY_PING_DUE, SURVEY_PINGED, SURVEY_DIALLED, SURVEY_BURST_DUE, SURVEY_BURST };
-enum path_state { PATH_FINE, PATH_LOSSY, PATH_NO_UDP, PATH_NO_TCP };
+/* In the last two states nothing answers at the member's address. It answers through relays, or through a tunnel that it has opened. */
+enum path_state { PATH_FINE, PATH_LOSSY, PATH_NO_UDP, PATH_NO_TCP, PATH_RELAYS_ONLY, PATH_TUNNEL_ONLY };
 
 struct path {
     uint32_t slot;
@@ -27,7 +28,7 @@ struct path {
         uint8_t finding, repeats; /* what the last bursts showed, and how many in a row */
         uint8_t silences;         /* bursts in a row without any answer */
         uint8_t loss_percent;
-        bool has_tcp_answer, needs_tunnel;
+        bool has_tcp_answer, has_relayed_answer, has_tunnelled_answer, needs_tunnel;
     } survey;
     struct episode {
         uint64_t first_at, last_at; /* host time */
@@ -55,5 +56,7 @@ void paths_sweep(struct paths *p, const struct hearsay_allocator *memory);
 /* Two signs in a row that only relays reach a member make a note in the flight recorder. The next direct answer makes another. */
 void paths_on_relayed(struct path *path, struct turn *turn, const char *name);
 void paths_on_direct(struct path *path, struct turn *turn, const char *name);
+/* Do only relays reach the member in this slot? With MEMBERS_NONE: any living member? */
+bool paths_need_relay(const struct paths *p, const struct members *m, uint32_t slot);
 
 #endif

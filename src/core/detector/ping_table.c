@@ -94,6 +94,17 @@ uint32_t ping_table_send(struct detector *d, struct turn *turn, enum ping_purpos
     return m.ping.sequence;
 }
 
+void ping_table_send_indirect(struct detector *d, struct turn *turn, const struct identity *relay, const struct identity *target,
+                              uint32_t sequence, bool wants_nack)
+{
+    uint8_t bytes[MESSAGE_BYTES_MAX];
+    const struct identity *self = members_at(d->members, d->members->self)->identity;
+    struct message m = {.type = MESSAGE_INDIRECT_PING,
+                        .indirect_ping = {.sequence = sequence, .target = target->address, .node = pool_name(target), .nack = wants_nack,
+                                          .source = self->address, .source_node = pool_name(self)}};
+    packing_send(turn, &relay->address, message_bytes(&m, bytes), true);
+}
+
 void ping_table_send_accusation(struct detector *d, struct turn *turn, uint32_t slot, uint32_t sequence)
 {
     uint8_t bytes[2][MESSAGE_BYTES_MAX];

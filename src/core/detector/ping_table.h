@@ -19,6 +19,7 @@ enum ping_purpose {
     PING_CONTROL,   /* isolation.h */
     PING_SWEEP,     /* sweep.h */
     PING_SURVEY,    /* survey.h: the ack shows that datagrams pass both ways */
+    PING_DETOUR,    /* the same: through relays, or through a tunnel */
     PING_CHECK,     /* connection_check.h: to the member in question */
     PING_WITNESSES, /* the same: to those who watch it too */
     PING_REJOIN,    /* rejoin.h */
@@ -52,6 +53,9 @@ struct ping *ping_table_find(const struct ping_table *table, uint32_t sequence);
 struct message ping_table_message(const struct members *m, const struct turn *turn, struct hearsay_bytes name, uint32_t sequence);
 /* Sends a ping without rumours, with these extra SURVEY_ bits. Returns its sequence. */
 uint32_t ping_table_send(struct detector *d, struct turn *turn, enum ping_purpose purpose, uint32_t slot, uint32_t words);
+/* Asks the relay to ping the target. */
+void ping_table_send_indirect(struct detector *d, struct turn *turn, const struct identity *relay, const struct identity *target,
+                              uint32_t sequence, bool wants_nack);
 /* Sends a ping with the accusation, so that the suspect can refute at once (Lifeguard IV.C, "buddy system"). */
 void ping_table_send_accusation(struct detector *d, struct turn *turn, uint32_t slot, uint32_t sequence);
 

@@ -200,6 +200,14 @@ static bool route_ack(struct arrival *a, struct ping ping, const struct message_
             survey_on_ack(d, a->turn, ping.slot, ack->sequence);
         }
         return false;
+    case PING_DETOUR: {
+        bool is_living = members_is_living(d->members, ping.slot);
+        bool is_relayed = is_living && !address_same_place(members_address(d->members, ping.slot), a->from);
+        if (is_living && (is_relayed || a->is_tunnelled)) {
+            survey_on_detour_ack(d, ping.slot, ack->sequence, is_relayed);
+        }
+        return is_living;
+    }
     case PING_CHECK:
         learn_abilities(a, ping.slot, ack->abilities);
         return connection_check_on_ack(&d->watch.checks, a->turn, ack, a->from);

@@ -166,13 +166,8 @@ static bool may_relay(const struct members *m, uint32_t slot, const void *contex
 
 static void ask_relay(struct probe_flight *p, struct detector *d, struct turn *turn, const struct identity *relay)
 {
-    uint8_t bytes[MESSAGE_BYTES_MAX];
-    const struct identity *self = members_at(d->members, d->members->self)->identity;
     bool nack = turn->options->nacks && relay->versions[1] >= PROBE_PMAX_NACK;
-    struct message m = {.type = MESSAGE_INDIRECT_PING,
-                        .indirect_ping = {.sequence = p->sequence, .target = p->target->address, .node = pool_name(p->target), .nack = nack,
-                                          .source = self->address, .source_node = pool_name(self)}};
-    packing_send(turn, &relay->address, message_bytes(&m, bytes), true);
+    ping_table_send_indirect(d, turn, relay, p->target, p->sequence, nack);
     p->nacks_expected += nack;
     p->evidence.probe.relays_asked++;
     p->evidence.probe.indirect = HEARSAY_PATH_SILENT;

@@ -11,6 +11,7 @@
 #define LOSSY_FROM 7 /* lost pings of a burst; a link that loses 5 % of its packets gets there in one of 2,000 bursts */
 #define LOSSY_UNTIL 2
 #define BURST_SILENCES_MAX 4
+#define BURST_RELAYS 3
 #define BURST_GRACE_US 900000u /* beyond two timeouts: late is not lost, and TCP repeats a lost SYN after a second */
 #define SURVEY_PINGS_PER_ROUND 36
 #define SURVEY_AGAIN_US 5000000u
@@ -23,7 +24,7 @@ static void enter_stage(struct survey *s, const struct turn *turn, enum survey_s
     s->began_at = turn->now;
     s->due_at = turn->now + wait_us;
     s->answered = 0;
-    s->has_tcp_answer = false;
+    s->has_tcp_answer = s->has_relayed_answer = s->has_tunnelled_answer = false;
 }
 
 void survey_connect(struct detector *d, struct turn *turn, uint32_t slot, uint64_t until)
@@ -125,7 +126,30 @@ void survey_on_tcp_ack(struct detector *d, uint32_t slot)
     }
 }
 
+void survey_on_detour_ack(struct detector *d, uint32_t slot, uint32_t sequence, bool is_relayed)
+{
+    struct path *path = paths_find(&d->paths, slot);
+    if (path != NULL && sequence - path->survey.sequence < UINT32_MAX / 2) {
+        *(is_relayed ? &path->survey.has_relayed_answer : &path->survey.has_tunnelled_answer) = true;
+    }
+}
+
 /* ---- bursts ---- */
+
+static bool is_third_member(const struct members *m, uint32_t slot, const void *target)
+{
+    return slot != *(const uint32_t *)target && members_is_other_alive(m, slot, NULL);
+}
+
+static void send_detours(struct detector *d, struct turn *turn, uint32_t slot)
+{
+    const struct members *m = d->members;
+    uint32_t relays[BURST_RELAYS], sequence = ping_table_send(d, turn, PING_DETOUR, slot, SURVEY_NO_ANSWER);
+    uint32_t count = turn->options->indirect_checks == 0 ? 0 : members_choose(m, turn->rng, BURST_RELAYS, is_third_member, &slot, relays);
+    for (uint32_t i = 0; i < count; i++) {
+        ping_table_send_indirect(d, turn, members_at(m, relays[i])->identity, members_at(m, slot)->identity, sequence, false);
+    }
+}
 
 static void send_burst(struct detector *d, struct turn *turn, struct path *path)
 {
@@ -137,10 +161,16 @@ static void send_burst(struct detector *d, struct turn *turn, struct path *path)
         (void)ping_table_send(d, turn, PING_SURVEY, path->slot, SURVEY_UDP_ONLY);
     }
     survey_connect(d, turn, path->slot, s->due_at);
+    if (s->silences > 0 || s->finding >= PATH_RELAYS_ONLY) {
+        send_detours(d, turn, path->slot);
+    }
 }
 
 static enum path_state finding_of(const struct survey *s, uint32_t lost, bool has_dialled)
 {
+    if (lost == BURST_PINGS && !s->has_tcp_answer) {
+        return s->has_tunnelled_answer ? PATH_TUNNEL_ONLY : PATH_RELAYS_ONLY;
+    }
     if (lost == BURST_PINGS) {
         return PATH_NO_UDP;
     }
@@ -163,7 +193,8 @@ static void hasten_alike(struct paths *paths, const struct turn *turn, uint8_t s
 
 static void judge_burst(struct detector *d, struct turn *turn, struct path *path)
 {
-    static const uint8_t needed[] = {[PATH_FINE] = 1, [PATH_LOSSY] = 1, [PATH_NO_UDP] = 3, [PATH_NO_TCP] = 2};
+    static const uint8_t needed[] = {
+        [PATH_FINE] = 1, [PATH_LOSSY] = 1, [PATH_NO_UDP] = 3, [PATH_NO_TCP] = 2, [PATH_RELAYS_ONLY] = 2, [PATH_TUNNEL_ONLY] = 2};
     struct survey *s = &path->survey;
     uint32_t lost = BURST_PINGS - detection_count_bits(s->answered);
     enum path_state finding = finding_of(s, lost, ping_table_may_dial(turn, members_at(d->members, path->slot)->identity));
@@ -173,7 +204,9 @@ static void judge_burst(struct detector *d, struct turn *turn, struct path *path
     s->silences = 0;
     if (finding == PATH_NO_UDP) {
         survey_on_tcp_only(d, turn, path->slot, s->began_at);
-    } else {
+    } else if (finding == PATH_RELAYS_ONLY) {
+        paths_on_relayed(path, turn, members_name(d->members, path->slot));
+    } else if (finding != PATH_TUNNEL_ONLY) {
         s->loss_percent = (uint8_t)(100 * lost / BURST_PINGS);
     }
     if (s->repeats >= needed[finding] && finding != s->state) {
@@ -192,13 +225,10 @@ static void judge_burst(struct detector *d, struct turn *turn, struct path *path
 static void close_stage(struct detector *d, struct turn *turn, struct path *path)
 {
     struct survey *s = &path->survey;
-    if (s->stage == SURVEY_BURST && (s->answered != 0 || s->has_tcp_answer)) {
+    if (s->stage == SURVEY_BURST && (s->answered != 0 || s->has_tcp_answer || s->has_relayed_answer || s->has_tunnelled_answer)) {
         judge_burst(d, turn, path);
     } else if (s->stage == SURVEY_BURST || s->stage == SURVEY_PINGED || s->stage == SURVEY_DIALLED) {
         bool is_fine = s->stage == SURVEY_DIALLED ? s->has_tcp_answer && !s->needs_tunnel : s->answered != 0;
-        if (s->stage == SURVEY_BURST && path->relayed == 1) { /* in a large cluster the next probe is minutes away */
-            paths_on_relayed(path, turn, members_name(d->members, path->slot));
-        }
         s->silences = (uint8_t)(s->silences + (s->stage == SURVEY_BURST));
         enter_stage(s, turn, SURVEY_BURST_DUE, 0);
         if (is_fine || s->silences >= BURST_SILENCES_MAX) {

@@ -4,6 +4,9 @@
  * bursts of 16 datagrams follow, each with one ping over TCP. An outage or a pause swallows a whole burst, while a lossy link swallows a
  * part of it. Bursts are repeated slowly until the path is fine.
  *
+ * After a burst without any answer, the next one also asks through relays and through a tunnel. An answer from there tells a broken path
+ * from a member that is gone.
+ *
  * A quiet cluster opens no connections and would not notice blocked TCP. So each node also dials its neighbour on the ring now and then.
  */
 #ifndef HEARSAY_DETECTOR_SURVEY_H
@@ -13,6 +16,7 @@
 
 #define SURVEY_UDP_ONLY 0x10000u /* in a ping: answer with a datagram only, and without rumours */
 #define SURVEY_NO_TCP 0x20000u   /* in a ping: I cannot connect to you; in an ack: somebody cannot connect to me */
+#define SURVEY_NO_ANSWER 0x4000000u /* in a ping: neither UDP nor TCP gets an answer at your address */
 
 struct detector;
 
@@ -36,6 +40,8 @@ void survey_on_tcp_only(struct detector *d, struct turn *turn, uint32_t slot, ui
 void survey_on_udp(struct detector *d, const struct turn *turn);
 /* The ack to a ping of a survey came as a datagram. */
 void survey_on_ack(struct detector *d, struct turn *turn, uint32_t slot, uint32_t sequence);
+/* The ack to a PING_DETOUR came, from a relay or through the member's tunnel. */
+void survey_on_detour_ack(struct detector *d, uint32_t slot, uint32_t sequence, bool is_relayed);
 /* Pings the member over TCP, if it may. */
 void survey_connect(struct detector *d, struct turn *turn, uint32_t slot, uint64_t until);
 /* Repeats a ping over TCP if datagrams do not reach the member. */

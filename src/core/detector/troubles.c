@@ -66,7 +66,12 @@ void troubles_on_ping(struct detector *d, struct turn *turn, uint32_t slot, cons
     if (slot == MEMBERS_NONE || slot == m->self || !address_same_place(members_address(m, slot), &ping->source)) {
         return;
     }
-    d->troubles.is_reached |= !is_tunnelled;
+    if (!is_tunnelled) {
+        d->troubles.is_reached = true;
+    } else if ((ping->abilities & SURVEY_NO_ANSWER) != 0 && d->troubles.is_reached) {
+        d->troubles.is_reached = false;
+        d->troubles.unreached = (struct episode){0};
+    }
     if (!d->troubles.is_reached) { /* we may have opened the tunnel ourselves */
         troubles_on_tcp_only(&d->troubles, turn);
     }
@@ -127,6 +132,9 @@ static bool has_state(const struct members *m, const struct path *path, enum pat
 
 static bool is_own_fault(const struct detector *d, enum path_state state, uint32_t affected)
 {
+    if (state >= PATH_RELAYS_ONLY) { /* services need to know each member */
+        return false;
+    }
     if (state == PATH_NO_UDP && d->surveys.has_no_udp) {
         return affected > 0;
     }
@@ -197,6 +205,8 @@ void troubles_each(const struct detector *d, const struct turn *turn, hearsay_tr
     }
     list_surveys(&walk, PATH_NO_TCP, HEARSAY_TROUBLE_TCP_BLOCKED);
     list_surveys(&walk, PATH_LOSSY, HEARSAY_TROUBLE_LOSSY);
+    list_surveys(&walk, PATH_RELAYS_ONLY, HEARSAY_TROUBLE_NO_DIRECT_PATH);
+    list_surveys(&walk, PATH_TUNNEL_ONLY, HEARSAY_TROUBLE_ADDRESS);
     for (uint32_t i = 0; i < d->paths.count; i++) {
         list_episodes(&walk, &d->paths.list[i], unreached_us);
     }

@@ -15,10 +15,10 @@ struct detector;
 /* Evidence about this node itself. */
 struct troubles {
     uint8_t misses;            /* one bit for each of the last probes that had no direct answer in time */
-    struct episode unreached;  /* members answered us over TCP, while nobody has pinged us yet */
+    struct episode unreached;  /* members answered us over TCP, while nobody reached our address */
     struct episode complaints; /* members said that they cannot connect to us; count: 1, or 2 for several members */
     uint32_t complainer;       /* slot of the first */
-    bool is_reached;
+    bool is_reached;           /* a ping came to our address, and no member has said since that it gets no answer there */
 };
 
 void troubles_on_probe(struct troubles *t, bool is_missed);
@@ -33,7 +33,7 @@ bool troubles_are_own(const struct troubles *t, uint32_t bad_paths);
 void troubles_on_round(struct detector *d, const struct turn *turn);
 
 void troubles_each(const struct detector *d, const struct turn *turn, hearsay_trouble_visitor *visit, void *context);
-/* A ping came over TCP. slot: of its sender, or MEMBERS_NONE. */
+/* A ping or a tunnel came over TCP. slot: of its sender, or MEMBERS_NONE. */
 void troubles_on_tcp_ping(struct troubles *t, uint32_t slot);
 
 #endif

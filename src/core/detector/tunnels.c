@@ -219,6 +219,7 @@ static struct tunnel *tunnel_accept(struct detector *d, struct turn *turn, const
         return NULL;
     }
     abilities_set_tunnel(m, slot, true);
+    troubles_on_tcp_ping(&d->troubles, slot);
     survey_begin(d, turn, slot);
     return tunnel_add(d, turn, slot);
 }

@@ -27,6 +27,8 @@ struct membership {
     struct news_log news;
     /* The last incarnation of a member whose slot is gone, or 0. Gets the context of `members`; may be NULL. */
     uint32_t (*find_forgotten)(void *context, struct hearsay_bytes name, bool *has_left);
+    /* Do only relays reach this member, or with MEMBERS_NONE any member? Gets the same context; may be NULL. */
+    bool (*needs_relay)(void *context, uint32_t slot);
     uint64_t accused_at; /* when another member last accused us; 0 = never */
     bool is_displaced;   /* a list has shown our name as suspect or dead at another address */
     struct move {

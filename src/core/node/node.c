@@ -87,6 +87,12 @@ static void add_sums(void *context, const struct turn *turn, struct message_ping
     anti_entropy_add_sums(&node->anti_entropy, turn, ping);
 }
 
+static bool needs_relay(void *context, uint32_t slot)
+{
+    const struct hearsay_node *node = context;
+    return paths_need_relay(&node->detector.paths, &node->membership.members, slot);
+}
+
 static uint32_t find_forgotten(void *context, struct hearsay_bytes name, bool *has_left)
 {
     const struct hearsay_node *node = context;
@@ -320,6 +326,7 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
     node->membership.members.context = node;
     node->membership.members.on_drop = on_drop;
     node->membership.find_forgotten = find_forgotten;
+    node->membership.needs_relay = needs_relay;
     node->membership.rings.abilities = &node->abilities;
     site_map_init(&node->membership.sites, o->personality == HEARSAY_SERF ? o->site_tag : NULL);
     turn->abilities |= node->membership.sites.tag != 0 && o->announce_abilities ? HEARSAY_KNOWS_SITES : 0;

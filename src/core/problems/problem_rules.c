@@ -102,16 +102,26 @@ static const struct problem_rule rule_member_unstable = {
     .kind = {"member-unstable", HEARSAY_WARNING, false, "Run `hearsay why NAME`, and check its CPU, its network and its supervisor."},
     .for_us = 3 * PROBLEM_SECOND};
 static const struct problem_rule rule_address_unreachable = {
-    .kind = {"address-unreachable", HEARSAY_WARNING, false, "Give that agent a reachable address with --advertise (\"advertise\")."},
+    .kind = {"address-unreachable", HEARSAY_WARNING, false,
+             "Open its port, or give that agent a reachable address with --advertise (\"advertise\"). A host name is resolved only at the start."},
+    .for_us = 3 * PROBLEM_SECOND};
+static const struct problem_rule rule_no_direct_path = {
+    .kind = {"no-direct-path", HEARSAY_WARNING, false, "Check routes and firewalls between the two hosts, in both directions."},
     .for_us = 3 * PROBLEM_SECOND};
 static const struct problem_rule rule_setting_corrected = {
     .kind = {"setting-corrected", HEARSAY_WARNING, false, "Change the setting, and restart."}};
 static const struct problem_rule rule_setting_unsafe = {
     .kind = {"setting-unsafe", HEARSAY_WARNING, false, "Change the setting, and restart."}};
 
+struct trouble_context {
+    struct hearsay_problems *list;
+    const char *own_name;
+};
+
 static void report_trouble(void *context, const struct hearsay_trouble *t)
 {
-    struct hearsay_problems *list = context;
+    struct hearsay_problems *list = ((struct trouble_context *)context)->list;
+    const char *own_name = ((struct trouble_context *)context)->own_name;
     const char *about = t->is_self ? "" : t->name, *who = t->is_self ? "this node" : t->name, *where = ADDRESS_PIECE(&t->address);
     switch (t->kind) {
     case HEARSAY_TROUBLE_UDP_BLOCKED:
@@ -135,8 +145,13 @@ static void report_trouble(void *context, const struct hearsay_trouble *t)
                      NUMBER_PIECE((list->now - t->since_us) / PROBLEM_SECOND), " s ago, and has failed ", NUMBER_PIECE(t->figure),
                      " times.");
         break;
+    case HEARSAY_TROUBLE_NO_DIRECT_PATH:
+        REPORT_SINCE(list, &rule_no_direct_path, about, t->since_us, own_name, " gets no direct answer from ", who, " at ", where,
+                     ", but other members reach both.");
+        break;
     case HEARSAY_TROUBLE_ADDRESS:
-        REPORT_SINCE(list, &rule_address_unreachable, about, t->since_us, "Nobody reaches ", who, " at its advertised address ", where,
+        REPORT_SINCE(list, &rule_address_unreachable, about, t->since_us, t->is_self ? "Nobody reaches " : own_name,
+                     t->is_self ? "" : " hears from ", who, t->is_self ? "" : ", but does not reach it", " at its advertised address ", where,
                      t->seen_at.size == 0 ? "" : "; its packets come from ", t->seen_at.size == 0 ? "" : ADDRESS_PIECE(&t->seen_at), ".");
         break;
     }
@@ -419,12 +434,15 @@ void hearsay_problems_on_event(struct hearsay_problems *list, uint64_t now, cons
 void hearsay_problems_check(struct hearsay_problems *list, uint64_t now, const struct hearsay_node *node, struct hearsay_services *services)
 {
     struct hearsay_stats stats;
+    struct hearsay_member self;
     hearsay_get_stats(node, &stats);
     list->now = now;
     check_own_health(list, &stats, hearsay_counters(node));
     check_store_health(list, node);
     report_corrections(list, node);
-    hearsay_each_trouble(node, report_trouble, list);
+    if (hearsay_next_member(node, &(size_t){0}, &self)) { /* a node lists itself first */
+        hearsay_each_trouble(node, report_trouble, &(struct trouble_context){list, self.name});
+    }
     if (stats.failed > 0) {
         report_failed_members(list, node);
     }

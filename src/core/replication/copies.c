@@ -14,8 +14,17 @@ struct copy {
     uint64_t place, hlc;
     uint64_t deadline, retry_at;
     uint32_t ticket, wanted;
-    uint32_t *acked; /* peers */
+    uint64_t *acked; /* digests of members */
     uint32_t count;
+};
+
+/* The writer sends ASK_OTHERS to a relay, which sends ASK to its peers. Those that have the entry answer, and the relay passes that on. */
+enum relayed_step { RELAYED_ASK_OTHERS, RELAYED_ASK, RELAYED_ON_DISK, RELAYED_IN_MEMORY };
+
+struct relayed {
+    uint64_t step, writer;
+    uint64_t value; /* in ASK_OTHERS: how many; in answers: the holder */
+    uint64_t place, hlc;
 };
 
 static uint64_t receipt_of(uint64_t place, uint64_t hlc)
@@ -38,10 +47,10 @@ void copies_deinit(struct copies *copies, const struct hearsay_allocator *memory
     copies->count = copies->capacity = 0;
 }
 
-static bool has_acked(const struct copy *c, uint32_t peer)
+static bool has_acked(const struct copy *c, uint64_t holder)
 {
     for (uint32_t i = 0; i < c->count; i++) {
-        if (c->acked[i] == peer) {
+        if (c->acked[i] == holder) {
             return true;
         }
     }
@@ -76,6 +85,27 @@ static uint32_t peers_without_disk(const struct copies *copies, const struct tur
     return count;
 }
 
+static void send_receipt(struct copies *copies, struct turn *turn, uint32_t peer, enum store_message_section_type type,
+                         const uint64_t *numbers, size_t count)
+{
+    struct talk t;
+    if (!talk_begin(&t, copies->exchange, turn, peer, 0, STORE_MESSAGE_RECEIPT, NULL)) {
+        return;
+    }
+    if (!turn->options->store_durable) {
+        store_message_end(&t.w, store_message_begin(&t.w, STORE_MESSAGE_IN_MEMORY));
+    }
+    for (size_t i = 0; i < count; i++) {
+        talk_number(&t, type, numbers[i]);
+    }
+    talk_end(&t, true);
+}
+
+static void send_relayed(struct copies *copies, struct turn *turn, uint32_t peer, struct relayed r)
+{
+    send_receipt(copies, turn, peer, STORE_MESSAGE_RELAYED, (const uint64_t[]){r.step, r.writer, r.value, r.place, r.hlc}, 5);
+}
+
 /* To as many peers as are missing that have not confirmed it yet. */
 static void tell(struct copies *copies, struct turn *turn, struct copy *c, const struct entry *entry)
 {
@@ -85,11 +115,14 @@ static void tell(struct copies *copies, struct turn *turn, struct copy *c, const
     uint32_t count = exchange_choose(copies->exchange, turn, most, chosen);
     struct talk t;
     for (uint32_t i = 0; i < count && told < missing; i++) {
-        if (!has_acked(c, chosen[i]) && talk_begin(&t, copies->exchange, turn, chosen[i], 0, STORE_MESSAGE_PUSH, NULL)) {
+        if (!has_acked(c, copies->peers->list[chosen[i]].digest) && talk_begin(&t, copies->exchange, turn, chosen[i], 0, STORE_MESSAGE_PUSH, NULL)) {
             (void)talk_entry(&t, entry, STORE_MESSAGE_ENTRY_RECEIPT);
             talk_end(&t, false);
             told += counts_as_copy(copies, turn, chosen[i]); /* the others may have restarted with a disk */
         }
+    }
+    if (c->retry_at != 0 && count > 0) {
+        send_relayed(copies, turn, chosen[0], (struct relayed){RELAYED_ASK_OTHERS, copies->replica->origin, most + 1, c->place, c->hlc});
     }
     c->retry_at = turn->now + turn_ms(RETRY_MS);
 }
@@ -169,34 +202,85 @@ void copies_on_timer(struct copies *copies, struct turn *turn)
     arm(copies, turn);
 }
 
-static void note_ack(struct turn *turn, struct copy *c, uint32_t peer)
+static void note_ack(struct turn *turn, struct copy *c, uint64_t holder)
 {
-    uint32_t *acked = memory_resize(turn->memory, c->acked, (c->count + 1) * sizeof *acked);
+    uint64_t *acked = memory_resize(turn->memory, c->acked, (c->count + 1) * sizeof *acked);
     if (acked == NULL) { /* it is told again, and says so again */
         turn->counters->drop_no_memory++;
         return;
     }
     c->acked = acked;
-    acked[c->count++] = peer;
+    acked[c->count++] = holder;
+}
+
+static void take_receipt(struct copies *copies, struct turn *turn, uint64_t holder, uint64_t receipt)
+{
+    for (uint32_t i = copies->count; i-- > 0;) {
+        struct copy *c = &copies->list[i];
+        if (receipt_of(c->place, c->hlc) == receipt && !has_acked(c, holder)) {
+            note_ack(turn, c, holder);
+            if (c->count + 1 >= c->wanted) {
+                report(copies, turn, i, NULL);
+            }
+        }
+    }
+}
+
+/* Is this version, or a newer one, durable here? */
+static bool holds(const struct copies *copies, uint64_t place, uint64_t hlc, uint64_t origin)
+{
+    uint64_t at = place;
+    unsigned rank = 0;
+    struct index_item item;
+    while (index_next(&copies->replica->store.index, &at, &rank, &item) && item.place == place) {
+        if (entry_compare_versions(item.entry->hlc, item.entry->origin, hlc, origin) >= 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void on_relayed(struct copies *copies, struct turn *turn, uint32_t peer, struct relayed r)
+{
+    const struct peers *peers = copies->peers;
+    uint64_t own = copies->replica->origin, sender = peers->list[peer].digest;
+    bool is_answer = r.step == RELAYED_ON_DISK || r.step == RELAYED_IN_MEMORY;
+    if (r.step == RELAYED_ASK_OTHERS && r.writer == sender) {
+        uint32_t chosen[TOLD_MAX];
+        for (uint32_t i = exchange_choose(copies->exchange, turn, r.value < TOLD_MAX ? (uint32_t)r.value : TOLD_MAX, chosen); i-- > 0;) {
+            if (chosen[i] != peer) {
+                send_relayed(copies, turn, chosen[i], (struct relayed){RELAYED_ASK, r.writer, 0, r.place, r.hlc});
+            }
+        }
+    } else if (r.step == RELAYED_ASK && holds(copies, r.place, r.hlc, r.writer)) {
+        uint64_t step = turn->options->store_durable ? RELAYED_ON_DISK : RELAYED_IN_MEMORY;
+        send_relayed(copies, turn, peer, (struct relayed){step, r.writer, own, r.place, r.hlc});
+    } else if (is_answer && r.writer == own && r.value != own && (r.step == RELAYED_ON_DISK || !turn->options->store_durable)) {
+        take_receipt(copies, turn, r.value, receipt_of(r.place, r.hlc));
+    } else if (is_answer && r.value == sender) {
+        for (uint32_t i = 0; i < peers->count; i++) {
+            if (peers->list[i].digest == r.writer && exchange_is_up(copies->exchange, i)) {
+                send_relayed(copies, turn, i, r);
+            }
+        }
+    }
 }
 
 void copies_on_receipt(struct copies *copies, struct turn *turn, uint32_t peer, const struct store_message *m)
 {
     struct reader sections = m->sections, body;
     enum store_message_section_type type;
-    uint64_t receipt;
+    uint64_t n[5];
     peers_note_in_memory(copies->peers, peer, m->is_in_memory);
-    while (counts_as_copy(copies, turn, peer) && store_message_next_section(&sections, &type, &body)) {
-        while (type == STORE_MESSAGE_IDS && store_message_next_number(&body, &receipt)) {
-            for (uint32_t i = copies->count; i-- > 0;) {
-                struct copy *c = &copies->list[i];
-                if (receipt_of(c->place, c->hlc) == receipt && !has_acked(c, peer)) {
-                    note_ack(turn, c, peer);
-                    if (c->count + 1 >= c->wanted) {
-                        report(copies, turn, i, NULL);
-                    }
-                }
+    while (store_message_next_section(&sections, &type, &body)) {
+        while (type == STORE_MESSAGE_IDS && counts_as_copy(copies, turn, peer) && store_message_next_number(&body, n)) {
+            take_receipt(copies, turn, copies->peers->list[peer].digest, n[0]);
+        }
+        if (type == STORE_MESSAGE_RELAYED) { /* decoding has checked its size */
+            for (size_t i = 0; i < 5; i++) {
+                n[i] = reader_u64(&body);
             }
+            on_relayed(copies, turn, peer, (struct relayed){n[0], n[1], n[2], n[3], n[4]});
         }
     }
     arm(copies, turn);
@@ -204,20 +288,7 @@ void copies_on_receipt(struct copies *copies, struct turn *turn, uint32_t peer, 
 
 void copies_confirm(struct copies *copies, struct turn *turn, uint32_t peer, uint64_t place, const struct hearsay_entry_version *version)
 {
-    uint64_t at = place;
-    unsigned rank = 0;
-    struct index_item item;
-    struct talk t;
-    while (index_next(&copies->replica->store.index, &at, &rank, &item) && item.place == place) {
-        const struct entry *e = item.entry;
-        if (entry_compare_versions(e->hlc, e->origin, version->hlc, version->origin) >= 0 &&
-            talk_begin(&t, copies->exchange, turn, peer, 0, STORE_MESSAGE_RECEIPT, NULL)) {
-            if (!turn->options->store_durable) {
-                store_message_end(&t.w, store_message_begin(&t.w, STORE_MESSAGE_IN_MEMORY));
-            }
-            talk_number(&t, STORE_MESSAGE_IDS, receipt_of(place, version->hlc));
-            talk_end(&t, true);
-            return;
-        }
+    if (holds(copies, place, version->hlc, version->origin)) {
+        send_receipt(copies, turn, peer, STORE_MESSAGE_IDS, &(uint64_t){receipt_of(place, version->hlc)}, 1);
     }
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Our own writes that count only when several nodes have them on disk: told to as many peers as are missing, each of which sends a receipt
- * when the entry is durable there; again to others while receipts are missing, until time is up.
+ * when the entry is durable there; again to others while receipts are missing, until time is up. Each repetition also goes to one peer as
+ * a relay, which asks its own peers and passes their receipts on. So a copy counts even if the writer cannot reach its holder.
  */
 #ifndef HEARSAY_REPLICATION_COPIES_H
 #define HEARSAY_REPLICATION_COPIES_H

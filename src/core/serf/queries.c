@@ -2,7 +2,7 @@
  *
  * See queries.h. Who has answered is remembered as a hash of the name with a secret of the query, so that nobody can make names that collide.
  * Differs: only members are answered, and only at their own address, since a query may have come far and anybody can write any address into it;
- * and at most eight relays are used, whatever the query asks for.
+ * at most eight relays are used, whatever the query asks for; and answers take relays unasked where the direct path is known to be cut.
  */
 #include "core/serf/queries.h"
 
@@ -19,6 +19,7 @@
 #define ANSWER_SLACK 64  /* answers taken beyond two per member: members may have come since */
 #define ANSWER_ROOM 1024 /* beside the payload: names, addresses, keys of maps */
 #define RELAYS_MAX 8
+#define RELAYS_AROUND_CUT 2 /* Serf may choose the asker as one of them */
 #define RELAYED_UNTIL 20 /* datagrams for one input; later answers go without relays */
 #define TAKEN_UNTIL 48   /* later queries count as not heard, so gossip brings them again. 1,400 bytes hold 13 of Serf's */
 #define KEPT_MAX 1024
@@ -364,25 +365,31 @@ static void send_user(struct turn *turn, const struct hearsay_address *to, struc
     buffer_deinit(&message);
 }
 
-static bool may_relay(const struct members *m, uint32_t slot, const void *context)
+static bool may_relay(const struct members *m, uint32_t slot, const void *asker)
 {
-    return members_is_other_alive(m, slot, context) && members_speaks_version_5(members_at(m, slot));
+    return slot != *(const uint32_t *)asker && members_is_other_alive(m, slot, NULL) && members_speaks_version_5(members_at(m, slot));
 }
 
-static void send_through_relays(const struct membership *b, struct turn *turn, const struct serf_query *query, struct hearsay_bytes answer)
+/* slot: the other end, or MEMBERS_NONE for all members. */
+static uint8_t relay_factor_for(const struct membership *b, uint32_t slot, uint8_t wanted)
 {
-    uint32_t relays[RELAYS_MAX];
-    if (turn->population < query->relay_factor + 1u || turn->query_answers > RELAYED_UNTIL) {
+    return wanted < RELAYS_AROUND_CUT && b->needs_relay != NULL && b->needs_relay(b->members.context, slot) ? RELAYS_AROUND_CUT : wanted;
+}
+
+static void send_through_relays(const struct membership *b, struct turn *turn, const struct serf_query *query, uint32_t asker,
+                                struct hearsay_bytes answer)
+{
+    uint32_t relays[RELAYS_MAX], wanted = relay_factor_for(b, asker, query->relay_factor);
+    if (wanted == 0 || turn->population < wanted + 1 || turn->query_answers > RELAYED_UNTIL) {
         return;
     }
-    uint32_t most = query->relay_factor < RELAYS_MAX ? query->relay_factor : RELAYS_MAX;
-    uint32_t count = members_choose(&b->members, turn->rng, most, may_relay, NULL, relays);
+    uint32_t count = members_choose(&b->members, turn->rng, wanted < RELAYS_MAX ? wanted : RELAYS_MAX, may_relay, &asker, relays);
     uint8_t bytes[HEARSAY_EVENT_HARD_MAX + 2 * ANSWER_ROOM];
     struct writer w = writer_of(bytes, sizeof bytes);
     struct serf_message relay = {.type = SERF_RELAY, .relay = {.destination = query->address, .destination_name = query->source_node,
                                                                .inner = answer}};
     serf_message_encode(&w, &relay);
-    for (uint32_t i = 0; !w.is_full && w.size <= turn->options->response_bytes_max && i < count; i++) {
+    for (uint32_t i = 0; !w.is_full && i < count; i++) {
         send_user(turn, members_address(&b->members, relays[i]), writer_bytes(&w));
     }
 }
@@ -406,9 +413,7 @@ bool queries_answer(struct queries *q, const struct membership *b, struct turn *
         queries_on_response(q, turn, &self->address, &m.response);
     } else {
         send_user(turn, &query->address, writer_bytes(&w));
-        if (query->relay_factor > 0) {
-            send_through_relays(b, turn, query, writer_bytes(&w));
-        }
+        send_through_relays(b, turn, query, asker, writer_bytes(&w));
     }
     return true;
 }
@@ -548,7 +553,8 @@ hearsay_err queries_ask(struct queries *q, struct turn *turn, const struct membe
     uint32_t members = 1 + members_count_others(&b->members);
     *query = (struct serf_query){.ltime = q->clock.time, .id = (uint32_t)rng_below(turn->rng, QUERY_NUMBERS), .address = self->address,
                                  .source_node = pool_name(self), .flags = question->wants_acks ? SERF_QUERY_ACK : 0,
-                                 .relay_factor = question->relay_factor, .timeout_ns = timeout_ns(turn, question, members),
+                                 .relay_factor = relay_factor_for(b, MEMBERS_NONE, question->relay_factor),
+                                 .timeout_ns = timeout_ns(turn, question, members),
                                  .name = bytes_of_string(question->name), .payload = question->payload};
     if (question->node_count > turn->options->query_bytes_max || question->tag_count > turn->options->query_bytes_max) {
         return HEARSAY_ERR_TOO_LARGE;

@@ -49,7 +49,6 @@ static void on_inner(struct serf *s, struct membership *b, struct turn *turn, co
     struct writer w = writer_of(bytes, sizeof bytes);
     const struct members *m = &b->members;
     size_t head = 64 + pool_name(members_at(m, m->self)->identity).size; /* of the answer around it */
-    head += query->relay_factor == 0 ? 0 : 64 + query->source_node.size;
     size_t limit = turn->options->response_bytes_max > head ? turn->options->response_bytes_max - head : 0;
     bool is_changed = false;
     if (msgpack_is(query->name, SERF_INNER_PREFIX "conflict")) {

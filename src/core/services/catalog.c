@@ -8,8 +8,12 @@
 #include "core/services/roll.h"
 #include <hearsay/services.h>
 
+#include <hearsay/network.h>
+
 #define REFRESH_US 5000000u /* estimated round trips are asked for this often, while somebody looks */
-#define BAND_UNKNOWN 255
+#define BAND_UNKNOWN 254
+#define BAND_NO_PATH 255
+#define RTT_NO_PATH (-2.0)
 
 struct place {
     struct instance *first;
@@ -120,7 +124,7 @@ static uint8_t band_of(double rtt)
 {
     uint8_t band = 1;
     if (rtt <= 0) {
-        return rtt < 0 ? BAND_UNKNOWN : 0;
+        return rtt <= RTT_NO_PATH ? BAND_NO_PATH : rtt < 0 ? BAND_UNKNOWN : 0;
     }
     for (double edge = 0.001; rtt > edge && band < 20; edge *= 2) {
         band++;
@@ -207,6 +211,15 @@ static void set_rtt(struct hearsay_services *s, struct place *place, double rtt)
     place->band = band;
 }
 
+static void put_unreached_last(void *context, const struct hearsay_trouble *trouble)
+{
+    struct hearsay_services *s = context;
+    struct place *place = roll_find(&s->places, bytes_of_string(trouble->name));
+    if (place != NULL && !trouble->is_self && (trouble->kind == HEARSAY_TROUBLE_NO_DIRECT_PATH || trouble->kind == HEARSAY_TROUBLE_ADDRESS)) {
+        set_rtt(s, place, RTT_NO_PATH);
+    }
+}
+
 static void refresh_rtt(struct hearsay_services *s, uint64_t now)
 {
     struct hearsay_member self;
@@ -224,6 +237,7 @@ static void refresh_rtt(struct hearsay_services *s, uint64_t now)
         bool is_there = !is_here && is_placed && hearsay_get_coordinate(s->node, place->name, &other);
         set_rtt(s, place, is_here ? 0 : is_there ? hearsay_round_trip(&own, &other) : -1);
     }
+    hearsay_each_trouble(s->node, put_unreached_last, s);
 }
 
 /* ---- what is shown ----------------------------------------------------------------------------------------------------------------- */

@@ -278,6 +278,8 @@ static bool check_section(enum store_message_section_type type, struct reader bo
         return size % 8 == 0;
     case STORE_MESSAGE_OFFERS:
         return size % 16 == 0;
+    case STORE_MESSAGE_RELAYED:
+        return size == 40;
     case STORE_MESSAGE_EQUAL:
         return size % 12 == 0;
     case STORE_MESSAGE_NAME:
