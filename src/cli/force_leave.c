@@ -52,6 +52,9 @@ static bool may_remove(struct client *client, const char *name)
         command_fail("no member is called %s", name);
         return false;
     }
+    if (!is_known) { /* the exit code stays Serf's */
+        (void)command_fail("this agent knows no member called %s; force-leave takes a name from `hearsay members`", name);
+    }
     if (is_alive && is_answering(name)) {
         command_fail("%s is alive and would come back at once; run `hearsay leave` on its host, or stop it first", name);
         return false;

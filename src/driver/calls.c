@@ -42,6 +42,13 @@ hearsay_err hearsay_uv_send_event(struct hearsay_uv *uv, const char *name, const
     return err;
 }
 
+uint64_t seek_unsent(const struct hearsay_uv *uv, struct hearsay_address *to, int *error)
+{
+    *to = uv->packets.unsent_to;
+    *error = uv->packets.unsent_error;
+    return uv->packets.unsent;
+}
+
 bool seek_is_disk_full(const struct hearsay_uv *uv)
 {
     return commits_was_full(uv->durable.commits);

@@ -16,6 +16,8 @@ void seek_former(struct hearsay_uv *uv, const char *const *peers, size_t count, 
 hearsay_err seek_change_key(struct hearsay_uv *uv, enum hearsay_key_wish wish, const struct hearsay_key *key);
 /* In on_disk_fault: is it a lack of room? */
 bool seek_is_disk_full(const struct hearsay_uv *uv);
+/* How many datagrams the system has refused, with the destination and the errno of the last one. */
+uint64_t seek_unsent(const struct hearsay_uv *uv, struct hearsay_address *to, int *error);
 /* NULL without a folder for it. */
 struct event_journal *seek_event_journal(struct hearsay_uv *uv);
 /* In done: was our own address among the peers? Then it is no failure to be the first. */

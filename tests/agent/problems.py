@@ -10,6 +10,7 @@ import os
 import pty
 import select
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -97,7 +98,7 @@ def shows_everywhere(a: Agent, kind: str, other: Agent) -> Any:
 
 def ends(a: Agent, kind: str) -> None:
     within(f"{kind} ends", lambda: not listed(a, kind))
-    assert kind not in metrics(a)
+    assert f'id="{kind}"' not in metrics(a)
     within("log and event log say so", lambda: f"problem {kind} is over" in a.log.read_text() and kind in noted(a, "problem-end"))
 
 
@@ -124,6 +125,7 @@ def a_failed_member_stays_a_problem_also_after_a_restart(stage: Stage) -> None:
     c.register({"name": "web", "port": 80})
     within("the service is known", lambda: "web" in a.run("service list"))
     assert "n3 is alive" in a.call("force-leave", "n3").stderr
+    assert "no member called" in a.call("force-leave", f"{NET}.3").stderr
     c.stop(signal.SIGKILL)
     shows_everywhere(a, "member-failed", b)
     since_ms = shows(b, "member-failed")["since_ms"]
@@ -186,7 +188,60 @@ def blocked_udp_is_reported_and_all_stay_ready(stage: Stage) -> None:
     a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
     drop("udp dport 7946")
     shows_everywhere(a, "udp-blocked", b)
-    within("why names it", lambda: "UDP is blocked" in b.run("why", "n1"))
+    within("why names it", lambda: "Datagrams to n1 are lost while streams are answered" in b.run("why", "n1"))
+
+
+def a_cut_pair_is_named_and_commands_work(stage: Stage) -> None:
+    key = shell(sys.argv[1], "keygen").strip()
+    flags = [("--store", "--encrypt", key, "--dns-addr", f"{NET}.{i}:8600", "--items-dir", str(stage.work / f"items{i}")) for i in (1, 2, 3)]
+    a, b, c = agent(stage, 1, *flags[0]), join(stage, 2, *flags[1]), join(stage, 3, *flags[2])
+    for host in b, c:
+        host.run("service register", "web", "--port", "80")
+
+    def addresses() -> list[str]:
+        return shell("dig", "+short", f"@{a.ip}", "-p", "8600", "web.service.hearsay").split()
+
+    within("DNS has both", lambda: sorted(addresses()) == [b.ip, c.ip])
+    for one, other in (a, b), (b, a):
+        for port in "sport", "dport":
+            drop(f"ip saddr {one.ip} ip daddr {other.ip} th {port} 7946")
+    a.run("keys list")  # nobody knows of the cut yet
+    a.run("kv put", "--copies", "3", "key", "value")
+    (stage.work / "file").write_bytes(os.urandom(100000))
+    a.run("send", str(stage.work / "file"))
+    text = shows(a, "no-direct-path")["text"]
+    assert text.startswith("n1 gets no direct answer from n2")
+    within("status has it", lambda: text in a.call("status").stdout and text in c.call("status").stdout)
+    within("doctor has it", lambda: text in c.call("doctor", "--encrypt", key, c.ip).stdout)
+    within("DNS puts n2 last", lambda: all(addresses() == [c.ip, b.ip] for _ in range(12)))
+    shell("nft", "flush ruleset")
+    ends(a, "no-direct-path")
+
+
+def refused_sends_are_not_blamed_on_the_network(stage: Stage) -> None:
+    a, _, c = agent(stage, 1), join(stage, 2), join(stage, 3)
+    shell("nft", f"add table ip own; add chain ip own out {{ type filter hook output priority 0; }}; add rule ip own out ip saddr {c.ip} udp sport 7946 drop")
+    assert "Operation not permitted" in shows_everywhere(c, "send-refused", a)["text"]
+    within("n1 has the symptom", lambda: listed(a, "udp-blocked"))
+    assert "udp-blocked" not in noted(c, "problem-begin")
+    within("why names the cause", lambda: "n3 has the problem send-refused" in a.run("why", "n3"))
+
+
+def other_protocols_are_no_wrong_key_or_label(stage: Stage) -> None:
+    requests = (b"GET / HTTP/1.1\r\n\r\n", b"HEAD / HTTP/1.0\r\n\r\n", b"SSH-2.0-x\r\n", b"\n\n", b"\x16\x03\x01\x02\x00", b"\r\n\r\n\0\r\nQUIT\n")
+    keyed = agent(stage, 1, "--encrypt", shell(sys.argv[1], "keygen").strip())
+    for target, kind in (keyed, "wrong-key"), (agent(stage, 2, "--label", "prod"), "wrong-label"):
+        for request in requests:
+            with socket.create_connection((target.ip, 7946), 20, (f"{NET}.8", 0)) as s:
+                s.sendall(request)
+                assert s.recv(100) == b""
+            with socket.socket(type=socket.SOCK_DGRAM) as s:
+                s.bind((f"{NET}.8", 0))
+                s.sendto(request, (target.ip, 7946))
+        within("the log has it", lambda: "not gossip" in target.log.read_text())
+        assert not listed(target, kind)
+    assert agent(stage, 8).call("join", keyed.ip).returncode != 0
+    assert shows(keyed, "wrong-key")["about"] == f"{NET}.8"  # the requests from its host do not hide it
 
 
 def blocked_tcp_to_one_member_is_reported(stage: Stage) -> None:
@@ -475,6 +530,9 @@ TESTS = [
     a_frozen_agent_is_named_by_all_who_wait_for_it,
     a_full_disk_takes_only_its_own_agent_out_of_service,
     blocked_udp_is_reported_and_all_stay_ready,
+    a_cut_pair_is_named_and_commands_work,
+    refused_sends_are_not_blamed_on_the_network,
+    other_protocols_are_no_wrong_key_or_label,
     blocked_tcp_to_one_member_is_reported,
     settings_that_would_end_detection_are_reported,
     a_renewed_certificate_is_reported_until_it_is_loaded,

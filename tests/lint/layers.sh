@@ -30,7 +30,7 @@ core/repair      core/streams core/serf $members
 core/direct      core/streams core/serf $members
 core/abi         core/base hearsay
 core/services    core/abi core/wire core/base hearsay
-core/problems    core/base hearsay
+core/problems    core/base core/wire/envelope.h hearsay
 core/inspect     core/abi core/wire core/base hearsay
 core/node        core hearsay
 common           core/base hearsay uv.h system

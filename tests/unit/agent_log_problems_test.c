@@ -2,6 +2,7 @@
  *
  * The library's list of problems in virtual time, and the pages and the JSON in which agents pass it on.
  */
+#include "core/wire/envelope.h"
 #include "agent/peers/documents.h"
 #include "agent/peers/survey.h"
 #include "agent/base/fields.h"
@@ -90,7 +91,8 @@ static void a_flood_of_strangers_is_bounded_and_hides_nothing(void **state)
     (void)state;
     for (unsigned i = 0; i < 10000; i++) {
         struct hearsay_event event = {
-            .type = HEARSAY_REFUSED, .text = "it has another key", .other_address = {{10, 0, (uint8_t)(i >> 8), (uint8_t)i}, 1, 4}};
+            .type = HEARSAY_REFUSED, .errors = ENVELOPE_CIPHER, .text = "it has another key",
+            .other_address = {{10, 0, (uint8_t)(i >> 8), (uint8_t)i}, 1, 4}};
         hearsay_problems_on_event(list, world.now, &event);
     }
     assert_int_equal(begun, HEARSAY_PROBLEMS_OF_A_KIND + 1);

@@ -97,6 +97,7 @@ static void two_crashes_count_each_node_once(void **state)
     come_back(20000);
     break_down(30000, "refused");
     SAYS("process was gone. 2 of 2 nodes declared it failed, and it has not come back");
+    SAYS("A firewall that rejects connections looks the same");
 }
 
 static void a_pause_that_was_denied_does_not_explain_a_later_crash(void **state)
@@ -178,7 +179,7 @@ static void a_goodbye_from_before_a_restart_is_no_accusation(void **state)
     struct story_record *own = say(1000, "n3", "note", "refuted");
     strcpy(own->accuser, "n3");
     story_sentence(own, verdict, sizeof verdict);
-    assert_non_null(strstr(verdict, "our goodbye from before the restart"));
+    assert_non_null(strstr(verdict, "others listed us as failed or left"));
     SAYS("n3 is well");
     strcpy(own->accuser, "n1");
     story_sentence(own, verdict, sizeof verdict);
@@ -191,6 +192,10 @@ static void a_leave_intent_names_no_author(void **state)
     story_sentence(say(10000, "n1", "note", "leave-intent"), verdict, sizeof verdict);
     assert_non_null(strstr(verdict, "force-leave"));
     SAYS("it is still a member");
+    say(12000, "n1", "member-leave", "process-gone");
+    SAYS("it ended while it was leaving, or force-leave");
+    say(12001, "n2", "member-leave", "leave-intent");
+    SAYS("n3 was removed with force-leave");
 }
 
 static void a_member_that_does_not_answer_is_not_well(void **state)

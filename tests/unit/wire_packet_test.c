@@ -160,7 +160,7 @@ static void labels_must_be_equal(void **state)
     struct fixture *f = *state;
     assert_int_equal(open(f, BYTES(244, 1, 'a', 8, 'x')), ENVELOPE_LABEL);
     assert_int_equal(open(f, BYTES(244, 0, 8, 'x')), ENVELOPE_LABEL);
-    assert_int_equal(open(f, BYTES(244)), ENVELOPE_LABEL);
+    assert_int_equal(open(f, BYTES(244)), ENVELOPE_UNKNOWN_TYPE);
     assert_int_equal(open(f, BYTES(244, 9, 'a')), ENVELOPE_LABEL);
     set_label(f, "a");
     assert_int_equal(open(f, BYTES(244, 1, 'a', 8, 'x')), ENVELOPE_OK);
@@ -216,7 +216,8 @@ static void plaintext_is_told_from_a_wrong_key(void **state)
     assert_int_equal(open(f, BYTES(1, 0x80)), ENVELOPE_PLAINTEXT);
     assert_int_equal(open(f, BYTES(8, 'x')), ENVELOPE_PLAINTEXT);
     assert_int_equal(open(f, BYTES(1, 0x82, 7, 7, 7)), ENVELOPE_CIPHER);
-    assert_int_equal(open(f, BYTES(0)), ENVELOPE_CIPHER);
+    assert_int_equal(open(f, BYTES(0)), ENVELOPE_UNKNOWN_TYPE);
+    assert_int_equal(open(f, BYTES('G', 'E', 'T')), ENVELOPE_UNKNOWN_TYPE);
     assert_true(packet_seal(&f->envelope, &part, 1, false, f->scratch, &f->out));
     f->envelope.keys[0].bytes[3] ^= 1;
     assert_int_equal(open(f, buffer_bytes(&f->out)), ENVELOPE_CIPHER);

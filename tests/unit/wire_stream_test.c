@@ -98,15 +98,16 @@ static void wrong_types_and_envelopes_are_told_at_once(void **state)
     const uint8_t types[] = {MESSAGE_INDIRECT_PING, MESSAGE_SUSPECT, MESSAGE_ALIVE, MESSAGE_DEAD, MESSAGE_COMPOUND, MESSAGE_NACK,
                              MESSAGE_CRC, 14, 99, 255};
     for (size_t i = 0; i < sizeof types; i++) {
-        expect_bad(f, bytes_of(&types[i], 1), ENVELOPE_UNKNOWN_TYPE);
+        expect_bad(f, BYTES(types[i], 0x80), ENVELOPE_UNKNOWN_TYPE);
     }
-    expect_bad(f, BYTES(10), ENVELOPE_CIPHER);
+    expect_bad(f, BYTES(10, 0), ENVELOPE_CIPHER);
     assert_true(f->reader.was_encrypted);
     expect_bad(f, BYTES(244, 1, 'a'), ENVELOPE_LABEL);
     expect_bad(f, BYTES(0, 0xc1), ENVELOPE_MALFORMED);
     f->envelope.label_size = 2;
     memcpy(f->envelope.label, "ab", 2);
-    expect_bad(f, BYTES(0), ENVELOPE_LABEL);
+    expect_bad(f, BYTES(0, 0x80), ENVELOPE_LABEL);
+    expect_bad(f, BYTES('G', 'E', 'T'), ENVELOPE_UNKNOWN_TYPE);
     expect_bad(f, BYTES(244, 3), ENVELOPE_LABEL);
     expect_bad(f, BYTES(244, 2, 'a', 'c'), ENVELOPE_LABEL);
     assert_int_equal(feed_anew(f, BYTES(244, 2, 'a')), STREAM_MORE);
@@ -115,7 +116,10 @@ static void wrong_types_and_envelopes_are_told_at_once(void **state)
     assert_int_equal(feed_anew(f, BYTES(244, 2, 'a', 'b', 0, 0x80)), STREAM_WHOLE);
     assert_int_equal(feed_anew(f, BYTES(0, 0x80)), STREAM_WHOLE);
     set_key(f);
-    expect_bad(f, BYTES(0), ENVELOPE_PLAINTEXT);
+    expect_bad(f, BYTES(0, 0x80), ENVELOPE_PLAINTEXT);
+    assert_int_equal(feed_anew(f, BYTES('H')), STREAM_MORE); /* the type of the store's frames, or HTTP */
+    expect_bad(f, BYTES('H', 0), ENVELOPE_PLAINTEXT);
+    expect_bad(f, BYTES('H', 'E', 'A', 'D'), ENVELOPE_UNKNOWN_TYPE);
     f->envelope.verify_incoming = false;
     assert_int_equal(feed_anew(f, BYTES(0, 0x80, 'x')), STREAM_WHOLE);
     assert_int_equal(f->reader.body.size, 2); /* what follows is not part of it */

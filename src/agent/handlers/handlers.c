@@ -76,7 +76,7 @@ static void free_handler(struct handler *r)
 static void on_slow(void *user)
 {
     const struct handler *r = user;
-    log_put(LOG_WARN, "agent: Script '%s' slow, execution exceeding 1s", r->script);
+    log_script(LOG_WARN, "Script", r->script, "", " slow, execution exceeding 1s");
 }
 
 static void answer(struct handlers *h, const struct errand *e, struct hearsay_bytes output)
@@ -99,23 +99,22 @@ static void on_end(void *user, const struct script_result *result)
         h->on_run(h->context, r->script, uv_now(h->loop) - r->began_ms);
     }
     if (result->printed > SCRIPT_OUTPUT_BYTES) {
-        log_put(LOG_WARN, "agent: Script '%s' generated %llu bytes of output, truncated to %d", r->script,
-                (unsigned long long)result->printed, SCRIPT_OUTPUT_BYTES);
+        log_script(LOG_WARN, "Script", r->script, "", " generated %llu bytes of output, truncated to %d",
+                   (unsigned long long)result->printed, SCRIPT_OUTPUT_BYTES);
     }
     log_put(LOG_DEBUG, "agent: Event '%s' script output: %.*s", e->event, (int)result->output.size, (const char *)result->output.data);
     if (result->was_stopped) {
-        log_put(LOG_ERR, "agent: Error invoking script '%s': stopped after its time limit of %llu s (handler_timeout)", r->script,
-                (unsigned long long)h->limit_ms / 1000);
+        log_script(LOG_ERR, "Error invoking script", r->script, "", ": stopped after its time limit of %llu s (handler_timeout)",
+                   (unsigned long long)h->limit_ms / 1000);
     } else if (result->signal != 0) {
-        log_put(LOG_ERR, "agent: Error invoking script '%s': signal: %s", r->script, strsignal(result->signal));
+        log_script(LOG_ERR, "Error invoking script", r->script, "", ": signal: %s", strsignal(result->signal));
     } else if (result->exit_code != 0 && e->file_id != NULL && r->is_judge) {
-        log_put(LOG_WARN, "agent: Script '%s' judged item '%s': exit status %d, so the item is rejected", r->script, e->name, result->exit_code);
+        log_script(LOG_WARN, "Script", r->script, "", " judged item '%s': exit status %d, so the item is rejected", e->name, result->exit_code);
     } else if (result->exit_code != 0 && r->is_judge) {
-        log_put(LOG_INFO, "agent: Script '%s' judged large event '%s': exit status %d, so the event is not passed on",
-                r->script, e->name, result->exit_code);
+        log_script(LOG_INFO, "Script", r->script, "", " judged large event '%s': exit status %d, so the event is not passed on",
+                   e->name, result->exit_code);
     } else if (result->exit_code != 0) {
-        log_put(LOG_ERR, "agent: Error invoking script '%s': exit status %d%s%s", r->script, result->exit_code,
-                result->summary[0] == '\0' ? "" : ": ", result->summary);
+        log_script(LOG_ERR, "Error invoking script", r->script, result->summary, ": exit status %d", result->exit_code);
     } else {
         e->approvals++;
         answer(h, e, result->output);
@@ -169,13 +168,13 @@ static void start_one(struct handler *r)
     struct script_order order = {.command = command.data, .added = &e->variables, .limit_ms = r->h->limit_ms, .on_slow = on_slow,
                                  .on_end = on_end, .user = r, .lock = lock, .input = {(const uint8_t *)e->input.data, e->input.size}};
     if (r->dropped > 0) {
-        log_put(LOG_WARN, "agent: Script '%s' is too slow: %llu events were dropped", r->script, (unsigned long long)r->dropped);
+        log_script(LOG_WARN, "Script", r->script, "", " is too slow: %llu events were dropped", (unsigned long long)r->dropped);
         r->dropped = 0;
     }
     r->running = script_start(r->h->loop, &order, error, sizeof error);
     text_deinit(&command);
     if (r->running == NULL) {
-        log_put(LOG_ERR, "agent: Error invoking script '%s': %s", r->script, error);
+        log_script(LOG_ERR, "Error invoking script", r->script, "", ": %s", error);
         finish(r, e);
         return;
     }
@@ -263,7 +262,7 @@ static void offer(struct handler *r, struct errand *e, const struct hearsay_even
     }
     r->h->dropped++;
     if (r->dropped++ == 0) {
-        log_put(LOG_WARN, "agent: Script '%s' is too slow: %u events wait for it, so it loses new ones", r->script, r->count);
+        log_script(LOG_WARN, "Script", r->script, "", " is too slow: %u events wait for it, so it loses new ones", r->count);
     }
     if (event != NULL && e->life != 0) {
         note_gap(r, event);
@@ -311,8 +310,8 @@ static void close_gaps(struct handler *r)
 {
     for (struct gap *gap; (gap = r->gaps) != NULL; free(gap)) {
         r->gaps = gap->next;
-        log_put(LOG_WARN, "agent: Script '%s' is too slow: events were missed: numbers %llu to %llu of %s", r->script,
-                (unsigned long long)gap->first, (unsigned long long)gap->last, gap->from);
+        log_script(LOG_WARN, "Script", r->script, "", " is too slow: events were missed: numbers %llu to %llu of %s",
+                   (unsigned long long)gap->first, (unsigned long long)gap->last, gap->from);
         if (filter_wants(&r->filter, hearsay_event_text(HEARSAY_EVENTS_MISSED), NULL)) {
             enqueue_event(r, &(struct hearsay_event){.type = HEARSAY_EVENTS_MISSED, .from = gap->from, .life = gap->life,
                                                      .number = gap->first, .last_number = gap->last});

@@ -22,6 +22,7 @@ static struct {
     bool is_journal, is_detached;
     enum log_level level;
     char *lines[LOG_RING]; /* the level as a letter, then the line */
+    char *censored[LOG_RING]; /* the same line without its script, or NULL */
     uint64_t count;        /* lines so far; that of number n is at n % LOG_RING */
     void (*copy)(enum log_level level, const char *line);
 } journal = {.sink = {.fd = -1}, .errors = {.fd = -1}, .level = LOG_INFO};
@@ -66,7 +67,8 @@ void log_stop(void)
 {
     for (unsigned i = 0; i < LOG_RING; i++) {
         free(journal.lines[i]);
-        journal.lines[i] = NULL;
+        free(journal.censored[i]);
+        journal.lines[i] = journal.censored[i] = NULL;
     }
     sink_finish(&journal.sink, 0);
     sink_deinit(&journal.sink);
@@ -151,12 +153,28 @@ void log_put(enum log_level level, const char *format, ...)
     if (level >= journal.level) {
         put_line(journal.is_journal ? in_journal[level] : "    ", line + 1);
     }
+    free(journal.censored[journal.count % LOG_RING]);
+    journal.censored[journal.count % LOG_RING] = NULL;
     char **place = &journal.lines[journal.count++ % LOG_RING];
     free(*place);
     *place = strdup(line);
     if (journal.copy != NULL) {
         journal.copy(level, line + 1);
     }
+}
+
+void log_script(enum log_level level, const char *words, const char *script, const char *output, const char *format, ...)
+{
+    char rest[LINE_MAX_BYTES];
+    struct text censored = {0};
+    va_list list;
+    va_start(list, format);
+    vsnprintf(rest, sizeof rest, format, list);
+    va_end(list);
+    text_tame(rest, "");
+    log_put(level, "agent: %s '%s'%s%s%s", words, script, rest, output[0] == '\0' ? "" : ": ", output);
+    text_printf(&censored, "%s%s] agent: %s '(hidden)'%s", time_stamp(), names[level], words, rest);
+    journal.censored[(journal.count - 1) % LOG_RING] = censored.data;
 }
 
 void log_banner(const char *format, ...)
@@ -212,9 +230,9 @@ const char *log_read(struct log_reader *reader, uint64_t *lost)
     *lost = reader->next > 0 && reader->next < oldest ? oldest - reader->next : 0;
     reader->next = reader->next < oldest ? oldest : reader->next;
     while (reader->next < journal.count) {
-        const char *line = journal.lines[reader->next++ % LOG_RING];
+        const char *censored = journal.censored[reader->next % LOG_RING], *line = journal.lines[reader->next++ % LOG_RING];
         if (line != NULL && line[0] - '0' >= (int)reader->least) {
-            return line + 1;
+            return reader->hides_scripts && censored != NULL ? censored : line + 1;
         }
     }
     return NULL;

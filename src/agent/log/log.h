@@ -16,6 +16,7 @@ enum log_level { LOG_TRACE, LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERR, LOG_LEVELS }
 struct log_reader {
     enum log_level least; /* lines below are not read */
     uint64_t next;        /* number of the first line that was not looked at; 0 at first: all that is kept */
+    bool hides_scripts;   /* see log_script */
 };
 
 /* Lines go to fd; indented as Serf does after its banner. If that is systemd's journal, each line says its priority. */
@@ -29,6 +30,10 @@ void log_set_level(enum log_level level);
 enum log_level log_get_level(void);
 /* Writes "2026/11/24 01:02:03 [INFO] " and the text, which begins with the part that speaks: "agent: …". */
 void log_put(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Writes "agent: WORDS 'SCRIPT'", the text, and the script's output if that is not empty. Script and output may contain passwords, so a
+ * reader with hides_scripts gets the line without them. Only for the loop's thread. */
+void log_script(enum log_level level, const char *words, const char *script, const char *output, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
 /* A line of the banner, outside the log. */
 void log_banner(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Why the agent ends, on stderr: the log may not be open. */

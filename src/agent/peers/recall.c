@@ -68,7 +68,7 @@ static bool is_wanted(const struct agent *agent, const struct hearsay_record *re
 /* A node works around a bad path, so that no probe fails and nothing is recorded. Its list of problems knows. */
 static const char *current_problem(const struct agent *agent, struct hearsay_bytes name)
 {
-    static const char *const of_paths[] = {"udp-blocked", "tcp-blocked", "packet-loss", "address-unreachable"};
+    static const char *const of_paths[] = {"udp-blocked", "tcp-blocked", "packet-loss", "address-unreachable", "send-refused"};
     for (const struct hearsay_problem *p = problems_next(NULL); p != NULL; p = problems_next(p)) {
         bool is_telling = p->kind->blocks_readiness;
         for (size_t i = 0; i < sizeof of_paths / sizeof of_paths[0]; i++) {

@@ -43,6 +43,8 @@
 
 #define SIGNAL_COUNT 4
 #define CHECK_EVERY_MS 950
+#define UNSENT_SHOWN_MS 30000
+#define UNSENT_LASTS_MS 2000 /* a buffer that is full for a moment is no problem */
 #define CHECK_QUIET_MS 2950 /* without problems, queries and a store; events and readers of the list cause checks of their own */
 #define CHECK_LATEST_MS 10000
 #define LAST_ANSWERS_MS 300 /* for clients to read them when the agent stops */
@@ -422,11 +424,45 @@ static void retry_watches(void)
     }
 }
 
+/* Pings to a failed member may well lack a route. They count only if no other member lives. */
+static bool needs_address(const struct agent *agent, const struct hearsay_address *address)
+{
+    struct hearsay_member m;
+    bool is_living = false, is_alone = true;
+    for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
+        bool is_other_living = !m.is_self && (m.status == HEARSAY_ALIVE || m.status == HEARSAY_SUSPECT);
+        is_living |= is_other_living && address_same_place(&m.address, address);
+        is_alone &= !is_other_living;
+    }
+    return is_living || is_alone;
+}
+
+static void check_sending(const struct agent *agent)
+{
+    static const struct hearsay_problem_kind refused = {"send-refused", HEARSAY_WARNING, false,
+                                                        "Check this host's routes, its outgoing firewall rules and `dmesg`."};
+    static uint64_t before, first_ms, last_ms;
+    struct hearsay_address to;
+    char place[56];
+    int error;
+    uint64_t count = seek_unsent(agent->uv, &to, &error), now_ms = uv_now(agent->loop);
+    if (count > before && now_ms - last_ms >= UNSENT_LASTS_MS / 2 && needs_address(agent, &to)) {
+        first_ms = last_ms == 0 || now_ms - last_ms > UNSENT_SHOWN_MS ? now_ms : first_ms;
+        last_ms = now_ms;
+        hearsay_address_text(&to, place, sizeof place);
+        if (now_ms - first_ms >= UNSENT_LASTS_MS) {
+            problem_seen(&refused, "", UNSENT_SHOWN_MS, "This host's system refuses to send datagrams, lately to %s: %s.", place, strerror(error));
+        }
+    }
+    before = count;
+}
+
 /* Probes wake the loop each second anyway, so looking for problems needs no timer of its own. */
 static void check_if_due(uv_prepare_t *handle)
 {
     struct process *p = handle->data;
     retry_watches();
+    check_sending(&p->agent);
     bool is_quiet = !p->has_problems && p->agent.queries == NULL && !p->has_store;
     if (uv_now(&p->loop) >= p->checked_ms + (is_quiet ? CHECK_QUIET_MS : CHECK_EVERY_MS)) {
         p->checked_ms = uv_now(&p->loop);

@@ -9,8 +9,6 @@
 #include "agent/peers/documents.h"
 #include "common/rpc/json.h"
 
-#define WHOLE_LINE_BYTES 1000
-
 static void write_members(void *agent, struct text *out)
 {
     view_json(agent, view_members, out);
@@ -38,37 +36,14 @@ static void write_services(void *part, struct text *out)
     catalog_json(agent, &(struct catalog_query){.node = bytes_of_string(agent->name)}, out);
 }
 
-/* Leaves out the command line of a handler, which may contain a password. The log may have cut the line inside it. */
-static void put_log_line(struct text *out, const char *line)
-{
-    static const char mark[] = "script '";
-    const char *script = strcasestr(line, mark);
-    if (script == NULL) {
-        text_puts(out, line);
-        return;
-    }
-    script += strlen(mark);
-    const char *end = strlen(line) < WHOLE_LINE_BYTES ? strrchr(script, '\'') : NULL;
-    text_put(out, line, (size_t)(script - line));
-    text_puts(out, "(hidden)");
-    static const char failed[] = "': exit status ";
-    const char *status = strstr(script, failed);
-    if (status != NULL) { /* what the script printed follows the number */
-        text_put(out, status, strlen(failed) + strspn(status + strlen(failed), "0123456789"));
-    } else {
-        text_puts(out, end == NULL ? "'" : end);
-    }
-}
-
 /* Debug lines stay here: they may quote what scripts printed. */
 static void write_log(void *unused, struct text *out)
 {
-    struct log_reader reader = {.least = LOG_INFO};
+    struct log_reader reader = {.least = LOG_INFO, .hides_scripts = true};
     uint64_t lost;
     (void)unused;
     for (const char *line; (line = log_read(&reader, &lost)) != NULL;) {
-        put_log_line(out, line);
-        text_puts(out, "\n");
+        text_printf(out, "%s\n", line);
     }
 }
 

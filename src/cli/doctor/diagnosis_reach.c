@@ -138,13 +138,13 @@ static void say_half(const struct census *c, uint32_t number, struct findings *f
     const struct inspection *i = &c->looks[number].inspection;
     if (!i->has_connected) {
         finding_show(findings_add(f, FINDING_PROBLEM, "tcp-blocked", "open TCP to this port as well: exchanges and joins need it",
-                                  "%s answers pings but no stream: TCP to %s is blocked", census_name(c, number), o->address),
+                                  "%s answers pings but no stream: TCP from this host to %s fails", census_name(c, number), o->address),
                      "stream: %s; %u of %u pings answered", strerror(i->tcp_error), i->acks, i->pings);
     } else if (i->acks == 0 && !i->is_dskit && o->is_seen && !c->looks[number].is_other_name) {
         finding_show(
             findings_add(f, FINDING_PROBLEM, "udp-blocked",
                          "open UDP to this port: without it every probe falls back to streams and the node is suspected again and again",
-                         "%s serves streams but answers no ping: UDP to %s is blocked", census_name(c, number), o->address),
+                         "%s serves streams but answers no ping: UDP between this host and %s fails", census_name(c, number), o->address),
             "exchange of %u members succeeded; 0 of %u pings answered", o->facts.members, i->pings);
     } else if (i->acks > 0 && i->acks < i->pings) {
         findings_add(f, FINDING_WARNING, "packet-loss", "look for an overloaded host or link on the path", "%u of %u pings to %s were lost",

@@ -27,8 +27,8 @@ struct evidence {
     bool is_pause_guilty; /* for which it was accused */
     uint64_t last_failed_ms, last_alive_ms, last_left_ms, last_accused_ms;
     size_t accusers, failures, denials, refused, streams_answered, silent, unwell, nacks, probes, away;
-    bool has_answered, has_goodbye, is_gone, has_foreign, was_told_to_leave, is_reaped;
-    const char *lone_accuser, *leave_by, *unwell_one, *away_one, *told_accuser; /* the last: as others were told */
+    bool has_answered, has_goodbye, is_gone, has_foreign, was_told_to_leave, was_removed, is_reaped;
+    const char *lone_accuser, *unwell_one, *away_one, *told_accuser; /* the last: as others were told */
     const struct recall_record *problem; /* that some node lists about it now, or NULL */
     const char *last_stream; /* what the newest failed probe found */
     uint64_t away_ms, conflict_ms;
@@ -145,7 +145,7 @@ static void take_decision(struct evidence *e, const struct recall_record *r)
     }
     if (is(s->reason, "leave-intent")) {
         e->was_told_to_leave = true;
-        e->leave_by = s->accuser[0] != 0 ? s->accuser : e->leave_by;
+        e->was_removed |= is(s->event, "member-leave"); /* it had failed before */
     }
 }
 
@@ -190,7 +190,7 @@ static void take(struct evidence *e, const struct recall_record *r)
     if (!is(s->name, e->name)) {
         return;
     }
-    if (is(s->event, "problem")) {
+    if (is(s->event, "problem") && (is_own || e->problem == NULL || !is(e->problem->observer, e->name))) { /* it knows best */
         e->problem = r;
     }
     if (is_own) {
@@ -235,24 +235,27 @@ static bool say_departure(struct line *line, const struct evidence *e)
     }
     if (e->has_goodbye) {
         line_say(line, "%s left the cluster itself.", e->name);
+    } else if (e->was_removed) {
+        line_say(line, "%s was removed with force-leave.", e->name);
     } else {
-        line_say(line, "%s was removed%s%s with force-leave.", e->name, e->leave_by == NULL ? "" : " by ",
-            e->leave_by == NULL ? "" : e->leave_by);
+        line_say(line, "%s counts as left, but nobody heard its goodbye: it ended while it was leaving, or force-leave removed it.", e->name);
     }
     return true;
 }
 
 static void say_trouble(struct line *line, const struct evidence *e)
 {
+    const char *doubt = "";
     if (e->is_pause_guilty) {
         line_say(line, "%s was frozen for %.0f s: it answered nobody, and its own timers fired %.1f s late. Look for SIGSTOP, swapping, a paused "
                   "machine or lack of CPU.",
             e->name, (double)e->pause_ms / 1000, (double)e->pause_ms / 1000);
     } else if (!e->is_gone && is(e->last_stream, "answered") && e->streams_answered > e->silent + e->refused) {
-        line_say(line, "Datagrams to %s are lost while streams are answered: UDP is blocked on the way from %zu node%s%s%s.", e->name, e->accusers,
+        line_say(line, "Datagrams to %s are lost while streams are answered, on the way from %zu node%s%s%s.", e->name, e->accusers,
             e->accusers == 1 ? "" : "s", e->accusers == 1 ? ", " : "", e->accusers == 1 ? e->lone_accuser : "");
     } else if (e->is_gone || (is(e->last_stream, "refused") && e->refused >= e->silent)) {
         line_say(line, "The host of %s answered, but refused connections: its process was gone.", e->name);
+        doubt = " A firewall that rejects connections looks the same.";
     } else if (e->unwell > 0 && e->unwell == e->probes) {
         line_say(line, "The nodes that suspected %s had problems themselves (%s): check them first.", e->name, e->unwell_one);
     } else if (e->away_ms > 0 && e->accusers == 1 && is(e->away_one, e->lone_accuser)) {
@@ -264,10 +267,11 @@ static void say_trouble(struct line *line, const struct evidence *e)
     } else if (e->accusers == 1 && e->failures == 0) {
         line_say(line, "Only %s could not reach %s: look at the path between the two.", e->lone_accuser, e->name);
     } else {
-        line_say(line, "%s was silent on every path to %zu node%s%s: it crashed, was cut off, or its host is down.", e->name, e->accusers,
+        line_say(line, "%s was silent on every path to %zu node%s%s: it crashed, froze or was cut off, or its host is down.", e->name, e->accusers,
             e->accusers == 1 ? "" : "s", e->nacks > 0 ? ", and their relays got no answer either" : "");
     }
     say_how_it_stands(line, e);
+    line_say(line, "%s", doubt);
     if (e->earlier > 0) {
         line_say(line, " This explains the last incident; the timeline has %zu earlier.", e->earlier);
     }
@@ -276,7 +280,7 @@ static void say_trouble(struct line *line, const struct evidence *e)
 static void say_problem(struct line *line, const struct evidence *e)
 {
     if (is(e->problem->record.reason, "udp-blocked")) {
-        line_say(line, "Datagrams to %s are lost while streams are answered: UDP is blocked", e->name);
+        line_say(line, "Datagrams to %s are lost while streams are answered", e->name);
     } else {
         line_say(line, "%s has the problem %s", e->name, e->problem->record.reason);
     }
@@ -339,7 +343,8 @@ void recall_verdict(const struct recall *recall, const char *name, char *out, si
     if (say_departure(&line, &e)) {
         return;
     }
-    bool is_explained = e.problem != NULL && e.failures == 0 && is(e.problem->record.reason, "udp-blocked"); /* its failed probes */
+    const char *id = e.problem == NULL || e.failures > 0 ? "" : e.problem->record.reason;
+    bool is_explained = is(id, "udp-blocked") || is(id, "address-unreachable") || is(id, "send-refused"); /* its failed probes */
     if ((e.probes > 0 && !is_explained) || e.failures > 0 || e.is_pause_guilty) {
         say_trouble(&line, &e);
         if (e.problem != NULL) {

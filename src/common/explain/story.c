@@ -80,9 +80,8 @@ static void say_note(struct line *line, const struct story_record *r)
     } else if (is(r->reason, "confirmed")) {
         line_say(line, "%s suspects it too (confirmation %llu of %llu)", by(r), (unsigned long long)r->confirmations,
             (unsigned long long)r->confirmations_wanted);
-    } else if (is(r->reason, "refuted") && is(r->accuser, r->name)) { /* a goodbye is a member's own word that it is dead */
-        line_say(line, "others still had our goodbye from before the restart; we are back with incarnation %llu",
-            (unsigned long long)r->incarnation);
+    } else if (is(r->reason, "refuted") && is(r->accuser, r->name)) { /* a goodbye and a list's "dead" both name no other accuser */
+        line_say(line, "others listed us as failed or left; we denied it with incarnation %llu", (unsigned long long)r->incarnation);
     } else if (is(r->reason, "refuted")) {
         line_say(line, "we were accused%s%s and denied it with incarnation %llu", r->accuser[0] == 0 ? "" : " by ", r->accuser,
             (unsigned long long)r->incarnation);
@@ -231,7 +230,7 @@ static void diagnose_failure(struct line *line, const struct story_record *recor
     bool was_refused = is(failed->reason, "process-gone") || is(newest, "refused");
     line_say(line, "%s is considered failed", failed->name);
     if (was_refused) {
-        line_say(line, ": its host answers, but refuses connections, so the process is gone");
+        line_say(line, ": its host answers, but refuses connections, so the process is gone, unless a firewall rejects them");
     } else if (failed->own_pause_ms > 0 || failed->own_health > 1) {
         line_say(line, "; this node was not well itself at the time (health %llu), so ask another one too", (unsigned long long)failed->own_health);
     } else if (failed->confirmations > 0) {

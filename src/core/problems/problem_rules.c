@@ -5,6 +5,7 @@
  */
 #include "core/base/print.h"
 #include "core/problems/problem_list.h"
+#include "core/wire/envelope.h"
 
 #include <hearsay/network.h>
 
@@ -89,12 +90,14 @@ static void follow_name(struct hearsay_problems *list, const struct hearsay_even
 
 static const struct problem_rule rule_udp_blocked = {
     .kind = {"udp-blocked", HEARSAY_WARNING, false,
-             "Open the port for UDP in both directions. Behind NAT, remove stale entries with `conntrack -D -p udp`."},
+             "Look for send-refused on that host. Else open the port for UDP in both directions; behind NAT, run `conntrack -D -p udp`."},
     .for_us = 3 * PROBLEM_SECOND};
 static const struct problem_rule rule_tcp_blocked = {
-    .kind = {"tcp-blocked", HEARSAY_WARNING, false, "Open the port for TCP: joins and repairs need it."}, .for_us = 3 * PROBLEM_SECOND};
+    .kind = {"tcp-blocked", HEARSAY_WARNING, false, "Open the port for TCP, and check that both agents have file descriptors left."},
+    .for_us = 3 * PROBLEM_SECOND};
 static const struct problem_rule rule_packet_loss = {
-    .kind = {"packet-loss", HEARSAY_WARNING, false, "Look for an overloaded host or link."}, .for_us = 3 * PROBLEM_SECOND};
+    .kind = {"packet-loss", HEARSAY_WARNING, false, "Look for an overloaded host or link, and for send-refused on that host."},
+    .for_us = 3 * PROBLEM_SECOND};
 static const struct problem_rule rule_large_packets_lost = {
     .kind = {"large-packets-lost", HEARSAY_WARNING, false, "Lower the MTU of the hosts to that of the path, or let ICMP through."},
     .for_us = 3 * PROBLEM_SECOND};
@@ -113,24 +116,21 @@ static const struct problem_rule rule_setting_corrected = {
 static const struct problem_rule rule_setting_unsafe = {
     .kind = {"setting-unsafe", HEARSAY_WARNING, false, "Change the setting, and restart."}};
 
-struct trouble_context {
-    struct hearsay_problems *list;
-    const char *own_name;
-};
-
 static void report_trouble(void *context, const struct hearsay_trouble *t)
 {
-    struct hearsay_problems *list = ((struct trouble_context *)context)->list;
-    const char *own_name = ((struct trouble_context *)context)->own_name;
+    struct hearsay_problems *list = context;
     const char *about = t->is_self ? "" : t->name, *who = t->is_self ? "this node" : t->name, *where = ADDRESS_PIECE(&t->address);
+    if ((t->kind == HEARSAY_TROUBLE_UDP_BLOCKED || t->kind == HEARSAY_TROUBLE_LOSSY) && problem_list_find(list, "send-refused", "") != NULL) {
+        return; /* the pings may never have left this host */
+    }
     switch (t->kind) {
     case HEARSAY_TROUBLE_UDP_BLOCKED:
-        REPORT_SINCE(list, &rule_udp_blocked, about, t->since_us, "UDP to or from ", who, " at ", where,
-                     " is blocked; only TCP gets through.");
+        REPORT_SINCE(list, &rule_udp_blocked, about, t->since_us, "Pings to or from ", who, " at ", where,
+                     " are answered over TCP, but not over UDP.");
         break;
     case HEARSAY_TROUBLE_TCP_BLOCKED:
-        REPORT_SINCE(list, &rule_tcp_blocked, about, t->since_us, "TCP to or from ", who, " at ", where,
-                     " is blocked; only UDP gets through.");
+        REPORT_SINCE(list, &rule_tcp_blocked, about, t->since_us, "Pings to or from ", who, " at ", where,
+                     " are answered over UDP, but not over TCP.");
         break;
     case HEARSAY_TROUBLE_LOSSY:
         REPORT_SINCE(list, &rule_packet_loss, about, t->since_us, NUMBER_PIECE(t->figure), " % of the pings ", t->is_self ? "from " : "to ",
@@ -146,11 +146,11 @@ static void report_trouble(void *context, const struct hearsay_trouble *t)
                      " times.");
         break;
     case HEARSAY_TROUBLE_NO_DIRECT_PATH:
-        REPORT_SINCE(list, &rule_no_direct_path, about, t->since_us, own_name, " gets no direct answer from ", who, " at ", where,
+        REPORT_SINCE(list, &rule_no_direct_path, about, t->since_us, list->own_name, " gets no direct answer from ", who, " at ", where,
                      ", but other members reach both.");
         break;
     case HEARSAY_TROUBLE_ADDRESS:
-        REPORT_SINCE(list, &rule_address_unreachable, about, t->since_us, t->is_self ? "Nobody reaches " : own_name,
+        REPORT_SINCE(list, &rule_address_unreachable, about, t->since_us, t->is_self ? "Nobody reaches " : list->own_name,
                      t->is_self ? "" : " hears from ", who, t->is_self ? "" : ", but does not reach it", " at its advertised address ", where,
                      t->seen_at.size == 0 ? "" : "; its packets come from ", t->seen_at.size == 0 ? "" : ADDRESS_PIECE(&t->seen_at), ".");
         break;
@@ -171,37 +171,25 @@ static void report_corrections(struct hearsay_problems *list, const struct hears
 /* ---- strangers: the node reports each host once a minute ---- */
 
 static const struct problem_rule rule_wrong_key = {
-    .kind = {"wrong-key", HEARSAY_WARNING, false, "If it belongs to this cluster, give it a key from `hearsay keys list`."},
+    .kind = {"wrong-key", HEARSAY_WARNING, false, "If it belongs to this cluster, give both agents the same key; `hearsay keys list` shows them."},
     .for_us = 100 * PROBLEM_SECOND};
 static const struct problem_rule rule_wrong_label = {
-    .kind = {"wrong-label", HEARSAY_WARNING, false, "If it belongs to this cluster, give it the same --label (\"label\")."},
+    .kind = {"wrong-label", HEARSAY_WARNING, false, "If it belongs to this cluster, give both agents the same --label (\"label\")."},
     .for_us = 100 * PROBLEM_SECOND};
 static const struct problem_rule rule_foreign_cluster = {
     .kind = {"foreign-cluster", HEARSAY_WARNING, false, "If the member is gone for good, run `hearsay force-leave NAME`."},
     .for_us = 600 * PROBLEM_SECOND};
 
-static bool mentions(const char *text, const char *word)
-{
-    for (size_t left = strlen(text), size = strlen(word); left >= size; left--, text++) {
-        if (memcmp(text, word, size) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void report_refusal(struct hearsay_problems *list, const struct hearsay_event *event)
 {
     char host[56];
-    const struct problem_rule *rule = mentions(event->text, "label") ? &rule_wrong_label
-                                      : mentions(event->text, "key") ? &rule_wrong_key
-                                                                     : NULL;
+    const struct problem_rule *rule = event->errors == ENVELOPE_LABEL ? &rule_wrong_label : &rule_wrong_key;
     size_t colon = strlen(address_piece(host, &event->other_address));
     while (colon > 0 && host[colon] != ':') {
         colon--;
     }
     host[colon] = '\0'; /* each connection has another port */
-    if (rule != NULL) {
+    if (event->errors == ENVELOPE_LABEL || event->errors == ENVELOPE_PLAINTEXT || event->errors == ENVELOPE_CIPHER) {
         REPORT_PROBLEM(list, rule, host, "This node refused traffic from ", host, ": ", event->text, ".");
     }
 }
@@ -209,7 +197,8 @@ static void report_refusal(struct hearsay_problems *list, const struct hearsay_e
 /* ---- this node ---- */
 
 static const struct problem_rule rule_isolated = {
-    .kind = {"isolated", HEARSAY_CRITICAL, true, "First check this host's network and firewall."}, .for_us = HEARSAY_UNTIL_ENDED};
+    .kind = {"isolated", HEARSAY_CRITICAL, true, "First check this host's network and firewall, then whether the others run."},
+    .for_us = HEARSAY_UNTIL_ENDED};
 static const struct problem_rule rule_key_worn = {
     .kind = {"key-worn", HEARSAY_WARNING, false, "Replace it with `hearsay keys rotate` well before 2^32 (4294967296) messages."},
     .for_us = HEARSAY_UNTIL_ENDED};
@@ -373,7 +362,8 @@ static void check_service_health(struct hearsay_problems *list, struct hearsay_s
                                         &is_down);
         }
         if (is_down) {
-            REPORT_PROBLEM(list, &rule_service_down, name, "Service ", name, " has no healthy instance.");
+            REPORT_PROBLEM(list, &rule_service_down, name, "Service ", name, " has no healthy instance",
+                           problem_list_find(list, "isolated", "") == NULL ? "." : " that this isolated node can reach.");
         }
     }
 }
@@ -440,9 +430,8 @@ void hearsay_problems_check(struct hearsay_problems *list, uint64_t now, const s
     check_own_health(list, &stats, hearsay_counters(node));
     check_store_health(list, node);
     report_corrections(list, node);
-    if (hearsay_next_member(node, &(size_t){0}, &self)) { /* a node lists itself first */
-        hearsay_each_trouble(node, report_trouble, &(struct trouble_context){list, self.name});
-    }
+    list->own_name = hearsay_next_member(node, &(size_t){0}, &self) ? self.name : "This node"; /* a node lists itself first */
+    hearsay_each_trouble(node, report_trouble, list);
     if (stats.failed > 0) {
         report_failed_members(list, node);
     }

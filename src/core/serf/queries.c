@@ -18,8 +18,8 @@
 #define OWN_MAX 1024
 #define ANSWER_SLACK 64  /* answers taken beyond two per member: members may have come since */
 #define ANSWER_ROOM 1024 /* beside the payload: names, addresses, keys of maps */
-#define RELAYS_MAX 8
 #define RELAYS_AROUND_CUT 2 /* Serf may choose the asker as one of them */
+#define RELAYS_MAX 8
 #define RELAYED_UNTIL 20 /* datagrams for one input; later answers go without relays */
 #define TAKEN_UNTIL 48   /* later queries count as not heard, so gossip brings them again. 1,400 bytes hold 13 of Serf's */
 #define KEPT_MAX 1024

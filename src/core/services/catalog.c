@@ -6,14 +6,11 @@
  */
 #include "core/abi/inside.h"
 #include "core/services/roll.h"
+#include <hearsay/network.h>
 #include <hearsay/services.h>
 
-#include <hearsay/network.h>
-
 #define REFRESH_US 5000000u /* estimated round trips are asked for this often, while somebody looks */
-#define BAND_UNKNOWN 254
-#define BAND_NO_PATH 255
-#define RTT_NO_PATH (-2.0)
+enum { BAND_UNKNOWN = 254, BAND_NO_PATH = 255, RTT_NO_PATH = -2 };
 
 struct place {
     struct instance *first;
@@ -224,13 +221,13 @@ static void refresh_rtt(struct hearsay_services *s, uint64_t now)
 {
     struct hearsay_member self;
     struct hearsay_coordinate own, other;
-    size_t first = 0;
     if (now < s->refresh_at && !s->wants_refresh) {
         return;
     }
     s->refresh_at = now + REFRESH_US;
     s->wants_refresh = false;
-    bool is_known = hearsay_inside_next_member(s->node, &first, &self), is_placed = is_known && hearsay_get_coordinate(s->node, self.name, &own);
+    bool is_known = hearsay_inside_next_member(s->node, &(size_t){0}, &self);
+    bool is_placed = is_known && hearsay_get_coordinate(s->node, self.name, &own);
     for (uint32_t i = 0; i < s->places.count; i++) {
         struct place *place = s->places.at[i];
         bool is_here = is_known && bytes_equal(bytes_of_string(self.name), bytes_of(place->name, place->name_size));
@@ -385,8 +382,7 @@ static void drop_offer(struct hearsay_services *s, struct offer *offer)
     }
 }
 
-/* ---- instances -------------------------------------------------------------------------------------------------------------------------
- */
+/* ---- instances ------------------------------------------------------------------------------------------------------------------- */
 
 static size_t instance_bytes(const struct instance *instance)
 {
@@ -518,8 +514,7 @@ static bool take(struct hearsay_services *s, const struct hearsay_entry *entry)
     return is_fine;
 }
 
-/* ---- catching up -----------------------------------------------------------------------------------------------------------------------
- */
+/* ---- catching up ----------------------------------------------------------------------------------------------------------------- */
 
 /* Everything anew; what did not change keeps its number. */
 static void list_all(struct hearsay_services *s)
@@ -576,8 +571,7 @@ void hearsay_services_on_event(struct hearsay_services *s, const struct hearsay_
     }
 }
 
-/* ---- answers ---------------------------------------------------------------------------------------------------------------------------
- */
+/* ---- answers --------------------------------------------------------------------------------------------------------------------- */
 
 struct showing {
     const struct hearsay_services_query *query;
@@ -661,8 +655,7 @@ void hearsay_inside_services_get_stats(const struct hearsay_services *s, struct 
                                              .skipped = s->skipped};
 }
 
-/* ---- life ------------------------------------------------------------------------------------------------------------------------------
- */
+/* ---- life ------------------------------------------------------------------------------------------------------------------------ */
 
 struct hearsay_services *hearsay_services_create(const struct hearsay_node *node, const struct hearsay_allocator *allocator)
 {

@@ -8,12 +8,13 @@
 
 #define REFUSALS_PAUSE_US 60000000u
 
-void refusals_note_text(struct refusals *r, struct turn *turn, const struct hearsay_address *from, const char *text)
+void refusals_note_text(struct refusals *r, struct turn *turn, const struct hearsay_address *from, enum envelope_fault fault, const char *text)
 {
+    bool is_about_settings = fault == ENVELOPE_LABEL || fault == ENVELOPE_PLAINTEXT || fault == ENVELOPE_CIPHER;
     unsigned place = REFUSALS_MAX;
     for (unsigned i = 0; i < REFUSALS_MAX; i++) {
         bool is_fresh = r->told[i].at != 0 && turn->now - r->told[i].at < REFUSALS_PAUSE_US;
-        if (is_fresh && address_same_host(&r->told[i].from, from)) {
+        if (is_fresh && address_same_host(&r->told[i].from, from) && (r->told[i].is_about_settings || !is_about_settings)) {
             return;
         }
         place = is_fresh ? place : i;
@@ -23,7 +24,8 @@ void refusals_note_text(struct refusals *r, struct turn *turn, const struct hear
     }
     r->told[place].from = *from;
     r->told[place].at = turn->now;
-    struct hearsay_event event = {.type = HEARSAY_REFUSED, .other_address = *from, .text = text};
+    r->told[place].is_about_settings = is_about_settings;
+    struct hearsay_event event = {.type = HEARSAY_REFUSED, .other_address = *from, .text = text, .errors = fault};
     outbox_notify(turn->outbox, &event);
 }
 
@@ -35,17 +37,17 @@ void refusals_note(struct refusals *r, struct turn *turn, const struct hearsay_a
     case ENVELOPE_NO_MEMORY:
         return;
     case ENVELOPE_LABEL:
-        refusals_note_text(r, turn, from, "its label differs from ours or is missing");
+        refusals_note_text(r, turn, from, fault, "its label differs from ours or is missing");
         return;
     case ENVELOPE_PLAINTEXT:
-        refusals_note_text(r, turn, from, "it is not encrypted, but this node has a key");
+        refusals_note_text(r, turn, from, fault, "it is not encrypted, but this node has a key");
         return;
     case ENVELOPE_CIPHER:
-        refusals_note_text(r, turn, from,
-                           has_keys ? "none of our keys can decrypt it: it was encrypted with another key"
+        refusals_note_text(r, turn, from, fault,
+                           has_keys ? "none of our keys can decrypt it: it was encrypted with another key, or is not gossip"
                                     : "it is encrypted, but this node has no key");
         return;
     default:
-        refusals_note_text(r, turn, from, "it cannot be decoded: an incompatible version, or not gossip");
+        refusals_note_text(r, turn, from, fault, "it cannot be decoded: an incompatible version, or not gossip");
     }
 }

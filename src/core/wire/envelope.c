@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/cursor.h"
+#include "core/wire/frames.h"
 #include "core/wire/lzw.h"
 #include "core/wire/msgpack.h"
 
@@ -95,6 +96,21 @@ enum envelope_fault envelope_open(const struct envelope *e, struct hearsay_bytes
         return ENVELOPE_OK;
     }
     return ENVELOPE_CIPHER;
+}
+
+bool envelope_may_be_gossip(struct hearsay_bytes in, bool is_stream)
+{
+    if (in.size < 2) {
+        return false;
+    }
+    uint8_t type = in.data[0], next = in.data[1];
+    if (type == MESSAGE_LABEL || (type <= MESSAGE_ERROR && ((next & 0xf0) == 0x80 || next == 0xde))) { /* a msgpack map follows */
+        return true;
+    }
+    if (is_stream) { /* a length of four bytes follows */
+        return (type == MESSAGE_ENCRYPT || frames_carry(type)) && next <= 1;
+    }
+    return type == MESSAGE_COMPOUND || type == MESSAGE_USER || type == MESSAGE_CRC || (type <= 1 && in.size >= HEAD + TAG);
 }
 
 bool envelope_admits(const struct envelope *e, struct hearsay_bytes label)

@@ -54,6 +54,8 @@ bool envelope_seal(const struct envelope *e, struct hearsay_bytes aad, struct he
 /* Appends the plaintext of block to out, trying all keys in order. *key_index (may be NULL) tells which one opened it. */
 enum envelope_fault envelope_open(const struct envelope *e, struct hearsay_bytes aad, struct hearsay_bytes block, struct buffer *out,
                                   size_t *key_index);
+/* Could a stream or a datagram begin like this? A monitor's request must not pass for gossip with another key or label. */
+bool envelope_may_be_gossip(struct hearsay_bytes in, bool is_stream);
 /* May a message with this label ("" = none) be believed? */
 bool envelope_admits(const struct envelope *e, struct hearsay_bytes label);
 void envelope_hear(struct envelope *e, struct hearsay_bytes label);

@@ -120,7 +120,7 @@ enum envelope_fault packet_open(struct envelope *e, struct hearsay_bytes datagra
     struct reader r = reader_of(datagram);
     enum envelope_fault fault = strip_label(e, &r, &out->label);
     if (fault != ENVELOPE_OK) {
-        return fault;
+        return envelope_may_be_gossip(datagram, false) ? fault : ENVELOPE_UNKNOWN_TYPE;
     }
     struct hearsay_bytes plain = bytes_of(r.at, reader_left(&r));
     if (plain.size == 0) {
@@ -132,7 +132,8 @@ enum envelope_fault packet_open(struct envelope *e, struct hearsay_bytes datagra
             out->was_encrypted = true;
             plain = buffer_bytes(&scratch[0]);
         } else if (fault != ENVELOPE_CIPHER || e->verify_incoming) {
-            return fault == ENVELOPE_CIPHER && looks_plain(plain) ? ENVELOPE_PLAINTEXT : fault;
+            fault = fault == ENVELOPE_CIPHER && looks_plain(plain) ? ENVELOPE_PLAINTEXT : fault;
+            return envelope_may_be_gossip(datagram, false) ? fault : ENVELOPE_UNKNOWN_TYPE;
         }
     }
     fault = open_plain(plain, &scratch[1], out);

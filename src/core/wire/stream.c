@@ -250,7 +250,15 @@ enum stream_status stream_reader_feed(struct stream_reader *s, struct hearsay_by
     if (!buffer_append(&s->raw, bytes.data, bytes.size)) {
         return bad(s, ENVELOPE_NO_MEMORY);
     }
-    return unwrap(s);
+    if (s->raw.size == 1 && s->label.size == 0) { /* one byte does not tell gossip from other protocols */
+        return STREAM_MORE;
+    }
+    enum stream_status status = unwrap(s);
+    bool blames_settings = s->fault == ENVELOPE_LABEL || s->fault == ENVELOPE_PLAINTEXT || s->fault == ENVELOPE_CIPHER;
+    if (blames_settings && s->label.size == 0 && !envelope_may_be_gossip(buffer_bytes(&s->raw), true)) {
+        return bad(s, ENVELOPE_UNKNOWN_TYPE);
+    }
+    return status;
 }
 
 struct buffer stream_reader_take_body(struct stream_reader *s)

@@ -73,5 +73,7 @@ void packets_send(struct packets *p, const struct hearsay_address *to, struct he
     if (system_size == 0 || sendto(p->fd, bytes.data, bytes.size, MSG_DONTWAIT | MSG_NOSIGNAL, (const struct sockaddr *)&system,
                                    system_size) < 0) {
         p->unsent++;
+        p->unsent_to = *to;
+        p->unsent_error = system_size == 0 ? EAFNOSUPPORT : errno;
     }
 }

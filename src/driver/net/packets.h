@@ -14,6 +14,8 @@ struct packets {
     struct receiver receiver;
     int fd, family;
     uint64_t unsent; /* the system refused them: no route, no buffer */
+    struct hearsay_address unsent_to; /* of the last one */
+    int unsent_error;
 };
 
 /* Takes over fd, bound to an address of family. False when the loop does not take it; then fd stays the caller's. */
