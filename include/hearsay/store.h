@@ -4,7 +4,8 @@
  * how a node is driven.
  *
  * The newest version of a key wins; a delete is a version too (a tombstone). Versions are moments of a hybrid logical clock: milliseconds
- * since 1970 in the upper 48 bits, a counter in the lower 16. The core has no clock: the host hands in the wall clock when the node starts,
+ * since 1970 in the upper 48 bits, a counter in the lower 16. Whatever the clock shows, a write gets a later version than all that its node
+ * holds or remembers of the key, and a version never changes. The core has no clock: the host hands in the wall clock when the node starts,
  * and again from time to time (once a minute is plenty).
  *
  * With `store_durable` the node shows, spreads and acknowledges an entry only when the host has it on disk: the output
@@ -62,7 +63,7 @@ struct hearsay_persist {
     const struct hearsay_meeting *meetings;
     size_t meeting_count;
     uint64_t hlc_mark;  /* becomes options.store_hlc_mark after a restart */
-    uint64_t purge_hlc; /* becomes options.store_purge_hlc after a restart */
+    uint64_t purge_hlc; /* becomes options.store_purge_hlc after a restart; it goes back if the clock does */
 };
 
 /* ---- inputs ------------------------------------------------------------------------------------------------------------ */
@@ -71,12 +72,11 @@ struct hearsay_persist {
 HEARSAY_API void hearsay_set_wall_clock(struct hearsay_node *node, uint64_t now, uint64_t unix_ms);
 /* Loads an entry from the disk. Call it before the first input. Errors: HEARSAY_ERR_TOO_LARGE, _ENTRY_KEY, _STORE_OFF, _NO_MEMORY. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_store_load(struct hearsay_node *node, const struct hearsay_entry *entry);
-/* Loads a meeting from the disk. Call it after the first hearsay_set_wall_clock. Errors: HEARSAY_ERR_STORE_OFF, _NO_MEMORY. */
+/* Loads a meeting from the disk, best the last seen first. Call it after the first hearsay_set_wall_clock. Errors:
+ * HEARSAY_ERR_STORE_OFF, _NO_MEMORY. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_store_load_meeting(struct hearsay_node *node, uint64_t now,
                                                                       const struct hearsay_meeting *meeting);
-/* Optional, after the meetings: lets the node correct entries that it wrote with a clock that was ahead before its restart. clock_hlc is
- * the last hlc_mark plus the time that is known to have passed since. steady_hlc is the last hlc_mark before that clock last jumped (0 if
- * it never did). Without this call the node assumes that the restart took no time. */
+/* Does nothing. It stays for programs of earlier releases. */
 HEARSAY_API void hearsay_store_load_clock(struct hearsay_node *node, uint64_t now, uint64_t clock_hlc, uint64_t steady_hlc);
 /* The machine was suspended for so long, and `now` did not count it. Call it before hearsay_set_wall_clock, so that the store does not take
  * the jump for a wrong clock. */
@@ -162,6 +162,15 @@ struct hearsay_store_stats {
 };
 /* Reads the size, root and state of the store. */
 HEARSAY_INLINE void hearsay_get_store_stats(const struct hearsay_node *node, struct hearsay_store_stats *stats);
+
+/* The values of one writer whose versions are more than `store_drift_max_ms` ahead of this node's clock. */
+struct hearsay_dated_ahead {
+    uint64_t origin; /* see hearsay_store_origin */
+    uint64_t count;
+    uint64_t newest_hlc;
+};
+/* Iterates over up to four such writers. Start with *position = 0. The figures lag by a second for each 30,000 entries of the store. */
+HEARSAY_API bool hearsay_next_dated_ahead(const struct hearsay_node *node, size_t *position, struct hearsay_dated_ahead *ahead);
 
 /* Another holder of the store, as far as this node knows. */
 struct hearsay_store_peer {

@@ -12,11 +12,11 @@ math_dep = cc.find_library('m', required : false)
 
 driver_sources = files('../common/address.c', 'appender.c', 'bindings.c', 'boundary.c', 'cipher_bulk.c', 'cipher_nettle.c', 'net/connections.c', 'net/dial.c', 'door.c', 'driver.c', 'calls.c', 'event_copy.c',
   'storage/commits.c', 'storage/database.c', 'storage/durable.c', 'storage/pack.c', 'storage/rows.c', 'storage/sqlite.c', 'storage/storage.c',
-  'storage/event_ledger.c', 'storage/event_journal.c', 'storage/uptime.c', '../common/text.c',
+  'storage/event_ledger.c', 'storage/event_journal.c', '../common/text.c',
   '../common/expression.c', '../common/expression_parse.c',
   'uv_sets.c', 'node_thread.c',
   'items/item_files.c', 'items/item_host.c', 'items/item_list.c', 'items/item_query.c', 'items/item_send.c', 'items/item_steps.c',
-  'items/item_task.c', 'items/item_tags.c', 'items/manifest.c', 'worker.c',
+  'items/item_task.c', 'items/item_tags.c', 'items/lone_date.c', 'items/manifest.c', 'worker.c',
   'tape/inputs.c', 'joins.c', 'net/lookup.c', 'net/machine.c', 'net/names.c', 'net/packets.c', 'net/receiver.c', 'postbox.c',
   'released.c', 'tape/replay.c', 'net/roaming.c', 'run.c', 'net/sockets.c', 'tape/tape.c')
 

@@ -57,6 +57,7 @@ static void put_back(struct store_watch *w, const struct backup *backup)
     cluster_crash(seat, false);
     store_watch_on_wipe(w, seat);
     disk_copy(&seat->host->disk, &backup->copy);
+    w->observers[seat->number].seen = backup->seen;
     w->figures.restored++;
 }
 
@@ -92,7 +93,8 @@ static void on_backup(struct world *world, struct event *event)
     w->backup_count = most < w->cluster->count ? most : w->cluster->count - 1;
     for (uint32_t i = 0; i < w->backup_count; i++) {
         struct backup *backup = &w->backups[i];
-        backup->seat = w->cluster->seats[(first + i) % w->cluster->count];
+        backup->seat = w->cluster->seats[(first + i) % w->seat_count];
+        backup->seen = w->observers[backup->seat->number].seen;
         disk_copy(&backup->copy, &backup->seat->host->disk);
     }
     struct event *next = world_schedule(world, world->now + 1 + rng_below(&w->rng, 2 * (uint64_t)RESTORE_US), on_restore);
@@ -101,77 +103,73 @@ static void on_backup(struct world *world, struct event *event)
 
 /* ---- wrong clocks ------------------------------------------------------------------------------------------------------------- */
 
-static void on_wrong_clock(struct world *world, struct event *event);
-
-void store_faults_boot_stopped(struct store_watch *w)
+/* NTP steps the clock, or the machine boots with it. Then it writes before it has heard of others. */
+static void set_clock(struct store_watch *w, struct seat *seat, int64_t error_ms, bool boots)
 {
-    if (w->stopped != NULL && w->stopped->host->life == w->stopped_life) {
-        boot(w->stopped);
+    boots = boots && is_up(seat) && seat->host->state == HOST_RUNNING;
+    if (boots) {
+        seat->is_harmed = true;
+        cluster_crash(seat, false);
     }
-    w->stopped = NULL;
+    host_set_clock_error(seat->host, error_ms);
+    if (boots) {
+        boot(seat);
+    }
+    for (unsigned i = 0; i < 4 && is_up(seat) && seat->host->state == HOST_RUNNING; i++) {
+        store_watch_write_once(w, seat);
+    }
 }
 
-static void on_boot(struct world *world, struct event *event)
+/* Without a disk, what one alone knows would end with its life. */
+static bool draw_boot(struct store_watch *w)
 {
-    (void)world;
-    store_faults_boot_stopped(event->object);
+    return rng_below(&w->odd, 2) == 0 && w->cluster->options.node.store_durable;
 }
 
-/* While the node runs, or while it is down. */
 static void on_right_clock(struct world *world, struct event *event)
 {
     struct store_watch *w = event->object;
-    struct host *host = w->wrong->host;
-    host->wall_ahead_ms = 0;
-    if (w->is_writing && w->stopped == NULL && is_up(w->wrong) && host->state == HOST_RUNNING && rng_below(&w->odd, 2) == 0) {
-        w->stopped = w->wrong;
-        w->stopped_life = host->life;
-        w->wrong->is_harmed = true;
-        cluster_crash(w->wrong, false);
-        world_schedule(world, world->now + 1 + rng_below(&w->odd, DOWN_US), on_boot)->object = w;
-    } else if (host->node != NULL) {
-        hearsay_set_wall_clock(host->node, host_now(host), HOST_UNIX_MS + host_now(host) / 1000);
-        host_drain(host);
+    (void)world;
+    if (w->is_writing) {
+        set_clock(w, w->cluster->seats[event->number], 0, draw_boot(w));
     }
-    struct event *next = world_schedule(world, world->now + 1 + rng_below(&w->odd, RESTORE_US), on_wrong_clock);
-    next->object = w;
 }
 
-/* A node corrects one error of its clock at a time: doc/store.md names this limit. */
-static bool is_still_ahead(const struct store_watch *w, const struct seat *seat)
+/* Up to a minute, an hour, a day or a year, ahead or behind; or the first seconds of 1970. */
+static int64_t draw_error_ms(struct store_watch *w)
 {
-    return seat->host->disk.hlc_mark >> 16 > HOST_UNIX_MS + host_now(seat->host) / 1000 + w->cluster->options.node.store_drift_max_ms;
+    static const uint64_t most_ms[] = {60000, 3600000, 86400000, UINT64_C(31536000000)};
+    uint64_t kind = rng_below(&w->odd, 9);
+    if (kind == 8) {
+        return 5000 - (int64_t)(HOST_UNIX_MS + w->cluster->world->now / 2000);
+    }
+    int64_t ms = (int64_t)rng_below(&w->odd, most_ms[kind / 2]);
+    return kind % 2 == 0 ? ms : -ms;
 }
 
-/* A machine starts with a clock far ahead, and writes before it has heard of others. */
+/* One clock or a group, up to all, gets the same error. Each is set right in its own time. */
 static void on_wrong_clock(struct world *world, struct event *event)
 {
     struct store_watch *w = event->object;
-    struct seat *seat = w->cluster->seats[rng_below(&w->odd, w->cluster->count)];
+    uint32_t first = (uint32_t)rng_below(&w->odd, w->seat_count);
+    uint32_t count = rng_below(&w->odd, 3) == 0 ? 1 : 1 + (uint32_t)rng_below(&w->odd, w->seat_count);
+    int64_t error_ms = draw_error_ms(w);
+    bool boots = draw_boot(w);
     if (!w->is_writing) {
         return;
     }
-    w->wrong = seat;
-    if (is_up(seat) && seat->host->state == HOST_RUNNING && !is_still_ahead(w, seat)) {
-        seat->is_harmed = true;
-        cluster_crash(seat, false);
-        seat->host->wall_ahead_ms = rng_below(&w->odd, WRONG_CLOCK_MS);
-        boot(seat);
-        for (unsigned i = 0; i < 4 && seat->host->node != NULL; i++) {
-            store_watch_write_once(w, seat);
-        }
+    for (uint32_t i = 0; i < count; i++) {
+        set_clock(w, w->cluster->seats[(first + i) % w->seat_count], error_ms, boots);
+        struct event *right = world_schedule(world, world->now + 1 + rng_below(&w->odd, RIGHT_CLOCK_US), on_right_clock);
+        right->object = w;
+        right->number = (first + i) % w->seat_count;
     }
-    struct event *right = world_schedule(world, world->now + 1 + rng_below(&w->odd, RIGHT_CLOCK_US), on_right_clock);
-    right->object = w;
+    world_schedule(world, world->now + 1 + rng_below(&w->odd, RESTORE_US + RIGHT_CLOCK_US), on_wrong_clock)->object = w;
 }
 
 void store_faults_begin(struct store_watch *w)
 {
-    if (w->cluster->options.node.store_durable) { /* else what one alone knows ends with its life */
-        struct event *clock =
-            world_schedule(w->cluster->world, w->cluster->world->now + 1 + rng_below(&w->odd, RESTORE_US), on_wrong_clock);
-        clock->object = w;
-    }
+    world_schedule(w->cluster->world, w->cluster->world->now + 1 + rng_below(&w->odd, RESTORE_US), on_wrong_clock)->object = w;
     if (w->is_patient && w->cluster->options.node.store_durable) {
         struct event *backup = world_schedule(w->cluster->world, w->cluster->world->now + 1 + rng_below(&w->rng, RESTORE_US), on_backup);
         backup->object = w;

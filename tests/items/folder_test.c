@@ -4,7 +4,7 @@
  */
 #include "driver/driver.h"
 #include "driver/items/manifest.h"
-#include "driver/storage/uptime.h"
+#include "driver/items/lone_date.h"
 #include "../driver/world.h"
 
 #include <hearsay/items_uv.h>
@@ -279,23 +279,27 @@ static void a_version_that_is_dated_ahead_wins_neither_now_nor_later(void **stat
     HOLDS_IN_SHELL("cmp large a/app && cmp large b/app");
 }
 
-/* b sent its version two seconds ago, when it was alone. */
-static void plant_undated_item(int days)
+/* b sent its version two seconds ago, when it was alone and its clock was so many days ahead. */
+static void plant_lone_item(int days, const char *ending)
 {
+    char command[100];
+    uint8_t note[32] = {0};
+    struct lone_date now = lone_date_now(lone_date_boot(), (uint64_t)(time(NULL) + (time_t)days * 86400) * 1000);
     plant_item('b', days);
-    uint8_t undated[32] = {0};
-    bytes_put_u64(undated + 16, uptime_boot());
-    bytes_put_u64(undated + 24, uptime_ms() - 2000);
-    FILE *shell = popen("id=$(basename b/.hearsay/*.data .data) && cat >b/.hearsay/$id.undated", "w");
-    assert_int_equal(fwrite(undated, sizeof undated, 1, shell), 1);
+    bytes_put_u64(note + 8, now.own_ms - 2000);
+    bytes_put_u64(note + 16, now.boot);
+    bytes_put_u64(note + 24, now.uptime_ms - 2000);
+    snprintf(command, sizeof command, "id=$(basename b/.hearsay/*.data .data) && cat >b/.hearsay/$id.%s", ending);
+    FILE *shell = popen(command, "w");
+    assert_int_equal(fwrite(note, sizeof note, 1, shell), 1);
     assert_int_equal(pclose(shell), 0);
 }
 
-static void a_version_of_a_lone_sender_is_dated_by_its_age(void **state)
+static void an_undated_item_of_the_third_format_is_dated_by_its_age(void **state)
 {
     struct world *w = *state;
     struct told *a = start(w, 0);
-    plant_undated_item(1);
+    plant_lone_item(1, "undated");
     send_file(a, "app", "small");
     struct told *b = start(w, 1);
     world_until(w, b->events[HEARSAY_ITEM] == 1);
@@ -305,19 +309,56 @@ static void a_version_of_a_lone_sender_is_dated_by_its_age(void **state)
     assert_true(hearsay_uv_next_item(b->uv, &(size_t){0}, &newest) && newest.state == HEARSAY_ITEM_IS_KEPT);
 }
 
-static void an_undated_item_does_not_expire_when_the_clock_is_set(void **state)
+static void a_lone_item_spreads_when_members_confirm_its_date(void **state)
 {
     struct world *w = *state;
-    struct hearsay_uv_options options;
     struct told *a = start(w, 0);
-    plant_undated_item(-30);
+    plant_lone_item(0, "alone");
+    (void)start(w, 1);
+    world_until(w, a->events[HEARSAY_ITEM] == 1);
+    HOLDS_IN_SHELL("[ -e a/app ] && ! ls b/.hearsay/*.alone 2>/dev/null");
+}
+
+static void a_lone_item_with_a_wrong_date_stays_until_it_is_sent_again(struct world *w, int days)
+{
+    struct hearsay_uv_options options;
+    struct hearsay_item item;
+    struct told *a = start(w, 0);
+    plant_lone_item(days, "alone");
     world_options(w, 1, &options, "b", "127.0.0.1:0");
     options.items_dir = "b";
     struct told *b = world_start(w, 1, &options);
-    uint64_t alone_until = hearsay_uv_now(b->uv) + 3100000; /* b has then looked for expired items without knowing other clocks */
+    uint64_t alone_until = hearsay_uv_now(b->uv) + (days < 0 ? 3100000 : 0); /* b has then looked for expired items */
     world_until(w, hearsay_uv_now(b->uv) > alone_until);
     world_join(b, a);
+    world_until(w, hearsay_uv_next_item(b->uv, &(size_t){0}, &item) && strstr(item.problem, "send it again") != NULL);
+    HOLDS_IN_SHELL("[ -e b/app ] && [ ! -e a/app ]");
+    assert_int_equal(b->events[HEARSAY_ITEM_FAILED], 1);
+    send_file(b, "app", "small");
     world_until(w, a->events[HEARSAY_ITEM] == 1);
+    HOLDS_IN_SHELL("cmp small a/app && cmp small b/app");
+}
+
+static void a_lone_item_that_is_dated_ahead_is_not_offered(void **state)
+{
+    a_lone_item_with_a_wrong_date_stays_until_it_is_sent_again(*state, 1);
+}
+
+static void a_lone_item_does_not_expire_when_the_clock_is_set(void **state)
+{
+    a_lone_item_with_a_wrong_date_stays_until_it_is_sent_again(*state, -30);
+}
+
+/* The sample has `app`, whose date other clocks have shown to be wrong. The machine has booted since, and its clock would confirm the date.
+ */
+static void the_fourth_format_of_the_folder_is_read(void **state)
+{
+    struct world *w = *state;
+    HOLDS_IN_SHELL("mkdir -p b && cp -R '" SAMPLES "/folder-4' b/.hearsay");
+    struct told *a = start(w, 0), *b = start(w, 1);
+    world_until(w, b->events[HEARSAY_ITEM_FAILED] == 1);
+    assert_int_equal(a->events[HEARSAY_ITEM], 0);
+    HOLDS_IN_SHELL("[ \"$(cat b/app)\" = lone ]");
 }
 
 static void an_item_is_kept_if_the_only_other_clock_is_far_ahead(void **state)
@@ -427,8 +468,11 @@ int main(void)
         FOLDER_TEST(a_node_knows_and_repairs_its_files),
         FOLDER_TEST(an_older_version_does_not_return_after_eviction),
         FOLDER_TEST(a_version_that_is_dated_ahead_wins_neither_now_nor_later),
-        FOLDER_TEST(a_version_of_a_lone_sender_is_dated_by_its_age),
-        FOLDER_TEST(an_undated_item_does_not_expire_when_the_clock_is_set),
+        FOLDER_TEST(an_undated_item_of_the_third_format_is_dated_by_its_age),
+        FOLDER_TEST(a_lone_item_spreads_when_members_confirm_its_date),
+        FOLDER_TEST(a_lone_item_that_is_dated_ahead_is_not_offered),
+        FOLDER_TEST(a_lone_item_does_not_expire_when_the_clock_is_set),
+        FOLDER_TEST(the_fourth_format_of_the_folder_is_read),
         FOLDER_TEST(an_item_is_kept_if_the_only_other_clock_is_far_ahead),
         FOLDER_TEST(the_third_format_of_the_folder_is_read),
         FOLDER_TEST(a_wrong_piece_is_not_stored),

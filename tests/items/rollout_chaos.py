@@ -168,11 +168,16 @@ class Round:
 
     @contextlib.contextmanager
     def send_alone(self, victims: list[Agent]) -> Iterator[None]:
-        """An agent starts with a wrong clock, hears no other, and sends. Its clock may be set before it meets the others."""
+        """An agent starts, hears no other, and sends. It may restart before it meets the others."""
         agent = next((a for a in self.current if a.clock_s != 0), victims[0])
+        with self.alone(agent, 0):
+            yield
+
+    @contextlib.contextmanager
+    def alone(self, agent: Agent, clock_s: int) -> Iterator[None]:
         agent.stop(signal.SIGKILL)
-        agent.clock_s = self.random.choice(CLOCKS_S)
-        self.tell(f'{agent.name} is alone, and its clock is off by {agent.clock_s} s')
+        agent.clock_s = clock_s
+        self.tell(f'{agent.name} is alone, and its clock is off by {clock_s} s')
         with self.cut([agent]):
             agent.start()
             within('the agent answers', lambda: agent.ask('members').returncode == 0)
@@ -182,6 +187,15 @@ class Round:
                 agent.stop(signal.SIGKILL)
                 agent.clock_s = 0
                 agent.start()
+
+    def send_alone_with_wrong_clock(self) -> None:
+        """This comes last: later versions would follow a date that is ahead, and no clock would order them."""
+        agent = next((a for a in self.current if a.clock_s != 0), self.current[0])
+        with self.alone(agent, self.random.choice([s for s in CLOCKS_S if abs(s) > 10])):
+            pass
+        self.settle()
+        within('the sender asks to send it again', lambda: 'send it again' in agent.ask('items', '--all').stdout)
+        self.send(agent)
 
     # ---- a round ----
 
@@ -204,6 +218,8 @@ class Round:
                     time.sleep(self.random.choice([0, 0.1, 0.3, 1]))
             self.settle()
         within('all agents have installed the last version', lambda: all(a.has_installed(self.last) for a in self.agents))
+        self.send_alone_with_wrong_clock()
+        within('all agents have installed the version that was sent again', lambda: all(a.has_installed(self.last) for a in self.agents))
         within('all agents say so', lambda: self.current[0].ask('items', 'retry', 'app').returncode == 0)
         for agent in self.agents:
             history = [int(line) for line in (agent.site / 'history').read_text().split()]

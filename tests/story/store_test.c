@@ -1161,31 +1161,6 @@ STORY(a_deleted_key_stays_deleted_after_all_disks_were_replaced_and_an_old_one_r
     expect(c, store_of(c, n1).entries == 1 && store_of(c, n2).entries == 1, "one key is left, not %" PRIu64, store_of(c, n2).entries);
 }
 
-STORY(a_later_write_wins_against_a_clock_that_was_ahead_before_a_restart)
-{
-    static const uint64_t aheads_ms[] = {7200000, 30000}; /* the true time overtakes the second one */
-    for (unsigned i = 0; i < 2; i++) {
-        nodes wrong = n(2 * i + 1), right = n(2 * i + 2);
-        struct hearsay_entry entry;
-        start_apart_with(c, 2, with_quick_purge);
-        crash(c, wrong);
-        host_of(c, wrong)->wall_ahead_ms = aheads_ms[i];
-        restart(c, wrong);
-        write_until_shown(c, wrong, "x", 2, false);
-        crash(c, wrong);
-        host_of(c, wrong)->wall_ahead_ms = 0;
-        write_until_shown(c, right, "x", 1, false);
-        advance(c, seconds(60));
-        restart(c, wrong);
-        advance(c, seconds(20));
-        join(c, wrong, right);
-        expect_equal_within(c, seconds(30), 2 * i + 1, 2 * i + 2);
-        expect(c, has(c, right, "x1", "v") && hearsay_get(at(c, wrong), text("x0"), &entry) &&
-                   entry.version.origin == hearsay_store_origin(at(c, wrong), host_of(c, right)->name),
-               "the later write wins against a clock that was %" PRIu64 " ms ahead", aheads_ms[i]);
-    }
-}
-
 STORY(the_first_write_after_a_pause_is_accepted)
 {
     start_with(c, 3, with_store);
@@ -1297,12 +1272,9 @@ STORY(many_tombstones_do_not_wait_for_a_member_that_is_away)
 
 /* ---- where the guarantees of doc/store.md end ------------------------------------------------------------------------------------- */
 
-static void put_clock_ahead(struct story *c, nodes who, uint64_t ahead_ms)
+static void put_clock_ahead(struct story *c, nodes who, int64_t ahead_ms)
 {
-    struct host *host = host_of(c, who);
-    host->wall_ahead_ms = ahead_ms;
-    hearsay_set_wall_clock(host->node, host_now(host), HOST_UNIX_MS + host_now(host) / 1000 + ahead_ms);
-    host_drain(host);
+    host_set_clock_error(host_of(c, who), ahead_ms);
 }
 
 static int64_t written_ms(struct story *c, nodes who, const char *key)
@@ -1356,27 +1328,6 @@ STORY(when_all_clocks_jump_writes_resume_within_half_a_minute)
     expect_equal_within(c, seconds(10), 1, 9);
 }
 
-STORY(a_clock_that_went_ahead_in_steps_moves_writes_back_by_at_most_its_last_error)
-{
-    static const uint64_t steps_ms[] = {60000, 5000}; /* two jumps, and a drift */
-    for (unsigned i = 0; i < 2; i++) {
-        nodes wrong = n(2 * i + 1), right = n(2 * i + 2);
-        start_apart_with(c, 2, with_store);
-        put_clock_ahead(c, wrong, steps_ms[i]);
-        put(c, wrong, "early", "v");
-        int64_t true_ms = written_ms(c, wrong, "early") - (int64_t)steps_ms[i];
-        for (uint64_t ahead_ms = 2 * steps_ms[i]; ahead_ms <= 120000; ahead_ms += steps_ms[i]) {
-            put_clock_ahead(c, wrong, ahead_ms);
-        }
-        put(c, wrong, "late", "v");
-        put_clock_ahead(c, wrong, 0);
-        join(c, wrong, right);
-        expect_equal_within(c, seconds(30), 2 * i + 1, 2 * i + 2);
-        int64_t early_ms = true_ms - written_ms(c, right, "early"), late_ms = true_ms - written_ms(c, right, "late");
-        expect(c, early_ms > 0 && early_ms <= 120000 && llabs(late_ms) < 1000, "they are %" PRId64 " and %" PRId64 " ms early", early_ms, late_ms);
-    }
-}
-
 /* A simulated disk refuses a write now and then. */
 static void put_until_shown(struct story *c, nodes who, const char *key, const char *value)
 {
@@ -1398,7 +1349,7 @@ static void write_beside_an_early_clock(struct story *c)
     expect_all_have_within(c, seconds(5), 1, 2, "k", "second");
 }
 
-STORY(a_write_that_moves_back_stays_later_than_the_one_it_replaced)
+STORY(a_write_with_a_clock_far_ahead_stays_later_than_the_one_it_replaced)
 {
     write_beside_an_early_clock(c);
     partition(c, n1, n2);
@@ -1422,28 +1373,112 @@ STORY(a_write_from_before_a_short_jump_of_the_clock_does_not_move)
     expect(c, written_ms(c, n1, "k") == version_ms, "it has moved by %" PRId64 " ms", version_ms - written_ms(c, n1, "k"));
 }
 
-STORY(an_entry_that_moved_with_another_clock_gets_its_version_back_from_a_peer)
+#define DAY_MS INT64_C(86400000)
+
+static void boot_with_clock(struct story *c, nodes who, int64_t ahead_ms)
 {
-    start_apart_with(c, 3, with_store);
-    put_clock_ahead(c, n1, 60000);
-    put_clock_ahead(c, n2, 60000);
-    put(c, n2, "k", "v");
-    int64_t original_ms = written_ms(c, n2, "k");
-    join(c, n1, n2);
-    expect_equal_within(c, seconds(20), 1, 2);
-    advance(c, seconds(10));
-    partition(c, n2, n1 | n3);
-    put_clock_ahead(c, n1, 600000);
-    advance(c, seconds(5));
-    put_clock_ahead(c, n1, 0);
-    join(c, n1, n3);
-    expect_all_have_within(c, seconds(60), 3, 3, "k", "v");
-    expect(c, original_ms - written_ms(c, n3, "k") > 500000, "the entry of n2 has moved back with the clock of n1");
-    advance(c, seconds(120));
+    crash(c, who);
+    put_clock_ahead(c, who, ahead_ms);
+    restart(c, who);
+}
+
+STORY(a_write_and_a_delete_beat_what_their_node_held_whatever_most_clocks_show)
+{
+    static const int64_t errors_ms[] = {-3600000, -(int64_t)HOST_UNIX_MS + 5000, 400 * DAY_MS};
+    char value[8];
+    start_with(c, 3, with_quick_purge);
+    for (unsigned i = 0; i < 3; i++) {
+        snprintf(value, sizeof value, "new%u", i);
+        put_until_shown(c, n3, "mode", "old");
+        write_until_shown(c, n3, "token", 1, false);
+        expect_equal_within(c, seconds(30), 1, 3);
+        boot_with_clock(c, n1, errors_ms[i]);
+        boot_with_clock(c, n2, errors_ms[i]);
+        put_until_shown(c, n1, "mode", value);
+        write_until_shown(c, n1, "token", 1, true);
+        join(c, n1, n2);
+        join(c, n1, n3);
+        advance(c, seconds(20));
+        put_clock_ahead(c, n1, 0);
+        put_clock_ahead(c, n2, 0);
+        advance(c, seconds(30));
+        expect_equal_within(c, seconds(30), 1, 3);
+        expect(c, all_have(c, 1, 3, "mode", value) && !has(c, n3, "token0", NULL), "both hold with an error of %" PRId64 " ms", errors_ms[i]);
+    }
+}
+
+STORY(a_key_that_expired_early_returns_if_a_member_still_has_it)
+{
+    start_with(c, 3, with_quick_purge);
+    while (!has(c, n1, "session", NULL)) {
+        (void)put_ttl(c, n1, "session", text("open"), 3600000, 1);
+        advance(c, seconds(0.1));
+    }
+    expect_equal_within(c, seconds(30), 1, 3);
+    boot_with_clock(c, n3, DAY_MS);
+    expect(c, !has(c, n3, "session", NULL), "it has expired on n3");
+    put_clock_ahead(c, n3, 0);
+    join(c, n3, n1);
+    expect_all_have_within(c, seconds(30), 1, 3, "session", "open");
+}
+
+STORY(a_newcomer_whose_clock_is_far_behind_does_not_call_its_empty_store_complete)
+{
+    start_apart_with(c, 1, with_store);
+    put(c, n1, "motd", "hello");
+    advance(c, seconds(15));
+    start_apart_with(c, 1, with_store);
+    put_clock_ahead(c, n2, -9 * 3600000);
+    join(c, n2, n1);
+    for (unsigned i = 0; i < 120; i++) {
+        advance(c, seconds(1));
+        expect(c, completeness(c, n2) != HEARSAY_STORE_COMPLETE, "n2 admits that it lacks the key");
+    }
     put_clock_ahead(c, n2, 0);
-    mend(c);
-    expect_equal_within(c, seconds(120), 1, 3);
-    expect(c, written_ms(c, n3, "k") == original_ms, "n2 has brought the version back");
+    expect_complete_within(c, seconds(30), n2);
+    expect(c, has(c, n2, "motd", "hello"), "n2 has the key");
+}
+
+static void with_short_grace(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_durable = 1;
+    o->tombstone_grace_ms = 2000;
+}
+
+STORY(clocks_that_leap_by_a_year_let_no_delete_be_forgotten)
+{
+    struct disk snapshot = {0};
+    start_with(c, 3, with_short_grace);
+    write_until_shown(c, n1, "token", 1, false);
+    expect_equal_within(c, seconds(30), 1, 3);
+    disk_copy(&snapshot, &host_of(c, n3)->disk);
+    write_until_shown(c, n1, "token", 1, true);
+    advance(c, seconds(200));
+    for (unsigned i = 1; i <= 3; i++) {
+        put_clock_ahead(c, n(i), 365 * DAY_MS);
+    }
+    advance(c, seconds(900));
+    for (unsigned i = 1; i <= 3; i++) {
+        put_clock_ahead(c, n(i), 0);
+    }
+    advance(c, seconds(60));
+    restart_with(c, n3, &snapshot, n1);
+    expect_equal_within(c, seconds(60), 1, 3);
+    expect(c, !has(c, n3, "token0", NULL), "the key stays deleted");
+    disk_deinit(&snapshot);
+}
+
+STORY(a_node_stops_following_wrong_clocks_when_their_members_are_gone)
+{
+    start_with(c, 3, with_store);
+    put_clock_ahead(c, n1, DAY_MS);
+    put_clock_ahead(c, n2, DAY_MS);
+    advance(c, seconds(40));
+    expect(c, store_of(c, n3).is_clock_astray, "n3 follows the majority");
+    crash(c, n1 | n2);
+    advance(c, seconds(30));
+    put(c, n3, "k", "v");
 }
 
 STORY(new_nodes_wait_three_to_ten_seconds_for_a_silent_member)

@@ -13,8 +13,9 @@
 
 #include "agent/base/text.h"
 #include "driver/storage/sqlite.h"
+#include "core/base/bytes.h"
 #include "driver/storage/storage.h"
-#include "driver/storage/uptime.h"
+#include <hearsay/hearsay.h>
 
 #include <dlfcn.h>
 #include <stdio.h>
@@ -271,6 +272,49 @@ static void what_the_first_release_wrote_opens_completely(void **state)
     storage_close(s);
 }
 
+static void load_into_node(void *node, const struct hearsay_entry *entry)
+{
+    assert_int_equal(hearsay_store_load(node, entry), HEARSAY_OK);
+}
+
+/* 0.3.0 wrote the sample, and then booted in 1970. */
+static void versions_in_the_year_10889_are_mended_once(void **state)
+{
+    (void)state;
+    char command[256];
+    struct hearsay_options options;
+    struct hearsay_output output;
+    struct hearsay_entry entry;
+    snprintf(command, sizeof command, "cp '%s/store-2-wrapped.db' '%s/store.db' && chmod u+w '%s/store.db'", SAMPLES, folder, folder);
+    assert_int_equal(system(command), 0);
+    struct storage *s = open_it(folder);
+    hearsay_options_local(&options);
+    options.name = "a1";
+    options.advertise = (struct hearsay_address){.size = 4, .bytes = {127, 0, 0, 1}, .port = 7946};
+    options.store = options.store_durable = 1;
+    options.store_hlc_mark = storage_facts(s).mark;
+    options.store_purge_hlc = storage_facts(s).purge;
+    for (unsigned life = 0; life < 2; life++) {
+        size_t written = 0;
+        struct hearsay_node *node = hearsay_create(&options, 1, NULL);
+        assert_true(node != NULL && storage_load(s, load_into_node, node, error, sizeof error));
+        hearsay_set_wall_clock(node, 1, UINT64_C(1798300000000));
+        while (hearsay_next_output(node, &output)) {
+            for (size_t i = 0; output.type == HEARSAY_PERSIST && i < output.persist.count; i++, written++) {
+                storage_begin(s);
+                storage_put(s, &output.persist.entries[i]);
+                assert_true(storage_commit(s, output.persist.hlc_mark, output.persist.purge_hlc, error, sizeof error));
+            }
+        }
+        assert_true(life == 0 ? written > 0 : written == 0);
+        assert_true(hearsay_get(node, bytes_of_string("other"), &entry) && hearsay_get(node, bytes_of_string("lease"), &entry));
+        assert_false(hearsay_get(node, bytes_of_string("gone"), &entry));
+        assert_true(hearsay_get(node, bytes_of_string("mode"), &entry) && entry.version.hlc >> 16 < 2000);
+        hearsay_destroy(node);
+    }
+    storage_close(s);
+}
+
 #define FRAME (24 + 4096) /* of SQLite's log, after a header of 32 bytes */
 
 static void a_power_failure_at_any_moment_of_the_first_start_does_no_harm(void **state)
@@ -297,25 +341,13 @@ static void a_power_failure_at_any_moment_of_the_first_start_does_no_harm(void *
     storage_close(s);
 }
 
-static void a_clock_that_was_ahead_runs_on_for_the_time_that_is_known(void **state)
-{
-    (void)state;
-    const uint64_t future = UINT64_C(4000000000000) << 16, past = UINT64_C(1000000000000) << 16, second = 1000 << 16;
-    struct uptime_stamp stamp = {0};
-    uptime_restamp(&stamp, past, future, 1, 5000);
-    assert_int_equal(stamp.steady, past);
-    assert_int_equal(uptime_clock(future, &stamp, 1, 20000), future + 15 * second);
-    assert_int_equal(uptime_clock(future, &stamp, 2, 20000), future + 20 * second); /* after a reboot */
-    assert_int_equal(uptime_clock(past, &stamp, 2, 20000), past);                   /* or a copy from another machine */
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_clock_that_was_ahead_runs_on_for_the_time_that_is_known),
         cmocka_unit_test_setup_teardown(what_was_deleted_is_remembered_for_a_while, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_file_shrinks_step_by_step, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(what_the_first_release_wrote_opens_completely, make_folder, remove_folder),
+        cmocka_unit_test_setup_teardown(versions_in_the_year_10889_are_mended_once, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_power_failure_at_any_moment_of_the_first_start_does_no_harm, make_folder, remove_folder),
         cmocka_unit_test_setup_teardown(a_refused_write_stays_refused_after_a_crash, make_folder, remove_folder),
     };

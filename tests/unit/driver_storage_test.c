@@ -237,7 +237,7 @@ static void meetings_are_there_again_unless_they_are_damaged(void **state)
     storage_put_meeting(s, &(struct hearsay_meeting){9, 1, 1});
     storage_close(s);
     s = open_it();
-    are_meetings(s, "7: 101, 18446744073709551615; 8: 100, 1; ");
+    are_meetings(s, "8: 100, 1; 7: 101, 18446744073709551615; ");
     assert_int_equal(storage_facts(s).purge, 60);
     storage_close(s);
     change_file("UPDATE meetings SET epoch = 200 WHERE member = 8");

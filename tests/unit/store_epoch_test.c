@@ -220,15 +220,18 @@ static void a_clock_that_is_set_by_decades_costs_nothing(void **state)
 
 /* ---- clocks ------------------------------------------------------------------------------------------------------------------- */
 
-static void what_comes_from_the_future_is_refused_and_counted(void **state)
+static void an_entry_from_the_future_counts_at_once_and_moves_no_clock(void **state)
 {
     (void)state;
     struct node n;
     begin(&n, "a", NOON);
-    struct hearsay_entry entry = {.key = bytes_of_string("k"), .value = bytes_of_string("v"), .version = {hlc_of_ms(NOON + 10001), 1}};
-    assert_int_equal(replica_receive(n.replica, &n.turn, replica_expect(n.replica, entry.key), &entry, 0), SYNC_REFUSED);
+    struct hearsay_entry entry = {.key = bytes_of_string("k"), .value = bytes_of_string("v"), .version = {hlc_of_ms(NOON + 11000), 1}};
+    assert_int_equal(replica_receive(n.replica, &n.turn, replica_expect(n.replica, entry.key), &entry, 0), SYNC_TAKEN);
+    assert_int_equal(merkle_root(&n.replica->store.merkle).count, 1);
+    assert_int_equal(hlc_now(&n.replica->hlc, 0), hlc_of_ms(NOON));
     assert_false(replica_hear_clock(n.replica, &n.turn, 1, hlc_of_ms(NOON + 10001), 0));
-    assert_int_equal(n.counters.drop_entry_clock, 2);
+    assert_int_equal(n.counters.drop_entry_clock, 1);
+    entry.key = bytes_of_string("near");
     entry.version.hlc = hlc_of_ms(NOON + 9999);
     assert_int_equal(replica_receive(n.replica, &n.turn, replica_expect(n.replica, entry.key), &entry, 0), SYNC_TAKEN);
     entry.version.hlc++;
@@ -305,106 +308,74 @@ static void wrong_clocks_of_others_leave_no_epoch_in_the_future(void **state)
     end(&n);
 }
 
-static void what_a_clock_a_day_ahead_wrote_is_moved_back(void **state)
+static void a_clock_that_is_set_back_moves_no_version_and_leaves_nothing_ahead(void **state)
 {
     (void)state;
     const uint64_t day = 86400000;
-    for (unsigned is_durable = 0; is_durable < 2; is_durable++) {
-        struct node n;
-        struct hearsay_entry entry = {.key = bytes_of_string("lease"), .value = bytes_of_string("v")};
-        struct hearsay_persist persist;
-        begin(&n, "a", NOON + day);
-        assert_int_equal(replica_put(n.replica, &n.turn, &entry, 60000, 1, NULL), HEARSAY_OK);
-        (void)put(&n, "k", "old");
-        advance_to(&n, 5000000);
-        replica_set_wall_clock(n.replica, &n.turn, NOON + 5000);
-        (void)put(&n, "alone", "v"); /* nobody confirms the new time yet, and older moments would lose */
-        assert_true(version_of(&n, "alone") > NOON + day);
-        n.options.store_durable = is_durable;
-        if (is_durable) {
-            (void)put(&n, "k", "newer");
-            assert_true(replica_next_batch(n.replica, &n.turn, &persist));
-        }
-        assert_true(replica_hear_clock(n.replica, &n.turn, 1, hlc_of_ms(NOON + 5000), NOON + 5000));
-        entry.key = bytes_of_string("k");
-        if (is_durable) { /* the disk is writing: it must wait for that */
-            assert_int_equal(replica_put(n.replica, &n.turn, &entry, 0, 1, NULL), HEARSAY_ERR_BUSY);
-            assert_true(replica_on_persisted(n.replica, &n.turn, persist.batch, true));
-        }
-        assert_int_equal(replica_put(n.replica, &n.turn, &entry, 0, 1, NULL), HEARSAY_OK);
-        while (replica_next_batch(n.replica, &n.turn, &persist)) {
-            assert_true(hlc_ms(persist.hlc_mark) < NOON + 6000);
-            (void)replica_on_persisted(n.replica, &n.turn, persist.batch, true);
-        }
-        assert_in_range(version_of(&n, "lease"), NOON, NOON + 10);
-        assert_in_range(version_of(&n, "alone"), NOON + 5000, NOON + 5010);
-        assert_in_range(version_of(&n, "k"), NOON + 5000, NOON + 5010);
-        assert_int_equal(n.replica->store.live, 3);
-        advance_to(&n, 9000000);
-        assert_int_equal(merkle_root(&n.replica->store.merkle).count, 3);
-        advance_to(&n, 61000000);
-        assert_int_equal(n.replica->store.live, 2); /* a minute was a minute */
-        end(&n);
-    }
+    struct node n;
+    struct hearsay_persist persist;
+    begin(&n, "a", NOON + day);
+    n.options.forget_after_ms = n.options.tombstone_grace_ms = 1000;
+    (void)put(&n, "k", "old");
+    advance_to(&n, 200000000);
+    (void)put(&n, "unsealed", "v");
+    assert_true(hlc_ms(n.replica->tombstones.purge_hlc) > NOON + day);
+    replica_set_wall_clock(n.replica, &n.turn, NOON + 200000);
+    assert_int_equal(version_of(&n, "k"), NOON + day);
+    assert_int_equal(merkle_root(&n.replica->store.merkle).count, 2);
+    assert_int_equal(merkle_root(&n.replica->store.merkle).epoch, EPOCH + 199);
+    assert_int_equal(put(&n, "k", "new").version.hlc, hlc_of_ms(NOON + day) + 1);
+    assert_int_equal(hlc_ms(put(&n, "other", "v").version.hlc), NOON + 200000);
+    n.options.store_durable = 1;
+    assert_true(replica_next_batch(n.replica, &n.turn, &persist));
+    assert_true(persist.count == 0 && persist.purge_hlc < persist.hlc_mark && hlc_ms(persist.hlc_mark) == NOON + 200000);
+    end(&n);
 }
 
-enum { MANY = 20000, ONE_TURN = 1024 };
-
-/* How many are still of tomorrow. With a twin: it receives all of them. */
-static unsigned count_future(struct node *n, struct node *twin)
-{
-    uint64_t at = 0;
-    unsigned rank = 0, count = 0;
-    struct index_item item;
-    while (index_next(&n->replica->store.index, &at, &rank, &item)) {
-        count += hlc_ms(item.entry->hlc) > NOON + 3600000;
-        if (twin != NULL) {
-            struct hearsay_entry view = entry_view(item.entry);
-            assert_int_equal(replica_receive(twin->replica, &twin->turn, item.place, &view, 0), SYNC_TAKEN);
-        }
-    }
-    return count;
-}
-
-static void a_large_store_is_moved_back_in_steps(void **state)
+static void a_write_follows_a_delete_that_a_former_life_has_forgotten(void **state)
 {
     (void)state;
-    struct node n, twin;
-    char key[12];
-    begin(&n, "a", NOON + 86400000);
-    begin(&twin, "b", NOON);
-    for (unsigned i = 0; i < MANY; i++) { /* half of them are sealed when the clock is set */
-        snprintf(key, sizeof key, "%u", i);
-        (void)put(&n, key, "v");
-        advance_to(&n, i < MANY / 2 ? 0 : 5000000);
+    struct node n, next;
+    struct hearsay_persist persist;
+    struct hearsay_entry tombstone = {.key = bytes_of_string("k"), .is_tombstone = true};
+    begin(&n, "a", NOON);
+    n.options.forget_after_ms = n.options.tombstone_grace_ms = 1000;
+    assert_int_equal(replica_put(n.replica, &n.turn, &tombstone, 0, 1, NULL), HEARSAY_OK);
+    advance_to(&n, 600000000);
+    assert_int_equal(n.replica->store.tombstones + n.replica->store.purged_keys.count, 0);
+    n.options.store_durable = 1;
+    assert_true(replica_next_batch(n.replica, &n.turn, &persist));
+    begin(&next, "a", 5000);
+    for (size_t i = 0; i < persist.meeting_count; i++) {
+        assert_int_equal(replica_load_meeting(next.replica, &next.turn, &persist.meetings[i]), HEARSAY_OK);
     }
-    replica_set_wall_clock(n.replica, &n.turn, NOON + 5000);
-    assert_int_equal(count_future(&n, NULL), MANY);
-    assert_true(replica_hear_clock(n.replica, &n.turn, 1, hlc_of_ms(NOON + 5000), NOON + 5000));
-    unsigned left = count_future(&n, NULL);
-    assert_in_range(left, MANY - ONE_TURN, MANY - 1);
-    (void)put(&n, "19998", "newer"); /* meanwhile what is written wins, as ever */
-    (void)put(&n, "19999", "newer");
-    assert_in_range(version_of(&n, "19999"), NOON + 5000, NOON + 6000);
-    for (unsigned before = left; left > 0; before = left) {
-        uint64_t next = timers_next(&n.timers);
-        assert_true(next < 6000000);
-        advance_to(&n, next);
-        left = count_future(&n, NULL);
-        assert_in_range(before - left, 1, ONE_TURN + 2);
-    }
-    assert_in_range(version_of(&n, "0"), NOON, NOON + 5000);
-    advance_to(&n, 10000000);
-    advance_to(&twin, 10000000);
-    (void)count_future(&n, &twin);
-    advance_to(&n, 15000000);
-    advance_to(&twin, 15000000);
-    struct merkle_root ours = merkle_root(&n.replica->store.merkle), theirs = merkle_root(&twin.replica->store.merkle);
-    assert_int_equal(ours.count, MANY);
-    assert_int_equal(ours.epoch, theirs.epoch);
-    assert_true(digest_equal(ours.sum, theirs.sum));
+    assert_true(put(&next, "k", "v").version.hlc > tombstone.version.hlc);
     end(&n);
-    end(&twin);
+    end(&next);
+}
+
+static void surplus_meetings_are_deleted(void **state)
+{
+    (void)state;
+    enum { ROWS = 100000 };
+    struct node n;
+    struct hearsay_persist persist;
+    uint32_t deleted = 0;
+    begin(&n, "a", NOON);
+    n.options.store_durable = 1;
+    for (uint64_t i = 1; i <= ROWS; i++) {
+        struct hearsay_meeting meeting = {i, (uint32_t)(EPOCH - 400000 - i), NOON - (400000 + i) * 1000};
+        assert_int_equal(replica_load_meeting(n.replica, &n.turn, &meeting), HEARSAY_OK);
+    }
+    while (replica_next_batch(n.replica, &n.turn, &persist)) {
+        for (size_t i = 0; i < persist.meeting_count; i++) {
+            deleted += persist.meetings[i].epoch == 0 && persist.meetings[i].member > TOMBSTONES_FORGOTTEN_MAX;
+        }
+        assert_true(replica_on_persisted(n.replica, &n.turn, persist.batch, true));
+    }
+    assert_int_equal(deleted, ROWS - TOMBSTONES_FORGOTTEN_MAX);
+    assert_int_equal(n.replica->tombstones.count, TOMBSTONES_FORGOTTEN_MAX);
+    end(&n);
 }
 
 int main(void)
@@ -415,12 +386,13 @@ int main(void)
         cmocka_unit_test(a_session_holds_the_tree_still_for_two_seconds_at_most),
         cmocka_unit_test(a_moment_far_ahead_lets_epochs_pass_but_not_be_sealed_at_once),
         cmocka_unit_test(a_clock_that_is_set_by_decades_costs_nothing),
-        cmocka_unit_test(what_comes_from_the_future_is_refused_and_counted),
+        cmocka_unit_test(an_entry_from_the_future_counts_at_once_and_moves_no_clock),
         cmocka_unit_test(a_node_whose_clock_is_astray_writes_nothing_and_follows_the_others),
         cmocka_unit_test(of_two_clocks_the_one_ahead_writes_nothing),
-        cmocka_unit_test(what_a_clock_a_day_ahead_wrote_is_moved_back),
+        cmocka_unit_test(a_clock_that_is_set_back_moves_no_version_and_leaves_nothing_ahead),
         cmocka_unit_test(wrong_clocks_of_others_leave_no_epoch_in_the_future),
-        cmocka_unit_test(a_large_store_is_moved_back_in_steps),
+        cmocka_unit_test(a_write_follows_a_delete_that_a_former_life_has_forgotten),
+        cmocka_unit_test(surplus_meetings_are_deleted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

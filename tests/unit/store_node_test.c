@@ -521,16 +521,23 @@ static void any_single_allocation_may_fail(void **state)
     h->node = NULL;
 }
 
-/* What a node tells to whoever asks for its clock, as `hearsay doctor` does. */
-static void tells_that_its_writes_carry_the_future(void **state)
+static void names_the_writer_of_entries_that_are_dated_ahead(void **state)
 {
     struct host *h = *state;
+    struct hearsay_dated_ahead ahead;
     const uint64_t day = 86400000;
-    assert_int_equal(node_wall_ms(h->node), NOON);
     hearsay_set_wall_clock(h->node, h->now, NOON + day);
     assert_int_equal(hearsay_put(h->node, h->now, bytes_of_string("k"), bytes_of_string("v"), 0, 1, NULL), HEARSAY_OK);
-    hearsay_set_wall_clock(h->node, h->now, NOON); /* nobody confirms it, so the store goes on as before */
-    assert_int_equal(node_wall_ms(h->node), NOON + day);
+    assert_int_equal(hearsay_put(h->node, h->now, bytes_of_string("l"), bytes_of_string("v"), 0, 1, NULL), HEARSAY_OK);
+    wait(h, 3 * SECOND);
+    assert_false(hearsay_next_dated_ahead(h->node, &(size_t){0}, &ahead));
+    hearsay_set_wall_clock(h->node, h->now, NOON);
+    wait(h, 5 * SECOND);
+    assert_true(hearsay_next_dated_ahead(h->node, &(size_t){0}, &ahead));
+    assert_true(ahead.count == 2 && ahead.origin == hearsay_store_origin(h->node, h->options.name) && ahead.newest_hlc >> 16 == NOON + day);
+    hearsay_set_wall_clock(h->node, h->now, NOON + day);
+    wait(h, 5 * SECOND);
+    assert_false(hearsay_next_dated_ahead(h->node, &(size_t){0}, &ahead));
 }
 
 #define HOST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -572,7 +579,7 @@ static void a_purge_line_goes_to_the_disk_at_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        HOST(tells_that_its_writes_carry_the_future),
+        HOST(names_the_writer_of_entries_that_are_dated_ahead),
         HOST(a_write_is_there_at_once_and_reported),
         HOST(a_durable_write_counts_when_it_is_on_disk),
         HOST(a_large_batch_counts_in_pieces_while_the_next_is_written),

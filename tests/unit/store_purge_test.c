@@ -405,7 +405,7 @@ static void restart(struct node *n, bool keeps_meetings)
     struct index_item item;
     n->options.store_hlc_mark = hlc_now(&old->hlc, n->turn.host_now);
     old->sync_points.rest_until = 0;
-    sync_points_start(&old->sync_points, &old->tombstones, &old->hlc, &n->turn, &persist);
+    sync_points_start(&old->sync_points, &old->tombstones, &old->hlc, &n->turn, 0, &persist);
     n->options.store_purge_hlc = persist.purge_hlc;
     n->timers = (struct timers){0};
     n->replica = replica_create(&n->turn, &n->options);
@@ -757,7 +757,7 @@ static void rows_of_jobs_are_bounded_and_do_not_displace_a_machine(void **state)
         replica_on_equal(s, &n->turn, job, s->store.merkle.horizon);
         tick(&c);
         s->tombstones.has_purged = true;
-        sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, &n->turn, &persist);
+        sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, &n->turn, 0, &persist);
         for (size_t i = 0; i < persist.meeting_count; i++) {
             on_disk += persist.meetings[i].member > job ? 0 : persist.meetings[i].epoch == 0 ? -1 : 1;
         }

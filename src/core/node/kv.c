@@ -37,10 +37,7 @@ hearsay_err hearsay_store_load_meeting(struct hearsay_node *node, uint64_t now, 
 
 void hearsay_store_load_clock(struct hearsay_node *node, uint64_t now, uint64_t clock_hlc, uint64_t steady_hlc)
 {
-    if (node->replica != NULL) {
-        hlc_continue(&node->replica->hlc, node_begin(node, now)->host_now, clock_hlc, steady_hlc);
-        node_end(node);
-    }
+    (void)node, (void)now, (void)clock_hlc, (void)steady_hlc;
 }
 
 void hearsay_store_resumed(struct hearsay_node *node, uint64_t now, uint64_t suspended_ms)
@@ -223,6 +220,15 @@ void hearsay_inside_get_store_stats(const struct hearsay_node *node, struct hear
     stats->is_synchronised = hearsay_store_completeness(node) <= HEARSAY_STORE_BEHIND;
     stats->is_disk_failing = s->is_disk_failing;
     stats->refused = s->refused;
+}
+
+bool hearsay_next_dated_ahead(const struct hearsay_node *node, size_t *position, struct hearsay_dated_ahead *ahead)
+{
+    if (node->replica == NULL || *position >= DATED_AHEAD_WRITERS || node->replica->dated_ahead.found[*position].count == 0) {
+        return false;
+    }
+    *ahead = node->replica->dated_ahead.found[(*position)++];
+    return true;
 }
 
 bool hearsay_inside_next_store_peer(const struct hearsay_node *node, size_t *position, struct hearsay_store_peer *peer)

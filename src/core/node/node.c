@@ -110,9 +110,7 @@ static uint64_t clock_of_node(const void *node)
 
 uint64_t node_wall_ms(const struct hearsay_node *node)
 {
-    uint64_t wall = node->wall_ms == 0 ? 0 : node->wall_ms + (node->turn.host_now - node->wall_at) / 1000;
-    uint64_t written = wall == 0 || node->replica == NULL ? 0 : hlc_ms(hlc_now(&node->replica->hlc, node->turn.host_now));
-    return written > wall + node->options.store_drift_max_ms ? written : wall;
+    return node->wall_ms == 0 ? 0 : node->wall_ms + (node->turn.host_now - node->wall_at) / 1000;
 }
 
 struct turn *node_begin(struct hearsay_node *node, uint64_t now)

@@ -62,7 +62,7 @@ struct hearsay_node {
 
 /* Begins a turn at the host's now; every input and wish does. */
 struct turn *node_begin(struct hearsay_node *node, uint64_t now);
-/* Unix time as the host tells it, 0 = it never did; or as our store writes it, when that is further ahead than others accept. */
+/* Unix time as the host tells it, 0 = it never did. */
 uint64_t node_wall_ms(const struct hearsay_node *node);
 /* Ends it: whatever waited for rumours to be told goes on. */
 void node_end(struct hearsay_node *node);

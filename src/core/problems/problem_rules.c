@@ -269,6 +269,33 @@ static const struct problem_rule rule_clock_differs = {
     .kind = {"clock-differs", HEARSAY_WARNING, false, "Synchronise the clocks with NTP; see `timedatectl`."},
     .after_us = 30 * PROBLEM_SECOND};
 
+static const struct problem_rule rule_entries_ahead = {
+    .kind = {"entries-dated-ahead", HEARSAY_WARNING, false, "Check the clocks of both hosts. If such a key lost a write, write it again."}};
+
+static const char *writer_name(const struct hearsay_node *node, uint64_t origin)
+{
+    struct hearsay_member member;
+    for (size_t position = 0; hearsay_next_member(node, &position, &member);) {
+        if (hearsay_store_origin(node, member.name) == origin) {
+            return member.name;
+        }
+    }
+    return NULL;
+}
+
+static void check_dates(struct hearsay_problems *list, const struct hearsay_node *node, uint64_t epoch)
+{
+    struct hearsay_dated_ahead ahead;
+    for (size_t position = 0; hearsay_next_dated_ahead(node, &position, &ahead);) {
+        const char *name = writer_name(node, ahead.origin);
+        uint64_t date = (ahead.newest_hlc >> 16) / 1000;
+        REPORT_PROBLEM(list, &rule_entries_ahead, name == NULL ? "" : name, NUMBER_PIECE(ahead.count),
+                       ahead.count == 1 ? " entry" : " entries", " written by ", name == NULL ? "a former member" : name,
+                       ahead.count == 1 ? " is" : " are", " dated up to ", NUMBER_PIECE(date > epoch ? date - epoch : 0),
+                       " s ahead of this host's clock.");
+    }
+}
+
 static void check_store_peers(struct hearsay_problems *list, const struct hearsay_node *node, uint64_t epoch)
 {
     struct hearsay_store_peer peer;
@@ -311,6 +338,7 @@ static void check_store_health(struct hearsay_problems *list, const struct hears
     }
     list->refused = refused;
     check_store_peers(list, node, s.root_epoch);
+    check_dates(list, node, s.root_epoch);
 }
 
 /* ---- replicated sets: their events repeat while the cause lasts ---- */

@@ -145,7 +145,8 @@ static void take_page(struct handover *h, struct turn *turn, uint32_t peer, stru
     }
     h->silent_rounds = 0;
     while (store_message_next_number(&page.notes, &note.place) && store_message_next_number(&page.notes, &note.hlc)) {
-        bool is_early = note.hlc > h->replica->tombstones.purge_hlc && turn->now < h->patient_until; /* our purge line will pass it */
+        bool is_early = note.hlc > h->replica->tombstones.purge_hlc && turn->now < h->patient_until && /* our purge line will pass it */
+                        hlc_is_plausible(&h->replica->hlc, turn->host_now, note.hlc);
         if (is_early || !notes_take(h->replica, turn, &note)) {
             return; /* the next round asks again */
         }

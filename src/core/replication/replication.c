@@ -133,6 +133,7 @@ static void route(struct replication *r, struct turn *turn, uint32_t slot, uint3
         return;
     }
     if (peer != PEERS_NONE && !hear_head(exchange_of(r), turn, peer, &m->head)) {
+        standing_on_dropped(&store->standing, turn, peer, m);
         return;
     }
     switch (m->head.kind) {

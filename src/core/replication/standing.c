@@ -168,9 +168,14 @@ enum hearsay_completeness standing_judge(const struct standing *s, const struct 
 static void date_start(struct standing *s, const struct turn *turn)
 {
     uint64_t now_ms = hlc_ms(hlc_now(&s->replica->hlc, turn->host_now)), drift_ms = turn->options->store_drift_max_ms;
-    uint64_t age_ms = (turn->host_now - s->replica->tombstones.started_at) / 1000, start_ms = now_ms > age_ms ? now_ms - age_ms : 1;
-    if (s->since_ms == 0 || s->since_ms > start_ms + drift_ms || (!s->is_inherited && s->since_ms + drift_ms < start_ms)) {
+    uint64_t age_ms = (turn->host_now - s->replica->tombstones.started_at) / 1000 + s->inherited_ms;
+    uint64_t start_ms = now_ms > age_ms ? now_ms - age_ms : 1;
+    if (s->since_ms == 0 || s->since_ms > start_ms + drift_ms || s->since_ms + drift_ms < start_ms) {
+        bool has_jumped = s->since_ms != 0;
         s->since_ms = start_ms;
+        for (uint32_t i = 0; i < s->peers->count && has_jumped; i++) { /* what they told is not comparable with the new date */
+            s->peers->list[i].standing.told.since_ms = 0;
+        }
     }
     if (s->company_at == 0 && turn->population > 1) {
         s->company_at = turn->now;
@@ -277,9 +282,10 @@ void standing_on_round(struct standing *s, struct turn *turn, uint32_t round)
 
 static void confirm_equal(struct standing *s, const struct turn *turn, struct standing_peer *p)
 {
+    date_start(s, turn);
     if (p->told.since_ms != 0 && p->told.since_ms < s->since_ms) {
+        s->inherited_ms += s->since_ms - p->told.since_ms;
         s->since_ms = p->told.since_ms;
-        s->is_inherited = true;
     }
     s->is_vouched_for |= p->told.is_established && p->told.completeness == HEARSAY_STORE_COMPLETE && p->told.keys > 0;
     s->gained_at = 0;
@@ -355,6 +361,18 @@ void standing_on_message(struct standing *s, struct turn *turn, uint32_t peer, c
         if (m->standing.is_question || has_gained_more) {
             send_standing(s, turn, peer, has_gained_more);
         }
+    }
+}
+
+void standing_on_dropped(struct standing *s, const struct turn *turn, uint32_t peer, const struct store_message *m)
+{
+    struct standing_peer *p = &s->peers->list[peer].standing;
+    uint64_t keys = m->has_standing ? m->standing.keys : m->has_beacon ? m->beacon.count : 0;
+    if (keys > keys_known(s) && !s->peers->list[peer].is_foreign) {
+        p->sealed_keys = keys;
+        p->doubt_at = turn->now;
+        p->is_heard = true;
+        p->was_equal = false;
     }
 }
 

@@ -27,12 +27,12 @@ struct standing {
     struct peers *peers;
     struct handover *handover;
     const struct reconcile *repair;
-    uint64_t since_ms;   /* since 1970 */
-    bool is_inherited;   /* since_ms is that of a senior peer */
-    bool is_vouched_for; /* we were equal with an established, complete peer */
-    uint64_t company_at; /* when we first saw another member; 0 = not yet */
-    uint64_t gained_at;  /* when repair last brought an entry; 0 if we were equal with a peer since */
-    uint64_t asked_at;   /* when that made us ask for a standing; 0 once it has come */
+    uint64_t since_ms;     /* since 1970 */
+    uint64_t inherited_ms; /* by so much it precedes our start, because it is that of a senior peer */
+    bool is_vouched_for;   /* we were equal with an established, complete peer */
+    uint64_t company_at;   /* when we first saw another member; 0 = not yet */
+    uint64_t gained_at;    /* when repair last brought an entry; 0 if we were equal with a peer since */
+    uint64_t asked_at;     /* when that made us ask for a standing; 0 once it has come */
 };
 
 /* What we know about one peer since it last came up. */
@@ -55,6 +55,8 @@ void standing_assume_equal(struct standing *s, uint32_t peer);
 void standing_on_round(struct standing *s, struct turn *turn, uint32_t round);
 /* Reads beacon and standing of a message, after everything else in it. */
 void standing_on_message(struct standing *s, struct turn *turn, uint32_t peer, const struct store_message *m);
+/* The message is dropped, because the peer's clock is far ahead of ours. It still shows whether the peer has more keys. */
+void standing_on_dropped(struct standing *s, const struct turn *turn, uint32_t peer, const struct store_message *m);
 /* The peer's root of this epoch equals ours. */
 void standing_on_equal(struct standing *s, const struct turn *turn, uint32_t peer, uint32_t epoch);
 /* An entry that repair brought from this peer counts now. */

@@ -85,7 +85,8 @@ static bool is_cold(const struct store_gossip *gossip, const struct turn *turn, 
         return h->tells >= rumors_limit(turn);
     }
     uint32_t least = o->store_fanout == 1 ? HOT_ROUNDS_ONE : o->store_fanout == 2 ? (HOT_ROUNDS + HOT_ROUNDS_ONE) / 2 : HOT_ROUNDS;
-    return gossip->replica->store.merkle.horizon >= h->epoch && gossip->rounds - h->round >= least;
+    const struct merkle *tree = &gossip->replica->store.merkle;
+    return (tree->horizon >= h->epoch || h->epoch > tree->last_near) && gossip->rounds - h->round >= least;
 }
 
 static void cool(struct store_gossip *gossip, struct turn *turn)
@@ -189,8 +190,9 @@ static void meet_others(struct store_gossip *gossip, struct turn *turn, const ui
 static void compare_early_beacons(struct store_gossip *gossip, const struct turn *turn)
 {
     for (uint32_t i = 0; i < gossip->peers->count && !purge_is_under_way(gossip->replica); i++) {
-        const struct peer *p = &gossip->peers->list[i];
+        struct peer *p = &gossip->peers->list[i];
         struct merkle_root root;
+        p->equal_epoch = p->equal_epoch > gossip->replica->store.merkle.last_near ? 0 : p->equal_epoch; /* our clock has gone back */
         if (p->beacon.epoch > p->equal_epoch && !p->is_foreign && merkle_root_of(&gossip->replica->store.merkle, p->beacon.epoch, &root) &&
             root.count == p->beacon.count && root.sum.lo == p->beacon.digest) {
             peers_note_equal(gossip->peers, i, p->beacon.epoch);

@@ -23,7 +23,6 @@ struct pending {
     uint32_t ticket; /* of our own; 0 for somebody else's */
     uint32_t copies;
     bool is_committed; /* a copy of it counts already */
-    bool is_moved;     /* by a clock repair */
 };
 
 /* The newest write of a place. */

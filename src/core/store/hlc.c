@@ -25,28 +25,9 @@ void hlc_set_wall_clock(struct hlc *h, uint64_t host_now, uint64_t unix_ms)
     for (unsigned i = 0; before != 0 && i < h->peer_count; i++) { /* the peers' clocks did not move with ours */
         h->peers[i].ahead_ms -= (int64_t)unix_ms - (int64_t)before;
     }
-    if (before > unix_ms + h->drift_max_ms) {
-        h->set_back_ms += before - unix_ms;
-    } else if (before != 0 && unix_ms > before + h->drift_max_ms) { /* and forward again */
-        h->steady_since = h->last > hlc_of_ms(before) ? h->last : hlc_of_ms(before);
-        h->set_back_ms -= unix_ms - before < h->set_back_ms ? unix_ms - before : h->set_back_ms;
-    }
     h->median_ms -= before != 0 && h->peer_count >= 2 ? (int64_t)unix_ms - (int64_t)before : 0;
     h->wall_ms = unix_ms;
     h->wall_at = host_now;
-    if (before == 0) {
-        h->steady_since = h->last;
-        hlc_continue(h, host_now, h->last, h->last);
-    }
-}
-
-void hlc_continue(struct hlc *h, uint64_t host_now, uint64_t former, uint64_t steady_since)
-{
-    uint64_t wall = hlc_wall_ms(h, host_now), former_ms = capped(hlc_ms(former));
-    if (wall != 0 && former_ms + h->drift_max_ms >= wall) {
-        h->set_back_ms = former_ms > wall + h->drift_max_ms ? former_ms - wall : h->set_back_ms;
-        h->steady_since = hlc_of_ms(capped(hlc_ms(steady_since)));
-    }
 }
 
 void hlc_skip(struct hlc *h, uint64_t ms)
@@ -71,27 +52,27 @@ bool hlc_is_astray(const struct hlc *h)
     return offset > most || offset < -most;
 }
 
-/* The time by which we judge. Set far back, our clock goes on as before until somebody confirms the new time. */
+/* The time by which we judge. */
 static uint64_t true_ms(const struct hlc *h, uint64_t host_now)
 {
     uint64_t wall = hlc_wall_ms(h, host_now);
     if (wall == 0 || !hlc_is_astray(h)) {
-        return wall == 0 ? 0 : capped(wall + h->set_back_ms);
+        return capped(wall);
     }
     int64_t corrected = (int64_t)wall + h->median_ms;
     return corrected < 1 ? 1 : capped((uint64_t)corrected);
 }
 
-uint64_t hlc_now(const struct hlc *h, uint64_t host_now)
+/* We accept moments that are ahead by the drift allowed, and our wall clock may step back by as much. */
+static uint64_t last_unless_far(const struct hlc *h, uint64_t ms)
 {
-    uint64_t physical = hlc_of_ms(true_ms(h, host_now));
-    return physical > h->last ? physical : h->last;
+    return ms != 0 && hlc_ms(h->last) > ms + 2 * (uint64_t)h->drift_max_ms ? 0 : h->last;
 }
 
-uint64_t hlc_next_mark(const struct hlc *h, uint64_t host_now)
+uint64_t hlc_now(const struct hlc *h, uint64_t host_now)
 {
-    uint64_t now = hlc_now(h, host_now), own = hlc_of_ms(capped(hlc_wall_ms(h, host_now) + h->set_back_ms));
-    return own > now && !hlc_is_plausible(h, host_now, now) ? own : now;
+    uint64_t ms = true_ms(h, host_now), last = last_unless_far(h, ms);
+    return hlc_of_ms(ms) > last ? hlc_of_ms(ms) : last;
 }
 
 uint64_t hlc_us_until(const struct hlc *h, uint64_t host_now, uint64_t hlc)
@@ -105,8 +86,8 @@ uint64_t hlc_us_until(const struct hlc *h, uint64_t host_now, uint64_t hlc)
 
 uint64_t hlc_next(struct hlc *h, uint64_t host_now)
 {
-    uint64_t physical = hlc_of_ms(true_ms(h, host_now));
-    h->last = physical > h->last ? physical : h->last + 1;
+    uint64_t now = hlc_now(h, host_now);
+    h->last = now + (now == h->last);
     return h->last;
 }
 
@@ -121,7 +102,7 @@ bool hlc_witness(struct hlc *h, uint64_t host_now, uint64_t hlc)
     if (!hlc_is_plausible(h, host_now, hlc)) {
         return false;
     }
-    h->last = hlc > h->last ? hlc : h->last;
+    h->last = hlc > last_unless_far(h, true_ms(h, host_now)) ? hlc : h->last;
     return true;
 }
 
@@ -166,25 +147,13 @@ void hlc_hear_wall_clock(struct hlc *h, uint64_t host_now, uint64_t peer, uint64
     find_median(h);
 }
 
-uint64_t hlc_excess_ms(const struct hlc *h, uint64_t host_now)
+void hlc_forget_peer(struct hlc *h, uint64_t peer)
 {
-    uint64_t wall = hlc_wall_ms(h, host_now), now = hlc_ms(hlc_now(h, host_now)), most = h->drift_max_ms;
-    bool is_confirmed = false;
     for (unsigned i = 0; i < h->peer_count; i++) {
-        int64_t ahead = h->peers[i].ahead_ms;
-        is_confirmed = is_confirmed || (ahead <= (int64_t)most && ahead >= -(int64_t)most);
+        if (h->peers[i].peer == peer) {
+            h->peers[i] = h->peers[--h->peer_count];
+            find_median(h);
+            return;
+        }
     }
-    if (!is_confirmed || hlc_is_astray(h) || now <= wall + most) {
-        return 0;
-    }
-    bool is_known = h->set_back_ms > 0 && now - h->set_back_ms <= wall + most;
-    return is_known ? h->set_back_ms : now - wall; /* set back in a former life: the newest moment becomes the present one */
-}
-
-void hlc_move_back(struct hlc *h, uint64_t host_now, uint64_t ms)
-{
-    uint64_t now = hlc_of_ms(hlc_wall_ms(h, host_now)), by = hlc_of_ms(ms);
-    h->last = h->last > now + by ? h->last - by : now;
-    h->set_back_ms = 0;
-    h->steady_since = h->last;
 }

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
  * The hybrid logical clock (S. Kulkarni et al., "Logical physical clocks", 2014): milliseconds since 1970 in the upper 48 bits, a counter
- * in the lower 16; adding one carries a full counter into the milliseconds. It follows the wall clock that the host sets, never goes back,
- * and never falls behind what it accepted from others.
+ * in the lower 16; adding one carries a full counter into the milliseconds. It follows the wall clock that the host sets, and stays
+ * ahead of the moments that it gave out or accepted, but by no more than twice the drift allowed. So it goes back with a wall clock that is set far
+ * back. The order of a key's versions does not depend on it: see next_version in replica.c.
  *
  * What others say is judged by our wall clock, corrected by the median of the peers' wall clocks once at least two of them are known and it
  * is further away than the drift allowed: then it is our clock that is wrong, and we write nothing ourselves until it is set right. Of two nodes
  * nobody knows which is right, but what the one ahead wrote the other would refuse: so that one writes nothing.
- *
- * When our wall clock is set back by more than the drift allowed, this clock goes on as before, since older moments would lose against those it gave
- * out. As soon as a peer confirms the new time, hlc_excess_ms tells how far it is ahead, and clock_repair.c moves all of them back.
  */
 #ifndef HEARSAY_STORE_HLC_H
 #define HEARSAY_STORE_HLC_H
@@ -30,19 +28,15 @@ struct hlc {
     } peers[HLC_PEERS];   /* the latest word of as many peers */
     unsigned peer_count, peer_next;
     int64_t median_ms; /* of ahead_ms; 0 while fewer than two peers are known */
-    uint64_t set_back_ms; /* our wall clock was set back by so much, and nobody has confirmed it yet */
-    uint64_t steady_since; /* this clock has not jumped after this moment, as far as we know */
 };
 
 /* mark: the newest moment of a former life, 0 = none. */
 void hlc_init(struct hlc *h, uint32_t drift_max_ms, uint64_t mark);
 void hlc_set_wall_clock(struct hlc *h, uint64_t host_now, uint64_t unix_ms);
-/* The clock of a former life would show this moment now. If that is far ahead, the wall clock was set back meanwhile. */
-void hlc_continue(struct hlc *h, uint64_t host_now, uint64_t former, uint64_t steady_since);
 /* So much time has passed for all clocks, but not in host time. */
 void hlc_skip(struct hlc *h, uint64_t ms);
 
-/* An entry with this moment was on the disk, so the clock never shows less. */
+/* An entry with this moment was on the disk, so the clock shows no less unless that is far ahead. */
 static inline void hlc_on_loaded(struct hlc *h, uint64_t moment)
 {
     h->last = moment > h->last ? moment : h->last;
@@ -64,17 +58,11 @@ uint64_t hlc_wall_ms(const struct hlc *h, uint64_t host_now);
 bool hlc_is_astray(const struct hlc *h);
 /* How far the clocks by which that is judged are ahead of ours. */
 int64_t hlc_offset_ms(const struct hlc *h);
-/* By so much our moments are ahead of a clock that others confirm, and would be refused by them; 0: they are fine, or nobody can say. */
-uint64_t hlc_excess_ms(const struct hlc *h, uint64_t host_now);
-/* Moments given out were moved back by so much. The only way in which the clock goes back. */
-void hlc_move_back(struct hlc *h, uint64_t host_now, uint64_t ms);
 /* The present moment. Changes nothing. */
 uint64_t hlc_now(const struct hlc *h, uint64_t host_now);
-/* The moment that a next life continues from. While our moments are ahead, it follows the wrong clock that gave them. */
-uint64_t hlc_next_mark(const struct hlc *h, uint64_t host_now);
 /* Microseconds until hlc_now will be this moment; 0 when it is, UINT64_MAX without a wall clock. */
 uint64_t hlc_us_until(const struct hlc *h, uint64_t host_now, uint64_t hlc);
-/* A moment newer than all before. */
+/* A moment newer than all before, except those that are far ahead. */
 uint64_t hlc_next(struct hlc *h, uint64_t host_now);
 /* Would hlc_witness accept it? */
 bool hlc_is_plausible(const struct hlc *h, uint64_t host_now, uint64_t hlc);
@@ -82,5 +70,7 @@ bool hlc_is_plausible(const struct hlc *h, uint64_t host_now, uint64_t hlc);
 bool hlc_witness(struct hlc *h, uint64_t host_now, uint64_t hlc);
 /* What a peer's wall clock shows; peer is any number that names it. */
 void hlc_hear_wall_clock(struct hlc *h, uint64_t host_now, uint64_t peer, uint64_t unix_ms);
+/* The peer is gone, and its clock counts no more. */
+void hlc_forget_peer(struct hlc *h, uint64_t peer);
 
 #endif

@@ -36,7 +36,7 @@ struct merkle_record {
 
 bool merkle_init(struct merkle *m, struct index *index, const struct hearsay_allocator *memory)
 {
-    *m = (struct merkle){.index = index, .memory = memory};
+    *m = (struct merkle){.index = index, .memory = memory, .last_near = UINT32_MAX};
     m->epochs = memory_zeros(memory, MERKLE_EPOCHS_AHEAD * sizeof *m->epochs);
     return m->epochs != NULL;
 }
@@ -270,7 +270,7 @@ static void change_again(struct merkle *m, uint64_t place, struct entry *old, st
 
 void merkle_on_change(struct merkle *m, uint64_t place, struct entry *old, struct entry *next)
 {
-    uint32_t epoch = merkle_epoch_of(entry_moment(next));
+    uint32_t epoch = merkle_epoch_for(m, entry_moment(next));
     if ((old == NULL || old->journal == 0) && epoch > m->horizon) {
         begin_chain(m, place, old, next, epoch);
     } else if (old == NULL || old->journal == 0) {
@@ -311,7 +311,7 @@ static void drop_later(struct merkle *m, uint32_t newer, uint32_t epoch)
 
 void merkle_on_loser(struct merkle *m, uint64_t place, struct entry *present, const struct entry *loser)
 {
-    struct merkle_record record = {.place = place, .version = version_of(loser), .epoch = merkle_epoch_of(entry_moment(loser)),
+    struct merkle_record record = {.place = place, .version = version_of(loser), .epoch = merkle_epoch_for(m, entry_moment(loser)),
                                    .is_tombstone = !entry_is_live(loser)};
     if (present->journal == 0) {
         return;
@@ -471,7 +471,9 @@ void merkle_start_at(struct merkle *m, uint32_t epoch)
 
 void merkle_step_back(struct merkle *m, uint32_t epoch)
 {
-    m->horizon = m->horizon > epoch ? epoch : m->horizon;
+    merkle_seal(m, UINT32_MAX - 1);
+    merkle_forget_roots(m);
+    m->horizon = epoch;
 }
 
 struct merkle_root merkle_root(const struct merkle *m)

@@ -6,7 +6,8 @@
  *
  * Epochs are seconds of the hybrid logical clock. The tree of epoch E holds for each key the newest version that counts not later than the
  * end of E; an epoch is sealed some time after our clock passed its end (replica.c says when), so that what is on its way does not look like
- * damage. What comes later than that is real damage and is applied at once.
+ * damage. What comes later than that is real damage and is applied at once. So is what a wrong clock has dated far ahead, or repair would
+ * not see it until that date.
  *
  * A key with changes in unsealed epochs has a chain of records, newest first: one for each such epoch, and at the end what the tree holds
  * of it: a record, or, as most keys change once between two seals, a part of the only one. The newest one points to the entry in the index.
@@ -38,6 +39,7 @@ struct merkle {
     uint32_t first_free; /* number + 1 */
     uint32_t *epochs;    /* MERKLE_EPOCHS_AHEAD lists of records by epoch, numbers + 1 */
     uint32_t horizon;    /* the last sealed epoch */
+    uint32_t last_near;  /* later epochs are far ahead */
     uint64_t unsettled;  /* records that wait */
     uint64_t count;      /* keys in the tree */
     struct merkle_root roots[MERKLE_ROOTS];
@@ -50,6 +52,19 @@ struct merkle {
 static inline uint32_t merkle_epoch_of(uint64_t hlc)
 {
     return (uint32_t)(hlc_ms(hlc) / MERKLE_EPOCH_MS);
+}
+
+/* False from the year 2106 on. */
+static inline bool merkle_has_epoch(uint64_t hlc)
+{
+    return hlc_ms(hlc) / MERKLE_EPOCH_MS < UINT32_MAX;
+}
+
+/* The epoch in which a change of this moment counts. Never 0, which means "none" everywhere. */
+static inline uint32_t merkle_epoch_for(const struct merkle *m, uint64_t hlc)
+{
+    uint32_t epoch = merkle_epoch_of(hlc) > m->last_near ? m->horizon : merkle_epoch_of(hlc);
+    return epoch == 0 ? 1 : epoch;
 }
 
 /* False when memory is out. The index calls merkle_digest_of with m. */
@@ -73,7 +88,7 @@ void merkle_on_remove(struct merkle *m, uint64_t place, struct entry *entry);
 
 /* Nothing waits: what comes from the disk up to this epoch is settled. */
 void merkle_start_at(struct merkle *m, uint32_t epoch);
-/* Our clock was wrong: what is sealed is called no newer than epoch. */
+/* Our clock has gone back: seals all that waits, and calls the tree that of this epoch. */
 void merkle_step_back(struct merkle *m, uint32_t epoch);
 /* Seals everything up to epoch. The newest root is that of m->horizon. */
 void merkle_seal(struct merkle *m, uint32_t epoch);

@@ -6,8 +6,8 @@
 
 uint64_t notes_floor(const struct replica *s, const struct turn *turn)
 {
-    uint64_t now = hlc_now(&s->hlc, turn->host_now), kept = hlc_of_ms(turn->options->forget_after_ms);
-    return now > kept ? now - kept : 0;
+    uint64_t line = s->tombstones.purge_hlc, kept = hlc_of_ms(turn->options->forget_after_ms);
+    return line > kept ? line - kept : 0;
 }
 
 static const struct entry *entry_of_note(const struct replica *s, const struct purged_key *note)
@@ -34,7 +34,7 @@ static bool write_note(struct replica *s, struct turn *turn, const struct purged
 bool notes_take(struct replica *s, struct turn *turn, const struct purged_key *note)
 {
     const struct entry *entry = entry_of_note(s, note);
-    if (note->hlc > s->tombstones.purge_hlc || note->hlc <= notes_floor(s, turn) ||
+    if (note->hlc <= notes_floor(s, turn) || !merkle_has_epoch(note->hlc) ||
         !purged_keys_wants(&s->store.purged_keys, note->place, note->hlc) || (entry != NULL && entry->hlc >= note->hlc)) {
         return true;
     }

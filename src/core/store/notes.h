@@ -9,9 +9,9 @@
 
 #include "core/store/replica.h"
 
-/* Notes up to this moment have expired. */
+/* Notes up to this moment have expired. They go by the purge line, as on the disk, and not by the clock. */
 uint64_t notes_floor(const struct replica *s, const struct turn *turn);
-/* False if the key has a value here. That happens when a clock was ahead at the delete. */
+/* False if the key has a value here. That happens when it had expired too early. */
 bool notes_may_tell(const struct replica *s, const struct purged_key *note);
 /* Takes over a peer's note, and deletes an older value of its key. Returns false if there is no room now. */
 bool notes_take(struct replica *s, struct turn *turn, const struct purged_key *note);

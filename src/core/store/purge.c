@@ -67,6 +67,7 @@ bool purge_must_say(const struct replica *s, uint64_t peer)
 void purge_on_absence(struct replica *s, uint64_t peer)
 {
     tombstones_on_birth(&s->tombstones, peer, TOMBSTONES_UNBORN);
+    hlc_forget_peer(&s->hlc, peer);
 }
 
 /* Some tombstones go, and the rest in turns to come. */
@@ -154,7 +155,8 @@ static bool is_remembered(const struct replica *s, const struct turn *turn)
 bool purge_was_deleted(struct replica *s, struct turn *turn, uint64_t place, const struct hearsay_entry *entry)
 {
     uint64_t deleted = purged_keys_find(&s->store.purged_keys, place);
-    if (deleted < entry->version.hlc || entry->is_tombstone || !hlc_is_plausible(&s->hlc, turn->host_now, deleted)) {
+    bool expired_early = deleted == entry->version.hlc && entry->expires_hlc > hlc_now(&s->hlc, turn->host_now);
+    if (deleted < entry->version.hlc || entry->is_tombstone || expired_early) {
         return false;
     }
     const struct entry *present = store_find(&s->store, place, entry->key);
@@ -210,6 +212,18 @@ static bool is_led(const struct replica *s, const struct turn *turn)
     return i < t->count;
 }
 
+/* A clock that has leapt ahead by days would let absent members and all notes be forgotten at once. So the line waits until that has lasted. */
+static bool is_clock_in_doubt(struct replica *s, const struct turn *turn)
+{
+    uint64_t patience_ms = turn->options->forget_after_ms / 2, up_ms = (turn->host_now - s->tombstones.started_at) / 1000;
+    uint64_t mark_ms = hlc_ms(turn->options->store_hlc_mark), began_ms = mark_ms != 0 ? mark_ms : (uint64_t)s->born * MERKLE_EPOCH_MS;
+    if (hlc_ms(hlc_now(&s->hlc, turn->host_now)) <= began_ms + up_ms + patience_ms) {
+        s->steady_up_ms = up_ms;
+        return false;
+    }
+    return up_ms - s->steady_up_ms < patience_ms;
+}
+
 static void purge_advance(struct replica *s, struct turn *turn)
 {
     const struct hearsay_options *o = turn->options;
@@ -219,6 +233,7 @@ static void purge_advance(struct replica *s, struct turn *turn)
     struct tombstones_terms terms = {.now = turn->host_now, .grace_us = turn_ms(o->tombstone_grace_ms),
                                      .forget_us = turn_ms(o->forget_after_ms), .horizon = s->store.merkle.horizon, .is_led = is_led(s, turn),
                                      .is_crowded = s->store.tombstones > (uint64_t)o->store_entries_max * CROWDED_PERCENT / 100};
+    terms.is_led = (is_clock_in_doubt(s, turn) && !terms.is_crowded) || terms.is_led;
     if (tombstones_advance(&s->tombstones, &terms)) {
         purge_up_to(s, s->tombstones.purge_hlc);
     }
@@ -228,10 +243,7 @@ static void purge_advance(struct replica *s, struct turn *turn)
 
 void purge_on_timer(struct replica *s, struct turn *turn)
 {
-    if (clock_repair_is_moving(&s->moving)) {
-        clock_repair_go_on(s, turn);
-    } else {
-        purge_advance(s, turn);
-    }
+    purge_advance(s, turn);
     replica_advance(s, turn);
+    dated_ahead_scan(&s->dated_ahead, &s->store);
 }

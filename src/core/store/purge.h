@@ -10,10 +10,10 @@
 
 #define PURGE_AT_ONCE 512 /* tombstones that go in one turn */
 
-/* Are more of them to go, or entries to be moved? Then nothing that is said about our tree holds for the others'. */
+/* Are more of them to go? Then nothing that is said about our tree holds for the others'. */
 static inline bool purge_is_under_way(const struct replica *s)
 {
-    return s->tombstones.purging != 0 || clock_repair_is_moving(&s->moving);
+    return s->tombstones.purging != 0;
 }
 
 /* The line to tell with every message; 0 while we are new here: what we lack then says nothing. */
@@ -41,7 +41,7 @@ bool purge_was_deleted(struct replica *s, struct turn *turn, uint64_t place, con
  * tombstones of then any more: it has it still, or has deleted it. Only if a comparison has shown that it lacks it, it was deleted; then it is
  * deleted here, too, by a tombstone of its own version. */
 bool purge_may_send(struct replica *s, struct turn *turn, uint64_t peer, uint64_t line, uint64_t place, const struct entry *entry, bool is_lacking);
-/* The replica's timer. Continues a clock repair or the purge, then does what else is due. */
+/* The replica's timer. Continues the purge, then does what else is due. */
 void purge_on_timer(struct replica *s, struct turn *turn);
 
 #endif

@@ -57,6 +57,7 @@ static void move(struct purged_keys *g, struct purged_keys_bucket *y, uint32_t c
             next.count++;
         } else {
             g->digest -= digest_of_note(&y->list[i]);
+            purged_keys_on_forgotten(g, y->list[i].hlc);
         }
     }
     memory_free(g->memory, y->list);
@@ -92,6 +93,7 @@ void purged_keys_add(struct purged_keys *g, uint64_t place, uint64_t hlc)
         move(g, y, y->capacity + y->capacity / 3 + 10, 0);
     }
     if (y->count >= g->most || y->count + 1 >= y->capacity) {
+        purged_keys_on_forgotten(g, hlc);
         return; /* all of one moment; or memory is out */
     }
     struct purged_key *grave = find(y, place);

@@ -27,9 +27,10 @@ struct purged_keys {
     const struct hearsay_allocator *memory;
     struct purged_keys_bucket yards[PURGED_KEYS_BUCKETS];
     uint64_t count;
-    uint64_t digest; /* the sum over all notes */
-    uint32_t most;   /* in one yard */
-    uint32_t tidied; /* yards, ever */
+    uint64_t digest;        /* the sum over all notes */
+    uint64_t forgotten_hlc; /* of the newest note that has expired or found no room */
+    uint32_t most;          /* in one yard */
+    uint32_t tidied;        /* yards, ever */
 };
 
 /* most: in all, about. */
@@ -37,6 +38,10 @@ void purged_keys_init(struct purged_keys *g, const struct hearsay_allocator *mem
 void purged_keys_deinit(struct purged_keys *g);
 /* Without memory, or beyond the limit, the oldest are forgotten. */
 void purged_keys_add(struct purged_keys *g, uint64_t place, uint64_t hlc);
+static inline void purged_keys_on_forgotten(struct purged_keys *g, uint64_t hlc)
+{
+    g->forgotten_hlc = hlc > g->forgotten_hlc ? hlc : g->forgotten_hlc;
+}
 /* The newest delete at this place; 0 = none is known. */
 uint64_t purged_keys_find(const struct purged_keys *g, uint64_t place);
 /* Forgets what is not newer than hlc in one yard, the next one each time. */

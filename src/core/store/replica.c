@@ -7,6 +7,7 @@
 #include "core/base/logarithm.h"
 #include "core/turn/outbox.h"
 #include "core/store/owned.h"
+#include "core/store/wrong_clock.h"
 
 #define SEAL_DELAY_MS 2000
 #define HEALTH_BYTES 1024 /* by so much the entry of a service may grow in a full store: the reason of a failure */
@@ -29,8 +30,8 @@ struct replica *replica_create(struct turn *turn, const struct hearsay_options *
     batches_init(&s->batches, turn->memory);
     s->origin = siphash_of(&s->store.keys.value, bytes_of_string(options->name));
     s->is_new = options->store_hlc_mark == 0;
-    s->own_oldest = UINT64_MAX;
-    tombstones_init(&s->tombstones, turn->memory, options->store_purge_hlc, turn->host_now);
+    bool is_line_ahead = options->store_hlc_mark != 0 && options->store_purge_hlc > options->store_hlc_mark; /* 0.3.0 never lowered it */
+    tombstones_init(&s->tombstones, turn->memory, is_line_ahead ? 0 : options->store_purge_hlc, turn->host_now);
     s->timer.kind = TIMER_STORE;
     s->passed_epoch = s->loaded_epoch = merkle_epoch_of(options->store_hlc_mark);
     merkle_start_at(&s->store.merkle, s->passed_epoch);
@@ -140,6 +141,11 @@ static uint64_t earlier(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
+static uint64_t later(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
 static void set_timer(struct replica *s, struct turn *turn)
 {
     uint64_t next_epoch = hlc_of_ms(((uint64_t)s->passed_epoch + 2) * MERKLE_EPOCH_MS);
@@ -159,9 +165,6 @@ static void set_timer(struct replica *s, struct turn *turn)
     if (s->tombstones.purging > 0) {
         at = earlier(at, turn->now + PURGE_EVERY_US);
     }
-    if (clock_repair_is_moving(&s->moving)) {
-        at = earlier(at, turn->now + COMMITS_EVERY_US);
-    }
     if (at == UINT64_MAX) {
         timers_cancel(turn->timers, &s->timer);
     } else if (!s->timer.is_armed || s->timer.at != at) {
@@ -172,6 +175,7 @@ static void set_timer(struct replica *s, struct turn *turn)
 void replica_advance(struct replica *s, struct turn *turn)
 {
     notice_pause(s, turn);
+    wrong_clock_follow(s, turn);
     commit_done(s, turn, COMMITS_AT_ONCE);
     note_passed(s, turn);
     expire(s, turn);
@@ -195,9 +199,7 @@ void replica_on_tuned(struct replica *s)
 
 void replica_on_equal(struct replica *s, const struct turn *turn, uint64_t peer, uint32_t epoch)
 {
-    uint32_t latest = merkle_epoch_of(hlc_now(&s->hlc, turn->host_now) + hlc_of_ms(s->hlc.drift_max_ms));
-    s->refused_epoch = s->refused_epoch < latest ? s->refused_epoch : latest; /* an entry of a clock far ahead has moved back since */
-    if (epoch >= s->refused_epoch) {
+    if (epoch >= s->refused_epoch || s->refused_epoch > s->store.merkle.last_near) {
         s->refused = s->refused_epoch = 0;
     }
     s->equal_at = turn->now;
@@ -224,57 +226,18 @@ void replica_hold(struct replica *s, struct turn *turn, uint32_t ms)
 
 /* ---- clocks ------------------------------------------------------------------------------------------------------------------- */
 
-static void unseal_after(struct replica *s, uint32_t epoch)
-{
-    s->passed_epoch = epoch;
-    s->passed_count = 0;
-    merkle_step_back(&s->store.merkle, epoch);
-}
-
-/* Begins a clock repair if a peer confirms the new time. False if that must wait for the disk; nothing may be put meanwhile. */
-static bool mend_clock(struct replica *s, struct turn *turn)
-{
-    if (hlc_excess_ms(&s->hlc, turn->host_now) == 0) {
-        return true;
-    }
-    if (clock_repair_is_moving(&s->moving) || s->batches.is_out || batches_left(&s->batches) > 0) {
-        return false;
-    }
-    merkle_seal(&s->store.merkle, merkle_epoch_of(s->hlc.last)); /* faster than taking the waiting changes out one by one */
-    unseal_after(s, merkle_epoch_of(hlc_of_ms(hlc_wall_ms(&s->hlc, turn->host_now))) - 1);
-    merkle_forget_roots(&s->store.merkle);
-    clock_repair_begin(s, turn);
-    return true;
-}
-
-/* What we sealed by a clock that was far ahead is not sealed: or nobody could compare with us until the time comes. */
-static void step_back(struct replica *s, struct turn *turn)
-{
-    uint32_t epoch = merkle_epoch_of(hlc_now(&s->hlc, turn->host_now));
-    bool has_followed_others = s->passed_epoch > epoch + s->hlc.drift_max_ms / MERKLE_EPOCH_MS; /* whose clocks were ahead */
-    if ((hlc_is_astray(&s->hlc) || has_followed_others) && epoch > 0 && s->passed_epoch >= epoch) {
-        unseal_after(s, epoch - 1);
-    }
-}
-
 void replica_set_wall_clock(struct replica *s, struct turn *turn, uint64_t unix_ms)
 {
     bool is_first = hlc_wall_ms(&s->hlc, turn->host_now) == 0;
     hlc_set_wall_clock(&s->hlc, turn->host_now, unix_ms);
     uint64_t now = hlc_now(&s->hlc, turn->host_now);
     if (is_first) {
-        changes_start_at(&s->store.changes, hlc_ms(now) << CHANGES_MS_BITS);
+        changes_start_at(&s->store.changes, hlc_ms(now > s->hlc.last ? now : s->hlc.last) << CHANGES_MS_BITS);
     }
-    if (is_first && s->is_new) {
-        s->born = merkle_epoch_of(now);
-        sync_points_on_birth(&s->sync_points, s->origin, s->born, unix_ms);
-    }
-    if (s->passed_epoch == 0 && merkle_epoch_of(now) > 0) { /* nothing is older than we are */
+    if (is_first && s->passed_epoch == 0 && merkle_epoch_of(now) > 0) { /* nothing is older than we are */
         s->passed_epoch = merkle_epoch_of(now) - 1;
         merkle_start_at(&s->store.merkle, s->passed_epoch);
     }
-    step_back(s, turn);
-    (void)mend_clock(s, turn);
     replica_advance(s, turn);
 }
 
@@ -291,14 +254,10 @@ bool replica_hear_clock(struct replica *s, struct turn *turn, uint64_t peer, uin
     if (turn->host_now >= s->backlog_until || wall_ms + MERKLE_EPOCH_MS >= hlc_wall_ms(&s->hlc, turn->host_now)) {
         hlc_hear_wall_clock(&s->hlc, turn->host_now, peer, wall_ms);
     }
-    step_back(s, turn);
-    (void)mend_clock(s, turn);
-    if (!hlc_witness(&s->hlc, turn->host_now, hlc)) {
-        turn->counters->drop_entry_clock++;
-        return false;
-    }
+    bool is_plausible = hlc_witness(&s->hlc, turn->host_now, hlc);
+    turn->counters->drop_entry_clock += !is_plausible;
     replica_advance(s, turn);
-    return true;
+    return is_plausible;
 }
 
 /* ---- writes ---------------------------------------------------------------------------------------------------------------------- */
@@ -333,7 +292,8 @@ static void commit(struct replica *s, struct turn *turn, struct pending *write)
         return;
     }
     if (verdict == STORE_NEWER) {
-        uint32_t epoch = merkle_epoch_of(write->version.hlc);
+        uint32_t epoch = merkle_epoch_for(&s->store.merkle, write->version.hlc);
+        dated_ahead_note(&s->dated_ahead, write->version.hlc);
         tombstones_note(&s->tombstones, epoch);
         if (epoch <= s->store.merkle.horizon && entry_is_live(write->entry)) {
             tombstones_on_late_value(&s->tombstones, epoch);
@@ -451,6 +411,21 @@ uint32_t replica_next_ticket(struct replica *s)
     return s->next_ticket;
 }
 
+/* The newest version of the key here, durable or not; NULL when it is unknown. */
+static const struct entry *newest(const struct replica *s, uint64_t place, struct hearsay_bytes key)
+{
+    const struct entry *waiting = batches_find(&s->batches, place, key), *present = store_find(&s->store, place, key);
+    return waiting == NULL || (present != NULL && entry_compare(present, waiting) > 0) ? present : waiting;
+}
+
+/* The present moment, but later than all that we hold or remember of the key, and than any delete that we have forgotten. */
+static uint64_t next_version(struct replica *s, const struct turn *turn, uint64_t place, struct hearsay_bytes key)
+{
+    const struct entry *known = newest(s, place, key);
+    uint64_t had = later(purged_keys_find(&s->store.purged_keys, place), s->store.purged_keys.forgotten_hlc);
+    return later(hlc_next(&s->hlc, turn->host_now), later(had, known == NULL ? 0 : known->hlc) + 1);
+}
+
 hearsay_err replica_put(struct replica *s, struct turn *turn, struct hearsay_entry *entry, uint64_t ttl_ms, uint32_t copies, uint32_t *ticket)
 {
     hearsay_err err = check_size(turn, entry);
@@ -460,22 +435,21 @@ hearsay_err replica_put(struct replica *s, struct turn *turn, struct hearsay_ent
     if (hlc_wall_ms(&s->hlc, turn->host_now) == 0) {
         return HEARSAY_ERR_NO_CLOCK;
     }
-    bool has_peers_time = s->hlc.median_ms != 0 && hlc_is_plausible(&s->hlc, turn->host_now, hlc_now(&s->hlc, turn->host_now));
+    bool has_peers_time = s->hlc.median_ms != 0;
     if (hlc_is_astray(&s->hlc) && !(owned_is_service(entry->key) && has_peers_time)) {
         return HEARSAY_ERR_CLOCK_ASTRAY;
     }
-    if (!mend_clock(s, turn)) {
-        return HEARSAY_ERR_BUSY; /* for a moment: others would refuse it */
-    }
     uint64_t place = entry_place(&s->store.keys, entry->key);
-    if (batches_is_full(&s->batches) || !clock_repair_reach(s, turn, place, entry->key)) {
+    if (batches_is_full(&s->batches)) {
         return HEARSAY_ERR_BUSY;
     }
     if (!has_room(s, turn, entry, store_find(&s->store, place, entry->key))) {
         return HEARSAY_ERR_STORE_FULL;
     }
-    entry->version = (struct hearsay_entry_version){hlc_next(&s->hlc, turn->host_now), s->origin};
-    s->own_oldest = earlier(s->own_oldest, entry->version.hlc);
+    entry->version = (struct hearsay_entry_version){next_version(s, turn, place, entry->key), s->origin};
+    if (!merkle_has_epoch(entry->version.hlc)) {
+        return HEARSAY_ERR_CLOCK_ASTRAY; /* no clock gives out the version before this one, so it was forged */
+    }
     uint64_t forever = hlc_ms(UINT64_MAX) - hlc_ms(entry->version.hlc);
     entry->expires_hlc = ttl_ms == 0 || ttl_ms >= forever ? 0 : entry->version.hlc + hlc_of_ms(ttl_ms);
     struct pending write = {.place = place, .copies = copies == 0 ? 1 : copies};
@@ -491,28 +465,29 @@ hearsay_err replica_put(struct replica *s, struct turn *turn, struct hearsay_ent
     return HEARSAY_OK;
 }
 
-/* The newest version of the key here, durable or not; NULL when it is unknown. */
-static const struct entry *newest(const struct replica *s, uint64_t place, struct hearsay_bytes key)
+/* A clock that is ahead lets values expire too early. Such a tombstone yields to the value of the same version. */
+static bool has_expired_early(const struct replica *s, const struct entry *e, const struct hearsay_entry_version *version)
 {
-    const struct entry *waiting = batches_find(&s->batches, place, key), *present = store_find(&s->store, place, key);
-    return waiting == NULL || (present != NULL && entry_compare(present, waiting) > 0) ? present : waiting;
+    return e != NULL && e->hlc == version->hlc && e->origin == version->origin && entry_is_expired_form(e) &&
+           hlc_ms(entry_expires(e)) / MERKLE_EPOCH_MS > s->store.merkle.last_near;
 }
 
 bool replica_wants(const struct replica *s, struct hearsay_bytes key, const struct hearsay_entry_version *version)
 {
     const struct entry *known = newest(s, entry_place(&s->store.keys, key), key);
-    return known == NULL || entry_compare_versions(known->hlc, known->origin, version->hlc, version->origin) < 0;
+    return known == NULL || entry_compare_versions(known->hlc, known->origin, version->hlc, version->origin) < 0 ||
+           has_expired_early(s, known, version);
 }
 
 static bool is_sound(const struct hearsay_entry *entry)
 {
     uint64_t last = entry->is_tombstone && entry->expires_hlc != 0 ? entry->expires_hlc : entry->version.hlc;
-    return entry->version.hlc != 0 && hlc_ms(last) / MERKLE_EPOCH_MS < UINT32_MAX &&
+    return entry->version.hlc != 0 && merkle_has_epoch(last) &&
            (entry->expires_hlc == 0 || entry->expires_hlc > entry->version.hlc) && (!entry->is_tombstone || entry->value.size == 0);
 }
 
 /* Counts what is refused. */
-static bool may_receive(struct replica *s, struct turn *turn, const struct hearsay_entry *entry)
+static bool may_receive(struct replica *s, struct turn *turn, uint64_t place, const struct hearsay_entry *entry)
 {
     struct hearsay_counters *c = turn->counters;
     if (!is_sound(entry) || entry->key.size == 0 || entry->key.size > HEARSAY_KEY_MAX) {
@@ -523,8 +498,10 @@ static bool may_receive(struct replica *s, struct turn *turn, const struct hears
         c->drop_entry_large++;
         return false;
     }
-    if (!hlc_is_plausible(&s->hlc, turn->host_now, entry->version.hlc) ||
-        (entry->is_tombstone && !hlc_is_plausible(&s->hlc, turn->host_now, entry->expires_hlc))) {
+    bool is_early = entry->is_tombstone && merkle_epoch_of(entry->expires_hlc) > s->store.merkle.last_near;
+    const struct entry *ours = is_early ? newest(s, place, entry->key) : NULL;
+    if (hlc_wall_ms(&s->hlc, turn->host_now) == 0 ||
+        (ours != NULL && entry_is_live(ours) && ours->hlc == entry->version.hlc && ours->origin == entry->version.origin)) {
         c->drop_entry_clock++;
         return false;
     }
@@ -540,22 +517,22 @@ uint64_t replica_expect(const struct replica *s, struct hearsay_bytes key)
 
 void replica_on_refused(struct replica *s, uint64_t hlc)
 {
-    uint32_t epoch = merkle_epoch_of(hlc);
+    uint32_t epoch = merkle_epoch_for(&s->store.merkle, hlc);
     s->refused++;
     s->refused_epoch = epoch > s->refused_epoch ? epoch : s->refused_epoch;
 }
 
 enum replica_verdict replica_receive(struct replica *s, struct turn *turn, uint64_t place, const struct hearsay_entry *entry, uint64_t source)
 {
-    if (!may_receive(s, turn, entry)) {
+    if (!may_receive(s, turn, place, entry)) {
         return SYNC_REFUSED;
     }
     (void)hlc_witness(&s->hlc, turn->host_now, entry->version.hlc);
-    if (!clock_repair_reach(s, turn, place, entry->key)) {
-        turn->counters->drop_entry_clock++;
-        return SYNC_REFUSED;
-    }
     const struct entry *known = newest(s, place, entry->key);
+    if (!entry->is_tombstone && has_expired_early(s, known, &entry->version) && batches_find(&s->batches, place, entry->key) == NULL) {
+        store_remove(&s->store, place, store_find(&s->store, place, entry->key));
+        known = NULL;
+    }
     if (known != NULL && known == store_find(&s->store, place, entry->key) && merkle_is_settled(known) &&
         entry_compare_versions(known->hlc, known->origin, entry->version.hlc, entry->version.origin) > 0) {
         return SYNC_OUTDATED; /* the common way out, without a copy */
@@ -586,7 +563,7 @@ enum replica_verdict replica_receive(struct replica *s, struct turn *turn, uint6
     return SYNC_TAKEN;
 }
 
-hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hearsay_entry *entry)
+static hearsay_err load(struct replica *s, struct turn *turn, const struct hearsay_entry *entry)
 {
     hearsay_err err = check_size(turn, entry);
     if (err != HEARSAY_OK) {
@@ -617,18 +594,40 @@ hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hear
         merkle_start_at(&s->store.merkle, s->passed_epoch);
     }
     hlc_on_loaded(&s->hlc, moment);
-    s->own_oldest = packed->origin == s->origin ? earlier(s->own_oldest, packed->hlc) : s->own_oldest;
+    dated_ahead_note(&s->dated_ahead, packed->hlc);
     tombstones_note(&s->tombstones, merkle_epoch_of(packed->hlc));
     return store_commit(&s->store, place, packed) == STORE_NO_MEMORY ? HEARSAY_ERR_NO_MEMORY : HEARSAY_OK;
+}
+
+hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hearsay_entry *entry)
+{
+    if (entry->version.hlc <= UINT64_MAX / 2) {
+        return load(s, turn, entry);
+    }
+    struct hearsay_entry mended = wrong_clock_unwrap(entry, turn->options->store_hlc_mark);
+    hearsay_err err = load(s, turn, &mended);
+    tombstones_on_late_value(&s->tombstones, 1); /* no member had it with this date */
+    if (err == HEARSAY_OK && turn->options->store_durable) {
+        struct pending write = {.place = entry_place(&s->store.keys, mended.key), .is_committed = true};
+        write.entry = entry_create(turn->memory, &s->store.keys, write.place, &mended);
+        if (write.entry == NULL || !batches_add(&s->batches, &write)) {
+            memory_free(turn->memory, write.entry); /* the next start does it again */
+        }
+    }
+    return err;
 }
 
 hearsay_err replica_load_meeting(struct replica *s, struct turn *turn, const struct hearsay_meeting *meeting)
 {
     hearsay_err err = HEARSAY_OK;
+    wrong_clock_follow(s, turn);
     if (meeting->member == s->origin) {
         s->born = meeting->epoch;
+    } else if (meeting->member == SYNC_POINTS_FORGOTTEN) {
+        s->sync_points.forgotten_kept = meeting->epoch;
+        purged_keys_on_forgotten(&s->store.purged_keys, hlc_of_ms((uint64_t)meeting->epoch * MERKLE_EPOCH_MS));
     } else {
-        err = sync_points_load(&s->tombstones, &s->hlc, turn, meeting);
+        err = sync_points_load(&s->sync_points, &s->tombstones, &s->hlc, turn, meeting);
     }
     s->is_new = s->born != 0 && s->tombstones.met_most <= s->born;
     return err;
@@ -645,8 +644,8 @@ bool replica_next_batch(struct replica *s, struct turn *turn, struct hearsay_per
     *persist = (struct hearsay_persist){.batch = s->batches.batch,
                                         .entries = s->batches.views,
                                         .count = s->batches.out,
-                                        .hlc_mark = hlc_next_mark(&s->hlc, turn->host_now)};
-    sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, turn, persist);
+                                        .hlc_mark = hlc_now(&s->hlc, turn->host_now)};
+    sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, turn, s->store.purged_keys.forgotten_hlc, persist);
     return true;
 }
 
@@ -665,8 +664,6 @@ bool replica_on_persisted(struct replica *s, struct turn *turn, uint64_t batch, 
     s->disk_failures += !is_ok;
     if (!is_ok) {
         commit_done(s, turn, UINT32_MAX); /* those before it */
-    } else {
-        clock_repair_on_saved(&s->moving);
     }
     batches_end(&s->batches);
     if (is_ok && s->batches.done > COMMITS_AT_ONCE) {
@@ -675,7 +672,6 @@ bool replica_on_persisted(struct replica *s, struct turn *turn, uint64_t batch, 
     }
     while (!is_ok && batches_take(&s->batches, &write)) {
         uint64_t hlc = write.entry->hlc;
-        s->moving.is_unsaved |= write.is_moved;
         memory_free(turn->memory, write.entry);
         if (write.ticket != 0) {
             replica_report(turn, write.ticket, &write.version, 0, false, "the storage could not write it");

@@ -9,7 +9,7 @@
 
 #include "core/turn/turn.h"
 #include "core/store/batches.h"
-#include "core/store/clock_repair.h"
+#include "core/store/dated_ahead.h"
 #include "core/store/hlc.h"
 #include "core/store/sync_points.h"
 #include "core/store/store.h"
@@ -42,13 +42,13 @@ struct replica {
     uint64_t seal_delay_us;
     uint64_t hold_until;   /* attended time until which no epoch is sealed */
     uint64_t origin;       /* of our own writes */
-    uint64_t own_oldest;   /* none of them is older */
     struct tombstones tombstones;
     struct sync_points sync_points;
     uint32_t next_ticket;
     uint64_t refused;       /* entries of others for which there was no room, here or on the disk, since we had all of theirs … */
     uint32_t refused_epoch; /* … and the newest one's epoch */
-    struct clock_repair moving;
+    struct dated_ahead dated_ahead;
+    uint64_t steady_up_ms;  /* for so long after our start the clock had not leapt ahead: purge.c */
     uint64_t ran_at;        /* host time of the last turn */
     uint64_t backlog_until; /* host time; until then packets may have waited through a pause, and tell old clocks */
     bool is_disk_failing;
@@ -80,7 +80,7 @@ enum replica_verdict {
     SYNC_TAKEN,    /* it wins; when it is durable, on_durable follows with source */
     SYNC_KNOWN,    /* we have it, or it is on its way to our disk */
     SYNC_OUTDATED, /* what we have is newer: the sender may want it */
-    SYNC_REFUSED   /* malformed, too large, from the future, no room: counted */
+    SYNC_REFUSED   /* malformed, too large, expired too early, no room: counted */
 };
 /* The place of a key that is received soon. Brings near what is looked at then. */
 uint64_t replica_expect(const struct replica *s, struct hearsay_bytes key);

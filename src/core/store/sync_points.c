@@ -4,11 +4,15 @@
  */
 #include "core/store/sync_points.h"
 
+#include "core/store/merkle.h"
+
 #define REST_US 5000000u
+#define SURPLUS_AT_ONCE 16384
 
 void sync_points_deinit(struct sync_points *m, const struct hearsay_allocator *memory)
 {
     memory_free(memory, m->list);
+    memory_free(memory, m->surplus);
     *m = (struct sync_points){.list = NULL};
 }
 
@@ -20,7 +24,8 @@ void sync_points_on_birth(struct sync_points *m, uint64_t self, uint32_t epoch, 
 
 bool sync_points_are_due(const struct sync_points *m, const struct tombstones *t, uint64_t host_now)
 {
-    return m->failed_until <= host_now && (m->failed_until != 0 || t->has_purged || (t->has_news && m->rest_until <= host_now));
+    return m->failed_until <= host_now && (m->failed_until != 0 || t->has_purged || m->surplus_count > 0 ||
+                                           (t->has_news && m->rest_until <= host_now));
 }
 
 static uint64_t seen_ms(const struct hlc *h, const struct turn *turn, const struct tombstones_row *row)
@@ -39,17 +44,30 @@ static void reserve(struct sync_points *m, struct turn *turn, uint32_t count)
     }
 }
 
-void sync_points_start(struct sync_points *m, struct tombstones *t, const struct hlc *h, struct turn *turn, struct hearsay_persist *persist)
+void sync_points_start(struct sync_points *m, struct tombstones *t, const struct hlc *h, struct turn *turn, uint64_t forgotten_hlc,
+                       struct hearsay_persist *persist)
 {
     bool are_due = sync_points_are_due(m, t, turn->host_now);
+    uint32_t forgotten = forgotten_hlc == 0 ? 0 : merkle_epoch_of(forgotten_hlc - 1) + 1;
+    uint32_t surplus = m->surplus_count < SURPLUS_AT_ONCE ? m->surplus_count : SURPLUS_AT_ONCE;
     m->count = 0;
-    if (are_due || m->has_birth) {
-        reserve(m, turn, t->count + 1);
+    if (are_due || m->has_birth || forgotten > m->forgotten_kept) {
+        reserve(m, turn, t->count + 2 + surplus);
     }
     m->tells_birth = m->has_birth && m->capacity > 0;
     if (m->tells_birth) {
         m->list[m->count++] = m->birth;
         m->has_birth = false;
+    }
+    if (forgotten > m->forgotten_kept && m->count < m->capacity) {
+        m->list[m->count++] = (struct hearsay_meeting){SYNC_POINTS_FORGOTTEN, forgotten, 0};
+        m->forgotten_kept = forgotten;
+    }
+    for (m->surplus_out = 0; m->surplus_out < surplus; m->surplus_out++) { /* without memory the next start finds them again */
+        uint64_t member = m->surplus[m->surplus_out];
+        if (m->count < m->capacity && tombstones_row(t, member) == NULL) {
+            m->list[m->count++] = (struct hearsay_meeting){.member = member};
+        }
     }
     if (are_due) {
         uint32_t i = 0;
@@ -71,6 +89,10 @@ void sync_points_end(struct sync_points *m, struct tombstones *t, uint64_t host_
 {
     if (!is_ok) {
         tombstones_on_unsaved(t, m->count > 0, m->has_purged);
+        m->forgotten_kept = 0;
+    } else if (m->surplus_out > 0) {
+        m->surplus_count -= m->surplus_out;
+        memmove(m->surplus, m->surplus + m->surplus_out, m->surplus_count * sizeof *m->surplus);
     }
     m->has_birth = m->has_birth || (m->tells_birth && !is_ok);
     m->rest_until = m->count > 0 ? host_now + REST_US : m->rest_until;
@@ -83,9 +105,31 @@ void sync_points_on_lost_disk(struct sync_points *m, uint64_t host_now)
     m->failed_until = host_now + 1;
 }
 
-hearsay_err sync_points_load(struct tombstones *t, const struct hlc *h, const struct turn *turn, const struct hearsay_meeting *meeting)
+static void add_surplus(struct sync_points *m, const struct turn *turn, uint64_t member)
+{
+    if (m->surplus_count == m->surplus_capacity) {
+        uint64_t *surplus = memory_resize(turn->memory, m->surplus, ((size_t)m->surplus_capacity * 2 + 64) * sizeof *surplus);
+        if (surplus == NULL) {
+            return;
+        }
+        m->surplus = surplus;
+        m->surplus_capacity = m->surplus_capacity * 2 + 64;
+    }
+    m->surplus[m->surplus_count++] = member;
+}
+
+hearsay_err sync_points_load(struct sync_points *m, struct tombstones *t, const struct hlc *h, const struct turn *turn,
+                             const struct hearsay_meeting *meeting)
 {
     uint64_t wall = hlc_wall_ms(h, turn->host_now), away = wall > meeting->seen_ms ? wall - meeting->seen_ms : 0;
-    bool is_known = meeting->epoch == 0 || tombstones_recall(t, meeting->member, meeting->epoch, turn->host_now - away * 1000);
-    return is_known ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
+    if (meeting->epoch == 0) {
+        return HEARSAY_OK;
+    }
+    if (t->count >= TOMBSTONES_ROWS_MAX - TOMBSTONES_ROWS_SPARE ||
+        (away >= turn->options->forget_after_ms && ++m->long_gone > TOMBSTONES_FORGOTTEN_MAX)) {
+        add_surplus(m, turn, meeting->member);
+        return HEARSAY_OK;
+    }
+    uint32_t met = meeting->epoch < t->late_least ? meeting->epoch : t->late_least - 1;
+    return tombstones_recall(t, meeting->member, met, turn->host_now - away * 1000) ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
 }

@@ -10,7 +10,6 @@
 
 #define AWAY_US 120000000u /* not seen for so long: away */
 #define BRIEF_EPOCHS 600
-#define ROWS_SPARE 1024 /* kept free, so that the disk hears of each row that goes */
 #define DROPS_AT_ONCE 16
 
 void tombstones_init(struct tombstones *t, const struct hearsay_allocator *memory, uint64_t purge_hlc, uint64_t host_now)
@@ -261,7 +260,7 @@ static struct tombstones_row *find_surplus(struct tombstones *t, const struct to
     if (brief > TOMBSTONES_BRIEF_MAX) {
         return first_brief;
     }
-    return forgotten > TOMBSTONES_FORGOTTEN_MAX || all > TOMBSTONES_ROWS_MAX - ROWS_SPARE ? first : NULL;
+    return forgotten > TOMBSTONES_FORGOTTEN_MAX || all > TOMBSTONES_ROWS_MAX - TOMBSTONES_ROWS_SPARE ? first : NULL;
 }
 
 void tombstones_tidy(struct tombstones *t, const struct tombstones_terms *terms)
@@ -294,19 +293,23 @@ bool tombstones_adopt(struct tombstones *t, uint64_t line)
     return true;
 }
 
-void tombstones_move_back(struct tombstones *t, uint64_t hlc, uint64_t ms)
+void tombstones_step_back(struct tombstones *t, uint32_t epoch)
 {
-    uint32_t last = merkle_epoch_of(hlc), by = (uint32_t)(ms / MERKLE_EPOCH_MS) + 1;
-    t->purge_hlc -= t->purge_hlc > hlc ? hlc_of_ms(ms) : 0;
-    t->newest -= t->newest > last ? by : 0;
-    t->met_most = 0;
+    uint64_t ms = ((uint64_t)epoch - 1) * MERKLE_EPOCH_MS, line = hlc_of_ms(ms - ms % TOMBSTONES_MINUTE_MS);
+    if (t->purge_hlc > line) {
+        t->purge_hlc = line;
+        t->has_purged = true;
+    }
+    t->purging = t->purging > line ? line : t->purging;
+    t->newest = t->newest > epoch ? epoch : t->newest;
+    tombstones_on_late(t, epoch);
+    tombstones_on_late_value(t, epoch);
     for (uint32_t i = 0; i < t->count; i++) {
         struct tombstones_row *row = &t->rows[i];
-        row->epoch -= row->epoch > last ? by : 0;
-        row->floor -= row->floor > last ? by : 0;
-        row->since -= row->since > last ? by : 0;
-        row->met -= row->met > last ? by : 0;
-        t->met_most = row->met > t->met_most ? row->met : t->met_most;
+        row->since = row->since > epoch ? epoch : row->since;
+        if ((int64_t)(row->alive_at - t->started_at) < 0) { /* the wrong clock told how long it had been away */
+            row->alive_at = t->started_at - TOMBSTONES_HERE_US;
+        }
     }
 }
 

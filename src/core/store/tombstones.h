@@ -5,7 +5,8 @@
  * The table has a row per member that holds the store: the last epoch up to which it is known to have all that we have. It grows when our roots
  * are found equal, directly, or through somebody equal with us who says so of a third; an entry that comes late lowers all rows. The least of
  * them is the stable epoch. When it has held for the grace time, the purge line moves to a minute before it, and with the line, which
- * everybody tells and nobody takes back, all tombstones up to it go from tree, memory and disk. Who came later has no row of who was away then:
+ * everybody tells and only a clock that goes back lowers, all
+ * tombstones up to it go from tree, memory and disk. Who came later has no row of who was away then:
  * so whoever was here first moves the line, and the others follow.
  *
  * A member with which we were never equal has a floor instead. It got its values from those who were here when it came, so it holds back only
@@ -21,6 +22,7 @@
 #include "core/base/memory.h"
 
 #define TOMBSTONES_ROWS_MAX 16384
+#define TOMBSTONES_ROWS_SPARE 1024    /* kept free, so that the disk hears of each row that goes */
 #define TOMBSTONES_FORGOTTEN_MAX 4096 /* rows of members that were away for longer than `forget_after` */
 #define TOMBSTONES_BRIEF_MAX 256      /* of these, rows of members that stayed for less than ten minutes */
 #define TOMBSTONES_HERE_US 30000000u  /* seen within this time: here */
@@ -54,7 +56,7 @@ struct tombstones {
     uint32_t met_most;    /* no row has met later */
     uint32_t late_least;  /* no value of an earlier epoch came late in this life */
     uint32_t newest;      /* epoch of the newest entry or expiry */
-    bool has_purged;      /* tombstones went, and the disk does not know the line yet */
+    bool has_purged;      /* tombstones went or the line went back, and the disk does not know the line yet */
     bool has_news;        /* somebody was found to have the newest entry, which no disk knows yet */
 };
 
@@ -106,8 +108,8 @@ bool tombstones_advance(struct tombstones *t, const struct tombstones_terms *ter
 void tombstones_tidy(struct tombstones *t, const struct tombstones_terms *terms);
 /* A member tells its line. True when it is ahead of ours and now ours too. */
 bool tombstones_adopt(struct tombstones *t, uint64_t line);
-/* Our clock was ahead by so much: what is beyond hlc was meant to be earlier. */
-void tombstones_move_back(struct tombstones *t, uint64_t hlc, uint64_t ms);
+/* Our clock has gone back to this epoch, so nothing is known about it or later ones. */
+void tombstones_step_back(struct tombstones *t, uint32_t epoch);
 
 void tombstones_begin_purge(struct tombstones *t, uint64_t hlc);
 /* One step of the purge is done. */

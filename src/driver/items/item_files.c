@@ -15,7 +15,7 @@
 
 #define REMEMBERED "remembered"
 #define REMEMBERED_BYTES_MAX (4 << 20)
-#define UNDATED_BYTES 32
+#define LONE_DATE_BYTES 32
 #define CLOCK_TICK_NS 20000000 /* the times of files are no finer */
 
 /* ---- paths and plain files ---- */
@@ -397,7 +397,7 @@ void item_files_evict(struct item_files *f, const struct manifest *m)
 
 void item_files_remove(struct item_files *f, const struct manifest *m)
 {
-    static const char *const endings[] = {".accepted", ".pending", ".manifest", ".refused", ".undated"};
+    static const char *const endings[] = {".accepted", ".pending", ".manifest", ".refused", ".alone", ".undated"};
     char path[PATH_MAX];
     item_files_evict(f, m);
     for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
@@ -407,30 +407,35 @@ void item_files_remove(struct item_files *f, const struct manifest *m)
 
 /* ---- dates ---- */
 
-int item_files_note_undated(const struct item_files *f, const struct manifest *m, const struct undated *undated)
+int item_files_note_lone(const struct item_files *f, const struct manifest *m, const struct lone_date *lone)
 {
     char path[PATH_MAX];
-    const uint64_t numbers[] = {undated->floor_ms, undated->own_ms, undated->boot, undated->uptime_ms};
-    uint8_t bytes[UNDATED_BYTES];
+    const uint64_t numbers[] = {lone->is_wrong, lone->own_ms, lone->boot, lone->uptime_ms};
+    uint8_t bytes[LONE_DATE_BYTES];
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         bytes_put_u64(bytes + 8 * i, numbers[i]);
     }
-    work_path(f, m->id, ".undated", path);
-    int error = undated->is_set ? save_work_file(f, m->id, ".undated", bytes, sizeof bytes) : unlink(path) == 0 ? 0 : errno;
-    return error != 0 ? error : sync_path(undated->is_set ? path : work_path(f, "", "", path));
+    work_path(f, m->id, ".alone", path);
+    int error = lone->is_set ? save_work_file(f, m->id, ".alone", bytes, sizeof bytes) : unlink(path) == 0 ? 0 : errno;
+    return error != 0 ? error : sync_path(lone->is_set ? path : work_path(f, "", "", path));
 }
 
-static struct undated load_undated(const struct item_files *f, const struct manifest *m)
+/* The file .undated of 0.3.0 begins with the date that the item must exceed, and goes on like .alone. */
+static struct lone_date load_lone(const struct item_files *f, const struct manifest *m, const char *ending, uint64_t *floor_ms)
 {
-    uint8_t b[UNDATED_BYTES] = {0};
-    bool is_set = read_work_file(f, m->id, ".undated", b, sizeof b, 0) == 0 && bytes_get_u64(b) < INT64_MAX;
-    return (struct undated){is_set, bytes_get_u64(b), bytes_get_u64(b + 8), bytes_get_u64(b + 16), bytes_get_u64(b + 24)};
+    uint8_t b[LONE_DATE_BYTES] = {0};
+    bool is_set = read_work_file(f, m->id, ending, b, sizeof b, 0) == 0;
+    if (floor_ms != NULL) {
+        *floor_ms = bytes_get_u64(b);
+    }
+    return (struct lone_date){is_set, floor_ms == NULL && bytes_get_u64(b) != 0, bytes_get_u64(b + 8), bytes_get_u64(b + 16),
+                              bytes_get_u64(b + 24)};
 }
 
 /* The old item stays whole until the new one is durable, so a crash leads to a second attempt. */
-int item_files_redate(struct item_files *f, const struct manifest *old, struct manifest *dated)
+static int redate(struct item_files *f, const struct manifest *old, struct manifest *dated)
 {
-    static const char *const endings[] = {".pending", ".data", ".accepted"};
+    static const char *const endings[] = {".alone", ".pending", ".data", ".accepted"};
     char from[PATH_MAX], to[PATH_MAX];
     size_t size = manifest_size(dated), head = manifest_hash_at(dated, 0);
     uint8_t *bytes = malloc(size);
@@ -451,6 +456,30 @@ int item_files_redate(struct item_files *f, const struct manifest *old, struct m
         item_files_remove(f, unused);
     }
     return error;
+}
+
+bool item_files_migrate(struct item_files *f, const struct manifest *m, const struct lone_date *now)
+{
+    char path[PATH_MAX];
+    uint64_t floor_ms;
+    struct lone_date lone = load_lone(f, m, ".undated", &floor_ms);
+    if (!lone.is_set || floor_ms >= INT64_MAX || !has_work_file(f, m->id, ".data")) {
+        return false;
+    }
+    uint64_t age_ms = lone_date_age_ms(&lone, now);
+    struct manifest dated = *m;
+    dated.id[0] = '\0';
+    lone.own_ms = now->own_ms > age_ms ? now->own_ms - age_ms : 0;
+    dated.sent_ms = lone.own_ms > floor_ms ? lone.own_ms : floor_ms + 1;
+    if (item_files_note_lone(f, m, &lone) != 0) {
+        return false;
+    }
+    if (dated.sent_ms > m->sent_ms + LONE_DATE_TOLERANCE_MS || dated.sent_ms + LONE_DATE_TOLERANCE_MS < m->sent_ms) {
+        (void)redate(f, m, &dated); /* or the next start tries again */
+    } else {
+        unlink(work_path(f, m->id, ".undated", path));
+    }
+    return true;
 }
 
 /* ---- remembered items ---- */
@@ -518,7 +547,7 @@ static struct item_facts facts_of(const struct item_files *f, const struct manif
                                .is_published = has_work_file(f, m->id, ".accepted"),
                                .is_refused = has_work_file(f, m->id, ".refused"),
                                .is_pending = has_work_file(f, m->id, ".pending"),
-                               .undated = load_undated(f, m)};
+                               .lone = load_lone(f, m, ".alone", NULL)};
 }
 
 void item_files_list(const struct item_files *f, item_files_visitor visit, void *context)

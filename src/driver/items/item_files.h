@@ -8,13 +8,14 @@
  *     .hearsay/ID.accepted   empty: the item has had its name. It stays with the manifest when only the data is removed
  *     .hearsay/ID.pending    the item is not installed yet; the size counts the starts since
  *     .hearsay/ID.refused    empty: the item was dated ahead
- *     .hearsay/ID.undated    struct undated
+ *     .hearsay/ID.alone      struct lone_date
  *     .hearsay/remembered    id and head of the manifest of each published item whose files are gone
  *     NAME                   a hard link to the data of an accepted item
  */
 #ifndef HEARSAY_DRIVER_ITEM_FILES_H
 #define HEARSAY_DRIVER_ITEM_FILES_H
 
+#include "driver/items/lone_date.h"
 #include "driver/items/manifest.h"
 
 #include <errno.h>
@@ -39,7 +40,7 @@ struct item_facts {
     int name_error;      /* why it does not have its name. EEXIST: another file has it */
     uint32_t starts;     /* of the node while the item was pending */
     int64_t modified_ns; /* of the verified data */
-    struct undated undated;
+    struct lone_date lone;
 };
 
 /* Creates and locks the folder. EWOULDBLOCK: another node uses it. */
@@ -69,10 +70,10 @@ int item_files_publish(struct item_files *f, const struct manifest *m, struct it
 void item_files_note_installed(const struct item_files *f, const struct manifest *m);
 /* Saves the manifest of an item that is not fetched. */
 int item_files_refuse(const struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded, bool is_for_good);
-/* Saves `undated`, or removes it if it is not set. */
-int item_files_note_undated(const struct item_files *f, const struct manifest *m, const struct undated *undated);
-/* Moves the files of an item to a manifest with another date, and sets its id. */
-int item_files_redate(struct item_files *f, const struct manifest *old, struct manifest *dated);
+/* Saves `lone`, or removes it if it is not set. */
+int item_files_note_lone(const struct item_files *f, const struct manifest *m, const struct lone_date *lone);
+/* Gives its final date to an item that 0.3.0 has left undated. True if it was one; it may then have another id. */
+bool item_files_migrate(struct item_files *f, const struct manifest *m, const struct lone_date *now);
 /* Replaces the file of remembered items, and removes the files that it makes unnecessary. */
 int item_files_remember(struct item_files *f, struct hearsay_bytes list);
 /* Removes the data and its name. */

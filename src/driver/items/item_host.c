@@ -7,7 +7,6 @@
 
 #include "driver/items/item_send.h"
 #include "driver/items/item_steps.h"
-#include "driver/storage/uptime.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,11 +66,7 @@ static void on_decoded(void *task)
     struct hearsay_bytes encoded = {t->bytes, t->size};
     struct item_record *r = t->error == 0 ? item_enter(h, &t->manifest) : NULL;
     bool is_resuming = r != NULL && r->state < HEARSAY_ITEM_IS_WAITING; /* we found it on disk, and add it when it is verified */
-    if (r != NULL && !is_resuming && item_list_undated(&h->list, r->manifest.name) != NULL) {
-        item_give_up(h, r, HEARSAY_ITEM_IS_WAITING, "this node's own version has no date yet");
-        r->is_queued = true;
-    } else if (r != NULL && !is_resuming && (item_list_is_replaced(&h->list, r) || !refuse_if_ahead(h, r, encoded)) &&
-               item_admit(h, r, 0)) {
+    if (r != NULL && !is_resuming && (item_list_is_replaced(&h->list, r) || !refuse_if_ahead(h, r, encoded)) && item_admit(h, r, 0)) {
         item_prepare(h, r, encoded, t->ticket);
         return;
     }
@@ -268,7 +263,7 @@ static void on_item_tick(uv_timer_t *timer)
         h->is_resumed = true;
         resume_items(h);
     }
-    item_send_undated(h);
+    item_send_lone(h);
     review_items(h);
     if (h->wholes.running == NULL && h->checked_ms + CHECK_EVERY_MS <= item_steady_ms(h)) {
         check_some_items(h);
@@ -291,8 +286,22 @@ static void note_found_item(void *context, const struct manifest *m, struct item
         r->is_noted = !facts.has_data && !facts.is_published;
         r->is_refused = facts.is_refused;
         r->is_listed = facts.is_listed;
-        r->undated = facts.undated;
+        r->lone = facts.has_data ? facts.lone : r->lone;
         item_record_set_text(&r->problem, r->is_noted ? AHEAD : "its file is gone; the node remembers its version");
+    }
+}
+
+static void find_items(struct item_host *h)
+{
+    struct lone_date now = lone_date_now(h->boot, item_own_ms());
+    bool has_changed = false;
+    item_files_list(&h->files, note_found_item, &h->list);
+    for (size_t i = 0; i < h->list.count; i++) {
+        has_changed |= h->list.records[i]->is_on_disk && item_files_migrate(&h->files, &h->list.records[i]->manifest, &now);
+    }
+    if (has_changed) {
+        item_list_deinit(&h->list);
+        item_files_list(&h->files, note_found_item, &h->list);
     }
 }
 
@@ -314,7 +323,7 @@ bool item_host_open(struct hearsay_uv *uv, const struct hearsay_uv_options *opti
         return false;
     }
     h->uv = uv;
-    h->boot = uptime_boot();
+    h->boot = lone_date_boot();
     h->list.bytes_max = (uint64_t)options->node.items_max_mib << 20;
     h->list.age_max_ms = (uint64_t)options->node.items_max_age_s * 1000;
     h->pieces = (struct worker){.loop = uv->door.loop, .door = &uv->door, .takes_all = true, .owns_tasks = true};
@@ -322,7 +331,7 @@ bool item_host_open(struct hearsay_uv *uv, const struct hearsay_uv_options *opti
     h->judges_all = options->node.judge_events;
     h->judges_item = options->judges_item;
     snprintf(h->self, sizeof h->self, "%s", options->node.name);
-    item_files_list(&h->files, note_found_item, &h->list);
+    find_items(h);
     uv->items = h;
     return true;
 }

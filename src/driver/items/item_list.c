@@ -60,18 +60,6 @@ static struct item_record *insert_record(struct item_list *l, struct item_record
     return l->records[at] = r;
 }
 
-void item_list_redate(struct item_list *l, struct item_record *r, uint64_t sent_ms)
-{
-    size_t at = 0;
-    while (l->records[at] != r) {
-        at++;
-    }
-    memmove(l->records + at, l->records + at + 1, (--l->count - at) * sizeof(struct item_record *));
-    r->manifest.sent_ms = sent_ms;
-    r->undated.is_set = r->is_listed = false;
-    (void)insert_record(l, r);
-}
-
 struct item_record *item_list_enter(struct item_list *l, const struct manifest *m)
 {
     struct item_record *r = item_list_find(l, m->id);
@@ -138,21 +126,6 @@ bool item_list_is_ahead(const struct item_list *l, const struct item_record *r, 
         }
     }
     return r->manifest.sent_ms > now_ms + DATE_AHEAD_MAX_MS;
-}
-
-bool item_record_is_undated(const struct item_record *r)
-{
-    return r->undated.is_set && r->is_on_disk;
-}
-
-struct item_record *item_list_undated(const struct item_list *l, const char *name)
-{
-    for (size_t i = 0; i < l->count; i++) {
-        if (item_record_is_undated(l->records[i]) && (name == NULL || strcmp(l->records[i]->manifest.name, name) == 0)) {
-            return l->records[i];
-        }
-    }
-    return NULL;
 }
 
 uint64_t item_list_last_ms(const struct item_list *l, const char *name, uint64_t now_ms)

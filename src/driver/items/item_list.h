@@ -5,6 +5,7 @@
 #ifndef HEARSAY_DRIVER_ITEM_LIST_H
 #define HEARSAY_DRIVER_ITEM_LIST_H
 
+#include "driver/items/lone_date.h"
 #include "driver/items/manifest.h"
 
 #define ITEM_LIST_ON_DISK_MAX 1024
@@ -26,11 +27,11 @@ struct item_record {
     bool is_due;    /* HEARSAY_ITEM must be reported */
     bool is_marked; /* the folder says that it is not installed yet */
     bool is_listed; /* the file of remembered items has it */
-    struct undated undated;
+    struct lone_date lone;
     enum hearsay_install install;
     uint64_t attempt; /* work for an earlier attempt is ignored */
     uint64_t seen_ms; /* an item that is dated later ranks as if it had been sent then */
-    uint64_t active_ms, verified_ms;
+    uint64_t active_ms, verified_ms, reminded_ms;
     int64_t modified_ns;           /* of its file when it was verified */
     const char *problem, *failure; /* never NULL; see item_record_set_text */
 };
@@ -47,16 +48,11 @@ void item_list_deinit(struct item_list *l);
 struct item_record *item_list_find(const struct item_list *l, const char *id);
 /* The record of this item; a new one is DROPPED. NULL if there is no room. */
 struct item_record *item_list_enter(struct item_list *l, const struct manifest *m);
-/* Gives its final date to the record of an undated item whose data is gone. */
-void item_list_redate(struct item_list *l, struct item_record *r, uint64_t sent_ms);
 bool item_record_replaces(const struct item_record *newer, const struct item_record *older);
 bool item_list_is_replaced(const struct item_list *l, const struct item_record *r);
 bool item_list_is_expired(const struct item_list *l, const struct item_record *r, uint64_t now_ms);
 /* True if the item would replace a published one only because it is dated ahead. */
 bool item_list_is_ahead(const struct item_list *l, const struct item_record *r, uint64_t now_ms);
-bool item_record_is_undated(const struct item_record *r);
-/* The newest undated item with this name, or with any if that is NULL. */
-struct item_record *item_list_undated(const struct item_list *l, const char *name);
 /* The date of the newest version of this name that any member may have accepted, or 0. */
 uint64_t item_list_last_ms(const struct item_list *l, const char *name, uint64_t now_ms);
 

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define REMINDER_MS 60000
 #define STARTS_MAX 10
 #define BULK_FROM_BYTES (8u << 20)
 #define FALLBACK_MAX ((size_t)1 << 20)
@@ -27,7 +26,7 @@ static void run_remove(void *task)
 void item_remove(struct item_host *h, struct item_record *r, bool forgets)
 {
     bool has_files = r->is_on_disk || (forgets && (r->is_published || r->is_noted));
-    r->is_on_disk = false;
+    r->is_on_disk = r->lone.is_set = r->lone.is_wrong = false;
     r->is_published = r->is_published && !forgets;
     r->is_noted = r->is_noted && !forgets;
     r->is_refused = r->is_refused && !forgets;
@@ -233,7 +232,7 @@ static void on_item_kept(struct item_host *h, struct item_record *r, const struc
         char problem[ITEM_PROBLEM_BYTES];
         describe_error(problem, sizeof problem, t->facts.name_error);
         item_record_set_text(&r->problem, problem);
-        if (!was_blocked || r->active_ms + REMINDER_MS < item_steady_ms(h)) {
+        if (!was_blocked || r->active_ms + ITEM_REMINDER_MS < item_steady_ms(h)) {
             r->active_ms = item_steady_ms(h);
             item_report_failure(h, &r->manifest, 0, r->problem);
         }
@@ -332,7 +331,7 @@ bool item_publish(struct item_host *h, struct item_record *r, uint32_t ticket)
     r->is_accepted = true;
     t->ticket = ticket;
     worker_put(&h->wholes, &t->work);
-    if (!item_record_is_undated(r)) {
+    if (!r->lone.is_set) {
         (void)item_input(h, (struct input){.kind = INPUT_ITEM_ACCEPT, .text = r->manifest.id});
     }
     return true;

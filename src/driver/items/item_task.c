@@ -4,8 +4,6 @@
  */
 #include "driver/items/item_task.h"
 
-#include "driver/storage/uptime.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,12 +57,10 @@ uint64_t item_cluster_ms(const struct item_host *h, enum hearsay_item_clock *sou
     return found == HEARSAY_CLOCK_AGREED ? unix_ms : item_own_ms();
 }
 
-/* The uptime also counts while the node is stopped and its clock is set. After a reboot only the wall clock is left. */
-uint64_t item_undated_age_ms(const struct item_host *h, const struct undated *u)
+uint64_t item_lone_age_ms(const struct item_host *h, const struct item_record *r)
 {
-    bool is_same_boot = u->boot != 0 && u->boot == h->boot;
-    uint64_t now_ms = is_same_boot ? uptime_ms() : item_own_ms(), then_ms = is_same_boot ? u->uptime_ms : u->own_ms;
-    return now_ms > then_ms ? now_ms - then_ms : 0;
+    struct lone_date now = lone_date_now(h->boot, item_own_ms());
+    return lone_date_age_ms(&r->lone, &now);
 }
 
 bool item_is_expired(const struct item_host *h, const struct item_record *r)
@@ -72,7 +68,7 @@ bool item_is_expired(const struct item_host *h, const struct item_record *r)
     enum hearsay_item_clock source;
     return item_list_is_expired(&h->list, r, item_own_ms()) && item_list_is_expired(&h->list, r, item_dating_ms(h, &source)) &&
            (source == HEARSAY_CLOCK_AGREED || item_steady_ms(h) >= h->started_ms + START_GRACE_MS) &&
-           (!r->undated.is_set || item_undated_age_ms(h, &r->undated) >= h->list.age_max_ms);
+           (!r->lone.is_set || item_lone_age_ms(h, r) >= h->list.age_max_ms);
 }
 
 bool item_is_for_us(const struct item_host *h, const struct manifest *m)
@@ -91,6 +87,10 @@ struct hearsay_item item_describe(const struct item_host *h, const struct item_r
         item.problem = "its tags name other nodes";
     } else if (r->state == HEARSAY_ITEM_IS_KEPT && r->problem[0] != '\0') { /* it lacks only its name */
         item.state = HEARSAY_ITEM_IS_WAITING;
+    }
+    if (r->state == HEARSAY_ITEM_IS_KEPT && r->lone.is_wrong) {
+        item.state = HEARSAY_ITEM_IS_WAITING;
+        item.problem = ITEM_MISDATED;
     }
     return item;
 }
@@ -116,7 +116,7 @@ void item_drop_in_node(struct item_host *h, const char *id, enum hearsay_drop wh
 bool item_add_to_node(struct item_host *h, const struct item_record *r, const uint8_t *stored)
 {
     struct input input = {.kind = INPUT_ITEM_ADD, .text = r->manifest.id, .number = r->manifest.size};
-    input.flag = r->is_withheld || item_record_is_undated(r);
+    input.flag = r->is_withheld || r->lone.is_set;
     input.bytes = (struct hearsay_bytes){stored, (manifest_pieces(&r->manifest) + 7) / 8};
     return item_input(h, input) == HEARSAY_OK &&
            (!manifest_is_extended(&r->manifest) ||

@@ -12,6 +12,9 @@
 #include "driver/door.h"
 #include "driver/worker.h"
 
+#define ITEM_REMINDER_MS 60000
+#define ITEM_MISDATED "this host's clock was wrong when it sent the item, so no other host gets it: send it again from this host"
+
 struct item_host {
     struct hearsay_uv *uv;
     struct item_files files;
@@ -54,9 +57,9 @@ void item_tell_clock(struct item_host *h);
 uint64_t item_dating_ms(const struct item_host *h, enum hearsay_item_clock *source);
 /* For judging dates: the time of a majority, or else the own clock. source may be NULL. */
 uint64_t item_cluster_ms(const struct item_host *h, enum hearsay_item_clock *source);
-uint64_t item_undated_age_ms(const struct item_host *h, const struct undated *u);
-/* An item expires only when both clocks say so, and its age too if it is undated. After a start, the members get a moment to tell theirs.
- */
+uint64_t item_lone_age_ms(const struct item_host *h, const struct item_record *r);
+/* An item expires only when both clocks say so, and its age too if no other clock has confirmed its date. After a start, the members get a
+ * moment to tell theirs. */
 bool item_is_expired(const struct item_host *h, const struct item_record *r);
 bool item_is_for_us(const struct item_host *h, const struct manifest *m);
 struct hearsay_item item_describe(const struct item_host *h, const struct item_record *r);

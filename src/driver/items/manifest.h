@@ -28,13 +28,6 @@ struct manifest {
     uint64_t size, sent_ms;
 };
 
-/* When an item was sent by a node that knew no other clock. Its date is provisional, and no other node has it yet. */
-struct undated {
-    bool is_set;
-    uint64_t floor_ms; /* its final date must be later */
-    uint64_t own_ms, boot, uptime_ms;
-};
-
 bool manifest_has(const struct manifest *m, enum manifest_mark mark);
 void manifest_set(struct manifest *m, enum manifest_mark mark);
 bool manifest_is_extended(const struct manifest *m);

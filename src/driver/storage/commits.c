@@ -219,7 +219,7 @@ void commits_end(struct commits *c, uint64_t batch, uint64_t mark, uint64_t purg
     }
     load->batches[load->count++] = batch;
     load->mark = mark != 0 ? mark : load->mark; /* the newest: it goes back when a clock was set right */
-    load->purge = purge > load->purge ? purge : load->purge;
+    load->purge = mark != 0 || purge > load->purge ? purge : load->purge;
     start_if_due(c);
 }
 

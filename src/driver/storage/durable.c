@@ -73,8 +73,6 @@ bool durable_load(struct durable *d, char *error, size_t size)
         snprintf(error, size, "the store on disk cannot be taken into memory: %s", hearsay_last_error(d->door->node, loading.err));
         return false;
     }
-    struct storage_facts facts = storage_facts(d->storage);
-    hearsay_uv_store_load_clock(uv, facts.clock, facts.steady);
     return true;
 }
 

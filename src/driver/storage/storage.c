@@ -10,7 +10,6 @@
 #include "driver/storage/pack.h"
 #include "driver/storage/rows.h"
 #include "driver/storage/statements.h"
-#include "driver/storage/uptime.h"
 #include "core/base/bytes.h"
 #include "common/nettle_digest.h"
 
@@ -24,11 +23,10 @@
 /* total is the sum of the checksums of all entries. */
 struct state {
     uint64_t mark, purge, entries, total;
-    struct uptime_stamp stamp;
 };
 
-/* The table of the state has two rows of four numbers and a checksum. Older versions read and write only the first. */
-enum { ROW_OF_TOTALS = 1, ROW_OF_CLOCK = 2, ROW_NUMBERS = 4 };
+/* The state is a row of four numbers and a checksum. Some releases wrote a second row, which nobody needs. */
+enum { ROW_OF_TOTALS = 1, ROW_NUMBERS = 4 };
 
 /* A row in memory. */
 struct pack {
@@ -45,7 +43,6 @@ struct storage {
     bool has_rows;            /* they are known */
     struct pack newest, other;
     bool is_begun, has_failed;
-    uint64_t boot, begun_ms; /* of the machine; its uptime when the transaction began */
     bool must_purge, is_roomy; /* storage_tidy has more to do */
     size_t logged;             /* pages, about, since storage_tidy */
     size_t freed;              /* bytes of entries that went, beyond those that came, since it looked for room to give back */
@@ -134,12 +131,8 @@ static bool read_state(struct storage *s, int *code)
     if (*code == SQLITE_ROW) {
         uint64_t n[ROW_NUMBERS];
         is_fine = read_numbers(s, statement, n);
-        s->state = (struct state){.mark = n[0], .purge = n[1], .entries = n[2], .total = n[3], .stamp.steady = n[0]};
-        if (s->d.sql->step(statement) == SQLITE_ROW && read_numbers(s, statement, n) && n[0] == s->state.mark) {
-            s->state.stamp.boot = n[1];
-            s->state.stamp.uptime_ms = n[2];
-            s->state.stamp.steady = n[3];
-        }
+        bool is_line_ahead = n[0] != 0 && n[1] > n[0]; /* 0.3.0 never lowered it */
+        s->state = (struct state){.mark = n[0], .purge = is_line_ahead ? 0 : n[1], .entries = n[2], .total = n[3]};
     }
     bool is_missing = *code == SQLITE_DONE;
     *code = *code == SQLITE_ROW || *code == SQLITE_DONE ? SQLITE_OK : *code;
@@ -169,7 +162,6 @@ struct storage *storage_open(const char *folder, char *error, size_t size)
     struct storage *s = must(calloc(1, sizeof *s));
     bool is_open = database_open(&s->d, folder, error, size) && open_state(s, error, size);
     s->must_purge = s->state.purge > 0;
-    s->boot = uptime_boot();
     if (is_open && s->state.entries == 0 && s->state.mark == 0 && database_has_room(&s->d, error, size)) {
         storage_begin(s); /* so that the state is there from now on */
         is_open = storage_commit(s, 0, 0, error, size);
@@ -257,7 +249,7 @@ bool storage_load_meetings(struct storage *s, storage_visit_meeting visit, void 
 {
     sqlite3_stmt *statement = NULL;
     bool is_sound = true;
-    int code = s->d.sql->prepare_v2(s->d.db, "SELECT member, epoch, seen, sum FROM meetings", -1, &statement, NULL);
+    int code = s->d.sql->prepare_v2(s->d.db, "SELECT member, epoch, seen, sum FROM meetings ORDER BY seen DESC", -1, &statement, NULL);
     while (code == SQLITE_OK && is_sound && (code = s->d.sql->step(statement)) == SQLITE_ROW) {
         struct hearsay_meeting meeting = {.member = (uint64_t)s->d.sql->column_int64(statement, 0),
                                           .epoch = (uint32_t)s->d.sql->column_int64(statement, 1),
@@ -280,8 +272,7 @@ bool storage_load_meetings(struct storage *s, storage_visit_meeting visit, void 
 
 struct storage_facts storage_facts(const struct storage *s)
 {
-    return (struct storage_facts){.entries = s->state.entries, .mark = s->state.mark, .purge = s->state.purge,
-                                  .clock = uptime_clock(s->state.mark, &s->state.stamp, s->boot, uptime_ms()), .steady = s->state.stamp.steady};
+    return (struct storage_facts){.entries = s->state.entries, .mark = s->state.mark, .purge = s->state.purge};
 }
 
 /* Replaces a stand-in by the real file. False with a line in error. */
@@ -352,7 +343,6 @@ static void ignore(void *context, const struct hearsay_entry *entry)
 
 void storage_begin(struct storage *s)
 {
-    s->begun_ms = uptime_ms();
     s->has_failed = !open_for_writing(s, s->problem, sizeof s->problem);
     s->next = s->state;
     if (!s->has_failed) {
@@ -536,22 +526,15 @@ void storage_put_meeting(struct storage *s, const struct hearsay_meeting *meetin
     run(s, STATEMENT_MEETING);
 }
 
-static void write_numbers(struct storage *s, uint64_t row, const uint64_t numbers[ROW_NUMBERS])
+static void write_state(struct storage *s)
 {
+    const uint64_t numbers[ROW_NUMBERS] = {s->next.mark, s->next.purge, s->next.entries, s->next.total};
     for (int i = 0; i < ROW_NUMBERS; i++) {
         bind_number(s, STATEMENT_STATE, i + 1, numbers[i]);
     }
     bind_number(s, STATEMENT_STATE, 5, sum_of_state(numbers));
-    bind_number(s, STATEMENT_STATE, 6, row);
+    bind_number(s, STATEMENT_STATE, 6, ROW_OF_TOTALS);
     run(s, STATEMENT_STATE);
-}
-
-static void write_state(struct storage *s)
-{
-    write_numbers(s, ROW_OF_TOTALS, (uint64_t[]){s->next.mark, s->next.purge, s->next.entries, s->next.total});
-    if (!s->has_failed) {
-        write_numbers(s, ROW_OF_CLOCK, (uint64_t[]){s->next.mark, s->next.stamp.boot, s->next.stamp.uptime_ms, s->next.stamp.steady});
-    }
 }
 
 /* Takes the dead out of a pack. Those that are to be remembered come to s->buried. */
@@ -627,9 +610,9 @@ static void undo(struct storage *s)
 
 bool storage_commit(struct storage *s, uint64_t mark, uint64_t line, char *error, size_t size)
 {
-    if (mark != 0 && mark != s->state.mark) {
-        uptime_restamp(&s->next.stamp, s->state.mark, mark, s->boot, s->begun_ms);
+    if (mark != 0) {
         s->next.mark = mark;
+        s->next.purge = line < s->next.purge ? line : s->next.purge;
     }
     if (!s->has_failed) {
         write_pack(s, &s->other);

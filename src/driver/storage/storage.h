@@ -13,9 +13,8 @@ struct storage;
 
 struct storage_facts {
     uint64_t entries; /* tombstones included */
-    uint64_t mark;    /* of the hybrid logical clock: no stamp of a former life is later */
+    uint64_t mark;    /* of the hybrid logical clock: the time of the last batch */
     uint64_t purge;   /* tombstones up to this moment are deleted */
-    uint64_t clock, steady; /* for hearsay_store_load_clock */
 };
 
 /* Opens the store, or makes an empty one. NULL with one line in error that says what to do. On a full disk it opens too, and
@@ -30,7 +29,7 @@ void storage_close(struct storage *storage);
  * fit: then nothing of what was shown can be relied on. */
 typedef void (*storage_visit)(void *context, const struct hearsay_entry *entry);
 bool storage_load(struct storage *storage, storage_visit visit, void *context, char *error, size_t size);
-/* Shows every meeting; as above. */
+/* Shows every meeting, the last seen first; as above. */
 typedef void (*storage_visit_meeting)(void *context, const struct hearsay_meeting *meeting);
 bool storage_load_meetings(struct storage *storage, storage_visit_meeting visit, void *context, char *error, size_t size);
 struct storage_facts storage_facts(const struct storage *storage);
@@ -46,8 +45,8 @@ void storage_put(struct storage *storage, const struct hearsay_entry *entry);
 void storage_fetch(const struct storage *storage, struct hearsay_bytes key);
 /* Epoch 0 deletes the meeting. */
 void storage_put_meeting(struct storage *storage, const struct hearsay_meeting *meeting);
-/* When it answers true, all of it is on disk; mark 0 leaves that as it was. Tombstones and expired entries up to purge, which never goes back, are
- * buried or deleted, here or by storage_tidy. When it answers false, none of it is there after a crash either. */
+/* When it answers true, all of it is on disk; mark 0 leaves that as it was. Tombstones and expired entries up to purge, which goes back
+ * only with a mark, are buried or deleted, here or by storage_tidy. When it answers false, none of it is there after a crash either. */
 bool storage_commit(struct storage *storage, uint64_t mark, uint64_t purge, char *error, size_t size);
 
 /* What can wait until those who write were told, step by step: what is committed goes to a log, and is moved to where it belongs (with 128 MiB a

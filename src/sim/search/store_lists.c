@@ -17,7 +17,6 @@
 struct expected {
     char key[16];
     uint64_t hlc;
-    uint64_t value_hash; /* the same write may get an earlier version when a clock is corrected */
 };
 
 struct observed {
@@ -61,8 +60,7 @@ static uint64_t common_version(const struct store_lists *l, struct hearsay_bytes
         struct hearsay_entry entry = {0};
         if (l->seats[i].is_survivor) {
             (void)hearsay_get(l->cluster->seats[i]->host->node, key, &entry);
-            bool may_move_back = entry.version.hlc >> 16 > HOST_UNIX_MS + l->began_at / 1000;
-            hlc = may_move_back ? 0 : entry.version.hlc < hlc ? entry.version.hlc : hlc;
+            hlc = entry.version.hlc < hlc ? entry.version.hlc : hlc;
         }
     }
     return hlc;
@@ -74,7 +72,7 @@ static void expect_keys(struct store_lists *l, const struct hearsay_node *surviv
     struct hearsay_entry entry;
     for (l->key_count = 0; l->key_count < KEYS_MAX && hearsay_next_entry(survivor, l->prefix, &after, &entry);) {
         struct expected *e = &l->keys[l->key_count];
-        *e = (struct expected){.hlc = common_version(l, entry.key), .value_hash = bytes_hash(entry.value, 0)};
+        *e = (struct expected){.hlc = common_version(l, entry.key)};
         CHECK(entry.key.size < sizeof e->key);
         memcpy(e->key, entry.key.data, entry.key.size);
         l->key_count += e->hlc != 0;
@@ -88,8 +86,7 @@ static const char *missing_key(const struct store_lists *l, const struct hearsay
     uint32_t found = 0;
     while (found < l->key_count && hearsay_next_entry(node, l->prefix, &after, &entry)) {
         const struct expected *e = &l->keys[found];
-        bool is_new_enough = entry.version.hlc >= e->hlc || bytes_hash(entry.value, 0) == e->value_hash;
-        found += bytes_equal(entry.key, bytes_of_string(e->key)) && is_new_enough;
+        found += bytes_equal(entry.key, bytes_of_string(e->key)) && entry.version.hlc >= e->hlc;
     }
     return found < l->key_count ? l->keys[found].key : NULL;
 }

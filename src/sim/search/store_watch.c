@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * See store_watch.h. Keys "k…" are only written, keys "d…" are also deleted; a tombstone's version cannot be seen from outside, so of those
- * the oracle knows a moment before and one after. Keys "t…" live for some seconds only. Where nodes wait for others for some minutes only, a delete
- * says nothing about what the other side wrote meanwhile (see hearsay_delete), so there it is not asked whether deleted keys are back.
+ * See store_watch.h. Keys "k…" are only written, keys "d…" are also deleted, and keys "t…" expire. A value names its deed. The oracle orders
+ * deeds by what their nodes had seen, and the others by what their clocks showed; it never compares two versions. Where nodes wait for others
+ * for some minutes only, a delete says nothing about what the other side wrote meanwhile (see hearsay_delete), so there deleted keys may be back.
  */
 #include "sim/search/store_watch.h"
 
@@ -47,8 +47,8 @@ bool store_watch_draw_fault(uint64_t seed, uint64_t span_us, const struct link *
 static void on_complete(void *context, const struct seat *seat)
 {
     struct store_watch *w = context;
-    if (seat->number < w->seat_count && w->cluster->options.node.store_durable) {
-        memcpy(w->inherited_deletes[seat->number], w->common_deletes, sizeof w->common_deletes);
+    for (uint32_t i = 0; i < KEYS && seat->number < w->seat_count && w->cluster->options.node.store_durable; i++) {
+        w->observers[seat->number].seen.of[i] |= w->common.of[i]; /* it must have taken over their entries and their notes */
     }
 }
 
@@ -72,7 +72,7 @@ void store_watch_destroy(struct store_watch *w)
         disk_deinit(&w->backups[i].copy);
     }
     store_lists_destroy(w->lists);
-    free(w->inherited_deletes);
+    free(w->observers);
     free(w);
 }
 
@@ -89,48 +89,55 @@ static struct hearsay_bytes key_of(uint32_t number, char text[16])
 
 /* ---- writing ---------------------------------------------------------------------------------------------------------------- */
 
-static uint64_t hlc_at(const struct seat *seat)
+static uint64_t bit_of(uint32_t deed)
 {
-    struct hearsay_store_stats stats;
-    hearsay_get_store_stats(seat->host->node, &stats);
-    return stats.hlc;
+    return UINT64_C(1) << deed;
 }
 
-static void note_ticket(struct store_watch *w, const struct seat *seat, uint32_t number, uint32_t key, bool is_delete, uint64_t before_hlc)
+static void add_deed(struct store_watch *w, const struct seat *seat, uint32_t key, bool is_delete, uint32_t ticket)
 {
-    w->tickets[w->ticket_next++ % TICKETS] = (struct ticket){seat, seat->host->life, number, key, before_hlc, is_delete, w->cluster->world->now};
+    struct watched *k = &w->keys[key];
+    struct deed *d = &k->deeds[k->count];
+    uint64_t clock_ms = host_wall_ms(seat->host), before_ms = k->count == 0 ? 0 : d[-1].latest_ms;
+    before_ms = w->is_patient || before_ms > w->latest_ms ? before_ms : w->latest_ms; /* a write follows every forgotten delete */
+    *d = (struct deed){.past = w->observers[seat->number].seen.of[key], .clock_ms = clock_ms, .at = w->cluster->world->now,
+                       .latest_ms = clock_ms > before_ms ? clock_ms : before_ms, .writer = seat, .life = seat->host->life, .is_delete = is_delete};
+    for (uint32_t i = 0; i < k->count; i++) { /* its own count even while they wait for the disk */
+        d->past |= k->deeds[i].writer == seat && k->deeds[i].life == d->life && k->deeds[i].hlc == 0 ? bit_of(i) | k->deeds[i].past : 0;
+    }
+    w->tickets[w->ticket_next++ % TICKETS] = (struct ticket){seat, d->life, ticket, key, k->count};
+    k->deletes |= is_delete ? bit_of(k->count) : 0;
+    k->count++;
 }
 
 void store_watch_write_once(struct store_watch *w, struct seat *seat)
 {
-    char text[16], value[64];
+    char text[16], value[16];
     uint32_t number = (uint32_t)rng_below(&w->rng, KEYS + MORTALS), ticket = 0, copies = rng_below(&w->rng, 4) == 0 ? 2 : 1;
+    if (number < KEYS && (w->keys[number].count == DEEDS || seat->number >= w->seat_count)) {
+        number = KEYS + number % MORTALS;
+    }
     bool is_mortal = number >= KEYS, is_delete = number >= KEYS / 2 && !is_mortal && rng_below(&w->rng, 2) == 0;
-    uint64_t ttl_ms = is_mortal ? 1 + rng_below(&w->rng, TTL_MOST_MS) : 0;
+    uint64_t ttl_ms = !is_mortal ? 0 : 1 + rng_below(&w->rng, number % 4 == 0 ? 100 * TTL_MOST_MS : TTL_MOST_MS);
     struct hearsay_bytes key = key_of(number, text);
     struct host *host = seat->host;
-    if (!is_mortal && number >= KEYS - RETIRED && w->keys[number].maybe_deleted_hlc != 0) {
+    if (!is_mortal && number >= KEYS - RETIRED && w->keys[number].deletes != 0) {
         return;
     }
-    uint64_t before = hlc_at(seat);
-    w->lead_us = host_now(host) > w->cluster->world->now + w->lead_us ? host_now(host) - w->cluster->world->now : w->lead_us;
-    int size = snprintf(value, sizeof value, "%s %llu", host->name, (unsigned long long)w->cluster->world->now);
-    /* its ticket may be reported within the drain below, so the next number is guessed from the last */
+    int size = snprintf(value, sizeof value, "%u", is_mortal ? (unsigned)w->figures.writes : w->keys[number].count);
     hearsay_err err = is_delete ? hearsay_delete(host->node, host_now(host), key, copies, &ticket)
                                 : hearsay_put(host->node, host_now(host), key, bytes_of(value, (size_t)size), ttl_ms, copies, &ticket);
-    if (err == HEARSAY_OK && is_mortal) {
-        w->figures.writes++;
-        host_drain(host);
-    }
-    if (err != HEARSAY_OK || is_mortal) {
+    if (err != HEARSAY_OK) {
         return;
     }
-    note_ticket(w, seat, ticket, number, is_delete, before);
-    *(is_delete ? &w->figures.deletes : &w->figures.writes) += 1;
-    if (is_delete) {
-        uint64_t after = hlc_at(seat) + 1;
-        w->keys[number].maybe_deleted_hlc = after > w->keys[number].maybe_deleted_hlc ? after : w->keys[number].maybe_deleted_hlc;
+    if (!is_mortal) {
+        add_deed(w, seat, number, is_delete, ticket);
     }
+    if (is_delete || is_mortal) {
+        uint64_t latest_ms = is_mortal ? host_wall_ms(host) : w->keys[number].deeds[w->keys[number].count - 1].latest_ms;
+        w->latest_ms = latest_ms > w->latest_ms ? latest_ms : w->latest_ms;
+    }
+    *(is_delete ? &w->figures.deletes : &w->figures.writes) += 1;
     host_drain(host);
 }
 
@@ -154,8 +161,8 @@ static void on_write(struct world *world, struct event *event)
 void store_watch_begin(struct store_watch *w, uint32_t per_second)
 {
     w->seat_count = w->cluster->count;
-    w->inherited_deletes = calloc(w->seat_count, sizeof *w->inherited_deletes);
-    CHECK(w->inherited_deletes != NULL);
+    w->observers = calloc(w->seat_count, sizeof *w->observers);
+    CHECK(w->observers != NULL);
     store_faults_begin(w);
     w->gap_us = 2000000 / per_second;
     w->is_writing = true;
@@ -166,186 +173,151 @@ void store_watch_begin(struct store_watch *w, uint32_t per_second)
 void store_watch_stop(struct store_watch *w)
 {
     w->is_writing = false;
-    store_faults_boot_stopped(w);
 }
 
-/* ---- what was acknowledged --------------------------------------------------------------------------------------------------------- */
+/* ---- who has seen what ------------------------------------------------------------------------------------------------------------- */
 
-static bool is_newer(uint64_t hlc, uint64_t origin, uint64_t than_hlc, uint64_t than_origin)
+static uint32_t number_in(struct hearsay_bytes digits)
 {
-    return hlc != than_hlc ? hlc > than_hlc : origin > than_origin;
+    uint32_t number = 0;
+    for (size_t i = 0; i < digits.size; i++) {
+        number = digits.data[i] >= '0' && digits.data[i] <= '9' ? number * 10 + digits.data[i] - '0' : number;
+    }
+    return number;
 }
 
-/* A value says when it was really written. */
-static uint64_t written_at(const struct hearsay_entry *e)
+/* DEEDS for a tombstone whose version no acknowledgement has told. */
+static uint32_t deed_of(const struct watched *k, const struct hearsay_entry *e)
 {
-    char value[64] = "";
-    memcpy(value, e->value.data, e->value.size);
-    return strtoull(strchr(value, ' '), NULL, 10);
+    uint32_t found = e->is_tombstone ? DEEDS : number_in(e->value), matches = 0;
+    for (uint32_t i = 0; i < k->count && e->is_tombstone; i++) {
+        const struct deed *d = &k->deeds[i];
+        if (d->is_delete && d->hlc == e->version.hlc && d->origin == e->version.origin) {
+            found = matches++ == 0 ? i : DEEDS; /* a restored disk can give a version out again */
+        }
+    }
+    return found;
 }
 
-static bool holds(const struct seat *seat, struct hearsay_bytes key, const struct watched *k);
+/* A node's time may be ahead of its clock by twice the drift allowed. */
+static uint64_t latest_date_ms(const struct store_watch *w, const struct deed *d)
+{
+    return d->latest_ms + 2 * (uint64_t)w->cluster->options.node.store_drift_max_ms + 2;
+}
 
-static uint64_t drift_error(const struct store_watch *w);
+static void see(struct store_watch *w, const struct seat *seat, uint32_t key, uint32_t deed, struct hearsay_entry_version version)
+{
+    struct deed *d = &w->keys[key].deeds[deed];
+    uint64_t ms = version.hlc >> 16;
+    if (d->hlc != 0 && d->hlc != version.hlc) {
+        checkers_blame(w->checkers, "%s has another version of write %u of key %u than it was given", seat->host->name, deed, key);
+    } else if (ms + 1 < d->clock_ms || ms > latest_date_ms(w, d)) {
+        checkers_blame(w->checkers, "write %u of key %u is dated %lld ms from the clock of %s, and no earlier write explains that", deed, key,
+                       (long long)(ms - d->clock_ms), d->writer->host->name);
+    }
+    d->hlc = version.hlc;
+    d->origin = version.origin;
+    w->observers[seat->number].seen.of[key] |= bit_of(deed) | d->past;
+}
 
-/* As many as were asked for have it: those who run, or ran when they said so and have a disk. */
-static void check_copies(struct store_watch *w, const struct seat *seat, const struct hearsay_event *event, uint32_t number)
+static void see_entry(struct store_watch *w, const struct seat *seat, const struct hearsay_entry *e)
+{
+    uint32_t key = number_in(e->key), deed = key < KEYS ? deed_of(&w->keys[key], e) : DEEDS;
+    if (deed < DEEDS) {
+        see(w, seat, key, deed, e->version);
+    }
+}
+
+static void read_changes(struct store_watch *w, const struct seat *seat)
+{
+    struct observer *o = &w->observers[seat->number];
+    struct hearsay_bytes all = {NULL, 0}, after = all;
+    struct hearsay_entry entry;
+    enum hearsay_change found;
+    o->change = o->life == seat->host->life ? o->change : 0;
+    o->life = seat->host->life;
+    while ((found = hearsay_next_change(seat->host->node, all, &o->change, &entry)) != HEARSAY_CHANGE_NONE) {
+        if (found == HEARSAY_CHANGE_FOUND) {
+            see_entry(w, seat, &entry);
+        }
+        while (found == HEARSAY_CHANGE_TOO_OLD && hearsay_next_entry(seat->host->node, all, &after, &entry)) {
+            see_entry(w, seat, &entry);
+        }
+    }
+}
+
+/* Of two deeds that did not see each other, the one with the later clock wins. */
+static bool may_beat(const struct store_watch *w, const struct deed *winner, const struct deed *loser)
+{
+    return latest_date_ms(w, winner) >= loser->clock_ms;
+}
+
+/* As many disks as were asked for have the write, or one that was made without it or after it. */
+static void check_copies(struct store_watch *w, const struct seat *seat, const struct ticket *t, uint32_t copies)
 {
     char text[16];
-    const struct watched written = {.acked_hlc = event->hlc - drift_error(w), .acked_origin = event->origin};
+    const struct watched *k = &w->keys[t->key];
     uint32_t count = 0;
     for (uint32_t i = 0; i < w->cluster->count; i++) {
-        count += holds(w->cluster->seats[i], key_of(number, text), &written);
+        const struct hearsay_entry *row = disk_find(&w->cluster->seats[i]->host->disk, key_of(t->key, text));
+        uint32_t deed = row == NULL ? DEEDS : deed_of(k, row);
+        count += row != NULL && (deed == DEEDS || ((k->deeds[t->deed].past & bit_of(deed)) == 0 && may_beat(w, &k->deeds[deed], &k->deeds[t->deed])));
     }
-    if (count < event->copies && w->cluster->options.node.store_durable) {
-        checkers_blame(w->checkers, "%s was told that %u have %s, but %u do", seat->host->name, event->copies, text, count);
+    if (count < copies) {
+        checkers_blame(w->checkers, "%s was told that %u have %s, but %u do", seat->host->name, copies, text, count);
     }
-}
-
-/* What a clock far ahead wrote is moved back once that is right: to when it was written, or earlier by what others' clocks are ahead. */
-static uint64_t after_moves(const struct store_watch *w, uint64_t hlc)
-{
-    uint64_t now = w->cluster->world->now, latest = now, now_ms = HOST_UNIX_MS + now / 1000;
-    if (hlc <= (now_ms + w->cluster->options.node.store_drift_max_ms) << 16) {
-        return hlc;
-    }
-    for (uint32_t i = 0; i < w->cluster->count; i++) {
-        uint64_t shown = host_now(w->cluster->seats[i]->host);
-        latest = shown > latest ? shown : latest;
-    }
-    return (now_ms - (latest - now) / 1000 - DRIFT_MS) << 16;
 }
 
 void store_watch_on_event(struct store_watch *w, struct seat *seat, const struct hearsay_event *event)
 {
-    char text[16];
-    struct hearsay_entry entry;
-    if (event->type != HEARSAY_PUT_DONE || !event->is_ok) {
-        return;
+    if (event->type == HEARSAY_ENTRY_CHANGED && seat->number < w->seat_count) {
+        read_changes(w, seat);
     }
-    for (uint32_t i = 1; i <= TICKETS; i++) {
+    for (uint32_t i = 1; i <= TICKETS && event->type == HEARSAY_PUT_DONE && event->is_ok; i++) {
         struct ticket *t = &w->tickets[(w->ticket_next - i) % TICKETS];
         if (t->seat != seat || t->life != seat->host->life || t->number != event->ticket) {
             continue;
         }
         struct watched *k = &w->keys[t->key];
+        const struct deed *d = &k->deeds[t->deed];
         w->figures.acknowledged++;
-        if (!t->is_delete && event->copies > 1 && t->written_at > w->wiped_at) { /* or a receipt may speak of a lost disk */
-            check_copies(w, seat, event, t->key);
-        }
-        if (t->is_delete) {
-            uint64_t moved = after_moves(w, event->hlc), before = t->before_hlc < moved ? t->before_hlc : moved;
-            k->deleted_hlc = before > k->deleted_hlc ? before : k->deleted_hlc;
-            k->deleted_at = w->cluster->world->now;
-        } else if (hearsay_get(seat->host->node, key_of(t->key, text), &entry) &&
-                   is_newer(after_moves(w, entry.version.hlc), entry.version.origin, k->acked_hlc, k->acked_origin)) {
-            k->acked_hlc = after_moves(w, entry.version.hlc);
-            k->acked_origin = entry.version.origin;
-            k->acked_at = written_at(&entry);
-            k->is_excused = false;
+        see(w, seat, t->key, t->deed, (struct hearsay_entry_version){event->hlc, event->origin});
+        k->safe |= bit_of(t->deed);
+        bool may_be_lost = d->at <= w->wiped_at || !w->cluster->options.node.store_durable; /* a receipt may speak of a lost disk */
+        if (!d->is_delete && event->copies > 1 && !may_be_lost) {
+            check_copies(w, seat, t, event->copies);
         }
         t->seat = NULL;
         return;
     }
 }
 
-static bool holds(const struct seat *seat, struct hearsay_bytes key, const struct watched *k)
-{
-    struct hearsay_entry entry;
-    const struct hearsay_entry *row = disk_find(&seat->host->disk, key);
-    if (row != NULL && !is_newer(k->acked_hlc, k->acked_origin, row->version.hlc, row->version.origin)) {
-        return true;
-    }
-    return seat->host->node != NULL && hearsay_get(seat->host->node, key, &entry) &&
-           !is_newer(k->acked_hlc, k->acked_origin, entry.version.hlc, entry.version.origin);
-}
-
-/* Looks ever further back through the changes, as far as the node remembers them. */
-static bool has_tombstone(const struct hearsay_node *node, struct hearsay_bytes key, uint64_t after_hlc)
-{
-    struct hearsay_entry entry;
-    enum hearsay_change found = HEARSAY_CHANGE_NONE;
-    uint64_t newest = UINT64_MAX;
-    (void)hearsay_next_change(node, key, &newest, &entry);
-    for (uint64_t back = 1; found == HEARSAY_CHANGE_NONE && back <= newest; back *= 2) {
-        uint64_t number = newest - back;
-        found = hearsay_next_change(node, key, &number, &entry);
-    }
-    return found == HEARSAY_CHANGE_FOUND && entry.is_tombstone && entry.version.hlc > after_hlc;
-}
-
-/* Does it know that the key was deleted? */
-static bool holds_delete(const struct store_watch *w, const struct seat *seat, uint32_t number)
-{
-    char text[16];
-    struct hearsay_bytes key = key_of(number, text);
-    const struct watched *k = &w->keys[number];
-    if (seat->number < w->seat_count && w->inherited_deletes[seat->number][number] >= k->deleted_hlc) {
-        return true;
-    }
-    const struct hearsay_entry *row = disk_find(&seat->host->disk, key);
-    struct hearsay_entry entry;
-    if (row != NULL) {
-        return row->version.hlc > k->deleted_hlc;
-    }
-    bool was_there = seat->host->node != NULL && seat->up_at <= k->deleted_at && has_tombstone(seat->host->node, key, k->deleted_hlc);
-    return was_there && seat->cluster->options.node.store_durable == 0 && !hearsay_get(seat->host->node, key, &entry);
-}
-
 /* Those that get other disks are down. The rest has what they must come to have. */
 void store_watch_note_survivors(struct store_watch *w)
 {
-    for (uint32_t i = KEYS / 2; i < KEYS; i++) {
-        w->common_deletes[i] = w->keys[i].deleted_hlc;
-        for (uint32_t s = 0; s < w->cluster->count && w->common_deletes[i] != 0; s++) {
-            const struct seat *seat = w->cluster->seats[s];
-            w->common_deletes[i] = seat->host->node == NULL || holds_delete(w, seat, i) ? w->common_deletes[i] : 0;
+    for (uint32_t i = 0; i < KEYS; i++) {
+        w->common.of[i] = bit_of(w->keys[i].count % DEEDS) - 1;
+        for (uint32_t s = 0; s < w->seat_count; s++) {
+            w->common.of[i] &= w->cluster->seats[s]->host->node == NULL ? UINT64_MAX : w->observers[s].seen.of[i];
         }
     }
     store_lists_begin(w->lists);
 }
 
-/* What a clock far ahead wrote looks newer than it is, so it is no copy of anything. */
-static bool holds_from_future(const struct store_watch *w, const struct seat *seat, uint32_t number)
-{
-    char text[16];
-    const struct hearsay_entry *row = disk_find(&seat->host->disk, key_of(number, text));
-    return row != NULL && row->version.hlc >> 16 > HOST_UNIX_MS + (w->cluster->world->now + w->lead_us) / 1000 + DRIFT_MS;
-}
-
-/* The true time may have overtaken such a version before its node corrects it. */
-static bool holds_earlier_write(const struct seat *seat, struct hearsay_bytes key, const struct watched *k)
-{
-    const struct hearsay_entry *row = disk_find(&seat->host->disk, key);
-    return row != NULL && !row->is_tombstone && row->version.hlc > k->acked_hlc && written_at(row) + DRIFT_MS * UINT64_C(1000) < k->acked_at;
-}
-
 void store_watch_on_wipe(struct store_watch *w, struct seat *seat)
 {
-    char text[16];
     w->wiped_at = w->cluster->world->now;
-    if (seat->number < w->seat_count) {
-        memset(w->inherited_deletes[seat->number], 0, sizeof *w->inherited_deletes);
+    if (seat->number >= w->seat_count) {
+        return;
     }
+    w->observers[seat->number].seen = (struct seen){{0}};
     for (uint32_t i = 0; i < KEYS; i++) {
-        struct watched *k = &w->keys[i];
-        bool is_held = false;
-        for (uint32_t s = 0; s < w->cluster->count && k->acked_hlc != 0 && !is_held; s++) {
-            is_held = w->cluster->seats[s] != seat && holds(w->cluster->seats[s], key_of(i, text), k) &&
-                      !holds_from_future(w, w->cluster->seats[s], i) && !holds_earlier_write(w->cluster->seats[s], key_of(i, text), k);
+        uint64_t others = 0;
+        for (uint32_t s = 0; s < w->seat_count; s++) {
+            others |= w->observers[s].seen.of[i];
         }
-        if (k->acked_hlc != 0 && !is_held && !k->is_excused) {
-            k->is_excused = true;
-            w->figures.excused++;
-        }
-        bool is_known = false;
-        for (uint32_t s = 0; s < w->cluster->count && k->deleted_hlc != 0 && !is_known; s++) {
-            is_known = w->cluster->seats[s] != seat && holds_delete(w, w->cluster->seats[s], i) && !holds_from_future(w, w->cluster->seats[s], i);
-        }
-        if (k->deleted_hlc != 0 && !is_known) {
-            k->deleted_hlc = 0;
-            w->figures.excused++;
-        }
+        w->figures.excused += (w->keys[i].safe & ~others) != 0;
+        w->keys[i].safe &= others;
     }
 }
 
@@ -355,10 +327,7 @@ void store_watch_set_clocks(struct store_watch *w)
 {
     for (uint32_t i = 0; i < w->cluster->count; i++) {
         struct host *host = w->cluster->seats[i]->host;
-        if (host->node != NULL) {
-            hearsay_set_wall_clock(host->node, host_now(host), HOST_UNIX_MS + w->cluster->world->now / 1000);
-            host_drain(host);
-        }
+        host_set_clock_error(host, (int64_t)(w->cluster->world->now / 1000) - (int64_t)(host_now(host) / 1000));
     }
 }
 
@@ -424,58 +393,38 @@ static void check_roots(struct store_watch *w)
     }
 }
 
-/* A version that is later than its write would win against writes that came after it. */
-static void check_date(struct store_watch *w, const struct hearsay_entry *e)
+/* A safe deed is the result, or has lost to one that had seen it, or to one that it had not seen and whose clock was later. */
+static void check_key(struct store_watch *w, const struct seat *seat, uint32_t number)
 {
-    uint64_t written_ms = HOST_UNIX_MS + written_at(e) / 1000, version_ms = e->version.hlc >> 16;
-    if (version_ms > written_ms + w->lead_us / 1000 + w->cluster->options.node.store_drift_max_ms + DRIFT_MS) {
-        checkers_blame(w->checkers, "the version of %.*s (%.*s) is %llu ms later than its write", (int)e->key.size, (const char *)e->key.data,
-                       (int)e->value.size, (const char *)e->value.data, (unsigned long long)(version_ms - written_ms));
+    char text[16];
+    struct hearsay_entry e;
+    const struct watched *k = &w->keys[number];
+    bool is_shown = hearsay_get(seat->host->node, key_of(number, text), &e);
+    uint64_t results = is_shown ? bit_of(deed_of(k, &e)) : k->deletes;
+    for (uint32_t i = 0; i < k->count && (w->is_patient || !is_shown || k->deletes == 0); i++) {
+        const struct deed *d = &k->deeds[i];
+        bool is_explained = (k->safe & bit_of(i)) == 0;
+        for (uint32_t j = 0; j < k->count; j++) {
+            is_explained = is_explained || ((results & ~d->past & bit_of(j)) != 0 && may_beat(w, &k->deeds[j], d));
+        }
+        if (!is_explained) {
+            checkers_blame(w->checkers, "%s has lost the acknowledged %s %u of %s, made by %s at %.3f s: it shows %.*s%s", seat->host->name,
+                           d->is_delete ? "delete" : "write", i, text, d->writer->host->name, (double)d->at / 1e6,
+                           is_shown ? (int)e.value.size : 7, is_shown ? (const char *)e.value.data : "nothing",
+                           is_shown && (results & d->past) != 0 ? ", which that had replaced" : "");
+        }
     }
-}
-
-/* A clock that drifted far ahead was less wrong at first, but its writes are all moved back by its last error. */
-static uint64_t drift_error(const struct store_watch *w)
-{
-    uint64_t lead_ms = w->lead_us / 1000;
-    return lead_ms > DRIFT_MS ? (lead_ms + DRIFT_MS) << 16 : 0;
-}
-
-/* A correction of a clock may have moved a version too far. Before that, it was later than its write by as much as a clock was ahead. */
-static uint64_t latest_date(const struct store_watch *w, const struct hearsay_entry *e)
-{
-    bool is_moved = (e->version.hlc >> 16) + DRIFT_MS < HOST_UNIX_MS + written_at(e) / 1000;
-    return written_at(e) + (is_moved ? w->lead_us : 0);
 }
 
 static void check_oracle(struct store_watch *w, const struct seat *seat)
 {
     char text[16];
     for (uint32_t i = 0; i < KEYS; i++) {
-        const struct watched *k = &w->keys[i];
-        struct hearsay_entry e = {.version.hlc = 0};
-        bool is_shown = hearsay_get(seat->host->node, key_of(i, text), &e);
-        uint64_t hlc = e.version.hlc + drift_error(w);
-        if (w->is_patient && k->deleted_hlc != 0 && is_shown && hlc <= k->deleted_hlc) {
-            checkers_blame(w->checkers, "%s shows %s, which was deleted", seat->host->name, text);
-        }
-        if (is_shown) {
-            check_date(w, &e);
-        }
-        bool was_deleted = k->maybe_deleted_hlc + drift_error(w) >= k->acked_hlc;
-        bool is_kept = is_shown && latest_date(w, &e) >= k->acked_at;
-        bool is_older = !is_kept && is_newer(k->acked_hlc, k->acked_origin, hlc, e.version.origin);
-        bool is_lost = k->acked_hlc != 0 && (is_shown ? is_older && (w->is_patient || !was_deleted) : !was_deleted);
-        if (is_lost && !k->is_excused) {
-            checkers_blame(w->checkers, "%s has lost %s, which was acknowledged (version %llu, shows %llu)", seat->host->name, text,
-                           (unsigned long long)k->acked_hlc, is_shown ? (unsigned long long)e.version.hlc : 0);
-        }
+        check_key(w, seat, i);
     }
     for (uint32_t i = KEYS; i < KEYS + MORTALS; i++) {
         struct hearsay_entry e;
-        struct hearsay_store_stats stats;
-        hearsay_get_store_stats(seat->host->node, &stats);
-        if (hearsay_get(seat->host->node, key_of(i, text), &e) && e.expires_hlc < stats.hlc) {
+        if (hearsay_get(seat->host->node, key_of(i, text), &e) && (e.expires_hlc >> 16) + 1 < host_wall_ms(seat->host)) {
             checkers_blame(w->checkers, "%s shows %s, which has expired", seat->host->name, text);
         }
     }

@@ -2,7 +2,8 @@
  *
  * The shared store under faults: nodes chosen by chance write and delete, and what was acknowledged is remembered by an oracle that no fault
  * touches. Copies that are confirmed are there. In the end all replicas must be equal; roots are equal exactly when contents are; nothing
- * acknowledged is lost unless its only holders lost memory and disk; nothing deleted or expired is back. No version is much later than its write.
+ * acknowledged loses to what its node had seen, or to an earlier clock, unless its only holders lost memory and disk; nothing expired is back.
+ * A version never changes, and its date is explained by the clocks at the writes of its key.
  * Now and then several hosts get new disks or older copies at once, and store_lists.h reads their lists.
  */
 #ifndef HEARSAY_SIM_STORE_WATCH_H

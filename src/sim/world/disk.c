@@ -83,12 +83,7 @@ const struct hearsay_entry *disk_find(const struct disk *d, struct hearsay_bytes
     return i < d->count && bytes_equal(d->rows[i].entry.key, key) ? &d->rows[i].entry : NULL;
 }
 
-uint64_t disk_clock(const struct disk *d, uint64_t host_now)
-{
-    return d->hlc_mark + (host_now > d->mark_at ? (host_now - d->mark_at) / 1000 << 16 : 0);
-}
-
-void disk_begin(struct disk *d, const struct hearsay_persist *persist, uint64_t host_now)
+void disk_begin(struct disk *d, const struct hearsay_persist *persist)
 {
     CHECK(!d->is_writing); /* one batch at a time */
     d->is_writing = true;
@@ -104,7 +99,6 @@ void disk_begin(struct disk *d, const struct hearsay_persist *persist, uint64_t 
     }
     d->under_way_count = (uint32_t)persist->count;
     d->under_way_mark = persist->hlc_mark;
-    d->under_way_at = host_now;
     d->under_way_purge = persist->purge_hlc;
 }
 
@@ -124,21 +118,25 @@ static void put(struct disk *d, const struct disk_row *row)
     d->rows[i] = *row;
 }
 
-static bool is_purged(const struct disk *d, const struct hearsay_entry *e)
-{
-    return e->expires_hlc != 0 ? e->expires_hlc <= d->purge_hlc : e->is_tombstone && e->version.hlc <= d->purge_hlc;
-}
-
-/* As the agent's does: what was deleted is remembered, without its value. */
+/* What was deleted or has expired is remembered for a while, without its value. */
 static void purge(struct disk *d)
 {
+    uint32_t count = 0;
     for (uint32_t i = 0; i < d->count; i++) {
-        struct hearsay_entry *e = &d->rows[i].entry;
-        if (is_purged(d, e)) {
+        struct disk_row *row = &d->rows[i];
+        struct hearsay_entry *e = &row->entry;
+        uint64_t death = e->expires_hlc != 0 ? e->expires_hlc : e->is_tombstone ? e->version.hlc : UINT64_MAX;
+        if (death <= d->purge_hlc && death + d->keep_hlc <= d->purge_hlc) {
+            free_row(row);
+            continue;
+        }
+        if (death <= d->purge_hlc) {
             e->is_tombstone = true;
             e->value.size = 0;
         }
+        d->rows[count++] = *row;
     }
+    d->count = count;
 }
 
 static void put_meeting(struct disk *d, const struct hearsay_meeting *meeting)
@@ -152,6 +150,9 @@ static void put_meeting(struct disk *d, const struct hearsay_meeting *meeting)
         d->meeting_count++;
     }
     d->meetings[i] = *meeting;
+    if (meeting->epoch == 0) {
+        d->meetings[i] = d->meetings[--d->meeting_count];
+    }
 }
 
 void disk_commit(struct disk *d)
@@ -163,10 +164,6 @@ void disk_commit(struct disk *d)
         put(d, &d->under_way[i]);
     }
     bool is_moved = d->under_way_purge > d->purge_hlc;
-    if (llabs((long long)(disk_clock(d, d->under_way_at) - d->under_way_mark)) >> 16 > 1000) {
-        d->steady_hlc = d->hlc_mark;
-    }
-    d->mark_at = d->under_way_at;
     d->hlc_mark = d->under_way_mark;
     d->purge_hlc = d->under_way_purge;
     if (is_moved) {
@@ -188,7 +185,7 @@ void disk_copy(struct disk *to, const struct disk *from)
 {
     disk_wipe(to);
     *to = (struct disk){.count = from->count, .capacity = from->count, .hlc_mark = from->hlc_mark, .purge_hlc = from->purge_hlc,
-                        .meeting_count = from->meeting_count, .mark_at = from->mark_at, .steady_hlc = from->steady_hlc};
+                        .meeting_count = from->meeting_count, .keep_hlc = from->keep_hlc};
     to->rows = world_resize(NULL, (from->count + 1) * sizeof *to->rows);
     to->meetings = world_resize(NULL, (from->meeting_count + 1) * sizeof *to->meetings);
     for (uint32_t i = 0; i < from->count; i++) {

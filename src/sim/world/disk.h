@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * A host's disk for the shared store: what survives the process. Writes take their time, one batch at a time, whole or not at all (as a
- * transaction is); a crash in the middle of one leaves it written or not, by chance. A wiped disk is a new one.
+ * transaction is); a crash in the middle of one leaves it written or not, by chance. A wiped disk is a new one. It purges, and deletes
+ * meetings, as driver/storage/storage.c does.
  */
 #ifndef HEARSAY_SIM_DISK_H
 #define HEARSAY_SIM_DISK_H
@@ -12,14 +13,14 @@ struct disk {
     struct disk_row *rows; /* sorted by key */
     uint32_t count, capacity;
     uint64_t hlc_mark, purge_hlc;
-    uint64_t mark_at, steady_hlc; /* host time of hlc_mark; the last mark before the clock jumped */
+    uint64_t keep_hlc; /* a purged tombstone stays for so long */
     struct hearsay_meeting *meetings;
     uint32_t meeting_count;
     /* The batch under way: a copy. */
     struct disk_row *under_way;
     uint32_t under_way_count;
     bool is_writing;
-    uint64_t under_way_mark, under_way_purge, under_way_at;
+    uint64_t under_way_mark, under_way_purge;
     struct hearsay_meeting *under_way_meetings;
     uint32_t under_way_meeting_count;
 };
@@ -30,9 +31,7 @@ struct disk_row {
 
 void disk_deinit(struct disk *d);
 /* Begins a batch. */
-void disk_begin(struct disk *d, const struct hearsay_persist *persist, uint64_t host_now);
-/* What the clock that gave the last mark would show now. */
-uint64_t disk_clock(const struct disk *d, uint64_t host_now);
+void disk_begin(struct disk *d, const struct hearsay_persist *persist);
 /* It is on the disk. */
 void disk_commit(struct disk *d);
 /* The process died: what was under way is there or not. */

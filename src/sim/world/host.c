@@ -177,7 +177,7 @@ static void write_to_disk(struct host *host, const struct hearsay_persist *persi
 {
     struct world *world = host->world;
     uint64_t takes = HOST_DISK_LEAST_US + rng_below(&world->rng, HOST_DISK_MOST_US - HOST_DISK_LEAST_US);
-    disk_begin(&host->disk, persist, host_now(host));
+    disk_begin(&host->disk, persist);
     struct event *event = world_schedule(world, world->now + takes, on_written);
     event->object = host;
     event->number = host->life;
@@ -307,6 +307,20 @@ bool host_site_tag(const struct host *host, struct hearsay_tag *tag)
     return true;
 }
 
+uint64_t host_wall_ms(const struct host *host)
+{
+    return HOST_UNIX_MS + host_now(host) / 1000 + host->wall_ahead_ms;
+}
+
+void host_set_clock_error(struct host *host, int64_t ahead_ms)
+{
+    host->wall_ahead_ms = (uint64_t)ahead_ms;
+    if (host->node != NULL) {
+        hearsay_set_wall_clock(host->node, host_now(host), host_wall_ms(host));
+        host_drain(host);
+    }
+}
+
 hearsay_err host_start(struct host *host, const struct hearsay_options *options)
 {
     struct world *world = host->world;
@@ -323,6 +337,7 @@ hearsay_err host_start(struct host *host, const struct hearsay_options *options)
         o.tags = &site;
         o.tag_count = 1;
     }
+    host->disk.keep_hlc = (uint64_t)o.forget_after_ms << 16;
     o.store_hlc_mark = host->disk.hlc_mark;
     o.store_purge_hlc = host->disk.purge_hlc;
     host->node = hearsay_create(&o, host_now(host), &err);
@@ -333,11 +348,10 @@ hearsay_err host_start(struct host *host, const struct hearsay_options *options)
     host->state = HOST_RUNNING;
     host->last_wake_at = 0;
     load_disk(host);
-    hearsay_set_wall_clock(host->node, host_now(host), HOST_UNIX_MS + host_now(host) / 1000 + host->wall_ahead_ms);
+    hearsay_set_wall_clock(host->node, host_now(host), host_wall_ms(host));
     for (uint32_t i = 0; i < host->disk.meeting_count; i++) {
         (void)!hearsay_store_load_meeting(host->node, host_now(host), &host->disk.meetings[i]);
     }
-    hearsay_store_load_clock(host->node, host_now(host), disk_clock(&host->disk, host_now(host)), host->disk.steady_hlc);
     host_drain(host);
     return HEARSAY_OK;
 }

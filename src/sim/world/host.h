@@ -90,7 +90,7 @@ struct host {
     uint64_t sent_until;         /* with a cap on bandwidth: when all it sent has left */
     uint64_t clock_at, clock_set_at; /* its clock showed clock_at when the world's was clock_set_at */
     int32_t drift_ppm;
-    uint64_t wall_ahead_ms; /* what its wall clock is wrong by when it starts */
+    uint64_t wall_ahead_ms; /* the error of its wall clock, modulo 2^64 */
 
     struct disk disk;            /* of the shared store; it survives the process */
     uint64_t burst_changes_at;
@@ -151,5 +151,10 @@ void host_tick(struct host *host);
 void host_deliver(struct host *host, struct parcel *parcel);
 /* Is there room for size more bytes of a stream, or for one more connection (size 0)? */
 bool host_has_room(const struct host *host, size_t size);
+
+/* What its wall clock shows, in milliseconds since 1970. */
+uint64_t host_wall_ms(const struct host *host);
+/* Steps its wall clock, as NTP or an operator does. */
+void host_set_clock_error(struct host *host, int64_t ahead_ms);
 
 #endif

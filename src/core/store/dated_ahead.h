@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Counts the values that are dated far ahead of our clock, by writer. Any entry may become one when the clock is set back, so the store is
+ * scanned, a slice at a time, for as long as it may have some.
+ */
+#ifndef HEARSAY_STORE_DATED_AHEAD_H
+#define HEARSAY_STORE_DATED_AHEAD_H
+
+#include "core/store/store.h"
+
+#define DATED_AHEAD_WRITERS 4
+
+struct dated_ahead {
+    struct hearsay_dated_ahead found[DATED_AHEAD_WRITERS], counting[DATED_AHEAD_WRITERS]; /* by the last scan and the present one */
+    uint64_t newest_hlc;                                                                  /* no value has a later version */
+    uint64_t newest_met;                                                                  /* since the present scan began */
+    uint64_t at;                                                                          /* the scan's place in the index */
+    unsigned rank;
+    uint32_t scanned; /* the sealed epoch at the last slice */
+};
+
+/* The store has taken this version. */
+static inline void dated_ahead_note(struct dated_ahead *d, uint64_t hlc)
+{
+    d->newest_hlc = hlc > d->newest_hlc ? hlc : d->newest_hlc;
+    d->newest_met = hlc > d->newest_met ? hlc : d->newest_met;
+}
+
+/* Scans one slice per sealed epoch, however often it is called. */
+void dated_ahead_scan(struct dated_ahead *d, const struct store *store);
+
+#endif

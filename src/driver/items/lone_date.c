@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See lone_date.h.
+ */
+#include "driver/items/lone_date.h"
+
+#include "core/base/bytes.h"
+
+#include <fcntl.h>
+#include <time.h>
+#include <unistd.h>
+
+uint64_t lone_date_boot(void)
+{
+    char id[40];
+    int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return 0;
+    }
+    ssize_t size = read(fd, id, sizeof id);
+    close(fd);
+    return size <= 0 ? 0 : bytes_hash(bytes_of(id, (size_t)size), 0);
+}
+
+struct lone_date lone_date_now(uint64_t boot, uint64_t own_ms)
+{
+    struct timespec up = {0};
+    (void)clock_gettime(CLOCK_BOOTTIME, &up);
+    return (struct lone_date){
+        .is_set = true, .own_ms = own_ms, .boot = boot, .uptime_ms = (uint64_t)up.tv_sec * 1000 + (uint64_t)up.tv_nsec / 1000000};
+}
+
+uint64_t lone_date_age_ms(const struct lone_date *then, const struct lone_date *now)
+{
+    bool is_same_boot = then->boot != 0 && then->boot == now->boot;
+    uint64_t now_ms = is_same_boot ? now->uptime_ms : now->own_ms, then_ms = is_same_boot ? then->uptime_ms : then->own_ms;
+    return now_ms > then_ms ? now_ms - then_ms : 0;
+}
