@@ -30,7 +30,7 @@ for i in 2 3 4; do
 done
 within "n2 knows all" counts 2 alive 4
 for i in 1 2 3 4; do
-    within "n$i finds that UDP is blocked" has_line "$work/n$i.log" 'problem udp-blocked'
+    within "n$i finds that its host refuses datagrams" has_line "$work/n$i.log" 'problem send-refused'
 done
 act "a query reaches all" all_acknowledge
 act "n2 writes" "$hearsay" kv put --rpc-addr "$net.2:7373" colour green

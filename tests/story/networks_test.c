@@ -183,6 +183,21 @@ STORY(a_member_whose_address_stops_working_is_not_said_to_lack_udp)
     expect_names_within(c, seconds(15), n1, HEARSAY_TROUBLE_ADDRESS, nobody);
 }
 
+STORY(a_newcomer_that_opens_all_tunnels_itself_does_not_blame_its_address)
+{
+    start_apart(c, 4);
+    bar(c, 4, everyone, everyone, BARRIER_NO_UDP);
+    join(c, n2 | n3, n1);
+    advance(c, seconds((double)(story_seed(c) % 3)));
+    join(c, n4, n1);
+    for (unsigned i = 0; i < 4 * 40; i++) {
+        struct named named = {0};
+        advance(c, ms(250));
+        hearsay_each_trouble(host_of(c, n(1 + i % 4))->node, note_trouble, &named);
+        expect(c, named.by_kind[HEARSAY_TROUBLE_ADDRESS] == nobody, "all addresses work");
+    }
+}
+
 STORY(a_member_without_udp_in_one_direction_is_named_and_served)
 {
     bool is_inbound = story_seed(c) % 2 == 0;

@@ -141,7 +141,8 @@ void pings_on_ping(struct arrival *a, const struct message_ping *ping)
     if (ping->events_from != 0 && ack.ack.abilities != 0 && speaker == RECIPIENT_OURS) {
         list_sync_answer(a->detector->streams, a->turn, ping, &ack.ack);
     }
-    ack.ack.abilities |= ack.ack.abilities != 0 && a->detector->troubles.complaints.count > 0 ? SURVEY_NO_TCP : 0;
+    const struct troubles *t = &a->detector->troubles; /* the flag makes the sender dial us, which settles a doubt about our address */
+    ack.ack.abilities |= ack.ack.abilities != 0 && (t->complaints.count > 0 || (!t->is_reached && a->is_tunnelled)) ? SURVEY_NO_TCP : 0;
     message_encode(&w, &ack);
     struct hearsay_address to = answer_address(a, &ping->source, source);
     struct hearsay_bytes part = writer_bytes(&w);
