@@ -250,6 +250,12 @@ change, or *watch* for a stream.
 
 	hearsay service maint web --reason 'new disk'; hearsay service maint web --off
 
+## hearsay maint [--reason TEXT] [--off]
+
+Takes all services of this agent out of use, until *--off*. With *--data-dir* this survives a restart.
+
+	hearsay maint --reason 'new kernel'; hearsay maint --off
+
 ## hearsay leave
 
 Makes the agent leave the cluster gracefully and exit. Nobody reports it as failed.

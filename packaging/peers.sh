@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Installs peers that Debian does not have, from conda-forge with micromamba: Consul and Nomad, and in clients/ programs that use Consul's API.
+# Installs peers that Debian does not have, from conda-forge with micromamba: Consul and Nomad, in clients/ programs that use Consul's API,
+# and for long tests Vault.
 # `peers.sh where` prints the folder. Does nothing if they are there already or there is no micromamba; the tests skip themselves then.
 set -u
 where=${HEARSAY_PEERS:-${XDG_CACHE_HOME:-${HOME:-/var/tmp}/.cache}/hearsay/peers}
@@ -13,6 +14,10 @@ fi
 if [ ! -x "$where/bin/nomad" ] && command -v micromamba >/dev/null; then
     echo 'installing: consul nomad' >&2
     micromamba create -y -q -p "$where" -c conda-forge consul=1.7 nomad=1.11 >/dev/null || echo 'dev: there is no Consul or Nomad; a test will be skipped' >&2
+fi
+if [ -n "${HEARSAY_LONG:-}" ] && [ ! -x "$where/vault/bin/vault" ] && command -v micromamba >/dev/null; then
+    echo 'installing: vault' >&2
+    micromamba create -y -q -p "$where/vault" -c conda-forge vault=2 >/dev/null || echo 'dev: there is no Vault; a long test will fail' >&2
 fi
 if [ ! -d "$where/clients/node_modules/consul" ] && command -v micromamba >/dev/null; then
     echo "installing: prometheus traefik, and npm's consul" >&2

@@ -63,6 +63,7 @@ extern const struct command command_join;
 extern const struct command command_keygen;
 extern const struct command command_keys;
 extern const struct command command_leave;
+extern const struct command command_maint;
 extern const struct command command_members;
 extern const struct command command_migrate_check;
 extern const struct command command_monitor;

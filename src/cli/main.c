@@ -30,6 +30,7 @@ const struct command *const command_all[] = {
     &command_keygen,
     &command_keys,
     &command_leave,
+    &command_maint,
     &command_members,
     &command_migrate_check,
     &command_monitor,

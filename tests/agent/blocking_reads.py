@@ -7,6 +7,7 @@ import json
 import resource
 import select
 import socket
+import time
 from http.client import HTTPConnection, HTTPResponse
 from pathlib import Path
 
@@ -145,6 +146,40 @@ def many_different_reads_keep_their_results_apart(stage: Stage) -> None:
     assert answered([block(stage, *read) for read in reads]) == set()
 
 
+def writes_elsewhere_move_no_index(stage: Stage) -> None:
+    def indexes() -> list[str]:
+        return [ask(CONSUL, "GET", "/v1/" + path) for path in paths]
+
+    a = start(stage, "--set", "store_changes=64")
+    a.register(*({"name": "web", "id": f"w{i}", "check": {"ttl": "1h", "initial": "passing"}} for i in range(300)))
+    for i in range(30):  # too long for a digest
+        ask(CONSUL, "PUT", f"/v1/kv/long/{i}", "x" * 30000)
+    ask(CONSUL, "PUT", "/v1/kv/dir/k", "1")
+    paths = "kv/dir/k kv/dir/?recurse kv/dir/?keys kv/none kv/long/?recurse catalog/service/web catalog/services health/state/critical".split()
+    before = indexes()
+    for i in range(5):
+        for k in range(20):
+            ask(CONSUL, "PUT", f"/v1/kv/other{k}", str(i))
+        ask(CONSUL, "PUT", f"/v1/agent/check/warn/service:w{i}")
+        assert indexes() == before
+    whole = ask(CONSUL, "GET", "/v1/kv/?recurse")
+    ask(CONSUL, "PUT", "/v1/agent/check/pass/service:w0")
+    assert ask(CONSUL, "GET", "/v1/kv/?recurse") == whole
+    assert [ask(CONSUL, "GET", f"/v1/{path}{'&' if '?' in path else '?'}index={index}&wait=10ms") for path, index in zip(paths, before)] == before
+    for path in "kv/dir/k kv/dir/new kv/none kv/long/0 agent/check/fail/service:w1".split():
+        ask(CONSUL, "PUT", f"/v1/{path}", "2")
+    a.register({"name": "web", "id": "new", "tags": ["new"]})
+    assert all(int(now) > int(then) for now, then in zip(indexes(), before))
+
+
+def an_index_of_another_agent_waits_for_a_moment(stage: Stage) -> None:
+    start(stage)
+    for path in "/v1/kv/k", "/v1/health/service/web":
+        index, began = ask(CONSUL, "GET", path), time.monotonic()
+        assert ask(CONSUL, "GET", f"{path}?index=1") == index
+        assert ask(CONSUL, "GET", f"{path}?index={int(index) + 10**9}") == index and time.monotonic() - began > 1.5
+
+
 def other_keys_do_not_leave_a_stream_behind(stage: Stage) -> None:
     start(stage, "--set", "store_changes=64")
     stream = block(stage, OWN, "/v1/kv/mine?watch", ask(OWN, "GET", "/v1/kv/mine")).makefile("rb")
@@ -156,4 +191,5 @@ def other_keys_do_not_leave_a_stream_behind(stage: Stage) -> None:
 
 
 play([five_thousand_wait_and_other_writes_do_not_notice, reused_connections_stay_small, only_another_result_ends_the_wait,
-      many_different_reads_keep_their_results_apart, other_keys_do_not_leave_a_stream_behind])
+      many_different_reads_keep_their_results_apart, writes_elsewhere_move_no_index, an_index_of_another_agent_waits_for_a_moment,
+      other_keys_do_not_leave_a_stream_behind])

@@ -43,7 +43,7 @@ class Page(BaseHTTPRequestHandler):
         self.send_header("Location", self.path.removeprefix("/to/"))
         self.end_headers()
         host = self.headers["Host"].split(":")[0]
-        self.wfile.write(f"{self.command} {self.path} {host} {self.headers['Authorization']} {self.headers['X-Key']} [{body}]".encode())
+        self.wfile.write(f"{self.command} {self.path} {host} {self.headers['Authorization']} {self.headers['X-Key']} [{body}] {self.headers['Content-Type']}".encode())
 
     do_GET = do_POST = do_HEAD = answer
 
@@ -92,7 +92,12 @@ def requests_are_as_defined(stage: Stage) -> None:
     key = {"header": {"X-Key": ["k"]}}
     cases = [
         ({"http": f"http://probe:op%40n@{plain}/h"}, "passing", "Basic cHJvYmU6b3BAbg=="),
-        ({"http": f"http://{plain}", "method": "POST", "body": "{}", **key}, "passing", f"POST / {NET}.8 None k [{{}}]"),
+        ({"http": f"http://{plain}", "method": "POST", "body": "{}", **key}, "passing", f"POST / {NET}.8 None k [{{}}] None"),
+        ({"http": f"http://{plain}", "method": "POST", "header": {"content-type": "a/b"}}, "passing", "[] a/b"),
+        ({"http": f"http://[{plain.replace(':', ']:')}/a/../b \u00e4?q=%2f"}, "passing", f"GET /a/../b%20%C3%A4?q=%2f {NET}.8"),
+        ({"http": f"https://u:p@{secret}/to//there", "tls_server_name": "web.test", **key}, "passing", f"GET /there {NET}.8 Basic dTpw k"),
+        ({"http": f"https://{secret}/to/https://web.test/there", "tls_server_name": "web.test"}, "passing", f"GET /there {NET}.8"),
+        ({"http": f"http://{plain}/to/http://shop.test/there", "header": {"Host": "shop.test"}}, "passing", "GET /there shop.test"),
         ({"http": f"http://{plain}", "header": {"Host": "shop.test"}}, "passing", "GET / shop.test"),
         ({"http": f"http://{plain}", "method": "HEAD"}, "passing", "200 OK"),
         ({"http": f"https://{secret}", "tls_server_name": "web.test"}, "passing", f"GET / {NET}.8"),

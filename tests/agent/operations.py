@@ -202,8 +202,16 @@ def a_long_catalog_comes_in_slices(stage: Stage) -> None:
     blocked = send(stage, CONSUL, get(f"/v1/health/service/web?index={ask(CONSUL, 'GET', '/v1/health/service/web')[2]}&wait=5m"))
     assert ask(CONSUL, "PUT", "/v1/agent/check/pass/service:x?note=revived")[0] == 200
     read_until(blocked, b"revived")
-    readers = [send(stage, CONSUL, get("/v1/health/service/web")) for _ in range(30)]
-    assert max(ping_ms(a) for _ in readers) <= 50
+    own = a.get("/v1/services/web")["services"]
+    assert len(own) == 2001 and own == json.loads(a.run("service list", "web", "--format", "json"))["services"]
+    assert sorted(listed("/v1/agent/services")) == [*ids, "x"] and listed("/v1/agent/checks") == ["service:x"]
+    for port, path in (CONSUL, "/v1/health/service/web"), (CONSUL, "/v1/agent/services"), (OWN, "/v1/services/web"):
+        readers = [send(stage, port, get(path)) for _ in range(30)]
+        worst = max(ping_ms(a) for _ in readers)
+        print(f"{path}: a ping waited for at most {worst:.0f} ms of CPU time")
+        assert worst <= 50
+        for reader in readers:
+            reader.close()
 
 
 def an_endless_answer_to_a_check_is_given_up(stage: Stage) -> None:

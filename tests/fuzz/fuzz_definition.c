@@ -22,9 +22,9 @@ static void try_definition(const json_t *object)
         for (size_t i = 0; i < d.check_count; i++) {
             extras.checks[i] = (struct extra_check){.id = bytes_of_string(d.checks[i].id), .notes = bytes_of_string(d.checks[i].notes)};
         }
-        struct hearsay_bytes entry = bytes_of(value, extras_write(&extras, value, hearsay_service_value(&service, value)));
+        struct hearsay_bytes entry = bytes_of(value, extras_write(&extras, 0, value, hearsay_service_value(&service, value)));
         extras_read(entry, &again);
-        FUZZ_CHECK(hearsay_service_decode(entry, &decoded) && bytes_equal(again.host, extras.host));
+        FUZZ_CHECK(hearsay_service_decode(entry, &decoded) && bytes_equal(again.host, extras.host) && again.check_count == d.check_count);
     } else {
         FUZZ_CHECK(complaint.text[0] != '\0');
     }

@@ -22,7 +22,6 @@ exceptions() {
     cat <<END
 src/agent/config/config_json.c      a service definition from the configuration
 src/agent/services/own.c            a service definition from a client
-src/agent/services/registry_file.c  a service definition from the disk
 src/agent/web/timeline_earlier.c    events from another agent
 src/cli/info.c                      the agent's figures, whatever their names
 src/cli/kv/facts.c                  the agent's answers about the store, whatever their keys

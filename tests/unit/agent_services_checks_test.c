@@ -93,6 +93,20 @@ static void a_flapping_check_changes_nothing(void **state)
     check_stop(check);
 }
 
+static void consul_counts_the_first_result_and_warns_early(void **state)
+{
+    static const char results[] = "PCCCWPWCPCC", states[] = "PPWCCPWWWWW";
+    struct check_definition d = {.kind = CHECK_TTL, .name = (char *)"t", .interval_ms = 3600000, .successes = 2, .failures = 3, .warnings = 2};
+    (void)state;
+    d.initial = HEARSAY_SERVICE_CRITICAL;
+    struct check *check = begin(&d);
+    for (size_t i = 0; results[i] != '\0'; i++) {
+        say(check, (enum hearsay_service_state)strcspn("PWC", (char[]){results[i], '\0'}));
+        assert_int_equal("PWC"[check->state], states[i]);
+    }
+    check_stop(check);
+}
+
 static void a_heartbeat_that_ends_is_critical(void **state)
 {
     struct check_definition d = {
@@ -329,27 +343,29 @@ static void definitions_are_read_or_refused_with_a_reason(void **state)
     expect("{\"name\":\"web\",\"port\":65536}", "'port' must be a whole number from 0 to 65535");
     expect("{\"name\":\"web\",\"address\":\"1.2.3.4:5\"}", "without a port");
     expect("{\"name\":\"web\",\"tags\":\"a\"}", "'tags' must be an array of strings");
-    expect("{\"name\":\"web\",\"tags\":[\"\"]}", "a tag must have 1 to 1024 bytes");
+    expect("{\"name\":\"web\",\"tags\":[\"\\t\"]}", "a tag must have 1 to 1024 bytes");
     expect("{\"name\":\"web\",\"meta\":{\"k\":1}}", "'k' in 'meta' must be a string");
     expect("{\"name\":\"web\",\"checks\":{}}", "'checks' must be an array");
-    expect("{\"name\":\"web\",\"checks\":[{}]}", "exactly one of script, tcp, http and ttl");
+    expect("{\"name\":\"web\",\"checks\":[{}]}", "exactly one of script, tcp, http, grpc and ttl");
     expect("{\"name\":\"web\",\"checks\":[{\"tcp\":\"a:1\",\"ttl\":\"1s\"}]}", "exactly one of");
     expect("{\"name\":\"web\",\"checks\":[{\"tcp\":\"a\"}]}", "'tcp' must be HOST:PORT");
     expect("{\"name\":\"web\",\"checks\":[{\"tcp\":\"a:0\"}]}", "'tcp' must be HOST:PORT");
     expect("{\"name\":\"web\",\"checks\":[{\"tcp\":\"a:99999\"}]}", "'tcp' must be HOST:PORT");
-    expect("{\"name\":\"web\",\"checks\":[{\"http\":\"http://a/x y\"}]}", "'http' must be http://");
+    expect("{\"name\":\"web\",\"checks\":[{\"http\":\"http://a b/\"}]}", "'http' must be http://");
     expect("{\"name\":\"web\",\"checks\":[{\"http\":\"http://a/\\r\\nHost: b\"}]}", "'http' must be http://");
-    expect("{\"name\":\"web\",\"checks\":[{\"ttl\":\"1s\",\"interval\":\"1s\"}]}", "neither interval nor timeout");
-    expect("{\"name\":\"web\",\"checks\":[{\"tcp\":\"a:1\",\"interval\":\"1ms\"}]}", "'interval' must be a time span from 100ms");
+    expect("{\"name\":\"web\",\"checks\":[{\"ttl\":\"1s\",\"interval\":\"1s\"}]}", "has no interval");
+    expect("{\"name\":\"web\",\"checks\":[{\"tcp\":\"a:1\",\"interval\":10}]}", "'interval' must be a time span with a unit");
     expect("{\"name\":\"web\",\"checks\":[{\"tcp\":\"a:1\",\"intervall\":\"1s\"}]}", "did you mean 'interval'?");
     expect("{\"name\":\"web\",\"checks\":[{\"tcp\":\"a:1\",\"initial\":\"good\"}]}", "must be passing, warning or critical");
-    expect("{\"name\":\"web\",\"checks\":[{\"tcp\":\"a:1\",\"name\":\"x\"},{\"tcp\":\"a:2\",\"name\":\"x\"}]}", "a name of its own");
+    expect("{\"name\":\"web\",\"checks\":[{\"tcp\":\"a:1\",\"id\":\"x\"},{\"tcp\":\"a:2\",\"id\":\"x\"}]}", "an id of its own");
+    expect("{\"name\":\"web\",\"checks\":[{\"grpc\":\"a/b:1\"}]}", "'grpc' must be HOST:PORT");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_flapping_check_changes_nothing, setup, teardown),
+        cmocka_unit_test_setup_teardown(consul_counts_the_first_result_and_warns_early, setup, teardown),
         cmocka_unit_test_setup_teardown(a_heartbeat_that_ends_is_critical, setup, teardown),
         cmocka_unit_test_setup_teardown(exit_codes_are_states_and_output_is_cut, setup, teardown),
         cmocka_unit_test_setup_teardown(only_so_many_run_at_once_and_all_get_their_turn, setup, teardown),

@@ -195,7 +195,8 @@ void config_deinit(struct config *config)
     lists_free_words(&config->start_join);
     lists_free_words(&config->retry_join);
     lists_free_words(&config->files);
-    lists_free_words(&config->empty_folders);
+    lists_free_words(&config->unread);
+    lists_free_words(&config->checks);
     lists_free_words(&config->readable_secrets);
     lists_free_words(&config->secret_files);
     lists_free_tags(&config->tags);
@@ -491,7 +492,8 @@ void config_merge(struct config *into, const struct config *from)
         }
     }
     lists_copy_tags(&into->tags, &from->tags);
-    merge_words(&into->empty_folders, &from->empty_folders);
+    merge_words(&into->unread, &from->unread);
+    merge_words(&into->checks, &from->checks);
     for (size_t i = 0; i < from->number_count; i++) {
         add_number(into, from->numbers[i].name, from->numbers[i].value);
     }

@@ -39,9 +39,10 @@ struct config {
     int64_t is_storing, is_replaying, is_compressing, leaves_on_term, stays_on_int, rejoins, is_rpc_open, reloads_itself;
     struct words event_handlers, start_join, retry_join;
     struct words services; /* each a JSON object, as definition.h has it */
+    struct words checks;   /* that stand apart from their services, until setup_gather has put them there */
     struct words files; /* and folders, in the order given */
     struct taglist tags;
-    struct words empty_folders;    /* from which nothing was read */
+    struct words unread;           /* warnings about files and folders that were skipped */
     struct words secret_files;     /* from which secrets were read */
     struct words readable_secrets; /* files with a secret that every user can read */
     int64_t key_written_at;        /* when the file of encrypt_key was changed, in Unix seconds; 0 = it has none */
@@ -104,5 +105,7 @@ void config_merge(struct config *into, const struct config *from);
 bool config_parse(struct config *config, const char *json, const char *name, char *error, size_t size);
 /* A file, or every *.json of a folder that is not hidden, in lexical order. */
 bool config_read(struct config *config, const char *path, char *error, size_t size);
+/* After all files: moves config->checks into their services. */
+bool config_attach_checks(struct config *config, char *error, size_t size);
 
 #endif

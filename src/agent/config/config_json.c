@@ -13,6 +13,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
+#define NOTHING_READ "nothing was read from the configuration folder %s: a file's name must end in .json and not begin with a dot"
 #define FILE_BYTES_MAX ((size_t)1 << 20)
 
 /* Where the value under way stands, and where to say what is wrong with it. */
@@ -105,6 +106,22 @@ static bool add_service(struct config *config, const json_t *object, struct plac
     lists_add_word(&config->services, text);
     free(text);
     return true;
+}
+
+/* One, or an array. Consul's files may define a check apart from its service, even in an earlier file. */
+static bool add_checks(struct config *config, const json_t *value, const struct place *at)
+{
+    bool is_fine = true;
+    for (size_t i = 0; is_fine && i < (json_is_array(value) ? json_array_size(value) : 1); i++) {
+        struct complaint complaint = {.text = "a check outside a service needs a 'service_id': hearsay has no checks of nodes"};
+        json_t *check = definition_lone_check(json_is_array(value) ? json_array_get(value, i) : value, &complaint);
+        char *text = json_dumps(check, 0);
+        is_fine = definition_text(check, "service_id")[0] != '\0' || refuse(at, complaint.text);
+        lists_add_word(&config->checks, is_fine ? text : "");
+        free(text);
+        json_decref(check);
+    }
+    return is_fine;
 }
 
 static bool set_services(struct config *config, const struct config_field *field, const json_t *value, const struct place *at)
@@ -303,14 +320,12 @@ static bool set_object(struct config *config, const json_t *object, const struct
             i++;
         }
         struct place here = member(at, key);
-        if (strcasecmp(key, "service") == 0) { /* as in Consul's files */
-            if (!add_service(config, value, here)) {
+        bool is_check = strcasecmp(key, "check") == 0 || strcasecmp(key, "checks") == 0;
+        if (is_check || strcasecmp(key, "service") == 0) { /* as in Consul's files */
+            if (is_check ? !add_checks(config, value, &here) : !add_service(config, value, here)) {
                 return false;
             }
             continue;
-        }
-        if (strcasecmp(key, "check") == 0 || strcasecmp(key, "checks") == 0) {
-            return refuse(&here, "'check' and 'checks' belong into a service: hearsay has no checks of nodes");
         }
         if (i == config_field_count) {
             return refuse_key(&here, key);
@@ -344,6 +359,37 @@ static bool take_document(struct config *config, struct document *file, const ch
     return is_set;
 }
 
+bool config_attach_checks(struct config *config, char *error, size_t size)
+{
+    json_t *apart = must(json_object()); /* arrays, by the ids of their services */
+    struct complaint c;
+    struct definition d;
+    error[0] = '\0';
+    for (size_t i = 0; i < config->checks.count; i++) {
+        json_t *check = must(json_loads(config->checks.at[i], 0, NULL));
+        json_array_append_new(definition_fill(apart, definition_text(check, "service_id"), json_array()), check);
+    }
+    for (size_t i = 0; i < config->services.count && json_object_size(apart) > 0; i++) {
+        json_t *service = must(definition_spell_out(json_loads(config->services.at[i], 0, NULL), &c));
+        if (json_array_extend(json_object_get(service, "checks"), json_object_get(apart, definition_id(service))) == 0) {
+            if (!definition_read(&d, service, &c)) {
+                snprintf(error, size, "a check with the service_id '%s': %s", definition_id(service), c.text);
+            }
+            definition_free(&d);
+            json_object_del(apart, definition_id(service));
+            free(config->services.at[i]);
+            config->services.at[i] = must(json_dumps(service, JSON_COMPACT | JSON_SORT_KEYS));
+        }
+        json_decref(service);
+    }
+    if (json_object_size(apart) > 0) {
+        snprintf(error, size, "no file defines '%s', the service_id of a check", json_object_iter_key(json_object_iter(apart)));
+    }
+    json_decref(apart);
+    keep_in_line(error);
+    return error[0] == '\0';
+}
+
 bool config_parse(struct config *config, const char *json, const char *name, char *error, size_t size)
 {
     struct document file;
@@ -357,10 +403,9 @@ static bool read_file(struct config *config, const char *path, char *error, size
 }
 
 /* Hidden files are locks of editors, companions from macOS, and old copies. */
-static int is_json_file(const struct dirent *entry)
+static int is_visible(const struct dirent *entry)
 {
-    size_t length = strlen(entry->d_name);
-    return entry->d_name[0] != '.' && length > 5 && strcmp(entry->d_name + length - 5, ".json") == 0;
+    return entry->d_name[0] != '.' && strchr(entry->d_name, '.') != NULL;
 }
 
 static int by_bytes(const struct dirent **a, const struct dirent **b)
@@ -378,7 +423,7 @@ static bool is_folder(const char *path)
 static bool read_folder(struct config *config, const char *path, char *error, size_t size)
 {
     struct dirent **entries;
-    int count = scandir(path, &entries, is_json_file, by_bytes);
+    int count = scandir(path, &entries, is_visible, by_bytes);
     if (count < 0) {
         snprintf(error, size, "cannot read folder %s: %s", path, strerror(errno));
         return false;
@@ -387,7 +432,11 @@ static bool read_folder(struct config *config, const char *path, char *error, si
     for (int i = 0; i < count; i++) {
         struct text file = {0};
         text_printf(&file, "%s/%s", path, entries[i]->d_name);
-        if (is_set && !is_folder(file.data)) {
+        const char *ending = strrchr(file.data, '.');
+        if (strcmp(ending, ".hcl") == 0) {
+            text_puts(&file, " is skipped, because hearsay reads no HCL: write its content as JSON");
+            lists_add_word(&config->unread, file.data);
+        } else if (is_set && strcmp(ending, ".json") == 0 && !is_folder(file.data)) {
             is_empty = false;
             is_set = read_file(config, file.data, error, size);
         }
@@ -396,7 +445,9 @@ static bool read_folder(struct config *config, const char *path, char *error, si
     }
     free(entries);
     if (is_empty) {
-        lists_add_word(&config->empty_folders, path);
+        char line[PATH_MAX + sizeof NOTHING_READ];
+        snprintf(line, sizeof line, NOTHING_READ, path);
+        lists_add_word(&config->unread, line);
     }
     return is_set;
 }

@@ -14,7 +14,7 @@
 #define INTERVAL_MS 10000
 #define TIMEOUT_MS 10000
 #define SPAN_MIN_MS 100
-#define HOUR_MS INT64_C(3600000)
+#define SPAN_MOST_MS INT64_C(3153600000000) /* a hundred years */
 #define COMMAND_BYTES_MAX 4096
 #define DEREGISTER DEFINITION_DEREGISTER
 #define CHECK_NAME_MAX 255
@@ -23,7 +23,7 @@
 
 const char *definition_kind_word(enum check_kind kind)
 {
-    static const char *const words[] = {"script", "tcp", "http", "ttl"};
+    static const char *const words[] = {"script", "tcp", "http", "ttl", "grpc"};
     return words[kind];
 }
 
@@ -59,31 +59,30 @@ static bool read_count(const json_t *object, const char *key, uint64_t least, ui
 static bool read_span(const json_t *object, const char *key, uint64_t *out, struct complaint *c)
 {
     const json_t *value = json_object_get(object, key);
-    int64_t ms, hours = strcmp(key, DEREGISTER) == 0 ? 365 * 24 : 24;
+    int64_t ms;
     if (value == NULL) {
         return true;
     }
-    if (!json_is_string(value) || !span_read(json_string_value(value), SPAN_UNIT_NEEDED, &ms) || ms < SPAN_MIN_MS || ms > hours * HOUR_MS) {
-        return definition_complain(c, key, "'%s' must be a time span from 100ms to %dh, such as \"10s\"", key, (int)hours);
+    if (!definition_span(value, &ms) || ms < 0) {
+        return definition_complain(c, key, "'%s' must be a time span with a unit, such as \"10s\"", key);
     }
-    *out = (uint64_t)ms;
+    *out = (uint64_t)(ms < SPAN_MIN_MS ? SPAN_MIN_MS : ms < SPAN_MOST_MS ? ms : SPAN_MOST_MS);
     return true;
+}
+
+bool definition_state(const char *word, enum hearsay_service_state *state)
+{
+    *state = HEARSAY_SERVICE_PASSING;
+    while (*state < HEARSAY_SERVICE_CRITICAL && strcmp(word, hearsay_service_state_text(*state)) != 0) {
+        ++*state;
+    }
+    return strcmp(word, hearsay_service_state_text(*state)) == 0;
 }
 
 static bool read_state(const json_t *object, const char *key, enum hearsay_service_state *out, struct complaint *c)
 {
-    const json_t *value = json_object_get(object, key);
-    if (value == NULL) {
-        return true;
-    }
-    const char *word = json_is_string(value) ? json_string_value(value) : "";
-    for (int i = HEARSAY_SERVICE_PASSING; i <= HEARSAY_SERVICE_CRITICAL; i++) {
-        if (strcmp(word, hearsay_service_state_text((enum hearsay_service_state)i)) == 0) {
-            *out = (enum hearsay_service_state)i;
-            return true;
-        }
-    }
-    return definition_complain(c, key, "'%s' must be passing, warning or critical", key);
+    return json_object_get(object, key) == NULL || definition_state(definition_text(object, key), out) ||
+           definition_complain(c, key, "'%s' must be passing, warning or critical", key);
 }
 
 /* ---- checks ------------------------------------------------------------------------------------------------------------------- */
@@ -142,7 +141,7 @@ static bool read_request(struct check_definition *check, const json_t *object, s
     json_t *headers = json_object_get(object, "header"), *values;
     const char *name;
     if (!read_text(object, "method", &check->method, c) || !read_text(object, "body", &check->body, c) ||
-        !read_text(object, "tls_server_name", &check->tls_server_name, c) ||
+        !read_text(object, "tls_server_name", &check->tls_server_name, c) || !read_switch(object, "grpc_use_tls", &check->uses_tls, c) ||
         !read_switch(object, "tls_skip_verify", &check->skips_verify, c) || !read_switch(object, "disable_redirects", &check->stays, c)) {
         return false;
     }
@@ -167,11 +166,11 @@ static bool read_request(struct check_definition *check, const json_t *object, s
     return bytes <= REQUEST_BYTES_MAX || definition_complain(c, "", "'header' and 'body' have more than %d bytes", REQUEST_BYTES_MAX);
 }
 
-/* What is checked: exactly one of the four. */
+/* What is checked: exactly one of the five. */
 static bool read_kind(struct check_definition *check, const json_t *object, struct complaint *c)
 {
     int found = 0;
-    for (int kind = CHECK_SCRIPT; kind <= CHECK_TTL; kind++) {
+    for (int kind = CHECK_SCRIPT; kind <= CHECK_GRPC; kind++) {
         if (json_object_get(object, definition_kind_word((enum check_kind)kind)) != NULL) {
             check->kind = (enum check_kind)kind;
             found++;
@@ -179,7 +178,7 @@ static bool read_kind(struct check_definition *check, const json_t *object, stru
     }
     const char *word = definition_kind_word(check->kind);
     if (found != 1) {
-        return definition_complain(c, "", "a check must have exactly one of script, tcp, http and ttl");
+        return definition_complain(c, "", "a check must have exactly one of script, tcp, http, grpc and ttl");
     }
     if (check->kind == CHECK_TTL) {
         return read_span(object, word, &check->interval_ms, c);
@@ -198,21 +197,23 @@ static bool read_kind(struct check_definition *check, const json_t *object, stru
 
 static bool read_check(struct check_definition *check, json_t *object, struct complaint *c)
 {
-    uint64_t successes = 1, failures = 1;
+    uint64_t successes = 1, failures = 1, warnings = 0;
     *check = (struct check_definition){.interval_ms = INTERVAL_MS, .timeout_ms = TIMEOUT_MS, .initial = HEARSAY_SERVICE_CRITICAL};
     if (!read_args(object, c) || !read_kind(check, object, c) || !read_request(check, object, c) ||
         !read_text(object, "id", &check->id, c) || !read_text(object, "notes", &check->notes, c)) {
         return false;
     }
-    if (check->kind == CHECK_TTL && (json_object_get(object, "interval") != NULL || json_object_get(object, "timeout") != NULL)) {
-        return definition_complain(c, "ttl", "a check with a ttl has neither interval nor timeout");
+    if (check->kind == CHECK_TTL && json_object_get(object, "interval") != NULL) {
+        return definition_complain(c, "ttl", "a check with a ttl has no interval");
     }
     bool is_read = read_text(object, "name", &check->name, c) && read_span(object, "interval", &check->interval_ms, c) &&
                    read_span(object, "timeout", &check->timeout_ms, c) && read_count(object, "success_threshold", 1, 1000, &successes, c) &&
-                   read_count(object, "failure_threshold", 1, 1000, &failures, c) && read_state(object, "initial", &check->initial, c);
+                   read_count(object, "failure_threshold", 1, 1000, &failures, c) &&
+                   read_count(object, "warning_threshold", 1, 1000, &warnings, c) && read_state(object, "initial", &check->initial, c);
     check->has_name = check->name != NULL;
     check->successes = (uint32_t)successes;
     check->failures = (uint32_t)failures;
+    check->warnings = check->kind == CHECK_TTL || check->kind == CHECK_SCRIPT ? 0 : (uint32_t)warnings;
     return is_read && read_span(object, DEREGISTER, &check->deregister_ms, c);
 }
 
@@ -226,7 +227,8 @@ static void digest_check(const struct definition *d, size_t at)
     text_puts(&all, check->name == NULL ? "" : check->name);
     text_put(&all, "", 1);
     text_puts(&all, check->target == NULL ? "" : check->target);
-    const char *request[] = {check->method, check->body, check->tls_server_name, check->skips_verify ? "" : NULL, check->stays ? "" : NULL};
+    const char *request[] = {check->method, check->body, check->tls_server_name, check->skips_verify ? "" : NULL, check->stays ? "" : NULL,
+                             check->uses_tls ? "" : NULL};
     for (size_t i = 0; i < sizeof request / sizeof request[0]; i++) {
         if (request[i] != NULL) {
             text_printf(&all, "\n%zu %s", i, request[i]);
@@ -235,7 +237,7 @@ static void digest_check(const struct definition *d, size_t at)
     for (size_t i = 0; i < check->headers.count; i++) { /* in any order, because stored definitions have sorted keys */
         check->digest += bytes_hash(bytes_of_string(check->headers.at[i]), 0);
     }
-    check->digest += UINT64_C(14695981039346656037);
+    check->digest += UINT64_C(14695981039346656037) + check->warnings;
     for (size_t i = 0; i < all.size; i++) {
         check->digest = (check->digest ^ (uint8_t)all.data[i]) * UINT64_C(1099511628211);
     }
@@ -245,20 +247,16 @@ static void digest_check(const struct definition *d, size_t at)
     text_deinit(&all);
 }
 
-/* Checks with different ids may share a name. */
-static bool is_check_name(const struct definition *d, size_t count, const char *name)
+/* Does an earlier check have this id, or this name? */
+static bool is_taken(const struct definition *d, size_t count, const char *text, bool is_id)
 {
-    const char *id = d->checks[count].id;
     for (size_t i = 0; i < count; i++) {
-        bool has_ids = id != NULL && d->checks[i].id != NULL;
-        if (has_ids && strcmp(d->checks[i].id, id) == 0) {
-            return false;
-        }
-        if (strcmp(d->checks[i].name, name) == 0 && !(has_ids && d->checks[count].has_name)) {
-            return false;
+        const char *other = is_id ? d->checks[i].id : d->checks[i].name;
+        if (other != NULL && strcmp(other, text) == 0) {
+            return true;
         }
     }
-    return strlen(name) <= CHECK_NAME_MAX && (id == NULL || strlen(id) <= CHECK_NAME_MAX);
+    return false;
 }
 
 /* Without a name it is called by its kind, and a number when there are more of them. */
@@ -269,10 +267,11 @@ static bool name_check(const struct definition *d, size_t at, struct complaint *
     for (unsigned number = 1; check->name == NULL && number <= DEFINITION_CHECKS_MAX; number++) {
         char name[80];
         snprintf(name, sizeof name, number == 1 ? "%s" : "%s-%u", definition_kind_word(check->kind), number);
-        check->name = is_check_name(d, at, name) ? must(strdup(name)) : NULL;
+        check->name = is_taken(d, at, name, false) ? NULL : must(strdup(name));
     }
-    return (check->name != NULL && is_check_name(d, at, check->name)) ||
-           definition_complain(c, "", "each check needs a name of its own, or an id of its own, of at most %d bytes", CHECK_NAME_MAX);
+    bool is_id_fine = check->id == NULL || (strlen(check->id) <= CHECK_NAME_MAX && !is_taken(d, at, check->id, true));
+    return (is_id_fine && check->name != NULL && strlen(check->name) <= CHECK_NAME_MAX) ||
+           definition_complain(c, "", "each check needs an id of its own or none, and id and name have at most %d bytes", CHECK_NAME_MAX);
 }
 
 static bool add_check(struct definition *d, const json_t *object, struct text *ignored, struct complaint *c)
@@ -280,7 +279,7 @@ static bool add_check(struct definition *d, const json_t *object, struct text *i
     if (!json_is_object(object)) {
         return definition_complain(c, "", "a check must be a JSON object");
     }
-    json_t *ours = definition_check_keys(object, ignored, c);
+    json_t *ours = definition_keys(object, true, ignored, c);
     size_t at = d->check_count++;
     bool is_read = ours != NULL && read_check(&d->checks[at], ours, c) && name_check(d, at, c);
     json_decref(ours);
@@ -331,19 +330,20 @@ static bool read_lists(struct definition *d, const json_t *object, struct compla
     }
     json_array_foreach((json_t *)tags, i, value)
     {
-        if (!json_is_string(value)) {
+        if (json_string_length(value) > 0) { /* an entry has no empty tags */
+            lists_add_word(&d->tags, json_string_value(value));
+        } else if (!json_is_string(value) && !json_is_null(value)) {
             return definition_complain(c, "tags", "'tags' must be an array of strings");
         }
-        lists_add_word(&d->tags, json_string_value(value));
     }
     json_object_foreach((json_t *)meta, key, value)
     {
-        if (!json_is_string(value)) {
+        if (!json_is_string(value) && !json_is_null(value)) {
             definition_complain(c, key, "'%s' in 'meta' must be a string", key);
             document_under(&c->path, "meta");
             return false;
         }
-        lists_set_tag(&d->meta, key, json_string_value(value));
+        lists_set_tag(&d->meta, key, json_is_null(value) ? "" : json_string_value(value));
     }
     return true;
 }
@@ -405,7 +405,7 @@ bool definition_read(struct definition *d, const json_t *object, struct complain
     if (!json_is_object(object)) {
         return definition_complain(c, "", "a service must be a JSON object");
     }
-    json_t *ours = definition_service_keys(object, &ignored, c);
+    json_t *ours = definition_keys(object, false, &ignored, c);
     bool is_read = ours != NULL && read_service(d, ours, &ignored, c);
     json_decref(ours);
     d->ignored = ignored.data;

@@ -14,21 +14,24 @@
 #include <hearsay/services.h>
 
 #define DEFINITION_CHECKS_MAX 16
+#define DEFINITION_ID_SIZE (HEARSAY_SERVICE_ID_MAX + 300) /* of a check */
 
-enum check_kind { CHECK_SCRIPT, CHECK_TCP, CHECK_HTTP, CHECK_TTL };
+enum check_kind { CHECK_SCRIPT, CHECK_TCP, CHECK_HTTP, CHECK_TTL, CHECK_GRPC };
 
 struct check_definition {
     enum check_kind kind;
     char *name;
     bool has_name;        /* or it is named after its kind */
     char *id, *notes;     /* for Consul's API; may be NULL */
-    char *target;         /* a command for the shell, "host:port", or a URL; NULL of a heartbeat */
+    char *target;         /* a command for the shell, "host:port", "host:port/service", or a URL; NULL of a heartbeat */
     char *method, *body, *tls_server_name; /* of HTTP; may be NULL */
     struct words headers;                  /* "Name: value" */
     bool skips_verify, stays;              /* it takes any certificate; it follows no redirect */
+    bool uses_tls;                         /* of gRPC */
     uint64_t interval_ms; /* of a heartbeat: how long one lasts */
     uint64_t timeout_ms;
     uint32_t successes, failures; /* so many in a row before the state changes */
+    uint32_t warnings;            /* failures before a warning; unless it is 0, results are counted as Consul does */
     enum hearsay_service_state initial;
     uint64_t deregister_ms; /* the service is removed when this check has been critical for so long; 0 = never */
     uint64_t digest;        /* of what is checked and how: a check keeps its results while this stays. Unique in its service */
@@ -56,15 +59,36 @@ bool definition_read(struct definition *d, const json_t *object, struct complain
 void definition_free(struct definition *d);
 /* How it stands in the store, without state and output. Borrows from d. */
 struct hearsay_service_definition definition_service(const struct definition *d);
-/* "script", "tcp", "http", "ttl". */
+/* False, with critical, unless the word is passing, warning or critical. */
+bool definition_state(const char *word, enum hearsay_service_state *state);
+/* "script", "tcp", "http", "ttl", "grpc". */
 const char *definition_kind_word(enum check_kind kind);
 
-/* Between definition.c and definition_keys.c. */
+/* definition_keys.c */
 #define DEFINITION_DEREGISTER "deregister_critical_service_after"
 /* About a member, or with "" about the object itself. Returns false. */
 bool definition_complain(struct complaint *c, const char *key, const char *format, ...) __attribute__((format(printf, 3, 4)));
-/* A new object with our spellings and without empty values, or NULL with a complaint. Appends keys that have no effect to ignored. */
-json_t *definition_service_keys(const json_t *object, struct text *ignored, struct complaint *c);
-json_t *definition_check_keys(const json_t *object, struct text *ignored, struct complaint *c);
+/* A new object with our spellings and without empty values, or NULL with a complaint. Appends keys that have no effect to ignored,
+ * unless that is NULL. */
+json_t *definition_keys(const json_t *object, bool is_check, struct text *ignored, struct complaint *c);
+/* The same of a service with one array of checks, which all have an id. Takes given over. */
+json_t *definition_spell_out(json_t *given, struct complaint *c);
+/* The same of a check that is defined apart from its service. Its name is its default id. */
+json_t *definition_lone_check(const json_t *given, struct complaint *c);
+/* The id that Consul gives to a check within its service. Returns id. */
+const char *definition_default_id(char id[DEFINITION_ID_SIZE], struct hearsay_bytes service, size_t at, size_t count);
+/* Sets a member that is missing, and takes value over. Returns the member. */
+json_t *definition_fill(json_t *object, const char *key, json_t *value);
+/* "" unless the member is a string. */
+static inline const char *definition_text(const json_t *object, const char *key)
+{
+    return json_is_string(json_object_get(object, key)) ? json_string_value(json_object_get(object, key)) : "";
+}
+static inline const char *definition_id(const json_t *service)
+{
+    return definition_text(service, json_object_get(service, "id") != NULL ? "id" : "name");
+}
+/* A text such as "10s", or nanoseconds as Go writes them. False for less than a millisecond of those, which was meant as seconds. */
+bool definition_span(const json_t *value, int64_t *ms);
 
 #endif

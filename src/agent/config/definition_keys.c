@@ -5,15 +5,16 @@
  */
 #include "agent/config/definition.h"
 
+#include "agent/config/config.h"
+#include "core/base/bytes.h"
+
 #include <ctype.h>
 
-#define NO_CONNECT "hearsay has no service mesh"
-#define NO_KIND "the kinds of checks are script, tcp, http and ttl"
 #define NO_TENANTS "hearsay has neither namespaces nor partitions"
 
 struct key {
-    const char *name;
-    enum { OURS, ALIAS, IGNORED, REFUSED } use;
+    const char *name; /* several, with commas, if they are ignored or refused */
+    enum { OURS, SPAN, ALIAS, IGNORED, REFUSED } use;
     const char *text; /* our key, or the reason of the refusal */
 };
 
@@ -25,19 +26,12 @@ static const struct key service_keys[] = {
     {.name = "tags"},
     {.name = "meta"},
     {.name = "checks"},
-    {.name = DEFINITION_DEREGISTER},
+    {DEFINITION_DEREGISTER, SPAN, NULL},
     {"check", ALIAS, "check"},
-    {"token", IGNORED, NULL},
-    {"enable_tag_override", IGNORED, NULL},
-    {"tagged_addresses", IGNORED, NULL},
-    {"locality", IGNORED, NULL},
+    {"token,enable_tag_override,tagged_addresses,locality", IGNORED, NULL},
     {"weights", REFUSED, "all instances have the weight 1"},
-    {"kind", REFUSED, NO_CONNECT},
-    {"connect", REFUSED, NO_CONNECT},
-    {"proxy", REFUSED, NO_CONNECT},
-    {"socket_path", REFUSED, NO_CONNECT},
-    {"namespace", REFUSED, NO_TENANTS},
-    {"partition", REFUSED, NO_TENANTS},
+    {"kind,connect,proxy,socket_path", REFUSED, "hearsay has no service mesh"},
+    {"namespace,partition", REFUSED, NO_TENANTS},
     {.name = NULL},
 };
 
@@ -49,13 +43,16 @@ static const struct key check_keys[] = {
     {.name = "args"},
     {.name = "tcp"},
     {.name = "http"},
-    {.name = "ttl"},
-    {.name = "interval"},
-    {.name = "timeout"},
+    {.name = "grpc"},
+    {.name = "grpc_use_tls"},
+    {"ttl", SPAN, NULL},
+    {"interval", SPAN, NULL},
+    {"timeout", SPAN, NULL},
+    {.name = "warning_threshold"},
     {.name = "success_threshold"},
     {.name = "failure_threshold"},
     {.name = "initial"},
-    {.name = DEFINITION_DEREGISTER},
+    {DEFINITION_DEREGISTER, SPAN, NULL},
     {.name = "method"},
     {.name = "header"},
     {.name = "body"},
@@ -67,21 +64,12 @@ static const struct key check_keys[] = {
     {"status", ALIAS, "initial"},
     {"success_before_passing", ALIAS, "success_threshold"},
     {"failures_before_critical", ALIAS, "failure_threshold"},
+    {"service_id", ALIAS, "service_id"},
     {"failures_before_warning", IGNORED, NULL},
-    {"output_max_size", IGNORED, NULL},
-    {"service_id", IGNORED, NULL},
-    {"shell", IGNORED, NULL},
-    {"token", IGNORED, NULL},
-    {"grpc", REFUSED, NO_KIND},
-    {"grpc_use_tls", REFUSED, NO_KIND},
-    {"h2ping", REFUSED, NO_KIND},
-    {"h2ping_use_tls", REFUSED, NO_KIND},
-    {"udp", REFUSED, NO_KIND},
+    {"output_max_size,shell,token,h2ping_use_tls", IGNORED, NULL},
+    {"namespace,partition", REFUSED, NO_TENANTS},
     {"tcp_use_tls", REFUSED, "a tcp check only connects"},
-    {"docker_container_id", REFUSED, NO_KIND},
-    {"os_service", REFUSED, NO_KIND},
-    {"alias_node", REFUSED, NO_KIND},
-    {"alias_service", REFUSED, NO_KIND},
+    {"h2ping,udp,docker_container_id,os_service,alias_node,alias_service", REFUSED, "use script, tcp, http, grpc or ttl"},
     {.name = NULL},
 };
 
@@ -98,13 +86,17 @@ bool definition_complain(struct complaint *c, const char *key, const char *forma
     return false;
 }
 
-static bool is_spelling(const char *given, const char *name)
+/* Of one of these names. */
+static bool is_spelling(const char *given, const char *names)
 {
-    for (;; given++, name++) {
-        given += *given == '_';
+    for (const char *at = given, *name = names;; at++, name++) {
+        at += *at == '_';
         name += *name == '_';
-        if (tolower((unsigned char)*given) != *name || *name == '\0') {
-            return *given == '\0' && *name == '\0';
+        if (*at == '\0' && (*name == '\0' || *name == ',')) {
+            return true;
+        }
+        if (tolower((unsigned char)*at) != *name || *name == ',') {
+            return strchr(name, ',') != NULL && is_spelling(given, strchr(name, ',') + 1);
         }
     }
 }
@@ -112,6 +104,16 @@ static bool is_spelling(const char *given, const char *name)
 static bool is_text(const json_t *value, const char *text)
 {
     return json_is_string(value) && strcmp(json_string_value(value), text) == 0;
+}
+
+bool definition_span(const json_t *value, int64_t *ms)
+{
+    double ns = json_number_value(value);
+    *ms = ns > 0 && ns < 9e18 ? (int64_t)(ns / 1e6) : 0;
+    if (json_is_string(value)) {
+        return is_text(value, "0") || span_read(json_string_value(value), SPAN_UNIT_NEEDED, ms);
+    }
+    return json_is_number(value) && (ns == 0 || *ms > 0);
 }
 
 /* Consul's clients send these for what was not set. */
@@ -134,7 +136,7 @@ static bool refuse_unknown(const char *given, const struct key *keys, struct com
 {
     const char *nearest = NULL, *what = keys == check_keys ? "check" : "service";
     uint32_t best = UINT32_MAX;
-    for (; keys->name != NULL && keys->use == OURS; keys++) {
+    for (; keys->name != NULL && keys->use <= SPAN; keys++) {
         nearest = text_is_nearer(given, keys->name, &best) ? keys->name : nearest;
     }
     return nearest == NULL ? definition_complain(c, given, "unknown key '%s' of a %s", given, what)
@@ -150,32 +152,33 @@ static bool take(json_t *ours, const char *given, json_t *value, const struct ke
     if (key->name == NULL) {
         return refuse_unknown(given, keys, c);
     }
-    const char *name = key->use == ALIAS ? key->text : key->name;
+    const char *name = key->use == ALIAS ? key->text : strchr(key->name, ',') != NULL ? given : key->name;
     bool is_as_ours = key->use == OURS && (strcmp(given, name) == 0 || strcmp(name, "meta") == 0);
-    if (is_as_ours ? json_is_null(value) || is_text(value, "") : is_unset(value, key)) {
+    bool is_empty = json_is_null(value) || is_text(value, "") || (json_is_array(value) && json_array_size(value) == 0);
+    int64_t ms;
+    if (is_empty || (!is_as_ours && is_unset(value, key)) || (key->use == SPAN && definition_span(value, &ms) && ms == 0)) {
         return true;
     }
     if (key->use == REFUSED) {
         return definition_complain(c, given, "'%s' is not supported: %s", given, key->text);
     }
-    if (key->use == IGNORED) {
+    if (key->use == IGNORED && ignored != NULL) {
         text_printf(ignored, "%s'%s'", ignored->size > 0 ? ", " : "", name);
-        return true;
     }
-    if (json_object_get(ours, name) != NULL) {
+    if (key->use != IGNORED && json_object_get(ours, name) != NULL && !json_equal(json_object_get(ours, name), value)) {
         return definition_complain(c, given, "'%s' repeats another key in a different spelling: remove one of them", given);
     }
     json_object_set(ours, name, value);
     return true;
 }
 
-static json_t *translate(const json_t *object, const struct key *keys, struct text *ignored, struct complaint *c)
+json_t *definition_keys(const json_t *object, bool is_check, struct text *ignored, struct complaint *c)
 {
     const char *given;
     json_t *value, *ours = must(json_object());
     json_object_foreach((json_t *)object, given, value)
     {
-        if (!take(ours, given, value, keys, ignored, c)) {
+        if (!take(ours, given, value, is_check ? check_keys : service_keys, ignored, c)) {
             json_decref(ours);
             return NULL;
         }
@@ -183,12 +186,44 @@ static json_t *translate(const json_t *object, const struct key *keys, struct te
     return ours;
 }
 
-json_t *definition_service_keys(const json_t *object, struct text *ignored, struct complaint *c)
+const char *definition_default_id(char id[DEFINITION_ID_SIZE], struct hearsay_bytes service, size_t at, size_t count)
 {
-    return translate(object, service_keys, ignored, c);
+    snprintf(id, DEFINITION_ID_SIZE, count == 1 ? "service:%.*s" : "service:%.*s:%zu", (int)service.size, (const char *)service.data,
+             at + 1);
+    return id;
 }
 
-json_t *definition_check_keys(const json_t *object, struct text *ignored, struct complaint *c)
+json_t *definition_fill(json_t *object, const char *key, json_t *value)
 {
-    return translate(object, check_keys, ignored, c);
+    json_object_set(json_object_get(object, key) == NULL ? object : NULL, key, value);
+    json_decref(value);
+    return json_object_get(object, key);
+}
+
+json_t *definition_spell_out(json_t *given, struct complaint *c)
+{
+    json_t *service = definition_keys(given, false, NULL, c), *listed = json_object_get(service, "checks"), *checks = json_array();
+    bool is_fine =
+        service != NULL && (listed == NULL || (json_is_array(listed) && json_array_size(listed) <= DEFINITION_CHECKS_MAX) ||
+                            definition_complain(c, "", "'checks' must be an array of at most %d objects", DEFINITION_CHECKS_MAX));
+    json_array_append(checks, json_object_get(service, "check"));
+    json_array_extend(checks, listed);
+    for (size_t i = 0, count = json_array_size(checks); is_fine && i < count; i++) {
+        char id[DEFINITION_ID_SIZE];
+        json_t *check = definition_keys(json_array_get(checks, i), true, NULL, c);
+        (void)definition_fill(check, "id", json_string(definition_default_id(id, bytes_of_string(definition_id(service)), i, count)));
+        is_fine = json_array_set_new(checks, i, check) == 0;
+    }
+    json_object_del(service, "check");
+    json_object_set_new(service, "checks", checks);
+    json_decref(is_fine ? NULL : service);
+    json_decref(given);
+    return is_fine ? service : NULL;
+}
+
+json_t *definition_lone_check(const json_t *given, struct complaint *c)
+{
+    json_t *check = definition_keys(given, true, NULL, c);
+    (void)definition_fill(check, "id", json_incref(json_object_get(check, "name")));
+    return check;
 }

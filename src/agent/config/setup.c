@@ -41,7 +41,7 @@ bool setup_gather(const struct config *flags, struct config *config, char *error
         text_printf(&path, "%s/snapshot", config->data_dir);
         config->snapshot_path = path.data;
     }
-    return true;
+    return config_attach_checks(config, error, size);
 }
 
 /* Who gives an empty token believes a door shut. */
@@ -86,9 +86,8 @@ static void warn_of_files(const struct config *config)
     if (config->overriding != NULL) {
         log_put(LOG_WARN, "agent: the file %s overrides a secret in the JSON files: empty that file, or remove the setting", config->overriding);
     }
-    for (size_t i = 0; i < config->empty_folders.count; i++) {
-        log_put(LOG_WARN, "agent: nothing was read from the configuration folder %s: a file's name must end in .json and not begin with a dot",
-                config->empty_folders.at[i]);
+    for (size_t i = 0; i < config->unread.count; i++) {
+        log_put(LOG_WARN, "agent: %s", config->unread.at[i]);
     }
 }
 

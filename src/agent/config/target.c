@@ -11,37 +11,30 @@
 #include <strings.h>
 
 #define URL_BYTES_MAX 4096
-
-static bool is_clean(const char *text)
-{
-    for (; *text != '\0'; text++) {
-        if ((unsigned char)*text <= ' ' || (unsigned char)*text >= 0x7f) {
-            return false;
-        }
-    }
-    return true;
-}
+#define CONTROLS "\1\2\3\4\5\6\a\b\t\n\v\f\r\16\17\20\21\22\23\24\25\26\27\30\31\32\33\34\35\36\37\177"
 
 bool target_read(struct target *t, enum check_kind kind, const char *text, char *error, size_t size)
 {
-    if (kind == CHECK_TCP) {
-        if (is_clean(text) && address_split(text, 0, t->host, &t->port) && t->host[0] != '\0' && t->port != 0) {
-            return true;
-        }
-        snprintf(error, size, "'tcp' must be HOST:PORT, such as 127.0.0.1:5432");
-        return false;
+    static const char *const forms[] = {
+        [CHECK_TCP] = "'tcp' must be HOST:PORT, such as 127.0.0.1:5432",
+        [CHECK_GRPC] = "'grpc' must be HOST:PORT[/SERVICE], such as 127.0.0.1:9090",
+        [CHECK_HTTP] = "'http' must be http://[USER:PASSWORD@]HOST[:PORT][/PATH] or the same with https; percent-encode @ / ? # in a password"};
+    uint16_t port = 0;
+    *t = (struct target){.host_end = strcspn(text, kind == CHECK_GRPC ? "/" : "")};
+    if (kind == CHECK_HTTP) {
+        t->is_tls = strncasecmp(text, "https://", 8) == 0;
+        t->host_at = t->is_tls ? 8 : strncasecmp(text, "http://", 7) == 0 ? 7 : strlen(text);
+        t->host_end = t->host_at + strcspn(text + t->host_at, "/?#");
+        const char *sign = memchr(text + t->host_at, '@', t->host_end - t->host_at);
+        t->host_at = sign == NULL ? t->host_at : (size_t)(sign + 1 - text);
+        port = t->is_tls ? 443 : 80;
     }
-    t->is_tls = strncasecmp(text, "https://", 8) == 0;
-    t->host_at = t->is_tls ? 8 : strncasecmp(text, "http://", 7) == 0 ? 7 : strlen(text);
-    t->host_end = t->host_at + strcspn(text + t->host_at, "/?#");
-    const char *sign = memchr(text + t->host_at, '@', t->host_end - t->host_at);
-    t->host_at = sign == NULL ? t->host_at : (size_t)(sign + 1 - text);
     char host[TARGET_HOST_MAX + 10];
-    int length = snprintf(host, sizeof host, "%.*s", (int)(t->host_end - t->host_at), text + t->host_at);
-    if (length >= (int)sizeof host || !is_clean(text) || strlen(text) > URL_BYTES_MAX || strchr(host, '@') != NULL ||
-        !address_split(host, t->is_tls ? 443 : 80, t->host, &t->port) || t->host[0] == '\0' || t->port == 0) {
-        snprintf(error, size, "'http' must be http://[USER:PASSWORD@]HOST[:PORT][/PATH] or the same with https; percent-encode spaces, "
-                              "and @ / ? # in a password");
+    bool is_here = text[t->host_at] == ':' && text[t->host_at + 1] != ':';
+    int length = snprintf(host, sizeof host, "%s%.*s", is_here ? "127.0.0.1" : "", (int)(t->host_end - t->host_at), text + t->host_at);
+    if (length >= (int)sizeof host || strpbrk(text, CONTROLS) != NULL || strlen(text) > URL_BYTES_MAX || strpbrk(host, "@ ") != NULL ||
+        !address_split(host, port, t->host, &t->port) || t->host[0] == '\0' || t->port == 0) {
+        snprintf(error, size, "%s", forms[kind]);
         return false;
     }
     return true;

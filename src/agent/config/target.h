@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What a check of the network looks at, as people write it: "host:port", or a URL of HTTP or HTTPS. Names are not resolved here.
+ * What a check of the network looks at, as people write it: "host:port", "host:port/service", or a URL of HTTP or HTTPS. A port
+ * without a host is on this machine. Names are not resolved here.
  */
 #ifndef HEARSAY_AGENT_TARGET_H
 #define HEARSAY_AGENT_TARGET_H

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * See consul.h: routes, their parameters, and what is refused. A parameter that a route does not know is refused too, so that no filter
- * and no condition is ever ignored.
+ * See consul.h: routes, and what is refused. Clients take 404 for "there is none", so what Consul has and we lack gets 501. Parameters that
+ * Consul ignores are ignored, but no filter and no condition ever is.
  */
 #include "agent/consul/routes.h"
 
 #include "common/address.h"
 
 #define CONSUL_PORT 8500
-#define VERSION "1.7.3+hearsay" /* whose API this is */
+#define VERSION "1.8.0+hearsay" /* Nomad places no service on a node with less */
 
 /* ---- the agent and its cluster ---- */
 
@@ -16,7 +16,6 @@ static void answer_self(struct call *call)
 {
     const struct agent *agent = call->agent;
     struct hearsay_member self;
-    struct hearsay_bytes key, value;
     char id[CONSUL_ID_SIZE];
     (void)hearsay_find_member(agent->node, agent->name, &self);
     shapes_id(bytes_of_string(agent->name), id);
@@ -26,17 +25,21 @@ static void answer_self(struct call *call)
     json_open(&call->body, FIELDS(field_map("Config", config), field_json("DebugConfig", "{}"), field_json("Stats", "{}")));
     json_key(&call->body, "Member", "");
     shapes_member(call, &self);
-    json_key(&call->body, "Meta", "{");
-    for (size_t position = 0; hearsay_next_tag(&self, &position, &key, &value);) {
-        json_pair(&call->body, key, value);
-    }
+    shapes_open_tags(&call->body, "Meta", &self);
     text_puts(&call->body, "}}");
     call_give(call);
+}
+
+static void put_member(struct call *call, const struct row *row)
+{
+    json_next(&call->body, "");
+    shapes_member(call, &row->member);
 }
 
 static void answer_members(struct call *call)
 {
     struct hearsay_member member;
+    struct web_list list = {.put = put_member, .end = "]"};
     const char *segment = call_argument(call, "segment");
     if (segment != NULL && segment[0] != '\0' && strcmp(segment, "_all") != 0) {
         call_fail(call, 501, "hearsay has no network segments");
@@ -44,11 +47,9 @@ static void answer_members(struct call *call)
     }
     text_puts(&call->body, "[");
     for (size_t position = 0; hearsay_next_member(call->agent->node, &position, &member);) {
-        json_next(&call->body, "");
-        shapes_member(call, &member);
+        web_list_add(&list, member.name, &(struct hearsay_service){.rtt = 0});
     }
-    text_puts(&call->body, "]");
-    call_give(call);
+    web_list_give(call, &list);
 }
 
 static void answer_datacenters(struct call *call)
@@ -59,7 +60,7 @@ static void answer_datacenters(struct call *call)
     call_give(call);
 }
 
-/* Clients ask this to learn whether the API is ready. Each agent answers for itself, so it names itself. */
+/* Clients ask this to learn whether the API is ready. Each agent answers for itself, so it names itself, also as its only peer. */
 static void answer_leader(struct call *call)
 {
     struct hearsay_member self;
@@ -67,7 +68,8 @@ static void answer_leader(struct call *call)
     if (ops_gap(call->agent, NEED_SERVICES) == NULL && hearsay_find_member(call->agent->node, call->agent->name, &self)) {
         hearsay_address_text(&self.address, address, sizeof address);
     }
-    text_json_c(&call->body, address);
+    bool is_list = strcmp(call->request->path, "/v1/status/peers") == 0;
+    text_printf(&call->body, !is_list ? "\"%s\"" : address[0] == '\0' ? "[]" : "[\"%s\"]", address);
     call_give(call);
 }
 
@@ -94,62 +96,78 @@ static void answer_event(struct call *call)
 
 /* ---- routes ---- */
 
-#define ANY_CALL "dc,token,pretty,stale,consistent,leader,cached,max_stale,index,wait" /* Go's client sends its options with every call */
-#define ASKS_NOTHING "filter=,ns=,ns=default,partition=default"
 #define NO_CONSENSUS "hearsay has no consensus, so it cannot promise mutual exclusion or order; nothing was changed"
 
+#define MESH_PATHS "/v1/connect,/v1/agent/connect,/v1/catalog/connect,/v1/health/connect,/v1/health/ingress,/v1/config,/v1/discovery-chain"
+#define CONSULS_PATHS                                                                                                                      \
+    "/v1/agent/,/v1/catalog/,/v1/coordinate/,/v1/event/,/v1/exported-,/v1/health/,/v1/imported-,/v1/internal/,/v1/namespace,"              \
+    "/v1/operator/,/v1/partition,/v1/peering,/v1/query,/v1/snapshot,/v1/status/,/api/,/debug/,/ui"
+
 static const struct route routes[] = {
-    {"GET", "/v1/catalog/services", find_services, "node-meta", ROUTE_STRICT},
-    {"GET", "/v1/catalog/service/", find_service, "node-meta,near,tag", ROUTE_STRICT},
-    {"GET", "/v1/catalog/nodes", find_nodes, "node-meta,near", ROUTE_STRICT},
-    {"GET", "/v1/catalog/node/", find_node, "", ROUTE_STRICT},
+    {"GET", "/v1/catalog/services", find_in_catalog, "", ROUTE_STRICT},
+    {"GET", "/v1/catalog/service/", find_in_catalog, "", ROUTE_STRICT},
+    {"GET", "/v1/catalog/nodes", find_in_catalog, "", ROUTE_STRICT},
+    {"GET", "/v1/catalog/node/", find_in_catalog, "", ROUTE_STRICT},
     {"GET", "/v1/catalog/datacenters", answer_datacenters, "", ROUTE_STRICT},
-    {"GET", "/v1/health/service/", find_health, "node-meta,near,tag,passing", ROUTE_STRICT},
-    {"GET", "/v1/health/checks/", find_checks, "node-meta,near", ROUTE_STRICT},
-    {"GET", "/v1/health/node/", find_node_checks, "", ROUTE_STRICT},
-    {"GET", "/v1/health/state/", find_state, "node-meta,near", ROUTE_STRICT},
-    {"GET", "/v1/kv/", store_read, "recurse,keys,separator,raw", ROUTE_STRICT},
-    {"PUT", "/v1/kv/", store_write, "flags", ROUTE_STRICT},
-    {"DELETE", "/v1/kv/", store_erase, "recurse", ROUTE_STRICT},
-    {"PUT", "/v1/agent/service/register", register_service, "replace-existing-checks", ROUTE_STRICT},
+    {"GET", "/v1/health/service/", find_health, "", ROUTE_STRICT},
+    {"GET", "/v1/health/checks/", find_checks, "", ROUTE_STRICT},
+    {"GET", "/v1/health/node/", find_checks, "", ROUTE_STRICT},
+    {"GET", "/v1/health/state/", find_checks, "", ROUTE_STRICT},
+    {"GET", "/v1/kv/", store_read, "", ROUTE_STRICT},
+    {"PUT", "/v1/kv/", store_write, "", ROUTE_STRICT},
+    {"DELETE", "/v1/kv/", store_erase, "", ROUTE_STRICT},
+    {"GET", "/v1/kv", store_read, "", ROUTE_STRICT},
+    {"PUT", "/v1/agent/service/register", register_service, "", ROUTE_STRICT},
     {"PUT", "/v1/agent/service/deregister/", register_remove, "", ROUTE_STRICT},
-    {"PUT", "/v1/agent/service/maintenance/", register_maintain, "enable,reason", ROUTE_STRICT},
-    {"PUT", "/v1/agent/check/pass/", register_pass, "note", ROUTE_STRICT},
-    {"PUT", "/v1/agent/check/warn/", register_warn, "note", ROUTE_STRICT},
-    {"PUT", "/v1/agent/check/fail/", register_fail, "note", ROUTE_STRICT},
-    {"PUT", "/v1/agent/check/update/", register_update, "", ROUTE_STRICT},
+    {"PUT", "/v1/agent/service/maintenance/", register_maintain, "", ROUTE_STRICT},
+    {"PUT", "/v1/agent/maintenance", register_maintain, "", ROUTE_STRICT},
+    {"PUT", "/v1/agent/check/register", register_check, "", ROUTE_STRICT},
+    {"PUT", "/v1/agent/check/deregister/", register_remove_check, "", ROUTE_STRICT},
+    {"PUT", "/v1/agent/check/pass/", register_report, "", ROUTE_STRICT},
+    {"PUT", "/v1/agent/check/warn/", register_report, "", ROUTE_STRICT},
+    {"PUT", "/v1/agent/check/fail/", register_report, "", ROUTE_STRICT},
+    {"PUT", "/v1/agent/check/update/", register_report, "", ROUTE_STRICT},
     {"GET", "/v1/agent/service/", register_services, "", ROUTE_STRICT},
     {"GET", "/v1/agent/services", register_services, "", ROUTE_STRICT},
     {"GET", "/v1/agent/checks", register_checks, "", ROUTE_STRICT},
+    {"GET", "/v1/agent/health/service/id/", register_health, "", ROUTE_STRICT},
+    {"GET", "/v1/agent/health/service/name/", register_health, "", ROUTE_STRICT},
     {"GET", "/v1/agent/self", answer_self, "", ROUTE_STRICT},
-    {"GET", "/v1/agent/members", answer_members, "segment", ROUTE_STRICT},
+    {"GET", "/v1/agent/members", answer_members, "", ROUTE_STRICT},
     {"GET", "/v1/status/leader", answer_leader, "", ROUTE_STRICT},
+    {"GET", "/v1/status/peers", answer_leader, "", ROUTE_STRICT},
     {"PUT", "/v1/event/fire/", answer_event, "", ROUTE_STRICT},
     {0},
 };
 
-/* Beginnings of paths, and parameters. */
+/* The first that fits counts. */
 static const struct refusal {
-    const char *names, *what, *why;
+    const char *names; /* parameters, or beginnings of paths */
+    const char *paths; /* where a parameter means something; NULL = in writes of the store, whatever its value */
+    const char *what, *why;
 } refusals[] = {
-    {"/v1/session,acquire,release", "sessions and locks are", NO_CONSENSUS},
-    {"cas", "check-and-set is", NO_CONSENSUS},
-    {"/v1/txn", "transactions are", NO_CONSENSUS},
-    {"/v1/acl", "ACLs are", "hearsay has one token for writing and one for reading (--http-token, --http-read-token)"},
-    {"/v1/connect,/v1/agent/connect,/v1/catalog/connect,/v1/health/connect,/v1/health/ingress,/v1/config,/v1/discovery-chain", "Connect is",
-     "hearsay has no service mesh"},
-    {"/v1/catalog/register,/v1/catalog/deregister,/v1/agent/check/register,/v1/agent/check/deregister", "this path is",
-     "register a service with all its checks at its agent, with /v1/agent/service/register"},
-    {"filter", "filter expressions are", "use tag, passing and node-meta"},
-    {"node,service", "filters of events are", "an event reaches all members"},
-    {"ns,partition,peer,wan", "namespaces, partitions, peers and the WAN pool are", "hearsay has one cluster"},
+    {"/v1/session,acquire,release", NULL, "sessions and locks are", NO_CONSENSUS},
+    {"cas", NULL, "check-and-set is", NO_CONSENSUS},
+    {"prefix,keys,separator,ttl,copies", NULL, "this parameter of a write is", "only ?recurse deletes several keys; nothing was changed"},
+    {"/v1/txn", "/", "transactions are", NO_CONSENSUS},
+    {"/v1/acl", "/", "ACLs are", "hearsay has one token for writing and one for reading (--http-token, --http-read-token)"},
+    {MESH_PATHS, "/", "Connect is", "hearsay has no service mesh"},
+    {"/v1/catalog/register,/v1/catalog/deregister", "/", "this path is", "use /v1/agent/service/register at the service's agent"},
+    {CONSULS_PATHS, "/", "this path is", "doc/consul.md lists those that hearsay serves"},
+    {"filter", "/v1/agent/,/v1/catalog/,/v1/health/", "filter expressions are", "use tag, passing and node-meta"},
+    {"hash", "/v1/agent/service/", "waiting for a hash is", "wait at /v1/health/service/NAME"},
+    {"node,service,tag", "/v1/event/", "filters of events are", "an event reaches all members"},
+    {"ns,partition,peer,sameness-group,wan", "/", "namespaces, partitions, peers and the WAN pool are", "hearsay has one cluster"},
 };
 
-/* False if it is none of the refusals. */
-static bool explain(struct call *call, struct hearsay_bytes name)
+/* name is the path, or that of a parameter. False if it is none of the refusals. */
+static bool explain(struct call *call, struct hearsay_bytes name, bool asks_nothing)
 {
+    const struct http_request *request = call->request;
+    bool is_write = strncmp(request->path, "/v1/kv/", 7) == 0 && !router_is_listed("GET,HEAD", bytes_of_string(request->method));
     for (const struct refusal *r = refusals; r < refusals + sizeof refusals / sizeof refusals[0]; r++) {
-        if (router_is_listed(r->names, name)) {
+        bool applies = r->paths == NULL ? is_write : !asks_nothing && router_is_listed(r->paths, bytes_of_string(request->path));
+        if ((applies || name.data == (const uint8_t *)request->path) && router_is_listed(r->names, name)) {
             call_fail(call, 501, "%s not supported: %s", r->what, r->why);
             return true;
         }
@@ -157,27 +175,49 @@ static bool explain(struct call *call, struct hearsay_bytes name)
     return false;
 }
 
+/* Consul redirects a path with "//", "." or ".." to its clean form. A key that exists with them keeps its path. A recursive delete does
+ * not guess, because "app/$UNSET/" would delete all of "app/". */
+static void tidy_path(struct call *call)
+{
+    char *path = call->request->path, *to = path;
+    struct hearsay_bytes after = {NULL, 0};
+    struct hearsay_entry entry;
+    if ((strstr(path, "//") == NULL && strstr(path, "/./") == NULL && strstr(path, "/../") == NULL) ||
+        (strncmp(path, "/v1/kv/", 7) == 0 && hearsay_next_entry(call->agent->node, bytes_of_string(path + 7), &after, &entry))) {
+        return;
+    }
+    if (strcmp(call->request->method, "DELETE") == 0 && call_argument(call, "recurse") != NULL) {
+        call->fault = "nothing was deleted: write the prefix without '//', '/./' and '/../'";
+        return;
+    }
+    for (const char *at = path; *at != '\0';) {
+        size_t size = 1 + strcspn(at + 1, "/");
+        if (strncmp(at, "/../", 4) == 0) {
+            to = to == path ? to : memrchr(path, '/', (size_t)(to - path));
+        } else if (strncmp(at, "//", 2) != 0 && strncmp(at, "/./", 3) != 0) {
+            to = (char *)memmove(to, at, size) + size;
+        }
+        at += size;
+    }
+    *to = '\0';
+}
+
 static void refuse_route(struct call *call, const struct route *other)
 {
     if (other != NULL) {
         call->answer->allow = other->answer == store_erase ? "GET, PUT, DELETE" : other->method;
         call_fail(call, 405, "method %s not allowed", call->request->method);
-    } else if (!explain(call, bytes_of_string(call->request->path))) {
-        call_fail(call, 404, "hearsay does not serve this path of Consul's API; doc/consul.md lists those that it does");
+    } else if (!explain(call, bytes_of_string(call->request->path), false)) {
+        call_fail(call, strcmp(call->request->path, "/") == 0 ? 501 : 404, "there is no such path; doc/consul.md lists those below /v1");
     }
 }
 
 static bool tolerates(struct call *call, const struct route *route, const char *parameter)
 {
-    struct hearsay_bytes name = bytes_of(parameter, strcspn(parameter, "="));
-    if (router_is_listed(ANY_CALL, name) || router_is_listed(ASKS_NOTHING, bytes_of_string(parameter))) {
-        return true;
-    }
-    if (!explain(call, name)) {
-        call_fail(call, 400, "the parameter '%.*s' is not supported here%s%s", (int)name.size, parameter,
-                  route->parameters[0] == '\0' ? "" : "; this path takes ", route->parameters);
-    }
-    return false;
+    const char *value = parameter + strcspn(parameter, "=");
+    bool asks_nothing = strlen(value) <= 1 || strcmp(parameter, "ns=default") == 0 || strcmp(parameter, "partition=default") == 0;
+    (void)route;
+    return parameter[0] == '/' || !explain(call, bytes_of(parameter, (size_t)(value - parameter)), asks_nothing);
 }
 
 /* False after an answer. */
@@ -198,7 +238,7 @@ static bool read_options(struct call *call, const struct route *route)
         call_fail(call, 400, "Missing name: it follows %s", route->path);
     } else {
         call->wait_ms = call->wait_ms > 0 ? call->wait_ms : WEB_WAIT_MS;
-        return true;
+        return !call_has_fault(call);
     }
     return false;
 }
@@ -227,7 +267,7 @@ static void on_member(void *part, const struct hearsay_event *event)
 
 static struct web_api api_of(const struct config *config)
 {
-    static const char *const read_fields[] = {"X-Consul-KnownLeader", "true", "X-Consul-LastContact", "0", NULL};
+    static const char *const read_fields[] = {"X-Consul-Knownleader", "true", "X-Consul-Lastcontact", "0", NULL};
     return (struct web_api){.title = "Consul's API",
                             .address = config->consul_addr,
                             .default_port = CONSUL_PORT,
@@ -236,6 +276,7 @@ static struct web_api api_of(const struct config *config)
                             .is_consul = true,
                             .index_field = "X-Consul-Index",
                             .read_fields = read_fields,
+                            .tidy_path = tidy_path,
                             .refuse_route = refuse_route,
                             .tolerates = tolerates,
                             .read_options = read_options};

@@ -1,24 +1,20 @@
 /* SPDX-License-Identifier: MIT
  *
  * /v1/catalog and /v1/health. Each route gathers rows of nodes or instances, filters and sorts them as Consul does, and writes them.
- * A node is in the catalog until it leaves. If it has failed, its check serfHealth is critical. Of a long list only the names are
- * kept, and each slice shows those rows as they are by then.
+ * A node is in the catalog until it leaves. If it has failed, its check serfHealth is critical.
  */
 #include "agent/consul/routes.h"
 
-#include "agent/services/instances.h"
+#include "agent/services/registry.h"
 
 #include <math.h>
-
-#define SLICE_ROWS 256
-
-typedef void row_writer(struct call *call, const struct row *row);
 
 struct rows {
     struct call *call;
     const char *service; /* "" = all, NULL = none */
     const char *node;    /* NULL = any */
-    bool has_nodes, is_passing_only;
+    const char *state;   /* only rows with such a check; may be NULL */
+    bool has_nodes, is_passing_only, takes_tags;
     row_writer *put;                  /* for an array; or */
     void (*write)(struct rows *rows); /* for an object */
     struct row *at;
@@ -30,14 +26,49 @@ struct rows {
 /* "KEY:VALUE" */
 static bool has_meta(const struct hearsay_member *member, const char *pair)
 {
-    struct hearsay_bytes key, value;
+    struct hearsay_bytes value;
+    char key[HEARSAY_META_MAX + 1];
     size_t size = strcspn(pair, ":");
-    for (size_t position = 0; hearsay_next_tag(member, &position, &key, &value);) {
-        if (bytes_equal(key, bytes_of(pair, size))) {
-            return bytes_equal(value, bytes_of_string(pair + size + (pair[size] == ':')));
+    snprintf(key, sizeof key, "%.*s", (int)size, pair);
+    return hearsay_find_tag(member, key, &value) && bytes_equal(value, bytes_of_string(pair + size + (pair[size] == ':')));
+}
+
+/* Returns the entry of an instance. For a node it is that of any of its services, which all tell of its maintenance. */
+static struct hearsay_bytes read_extras(const struct agent *agent, const struct row *row, struct extras *extras)
+{
+    char prefix[HEARSAY_KEY_MAX];
+    struct hearsay_entry entry = {.value = instances_value(agent, &row->service)};
+    if (row->service.name.size == 0) {
+        snprintf(prefix, sizeof prefix, "%s%s/", HEARSAY_SERVICE_PREFIX, row->member.name);
+        (void)hearsay_next_entry(agent->node, bytes_of_string(prefix), &(struct hearsay_bytes){0}, &entry);
+    }
+    extras_read(entry.value, extras);
+    if (row->service.name.size == 0 && strcmp(row->member.name, agent->name) == 0) { /* it may have no services */
+        extras->node_maintenance = bytes_of_string(agent->registry->maintenance);
+    }
+    return entry.value;
+}
+
+/* Those in this state, or with "any" all. Returns their number. */
+static size_t checks_of(const struct agent *agent, const struct row *row, bool is_of_node, const char *state,
+                        struct consul_check checks[CONSUL_CHECKS_MAX])
+{
+    struct extras extras;
+    size_t count = 0, kept = 0;
+    (void)read_extras(agent, row, &extras);
+    if (!is_of_node) {
+        count = shapes_checks(&row->service, &extras, checks);
+    } else {
+        checks[0] = shapes_node_check(&row->member);
+        checks[1] = shapes_node_maintenance(extras.node_maintenance);
+        count = extras.node_maintenance.size > 0 ? 2 : 1;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(state, "any") == 0 || strcmp(state, hearsay_service_state_text(checks[i].state)) == 0) {
+            checks[kept++] = checks[i];
         }
     }
-    return false;
+    return kept;
 }
 
 static void add_row(struct rows *rows, const struct row *row)
@@ -45,7 +76,9 @@ static void add_row(struct rows *rows, const struct row *row)
     enum hearsay_status status = row->member.status;
     const char *pair;
     bool is_wanted = status == HEARSAY_ALIVE || status == HEARSAY_SUSPECT || status == HEARSAY_FAILED;
-    for (size_t position = 0; is_wanted && (pair = call_next(rows->call, "node-meta", &position)) != NULL;) {
+    struct consul_check checks[CONSUL_CHECKS_MAX];
+    is_wanted &= rows->state == NULL || checks_of(rows->call->agent, row, row->service.name.size == 0, rows->state, checks) > 0;
+    for (size_t position = 0; is_wanted && rows->node == NULL && (pair = call_next(rows->call, "node-meta", &position)) != NULL;) {
         is_wanted = has_meta(&row->member, pair);
     }
     if (is_wanted && rows->count == rows->capacity) {
@@ -64,7 +97,7 @@ static bool add_instance(void *context, const struct hearsay_service *service)
     const char *tag;
     bool is_wanted = (rows->node == NULL || strcmp(rows->node, service->node) == 0) &&
                      (!rows->is_passing_only || (service->is_healthy && service->state == HEARSAY_SERVICE_PASSING));
-    for (size_t position = 0; is_wanted && (tag = call_next(rows->call, "tag", &position)) != NULL;) {
+    for (size_t position = 0; is_wanted && rows->takes_tags && (tag = call_next(rows->call, "tag", &position)) != NULL;) {
         is_wanted = tag[0] == '\0' || hearsay_service_has_tag(service, bytes_of_string(tag));
     }
     if (is_wanted && hearsay_find_member(rows->call->agent->node, service->node, &row.member)) {
@@ -89,30 +122,24 @@ static void gather(struct rows *rows)
 
 /* ---- order ---- */
 
-static int compare_bytes(struct hearsay_bytes a, struct hearsay_bytes b)
-{
-    int order = a.size == 0 || b.size == 0 ? 0 : memcmp(a.data, b.data, a.size < b.size ? a.size : b.size);
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 static int by_place(const void *first, const void *second)
 {
     const struct row *a = first, *b = second;
     int order = a->distance != b->distance ? (a->distance > b->distance ? 1 : -1) : strcmp(a->member.name, b->member.name);
-    return order != 0 ? order : compare_bytes(a->service.id, b->service.id);
+    return order != 0 ? order : instances_compare(a->service.id, b->service.id);
 }
 
 static int by_service(const void *first, const void *second)
 {
-    int order = compare_bytes(((const struct row *)first)->service.name, ((const struct row *)second)->service.name);
+    int order = instances_compare(((const struct row *)first)->service.name, ((const struct row *)second)->service.name);
     return order != 0 ? order : by_place(first, second);
 }
 
-/* Distances change all the time, so a blocking read does not look at them. As in Consul, ?near of an unknown node changes nothing. */
+/* As in Consul, ?near of an unknown node changes nothing. */
 static void sort(struct rows *rows, int (*compare)(const void *, const void *))
 {
     const struct agent *agent = rows->call->agent;
-    const char *near = rows->call->is_digest ? NULL : call_argument(rows->call, "near");
+    const char *near = rows->put == NULL ? NULL : call_argument(rows->call, "near");
     struct hearsay_coordinate from, to;
     near = near != NULL && strcmp(near, "_agent") == 0 ? agent->name : near;
     bool is_near = near != NULL && hearsay_get_coordinate(agent->node, near, &from);
@@ -151,19 +178,9 @@ static void put_service(struct call *call, const struct row *row, bool is_flat)
 static void put_checks(struct call *call, const struct row *row, bool is_of_node, const char *state)
 {
     struct consul_check checks[CONSUL_CHECKS_MAX];
-    struct extras extras;
-    size_t count = 1;
-    if (is_of_node) {
-        checks[0] = shapes_node_check(&row->member);
-    } else {
-        extras_read(instances_value(call->agent, &row->service), &extras);
-        count = shapes_checks(&row->service, &extras, checks);
-    }
-    for (size_t i = 0; i < count; i++) {
-        if (strcmp(state, "any") == 0 || strcmp(state, hearsay_service_state_text(checks[i].state)) == 0) {
-            json_next(&call->body, "");
-            shapes_check(call, row->member.name, is_of_node ? NULL : &row->service, &checks[i]);
-        }
+    for (size_t i = 0, count = checks_of(call->agent, row, is_of_node, state, checks); i < count; i++) {
+        json_next(&call->body, "");
+        shapes_check(call, row->member.name, is_of_node ? NULL : &row->service, &checks[i]);
     }
 }
 
@@ -193,12 +210,8 @@ static void put_flat(struct call *call, const struct row *row)
     put_service(call, row, true);
 }
 
-static void put_any_checks(struct call *call, const struct row *row)
-{
-    put_checks(call, row, row->service.name.size == 0, "any");
-}
-
-static void put_checks_in_state(struct call *call, const struct row *row)
+/* The name of the call is their state. */
+static void put_listed_checks(struct call *call, const struct row *row)
 {
     put_checks(call, row, row->service.name.size == 0, call->name);
 }
@@ -258,95 +271,57 @@ static void write_node(struct rows *rows)
     text_puts(&call->body, "}}");
 }
 
-/* ---- long lists: talk->rest has the change, the node and the id of each row that is still to come ---- */
-
-static enum http_next next_slice(struct web *web, struct web_talk *talk)
-{
-    struct call call = {.agent = web->agent, .name = talk->name, .body = web->chunk};
-    struct text *rest = &talk->rest;
-    if (talk->sent == rest->size) {
-        return HTTP_END;
-    }
-    text_puts(&call.body, talk->has_items ? "}" : "["); /* stands for what was sent, so that json_next knows */
-    for (int i = 0; i < SLICE_ROWS && talk->sent < rest->size; i++) {
-        struct row row = {.distance = 0};
-        struct hearsay_entry entry;
-        char *end;
-        uint64_t change = strtoull(rest->data + talk->sent, &end, 10);
-        const char *node = end + 1, *id = node + strlen(node) + 1;
-        talk->sent = (size_t)(id - rest->data) + strlen(id) + 1;
-        if (hearsay_find_member(web->agent->node, node, &row.member) &&
-            (id[0] == '\0' ||
-             (instances_entry(web->agent, node, bytes_of_string(id), &entry) && hearsay_service_decode(entry.value, &row.service)))) {
-            row.service.node = node;
-            row.service.id = bytes_of_string(id);
-            row.service.change = change;
-            talk->put(&call, &row);
-        }
-    }
-    talk->has_items |= call.body.size > 1;
-    call.body.data[0] = ' ';
-    text_puts(&call.body, talk->sent == rest->size ? "]" : "");
-    web->chunk = call.body;
-    return HTTP_CHUNK;
-}
-
-static void begin_slices(const struct rows *rows)
-{
-    struct web_talk *talk = web_talk(rows->call, ABOUT_NOTHING, bytes_of(NULL, 0));
-    for (const struct row *row = rows->at; row < rows->at + rows->count; row++) {
-        text_printf(&talk->rest, "%llu ", (unsigned long long)row->service.change);
-        text_put(&talk->rest, row->member.name, strlen(row->member.name) + 1);
-        text_put(&talk->rest, row->service.id.data, row->service.id.size);
-        text_put(&talk->rest, "", 1);
-    }
-    talk->name = rows->call->name;
-    talk->put = rows->put;
-    talk->next_chunk = next_slice;
-    rows->call->answer->is_stream = true;
-}
-
 /* ---- routes ---- */
 
-static void write_result(struct rows *rows)
+/* What a list shows of a row, and for a list of checks a little more. */
+static uint64_t digest_row(const struct rows *rows, const struct row *row)
 {
-    struct call *call = rows->call;
-    if (rows->write != NULL) {
-        rows->write(rows);
-        return;
+    const struct hearsay_service *s = &row->service;
+    const struct hearsay_member *m = &row->member;
+    bool has_health = rows->put == put_health || rows->put == put_listed_checks, is_node = s->name.size == 0;
+    struct extras extras;
+    struct hearsay_bytes value = read_extras(rows->call->agent, row, &extras);
+    struct hearsay_bytes address = bytes_of(m->address.bytes, m->address.size), place = bytes_of(s->address.bytes, s->address.size);
+    struct hearsay_bytes parts[] = {bytes_of_string(m->name), m->meta, address, s->id, s->name, s->tags, s->meta, place};
+    struct hearsay_bytes more = is_node ? extras.node_maintenance : has_health ? value : extras.host;
+    uint64_t digest = bytes_hash(has_health || !is_node ? more : s->id, 2u * s->address.port + (has_health && m->status == HEARSAY_FAILED));
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        digest = bytes_hash(parts[i], digest);
     }
-    sort(rows, by_place);
-    text_puts(&call->body, "[");
-    if (rows->count > SLICE_ROWS) {
-        begin_slices(rows);
-        return;
-    }
-    for (size_t i = 0; i < rows->count; i++) {
-        rows->put(call, &rows->at[i]);
-    }
-    text_puts(&call->body, "]");
+    return digest;
 }
 
-/* A long list is not written for this, so any change of one of its rows counts. */
 static uint64_t digest_result(struct call *call, const void *query)
 {
     struct rows rows = *(const struct rows *)query;
     uint64_t digest = 0;
     gather(&rows);
-    if (rows.put == NULL || rows.count <= SLICE_ROWS) {
-        call->is_digest = true;
-        write_result(&rows);
-        call->is_digest = false;
+    for (size_t i = 0; rows.write != write_services && i < rows.count; i++) { /* in any order */
+        digest += digest_row(&rows, &rows.at[i]);
+    }
+    if (rows.write == write_services) { /* it shows little of its rows */
+        write_services(&rows);
         digest = bytes_hash(text_bytes(&call->body), 0);
         text_clear(&call->body);
     }
-    for (size_t i = 0; rows.put != NULL && rows.count > SLICE_ROWS && i < rows.count; i++) {
-        const struct hearsay_member *m = &rows.at[i].member;
-        uint64_t seed = bytes_hash(bytes_of_string(m->name), 2 * rows.at[i].service.change + (m->status == HEARSAY_FAILED));
-        digest += bytes_hash(m->meta, bytes_hash(bytes_of(m->address.bytes, m->address.size), seed));
-    }
     free(rows.at);
     return digest;
+}
+
+static void give_result(struct rows *rows)
+{
+    struct web_list list = {.put = rows->put, .end = "]"};
+    if (rows->write != NULL) {
+        rows->write(rows);
+        call_give(rows->call);
+        return;
+    }
+    sort(rows, by_place);
+    for (size_t i = 0; i < rows->count; i++) {
+        web_list_add(&list, rows->at[i].member.name, &rows->at[i].service);
+    }
+    text_puts(&rows->call->body, "[");
+    web_list_give(rows->call, &list);
 }
 
 /* An empty list from an agent that does not know yet would make proxies drop their routes, so it gives an error. */
@@ -358,58 +333,45 @@ static void answer(struct rows rows)
     if (gap != NULL) {
         (void)call_refuses(call, OP_ERROR(OP_NOT_KNOWN_YET, gap));
     } else if (rows.service == NULL || !call_refuses(call, ops_check_store(call->agent, NEED_NOTHING))) {
-        read.index = ((struct consul *)call->listener)->member_changes + ops_catalog_index(call->agent, read.name);
+        read.index = ((struct consul *)call->listener)->member_changes + call->agent->registry->maintenance_changes +
+                     ops_catalog_index(call->agent, read.name);
         if (!web_read_waits(call, &read)) {
             gather(&rows);
-            write_result(&rows);
+            give_result(&rows);
             free(rows.at);
-            call_give(call);
         }
     }
 }
 
-void find_services(struct call *call)
+void find_in_catalog(struct call *call)
 {
-    answer((struct rows){call, .service = "", .write = write_services});
-}
-
-void find_service(struct call *call)
-{
-    answer((struct rows){call, .service = call->name, .put = put_flat});
-}
-
-void find_nodes(struct call *call)
-{
-    answer((struct rows){call, .has_nodes = true, .put = put_listed_node});
-}
-
-void find_node(struct call *call)
-{
-    answer((struct rows){call, .service = "", .node = call->name, .has_nodes = true, .write = write_node});
-}
-
-void find_health(struct call *call)
-{
-    const char *passing = call_argument(call, "passing");
-    struct rows rows = {call, .service = call->name, .put = put_health};
-    if (passing == NULL || switch_read(passing[0] == '\0' ? NULL : passing, &rows.is_passing_only)) {
-        answer(rows);
+    const char *what = call->request->path + strlen("/v1/catalog/");
+    if (strcmp(what, "services") == 0) {
+        answer((struct rows){call, .service = "", .write = write_services});
+    } else if (strcmp(what, "nodes") == 0) {
+        answer((struct rows){call, .has_nodes = true, .put = put_listed_node});
+    } else if (strncmp(what, "node/", 5) == 0) {
+        answer((struct rows){call, .service = "", .node = call->name, .has_nodes = true, .write = write_node});
     } else {
-        call_fail(call, 400, "Invalid value for ?passing: give true or false");
+        answer((struct rows){call, .service = call->name, .takes_tags = true, .put = put_flat});
     }
 }
 
 void find_checks(struct call *call)
 {
-    answer((struct rows){call, .service = call->name, .put = put_any_checks});
+    const char *what = call->request->path + strlen("/v1/health/"), *name = call->name;
+    bool is_of_node = strncmp(what, "node/", 5) == 0, is_of_state = strncmp(what, "state/", 6) == 0, has_nodes = is_of_node || is_of_state;
+    call->name = is_of_state ? name : "any";
+    answer((struct rows){call, has_nodes ? "" : name, is_of_node ? name : NULL, call->name, has_nodes, .put = put_listed_checks});
 }
 
-void find_node_checks(struct call *call)
+void find_health(struct call *call)
 {
-    answer((struct rows){call, .service = "", .node = call->name, .has_nodes = true, .put = put_any_checks});
-}
-
-void find_state(struct call *call)
-{
-    answer((struct rows){call, .service = "", .has_nodes = true, .put = put_checks_in_state});
+    const char *passing = call_argument(call, "passing");
+    struct rows rows = {call, .service = call->name, .takes_tags = true, .put = put_health};
+    if (passing == NULL || switch_read(passing[0] == '\0' ? NULL : passing, &rows.is_passing_only)) {
+        answer(rows);
+    } else {
+        call_fail(call, 400, "Invalid value for ?passing: give true or false");
+    }
 }

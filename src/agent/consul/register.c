@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * /v1/agent/service and /v1/agent/check: the services of this agent. The registry reads Consul's definitions itself. A change is answered
- * when it is on disk.
+ * /v1/agent: the services and checks of this agent, and its maintenance. The registry reads Consul's definitions itself. A change is
+ * answered when it is on disk.
  */
 #include "agent/consul/routes.h"
 
 #include "agent/services/own.h"
 
 #define KEEP_MS 30000
-#define NO_REASON "Maintenance mode is enabled for this service, but no reason was provided. This is a default message."
+#define NO_REASON(what) "Maintenance mode is enabled for this " what ", but no reason was provided. This is a default message."
 
 /* ---- changes ---- */
 
@@ -24,7 +24,6 @@ static void reply_changed(struct call *call, struct op_result result)
 
 static void change(struct call *call, struct service_request request)
 {
-    request.id = call->name;
     request.timeout_ms = KEEP_MS;
     if (!call_refuses(call, ops_check_store(call->agent, NEED_NOTHING))) {
         ops_change_service(&request, call_op(call, reply_changed));
@@ -33,84 +32,39 @@ static void change(struct call *call, struct service_request request)
 
 void register_service(struct call *call)
 {
-    struct hearsay_bytes body = call->request->body;
-    change(call, (struct service_request){.kind = SERVICE_REGISTER, .definition = body.size > 0 ? body : bytes_of("", 0)});
+    const char *replaces = call_argument(call, "replace-existing-checks");
+    bool is_replacing = replaces != NULL && (replaces[0] == '\0' || strcmp(replaces, "true") == 0);
+    change(call, (struct service_request){SERVICE_MERGE, .replaces_checks = is_replacing, .definition = call->request->body});
 }
 
 void register_remove(struct call *call)
 {
-    change(call, (struct service_request){.kind = SERVICE_DEREGISTER, .may_be_absent = true});
+    change(call, (struct service_request){SERVICE_DEREGISTER, .id = call->name, .may_be_absent = true});
 }
 
+/* Without a name it is of the node. */
 void register_maintain(struct call *call)
 {
     const char *enable = call_argument(call, "enable"), *reason = call_argument(call, "reason");
+    const char *id = call->name[0] == '\0' ? NULL : call->name;
     bool is_on;
     if (reason == NULL || reason[0] == '\0') {
-        reason = NO_REASON;
+        reason = id == NULL ? NO_REASON("node") : NO_REASON("service");
     }
-    if (registry_find(call->agent->registry, call->name) == NULL) {
-        call_fail(call, 404, "No service registered with ID \"%s\"", call->name);
+    if (id != NULL && registry_find(call->agent->registry, id) == NULL) {
+        call_fail(call, 404, "No service registered with ID \"%s\"", id);
     } else if (enable == NULL || !switch_read(enable, &is_on)) {
         call_fail(call, 400, "Missing value for enable: give ?enable=true or ?enable=false");
     } else if (!text_is_utf8(bytes_of_string(reason))) {
         call_fail(call, 400, "the reason is not UTF-8");
     } else {
-        change(call, (struct service_request){.kind = SERVICE_MAINTAIN, .reason = is_on ? reason : NULL});
+        change(call, (struct service_request){SERVICE_MAINTAIN, .id = id, .reason = is_on ? reason : NULL});
     }
 }
 
-/* ---- heartbeats ---- */
+/* ---- checks ---- */
 
-/* The other direction of shapes_checks. */
-static bool has_id(const struct own *own, size_t at, const char *id)
-{
-    static const char prefix[] = "service:";
-    size_t size = strlen(own->d.id);
-    char number[24] = "";
-    if (own->d.checks[at].id != NULL) {
-        return strcmp(own->d.checks[at].id, id) == 0;
-    }
-    if (strncmp(id, prefix, sizeof prefix - 1) != 0 || strncmp(id + sizeof prefix - 1, own->d.id, size) != 0) {
-        return false;
-    }
-    if (own->d.check_count > 1) {
-        snprintf(number, sizeof number, ":%zu", at + 1);
-    }
-    return strcmp(id + sizeof prefix - 1 + size, number) == 0;
-}
-
-static void report(struct call *call, enum hearsay_service_state state, const char *output)
-{
-    for (const struct own *own = call->agent->registry->first; own != NULL; own = own->next) {
-        for (size_t i = 0; i < own->d.check_count; i++) {
-            if (own->d.checks[i].kind == CHECK_TTL && has_id(own, i, call->name)) {
-                check_report(own->checks[i], state, bytes_of_string(output == NULL ? "" : output));
-                call->answer->status = 200;
-                call->answer->type = WEB_TEXT;
-                return;
-            }
-        }
-    }
-    call_fail(call, 500, "CheckID \"%s\" does not have associated TTL", call->name); /* clients register again when they read this */
-}
-
-void register_pass(struct call *call)
-{
-    report(call, HEARSAY_SERVICE_PASSING, call_argument(call, "note"));
-}
-
-void register_warn(struct call *call)
-{
-    report(call, HEARSAY_SERVICE_WARNING, call_argument(call, "note"));
-}
-
-void register_fail(struct call *call)
-{
-    report(call, HEARSAY_SERVICE_CRITICAL, call_argument(call, "note"));
-}
-
-static const char *text_of(json_t *object, const char *name)
+static const char *text_of(json_t *object, const char *name, const char *otherwise)
 {
     const char *key;
     json_t *value;
@@ -120,21 +74,52 @@ static const char *text_of(json_t *object, const char *name)
             return json_string_value(value);
         }
     }
-    return "";
+    return otherwise;
 }
 
-void register_update(struct call *call)
+void register_check(struct call *call)
 {
-    json_t *update = json_loadb((const char *)call->request->body.data, call->request->body.size, 0, NULL);
-    const char *status = text_of(update, "Status");
-    enum hearsay_service_state state = HEARSAY_SERVICE_PASSING;
-    while (state <= HEARSAY_SERVICE_CRITICAL && strcmp(status, hearsay_service_state_text(state)) != 0) {
-        state++;
-    }
-    if (state <= HEARSAY_SERVICE_CRITICAL) {
-        report(call, state, text_of(update, "Output"));
+    json_t *check = json_loadb((const char *)call->request->body.data, call->request->body.size, 0, NULL);
+    const char *id = text_of(check, "ServiceID", text_of(check, "service_id", ""));
+    if (!json_is_object(check)) {
+        call_fail(call, 400, "Request decode failed: send a JSON object");
+    } else if (id[0] == '\0') {
+        call_fail(call, 501, "checks of a node are not supported: give the check a ServiceID");
+    } else if (registry_find(call->agent->registry, id) == NULL) {
+        call_fail(call, 500, "ServiceID \"%.200s\" does not exist", id);
     } else {
+        change(call, (struct service_request){SERVICE_ADD_CHECK, .definition = call->request->body, .id = id});
+    }
+    json_decref(check);
+}
+
+/* Consul shows a maintenance as a check. */
+void register_remove_check(struct call *call)
+{
+    static const char prefix[] = "_service_maintenance:";
+    const char *id = strncmp(call->name, prefix, sizeof prefix - 1) == 0 ? call->name + sizeof prefix - 1 : NULL;
+    if (id == NULL ? strcmp(call->name, "_node_maintenance") == 0 : registry_find(call->agent->registry, id) != NULL) {
+        change(call, (struct service_request){SERVICE_MAINTAIN, .id = id});
+    } else {
+        change(call, (struct service_request){SERVICE_DROP_CHECK, .id = call->name});
+    }
+}
+
+/* The path says the state with pass, warn or fail. With update the body does. */
+void register_report(struct call *call)
+{
+    const char *verb = call->request->path + strlen("/v1/agent/check/"), *note = call_argument(call, "note");
+    const char *status = verb[0] == 'p' ? "passing" : verb[0] == 'w' ? "warning" : "critical";
+    json_t *update = json_loadb((const char *)call->request->body.data, call->request->body.size, JSON_ALLOW_NUL, NULL);
+    enum hearsay_service_state state;
+    status = verb[0] == 'u' ? text_of(update, "Status", "") : status;
+    note = verb[0] == 'u' ? text_of(update, "Output", "") : note == NULL ? "" : note;
+    if (!definition_state(status, &state)) {
         call_fail(call, 400, "Invalid check status: '%.60s'; send a JSON object whose Status is passing, warning or critical", status);
+    } else if (registry_report_by_id(call->agent->registry, call->name, state, bytes_of_string(note))) {
+        reply_changed(call, OP_SUCCESS(NULL));
+    } else { /* clients register again when they read this */
+        call_fail(call, 500, "CheckID \"%s\" does not have associated TTL", call->name);
     }
     json_decref(update);
 }
@@ -159,42 +144,114 @@ static void put_service(struct call *call, struct own *own)
     text_puts(&call->body, "}");
 }
 
+/* An object with what put writes for each service. */
+static void give_all(struct call *call, row_writer *put)
+{
+    struct web_list list = {.put = put, .end = "}"};
+    for (const struct own *own = call->agent->registry->first; own != NULL; own = own->next) {
+        web_list_add(&list, "", &(struct hearsay_service){.id = bytes_of_string(own->d.id)});
+    }
+    web_list_give(call, &list);
+}
+
+static void put_named_service(struct call *call, const struct row *row)
+{
+    json_key(&call->body, row->own->d.id, "");
+    put_service(call, row->own);
+}
+
 /* All, or the one that the path names. */
 void register_services(struct call *call)
 {
-    struct own *own = call->name[0] == '\0' ? call->agent->registry->first : registry_find(call->agent->registry, call->name);
+    struct own *own = registry_find(call->agent->registry, call->name);
     if (call->name[0] == '\0') {
         text_puts(&call->body, "{");
-        for (; own != NULL; own = own->next) {
-            json_key(&call->body, own->d.id, "");
-            put_service(call, own);
-        }
-        text_puts(&call->body, "}");
+        give_all(call, put_named_service);
     } else if (own != NULL) {
         put_service(call, own);
+        call_give(call);
     } else {
         call_fail(call, 404, "unknown service ID: %s", call->name);
-        return;
     }
-    call_give(call);
 }
 
-void register_checks(struct call *call)
+/* As a member of an object, or as an item of an array. */
+static void put_check(struct call *call, const struct hearsay_service *service, const struct consul_check *check, bool has_key)
+{
+    if (has_key) {
+        json_key(&call->body, check->id, "");
+    } else {
+        json_next(&call->body, "");
+    }
+    shapes_check(call, call->agent->name, service, check);
+}
+
+static void put_node_check(struct call *call, bool has_key)
+{
+    struct consul_check check = shapes_node_maintenance(bytes_of_string(call->agent->registry->maintenance));
+    if (check.notes.size > 0) {
+        put_check(call, NULL, &check, has_key);
+    }
+}
+
+static void put_checks(struct call *call, struct own *own, bool has_keys)
 {
     uint8_t value[HEARSAY_SERVICE_VALUE_MAX];
     struct consul_check checks[CONSUL_CHECKS_MAX];
     struct hearsay_service service;
     struct extras extras;
+    (void)view(own, value, &service);
+    registry_extras(own, &extras);
+    extras.node_maintenance = own->maintenance == NULL && own->registry->maintenance != NULL ? service.output : bytes_of(NULL, 0);
+    for (size_t i = 0, count = shapes_checks(&service, &extras, checks); i < count; i++) {
+        checks[i].output = i < extras.check_count ? bytes_of(own->checks[i]->output, own->checks[i]->output_size) : checks[i].output;
+        put_check(call, &service, &checks[i], has_keys);
+    }
+}
+
+static void put_named_checks(struct call *call, const struct row *row)
+{
+    put_checks(call, row->own, true);
+}
+
+void register_checks(struct call *call)
+{
     text_puts(&call->body, "{");
+    put_node_check(call, true);
+    give_all(call, put_named_checks);
+}
+
+/* For balancers: the status code tells the worst state. */
+void register_health(struct call *call)
+{
+    bool is_by_id = strncmp(call->name - 4, "/id/", 4) == 0;
+    const char *format = call_argument(call, "format");
+    bool is_text = (format != NULL && strcmp(format, "text") == 0) || strncmp(call->request->accept, "text/plain", 10) == 0;
+    int worst = -1;
+    text_puts(&call->body, is_by_id ? "" : "[");
     for (struct own *own = call->agent->registry->first; own != NULL; own = own->next) {
-        (void)view(own, value, &service);
-        registry_extras(own, &extras);
-        for (size_t i = 0, count = shapes_checks(&service, &extras, checks); i < count; i++) {
-            checks[i].output = i < extras.check_count ? bytes_of(own->checks[i]->output, own->checks[i]->output_size) : checks[i].output;
-            json_key(&call->body, checks[i].id, "");
-            shapes_check(call, call->agent->name, &service, &checks[i]);
+        if (strcmp(is_by_id ? own->d.id : own->d.name, call->name) == 0) {
+            enum hearsay_service_state state = registry_state(own);
+            text_puts(&call->body, worst < 0 ? "" : ",");
+            worst = (int)state > worst ? (int)state : worst;
+            json_open(&call->body, FIELDS(field_str("AggregatedStatus", hearsay_service_state_text(state))));
+            json_key(&call->body, "Service", "");
+            put_service(call, own);
+            json_key(&call->body, "Checks", "[");
+            put_node_check(call, false);
+            put_checks(call, own, false);
+            text_puts(&call->body, "]}");
         }
     }
-    text_puts(&call->body, "}");
+    if (is_by_id && worst < 0) {
+        json_put(&call->body, FIELDS(field_str("AggregatedStatus", "critical"), field_nil("Service"), field_nil("Checks")));
+    }
+    text_puts(&call->body, is_by_id ? "" : "]");
+    if (is_text) {
+        text_clear(&call->body);
+        text_puts(&call->body, worst < 0 ? "no such service" : hearsay_service_state_text((enum hearsay_service_state)worst));
+        call->answer->type = WEB_TEXT;
+    }
     call_give(call);
+    call->answer->status = (const int[]){404, 200, 429, 503, 503}[worst + 1];
 }

@@ -4,6 +4,7 @@
  */
 #include "agent/consul/routes.h"
 
+#include "agent/services/instances.h"
 #include "common/address.h"
 
 void shapes_id(struct hearsay_bytes seed, char id[CONSUL_ID_SIZE])
@@ -15,11 +16,10 @@ void shapes_id(struct hearsay_bytes seed, char id[CONSUL_ID_SIZE])
 
 void shapes_indexes(struct call *call, uint64_t index)
 {
-    json_add(&call->body, call->is_digest ? NULL : FIELDS(field_uint("CreateIndex", index), field_uint("ModifyIndex", index)));
+    json_add(&call->body, FIELDS(field_uint("CreateIndex", index), field_uint("ModifyIndex", index)));
 }
 
-/* Leaves the object open. */
-static void open_tags(struct text *out, const char *name, const struct hearsay_member *member)
+void shapes_open_tags(struct text *out, const char *name, const struct hearsay_member *member)
 {
     struct hearsay_bytes key, value;
     json_key(out, name, "{");
@@ -40,7 +40,7 @@ void shapes_member(struct call *call, const struct hearsay_member *member)
                                   field_uint("Status", statuses[member->status]), field_uint("ProtocolMin", v[0]),
                                   field_uint("ProtocolMax", v[1]), field_uint("ProtocolCur", v[2]), field_uint("DelegateMin", v[3]),
                                   field_uint("DelegateMax", v[4]), field_uint("DelegateCur", v[5])));
-    open_tags(&call->body, "Tags", member);
+    shapes_open_tags(&call->body, "Tags", member);
     json_add(&call->body, FIELDS(FIELD_IF(!hearsay_find_tag(member, "dc", &known), field_str("dc", call->agent->config->consul_datacenter)),
                                  FIELD_IF(!hearsay_find_tag(member, "role", &known), field_str("role", "node"))));
     text_puts(&call->body, "}}");
@@ -56,19 +56,8 @@ void shapes_node(struct call *call, const struct hearsay_member *member, const c
                                            field_str(is_six ? "wan_ipv6" : "wan_ipv4", ip));
     json_add(&call->body, FIELDS(field_str("ID", id), field_str("Node", member->name), field_str("Address", ip),
                                  field_str("Datacenter", call->agent->config->consul_datacenter), field_map("TaggedAddresses", addresses)));
-    open_tags(&call->body, meta_key, member);
+    shapes_open_tags(&call->body, meta_key, member);
     text_puts(&call->body, "}");
-}
-
-static void put_tags(struct text *out, const char *name, const struct hearsay_service *service)
-{
-    struct hearsay_bytes tag;
-    json_key(out, name, "[");
-    for (size_t position = 0; service != NULL && hearsay_service_next_tag(service, &position, &tag);) {
-        json_next(out, "");
-        text_json(out, tag);
-    }
-    text_puts(out, "]");
 }
 
 /* /v1/catalog/service has node and service in one object, and other names for the service's keys. */
@@ -78,7 +67,6 @@ void shapes_service(struct call *call, const struct hearsay_service *service, st
 {
     struct text *out = &call->body;
     struct hearsay_service own = {.rtt = 0}; /* without the address of its node */
-    struct hearsay_bytes key, text;
     struct extras extras;
     char ip[46];
     (void)hearsay_service_decode(value, &own);
@@ -89,12 +77,7 @@ void shapes_service(struct call *call, const struct hearsay_service *service, st
                          field_uint(KEY("Port"), service->address.port),
                          field_map(KEY("Weights"), FIELDS(field_uint("Passing", 1), field_uint("Warning", 1))),
                          field_bool(KEY("EnableTagOverride"), false), FIELD_IF(is_flat, field_str("ServiceKind", ""))));
-    put_tags(out, KEY("Tags"), service);
-    json_key(out, KEY("Meta"), "{");
-    for (size_t position = 0; hearsay_service_next_meta(service, &position, &key, &text);) {
-        json_pair(out, key, text);
-    }
-    text_puts(out, "}");
+    instances_put_labels(service, KEY("Tags"), KEY("Meta"), out);
 }
 
 /* ---- checks ---- */
@@ -112,8 +95,7 @@ size_t shapes_checks(const struct hearsay_service *service, const struct extras 
         if (extra->id.size > 0) {
             snprintf(check->id, sizeof check->id, "%.*s", TEXT(extra->id));
         } else {
-            snprintf(check->id, sizeof check->id, extras->check_count == 1 ? "service:%.*s" : "service:%.*s:%zu", TEXT(service->id),
-                     count + 1);
+            (void)definition_default_id(check->id, service->id, count, extras->check_count);
         }
         snprintf(check->name, sizeof check->name, extra->name.size > 0 ? "%.*s" : "Service '%.*s' check",
                  TEXT(extra->name.size > 0 ? extra->name : service->name));
@@ -123,6 +105,9 @@ size_t shapes_checks(const struct hearsay_service *service, const struct extras 
         }
     }
     struct consul_check *last = &checks[count];
+    if (extras->node_maintenance.size > 0 && bytes_equal(extras->node_maintenance, service->output)) {
+        return count; /* only its node is in maintenance */
+    }
     if (service->state == HEARSAY_SERVICE_MAINTENANCE) {
         *last = (struct consul_check){.name = "Service Maintenance Mode",
                                       .notes = service->output,
@@ -147,6 +132,12 @@ struct consul_check shapes_node_check(const struct hearsay_member *member)
                                  .state = is_up ? HEARSAY_SERVICE_PASSING : HEARSAY_SERVICE_CRITICAL};
 }
 
+struct consul_check shapes_node_maintenance(struct hearsay_bytes reason)
+{
+    return (struct consul_check){"_node_maintenance", "Node Maintenance Mode", reason, .type = bytes_of_string("maintenance"),
+                                 .state = HEARSAY_SERVICE_CRITICAL};
+}
+
 void shapes_check(struct call *call, const char *node, const struct hearsay_service *service, const struct consul_check *check)
 {
     struct hearsay_bytes none = bytes_of("", 0);
@@ -155,7 +146,7 @@ void shapes_check(struct call *call, const char *node, const struct hearsay_serv
                                   field_text("Output", check->output), field_text("ServiceID", service == NULL ? none : service->id),
                                   field_text("ServiceName", service == NULL ? none : service->name), field_text("Type", check->type),
                                   field_json("Definition", "{}")));
-    put_tags(&call->body, "ServiceTags", service);
+    instances_put_labels(service, "ServiceTags", NULL, &call->body);
     shapes_indexes(call, service == NULL ? 1 : service->change);
     text_puts(&call->body, "}");
 }

@@ -37,7 +37,7 @@ static struct page page_of(const char *prefix, const char *separator, size_t byt
 
 static const char *separator_of(const struct call *call)
 {
-    const char *separator = call_argument(call, "separator");
+    const char *separator = call_argument(call, call_argument(call, "separator") != NULL ? "separator" : "seperator"); /* as Consul */
     if (call_argument(call, "keys") == NULL) {
         return NULL;
     }
@@ -79,7 +79,7 @@ static void put_slice(const struct agent *agent, struct page *page, struct text 
 
 static enum http_next next_slice(struct web *web, struct web_talk *talk)
 {
-    struct text *after = &talk->rest;
+    struct text *after = &talk->list.rest;
     struct page page = page_of(talk->name, talk->separator, SLICE_BYTES);
     if (after->size == 0) {
         return HTTP_END;
@@ -89,12 +89,6 @@ static enum http_next next_slice(struct web *web, struct web_talk *talk)
     text_clear(after);
     text_put(after, page.after.data, page.is_more ? page.after.size : 0);
     return HTTP_CHUNK;
-}
-
-static void answer_missing(struct call *call)
-{
-    call->answer->status = 404;
-    call->answer->type = WEB_TEXT;
 }
 
 static void answer_list(struct call *call)
@@ -107,7 +101,7 @@ static void answer_list(struct call *call)
     text_puts(&call->body, "[");
     put_slice(call->agent, &page, &call->body);
     if (page.count == 0 && (call->name[0] != '\0' || page.has_values)) {
-        answer_missing(call);
+        call_fail(call, 404, "%s", "");
         return;
     }
     call_give(call);
@@ -116,7 +110,7 @@ static void answer_list(struct call *call)
         talk->next_chunk = next_slice;
         talk->name = call->name;
         talk->separator = separator_of(call);
-        text_put(&talk->rest, page.after.data, page.after.size);
+        text_put(&talk->list.rest, page.after.data, page.after.size);
         call->answer->is_stream = true;
     }
 }
@@ -134,7 +128,7 @@ static void answer_one(struct call *call)
         return;
     }
     if (!is_there) {
-        answer_missing(call);
+        call_fail(call, 404, "%s", "");
     } else if (call_argument(call, "raw") != NULL) {
         text_put(&call->body, entry.value.data, entry.value.size);
         call->answer->type = WEB_TEXT;

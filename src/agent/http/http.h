@@ -10,7 +10,7 @@
 #include <hearsay/types.h>
 #include <uv.h>
 
-#define HTTP_DOOR 10u /* changes when this header does */
+#define HTTP_DOOR 11u /* changes when this header does */
 #define HTTP_ARGUMENTS 32
 #define HTTP_BODY_MAX (1u << 20)
 
@@ -19,7 +19,7 @@ struct http_talk; /* one request, for as long as it lasts */
 /* Everything borrowed; what it points to lives until forget. */
 struct http_request {
     const char *method;    /* "GET", "PUT", … */
-    const char *path;      /* percent-decoded, begins with '/' */
+    char *path;            /* percent-decoded, begins with '/'; the agent may shorten it */
     const char *arguments[HTTP_ARGUMENTS]; /* "key=value", percent-decoded; ends with NULL when there are fewer */
     const char *authorization, *consul_token, *host, *origin, *last_event_id, *accept; /* header fields; "" when absent */
     struct hearsay_bytes body;

@@ -185,7 +185,7 @@ static const char *condition_of(const struct http_talk *c)
 static struct http_request request_of(struct http_talk *c, bool is_last_try)
 {
     struct http_request request = {.method = c->method,
-                                   .path = c->target.path,
+                                   .path = c->target.text,
                                    .authorization = field(c, "Authorization"),
                                    .consul_token = field(c, "X-Consul-Token"),
                                    .host = field(c, "Host"),

@@ -45,7 +45,6 @@ bool target_read(struct target *target, const char *raw)
     if (target->text == NULL) {
         return false;
     }
-    target->path = target->text;
     char *next = strchr(target->text, '?');
     for (size_t i = 0; next != NULL && i < HTTP_ARGUMENTS;) {
         char *argument = next + 1;

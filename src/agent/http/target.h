@@ -9,8 +9,8 @@
 #include "agent/http/http.h"
 
 struct target {
-    char *text; /* everything lies in here */
-    const char *path, *arguments[HTTP_ARGUMENTS];
+    char *text; /* the path; the arguments lie behind it */
+    const char *arguments[HTTP_ARGUMENTS];
 };
 
 /* False when it is malformed, or without memory. */

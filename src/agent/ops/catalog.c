@@ -84,6 +84,12 @@ void ops_change_service(const struct service_request *request, struct op *op)
         text_puts(&op->text, registry_register(registry, request->definition, request->has_more));
     } else if (request->kind == SERVICE_MAINTAIN) {
         text_puts(&op->text, registry_maintain(registry, request->id, request->reason));
+    } else if (request->kind == SERVICE_MERGE) {
+        text_puts(&op->text, registry_merge(registry, request->definition, request->replaces_checks));
+    } else if (request->kind == SERVICE_ADD_CHECK) {
+        text_puts(&op->text, registry_add_check(registry, request->id, request->definition));
+    } else if (request->kind == SERVICE_DROP_CHECK) {
+        text_puts(&op->text, registry_remove_check(registry, request->id));
     } else if (!request->may_be_absent || registry_find(registry, request->id) != NULL) {
         text_puts(&op->text, registry_deregister(registry, request->id));
     }

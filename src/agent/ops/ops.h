@@ -53,6 +53,7 @@ const char *ops_disk_fault(const struct agent *agent);
 /* need says when a missing key is OP_NOT_FOUND. */
 struct op_result ops_get(const struct agent *agent, struct hearsay_bytes key, enum ops_need need, struct hearsay_entry *entry);
 uint64_t ops_newest_change(const struct agent *agent);
+bool ops_is_of_service(struct hearsay_bytes key);
 
 #define PAGE_ENTRIES 1000u
 #define PAGE_BYTES ((size_t)256 << 10)
@@ -105,9 +106,11 @@ uint64_t ops_catalog_digest(const struct agent *agent, const struct catalog_quer
 uint64_t ops_catalog_index(const struct agent *agent, struct hearsay_bytes name);
 
 struct service_request {
-    enum { SERVICE_REGISTER, SERVICE_DEREGISTER, SERVICE_MAINTAIN } kind;
+    enum { SERVICE_REGISTER, SERVICE_DEREGISTER, SERVICE_MAINTAIN, SERVICE_MERGE, SERVICE_ADD_CHECK, SERVICE_DROP_CHECK } kind;
+    bool replaces_checks; /* of a merge, which follows Consul's rules */
     struct hearsay_bytes definition;
-    const char *id, *reason; /* reason NULL = the maintenance ends */
+    const char *id;     /* of the service, or of the check to drop; NULL = the maintenance is of the node */
+    const char *reason; /* NULL = the maintenance ends */
     uint64_t timeout_ms;
     bool has_more;       /* further registrations follow, and only the last one waits for the disk */
     bool may_end_series; /* a refusal waits for the disk too */
@@ -141,7 +144,7 @@ void ops_watch_keys(const struct agent *agent, struct watch *watch, struct hears
 void ops_watch_services(struct watch *watch, const struct catalog_query *query);
 enum watch_step ops_watch_next(const struct agent *agent, struct watch *watch, struct hearsay_entry *entry);
 /* Has any key with this prefix, or just this key, changed after that number? True also if the node does not remember. */
-bool ops_has_changed(const struct agent *agent, struct hearsay_bytes key, bool is_prefix, uint64_t after);
+bool ops_has_changed(const struct agent *agent, struct hearsay_bytes key, bool is_prefix, bool hides_services, uint64_t after);
 void ops_watch_deinit(struct watch *watch);
 
 /* ---- events.c ---- */

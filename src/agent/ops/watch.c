@@ -68,13 +68,13 @@ enum watch_step ops_watch_next(const struct agent *agent, struct watch *watch, s
     return WATCH_RESET;
 }
 
-bool ops_has_changed(const struct agent *agent, struct hearsay_bytes key, bool is_prefix, uint64_t after)
+bool ops_has_changed(const struct agent *agent, struct hearsay_bytes key, bool is_prefix, bool hides_services, uint64_t after)
 {
     struct hearsay_entry entry;
     enum hearsay_change found;
     do {
         found = hearsay_next_change(agent->node, key, &after, &entry);
-    } while (found == HEARSAY_CHANGE_FOUND && !is_prefix && entry.key.size != key.size);
+    } while (found == HEARSAY_CHANGE_FOUND && (is_prefix ? hides_services && ops_is_of_service(entry.key) : entry.key.size != key.size));
     return found != HEARSAY_CHANGE_NONE;
 }
 

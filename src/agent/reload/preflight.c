@@ -5,7 +5,6 @@
 #include "agent/reload/preflight.h"
 
 #include "agent/config/credentials.h"
-#include "agent/config/definition.h"
 #include "agent/consul/consul.h"
 #include "agent/join/discovery.h"
 #include "agent/dns/dns.h"
@@ -32,30 +31,6 @@ static bool check_handlers(const struct config *c, char *error, size_t size)
 {
     struct handlers trial = {0};
     return handlers_set(&trial, &c->event_handlers, error, size) && handlers_set(&trial, &(struct words){0}, error, size);
-}
-
-/* Each definition was checked when its file was read. */
-static bool check_services(const struct words *services, bool has_store, char *error, size_t size)
-{
-    json_t *ids = must(json_object());
-    error[0] = '\0';
-    if (services->count > 0 && !has_store) {
-        snprintf(error, size, "services are kept in the shared store: set \"store\": true");
-    } else if (services->count > REGISTRY_MOST) {
-        snprintf(error, size, "there are more than %d services", REGISTRY_MOST);
-    }
-    for (size_t i = 0; i < services->count && error[0] == '\0'; i++) {
-        struct definition service;
-        struct complaint complaint;
-        json_t *object = must(json_loads(services->at[i], 0, NULL));
-        if (definition_read(&service, object, &complaint) && json_object_get(ids, service.id) != NULL) {
-            snprintf(error, size, "two services have the id '%s': give one of them an 'id' of its own", service.id);
-        }
-        json_object_set_new(ids, service.id, object);
-        definition_free(&service);
-    }
-    json_decref(ids);
-    return error[0] == '\0';
 }
 
 static bool check_parts(const struct config *c, char *error, size_t size)
@@ -94,7 +69,7 @@ bool preflight_all(struct config *c, char *error, size_t size)
     bool is_fine = setup_resolve(c, error, size) && tags_load(c, &tags, error, size) && setup_options(c, &tags, &options, error, size) &&
                    check_options(&options.node, error, size) && preflight_address("bind", c->bind, error, size) &&
                    preflight_address("advertise", c->advertise, error, size) &&
-                   check_services(&c->services, options.node.store != 0, error, size) && check_parts(c, error, size);
+                   registry_check(&c->services, options.node.store != 0, error, size) && check_parts(c, error, size);
     if (!is_fine) {
         credentials_name_originals(error, size);
     }

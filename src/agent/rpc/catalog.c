@@ -30,13 +30,13 @@ static void end_change(const struct op *op, struct op_result result)
 static bool change(struct session *session, uint64_t seq, struct hearsay_bytes body, struct service_request request)
 {
     struct hearsay_bytes id = {NULL, 0}, reason = id;
-    bool is_off = false;
+    bool is_off = false, is_of_node = false;
     if (!BODY_READ(body, INTO("Definition", &request.definition), INTO("ID", &id), INTO("Reason", &reason), INTO("Off", &is_off),
-                   INTO("More", &request.has_more))) {
+                   INTO("More", &request.has_more), INTO("WholeNode", &is_of_node))) {
         return false;
     }
     char *own_id = fields_string(id), *own_reason = fields_string(reason);
-    request.id = own_id;
+    request.id = is_of_node && request.kind == SERVICE_MAINTAIN ? NULL : own_id;
     request.reason = is_off ? NULL : own_reason;
     request.has_more &= request.kind == SERVICE_REGISTER;
     request.may_end_series = true;

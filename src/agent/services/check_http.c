@@ -39,7 +39,9 @@ static struct {
 struct check_http {
     uv_loop_t *loop;
     int fd; /* -1 unless it waits for libcurl to take it */
-    bool keeps;
+    bool keeps, is_grpc;
+    struct text message; /* of gRPC */
+    bool is_grpc_ok;     /* its status */
     size_t head_bytes, body_bytes;
     CURL *easy;
     struct curl_slist *headers, *connect_to;
@@ -62,6 +64,19 @@ static struct check_http *request_of(CURL *easy)
     return (void *)own;
 }
 
+/* The message has five bytes of frame, and then the status as field 1 unless that is 0. */
+static void judge_grpc(struct check_http *http)
+{
+    static const char *const states[] = {"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"};
+    const uint8_t *bytes = (const uint8_t *)http->message.data;
+    unsigned state = http->message.size >= 7 && bytes[0] == 0 && bytes[5] == 0x08 && bytes[6] < 4 ? bytes[6] : 0;
+    if (http->is_grpc_ok) {
+        text_clear(&http->answer.output);
+        text_printf(&http->answer.output, "gRPC status %s", states[state]);
+    }
+    http->answer.code = http->is_grpc_ok && state == 1 ? 200 : 503;
+}
+
 static void conclude(struct check_http *http, CURLcode result)
 {
     struct check_http_answer *answer = &http->answer;
@@ -70,13 +85,15 @@ static void conclude(struct check_http *http, CURLcode result)
     }
     answer->is_over = true;
     answer->is_shortage = answer->code == 0 && result == CURLE_OUT_OF_MEMORY;
-    if (answer->code != 0) {
+    if (http->is_grpc && answer->output.size > 0) {
+        judge_grpc(http);
+    } else if (answer->code != 0) {
         curl.easy_getinfo(http->easy, CURLINFO_REDIRECT_URL, &answer->location);
     } else if (http->head_bytes > HEAD_BYTES) {
         text_puts(&answer->output, "the headers of the answer have more than 256 KiB");
     } else if (result == CURLE_OK || result == CURLE_UNSUPPORTED_PROTOCOL || result == CURLE_GOT_NOTHING ||
                result == CURLE_WEIRD_SERVER_REPLY) {
-        text_puts(&answer->output, "the answer is not HTTP");
+        text_puts(&answer->output, http->is_grpc ? "the answer is not gRPC" : "the answer is not HTTP");
     } else {
         text_printf(&answer->output, "no answer: %s%s", http->error[0] != '\0' ? http->error : curl.easy_strerror(result),
                     result == CURLE_PEER_FAILED_VERIFICATION ? "; see tls_server_name, SSL_CERT_FILE and tls_skip_verify" : "");
@@ -113,7 +130,10 @@ static size_t on_header(char *line, size_t one, size_t size, void *user)
     snprintf(first, sizeof first, "%.*s", (int)size, line);
     const char *space = answer->code == 0 && strncmp(first, "HTTP/", 5) == 0 ? strchr(first, ' ') : NULL;
     unsigned long code = space == NULL ? 0 : strtoul(space, NULL, 10);
-    if (code >= 200 && code <= 999) {
+    if (http->is_grpc && (code != 0 || strncmp(first, "grpc-status:", 12) == 0 || strncmp(first, "grpc-message:", 13) == 0)) {
+        http->is_grpc_ok |= strncmp(first, "grpc-status: 0\r", 15) == 0;
+        text_printf(&answer->output, "%s%.*s", answer->output.size > 0 ? "; " : "", (int)strcspn(first, "\r\n"), first);
+    } else if (code >= 200 && code <= 999) {
         answer->code = (unsigned)code;
         text_printf(&answer->output, "%.*s\n", (int)strcspn(first, "\r\n"), first);
         http->on_news(http->user);
@@ -127,9 +147,10 @@ static size_t on_body(char *data, size_t one, size_t size, void *user)
 {
     struct check_http *http = user;
     struct check_http_answer *answer = &http->answer;
-    size_t room = OUTPUT_BYTES - answer->output.size;
+    struct text *kept = http->is_grpc ? &http->message : &answer->output;
+    size_t room = OUTPUT_BYTES - kept->size;
     (void)one;
-    text_put(&answer->output, data, size < room ? size : room);
+    text_put(kept, data, size < room ? size : room);
     http->body_bytes += size;
     bool is_redirect = answer->code / 100 == 3 && http->body_bytes <= REDIRECT_BYTES;
     return size < room || is_redirect || (http->keeps && http->body_bytes <= BODY_BYTES) ? size : 0;
@@ -212,21 +233,53 @@ static void add_header(struct check_http *http, const char *line)
     http->headers = must(curl.slist_append(http->headers, line));
 }
 
-/* libcurl takes the name for TLS from the URL, so that gets the other name, and the header Host keeps the first. */
+static void put_host(struct text *out, const char *host, uint16_t port)
+{
+    const char *left = strchr(host, ':') != NULL ? "[" : "";
+    text_printf(out, port == 0 ? "%s%s%s" : "%s%s%s:%u", left, host, left[0] == '[' ? "]" : "", port);
+}
+
+/* libcurl takes the name for TLS from the URL, so that gets the other name, and the header Host keeps the first. libcurl also refuses some
+ * spellings that people use, so the host is written anew, and spaces and other letters than ASCII are encoded. */
 static void set_url(struct check_http *http, const struct check_http_order *order)
 {
-    const struct target *t = order->target;
-    const char *url = order->url, *name = order->check == NULL ? NULL : order->check->tls_server_name;
+    const struct target *t = order->target, *peer = order->peer;
+    const char *name = order->check == NULL || !t->is_tls ? NULL : order->check->tls_server_name;
     struct text text = {0};
-    if (name != NULL && t->is_tls) {
-        text_printf(&text, "Host: %.*s", (int)(t->host_end - t->host_at), url + t->host_at);
+    if (name != NULL && !http->is_grpc) {
+        text_puts(&text, "Host: ");
+        put_host(&text, peer->host, peer->port == 443 ? 0 : peer->port);
         add_header(http, text.data); /* libcurl sends only the first Host */
         text_clear(&text);
-        text_printf(&text, "%.*s%s:%u%s", (int)t->host_at, url, name, t->port, url + t->host_end);
-        url = text.data;
     }
-    curl.easy_setopt(http->easy, CURLOPT_URL, url);
+    text_printf(&text, "%.*s%s", (int)t->host_at, order->url, !http->is_grpc ? "" : t->is_tls ? "https://" : "http://");
+    put_host(&text, name != NULL ? name : t->host, t->port);
+    for (const char *at = http->is_grpc ? "/grpc.health.v1.Health/Check" : order->url + t->host_end; *at != '\0'; at++) {
+        text_printf(&text, *at == ' ' || (uint8_t)*at > 0x7f ? "%%%02X" : "%c", (uint8_t)*at);
+    }
+    curl.easy_setopt(http->easy, CURLOPT_URL, text.data);
+    curl.easy_setopt(http->easy, CURLOPT_PATH_AS_IS, 1L);
     text_deinit(&text);
+}
+
+/* The name of the service is field 1 of the message. */
+static void set_grpc_request(struct check_http *http, const struct check_http_order *order)
+{
+    const char *rest = order->url + order->target->host_end, *service = rest + (rest[0] == '/');
+    size_t size = strlen(service), head = size < 128 ? 2 : 3;
+    uint8_t frame[8] = {[5] = 0x0a, (uint8_t)(size < 128 ? size : size | 128), (uint8_t)(size >> 7)};
+    struct text body = {0};
+    bytes_put_u32(frame + 1, (uint32_t)(head + size));
+    text_put(&body, frame, 5 + head);
+    text_puts(&body, service);
+    set_url(http, order);
+    add_header(http, "Content-Type: application/grpc");
+    add_header(http, "TE: trailers");
+    curl.easy_setopt(http->easy, CURLOPT_HTTPHEADER, http->headers);
+    curl.easy_setopt(http->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE);
+    curl.easy_setopt(http->easy, CURLOPT_POSTFIELDSIZE, (long)body.size);
+    curl.easy_setopt(http->easy, CURLOPT_COPYPOSTFIELDS, body.data);
+    text_deinit(&body);
 }
 
 static void set_request(struct check_http *http, const struct check_http_order *order)
@@ -240,12 +293,13 @@ static void set_request(struct check_http *http, const struct check_http_order *
         add_header(http, "Connection: close");
     }
     add_header(http, "Expect:");
+    add_header(http, "Content-Type:"); /* or libcurl calls a body a form */
     curl.easy_setopt(http->easy, CURLOPT_HTTPHEADER, http->headers);
     const char *method = check == NULL || check->method == NULL ? "GET" : check->method;
     if (strcasecmp(method, "HEAD") == 0) {
         curl.easy_setopt(http->easy, CURLOPT_NOBODY, 1L);
     } else if (order->has_body && check != NULL) {
-        if (check->body != NULL || strcmp(method, "POST") == 0 || strcmp(method, "PUT") == 0) {
+        if (check->body != NULL || strcmp(method, "POST") == 0 || strcmp(method, "PUT") == 0 || strcmp(method, "PATCH") == 0) {
             curl.easy_setopt(http->easy, CURLOPT_COPYPOSTFIELDS, check->body == NULL ? "" : check->body);
         }
         curl.easy_setopt(http->easy, CURLOPT_CUSTOMREQUEST, method);
@@ -256,7 +310,7 @@ static void set_request(struct check_http *http, const struct check_http_order *
  * finds kept connections by it: the URLs of several hosts may have one tls_server_name. */
 static void set_connection(struct check_http *http, const struct check_http_order *order)
 {
-    uint64_t hash = bytes_hash(bytes_of_string(order->target->host), order->target->port);
+    uint64_t hash = bytes_hash(bytes_of_string(order->peer->host), order->peer->port);
     const char *trusted = getenv("SSL_CERT_FILE");
     bool skips_verify = order->skips_verify;
     CURL *easy = http->easy;
@@ -286,6 +340,7 @@ struct check_http *check_http_start(uv_loop_t *loop, int fd, const struct check_
 {
     struct check_http *http = must(malloc(sizeof *http));
     *http = (struct check_http){.loop = loop, .fd = fd, .keeps = order->keeps, .on_news = order->on_news, .user = order->user};
+    http->is_grpc = order->check != NULL && order->check->kind == CHECK_GRPC;
     CURL *easy = http->easy = must(curl.easy_init());
     curl.easy_setopt(easy, CURLOPT_PRIVATE, http);
     curl.easy_setopt(easy, CURLOPT_ERRORBUFFER, http->error);
@@ -295,7 +350,7 @@ struct check_http *check_http_start(uv_loop_t *loop, int fd, const struct check_
     curl.easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
     curl.easy_setopt(easy, CURLOPT_WRITEDATA, http);
     set_connection(http, order);
-    set_request(http, order);
+    (http->is_grpc ? set_grpc_request : set_request)(http, order);
     if (curl.multi_add_handle(curl.multi, easy) != CURLM_OK) {
         conclude(http, CURLE_OUT_OF_MEMORY);
     }
@@ -318,6 +373,7 @@ void check_http_close(struct check_http *http)
         close(http->fd);
     }
     text_deinit(&http->answer.output);
+    text_deinit(&http->message);
     free(http);
 }
 
@@ -340,7 +396,7 @@ const char *check_http_load(void)
 #define FIND(name) is_whole = is_whole && (*(void **)&curl.name = dlsym(library, "curl_" #name)) != NULL;
     FUNCTIONS(FIND)
     if (!is_whole || (curl.multi = curl.multi_init()) == NULL) {
-        return "HTTP checks need libcurl.so.4, which cannot be loaded: install it (Debian: libcurl4)";
+        return "HTTP and gRPC checks need libcurl.so.4, which cannot be loaded: install it (Debian: libcurl4)";
     }
     struct rlimit files = {0};
     (void)getrlimit(RLIMIT_NOFILE, &files);

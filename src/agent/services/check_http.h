@@ -2,6 +2,7 @@
  *
  * One HTTP request of a check, by libcurl, on a socket that is connected already, or on a connection that an earlier request has kept.
  * libcurl therefore resolves no names, which could make the loop wait. The caller keeps the time limit and follows redirects.
+ * A gRPC check is such a request too (grpc.health.v1.Health/Check). It gets its code at its end: 200 if the service is serving.
  */
 #ifndef HEARSAY_AGENT_CHECK_HTTP_H
 #define HEARSAY_AGENT_CHECK_HTTP_H
@@ -16,6 +17,7 @@ struct check_http_order {
     const struct check_definition *check; /* NULL = a plain GET */
     const char *url;
     const struct target *target; /* of the URL */
+    const struct target *peer;   /* who is asked */
     bool has_body;               /* false after a redirect that asks for a GET */
     bool skips_verify;
     bool keeps;                  /* the connection stays open for other requests */
@@ -31,6 +33,11 @@ struct check_http_answer {
     const char *location; /* of a redirect that is over, or NULL */
     struct text output;   /* the status line and the beginning of the body; without a code, what went wrong */
 };
+
+static inline bool check_http_serves(const struct check_definition *check)
+{
+    return check->kind == CHECK_HTTP || check->kind == CHECK_GRPC;
+}
 
 /* Returns NULL when libcurl is loaded, or else why it cannot be. */
 const char *check_http_load(void);

@@ -24,7 +24,7 @@ struct check_net {
     struct check_http *http; /* NULL unless it is being asked */
     const struct check_definition *check;
     char *url;
-    struct target target, first;
+    struct target target, peer, first; /* of the URL; who is asked; of the definition */
     unsigned redirects;
     enum check_connection connection;
     bool is_reusing;
@@ -147,10 +147,11 @@ static void on_news(void *user)
 static void ask(struct check_net *n, int fd)
 {
     /* Headers and body may be secret: they go to no other host, and not from HTTPS to HTTP. */
-    bool is_home = strcasecmp(n->target.host, n->first.host) == 0 && n->target.is_tls >= n->first.is_tls;
+    bool is_home = strcasecmp(n->peer.host, n->first.host) == 0 && n->target.is_tls >= n->first.is_tls;
     struct check_http_order order = {.check = is_home ? n->check : NULL,
                                      .url = n->url != NULL ? n->url : n->check->target,
                                      .target = &n->target,
+                                     .peer = &n->peer,
                                      .has_body = !n->is_get,
                                      .skips_verify = n->check->skips_verify,
                                      .keeps = n->connection == CHECK_REUSES_AND_KEEPS && n->redirects == 0,
@@ -174,6 +175,19 @@ static void on_connected(void *user, int fd, const char *error)
     }
 }
 
+/* Does the check call its instance so, for TLS or in the header Host? The resolver may have another machine under that name. */
+static bool is_own_name(const struct check_definition *check, const char *host)
+{
+    size_t size = strlen(host);
+    for (size_t i = 0; i < check->headers.count; i++) {
+        const char *line = check->headers.at[i];
+        if (strncasecmp(line, "Host: ", 6) == 0 && strncasecmp(line + 6, host, size) == 0 && strcspn(line + 6, ":") == size) {
+            return true;
+        }
+    }
+    return check->tls_server_name != NULL && strcasecmp(check->tls_server_name, host) == 0;
+}
+
 static void connect_to(struct check_net *n, const char *target)
 {
     char error[200];
@@ -181,12 +195,19 @@ static void connect_to(struct check_net *n, const char *target)
         fail(n, "cannot follow the redirect", "it leads to no URL of HTTP or HTTPS");
         return;
     }
+    n->target.is_tls |= n->check->kind == CHECK_GRPC && n->check->uses_tls;
     n->first = n->redirects == 0 ? n->target : n->first;
+    n->peer = n->target;
+    if (is_own_name(n->check, n->target.host) && strcasecmp(n->target.host, n->first.host) != 0) {
+        bool is_same_port = n->target.is_tls == n->first.is_tls && n->target.port == (n->target.is_tls ? 443 : 80);
+        n->peer = n->first;
+        n->peer.port = is_same_port ? n->first.port : n->target.port;
+    }
     if (n->is_reusing) {
         ask(n, -1);
         return;
     }
-    n->dial = dial_start(n->clock.loop, n->target.host, n->target.port, on_connected, n);
+    n->dial = dial_start(n->clock.loop, n->peer.host, n->peer.port, on_connected, n);
     if (n->dial == NULL) {
         n->is_shortage = true;
         fail(n, "cannot connect", "out of memory");
@@ -197,7 +218,7 @@ static void connect_to(struct check_net *n, const char *target)
 static void on_begin(uv_timer_t *timer)
 {
     struct check_net *n = timer->data;
-    const char *missing = n->check->kind == CHECK_HTTP ? check_http_load() : NULL;
+    const char *missing = check_http_serves(n->check) ? check_http_load() : NULL;
     if (missing != NULL) {
         end(n, HEARSAY_SERVICE_CRITICAL, missing);
         return;

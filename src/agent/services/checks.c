@@ -25,6 +25,7 @@
 #define FEW_HTTPS 32           /* so many checks make a handshake for each run */
 #define KEEP_PER_CHECK_MS 600  /* so fewer than two connections are renewed each second */
 #define KEEP_MOST_MS 600000
+#define ROW_MOST 1000 /* no threshold is higher */
 #define SILENCE "no heartbeat in time"
 
 static void run_some(struct checks *checks, struct check_line *line);
@@ -49,7 +50,7 @@ static bool is_https(const struct check_definition *d)
 /* A TLS handshake costs as much as a process. Many at once would hold up the loop and miss their time limits. */
 static bool is_costly(const struct check_definition *d)
 {
-    return d->kind == CHECK_SCRIPT || is_https(d);
+    return d->kind == CHECK_SCRIPT || is_https(d) || (d->kind == CHECK_GRPC && d->uses_tls);
 }
 
 static struct check_line *line_of(struct check *check)
@@ -95,8 +96,23 @@ static bool keep_output(struct check *check, struct hearsay_bytes output)
     return true;
 }
 
+/* The state after this result. The first one counts at once, a warning is a success, and failures may give a warning first. */
+static enum hearsay_service_state count_as_consul(struct check *check, enum hearsay_service_state result)
+{
+    const struct check_definition *d = check->definition;
+    int32_t step = result == HEARSAY_SERVICE_CRITICAL ? -1 : 1, before = check->row * step;
+    uint32_t count = before == 0 || before >= ROW_MOST ? ROW_MOST : before > 0 ? (uint32_t)before + 1 : 1;
+    check->row = step * (int32_t)count;
+    if (count >= (step > 0 ? d->successes : d->failures)) {
+        return result;
+    }
+    return step < 0 && count >= d->warnings && check->state == HEARSAY_SERVICE_PASSING ? HEARSAY_SERVICE_WARNING : check->state;
+}
+
 static void conclude(struct check *check, enum hearsay_service_state state, struct hearsay_bytes output)
 {
+    bool is_counted = check->definition->warnings > 0;
+    state = is_counted ? count_as_consul(check, state) : state;
     bool is_good = state == HEARSAY_SERVICE_PASSING;
     bool is_first = !check->has_result;
     bool is_new = keep_output(check, output);
@@ -105,7 +121,7 @@ static void conclude(struct check *check, enum hearsay_service_state state, stru
     check->result_ms = (int64_t)uv_now(check->checks->loop);
     check->streak = state == check->state ? 0 : check->is_streak_good == is_good ? check->streak + 1 : 1;
     check->is_streak_good = is_good;
-    if (check->streak >= (is_good ? check->definition->successes : check->definition->failures)) {
+    if (check->streak >= (is_counted ? 1 : is_good ? check->definition->successes : check->definition->failures)) {
         check->streak = 0;
         check->state = state;
         check->since_ms = check->result_ms;
@@ -117,8 +133,7 @@ static void conclude(struct check *check, enum hearsay_service_state state, stru
     }
 }
 
-/* ---- running --------------------------------------------------------------------------------------------------------------------------
- */
+/* ---- running ---- */
 
 static void on_due(uv_timer_t *timer);
 
@@ -357,8 +372,7 @@ void check_report(struct check *check, enum hearsay_service_state state, struct 
     conclude(check, state, output);
 }
 
-/* ---- life
- * -------------------------------------------------------------------------------------------------------------------------------- */
+/* ---- life ---- */
 
 struct check *check_start(struct checks *checks, const struct check_definition *definition, const struct words *variables,
                           void (*on_change)(void *user, struct check *check), void *user)
@@ -371,7 +385,7 @@ struct check *check_start(struct checks *checks, const struct check_definition *
                             .since_ms = (int64_t)uv_now(checks->loop),
                             .on_change = on_change,
                             .user = user};
-    checks->http_count += definition->kind == CHECK_HTTP;
+    checks->http_count += check_http_serves(definition);
     checks->https_count += is_https(definition);
     uint64_t most = definition->interval_ms < FIRST_WITHIN_MS ? definition->interval_ms : FIRST_WITHIN_MS;
     uv_timer_init(checks->loop, &check->timer);
@@ -433,7 +447,7 @@ void check_stop(struct check *check)
         run_some(check->checks, line);
     }
     check->checks->https_count -= is_https(check->definition);
-    if (check->definition->kind == CHECK_HTTP && --check->checks->http_count == 0) {
+    if (check_http_serves(check->definition) && --check->checks->http_count == 0) {
         check_http_unload();
     }
     uv_close((uv_handle_t *)&check->timer, on_closed);

@@ -30,7 +30,7 @@ struct checks {
         uint32_t running, most;
     } scripts, looks, slow_scripts, slow_looks;
     uint64_t runs;
-    uint32_t http_count, https_count; /* the first includes the second */
+    uint32_t http_count, https_count; /* the first includes the second, and gRPC */
     void (*on_result)(void *user, struct check *check); /* of any check, when it changes nothing; may be NULL */
     bool is_over; /* the agent leaves or stops: none begins any more */
 };
@@ -52,6 +52,7 @@ struct check {
     uint64_t renew_ms;   /* when it closes its kept connection; 0 = it keeps none */
     uint32_t streak; /* results in a row that differ from the state, all good or all bad */
     bool is_streak_good;
+    int32_t row; /* as Consul counts: successes in a row, or below 0 failures; 0 = it has not run yet */
     enum hearsay_service_state state;
     int64_t since_ms;  /* when the state changed, on the loop's clock */
     int64_t result_ms; /* when the last result came */

@@ -8,31 +8,35 @@
 
 #define CHECK_FIELDS 5
 
-size_t extras_write(const struct extras *extras, uint8_t value[HEARSAY_SERVICE_VALUE_MAX], size_t size)
+static void add_text(struct writer *w, uint8_t *fields, const char *key, struct hearsay_bytes text)
+{
+    if (text.size > 0) {
+        msgpack_put_text(w, key);
+        msgpack_put_raw(w, text);
+        ++*fields;
+    }
+}
+
+size_t extras_write(const struct extras *extras, unsigned texts, uint8_t value[HEARSAY_SERVICE_VALUE_MAX], size_t size)
 {
     struct writer w = writer_of(value, HEARSAY_SERVICE_VALUE_MAX);
     w.size = size;
-    if (extras->host.size > 0) {
-        msgpack_put_text(&w, "host");
-        msgpack_put_raw(&w, extras->host);
-        value[0] += !w.is_full;
-        size = w.is_full ? size : w.size;
+    add_text(&w, value, "host", extras->host);
+    add_text(&w, value, "node_maintenance", extras->node_maintenance);
+    if (extras->check_count > 0) {
+        msgpack_put_text(&w, "checks");
+        msgpack_put_array(&w, (uint32_t)extras->check_count);
+        value[0]++;
     }
-    msgpack_put_text(&w, "checks");
-    msgpack_put_array(&w, (uint32_t)extras->check_count);
     for (const struct extra_check *check = extras->checks; check < extras->checks + extras->check_count; check++) {
         msgpack_put_array(&w, CHECK_FIELDS);
-        msgpack_put_raw(&w, check->id);
-        msgpack_put_raw(&w, check->name);
-        msgpack_put_raw(&w, check->notes);
+        msgpack_put_raw(&w, bytes_of(check->id.data, texts > 0 ? check->id.size : 0));
+        msgpack_put_raw(&w, bytes_of(check->name.data, texts > 1 ? check->name.size : 0));
+        msgpack_put_raw(&w, bytes_of(check->notes.data, texts > 2 ? check->notes.size : 0));
         msgpack_put_raw(&w, check->type);
         msgpack_put_uint(&w, check->state);
     }
-    if (w.is_full || extras->check_count == 0) {
-        return size;
-    }
-    value[0]++;
-    return w.size;
+    return w.is_full ? 0 : w.size;
 }
 
 static void read_checks(struct reader *r, struct extras *extras)
@@ -57,12 +61,14 @@ static void read_checks(struct reader *r, struct extras *extras)
 void extras_read(struct hearsay_bytes value, struct extras *extras)
 {
     struct reader r = reader_of(value);
-    extras->host = bytes_of(NULL, 0);
+    extras->host = extras->node_maintenance = bytes_of(NULL, 0);
     extras->check_count = 0;
     for (uint32_t left = msgpack_get_map(&r); left > 0 && !r.is_bad; left--) {
         struct hearsay_bytes key = msgpack_get_raw(&r);
         if (msgpack_is(key, "host")) {
             extras->host = msgpack_get_raw(&r);
+        } else if (msgpack_is(key, "node_maintenance")) {
+            extras->node_maintenance = msgpack_get_raw(&r);
         } else if (msgpack_is(key, "checks")) {
             read_checks(&r, extras);
         } else {
@@ -70,6 +76,6 @@ void extras_read(struct hearsay_bytes value, struct extras *extras)
         }
     }
     if (r.is_bad) {
-        extras->host.size = extras->check_count = 0;
+        extras->host.size = extras->node_maintenance.size = extras->check_count = 0;
     }
 }

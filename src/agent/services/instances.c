@@ -5,6 +5,7 @@
  */
 #include "agent/services/instances.h"
 
+#include "common/rpc/json.h"
 #include "core/base/bytes.h"
 #include "agent/log/eventlog.h"
 
@@ -24,6 +25,30 @@ void instances_each(const struct agent *agent, struct hearsay_services_query que
         query.name = name.name;
         (void)hearsay_services_find(agent->catalog, now, &query, visit, context);
     }
+}
+
+void instances_put_labels(const struct hearsay_service *service, const char *tags, const char *meta, struct text *out)
+{
+    struct hearsay_bytes key, value;
+    json_key(out, tags, "[");
+    for (size_t position = 0; service != NULL && hearsay_service_next_tag(service, &position, &value);) {
+        json_next(out, "");
+        text_json(out, value);
+    }
+    text_puts(out, "]");
+    if (meta != NULL) {
+        json_key(out, meta, "{");
+        for (size_t position = 0; hearsay_service_next_meta(service, &position, &key, &value);) {
+            json_pair(out, key, value);
+        }
+        text_puts(out, "}");
+    }
+}
+
+int instances_compare(struct hearsay_bytes a, struct hearsay_bytes b)
+{
+    int order = a.size == 0 || b.size == 0 ? 0 : memcmp(a.data, b.data, a.size < b.size ? a.size : b.size);
+    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
 }
 
 bool instances_entry(const struct agent *agent, const char *node, struct hearsay_bytes id, struct hearsay_entry *entry)

@@ -28,6 +28,10 @@ void instances_close(struct instances *all);
 
 /* Visits the instances of a service, or with an empty name those of all services, in no order. */
 void instances_each(const struct agent *agent, struct hearsay_services_query query, hearsay_services_visit visit, void *context);
+/* Appends tags and meta as members of a JSON object. service and meta may be NULL. */
+void instances_put_labels(const struct hearsay_service *service, const char *tags, const char *meta, struct text *out);
+/* The order of names and ids. */
+int instances_compare(struct hearsay_bytes a, struct hearsay_bytes b);
 /* The entry of an instance in the store. */
 bool instances_entry(const struct agent *agent, const char *node, struct hearsay_bytes id, struct hearsay_entry *entry);
 /* Its value; empty if it has none. */

@@ -17,14 +17,9 @@
 #define REASON_GAP_MOST_MS 60000
 #define DETAIL_NAME_BYTES 63
 
-/* FNV-1a */
-static uint32_t bucket_of(const char *id)
+static uint64_t bucket_of(const char *id)
 {
-    uint32_t hash = 2166136261u;
-    for (; *id != '\0'; id++) {
-        hash = (hash ^ (uint8_t)*id) * 16777619u;
-    }
-    return hash % BUCKETS;
+    return bytes_hash(bytes_of_string(id), 0) % BUCKETS;
 }
 
 struct own *registry_find(const struct registry *r, const char *id)
@@ -47,7 +42,7 @@ static bool lacks_address(const struct own *own)
 static struct check *worst_check(const struct own *own)
 {
     struct check *worst = NULL;
-    for (size_t i = 0; own->maintenance == NULL && !lacks_address(own) && i < own->d.check_count; i++) {
+    for (size_t i = 0; registry_reason(own) == NULL && !lacks_address(own) && i < own->d.check_count; i++) {
         worst = worst == NULL || own->checks[i]->state > worst->state ? own->checks[i] : worst;
     }
     return worst;
@@ -56,23 +51,32 @@ static struct check *worst_check(const struct own *own)
 enum hearsay_service_state registry_state(const struct own *own)
 {
     const struct check *worst = worst_check(own);
-    return worst != NULL              ? worst->state
-           : own->maintenance != NULL ? HEARSAY_SERVICE_MAINTENANCE
-           : lacks_address(own)       ? HEARSAY_SERVICE_CRITICAL
-                                      : HEARSAY_SERVICE_PASSING;
+    return worst != NULL                  ? worst->state
+           : registry_reason(own) != NULL ? HEARSAY_SERVICE_MAINTENANCE
+           : lacks_address(own)           ? HEARSAY_SERVICE_CRITICAL
+                                          : HEARSAY_SERVICE_PASSING;
 }
 
 void registry_extras(const struct own *own, struct extras *extras)
 {
     extras->host = bytes_of_string(own->d.host);
+    extras->node_maintenance = bytes_of_string(own->registry->maintenance);
     extras->check_count = own->d.check_count;
     for (size_t i = 0; i < own->d.check_count; i++) {
         const struct check_definition *d = &own->d.checks[i];
+        char usual[DEFINITION_ID_SIZE];
+        bool has_id = d->id != NULL && strcmp(d->id, definition_default_id(usual, bytes_of_string(own->d.id), i, own->d.check_count)) != 0;
         extras->checks[i] =
-            (struct extra_check){bytes_of_string(d->id), bytes_of_string(d->has_name ? d->name : NULL), bytes_of_string(d->notes),
-                                 bytes_of_string(definition_kind_word(d->kind)), own->checks[i]->state};
+            (struct extra_check){bytes_of_string(has_id ? d->id : NULL), bytes_of_string(d->has_name ? d->name : NULL),
+                                 bytes_of_string(d->notes), bytes_of_string(definition_kind_word(d->kind)), own->checks[i]->state};
     }
 }
+
+/* What a large service gives up, step by step, to keep its checks. The last always fits: a definition leaves 512 bytes free. */
+static const struct saving {
+    size_t output;
+    unsigned texts;
+} savings[] = {{512, 3}, {512, 2}, {64, 2}, {64, 1}, {64, 0}};
 
 size_t registry_encode(struct own *own, uint8_t value[HEARSAY_SERVICE_VALUE_MAX])
 {
@@ -90,12 +94,18 @@ size_t registry_encode(struct own *own, uint8_t value[HEARSAY_SERVICE_VALUE_MAX]
     if (worst == NULL && d.state == HEARSAY_SERVICE_CRITICAL) {
         d.output = bytes_of_string(own->unresolved != NULL ? own->unresolved : INSTANCES_NO_RESULT);
     } else if (worst == NULL) {
-        d.output = bytes_of_string(own->maintenance == NULL ? "" : own->maintenance);
+        d.output = bytes_of_string(registry_reason(own) == NULL ? "" : registry_reason(own));
     } else {
         d.output = worst->has_result ? bytes_of(worst->output, worst->output_size) : bytes_of_string(INSTANCES_NO_RESULT);
     }
     registry_extras(own, &extras);
-    return extras_write(&extras, value, hearsay_service_add_detail(&detail, value, hearsay_service_value(&d, value)));
+    size_t size = 0;
+    for (const struct saving *s = savings; size == 0 && s < savings + sizeof savings / sizeof savings[0]; s++) {
+        d.output.size = d.output.size < s->output ? d.output.size : s->output;
+        extras.node_maintenance.size = extras.node_maintenance.size < s->output ? extras.node_maintenance.size : s->output;
+        size = extras_write(&extras, s->texts, value, hearsay_service_add_detail(&detail, value, hearsay_service_value(&d, value)));
+    }
+    return size;
 }
 
 static hearsay_err put(struct registry *r, struct own *own)
@@ -212,6 +222,17 @@ void registry_withdraw(struct registry *r, const char *id)
     }
 }
 
+bool registry_set_reason(struct registry *r, const char *id, const char *reason)
+{
+    struct own *own = registry_find(r, id);
+    char **kept = id[0] == '\0' ? &r->maintenance : own == NULL ? NULL : &own->maintenance;
+    if (kept != NULL) {
+        free(*kept);
+        *kept = reason == NULL ? NULL : must(strdup(reason));
+    }
+    return kept != NULL;
+}
+
 static void on_check(void *user, struct check *check)
 {
     struct own *own = user;
@@ -244,25 +265,16 @@ void registry_free(struct own *own)
     free(own);
 }
 
-/* NULL with a complaint. */
-struct own *registry_parse(struct registry *r, const char *json, struct complaint *complaint)
+struct own *registry_parse(struct registry *r, json_t *object, struct complaint *complaint)
 {
-    json_error_t problem;
-    json_t *object = json_loads(json, JSON_REJECT_DUPLICATES, &problem);
     struct own *own = must(calloc(1, sizeof *own));
     own->registry = r;
-    if (object == NULL) {
-        snprintf(complaint->text, sizeof complaint->text, "line %d: %s", problem.line, problem.text);
-    }
-    bool is_fine = object != NULL && definition_read(&own->d, object, complaint);
-    if (!is_fine) {
-        json_decref(object);
+    if (!definition_read(&own->d, object, complaint)) {
         registry_free(own);
-        return NULL;
+        own = NULL;
+    } else {
+        own->json = must(json_dumps(object, JSON_COMPACT | JSON_SORT_KEYS));
     }
-    char *text = must(json_dumps(object, JSON_COMPACT | JSON_SORT_KEYS));
-    own->json = must(strdup(text));
-    free(text);
     json_decref(object);
     return own;
 }
@@ -276,18 +288,29 @@ static void add_variable(struct own *own, const char *name, const char *value)
 }
 
 /* A check whose definition stayed the same moves over from the predecessor, with its results and its schedule. */
-static struct check *begin_check(struct own *own, const struct check_definition *definition, struct own *old)
+static struct check *begin_check(struct own *own, size_t at, struct own *old)
 {
+    const struct check_definition *d = &own->d.checks[at];
+    const struct check *before = NULL;
+    char id[DEFINITION_ID_SIZE], other[DEFINITION_ID_SIZE];
     for (size_t i = 0; old != NULL && i < old->d.check_count; i++) {
         struct check *check = old->checks[i];
-        if (check != NULL && check->definition->digest == definition->digest &&
-            (check->has_result || check->definition->initial == definition->initial)) {
+        bool has_ids = own->goes_by_ids || (d->id != NULL && old->d.checks[i].id != NULL);
+        if (check == NULL || (has_ids && strcmp(registry_check_id(own, at, id), registry_check_id(old, i, other)) != 0)) {
+            continue;
+        }
+        if (check->definition->digest == d->digest && (check->has_result || check->definition->initial == d->initial)) {
             old->checks[i] = NULL;
-            check_redefine(check, definition, &own->variables, own);
+            check_redefine(check, d, &own->variables, own);
             return check;
         }
+        before = own->goes_by_ids && check->has_result ? check : NULL;
     }
-    return check_start(&own->registry->checks, definition, &own->variables, on_check, own);
+    struct check *check = check_start(&own->registry->checks, d, &own->variables, on_check, own);
+    if (before != NULL) {
+        check_resume(check, before->state, bytes_of(before->output, before->output_size), before->since_ms, check->since_ms);
+    }
+    return check;
 }
 
 static void link_own(struct registry *r, struct own *own)
@@ -333,7 +356,7 @@ void registry_take(struct registry *r, struct own *own)
     add_variable(own, "HEARSAY_NODE", r->agent->name);
     own->checks = must(calloc(own->d.check_count + 1, sizeof(struct check *)));
     for (size_t i = 0; i < own->d.check_count; i++) {
-        own->checks[i] = begin_check(own, &own->d.checks[i], old);
+        own->checks[i] = begin_check(own, i, old);
     }
     own->renewed_ms = r->is_restored ? (int64_t)uv_now(r->agent->loop) : INT64_MIN;
     if (old != NULL) {

@@ -25,6 +25,7 @@ struct own {
     struct check **checks;
     char *maintenance; /* the reason, or NULL */
     bool is_configured, is_seen;
+    bool goes_by_ids;  /* as in Consul: a check has the state of the one with its id before, even if it has changed */
     bool is_dirty;     /* what the store has is not what it should have */
     uint32_t ticket;   /* of the last put */
     size_t value_size; /* of what was put last */
@@ -37,6 +38,19 @@ struct own {
     uint64_t resolve_ms;               /* when the next lookup is due */
     char *unresolved;                  /* why the last lookup failed, or NULL */
 };
+
+/* Why it is in maintenance, or its node; NULL = neither is. */
+static inline const char *registry_reason(const struct own *own)
+{
+    return own->maintenance != NULL ? own->maintenance : own->registry->maintenance;
+}
+
+/* As Consul's API shows it. */
+static inline const char *registry_check_id(const struct own *own, size_t at, char room[DEFINITION_ID_SIZE])
+{
+    const char *id = own->d.checks[at].id;
+    return id != NULL ? id : definition_default_id(room, bytes_of_string(own->d.id), at, own->d.check_count);
+}
 
 /* A service at the same host name goes on with the address that was known for it. */
 static inline void registry_inherit_address(struct own *own, struct hearsay_bytes host, const struct hearsay_address *address)
@@ -64,8 +78,8 @@ enum hearsay_service_state registry_state(const struct own *own);
 /* Its entry as it should be now. Returns the size. */
 size_t registry_encode(struct own *own, uint8_t value[HEARSAY_SERVICE_VALUE_MAX]);
 void registry_extras(const struct own *own, struct extras *extras);
-/* A service made of a JSON object, not yet in use; NULL with a complaint. */
-struct own *registry_parse(struct registry *r, const char *json, struct complaint *complaint);
+/* A service made of a JSON object, which it takes over. It is not yet in use; NULL with a complaint. */
+struct own *registry_parse(struct registry *r, json_t *object, struct complaint *complaint);
 void registry_free(struct own *own);
 /* Puts what the store should have, if that is not what was put last. */
 void registry_publish(struct registry *r, struct own *own);
@@ -74,6 +88,9 @@ void registry_publish_later(struct registry *r, struct own *own, uint64_t ms);
 void registry_publish_all(void *registry);
 /* Deletes the entry of this id under our name. */
 void registry_withdraw(struct registry *r, const char *id);
+
+/* Sets or ends the maintenance of a service, or with the id "" of the node. Returns false if there is no such service. */
+bool registry_set_reason(struct registry *r, const char *id, const char *reason);
 
 /* Looks up its host name, if it has one and that is due. */
 void registry_resolve(struct own *own);
@@ -96,10 +113,15 @@ bool registry_restore_service(struct registry *r, const json_t *service);
 /* registry_journal.c: notes one change. */
 void registry_keep_service(struct registry *r, const struct own *own);
 void registry_keep_removal(struct registry *r, const char *id);
-void registry_keep_maintenance(struct registry *r, const struct own *own);
+void registry_keep_maintenance(struct registry *r, const char *id, const char *reason);
 bool registry_journal_restore(struct registry *r, char *error, size_t size);
 
 /* registry_tidy.c */
 void registry_tidy_start(struct registry *r);
+
+/* registry.c, for registry_consul.c. The sentence is borrowed until the next. */
+const char *registry_say(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Takes the service over, and answers as registry_register does. */
+const char *registry_admit(struct registry *r, struct own *own, bool has_more);
 
 #endif

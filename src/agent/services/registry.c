@@ -8,13 +8,14 @@
 #include "agent/log/log.h"
 #include "common/rpc/json.h"
 
-#include <jansson.h>
-
 #define REASON_BYTES_MAX 255
+#define TOO_MANY "there are more than 4096 services"
+#define NO_STORE                                                                                                                           \
+    "services are kept in the shared store: start the agent with --store (package: \"store\": true in /etc/hearsay/settings.json)"
 
 static char sentence[600];
 
-static const char *__attribute__((format(printf, 1, 2))) say(const char *format, ...)
+const char *registry_say(const char *format, ...)
 {
     va_list list;
     va_start(list, format);
@@ -23,29 +24,42 @@ static const char *__attribute__((format(printf, 1, 2))) say(const char *format,
     return sentence;
 }
 
-/* ---- the configuration ----------------------------------------------------------------------------------------------------------------
- */
+/* ---- the configuration ---- */
 
-/* All of it is looked at before anything changes. */
-static bool parse_all(struct registry *r, const struct words *configured, struct own **list, json_t *ids, char *error, size_t size)
+static void free_all(struct own *list)
 {
-    for (size_t i = 0; i < configured->count; i++) {
+    for (struct own *next; list != NULL; list = next) {
+        next = list->next;
+        registry_free(list);
+    }
+}
+
+/* All of it is looked at before anything changes. With an error there is no list. */
+static struct own *parse_all(struct registry *r, const struct words *configured, bool has_store, char *error, size_t size)
+{
+    json_t *ids = must(json_object());
+    struct own *list = NULL;
+    snprintf(error, size, "%s", configured->count > 0 && !has_store ? NO_STORE : configured->count > REGISTRY_MOST ? TOO_MANY : "");
+    for (size_t i = 0; i < configured->count && error[0] == '\0'; i++) {
         struct complaint complaint;
-        struct own *own = registry_parse(r, configured->at[i], &complaint);
-        if (own == NULL) {
-            snprintf(error, size, "%s", complaint.text);
-            return false;
-        }
+        struct own *own = must(registry_parse(r, json_loads(configured->at[i], 0, NULL), &complaint)); /* it was checked with its file */
         own->is_configured = true;
-        own->next = *list;
-        *list = own;
+        own->next = list;
+        list = own;
         if (json_object_get(ids, own->d.id) != NULL) {
             snprintf(error, size, "two services have the id '%s': give one of them an 'id' of its own", own->d.id);
-            return false;
         }
         json_object_set_new(ids, own->d.id, json_true());
     }
-    return true;
+    json_decref(ids);
+    free_all(error[0] == '\0' ? NULL : list);
+    return error[0] == '\0' ? list : NULL;
+}
+
+bool registry_check(const struct words *configured, bool has_store, char *error, size_t size)
+{
+    free_all(parse_all(NULL, configured, has_store, error, size));
+    return error[0] == '\0';
 }
 
 static void take_all(struct registry *r, struct own *list)
@@ -82,26 +96,11 @@ static bool registry_is_on(const struct registry *r)
 
 static bool registry_configure(struct registry *r, const struct words *configured, char *error, size_t size)
 {
-    struct own *list = NULL;
-    bool is_fine = configured->count <= REGISTRY_MOST && (configured->count == 0 || registry_is_on(r));
-    if (!is_fine) {
-        snprintf(error, size,
-                 configured->count > 0 && !registry_is_on(r) ? "services are kept in the shared store: start the agent with --store"
-                                                               " (package: \"store\": true in /etc/hearsay/settings.json)"
-                                                             : "there are more than 4096 services");
-    }
-    json_t *ids = must(json_object());
-    is_fine = is_fine && parse_all(r, configured, &list, ids, error, size);
-    json_decref(ids);
-    if (is_fine) {
+    struct own *list = parse_all(r, configured, registry_is_on(r), error, size);
+    if (error[0] == '\0') {
         take_all(r, list);
-        return true;
     }
-    for (struct own *own = list, *next; own != NULL; own = next) {
-        next = own->next;
-        registry_free(own);
-    }
-    return false;
+    return error[0] == '\0';
 }
 
 static void reload(void *part)
@@ -155,43 +154,31 @@ void registry_close(struct registry *r)
 {
     r->checks.is_over = true; /* or each check that is stopped makes room for the next */
     journal_close(&r->journal, r->is_restored);
-    while (r->first != NULL) {
-        struct own *own = r->first;
-        r->first = own->next;
-        registry_free(own);
-    }
+    free_all(r->first);
+    r->first = NULL;
     leftovers_close(&r->leftovers);
     instances_close(&r->instances);
     free(r->by_id);
     r->by_id = NULL;
+    (void)registry_set_reason(r, "", NULL);
 }
 
-/* ---- wishes ----------------------------------------------------------------------------------------------------------------------------
- */
+/* ---- wishes ---- */
 
 static const char *unknown(const char *id)
 {
-    return say("this agent has no service with the id '%.127s'", id);
-}
-
-static bool has_script(const struct own *own)
-{
-    for (size_t i = 0; i < own->d.check_count; i++) {
-        if (own->d.checks[i].kind == CHECK_SCRIPT) {
-            return true;
-        }
-    }
-    return false;
+    return registry_say("this agent has no service with the id '%.127s'", id);
 }
 
 static const char *cannot_take(const struct registry *r, const struct own *own, const struct own *old)
 {
-    if (has_script(own)) { /* as handlers: nobody runs programs here from afar */
-        return "script checks come from the configuration only, never from a request: use tcp, http or ttl, or put it into the "
-               "configuration";
+    for (size_t i = 0; i < own->d.check_count; i++) {
+        if (own->d.checks[i].kind == CHECK_SCRIPT) { /* as handlers: nobody runs programs here from afar */
+            return "script checks come from the configuration only, never from a request: use tcp, http, grpc or ttl, or put it there";
+        }
     }
     if (old != NULL && old->is_configured) {
-        return say("the service '%s' is defined in the configuration: change it there", own->d.id);
+        return registry_say("the service '%s' is defined in the configuration: change it there", own->d.id);
     }
     return old == NULL && r->count >= REGISTRY_MOST ? "this agent has 4096 services already" : NULL;
 }
@@ -200,18 +187,19 @@ const char *registry_register(struct registry *r, struct hearsay_bytes json, boo
 {
     struct complaint complaint;
     if (!registry_is_on(r)) {
-        return "services are kept in the shared store, which is off: start the agent with --store"
-               " (package: \"store\": true in /etc/hearsay/settings.json)";
+        return NO_STORE;
     }
-    if (json.size > 0 && memchr(json.data, '\0', json.size) != NULL) {
-        return "the definition contains a NUL byte: send JSON in UTF-8";
+    json_error_t problem;
+    json_t *object = json_loadb(json.size == 0 ? "" : (const char *)json.data, json.size, JSON_REJECT_DUPLICATES, &problem);
+    if (object == NULL) {
+        return registry_say("line %d: %s", problem.line, problem.text);
     }
-    char *text = must(strndup((const char *)json.data, json.size));
-    struct own *own = registry_parse(r, text, &complaint);
-    free(text);
-    if (own == NULL) {
-        return say("%s", complaint.text);
-    }
+    struct own *own = registry_parse(r, object, &complaint);
+    return own == NULL ? registry_say("%s", complaint.text) : registry_admit(r, own, has_more);
+}
+
+const char *registry_admit(struct registry *r, struct own *own, bool has_more)
+{
     struct own *old = registry_find(r, own->d.id);
     const char *refusal = cannot_take(r, own, old);
     if (refusal != NULL) {
@@ -225,6 +213,11 @@ const char *registry_register(struct registry *r, struct hearsay_bytes json, boo
     }
     registry_take(r, own);
     registry_keep_service(r, own);
+    for (size_t i = 0; own->goes_by_ids && i < own->d.check_count; i++) {
+        if (own->checks[i]->has_result) { /* under its new digest */
+            registry_keep_result(own, own->checks[i]);
+        }
+    }
     if (has_more) {
         registry_publish_later(r, own, REGISTRY_BATCH_MS);
     } else {
@@ -240,7 +233,7 @@ const char *registry_deregister(struct registry *r, const char *id)
         return unknown(id);
     }
     if (own->is_configured) {
-        return say("the service '%s' is defined in the configuration: remove it there", id);
+        return registry_say("the service '%s' is defined in the configuration: remove it there", id);
     }
     registry_drop(r, own);
     registry_keep_removal(r, id);
@@ -249,18 +242,24 @@ const char *registry_deregister(struct registry *r, const char *id)
 
 const char *registry_maintain(struct registry *r, const char *id, const char *reason)
 {
-    struct own *own = registry_find(r, id);
-    if (own == NULL) {
-        return unknown(id);
+    struct own *named = id == NULL ? NULL : registry_find(r, id);
+    if (id == NULL ? !registry_is_on(r) : named == NULL) {
+        return id == NULL ? NO_STORE : unknown(id);
     }
     if (reason != NULL && strlen(reason) > REASON_BYTES_MAX) {
         return "the reason has more than 255 bytes";
     }
-    free(own->maintenance);
-    own->maintenance = reason == NULL ? NULL : must(strdup(reason));
-    own->renewed_ms = (int64_t)uv_now(r->agent->loop);
-    registry_publish(r, own);
-    registry_keep_maintenance(r, own);
+    reason = id == NULL && reason != NULL && reason[0] == '\0' ? "its node is in maintenance" : reason;
+    (void)registry_set_reason(r, id == NULL ? "" : id, reason);
+    registry_keep_maintenance(r, id == NULL ? "" : id, reason);
+    for (struct own *own = id == NULL ? r->first : named; own != NULL; own = id == NULL ? own->next : NULL) {
+        own->renewed_ms = (int64_t)uv_now(r->agent->loop);
+        registry_publish_later(r, own, 0);
+    }
+    r->maintenance_changes += id == NULL;
+    if (id == NULL && r->instances.on_change != NULL) { /* it may have no services */
+        r->instances.on_change(r->instances.user, bytes_of("", 0));
+    }
     return "";
 }
 
@@ -286,15 +285,14 @@ const char *registry_report(struct registry *r, const char *id, const char *chec
         count += is_it;
     }
     if (count != 1) {
-        return count == 0 ? say("the service '%s' has no such check with a ttl; only the results of those can be reported", id)
-                          : say("the service '%s' has several checks with a ttl: name one of them", id);
+        return count == 0 ? registry_say("the service '%s' has no such check with a ttl; only the results of those can be reported", id)
+                          : registry_say("the service '%s' has several checks with a ttl: name one of them", id);
     }
     check_report(found, state, output);
     return "";
 }
 
-/* ---- looking ---------------------------------------------------------------------------------------------------------------------------
- */
+/* ---- looking ---- */
 
 static void put_check(const struct registry *r, const struct check *check, struct text *out)
 {
@@ -314,7 +312,7 @@ void registry_json(const struct registry *r, struct text *out)
         json_open(out, FIELDS(field_str("id", own->d.id), field_str("name", own->d.name),
                               field_str("state", hearsay_service_state_text(registry_state(own))),
                               field_str("from", own->is_configured ? "configuration" : "request"),
-                              field_str_if_any("maintenance", own->maintenance)));
+                              field_str_if_any("maintenance", registry_reason(own))));
         json_key(out, "checks", "[");
         for (size_t i = 0; i < own->d.check_count; i++) {
             json_next(out, "");

@@ -22,6 +22,8 @@ struct registry {
     struct checks checks;
     struct own *first, **by_id;
     uint32_t count;
+    char *maintenance;      /* why the node is in maintenance, or NULL */
+    uint64_t maintenance_changes;
     struct journal journal; /* what survives the process */
     struct leftovers leftovers;
     struct instances instances;
@@ -33,7 +35,8 @@ struct registry {
     uint64_t opened_ms, repeat_ms;
 };
 
-/* False with a line in error. */
+/* Each is false with a line in error. The first only looks, on any thread. */
+bool registry_check(const struct words *configured, bool has_store, char *error, size_t size);
 bool registry_open(struct registry *r, struct agent *agent, char *error, size_t size);
 /* Before the node stops. */
 void registry_close(struct registry *r);
@@ -41,8 +44,14 @@ void registry_close(struct registry *r);
 /* What clients wish; "" or what is wrong, borrowed until the next call. has_more: others follow, so this one can wait for them. */
 const char *registry_register(struct registry *r, struct hearsay_bytes json, bool has_more);
 const char *registry_deregister(struct registry *r, const char *id);
-/* reason NULL: it is back in service. */
+/* id NULL: the node with all its services. reason NULL: it is back in service. */
 const char *registry_maintain(struct registry *r, const char *id, const char *reason);
+/* registry_consul.c: the same for Consul's API. Checks that a registration does not name stay, unless it replaces them. */
+const char *registry_merge(struct registry *r, struct hearsay_bytes json, bool replaces_checks);
+const char *registry_add_check(struct registry *r, const char *id, struct hearsay_bytes json);
+const char *registry_remove_check(struct registry *r, const char *check_id);
+/* False if no check with a ttl has this id. */
+bool registry_report_by_id(struct registry *r, const char *check_id, enum hearsay_service_state state, struct hearsay_bytes output);
 /* Calls kept, perhaps at once, when all these changes are on disk. */
 void registry_sync(struct registry *r, agent_kept kept, void *user);
 /* check "": the only heartbeat it has. */

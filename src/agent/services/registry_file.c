@@ -39,6 +39,7 @@ void registry_describe(void *registry, struct text *json)
     }
     text_puts(json, "],\n ");
     json_key(json, "maintenance", "{");
+    json_add(json, FIELDS(field_str_if_any("", r->maintenance)));
     for (const struct own *own = r->first; own != NULL; own = own->next) {
         json_add(json, FIELDS(field_str_if_any(own->d.id, own->maintenance)));
     }
@@ -57,9 +58,7 @@ void registry_restore_result(struct registry *r, const json_t *result)
 bool registry_restore_service(struct registry *r, const json_t *service)
 {
     struct complaint complaint;
-    char *text = must(json_dumps(service, JSON_ENCODE_ANY));
-    struct own *own = registry_parse(r, text, &complaint);
-    free(text);
+    struct own *own = registry_parse(r, json_incref((json_t *)service), &complaint);
     if (own == NULL) {
         log_put(LOG_ERR, "agent: %s: %s: this service must be registered again", r->journal.file_path, complaint.text);
         return false;
@@ -105,10 +104,7 @@ static void restore_all(struct registry *r, const json_t *file)
     }
     json_object_foreach(json_object_get(file, "maintenance"), id, value)
     {
-        struct own *own = registry_find(r, id);
-        if (own != NULL && json_is_string(value)) {
-            own->maintenance = must(strdup(json_string_value(value)));
-        }
+        (void)registry_set_reason(r, id, json_string_value(value));
     }
     json_array_foreach(json_object_get(file, "results"), i, value)
     {

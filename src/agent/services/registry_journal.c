@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * What changed since services.json was written: one line of JSON for each change in services.journal. Blank lines mean nothing.
+ * The maintenance of the node has the id "".
  *
  *   {"register":{…}}  {"deregister":"ID"}  {"maintenance":"ID","reason":"…" or null}  {"result":{…}}
  */
@@ -31,9 +32,9 @@ void registry_keep_removal(struct registry *r, const char *id)
     keep(r, FIELDS(field_str("deregister", id)));
 }
 
-void registry_keep_maintenance(struct registry *r, const struct own *own)
+void registry_keep_maintenance(struct registry *r, const char *id, const char *reason)
 {
-    keep(r, FIELDS(field_str("maintenance", own->d.id), field_str_or_nil("reason", own->maintenance)));
+    keep(r, FIELDS(field_str("maintenance", id), field_str_or_nil("reason", reason)));
 }
 
 /* ---- the next life ------------------------------------------------------------------------------------------------------------------ */
@@ -50,13 +51,11 @@ static bool replay(struct registry *r, const json_t *change)
     if (service != NULL) {
         return registry_restore_service(r, service);
     }
-    struct own *own = gone != NULL ? registry_find(r, gone) : id != NULL ? registry_find(r, id) : NULL;
-    if (own != NULL && gone != NULL && !own->is_configured) {
+    struct own *own = gone == NULL ? NULL : registry_find(r, gone);
+    if (own != NULL && !own->is_configured) {
         registry_drop(r, own);
-    } else if (own != NULL && id != NULL) {
-        const char *reason = json_string_value(json_object_get(change, "reason"));
-        free(own->maintenance);
-        own->maintenance = reason == NULL ? NULL : must(strdup(reason));
+    } else if (id != NULL) {
+        (void)registry_set_reason(r, id, json_string_value(json_object_get(change, "reason")));
     }
     return gone != NULL || id != NULL;
 }

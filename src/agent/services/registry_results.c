@@ -62,29 +62,21 @@ static int64_t loop_time(const struct agent *agent, int64_t unix_ms)
     return at < now ? at : now;
 }
 
-static const char *text_of(const json_t *result, const char *key)
-{
-    const char *text = json_string_value(json_object_get(result, key));
-    return text == NULL ? "" : text;
-}
-
 static void resume(const struct agent *agent, struct check *check, const json_t *result)
 {
     int64_t at = loop_time(agent, json_integer_value(json_object_get(result, "at_ms")));
     int64_t since = loop_time(agent, json_integer_value(json_object_get(result, "since_ms")));
     bool is_recent = (int64_t)uv_now(agent->loop) - at <= (int64_t)check->definition->interval_ms + RECENT_MS;
-    enum hearsay_service_state state = HEARSAY_SERVICE_PASSING;
-    while (state < HEARSAY_SERVICE_CRITICAL && strcmp(text_of(result, "state"), hearsay_service_state_text(state)) != 0) {
-        state++;
-    }
+    enum hearsay_service_state state;
+    (void)definition_state(definition_text(result, "state"), &state);
     if (at >= 0 && (is_recent || check->definition->kind == CHECK_TTL)) {
-        check_resume(check, state, bytes_of_string(text_of(result, "output")), since, at);
+        check_resume(check, state, bytes_of_string(definition_text(result, "output")), since, at);
     }
 }
 
 void registry_resume_result(struct own *own, const json_t *result)
 {
-    uint64_t digest = strtoull(text_of(result, "check"), NULL, 16);
+    uint64_t digest = strtoull(definition_text(result, "check"), NULL, 16);
     for (size_t i = 0; own != NULL && i < own->d.check_count; i++) {
         if (own->d.checks[i].digest == digest) {
             resume(own->registry->agent, own->checks[i], result);

@@ -118,13 +118,13 @@ static bool has_expired(const struct own *own, const struct check *check)
     /* What was true before a restart is not enough. */
     bool is_confirmed = (check->has_result && check->result_ms >= opened) ||
                         (d->kind == CHECK_TTL && (now - opened >= limit || now - opened >= (int64_t)d->interval_ms));
-    bool may_be_well = d->kind != CHECK_TTL && (check->streak > 0 || check->blocked_ms != 0);
+    bool may_be_well = d->kind != CHECK_TTL && (check->streak > 0 || check->row > 0 || check->blocked_ms != 0);
     return limit > 0 && check->state == HEARSAY_SERVICE_CRITICAL && now - since >= limit && is_confirmed && !may_be_well;
 }
 
 static void expire(struct registry *r, struct own *own)
 {
-    for (size_t i = 0; own->maintenance == NULL && i < own->d.check_count; i++) {
+    for (size_t i = 0; registry_reason(own) == NULL && i < own->d.check_count; i++) {
         if (has_expired(own, own->checks[i])) {
             log_put(LOG_WARN, "agent: service '%s' is removed: check '%s' has been critical for %g s (deregister_critical_service_after)",
                     own->d.id, own->d.checks[i].name, (double)own->d.checks[i].deregister_ms / 1000);

@@ -14,54 +14,42 @@ struct writing {
     const struct agent *agent;
     const struct catalog_query *query;
     struct text *out;
+    hearsay_services_visit visit; /* NULL = instances are written */
+    void *context;
 };
 
-static void put_tags(const struct hearsay_service *service, struct text *out)
+void catalog_json_instance(const struct agent *agent, const struct hearsay_service *service, struct text *out)
 {
-    struct hearsay_bytes key, value;
-    json_key(out, "tags", "[");
-    for (size_t position = 0; hearsay_service_next_tag(service, &position, &value);) {
-        json_next(out, "");
-        text_json(out, value);
-    }
-    text_puts(out, "]");
-    json_key(out, "meta", "{");
-    for (size_t position = 0; hearsay_service_next_meta(service, &position, &key, &value);) {
-        json_pair(out, key, value);
-    }
+    struct extras extras;
+    char ip[46];
+    struct hearsay_service_detail detail = instances_detail(agent, service);
+    address_host_text(&service->address, ip);
+    json_next(out, "\n ");
+    json_open(out, FIELDS(field_text("name", service->name), field_str("node", service->node), field_text("id", service->id),
+                             field_str("address", ip), field_uint("port", service->address.port), field_bool("healthy", service->is_healthy),
+                             field_str("state", hearsay_service_state_text(service->state)),
+                             field_str("node_status", hearsay_status_text(service->node_status)),
+                             FIELD_IF(service->rtt >= 0, field_fixed("rtt_ms", service->rtt * 1000, 3))));
+    instances_put_labels(service, "tags", "meta", out);
+    json_add(out, FIELDS(field_text("output", service->output), field_uint("since_ms", detail.since_ms), field_text("check", detail.check)));
+    extras_read(instances_value(agent, service), &extras);
+    json_add(out, FIELDS(FIELD_IF(extras.host.size > 0, field_text("host", extras.host))));
     text_puts(out, "}");
 }
 
 static bool put_instance(void *context, const struct hearsay_service *service)
 {
     struct writing *w = context;
-    struct extras extras;
-    char ip[46];
-    if (!ops_wants_instance(w->query, service)) {
-        return true;
+    bool is_wanted = ops_wants_instance(w->query, service);
+    if (is_wanted && w->visit == NULL) {
+        catalog_json_instance(w->agent, service, w->out);
     }
-    struct hearsay_service_detail detail = instances_detail(w->agent, service);
-    address_host_text(&service->address, ip);
-    json_next(w->out, "\n ");
-    json_open(w->out, FIELDS(field_text("name", service->name), field_str("node", service->node), field_text("id", service->id),
-                             field_str("address", ip), field_uint("port", service->address.port), field_bool("healthy", service->is_healthy),
-                             field_str("state", hearsay_service_state_text(service->state)),
-                             field_str("node_status", hearsay_status_text(service->node_status)),
-                             FIELD_IF(service->rtt >= 0, field_fixed("rtt_ms", service->rtt * 1000, 3))));
-    put_tags(service, w->out);
-    json_add(w->out, FIELDS(field_text("output", service->output), field_uint("since_ms", detail.since_ms), field_text("check", detail.check)));
-    extras_read(instances_value(w->agent, service), &extras);
-    json_add(w->out, FIELDS(FIELD_IF(extras.host.size > 0, field_text("host", extras.host))));
-    text_puts(w->out, "}");
-    return true;
+    return !is_wanted || w->visit == NULL || w->visit(w->context, service);
 }
 
 static int by_name(const void *a, const void *b)
 {
-    const struct hearsay_services_name *x = a, *y = b;
-    size_t shorter = x->name.size < y->name.size ? x->name.size : y->name.size;
-    int order = memcmp(x->name.data, y->name.data, shorter);
-    return order != 0 ? order : (x->name.size > y->name.size) - (x->name.size < y->name.size);
+    return instances_compare(((const struct hearsay_services_name *)a)->name, ((const struct hearsay_services_name *)b)->name);
 }
 
 static void put_instances(struct writing *w, struct hearsay_bytes name)
@@ -109,20 +97,23 @@ static void put_all(struct writing *w)
     free(names);
 }
 
-void catalog_json(const struct agent *agent, const struct catalog_query *query, struct text *out)
+void catalog_json_begin(const struct agent *agent, const struct catalog_query *query, struct text *out, hearsay_services_visit visit,
+                        void *context)
 {
-    struct writing writing = {agent, query, out};
-    json_open(out, FIELDS(field_uint("index", ops_catalog_index(agent, query->name))));
+    struct writing writing = {agent, query, out, visit, context};
+    const char *gap = ops_gap(agent, NEED_ALL_ENTRIES);
+    json_open(out, FIELDS(field_uint("index", ops_catalog_index(agent, query->name)), FIELD_IF(gap != NULL, field_bool("complete", false)),
+                          field_str_if_any("warning", gap)));
     json_key(out, "services", "[");
     if (query->name.size == 0) {
         put_all(&writing);
     } else {
         put_instances(&writing, query->name);
     }
-    const char *gap = ops_gap(agent, NEED_ALL_ENTRIES);
-    text_puts(out, "]");
-    if (gap != NULL) {
-        json_add(out, FIELDS(field_bool("complete", false), field_str("warning", gap)));
-    }
-    text_puts(out, "}\n");
+}
+
+void catalog_json(const struct agent *agent, const struct catalog_query *query, struct text *out)
+{
+    catalog_json_begin(agent, query, out, NULL, NULL);
+    text_puts(out, CATALOG_JSON_END);
 }

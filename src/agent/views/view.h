@@ -27,6 +27,11 @@ uint32_t view_records(const struct agent *agent, enum face face, struct hearsay_
 void view_spread(const struct spreading *s, enum face face, struct text *out);
 /* {"index":…,"services":[…]}, for RPC too. */
 void catalog_json(const struct agent *agent, const struct catalog_query *query, struct text *out);
+/* The same in parts. The beginning hands the instances to visit instead of writing them. */
+#define CATALOG_JSON_END "]}\n"
+void catalog_json_begin(const struct agent *agent, const struct catalog_query *query, struct text *out, hearsay_services_visit visit,
+                        void *context);
+void catalog_json_instance(const struct agent *agent, const struct hearsay_service *service, struct text *out);
 /* prometheus.c: Prometheus' text format. accept is the request's header, by which scrapers are known. */
 void view_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out);
 

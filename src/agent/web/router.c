@@ -107,6 +107,9 @@ static const struct route *admit(struct call *call, void *context, const struct 
 {
     struct web_listener *listener = context;
     *call = (struct call){.listener = listener, .web = listener->web, .agent = listener->web->agent, .request = request, .answer = answer};
+    if (listener->api.tidy_path != NULL) {
+        listener->api.tidy_path(call);
+    }
     const struct route *other, *route = find_route(call, &other);
     if (!admits_client(call, other != NULL && other->kind == ROUTE_OPEN, route != NULL)) {
         return NULL;

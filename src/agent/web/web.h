@@ -34,10 +34,26 @@ struct call {
     uint64_t index;    /* of a blocking read; 0 = it does not wait */
     int64_t wait_ms;
     struct text body;
-    bool is_digest; /* the body is written only to compare it */
 };
 
-struct row;
+/* An instance, or with an empty service.name a node alone. */
+struct row {
+    struct hearsay_member member;
+    struct hearsay_service service;
+    double distance;
+    struct own *own; /* instead of the others, in a list of this agent's registry */
+};
+
+typedef void row_writer(struct call *call, const struct row *row);
+
+struct web_list {
+    row_writer *put;
+    const char *end; /* the text behind the last row */
+    struct text rest;
+    size_t sent;
+    char last;
+};
+
 typedef void web_route(struct call *call);
 typedef void web_reply(struct call *call, struct op_result result);
 
@@ -48,13 +64,11 @@ struct web_talk {
     uint64_t topic, token;
     bool is_counted;       /* in web->waiting */
     bool is_caught_up;     /* none of the keys that it watches has changed up to web->change */
-    struct watch watch;    /* where a stream is; a blocking read has only the digest of its client's result */
+    struct watch watch;    /* where a stream is; a blocking read has only digest and number of its client's result */
+    bool is_strange;       /* a blocking read came with the index of another agent */
     /* Of a list that is sent in slices. */
     const char *name, *separator;
-    void (*put)(struct call *call, const struct row *row);
-    struct text rest;
-    size_t sent;
-    bool has_items;
+    struct web_list list;
     struct web_later *later; /* of an operation; NULL = it has none */
     /* Of a stream: appends the next chunk to web->chunk. */
     enum http_next (*next_chunk)(struct web *web, struct web_talk *talk);
@@ -82,6 +96,8 @@ struct web_api {
     bool is_consul;             /* its errors are plain text, and it takes a token as Consul does */
     const char *index_field;    /* the header for the index of a read */
     const char *const *read_fields;
+    /* May shorten the path before a route is looked for. May be NULL. */
+    void (*tidy_path)(struct call *call);
     /* No route fits. other has this path and another method, or is NULL. */
     void (*refuse_route)(struct call *call, const struct route *other);
     /* The route does not list this "name=value". False after an answer. */
@@ -203,6 +219,15 @@ struct web_read {
 };
 /* True if the request waits, or was refused because too many do. Otherwise the caller answers, and the index is in the header. */
 bool web_read_waits(struct call *call, const struct web_read *read);
+
+/* ---- web_list.c: long lists go in slices ---- */
+
+#define WEB_SLICE_ROWS 256
+
+/* The node "" stands for the registry. */
+void web_list_add(struct web_list *list, const char *node, const struct hearsay_service *service);
+/* Answers with call->body, which ends within the open list, and then with the rows. Takes the list over. */
+void web_list_give(struct call *call, struct web_list *list);
 
 /* ---- the routes of our own API ---- */
 

@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: MIT
  *
- * Blocking reads. A client names the result that it has by an index, but the index also moves for changes that leave this result as it is.
- * So the agent remembers a digest for each recent pair of query and index, and a read returns when the digest differs. For a pair that it
- * has forgotten, any change of the subject counts.
+ * Blocking reads. A client names the result that it has by an index, but the agent's index also moves for changes that leave this result
+ * as it is. So the agent remembers for each recent query a digest of its result, and the index since which it has had that one. For a
+ * query that it has forgotten, any change of the subject counts.
  */
 #include "agent/web/web.h"
 
 #include "core/base/bytes.h"
 
 #define RESULTS 32768u
-#define WAYS 16u /* results whose keys share a set; the oldest makes room */
+#define WAYS 16u        /* results whose queries share a set; the one that was asked longest ago makes room */
+#define STRANGE_MS 2000 /* the wait with an index that is ahead of ours */
 
 struct web_result {
-    uint64_t key, digest;
+    uint64_t query, digest;
+    uint64_t since, seen; /* the first and the last index with this digest */
 };
 
 /* Two APIs may have the same path, but not the same function for its digest. */
@@ -28,75 +30,59 @@ static uint64_t hash_query(const struct call *call, const struct web_read *read)
     return hash;
 }
 
-static uint64_t key_of(uint64_t query, uint64_t index)
+static bool has_changed(const struct call *call, const struct web_read *read, uint64_t after)
 {
-    return bytes_hash(bytes_of(&index, sizeof index), query);
-}
-
-static struct web_result *set_of(const struct web *web, uint64_t key)
-{
-    return &web->results[key % (RESULTS / WAYS) * WAYS];
-}
-
-/* The result has another key if this one is unknown. */
-static struct web_result recall(const struct web *web, uint64_t key)
-{
-    const struct web_result *set = set_of(web, key);
-    unsigned way = 0;
-    while (way < WAYS - 1 && set[way].key != key) {
-        way++;
-    }
-    return set[way];
+    return after != read->index &&
+           (read->subject == ABOUT_SERVICE ||
+            ops_has_changed(call->agent, read->name, read->subject == ABOUT_PREFIX, call->listener->api.is_consul, after));
 }
 
 /* Readers of the same query share the work. */
-static uint64_t present_digest(struct call *call, uint64_t query, const struct web_read *read)
+static struct web_result present_result(struct call *call, const struct web_read *read)
 {
-    uint64_t key = key_of(query, read->index);
-    struct web_result result = recall(call->web, key), *set = set_of(call->web, key);
-    if (result.key != key) {
-        result = (struct web_result){key, read->digest(call, read->context)};
-        memmove(set + 1, set, (WAYS - 1) * sizeof *set);
-        *set = result;
+    uint64_t query = hash_query(call, read);
+    struct web_result *set = &call->web->results[query % (RESULTS / WAYS) * WAYS];
+    unsigned way = 0;
+    while (way < WAYS - 1 && set[way].query != query) {
+        way++;
     }
-    return result.digest;
+    struct web_result result = set[way];
+    if (result.query != query || result.seen != read->index) {
+        uint64_t digest = read->digest(call, read->context);
+        bool is_same =
+            result.query == query && digest == result.digest && (digest != WEB_NO_DIGEST || !has_changed(call, read, result.seen));
+        result = (struct web_result){query, digest, is_same ? result.since : read->index, read->index};
+    }
+    memmove(set + 1, set, way * sizeof *set);
+    return *set = result;
 }
 
-static bool is_untouched(const struct call *call, const struct web_read *read)
-{
-    if (read->subject == ABOUT_SERVICE || call->index >= read->index) {
-        return call->index == read->index; /* a larger one is of another agent: its client hears the true one */
-    }
-    return !ops_has_changed(call->agent, read->name, read->subject == ABOUT_PREFIX, call->index);
-}
-
-static bool has_result_already(const struct call *call, const struct web_read *read, uint64_t key, struct web_result known, uint64_t digest)
-{
-    const struct web_talk *talk = *call->request->memory;
-    if (digest == WEB_NO_DIGEST || (talk == NULL && known.key != key)) {
-        return is_untouched(call, read);
-    }
-    return digest == (talk != NULL ? talk->watch.digest : known.digest);
-}
-
+/* An index that is ahead of ours is of another agent. Its client must hear our result soon, but behind a balancer it would never rest if it
+ * heard it at once. */
 bool web_read_waits(struct call *call, const struct web_read *read)
 {
     if (call->web->results == NULL) {
         call->web->results = must(calloc(RESULTS, sizeof *call->web->results));
     }
-    uint64_t query = hash_query(call, read), key = key_of(query, call->index);
-    struct web_result known = recall(call->web, key);
-    uint64_t digest = present_digest(call, query, read);
-    if (call->index == 0 || call->wait_ms <= 0 || call->request->is_last_try || !has_result_already(call, read, key, known, digest)) {
+    struct web_result result = present_result(call, read);
+    struct web_talk *talk = *call->request->memory;
+    bool is_strange = talk != NULL ? talk->is_strange : call->index > read->index;
+    bool is_same = talk != NULL
+                       ? result.digest == talk->watch.digest && (result.digest != WEB_NO_DIGEST || result.since <= talk->watch.number)
+                       : call->index >= result.since || (call->index > 0 && !has_changed(call, read, call->index));
+    if (call->index == 0 || call->wait_ms <= 0 || call->request->is_last_try || !is_same) {
+        uint64_t steady = is_same && !is_strange && call->index > 0 ? call->index : result.since;
         call->answer->index_field = call->listener->api.index_field;
-        call->answer->index = read->index;
+        call->answer->index = call->listener->api.is_consul ? steady : read->index; /* ours also says where a stream begins */
         call->answer->fields = call->listener->api.read_fields;
         return false;
     }
-    struct web_talk *talk = web_talk(call, read->subject, read->name);
-    if (talk != NULL) {
-        talk->watch.digest = digest;
-        call->answer->wait_ms = (uint32_t)(call->wait_ms < WEB_WAIT_MOST_MS ? call->wait_ms : WEB_WAIT_MOST_MS);
+    if ((talk = web_talk(call, read->subject, read->name)) != NULL) {
+        int64_t most = is_strange ? STRANGE_MS : WEB_WAIT_MOST_MS;
+        talk->is_strange = is_strange;
+        talk->watch.digest = result.digest;
+        talk->watch.number = read->index;
+        call->answer->wait_ms = (uint32_t)(call->wait_ms < most ? call->wait_ms : most);
     }
     return true;
 }

@@ -45,6 +45,17 @@ static enum http_next next_result(struct web *web, struct web_talk *talk)
     return HTTP_CHUNK;
 }
 
+static bool add_instance(void *list, const struct hearsay_service *service)
+{
+    web_list_add(list, service->node, service);
+    return true;
+}
+
+static void put_instance(struct call *call, const struct row *row)
+{
+    catalog_json_instance(call->agent, &row->service, &call->body);
+}
+
 void web_services(struct call *call)
 {
     bool is_stream = false;
@@ -59,7 +70,8 @@ void web_services(struct call *call)
             ops_watch_services(&talk->watch, &query);
         }
     } else if (!web_read_waits(call, &read)) {
-        catalog_json(call->agent, &query, &call->body);
-        call_give(call);
+        struct web_list list = {.put = put_instance, .end = CATALOG_JSON_END};
+        catalog_json_begin(call->agent, &query, &call->body, add_instance, &list);
+        web_list_give(call, &list);
     }
 }

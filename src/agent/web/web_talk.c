@@ -124,7 +124,7 @@ void web_talk_free(struct web *web, struct web_talk *talk)
     }
     web->waiting -= talk->is_counted;
     ops_watch_deinit(&talk->watch);
-    text_deinit(&talk->rest);
+    text_deinit(&talk->list.rest);
     free(talk);
 }
 

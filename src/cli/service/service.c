@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See service.h; and the short commands: deregister, prune, maint, pass, warn, fail.
+ * See service.h; and the short commands: deregister, prune, maint, pass, warn, fail. `hearsay maint` is here too.
  */
 #include "cli/service/service.h"
 
@@ -69,7 +69,7 @@ json_t *service_next(struct client *client)
 
 /* ---- short commands ------------------------------------------------------------------------------------------------------------ */
 
-static const char *reason = "in maintenance", *check = "", *note = "";
+static const char *reason, *check = "", *note = "";
 static bool is_off;
 
 static int run_deregister(int count, char **arguments)
@@ -110,8 +110,9 @@ static int run_maint(int count, char **arguments)
 {
     uint8_t room[8192];
     struct writer w = writer_of(room, sizeof room);
-    (void)count;
-    fields_write(&w, FIELDS(field_raw("ID", arguments[0]), field_raw("Reason", reason), field_bool("Off", is_off)));
+    const char *usual = count == 0 ? "" : "in maintenance";
+    fields_write(&w, FIELDS(field_raw("ID", count == 0 ? "" : arguments[0]), field_raw("Reason", reason == NULL ? usual : reason),
+                            field_bool("Off", is_off), field_bool("WholeNode", count == 0)));
     return service_ask("service-maint", &w);
 }
 
@@ -144,7 +145,7 @@ static int run_fail(int count, char **arguments)
 static const struct flag deregister_flags[] = {COMMAND_RPC_FLAGS, {.name = NULL}};
 
 static const struct flag maint_flags[] = {
-    {"reason", FLAG_TEXT, &reason, "TEXT", "reason, shown to everybody (default \"in maintenance\")"},
+    {"reason", FLAG_TEXT, &reason, "TEXT", "reason, shown to everybody"},
     {"off", FLAG_SWITCH, &is_off, NULL, "end the maintenance"},
     COMMAND_RPC_FLAGS,
     {.name = NULL},
@@ -194,6 +195,17 @@ const struct command command_service_maint = {
     .flags = maint_flags,
     .least = 1,
     .most = 1,
+    .flags_anywhere = true,
+    .run = run_maint,
+};
+
+const struct command command_maint = {
+    .name = "maint",
+    .summary = "start or end the maintenance of this node",
+    .usage = "maint [flags]",
+    .text = "  From now on all services of this agent count as unhealthy, until --off. With --data-dir this survives a restart.\n\n"
+            "    hearsay maint --reason 'new kernel'; hearsay maint --off\n",
+    .flags = maint_flags,
     .flags_anywhere = true,
     .run = run_maint,
 };

@@ -55,6 +55,10 @@ static bool set_span(struct text *object, const char *key, const char *flag, con
     if (!value_span(flag, value, &ms)) {
         return false;
     }
+    if (ms < 100) { /* the agent would raise it, as Consul does */
+        command_fail("'%s' must be a time span from 100ms", key);
+        return false;
+    }
     snprintf(text, sizeof text, "%llums", (unsigned long long)ms);
     return set_text(object, key, text);
 }
