@@ -33,6 +33,10 @@ benchmarks += executable('bench-tree', 'tree_bench.c', link_with : bench_lib, c_
 benchmarks += executable('bench-core', 'core_bench.c', link_with : bench_lib, c_args : '-D_GNU_SOURCE', include_directories : bench_here,
   dependencies : [core_inside, math], kwargs : on_demand)
 
+# Messages between two members, and the owners of a key.
+benchmarks += executable('bench-messages', 'messages_bench.c', link_with : bench_lib, c_args : '-D_GNU_SOURCE', include_directories : bench_here,
+  dependencies : [hearsay_dep, core_inside, math], kwargs : on_demand)
+
 # A program's own data: the comparison alone, and two SQLite tables on two nodes.
 benchmarks += executable('bench-repair', 'repair_bench.c', 'repair_tables.c', link_with : bench_lib, c_args : '-D_GNU_SOURCE', include_directories : bench_here,
   dependencies : [hearsay_dep, repair_model, dependency('sqlite3')], kwargs : on_demand)

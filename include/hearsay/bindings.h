@@ -28,7 +28,7 @@ HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_add_tag(struct hears
 HEARSAY_MUST_CHECK HEARSAY_API const char *hearsay_settings_add_key(struct hearsay_settings *settings, const void *key, size_t size);
 
 /* hearsay_uv_start with settings, which may be destroyed afterwards. A binding cannot call inline functions: it calls
- * hearsay_settings_start_as with NULL as one more argument, and receives the types of events up to the setting newest_event (40). */
+ * hearsay_settings_start_as with NULL as one more argument, and receives the types of events up to 40; with newest_event = 43, all. */
 HEARSAY_INLINE struct hearsay_uv *hearsay_settings_start(uv_loop_t *loop, const struct hearsay_settings *settings,
                                                          void (*on_event)(struct hearsay_uv *uv, const struct hearsay_event *event,
                                                                           void *user),
@@ -62,10 +62,10 @@ struct hearsay_uv_set;
  *     event_handled        n0 life, n1 number: with an event journal, later user events come again after a restart
  *     send_large_event     t0 name, t1 payload
  *     send_best_effort     t0 member, t1 payload
- *     send_reliable        t0 member, t1 payload                                         ticket; 0 = busy
+ *     send_reliable        t0 member, t1 payload                                         ticket
  *     messages_taken       n0 bytes: of reliable messages that the program took, 512 more for each. Senders wait while 4 MiB are not taken
  *     owners               t0 key, n0 count, p placement  bytes: a name
- *     metrics                                             bytes: the text
+ *     metrics              p text, n0 its size                                           the length
  *     problems                                            bytes: id, about, text, remedy, severity, readiness and age in ms, NUL between
  *     judge_event          n0 id, n1 relay                                               the result
  *     send_item            t0 name, t1 path, n0 takes the file, n1 keeps, p tags         ticket
@@ -79,7 +79,7 @@ struct hearsay_uv_set;
  *     get                  t0 key                         bytes: the value, if any       without a value: hearsay_completeness
  *     keys                 t0 prefix, t1 after, n0 limit  bytes: a key
  *     changes              t0 prefix, n0 after, n1 limit  bytes: a key; then its value,  the last change * 2, + 1 if too old
- *                                                         with number 1 if it is gone
+ *                                                         with pointer NULL if it is gone
  *     store_completeness                                                                 hearsay_completeness
  *     set_open             p options, n0 wants settled    pointer: the set, then each of its requests
  *     set_stats            p set                          bytes: hearsay_set_stats
@@ -100,7 +100,7 @@ struct hearsay_message {
     struct hearsay_bytes bytes;
     const void *pointer;
     uint64_t number;
-    const char *error; /* of a last reply; NULL = the call succeeded */
+    const char *error; /* of a last reply; NULL = the call succeeded. Else number is the hearsay_err, except for join */
     uint64_t missed;   /* events dropped so far: the newest 65,536 or 256 MiB wait, and all that have a ticket */
     bool is_last;
 };

@@ -149,9 +149,9 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_send_large_event(struct hears
 HEARSAY_API bool hearsay_judge_event(struct hearsay_node *node, uint64_t now, uint64_t id, bool relay);
 /* Sends a raw message to all other members, without a guarantee of delivery. Memberlist personality. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_broadcast(struct hearsay_node *node, uint64_t now, const void *data, size_t size);
-/* Sends one datagram to a living member, also to this node through its address. The message may be lost, repeated or overtaken. With the names of both
- * nodes it must fit into packet_bytes_max; by default 1,200 bytes do, unless the names are very long. It arrives as
- * HEARSAY_DIRECT_MESSAGE, or as HEARSAY_MESSAGE with the memberlist personality. */
+/* Sends one datagram to a living member, which may be this node. The message may be lost, repeated or overtaken. With the names of both
+ * nodes it must fit into packet_bytes_max: by default 1,200 bytes do, with names of up to 64 bytes. It arrives as HEARSAY_DIRECT_MESSAGE,
+ * or as HEARSAY_MESSAGE with the memberlist personality. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_send_best_effort(struct hearsay_node *node, uint64_t now, const char *member,
                                                                     const void *data, size_t size);
 /* Sends up to HEARSAY_MESSAGE_MAX bytes over TCP. Messages to one member arrive in their order, and each at most once. One

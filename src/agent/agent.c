@@ -10,9 +10,8 @@
 
 #define STACK_TRIM_BYTES (128 << 10) /* less than the gap that the kernel keeps below the stack */
 #define TRIM_AGAIN_MS 6000 /* by then the events of a join are coalesced and its rumours told */
-#define RESPONSE_HEAD_BYTES 64 /* of Serf's message around an answer, without our name */
 
-/* Has one of hear, run and respond. */
+/* Has hear or run. */
 struct listener {
     struct listener *next;
     void *part;
@@ -20,8 +19,6 @@ struct listener {
     agent_listener hear;
     enum agent_notice notice;
     agent_task run;
-    const char *query;
-    agent_responder respond;
 };
 
 /* ---- events and notices ---- */
@@ -52,34 +49,8 @@ void agent_on(struct agent *agent, enum agent_notice notice, agent_task run, voi
     add_listener(agent, (struct listener){.notice = notice, .run = run, .part = part});
 }
 
-void agent_serve(struct agent *agent, const char *query, agent_responder respond)
-{
-    add_listener(agent, (struct listener){.query = query, .respond = respond});
-}
-
-static bool serve_query(struct agent *agent, const struct hearsay_event *query)
-{
-    const struct listener *l = agent->listeners;
-    while (l != NULL && (l->query == NULL || strcmp(l->query, query->name) != 0)) {
-        l = l->next;
-    }
-    if (l == NULL) {
-        return false;
-    }
-    uint8_t room[4096];
-    size_t most = agent->response_bytes_max < sizeof room ? agent->response_bytes_max : sizeof room;
-    size_t head = RESPONSE_HEAD_BYTES + strlen(agent->name), size = most > head ? l->respond(agent, query->payload, room, most - head) : 0;
-    if (size > 0 && hearsay_uv_respond(agent->uv, query->query, room, size) == HEARSAY_OK) {
-        agent_flush(agent);
-    }
-    return true;
-}
-
 void agent_hear(struct agent *agent, const struct hearsay_event *event)
 {
-    if (event->type == HEARSAY_QUERY && serve_query(agent, event)) {
-        return;
-    }
     for (const struct listener *l = agent->listeners; l != NULL; l = l->next) {
         if (l->events & EVENT(event->type)) {
             l->hear(l->part, event);

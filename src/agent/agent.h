@@ -124,14 +124,10 @@ void agent_deinit(struct agent *agent);
 
 typedef void (*agent_listener)(void *part, const struct hearsay_event *event);
 typedef void (*agent_task)(void *part);
-/* Writes the answer to another agent's query. Returns its size, or 0 for no answer. */
-typedef size_t (*agent_responder)(const struct agent *agent, struct hearsay_bytes question, uint8_t *out, size_t size);
 
 /* A part that wants user events but no large events hears a large event as a user event. */
 void agent_listen(struct agent *agent, uint64_t events, agent_listener hear, void *part);
 void agent_on(struct agent *agent, enum agent_notice notice, agent_task run, void *part);
-/* The agent answers queries of this name itself. They reach no listener, so they leave no trace in logs. */
-void agent_serve(struct agent *agent, const char *query, agent_responder respond);
 void agent_hear(struct agent *agent, const struct hearsay_event *event);
 void agent_notify(struct agent *agent, enum agent_notice notice);
 /* AGENT_CHANGED follows on the loop's next turn, once for any number of calls. */

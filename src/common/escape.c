@@ -6,23 +6,6 @@
 
 #include "core/base/base64.h"
 
-size_t utf8_size(const uint8_t *p, size_t left)
-{
-    uint8_t c = p[0];
-    size_t size = c < 0x80 ? 1 : c >= 0xc2 && c < 0xe0 ? 2 : c >= 0xe0 && c < 0xf0 ? 3 : c >= 0xf0 && c < 0xf5 ? 4 : 0;
-    if (size == 0 || size > left) {
-        return 0;
-    }
-    for (size_t i = 1; i < size; i++) {
-        if ((p[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    bool is_overlong = (c == 0xe0 && p[1] < 0xa0) || (c == 0xf0 && p[1] < 0x90);
-    bool is_outside = (c == 0xed && p[1] >= 0xa0) || (c == 0xf4 && p[1] >= 0x90);
-    return is_overlong || is_outside ? 0 : size;
-}
-
 bool text_is_utf8(struct hearsay_bytes string)
 {
     size_t size = 1;

@@ -7,6 +7,7 @@
 #define HEARSAY_COMMON_ESCAPE_H
 
 #include "common/text.h"
+#include "core/base/bytes.h"
 
 /* A JSON string with its quotes. Control characters are escaped, and bytes that are not UTF-8 become U+FFFD. */
 void text_json(struct text *t, struct hearsay_bytes string);
@@ -24,8 +25,6 @@ void text_shell(struct text *t, const char *word);
 /* Appends a remedy. Where one of its `commands` ends in NAME, it puts the name, unless that is empty. */
 void text_remedy(struct text *t, const char *remedy, const char *name);
 
-/* The length of the well-formed UTF-8 sequence at p (RFC 3629), or 0. */
-size_t utf8_size(const uint8_t *p, size_t left);
 bool text_is_utf8(struct hearsay_bytes string);
 void text_base64(struct text *t, struct hearsay_bytes bytes);
 

@@ -56,8 +56,9 @@ core_sources = files(
 
   'repair/anti_entropy.c', 'serf/catch_up.c', 'serf/history.c', 'wire/repair_message.c',
 
-  'direct/channels.c', 'direct/inlets.c', 'membership/owners.c', 'node/direct_calls.c',
+  'direct/channels.c', 'direct/inlets.c', 'direct/owners.c', 'node/direct_calls.c',
 
+  'diagnosis/diagnosis.c', 'diagnosis/hearing.c', 'diagnosis/metrics.c', 'diagnosis/why.c', 'node/outputs.c',
   'problems/problem_list.c', 'problems/problem_rules.c',
 
   'inspect/address_text.c', 'inspect/dissect.c', 'inspect/inspect.c',

@@ -17,6 +17,7 @@ struct hearsay_settings {
     struct hearsay_tag tags[TAGS_MAX]; /* their texts are ours, as are those of options */
     char problem[256];
     bool reports_items;
+    bool has_new_events; /* of 0.4.0, which earlier bindings do not know */
 };
 
 /* ---- settings ---- */
@@ -31,7 +32,7 @@ struct hearsay_settings *hearsay_settings_create(void)
     return s;
 }
 
-/* Where the text of this name belongs; NULL = it is not a text. */
+/* Where the text of this name belongs; NULL = it is not a text. With the name NULL it frees all texts. */
 static const char **find_text(struct hearsay_settings *s, const char *name)
 {
     struct {
@@ -43,7 +44,9 @@ static const char **find_text(struct hearsay_settings *s, const char *name)
         {"site_tag", &s->options.node.site_tag},
     };
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        if (strcmp(texts[i].name, name) == 0) {
+        if (name == NULL) {
+            free((char *)*texts[i].text);
+        } else if (strcmp(texts[i].name, name) == 0) {
             return texts[i].text;
         }
     }
@@ -52,19 +55,15 @@ static const char **find_text(struct hearsay_settings *s, const char *name)
 
 void hearsay_settings_destroy(struct hearsay_settings *s)
 {
-    static const char *const texts[] = {"name", "bind", "advertise", "interface", "tape", "label", "items_dir", "data_dir", "events_dir",
-                                        "site_tag"};
     if (s == NULL) {
         return;
     }
-    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        free((char *)*find_text(s, texts[i]));
-    }
+    (void)find_text(s, NULL);
     for (size_t i = 0; i < s->options.node.tag_count; i++) {
         free((char *)s->tags[i].key);
         free((char *)s->tags[i].value);
     }
-    explicit_bzero(s->options.node.keys, sizeof s->options.node.keys);
+    explicit_bzero(&s->options.node, sizeof s->options.node);
     free(s);
 }
 
@@ -110,6 +109,10 @@ static const char *set_number(struct hearsay_settings *s, const char *name, cons
         s->reports_items = number != 0;
         return NULL;
     }
+    if (strcmp(name, "newest_event") == 0 && is_number) {
+        s->has_new_events = number >= HEARSAY_MESSAGE_DONE;
+        return NULL;
+    }
     if (is_number && hearsay_options_set(&s->options.node, name, number) == HEARSAY_OK) {
         return NULL;
     }
@@ -132,6 +135,9 @@ const char *hearsay_settings_set(struct hearsay_settings *s, const char *name, c
     }
     if (strcmp(name, "personality") == 0) {
         return set_personality(s, value);
+    }
+    if (strcmp(name, "store_secret") == 0) {
+        return hearsay_uv_store_secret(value, s->options.node.store_secret) ? NULL : "store_secret needs at least 16 characters";
     }
     if (text == NULL) {
         return set_number(s, name, value);
@@ -196,7 +202,8 @@ struct hearsay_uv *hearsay_settings_start_as(uv_loop_t *loop, const struct hears
         snprintf(error, size, "the node has no name: set the option name");
         return NULL;
     }
-    event_layout = event_layout == NULL ? hearsay_event_layout() : event_layout;
+    static const struct hearsay_layout older = HEARSAY_EVENT_LAYOUT(struct hearsay_event, HEARSAY_MEMBER_RESTART, HEARSAY_BECAUSE_COUNT);
+    event_layout = event_layout != NULL ? event_layout : settings->has_new_events ? hearsay_event_layout() : &older;
     struct hearsay_uv *uv = hearsay_uv_start_as(loop, &options, error, size, hearsay_uv_options_layout(), event_layout);
     explicit_bzero(options.node.keys, sizeof options.node.keys);
     return uv;

@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <nettle/gcm.h>
 #include <nettle/memops.h>
+#include <nettle/sha2.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -169,4 +170,17 @@ void hearsay_cipher_nettle_free(struct hearsay_cipher *cipher)
     }
     free(c);
     *cipher = (struct hearsay_cipher){.context = NULL};
+}
+
+bool hearsay_uv_store_secret(const char *text, uint8_t secret[16])
+{
+    struct sha256_ctx hash;
+    uint8_t whole[SHA256_DIGEST_SIZE];
+    sha256_init(&hash);
+    sha256_update(&hash, strlen(text), (const uint8_t *)text);
+    WHOLE_DIGEST(sha256, &hash, sizeof whole, whole);
+    memcpy(secret, whole, 16);
+    explicit_bzero(whole, sizeof whole);
+    explicit_bzero(&hash, sizeof hash);
+    return strlen(text) >= 16;
 }

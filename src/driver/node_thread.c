@@ -9,6 +9,7 @@
 
 #include <hearsay/bindings.h>
 #include <hearsay/items_uv.h>
+#include <hearsay/problems.h>
 #include <hearsay/sets_uv.h>
 
 #include <stdio.h>
@@ -19,6 +20,7 @@
 #define THREAD_EVENTS_MAX 65536
 #define THREAD_JOURNAL_BYTES_MAX ((size_t)16 << 20)
 #define THREAD_EVENT_BYTES_MAX ((size_t)256 << 20)
+#define THREAD_UNTAKEN_MAX ((uint64_t)4 << 20)
 
 struct queued_message {
     struct queued_message *next;
@@ -33,6 +35,7 @@ struct hearsay_thread {
     struct hearsay_uv *uv;
     struct queued_message *taken; /* the reader has it */
     bool reports_items;
+    uint64_t untaken; /* bytes of reliable messages */
 
     pthread_mutex_t mutex; /* guards what follows */
     pthread_cond_t changed;
@@ -132,16 +135,26 @@ static struct queued_message *message_of_event(const struct hearsay_event *event
     return m;
 }
 
+static void set_untaken(struct hearsay_thread *t, uint64_t bytes)
+{
+    bool was_held = t->untaken > THREAD_UNTAKEN_MAX;
+    if (was_held != ((t->untaken = bytes) > THREAD_UNTAKEN_MAX)) {
+        hearsay_uv_hold_messages(t->uv, !was_held);
+    }
+}
+
 static void queue_event(struct hearsay_uv *uv, const struct hearsay_event *event, void *thread)
 {
     struct queued_message *m = message_of_event(event);
     bool awaits_report = event->type == HEARSAY_ITEM && ((const struct hearsay_thread *)thread)->reports_items &&
                          hearsay_uv_report_item(uv, event->item, HEARSAY_INSTALL_RUNNING, NULL);
+    bool is_confirmed = event->type == HEARSAY_DIRECT_MESSAGE && event->is_ok; /* events that somebody counts on are never dropped */
+    set_untaken(thread, ((struct hearsay_thread *)thread)->untaken + (is_confirmed && m != NULL ? event->payload.size + 512 : 0));
     event_journal_keep(uv->journal, EVENT_JOURNAL_READER_FIRST, event);
     event_journal_trim(uv->journal, THREAD_JOURNAL_BYTES_MAX);
     if (m != NULL) {
         m->message.event = &m->event.copy;
-        m->may_drop = event->ticket == 0 && event->type != HEARSAY_LEAVE_DONE && !awaits_report; /* else somebody may wait for it */
+        m->may_drop = event->ticket == 0 && event->type != HEARSAY_LEAVE_DONE && !awaits_report && !is_confirmed;
     }
     enqueue_message(thread, m);
 }
@@ -237,6 +250,45 @@ static hearsay_err call_keys(struct thread_job *job, const struct hearsay_call *
     return err;
 }
 
+static hearsay_err call_changes(struct thread_job *job, const struct hearsay_call *call)
+{
+    struct hearsay_entry entry;
+    uint64_t number = call->numbers[0], left = call->numbers[1];
+    enum hearsay_change change = HEARSAY_CHANGE_NONE;
+    while (left-- > 0 && (change = hearsay_next_change(job->uv->door.node, call->texts[0], &number, &entry)) == HEARSAY_CHANGE_FOUND) {
+        if (reply_with(job, entry.key, NULL) != HEARSAY_OK || reply_with(job, entry.value, entry.is_tombstone ? NULL : job) != HEARSAY_OK) {
+            return HEARSAY_ERR_NO_MEMORY;
+        }
+    }
+    return reply_number(job, 2 * number + (change == HEARSAY_CHANGE_TOO_OLD));
+}
+
+static hearsay_err call_owners(struct thread_job *job, const struct hearsay_call *call)
+{
+    const char **names = calloc((size_t)call->numbers[0], sizeof *names);
+    hearsay_err err = names == NULL && call->numbers[0] > 0 ? HEARSAY_ERR_NO_MEMORY : HEARSAY_OK;
+    size_t count = hearsay_owners(job->uv->door.node, call->texts[0], call->pointer, names, (size_t)call->numbers[0]);
+    for (size_t i = 0; i < count && err == HEARSAY_OK; i++) {
+        err = reply_with(job, hearsay_string(names[i]), NULL);
+    }
+    free(names);
+    return err;
+}
+
+static hearsay_err call_problems(struct thread_job *job, const struct hearsay_call *call)
+{
+    const struct hearsay_problems *list = hearsay_node_problems(job->uv->door.node);
+    hearsay_err err = HEARSAY_OK;
+    char text[2048];
+    (void)call;
+    for (const struct hearsay_problem *p = NULL; list != NULL && err == HEARSAY_OK && (p = hearsay_problems_next(list, p)) != NULL;) {
+        int size = snprintf(text, sizeof text, "%s%c%s%c%s%c%.900s%c%d%c%d%c%llu", p->kind->id, 0, p->about, 0, p->text, 0, p->kind->remedy,
+                            0, p->kind->severity, 0, p->kind->blocks_readiness, 0, (unsigned long long)(door_now() - p->since_us) / 1000);
+        err = reply_with(job, (struct hearsay_bytes){(uint8_t *)text, (size_t)size}, NULL);
+    }
+    return err;
+}
+
 static void queue_set_request(struct hearsay_uv_set *set, const struct hearsay_set_request *request, void *job)
 {
     if (reply_with(job, (struct hearsay_bytes){NULL, 0}, request) != HEARSAY_OK) {
@@ -312,6 +364,10 @@ static hearsay_err call_send_item(struct thread_job *job, const struct hearsay_c
     X(send_event, hearsay_uv_send_event(j->uv, THREAD_NAME, THREAD_PAYLOAD, c->numbers[0] != 0))                                           \
     X(event_handled, (event_journal_release_through(j->uv->journal, c->numbers[0], c->numbers[1]), HEARSAY_OK))                            \
     X(send_large_event, hearsay_uv_send_large_event(j->uv, THREAD_NAME, THREAD_PAYLOAD))                                                   \
+    X(send_best_effort, hearsay_uv_send_best_effort(j->uv, THREAD_NAME, THREAD_PAYLOAD))                                                   \
+    X(send_reliable, hearsay_uv_send_reliable(j->uv, THREAD_NAME, THREAD_PAYLOAD, &j->ticket))                                             \
+    X(messages_taken, (set_untaken(j->thread, j->thread->untaken - c->numbers[0]), HEARSAY_OK))                                            \
+    X(metrics, reply_number(j, hearsay_metrics(j->uv->door.node, c->pointer, (size_t)c->numbers[0])))                                      \
     X(judge_event, reply_number(j, hearsay_uv_judge_event(j->uv, c->numbers[0], c->numbers[1] != 0)))                                      \
     X(judge_item, reply_number(j, hearsay_uv_judge_item(j->uv, THREAD_NAME, c->numbers[0] != 0)))                                          \
     X(query, hearsay_uv_query_as(j->uv, c->pointer, &j->ticket, (size_t)c->numbers[0]))                                                    \
@@ -336,6 +392,7 @@ static void run_job(struct hearsay_uv *uv, void *data)
     struct thread_job *job = data;
     hearsay_err err = job->run(job, job->call);
     if (!job->goes_on) {
+        job->last->message.number = err == HEARSAY_OK ? job->last->message.number : err;
         finish_job(job, err == HEARSAY_OK ? NULL : hearsay_last_error(hearsay_uv_node(uv), err));
     }
     hearsay_uv_flush(uv);
@@ -363,6 +420,9 @@ static const struct {
                     {"members", run_job, call_members},
                     {"get", run_job, call_get},
                     {"keys", run_job, call_keys},
+                    {"changes", run_job, call_changes},
+                    {"owners", run_job, call_owners},
+                    {"problems", run_job, call_problems},
                     {"send_item", run_job, call_send_item},
                     {"report_item", run_job, call_report_item},
                     {"withdraw_item", run_job, call_withdraw_item},

@@ -5,6 +5,7 @@
 #include "small_world.h"
 
 #include "common/expression.h"
+#include "agent/peers/documents.h"
 #include "agent/rpc/requests.h"
 
 #include <assert.h>
@@ -64,6 +65,9 @@ static void notify(struct small_node *n, const struct hearsay_event *event)
     }
     if (event->type == HEARSAY_LEAVE_DONE) {
         ops_left(&n->agent);
+        return;
+    }
+    if (n->agent.documents != NULL && documents_answer(&n->agent, event)) {
         return;
     }
     agent_hear(&n->agent, event);
@@ -277,7 +281,7 @@ struct small_node *small_world_add(struct small_world *w, const char *name, uint
     options.tags = list.at;
     options.tag_count = list.count;
     options.seed = last_octet;
-    options.announce_abilities = 0;
+    options.announce_abilities = options.diagnosis = 0;
     options.matcher.match = expression_match;
     if (key != NULL) {
         options.keys[0] = *key;

@@ -45,28 +45,55 @@ kill -9 $a
 within b "I begin to lead"
 within c "leader: b"
 
-# A value that was read stays in the cache until another member writes it.
-mkdir "$folder/files"
-mkfifo "$folder/in1" "$folder/in2"
-"$cache" one "$net.4" "$folder/files" <"$folder/in1" >"$folder/one.log" 2>&1 &
-exec 8>"$folder/in1"
-echo 'colour red' >&8
-within one "colour: done"
-"$cache" two "$net.5" "$folder/files" "$net.4" <"$folder/in2" >"$folder/two.log" 2>&1 &
+# The cache keeps 40 keys through a join, a crash and a quick restart. All commands go to `one`.
+start_cache() { # NAME NUMBER
+    [ -p "$folder/$1.in" ] || mkfifo "$folder/$1.in"
+    "$cache" "$1" "$net.$2" "$net.4" <>"$folder/$1.in" >"$folder/$1.log" 2>&1 &
+}
+
+# until_logged NAME PATTERN
+until_logged() {
+    deadline=$(($(date +%s) + 90))
+    until grep -q "$2" "$folder/$1.log"; do
+        [ "$(date +%s)" -lt $deadline ] || fail "$1 does not say \"$2\""
+        sleep 0.05
+    done
+}
+
+# all_are_read OWNERS: each key has its value, and exactly these members answer. Entries may still be on their way, so it asks again.
+all_are_read() {
+    deadline=$(($(date +%s) + 90))
+    while :; do
+        before=$(grep -c '(from' "$folder/one.log")
+        seq -f 'key%g' 40 >"$folder/one.in"
+        until [ "$(grep -c '(from' "$folder/one.log")" -ge $((before + 40)) ]; do
+            [ "$(date +%s)" -lt $deadline ] || fail "not all reads are answered"
+            sleep 0.02
+        done
+        answers=$(grep '(from' "$folder/one.log" | tail -n 40)
+        echo "$answers" | grep -qv '^key\([0-9]*\): value\1 ' || break
+        [ "$(date +%s)" -lt $deadline ] || fail "keys are lost"
+        sleep 0.1
+    done
+    [ "$(echo "$answers" | sed 's/.*from //; s/)//' | sort -u | xargs)" = "$1" ] || fail "the keys are not spread over $1"
+}
+
+start_cache one 4
+start_cache two 5
 two=$!
-exec 9>"$folder/in2"
-deadline=$(($(date +%s) + 90))
-until [ "$(tail -n 1 "$folder/two.log")" = "colour: red (cached)" ]; do
-    echo colour >&9
-    [ "$(date +%s)" -lt $deadline ] || fail "nothing is cached"
-    sleep 0.1
-done
-echo 'colour blue' >&8
-until [ "$(tail -n 1 "$folder/two.log")" = "colour: blue (cached)" ]; do
-    echo colour >&9
-    [ "$(date +%s)" -lt $deadline ] || fail "the old value is still there"
-    sleep 0.1
-done
-grep -q 'blue (read)' "$folder/two.log" || fail "the new value was not read"
-exec 9>&-
-wait $two || fail "the end of the input does not end the program"
+until_logged one 'member-join two'
+seq 40 | sed 's/.*/key& value&/' >"$folder/one.in"
+all_are_read 'one two'
+start_cache three 6
+three=$!
+until_logged one 'member-join three'
+all_are_read 'one three two'
+kill -9 $two
+until_logged one 'member-failed two'
+all_are_read 'one three'
+kill -9 $three
+wait $three 2>/dev/null
+start_cache three 6
+until_logged one 'member-restart three'
+all_are_read 'one three'
+: | "$cache" alone "$net.7" >"$folder/alone.log" 2>&1 || fail "the end of the input does not end the program"

@@ -24,6 +24,8 @@ if get_option('b_sanitize') == 'none'
     test('embed ' + tool, find_program('subproject_test.sh'), suite : 'embed', timeout : 600, args : [meson.project_source_root(), tool],
       env : reuse, depends : [core_lib, driver_lib])
   endforeach
+  test('embed diagnosis', find_program('diagnosis_test.sh'), suite : 'embed', timeout : 300,
+    args : [program, hearsay_shared, meson.project_source_root() / 'bindings/python'])
   test('embed python', find_program('python_test.sh'), suite : 'embed', timeout : 600, priority : 20, args : meson.project_source_root(),
     env : reuse, depends : [core_lib, driver_lib])
 endif

@@ -22,6 +22,8 @@ CFLAGS=-O0 venv/bin/pip install -q "git+file://$work/hearsay#subdirectory=bindin
 cp "$root"/bindings/python/test_*.py "$work/"
 venv/bin/python3 -B "$work/test_hearsay.py"
 venv/bin/python3 -B "$work/test_items.py"
+cp "$root/doc/python.md" "$root/bindings/python/README.md" "$work/"
+PAGES=$work venv/bin/python3 -B "$work/test_sharding.py"
 
 # Versions of mypy differ in which lines need a `type: ignore`.
 (cd "$root/bindings/python" && mypy --strict --no-warn-unused-ignores --cache-dir=/dev/null hearsay test_*.py ../../examples/table.py build_backend.py)

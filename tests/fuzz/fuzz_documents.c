@@ -29,7 +29,7 @@ static void count_end(void *ends, struct hearsay_bytes content, const char *erro
 
 static void as_pages(struct hearsay_bytes bytes)
 {
-    uint8_t page[200];
+    static const char *const queries[] = {DOCUMENT_QUERY, RECALL_QUERY, "hearsay-spread"};
     size_t length = bytes.size * 47;
     int ends = 0;
     small_world_open(&world);
@@ -37,7 +37,8 @@ static void as_pages(struct hearsay_bytes bytes)
     small_world_add(&world, "n2", 2, "", NULL, true);
     documents_offer(agent, "log", write_document, &length);
     for (size_t at = 0; at < bytes.size && at < 64; at++) {
-        FUZZ_CHECK(documents_answer(agent, bytes_of(bytes.data + at, bytes.size - at), page, sizeof page) <= sizeof page);
+        struct hearsay_event query = {.type = HEARSAY_QUERY, .name = queries[at % 3], .payload = {bytes.data + at / 3, bytes.size - at / 3}};
+        FUZZ_CHECK(documents_answer(agent, &query));
     }
     documents_fetch(agent, "n2", "log", count_end, &ends);
     for (int i = 0; i < 4 && agent->queries != NULL; i++) {

@@ -20,7 +20,7 @@ static void round_trip(struct hearsay_bytes bytes)
         FUZZ_CHECK(q.ltime == again_q.ltime && q.payload == again_q.payload && bytes_equal(q.name, again_q.name));
     }
     if (vitals_read(bytes, &v)) {
-        size_t size = vitals_put(&v, room, VITALS_BYTES);
+        size_t size = diagnosis_put_vitals(&v, room, VITALS_BYTES);
         FUZZ_CHECK(size > 0 && vitals_read(bytes_of(room, size), &again_v) && memcmp(&v, &again_v, sizeof v) == 0);
     }
 }

@@ -7,7 +7,7 @@ cd "$1/src"
 
 turn='core/turn core/wire core/base hearsay'
 members="core/membership core/spread $turn"
-program='common core/base core/wire/msgpack.h hearsay uv.h system'
+program='common core/diagnosis core/base core/wire/msgpack.h hearsay uv.h system'
 logs="agent/log agent/base $program"
 dial='driver/net/dial.h driver/net/lookup.h'
 
@@ -31,12 +31,13 @@ core/direct      core/streams core/serf $members
 core/abi         core/base hearsay
 core/services    core/abi core/wire core/base hearsay
 core/problems    core/base core/wire/envelope.h hearsay
+core/diagnosis   core/wire core/base hearsay
 core/inspect     core/abi core/wire core/base hearsay
 core/node        core hearsay
 common           core/base hearsay uv.h system
 common/input     core/base hearsay system
 common/rpc       common/input common/address.h common/escape.h core/base core/wire/msgpack.h hearsay system
-common/explain   common core/base core/wire/msgpack.h hearsay system
+common/explain   common core/diagnosis core/base core/wire/msgpack.h hearsay system
 driver           common/nettle_digest.h common/address.h common/expression.h common/text.h core/abi core/base/bytes.h core/base/cursor.h core/base/prefetch.h hearsay uv.h system
 sim              core/base hearsay system
 agent            agent/base $program

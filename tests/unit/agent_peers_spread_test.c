@@ -185,7 +185,7 @@ static void vitals_survive_the_way(void **state)
     uint8_t room[VITALS_BYTES];
     struct vital told = {UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX}, heard;
     (void)state;
-    size_t size = vitals_put(&told, room, sizeof room);
+    size_t size = diagnosis_put_vitals(&told, room, sizeof room);
     assert_true(size > 0 && vitals_read(bytes_of(room, size), &heard));
     assert_memory_equal(&told, &heard, sizeof told);
     for (size_t i = 0; i < size; i++) {

@@ -8,7 +8,7 @@ foreach name : ['base_words', 'node_answers', 'node_late', 'node_memory', 'node_
     c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'unit', timeout : 120)
 endforeach
 
-foreach name : ['membership_owners', 'repair_answers', 'streams_hearing', 'streams_limits'] # one node, and the test plays all others
+foreach name : ['direct_owners', 'repair_answers', 'streams_hearing', 'streams_limits'] # one node, and the test plays all others
   test('unit ' + name.replace('_', ' '), executable(name + '_unit_test', name + '_test.c', dependencies : parts,
     c_args : '-D_GNU_SOURCE', override_options : test_options), suite : 'unit', timeout : 120)
 endforeach

@@ -2,11 +2,14 @@
 """Cluster membership by gossip, compatible with memberlist and Serf. Start with `Node`."""
 
 from .compare import Difference, Sums, fingerprint
-from .errors import Closed, Error, Incomplete
+from .errors import Busy, Closed, Error, Incomplete
 from .events import Event, EventType, Reason, Status
-from .node import Member, Node
+from .messages import Delivery
+from .node import Member, Node, Problem
 from .sets import Change, ReplicatedSet, SetStats, Table
 from .store import Completeness, Store
+from .watch import Update, Watch
 
 __all__ = ["Closed", "Completeness", "Error", "Event", "EventType", "Incomplete", "Member", "Node", "Reason", "Status", "Store"]
 __all__ += ["Change", "Difference", "ReplicatedSet", "SetStats", "Sums", "Table", "fingerprint"]
+__all__ += ["Busy", "Delivery", "Problem", "Update", "Watch"]

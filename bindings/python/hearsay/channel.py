@@ -15,10 +15,11 @@ from collections.abc import Sequence
 from typing import Any, Callable, NamedTuple, Optional
 
 from . import native
-from .errors import FORKED, Closed, Error
+from .errors import FORKED, Busy, Closed, Error
 from .inbox import Result
 from .native import library
 
+_ERR_BUSY = 11
 OnReply = Callable[[native.Message], object]  # runs on the reader, and may use the message until it returns
 
 
@@ -77,7 +78,7 @@ class Channel:
             return
         pending = self._pending.pop(message.call) if message.is_last else self._pending[message.call]
         if message.error is not None:
-            pending.result.set(Error(message.error.decode(errors="replace")))
+            pending.result.set((Busy if message.number == _ERR_BUSY else Error)(message.error.decode(errors="replace")))
             return
         if pending.on_reply is not None:
             pending.on_reply(message)

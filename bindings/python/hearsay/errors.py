@@ -8,6 +8,10 @@ class Error(Exception):
     """The library refused a request. The message says why."""
 
 
+class Busy(Error):
+    """Too much waits already. Try again later."""
+
+
 class Closed(Error):
     """The node is closed."""
 

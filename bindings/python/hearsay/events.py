@@ -6,8 +6,10 @@ from __future__ import annotations
 import ctypes as c
 import dataclasses
 import enum
+from collections.abc import Mapping
 from typing import Optional
 
+from . import native
 from .native import library
 
 
@@ -62,6 +64,9 @@ class EventType(_Number):
     SET_SLOW = 38
     EVENTS_MISSED = 39
     ANSWER_TOO_LARGE = 40
+    MEMBER_RESTART = 41
+    DIRECT_MESSAGE = 42
+    MESSAGE_DONE = 43
 
 
 class Status(_Number):
@@ -99,7 +104,7 @@ class Reason(_Number):
 
 @dataclasses.dataclass(frozen=True)
 class Event:
-    """doc/library.md says which fields each type sets; the others are None, empty or 0."""
+    """doc/python.md says which fields each type sets; the others are None, empty or 0."""
 
     type: EventType
     member: Optional[str]
@@ -122,6 +127,11 @@ class Event:
     life: int = 0
     number: int = 0
     last_number: int = 0
+    tags: Mapping[str, str] = dataclasses.field(default_factory=dict, hash=False)
+
+    @property
+    def is_reliable_message(self) -> bool:
+        return self.type == EventType.DIRECT_MESSAGE and self.is_ok
 
 
 def _number(event: int, field: bytes) -> int:
@@ -142,6 +152,7 @@ def _text(event: int, field: bytes) -> Optional[str]:
 
 
 def read_event(event: int) -> Event:
+    meta = _bytes(event, b"member.meta")
     return Event(
         type=EventType(_number(event, b"type")),
         member=_text(event, b"member.name"),
@@ -164,4 +175,5 @@ def read_event(event: int) -> Event:
         life=_number(event, b"life"),
         number=_number(event, b"number"),
         last_number=_number(event, b"last_number"),
+        tags=native.tags_in(native.Member(meta=native.bytes_of(meta))) if meta else {},
     )

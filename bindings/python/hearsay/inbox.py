@@ -23,6 +23,12 @@ _EVENTS_KEPT = 65536
 _Value = TypeVar("_Value")
 
 
+def _wake(sleepers: dict[object, Callable[[], object]]) -> None:
+    for wake in sleepers.copy().values():
+        with contextlib.suppress(RuntimeError):  # its asyncio loop is closed
+            wake()
+
+
 class Result(Generic[_Value]):
     """A value or an exception that one thread sets. Only the first counts."""
 
@@ -30,11 +36,17 @@ class Result(Generic[_Value]):
         self._outcome: list[_Value | BaseException] = []
         self._latch = threading.Lock()
         self._latch.acquire()
+        self._sleepers: dict[object, Callable[[], object]] = {}
 
     def set(self, outcome: _Value | BaseException) -> None:
         if not self._outcome:
             self._outcome.append(outcome)
             self._latch.release()
+            _wake(self._sleepers)
+
+    @property
+    def is_set(self) -> bool:
+        return bool(self._outcome)
 
     def wait(self, timeout: Optional[float] = None) -> None:
         if not self._outcome and self._latch.acquire(timeout=-1 if timeout is None else min(max(0, timeout), threading.TIMEOUT_MAX)):
@@ -46,33 +58,45 @@ class Result(Generic[_Value]):
             raise outcome
         return outcome
 
+    async def get_async(self) -> _Value:
+        signal = asyncio.Event()
+        try:
+            self._sleepers[signal] = functools.partial(asyncio.get_running_loop().call_soon_threadsafe, signal.set)
+            if not self._outcome:
+                await signal.wait()
+        finally:
+            self._sleepers.pop(signal, None)
+        return self.get()
+
 
 class Inbox:
-    """A queue of events for `for` and `async for`. Each event goes to one reader. A full queue drops its oldest event."""
+    """A queue of events for `for` and `async for`. Each event goes to one reader. A full queue drops events, but no reliable message."""
 
-    def __init__(self, on_handled: Optional[Callable[[Event], None]] = None) -> None:
-        self._on_handled = on_handled
+    def __init__(self, on_handled: Optional[Callable[[Event], None]] = None, on_taken: Optional[Callable[[Event], None]] = None) -> None:
+        self.awaited: set[Optional[str]] = set()  # the members whose answers end a query
+        self._on_handled, self._on_taken = on_handled, on_taken
         self._taken: Optional[Event] = None
-        self._events: collections.deque[Event] = collections.deque(maxlen=_EVENTS_KEPT)
+        self._events: collections.deque[Event] = collections.deque()
         self._sleepers: dict[object, Callable[[], object]] = {}
         self._has_ended = False
         self._pid = os.getpid()
 
     def put(self, event: Event) -> bool:
-        """Returns False if another event had to make room."""
-        has_room = len(self._events) < _EVENTS_KEPT
+        """Returns False if an event was dropped: the oldest, or this one if the oldest must stay."""
+        has_room = len(self._events) < _EVENTS_KEPT or event.is_reliable_message
+        if not has_room:
+            oldest = self._events[0]
+            if oldest.is_reliable_message:
+                return False
+            with contextlib.suppress(ValueError):  # a reader has taken it meanwhile
+                self._events.remove(oldest)
         self._events.append(event)
-        self._wake()
+        _wake(self._sleepers)
         return has_room
 
     def end(self) -> None:
         self._has_ended = True
-        self._wake()
-
-    def _wake(self) -> None:
-        for wake in self._sleepers.copy().values():
-            with contextlib.suppress(RuntimeError):  # its asyncio loop is closed
-                wake()
+        _wake(self._sleepers)
 
     def confirm(self) -> None:
         """The program is done with the event that it took last."""
@@ -87,6 +111,8 @@ class Inbox:
         self.confirm()
         with contextlib.suppress(IndexError):
             self._taken = event = self._events.popleft()
+            if self._on_taken is not None:
+                self._on_taken(event)
             return event
         if has_ended:
             raise Closed

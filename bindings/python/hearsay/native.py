@@ -50,6 +50,24 @@ def tags_of(tags: Mapping[str, str]) -> c.Array[Tag]:
     return (Tag * len(tags))(*(Tag(key.encode(), value.encode()) for key, value in tags.items()))
 
 
+def tags_in(member: Member) -> dict[str, str]:
+    tags: dict[str, str] = {}
+    position, key, value = c.c_size_t(0), Bytes(), Bytes()
+    while library.hearsay_next_tag(c.byref(member), c.byref(position), c.byref(key), c.byref(value)):
+        tags[key.copy().decode("utf-8", "surrogateescape")] = value.copy().decode("utf-8", "surrogateescape")
+    return tags
+
+
+class Placement(c.Structure):
+    _fields_ = [("tag", c.c_char_p), ("value", c.c_char_p), ("site_tag", c.c_char_p)]
+
+
+def name_of(text: str) -> bytes:
+    if "\0" in text:
+        raise ValueError(f"{text!r} contains a NUL")
+    return text.encode("utf-8", "surrogateescape")
+
+
 class Question(c.Structure):
     _fields_ = [
         ("name", c.c_char_p),

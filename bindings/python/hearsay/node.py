@@ -7,19 +7,25 @@ import asyncio
 import contextlib
 import ctypes as c
 import dataclasses
+import ipaddress
+import shlex
 from collections.abc import AsyncIterator, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Callable, Optional, TypeVar, Union
 
 from . import native
+from .aio import Awaitables
 from .channel import Channel
 from .errors import Closed, Error
 from .events import Event, EventType, Status, read_event
 from .inbox import Inbox, Result
 from .items import Items
+from .messages import Delivery, Messages
 from .native import library
+from .steps import Steps, run
 from .store import Store
 
 _Result = TypeVar("_Result")
+_MEMBERS_MAX = 1000000
 _ENDED_BY = {EventType.QUERY_RESPONSE: EventType.QUERY_DONE, EventType.ITEM_FAILED: EventType.ITEM}  # each kind counts its own tickets
 
 
@@ -35,11 +41,38 @@ class Member:
 def _read_member(member: native.Member) -> Member:
     text = c.create_string_buffer(64)
     library.hearsay_address_text(c.byref(member.address), text, len(text))
-    tags: dict[str, str] = {}
-    position, key, value = c.c_size_t(0), native.Bytes(), native.Bytes()
-    while library.hearsay_next_tag(c.byref(member), c.byref(position), c.byref(key), c.byref(value)):
-        tags[key.copy().decode("utf-8", "surrogateescape")] = value.copy().decode("utf-8", "surrogateescape")
-    return Member(member.name.decode("utf-8", "surrogateescape"), text.value.decode(), Status(member.status), tags, member.is_self)
+    name = member.name.decode("utf-8", "surrogateescape")
+    return Member(name, text.value.decode(), Status(member.status), native.tags_in(member), member.is_self)
+
+
+@dataclasses.dataclass(frozen=True)
+class Problem:
+    """doc/problems.md describes each id."""
+
+    id: str
+    about: str
+    text: str
+    remedy: str
+    is_critical: bool
+    blocks_readiness: bool
+    age: float  # in seconds
+
+
+def _read_problem(reply: bytes) -> Problem:
+    kind, about, text, remedy, severity, blocks, age_ms = reply.decode(errors="replace").split("\0")
+    if about not in ("", "..."):
+        remedy = remedy.replace(" NAME`", f" {shlex.quote(about)}`")
+    return Problem(kind, about, text, remedy, severity == "1", blocks == "1", int(age_ms) / 1000)
+
+
+def _is_loopback(place: str) -> bool:
+    """place is "host", "host:port" or "[v6]:port", perhaps behind "name/"."""
+    place = place.rpartition("/")[2]
+    host = place.partition("]")[0].lstrip("[") if place.count(":") != 1 else place.partition(":")[0]
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"
 
 
 class Node:
@@ -53,19 +86,30 @@ class Node:
         tags: Optional[Mapping[str, str]] = None,
         keys: Iterable[bytes] = (),
         profile: str = "lan",
+        store_secret: Union[str, bytes, None] = None,
         **options: Union[str, int],
     ) -> None:
-        self._events = Inbox(self._confirm if {"data_dir", "events_dir"} & options.keys() else None)
+        self._messages = Messages(self)
+        self._events = Inbox(self._confirm if {"data_dir", "events_dir"} & options.keys() else None, self._messages.on_taken)
+        self._signals: dict[EventType, Result[None]] = {}
+        self._loopback = bind if _is_loopback(bind) and "interface" not in options else None
         self._requests: dict[tuple[EventType, int], Inbox] = {}  # by last event and ticket
         self._missed = 0
         self._left: Result[None] = Result()
         self._channel = Channel(self._take_event, self._end_inboxes)
         self.store = Store(self)
         self.items = Items(self)
+        self.aio = Awaitables(self)
         settings = library.hearsay_settings_create()
         try:
             self._set(library.hearsay_settings_set(settings, b"profile", profile.encode()))
             texts: dict[str, Union[str, int]] = {"name": name, "bind": bind, **options}
+            library.hearsay_settings_set(settings, b"newest_event", b"%d" % max(EventType))  # an older library has no newer events
+            if store_secret is not None:
+                secret = store_secret.decode("utf-8", "surrogateescape") if isinstance(store_secret, bytes) else store_secret
+                if "\0" in secret:
+                    raise ValueError("store_secret is a text, as for the agent, and must not contain a NUL")
+                texts["store_secret"] = secret
             for option, value in texts.items():
                 text = str(int(value)) if isinstance(value, int) else str(value)
                 self._set(library.hearsay_settings_set(settings, option.encode(), text.encode("utf-8", "surrogateescape")))
@@ -89,19 +133,29 @@ class Node:
 
     def _take_event(self, event: int) -> None:
         taken = read_event(event)
-        self._missed += not self._events.put(taken)
+        if taken.type == EventType.MESSAGE_DONE:
+            self._messages.on_done(taken)
+        else:
+            self._missed += not self._events.put(taken)
+        if (signal := self._signals.pop(taken.type, None)) is not None:
+            signal.set(None)
         last = _ENDED_BY.get(taken.type, taken.type)
         request = self._requests.get((last, taken.ticket))
         if request is not None and taken.type != EventType.QUERY_DONE:
             request.put(taken)
-        if request is not None and taken.type != EventType.QUERY_RESPONSE:
+        if request is not None and (taken.type != EventType.QUERY_RESPONSE or request.awaited == {taken.sender}):
             self._requests.pop((last, taken.ticket)).end()
+        elif request is not None:
+            request.awaited.discard(taken.sender)
         if taken.type == EventType.LEAVE_DONE:
             self._left.set(None)
 
     def _end_inboxes(self) -> None:
         for inbox in (self._events, *self._requests.values()):
             inbox.end()
+        self._messages.on_end()
+        for signal in self._signals.copy().values():
+            signal.set(None)
 
     # ---- from every thread ----
 
@@ -110,51 +164,95 @@ class Node:
             if event.life != 0:
                 self._channel.post("event_handled", numbers=[event.life, event.number])
 
-    def _request(self, last: EventType, name: str, texts: Sequence[bytes], numbers: Sequence[int], pointer: object = None) -> Inbox:
+    def _signal(self, kind: EventType) -> Result[None]:
+        """It is set at the next event of this type, or when the node ends."""
+        return self._signals.setdefault(kind, Result())
+
+    def _begin(
+        self, last: EventType, name: str, texts: Sequence[bytes], numbers: Sequence[int], pointer: object = None, awaited: Iterable[str] = ()
+    ) -> Steps[Inbox]:
         """Makes a call that gives a ticket. Returns the results of that ticket, which end with an event of the type `last`."""
         results = Inbox()
-        self._channel.post(name, texts, numbers, pointer, lambda reply: self._requests.setdefault((last, reply.number), results)).get()
+        results.awaited.update(awaited)
+        yield self._channel.post(name, texts, numbers, pointer, lambda reply: self._requests.setdefault((last, reply.number), results))
         return results
+
+    def _request(self, last: EventType, name: str, texts: Sequence[bytes], numbers: Sequence[int], pointer: object = None) -> Inbox:
+        return run(self._begin(last, name, texts, numbers, pointer))
 
     def call(self, function: Callable[[int], _Result]) -> _Result:
         """Runs function(uv) on the node's thread and returns its result. The node stands still until it has the GIL and is done."""
         result: Result[list[_Result]] = Result()
 
-        def run(uv: int) -> None:
+        def on_thread(uv: int) -> None:
             try:
                 result.set([function(uv)])  # the function may return an exception
             except BaseException as error:  # it belongs to the caller
                 result.set(error)
 
-        self._channel.post("run", function=native.ON_RUN(run))
+        self._channel.post("run", function=native.ON_RUN(on_thread))
         return result.get()[0]
 
     def check(self, function: Callable[[int], Any]) -> None:
         """The same for functions that return a hearsay_err."""
 
-        def run(uv: int) -> None:
+        def on_thread(uv: int) -> None:
             err = int(function(uv))
             if err != 0:
                 raise Error(library.hearsay_last_error(library.hearsay_uv_node(uv), err).decode())
 
-        self.call(run)
+        self.call(on_thread)
 
     def request(self, function: Callable[[int, c.c_uint32], Any], last: EventType) -> Inbox:
         """The same for function(uv, ticket). Returns the results of that ticket, which end with an event of the type `last`."""
         results, ticket = Inbox(), c.c_uint32()
 
-        def run(uv: int) -> int:
+        def on_thread(uv: int) -> int:
             err = int(function(uv, ticket))
             if err == 0:
                 self._requests[last, ticket.value] = results
             return err
 
-        self.check(run)
+        self.check(on_thread)
         return results
 
     def join(self, *peers: str) -> int:
         """Meets a cluster through these addresses ("host" or "host:port"); answers how many answered."""
-        return self._channel.ask("join", numbers=[len(peers)], pointer=(c.c_char_p * len(peers))(*(peer.encode() for peer in peers)))
+        return run(self._join(peers))
+
+    def _join(self, peers: Sequence[str]) -> Steps[int]:
+        try:
+            pointer = (c.c_char_p * len(peers))(*(peer.encode() for peer in peers))
+            return int((yield self._channel.post("join", numbers=[len(peers)], pointer=pointer)))
+        except Error as error:
+            if self._loopback is None or isinstance(error, Closed) or all(map(_is_loopback, peers)):
+                raise
+            raise Error(f'this node listens on loopback ({self._loopback}); to reach other hosts, give it bind="0.0.0.0": {error}') from None
+
+    def send(self, member: str, payload: bytes, *, reliable: bool = True) -> Delivery:
+        """Sends up to 16 MiB to one member, or one datagram without `reliable`. It waits only while too much is under way."""
+        return run(self._messages.send(member, payload, reliable))
+
+    def owners(
+        self, key: Union[str, bytes], count: int = 1, *, tag: Optional[str] = None, value: Optional[str] = None, site_tag: Optional[str] = None
+    ) -> list[str]:
+        """The first `count` living members for a key: only those with this tag and value, and spread over the sites that site_tag names."""
+        if count < 0 or (value is not None and tag is None):
+            raise ValueError("count must not be negative, and a value needs a tag")
+        placement = native.Placement(*(None if text is None else native.name_of(text) for text in (tag, value, site_tag)))
+        data = key.encode("utf-8", "surrogateescape") if isinstance(key, str) else bytes(key)
+        names, _ = self._channel.collect("owners", [data], [min(count, _MEMBERS_MAX)], placement)
+        return [name.decode("utf-8", "surrogateescape") for name in names]
+
+    def problems(self) -> list[Problem]:
+        """What is wrong as this node sees it, critical problems first."""
+        return [_read_problem(reply) for reply in self._channel.collect("problems")[0]]
+
+    def metrics(self) -> str:
+        """The node's metrics in Prometheus' text format."""
+        text = c.create_string_buffer(1 << 16)
+        self._channel.ask("metrics", numbers=[len(text)], pointer=text)
+        return text.value.decode()
 
     def members(self) -> list[Member]:
         found: list[Member] = []
@@ -168,9 +266,7 @@ class Node:
 
     def force_leave(self, name: str, *, prune: bool = False) -> None:
         """Tells all members that a failed member has left for good. With prune they also remove it from their lists."""
-        if "\0" in name:
-            raise ValueError(f"{name!r} contains a NUL")
-        self._channel.ask("force_leave", [name.encode("utf-8", "surrogateescape")], [prune])
+        self._channel.ask("force_leave", [native.name_of(name)], [prune])
 
     def send_event(self, name: str, payload: bytes = b"", *, coalesce: bool = False) -> None:
         """A user event for everybody, this node included."""
@@ -191,9 +287,13 @@ class Node:
     ) -> Inbox:
         """Asks all members, or those with these names and with tags that match these regular expressions.
 
-        Returns at once. Iterate over the result to get each answer, with `sender` and `payload`, until the query ends.
+        Returns at once. Iterate over the result to get each answer, with `sender` and `payload`, until the query ends. Without
+        `tags` it ends as soon as all have answered.
         """
         names = [node.encode("utf-8", "surrogateescape") for node in ([nodes] if isinstance(nodes, str) else nodes)]
+        awaited = {name.decode("utf-8", "surrogateescape") for name in names}
+        if not names and not tags:
+            awaited = {member.name for member in self.members() if member.status not in (Status.LEFT, Status.FAILED)}
         question = native.Question(
             name=name.encode(),
             payload=native.bytes_of(payload),
@@ -203,7 +303,8 @@ class Node:
             tag_count=len(tags or {}),
             timeout_us=0 if timeout is None else max(1, int(timeout * 1e6)),
         )
-        return self._request(EventType.QUERY_DONE, "query", [payload], [c.sizeof(question)], question)  # the texts keep the payload alive
+        texts = [payload]  # they keep the payload alive
+        return run(self._begin(EventType.QUERY_DONE, "query", texts, [c.sizeof(question)], question, awaited))
 
     def respond(self, query: Event, payload: bytes = b"") -> None:
         """Answers an event of the type QUERY. Raises Error if the query has ended or has our answer already."""

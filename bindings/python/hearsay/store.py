@@ -10,6 +10,8 @@ from typing import TYPE_CHECKING, Optional
 
 from .errors import Error, Incomplete
 from .events import EventType
+from .steps import Steps, run
+from .watch import Watch
 
 if TYPE_CHECKING:
     from .node import Node
@@ -32,18 +34,21 @@ class Store(MutableMapping[str, bytes]):
     def __init__(self, node: Node) -> None:
         self._node = node
 
-    def _write(self, name: str, texts: Sequence[bytes], numbers: Sequence[int]) -> None:
-        done = self._node._request(EventType.PUT_DONE, name, texts, numbers).take()
+    def _write(self, name: str, texts: Sequence[bytes], numbers: Sequence[int]) -> Steps[None]:
+        done = yield (yield from self._node._begin(EventType.PUT_DONE, name, texts, numbers))
         if not done.is_ok:
             raise Error(f"{done.text} (confirmed copies: {done.copies})")
 
     def put(self, key: str, value: bytes, *, ttl: Optional[float] = None, copies: int = 1) -> None:
         """Writes a value that vanishes after ttl seconds. Returns when `copies` nodes have it, and raises Error if fewer confirm it."""
+        run(self._put(key, value, ttl, copies))
+
+    def _put(self, key: str, value: bytes, ttl: Optional[float], copies: int) -> Steps[None]:
         name = key.encode("utf-8", "surrogateescape")
         milliseconds = 0 if ttl is None else max(1, int(ttl * 1000))
         if not isinstance(value, (bytes, bytearray, memoryview)):
             raise TypeError(f"a value is bytes, not {type(value).__name__}")
-        self._write("put", [name, bytes(value)], [milliseconds, copies])
+        return self._write("put", [name, bytes(value)], [milliseconds, copies])
 
     def __setitem__(self, key: str, value: bytes) -> None:
         self.put(key, value)
@@ -54,11 +59,26 @@ class Store(MutableMapping[str, bytes]):
 
     def wait_complete(self, timeout: Optional[float] = None) -> None:
         """Waits until nothing is known to be missing, or raises TimeoutError. Join first: a node that has met nobody is complete."""
+        run(self._wait_complete(timeout))
+
+    def _wait_complete(self, timeout: Optional[float]) -> Steps[None]:
         began = time.monotonic()
-        while (state := self.completeness) != Completeness.COMPLETE:
+        while (state := Completeness((yield self._node._channel.post("store_completeness")))) != Completeness.COMPLETE:
             if timeout is not None and time.monotonic() - began >= timeout:
                 raise TimeoutError(f"the store is still {state.name.lower()} after {timeout} s")
-            time.sleep(_POLL_SECONDS)
+            yield _POLL_SECONDS
+
+    def watch(self, prefix: str = "") -> Watch:
+        """For `for` and `async for`: the entries that begin with prefix, and then their changes, each with `key` and `value`."""
+        return Watch(self._node, prefix)
+
+    def _list(self, prefix: str) -> Steps[list[str]]:
+        keys: list[bytes] = []
+        while True:
+            before, texts = len(keys), [prefix.encode("utf-8", "surrogateescape"), keys[-1] if keys else b""]
+            yield self._node._channel.post("keys", texts, [_PAGE], None, lambda reply: keys.extend([] if reply.is_last else [reply.bytes.copy()]))
+            if len(keys) - before < _PAGE:
+                return [key.decode("utf-8", "surrogateescape") for key in keys]
 
     def __getitem__(self, key: str) -> bytes:
         """Raises Incomplete, which is a KeyError, if the key may only be missing here."""
@@ -90,8 +110,10 @@ class Store(MutableMapping[str, bytes]):
 
     def delete(self, key: str, *, copies: int = 1) -> None:
         """Deletes a key, whether it exists or not. It waits for copies as put does."""
-        name = key.encode("utf-8", "surrogateescape")
-        self._write("delete", [name], [copies])
+        run(self._delete(key, copies))
+
+    def _delete(self, key: str, copies: int) -> Steps[None]:
+        return self._write("delete", [key.encode("utf-8", "surrogateescape")], [copies])
 
     def keys_from(self, prefix: str) -> Iterator[str]:
         """The keys that begin with prefix, in their order."""

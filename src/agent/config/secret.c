@@ -6,10 +6,9 @@
 
 #include "agent/base/disk.h"
 #include "agent/config/credentials.h"
-#include "common/nettle_digest.h"
 
+#include <hearsay/hearsay_uv.h>
 #include <limits.h>
-#include <nettle/sha2.h>
 #include <sys/stat.h>
 
 bool secret_resolve(char **value, enum secret_form form, const char *what, char *error, size_t size)
@@ -116,12 +115,5 @@ bool secret_equal(const char *secret, struct hearsay_bytes given)
 
 void secret_digest(const char *secret, uint8_t digest[16])
 {
-    struct sha256_ctx hash;
-    uint8_t whole[SHA256_DIGEST_SIZE];
-    sha256_init(&hash);
-    sha256_update(&hash, strlen(secret), (const uint8_t *)secret);
-    WHOLE_DIGEST(sha256, &hash, sizeof whole, whole);
-    memcpy(digest, whole, 16);
-    explicit_bzero(whole, sizeof whole);
-    explicit_bzero(&hash, sizeof hash);
+    (void)!hearsay_uv_store_secret(secret, digest);
 }

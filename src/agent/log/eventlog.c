@@ -5,7 +5,7 @@
 #include "agent/log/eventlog.h"
 
 #include "common/address.h"
-#include "common/explain/story.h"
+#include "common/explain/recall.h"
 #include "common/rpc/json.h"
 
 #include <sys/stat.h>
@@ -14,48 +14,15 @@
 
 #define EVENTLOG_PATIENCE_MS 500
 
-static void visit_number(eventlog_visit visit, void *context, const char *key, uint64_t number)
-{
-    if (number != 0) {
-        visit(context, key, NULL, number);
-    }
-}
-
-static void visit_path(eventlog_visit visit, void *context, const char *key, enum hearsay_path path)
-{
-    if (path != HEARSAY_PATH_NOT_TRIED) {
-        visit(context, key, hearsay_path_text(path), 0);
-    }
-}
-
-static void visit_probe(const struct hearsay_cause *cause, eventlog_visit visit, void *context)
-{
-    visit_path(visit, context, "probe_direct", cause->probe.direct);
-    visit_path(visit, context, "probe_indirect", cause->probe.indirect);
-    visit_path(visit, context, "probe_stream", cause->probe.stream);
-    visit_number(visit, context, "probe_relays_asked", cause->probe.relays_asked);
-    visit_number(visit, context, "probe_nacks", cause->probe.nacks);
-    visit_number(visit, context, "probe_acks", cause->probe.acks);
-    visit_number(visit, context, "probe_waited_ms", cause->probe.waited_ms);
-}
-
 void eventlog_visit_cause(const struct hearsay_cause *cause, eventlog_visit visit, void *context)
 {
-    if (cause->reason != HEARSAY_BECAUSE_UNKNOWN) {
-        visit(context, "reason", hearsay_reason_text(cause->reason), 0);
+    struct why_field evidence[RECALL_EVIDENCE_COUNT];
+    why_evidence(cause, evidence);
+    for (size_t i = 0; i < RECALL_EVIDENCE_COUNT; i++) {
+        if (evidence[i].text != NULL || evidence[i].number != 0) {
+            visit(context, recall_evidence[i], evidence[i].text, evidence[i].number);
+        }
     }
-    if (cause->accuser != NULL) {
-        visit(context, "accuser", cause->accuser, 0);
-    }
-    visit_number(visit, context, "incarnation", cause->incarnation);
-    visit_probe(cause, visit, context);
-    visit_number(visit, context, "confirmations", cause->confirmations);
-    visit_number(visit, context, "confirmations_wanted", cause->confirmations_wanted);
-    visit_number(visit, context, "timer_min_ms", cause->timer_min_ms);
-    visit_number(visit, context, "timer_max_ms", cause->timer_max_ms);
-    visit_number(visit, context, "timer_ran_ms", cause->timer_ran_ms);
-    visit_number(visit, context, "own_health", cause->own_health);
-    visit_number(visit, context, "own_pause_ms", cause->own_pause_ms);
 }
 
 struct cause_writer {

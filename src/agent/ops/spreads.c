@@ -85,7 +85,7 @@ void ops_spread(struct hearsay_bytes name, uint64_t ltime, struct op *op)
 {
     struct agent *agent = op->agent;
     struct hearsay_hearing h;
-    if (!hearing_find(agent, name, ltime, &h)) {
+    if (!hearing_find(agent->node, name, ltime, &h)) {
         op_finish(op, OP_ERROR(OP_NOT_FOUND, "this node remembers no such event; it keeps only recent ones, and cannot trace large events"));
         return;
     }
@@ -117,7 +117,7 @@ static bool was_asked_lately(const struct agent *agent)
 const struct spreading *spreads_glance(struct agent *agent)
 {
     struct hearsay_hearing h;
-    if (!hearing_find(agent, bytes_of(NULL, 0), 0, &h)) {
+    if (!hearing_find(agent->node, bytes_of(NULL, 0), 0, &h)) {
         return NULL;
     }
     struct hearsay_bytes key = key_of(&h, (uint8_t[QUESTION_BYTES]){0});

@@ -4,11 +4,11 @@
  */
 #include "agent/peers/documents.h"
 
+#include "agent/log/problems.h"
 #include "core/wire/msgpack.h"
 
 #define DRAFTS 16
 #define DRAFT_US UINT64_C(10000000) /* after the last question */
-#define PAGE_HEAD_BYTES 12
 
 struct document {
     struct document *next;
@@ -49,7 +49,6 @@ void documents_offer(struct agent *agent, const char *name, document_writer writ
 {
     if (agent->documents == NULL) {
         agent->documents = must(calloc(1, sizeof *agent->documents));
-        agent_serve(agent, DOCUMENT_QUERY, documents_answer);
         agent_on(agent, AGENT_CHECK, drop_old_drafts, agent);
     }
     struct document *document = must(malloc(sizeof *document));
@@ -73,55 +72,38 @@ bool documents_write(const struct agent *agent, const char *name, struct text *o
     return write_document(agent->documents, bytes_of_string(name), out);
 }
 
-/* NULL if there is no such document, or if its draft had to make room. */
-static struct draft *find_draft(struct documents *documents, struct hearsay_bytes name, uint64_t stamp, uint64_t page)
+/* No data if there is no such document, or if its draft had to make room. Short drafts make room first: nobody asks for a second page. */
+static struct hearsay_bytes read_draft(void *context, struct hearsay_bytes name, uint64_t stamp, uint64_t page)
 {
-    struct draft *oldest = documents->drafts;
-    for (struct draft *draft = documents->drafts; draft < documents->drafts + DRAFTS; draft++) {
+    struct agent *agent = context;
+    struct draft *drafts = agent->documents->drafts, *oldest = drafts;
+    for (struct draft *draft = drafts; draft < drafts + DRAFTS; draft++) {
         if (draft->asked_at != 0 && draft->stamp == stamp) {
-            return draft;
+            draft->asked_at = hearsay_uv_now(agent->uv);
+            return text_bytes(&draft->content);
         }
         oldest = draft->asked_at < oldest->asked_at ? draft : oldest;
     }
     struct text content = {0};
-    if (page > 0 || !write_document(documents, name, &content)) {
-        return NULL;
+    if (page > 0 || !write_document(agent->documents, name, &content)) {
+        return bytes_of(NULL, 0);
     }
     drop_draft(oldest);
     content.size = content.size < DOCUMENT_BYTES_MAX ? content.size : DOCUMENT_BYTES_MAX;
-    *oldest = (struct draft){.stamp = stamp, .content = content};
-    return oldest;
+    *oldest = (struct draft){stamp, content.size < agent->response_bytes_max / 2 ? 0 : hearsay_uv_now(agent->uv), content};
+    return content.size == 0 ? bytes_of("", 0) : text_bytes(&content);
 }
 
-size_t documents_answer(const struct agent *agent, struct hearsay_bytes question, uint8_t *out, size_t size)
+bool documents_answer(struct agent *agent, const struct hearsay_event *event)
 {
-    struct reader r = reader_of(question);
-    bool is_known = msgpack_get_array(&r) >= 4 && msgpack_get_uint(&r, UINT64_MAX) == DOCUMENT_VERSION;
-    struct hearsay_bytes name = msgpack_get_raw(&r);
-    uint64_t stamp = msgpack_get_uint(&r, UINT64_MAX), page = msgpack_get_uint(&r, DOCUMENT_BYTES_MAX);
-    if (!is_known || r.is_bad || size <= PAGE_HEAD_BYTES) {
-        return 0;
+    uint8_t answer[DIAGNOSIS_ANSWER_MAX];
+    size_t size = agent->response_bytes_max;
+    struct diagnosis d = {agent->node, problems_list(), agent->name, hearsay_uv_now(agent->uv), read_draft, agent};
+    bool is_ours = diagnosis_answer(&d, event, answer, &size);
+    if (is_ours && size > 0 && hearsay_uv_respond(agent->uv, event->query, answer, size) == HEARSAY_OK) {
+        agent_flush(agent);
     }
-    struct draft *draft = find_draft(agent->documents, name, stamp, page);
-    size_t page_bytes = size - PAGE_HEAD_BYTES, pages = draft == NULL ? 0 : draft->content.size / page_bytes + 1;
-    if (page > 0 && page >= pages) {
-        return 0; /* the question is for members with longer documents */
-    }
-    struct hearsay_bytes bytes = bytes_of("", 0);
-    if (draft != NULL) {
-        size_t left = draft->content.size - page * page_bytes;
-        draft->asked_at = hearsay_uv_now(agent->uv);
-        bytes = left == 0 ? bytes : bytes_of(draft->content.data + page * page_bytes, left < page_bytes ? left : page_bytes);
-    }
-    struct writer w = writer_of(out, size);
-    msgpack_put_array(&w, 3);
-    msgpack_put_uint(&w, DOCUMENT_VERSION);
-    msgpack_put_uint(&w, pages);
-    msgpack_put_raw(&w, bytes);
-    if (pages == 1) {
-        drop_draft(draft);
-    }
-    return w.size;
+    return is_ours;
 }
 
 void documents_deinit(struct agent *agent)

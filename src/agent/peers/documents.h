@@ -10,18 +10,17 @@
 #define HEARSAY_AGENT_DOCUMENTS_H
 
 #include "agent/agent.h"
+#include "core/diagnosis/diagnosis.h"
 
-#define DOCUMENT_QUERY "hearsay-document"
-#define DOCUMENT_VERSION 1
 #define DOCUMENT_NAME_MAX 63
-#define DOCUMENT_BYTES_MAX ((size_t)1 << 20) /* a longer document is cut */
 
 typedef void (*document_writer)(void *part, struct text *out);
 /* name must outlive the agent. Every member may read the document, so it must not contain secrets. */
 void documents_offer(struct agent *agent, const char *name, document_writer write, void *part);
 /* Appends our own document. False if there is none of this name. */
 bool documents_write(const struct agent *agent, const char *name, struct text *out);
-size_t documents_answer(const struct agent *agent, struct hearsay_bytes question, uint8_t *out, size_t size);
+/* Answers the queries for documents and the others of diagnosis.h. They reach no listener. False for all other events. */
+bool documents_answer(struct agent *agent, const struct hearsay_event *event);
 
 /* Gets a whole document, or error says why not. */
 typedef void (*document_reader)(void *user, struct hearsay_bytes content, const char *error);

@@ -9,7 +9,8 @@
 #ifndef HEARSAY_AGENT_SPREAD_H
 #define HEARSAY_AGENT_SPREAD_H
 
-#include "agent/peers/hearing.h"
+#include "agent/agent.h"
+#include "core/diagnosis/diagnosis.h"
 
 #define SPREAD_NO_HOPS UINT32_MAX /* its tellers do not lead back to the sender: some of them have not answered */
 

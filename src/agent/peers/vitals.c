@@ -8,7 +8,6 @@
 #include "core/wire/msgpack.h"
 #include "agent/peers/cache.h"
 
-#define VERSION 1
 #define EVERY_MS 10000u
 #define EACH_MS 20u     /* more members, more seldom */
 #define ROUNDS_SHOWN 6u /* what was heard in so many rounds is shown: some answers are lost */
@@ -33,25 +32,12 @@ struct vitals {
 
 static const struct cache_kind all_vitals;
 
-/* ---- bytes ---------------------------------------------------------------------------------------------------------------------- */
-
-size_t vitals_put(const struct vital *vital, uint8_t *out, size_t size)
-{
-    struct writer w = writer_of(out, size);
-    const uint64_t figures[] = {VERSION, vital->score, vital->waiting, vital->pauses, vital->paused_ms, vital->probes_failed};
-    msgpack_put_array(&w, sizeof figures / sizeof figures[0]);
-    for (size_t i = 0; i < sizeof figures / sizeof figures[0]; i++) {
-        msgpack_put_uint(&w, figures[i]);
-    }
-    return w.is_full ? 0 : w.size;
-}
-
 bool vitals_read(struct hearsay_bytes bytes, struct vital *vital)
 {
     struct reader r = reader_of(bytes);
     uint64_t *const figures[] = {&vital->score, &vital->waiting, &vital->pauses, &vital->paused_ms, &vital->probes_failed};
     uint32_t count = msgpack_get_array(&r);
-    if (count < 2 || msgpack_get_uint(&r, UINT64_MAX) != VERSION) {
+    if (count < 2 || msgpack_get_uint(&r, UINT64_MAX) != VITALS_VERSION) {
         return false;
     }
     *vital = (struct vital){.score = 0};
@@ -62,25 +48,6 @@ bool vitals_read(struct hearsay_bytes bytes, struct vital *vital)
 }
 
 /* ---- what is known -------------------------------------------------------------------------------------------------------------- */
-
-struct vital vitals_own(const struct agent *agent)
-{
-    const struct hearsay_counters *c = hearsay_counters(agent->node);
-    struct hearsay_stats stats;
-    hearsay_get_stats(agent->node, &stats);
-    return (struct vital){.score = stats.health_score,
-                          .waiting = hearsay_rumors_waiting(agent->node),
-                          .pauses = c->pauses,
-                          .paused_ms = c->paused_ms,
-                          .probes_failed = c->probes_failed};
-}
-
-size_t vitals_answer(const struct agent *agent, struct hearsay_bytes question, uint8_t *out, size_t size)
-{
-    struct vital own = vitals_own(agent);
-    (void)question;
-    return vitals_put(&own, out, size);
-}
 
 /* Where this name is, or would be. */
 static size_t place_of(const struct vitals *v, const char *name, bool *is_there)
@@ -105,7 +72,7 @@ bool vitals_of(const struct agent *agent, const struct hearsay_member *member, s
     const struct vitals *v = cache_find(agent, &all_vitals, CACHE_NO_KEY);
     bool is_there = false;
     if (member->is_self) {
-        *vital = vitals_own(agent);
+        *vital = diagnosis_vitals(agent->node);
         *age_ms = 0;
         return true;
     }

@@ -8,20 +8,10 @@
 #define HEARSAY_AGENT_VITALS_H
 
 #include "agent/peers/query.h"
+#include "core/diagnosis/diagnosis.h"
 
-#define VITALS_QUERY "hearsay-vitals"
 #define VITALS_BYTES 64u /* of an answer at most */
 
-struct vital {
-    uint64_t score;             /* 0 is healthy */
-    uint64_t waiting;           /* rumours that are still told */
-    uint64_t pauses, paused_ms; /* how often it was not running, and how long in all */
-    uint64_t probes_failed;
-};
-
-/* Our own. */
-struct vital vitals_own(const struct agent *agent);
-size_t vitals_answer(const struct agent *agent, struct hearsay_bytes question, uint8_t *out, size_t size);
 /* What this member last said, less than some minutes ago; ourselves, always. *age_ms since then. */
 bool vitals_of(const struct agent *agent, const struct hearsay_member *member, struct vital *vital, uint64_t *age_ms);
 /* Somebody looks: the cluster is asked if it is time. */
@@ -29,9 +19,6 @@ void vitals_want(struct agent *agent);
 /* It never answers, so it is most likely a Serf agent. */
 bool vitals_is_stranger(const struct agent *agent, const struct hearsay_member *member);
 bool vitals_is_asking(const struct agent *agent);
-
-/* An array: the version, then the figures in this order. Answers the size. */
-size_t vitals_put(const struct vital *vital, uint8_t *out, size_t size);
 bool vitals_read(struct hearsay_bytes bytes, struct vital *vital);
 
 #endif

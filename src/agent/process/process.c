@@ -23,8 +23,7 @@
 #include "agent/log/notify.h"
 #include "agent/log/syslog.h"
 #include "agent/delivery/logging.h"
-#include "agent/peers/hearing.h"
-#include "agent/peers/recall.h"
+#include "agent/peers/documents.h"
 #include "agent/peers/vitals.h"
 #include "agent/keyring/rekey.h"
 #include "agent/reload/reload.h"
@@ -249,7 +248,9 @@ static void on_event(struct hearsay_uv *uv, const struct hearsay_event *event, v
 {
     struct process *p = user;
     (void)uv;
-    agent_hear(&p->agent, event);
+    if (event->type != HEARSAY_QUERY || !documents_answer(&p->agent, event)) {
+        agent_hear(&p->agent, event);
+    }
 }
 
 static bool judges_item(struct hearsay_uv *uv, const char *name, void *user)
@@ -277,9 +278,6 @@ static void init_agent(struct process *p, const struct hearsay_options *node)
                                         .interval_ms = node->store_interval_ms,
                                         .is_eager = node->eager && node->store_eager,
                                         .path = node->store ? p->config.data_dir : NULL};
-    agent_serve(agent, HEARING_QUERY, hearing_answer);
-    agent_serve(agent, RECALL_QUERY, recall_answer);
-    agent_serve(agent, VITALS_QUERY, vitals_answer);
     ops_open(agent);
     requests_open(agent);
     health_open(agent);
@@ -296,6 +294,7 @@ static bool open_node(struct process *p, char *error, size_t size)
     if (is_open) {
         persist_set_clocks(&p->autosave.persist, &options.node);
         options.on_event = on_event;
+        options.node.diagnosis = 0; /* see documents_answer */
         options.data_dir = options.node.store ? p->config.data_dir : NULL;
         options.events_dir = p->config.data_dir;
         options.node.store_durable |= options.data_dir != NULL;

@@ -5,7 +5,7 @@
 #include "agent/rpc/requests.h"
 
 #include "agent/items/spool.h"
-#include "agent/peers/hearing.h"
+#include "core/diagnosis/diagnosis.h"
 #include "agent/peers/query.h"
 #include "agent/base/fields.h"
 
@@ -236,7 +236,7 @@ bool item_requests_spread(struct session *session, uint64_t seq, struct hearsay_
     struct hearsay_item item;
     struct hearsay_hearing event;
     if (!find_item(agent, name, &item) ||
-        (hearing_find(agent, name, 0, &event) && agent_unix_ms(agent) - agent_ago_ms(agent, event.at_us) > item.sent_ms)) {
+        (hearing_find(agent->node, name, 0, &event) && agent_unix_ms(agent) - agent_ago_ms(agent, event.at_us) > item.sent_ms)) {
         return false;
     }
     poll_members(session, seq, &item, false);

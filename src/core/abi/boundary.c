@@ -299,24 +299,6 @@ struct hearsay_node *hearsay_create_as(const struct hearsay_options *options, ui
 
 /* ---- events ---- */
 
-bool hearsay_next_output_as(struct hearsay_node *node, struct hearsay_output *output, const struct hearsay_layout *layout)
-{
-    struct hearsay_output ours;
-    if (layout_same(layout, hearsay_output_layout())) {
-        return hearsay_inside_next_output(node, output);
-    }
-    do {
-        memset(&ours, 0, sizeof ours); /* the node fills in only the fields of the output's type */
-        if (!hearsay_inside_next_output(node, &ours)) {
-            return false;
-        }
-    } while (ours.type == HEARSAY_NOTIFY && (uint32_t)ours.event.type >= layout->event_types); /* one that the caller cannot know */
-    layout_limit_reason(&ours.event.cause, layout);
-    memset((void *)output, 0, layout->size);
-    layout_copy(output, layout, &ours, hearsay_output_layout());
-    return true;
-}
-
 bool hearsay_next_key_as(const struct hearsay_event *event, size_t *position, struct hearsay_key *key, bool *is_primary,
                          const struct hearsay_layout *layout)
 {

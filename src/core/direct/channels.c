@@ -196,6 +196,9 @@ void channels_deinit(struct direct *d, struct turn *turn)
     while (d->channels != NULL) {
         end_channel(d, turn, d->channels, "the node ends");
     }
+    for (size_t i = 0; i < DIRECT_TABLES; i++) {
+        memory_free(turn->memory, d->tables[i]);
+    }
     inlets_end(d, turn, 0);
     buffer_deinit(&d->frame);
 }

@@ -14,17 +14,22 @@
 
 #define DIRECT_LINKS_MAX(turn) ((turn)->options->streams_max / 3)  /* in each direction; the protocol keeps the other streams */
 #define DIRECT_LINKS_MANY(turn) ((turn)->options->streams_max / 4) /* above this, idle links are closed at once */
+#define DIRECT_TABLES 8
 
 struct direct {
     const struct members *members;
     struct streams *streams;
     struct channel *channels;
     struct inlet *inlets;
+    struct owner_table *tables[DIRECT_TABLES]; /* for the placements that were asked for last */
     struct buffer frame;
     size_t queued, reserved; /* bytes in all channels, and for the large messages of all inlets */
-    uint32_t links_out, links_in, last_ticket;
+    uint32_t links_out, links_in, last_ticket, next_table;
     bool is_held;
 };
+
+size_t owners_find(struct direct *d, const struct hearsay_allocator *memory, struct hearsay_bytes key,
+                   const struct hearsay_placement *placement, const char **names, size_t count);
 
 void channels_init(struct direct *d, struct turn *turn, struct streams *streams);
 void channels_deinit(struct direct *d, struct turn *turn);

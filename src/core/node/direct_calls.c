@@ -9,7 +9,7 @@ size_t hearsay_owners(struct hearsay_node *node, struct hearsay_bytes key, const
 {
     struct hearsay_placement given = placement == NULL ? (struct hearsay_placement){0} : *placement;
     bool is_sound = !bytes_are_missing(key) && names != NULL && count > 0;
-    return is_sound ? owners_find(&node->owners, &node->membership.members, &node->memory, key, &given, names, count) : 0;
+    return is_sound ? owners_find(&node->direct, &node->memory, key, &given, names, count) : 0;
 }
 
 static hearsay_err send_datagram(struct direct *d, struct turn *turn, uint32_t slot, const struct direct_message *m)

@@ -377,7 +377,10 @@ struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options
     init_parts(node, options);
     node->replica = options->store ? replica_create(&node->turn, options) : NULL;
     node->replication = (struct replication){.membership = &node->membership, .abilities = &node->abilities};
-    if ((options->store && node->replica == NULL) || !replication_init(&node->replication, &node->turn, node->replica) ||
+    node->problems = options->diagnosis ? hearsay_problems_create(memory, NULL, NULL) : NULL;
+    node->document.memory = &node->memory;
+    if ((options->diagnosis && node->problems == NULL) || (options->store && node->replica == NULL) ||
+        !replication_init(&node->replication, &node->turn, node->replica) ||
         !own_member_enter(&node->membership, &node->turn, options)) {
         hearsay_destroy(node);
         return NULL;
@@ -403,7 +406,8 @@ void hearsay_destroy(struct hearsay_node *node)
     swarm_destroy(node->swarm, &memory);
     detector_deinit(&node->detector, &node->turn);
     replica_destroy(node->replica, &memory);
-    owners_deinit(&node->owners, &memory);
+    hearsay_problems_destroy(node->problems);
+    buffer_deinit(&node->document);
     streams_deinit(&node->streams, &memory);
     presence_deinit(&node->serf.presence, &memory);
     events_deinit(&node->serf.events, &memory);

@@ -11,7 +11,6 @@
 #include "core/detector/pauses.h"
 #include "core/detector/pings.h"
 #include "core/direct/direct.h"
-#include "core/membership/owners.h"
 #include "core/serf/leave.h"
 #include "core/streams/streams.h"
 #include "core/serf/keyring.h"
@@ -23,6 +22,7 @@
 #include "core/spread/rumors.h"
 #include "core/wire/envelope.h"
 #include "core/repair/anti_entropy.h"
+#include <hearsay/problems.h>
 
 struct hearsay_node {
     struct hearsay_options options; /* pointers in it are not kept */
@@ -50,12 +50,14 @@ struct hearsay_node {
     struct anti_entropy anti_entropy;
     struct leave leave;
     struct direct direct;
-    struct owners owners;
     struct abilities abilities;
     struct replication replication;
     struct swarm *swarm; /* NULL without the option `items` */
     struct replica *replica;     /* NULL: the store is off */
     struct row_sets *sets;       /* NULL: no set was opened yet */
+    struct hearsay_problems *problems; /* NULL without the option `diagnosis` */
+    struct buffer document;            /* they, as others fetch them */
+    uint64_t check_at;
 
     uint64_t wall_ms, wall_at;   /* the wall clock showed wall_ms (0 = never told) at this host time */
 };

@@ -331,6 +331,7 @@ hearsay_err host_start(struct host *host, const struct hearsay_options *options)
     o.advertise = world_address(host->place);
     o.seed = rng_next(&world->rng);
     o.pool = world->pool;
+    o.diagnosis = 0; /* nobody asks, and it would walk all members */
     struct hearsay_tag site;
     if (o.tag_count == 0 && o.personality == HEARSAY_SERF && host_site_tag(host, &site)) {
         o.site_tag = site.key;

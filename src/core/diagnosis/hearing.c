@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * See hearing.h.
+ * How a member heard of a user event: see diagnosis.h.
  */
-#include "agent/peers/hearing.h"
+#include "core/diagnosis/diagnosis.h"
 
 #include "core/wire/msgpack.h"
 
@@ -66,11 +66,11 @@ bool hearing_read_answer(struct hearsay_bytes bytes, struct hearing_answer *answ
     return !r.is_bad && answer->from.size <= HEARSAY_NAME_MAX;
 }
 
-bool hearing_find(const struct agent *agent, struct hearsay_bytes name, uint64_t ltime, struct hearsay_hearing *found)
+bool hearing_find(const struct hearsay_node *node, struct hearsay_bytes name, uint64_t ltime, struct hearsay_hearing *found)
 {
     struct hearsay_hearing h;
     bool is_found = false;
-    for (uint64_t position = 0; hearsay_next_hearing(agent->node, &position, &h);) {
+    for (uint64_t position = 0; hearsay_next_hearing(node, &position, &h);) {
         if ((name.size == 0 || bytes_equal(h.name, name)) && (ltime == 0 || h.ltime == ltime)) {
             *found = h;
             is_found = true;
@@ -79,20 +79,19 @@ bool hearing_find(const struct agent *agent, struct hearsay_bytes name, uint64_t
     return is_found;
 }
 
-size_t hearing_answer(const struct agent *agent, struct hearsay_bytes question, uint8_t *out, size_t size)
+size_t hearing_answer(const struct diagnosis *d, struct hearsay_bytes question, uint8_t *out, size_t size)
 {
     struct hearing_question asked;
     struct hearing_answer answer = {.has_heard = false};
     struct hearsay_hearing h;
-    uint64_t now = hearsay_uv_now(agent->uv);
     if (!hearing_read_question(question, &asked)) {
         return 0;
     }
-    for (uint64_t position = 0; !answer.has_heard && hearsay_next_hearing(agent->node, &position, &h);) {
+    for (uint64_t position = 0; !answer.has_heard && hearsay_next_hearing(d->node, &position, &h);) {
         if (h.ltime == asked.ltime && bytes_equal(h.name, asked.name) && hearing_of(&h).payload == asked.payload) {
-            const char *from = hearsay_name_at(agent->node, &h.from);
+            const char *from = hearsay_name_at(d->node, &h.from);
             answer = (struct hearing_answer){.has_heard = true,
-                                             .age_us = now > h.at_us ? now - h.at_us : 0,
+                                             .age_us = d->now > h.at_us ? d->now - h.at_us : 0,
                                              .how = h.how,
                                              .from = bytes_of_string(from == NULL ? "" : from)};
         }

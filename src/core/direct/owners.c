@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * See owners.h. Reading tags is slow, so a table keeps the candidates of a placement, sorted by site, until a member changes.
+ * The owners of a key, by rendezvous hashing (D. Thaler, C. Ravishankar, "Using name-based mappings to increase hit rates", 1998). Each
+ * member has a score for the key, and a rank among the members of its site. Owners come by rank, and within a rank by score. All releases
+ * must give the same answers, so the hashes never change: tests/unit/direct_owners_test.c has vectors.
+ *
+ * Reading tags is slow, so a table keeps the candidates of a placement, sorted by site, until a member changes.
  */
-#include "core/membership/owners.h"
-
-#include "core/membership/site_map.h"
+#include "core/direct/direct.h"
 
 #define OWNERS_KEY_SEED 29
 
@@ -19,13 +21,6 @@ struct owner_table {
     uint32_t count;
     struct owner at[]; /* the candidates, then twice as much room for a lookup */
 };
-
-void owners_deinit(struct owners *o, const struct hearsay_allocator *memory)
-{
-    for (size_t i = 0; i < OWNERS_TABLES; i++) {
-        memory_free(memory, o->tables[i]);
-    }
-}
 
 static bool has_tag(const struct member *member, const struct hearsay_placement *p)
 {
@@ -50,19 +45,19 @@ static void sort_by_site(struct owner *at, uint32_t count)
     }
 }
 
-static struct owner_table *table_for(struct owners *o, const struct members *m, const struct hearsay_allocator *memory,
-                                     const struct hearsay_placement *p)
+static struct owner_table *table_for(struct direct *d, const struct hearsay_allocator *memory, const struct hearsay_placement *p)
 {
+    const struct members *m = d->members;
     struct site_map sites;
     site_map_init(&sites, p->site_tag);
     uint64_t placement = bytes_hash(bytes_of_string(p->value), bytes_hash(bytes_of_string(p->tag), sites.tag) + (p->value == NULL));
     uint64_t changes = m->changes ^ m->sketch.sum;
-    for (size_t i = 0; i < OWNERS_TABLES; i++) {
-        if (o->tables[i] != NULL && o->tables[i]->placement == placement && o->tables[i]->changes == changes) {
-            return o->tables[i];
+    for (size_t i = 0; i < DIRECT_TABLES; i++) {
+        if (d->tables[i] != NULL && d->tables[i]->placement == placement && d->tables[i]->changes == changes) {
+            return d->tables[i];
         }
     }
-    struct owner_table **place = &o->tables[o->next++ % OWNERS_TABLES];
+    struct owner_table **place = &d->tables[d->next_table++ % DIRECT_TABLES];
     struct owner_table *t = memory_resize(memory, *place, sizeof *t + 3 * sizeof t->at[0] * m->used);
     if (t == NULL) {
         return NULL;
@@ -78,25 +73,21 @@ static struct owner_table *table_for(struct owners *o, const struct members *m, 
     return *place = t;
 }
 
-/* Puts the owner into a sorted list that keeps the first `most`. Returns the new length. */
+/* Puts the owner into a sorted list that keeps the first `most`, and has room for one more. Returns the new length. */
 static size_t insert(struct owner *list, size_t length, size_t most, struct owner owner)
 {
     size_t at = length;
     for (; at > 0 && (owner.rank != list[at - 1].rank ? owner.rank < list[at - 1].rank : owner.score > list[at - 1].score); at--) {
-        if (at < most) {
-            list[at] = list[at - 1];
-        }
+        list[at] = list[at - 1];
     }
-    if (at < most) {
-        list[at] = owner;
-    }
+    list[at] = owner;
     return length + (length < most);
 }
 
-size_t owners_find(struct owners *o, const struct members *m, const struct hearsay_allocator *memory, struct hearsay_bytes key,
+size_t owners_find(struct direct *d, const struct hearsay_allocator *memory, struct hearsay_bytes key,
                    const struct hearsay_placement *placement, const char **names, size_t count)
 {
-    struct owner_table *t = table_for(o, m, memory, placement);
+    struct owner_table *t = table_for(d, memory, placement);
     if (t == NULL) {
         return 0;
     }
@@ -120,7 +111,7 @@ size_t owners_find(struct owners *o, const struct members *m, const struct hears
         }
     }
     for (size_t i = 0; i < found; i++) {
-        names[i] = members_name(m, best[i].slot);
+        names[i] = members_name(d->members, best[i].slot);
     }
     return found;
 }

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: MIT
+"""The calls of a node that wait for the network, for asyncio."""
+
+from __future__ import annotations
+
+import asyncio
+import weakref
+from typing import TYPE_CHECKING, Optional
+
+from .messages import Delivery
+from .steps import run_async
+
+if TYPE_CHECKING:
+    from .node import Node
+
+
+class Awaitables:
+    """`node.aio`. Cancelling a call ends the wait; the node finishes a request that it has accepted."""
+
+    def __init__(self, node: Node) -> None:
+        self._node = node
+        self._turns: weakref.WeakValueDictionary[tuple[object, str], asyncio.Lock] = weakref.WeakValueDictionary()
+
+    async def join(self, *peers: str) -> int:
+        return await run_async(self._node._join(peers))
+
+    async def send(self, member: str, payload: bytes, *, reliable: bool = True) -> Delivery:
+        """Returns when the delivery has ended. Messages to one member keep the order in which their calls began."""
+        async with self._turns.setdefault((asyncio.get_running_loop(), member), asyncio.Lock()):
+            delivery = await run_async(self._node._messages.send(member, payload, reliable))
+        await delivery._end.get_async()
+        return delivery
+
+    async def put(self, key: str, value: bytes, *, ttl: Optional[float] = None, copies: int = 1) -> None:
+        await run_async(self._node.store._put(key, value, ttl, copies))
+
+    async def delete(self, key: str, *, copies: int = 1) -> None:
+        await run_async(self._node.store._delete(key, copies))
+
+    async def wait_complete(self, timeout: Optional[float] = None) -> None:
+        await run_async(self._node.store._wait_complete(timeout))
+
+    async def close(self) -> None:
+        await asyncio.to_thread(self._node.close)

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: MIT
+"""A call that waits is written once, as a generator of the things that it waits for. A thread or asyncio then runs it."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Generator
+from typing import Any, Optional, TypeVar, Union
+
+from .errors import Closed, Error
+from .inbox import Inbox, Result
+
+_Value = TypeVar("_Value")
+Steps = Generator[Union[Result[Any], Inbox, float], Any, _Value]  # a result, the next event of an inbox, or so many seconds
+
+
+def run(steps: Steps[_Value], timeout: Optional[float] = None) -> _Value:
+    """The timeout applies to results."""
+    end = None if timeout is None else time.monotonic() + timeout
+    try:
+        step = next(steps)
+        while True:
+            if isinstance(step, Result):
+                step.wait(None if end is None else end - time.monotonic())
+                if not step.is_set:
+                    raise TimeoutError(f"nothing came within {timeout} s")
+            elif not isinstance(step, Inbox):
+                time.sleep(step)
+            try:
+                value = step.get() if isinstance(step, Result) else step.take() if isinstance(step, Inbox) else None
+            except Error as error:
+                step = steps.throw(error)
+            else:
+                step = steps.send(value)
+    except StopIteration as stop:
+        result: _Value = stop.value
+        return result
+
+
+async def _await(step: Union[Result[Any], Inbox, float]) -> Any:
+    if isinstance(step, Result):
+        return await step.get_async()
+    if not isinstance(step, Inbox):
+        return await asyncio.sleep(step)
+    async for event in step:
+        return event
+    raise Closed
+
+
+async def run_async(steps: Steps[_Value]) -> _Value:
+    try:
+        step = next(steps)
+        while True:
+            try:
+                value = await _await(step)
+            except Error as error:
+                step = steps.throw(error)
+            else:
+                step = steps.send(value)
+    except StopIteration as stop:
+        result: _Value = stop.value
+        return result

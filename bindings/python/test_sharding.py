@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: MIT
+"""Messages, owners, restarts, watches, problems and asyncio. Run by tests/embed/python_test.sh; PAGES names the folder of the manual."""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import threading
+import unittest
+from typing import Any
+
+import hearsay
+from hearsay import EventType
+from test_hearsay import PATIENCE, next_event, until
+
+NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
+SECRET = "sixteen-characters-or-more"
+
+
+class Cluster(unittest.TestCase):
+    def start(self, name: str, number: int, **options: Any) -> hearsay.Node:
+        node = hearsay.Node(name, bind=f"{NET}.{number}", profile="local", leave_propagate_ms=0, **options)
+        self.addCleanup(node.close)
+        return node
+
+    def setUp(self) -> None:
+        self.a = self.start("a", 1, store=True, store_secret=SECRET, tags={"role": "cache"}, store_changes=64)
+        self.b = self.start("b", 2, store=True, store_secret=SECRET.encode())
+        self.b.join(f"{NET}.1")
+        until(lambda: len(self.a.members()) == 2)
+
+    def test_messages_of_both_kinds(self) -> None:
+        large = os.urandom(16 << 20)
+        self.assertTrue(self.a.send("b", large).wait(PATIENCE))
+        event = next_event(self.b, EventType.DIRECT_MESSAGE)
+        self.assertEqual((event.sender, event.payload == large, event.is_ok), ("a", True, True))
+        self.a.send("b", b"quick", reliable=False)
+        self.assertEqual(next_event(self.b, EventType.DIRECT_MESSAGE).payload, b"quick")
+        with self.assertRaisesRegex(hearsay.Error, "member"):
+            self.a.send("nobody", b"")
+
+    def test_a_slow_reader_stops_the_sender_and_loses_nothing(self) -> None:
+        sent: list[hearsay.Delivery] = []
+        sender = threading.Thread(target=lambda: sent.extend(self.a.send("b", b"%100000d" % i) for i in range(300)))
+        sender.start()
+        until(lambda: len(sent) >= 80)
+        sender.join(0.5)
+        self.assertLess(len(sent), 100)
+        self.assertEqual([int(next_event(self.b, EventType.DIRECT_MESSAGE).payload) for _ in range(300)], list(range(300)))
+        sender.join()
+        self.assertTrue(all(delivery.wait(PATIENCE) for delivery in sent))
+
+    def test_owners_agree(self) -> None:
+        firsts = [self.a.owners(f"key {i}") for i in range(20)]
+        self.assertEqual(firsts, [self.b.owners(b"key %d" % i, 5)[:1] for i in range(20)])
+        self.assertEqual({first[0] for first in firsts}, {"a", "b"})
+        self.assertEqual(self.b.owners("key", 2, tag="role", value="cache", site_tag="zone"), ["a"])
+
+    def test_a_restart_and_a_failure_show(self) -> None:
+        program = f"import hearsay, os; hearsay.Node('c', bind='{NET}.3', tags={{'x': 'y'}}).join('{NET}.1'); input(); os._exit(0)"
+        for kind in EventType.MEMBER_JOIN, EventType.MEMBER_RESTART:
+            with subprocess.Popen([sys.executable, "-c", program], stdin=subprocess.PIPE) as child:
+                while (event := next_event(self.a, kind)).member != "c":
+                    pass
+                child.kill()
+            self.assertEqual(event.tags, {"x": "y"})
+        delivery = self.a.send("c", b"too late")
+        self.assertFalse(delivery.wait(PATIENCE))
+        until(lambda: [(problem.id, problem.about) for problem in self.a.problems()].count(("member-failed", "c")) == 1)
+        self.assertIn('hearsay_problem{id="member-failed",severity="warning"} 1\n', self.a.metrics())
+        self.assertIn("hearsay_direct_messages_unconfirmed_total 1\n", self.a.metrics())
+
+    def test_a_watch_gives_keys_and_values(self) -> None:
+        self.a.store.update({"flags/old": b"1", "other": b"2"})
+        watch = self.a.store.watch("flags/")
+        self.assertEqual(watch.wait(PATIENCE), ("flags/old", b"1"))
+        self.assertRaises(TimeoutError, watch.wait, 0.05)
+        self.b.store["flags/new"] = b""
+        self.assertEqual(watch.wait(PATIENCE), ("flags/new", b""))
+        del self.a.store["flags/new"]
+        self.assertEqual(watch.wait(PATIENCE), ("flags/new", None))
+        del self.a.store["flags/old"]
+        self.a.store.update({f"other {i}": b"" for i in range(200)})  # the watch falls behind
+        self.assertEqual(watch.wait(PATIENCE), ("flags/old", None))
+        self.a.close()
+        self.assertEqual(list(watch), [])
+
+    def test_asyncio_awaits_the_network(self) -> None:
+        async def main() -> None:
+            c = self.start("c", 3, store=True, store_secret=SECRET)
+            self.assertEqual(await c.aio.join(f"{NET}.1"), 1)
+            await c.aio.wait_complete(PATIENCE)
+            update = asyncio.ensure_future(self.a.store.watch().__anext__())
+            await c.aio.put("key", b"value", copies=2)
+            self.assertEqual(await update, ("key", b"value"))
+            await c.aio.delete("key")
+            deliveries = await asyncio.gather(*(c.aio.send("b", b"%d" % i) for i in range(50)))
+            self.assertTrue(all(delivery.arrived for delivery in deliveries))
+            with self.assertRaises(hearsay.Error):
+                await c.aio.send("nobody", b"")
+            await c.aio.close()
+
+        asyncio.run(asyncio.wait_for(main(), PATIENCE))
+        self.assertEqual([int(next_event(self.b, EventType.DIRECT_MESSAGE).payload) for _ in range(50)], list(range(50)))
+
+    def test_a_query_ends_when_all_have_answered(self) -> None:
+        answers = self.a.query("load", timeout=3600)
+        for node in self.a, self.b:
+            node.respond(next_event(node, EventType.QUERY), b"1")
+        self.assertEqual({answers.take(PATIENCE).sender for _ in range(2)}, {"a", "b"})
+        self.assertRaises(hearsay.Closed, answers.take, PATIENCE)
+
+
+class Manual(unittest.TestCase):
+    def test_the_reference_has_every_field_and_the_sample_runs(self) -> None:
+        pages = pathlib.Path(os.environ["PAGES"])
+        for field in dataclasses.fields(hearsay.Event) + dataclasses.fields(hearsay.Problem):
+            self.assertIn(f"`{field.name}`", (pages / "python.md").read_text())
+        sample = re.findall(r"```python\n(.*?)```", (pages / "README.md").read_text(), re.DOTALL)[0].replace("127.0.0", NET)
+        printed = subprocess.run([sys.executable, "-c", sample], check=True, capture_output=True, timeout=PATIENCE).stdout
+        self.assertIn(b"hello", printed)
+
+    def test_errors_name_their_cause(self) -> None:
+        with self.assertRaisesRegex(hearsay.Error, "16 characters"):
+            hearsay.Node("a", bind=f"{NET}.1", store_secret="short")
+        with hearsay.Node("a", bind=f"{NET}.1") as node, self.assertRaisesRegex(hearsay.Error, "listens on loopback"):
+            node.join("not an address:")
+
+
+if __name__ == "__main__":
+    unittest.main()

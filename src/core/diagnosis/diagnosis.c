@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See diagnosis.h. doc/wire-policy.md describes the pages of documents, and doc/problems.md the list of problems.
+ */
+#include "core/diagnosis/diagnosis.h"
+
+#include "core/base/print.h"
+#include "core/wire/msgpack.h"
+
+#define RESPONSE_HEAD_BYTES 64 /* of Serf's message around an answer, without our name */
+#define DOCUMENT_HEAD_BYTES 12 /* of a page */
+
+struct vital diagnosis_vitals(const struct hearsay_node *node)
+{
+    const struct hearsay_counters *c = hearsay_counters(node);
+    struct hearsay_stats stats;
+    hearsay_get_stats(node, &stats);
+    return (struct vital){stats.health_score, hearsay_rumors_waiting(node), c->pauses, c->paused_ms, c->probes_failed};
+}
+
+size_t diagnosis_put_vitals(const struct vital *vital, uint8_t *out, size_t size)
+{
+    struct writer w = writer_of(out, size);
+    const uint64_t figures[] = {VITALS_VERSION, vital->score, vital->waiting, vital->pauses, vital->paused_ms, vital->probes_failed};
+    msgpack_put_array(&w, sizeof figures / sizeof figures[0]);
+    for (size_t i = 0; i < sizeof figures / sizeof figures[0]; i++) {
+        msgpack_put_uint(&w, figures[i]);
+    }
+    return w.is_full ? 0 : w.size;
+}
+
+static size_t answer_with_page(const struct diagnosis *d, struct hearsay_bytes question, uint8_t *out, size_t size)
+{
+    struct reader r = reader_of(question);
+    bool is_known = msgpack_get_array(&r) >= 4 && msgpack_get_uint(&r, UINT64_MAX) == DOCUMENT_VERSION;
+    struct hearsay_bytes name = msgpack_get_raw(&r);
+    uint64_t stamp = msgpack_get_uint(&r, UINT64_MAX), page = msgpack_get_uint(&r, DOCUMENT_BYTES_MAX);
+    if (!is_known || r.is_bad || size <= DOCUMENT_HEAD_BYTES) {
+        return 0;
+    }
+    struct hearsay_bytes content = d->document(d->context, name, stamp, page);
+    size_t page_bytes = size - DOCUMENT_HEAD_BYTES, pages = content.data == NULL ? 0 : content.size / page_bytes + 1;
+    if (page > 0 && page >= pages) {
+        return 0; /* the question is for members with longer documents */
+    }
+    size_t from = (size_t)page * page_bytes, left = content.size - from;
+    struct writer w = writer_of(out, size);
+    msgpack_put_array(&w, 3);
+    msgpack_put_uint(&w, DOCUMENT_VERSION);
+    msgpack_put_uint(&w, pages);
+    msgpack_put_raw(&w, left == 0 ? bytes_of("", 0) : bytes_of(content.data + from, left < page_bytes ? left : page_bytes));
+    return w.size;
+}
+
+bool diagnosis_answer(const struct diagnosis *d, const struct hearsay_event *event, uint8_t out[DIAGNOSIS_ANSWER_MAX], size_t *size)
+{
+    struct hearsay_bytes name = bytes_of_string(event->type == HEARSAY_QUERY ? event->name : "");
+    size_t most = *size < DIAGNOSIS_ANSWER_MAX ? *size : DIAGNOSIS_ANSWER_MAX, head = RESPONSE_HEAD_BYTES + strlen(d->name);
+    most = most > head ? most - head : 0;
+    if (msgpack_is(name, DOCUMENT_QUERY)) {
+        *size = answer_with_page(d, event->payload, out, most);
+    } else if (msgpack_is(name, RECALL_QUERY)) {
+        *size = why_answer(d, event->payload, out, most);
+    } else if (msgpack_is(name, HEARING_QUERY)) {
+        *size = hearing_answer(d, event->payload, out, most);
+    } else if (msgpack_is(name, VITALS_QUERY)) {
+        struct vital own = diagnosis_vitals(d->node);
+        *size = diagnosis_put_vitals(&own, out, most);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* Each ? of the pattern becomes the next text, as the content of a JSON string. Bytes that are no UTF-8 count as Latin-1. */
+static bool put_json(struct buffer *out, const char *pattern, const char *const *texts)
+{
+    bool is_good = true;
+    for (; *pattern != '\0'; pattern++) {
+        is_good &= *pattern == '?' || buffer_append(out, pattern, 1);
+        for (struct hearsay_bytes left = bytes_of_string(*pattern == '?' ? *texts++ : ""); left.size > 0;) {
+            uint8_t c = left.data[0], escape[] = {'\\', 'u', '0', '0', "0123456789abcdef"[c >> 4], "0123456789abcdef"[c & 15]};
+            size_t size = c < ' ' || c == '"' || c == '\\' ? 0 : utf8_size(left.data, left.size);
+            is_good &= size == 0 ? buffer_append(out, escape, sizeof escape) : buffer_append(out, left.data, size);
+            left = bytes_of(left.data + size + (size == 0), left.size - size - (size == 0));
+        }
+    }
+    return is_good;
+}
+
+bool diagnosis_write_problems(const struct diagnosis *d, uint64_t unix_ms, struct buffer *out)
+{
+    char ms[24];
+    buffer_clear(out);
+    bool is_ready = true, is_good = put_json(out, "{\"node\":\"?\",\"problems\":[", &d->name);
+    const struct hearsay_problem *first = hearsay_problems_next(d->problems, NULL);
+    for (const struct hearsay_problem *p = first; p != NULL; p = hearsay_problems_next(d->problems, p)) {
+        print_number(&(struct printer){ms, sizeof ms}, unix_ms - (d->now - p->since_us) / 1000, 10);
+        is_ready &= !p->kind->blocks_readiness;
+        is_good &= put_json(
+            out, "?{\"id\":\"?\",\"severity\":\"?\",\"blocks_readiness\":?,\"about\":\"?\",\"since_ms\":?,\"text\":\"?\",\"remedy\":\"?\"}",
+            (const char *[]){p == first ? "" : ",", p->kind->id, p->kind->severity == HEARSAY_CRITICAL ? "critical" : "warning",
+                             p->kind->blocks_readiness ? "true" : "false", p->about, ms, p->text, p->kind->remedy});
+    }
+    print_number(&(struct printer){ms, sizeof ms}, unix_ms, 10);
+    return put_json(out, "],\"time_ms\":?,\"ready\":?}\n", (const char *[]){ms, is_ready ? "true" : "false"}) && is_good;
+}

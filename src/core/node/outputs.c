@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The last step before the host gets an output. The node's list of problems sees each event here, and the queries of diagnosis.h end here.
+ */
+#include "core/abi/inside.h"
+#include "core/abi/layout.h"
+#include "core/diagnosis/diagnosis.h"
+#include "core/node/node.h"
+
+#define CHECK_EVERY_MS 1000 /* and one more for each member */
+
+struct hearsay_problems *hearsay_node_problems(struct hearsay_node *node)
+{
+    return node->problems;
+}
+
+size_t hearsay_metrics(const struct hearsay_node *node, char *text, size_t size)
+{
+    return metrics_print(node, node->problems, text, size);
+}
+
+/* Another asker's first page may come in between. The pages still fit together unless a problem has changed. */
+static struct hearsay_bytes read_document(void *context, struct hearsay_bytes name, uint64_t stamp, uint64_t page)
+{
+    const struct diagnosis *d = context;
+    struct buffer *document = (struct buffer *)(uintptr_t)&d->node->document;
+    (void)stamp;
+    if (page == 0 && !diagnosis_write_problems(d, d->node->wall_ms == 0 ? MEMBERS_PAST_MS : node_wall_ms(d->node), document)) {
+        buffer_deinit(document);
+    }
+    return bytes_equal(name, bytes_of_string("problems")) ? buffer_bytes(document) : bytes_of(NULL, 0);
+}
+
+static bool is_answered(struct hearsay_node *node, const struct hearsay_event *event)
+{
+    uint8_t answer[DIAGNOSIS_ANSWER_MAX];
+    size_t size = node->options.response_bytes_max;
+    const struct members *m = &node->membership.members;
+    struct diagnosis d = {node, node->problems, members_name(m, m->self), node->turn.host_now, read_document, &d};
+    hearsay_problems_on_event(node->problems, d.now, event);
+    bool is_ours = diagnosis_answer(&d, event, answer, &size);
+    if (is_ours && size > 0) {
+        (void)!hearsay_respond(node, d.now, event->query, answer, size);
+    }
+    return is_ours;
+}
+
+static bool next_output(struct hearsay_node *node, struct hearsay_output *output)
+{
+    if (node->problems != NULL && node->turn.host_now >= node->check_at) {
+        node->check_at = node->turn.host_now + turn_ms(CHECK_EVERY_MS + node->turn.population);
+        hearsay_problems_check(node->problems, node->turn.host_now, node, NULL);
+    }
+    while (hearsay_inside_next_output(node, output)) {
+        if (output->type != HEARSAY_NOTIFY || node->problems == NULL || !is_answered(node, &output->event)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool hearsay_next_output_as(struct hearsay_node *node, struct hearsay_output *output, const struct hearsay_layout *layout)
+{
+    struct hearsay_output ours;
+    if (layout_same(layout, hearsay_output_layout())) {
+        return next_output(node, output);
+    }
+    do {
+        memset(&ours, 0, sizeof ours); /* the node fills in only the fields of the output's type */
+        if (!next_output(node, &ours)) {
+            return false;
+        }
+    } while (ours.type == HEARSAY_NOTIFY && (uint32_t)ours.event.type >= layout->event_types); /* one that the caller cannot know */
+    layout_limit_reason(&ours.event.cause, layout);
+    memset((void *)output, 0, layout->size);
+    layout_copy(output, layout, &ours, hearsay_output_layout());
+    return true;
+}
