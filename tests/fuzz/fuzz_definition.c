@@ -38,7 +38,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char error[200], *text = must(strndup(size == 0 ? "" : (const char *)data, size));
     json_t *object = json_loads(text, 0, NULL);
     try_definition(object);
-    json_decref(object);
+    struct complaint complaint;
+    json_t *spelled = definition_spell_out(object, &complaint); /* as Consul's API does */
+    try_definition(spelled);
+    json_decref(spelled);
     extras_read(bytes_of(data, size), &extras);
     FUZZ_CHECK(extras.check_count <= DEFINITION_CHECKS_MAX);
     if (dns_clients_init(&clients, &(struct words){.at = &text, .count = 1}, error, sizeof error)) {
