@@ -140,8 +140,9 @@ static struct hearsay_node *node_with_members(void)
         struct writer w = writer_of(meta, sizeof meta);
         snprintf(name, sizeof name, "cache-%u.example.org", i);
         serf_tags_encode(&w, (struct hearsay_tag[]){{"role", "cache"}, {"zone", zone}}, 2);
-        struct message alive = {.type = MESSAGE_ALIVE,
-                                .alive = {1, bytes_of_string(name), {{10, 0, (uint8_t)(i >> 8), (uint8_t)i}, 7946, 4}, writer_bytes(&w)}};
+        struct message alive = {
+            .type = MESSAGE_ALIVE,
+            .alive = {1, bytes_of_string(name), {{10, 0, (uint8_t)(i >> 8), (uint8_t)i}, 7946, 4}, .meta = writer_bytes(&w)}};
         struct hearsay_bytes packet = message_bytes(&alive, bytes);
         hearsay_receive_packet(node, 1, &alive.alive.address, packet.data, packet.size);
     }

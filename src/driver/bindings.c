@@ -16,8 +16,7 @@ struct hearsay_settings {
     struct hearsay_uv_options options;
     struct hearsay_tag tags[TAGS_MAX]; /* their texts are ours, as are those of options */
     char problem[256];
-    bool reports_items;
-    bool has_new_events; /* of 0.4.0, which earlier bindings do not know */
+    bool reports_items, has_new_events; /* new: of 0.4.0, which earlier bindings do not know */
 };
 
 /* ---- settings ---- */
@@ -38,9 +37,9 @@ static const char **find_text(struct hearsay_settings *s, const char *name)
     struct {
         const char *name, **text;
     } texts[] = {
-        {"name", &s->options.node.name},      {"bind", &s->options.bind},         {"advertise", &s->options.advertise},
-        {"interface", &s->options.interface}, {"tape", &s->options.tape},         {"label", &s->options.node.label},
-        {"items_dir", &s->options.items_dir}, {"data_dir", &s->options.data_dir}, {"events_dir", &s->options.events_dir},
+        {"name", &s->options.node.name},         {"bind", &s->options.bind},         {"advertise", &s->options.advertise},
+        {"interface", &s->options.interface},    {"tape", &s->options.tape},         {"label", &s->options.node.label},
+        {"items_dir", &s->options.items_dir},    {"data_dir", &s->options.data_dir}, {"events_dir", &s->options.events_dir},
         {"site_tag", &s->options.node.site_tag},
     };
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {

@@ -37,7 +37,8 @@ static void as_pages(struct hearsay_bytes bytes)
     small_world_add(&world, "n2", 2, "", NULL, true);
     documents_offer(agent, "log", write_document, &length);
     for (size_t at = 0; at < bytes.size && at < 64; at++) {
-        struct hearsay_event query = {.type = HEARSAY_QUERY, .name = queries[at % 3], .payload = {bytes.data + at / 3, bytes.size - at / 3}};
+        struct hearsay_event query = {
+            .type = HEARSAY_QUERY, .name = queries[at % 3], .payload = {bytes.data + at / 3, bytes.size - at / 3}};
         FUZZ_CHECK(documents_answer(agent, &query));
     }
     documents_fetch(agent, "n2", "log", count_end, &ends);

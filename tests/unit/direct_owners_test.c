@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "core/wire/message.h"
+#include "core/wire/direct_message.h"
 #include "core/wire/serf_message.h"
 #include "neighbours.h"
 
@@ -157,9 +157,27 @@ static void a_restart_shows_also_if_serf_passes_the_claim_on(void **state)
     }
 }
 
+/* Later releases must read these bytes. */
+static void the_wire_stays_as_it_is(void **state)
+{
+    static const char datagram[] = "\x03\x81\xa7Message\xda\0\x08\2\2n2n1hi";
+    static const char frame[] = "\x4d\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\3\0\0\0\7\2\2n2n1hi";
+    struct direct_message m = {bytes_of_string("n2"), bytes_of_string("n1"), bytes_of_string("hi"), 2, 3, 7, true}, read;
+    (void)state;
+    for (int is_frame = 0; is_frame < 2; is_frame++) {
+        struct hearsay_bytes wire = is_frame ? bytes_of(frame, sizeof frame - 1) : bytes_of(datagram, sizeof datagram - 1);
+        struct writer w = writer_of((uint8_t[64]){0}, 64);
+        direct_message_encode(&w, is_frame, &m);
+        assert_true(bytes_equal(writer_bytes(&w), wire));
+        assert_true(direct_message_decode(wire, is_frame, &read) && bytes_equal(read.bytes, m.bytes) && bytes_equal(read.from, m.from));
+        assert_false(direct_message_decode(wire, !is_frame, &read));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_wire_stays_as_it_is),
         cmocka_unit_test_setup_teardown(the_vectors_hold, start, stop),
         cmocka_unit_test_setup_teardown(a_failure_or_a_join_moves_only_the_keys_of_that_member, start, stop),
         cmocka_unit_test_setup_teardown(keys_spread_evenly, start, stop),

@@ -64,8 +64,7 @@ bool diagnosis_answer(const struct diagnosis *d, const struct hearsay_event *eve
     } else if (msgpack_is(name, HEARING_QUERY)) {
         *size = hearing_answer(d, event->payload, out, most);
     } else if (msgpack_is(name, VITALS_QUERY)) {
-        struct vital own = diagnosis_vitals(d->node);
-        *size = diagnosis_put_vitals(&own, out, most);
+        *size = diagnosis_put_vitals((struct vital[]){diagnosis_vitals(d->node)}, out, most);
     } else {
         return false;
     }

@@ -14,7 +14,7 @@
 #define DOCUMENT_QUERY "hearsay-document"
 #define DOCUMENT_VERSION 1
 #define DOCUMENT_BYTES_MAX ((size_t)1 << 20) /* a longer document is cut */
-#define RECALL_QUERY "hearsay-why" /* its payload is the name of the member */
+#define RECALL_QUERY "hearsay-why"           /* its payload is the name of the member */
 #define RECALL_VERSION 1
 
 /* Fields 0 to 2 are the age in ms, the word for the event and, if it is another than the one asked for, the member's name. The evidence

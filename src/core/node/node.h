@@ -56,7 +56,7 @@ struct hearsay_node {
     struct replica *replica;     /* NULL: the store is off */
     struct row_sets *sets;       /* NULL: no set was opened yet */
     struct hearsay_problems *problems; /* NULL without the option `diagnosis` */
-    struct buffer document;            /* they, as others fetch them */
+    struct buffer document;            /* the problems, as others fetch them */
     uint64_t check_at;
 
     uint64_t wall_ms, wall_at;   /* the wall clock showed wall_ms (0 = never told) at this host time */
