@@ -49,6 +49,11 @@ uint64_t seek_unsent(const struct hearsay_uv *uv, struct hearsay_address *to, in
     return uv->packets.unsent;
 }
 
+const char *seek_former_node(const struct hearsay_uv *uv)
+{
+    return uv->cluster.former_node;
+}
+
 bool seek_is_disk_full(const struct hearsay_uv *uv)
 {
     return commits_was_full(uv->durable.commits);

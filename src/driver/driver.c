@@ -196,6 +196,7 @@ static void settle(void *owner)
     }
     uv->is_settling = false;
     if (!uv->door.is_stopping) {
+        cluster_file_settle(&uv->cluster, joins_trial_step(&uv->joins));
         connections_limit_packets(&uv->connections, hearsay_packet_limit(uv->door.node));
     }
     uv_sets_settle(&uv->sets, &uv->door);
@@ -318,6 +319,7 @@ static void release(struct hearsay_uv *uv)
     hearsay_destroy(uv->door.node);
     item_host_free(uv->items);
     durable_close(&uv->durable);
+    cluster_file_free(&uv->cluster);
     event_journal_free(uv->journal);
     tape_close(uv->door.tape);
     hearsay_cipher_nettle_free(&uv->cipher);
@@ -468,8 +470,10 @@ struct hearsay_uv *hearsay_inside_uv_start(uv_loop_t *loop, const struct hearsay
         snprintf(uv->roaming.interface, sizeof uv->roaming.interface, "%s", options->interface);
     }
     roaming_start(&uv->roaming);
+    cluster_file_open(&uv->cluster, &uv->door, options);
     item_host_start(uv->items);
     uv->joins.retry_ms = options->retry_join_ms;
+    cluster_file_settle(&uv->cluster, HEARSAY_TRIAL_LOOKING);
     uv->armed_for = 0; /* the first outputs come from the loop, when the caller knows what we answered */
     uv_timer_start(&uv->timer, on_timer, 0, 0);
     durable_start(&uv->durable);

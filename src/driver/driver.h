@@ -10,6 +10,7 @@
 #include "driver/net/roaming.h"
 #include "driver/net/packets.h"
 #include "driver/postbox.h"
+#include "driver/storage/cluster_file.h"
 #include "driver/storage/durable.h"
 #include "driver/storage/event_journal.h"
 #include "driver/uv_sets.h"
@@ -22,6 +23,7 @@ struct hearsay_uv {
     struct joins joins;
     struct roaming roaming;
     struct durable durable;
+    struct cluster_file cluster;
     struct event_journal *journal; /* NULL without events_dir */
     struct item_host *items; /* NULL without items_dir */
     struct event_copy event_copy;

@@ -7,6 +7,7 @@
 #include "driver/joins.h"
 
 #include "common/address.h"
+#include "core/base/join_fault.h"
 #include "driver/driver.h"
 #include "driver/net/lookup.h"
 #include "driver/net/machine.h"
@@ -24,6 +25,7 @@
 #define PEERS_AT_ONCE 128       /* more would only wait for a stream, in lists that each result has to search */
 #define ADDRESSES_FIRST 8       /* of one name. The others are tried only if none of these answers */
 #define ADDRESSES_LATER 32      /* … so many at a time */
+#define TRIAL_WAIT_US 100000u   /* until a join on trial looks again whether the others are over */
 #define NEXT_FORMER_US 500000u  /* so long the next one waits for the answer of the one before */
 
 struct peer {
@@ -47,13 +49,14 @@ struct join {
     bool replay;
     bool is_waiting;            /* for the next round */
     bool had_targets;           /* somebody was contacted, or should have been */
+    bool is_undecided;          /* on trial: an answer counts only when all addresses are decided */
     bool found_self;            /* a peer is this node */
     size_t open;                /* lookups and tickets under way */
     size_t contacted;
     size_t asked;               /* peers of this round so far */
     uint64_t began_at, due;     /* due: when to go on; NEVER = waiting for something else */
     uint64_t tell_at;           /* once somebody has answered: when the caller hears of it at the latest */
-    char error[256];            /* what went wrong last */
+    char error[512];            /* what went wrong last */
     struct peer *asking;
     size_t peer_count;
     struct peer peers[];
@@ -307,12 +310,42 @@ static void ask_more(struct join *join)
 
 static void start_round(struct join *join)
 {
-    join->is_waiting = join->had_targets = join->found_self = false;
+    join->is_waiting = join->had_targets = join->found_self = join->is_undecided = false;
     join->contacted = 0;
     join->error[0] = '\0';
     join->began_at = door_now();
     join->asked = 0;
     ask_more(join);
+}
+
+enum hearsay_belonging joins_trial_step(const struct joins *j)
+{
+    bool has_seeds = j->has_seeds;
+    for (const struct join *join = j->first; join != NULL && !has_seeds; join = join->next) {
+        has_seeds = join->kind != JOINS_FORMER && !join->is_waiting;
+    }
+    return !has_seeds ? HEARSAY_TRIAL_FIRST : j->has_looked ? HEARSAY_TRIAL_LOOKED : HEARSAY_TRIAL_LOOKING;
+}
+
+/* A node on trial must hear every address before it trusts one that is on trial too, or has no id. Returns true if the join goes on. */
+static bool repeat_for_trial(struct join *join)
+{
+    struct joins *j = join->owner;
+    bool is_last = true;
+    for (const struct join *other = j->first; other != NULL; other = other->next) {
+        is_last &= other->kind == JOINS_FORMER || other->open == 0;
+    }
+    j->has_seeds |= join->had_targets;
+    j->has_looked |= is_last && j->has_seeds;
+    if (!join->is_undecided || join->contacted > 0) {
+        return false;
+    }
+    if (is_last) {
+        start_round(join);
+    } else {
+        go_on_at(join, door_now() + TRIAL_WAIT_US);
+    }
+    return true;
 }
 
 /* The outcome is certain: tells it, and goes on with what is still open, or with another round. */
@@ -323,8 +356,14 @@ static void conclude(struct join *join)
     void *user = join->user;
     size_t contacted = join->contacted;
     char text[sizeof join->error];
-    const char *error = contacted > 0 ? NULL : text;
+    const char *error = contacted > 0 ? NULL : text, *objection = hearsay_get_cluster(j->door->node).objection;
+    if (join->kind != JOINS_FORMER && repeat_for_trial(join)) {
+        return;
+    }
     snprintf(text, sizeof text, "%s", join->error);
+    if (objection != NULL) {
+        snprintf(text, sizeof text, "cannot join: %s; empty the folders, or remove their file `cluster` to merge the data", objection);
+    }
     if (contacted == 0 && !join->had_targets) {
         snprintf(text, sizeof text, "cannot join: no address but this node's own was given");
         error = join->kind == JOINS_SEEK ? NULL : text;
@@ -392,6 +431,7 @@ void joins_on_result(struct joins *j, const struct hearsay_event *event)
         }
     } else {
         char place[ADDRESS_TEXT_MAX];
+        join->is_undecided |= event->errors == JOIN_FAULT_UNDECIDED;
         hearsay_address_text(&event->other_address, place, sizeof place);
         snprintf(join->error, sizeof join->error, "cannot join through %s: %s", place, event->text == NULL ? "no answer" : event->text);
     }
@@ -461,6 +501,7 @@ void joins_begin(struct joins *j, const char *const *peers, size_t count, bool r
         }
         return;
     }
+    j->has_looked &= kind != JOINS_WISH;
     join->owner = j;
     join->replay = replay;
     join->kind = kind;

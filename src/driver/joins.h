@@ -19,6 +19,8 @@ struct joins {
     uint32_t retry_ms;       /* 0 = do not */
     uint64_t deadline;       /* UINT64_MAX = none */
     bool found_self;         /* of the join whose outcome is being told */
+    bool has_seeds;          /* a join has had another address than ours, not counting those of a former life */
+    bool has_looked;         /* each of them has answered or failed */
     struct joins_met {
         struct hearsay_address address;
         uint64_t at;
@@ -38,6 +40,8 @@ enum joins_kind {
 void joins_begin(struct joins *j, const char *const *peers, size_t count, bool replay, enum joins_kind kind, hearsay_uv_joined done, void *user);
 /* A HEARSAY_JOIN_RESULT. */
 void joins_on_result(struct joins *j, const struct hearsay_event *event);
+/* How far the joins have got, for a node on trial. */
+enum hearsay_belonging joins_trial_step(const struct joins *j);
 /* Call at joins->deadline. */
 void joins_expire(struct joins *j, uint64_t now);
 

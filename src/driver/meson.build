@@ -11,7 +11,7 @@ dl_dep = dependency('dl')
 math_dep = cc.find_library('m', required : false)
 
 driver_sources = files('../common/address.c', 'appender.c', 'bindings.c', 'boundary.c', 'cipher_bulk.c', 'cipher_nettle.c', 'net/connections.c', 'net/dial.c', 'door.c', 'driver.c', 'calls.c', 'event_copy.c',
-  'storage/commits.c', 'storage/database.c', 'storage/durable.c', 'storage/pack.c', 'storage/rows.c', 'storage/sqlite.c', 'storage/storage.c',
+  'storage/cluster_file.c', 'storage/commits.c', 'storage/database.c', 'storage/durable.c', 'storage/pack.c', 'storage/rows.c', 'storage/sqlite.c', 'storage/storage.c',
   'storage/event_ledger.c', 'storage/event_journal.c', '../common/text.c',
   '../common/expression.c', '../common/expression_parse.c',
   'uv_sets.c', 'node_thread.c',

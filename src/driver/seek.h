@@ -22,5 +22,7 @@ uint64_t seek_unsent(const struct hearsay_uv *uv, struct hearsay_address *to, in
 struct event_journal *seek_event_journal(struct hearsay_uv *uv);
 /* In done: was our own address among the peers? Then it is no failure to be the first. */
 bool seek_found_self(const struct hearsay_uv *uv);
+/* "", or the other node that has used data_dir or events_dir before this start. */
+const char *seek_former_node(const struct hearsay_uv *uv);
 
 #endif

@@ -12,6 +12,7 @@
 #include "common/address.h"
 #include "core/base/join_fault.h"
 #include "driver/seek.h"
+#include <hearsay/cluster.h>
 
 #define ALONE_ATTEMPTS 3 /* a second apart, since a name server may learn of the others a little later */
 #define JOIN_PATIENCE_MS 5000
@@ -61,6 +62,10 @@ static void on_join_result(void *part, const struct hearsay_event *event)
     hearsay_get_store_stats(joining->agent->node, &store);
     joining->may_have_others |= store.is_on || event->errors != JOIN_FAULT_REFUSED;
     joining->met_other_cluster = event->errors == JOIN_FAULT_CLUSTER;
+    if (!joining->has_warned && hearsay_get_cluster(joining->agent->node).is_unconfirmed) {
+        joining->has_warned = true;
+        log_put(LOG_WARN, "agent: the key or label has changed, and no member could confirm that this agent's data belongs to this cluster");
+    }
 }
 
 /* Without an error, every address led to this agent, perhaps through a load balancer. */
@@ -122,8 +127,8 @@ static void on_start_joined(struct hearsay_uv *uv, size_t contacted, const char 
         }
         return;
     }
-    if (joining->given_key.is_on_trial) {
-        agent_later(agent, 1000, start_join, joining);
+    if (joining->given_key.is_on_trial || hearsay_get_cluster(agent->node).objection != NULL) {
+        agent_later(agent, joining->given_key.is_on_trial ? 1000 : (uint64_t)agent->config->retry_interval_ms, start_join, joining);
         return;
     }
     log_failure("failed to join: %s (use --retry-join to keep trying)", reason);

@@ -29,7 +29,7 @@
 #include "agent/reload/reload.h"
 #include "agent/rpc/requests.h"
 #include "agent/rpc/server.h"
-#include "agent/services/registry.h"
+#include "agent/services/own.h"
 #include "agent/log/problems.h"
 #include "agent/views/view.h"
 #include "agent/web/web.h"
@@ -477,10 +477,24 @@ static void wake_for_check(uv_timer_t *timer)
     (void)timer;
 }
 
+static void report_takeover(const struct process *p)
+{
+    const char *former = seek_former_node(p->agent.uv);
+    size_t count = 0;
+    for (const struct own *own = p->registry.first; own != NULL; own = own->next) {
+        count += !own->is_configured;
+    }
+    if (former[0] != '\0' && count > 0) {
+        log_put(LOG_WARN, "agent: %s belonged to %s; this agent takes over its registered services (%zu). If they do not run here, remove them"
+                          " with `hearsay service deregister`", p->config.data_dir, former, count);
+    }
+}
+
 static void start(struct process *p)
 {
     struct agent *agent = &p->agent;
     say_ready(p);
+    report_takeover(p);
     exposure_sift(&p->config);
     exposure_report(&p->config);
     agent_flush(agent);

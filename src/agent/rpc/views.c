@@ -7,6 +7,7 @@
 #include "agent/rpc/requests.h"
 #include "agent/views/view.h"
 
+#include <hearsay/cluster.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -165,7 +166,7 @@ bool views_stats(struct session *session, uint64_t seq, struct hearsay_bytes bod
     struct hearsay_member self = {0};
     struct hearsay_stats s;
     struct utsname machine;
-    char version[64];
+    char version[64], cluster[20];
     uint8_t tags[VIEW_TAGS_BYTES];
     struct text handlers = encode_handlers(agent);
     const char *arch = uname(&machine) != 0 ? "unknown" : strcmp(machine.machine, "x86_64") == 0 ? "amd64" : machine.machine;
@@ -173,8 +174,10 @@ bool views_stats(struct session *session, uint64_t seq, struct hearsay_bytes bod
     (void)hearsay_next_member(agent->node, &(size_t){0}, &self);
     snprintf(version, sizeof version, "hearsay %s", hearsay_version());
     hearsay_get_stats(agent->node, &s);
+    snprintf(cluster, sizeof cluster, "%llx", (unsigned long long)hearsay_get_cluster(agent->node).id.number);
     session_answer(session, seq,
-                   FIELDS(field_map("agent", FIELDS(field_str("name", agent->name))),
+                   FIELDS(field_map("agent", FIELDS(field_str_if_any("cluster", strcmp(cluster, "0") == 0 ? NULL : cluster),
+                                                    field_str("name", agent->name))),
                       field_encoded("event_handlers", text_bytes(&handlers)),
                       field_map("runtime", FIELDS(field_str("arch", arch), FIGURE("cpu_count", (uint64_t)sysconf(_SC_NPROCESSORS_ONLN)),
                                                   field_str("goroutines", "1"), field_str("max_procs", "1"), field_str("os", "linux"),

@@ -85,6 +85,9 @@ static void seed(const char *path, struct ring *ring, const struct hearsay_key *
 {
     char line[SEED_BYTES + 1], error[400];
     char *name = seed_path(path);
+    if (!is_in(ring, key)) { /* the host may have moved to another cluster, which must not get or accept the old keys */
+        ring->count = 0;
+    }
     put_first(ring, key);
     digest_of(key, line);
     if (!secret_write_keyring(path, ring->keys, ring->count, error, sizeof error) ||

@@ -122,6 +122,9 @@ struct turn *node_begin(struct hearsay_node *node, uint64_t now)
 
 void node_end(struct hearsay_node *node)
 {
+    if (node->streams.belonging.is_changed) {
+        list_sync_spread(&node->streams, &node->turn);
+    }
     connection_checks_flush(&node->detector.watch.checks, &node->turn);
     news_flush(&node->membership, &node->turn);
     gossip_flush(&node->membership, &node->turn);

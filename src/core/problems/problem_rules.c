@@ -7,6 +7,7 @@
 #include "core/problems/problem_list.h"
 #include "core/wire/envelope.h"
 
+#include <hearsay/cluster.h>
 #include <hearsay/network.h>
 
 #define REPORT_SINCE(list, rule, about, since, ...) problem_list_put(list, rule, about, since, (const char *const[]){__VA_ARGS__, NULL})
@@ -248,6 +249,19 @@ static void check_own_health(struct hearsay_problems *list, const struct hearsay
     check_pauses(list, counters->paused_ms);
 }
 
+static const struct problem_rule rule_other_cluster = {
+    .kind = {"other-cluster", HEARSAY_CRITICAL, true,
+             "Stop it and empty these folders. To merge their data, where the newer write of a key wins, remove only their file `cluster`"
+             " (items: `.hearsay/cluster`)."}};
+
+static void check_belonging(struct hearsay_problems *list, const struct hearsay_node *node)
+{
+    struct hearsay_cluster cluster = hearsay_get_cluster(node);
+    if (cluster.objection != NULL) {
+        REPORT_PROBLEM(list, &rule_other_cluster, "", "This node stays out: ", cluster.objection, ".");
+    }
+}
+
 /* ---- the store ---- */
 
 static const struct problem_rule rule_disk_failing = {
@@ -456,6 +470,7 @@ void hearsay_problems_check(struct hearsay_problems *list, uint64_t now, const s
     hearsay_get_stats(node, &stats);
     list->now = now;
     check_own_health(list, &stats, hearsay_counters(node));
+    check_belonging(list, node);
     check_store_health(list, node);
     report_corrections(list, node);
     list->own_name = hearsay_next_member(node, &(size_t){0}, &self) ? self.name : "This node"; /* a node lists itself first */

@@ -45,16 +45,20 @@ static void send_packed(struct turn *turn, uint32_t stream, bool is_outbound, st
 }
 
 /* Only who asks may get less than a whole list. */
-static struct message_push_pull_header header_of(const struct turn *turn, bool is_outbound, bool is_join)
+static struct message_push_pull_header header_of(const struct streams *s, const struct turn *turn, bool is_outbound, bool is_join)
 {
-    return (struct message_push_pull_header){.is_join = is_join, .wants_news = is_outbound && turn->options->announce_abilities};
+    struct message_push_pull_header header = {.is_join = is_join, .wants_news = is_outbound && turn->options->announce_abilities};
+    if (turn->options->announce_abilities) {
+        belonging_sign(&s->belonging, &header, is_outbound);
+    }
+    return header;
 }
 
 static void send_list(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look,
                       struct hearsay_bytes user_state)
 {
     struct buffer body = {.memory = turn->memory};
-    if (!push_pull_write(s->membership, header_of(turn, is_outbound, is_join), is_look, user_state, &body)) {
+    if (!push_pull_write(s->membership, header_of(s, turn, is_outbound, is_join), is_look, user_state, &body)) {
         turn->counters->drop_no_memory++;
     } else if (is_outbound && !is_join && rumors_are_of_a_crowd(turn)) { /* to pack it would take longer than to send it */
         send_packed(turn, stream, is_outbound, buffer_bytes(&body));
@@ -73,7 +77,7 @@ static void send_list_plainly(struct streams *s, struct turn *turn, uint32_t str
         return;
     }
     if (stream_begin(turn->envelope, is_outbound, out) &&
-        push_pull_write(s->membership, header_of(turn, is_outbound, is_join), is_look, user_state, out)) {
+        push_pull_write(s->membership, header_of(s, turn, is_outbound, is_join), is_look, user_state, out)) {
         outbox_end(turn->outbox);
     } else {
         outbox_abort(turn->outbox);
@@ -107,7 +111,7 @@ static void ask_for_list(struct streams *s, struct turn *turn, uint32_t stream)
 {
     struct buffer body = {.memory = turn->memory};
     push_pull_mark_others(s->membership);
-    if (push_pull_write(s->membership, header_of(turn, false, true), false, bytes_of(NULL, 0), &body)) {
+    if (push_pull_write(s->membership, header_of(s, turn, false, true), false, bytes_of(NULL, 0), &body)) {
         send(turn, stream, true, buffer_bytes(&body));
     } else {
         turn->counters->drop_no_memory++;
@@ -122,7 +126,8 @@ static void hand_out_list(struct streams *s, struct turn *turn, uint32_t stream)
 {
     if (turn->now >= s->handout_until || s->handout_event_time != s->serf->events.clock.time) {
         struct buffer user = {.memory = turn->memory}, body = {.memory = turn->memory};
-        struct message_push_pull_header header = {.is_join = true, .is_crowded = mass_join_is_under_way(&s->mass_join, turn)};
+        struct message_push_pull_header header = header_of(s, turn, false, true);
+        header.is_crowded = mass_join_is_under_way(&s->mass_join, turn);
         buffer_deinit(&s->handout);
         s->handout = (struct buffer){.memory = turn->memory};
         bool is_made = (turn->options->personality != HEARSAY_SERF || user_state_write(s->serf, s->membership, turn, &user)) &&
@@ -221,6 +226,9 @@ static void answer_push_pull(struct streams *s, struct turn *turn, uint32_t stre
     }
     if (theirs.header.is_join && theirs.header.nodes > 0 && !rumors_are_of_a_crowd(turn)) { /* our answer may never arrive */
         packing_note_size(turn, from, (size_t)turn->population * ANSWERS_MEMBER_BYTES);
+    }
+    if (theirs.header.nodes > 0) {
+        belonging_meet(&s->belonging, &theirs.header);
     }
     bool is_alone = theirs.header.is_join && theirs.header.nodes == 1;
     if (is_alone && theirs.header.origin != 0) {
@@ -373,6 +381,7 @@ bool answers_merge_asked(struct streams *s, struct turn *turn, const struct conv
 {
     struct claim_source source = {.reason = reason, .from = &c->address, .peer = c->target == NULL ? NULL : c->target->name,
                                   .is_quiet = reason == HEARSAY_BECAUSE_PUSH_PULL};
+    belonging_meet(&s->belonging, &theirs->header);
     s->teller = &c->address;
     bool is_merged = merge_list(s, turn, theirs, &source, past);
     s->teller = NULL;

@@ -19,7 +19,7 @@ bool cluster_check_is_family(const struct streams *s, const struct push_pull *th
 
 static void refuse(struct turn *turn, uint32_t stream, const char *text)
 {
-    uint8_t bytes[64];
+    uint8_t bytes[128];
     struct writer w = writer_of(bytes, sizeof bytes);
     struct message m = {.type = MESSAGE_ERROR, .error = bytes_of_string(text)};
     struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
@@ -31,12 +31,14 @@ static void refuse(struct turn *turn, uint32_t stream, const char *text)
     }
 }
 
-bool cluster_check_is_welcome(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes request)
+bool cluster_check_is_welcome(struct streams *s, struct turn *turn, const struct conversation *c, struct hearsay_bytes request)
 {
     const struct members *m = &s->membership->members;
     struct push_pull theirs;
-    if (push_pull_is_own(s->membership, request)) {
-        refuse(turn, stream, CLUSTER_CHECK_OWN);
+    const char *refusal =
+        push_pull_is_own(s->membership, request) ? CLUSTER_CHECK_OWN : belonging_judge_request(&s->belonging, turn, &c->address, request);
+    if (refusal != NULL) {
+        refuse(turn, c->timer.number, refusal);
         return false;
     }
     if (!features_check_cluster(turn->options) || request.data[0] != MESSAGE_PUSH_PULL || !push_pull_read(request, &theirs) ||
@@ -48,7 +50,7 @@ bool cluster_check_is_welcome(struct streams *s, struct turn *turn, uint32_t str
         return true;
     }
     turn->counters->drop_foreign++;
-    refuse(turn, stream, CLUSTER_CHECK_OTHER);
+    refuse(turn, c->timer.number, CLUSTER_CHECK_OTHER);
     return false;
 }
 
@@ -117,7 +119,7 @@ void cluster_check_trust(struct streams *s, struct turn *turn, struct conversati
 
 void cluster_check_look_or_join(struct streams *s, struct turn *turn, struct conversation *c)
 {
-    c->is_looking = c->target != NULL && turn->host_now >= c->trusted_until;
+    c->is_looking = (c->target != NULL || belonging_is_on_trial(&s->belonging)) && turn->host_now >= c->trusted_until;
     answers_open_exchange(s, turn, c, c->is_looking ? ANSWERS_LOOK : ANSWERS_JOIN);
 }
 

@@ -13,7 +13,7 @@
 /* Their list must name us, or the member that we asked, and have one more member in common with ours unless one side has just started. */
 bool cluster_check_is_family(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes name);
 /* May this request be answered, and believed? If not, the other side is told so. */
-bool cluster_check_is_welcome(struct streams *s, struct turn *turn, uint32_t stream, struct hearsay_bytes request);
+bool cluster_check_is_welcome(struct streams *s, struct turn *turn, const struct conversation *c, struct hearsay_bytes request);
 /* Who of ours was at this address, if nobody is there any more; or NULL. */
 const struct identity *cluster_check_former(const struct members *m, const struct hearsay_address *address);
 /* Is this list, from the address of a member that is not there any more, one of our cluster? Who is alone knows nobody else to recognise it
@@ -31,7 +31,7 @@ void cluster_check_look_or_join(struct streams *s, struct turn *turn, struct con
 void cluster_check_note_foreign(struct streams *s, struct turn *turn, const struct identity *member);
 
 /* The refusal of a node's own request to join. */
-#define CLUSTER_CHECK_OTHER "this is another cluster"
+#define CLUSTER_CHECK_OTHER BELONGING_OTHER
 #define CLUSTER_CHECK_OWN "this address leads back to this node itself"
 
 #endif

@@ -47,6 +47,7 @@ struct conversation {
     uint32_t ticket;                  /* JOIN */
     bool is_acked;                    /* the target has just answered a ping by its name */
     bool was_lone;                    /* JOIN: the first look found a stranger that had met nobody */
+    bool has_asked;                   /* JOIN: members of a list without an id were asked for theirs */
     bool only_asks;                   /* EXCHANGE: for a list, without telling ours */
     bool is_looking;                  /* JOIN, MEET: this stream only asks who is there */
     uint64_t began_at, trusted_until; /* host time; see cluster_check_trust */

@@ -20,6 +20,8 @@
 #define JOIN_EXCHANGE_US 500000u /* the next exchange follows a join after once to twice this */
 
 #define SECOND_LOOK_US 1500000u /* a node that has just started needs this long for all attempts of its join */
+#define JOIN_WITNESSES 3        /* members that a node on trial asks if the seed has no id */
+#define JOIN_WITNESS_US 200000u
 
 struct join {
     struct join *next;
@@ -132,7 +134,8 @@ static void on_join_failure(struct streams *s, struct turn *turn, struct convers
 {
     /* A load balancer that led us to ourselves may choose another node next time. */
     bool is_own = failure->is_refusal && bytes_equal(bytes_of_string(failure->text), bytes_of_string(CLUSTER_CHECK_OWN));
-    if (!(is_own || failure->is_closed) || !retry(s, turn, c, is_own ? HEARSAY_CLOSE_END : failure->how, !failure->is_closed)) {
+    bool may_pass = is_own || (failure->is_refusal && bytes_equal(bytes_of_string(failure->text), bytes_of_string(BELONGING_UNDECIDED)));
+    if (!(may_pass || failure->is_closed) || !retry(s, turn, c, may_pass ? HEARSAY_CLOSE_END : failure->how, !failure->is_closed)) {
         finish(s, turn, c, failure->text, failure->fault, !failure->is_closed);
     }
 }
@@ -154,10 +157,66 @@ static void heard_successor(struct streams *s, struct turn *turn, struct convers
     cluster_check_trust(s, turn, c);
 }
 
+static void on_witness_connected(struct streams *s, struct turn *turn, struct conversation *c)
+{
+    answers_open_exchange(s, turn, c, ANSWERS_LOOK);
+}
+
+static void on_witness_list(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
+{
+    belonging_hear(&s->belonging, &theirs->header, &c->address, false);
+    if (theirs->header.cluster == s->belonging.cluster.id.number && !theirs->header.is_on_trial) {
+        belonging_meet(&s->belonging, &theirs->header);
+    }
+    conversation_drop(s, turn, c, true);
+}
+
+static const struct purpose witnessing = {.on_connected = on_witness_connected, .on_list = on_witness_list};
+
+/* The seed is Serf or an older release, but others in its list may have an id. Returns true while their answers are awaited. */
+static bool ask_witnesses(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
+{
+    struct reader r = theirs->entries;
+    struct message_alive e;
+    enum message_state state;
+    for (uint32_t i = 0, asked = 0; !c->has_asked && asked < JOIN_WITNESSES && i < theirs->header.nodes; i++) {
+        bool is_other = message_decode_push_pull_entry(&r, &e, &state) && state == MESSAGE_STATE_ALIVE && e.address.size > 0 &&
+                        !address_same_place(&e.address, &c->address) && !address_same_place(&e.address, &turn->options->advertise);
+        struct conversation *witness = is_other ? conversation_add(s, turn, &witnessing, &e.address) : NULL;
+        if (witness != NULL) {
+            conversation_begin(s, turn, witness);
+            asked++;
+        }
+    }
+    c->has_asked = true;
+    const struct conversation *open = s->first;
+    while (open != NULL && open->purpose != &witnessing) {
+        open = open->next;
+    }
+    return open != NULL;
+}
+
+static void heard_look(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
+{
+    struct belonging *b = &s->belonging;
+    bool is_former = find_join(s, c->ticket)->targets[c->place].former != NULL;
+    belonging_hear(b, &theirs->header, &c->address, is_former);
+    const char *refusal = belonging_judge_answer(b, &theirs->header, is_former);
+    if (belonging_is_on_trial(b) && theirs->header.cluster == 0 && (!is_former || refusal == NULL) && ask_witnesses(s, turn, c, theirs)) {
+        conversation_again(s, turn, c, JOIN_WITNESS_US, true);
+    } else if (refusal != NULL) {
+        finish(s, turn, c, refusal, b->cluster.objection != NULL ? JOIN_FAULT_CLUSTER : JOIN_FAULT_UNDECIDED, true);
+    } else if (c->target != NULL) {
+        heard_successor(s, turn, c, theirs);
+    } else {
+        cluster_check_trust(s, turn, c);
+    }
+}
+
 static void on_join_list(struct streams *s, struct turn *turn, struct conversation *c, const struct push_pull *theirs)
 {
     if (c->is_looking) {
-        heard_successor(s, turn, c, theirs);
+        heard_look(s, turn, c, theirs);
         return;
     }
     pool_release(s->pool, c->target); /* it may not be the member that answers */

@@ -20,6 +20,7 @@
 #define CROWD_MEMBER_US 500u      /* for each member known, since longer lists cost more */
 #define AFTER_LULL_EXCHANGE_US 1500000u
 #define DOOR_FAILURES_MAX 5
+#define SPREAD_MEMBERS 3
 #define EXTRA_APART_US 1000000u /* between exchanges out of turn, and so much more for each member: */
 #define EXTRA_MEMBER_US UINT64_C(2000)
 
@@ -75,12 +76,18 @@ static uint64_t events_from(const struct streams *s)
     return s->serf->events.least + 1; /* the wire leaves out 0 */
 }
 
+/* Only an exchange carries the id of the cluster, so different ids must not give equal digests. */
+static uint64_t digest_with_id(const struct streams *s, uint64_t from)
+{
+    return digest_of(s->serf, s->membership, from - 1) ^ s->belonging.cluster.id.number << 1;
+}
+
 void list_sync_answer(const struct streams *s, const struct turn *turn, const struct message_ping *ping, struct message_ack *ack)
 {
     uint64_t ours = events_from(s);
     ack->events_from = ping->events_from > ours ? ping->events_from : ours;
     bool is_crowded = rumors_are_of_a_crowd(turn) || mass_join_is_under_way(&s->mass_join, turn);
-    ack->digest = is_crowded ? 0 : digest_of(s->serf, s->membership, ack->events_from - 1);
+    ack->digest = is_crowded ? 0 : digest_with_id(s, ack->events_from);
 }
 
 void list_sync_on_ack(struct streams *s, struct turn *turn, const struct message_ack *ack)
@@ -99,7 +106,7 @@ void list_sync_on_ack(struct streams *s, struct turn *turn, const struct message
         }
         conversation_drop(s, turn, c, false);
         schedule_soon(s, turn, CROWDED_US + (rumors_are_in_lull(turn) ? turn->population * CROWDED_MEMBER_US : 0));
-    } else if (ack->digest != 0 && ack->digest == digest_of(s->serf, s->membership, ack->events_from - 1)) {
+    } else if (ack->digest != 0 && ack->digest == digest_with_id(s, ack->events_from)) {
         turn->counters->lists_equal++;
         rumors_on_equal(turn);
         conversation_drop(s, turn, c, false);
@@ -184,6 +191,16 @@ void list_sync_on_change(struct streams *s, struct turn *turn, uint32_t slot, en
     }
     if (is_inherited_soon(turn, members_at(&s->membership->members, slot), change, cause)) {
         schedule_soon(s, turn, turn_ms(turn->options->dead_reclaim_ms));
+    }
+}
+
+void list_sync_spread(struct streams *s, struct turn *turn)
+{
+    uint32_t slots[SPREAD_MEMBERS];
+    uint32_t count = members_choose(&s->membership->members, turn->rng, SPREAD_MEMBERS, members_is_other_alive, NULL, slots);
+    s->belonging.is_changed = false;
+    for (uint32_t i = 0; i < count; i++) {
+        sync_with(s, turn, slots[i], false);
     }
 }
 

@@ -17,5 +17,7 @@ void list_sync_answer(const struct streams *s, const struct turn *turn, const st
 void list_sync_on_ack(struct streams *s, struct turn *turn, const struct message_ack *ack);
 /* Exchanges lists with this member now, unless such an exchange has just happened. */
 void list_sync_with(struct streams *s, struct turn *turn, uint32_t slot);
+/* The id of the cluster has changed: a few members hear of it at once. */
+void list_sync_spread(struct streams *s, struct turn *turn);
 
 #endif

@@ -166,7 +166,7 @@ static void hear_bytes(struct streams *s, struct turn *turn, uint32_t id, struct
     case STREAM_MORE:
         return;
     case STREAM_FRAMES:
-        if (c->is_inbound && s->listener_count > 0) {
+        if (c->is_inbound && s->listener_count > 0 && !belonging_is_on_trial(&s->belonging)) {
             link_streams_accept(s, turn, c);
         } else {
             turn->counters->drop_store_stranger++;
@@ -193,7 +193,7 @@ static void hear_bytes(struct streams *s, struct turn *turn, uint32_t id, struct
     if (!c->is_inbound) {
         hear_answer(s, turn, c, buffer_bytes(&body));
     } else {
-        if (cluster_check_is_welcome(s, turn, id, buffer_bytes(&body))) {
+        if (cluster_check_is_welcome(s, turn, c, buffer_bytes(&body))) {
             answers_to(s, turn, c, buffer_bytes(&body));
         }
         if (!c->is_held) {

@@ -7,6 +7,7 @@
 #ifndef HEARSAY_STREAMS_STREAMS_H
 #define HEARSAY_STREAMS_STREAMS_H
 
+#include "core/streams/belonging.h"
 #include "core/streams/mass_join.h"
 #include "core/streams/refusals.h"
 #include "core/membership/abilities.h"
@@ -45,6 +46,7 @@ struct streams {
     uint32_t last_ticket;
     struct mass_join mass_join;
     struct refusals refusals;
+    struct belonging belonging;
     struct hearsay_address door; /* through which we joined; size 0: we have heard from there who came with us */
     uint32_t door_failures;
     struct buffer report; /* for those who inspect this node */

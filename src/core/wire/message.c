@@ -283,6 +283,12 @@ bool message_decode_push_pull_header(struct reader *r, struct message_push_pull_
         struct hearsay_bytes key = msgpack_get_raw(r);
         if (msgpack_is(key, "Join")) {
             header->is_join = msgpack_get_bool(r);
+        } else if (msgpack_is(key, "Cluster")) {
+            header->cluster = msgpack_get_uint(r, UINT64_MAX);
+        } else if (msgpack_is(key, "Founded")) {
+            header->founded_ms = msgpack_get_uint(r, UINT64_MAX);
+        } else if (msgpack_is(key, "Trial")) {
+            header->is_on_trial = msgpack_get_bool(r);
         } else if (msgpack_is(key, "Crowd")) {
             header->is_crowded = msgpack_get_bool(r);
         } else if (msgpack_is(key, "News")) {
@@ -473,6 +479,10 @@ void message_encode_push_pull_header(struct writer *w, const struct message_push
 {
     writer_u8(w, MESSAGE_PUSH_PULL);
     struct msgpack_map map = msgpack_begin_map(w);
+    if (header->cluster != 0) {
+        msgpack_add_uint(map, "Cluster", header->cluster);
+        msgpack_add_uint(map, "Founded", header->founded_ms);
+    }
     if (header->is_crowded) {
         msgpack_add_bool(map, "Crowd", true);
     }
@@ -483,6 +493,9 @@ void message_encode_push_pull_header(struct writer *w, const struct message_push
     msgpack_add_uint(map, "Nodes", header->nodes);
     if (header->origin != 0) {
         msgpack_add_uint(map, "Origin", header->origin);
+    }
+    if (header->is_on_trial) {
+        msgpack_add_bool(map, "Trial", true);
     }
     msgpack_add_uint(map, "UserStateLen", header->user_state_size);
 }

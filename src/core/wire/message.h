@@ -95,6 +95,8 @@ struct message_push_pull_header {
     uint32_t user_state_size;
     bool is_crowded;                     /* many are joining through the sender; hearsay's own, omitted when false */
     uint64_t origin;                     /* lets a node recognise its own request to join; hearsay's own, omitted when 0 */
+    uint64_t cluster, founded_ms;        /* the id of the sender's cluster; hearsay's own, omitted when cluster is 0 */
+    bool is_on_trial;
 };
 
 struct message {

@@ -561,7 +561,7 @@ void item_files_list(const struct item_files *f, item_files_visitor visit, void 
     for (const struct dirent *entry; (entry = readdir(work)) != NULL;) {
         struct manifest m;
         int error = load_manifest(f, entry->d_name, &m);
-        if (error == ITEM_FILES_WRONG && strcmp(entry->d_name, REMEMBERED) != 0) {
+        if (error == ITEM_FILES_WRONG && strcmp(entry->d_name, REMEMBERED) != 0 && strcmp(entry->d_name, "cluster") != 0) {
             remove_leftover(f, dirfd(work), entry->d_name);
         } else if (error == 0 && has_ending(entry->d_name, ".manifest")) {
             visit(context, &m, facts_of(f, &m));

@@ -7,6 +7,7 @@
 #ifndef HEARSAY_DRIVER_INPUTS_H
 #define HEARSAY_DRIVER_INPUTS_H
 
+#include <hearsay/cluster.h>
 #include <hearsay/hearsay.h>
 #include <hearsay/sets.h>
 #include <hearsay/items.h>
@@ -82,6 +83,8 @@
     X(MEETING, 31, hearsay_store_load_meeting(node, now, &in->meeting), FIELD(meeting.member), FIELD(meeting.epoch), FIELD(meeting.seen_ms)) \
     X(LOAD_CLOCK, 37, DONE(hearsay_store_load_clock(node, now, in->number, in->entry.version.hlc)), FIELD(number), FIELD(entry.version.hlc)) \
     X(RESUMED, 38, DONE(hearsay_store_resumed(node, now, in->number)), FIELD(number)) \
+    X(CLUSTER, 110, DONE(hearsay_set_cluster(node, in->cluster.id, (enum hearsay_belonging)in->number, in->cluster.data)), \
+      FIELD(cluster.id.founded_ms), FIELD(cluster.id.number), FIELD(number), FIELD(cluster.data)) \
     X(JUDGE, 32, DONE(*answer = hearsay_judge_event(node, now, in->number, in->flag)), FIELD(number), FIELD(flag))
 /* clang-format on */
 
@@ -108,6 +111,10 @@ struct input {
             uint64_t life, ltime;
             uint32_t age_ms;
         } former;
+        struct {
+            struct hearsay_cluster_id id;
+            const char *data;
+        } cluster;
         struct hearsay_question question;
         struct hearsay_entry entry;
         struct hearsay_meeting meeting;

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Folders know their cluster: the situations of doc/cluster.md, with real nodes on one loop. Node N has the address 127.44.62.N+1 and
+ * the folder dN unless a test says otherwise.
+ */
+#include "world.h"
+
+#include <hearsay/cluster.h>
+#include <hearsay/items_uv.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static char root[] = "/tmp/hearsay-belonging-XXXXXX";
+
+struct host {
+    const char *label, *key, *name, *data, *items;
+    bool has_no_ids; /* as Serf and older releases */
+};
+
+static struct hearsay_bytes bytes(const char *text)
+{
+    return (struct hearsay_bytes){(const uint8_t *)text, strlen(text)};
+}
+
+static void shell(const char *command)
+{
+    assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c) */
+}
+
+static struct told *start(struct world *w, int n, struct host host)
+{
+    struct hearsay_uv_options options;
+    char name[16], bind[32], folder[16];
+    snprintf(name, sizeof name, "n%d", n);
+    snprintf(bind, sizeof bind, "127.44.62.%d:7946", n + 1);
+    snprintf(folder, sizeof folder, "d%d", n);
+    world_options(w, n, &options, host.name != NULL ? host.name : name, bind);
+    options.node.label = host.label;
+    options.node.announce_abilities = !host.has_no_ids;
+    options.data_dir = host.has_no_ids ? NULL : host.data != NULL ? host.data : folder;
+    options.items_dir = host.items;
+    if (host.key != NULL) {
+        options.node.keys[0].size = 16;
+        snprintf((char *)options.node.keys[0].bytes, 16, "%s", host.key);
+        options.node.key_count = 1;
+    }
+    return world_start(w, n, &options);
+}
+
+#define START(n, ...) start(w, n, (struct host){__VA_ARGS__})
+
+static void stop(struct told *t)
+{
+    world_stop(t);
+    world_until(t->world, t->uv == NULL);
+}
+
+static struct hearsay_cluster cluster_of(struct told *t)
+{
+    return hearsay_get_cluster(hearsay_uv_node(t->uv));
+}
+
+static bool has(struct told *t, const char *key)
+{
+    return hearsay_get(hearsay_uv_node(t->uv), bytes(key), &(struct hearsay_entry){0});
+}
+
+static struct told *put(struct told *t, const char *key)
+{
+    assert_int_equal(hearsay_uv_put(t->uv, bytes(key), bytes("v"), 0, 0, &(uint32_t){0}), HEARSAY_OK);
+    hearsay_uv_flush(t->uv);
+    world_until(t->world, has(t, key));
+    return t;
+}
+
+static bool joins(struct told *t, struct told *through)
+{
+    size_t before = t->joins, contacted = t->contacted;
+    world_join(t, through);
+    world_until(t->world, t->joins > before);
+    return t->contacted > contacted;
+}
+
+static void expect_out(struct told *t, struct told *target)
+{
+    assert_false(joins(t, target));
+    assert_non_null(cluster_of(t).objection);
+    assert_non_null(strstr(t->join_error, "is from cluster"));
+    assert_int_equal(t->events[HEARSAY_MEMBER_JOIN], 1); /* itself */
+    assert_false(has(target, "test"));
+}
+
+/* Leaves the folders d1 and d2 of a cluster with the label "test". */
+static uint64_t run_test_cluster(struct world *w)
+{
+    struct told *a = put(START(1, .label = "test"), "test"), *b = START(2, .label = "test");
+    assert_true(joins(b, a));
+    world_until(w, has(b, "test"));
+    uint64_t id = cluster_of(a).id.number;
+    stop(a);
+    stop(b);
+    return id;
+}
+
+static void moved_hosts_stay_out_until_their_file_is_removed(void **state)
+{
+    struct world *w = *state;
+    run_test_cluster(w);
+    struct told *prod = START(0, .label = "prod"), *a = START(1, .label = "prod"), *b = START(2, .label = "prod");
+    world_join(b, a); /* the fellow answers first */
+    world_join(b, prod);
+    expect_out(a, prod);
+    world_until(w, b->joins == 2);
+    assert_int_equal(b->contacted, 0);
+    assert_false(joins(a, b));
+    assert_non_null(strstr(a->join_error, "d1 (label test)"));
+    stop(a);
+    expect_out(START(1, .label = "prod"), prod); /* a restart does not end the trial */
+    stop(a);
+    shell("rm d1/cluster");
+    assert_true(joins(START(1, .label = "prod"), prod));
+    world_until(w, has(prod, "test"));
+}
+
+static void a_host_with_another_key_stays_out_at_a_dead_members_name_and_address(void **state)
+{
+    struct world *w = *state;
+    stop(put(START(1, .key = "test", .data = "moved"), "test"));
+    struct told *prod = START(0, .key = "prod"), *a = START(1, .key = "prod");
+    assert_true(joins(a, prod));
+    stop(a);
+    START(1, .key = "prod", .data = "moved");
+    assert_false(joins(prod, a));
+    expect_out(a, prod);
+    world_until(w, world_status(prod, "n1") == HEARSAY_FAILED);
+    assert_false(has(prod, "test"));
+}
+
+static void items_alone_keep_a_host_out_and_an_empty_folder_does_not(void **state)
+{
+    struct world *w = *state;
+    stop(START(2, .label = "test", .items = "empty"));
+    struct told *a = START(1, .label = "test", .items = "full"), *prod = START(0, .label = "prod");
+    shell("echo test >file");
+    assert_int_equal(hearsay_uv_send_item(a->uv, "app.conf", "file", false, NULL), HEARSAY_OK);
+    world_until(w, a->events[HEARSAY_ITEM] == 1);
+    stop(a);
+    shell("rm -r d1 d2");
+    assert_true(joins(START(2, .label = "prod", .items = "empty"), prod));
+    assert_int_equal(cluster_of(&w->nodes[2]).id.number, cluster_of(prod).id.number);
+    expect_out(START(1, .label = "prod", .items = "full"), prod);
+    shell("test -s full/.hearsay/cluster");
+}
+
+static void islands_merge_and_all_take_one_id(void **state)
+{
+    struct world *w = *state;
+    struct told *a = put(START(0, .label = "x"), "left"), *b = START(1, .label = "x");
+    struct told *c = put(START(2, .label = "x"), "right"), *d = START(3, .label = "x");
+    assert_true(joins(b, a) && joins(d, c));
+    assert_int_not_equal(cluster_of(b).id.number, cluster_of(d).id.number);
+    assert_true(joins(d, b));
+    world_until(w, has(a, "right") && has(c, "left") && cluster_of(a).id.number == cluster_of(c).id.number);
+}
+
+static void hosts_that_are_replaced_one_by_one_keep_data_and_id(void **state)
+{
+    struct world *w = *state;
+    uint64_t id = cluster_of(put(START(0, .label = "x"), "first")).id.number;
+    for (int n = 1; n < 3; n++) {
+        assert_true(joins(START(n, .label = "x"), &w->nodes[n - 1]));
+        world_until(w, has(&w->nodes[n], "first"));
+        stop(&w->nodes[n - 1]);
+        assert_int_equal(cluster_of(&w->nodes[n]).id.number, id);
+    }
+}
+
+static void all_are_restored_with_other_names_addresses_key_and_label(void **state)
+{
+    struct world *w = *state;
+    uint64_t id = run_test_cluster(w);
+    struct told *a = START(3, .label = "new", .key = "new", .data = "d1"), *b = START(4, .label = "new", .key = "new", .data = "d2");
+    world_join_text(b, "127.44.62.99");
+    world_join(b, a);
+    world_until(w, b->joins == 2);
+    assert_int_equal(b->contacted, 1);
+    struct told *empty = START(5, .label = "new", .key = "new");
+    assert_true(joins(empty, b));
+    world_until(w, has(empty, "test"));
+    assert_int_equal(cluster_of(empty).id.number, id);
+}
+
+static void a_host_that_missed_a_rotation_returns_with_its_writes(void **state)
+{
+    struct world *w = *state;
+    const struct hearsay_key key = {.size = 16, .bytes = "new"};
+    struct told *a = START(0, .key = "old"), *b = START(1, .key = "old");
+    assert_true(joins(b, a));
+    stop(a);
+    stop(put(b, "lone"));
+    struct hearsay_node *node = hearsay_uv_node(START(0, .key = "old")->uv);
+    assert_true(hearsay_key_install(node, &key) == HEARSAY_OK && hearsay_key_use(node, &key) == HEARSAY_OK);
+    hearsay_uv_flush(a->uv);
+    stop(a);
+    assert_int_equal(cluster_of(START(0, .key = "new")).belonging, HEARSAY_CLUSTER_KNOWN);
+    assert_true(cluster_of(START(1, .key = "new")).belonging >= HEARSAY_TRIAL_LOOKING);
+    assert_true(joins(b, a));
+    world_until(w, has(a, "lone"));
+}
+
+static void a_seed_without_an_id_is_judged_by_its_members(void **state)
+{
+    struct world *w = *state;
+    run_test_cluster(w);
+    struct told *old = START(0, .label = "prod", .has_no_ids = true), *prod = START(3, .label = "prod");
+    assert_true(joins(prod, old));
+    expect_out(START(1, .label = "prod"), old);
+    stop(prod);
+    hearsay_set_cluster(hearsay_uv_node(old->uv), (struct hearsay_cluster_id){0}, HEARSAY_CLUSTER_KNOWN, NULL); /* Serf learns none */
+    assert_true(joins(START(2, .label = "prod"), old));
+    assert_true(cluster_of(&w->nodes[2]).is_unconfirmed);
+}
+
+static void the_stored_sample_is_read_and_a_damaged_file_is_written_anew(void **state)
+{
+    struct world *w = *state;
+    shell("mkdir d0 d1 && cp " SAMPLES "/cluster d0 && sed s/id=8/id=9/ d0/cluster >d1/cluster");
+    assert_int_equal(cluster_of(START(0, .label = "test")).id.number, 0x8123456789abcdef);
+    assert_int_equal(cluster_of(&w->nodes[0]).belonging, HEARSAY_CLUSTER_KNOWN);
+    assert_int_equal(cluster_of(START(1, .label = "prod")).belonging, HEARSAY_CLUSTER_NEW);
+    stop(&w->nodes[1]);
+    shell("grep -qx label=prod d1/cluster");
+}
+
+static int setup(void **state)
+{
+    char own[] = "XXXXXX";
+    return chdir(root) != 0 || mkdtemp(own) == NULL || chdir(own) != 0 ? -1 : world_setup(state);
+}
+
+int main(void)
+{
+#define BELONGING_TEST(name) cmocka_unit_test_setup_teardown(name, setup, world_teardown)
+    const struct CMUnitTest tests[] = {
+        BELONGING_TEST(moved_hosts_stay_out_until_their_file_is_removed),
+        BELONGING_TEST(a_host_with_another_key_stays_out_at_a_dead_members_name_and_address),
+        BELONGING_TEST(items_alone_keep_a_host_out_and_an_empty_folder_does_not),
+        BELONGING_TEST(islands_merge_and_all_take_one_id),
+        BELONGING_TEST(hosts_that_are_replaced_one_by_one_keep_data_and_id),
+        BELONGING_TEST(all_are_restored_with_other_names_addresses_key_and_label),
+        BELONGING_TEST(a_host_that_missed_a_rotation_returns_with_its_writes),
+        BELONGING_TEST(a_seed_without_an_id_is_judged_by_its_members),
+        BELONGING_TEST(the_stored_sample_is_read_and_a_damaged_file_is_written_anew),
+    };
+    char command[64];
+    if (mkdtemp(root) == NULL) {
+        return 1;
+    }
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    snprintf(command, sizeof command, "rm -r %s", root);
+    shell(command);
+    return failed;
+}
