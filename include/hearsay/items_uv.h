@@ -33,7 +33,7 @@ HEARSAY_API bool hearsay_item_name_is_valid(const char *name);
 
 /* Copies the file into items_dir and offers it. With takes_file the driver moves the file instead, and removes it on failure; it must be on
  * the same file system. HEARSAY_ITEM or HEARSAY_ITEM_FAILED follows with *ticket (may be NULL). Errors: ITEMS_OFF, ITEM_NAME, NULL,
- * NO_MEMORY. */
+ * NO_MEMORY. Members without a folder get no file that only its owner may read. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_send_item(struct hearsay_uv *uv, const char *name, const char *path, bool takes_file,
                                                                 uint32_t *ticket);
 /* The same with options. An item that `keeps` does not expire. `tags` is NULL, or up to 255 bytes of lines KEY=REGEXP: only members whose
@@ -47,9 +47,9 @@ HEARSAY_API bool hearsay_item_is_for(const char *tags, const struct hearsay_memb
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_withdraw_item(struct hearsay_uv *uv, const char *name,
                                                                     char id[HEARSAY_ITEM_ID_DIGITS + 1]);
 
-enum hearsay_install { HEARSAY_INSTALL_DONE = 0, HEARSAY_INSTALL_RUNNING = 1, HEARSAY_INSTALL_FAILED = 2 };
-/* Tells `hearsay send` how the install goes. Report RUNNING during HEARSAY_ITEM to finish later. failure is one line, or NULL. False if the
- * item is not being installed. */
+enum hearsay_install { HEARSAY_INSTALL_DONE = 0, HEARSAY_INSTALL_RUNNING = 1, HEARSAY_INSTALL_FAILED = 2, HEARSAY_INSTALL_NO_HANDLER = 3 };
+/* Tells `hearsay send` how the install goes. Report RUNNING during HEARSAY_ITEM to finish later. failure is one line, or NULL. FAILED also
+ * answers HEARSAY_ITEM_CHECK, and rejects the item with that reason. False if the item is not being installed or checked. */
 HEARSAY_API bool hearsay_uv_report_item(struct hearsay_uv *uv, const char *id, enum hearsay_install install, const char *failure);
 
 /* Answers HEARSAY_ITEM_CHECK, now or later. The driver removes an invalid item. False if no such item waits. */

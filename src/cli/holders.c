@@ -37,10 +37,12 @@ static bool is_in_state(const struct holder *node, const char *state)
 /* A lost answer changes nothing, and neither does a crash after the install. */
 static bool stays_valid(const struct holder *before, struct hearsay_bytes state)
 {
-    if (before == NULL || is_in_state(before, "silent") || is_in_state(before, "failed") || is_in_state(before, "skipped")) {
+    if (before == NULL || is_in_state(before, "silent") || is_in_state(before, "failed") || is_in_state(before, "skipped") ||
+        is_in_state(before, "left")) {
         return false;
     }
-    return bytes_equal(state, bytes_of_string("failed")) ? is_in_state(before, "kept") : !bytes_equal(state, bytes_of_string("skipped"));
+    bool is_down = bytes_equal(state, bytes_of_string("failed")) || bytes_equal(state, bytes_of_string("left"));
+    return is_down ? is_in_state(before, "kept") : !bytes_equal(state, bytes_of_string("skipped"));
 }
 
 static struct holder *find_node(const struct holders *report, const char *name)
@@ -94,12 +96,12 @@ static void read_nodes(struct holders *report, struct reader r, const struct hol
 
 struct holders *holders_read(struct hearsay_bytes answer, const struct holders *earlier)
 {
-    struct reader r = reader_of(answer), members = FIELD_MISSING, answers = members;
+    struct reader r = reader_of(answer), members = FIELD_MISSING, answers = members, left = members;
     struct hearsay_bytes id = {NULL, 0}, name = id, from = id;
     struct holders *report = must(calloc(1, sizeof *report));
     if (!FIELDS_READ(&r, INTO("Item", &id), INTO("Name", &name), INTO("From", &from), INTO("Size", &report->size),
                      INTO("AtMs", &report->began_ms), INTO("Members", &members), INTO("Answers", &answers),
-                     INTO("Withdrawal", &report->is_withdrawal), INTO("Joining", &report->is_joining)) ||
+                     INTO("Withdrawal", &report->is_withdrawal), INTO("Joining", &report->is_joining), INTO("Left", &left)) ||
         id.size == 0) {
         free(report);
         return NULL;
@@ -109,6 +111,7 @@ struct holders *holders_read(struct hearsay_bytes answer, const struct holders *
     report->origin = copy_text(from);
     report->places = must(json_object());
     read_nodes(report, members, earlier);
+    read_nodes(report, left, earlier);
     read_nodes(report, answers, NULL);
     return report;
 }
@@ -142,9 +145,11 @@ struct holders_tally holders_count(const struct holders *report)
         t.unsupported += is_in_state(node, "unsupported");
         t.failed += is_in_state(node, "failed");
         t.off += is_in_state(node, "off");
+        t.left += is_in_state(node, "left");
+        t.unhandled += strcmp(node->install, "no-handler") == 0;
         t.bytes += node->bytes;
     }
-    t.busy = report->count - t.kept - t.refusing - t.unsupported - t.failed - t.off - t.broken - t.skipped;
+    t.busy = report->count - t.kept - t.refusing - t.unsupported - t.failed - t.off - t.broken - t.skipped - t.left;
     return t;
 }
 
@@ -170,20 +175,21 @@ static const char *detail_of(const struct holder *node)
         {"silent", "it did not answer"},
         {"failed", "it is down, and can fetch the item when it returns"},
         {"installing", "its handlers are running"},
-        {"skipped", "its tags do not match"},
+        {"skipped", "its tags do not match, or it has a newer version"},
+        {"left", "it was stopped, and can fetch the item when it returns"},
         {"outdated", "its hearsay is too old for --tag and withdrawals; upgrade it"},
         {"off", "it has no --items-dir"},
         {"unsupported", "no answer: a Serf agent, or an older hearsay"},
     };
     for (size_t i = 0; i < sizeof details / sizeof details[0]; i++) {
-        if (is_in_state(node, details[i][0])) {
+        if (is_in_state(node, details[i][0]) && !(is_in_state(node, "rejected") && node->problem[0] != '\0')) {
             return details[i][1];
         }
     }
     if (is_in_state(node, "kept") && node->install[0] == '\0') {
         return "an older hearsay, which does not tell how its handlers ended";
     }
-    return node->problem;
+    return strcmp(node->install, "no-handler") == 0 ? "no handler: it has the file, but has installed nothing" : node->problem;
 }
 
 static int compare_names(const void *a, const void *b)
@@ -253,7 +259,10 @@ void holders_print(const struct holders *report, bool is_json, bool lists_all)
              columns_age(age, now_ms > sent_ms ? now_ms - sent_ms : 0));
     plain_tame(line);
     puts(line);
+    if (t.unhandled > 0) {
+        printf("%zu of them %s no handler for it.\n", t.unhandled, t.unhandled == 1 ? "has" : "have");
+    }
     if (t.off + t.unsupported > 0 && size <= 1u << 20 && t.skipped == 0) {
-        puts("hearsay nodes without --items-dir get a file of this size as a large event.");
+        puts("hearsay nodes without --items-dir get a file of this size as a large event, unless only its owner may read it.");
     }
 }

@@ -26,6 +26,7 @@ struct holders_tally {
     size_t kept, busy, refusing, broken; /* kept: and installed; broken: the install failed */
     size_t skipped;                      /* the item's tags do not match them */
     size_t unsupported, failed, off;     /* these cannot take the item now */
+    size_t left, unhandled;              /* unhandled: kept, but no handler wanted it */
     uint64_t bytes;
 };
 

@@ -111,6 +111,32 @@ static int change_item(const char *request, const char *name)
     return rollout_ask(&rollout, request, writer_bytes(&w)) ? rollout_follow(&rollout) : EXIT_FAILED;
 }
 
+/* Tags give one name several versions, and each may have failed somewhere. */
+static int retry_versions(const char *name)
+{
+    struct hearsay_bytes answer;
+    struct text copy = {0};
+    struct listed_item item;
+    if (!client_ask(&rollout.client, "item-list", bytes_of(NULL, 0)) || !client_next(&rollout.client, &answer, false)) {
+        return EXIT_FAILED;
+    }
+    text_put(&copy, answer.data, answer.size);
+    struct reader r = reader_of(bytes_of(copy.data, copy.size)), items = FIELD_MISSING;
+    int result = change_item("item-retry", name);
+    for (uint32_t count = FIELDS_READ(&r, INTO("Items", &items)) ? msgpack_get_array(&items) : 0; count > 0 && read_item(&items, &item);
+         count--) {
+        char id[HEARSAY_ITEM_ID_DIGITS + 1];
+        bool is_version = bytes_equal(item.name, bytes_of_string(name));
+        snprintf(id, sizeof id, "%.*s", (int)item.id.size, item.id.size == 0 ? "" : (const char *)item.id.data);
+        if (is_version && rollout.is_earlier && !is_gone(&item) && change_item("item-retry", id) != EXIT_DONE) {
+            result = EXIT_FAILED;
+        }
+        rollout.is_earlier |= is_version;
+    }
+    text_deinit(&copy);
+    return result;
+}
+
 static int run_items(int count, char **arguments)
 {
     const char *verb = count == 0 ? "list" : arguments[0];
@@ -130,7 +156,9 @@ static int run_items(int count, char **arguments)
         return EXIT_FAILED;
     }
     rollout.client.unsupported = "this is a Serf agent or an older hearsay agent, which cannot list or withdraw items";
-    int result = request == NULL ? list_items() : change_item(request, arguments[1]);
+    int result = request == NULL              ? list_items()
+                 : strcmp(verb, "retry") == 0 ? retry_versions(arguments[1])
+                                              : change_item(request, arguments[1]);
     client_close(&rollout.client);
     return result;
 }

@@ -33,12 +33,16 @@ static void clear_progress(void)
 
 bool rollout_ask(struct rollout *r, const char *request, struct hearsay_bytes body)
 {
-    struct hearsay_bytes answer, id = {NULL, 0};
+    struct hearsay_bytes answer, id = {NULL, 0}, warning = id;
     if (!client_ask(&r->client, request, body) || !client_next(&r->client, &answer, false)) {
         return false;
     }
     struct reader reader = reader_of(answer);
-    (void)FIELDS_READ(&reader, INTO("Item", &id));
+    (void)FIELDS_READ(&reader, INTO("Item", &id), INTO("Warning", &warning));
+    if (warning.size > 0 && !r->has_warned) {
+        r->has_warned = true;
+        fprintf(stderr, "warning: %.*s\n", (int)warning.size, (const char *)warning.data);
+    }
     snprintf(r->id, sizeof r->id, "%.*s", (int)id.size, id.size == 0 ? "" : (const char *)id.data);
     return true;
 }
@@ -70,7 +74,7 @@ static int judge_rollout(const struct rollout *r, const struct holders *report)
     if (t.busy > 0) {
         result = command_fail("no progress for %s; the agents go on, and `hearsay spread %.12s` shows how far they are", r->timeout, r->id);
     }
-    if (t.refusing > 0) {
+    if (t.refusing > 0 && !r->is_earlier) {
         result = command_fail("%zu node%s did not take the item", t.refusing, t.refusing == 1 ? "" : "s");
     }
     if (t.broken > 0) {
@@ -82,14 +86,16 @@ static int judge_rollout(const struct rollout *r, const struct holders *report)
         result =
             command_fail("%s %s down; wait for that to end, see force-leave, or use --ignore-failed", names, t.failed == 1 ? "is" : "are");
     }
-    return result == EXIT_DONE && t.kept == 0 ? command_fail("no node that keeps items matches --tag; see `hearsay members --tag`")
-                                              : result;
+    bool is_for_nobody = result == EXIT_DONE && t.kept == 0 && !r->is_earlier;
+    return is_for_nobody ? command_fail("no node that keeps items matches --tag; see `hearsay members --tag`") : result;
 }
 
 static int conclude(const struct rollout *r, struct holders *report)
 {
     clear_progress();
-    holders_print(report, r->is_json, report->count <= LISTED_MAX);
+    if (!r->is_earlier || !r->is_json) {
+        holders_print(report, r->is_json, report->count <= LISTED_MAX);
+    }
     fflush(stdout);
     int result = judge_rollout(r, report);
     holders_free(report);
@@ -141,6 +147,8 @@ int rollout_follow(struct rollout *r)
     if (!r->is_not_waiting) {
         return follow(r);
     }
-    print_id(r);
+    if (!r->is_earlier) {
+        print_id(r);
+    }
     return EXIT_DONE;
 }

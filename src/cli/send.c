@@ -28,6 +28,7 @@ struct sending {
     struct stat status;
     uint64_t size;
     char tags[256];
+    bool is_private;
 };
 
 /* The agent needs the size first, so a pipe goes through a temporary file. */
@@ -44,10 +45,12 @@ static FILE *copy_of_pipe(FILE *pipe)
 
 static int open_file(struct sending *s)
 {
-    struct stat status;
+    struct stat status = {0};
     s->file = strcmp(s->path, "-") == 0 ? stdin : fopen(s->path, "rbe");
     if (s->file != NULL && fstat(fileno(s->file), &status) == 0 && (!S_ISREG(status.st_mode) || status.st_size == 0)) {
         s->file = copy_of_pipe(s->file);
+    } else if (s->file != NULL) {
+        s->is_private = (status.st_mode & (S_IRGRP | S_IROTH)) == 0;
     }
     if (s->file == NULL || fstat(fileno(s->file), &status) != 0) {
         return command_fail("cannot read %s: %s%s", s->path, strerror(errno), errno == EISDIR ? "; pack it with tar first" : "");
@@ -82,8 +85,9 @@ static int upload(struct sending *s)
                        ? command_fail("cannot read %s: %s", s->path, strerror(errno))
                        : command_fail("%s changed while it was read, so nothing was sent; send it when it is complete", s->path);
         }
-        fields_write(&w, FIELDS(field_str("Name", name), field_uint("Size", s->size), field_uint("Offset", offset),
-                                field_bool("Keep", keeps), field_str("Tags", s->tags), field_bin("Data", bytes_of(chunk, size))));
+        fields_write(&w,
+                     FIELDS(field_str("Name", name), field_uint("Size", s->size), field_uint("Offset", offset), field_bool("Keep", keeps),
+                            field_str("Tags", s->tags), field_bool("Private", s->is_private), field_bin("Data", bytes_of(chunk, size))));
         if (!rollout_ask(&rollout, has_options ? "item-send-with" : "item-send", writer_bytes(&w))) {
             return EXIT_FAILED;
         }

@@ -45,14 +45,18 @@ says 0 'nodes have' send /dev/null --name '$(false) "x"'
 within "a name stays text" has_line "$work/handled" '^\$\(false\) "x" 0$'
 
 # ---- judges; small files also reach agents without a folder
+(umask 077 && echo good secret >"$work/secret")
+says 0 'nodes have config' send "$work/secret" --name config
 echo good >"$work/config"
+chmod 644 "$work/config"
 says 0 'nodes have config' send - --name config <"$work/config"
 within "a small file arrives as a large event" has_line "$work/plain" '^good$'
+not has_line "$work/plain" secret || fail "a private file became a large event"
 echo bad >"$work/config"
 says 1 '^b +rejected' send "$work/config"
 [ "$(cat "$work/b/config")" = good ] || fail "a rejected item replaced the valid one"
 within "the event log tells" has_line "$work/events" '"event":"item-rejected".*"name":"config"'
-[ "$(grep -c '^config' "$work/handled")" -eq 1 ] || fail "the handler saw a rejected item"
+[ "$(grep -c '^config' "$work/handled")" -eq 2 ] || fail "the handler saw a rejected item"
 not has_line "$work/events" large-event || fail "b got a small file twice"
 
 # ---- limits

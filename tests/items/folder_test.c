@@ -104,7 +104,7 @@ static void the_newest_of_a_name_stays_and_tapes_replay(void **state)
     world_until(w, b->events[HEARSAY_ITEM] == 1);
     send_file(b, "app", "small");
     world_until(w, a->events[HEARSAY_ITEM] == 2);
-    world_until(w, system("cmp small a/app && [ $(ls a/.hearsay | wc -l) -eq 3 ]") == 0);
+    world_until(w, system("cmp small a/app && [ $(ls a/.hearsay | grep -vc cluster) -eq 3 ]") == 0);
     tear_down(b);
     struct hearsay_tape_result result;
     assert_true(hearsay_tape_replay("b.t", NULL, NULL, NULL, &result, failure, sizeof failure));
@@ -138,7 +138,7 @@ static void items_expire_and_other_files_stay(void **state)
     tear_down(a);
     HOLDS_IN_SHELL("cmp small a/app && touch a/.hearsay/spool-1");
     start_with(w, 0, "items_max_age_s", 1);
-    world_until(w, system("[ \"$(find a -type f ! -name remembered)\" = a/notes ] && grep -q mine a/notes") == 0);
+    world_until(w, system("[ \"$(find a -type f ! -name remembered ! -name cluster)\" = a/notes ] && grep -q mine a/notes") == 0);
     assert_int_equal(a->events[HEARSAY_ITEM_FAILED], 0);
 }
 

@@ -57,9 +57,10 @@ exits $b 137
 joins b 2 --tag ring=1 --event-handler 'judge:app=grep -qv hang || sleep 600'
 b=$pid
 within "status tells after a restart" has_problem
+sends 0 '^1 of 1 nodes have app' canary --tag ring=10
 says 1 'the install failed on b' items retry app
 mkdir "$work/b-site"
-says 0 '^3 of 3 nodes have app' items retry app
+says 0 '^b +kept' items retry app
 holds b-site/app one || fail "retry did not install"
 within "the problem ends" not has_problem
 
@@ -109,7 +110,18 @@ within "c removes it" test ! -e "$work/c/app"
 within "c logs it" has_line "$work/c.log" 'Removed item app .*withdrawn'
 [ -z "$("$HEARSAY" items)" ] || fail "the list is not empty"
 says 0 '^app .* withdrawn' items --all
-sends 0 '^3 of 3 nodes have app' six
+sends 0 '^3 of 3 nodes have app' six --keep
+
+# ---- the end of a --keep, and hosts that have no handler, reject a file or have left
+start d 4 --items-dir "$work/d" --items-max-age 1s --leave-on-term --retry-join "$net.1" --retry-interval 200ms \
+    --event-handler 'judge:bad=echo checked; echo "line 3 is wrong"; false'
+within "d gets what is kept" test -e "$work/d/app"
+says 0 '^d +kept .*no handler' items retry app
+sends 1 '^d +rejected .*line 3 is wrong' bad --name bad --keep
+kill -TERM "$pid"
+exits "$pid" 0
+sends 0 '^d +left' seven
+has_line "$work/out" 'earlier version was sent with --keep' || fail "no warning"
 
 # ---- a file that changes while it is read
 truncate -s 200M "$work/growing"

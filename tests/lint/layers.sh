@@ -46,7 +46,7 @@ agent/log        agent/base driver/appender.h $dial $program
 agent/config     $logs
 agent/storage    agent/agent.h agent/config $logs
 agent/handlers   driver/storage/event_journal.h $logs
-agent/items      agent/agent.h agent/handlers agent/config $logs
+agent/items      agent/agent.h agent/handlers agent/config driver/items/item_host.h $logs
 agent/services   agent/agent.h agent/handlers agent/config $dial $logs
 agent/peers      agent/agent.h $logs
 agent/ops        agent/agent.h agent/services agent/peers driver/storage/event_journal.h $logs

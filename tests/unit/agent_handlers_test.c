@@ -234,15 +234,15 @@ static void judges_decide_by_their_exit_code(void **state)
 
 static char item_result[600];
 
-static void item_handled(void *context, const char *id, const char *failure)
+static void item_judged(void *context, const char *id, const char *failure)
 {
     (void)context;
     snprintf(item_result, sizeof item_result, "%s: %s", id, failure == NULL ? "done" : failure);
 }
 
-static void item_judged(void *context, const char *id, bool is_good)
+static void item_handled(void *context, const char *id, const char *failure, bool has_handler)
 {
-    item_handled(context, id, is_good ? NULL : "rejected");
+    item_judged(context, id, has_handler ? failure : "no handler");
 }
 
 static void items_report_their_result_and_judges_can_be_cancelled(void **state)
@@ -261,7 +261,7 @@ static void items_report_their_result_and_judges_can_be_cancelled(void **state)
     assert_string_equal(item_result, "new: done");
     handlers_item(&handlers, &item);
     until_ran(3);
-    assert_string_equal(item_result, "new: the handler ended with exit status 3: one");
+    assert_string_equal(item_result, "new: the handler ended with exit status 3: one | two");
 }
 
 static void until_idle(void)

@@ -10,10 +10,11 @@
 static void tell_result(const struct handlers *h, const struct errand *e)
 {
     bool is_good = e->approvals == e->judges;
+    const char *failure = is_good ? NULL : e->failure != NULL ? e->failure : "the script could not be started";
     if (e->is_install && h->item_handled != NULL) {
-        h->item_handled(h->item_context, e->file_id, is_good ? NULL : e->failure != NULL ? e->failure : "the handler could not be started");
+        h->item_handled(h->item_context, e->file_id, failure, e->judges > 0);
     } else if (!e->is_install && e->file_id != NULL && h->item_judged != NULL) {
-        h->item_judged(h->item_context, e->file_id, is_good);
+        h->item_judged(h->item_context, e->file_id, failure);
     } else if (e->file_id == NULL && h->judged != NULL) {
         h->judged(h->context, e->item, is_good);
     }

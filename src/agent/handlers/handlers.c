@@ -119,8 +119,8 @@ static void on_end(void *user, const struct script_result *result)
         e->approvals++;
         answer(h, e, result->output);
     }
-    if (e->is_install && e->failure == NULL && (result->was_stopped || result->signal != 0 || result->exit_code != 0)) {
-        e->failure = script_describe_failure(result);
+    if (e->file_id != NULL && e->failure == NULL && (result->was_stopped || result->signal != 0 || result->exit_code != 0)) {
+        e->failure = script_describe_failure(result, r->is_judge ? "judge" : "handler");
     }
     finish(r, e);
     if (r->is_gone) {

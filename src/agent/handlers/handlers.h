@@ -34,9 +34,9 @@ struct handlers {
     void (*on_run)(void *context, const char *script, uint64_t ms); /* a script ended; may be NULL */
     void *context;
     /* As judged, for an item. */
-    void (*item_judged)(void *item_context, const char *id, bool is_good);
+    void (*item_judged)(void *item_context, const char *id, const char *failure);
     /* All handlers of an item have ended. failure describes the first that failed, or is NULL. */
-    void (*item_handled)(void *item_context, const char *id, const char *failure);
+    void (*item_handled)(void *item_context, const char *id, const char *failure, bool has_handler);
     void *item_context;
     int item_lock;         /* the shell of an item's handler keeps this descriptor open, even if the agent ends; 0 = none */
     struct handler *first; /* in the order of the configuration */

@@ -16,6 +16,8 @@
 #define MERCY_MS 2000                 /* between the request to end and the end */
 #define FREE_BYTES ((uint64_t)1 << 20) /* beyond, output is read slowly: a flood must not keep us busy */
 #define BREATH_MS 10
+#define FAILURE_HEAD_BYTES 80
+#define FAILURE_END_BYTES 140
 #define REST_BYTES 131072 /* more than a pipe holds */
 
 enum stage { STAGE_FRESH, STAGE_SLOW, STAGE_ASKED, STAGE_KILLED };
@@ -428,16 +430,29 @@ struct script *script_start(uv_loop_t *loop, const struct script_order *order, c
 }
 
 /* Other nodes see this text, so it leaves out the command, which may contain a password. */
-char *script_describe_failure(const struct script_result *result)
+char *script_describe_failure(const struct script_result *result, const char *role)
 {
+    const char *output = (const char *)result->output.data, *sandbox = getenv("HEARSAY_SANDBOX");
+    size_t size = result->output.size, at = size > FAILURE_HEAD_BYTES + FAILURE_END_BYTES ? size - FAILURE_END_BYTES : 0;
     struct text text = {0};
     if (result->was_stopped) {
-        text_puts(&text, "the handler exceeded handler_timeout");
+        text_printf(&text, "the %s exceeded handler_timeout", role);
     } else if (result->signal != 0) {
-        text_printf(&text, "the handler was ended by signal %d", result->signal);
+        text_printf(&text, "the %s was ended by signal %d", role, result->signal);
     } else {
-        text_printf(&text, "the handler ended with exit status %d", result->exit_code);
+        text_printf(&text, "the %s ended with exit status %d", role, result->exit_code);
     }
-    text_printf(&text, "%s%s", result->summary[0] == '\0' ? "" : ": ", result->summary);
+    if (at > 0) { /* the cause stands at the beginning or at the end */
+        text_printf(&text, ": %.*s ...", FAILURE_HEAD_BYTES, result->summary);
+    }
+    for (const char *gap = at > 0 ? " " : ": "; at < size; at++) {
+        if ((unsigned char)output[at] >= ' ') {
+            text_printf(&text, "%s%c", gap, output[at]);
+        }
+        gap = (unsigned char)output[at] >= ' ' ? "" : gap[0] != '\0' ? gap : output[at] == '\n' ? " | " : " ";
+    }
+    if (sandbox != NULL && result->exit_code != 0 && is_denial(result->output)) {
+        text_printf(&text, " (%s)", sandbox);
+    }
     return text.data;
 }

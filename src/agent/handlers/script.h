@@ -44,6 +44,6 @@ void script_forget(struct script *script);
 /* As process 1: buries the dead, but for scripts, whose ends somebody waits for. */
 void script_bury_orphans(void);
 /* The caller frees the text. */
-char *script_describe_failure(const struct script_result *result);
+char *script_describe_failure(const struct script_result *result, const char *role);
 
 #endif

@@ -102,7 +102,8 @@ static void on_item_change(void *user, const struct hearsay_item *item, const ch
 {
     (void)user;
     if (item->state == HEARSAY_ITEM_IS_REJECTED) {
-        note_about("item-rejected", item, NULL);
+        log_put(LOG_WARN, "agent: Rejected item %s (%.12s): %s", item->name, item->id, item->problem);
+        note_about("item-rejected", item, item->problem);
         return;
     }
     if (item->state == HEARSAY_ITEM_IS_DROPPED) {
@@ -120,10 +121,11 @@ static void on_item_change(void *user, const struct hearsay_item *item, const ch
 
 /* ---- judges ---- */
 
-static void on_item_judged(void *context, const char *id, bool is_valid)
+static void on_item_judged(void *context, const char *id, const char *failure)
 {
+    struct hearsay_uv *uv = arrivals.agent->uv;
     (void)context;
-    (void)hearsay_uv_judge_item(arrivals.agent->uv, id, is_valid);
+    (void)(failure == NULL ? hearsay_uv_judge_item(uv, id, true) : hearsay_uv_report_item(uv, id, HEARSAY_INSTALL_FAILED, failure));
 }
 
 static void cancel_judges(const struct hearsay_item *item, const char *path)
@@ -136,7 +138,7 @@ static void ask_judges(const struct hearsay_item *item, const char *path)
 {
     struct hearsay_event event = event_about(item, HEARSAY_ITEM_CHECK, path, NULL);
     if (!handlers_judge(arrivals.handlers, &event)) { /* a reload removed the judge */
-        on_item_judged(NULL, item->id, true);
+        on_item_judged(NULL, item->id, NULL);
     }
 }
 
@@ -165,11 +167,12 @@ static void judge_item(void *part, const struct hearsay_event *event)
 
 /* ---- handlers ---- */
 
-static void on_item_handled(void *context, const char *id, const char *failure)
+static void on_item_handled(void *context, const char *id, const char *failure, bool has_handler)
 {
+    enum hearsay_install success = has_handler ? HEARSAY_INSTALL_DONE : HEARSAY_INSTALL_NO_HANDLER;
     struct hearsay_item item;
     (void)context;
-    (void)hearsay_uv_report_item(arrivals.agent->uv, id, failure == NULL ? HEARSAY_INSTALL_DONE : HEARSAY_INSTALL_FAILED, failure);
+    (void)hearsay_uv_report_item(arrivals.agent->uv, id, failure == NULL ? success : HEARSAY_INSTALL_FAILED, failure);
     if (find_by_id(id, &item)) {
         review_install(item.name);
         if (failure != NULL) {

@@ -6,6 +6,7 @@
 
 #include "agent/base/disk_queue.h"
 #include "agent/config/config.h"
+#include "driver/items/item_host.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -22,7 +23,7 @@ struct spool {
     struct spool_chunk chunk; /* client NULL: it is gone; answer NULL: no chunk is under way */
     struct text path, data;
     char name[256], tags[256];
-    bool keeps;
+    bool keeps, is_private;
     uint64_t written;
     uint32_t ticket;
 };
@@ -103,7 +104,7 @@ static void on_appended(struct disk_job *job)
     } else if (s->written < s->chunk.size) {
         answer_chunk(s, "", "");
     } else {
-        hearsay_err err = hearsay_uv_send_item_with(s->agent->uv, s->name, s->path.data, true, s->keeps, s->tags, &s->ticket);
+        hearsay_err err = item_host_send(s->agent->uv, s->name, s->path.data, true, s->keeps, s->tags, &s->is_private, &s->ticket);
         if (err != HEARSAY_OK) {
             answer_chunk(s, err == HEARSAY_ERR_TAG ? "a tag is not KEY=REGEXP" : hearsay_err_text(err), "");
         }
@@ -156,7 +157,7 @@ static const char *refusal_of_file(const struct agent *agent, const struct spool
 static struct spool *add_spool(struct agent *agent, const struct spool_chunk *chunk)
 {
     struct spool *s = must(malloc(sizeof *s));
-    *s = (struct spool){.next = agent->spools, .agent = agent, .keeps = chunk->keeps};
+    *s = (struct spool){.next = agent->spools, .agent = agent, .keeps = chunk->keeps, .is_private = chunk->is_private};
     snprintf(s->name, sizeof s->name, "%s", chunk->name);
     snprintf(s->tags, sizeof s->tags, "%s", chunk->tags);
     text_printf(&s->path, "%s/" HEARSAY_ITEMS_WORK_DIR "/spool-%llu", agent->config->items_dir, (unsigned long long)agent->commands);

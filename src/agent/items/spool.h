@@ -10,8 +10,8 @@
 
 struct spool_chunk {
     const void *client;      /* has one file under way, and waits for the answer to each chunk */
-    const char *name, *tags; /* these and `keeps` count in the first chunk */
-    bool keeps;
+    const char *name, *tags; /* these and the flags count in the first chunk */
+    bool keeps, is_private;
     uint64_t size, offset;
     struct hearsay_bytes data;
     /* Called once, perhaps at once. error is "" on success. id is "" until the item is sent. */

@@ -32,17 +32,39 @@ static void answer_chunk(void *op, const char *error, const char *id)
     op_finish(op, error[0] == '\0' ? OP_SUCCESS(FIELDS(field_str("Item", id))) : OP_ERROR(OP_FAILED, error));
 }
 
+static void answer_with_warning(void *op, const char *error, const char *id)
+{
+    static const char warning[] = "an earlier version was sent with --keep, but this one will expire; send it with --keep to keep it";
+    op_finish(op, error[0] == '\0' ? OP_SUCCESS(FIELDS(field_str("Item", id), field_str("Warning", warning))) : OP_ERROR(OP_FAILED, error));
+}
+
+static bool ends_keeping(struct hearsay_uv *uv, const struct spool_chunk *chunk)
+{
+    struct hearsay_item item;
+    struct hearsay_item_details d;
+    for (size_t position = 0; !chunk->keeps && hearsay_uv_next_item(uv, &position, &item);) {
+        if (strcmp(item.name, chunk->name) == 0 && hearsay_uv_item_details(uv, item.id, &d)) {
+            bool covers = d.tags[0] == '\0' || strcmp(d.tags, chunk->tags) == 0;
+            if (covers || (d.keeps && chunk->tags[0] == '\0')) {
+                return d.keeps;
+            }
+        }
+    }
+    return false;
+}
+
 bool item_requests_send(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
-    struct spool_chunk chunk = {.client = session, .answer = answer_chunk};
+    struct spool_chunk chunk = {.client = session};
     struct hearsay_bytes name = {NULL, 0}, tags = name;
     if (!BODY_READ(body, INTO("Name", &name), INTO("Size", &chunk.size), INTO("Offset", &chunk.offset), INTO("Data", &chunk.data),
-                   INTO("Keep", &chunk.keeps), INTO("Tags", &tags))) {
+                   INTO("Keep", &chunk.keeps), INTO("Tags", &tags), INTO("Private", &chunk.is_private))) {
         return false;
     }
     char *text = fields_string(name), *lines = fields_string(tags);
     chunk.tags = strlen(lines) == tags.size ? lines : "=";
     chunk.name = strlen(text) == name.size ? text : "";
+    chunk.answer = chunk.offset == 0 && ends_keeping(session->agent->uv, &chunk) ? answer_with_warning : answer_chunk;
     chunk.user = session_op(session, seq, session_end_with_fields);
     spool_put(session->agent, &chunk);
     free(text);
@@ -76,7 +98,7 @@ static const char *state_of_item(const struct hearsay_item *item, const struct h
 
 bool item_requests_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
-    static const char *const installs[] = {"done", "running", "failed"};
+    static const char *const installs[] = {"done", "running", "failed", "no-handler"};
     struct hearsay_item item;
     struct hearsay_item_details d;
     struct text items = {0};
@@ -174,12 +196,15 @@ static void on_item_poll_done(struct agent *agent, struct poll *poll)
 {
     struct item_poll *p = (struct item_poll *)poll;
     struct hearsay_member m;
-    struct text members = {0};
-    size_t count = 0;
+    struct text members = {0}, left = {0};
+    size_t count = 0, left_count = 0;
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
         if (m.status == HEARSAY_ALIVE || m.status == HEARSAY_SUSPECT || m.status == HEARSAY_FAILED) {
             fields_put(&members, FIELDS(field_str("Name", m.name), field_str("State", state_without_answer(p, &m))));
             count++;
+        } else if (hearsay_item_is_for(p->tags, &m)) {
+            fields_put(&left, FIELDS(field_str("Name", m.name), field_str("State", "left")));
+            left_count++;
         }
     }
     lacked_answers = poll->answers < poll_population(agent);
@@ -187,7 +212,8 @@ static void on_item_poll_done(struct agent *agent, struct poll *poll)
                   FIELDS(field_str("Item", p->id), field_str("Name", p->name), field_str("From", p->from), field_uint("Size", p->size),
                          field_uint("AtMs", p->sent_ms), field_bool("Withdrawal", p->is_withdrawal),
                          field_bool("Joining", ops_gap(agent, NEED_MEMBERS) != NULL), field_array("Members", count, text_bytes(&members)),
-                         field_array("Answers", p->count, text_bytes(&p->answers))));
+                         field_array("Answers", p->count, text_bytes(&p->answers)), field_array("Left", left_count, text_bytes(&left))));
+    text_deinit(&left);
     text_deinit(&members);
 }
 
@@ -219,8 +245,11 @@ static void poll_members(struct session *session, uint64_t seq, const struct hea
     snprintf(p->from, sizeof p->from, "%s", item->from);
     snprintf(p->tags, sizeof p->tags, "%s", details.tags);
     snprintf(payload, sizeof payload, "%s%s", p->id, retries ? " retry" : "");
-    struct hearsay_question question = {.name = HEARSAY_ITEM_QUERY, .payload = bytes_of_string(payload), .timeout_us = POLL_US,
-                                        .wants_acks = !may_all_answer(agent), .relay_factor = lacked_answers ? 2 : 0};
+    struct hearsay_question question = {.name = HEARSAY_ITEM_QUERY,
+                                        .payload = bytes_of_string(payload),
+                                        .timeout_us = POLL_US,
+                                        .wants_acks = !may_all_answer(agent),
+                                        .relay_factor = lacked_answers ? 2 : 0};
     hearsay_err err = poll_begin(agent, &p->poll, &question);
     if (err != HEARSAY_OK) {
         end_item_poll(p,

@@ -647,13 +647,14 @@ static int hash_and_copy(struct item_files *f, struct manifest *m, int from, int
     return error;
 }
 
-static int import_from(struct item_files *f, struct manifest *m, int from, bool takes_file, uint64_t most)
+static int import_from(struct item_files *f, struct manifest *m, int from, bool takes_file, uint64_t most, bool *is_private)
 {
     struct stat status, after;
     if (fstat(from, &status) != 0 || !S_ISREG(status.st_mode)) {
         return EINVAL;
     }
     m->size = (uint64_t)status.st_size;
+    *is_private = (status.st_mode & (S_IRGRP | S_IROTH)) == 0;
     if (m->size > most) {
         return EFBIG;
     }
@@ -664,12 +665,12 @@ static int import_from(struct item_files *f, struct manifest *m, int from, bool 
     return has_changed ? ETXTBSY : error;
 }
 
-int item_files_import(struct item_files *f, struct manifest *m, const char *source, bool takes_file, uint64_t most)
+int item_files_import(struct item_files *f, struct manifest *m, const char *source, bool takes_file, uint64_t most, bool *is_private)
 {
     char copy[PATH_MAX], data[PATH_MAX];
     const char *ours = takes_file ? source : work_path(f, "copy", "", copy);
     int from = open(source, O_RDONLY | O_CLOEXEC | O_NONBLOCK | (takes_file ? O_NOFOLLOW : 0));
-    int error = from < 0 ? errno : close_after(from, import_from(f, m, from, takes_file, most));
+    int error = from < 0 ? errno : close_after(from, import_from(f, m, from, takes_file, most, is_private));
     if (error == 0 && rename(ours, item_files_data_path(f, m, data)) != 0) {
         error = errno;
     }

@@ -238,7 +238,7 @@ static void review_items(struct item_host *h)
         } else if (r->is_staged && r->state == HEARSAY_ITEM_IS_KEPT && item_is_for_us(h, &r->manifest)) { /* our tags have changed */
             r->is_staged = false;
             r->state = HEARSAY_ITEM_IS_FETCHING;
-            (void)item_publish(h, r, 0);
+            (void)item_publish(h, r, NULL);
         }
     }
 }

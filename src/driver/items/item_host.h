@@ -17,6 +17,9 @@ void item_host_start(struct item_host *h);
 bool item_host_on_event(struct item_host *h, const struct hearsay_event *event);
 /* Repeats the install of this item if it has failed. */
 void item_host_retry(struct item_host *h, const char *id);
+/* As hearsay_uv_send_item_with. Unless is_private is NULL, it counts instead of the file's mode. */
+hearsay_err item_host_send(struct hearsay_uv *uv, const char *name, const char *path, bool takes_file, bool keeps, const char *tags,
+                           const bool *is_private, uint32_t *ticket);
 void item_host_stop(struct item_host *h);
 /* In the child of a fork: leaves the lock on the folder to the parent. */
 void item_host_forked(struct item_host *h);

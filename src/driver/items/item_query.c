@@ -51,7 +51,7 @@ static hearsay_err send_answer(struct hearsay_uv *uv, uint64_t query, const stru
 static struct item_answer answer_about(struct hearsay_uv *uv, const char *id)
 {
     static const char *const states[] = {"fetching", "checking", "kept", "waiting", "rejected", "dropped"};
-    static const char *const installs[] = {"done", "running", "failed"};
+    static const char *const installs[] = {"done", "running", "failed", "no-handler"};
     struct hearsay_item item;
     struct hearsay_item_details details;
     for (size_t position = 0; hearsay_uv_next_item(uv, &position, &item);) {

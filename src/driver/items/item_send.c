@@ -4,6 +4,7 @@
  */
 #include "driver/items/item_send.h"
 
+#include "driver/items/item_host.h"
 #include "driver/items/item_steps.h"
 #include "driver/items/item_tags.h"
 
@@ -100,7 +101,9 @@ static void run_import(void *task)
 {
     struct item_task *t = task;
     uint64_t most = t->host->list.bytes_max < HEARSAY_ITEM_MAX ? t->host->list.bytes_max : HEARSAY_ITEM_MAX;
-    t->error = item_files_import(&t->host->files, &t->manifest, (const char *)t->bytes, t->takes_file, most);
+    bool is_private = false;
+    t->error = item_files_import(&t->host->files, &t->manifest, (const char *)t->bytes, t->takes_file, most, &is_private);
+    t->is_private = t->heeds_mode ? is_private : t->is_private;
     run_note_new(t);
 }
 
@@ -129,7 +132,7 @@ static void on_imported(void *task)
     }
     r->is_on_disk = r->is_accepted = true;
     r->lone = t->facts.lone;
-    if (item_admit(h, r, t->ticket) && !item_publish(h, r, t->ticket)) {
+    if (item_admit(h, r, t->ticket) && !item_publish(h, r, t)) {
         item_report_failure(h, &t->manifest, t->ticket, r->problem);
     }
 }
@@ -166,8 +169,8 @@ void item_send_held(struct item_host *h)
     }
 }
 
-hearsay_err hearsay_uv_send_item_with(struct hearsay_uv *uv, const char *name, const char *path, bool takes_file, bool keeps,
-                                      const char *tags, uint32_t *ticket)
+hearsay_err item_host_send(struct hearsay_uv *uv, const char *name, const char *path, bool takes_file, bool keeps, const char *tags,
+                           const bool *is_private, uint32_t *ticket)
 {
     struct item_host *h = uv->items;
     door_check_thread(&uv->door, false);
@@ -190,6 +193,8 @@ hearsay_err hearsay_uv_send_item_with(struct hearsay_uv *uv, const char *name, c
         manifest_set(&t->manifest, MANIFEST_KEEPS);
     }
     t->takes_file = takes_file;
+    t->heeds_mode = is_private == NULL;
+    t->is_private = is_private != NULL && *is_private;
     t->ticket = ++h->tickets;
     if (ticket != NULL) {
         *ticket = t->ticket;
@@ -203,6 +208,12 @@ hearsay_err hearsay_uv_send_item_with(struct hearsay_uv *uv, const char *name, c
         uv_timer_start(&h->tick, h->on_tick, 0, 0);
     }
     return HEARSAY_OK;
+}
+
+hearsay_err hearsay_uv_send_item_with(struct hearsay_uv *uv, const char *name, const char *path, bool takes_file, bool keeps,
+                                      const char *tags, uint32_t *ticket)
+{
+    return item_host_send(uv, name, path, takes_file, keeps, tags, NULL, ticket);
 }
 
 hearsay_err hearsay_uv_send_item(struct hearsay_uv *uv, const char *name, const char *path, bool takes_file, uint32_t *ticket)

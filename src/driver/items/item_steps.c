@@ -176,7 +176,8 @@ static void on_installed_noted(void *task)
 
 static void end_install(struct item_host *h, const struct item_record *r)
 {
-    struct item_task *t = r->install == HEARSAY_INSTALL_DONE ? item_task_create(h, r, 0, run_note_installed, on_installed_noted) : NULL;
+    bool is_over = r->install == HEARSAY_INSTALL_DONE || r->install == HEARSAY_INSTALL_NO_HANDLER;
+    struct item_task *t = is_over ? item_task_create(h, r, 0, run_note_installed, on_installed_noted) : NULL;
     if (t != NULL) {
         worker_put(&h->pieces, &t->work);
     }
@@ -210,7 +211,11 @@ struct item_record *item_find(struct hearsay_uv *uv, const char *id)
 bool hearsay_uv_report_item(struct hearsay_uv *uv, const char *id, enum hearsay_install install, const char *failure)
 {
     struct item_record *r = item_find(uv, id);
-    if (r == NULL || (!r->is_due && r->install != HEARSAY_INSTALL_RUNNING) || (unsigned)install > HEARSAY_INSTALL_FAILED) {
+    if (r != NULL && r->state == HEARSAY_ITEM_IS_CHECKING && !r->is_accepted && install == HEARSAY_INSTALL_FAILED) {
+        item_give_up(uv->items, r, HEARSAY_ITEM_IS_REJECTED, failure != NULL ? failure : "");
+        return true;
+    }
+    if (r == NULL || (!r->is_due && r->install != HEARSAY_INSTALL_RUNNING) || (unsigned)install > HEARSAY_INSTALL_NO_HANDLER) {
         return false;
     }
     r->install = install;
@@ -316,13 +321,14 @@ void item_run_nothing(void *task)
     (void)task;
 }
 
-bool item_publish(struct item_host *h, struct item_record *r, uint32_t ticket)
+bool item_publish(struct item_host *h, struct item_record *r, const struct item_task *sent)
 {
+    uint32_t ticket = sent != NULL ? sent->ticket : 0;
     if (item_list_is_replaced(&h->list, r)) {
         item_give_up(h, r, HEARSAY_ITEM_IS_DROPPED, REPLACED);
         return false;
     }
-    size_t size = ticket != 0 && r->manifest.size <= FALLBACK_MAX ? (size_t)r->manifest.size : 0;
+    size_t size = sent != NULL && !sent->is_private && r->manifest.size <= FALLBACK_MAX ? (size_t)r->manifest.size : 0;
     struct item_task *t = item_task_create(h, r, size, r->is_staged ? item_run_nothing : run_publish, on_published);
     if (t == NULL) {
         item_give_up(h, r, HEARSAY_ITEM_IS_WAITING, strerror(ENOMEM));
@@ -344,7 +350,7 @@ void item_on_whole(struct item_host *h, struct item_record *r)
         return;
     }
     if (!r->is_withheld) {
-        (void)item_publish(h, r, 0);
+        (void)item_publish(h, r, NULL);
         return;
     }
     r->state = HEARSAY_ITEM_IS_CHECKING;
@@ -359,7 +365,7 @@ bool hearsay_uv_judge_item(struct hearsay_uv *uv, const char *id, bool is_valid)
         return false;
     }
     if (is_valid) {
-        (void)item_publish(uv->items, r, 0);
+        (void)item_publish(uv->items, r, NULL);
     } else {
         item_give_up(uv->items, r, HEARSAY_ITEM_IS_REJECTED, "");
     }

@@ -23,8 +23,8 @@ void item_list_remembered(struct item_host *h);
 void item_await_install(struct item_record *r);
 struct item_record *item_find(struct hearsay_uv *uv, const char *id);
 void item_run_nothing(void *task);
-/* The task of our own small item also reads it, for members without items. False if the item was given up. */
-bool item_publish(struct item_host *h, struct item_record *r, uint32_t ticket);
+/* sent is the task that imported our own item, or NULL. False if the item was given up. */
+bool item_publish(struct item_host *h, struct item_record *r, const struct item_task *sent);
 /* The node says that an item is whole only while a task finishes. */
 void item_on_whole(struct item_host *h, struct item_record *r);
 void item_prepare(struct item_host *h, struct item_record *r, struct hearsay_bytes encoded, uint32_t ticket);

@@ -41,7 +41,7 @@ struct item_task {
     uint64_t attempt;
     uint32_t ticket; /* of the node's job, or of hearsay_uv_send_item; 0 = none */
     uint32_t piece;
-    bool takes_file;
+    bool takes_file, is_private, heeds_mode;
     struct item_facts facts;
     int error;
     size_t size;
