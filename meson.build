@@ -58,4 +58,6 @@ if get_option('tests')
   subdir('bench')
 endif
 subdir('doc')
+install_subdir('doc', install_dir : get_option('datadir') / 'doc/hearsay', strip_directory : true,
+  exclude_files : ['meson.build', 'page.sh', 'hearsay.1.scd'])
 subdir('packaging')

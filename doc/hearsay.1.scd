@@ -598,7 +598,7 @@ A handler is a shell command that the agent runs for events. _EVENT_ selects the
 */var/lib/hearsay*
 	Its data directory.
 */usr/share/doc/hearsay/*
-	The manual. Begin with *tutorial.md*, or with *operations.md* to run a cluster. *formats.md* describes the data directory.
+	The manual; in */usr/local/share/doc/hearsay/* after *meson install*. Begin with *tutorial.md*, or with *operations.md* to run a cluster. *formats.md* describes the data directory.
 
 # SEE ALSO
 
