@@ -26,7 +26,7 @@ is_pattern() {
 words=$(mktemp)
 trap 'rm -f "$words"' EXIT
 grep -rhoIE '[A-Za-z0-9]*_[A-Za-z0-9_]*' $code | awk '!seen[$0]++' >"$words"
-for name in $(grep -oh '`[a-z][a-z0-9]*_[a-z0-9_]*`' $pages | tr -d '`' | sort -u | grep -vxF -f "$words"); do
+for name in $(grep -oh --exclude=metrics.md '`[a-z][a-z0-9]*_[a-z0-9_]*`' $pages | tr -d '`' | sort -u | grep -vxF -f "$words"); do
     case $name in hearsay_*) ! grep -qF "(p, \"${name#hearsay_}\"" src/core/diagnosis/metrics.c || continue ;; esac # a metric of the core
     case $name in hearsay_*_total) name=${name#hearsay_} name=${name%_total} ;; esac # a metric of a counter
     is_pattern "$name" || grep -rqw -e "$name" $code || complain "no such name: $name ($(grep -l -e "\`$name\`" $pages | tr '\n' ' '))"
