@@ -10,6 +10,7 @@ usage: ./dev demo [TOPIC] [--stay]
 
   tour       five agents meet, hear an event, and lose one to kill -9 (the default)
   modes      push, pull and push-pull, round by round, beside the simulator's prediction
+  swim       a host falls silent: ping, relays, suspicion, verdict
   indirect   an indirect ping saves a member whose link is cut
   repair     two sides of a partition find their differences in a Merkle tree
   --stay     leave the agents running
@@ -21,7 +22,7 @@ shift
 for word; do
     case $word in
     --stay) stay=yes ;;
-    tour | modes | indirect | repair) topic=$word ;;
+    tour | modes | swim | indirect | repair) topic=$word ;;
     push | pull | push-pull) topic=modes ;;
     help | --help | -h) usage && exit 0 ;;
     *)
