@@ -5,15 +5,15 @@
 # Argument: this tree.
 set -eu
 cd "$1"
-guide=doc/library.md
+guide=doc/library.md table=doc/library-events.md
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 status=0
 types=$(awk '/^enum hearsay_event_type/ { on = 1 } /^};/ { on = 0 } on' include/hearsay/types.h | grep -o '^    HEARSAY_[A-Z_]*' | sed 's/ *HEARSAY_//')
 for type in $types; do
     case $type in EVENT_COUNT | EVENT_END) continue ;; esac
-    grep -q "^| .*\`$type\`" "$guide" || {
-        echo "$guide does not say which fields HEARSAY_$type sets"
+    grep -q "^| .*\`$type\`" "$table" || {
+        echo "$table does not say which fields HEARSAY_$type sets"
         status=1
     }
 done
