@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Types every command of doc/gossip.md and doc/simulator.md, beside three real agents: pages_test.sh PROGRAM ROOT. A JSON block becomes the
-# file that the next command names. Large clusters and long searches are scaled down, unless HEARSAY_LONG is set.
+# Types every command of doc/gossip.md, simulator.md and sizing.md, beside three real agents: pages_test.sh PROGRAM ROOT. A JSON block
+# becomes the file that the next command names. Large clusters and long searches are scaled down, unless HEARSAY_LONG is set.
 program=$(realpath "$1") root=$(realpath "$2")
 # shellcheck disable=SC2034
 AGENT="$program agent"
@@ -13,7 +13,8 @@ export PATH="$work/bin:$PATH" HEARSAY_RPC_ADDR="$net.1:7373" HEARSAY_BUILD="${pr
 
 awk '/^```/ { kind = substr($0, 4); if (kind == "json") printf "" >"block" ++blocks; next }
      kind == "json" { print >"block" blocks }
-     kind == "sh" { sub(/  +#.*/, ""); print blocks + 0, $0 }' "$root/doc/gossip.md" "$root/doc/simulator.md" >commands
+     kind == "sh" { sub(/  +#.*/, ""); print blocks + 0, $0 }' "$root/doc/gossip.md" "$root/doc/simulator.md" \
+    "$root/doc/sizing.md" >commands
 [ "$(wc -l <commands)" -ge 20 ] || fail "few commands: $(cat commands)"
 
 # The demos mostly wait, so they run beside the rest.
@@ -67,6 +68,9 @@ shows all '^Merkle repairs  *[1-9]'
 shows all '^between sites  *[1-9]'
 shows all 'Eager copies push new entries at once'
 shows n1.log 'repair with n2: depth 0 in the Merkle tree, 0 entries differed'
+shows swim.log 'member-suspect .*3 relays asked'
+shows swim.log '4 of 4 nodes declared it failed'
+shows swim.log 'member-join .*(incarnation [2-9])'
 shows indirect.log 'n2 is alive, but answers n1 only through relays'
 shows repair.log 'repair with n[1-4]: depth [2-4] in the Merkle tree, [1-3] entr[a-z]* differed, [1-3] moved, [0-9]\{3,4\} bytes'
 # With eager copies a write would need a small part of a round.
