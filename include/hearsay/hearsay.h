@@ -128,14 +128,26 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_check_event(struct hearsay_no
 HEARSAY_API uint64_t hearsay_last_event(const struct hearsay_node *node, uint64_t *life, uint64_t *ltime);
 /* Accepted events that wait for event_bytes_per_second. They leave in their order. */
 HEARSAY_API uint32_t hearsay_events_queued(const struct hearsay_node *node);
+/* Before a stop: sends the events that wait, whatever the rate, and tells some members how many there were. */
+HEARSAY_API void hearsay_flush_events(struct hearsay_node *node, uint64_t now);
 /* The age beyond which no member needs an event any more, as far as this node knows. */
 HEARSAY_API uint32_t hearsay_events_needed_ms(const struct hearsay_node *node);
+/* A user event or a large event that this node has passed, or several that it no longer keeps. It borrows from the node. */
+struct hearsay_past_event {
+    const char *from;
+    uint64_t life, number, last_number, ltime, age_us;
+    struct hearsay_bytes name, payload;
+    bool coalesce, is_large, is_missed;
+};
+/* Reads the events of one life from `number` on, for a reader that was away. Count `sender` from 0 until the call returns false. If the
+ * node has not passed that number, last_number is below it. */
+HEARSAY_API bool hearsay_next_past_event(const struct hearsay_node *node, size_t sender, uint64_t number, struct hearsay_past_event *event);
 /* For hosts that keep events over restarts, as the driver does; call both before the first input. The node goes on with the event `next` of
  * this sender, whose event before that is age_ms old. name NULL: this is a former life of the node; give those oldest first.
- * life 0: the node has been a member for age_ms. */
+ * life 0: the node has been a member for at most age_ms. Give UINT32_MAX if you have kept the positions of HEARSAY_EVENTS_SKIPPED. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, const char *name, uint64_t life,
                                                                   uint64_t next, uint32_t age_ms);
-/* An event of the former life that was restored last. Members that lack it get it, and so does this node from its `next` on. */
+/* An event of the life that was restored last. Members that lack it get it, and so does this node from its `next` on. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_restore_event(struct hearsay_node *node, uint64_t now, uint64_t number, uint64_t ltime,
                                                                  uint32_t age_ms, const char *name, struct hearsay_bytes payload,
                                                                  bool coalesce);

@@ -227,6 +227,7 @@ enum hearsay_event_type {
     HEARSAY_MEMBER_RESTART = 41, /* a new process has this member's name, so the member has lost its memory: member */
     HEARSAY_DIRECT_MESSAGE = 42, /* a message for this node alone (Serf personality): from, payload, is_ok (it was sent reliably) */
     HEARSAY_MESSAGE_DONE = 43,   /* a hearsay_send_reliable is over: ticket, member (name only), is_ok (it arrived), contacted, text */
+    HEARSAY_EVENTS_SKIPPED = 44, /* for a host's own journal: the events of `life` up to last_number do not concern this node */
     HEARSAY_EVENT_END          /* one more than the newest type that this header knows */
 };
 

@@ -45,7 +45,7 @@ agent_sources = files(
   'handlers/coalesce.c',
   'handlers/errand.c',
   'handlers/filter.c',
-  'handlers/handlers.c',
+  'handlers/handler_lines.c', 'handlers/handlers.c',
   'handlers/member_line.c',
   'handlers/orphans.c',
   'handlers/script.c',

@@ -36,7 +36,9 @@ hearsay_err hearsay_uv_send_event(struct hearsay_uv *uv, const char *name, const
     struct input input = {.kind = INPUT_EVENT, .text = name, .bytes = {payload, size}, .flag = coalesce};
     hearsay_err err = door_apply(&uv->door, &input, NULL);
     if (err == HEARSAY_OK) {
-        event_journal_on_sent(uv->journal, name, input.bytes, coalesce);
+        uv->has_sent_events = true;
+        event_journal_on_sent(uv->journal,
+                              (struct hearsay_event){.type = HEARSAY_USER_EVENT, .name = name, .payload = input.bytes, .coalesce = coalesce});
     }
     door_settle_call(&uv->door);
     return err;
@@ -74,6 +76,7 @@ bool hearsay_uv_judge_event(struct hearsay_uv *uv, uint64_t id, bool relay)
 hearsay_err hearsay_uv_send_large_event(struct hearsay_uv *uv, const char *name, const void *payload, size_t size)
 {
     door_tell_clock(&uv->door);
+    uv->has_sent_events = true;
     return door_call(&uv->door, &(struct input){.kind = INPUT_LARGE_EVENT, .text = name, .bytes = {payload, size}}, NULL);
 }
 

@@ -107,7 +107,7 @@ static void arm(struct hearsay_uv *uv)
 static void deliver(struct hearsay_uv *uv, const struct event_copy *told)
 {
     const struct hearsay_event *event = &told->copy;
-    if (uv->on_event != NULL) {
+    if (uv->on_event != NULL && event->type != HEARSAY_EVENTS_SKIPPED && !event_journal_is_repeat(uv->journal, event)) {
         uv->on_event(uv, event, uv->user);
     }
     event_journal_on_handled(uv->journal, event);
@@ -133,8 +133,11 @@ static void deliver_later(struct hearsay_uv *uv, void *data)
 /* Events that come out of a call of the user's wait until it has returned, and so do those behind them. */
 static void tell(struct hearsay_uv *uv, const struct hearsay_event *event)
 {
-    if (item_host_on_event(uv->items, event) || item_query_answer(uv, event) || event_journal_is_repeat(uv->journal, event)) {
+    if (item_host_on_event(uv->items, event) || item_query_answer(uv, event)) {
         return;
+    }
+    if (event->type == HEARSAY_LARGE_EVENT && event->member.is_self) {
+        event_journal_on_sent(uv->journal, *event);
     }
     if (uv->older.hears_at_once || (!uv->door.is_called && uv->events_waiting == 0)) {
         if (event_copy_make(&uv->event_copy, event) != NULL) {
@@ -174,6 +177,15 @@ static void carry_out(struct hearsay_uv *uv, const struct hearsay_output *output
     }
 }
 
+static bool take_output(struct hearsay_uv *uv, struct hearsay_output *output)
+{
+    bool is_there = hearsay_next_output(uv->door.node, output);
+    if (uv->door.tape != NULL) {
+        tape_output(uv->door.tape, is_there ? output : NULL);
+    }
+    return is_there;
+}
+
 static void settle(void *owner)
 {
     struct hearsay_uv *uv = owner;
@@ -184,14 +196,10 @@ static void settle(void *owner)
     }
     uv->is_settling = true;
     door_tell_clock(&uv->door);
-    while (!uv->door.is_stopping) {
-        bool is_there = hearsay_next_output(uv->door.node, &output);
-        if (uv->door.tape != NULL) {
-            tape_output(uv->door.tape, is_there ? &output : NULL);
-        }
-        if (!is_there) {
-            break;
-        }
+    if (!uv->door.is_stopping && event_journal_take_damage(uv->journal, &output.event)) {
+        tell(uv, &output.event);
+    }
+    while (!uv->door.is_stopping && take_output(uv, &output)) {
         carry_out(uv, &output);
     }
     uv->is_settling = false;
@@ -390,13 +398,13 @@ static void on_journal_written(void *owner, const char *error, bool was_failing)
     }
 }
 
-static bool open_journal(struct hearsay_uv *uv, const struct hearsay_uv_options *options, char *error, size_t size)
+static bool open_journal(struct hearsay_uv *uv, const struct hearsay_uv_options *options, struct hearsay_options *node, char *error, size_t size)
 {
     const char *folder = options->events_dir != NULL ? options->events_dir : options->data_dir;
     if (folder == NULL || options->node.personality != HEARSAY_SERF) {
         return true;
     }
-    uv->journal = event_journal_open(&uv->door, folder, &options->node, error, size);
+    uv->journal = event_journal_open(&uv->door, folder, node, error, size);
     event_journal_watch(uv->journal, on_journal_written, uv);
     return uv->journal != NULL;
 }
@@ -450,7 +458,8 @@ struct hearsay_uv *hearsay_inside_uv_start(uv_loop_t *loop, const struct hearsay
     node.items = options->items_dir != NULL;
     uv->durable = (struct durable){.door = &uv->door, .on_fault = options->on_disk_fault};
     if (!durable_open(&uv->durable, options->data_dir, &node, error, size) || !open_tape(uv, options->tape, error, size) ||
-        !create_node(uv, &node, error, size) || !durable_load(&uv->durable, error, size) || !open_journal(uv, options, error, size) ||
+        !open_journal(uv, options, &node, error, size) ||
+        !create_node(uv, &node, error, size) || !durable_load(&uv->durable, error, size) ||
         !item_host_open(uv, options, error, size) || !open_parts(uv, &node, &sockets, error, size)) {
         sockets_close(&sockets);
         if (uv->door.holds == 0) {
@@ -471,6 +480,7 @@ struct hearsay_uv *hearsay_inside_uv_start(uv_loop_t *loop, const struct hearsay
     }
     roaming_start(&uv->roaming);
     cluster_file_open(&uv->cluster, &uv->door, options);
+    event_journal_restore(uv->journal);
     item_host_start(uv->items);
     uv->joins.retry_ms = options->retry_join_ms;
     cluster_file_settle(&uv->cluster, HEARSAY_TRIAL_LOOKING);
@@ -489,10 +499,24 @@ static void on_timer_released(uv_handle_t *handle)
     door_release(&uv->door);
 }
 
+static void flush_events(struct hearsay_uv *uv)
+{
+    struct hearsay_output output;
+    (void)door_apply(&uv->door, &(struct input){.kind = INPUT_FLUSH_EVENTS}, NULL);
+    while (take_output(uv, &output)) {
+        if (output.type == HEARSAY_SEND_PACKET) {
+            carry_out(uv, &output);
+        }
+    }
+}
+
 void hearsay_uv_stop(struct hearsay_uv *uv, void (*on_stopped)(void *user), void *user)
 {
     if (uv->door.is_stopping) {
         return;
+    }
+    if (uv->has_sent_events) {
+        flush_events(uv);
     }
     uv->door.is_stopping = true;
     uv->on_stopped = on_stopped;

@@ -277,6 +277,9 @@ static hearsay_err start_node(struct seat *seat, bool keeps_disk)
         options.clock = seat->clock;
         options.event_clock = seat->event_clock;
     }
+    if (seat->cluster->options.configure != NULL) {
+        seat->cluster->options.configure(seat->cluster->options.context, seat, keeps_disk, &options);
+    }
     return host_start(seat->host, &options);
 }
 

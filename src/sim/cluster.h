@@ -44,6 +44,7 @@ struct cluster_options {
     /* The host is down and its disk about to be wiped; may be NULL. */
     void (*on_wipe)(void *context, struct seat *seat);
     /* The node exists and has had no input yet; may be NULL. */
+    void (*configure)(void *context, const struct seat *seat, bool keeps_disk, struct hearsay_options *options); /* of one start */
     void (*on_boot)(void *context, struct seat *seat, bool keeps_disk);
     void *context;
 };

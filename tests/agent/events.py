@@ -53,8 +53,12 @@ def missed(a: Agent, sender: str) -> int:
     return len({(life, number) for life, first, last in gaps for number in range(int(first), int(last) + 1)} - had)
 
 
-def pack(**fields: Union[str, int, bool]) -> bytes:
-    def value(v: Union[str, int, bool]) -> bytes:
+def pack(**fields: Union[str, int, bool, bytes]) -> bytes:
+    """Bytes are already packed."""
+
+    def value(v: Union[str, int, bool, bytes]) -> bytes:
+        if isinstance(v, bytes):
+            return v
         return b"\xc2" if v is False else struct.pack(">BI", 0xCE, v) if isinstance(v, int) else bytes([0xA0 + len(v)]) + v.encode()
 
     return bytes([0x80 + len(fields)]) + b"".join(value(key) + value(v) for key, v in fields.items())
@@ -90,6 +94,10 @@ def mend() -> None:
     subprocess.run(["nft", "flush ruleset"], check=True)
 
 
+def leave(a: Agent) -> None:
+    a.stop(signal.SIGINT)
+
+
 def the_promise_holds_under_kills_cuts_and_bursts(stage: Stage) -> None:
     seed = int(os.environ.get("HEARSAY_SEED", "1"))
     print(f"HEARSAY_SEED={seed}", flush=True)
@@ -99,8 +107,8 @@ def the_promise_holds_under_kills_cuts_and_bursts(stage: Stage) -> None:
     began = time.monotonic()
     for _ in range(200 if os.environ.get("HEARSAY_LONG") else 12):
         sender, victim = chance.choice(agents), chance.choice(agents)
-        fault = chance.choice([cut, cut, Agent.stop, lambda _: mend()])
-        if fault is not Agent.stop or victim is not sender:
+        fault = chance.choice([cut, cut, Agent.stop, leave, lambda _: mend()])
+        if fault not in (Agent.stop, leave) or victim is not sender:
             fault(victim)
         burst = [f"{sender.name}-{len(sent[sender.name]) + i}" for i in range(chance.choice([1, 1, 3, 40]))]
         send(sender, burst)
@@ -156,7 +164,6 @@ def a_large_event_does_not_run_again_after_a_restart(stage: Stage) -> None:
     within("n2 has it", got.exists)
     b.stop()
     b.start()
-    within("n2 has fetched it again", lambda: "hearsay_large_events_in_total 1" in DIRECT.open(b.web + "/metrics").read().decode())
     a.run("event", "--large", "second", str(file))
     within("n2 has the next", lambda: "second" in got.read_text())
     assert got.read_text().split() == ["first", "second"]
@@ -192,6 +199,114 @@ def a_stored_journal_opens_and_a_foreign_file_is_named(stage: Stage) -> None:
     assert refused.returncode == 1 and "events.journal: it is not an event journal of this version; move it" in refused.stdout + refused.stderr
 
 
+def gated(stage: Stage) -> str:
+    """The start of a script that waits for the file `gate`."""
+    return f"touch {stage.work}/began; until [ -e {stage.work}/gate ] || [ ! -d {stage.work} ]; do sleep 0.05; done; "
+
+
+def a_stream_resumes_after_a_restart(stage: Stage) -> None:
+    a, b = member(stage, 1), member(stage, 2)
+    meet(a, b)
+    reached = {int(life): int(number) for _, _, life, number, _ in handled(b)}
+    b.stop()
+    send(a, ["away-1", "away-2"])
+    b.start()
+    within("n2 has caught up", lambda: len(names(b, "away")) == 2)
+    after = bytes([0x90 + len(reached)]) + b"".join(pack(Life=struct.pack(">BQ", 0xCF, life), Number=number) for life, number in reached.items())
+    with socket.create_connection((b.ip, 7373), PATIENCE_S) as rpc:
+        rpc.sendall(pack(Command="handshake", Seq=0) + pack(Version=1) + pack(Command="stream", Seq=1) + pack(Type="user", After=after))
+        got = receive(rpc, b"away-2", 1)
+    assert got.count(b"\xa4Name") == 2 and got.index(b"away-1") < got.index(b"away-2") and b"events-missed" not in got, got
+
+
+def a_reload_keeps_the_events_that_wait(stage: Stage) -> None:
+    file, got = stage.work / "agent.json", stage.work / "got"
+    file.write_text(json.dumps({"event_handlers": [f"user={gated(stage)}echo old $SERF_USER_EVENT >>{got}"]}))
+    a = Agent(stage, "n1", 1, "--config-file", str(file)).start()
+    send(a, ["e1", "e2", "e3"])
+    within("the first script runs", (stage.work / "began").exists)
+    file.write_text(json.dumps({"event_handlers": [f"user=echo new $SERF_USER_EVENT >>{got}"], "tags": {"step": "two"}}))
+    a.process.send_signal(signal.SIGHUP)
+    within("the agent has reloaded", lambda: "step=two" in a.run("members"))
+    (stage.work / "gate").touch()
+    within("all have run", lambda: got.exists() and got.read_text().count("\n") == 3)
+    assert got.read_text() == "old e1\nnew e2\nnew e3\n"
+
+
+def a_handler_hears_of_a_member_that_went_during_a_restart(stage: Stage) -> None:
+    got = stage.work / "got"
+    a = member(stage, 1)
+    b = member(stage, 2, "--event-handler", f"member-join,member-leave,member-failed=cut -f1 | sed s/^/$SERF_EVENT:/ >>{got}")
+    c = member(stage, 3)
+    within("the handler knows n3", lambda: got.exists() and "member-join:n3" in got.read_text())
+    b.stop()
+    leave(c)
+    within("n1 has seen it leave", lambda: "n3" in a.run("members", "--status", "left"))
+    b.start()
+    within("the handler is told", lambda: {"member-leave:n3", "member-failed:n3"} & set(got.read_text().split()))
+
+
+def a_script_of_the_former_run_ends_before_its_successor_starts(stage: Stage) -> None:
+    a = member(stage, 1, before=f'if [ ! -e {stage.work}/began ]; then {gated(stage)}fi; ')
+    send(a, ["deploy-1", "deploy-2"])
+    within("the first script runs", (stage.work / "began").exists)
+    a.stop(signal.SIGKILL)
+    a.start()
+    send(a, ["deploy-3"])
+    assert not handled(a)
+    (stage.work / "gate").touch()
+    within("all have run", lambda: len(handled(a)) == 4)
+    assert [line[-1] for line in handled(a)] == ["deploy-1", "deploy-1", "deploy-2", "deploy-3"]
+
+
+def damage_to_the_journal_is_reported(stage: Stage) -> None:
+    a, b = member(stage, 1), member(stage, 2)
+    meet(a, b)
+    b.stop()
+    journal = stage.work / "n2/events.journal"
+    content = bytearray(journal.read_bytes())
+    content[content.rindex(b"n2-0")] ^= 1
+    journal.write_bytes(content)
+    send(a, ["later"])
+    b.start()
+    within("the handler is told", lambda: any(line[:2] == ["events-missed", "n2"] and line[3] == "0" for line in handled(b)))
+    within("the other records still count", lambda: names(b, "later"))
+    assert [line[-1] for line in handled(b)].count("n1-0") == 1
+
+
+def catching_up_coalesces_only_what_was_sent_together(stage: Stage) -> None:
+    got = stage.work / "got"
+    a, b = member(stage, 1), member(stage, 2, "--event-handler", f'user:deploy=echo "$(cat) ${{HEARSAY_EVENT_COALESCED:-0}}" >>{got}')
+    meet(a, b)
+    b.stop()
+    a.run("event", "deploy", "v1")
+    within("n1 has ended its coalescing", lambda: names(a, "deploy"))
+    request(a, [pack(Command="event", Seq=1) + pack(Name="deploy", Payload=payload, Coalesce=b"\xc3") for payload in ("v2", "v3")]).close()
+    b.start()
+    within("n2 has the last", lambda: got.exists() and "v3" in got.read_text())
+    assert got.read_text() == "v1 0\nv3 1\n"
+
+
+def a_stalled_member_gets_large_events_in_order(stage: Stage) -> None:
+    a, b = member(stage, 1), member(stage, 2)
+    meet(a, b)
+    file, events = stage.work / "file", [f"large-{i}" for i in range(40)]
+    file.write_bytes(bytes(50000))
+    b.process.send_signal(signal.SIGSTOP)
+    for name in events:
+        a.run("event", "--large", name, str(file))
+    b.process.send_signal(signal.SIGCONT)
+    within("n2 has all", lambda: names(b, "large") == events)
+
+
+def a_stored_journal_with_runs_and_members_opens(stage: Stage) -> None:
+    data, got = stage.work / "n1", stage.work / "got"
+    data.mkdir()
+    shutil.copy(Path(__file__).parent / "samples/events-2/events.journal", data)
+    Agent(stage, "n1", 1, "--data-dir", str(data), "--event-handler", 'user=[ -z "$HANG" ] || sleep 9; echo $SERF_USER_EVENT >>"$GOT"').start(GOT=str(got))
+    within("the handlers that waited run", lambda: got.exists() and got.read_text().split() == ["small", "large"])
+
+
 TESTS = [
     the_promise_holds_under_kills_cuts_and_bursts,
     a_senders_order_holds_over_its_crashes,
@@ -199,6 +314,14 @@ TESTS = [
     a_large_event_does_not_run_again_after_a_restart,
     handlers_and_streams_are_told_what_nobody_has_kept,
     a_stored_journal_opens_and_a_foreign_file_is_named,
+    a_stored_journal_with_runs_and_members_opens,
+    a_stream_resumes_after_a_restart,
+    a_reload_keeps_the_events_that_wait,
+    a_handler_hears_of_a_member_that_went_during_a_restart,
+    a_script_of_the_former_run_ends_before_its_successor_starts,
+    damage_to_the_journal_is_reported,
+    catching_up_coalesces_only_what_was_sent_together,
+    a_stalled_member_gets_large_events_in_order,
 ]
 
 if os.environ.get("HEARSAY_OWN_NET"):

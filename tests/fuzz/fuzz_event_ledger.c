@@ -1,19 +1,21 @@
 /* SPDX-License-Identifier: MIT
  *
- * The event journal. Whatever records were noted, the appended file and the rewritten file read as the same ledger. A damaged file reads as
- * far as it is whole.
+ * The event journal. Whatever records were noted, the appended file and the rewritten file read as the same ledger. A damaged file keeps
+ * all records but one.
  */
 #include "choices.h"
 #include "fuzz.h"
-#include "driver/storage/event_ledger.h"
+#include "common/event_ledger.h"
 
-static const struct event_ledger empty = {.own_ms = 3600000, .own_bytes = 2000};
+#define NOON_MS UINT64_C(1700000000000)
+
+static const struct event_ledger empty = {.self = "n1", .own_bytes = 2000};
 
 static struct ledger_record some_record(void)
 {
     static const char *const texts[] = {NULL, "", "n1", "deploy"};
-    struct ledger_record r = {.kind = (enum ledger_kind)choose(6), .reader = choose(4), .life = choose(6), .number = choose(4)};
-    r.at_ms = one_in(64) ? UINT64_MAX : choose(256) * UINT64_C(500000);
+    struct ledger_record r = {.kind = (enum ledger_kind)(1 + choose(7)), .reader = choose(4), .life = choose(6), .number = choose(4)};
+    r.at_ms = NOON_MS - choose(256) * UINT64_C(500000);
     r.coalesce = one_in(2);
     r.from = ONE_OF(texts);
     r.name = ONE_OF(texts);
@@ -21,14 +23,21 @@ static struct ledger_record some_record(void)
     return r;
 }
 
+static void check_restored(void *context, const char *name, const struct ledger_record *record, uint32_t age_ms)
+{
+    (void)context, (void)age_ms;
+    FUZZ_CHECK(record->kind != LEDGER_KEEP || name != NULL);
+}
+
 /* The file that a node writes after it has read this content. */
 static struct text rewritten(struct hearsay_bytes content)
 {
     struct event_ledger l = empty;
     struct text file = {0};
-    (void)event_ledger_read(&l, content);
-    FUZZ_CHECK(l.own.bytes <= l.own_bytes);
-    event_ledger_write(&l, &file);
+    (void)event_ledger_read(&l, content, NOON_MS);
+    FUZZ_CHECK(l.own[0].bytes <= l.own_bytes && l.own[1].bytes <= l.own_bytes);
+    event_ledger_restore(&l, check_restored, NULL);
+    event_ledger_write(&l, UINT64_MAX, &file);
     event_ledger_deinit(&l);
     return file;
 }
@@ -36,22 +45,29 @@ static struct text rewritten(struct hearsay_bytes content)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct event_ledger l = empty;
-    struct text files[6] = {{0}};
+    struct text files[8] = {{0}};
     choices = reader_of(bytes_of(data, size));
-    size_t damaged_at = choose(65536);
-    event_ledger_write(&l, &files[0]);
-    while (reader_left(&choices) > 0 && !choices.is_bad) {
+    size_t damaged = choose(16), begin = 0, end = 0;
+    (void)event_ledger_read(&l, bytes_of(NULL, 0), NOON_MS);
+    event_ledger_write(&l, UINT64_MAX, &files[0]);
+    for (size_t i = 0; reader_left(&choices) > 0 && !choices.is_bad; i++) {
         struct ledger_record r = some_record();
+        begin = i == damaged ? files[0].size : begin;
         event_ledger_note(&l, &r, &files[0]);
+        end = i == damaged ? files[0].size : end;
     }
-    event_ledger_write(&l, &files[1]);
+    event_ledger_write(&l, UINT64_MAX, &files[7]);
+    files[1] = rewritten(text_bytes(&files[7]));
     files[2] = rewritten(text_bytes(&files[0]));
     FUZZ_CHECK(bytes_equal(text_bytes(&files[1]), text_bytes(&files[2])));
-    damaged_at %= files[0].size;
-    files[0].data[damaged_at] ^= 1;
-    files[3] = rewritten(text_bytes(&files[0]));
-    files[4] = rewritten(bytes_of(files[0].data, damaged_at));
-    FUZZ_CHECK(bytes_equal(text_bytes(&files[3]), text_bytes(&files[4])));
+    if (end > 0) {
+        text_put(&files[6], files[0].data, begin);
+        text_put(&files[6], files[0].data + end, files[0].size - end);
+        files[0].data[begin + size % (end - begin)] ^= 1;
+        files[3] = rewritten(text_bytes(&files[0]));
+        files[4] = rewritten(text_bytes(&files[6]));
+        FUZZ_CHECK(bytes_equal(text_bytes(&files[3]), text_bytes(&files[4])));
+    }
     files[5] = rewritten(bytes_of(data, size));
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         text_deinit(&files[i]);

@@ -23,7 +23,7 @@ core/sets        core/compare $members
 core/serf        $members
 core/store       $members
 core/items       $members
-core/replication core/compare core/store $members
+core/replication core/compare core/store core/serf $members
 core/streams     core/serf $members
 core/detector    core/streams core/serf $members
 core/repair      core/streams core/serf $members
@@ -38,13 +38,13 @@ common           core/base hearsay uv.h system
 common/input     core/base hearsay system
 common/rpc       common/input common/address.h common/escape.h core/base core/wire/msgpack.h hearsay system
 common/explain   common core/diagnosis core/base core/wire/msgpack.h hearsay system
-driver           common/nettle_digest.h common/address.h common/expression.h common/text.h core/abi core/base/bytes.h core/base/join_fault.h core/base/cursor.h core/base/prefetch.h hearsay uv.h system
-sim              core/base hearsay system
+driver           common/event_ledger.h common/nettle_digest.h common/address.h common/expression.h common/text.h core/abi core/base/bytes.h core/base/join_fault.h core/base/cursor.h core/base/prefetch.h hearsay uv.h system
+sim              common/event_ledger.h common/text.h core/base hearsay system
 agent            agent/base $program
 agent/base       driver/input_limit.h driver/worker.h $program
 agent/log        agent/base driver/appender.h $dial $program
 agent/config     $logs
-agent/storage    agent/agent.h agent/config $logs
+agent/storage    driver/storage/event_journal.h agent/agent.h agent/config $logs
 agent/handlers   driver/storage/event_journal.h $logs
 agent/items      agent/agent.h agent/handlers agent/config driver/items/item_host.h $logs
 agent/services   agent/agent.h agent/handlers agent/config $dial $logs

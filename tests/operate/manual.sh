@@ -144,6 +144,22 @@ END
 within 'usual checks pass in the sandbox' on 2 sh -c 'hearsay service checks | grep -q "^checked *passing"'
 within 'the handler has run' logged 1 deploy '^v42$'
 
+# A restart lets a running script finish, and runs it once.
+on 2 sh -c 'cat >/etc/hearsay/slow.json && systemctl reload hearsay' <<END || fail 'n2 does not reload'
+{"event_handlers": ["user:slow=echo began >>/var/lib/hearsay/slow; until [ -e /var/lib/hearsay/gate ]; do sleep 0.1; done; echo ended >>/var/lib/hearsay/slow"],
+ "tags": {"slow": "yes"}}
+END
+within 'n2 has the handler' on 1 sh -c 'hearsay members | grep -q slow=yes'
+on 1 hearsay event --coalesce=false slow >/dev/null
+within 'the script runs' on 2 test -e /var/lib/hearsay/slow
+process=$(process 2)
+on 2 systemctl restart --no-block hearsay
+within 'the agent stops' on 2 sh -c 'systemctl is-active hearsay | grep -q deactivating'
+on 2 touch /var/lib/hearsay/gate
+within 'the agent is back' on 2 sh -c "systemctl is-active -q hearsay && [ \$(systemctl show -P MainPID hearsay) != $process ]"
+all_see 3
+[ "$(on 2 xargs -a /var/lib/hearsay/slow)" = 'began ended' ] || fail 'the restart killed or repeated the script'
+
 # An upgrade goes unnoticed.
 changes() {
     on 1 journalctl -u hearsay -o cat | grep -c 'EventMember\(Join\|Failed\|Leave\): n2'

@@ -8,7 +8,16 @@
 #include "agent/rpc/requests.h"
 #include "agent/log/problems.h"
 #include "agent/ops/ops.h"
+#include "agent/handlers/member_line.h"
 #include "driver/seek.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/file.h>
+
+#define ORPHANS_POLL_MS 200
+#define LISTED_ALONE_MS 15000 /* after the start, if the agent meets nobody */
+#define LISTED_MET_MS 2000
 
 /* Member events wait for others of their type until the loop's next turn. */
 static void flush_members(void *part)
@@ -74,6 +83,11 @@ static void wait_for_due(struct dispatch *d)
     }
 }
 
+static void deliver_all(void *part)
+{
+    coalesce_run(&((struct dispatch *)part)->coalesce, 0, true);
+}
+
 static void deliver_due(void *part)
 {
     struct dispatch *d = part;
@@ -81,6 +95,54 @@ static void deliver_due(void *part)
     flush_members(d);
     wait_for_due(d);
 }
+
+/* ---- members that went while no agent ran ---- */
+
+static bool review_member(void *part, const char *name, struct hearsay_bytes line, bool is_former)
+{
+    struct dispatch *d = part;
+    struct hearsay_member m;
+    enum hearsay_status status = hearsay_find_member(d->agent->node, name, &m) ? m.status : HEARSAY_FAILED;
+    if (status != HEARSAY_FAILED && status != HEARSAY_LEFT) {
+        return true;
+    }
+    if (is_former && d->listed_at_ms != 0) {
+        handlers_member_line(&d->handlers, status == HEARSAY_LEFT ? HEARSAY_MEMBER_LEAVE : HEARSAY_MEMBER_FAILED, line);
+    }
+    bool is_untold = d->coalesce.members.waiting > 0 || handlers_have_member_events(&d->handlers);
+    d->has_gone_members |= is_untold;
+    return is_untold;
+}
+
+/* The journal keeps a member from its join until the handlers have finished its end. */
+static void review_members(void *part)
+{
+    struct dispatch *d = part;
+    if (d->has_gone_members && d->listed_at_ms <= uv_now(d->agent->loop)) {
+        d->has_gone_members = false;
+        event_journal_review_members(d->agent->journal, review_member, d);
+        d->listed_at_ms = 0;
+        flush_members(d);
+    }
+}
+
+static void note_member(void *part, const struct hearsay_event *event)
+{
+    struct dispatch *d = part;
+    const struct handlers *h = &d->handlers;
+    struct text line = {0};
+    uint64_t soon_ms = uv_now(d->agent->loop) + LISTED_MET_MS;
+    d->listed_at_ms = !event->member.is_self && soon_ms < d->listed_at_ms ? soon_ms : d->listed_at_ms;
+    if (event->type == HEARSAY_MEMBER_LEAVE || event->type == HEARSAY_MEMBER_FAILED) {
+        d->has_gone_members = true;
+    } else if (handlers_want(h, HEARSAY_MEMBER_LEAVE) || handlers_want(h, HEARSAY_MEMBER_FAILED)) {
+        member_line_put(&line, &event->member);
+        event_journal_keep_member(d->agent->journal, event->member.name, text_bytes(&line));
+        text_deinit(&line);
+    }
+}
+
+/* ---- events ---- */
 
 static void gather_event(void *part, const struct hearsay_event *event)
 {
@@ -127,13 +189,49 @@ static void on_journal_written(void *agent, const char *error, bool was_failing)
     ops_settle_events(agent);
 }
 
+/* A script may outlive its agent, and keeps that agent's lock. If it ended after ours, an older event would have the last word. */
+static void await_orphans(void *part)
+{
+    struct dispatch *d = part;
+    bool is_busy = flock(d->handlers.lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    if (d->held_until_ms != 0 && (!is_busy || d->held_until_ms <= uv_now(d->agent->loop))) {
+        if (is_busy) {
+            log_put(LOG_WARN,
+                    "agent: A handler of an earlier agent has run for longer than handler_timeout; this agent stops waiting for it");
+        }
+        d->held_until_ms = 0;
+        handlers_release(&d->handlers);
+    }
+    if (is_busy) {
+        agent_later(d->agent, ORPHANS_POLL_MS, await_orphans, d);
+    }
+}
+
+static void on_stopping(void *part)
+{
+    ((struct dispatch *)part)->handlers.is_stopping = true;
+}
+
 static void open_journal(void *part)
 {
     struct dispatch *d = part;
+    struct text path = {0};
+    if (d->agent->config->data_dir != NULL) {
+        text_printf(&path, "%s/handlers.lock", d->agent->config->data_dir);
+        d->handlers.lock = open(path.data, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
+        d->handlers.is_held = d->handlers.lock > 0;
+        text_deinit(&path);
+    }
+    d->held_until_ms = d->handlers.limit_ms == 0 ? UINT64_MAX : uv_now(d->agent->loop) + d->handlers.limit_ms;
+    d->listed_at_ms = uv_now(d->agent->loop) + LISTED_ALONE_MS;
+    d->has_gone_members = true;
     d->agent->journal = d->handlers.journal = d->coalesce.journal = seek_event_journal(d->agent->uv);
     event_journal_hold(d->handlers.journal, true); /* handlers may run longer than the node */
     event_journal_watch(d->agent->journal, on_journal_written, d->agent);
     event_journal_resume(d->agent->journal, resume_event, d);
+    if (d->handlers.is_held) {
+        await_orphans(d);
+    }
 }
 
 bool dispatch_open(struct dispatch *d, struct agent *agent, struct metrics *metrics, char *error, size_t size)
@@ -145,7 +243,14 @@ bool dispatch_open(struct dispatch *d, struct agent *agent, struct metrics *metr
     set_limits(d, agent->config);
     agent_listen(agent, EVENT(HEARSAY_LARGE_EVENT), judge_event, d);
     agent_listen(agent, EVENTS_NEWS, gather_event, d);
+    agent_listen(agent,
+                 EVENT(HEARSAY_MEMBER_JOIN) | EVENT(HEARSAY_MEMBER_UPDATE) | EVENT(HEARSAY_MEMBER_LEAVE) | EVENT(HEARSAY_MEMBER_FAILED),
+                 note_member, d);
     agent_on(agent, AGENT_STARTED, open_journal, d);
+    agent_on(agent, AGENT_CHECK, review_members, d);
+    agent_on(agent, AGENT_LEAVING, on_stopping, d);
+    agent_on(agent, AGENT_STOPPING, on_stopping, d);
+    agent_on(agent, AGENT_STREAMING, deliver_all, d);
     agent_on(agent, AGENT_RELOADED, reload_handlers, d);
     agent_on(agent, AGENT_STOPPING, deliver_due, d);
     return handlers_set(&d->handlers, &agent->config->event_handlers, error, size);

@@ -15,6 +15,9 @@ struct dispatch {
     struct metrics *metrics; /* gets the times of scripts */
     struct coalesce coalesce;
     struct handlers handlers;
+    uint64_t held_until_ms; /* of uv_now: then we stop waiting for scripts of the last run */
+    uint64_t listed_at_ms;  /* then our list of members is whole; 0 = handlers have been told who went meanwhile */
+    bool has_gone_members;  /* the journal may keep some */
 };
 
 bool dispatch_open(struct dispatch *d, struct agent *agent, struct metrics *metrics, char *error, size_t size);

@@ -50,6 +50,10 @@ static void say_event(const struct hearsay_event *event)
     }
     switch (event->type) {
     case HEARSAY_EVENTS_MISSED:
+        if (event->number == 0) {
+            log_put(LOG_WARN, "agent: events.journal was damaged, so events may have been missed or may run again; check the disk");
+            break;
+        }
         losses.never_came += event->last_number - event->number + 1; /* say_losses speaks only of events without numbers */
         log_put(LOG_WARN,
                 "agent: events were missed: numbers %llu to %llu of %s; no member has kept them (event_history_s, event_history_mib)",

@@ -78,7 +78,8 @@ static void drop_waiting(struct coalesce *c, struct kept *k)
 static void keep(struct kept *k, const struct hearsay_event *event)
 {
     struct hearsay_event copy = {.type = event->type, .member = event->member, .ltime = event->ltime, .coalesce = event->coalesce,
-                                 .life = event->life, .number = event->number, .last_number = event->last_number, .age_us = event->age_us};
+                                 .life = event->life, .number = event->number, .last_number = event->last_number, .age_us = event->age_us,
+                                 .copies = event->copies};
     copy.from = event->from == NULL ? NULL : must(strdup(event->from));
     copy.member.name = k->name;
     copy.member.meta.data = copy_of(event->member.meta.data, event->member.meta.size);
@@ -160,8 +161,10 @@ static void tell_users(struct coalesce *c)
 
 /* ---- gathering ---- */
 
-static void note(struct coalesce_pile *pile, uint64_t now_ms)
+static void note(struct coalesce_pile *pile, uint64_t now_ms, int64_t sent_ms)
 {
+    pile->first_sent_ms = pile->waiting == 0 ? sent_ms : pile->first_sent_ms;
+    pile->last_sent_ms = sent_ms;
     pile->first_ms = pile->waiting++ == 0 ? now_ms : pile->first_ms;
     pile->last_ms = now_ms;
 }
@@ -186,12 +189,17 @@ void coalesce_event(struct coalesce *c, const struct hearsay_event *event, uint6
         return;
     }
     struct coalesce_pile *pile = is_member ? &c->members : &c->users;
+    int64_t sent_ms = (int64_t)(now_ms - event->age_us / 1000);
+    if (is_user && ((uint64_t)llabs(sent_ms - pile->last_sent_ms) > c->quiet_ms || (uint64_t)llabs(sent_ms - pile->first_sent_ms) > c->period_ms)) {
+        tell_users(c);
+    }
     struct kept *k = get(pile, is_member ? event->member.name : event->name);
-    note(pile, now_ms);
+    note(pile, now_ms, sent_ms);
     /* A sender's events come in order, although its Lamport time may fall after a restart. */
     const char *last_from = is_user && k->count > 0 ? k->events[k->count - 1].from : NULL;
     bool is_same_sender = last_from != NULL && event->life != 0 && strcmp(last_from, event->from) == 0;
     if (is_user && k->count > 0 && k->events[0].ltime > event->ltime && !is_same_sender) {
+        k->events[0].copies += 1 + event->copies;
         return;
     }
     struct hearsay_event latest = *event;
@@ -199,11 +207,14 @@ void coalesce_event(struct coalesce *c, const struct hearsay_event *event, uint6
         latest.type = HEARSAY_MEMBER_JOIN; /* the join is told, with the new tags */
     }
     if (is_member || is_same_sender || (k->count > 0 && k->events[0].ltime < event->ltime)) {
+        for (uint32_t i = 0; i < k->count; i++) {
+            latest.copies += 1 + k->events[i].copies;
+        }
         drop_waiting(c, k);
     }
     keep(k, &latest);
     k->arrival = ++c->arrivals;
-    event_journal_keep(c->journal, COALESCE_READER, event);
+    event_journal_keep(c->journal, COALESCE_READER, &latest);
     if (pile->waiting >= WAITING_MAX) {
         is_member ? tell_members(c) : tell_users(c);
     }

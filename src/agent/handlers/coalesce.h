@@ -2,7 +2,7 @@
  *
  * Gathers events for a short while before streams and handlers hear of them, as Serf's agent does: of the member events of one
  * name only the last counts, and nothing if that is what was told last; of the user events of one name that may be coalesced only
- * the newest. It knows no clock: the host says what time it is.
+ * the newest, whose field `copies` counts the others. It knows no clock: the host says what time it is.
  */
 #ifndef HEARSAY_AGENT_COALESCE_H
 #define HEARSAY_AGENT_COALESCE_H
@@ -21,6 +21,7 @@ struct coalesce {
         void *tree; /* of tsearch, by name */
         uint32_t waiting;
         uint64_t first_ms, last_ms;
+        int64_t first_sent_ms, last_sent_ms; /* a node that catches up gets at once what was sent far apart */
     } members, users;
 };
 

@@ -108,6 +108,7 @@ struct errand *errand_of_event(const struct handlers *h, const struct hearsay_ev
         errand_add_variable(e, "HEARSAY_EVENT_LAST_NUMBER=%llu", (unsigned long long)event->last_number);
         return e;
     }
+    errand_add_variable(e, "HEARSAY_EVENT_COALESCED=%u", event->copies);
     errand_add_variable(e, "SERF_USER_EVENT=%s", event->name);
     errand_add_variable(e, "SERF_USER_LTIME=%llu", (unsigned long long)event->ltime);
     errand_put_payload(e, event->payload);

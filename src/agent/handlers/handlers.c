@@ -4,42 +4,16 @@
  */
 #include "agent/handlers/handlers.h"
 
-#include "agent/handlers/errand.h"
+#include "agent/handlers/handler.h"
 #include "agent/handlers/member_line.h"
 #include "agent/handlers/script.h"
 #include "agent/log/log.h"
-#include "core/base/bytes.h"
 
-struct waiting {
-    struct waiting *next;
-    struct errand *errand;
-};
+#include <unistd.h>
 
-/* Events of one sender that a handler lost because it was too far behind. */
-struct gap {
-    struct gap *next;
-    uint64_t life, first, last;
-    char from[];
-};
-
-struct handler {
-    struct handler *next;
-    struct handlers *h;
-    char *line, *script; /* script points into line */
-    struct filter filter;
-    bool is_judge;       /* it wants nothing but to judge … */
-    char *cause;         /* … the large events of this name; NULL = all */
-    struct waiting *oldest, **end;
-    uint32_t count;
-    size_t size;
-    uint64_t reader;  /* names it in the journal */
-    uint64_t dropped; /* since it was last said */
-    struct gap *gaps; /* while there are any, it gets no user events */
-    struct script *running;
-    struct errand *errand; /* of running */
-    uint64_t began_ms;
-    bool is_gone;          /* of an older configuration; freed when its script ends */
-};
+#define NOTE_FORMAT "%llx %llx %llx" /* in the lock file: reader, life and number of a script that has ended */
+#define NOTE_STOPPED "stopped\n"      /* so the scripts got their input */
+#define NOTES_MAX 256
 
 /* ---- running ---- */
 
@@ -55,7 +29,7 @@ static void finish(struct handler *r, struct errand *e)
     errand_release(e);
 }
 
-static void free_handler(struct handler *r)
+void handler_free(struct handler *r)
 {
     while (r->oldest != NULL) {
         struct waiting *w = r->oldest;
@@ -122,14 +96,20 @@ static void on_end(void *user, const struct script_result *result)
     if (e->file_id != NULL && e->failure == NULL && (result->was_stopped || result->signal != 0 || result->exit_code != 0)) {
         e->failure = script_describe_failure(result, r->is_judge ? "judge" : "handler");
     }
-    finish(r, e);
+    if (h->is_stopping && h->lock > 0 && e->life != 0 && !result->was_stopped && (result->signal != 0 || result->exit_code > 128)) {
+        log_script(LOG_WARN, "Script", r->script, "", " was killed with the agent, so its event waits for the next start");
+        h->is_held = true;
+        errand_release(e);
+    } else {
+        finish(r, e);
+    }
     if (r->is_gone) {
         struct handler **at = &h->gone;
         while (*at != r) {
             at = &(*at)->next;
         }
         *at = r->next;
-        free_handler(r);
+        handler_free(r);
     }
     start_some(h);
     close_if_finished(h);
@@ -147,6 +127,11 @@ static struct errand *take(struct handler *r)
     return e;
 }
 
+static bool is_about_members(const struct errand *e)
+{
+    return strncmp(e->event, "member-", strlen("member-")) == 0;
+}
+
 static void start_one(struct handler *r)
 {
     char error[200];
@@ -159,8 +144,16 @@ static void start_one(struct handler *r)
         errand_release(e);
         return;
     }
-    int lock = e->is_install ? r->h->item_lock : 0;
-    if (lock > 0) { /* a daemon that the script starts must not inherit the lock */
+    if (!r->is_judge && !filter_wants(&r->filter, e->event, e->name)) { /* a reload has changed the filter */
+        finish(r, e);
+        return;
+    }
+    int lock = e->is_install ? r->h->item_lock : e->life != 0 || is_about_members(e) ? r->h->lock : 0;
+    if (lock > 0 && !e->is_install) {
+        (void)!(lseek(lock, 0, SEEK_END) > NOTES_MAX * 64 && ftruncate(lock, 0));
+        text_printf(&command, "( :; %s\n) 3<&-; s=$?; [ $s -gt 128 ] || echo " NOTE_FORMAT " >&3 2>&-; exit $s", r->script,
+                    (unsigned long long)r->reader, (unsigned long long)e->life, (unsigned long long)e->number);
+    } else if (lock > 0) { /* a daemon that the script starts must not inherit the lock */
         text_printf(&command, "( :; %s\n) 3<&-; exit", r->script);
     } else { /* a judge reads the bytes */
         text_printf(&command, "%s%s", e->file_id != NULL && r->is_judge ? "exec <\"$HEARSAY_ITEM_PATH\"; " : "", r->script);
@@ -183,14 +176,12 @@ static void start_one(struct handler *r)
     r->h->running++;
 }
 
-static bool is_about_members(const struct errand *e)
-{
-    return strncmp(e->event, "member-", strlen("member-")) == 0;
-}
-
 /* A member event waits until all handlers have finished the earlier ones. With one script at a time, every event does. */
 static bool must_wait(const struct handlers *h, const struct errand *e)
 {
+    if (h->is_held && (e->life != 0 || is_about_members(e))) {
+        return true;
+    }
     for (const struct handler *r = h->first; r != NULL && (h->running_max == 1 || is_about_members(e)); r = r->next) {
         if (r->errand != NULL && r->errand->order < e->order && is_about_members(r->errand)) {
             return true;
@@ -332,6 +323,46 @@ bool handlers_resume(struct handlers *h, uint64_t reader, const struct hearsay_e
     return r != NULL;
 }
 
+void handlers_release(struct handlers *h)
+{
+    char notes[2 * NOTES_MAX * 64] = "", note[64];
+    (void)!pread(h->lock, notes, sizeof notes - 1, 0);
+    for (struct handler *r = h->first; r != NULL && strstr(notes, NOTE_STOPPED) != NULL; r = r->next) {
+        const struct errand *e = r->oldest == NULL ? NULL : r->oldest->errand;
+        snprintf(note, sizeof note, NOTE_FORMAT "\n", (unsigned long long)r->reader, e == NULL ? 0 : (unsigned long long)e->life,
+                 e == NULL ? 0 : (unsigned long long)e->number);
+        if (e != NULL && e->life != 0 && strstr(notes, note) != NULL) {
+            finish(r, take(r));
+        }
+    }
+    (void)!ftruncate(h->lock, 0);
+    h->is_held = false;
+    start_some(h);
+}
+
+void handlers_member_line(struct handlers *h, enum hearsay_event_type type, struct hearsay_bytes line)
+{
+    if (h->member_type != type || h->members.size > HANDLERS_WAITING_BYTES / 4) {
+        handlers_flush(h);
+    }
+    h->member_type = type;
+    text_put(&h->members, line.data, line.size);
+}
+
+bool handlers_want(const struct handlers *h, enum hearsay_event_type type)
+{
+    const struct handler *r = h->first;
+    while (r != NULL && !filter_wants(&r->filter, hearsay_event_text(type), NULL)) {
+        r = r->next;
+    }
+    return r != NULL;
+}
+
+bool handlers_have_member_events(const struct handlers *h)
+{
+    return h->members.size > 0 || must_wait(h, &(struct errand){.event = "member-", .order = UINT64_MAX});
+}
+
 void handlers_item(struct handlers *h, const struct hearsay_event *event)
 {
     struct errand *e = errand_of(h, "item", event->name);
@@ -353,10 +384,7 @@ void handlers_event(struct handlers *h, const struct hearsay_event *event)
     case HEARSAY_MEMBER_FAILED:
     case HEARSAY_MEMBER_UPDATE:
     case HEARSAY_MEMBER_REAP:
-        if (h->member_type != event->type || h->members.size > HANDLERS_WAITING_BYTES / 4) {
-            handlers_flush(h);
-        }
-        h->member_type = event->type;
+        handlers_member_line(h, event->type, bytes_of("", 0));
         member_line_put(&h->members, &event->member);
         break;
     case HEARSAY_ITEM:
@@ -459,101 +487,7 @@ void handlers_cancel_judges(struct handlers *h, const char *id)
     start_some(h);
 }
 
-/* ---- configuration ---- */
-
-/* "judge" or "judge:NAME" before the equals sign. */
-static bool parse_judge(struct handler *r, const char *line, size_t size)
-{
-    if (size < 5 || memcmp(line, "judge", 5) != 0 || (size > 5 && line[5] != ':')) {
-        return false;
-    }
-    r->is_judge = true;
-    r->cause = size > 6 ? must(strndup(line + 6, size - 6)) : NULL;
-    return true;
-}
-
-static struct handler *parse(struct handlers *h, const char *line, char *error, size_t size)
-{
-    const char *equals = strchr(line, '=');
-    struct handler *r = must(calloc(1, sizeof *r));
-    r->h = h;
-    r->end = &r->oldest;
-    r->line = must(strdup(line));
-    r->reader = bytes_hash(bytes_of_string(line), 0) | UINT64_C(1) << 63;
-    r->script = equals == NULL ? r->line : r->line + (equals - line) + 1;
-    size_t length = equals == NULL ? 0 : (size_t)(equals - line);
-    if ((parse_judge(r, line, length) || filter_parse(&r->filter, line, length)) && r->script[0] != '\0') {
-        return r;
-    }
-    snprintf(error, size, "event handler '%.*s...' must be SCRIPT or EVENT=SCRIPT, where EVENT is member-join, member-leave, member-failed,"
-             " member-update, member-reap, user, user:NAME, query, query:NAME, item, item:NAME, events-missed or *, or several of them with commas;"
-             " or judge or judge:NAME",
-             (int)strcspn(line, "= \t"), line); /* the rest may contain a password */
-    free_handler(r);
-    return NULL;
-}
-
-static struct handler **find(struct handler **at, const char *line)
-{
-    while (*at != NULL && strcmp((*at)->line, line) != 0) {
-        at = &(*at)->next;
-    }
-    return at;
-}
-
-static void drop_all(struct handlers *h, struct handler *r)
-{
-    for (struct handler *next; r != NULL; r = next) {
-        next = r->next;
-        if (r->running == NULL) {
-            free_handler(r);
-        } else {
-            r->is_gone = true;
-            r->next = h->gone;
-            h->gone = r;
-        }
-    }
-}
-
-bool handlers_set(struct handlers *h, const struct words *lines, char *error, size_t size)
-{
-    struct handler *fresh = NULL, **end = &fresh;
-    for (size_t i = 0; i < lines->count; i++) {
-        *end = parse(h, lines->at[i], error, size);
-        if (*end == NULL) {
-            drop_all(h, fresh);
-            return false;
-        }
-        end = &(*end)->next;
-    }
-    for (struct handler **at = &fresh; *at != NULL; at = &(*at)->next) {
-        struct handler **old = find(&h->first, (*at)->line), *kept = *old;
-        if (kept != NULL) { /* it takes the place of its twin */
-            *old = kept->next;
-            kept->next = (*at)->next;
-            free_handler(*at);
-            *at = kept;
-        }
-    }
-    drop_all(h, h->first);
-    h->first = fresh;
-    h->turn = 0;
-    return true;
-}
-
-void handlers_visit(const struct handlers *h, void (*visit)(void *context, const char *filter, const char *script), void *context)
-{
-    for (const struct handler *r = h->first; r != NULL; r = r->next) {
-        if (r->is_judge) {
-            char filter[300];
-            snprintf(filter, sizeof filter, "judge%s%s", r->cause == NULL ? "" : ":", r->cause == NULL ? "" : r->cause);
-            visit(context, filter, r->script);
-        }
-        for (size_t i = 0; i < r->filter.words.count; i++) {
-            visit(context, r->filter.words.at[i], r->script);
-        }
-    }
-}
+/* ---- the end ---- */
 
 static void forget_all(struct handler *r)
 {
@@ -561,13 +495,13 @@ static void forget_all(struct handler *r)
         next = r->next;
         if (r->running != NULL) {
             script_forget(r->running);
-            finish(r, r->errand); /* its script goes on */
+            errand_release(r->errand); /* its script goes on. If it does not end well, the next run repeats the event */
         }
         close_gaps(r);
         while (r->oldest != NULL) { /* the journal keeps these */
             errand_release(take(r));
         }
-        free_handler(r);
+        handler_free(r);
     }
 }
 
@@ -576,6 +510,7 @@ void handlers_close(struct handlers *h)
     h->judged = NULL; /* there is nobody left to be told */
     h->item_judged = NULL;
     h->item_handled = NULL;
+    (void)!(h->lock > 0 && h->running > 0 && write(h->lock, NOTE_STOPPED, strlen(NOTE_STOPPED)));
     forget_all(h->first);
     forget_all(h->gone);
     h->first = h->gone = NULL;
@@ -598,7 +533,7 @@ static uint32_t count_waiting(const struct handlers *h)
 static bool is_finished(const struct handlers *h)
 {
     for (const struct handler *r = h->first; r != NULL; r = r->next) {
-        if (r->count > 0 || (h->journal != NULL && r->errand != NULL && r->errand->life != 0)) {
+        if ((r->count > 0 && !h->is_held) || (h->journal != NULL && r->errand != NULL && r->errand->life != 0)) {
             return false;
         }
     }
@@ -632,7 +567,8 @@ void handlers_finish(struct handlers *h)
     }
     *h = (struct handlers){.loop = h->loop, .name = h->name, .limit_ms = h->limit_ms, .running_max = h->running_max, .running = h->running,
                            .first = h->first, .gone = h->gone, .members = h->members, .journal = h->journal,
-                           .handed_out = h->handed_out, .is_finishing = true}; /* without node and callbacks */
+                           .handed_out = h->handed_out, .lock = h->lock, .is_held = h->is_held, .is_stopping = true,
+                           .is_finishing = true}; /* without node and callbacks */
     uv_timer_init(h->loop, &h->patience);
     h->patience.data = h;
     uv_timer_start(&h->patience, end_finishing, HANDLERS_FINISH_MS, 0);

@@ -39,6 +39,9 @@ struct handlers {
     void (*item_handled)(void *item_context, const char *id, const char *failure, bool has_handler);
     void *item_context;
     int item_lock;         /* the shell of an item's handler keeps this descriptor open, even if the agent ends; 0 = none */
+    int lock;              /* the same for user and member events; a script that has ended notes its event there */
+    bool is_held;          /* these events wait: a script of the last run may still work, or one has been killed */
+    bool is_stopping;
     struct handler *first; /* in the order of the configuration */
     struct handler *gone;  /* of older configurations, while their scripts run */
     uint32_t turn;         /* whose turn it is to start */
@@ -51,8 +54,8 @@ struct handlers {
     uint64_t dropped; /* events, because a handler was too far behind */
 };
 
-/* Replaces the handlers by these lines: "SCRIPT", "FILTER=SCRIPT", "judge=SCRIPT" or "judge:NAME=SCRIPT". What runs goes on; lines that
- * stay keep their waiting events.
+/* Replaces the handlers by these lines: "SCRIPT", "FILTER=SCRIPT", "judge=SCRIPT" or "judge:NAME=SCRIPT". What runs goes on; a line that
+ * stays, or whose successor wants them, keeps its waiting events.
  * False with a line in error, and nothing changed. */
 bool handlers_set(struct handlers *h, const struct words *lines, char *error, size_t size);
 /* Member events wait for handlers_flush, or for one of another type. */
@@ -60,6 +63,13 @@ void handlers_event(struct handlers *h, const struct hearsay_event *event);
 void handlers_flush(struct handlers *h);
 /* The journal has kept this event for a handler of the last run. False if that handler is no longer configured. */
 bool handlers_resume(struct handlers *h, uint64_t reader, const struct hearsay_event *event);
+/* The scripts of the last run have ended. Skips the events that they finished after its orderly stop, and starts ours. */
+void handlers_release(struct handlers *h);
+/* A member event, given as its line. */
+void handlers_member_line(struct handlers *h, enum hearsay_event_type type, struct hearsay_bytes line);
+bool handlers_want(const struct handlers *h, enum hearsay_event_type type);
+/* Does a member event wait or run? */
+bool handlers_have_member_events(const struct handlers *h);
 /* query is what respond gets. */
 void handlers_query(struct handlers *h, const char *name, uint64_t ltime, struct hearsay_bytes payload, uint64_t query);
 /* Runs the handlers of an item. item_handled follows, perhaps at once. */

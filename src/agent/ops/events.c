@@ -7,6 +7,7 @@
 #include "agent/log/log.h"
 #include "driver/storage/event_journal.h"
 
+#define ROOM_RECHECK_MS 20
 #define RECHECK_MS 250 /* a disk that hangs reports nothing */
 
 static bool must_wait(const struct agent *agent, const struct op *op)
@@ -14,6 +15,35 @@ static bool must_wait(const struct agent *agent, const struct op *op)
     uint64_t life, ltime, last = hearsay_last_event(agent->node, &life, &ltime);
     bool is_queued = op->key != 0 && last - op->key < hearsay_events_queued(agent->node);
     return agent->state != AGENT_IS_STOPPING && (is_queued || event_journal_is_writing(agent->journal, op->mark));
+}
+
+/* op->text is its name, and op->after its payload. */
+static void try_large_event(void *part)
+{
+    struct agent *agent = part;
+    for (struct op *op; (op = op_find(agent, OP_AWAITS_ROOM, 0)) != NULL;) {
+        op->awaits = OP_AWAITS_CALLBACK;
+        hearsay_err err = hearsay_uv_send_large_event(agent->uv, op->text.data, op->after.data, op->after.size);
+        op->awaits = err == HEARSAY_ERR_BUSY ? OP_AWAITS_ROOM : OP_AWAITS_SENDING;
+        op->mark = event_journal_mark(agent->journal);
+        if (err == HEARSAY_ERR_BUSY) {
+            agent_later(agent, ROOM_RECHECK_MS, try_large_event, agent);
+            break;
+        }
+        if (err != HEARSAY_OK) {
+            op_finish(op, OP_ERROR(OP_FAILED, err == HEARSAY_ERR_TOO_LARGE ? "the event has more than 1 MiB" : hearsay_err_text(err)));
+        }
+    }
+    ops_settle_events(agent);
+    agent_flush(agent);
+}
+
+void ops_send_large_event(const struct event_request *request, struct op *op)
+{
+    op->awaits = OP_AWAITS_ROOM;
+    text_puts(&op->text, request->name);
+    text_put(&op->after, request->payload.data, request->payload.size);
+    try_large_event(op->agent);
 }
 
 void ops_settle_events(void *part)

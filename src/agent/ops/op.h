@@ -32,7 +32,15 @@ struct op_result {
 #define OP_SUCCESS(result) ((struct op_result){OP_OK, "", result})
 #define OP_ERROR(code, text) ((struct op_result){code, text, NULL})
 
-enum op_wait { OP_AWAITS_CALLBACK, OP_AWAITS_TICKET, OP_AWAITS_SENDING, OP_AWAITS_LEAVE, OP_AWAITS_RELOAD, OP_AWAITS_SPREAD };
+enum op_wait {
+    OP_AWAITS_CALLBACK,
+    OP_AWAITS_TICKET,
+    OP_AWAITS_ROOM,
+    OP_AWAITS_SENDING,
+    OP_AWAITS_LEAVE,
+    OP_AWAITS_RELOAD,
+    OP_AWAITS_SPREAD
+};
 
 /* It must not begin or finish another request. */
 typedef void op_done(const struct op *op, struct op_result result);

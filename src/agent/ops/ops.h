@@ -157,6 +157,8 @@ struct event_request {
 
 /* It ends when the event has left the node's queue and stands in the journal, so a sender goes only as fast as the cluster. */
 void ops_send_event(const struct event_request *request, struct op *op);
+/* The same for a large event. It waits while the node has no room for it. */
+void ops_send_large_event(const struct event_request *request, struct op *op);
 /* Ends the requests whose events are on their way. part is the agent. */
 void ops_settle_events(void *part);
 

@@ -168,9 +168,9 @@ bool kv_tune(struct session *session, uint64_t seq, struct hearsay_bytes body)
 /* ---- large events ----------------------------------------------------------------------------------------------------------------- */
 
 /* Who is alive, and who of them is known to fetch such events. */
-static void put_audience(struct session *session)
+static void on_large_sent(const struct op *op, struct op_result result)
 {
-    const struct agent *s = session->agent;
+    const struct agent *s = op->agent;
     struct hearsay_member member;
     uint32_t alive = 0, able = 0;
     for (size_t position = 0; hearsay_next_member(s->node, &position, &member);) {
@@ -179,26 +179,17 @@ static void put_audience(struct session *session)
             able += (member.abilities & HEARSAY_CAN_FETCH) != 0;
         }
     }
-    fields_put(&session->output, FIELDS(field_uint("Hearsay", able), field_uint("Alive", alive)));
+    session_end(op, result.text, result.code != OP_OK ? NULL : FIELDS(field_uint("Hearsay", able), field_uint("Alive", alive)));
 }
 
 bool kv_event_large(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
-    struct agent *s = session->agent;
     struct hearsay_bytes name = {NULL, 0}, payload = {NULL, 0};
     if (!BODY_READ(body, INTO("Name", &name), INTO("Payload", &payload))) {
         return false;
     }
     char *text = fields_string(name);
-    hearsay_err err = hearsay_uv_send_large_event(s->uv, text, payload.data, payload.size);
+    ops_send_large_event(&(struct event_request){.name = text, .payload = payload}, session_op(session, seq, on_large_sent));
     free(text);
-    session_reply(session, seq,
-                  err == HEARSAY_ERR_TOO_LARGE ? "the event has more than 1 MiB"
-                  : err == HEARSAY_OK          ? ""
-                                               : hearsay_err_text(err));
-    if (err == HEARSAY_OK) {
-        put_audience(session);
-    }
-    agent_flush(s);
     return true;
 }

@@ -9,6 +9,8 @@
 #include <ctype.h>
 
 #define FILTER_BYTES 1024
+#define RESUMED_BYTES ((size_t)4 << 20) /* of past events for one client */
+#define MSGPACK_NIL_BYTE 0xc0
 
 struct subscription *records_subscribe(struct session *session, uint64_t seq, enum subscription_kind kind, const char *error)
 {
@@ -48,23 +50,6 @@ static void unsubscribe(struct session *session, uint64_t seq)
         ops_watch_deinit(&s->watch);
         free(s);
     }
-}
-
-bool records_stream(struct session *session, uint64_t seq, struct hearsay_bytes body)
-{
-    struct hearsay_bytes type = {NULL, 0};
-    struct filter filter = {0};
-    if (!BODY_READ(body, INTO("Type", &type))) {
-        return false;
-    }
-    bool is_valid = type.size <= FILTER_BYTES && filter_parse(&filter, (const char *)type.data, type.size);
-    struct subscription *s = records_subscribe(session, seq, FOLLOWS_EVENTS, is_valid ? "" : "Invalid event filter");
-    if (s != NULL) {
-        s->filter = filter;
-    } else {
-        filter_free(&filter);
-    }
-    return true;
 }
 
 void records_put_lines(struct session *session)
@@ -212,6 +197,84 @@ void records_item(void *agent, const struct hearsay_event *event)
     put_to_all(agent, HEARSAY_ITEM, event->name, &body);
 }
 
+static void put_user_event(struct text *body, const struct hearsay_past_event *e)
+{
+    if (e->is_missed) {
+        fields_put(body, FIELDS(field_str("Event", "events-missed"), field_str("From", e->from), field_uint("Life", e->life),
+                                field_uint("Number", e->number), field_uint("LastNumber", e->last_number)));
+        return;
+    }
+    fields_put(body, FIELDS(field_bool("Coalesce", e->coalesce), field_str("Event", "user"), field_uint("LTime", e->ltime),
+                            field_text("Name", e->name), field_payload("Payload", e->payload),
+                            FIELD_IF(e->life != 0, field_str("From", e->from)), FIELD_IF(e->life != 0, field_uint("Life", e->life)),
+                            FIELD_IF(e->life != 0, field_uint("Number", e->number))));
+}
+
+struct reached {
+    uint64_t life, number; /* life first, for by_life */
+};
+
+static int by_life(const void *a, const void *b)
+{
+    return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b);
+}
+
+/* Sends what the agent has passed beyond these positions, and tells of what it cannot send. Gaps ignore the filter. */
+static void resume_stream(struct session *session, const struct subscription *s, const struct reached *after, size_t count)
+{
+    struct hearsay_past_event e;
+    for (size_t sender = 0; hearsay_next_past_event(session->agent->node, sender, UINT64_MAX, &e); sender++) {
+        const struct reached *known = bsearch(&e.life, after, count, sizeof *after, by_life);
+        for (uint64_t last = e.last_number, done = known == NULL ? 0 : known->number; done < last; done = e.last_number) {
+            (void)hearsay_next_past_event(session->agent->node, sender, done + 1, &e);
+            if (session->output.size > RESUMED_BYTES) {
+                e.is_missed = true;
+                e.last_number = last;
+            }
+            char *name = fields_string(e.name);
+            if (e.is_missed || filter_wants(&s->filter, "user", name)) {
+                session_reply(session, s->seq, "");
+                put_user_event(&session->output, &e);
+            }
+            free(name);
+        }
+    }
+}
+
+bool records_stream(struct session *session, uint64_t seq, struct hearsay_bytes body)
+{
+    struct hearsay_bytes type = {NULL, 0};
+    struct reader list = {0};
+    struct filter filter = {0};
+    if (!BODY_READ(body, INTO("Type", &type), INTO("After", &list))) {
+        return false;
+    }
+    bool resumes = reader_left(&list) > 0 && *list.at != MSGPACK_NIL_BYTE;
+    size_t count = resumes ? msgpack_get_array(&list) : 0;
+    count = count <= body.size ? count : 0;
+    struct reached *after = must(calloc(count + 1, sizeof *after));
+    for (size_t i = 0; i < count; i++) {
+        list.is_bad |= !FIELDS_READ(&list, INTO("Life", &after[i].life), INTO("Number", &after[i].number));
+    }
+    if (resumes) {
+        agent_notify(session->agent, AGENT_STREAMING);
+    }
+    bool is_valid = type.size <= FILTER_BYTES && filter_parse(&filter, (const char *)type.data, type.size);
+    const char *error = !is_valid ? "Invalid event filter" : list.is_bad ? "After must be an array of maps with Life and Number" : "";
+    struct subscription *s = records_subscribe(session, seq, FOLLOWS_EVENTS, error);
+    if (s != NULL) {
+        s->filter = filter;
+    } else {
+        filter_free(&filter);
+    }
+    if (s != NULL && resumes) {
+        qsort(after, count, sizeof *after, by_life);
+        resume_stream(session, s, after, count);
+    }
+    free(after);
+    return true;
+}
+
 void records_event(struct agent *agent, const struct hearsay_event *event)
 {
     bool is_member = event->type == HEARSAY_MEMBER_JOIN || event->type == HEARSAY_MEMBER_FAILED || event->type == HEARSAY_MEMBER_LEAVE ||
@@ -227,19 +290,12 @@ void records_event(struct agent *agent, const struct hearsay_event *event)
         agent->member_type = event->type;
         agent->member_count++;
         views_put_member(&agent->members, &event->member);
-    } else if (event->type == HEARSAY_USER_EVENT) {
+    } else if (event->type != HEARSAY_QUERY) {
         struct text body = {0};
-        fields_put(&body, FIELDS(field_bool("Coalesce", event->coalesce), field_str("Event", "user"), field_uint("LTime", event->ltime),
-                                 field_str("Name", event->name), field_payload("Payload", event->payload),
-                                 FIELD_IF(event->life != 0, field_str("From", event->from)),
-                                 FIELD_IF(event->life != 0, field_uint("Life", event->life)),
-                                 FIELD_IF(event->life != 0, field_uint("Number", event->number))));
-        put_to_all(agent, HEARSAY_USER_EVENT, event->name, &body);
-    } else if (event->type == HEARSAY_EVENTS_MISSED) {
-        struct text body = {0};
-        fields_put(&body, FIELDS(field_str("Event", "events-missed"), field_str("From", event->from), field_uint("Life", event->life),
-                                 field_uint("Number", event->number), field_uint("LastNumber", event->last_number)));
-        put_to_all(agent, HEARSAY_EVENTS_MISSED, NULL, &body);
+        put_user_event(&body, &(struct hearsay_past_event){event->from, event->life, event->number, event->last_number, event->ltime, 0,
+                                                           bytes_of_string(event->name == NULL ? "" : event->name), event->payload,
+                                                           event->coalesce, false, event->type == HEARSAY_EVENTS_MISSED});
+        put_to_all(agent, event->type, event->name, &body);
     } else {
         for (struct session *s = agent->sessions; s != NULL; s = s->next) {
             put_query(s, event);

@@ -4,6 +4,7 @@
  */
 #include "agent/storage/persist.h"
 
+#include "driver/storage/event_journal.h"
 #include "agent/config/secret.h"
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
@@ -103,7 +104,9 @@ void persist_set_clocks(const struct persist *p, struct hearsay_options *options
     bool is_same_key = options->key_count > 0 && p->snapshot.clocks.sealed > 0 && mark_of(&options->keys[0]) == p->snapshot.clocks.key;
     options->key_sealed = is_same_key ? p->snapshot.clocks.sealed : 0;
     options->clock = p->snapshot.clocks.member;
-    options->event_clock = p->snapshot.clocks.event;
+    uint64_t foreign = p->snapshot.clocks.foreign_event;
+    bool is_journal_removed = config->data_dir != NULL && !event_journal_note_foreign_run(config->data_dir, foreign) && foreign == 0;
+    options->event_clock = is_journal_removed ? 0 : p->snapshot.clocks.event;
     options->query_clock = p->snapshot.clocks.query;
 }
 
@@ -164,7 +167,7 @@ void persist_clocks(struct persist *p, const struct hearsay_node *node)
         struct hearsay_stats stats;
         hearsay_get_stats(node, &stats);
         struct snapshot_clocks clocks = {stats.member_time - (stats.member_time > 0), stats.event_time - (stats.event_time > 0),
-                                         stats.query_time - (stats.query_time > 0), stats.sealed, 0};
+                                         stats.query_time - (stats.query_time > 0), stats.sealed, 0, 0, p->config->data_dir != NULL};
         struct hearsay_key key;
         if (stats.sealed > 0 && hearsay_key_at(node, 0, &key)) {
             clocks.key = mark_of(&key);

@@ -114,8 +114,12 @@ static bool replay_line(const char *line, size_t size, bool rejoins, struct plac
         replay_sealed(rest, left, clocks);
         return true;
     }
+    if (begins(line, size, "# journaled", &rest, &left)) {
+        clocks->foreign_event = 0;
+    }
     return begins(line, size, "clock: ", &rest, &left)         ? parse_clock(rest, left, &clocks->member)
-           : begins(line, size, "event-clock: ", &rest, &left) ? parse_clock(rest, left, &clocks->event)
+           : begins(line, size, "event-clock: ", &rest, &left) ? parse_clock(rest, left, &clocks->event) &&
+                                                                     parse_clock(rest, left, &clocks->foreign_event)
            : begins(line, size, "query-clock: ", &rest, &left) ? parse_clock(rest, left, &clocks->query)
                                                                : size == 0 || line[0] == '#'
                                                                      || begins(line, size, "coordinate: ", &rest, &left);
@@ -257,7 +261,12 @@ void snapshot_clocks(struct snapshot *s, const struct snapshot_clocks *clocks)
         put_sealed(&s->pending, clocks);
     }
     put_clock(s, "clock", &s->clocks.member, clocks->member);
+    s->clocks.foreign_event = clocks->event > s->clocks.event ? clocks->event : s->clocks.foreign_event;
     put_clock(s, "event-clock", &s->clocks.event, clocks->event);
+    if (s->fd >= 0 && clocks->is_journaled && s->clocks.foreign_event != 0) {
+        text_puts(&s->pending, "# journaled\n");
+        s->clocks.foreign_event = 0;
+    }
     put_clock(s, "query-clock", &s->clocks.query, clocks->query);
 }
 
@@ -284,6 +293,7 @@ static void put_all(const struct snapshot *s, struct text *out)
     text_printf(out, "clock: %llu\nevent-clock: %llu\nquery-clock: %llu\n", (unsigned long long)s->clocks.member,
                 (unsigned long long)s->clocks.event, (unsigned long long)s->clocks.query);
     put_sealed(out, &s->clocks);
+    text_puts(out, s->clocks.event != 0 && s->clocks.foreign_event == 0 ? "# journaled\n" : "");
 }
 
 static bool is_long(const struct snapshot *s)

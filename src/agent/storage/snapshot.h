@@ -12,6 +12,8 @@
 struct snapshot_clocks {
     uint64_t member, event, query; /* last seen Lamport times, 0 = none */
     uint64_t sealed, key;          /* messages that we sealed with the key in use, and its mark; a comment to Serf */
+    uint64_t foreign_event;        /* the last event clock, unless the comment "# journaled" follows it */
+    bool is_journaled;             /* for snapshot_clocks: this agent keeps an event journal */
 };
 
 struct snapshot {

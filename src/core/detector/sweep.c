@@ -6,6 +6,7 @@
 #include "core/detector/sweep.h"
 
 #include "core/detector/detector.h"
+#include "core/membership/recipient.h"
 
 #define SWEEP_LEAST_MEMBERS 9 /* among fewer, the probes of a few seconds reach everybody */
 #define SWEEP_APART_PROBES 5  /* probe intervals. A suspicion is fresh for so long, and wrong ones are refuted meanwhile */
@@ -126,13 +127,22 @@ static void ask_again(struct detector *d, struct turn *turn, uint32_t slot, bool
     }
 }
 
-static void accuse_target(struct detector *d, struct turn *turn, const struct sweep_target *target)
+/* A small cluster needs most of its members as accusers, and gossip keeps only the latest accusation. So those who answered hear it from
+ * us. */
+static void accuse_target(struct detector *d, struct turn *turn, const struct sweep_ring *ring, const struct sweep_target *target)
 {
     struct hearsay_cause evidence = {
         .probe = {.direct = HEARSAY_PATH_SILENT, .waited_ms = (uint32_t)((turn->now - d->sweep.began_at) / 1000)}};
     struct claim_source source = {.reason = HEARSAY_BECAUSE_PROBE_FAILED, .evidence = &evidence};
     struct message_accusation claim = {target->incarnation, pool_name(members_read(d->members, target->slot)->identity),
                                        pool_name(members_read(d->members, d->members->self)->identity)};
+    uint8_t bytes[MESSAGE_BYTES_MAX];
+    for (uint32_t i = 0; i < ring->count && turn->population <= RUMORS_SMALL_CLUSTER; i++) {
+        if (ring->targets[i].state == SWEEP_ANSWERED && members_is_other_living(d->members, ring->targets[i].slot, NULL)) {
+            recipient_send(d->membership, turn, ring->targets[i].slot,
+                           message_bytes(&(struct message){.type = MESSAGE_SUSPECT, .accusation = claim}, bytes));
+        }
+    }
     claims_suspect(d->membership, turn, &claim, &source);
 }
 
@@ -153,7 +163,7 @@ static bool step_on_ring(struct detector *d, struct turn *turn, unsigned number)
             ask_again(d, turn, target->slot, asked++ < SWEEP_DIALS);
         } else if (target->state == SWEEP_ASKED_AGAIN) {
             target->state = SWEEP_JUDGED;
-            accuse_target(d, turn, target);
+            accuse_target(d, turn, ring, target);
         }
     }
     if ((answers < answers_needed(turn) && ask_further(d, turn, number)) || asked > 0) {

@@ -3,6 +3,7 @@
  * The user's wishes and the world's stream inputs: checks at the door, then one call to the part that does it.
  */
 #include "core/node/node.h"
+#include "core/serf/catch_up.h"
 
 #include "core/membership/own_member.h"
 #include "core/serf/user_messages.h"
@@ -202,6 +203,14 @@ uint32_t hearsay_events_queued(const struct hearsay_node *node)
     return node->serf.events.waiting_count;
 }
 
+void hearsay_flush_events(struct hearsay_node *node, uint64_t now)
+{
+    struct turn *turn = node_begin(node, now);
+    events_send_all(&node->serf.events, &node->membership, turn);
+    catch_up_tell_own(&node->serf, &node->membership, turn);
+    node_end(node);
+}
+
 uint32_t hearsay_events_needed_ms(const struct hearsay_node *node)
 {
     uint32_t needed = history_age_ms(&node->turn, history_needed_from(&node->serf.histories[HISTORY_EVENTS]));
@@ -211,7 +220,7 @@ uint32_t hearsay_events_needed_ms(const struct hearsay_node *node)
 hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, const char *name, uint64_t life, uint64_t next, uint32_t age_ms)
 {
     const struct members *m = &node->membership.members;
-    struct history *h = &node->serf.histories[HISTORY_EVENTS];
+    struct history *h = &node->serf.histories[history_kind_of(life)];
     if (name != NULL && !is_name(name)) {
         return HEARSAY_ERR_NAME;
     }
@@ -219,10 +228,11 @@ hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, cons
         return HEARSAY_ERR_OPTION;
     }
     struct turn *turn = node_begin(node, now);
-    struct repair_position position = {HISTORY_EVENTS, life, next, age_ms, bytes_of_string(name != NULL ? name : members_name(m, m->self))};
+    struct repair_position position = {(uint8_t)h->kind, life, next, age_ms, bytes_of_string(name != NULL ? name : members_name(m, m->self))};
     if (life == 0) {
         user_state_restore(&node->serf, (int64_t)turn->host_now - (int64_t)age_ms * 1000);
     }
+    node->serf.restored_life = life;
     bool is_done = life == 0 || history_restore(h, turn, &position, name == NULL);
     node_end(node);
     return is_done ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
@@ -236,9 +246,38 @@ hearsay_err hearsay_restore_event(struct hearsay_node *node, uint64_t now, uint6
     }
     struct serf_user_event event = event_of(name, payload.data, payload.size, coalesce);
     event.ltime = ltime;
-    hearsay_err err = events_restore(&node->serf.events, node_begin(node, now), &event, number, age_ms);
+    const struct history *h = &node->serf.histories[history_kind_of(node->serf.restored_life)];
+    const struct history_sender *s = history_find(h, node->serf.restored_life);
+    if (s == NULL || number == 0 || number >= SERF_NUMBER_MAX) {
+        return HEARSAY_ERR_OPTION;
+    }
+    struct turn *turn = node_begin(node, now);
+    struct serf_stamp stamp = {.life = s->life, .number = number, .age_ms = age_ms, .sender = bytes_of(s->name, s->name_size)};
+    stamp = history_stamp(h, turn, stamp, s->life == h->restored[0] ? h->restored[1] : 0);
+    hearsay_err err = h->kind == HISTORY_LARGE ? large_events_restore(&node->replication.large_events, turn, event.name, payload, &stamp)
+                                               : events_restore(&node->serf.events, turn, &event, &stamp);
     node_end(node);
     return err;
+}
+
+bool hearsay_next_past_event(const struct hearsay_node *node, size_t sender, uint64_t number, struct hearsay_past_event *event)
+{
+    const struct history *h = &node->serf.histories[HISTORY_EVENTS];
+    if (sender >= h->count) {
+        sender -= h->count;
+        h = &node->serf.histories[HISTORY_LARGE];
+    }
+    if (sender >= h->count) {
+        return false;
+    }
+    const struct history_sender *s = h->senders[sender];
+    uint32_t at = history_index(s, number);
+    uint64_t kept = at < s->first + s->count && s->entries[at]->number < s->next ? s->entries[at]->number : s->next;
+    if (number >= s->next || kept != number || !history_describe(h, &node->turn, s->entries[at], event)) {
+        *event = (struct hearsay_past_event){.from = s->name, .life = s->life, .number = number, .is_missed = true,
+                                             .last_number = kept == number && number < s->next ? number : kept - 1};
+    }
+    return true;
 }
 
 hearsay_err hearsay_broadcast(struct hearsay_node *node, uint64_t now, const void *data, size_t size)

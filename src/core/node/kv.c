@@ -12,6 +12,9 @@
 void hearsay_set_wall_clock(struct hearsay_node *node, uint64_t now, uint64_t unix_ms)
 {
     struct turn *turn = node_begin(node, now);
+    if (node->wall_ms != 0 && unix_ms > node_wall_ms(node) + 1000) { /* the machine may have slept */
+        user_state_on_lost_time(&node->serf, unix_ms - node_wall_ms(node));
+    }
     node->wall_ms = unix_ms;
     node->wall_at = turn->host_now;
     if (node->replica != NULL && unix_ms > 0) {
@@ -42,6 +45,7 @@ void hearsay_store_load_clock(struct hearsay_node *node, uint64_t now, uint64_t 
 
 void hearsay_store_resumed(struct hearsay_node *node, uint64_t now, uint64_t suspended_ms)
 {
+    user_state_on_lost_time(&node->serf, suspended_ms);
     if (node->replica != NULL) {
         replica_on_resumed(node->replica, node_begin(node, now), suspended_ms);
         node_end(node);

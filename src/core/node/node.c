@@ -35,9 +35,8 @@ static void on_change(void *context, struct turn *turn, uint32_t slot, enum memb
     if (change == MEMBERS_RESTARTED) {
         return; /* it is for the program; the parts have their own signs */
     }
-    if (change == MEMBERS_JOINED && slot != node->membership.members.self) {
-        history_join(&node->serf.histories[HISTORY_EVENTS], (int64_t)turn->host_now);
-        history_join(&node->serf.histories[HISTORY_NOTICES], (int64_t)turn->host_now);
+    for (unsigned kind = 0; kind < HISTORY_KINDS && change == MEMBERS_JOINED && slot != node->membership.members.self; kind++) {
+        history_join(&node->serf.histories[kind], (int64_t)turn->host_now);
     }
     bool is_disputed = change == MEMBERS_CONFLICT && slot == node->membership.members.self;
     if (is_disputed) {
@@ -77,6 +76,9 @@ static void route_abilities(void *context, struct turn *turn, uint32_t slot, uin
     struct hearsay_node *node = context;
     replication_on_able(&node->replication, turn, slot, fresh);
     event_flow_on_able(&node->serf.events.flow, turn, abilities);
+    if ((abilities & HEARSAY_CAN_REPAIR) == 0) {
+        events_on_cleared(&node->serf.events, slot);
+    }
     sets_on_able(node->sets, turn, slot, abilities);
     claims_ask_life(&node->membership, turn, slot, (abilities & HEARSAY_TELLS_LIFE) != 0);
 }
@@ -332,8 +334,9 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
     site_map_init(&node->membership.sites, o->personality == HEARSAY_SERF ? o->site_tag : NULL);
     turn->abilities |= node->membership.sites.tag != 0 && o->announce_abilities ? HEARSAY_KNOWS_SITES : 0;
     node->anti_entropy = (struct anti_entropy){.membership = &node->membership, .streams = &node->streams};
-    history_init(&node->serf.histories[HISTORY_EVENTS], HISTORY_EVENTS, &node->serf.sketch);
-    history_init(&node->serf.histories[HISTORY_NOTICES], HISTORY_NOTICES, &node->serf.sketch);
+    for (enum history_kind kind = 0; kind < HISTORY_KINDS; kind++) {
+        history_init(&node->serf.histories[kind], kind, &node->serf.sketch);
+    }
     presence_init(&node->serf.presence, turn, &node->serf.histories[HISTORY_NOTICES]);
     events_init(&node->serf.events, turn, &node->serf.histories[HISTORY_EVENTS]);
     queries_init(&node->serf.queries, turn);
@@ -379,7 +382,7 @@ struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options
     init_turn(node, now);
     init_parts(node, options);
     node->replica = options->store ? replica_create(&node->turn, options) : NULL;
-    node->replication = (struct replication){.membership = &node->membership, .abilities = &node->abilities};
+    node->replication = (struct replication){.membership = &node->membership, .abilities = &node->abilities, .serf = &node->serf};
     node->problems = options->diagnosis ? hearsay_problems_create(memory, NULL, NULL) : NULL;
     node->document.memory = &node->memory;
     if ((options->diagnosis && node->problems == NULL) || (options->store && node->replica == NULL) ||
@@ -414,8 +417,9 @@ void hearsay_destroy(struct hearsay_node *node)
     streams_deinit(&node->streams, &memory);
     presence_deinit(&node->serf.presence, &memory);
     events_deinit(&node->serf.events, &memory);
-    history_deinit(&node->serf.histories[HISTORY_EVENTS], &memory);
-    history_deinit(&node->serf.histories[HISTORY_NOTICES], &memory);
+    for (unsigned kind = 0; kind < HISTORY_KINDS; kind++) {
+        history_deinit(&node->serf.histories[kind], &memory);
+    }
     queries_deinit(&node->serf.queries, &memory);
     suspicions_deinit(&node->membership.suspicions, &memory);
     buffer_deinit(&node->membership.news.log);

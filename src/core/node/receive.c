@@ -86,7 +86,9 @@ void receive_packet(struct hearsay_node *node, struct arrival a, const struct he
             sets_on_packet(node->sets, a.turn, packet.parts[i], from);
         } else if (repair_message_decode(packet.parts[i], &repair)) {
             a.is_repair |= repair.kind == REPAIR_FACTS;
-            if (a.speaker != MEMBERS_NONE && (repair.kind == REPAIR_POSITIONS || repair.kind == REPAIR_GONE || pings_may_answer(&a))) {
+            if (a.speaker != MEMBERS_NONE && repair.kind == REPAIR_FETCH) {
+                large_events_on_fetchable(&node->replication.large_events, a.turn, a.speaker, reader_of(repair.body));
+            } else if (a.speaker != MEMBERS_NONE && (repair.kind == REPAIR_POSITIONS || repair.kind == REPAIR_GONE || pings_may_answer(&a))) {
                 anti_entropy_on_message(&node->anti_entropy, a.turn, a.speaker, &repair);
             }
         } else if (packet.count == 1 && direct_message_decode(packet.parts[0], false, &direct)) {

@@ -84,6 +84,7 @@ const char *hearsay_event_text(enum hearsay_event_type type)
         [HEARSAY_SET_ROW_FAILED] = "set-row-failed",
         [HEARSAY_SET_SLOW] = "set-slow",
         [HEARSAY_EVENTS_MISSED] = "events-missed",
+        [HEARSAY_EVENTS_SKIPPED] = "events-skipped",
         [HEARSAY_ANSWER_TOO_LARGE] = "answer-too-large",
         [HEARSAY_MEMBER_RESTART] = "member-restart",
         [HEARSAY_DIRECT_MESSAGE] = "direct-message",

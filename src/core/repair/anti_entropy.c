@@ -124,6 +124,9 @@ void anti_entropy_on_sum(struct anti_entropy *a, struct turn *turn, uint32_t slo
     if (own == 0 || sum == 0 || !members_is_other_living(&a->membership->members, slot, NULL)) {
         return;
     }
+    if (own == sum) {
+        events_on_cleared(&a->streams->serf->events, slot);
+    }
     if (own == sum && gone_sum != 0 && turn->options->personality == HEARSAY_SERF) {
         difference = (own_gone_sum(a, turn) | 1) ^ gone_sum;
     }
@@ -185,8 +188,9 @@ static void send_facts(const struct anti_entropy *a, struct turn *turn, uint32_t
     repair_message_encode(&w, REPAIR_FACTS, bytes_of(NULL, 0));
     struct recipient_batch batch = {.membership = a->membership, .turn = turn, .slot = to, .head = writer_bytes(&w)};
     fill_filter(set);
-    add_positions(&a->streams->serf->histories[HISTORY_EVENTS], &batch, set);
-    add_positions(&a->streams->serf->histories[HISTORY_NOTICES], &batch, set);
+    for (unsigned kind = 0; kind < HISTORY_KINDS; kind++) {
+        add_positions(&a->streams->serf->histories[kind], &batch, set);
+    }
     for (uint32_t slot = 0; slot < m->used && set->facts.count > 0; slot++) {
         members_fetch_next(m, slot);
         if (members_is_living(m, slot) && take_fact(set, members_fact(members_at(m, slot))) && turn->answers < FACT_PACKETS_MAX) {

@@ -320,6 +320,7 @@ static void hear_item(struct fetch *s, struct turn *turn, uint32_t slot, struct 
 {
     struct reader sections = m->sections, body;
     enum store_message_section_type type;
+    struct fetch_body event = {.kind = 0};
     bool is_sound = true;
     if (!w.is_event) {
         drop_want(s, find_want(s, w.id)); /* a value that is too large for an answer is offered again */
@@ -327,8 +328,13 @@ static void hear_item(struct fetch *s, struct turn *turn, uint32_t slot, struct 
     while (store_message_next_section(&sections, &type, &body)) {
         if (type == STORE_MESSAGE_ENTRIES && !w.is_event) {
             hear_entries(s, turn, slot, body, w.how);
+        } else if (type == STORE_MESSAGE_STAMP) {
+            event.stamp = serf_stamp_decode(body);
         } else if (type == STORE_MESSAGE_BODY && w.is_event) {
-            is_sound = s->listener->on_event(s->context, turn, slot, w.id, body);
+            bool is_wanted = reader_u64(&body) == w.id;
+            event.kind = is_wanted ? reader_u8(&body) : 0;
+            event.bytes = reader_take(&body, reader_left(&body));
+            is_sound = s->listener->on_event(s->context, turn, slot, w.id, &event);
         }
     }
     if (w.is_event && is_sound) {
@@ -401,18 +407,24 @@ static void refuse(struct fetch *s, struct turn *turn, uint32_t stream, enum sto
     links_send(turn, stream, writer_bytes(&w));
 }
 
-static void upload_event(struct fetch *s, struct turn *turn, uint32_t stream, uint64_t id, struct hearsay_bytes event)
+static void upload_event(struct fetch *s, struct turn *turn, uint32_t stream, uint64_t id, const struct fetch_body *event)
 {
+    size_t most = STORE_MESSAGE_HEAD_BYTES + 96 + HEARSAY_NAME_MAX + event->bytes.size;
     struct store_message_head head = exchange_head(s->exchange, turn, STORE_MESSAGE_ITEM);
     struct buffer bytes;
     buffer_init(&bytes, turn->memory);
-    if (buffer_reserve(&bytes, STORE_MESSAGE_HEAD_BYTES + 32 + event.size)) {
-        struct writer w = writer_of(bytes.data, STORE_MESSAGE_HEAD_BYTES + 32 + event.size);
+    if (buffer_reserve(&bytes, most)) {
+        struct writer w = writer_of(bytes.data, most);
         store_message_put_head(&w, &head);
+        if (event->stamp.number != 0) {
+            size_t stamp = store_message_begin(&w, STORE_MESSAGE_STAMP);
+            serf_stamp_encode(&w, &event->stamp);
+            store_message_end(&w, stamp);
+        }
         size_t begun = store_message_begin(&w, STORE_MESSAGE_BODY);
         store_message_put_u64(&w, id);
-        writer_u8(&w, FETCH_KIND_EVENT);
-        writer_put(&w, event.data, event.size);
+        writer_u8(&w, event->kind);
+        writer_put(&w, event->bytes.data, event->bytes.size);
         store_message_end(&w, begun);
         links_send(turn, stream, writer_bytes(&w));
     } else {
@@ -452,15 +464,15 @@ void fetch_on_fetch(struct fetch *s, struct turn *turn, uint32_t peer, uint32_t 
             continue;
         }
         const struct entry *entry = type == STORE_MESSAGE_IDS ? NULL : find_entry(s, peer, id);
-        struct hearsay_bytes event = type == STORE_MESSAGE_IDS ? s->listener->find_event(s->context, id) : bytes_of(NULL, 0);
-        if (entry == NULL && event.size == 0) {
+        struct fetch_body event = type == STORE_MESSAGE_IDS ? s->listener->find_event(s->context, turn, id) : (struct fetch_body){.kind = 0};
+        if (entry == NULL && event.bytes.size == 0) {
             refuse(s, turn, stream, STORE_MESSAGE_NOT_FOUND);
         } else if (!may_upload(s, stream, id)) {
             refuse(s, turn, stream, STORE_MESSAGE_BUSY);
         } else if (entry != NULL) {
             upload_entry(s, turn, peer, stream, entry);
         } else {
-            upload_event(s, turn, stream, id, event);
+            upload_event(s, turn, stream, id, &event);
         }
         return; /* a peer asks for one item at a time */
     }

@@ -9,10 +9,18 @@
 #define HEARSAY_REPLICATION_FETCH_H
 
 #include "core/replication/exchange.h"
+#include "core/wire/serf_message.h"
 
 #define FETCH_LINES 4
 #define FETCH_UPLOADS 32
-#define FETCH_KIND_EVENT 1 /* of a body */
+#define FETCH_KIND_EVENT 1   /* of a body: a large event */
+#define FETCH_KIND_MESSAGE 2 /* a numbered user message that is too long for some paths */
+
+struct fetch_body {
+    uint8_t kind;
+    struct hearsay_bytes bytes;
+    struct serf_stamp stamp; /* of a large event; number 0 = none */
+};
 
 struct fetch_want;
 
@@ -27,9 +35,9 @@ struct fetch_line {
 struct fetch_listener {
     void (*on_entries)(void *context, struct turn *turn, uint32_t peer, struct reader body, unsigned how);
     /* Returns false if the body is not that event. Another holder is asked then. */
-    bool (*on_event)(void *context, struct turn *turn, uint32_t slot, uint64_t id, struct reader body);
+    bool (*on_event)(void *context, struct turn *turn, uint32_t slot, uint64_t id, const struct fetch_body *body);
     /* Returns no bytes if the event is unknown. */
-    struct hearsay_bytes (*find_event)(void *context, uint64_t id);
+    struct fetch_body (*find_event)(void *context, const struct turn *turn, uint64_t id);
 };
 
 struct fetch {

@@ -19,8 +19,9 @@
 #define TOLD_PER_ROUND 3
 #define TOLD_AT_ONCE 64
 #define ASK_EVERY_ROUNDS 16 /* who did not answer is asked again what it can */
-#define HEAD_BYTES 9        /* a number that makes it unique 8, size of the name 1 */
-#define FALLBACK_MARK "item\1" /* begins that number */
+#define HEAD_BYTES HISTORY_LARGE_HEAD
+#define FALLBACK_MARK "item\1" /* begins the number that makes it unique */
+#define STAMPED_MARK "num\1"
 #define DELAYED_MAX 64
 
 struct large_event {
@@ -29,7 +30,7 @@ struct large_event {
     uint64_t sender; /* reputation key */
     bool is_judged, is_rejected;
     uint32_t size;
-    uint8_t *data; /* head, name, payload */
+    uint8_t *data; /* head, name, payload; only the head if the history has the event */
 };
 
 struct large_events_kept {
@@ -50,9 +51,9 @@ struct large_events_kept {
     uint32_t delayed_count;
 };
 
-void large_events_init(struct large_events *l, struct fetch *fetch, struct abilities *abilities)
+void large_events_init(struct large_events *l, struct fetch *fetch, struct abilities *abilities, struct serf *serf)
 {
-    *l = (struct large_events){.abilities = abilities, .fetch = fetch};
+    *l = (struct large_events){.serf = serf, .abilities = abilities, .fetch = fetch};
 }
 
 void large_events_deinit(struct large_events *l, const struct hearsay_allocator *memory)
@@ -97,6 +98,16 @@ static bool is_fallback(const uint8_t *event)
     return memcmp(event, FALLBACK_MARK, sizeof FALLBACK_MARK - 1) == 0;
 }
 
+static bool has_numbers(const struct turn *turn)
+{
+    return turn->options->personality == HEARSAY_SERF && features_repair(turn->options);
+}
+
+static bool is_stamped(const struct turn *turn, const uint8_t *event)
+{
+    return has_numbers(turn) && memcmp(event, STAMPED_MARK, sizeof STAMPED_MARK - 1) == 0;
+}
+
 static bool is_meant_for(const uint8_t *event, const struct member *member)
 {
     return !is_fallback(event) || (abilities_of(member) & HEARSAY_CAN_ITEMS) == 0;
@@ -132,10 +143,21 @@ static bool is_recent(const struct large_event *e, const struct turn *turn)
     return e->is_judged && turn->now - e->came_at < RECENT_US;
 }
 
-struct hearsay_bytes large_events_find(const struct large_events *l, uint64_t id)
+struct fetch_body large_events_find(const struct large_events *l, const struct turn *turn, uint64_t id)
 {
     const struct large_event *e = find(l->kept, id);
-    return e == NULL || !e->is_judged ? bytes_of(NULL, 0) : bytes_of(e->data, e->size);
+    if (e != NULL && !is_stamped(turn, e->data)) {
+        return (struct fetch_body){FETCH_KIND_EVENT, e->is_judged ? bytes_of(e->data, e->size) : bytes_of(NULL, 0), {0}};
+    }
+    const struct history *large = &l->serf->histories[HISTORY_LARGE];
+    const struct history_entry *entry = history_find_id(large, id);
+    if (entry != NULL && !entry->is_withheld) {
+        const struct history_sender *s = entry->sender;
+        struct serf_stamp stamp = {s->life, entry->number, history_age_ms(turn, entry->sent_at), bytes_of(s->name, s->name_size), {0}};
+        return (struct fetch_body){FETCH_KIND_EVENT, bytes_of(entry->bytes + 1, entry->size - 1), history_stamp(large, turn, stamp, s->former_life)};
+    }
+    entry = history_find_id(&l->serf->histories[HISTORY_EVENTS], id);
+    return (struct fetch_body){FETCH_KIND_MESSAGE, entry == NULL ? bytes_of(NULL, 0) : bytes_of(entry->bytes + 1, entry->size - 1), {0}};
 }
 
 /* ---- telling of them ------------------------------------------------------------------------------------------------------- */
@@ -265,20 +287,43 @@ static void deliver(struct turn *turn, const struct large_event *e)
     outbox_notify(turn->outbox, &event);
 }
 
-/* Keeps, delivers and announces; takes the data over. */
-static void accept(struct large_events *l, struct turn *turn, uint8_t *data, uint32_t size, uint32_t from)
+/* Delivers it in its turn. False if it is known, or if memory is out. */
+static bool add_to_history(struct large_events *l, struct turn *turn, uint64_t id, const struct fetch_body *event, uint32_t from)
+{
+    struct history *h = &l->serf->histories[HISTORY_LARGE];
+    struct history_entry *entry = history_add(h, turn, &event->stamp, event->bytes, (struct history_origin){from, from == MEMBERS_NONE});
+    if (entry != NULL) {
+        entry->id = id;
+        entry->is_withheld = from != MEMBERS_NONE && turn->options->judge_events;
+        h->own = event->stamp.life == h->life ? entry->sender : h->own;
+        history_deliver(h, turn, entry->sender);
+    }
+    return entry != NULL;
+}
+
+/* Keeps, delivers and announces. False if it is known, or if memory is out. */
+static bool accept(struct large_events *l, struct turn *turn, uint64_t id, const struct fetch_body *event, uint32_t from)
 {
     struct large_events_kept *k = l->kept;
+    bool has_stamp = is_stamped(turn, event->bytes.data);
+    uint32_t size = has_stamp ? HEAD_BYTES : (uint32_t)event->bytes.size;
+    uint8_t *data = memory_resize(turn->memory, NULL, size);
+    turn->counters->drop_no_memory += data == NULL;
+    if (data == NULL || (has_stamp && !add_to_history(l, turn, id, event, from))) {
+        memory_free(turn->memory, data);
+        return false;
+    }
+    memcpy(data, event->bytes.data, size);
     while (k->count > 0 && (k->count == KEPT_MAX || k->bytes + size > KEPT_BYTES_MAX)) {
         forget_event(k, turn, least_needed(k));
     }
     struct large_event *e = &k->list[k->count++];
-    *e = (struct large_event){.id = id_of(turn, bytes_of(data, size)), .came_at = turn->now, .from = from, .size = size, .data = data,
+    *e = (struct large_event){.id = id, .came_at = turn->now, .from = from, .size = size, .data = data,
                              .is_judged = from == MEMBERS_NONE || !turn->options->judge_events};
     k->bytes += size;
     k->seen[k->seen_next++ % SEEN_MAX] = e->id;
     e->sender = reputation_key(&l->fetch->membership->members, from);
-    if (is_meant_for_us(l, data)) {
+    if (!has_stamp && is_meant_for_us(l, data)) {
         turn->counters->large_events_in++;
         deliver(turn, e);
     }
@@ -286,9 +331,11 @@ static void accept(struct large_events *l, struct turn *turn, uint8_t *data, uin
     if (e->is_judged) {
         announce(l, turn, e);
     }
+    return true;
 }
 
-static hearsay_err send_marked(struct large_events *l, struct turn *turn, const char *mark, struct hearsay_bytes name, struct hearsay_bytes payload)
+static hearsay_err send_marked(struct large_events *l, struct turn *turn, const char *mark, struct hearsay_bytes name, struct hearsay_bytes payload,
+                               const struct serf_stamp *stamp)
 {
     if (name.size == 0 || name.size > 255) {
         return HEARSAY_ERR_NAME;
@@ -301,30 +348,54 @@ static hearsay_err send_marked(struct large_events *l, struct turn *turn, const 
     if (data == NULL) {
         return HEARSAY_ERR_NO_MEMORY;
     }
-    bytes_put_u64(data, rng_next(turn->rng)); /* the same words twice are two events */
+    bytes_put_u64(data, stamp->number != 0 ? bytes_mix(stamp->life, stamp->number) : rng_next(turn->rng)); /* the same words twice are two events */
     bytes_copy(data, mark, strlen(mark));
     data[8] = (uint8_t)name.size;
     bytes_copy(data + HEAD_BYTES, name.data, name.size);
     bytes_copy(data + HEAD_BYTES + name.size, payload.data, payload.size);
-    accept(l, turn, data, size, MEMBERS_NONE);
-    return HEARSAY_OK;
+    struct fetch_body event = {FETCH_KIND_EVENT, bytes_of(data, size), *stamp};
+    bool is_former = stamp->number != 0 && stamp->life != l->serf->histories[HISTORY_LARGE].life;
+    bool is_done = (is_former ? add_to_history : accept)(l, turn, id_of(turn, event.bytes), &event, MEMBERS_NONE);
+    memory_free(turn->memory, data);
+    return is_done ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
 }
 
 hearsay_err large_events_send(struct large_events *l, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload)
 {
-    return send_marked(l, turn, "", name, payload);
+    struct history *h = &l->serf->histories[HISTORY_LARGE];
+    struct hearsay_bytes self = pool_name(members_at(&l->fetch->membership->members, l->fetch->membership->members.self)->identity);
+    if (!has_numbers(turn)) {
+        return send_marked(l, turn, "", name, payload, &(struct serf_stamp){0});
+    }
+    if (turn->population > 1 && payload.size <= LARGE_EVENTS_MAX_BYTES && history_is_crowded(h, turn, HEAD_BYTES + name.size + payload.size)) {
+        return HEARSAY_ERR_BUSY;
+    }
+    struct serf_stamp stamp = {.life = history_own_life(h, turn, self), .number = h->own == NULL ? 1 : h->own->end, .sender = self};
+    stamp = history_stamp(h, turn, stamp, h->restored[0]);
+    return send_marked(l, turn, STAMPED_MARK, name, payload, &stamp);
+}
+
+hearsay_err large_events_restore(struct large_events *l, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload,
+                                 const struct serf_stamp *stamp)
+{
+    return send_marked(l, turn, STAMPED_MARK, name, payload, stamp);
 }
 
 hearsay_err large_events_send_fallback(struct large_events *l, struct turn *turn, struct hearsay_bytes name, struct hearsay_bytes payload)
 {
-    return send_marked(l, turn, FALLBACK_MARK, name, payload);
+    return send_marked(l, turn, FALLBACK_MARK, name, payload, &(struct serf_stamp){0});
 }
 
 bool large_events_judge(struct large_events *l, struct turn *turn, uint64_t id, bool is_good)
 {
     struct large_event *e = find(l->kept, id);
+    struct history_entry *entry = history_find_id(&l->serf->histories[HISTORY_LARGE], id);
+    bool was_withheld = entry != NULL && entry->is_withheld;
+    if (was_withheld) {
+        entry->is_withheld = !is_good;
+    }
     if (e == NULL || e->is_judged) {
-        return false;
+        return was_withheld;
     }
     if (is_good) {
         e->is_judged = true;
@@ -402,12 +473,26 @@ void large_events_on_ids(struct large_events *l, struct turn *turn, uint32_t slo
     }
 }
 
-bool large_events_on_body(struct large_events *l, struct turn *turn, uint32_t slot, uint64_t id, struct reader body)
+void large_events_on_fetchable(struct large_events *l, struct turn *turn, uint32_t slot, struct reader ids)
 {
-    uint64_t said = reader_u64(&body);
-    uint8_t kind = reader_u8(&body);
-    struct hearsay_bytes bytes = reader_take(&body, reader_left(&body));
-    bool is_sound = said == id && kind == FETCH_KIND_EVENT && bytes.size >= HEAD_BYTES + 1u && bytes.data[8] > 0 &&
+    uint64_t id;
+    while (has_numbers(turn) && store_message_next_number(&ids, &id) && fetch_take_offer(turn)) {
+        if (!has_lied(l->kept, id, slot)) {
+            fetch_want_event(l->fetch, turn, slot, id);
+        }
+    }
+}
+
+bool large_events_on_body(struct large_events *l, struct turn *turn, uint32_t slot, uint64_t id, const struct fetch_body *body)
+{
+    struct hearsay_bytes bytes = body->bytes;
+    struct serf_message m;
+    if (body->kind == FETCH_KIND_MESSAGE && serf_message_decode(bytes, &m) && m.type == SERF_USER_EVENT && has_numbers(turn) &&
+        m.stamp.number != 0 && bytes_mix(m.stamp.life, m.stamp.number) == id) {
+        events_hear(&l->serf->events, turn, &m, bytes, (struct event_source){.how = HEARSAY_HEARD_RUMOUR, .teller = slot, .is_repair = true});
+        return true;
+    }
+    bool is_sound = body->kind == FETCH_KIND_EVENT && bytes.size >= HEAD_BYTES + 1u && bytes.data[8] > 0 &&
                     bytes.size >= HEAD_BYTES + (size_t)bytes.data[8] && bytes.size <= HEAD_BYTES + 255u + LARGE_EVENTS_MAX_BYTES;
     if (!reserve(l, turn)) {
         turn->counters->drop_no_memory++;
@@ -417,15 +502,13 @@ bool large_events_on_body(struct large_events *l, struct turn *turn, uint32_t sl
         note_bad_source(l, turn, id, slot);
         return has_seen(l->kept, id);
     }
-    if (!is_meant_for_us(l, bytes.data)) { /* older members offer it to everybody */
-        l->kept->seen[l->kept->seen_next++ % SEEN_MAX] = id;
+    /* Older members offer fallbacks to everybody. They also drop stamps, and then the history asks another member. */
+    bool has_stamp = is_stamped(turn, bytes.data), is_useless = has_stamp ? body->stamp.number == 0 : !is_meant_for_us(l, bytes.data);
+    if (!is_useless && (has_stamp || !has_seen(l->kept, id))) {
+        is_useless = !accept(l, turn, id, body, slot) && has_stamp;
     }
-    uint8_t *data = has_seen(l->kept, id) ? NULL : memory_resize(turn->memory, NULL, bytes.size);
-    if (data != NULL) {
-        memcpy(data, bytes.data, bytes.size);
-        accept(l, turn, data, (uint32_t)bytes.size, slot);
-    } else if (!has_seen(l->kept, id)) {
-        turn->counters->drop_no_memory++;
+    if (is_useless) {
+        l->kept->seen[l->kept->seen_next++ % SEEN_MAX] = id;
     }
     return true;
 }

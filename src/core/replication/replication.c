@@ -368,16 +368,16 @@ static void on_fetched_entries(void *context, struct turn *turn, uint32_t peer, 
     (void)intake_receive(&r->store->intake, turn, peer, body, how);
 }
 
-static bool on_fetched_event(void *context, struct turn *turn, uint32_t slot, uint64_t id, struct reader body)
+static bool on_fetched_event(void *context, struct turn *turn, uint32_t slot, uint64_t id, const struct fetch_body *body)
 {
     struct replication *r = context;
     return large_events_on_body(&r->large_events, turn, slot, id, body);
 }
 
-static struct hearsay_bytes find_large_event(void *context, uint64_t id)
+static struct fetch_body find_large_event(void *context, const struct turn *turn, uint64_t id)
 {
     struct replication *r = context;
-    return large_events_find(&r->large_events, id);
+    return large_events_find(&r->large_events, turn, id);
 }
 
 static void init_store(struct replication *r, struct turn *turn, struct replica *replica)
@@ -410,7 +410,7 @@ bool replication_init(struct replication *r, struct turn *turn, struct replica *
         init_store(r, turn, replica);
     }
     fetch_init(&r->fetch, r->membership, exchange_of(r), &listener, r);
-    large_events_init(&r->large_events, &r->fetch, r->abilities);
+    large_events_init(&r->large_events, &r->fetch, r->abilities, r->serf);
     return replica == NULL || r->store != NULL;
 }
 

@@ -22,6 +22,7 @@ struct replication_store {
 struct replication {
     struct membership *membership;
     struct abilities *abilities;
+    struct serf *serf; /* has the history of large events */
 
     struct replication_store *store; /* NULL: the store is off */
     struct fetch fetch;              /* what is larger than a packet, with or without the store */

@@ -6,6 +6,7 @@
 
 #include "core/membership/abilities.h"
 #include "core/membership/recipient.h"
+#include "core/spread/packing.h"
 
 #define RANGES_MAX 24
 #define RESENT_PACKETS_MAX 16 /* in answer to one input */
@@ -17,6 +18,8 @@
 #define PATIENCE_US 3000000u         /* when members answer, but nobody has the number or has had it */
 #define PATIENCE_ABSENT_US 10000000u /* the same, while the sender is failed or unknown: all who answer may have just restarted */
 #define PATIENCE_SENDER_US 30000000u /* the same, while the sender lives and has not answered */
+#define DOUBT_MOST_US 120000000u
+#define FETCHED_MAX 64               /* ids in one answer */
 #define PATIENCE_ALONE_US 600000000u /* when nobody answers */
 
 static bool may_ask(const struct members *m, uint32_t slot)
@@ -78,7 +81,8 @@ static bool give_up(struct history *h, const struct members *m, struct turn *tur
     const struct history_search *search = &s->search;
     uint32_t sender = slot_of_sender(m, s), enough = m->listed + 1 < DENIALS_ENOUGH ? m->listed + 1 : DENIALS_ENOUGH;
     bool awaits_sender = !search->has_sender_answered && may_ask(m, sender);
-    bool is_absent = h->kind == HISTORY_EVENTS && !search->has_sender_answered && (sender == MEMBERS_NONE || !members_is_living(m, sender));
+    bool is_absent =
+        h->kind != HISTORY_NOTICES && !search->has_sender_answered && (sender == MEMBERS_NONE || !members_is_living(m, sender));
     uint64_t patience = search->answers == 0 ? PATIENCE_ALONE_US
                         : awaits_sender      ? PATIENCE_SENDER_US
                                              : (is_absent ? PATIENCE_ABSENT_US : PATIENCE_US) + 10 * turn->far_us;
@@ -104,11 +108,30 @@ static uint32_t longest_absence_ms(const struct members *m, const struct turn *t
     return longest < UINT32_MAX ? (uint32_t)longest : UINT32_MAX;
 }
 
+/* Doubts of this age are over. They end early when every member that may have sent a numbered event has shown that it did not. */
+static uint64_t doubt_us(struct events *e, const struct members *m, const struct turn *turn)
+{
+    uint64_t us = turn->host_now - e->doubted_at;
+    for (uint32_t slot = 0; slot < m->used; slot++) {
+        const struct member *member = members_at(m, slot);
+        bool may_send = slot != m->self && member->identity != NULL && member->status != MEMBERS_STATUS_LEFT &&
+                        (members_lives(member) || members_state_age_ms(member, turn) < DOUBT_MOST_US / 1000);
+        if (may_send && (slot >= EVENTS_CLEARED_MAX || (e->cleared[slot / 64] >> slot % 64 & 1) == 0)) {
+            return DOUBT_MOST_US;
+        }
+    }
+    e->doubted_at = turn->host_now;
+    memset(e->cleared, 0, sizeof e->cleared);
+    return us < DOUBT_MOST_US ? us : DOUBT_MOST_US;
+}
+
 void catch_up_on_timer(struct serf *serf, const struct membership *b, struct turn *turn, enum history_kind kind, bool is_isolated)
 {
     struct history *h = &serf->histories[kind];
+    bool is_searching = is_isolated;
     for (uint32_t i = 0, asked = 0; i < h->count; i++) {
         struct history_sender *s = h->senders[i];
+        is_searching |= s->next < s->end;
         if (s->search.ask_at == 0 || s->search.ask_at > turn->now) {
             continue;
         }
@@ -124,16 +147,42 @@ void catch_up_on_timer(struct serf *serf, const struct membership *b, struct tur
     if (history_wants_review(h, turn)) {
         history_review(h, turn, longest_absence_ms(&b->members, turn, is_isolated));
     }
+    if (kind == HISTORY_EVENTS && serf->events.has_doubts) {
+        bool has_skipped = h->skipped_at != 0 && turn->now - h->skipped_at < 2 * (uint64_t)DOUBT_MOST_US;
+        events_settle_doubts(&serf->events, turn, is_searching ? UINT64_MAX : doubt_us(&serf->events, &b->members, turn), !has_skipped);
+    }
     history_tidy(h, turn);
+}
+
+void catch_up_tell_own(const struct serf *serf, struct membership *b, struct turn *turn)
+{
+    uint8_t body[2 * REPAIR_POSITION_BYTES];
+    struct writer w = writer_of(body, sizeof body);
+    for (const struct history *h = serf->histories; h < serf->histories + HISTORY_KINDS; h++) {
+        if (h->own != NULL && h->kind != HISTORY_NOTICES) {
+            history_put_position(h, turn, h->own, &w);
+        }
+    }
+    struct ring_links links = rings_links(b, turn);
+    for (uint32_t i = 0; i < links.count && w.size > 0; i++) {
+        recipient_send_repair(b, turn, links.slots[i], REPAIR_POSITIONS, writer_bytes(&w));
+    }
 }
 
 /* ---- answering ---- */
 
-static void resend(struct serf *serf, struct recipient_batch *batch, struct history_entry *e)
+/* Some paths drop large datagrams, so the asker also learns the ids by which it can fetch long messages over TCP. */
+static void resend(struct serf *serf, struct recipient_batch *batch, struct history_entry *e, enum history_kind kind,
+                   struct repair_words *ids)
 {
-    serf_message_set_age(e->bytes + 1, e->size - 1, history_age_ms(batch->turn, e->sent_at));
-    recipient_add(batch, bytes_of(e->bytes, e->size));
-    events_charge(&serf->events, batch->turn, e->size);
+    if (kind != HISTORY_NOTICES && (kind == HISTORY_LARGE || e->size > PACKING_LARGE) && !e->is_withheld) {
+        ids->words[ids->count++] = e->id;
+    }
+    if (kind != HISTORY_LARGE) {
+        serf_message_set_age(e->bytes + 1, e->size - 1, history_age_ms(batch->turn, e->sent_at));
+        recipient_add(batch, bytes_of(e->bytes, e->size));
+        events_charge(&serf->events, batch->turn, e->size);
+    }
     batch->turn->counters->events_resent++;
 }
 
@@ -143,7 +192,7 @@ static uint64_t first_kept(const struct history_sender *s, const struct turn *tu
     uint32_t at = history_index(s, first), last = s->first + s->count;
     bool has_first = at < last && s->entries[at]->number == first;
     *gone_at = has_first ? INT64_MIN / 2 : s->gone_at;
-    if (!has_first && first >= s->next) {
+    if (has_first ? s->entries[at]->is_withheld && history_age_ms(turn, s->entries[at]->sent_at) <= horizon_ms : first >= s->next) {
         return 0;
     }
     for (; at < last && s->entries[at]->number < s->next && history_age_ms(turn, s->entries[at]->sent_at) > horizon_ms; at++) {
@@ -161,14 +210,17 @@ static void on_ask(struct serf *serf, const struct membership *b, struct turn *t
     repair_message_encode(&w, REPAIR_FACTS, bytes_of(NULL, 0));
     struct recipient_batch batch = {.membership = b, .turn = turn, .slot = slot, .head = writer_bytes(&w)};
     const struct history_sender *s = history_find(&serf->histories[question->history], question->life);
+    struct repair_words ids = {.count = 0};
     int64_t gone_at = 0;
     uint64_t first = question->ranges[0].first;
     uint64_t kept = s == NULL ? 0 : first_kept(s, turn, first, question->horizon_ms, &gone_at), sent = kept;
     for (unsigned i = 0; s != NULL && i < question->count; i++) {
         struct repair_range range = question->ranges[i];
         for (uint32_t at = history_index(s, range.first > sent ? range.first : sent);
-             at < s->first + s->count && s->entries[at]->number < range.end && turn->answers < RESENT_PACKETS_MAX; at++) {
-            resend(serf, &batch, s->entries[at]);
+             at < s->first + s->count && s->entries[at]->number < range.end && turn->answers < RESENT_PACKETS_MAX &&
+             ids.count < FETCHED_MAX;
+             at++) {
+            resend(serf, &batch, s->entries[at], (enum history_kind)question->history, &ids);
             sent = s->entries[at]->number + 1;
         }
     }
@@ -178,6 +230,12 @@ static void on_ask(struct serf *serf, const struct membership *b, struct turn *t
     repair_message_encode(&whole, REPAIR_RESENT, writer_bytes(&end));
     recipient_add(&batch, writer_bytes(&whole));
     recipient_flush(&batch);
+    if (ids.count > 0) {
+        uint8_t words[8 * FETCHED_MAX];
+        struct writer list = writer_of(words, sizeof words);
+        repair_message_encode_words(&list, &ids);
+        recipient_send_repair(b, turn, slot, REPAIR_FETCH, writer_bytes(&list));
+    }
 }
 
 static void on_resent(struct history *h, const struct membership *b, struct turn *turn, uint32_t slot, const struct repair_resent *resent)

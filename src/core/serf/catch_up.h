@@ -10,6 +10,8 @@
 #include "core/wire/repair_message.h"
 
 void catch_up_on_timer(struct serf *serf, const struct membership *b, struct turn *turn, enum history_kind kind, bool is_isolated);
+/* Tells our successors how far our own lives have got. */
+void catch_up_tell_own(const struct serf *serf, struct membership *b, struct turn *turn);
 /* REPAIR_POSITIONS, REPAIR_ASK or REPAIR_RESENT from the member in slot. */
 void catch_up_on_message(struct serf *serf, const struct membership *b, struct turn *turn, uint32_t slot,
                          const struct repair_message *message);

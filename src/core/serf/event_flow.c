@@ -18,6 +18,8 @@
 #define MIXED_US 60000000u
 #define PACKETS_USUAL 200 /* among hearsay nodes event_bytes_per_second paces events, unless eager_packets_per_second is lower */
 #define POSITION_OFFERS 2 /* members that hear of each batch of numbered events */
+#define TROUBLED_OFFERS 8 /* the same under loss or while members are suspected: all three tellers of a member may fail */
+#define LOSSY_COPIES 2    /* under loss, so many random members get each event too */
 #define OFFERED_SENDERS 4
 #define WANTED_PACKETS 8 /* in answer to one input; later offers bring the rest */
 #define OFFERS_LEAST 12  /* offers are cheap; a member whose three tellers crashed depends on them */
@@ -254,6 +256,12 @@ void event_flow_on_timer(struct event_flow *f, struct membership *b, struct turn
         for (uint32_t i = 0; i < f->links.count; i++) {
             send(&load, b, turn, f->links.slots[i]);
         }
+        uint32_t extra[LOSSY_COPIES];
+        uint32_t wanted = rings_carry_news(turn) && rings_are_lossy(&b->rings, turn) && !is_paced ? LOSSY_COPIES : 0;
+        uint32_t count = wanted == 0 ? 0 : site_map_choose(&b->sites, &b->members, turn, wanted, members_is_other_living, NULL, extra);
+        for (uint32_t i = 0; i < count; i++) {
+            send(&load, b, turn, extra[i]);
+        }
         for (struct flowing_event *e = load.fresh; e != load.end; e = e->next) {
             e->sent_at = turn->now;
             f->own_unsent -= e->from.size == 0;
@@ -389,7 +397,7 @@ static void offer_positions(struct event_flow *f, struct membership *b, struct t
     uint8_t body[OFFERED_SENDERS * REPAIR_POSITION_BYTES];
     struct writer w = writer_of(body, sizeof body);
     uint64_t lives[OFFERED_SENDERS] = {0};
-    uint32_t count = 0, slots[POSITION_OFFERS];
+    uint32_t count = 0, slots[TROUBLED_OFFERS];
     for (struct flowing_event *e = f->first, *next; e != NULL && e->sent_at > 0 && e->sent_at <= settled; e = next) {
         uint32_t at = 0;
         next = e->next;
@@ -405,7 +413,8 @@ static void offer_positions(struct event_flow *f, struct membership *b, struct t
             drop(f, turn, e);
         }
     }
-    count = count == 0 ? 0 : site_map_choose(&b->sites, &b->members, turn, POSITION_OFFERS, may_be_able, NULL, slots);
+    uint32_t offers = b->suspicions.first != NULL || rings_are_lossy(&b->rings, turn) ? TROUBLED_OFFERS : POSITION_OFFERS;
+    count = count == 0 ? 0 : site_map_choose(&b->sites, &b->members, turn, offers, may_be_able, NULL, slots);
     for (uint32_t i = 0; i < count; i++) {
         recipient_send_repair(b, turn, slots[i], REPAIR_POSITIONS, writer_bytes(&w));
     }

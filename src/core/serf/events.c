@@ -18,6 +18,8 @@
 /* When and how it came: at u64, how u8, address: size u8, port u16, 16 bytes; then name size u16, payload size u32, hash u32. */
 #define EVENT_HEARD 28
 #define EVENT_NUMBERED 0x80 /* in `how` */
+#define EVENT_IN_DOUBT 0x40
+#define DOUBT_ROUND_US 1000000u
 #define EVENT_BYTES_MAX (HEARSAY_EVENT_HARD_MAX + HEARSAY_NAME_MAX + 160)
 #define EVENT_HEAD (EVENT_HEARD + 10)
 
@@ -79,7 +81,7 @@ bool events_next(const struct events *e, uint64_t *position, struct hearsay_hear
         }
         const uint8_t *head = slot->events.data + begin;
         *hearing = (struct hearsay_hearing){.name = event.name, .payload = event.payload, .ltime = event.ltime, .at_us = bytes_get_u64(head),
-                                            .how = (enum hearsay_heard)(head[8] & ~EVENT_NUMBERED),
+                                            .how = (enum hearsay_heard)(head[8] & ~(EVENT_NUMBERED | EVENT_IN_DOUBT)),
                                             .from = {.size = head[9], .port = bytes_get_u16(head + 10)}};
         bytes_copy(hearing->from.bytes, head + 12, head[9]);
         *position = (uint64_t)at << 32 | offset;
@@ -100,12 +102,17 @@ static uint8_t *find_in_slot(const struct event_slot *slot, const struct serf_us
     return NULL;
 }
 
+static bool is_in_doubt(const struct serf_user_event *event, struct event_source source)
+{
+    return source.how == HEARSAY_HEARD_EXCHANGE && !source.ignores_numbers && !event->is_numbered;
+}
+
 static bool remember(struct event_slot *slot, struct turn *turn, const struct serf_user_event *event, struct event_source source)
 {
     uint8_t head[EVENT_HEAD] = {0};
     size_t before = slot->events.size;
     bytes_put_u64(head, turn->host_now);
-    head[8] = (uint8_t)(source.how | (event->is_numbered ? EVENT_NUMBERED : 0));
+    head[8] = (uint8_t)(source.how | (event->is_numbered ? EVENT_NUMBERED : 0) | (is_in_doubt(event, source) ? EVENT_IN_DOUBT : 0));
     if (source.from != NULL) {
         head[9] = source.from->size;
         bytes_put_u16(head + 10, source.from->port);
@@ -200,6 +207,10 @@ static enum ring_verdict add_to_ring(struct events *e, struct turn *turn, const 
         slot->count = 0;
     }
     uint8_t *known = find_in_slot(slot, event);
+    if (known != NULL && (known[8] & EVENT_IN_DOUBT) != 0 && !is_in_doubt(event, source)) {
+        known[8] = (uint8_t)((known[8] & ~EVENT_IN_DOUBT) | (event->is_numbered ? EVENT_NUMBERED : 0));
+        return event->is_numbered ? RING_KNOWN : RING_NEW;
+    }
     if (known != NULL) {
         bool is_claimed = source.how != HEARSAY_HEARD_EXCHANGE && event->is_numbered && (known[8] & EVENT_NUMBERED) == 0;
         known[8] |= is_claimed ? EVENT_NUMBERED : 0;
@@ -221,10 +232,39 @@ bool events_receive(struct events *e, struct turn *turn, const struct serf_user_
     enum ring_verdict verdict = is_too_large(turn, event) ? RING_FULL : add_to_ring(e, turn, event, source);
     turn->counters->drop_event_old += verdict == RING_OLD;
     turn->counters->drop_event_duplicate += verdict == RING_KNOWN;
-    if (verdict == RING_NEW && (!event->is_numbered || source.ignores_numbers)) {
+    if (verdict == RING_NEW && is_in_doubt(event, source)) {
+        if (!e->has_doubts) {
+            e->doubted_at = turn->host_now;
+            memset(e->cleared, 0, sizeof e->cleared);
+        }
+        e->has_doubts = true;
+        history_wake(e->history, turn, turn->now + DOUBT_ROUND_US);
+    } else if (verdict == RING_NEW && (!event->is_numbered || source.ignores_numbers)) {
         deliver(turn, event);
     }
     return verdict == RING_NEW;
+}
+
+void events_settle_doubts(struct events *e, struct turn *turn, uint64_t after_us, bool delivers)
+{
+    struct serf_user_event event;
+    e->has_doubts = false;
+    for (uint32_t i = 0; i < e->slot_count; i++) {
+        const struct event_slot *slot = &e->slots[(e->clock.time + i) % e->slot_count];
+        for (size_t at = 0, next = 0; events_next_in_slot(slot, &next, &event); at = next) {
+            uint8_t *head = slot->events.data + at;
+            bool is_due = (head[8] & EVENT_IN_DOUBT) != 0 && turn->host_now - bytes_get_u64(head) >= after_us;
+            head[8] &= is_due ? (uint8_t)~EVENT_IN_DOUBT : UINT8_MAX;
+            e->has_doubts |= (head[8] & EVENT_IN_DOUBT) != 0;
+            if (is_due && delivers) {
+                deliver(turn, &event);
+            }
+            turn->counters->drop_event_old += is_due && !delivers;
+        }
+    }
+    if (e->has_doubts) {
+        history_wake(e->history, turn, turn->now + DOUBT_ROUND_US);
+    }
 }
 
 void events_charge(struct events *e, const struct turn *turn, size_t size)
@@ -413,6 +453,16 @@ static void send_waiting(struct events *e, const struct membership *b, struct tu
     }
 }
 
+void events_send_all(struct events *e, struct membership *b, struct turn *turn)
+{
+    for (uint32_t left = UINT32_MAX; e->waiting_count + e->flow.own_unsent > 0 && e->waiting_count + e->flow.own_unsent < left;) {
+        left = e->waiting_count + e->flow.own_unsent;
+        e->full_at = e->flow.tokens_at = 0;
+        send_waiting(e, b, turn);
+        event_flow_on_timer(&e->flow, b, turn);
+    }
+}
+
 bool events_fit(const struct events *e, const struct turn *turn, const struct serf_user_event *event)
 {
     uint8_t bytes[EVENT_BYTES_MAX];
@@ -433,25 +483,20 @@ hearsay_err events_send(struct events *e, const struct membership *b, struct tur
     return err;
 }
 
-hearsay_err events_restore(struct events *e, struct turn *turn, const struct serf_user_event *event, uint64_t number, uint32_t age_ms)
+hearsay_err events_restore(struct events *e, struct turn *turn, const struct serf_user_event *event, const struct serf_stamp *stamp)
 {
     uint8_t bytes[EVENT_BYTES_MAX];
     struct writer w = writer_of(bytes, sizeof bytes);
-    struct history_sender *own = history_find(e->history, e->history->restored[0]);
-    if (own == NULL || number == 0 || number >= SERF_NUMBER_MAX) {
-        return HEARSAY_ERR_OPTION;
-    }
-    struct serf_stamp stamp = {.life = own->life, .number = number, .age_ms = age_ms, .sender = bytes_of(own->name, own->name_size)};
-    stamp = history_stamp(e->history, turn, stamp, e->history->restored[1]);
     (void)encode(&w, turn, event);
-    serf_stamp_encode(&w, &stamp);
+    serf_stamp_encode(&w, stamp);
     if (w.is_full || is_too_large(turn, event)) {
         return HEARSAY_ERR_TOO_LARGE;
     }
-    if (history_add(e->history, turn, &stamp, bytes_of(bytes + 1, w.size - 1), (struct history_origin){MEMBERS_NONE, true}) == NULL) {
+    struct history_entry *entry = history_add(e->history, turn, stamp, bytes_of(bytes + 1, w.size - 1), (struct history_origin){MEMBERS_NONE, true});
+    if (entry == NULL) {
         return HEARSAY_ERR_NO_MEMORY;
     }
-    history_deliver(e->history, turn, own);
+    history_deliver(e->history, turn, entry->sender);
     return HEARSAY_OK;
 }
 

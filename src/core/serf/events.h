@@ -2,7 +2,8 @@
  *
  * User events: sent, told on, delivered once. Those of hearsay nodes have numbers, and history.h delivers them. Those of Serf and of
  * earlier releases have none. A ring of the last event_buffer Lamport times recognises their duplicates, and hands all events to such
- * members with push/pull. Reference: serf serf.go (handleUserEvent).
+ * members with push/pull. Their states drop the numbers, so an event that is new in a state is in doubt: it waits until its numbered copy
+ * would have come. Reference: serf serf.go (handleUserEvent).
  */
 #ifndef HEARSAY_SERF_EVENTS_H
 #define HEARSAY_SERF_EVENTS_H
@@ -28,6 +29,8 @@ struct event_source {
     bool ignores_numbers;               /* a numbered event in a state is delivered like one without */
 };
 
+#define EVENTS_CLEARED_MAX 256
+
 struct own_event;
 
 struct events {
@@ -41,6 +44,9 @@ struct events {
     struct own_event *waiting, *last_waiting; /* of ours, the oldest first: they get their times when they leave */
     uint32_t waiting_count;
     size_t waiting_bytes;
+    bool has_doubts;
+    uint64_t doubted_at; /* host time. Since then … */
+    uint64_t cleared[EVENTS_CLEARED_MAX / 64]; /* … these slots have shown that they know no numbered event that we do not */
     uint64_t accounted;       /* each event before this Lamport time was heard or counted as lost; 0 = none was expected so far */
 };
 
@@ -48,6 +54,14 @@ void events_init(struct events *e, struct turn *turn, struct history *history);
 void events_deinit(struct events *e, const struct hearsay_allocator *memory);
 /* Delivers a new event to the host. True when it was new, so that it is told on. */
 bool events_receive(struct events *e, struct turn *turn, const struct serf_user_event *event, struct event_source source);
+static inline void events_on_cleared(struct events *e, uint32_t slot)
+{
+    if (slot < EVENTS_CLEARED_MAX) {
+        e->cleared[slot / 64] |= UINT64_C(1) << slot % 64;
+    }
+}
+/* Ends the doubts that have lasted for so long. The events are delivered, or else dropped. */
+void events_settle_doubts(struct events *e, struct turn *turn, uint64_t after_us, bool delivers);
 /* Asks for offered events that we lack, or sends those that a reply asks for. Answers go only to the address of a member. */
 void events_on_offer(struct events *e, struct membership *b, struct turn *turn, const struct event_offer *offer);
 /* Of the messages in one packet, events come in the order of their times: Serf packs the newest first. */
@@ -70,10 +84,12 @@ bool events_next(const struct events *e, uint64_t *position, struct hearsay_hear
 void events_hear(struct events *e, struct turn *turn, const struct serf_message *m, struct hearsay_bytes message, struct event_source source);
 /* One of ours: delivered here and told to everybody, in a burst a little later. HEARSAY_ERR_BUSY: too many wait. */
 hearsay_err events_send(struct events *e, const struct membership *b, struct turn *turn, const struct serf_user_event *event);
+/* Sends all that waits, whatever the rate. */
+void events_send_all(struct events *e, struct membership *b, struct turn *turn);
 /* Would events_send take it, judged by its size? */
 bool events_fit(const struct events *e, const struct turn *turn, const struct serf_user_event *event);
-/* An event of ours from a former run, under the own life that history_restore got last. It is not told to anybody who does not ask. */
-hearsay_err events_restore(struct events *e, struct turn *turn, const struct serf_user_event *event, uint64_t number, uint32_t age_ms);
+/* An event of ours from a former run, of a life that history_restore has got. It is not told to anybody who does not ask. */
+hearsay_err events_restore(struct events *e, struct turn *turn, const struct serf_user_event *event, const struct serf_stamp *stamp);
 /* So many bytes of events have travelled. All count against the rate, but only our own events wait for it. */
 void events_charge(struct events *e, const struct turn *turn, size_t size);
 

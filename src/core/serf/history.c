@@ -8,8 +8,14 @@
 #include "core/turn/outbox.h"
 #include "core/wire/message.h"
 
-#define SENDERS_MAX 65536
-#define OVERTAKEN_US 20000u /* a message that was only overtaken comes within this */
+#define SENDERS_MAX 65536      /* above it the oldest are forgotten */
+#define SENDERS_FEW 1024       /* so many senders of events are remembered for ever */
+#define AGE_MAX_MS 3456000000u /* 40 days */
+#define AGES_DIFFER_US 10000000
+#define LARGE_BYTES_MAX ((size_t)64 << 20)
+#define LARGE_COST_LEAST 16384
+#define LARGE_FETCH_US 3000000 /* for so long a large event of ours is not displaced by the next ones */
+#define OVERTAKEN_US 20000u    /* a message that was only overtaken comes within this */
 #define TIDY_APART_US 100000u
 #define NOTICES_SHARE 4           /* notices may take this share of event_history_mib, in addition */
 #define FORMER_WAIT_US 900000000u /* longer than any search, so it ends only a circle of lives that wait for each other */
@@ -19,17 +25,18 @@
 /* All nodes must agree on these two, or their sums differ. */
 static int64_t fact_us(const struct history *h)
 {
-    return h->kind == HISTORY_EVENTS ? 60 * MINUTE_US : MINUTE_US;
+    return h->kind != HISTORY_NOTICES ? 60 * MINUTE_US : MINUTE_US;
 }
 
 static int64_t sender_us(const struct history *h)
 {
-    return h->kind == HISTORY_EVENTS ? MINUTE_US * 60 * 24 : 2 * MINUTE_US;
+    return h->kind != HISTORY_NOTICES ? MINUTE_US * 60 * 24 : 2 * MINUTE_US;
 }
 
 static int64_t entry_us(const struct history *h, const struct turn *turn)
 {
-    return h->kind == HISTORY_EVENTS ? (int64_t)turn->options->event_history_s * 1000000 : MINUTE_US;
+    int64_t us = h->kind != HISTORY_NOTICES ? (int64_t)turn->options->event_history_s * 1000000 : MINUTE_US;
+    return h->kind == HISTORY_LARGE && us < 5 * MINUTE_US ? 5 * MINUTE_US : us; /* older members fetch them for so long */
 }
 
 static int64_t host_time(const struct turn *turn, uint32_t age_ms)
@@ -64,7 +71,15 @@ void history_deinit(struct history *h, const struct hearsay_allocator *memory)
 
 void history_join(struct history *h, int64_t at)
 {
+    at -= h->kind == HISTORY_LARGE ? MINUTE_US : 0; /* a newcomer gets those of the last minute */
     h->joined_at = at < h->joined_at ? at : h->joined_at;
+}
+
+void history_on_lost_time(struct history *h, uint64_t ms)
+{
+    if (h->joined_at != INT64_MAX && h->joined_at > INT64_MIN / 2) {
+        h->joined_at -= (int64_t)(ms < AGE_MAX_MS ? ms : AGE_MAX_MS) * 1000;
+    }
 }
 
 void history_wake(struct history *h, struct turn *turn, uint64_t at)
@@ -83,7 +98,7 @@ static void wake_by_host_time(struct history *h, struct turn *turn, int64_t at)
 static void wake_for_entries(struct history *h, struct turn *turn)
 {
     int64_t expiry = h->oldest->sent_at + entry_us(h, turn), review = h->reviewed_at + REVIEW_US;
-    wake_by_host_time(h, turn, h->kind == HISTORY_EVENTS && review < expiry ? review : expiry);
+    wake_by_host_time(h, turn, h->kind != HISTORY_NOTICES && review < expiry ? review : expiry);
 }
 
 /* ---- senders ---- */
@@ -123,9 +138,10 @@ static struct history_sender *find_or_add(struct history *h, struct turn *turn, 
     if (s != NULL) {
         return s;
     }
-    s = h->count < SENDERS_MAX && reserve_sender(h, turn) ? memory_zeros(turn->memory, sizeof *s + name.size + 1) : NULL;
+    bool has_room = h->count < SENDERS_MAX + SENDERS_MAX / 4 || life == h->life;
+    s = has_room && reserve_sender(h, turn) ? memory_zeros(turn->memory, sizeof *s + name.size + 1) : NULL;
     if (s == NULL) {
-        *(h->count < SENDERS_MAX ? &turn->counters->drop_no_memory : &turn->counters->drop_queue_full) += 1;
+        *(has_room ? &turn->counters->drop_no_memory : &turn->counters->drop_queue_full) += 1;
         return NULL;
     }
     s->life = life;
@@ -137,7 +153,7 @@ static struct history_sender *find_or_add(struct history *h, struct turn *turn, 
     uint32_t at = sender_index(h, life);
     memmove(h->senders + at + 1, h->senders + at, (h->count++ - at) * sizeof(void *));
     h->senders[at] = s;
-    wake_by_host_time(h, turn, s->touched_at + sender_us(h));
+    wake_by_host_time(h, turn, s->touched_at + (h->count > SENDERS_MAX ? 0 : sender_us(h)));
     return s;
 }
 
@@ -156,6 +172,7 @@ static void raise_end(struct history *h, struct turn *turn, struct history_sende
     if (end > s->end) {
         s->end = end;
         s->last_at = last_at;
+        s->is_age_restored = false;
         s->touched_at = host_time(turn, 0);
         update_fact(h, turn, s);
         wake_by_host_time(h, turn, s->fact != 0 ? last_at + fact_us(h) : s->touched_at + sender_us(h));
@@ -193,9 +210,31 @@ static struct history_entry *entry_of(const struct history_sender *s, uint64_t n
     return at < s->first + s->count && s->entries[at]->number == number ? s->entries[at] : NULL;
 }
 
-static size_t cost_of(size_t size)
+struct history_entry *history_find_id(const struct history *h, uint64_t id)
 {
-    return sizeof(struct history_entry) + 2 * sizeof(void *) + size;
+    struct history_entry *e = h->oldest;
+    while (e != NULL && e->id != id) {
+        e = e->newer;
+    }
+    return e;
+}
+
+static size_t cost_of(const struct history *h, size_t size)
+{
+    return sizeof(struct history_entry) + 2 * sizeof(void *) +
+           (h->kind == HISTORY_LARGE && size < LARGE_COST_LEAST ? LARGE_COST_LEAST : size);
+}
+
+static uint64_t bytes_max(const struct history *h, const struct turn *turn)
+{
+    return h->kind == HISTORY_LARGE ? LARGE_BYTES_MAX
+                                    : ((uint64_t)turn->options->event_history_mib << 20) / (h->kind == HISTORY_EVENTS ? 1 : NOTICES_SHARE);
+}
+
+bool history_is_crowded(const struct history *h, const struct turn *turn, size_t size)
+{
+    return h->bytes + cost_of(h, size + 1) > bytes_max(h, turn) && h->oldest != NULL && h->oldest->sender == h->own &&
+           host_time(turn, 0) - h->oldest->came_at < LARGE_FETCH_US;
 }
 
 static void drop_oldest(struct history *h, struct turn *turn)
@@ -211,7 +250,7 @@ static void drop_oldest(struct history *h, struct turn *turn)
     }
     s->gone_at = e->sent_at > s->gone_at ? e->sent_at : s->gone_at;
     h->oldest = e->newer;
-    h->bytes -= cost_of(e->size);
+    h->bytes -= cost_of(h, e->size);
     memory_free(turn->memory, e);
 }
 
@@ -235,12 +274,11 @@ static bool reserve_entry(struct history_sender *s, struct turn *turn)
 struct history_entry *history_add(struct history *h, struct turn *turn, const struct serf_stamp *stamp, struct hearsay_bytes message,
                                   struct history_origin origin)
 {
-    uint64_t most = ((uint64_t)turn->options->event_history_mib << 20) / (h->kind == HISTORY_EVENTS ? 1 : NOTICES_SHARE);
     struct history_sender *s = find_or_add(h, turn, stamp->life, stamp->sender);
     if (s == NULL || (stamp->number < s->next && !origin.is_own) || entry_of(s, stamp->number) != NULL) {
         return NULL;
     }
-    while (h->oldest != NULL && h->bytes + cost_of(message.size + 1) > most) {
+    while (h->oldest != NULL && h->bytes + cost_of(h, message.size + 1) > bytes_max(h, turn)) {
         drop_oldest(h, turn);
     }
     struct history_entry *e = reserve_entry(s, turn) ? memory_resize(turn->memory, NULL, sizeof *e + message.size + 1) : NULL;
@@ -251,6 +289,7 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
     *e = (struct history_entry){
         .sender = s, .number = stamp->number, .sent_at = host_time(turn, stamp->age_ms), .size = (uint32_t)message.size + 1};
     e->came_at = host_time(turn, 0);
+    e->id = bytes_mix(stamp->life, stamp->number);
     h->reviewed_at = h->oldest == NULL ? e->came_at : h->reviewed_at;
     e->bytes[0] = MESSAGE_USER;
     bytes_copy(e->bytes + 1, message.data, message.size);
@@ -259,7 +298,7 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
     s->entries[at] = e;
     *(h->oldest == NULL ? &h->oldest : &h->newest->newer) = e;
     h->newest = e;
-    h->bytes += cost_of(e->size);
+    h->bytes += cost_of(h, e->size);
     if (origin.is_own) {
         s->is_anchored = true;
     } else {
@@ -268,9 +307,9 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
     s->search.teller = s->search.ask_at == 0 ? origin.teller : s->search.teller;
     raise_end(h, turn, s, e->number + 1, e->sent_at);
     wake_for_entries(h, turn);
-    if (e->number == 1 && stamp->former.life != 0 && h->kind == HISTORY_EVENTS) {
+    if (e->number == 1 && stamp->former.life != 0 && h->kind != HISTORY_NOTICES) {
         uint64_t age_ms = (uint64_t)stamp->age_ms + stamp->former.before_ms;
-        struct repair_position former = {HISTORY_EVENTS, stamp->former.life, stamp->former.end,
+        struct repair_position former = {(uint8_t)h->kind, stamp->former.life, stamp->former.end,
                                          age_ms < UINT32_MAX ? (uint32_t)age_ms : UINT32_MAX, stamp->sender};
         s->former_life = former.life;
         s->former_end = former.end;
@@ -283,8 +322,9 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
 
 uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s)
 {
-    uint32_t age_ms = h->joined_at == INT64_MAX ? 0 : history_age_ms(turn, h->joined_at), most = (uint32_t)(sender_us(h) / 1000);
-    return s->is_anchored ? UINT32_MAX : age_ms < most ? age_ms : most; /* we may have had older ones, and forgotten the sender */
+    uint32_t age_ms = h->joined_at == INT64_MAX ? 0 : history_age_ms(turn, h->joined_at);
+    uint32_t most = h->kind == HISTORY_NOTICES ? (uint32_t)(sender_us(h) / 1000) : AGE_MAX_MS;
+    return s->is_anchored ? UINT32_MAX : age_ms < most ? age_ms : most;
 }
 
 bool history_concerns_us(const struct history *h, const struct turn *turn, const struct history_sender *s, int64_t sent_at)
@@ -292,36 +332,67 @@ bool history_concerns_us(const struct history *h, const struct turn *turn, const
     return history_age_ms(turn, sent_at) <= history_horizon_ms(h, turn, s);
 }
 
-static void notify_event(struct turn *turn, const struct history_sender *s, const struct history_entry *e)
+bool history_describe(const struct history *h, const struct turn *turn, const struct history_entry *e, struct hearsay_past_event *event)
 {
-    char name[HEARSAY_EVENT_HARD_MAX + 1];
+    struct hearsay_bytes bytes = bytes_of(e->bytes + 1, e->size - 1);
     struct serf_message m;
-    if (serf_message_decode(bytes_of(e->bytes + 1, e->size - 1), &m) && m.user_event.name.size < sizeof name) {
-        bytes_copy(name, m.user_event.name.data, m.user_event.name.size);
-        name[m.user_event.name.size] = 0;
-        turn->counters->events_in++;
-        outbox_notify(turn->outbox, &(struct hearsay_event){.type = HEARSAY_USER_EVENT,
-                                                            .name = name,
-                                                            .payload = m.user_event.payload,
-                                                            .ltime = m.user_event.ltime,
-                                                            .coalesce = m.user_event.coalesce,
-                                                            .from = s->name,
-                                                            .life = s->life,
-                                                            .number = e->number,
-                                                            .last_number = e->number,
-                                                            .age_us = (uint64_t)(host_time(turn, 0) - e->sent_at)});
+    *event = (struct hearsay_past_event){.from = e->sender->name,
+                                         .life = e->sender->life,
+                                         .number = e->number,
+                                         .last_number = e->number,
+                                         .age_us = (uint64_t)(host_time(turn, 0) - e->sent_at),
+                                         .is_large = h->kind == HISTORY_LARGE};
+    if (event->is_large) {
+        event->name = bytes_of(bytes.data + HISTORY_LARGE_HEAD, bytes.data[HISTORY_LARGE_HEAD - 1]);
+        event->payload = bytes_of(event->name.data + event->name.size, bytes.size - HISTORY_LARGE_HEAD - event->name.size);
+        return true;
     }
+    if (!serf_message_decode(bytes, &m) || m.user_event.name.size > HEARSAY_EVENT_HARD_MAX) {
+        return false;
+    }
+    event->name = m.user_event.name;
+    event->payload = m.user_event.payload;
+    event->ltime = m.user_event.ltime;
+    event->coalesce = m.user_event.coalesce;
+    return true;
+}
+
+/* Tells the host about the sender's numbers from the next one up to `end`. False if memory is out. */
+static bool notify(struct turn *turn, const struct history_sender *s, struct hearsay_event event, uint64_t end, int64_t sent_at)
+{
+    uint64_t lost = turn->counters->drop_no_memory;
+    event.from = s->name;
+    event.life = s->life;
+    event.number = s->next;
+    event.last_number = end - 1;
+    event.age_us = (uint64_t)(host_time(turn, 0) - sent_at);
+    outbox_notify(turn->outbox, &event);
+    return turn->counters->drop_no_memory == lost;
 }
 
 /* False if the event could not be handed to the host. */
 static bool deliver_one(struct history *h, struct turn *turn, struct history_sender *s, const struct history_entry *e)
 {
-    uint64_t lost = turn->counters->drop_no_memory;
+    char name[HEARSAY_EVENT_HARD_MAX + 1];
+    struct hearsay_past_event past;
+    struct hearsay_event event = {.type = HEARSAY_EVENTS_SKIPPED};
     s->is_anchored |= history_concerns_us(h, turn, s, e->sent_at);
-    if (h->kind == HISTORY_EVENTS && s->is_anchored && !e->is_spent) {
-        notify_event(turn, s, e);
+    if (h->kind == HISTORY_NOTICES) {
+        return true;
     }
-    return turn->counters->drop_no_memory == lost;
+    if (s->is_anchored && !e->is_spent && history_describe(h, turn, e, &past)) {
+        bytes_copy(name, past.name.data, past.name.size);
+        name[past.name.size] = 0;
+        *(past.is_large ? &turn->counters->large_events_in : &turn->counters->events_in) += 1;
+        event = (struct hearsay_event){.type = past.is_large ? HEARSAY_LARGE_EVENT : HEARSAY_USER_EVENT,
+                                       .name = name,
+                                       .payload = past.payload,
+                                       .ltime = past.ltime,
+                                       .coalesce = past.coalesce,
+                                       .change = past.is_large ? e->id : 0,
+                                       .member.is_self = past.is_large && s->life == h->life};
+    }
+    return notify(turn, s, event, e->number + 1, e->sent_at);
 }
 
 static bool awaits_former(const struct history *h, const struct turn *turn, const struct history_sender *s)
@@ -351,7 +422,10 @@ void history_deliver(struct history *h, struct turn *turn, struct history_sender
 
 uint64_t history_own_life(struct history *h, struct turn *turn, struct hearsay_bytes self)
 {
-    h->life = h->life != 0 ? h->life : bytes_hash(self, bytes_mix(rng_next(turn->rng), turn->host_now)) | 1;
+    if (h->life == 0) {
+        uint64_t random = bytes_hash(self, bytes_mix(rng_next(turn->rng), turn->host_now));
+        h->life = h->kind == HISTORY_LARGE ? random << 2 | 2 : random | 1;
+    }
     return h->life;
 }
 
@@ -388,19 +462,14 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
 {
     uint32_t at = history_index(s, s->next);
     to = at < s->first + s->count && s->entries[at]->number < to ? s->entries[at]->number : to < s->end ? to : s->end;
-    if (to > s->next && !is_silent && h->kind == HISTORY_EVENTS) {
-        uint64_t lost = turn->counters->drop_no_memory;
-        outbox_notify(turn->outbox, &(struct hearsay_event){.type = HEARSAY_EVENTS_MISSED,
-                                                            .from = s->name,
-                                                            .life = s->life,
-                                                            .number = s->next,
-                                                            .last_number = to - 1,
-                                                            .age_us = (uint64_t)(host_time(turn, 0) - gone_at)});
-        if (turn->counters->drop_no_memory != lost) {
-            return; /* the search goes on, and ends here again */
+    if (to > s->next && h->kind != HISTORY_NOTICES) {
+        if (!notify(turn, s, (struct hearsay_event){.type = is_silent ? HEARSAY_EVENTS_SKIPPED : HEARSAY_EVENTS_MISSED}, to, gone_at)) {
+            history_deliver(h, turn, s); /* the search goes on, and ends here again */
+            return;
         }
-        turn->counters->events_lost += to - s->next;
-        s->is_anchored = true;
+        turn->counters->events_lost += is_silent ? 0 : to - s->next;
+        s->is_anchored |= !is_silent;
+        h->skipped_at = turn->now;
     }
     if (to > s->next) {
         s->gone_at = gone_at > s->gone_at ? gone_at : s->gone_at;
@@ -415,17 +484,23 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
 void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here)
 {
     int64_t last_at = host_time(turn, position->age_ms);
-    bool is_forgotten = host_time(turn, 0) - last_at >= sender_us(h);
+    bool is_past = !history_concerns_us(h, turn, &(struct history_sender){.is_anchored = false}, last_at);
+    bool is_old = host_time(turn, 0) - last_at >= sender_us(h);
+    bool is_forgotten = h->kind == HISTORY_NOTICES ? is_old : is_past && h->count >= (is_old ? SENDERS_FEW : SENDERS_MAX - SENDERS_MAX / 4);
     struct history_sender *s = is_forgotten ? history_find(h, position->life) : find_or_add(h, turn, position->life, position->sender);
     if (s == NULL) {
         return;
     }
     check_own(h, s, position->end);
     raise_end(h, turn, s, position->end, last_at);
+    if (s->is_age_restored && position->end == s->end && last_at < s->last_at) {
+        s->last_at = last_at;
+        update_fact(h, turn, s);
+    }
     if (position->end > s->next && teller != UINT32_MAX && s->search.asks == 0) {
         s->search.teller = teller;
     }
-    if (!s->is_anchored && (starts_here || !history_concerns_us(h, turn, s, last_at))) {
+    if (!s->is_anchored && ((starts_here && h->kind == HISTORY_EVENTS) || is_past)) {
         history_skip(h, turn, s, position->end, last_at, true);
     } else {
         history_deliver(h, turn, s);
@@ -445,7 +520,7 @@ bool history_restore(struct history *h, struct turn *turn, const struct repair_p
         raise_end(h, turn, s, position->end, host_time(turn, position->age_ms));
         s->next = position->end > s->next ? position->end : s->next;
         s->gone_at = s->last_at;
-        s->is_anchored = true;
+        s->is_anchored = s->is_age_restored = true;
     }
     if (s != NULL && is_own) {
         h->restored[1] = h->restored[0];
@@ -458,7 +533,7 @@ bool history_restore(struct history *h, struct turn *turn, const struct repair_p
 
 bool history_wants_review(const struct history *h, const struct turn *turn)
 {
-    return h->kind == HISTORY_EVENTS && h->oldest != NULL && host_time(turn, 0) - h->reviewed_at >= REVIEW_US;
+    return h->kind != HISTORY_NOTICES && h->oldest != NULL && host_time(turn, 0) - h->reviewed_at >= REVIEW_US;
 }
 
 void history_review(struct history *h, const struct turn *turn, uint32_t away_ms)
@@ -479,11 +554,32 @@ static bool is_expired(const struct history *h, const struct turn *turn, const s
     return now - e->sent_at >= entry_us(h, turn) || (now - e->came_at >= MINUTE_US && e->sent_at < history_needed_from(h));
 }
 
+/* Senders that have not changed since this host time are forgotten. If there are too many, that is the oldest eighth of their time. */
+static int64_t forgotten_until(const struct history *h, int64_t now)
+{
+    int64_t first = now;
+    for (uint32_t i = 0; i < h->count && h->count > SENDERS_MAX; i++) {
+        const struct history_sender *s = h->senders[i];
+        first = s != h->own && s->next == s->end && s->touched_at < first ? s->touched_at : first;
+    }
+    return first < now ? first + (now - first) / 8 : h->kind == HISTORY_NOTICES || h->count > SENDERS_FEW ? now - sender_us(h) : INT64_MIN;
+}
+
+/* We could no longer tell its events from new ones, so those of their age concern us no more. */
+static void forget_sender(struct history *h, struct turn *turn, struct history_sender *s)
+{
+    int64_t half_age = (host_time(turn, 0) - s->last_at) / 2, until = s->last_at + (half_age < AGES_DIFFER_US ? half_age : AGES_DIFFER_US);
+    h->joined_at = h->kind != HISTORY_NOTICES && until > h->joined_at ? until : h->joined_at;
+    sketch_toggle(h->sketch, s->fact);
+    memory_free(turn->memory, s->entries);
+    memory_free(turn->memory, s);
+}
+
 void history_tidy(struct history *h, struct turn *turn)
 {
-    int64_t now = host_time(turn, 0);
+    int64_t now = host_time(turn, 0), until = forgotten_until(h, now);
     uint32_t kept = 0;
-    while (h->oldest != NULL && is_expired(h, turn, h->oldest)) {
+    while (h->oldest != NULL && (is_expired(h, turn, h->oldest) || h->oldest->came_at <= until)) {
         drop_oldest(h, turn);
     }
     if (h->oldest != NULL) {
@@ -491,15 +587,14 @@ void history_tidy(struct history *h, struct turn *turn)
     }
     for (uint32_t i = 0; i < h->count; i++) {
         struct history_sender *s = h->senders[i];
-        bool is_needed = s == h->own || s->count > 0 || (s->next < s->end && h->kind == HISTORY_EVENTS);
+        bool is_needed = s == h->own || s->count > 0 || (s->next < s->end && h->kind != HISTORY_NOTICES);
         update_fact(h, turn, s);
-        if (!is_needed && now - s->touched_at >= sender_us(h)) {
-            memory_free(turn->memory, s->entries);
-            memory_free(turn->memory, s);
+        if (!is_needed && s->touched_at <= until) {
+            forget_sender(h, turn, s);
             continue;
         }
         h->senders[kept++] = s;
-        if (s->fact != 0 || !is_needed) {
+        if (s->fact != 0 || (!is_needed && until != INT64_MIN)) {
             wake_by_host_time(h, turn, s->fact != 0 ? s->last_at + fact_us(h) : s->touched_at + sender_us(h));
         }
         if (s->search.ask_at != 0) {
@@ -507,4 +602,7 @@ void history_tidy(struct history *h, struct turn *turn)
         }
     }
     h->count = kept;
+    if (kept > SENDERS_MAX) {
+        wake_by_host_time(h, turn, now);
+    }
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
  * Numbered messages, by sender. A sender has a random life and counts from 1. A life's first event names the sender's
- * former life, if it knows one, and waits for that life's events. A node has two histories:
+ * former life, if it knows one, and waits for that life's events. A node has three histories:
  *  - User events. Each sender's are delivered once and in order, or reported as missed.
  *  - Notices: queries and intents. They count as they come, and are only kept for a minute.
+ *  - Large events, as user events. Their lives are even, and all others odd. Their entries are fetched (replication/large_events.h).
  * Recent messages are kept for members that missed them. This file sends nothing: catch_up.c asks and answers.
  */
 #ifndef HEARSAY_SERF_HISTORY_H
@@ -14,16 +15,21 @@
 #include "core/wire/repair_message.h"
 #include "core/wire/serf_message.h"
 
-enum history_kind { HISTORY_EVENTS, HISTORY_NOTICES, HISTORY_KINDS };
+#include <hearsay/hearsay.h>
+
+enum history_kind { HISTORY_EVENTS, HISTORY_NOTICES, HISTORY_LARGE, HISTORY_KINDS };
+
+#define HISTORY_LARGE_HEAD 9 /* of a large event: a number that makes it unique 8, size of the name 1; then name and payload */
 
 struct history_entry {
     struct history_entry *newer; /* by arrival, of any sender */
     struct history_sender *sender;
-    uint64_t number;
+    uint64_t number, id;      /* id: by which it is fetched */
     int64_t sent_at, came_at; /* host times; the first at the latest */
     uint32_t size;
-    bool is_spent;   /* the host has had it without its number */
-    uint8_t bytes[]; /* the user message, with its stamp */
+    bool is_spent;    /* the host has had it without its number */
+    bool is_withheld; /* no judge has approved it, so nobody gets it from us */
+    uint8_t bytes[];  /* a type byte, then the user message with its stamp, or the large event */
 };
 
 struct history_sender {
@@ -36,6 +42,7 @@ struct history_sender {
     uint32_t first, count, capacity;
     uint64_t former_life, former_end; /* our number 1 waits for that life's numbers below former_end */
     bool is_anchored;                 /* we have had one of its messages, so all later ones concern us */
+    bool is_age_restored;             /* last_at leaves out our downtime */
     /* The search for the number `next`, while next < end. It starts anew with each progress. */
     struct history_search {
         uint64_t ask_at, since; /* ask_at 0 = nothing is missing */
@@ -58,7 +65,8 @@ struct history {
     uint64_t restored[2];       /* our former lives: the latest, and the one before it */
     struct history_entry *oldest, *newest;
     size_t bytes;
-    int64_t joined_at;                   /* host time; what was sent earlier does not concern us. INT64_MAX = we have met nobody */
+    int64_t joined_at;   /* host time; of unknown senders, what was sent earlier does not concern us. INT64_MAX = we have met nobody */
+    uint64_t skipped_at; /* when we last passed numbers whose events we have not seen; 0 = never */
     int64_t needed_from[2], reviewed_at; /* host times: the last two results of history_review, and when it ran */
     struct timer timer;                  /* number: kind */
 };
@@ -67,6 +75,14 @@ void history_init(struct history *h, enum history_kind kind, struct sketch *sket
 void history_deinit(struct history *h, const struct hearsay_allocator *memory);
 /* This node is a member since this host time, unless it has been for longer. */
 void history_join(struct history *h, int64_t at);
+
+/* So much time may have passed that our clock has not counted. */
+void history_on_lost_time(struct history *h, uint64_t ms);
+
+static inline enum history_kind history_kind_of(uint64_t life)
+{
+    return life % 2 == 0 ? HISTORY_LARGE : HISTORY_EVENTS;
+}
 
 struct history_origin {
     uint32_t teller; /* slot, or UINT32_MAX */
@@ -97,6 +113,12 @@ void history_put_position(const struct history *h, const struct turn *turn, cons
 bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own);
 
 struct history_sender *history_find(const struct history *h, uint64_t life);
+/* NULL if no kept message has this id. */
+struct history_entry *history_find_id(const struct history *h, uint64_t id);
+/* Would a message of this size displace one of ours that the members have had no time to fetch? */
+bool history_is_crowded(const struct history *h, const struct turn *turn, size_t size);
+/* The event of a kept message. False if it is malformed. */
+bool history_describe(const struct history *h, const struct turn *turn, const struct history_entry *e, struct hearsay_past_event *event);
 /* The index in s->entries of the first kept message from this number on; first + count if there is none. */
 uint32_t history_index(const struct history_sender *s, uint64_t number);
 uint32_t history_age_ms(const struct turn *turn, int64_t at);

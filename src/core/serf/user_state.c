@@ -25,26 +25,35 @@ static bool is_shown(const struct member *member)
     return member->identity != NULL && member->status != MEMBERS_STATUS_NONE && !member->is_remembered;
 }
 
-static size_t senders_bytes(const struct history *h)
+/* Older versions stop reading at the first sender of large events. */
+static const enum history_kind told_histories[] = {HISTORY_EVENTS, HISTORY_LARGE};
+
+static size_t senders_bytes(const struct serf *s)
 {
     size_t bytes = 0;
-    for (uint32_t i = 0; i < h->count; i++) {
-        bytes += h->senders[i]->end > 1 ? REPAIR_POSITION_BYTES - HEARSAY_NAME_MAX + h->senders[i]->name_size : 0;
+    for (size_t k = 0; k < sizeof told_histories / sizeof told_histories[0]; k++) {
+        const struct history *h = &s->histories[told_histories[k]];
+        for (uint32_t i = 0; i < h->count; i++) {
+            bytes += h->senders[i]->end > 1 ? REPAIR_POSITION_BYTES - HEARSAY_NAME_MAX + h->senders[i]->name_size : 0;
+        }
     }
     return bytes;
 }
 
-static void write_senders(const struct history *h, const struct turn *turn, struct msgpack_map state)
+static void write_senders(const struct serf *s, const struct turn *turn, struct msgpack_map state)
 {
-    size_t bytes = senders_bytes(h);
+    size_t bytes = senders_bytes(s);
     if (bytes > 0) {
         msgpack_add(state, "Senders");
         writer_u8(state.w, 0xdb); /* raw, with a length of four bytes */
         writer_u32(state.w, (uint32_t)bytes);
     }
-    for (uint32_t i = 0; i < h->count; i++) {
-        if (h->senders[i]->end > 1) {
-            history_put_position(h, turn, h->senders[i], state.w);
+    for (size_t k = 0; k < sizeof told_histories / sizeof told_histories[0]; k++) {
+        const struct history *h = &s->histories[told_histories[k]];
+        for (uint32_t i = 0; i < h->count; i++) {
+            if (h->senders[i]->end > 1) {
+                history_put_position(h, turn, h->senders[i], state.w);
+            }
         }
     }
 }
@@ -61,7 +70,7 @@ static struct extent measure(const struct serf *s, const struct membership *b)
     for (uint32_t i = 0; s->events.slots != NULL && i < s->events.slot_count; i++) {
         e.bytes += s->events.slots[i].events.size + s->events.slots[i].count * 48u + 32;
     }
-    e.bytes += senders_bytes(&s->histories[HISTORY_EVENTS]) + 16;
+    e.bytes += senders_bytes(s) + 16;
     for (uint32_t slot = 0; slot < b->members.used; slot++) {
         const struct member *member = members_at(&b->members, slot);
         members_fetch_next(&b->members, slot);
@@ -121,7 +130,7 @@ bool user_state_write(const struct serf *s, const struct membership *b, const st
     if (turn->options->announce_abilities) {
         failures_write(&s->presence, b, turn, state);
     }
-    write_senders(&s->histories[HISTORY_EVENTS], turn, state);
+    write_senders(s, turn, state);
     if (w.is_full) {
         return false;
     }
@@ -259,9 +268,11 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     }
     struct reader senders = reader_of(state.senders);
     struct repair_position position;
+    uint64_t skipped_at = s->histories[HISTORY_EVENTS].skipped_at;
     while (features_repair(turn->options) && repair_message_next_position(&senders, &position)) {
-        history_hear_position(&s->histories[HISTORY_EVENTS], turn, &position, MEMBERS_NONE, is_new || (ignores_old && !s->is_restored));
+        history_hear_position(&s->histories[position.history], turn, &position, MEMBERS_NONE, is_new || (ignores_old && !s->is_restored));
     }
+    s->histories[HISTORY_EVENTS].skipped_at = skipped_at; /* this state shows the events that it has made us skip */
     /* A newcomer starts behind these events, so it gets them from the state or never. */
     struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = is_new || !features_repair(turn->options)};
     merge_events(&s->events, turn, &state, source);
@@ -272,4 +283,11 @@ void user_state_restore(struct serf *s, int64_t joined_at)
 {
     s->is_restored = true;
     history_join(&s->histories[HISTORY_EVENTS], joined_at);
+    history_join(&s->histories[HISTORY_LARGE], joined_at);
+}
+
+void user_state_on_lost_time(struct serf *s, uint64_t ms)
+{
+    history_on_lost_time(&s->histories[HISTORY_EVENTS], ms);
+    history_on_lost_time(&s->histories[HISTORY_LARGE], ms);
 }

@@ -15,10 +15,11 @@ struct serf {
     struct events events;
     struct queries queries;
     struct history histories[HISTORY_KINDS];
-    struct sketch sketch; /* of both */
+    struct sketch sketch; /* of all three */
     struct keyring *keyring;
     uint64_t *seen_messages; /* plain personality: hashes of the last raw messages */
     uint32_t seen_next;
+    uint64_t restored_life; /* the last one that the host has restored */
     bool is_restored; /* the positions of a former run are known */
     bool has_merged; /* the state of another node, in this life */
     uint64_t join_query_time; /* the query clock after the first merge */
@@ -38,5 +39,7 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
                       const struct hearsay_address *from, enum user_state_past past);
 /* A former run became a member at this host time. */
 void user_state_restore(struct serf *s, int64_t joined_at);
+/* So much time may have passed that the host's clock has not counted. */
+void user_state_on_lost_time(struct serf *s, uint64_t ms);
 
 #endif

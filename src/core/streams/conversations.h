@@ -19,7 +19,7 @@ struct conversation_failure {
     enum hearsay_close how; /* if is_closed */
     bool is_closed;         /* the host has closed the stream already */
     enum join_fault fault;
-    bool is_refusal;        /* the other side answered with this text */
+    bool is_refusal; /* the other side answered with this text */
 };
 
 /* What a conversation that we begin is for. After an answer or a failure the function drops the conversation, or begins it again. */

@@ -80,7 +80,7 @@ bool repair_message_decode_ask(struct hearsay_bytes body, struct repair_ask *out
         out->ranges[out->count].first = reader_u64(&r);
         out->ranges[out->count].end = reader_u64(&r);
     }
-    return out->history <= 1 && out->count > 0;
+    return out->history <= 2 && out->count > 0;
 }
 
 void repair_message_encode_resent(struct writer *w, const struct repair_resent *resent)
@@ -100,7 +100,7 @@ bool repair_message_decode_resent(struct hearsay_bytes body, struct repair_resen
     out->first = reader_u64(&r);
     out->kept = reader_u64(&r);
     out->gone_ms = reader_u32(&r);
-    return !r.is_bad && out->history <= 1;
+    return !r.is_bad && out->history <= 2;
 }
 
 void repair_message_put_position(struct writer *w, const struct repair_position *position)
@@ -120,5 +120,5 @@ bool repair_message_next_position(struct reader *r, struct repair_position *posi
     position->end = reader_u64(r);
     position->age_ms = reader_u32(r);
     position->sender = reader_take(r, reader_u8(r));
-    return !r->is_bad && position->history <= 1 && position->life != 0 && position->end <= SERF_NUMBER_MAX && position->sender.size > 0;
+    return !r->is_bad && position->history <= 2 && position->life != 0 && position->end <= SERF_NUMBER_MAX && position->sender.size > 0;
 }

@@ -20,7 +20,8 @@ enum repair_kind {
     REPAIR_RESENT,      /* struct repair_resent: ends the answer to an ASK */
     REPAIR_GONE_SKETCH, /* struct repair_words: a narrow sketch of the members that went lately */
     REPAIR_GONE_WANT,   /* struct repair_words: such facts that the sender lacks; none = too many to name */
-    REPAIR_GONE         /* struct repair_gone */
+    REPAIR_GONE,        /* struct repair_gone */
+    REPAIR_FETCH        /* struct repair_words: ids of long messages that were asked for */
 };
 
 struct repair_message {
@@ -47,7 +48,7 @@ void repair_message_decode_words(struct hearsay_bytes body, struct repair_words 
 /* history 1 | life 8 | horizon 4 | first 8, end 8, … */
 #define REPAIR_RANGES_MAX ((REPAIR_MESSAGE_BODY_MAX - 13) / 16)
 struct repair_ask {
-    uint8_t history; /* 0 events, 1 notices */
+    uint8_t history; /* 0 events, 1 notices, 2 large events */
     uint64_t life;
     uint32_t horizon_ms; /* older messages are not wanted */
     unsigned count;      /* at least 1 */
@@ -86,7 +87,7 @@ bool repair_message_decode_gone(struct hearsay_bytes body, struct repair_gone *o
 /* history 1 | life 8 | end 8 | age 4 | size of name 1 | name */
 #define REPAIR_POSITION_BYTES (22 + HEARSAY_NAME_MAX)
 struct repair_position {
-    uint8_t history;    /* 0 events, 1 notices */
+    uint8_t history;    /* 0 events, 1 notices, 2 large events */
     uint64_t life, end; /* end: one more than the highest number */
     uint32_t age_ms;    /* of that message */
     struct hearsay_bytes sender;

@@ -171,7 +171,7 @@ void serf_stamp_encode(struct writer *w, const struct serf_stamp *stamp)
     writer_put(w, stamp->sender.data, stamp->sender.size);
 }
 
-static struct serf_stamp decode_stamp(struct reader r)
+struct serf_stamp serf_stamp_decode(struct reader r)
 {
     struct serf_stamp stamp = {0};
     struct reader ahead = r;
@@ -217,7 +217,7 @@ bool serf_message_decode(struct hearsay_bytes in, struct serf_message *out)
     default:
         return false;
     }
-    out->stamp = decode_stamp(r);
+    out->stamp = serf_stamp_decode(r);
     return !r.is_bad;
 }
 

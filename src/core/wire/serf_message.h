@@ -95,6 +95,8 @@ struct serf_message {
 /* LEAVE, JOIN, USER_EVENT, QUERY, QUERY_RESPONSE, RELAY. False: other type or malformed. */
 bool serf_message_decode(struct hearsay_bytes in, struct serf_message *out);
 void serf_stamp_encode(struct writer *w, const struct serf_stamp *stamp);
+/* The stamp that fills r; number 0 if there is none. */
+struct serf_stamp serf_stamp_decode(struct reader r);
 /* Changes the age in the stamp of an encoded message. Does nothing if it has no stamp. */
 void serf_message_set_age(uint8_t *message, size_t size, uint32_t age_ms);
 /* Without the stamp. */

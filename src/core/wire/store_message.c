@@ -284,6 +284,7 @@ static bool check_section(enum store_message_section_type type, struct reader bo
         return size % 12 == 0;
     case STORE_MESSAGE_NAME:
         return size > 0 && size <= HEARSAY_NAME_MAX;
+    case STORE_MESSAGE_STAMP:
     case STORE_MESSAGE_BODY:
         return size >= 9;
     case STORE_MESSAGE_ENTRIES:

@@ -72,6 +72,7 @@ enum store_message_section_type {
     STORE_MESSAGE_NOTES = 19,        /* first 4, last 4 position; then hash of key 8, clock 8 for each */
     STORE_MESSAGE_IN_MEMORY = 20,    /* empty; in a receipt: the sender has no disk */
     STORE_MESSAGE_RELAYED = 21,      /* in a receipt: step 8, writer 8, count or holder 8, hash of key 8, clock 8; see copies.c */
+    STORE_MESSAGE_STAMP = 22,        /* before a body: the stamp of a large event, as in serf_message.h */
     STORE_MESSAGE_NAME = 16      /* of a member */
 };
 

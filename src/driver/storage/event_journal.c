@@ -4,8 +4,8 @@
  */
 #include "driver/storage/event_journal.h"
 
+#include "common/event_ledger.h"
 #include "core/base/bytes.h"
-#include "driver/storage/event_ledger.h"
 #include "driver/worker.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -14,6 +14,7 @@
 
 #define EVENT_JOURNAL_SLACK ((size_t)1 << 20) /* the file is replaced when it has doubled, and has grown by this much or … */
 #define EVENT_JOURNAL_CALM_US 10000000u       /* … is this old */
+#define EVENT_JOURNAL_RESERVE (256 << 10)
 #define EVENT_JOURNAL_RETRY_MS 5000
 #define EVENT_JOURNAL_HUNG_US 1000000u
 
@@ -27,30 +28,33 @@ struct event_journal {
     struct text fresh; /* records for the next write */
     size_t room;       /* bytes that may still be appended; 0 = the next write replaces the file */
     uint64_t replaced_at;
+    uint64_t read_ms, read_at; /* the ledger's time and door_now at the start */
+    char self[HEARSAY_NAME_MAX + 1];
     int64_t needed_from_ms;  /* of door_now: our events before it were once found to be needed by nobody */
     uint64_t noted, written; /* count records */
     bool is_writing, is_failing;
     struct event_journal_write { /* belongs to the worker while is_writing */
         struct worker_task task; /* first */
         struct event_journal *journal;
-        struct text path, next_path, content;
+        struct text path, next_path, content, whole; /* whole replaces the file, if it is not empty */
         uint64_t mark, began_at;
-        bool replaces;
+        bool may_append; /* content has all records that the file lacks */
         int fd, err;
     } write;
 };
 
-static uint64_t event_journal_now_ms(void)
+static uint64_t event_journal_wall_ms(void)
 {
     uv_timeval64_t wall = {0};
     (void)uv_gettimeofday(&wall);
     return (uint64_t)wall.tv_sec * 1000 + (uint64_t)wall.tv_usec / 1000;
 }
 
-static uint32_t event_journal_age_ms(uint64_t at_ms)
+/* With its time brought up to date. */
+static struct event_ledger *event_journal_ledger(struct event_journal *j)
 {
-    uint64_t now = event_journal_now_ms();
-    return at_ms > now ? 0 : now - at_ms < UINT32_MAX ? (uint32_t)(now - at_ms) : UINT32_MAX;
+    j->ledger.now_ms = j->read_ms + (door_now() - j->read_at) / 1000;
+    return &j->ledger;
 }
 
 /* ---- on the worker ---- */
@@ -67,23 +71,32 @@ static bool event_journal_put(int fd, const struct text *content)
     return true;
 }
 
+/* The file gets room in advance, so that it takes records for a while when the disk is full. */
+static bool event_journal_replace(struct event_journal_write *w)
+{
+    int fd = open(w->next_path.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    bool is_done = fd >= 0 && event_journal_put(fd, &w->whole) && fdatasync(fd) == 0 && rename(w->next_path.data, w->path.data) == 0;
+    int unused = is_done ? w->fd : fd;
+    w->err = is_done ? 0 : errno;
+    if (unused >= 0) {
+        close(unused);
+    }
+    if (is_done) {
+        w->fd = fd;
+        (void)fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)w->whole.size, EVENT_JOURNAL_RESERVE);
+    } else {
+        (void)unlink(w->next_path.data);
+    }
+    return is_done;
+}
+
 static void event_journal_run(void *task)
 {
     struct event_journal_write *w = task;
-    if (!w->replaces) {
-        w->err = event_journal_put(w->fd, &w->content) ? 0 : errno;
+    if (w->whole.size > 0 && (event_journal_replace(w) || !w->may_append || w->err != ENOSPC)) {
         return;
     }
-    if (w->fd >= 0) {
-        close(w->fd);
-    }
-    w->fd = open(w->next_path.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    bool is_done =
-        w->fd >= 0 && event_journal_put(w->fd, &w->content) && fdatasync(w->fd) == 0 && rename(w->next_path.data, w->path.data) == 0;
-    w->err = is_done ? 0 : errno;
-    if (!is_done) {
-        (void)unlink(w->next_path.data);
-    }
+    w->err = event_journal_put(w->fd, &w->content) ? 0 : errno;
 }
 
 /* ---- writing ---- */
@@ -99,14 +112,11 @@ static void event_journal_write(struct event_journal *j)
     struct text spare = w->content;
     w->content = j->fresh;
     j->fresh = spare;
-    w->replaces = j->room == 0 || (j->room < EVENT_JOURNAL_SLACK && door_now() - j->replaced_at > EVENT_JOURNAL_CALM_US);
-    if (w->replaces) {
+    w->may_append = j->room > 0;
+    if (j->room == 0 || (j->room < EVENT_JOURNAL_SLACK && door_now() - j->replaced_at > EVENT_JOURNAL_CALM_US)) {
         j->replaced_at = door_now();
-        j->ledger.own_ms = (uint64_t)(now_ms - j->needed_from_ms);
-        text_clear(&w->content);
-        event_ledger_write(&j->ledger, &w->content);
-        j->ledger.own_ms = UINT64_MAX; /* a member may go away before the next time */
-        j->room = w->content.size + EVENT_JOURNAL_SLACK;
+        event_ledger_write(event_journal_ledger(j), (uint64_t)(now_ms - j->needed_from_ms), &w->whole);
+        j->room = w->whole.size + EVENT_JOURNAL_SLACK;
     }
     w->mark = j->noted;
     w->began_at = door_now();
@@ -137,6 +147,7 @@ static void event_journal_on_run(void *task)
     char error[400];
     bool was_failing = j->is_failing;
     text_shrink(&w->content);
+    text_shrink(&w->whole);
     j->is_writing = false;
     j->is_failing = w->err != 0;
     j->room = j->is_failing ? 0 : j->room;
@@ -150,16 +161,25 @@ static void event_journal_on_run(void *task)
     event_journal_schedule(j);
 }
 
-static void event_journal_note(struct event_journal *j, const struct ledger_record *record)
+/* The ledger has appended records to those that took `before` bytes. */
+static void event_journal_on_noted(struct event_journal *j, size_t before)
 {
-    size_t before = j->fresh.size;
-    event_ledger_note(&j->ledger, record, &j->fresh);
+    if (j->fresh.size == before) {
+        return;
+    }
     j->room -= j->fresh.size - before < j->room ? j->fresh.size - before : j->room;
     if (j->room == 0) { /* so a disk that hangs costs bounded memory */
         text_clear(&j->fresh);
     }
     j->noted++;
     event_journal_schedule(j);
+}
+
+static void event_journal_note(struct event_journal *j, const struct ledger_record *record)
+{
+    size_t before = j->fresh.size;
+    event_ledger_note(&j->ledger, record, &j->fresh);
+    event_journal_on_noted(j, before);
 }
 
 uint64_t event_journal_mark(const struct event_journal *j)
@@ -177,9 +197,9 @@ bool event_journal_is_writing(const struct event_journal *j, uint64_t mark)
 void event_journal_keep(struct event_journal *j, uint64_t reader, const struct hearsay_event *event)
 {
     if (j != NULL && event->life != 0) {
-        event_journal_note(j, &(struct ledger_record){LEDGER_KEEP, event->coalesce, event->type == HEARSAY_EVENTS_MISSED, reader,
-                                                      event_journal_now_ms() - event->age_us / 1000, event->life, event->number,
-                                                      event->last_number, event->ltime, event->from, event->name, event->payload});
+        size_t before = j->fresh.size;
+        event_ledger_keep(event_journal_ledger(j), reader, event, &j->fresh);
+        event_journal_on_noted(j, before);
     }
 }
 
@@ -187,6 +207,37 @@ void event_journal_release(struct event_journal *j, uint64_t reader, uint64_t li
 {
     if (j != NULL && life != 0) {
         event_journal_note(j, &(struct ledger_record){.kind = LEDGER_RELEASE, .reader = reader, .life = life, .number = number});
+    }
+}
+
+void event_journal_rename(struct event_journal *j, uint64_t reader, uint64_t next_reader)
+{
+    if (j != NULL) {
+        event_journal_note(j, &(struct ledger_record){.kind = LEDGER_RENAME, .reader = reader, .life = next_reader});
+    }
+}
+
+void event_journal_keep_member(struct event_journal *j, const char *name, struct hearsay_bytes line)
+{
+    if (j != NULL) {
+        event_journal_note(j, &(struct ledger_record){.kind = LEDGER_POSITION,
+                                                      .reader = LEDGER_MEMBER,
+                                                      .at_ms = event_journal_ledger(j)->now_ms + 1,
+                                                      .life = bytes_hash(bytes_of_string(name), 0) << 2 | 2,
+                                                      .from = name,
+                                                      .payload = line});
+    }
+}
+
+void event_journal_review_members(struct event_journal *j,
+                                  bool (*visit)(void *context, const char *name, struct hearsay_bytes line, bool is_former), void *context)
+{
+    for (const struct ledger_entry *e = j == NULL ? NULL : j->ledger.positions.first, *next; e != NULL; e = next) {
+        const struct ledger_record *r = &e->record;
+        next = e->next;
+        if (r->reader == LEDGER_MEMBER && !visit(context, r->from, r->payload, r->at_ms <= j->read_ms)) {
+            event_journal_release(j, LEDGER_MEMBER, r->life, 0);
+        }
     }
 }
 
@@ -211,40 +262,37 @@ void event_journal_release_through(struct event_journal *j, uint64_t life, uint6
     }
 }
 
-void event_journal_on_sent(struct event_journal *j, const char *name, struct hearsay_bytes payload, bool coalesce)
+void event_journal_on_sent(struct event_journal *j, struct hearsay_event event)
 {
-    struct hearsay_event event = {.type = HEARSAY_USER_EVENT, .name = name, .payload = payload, .coalesce = coalesce};
-    event.number = j == NULL ? 0 : hearsay_last_event(j->door->node, &event.life, &event.ltime);
-    if (event.number != 0 && event_ledger_position(&j->ledger, event.life) == NULL) {
-        event_journal_note(j, &(struct ledger_record){.kind = LEDGER_POSITION,
-                                                      .reader = LEDGER_CLUSTER,
-                                                      .at_ms = event_journal_now_ms(),
-                                                      .life = event.life,
-                                                      .number = event.number});
+    if (j != NULL && event.life == 0) {
+        event.number = hearsay_last_event(j->door->node, &event.life, &event.ltime);
     }
-    event_journal_keep(j, LEDGER_CLUSTER, &event);
+    if (j != NULL && event.number != 0) {
+        size_t before = j->fresh.size;
+        event_ledger_on_sent(event_journal_ledger(j), &event, &j->fresh);
+        event_journal_on_noted(j, before);
+    }
 }
 
 void event_journal_on_handled(struct event_journal *j, const struct hearsay_event *event)
 {
-    if (j == NULL) {
-        return;
+    if (j != NULL) {
+        size_t before = j->fresh.size;
+        event_ledger_on_handled(event_journal_ledger(j), event, &j->fresh);
+        event_journal_on_noted(j, before);
     }
-    bool is_first_join = event->type == HEARSAY_MEMBER_JOIN && !event->member.is_self && j->ledger.joined_ms == 0;
-    if (is_first_join || (event->type == HEARSAY_LEAVE_DONE && j->ledger.joined_ms != 0)) { /* the next cluster may be another one */
-        event_journal_note(j, &(struct ledger_record){.kind = LEDGER_JOINED, .at_ms = event_journal_now_ms()});
-    } else if (event->type == HEARSAY_LARGE_EVENT) {
-        event_journal_note(j, &(struct ledger_record){
-                                  .kind = LEDGER_POSITION, .reader = LEDGER_LARGE, .at_ms = event_journal_now_ms(), .life = event->change});
-    } else if (event->life != 0) {
-        const struct ledger_record *old = event_ledger_position(&j->ledger, event->life);
-        event_journal_note(j, &(struct ledger_record){.kind = LEDGER_POSITION,
-                                                      .reader = old == NULL ? 0 : old->reader,
-                                                      .at_ms = event_journal_now_ms() - event->age_us / 1000,
-                                                      .life = event->life,
-                                                      .number = event->last_number + 1,
-                                                      .from = event->from});
+}
+
+bool event_journal_take_damage(struct event_journal *j, struct hearsay_event *event)
+{
+    if (j == NULL || !j->ledger.is_damaged) {
+        return false;
     }
+    *event = (struct hearsay_event){.type = HEARSAY_EVENTS_MISSED, .from = j->self, .life = 1};
+    j->ledger.is_damaged = false;
+    j->noted++; /* the first write replaces the file */
+    event_journal_schedule(j);
+    return true;
 }
 
 bool event_journal_is_repeat(const struct event_journal *j, const struct hearsay_event *event)
@@ -267,7 +315,9 @@ void event_journal_resume(struct event_journal *j, void (*visit)(void *context, 
     for (const struct ledger_entry *e = former.waiting.first; e != NULL; e = e->next) {
         const struct ledger_record *r = &e->record;
         visit(context, r->reader,
-              &(struct hearsay_event){.type = r->is_missed ? HEARSAY_EVENTS_MISSED : HEARSAY_USER_EVENT,
+              &(struct hearsay_event){.type = r->is_missed  ? HEARSAY_EVENTS_MISSED
+                                              : r->is_large ? HEARSAY_LARGE_EVENT
+                                                            : HEARSAY_USER_EVENT,
                                       .name = r->is_missed ? NULL : r->name,
                                       .payload = r->payload,
                                       .ltime = r->ltime,
@@ -275,33 +325,26 @@ void event_journal_resume(struct event_journal *j, void (*visit)(void *context, 
                                       .from = r->from,
                                       .life = r->life,
                                       .number = r->number,
-                                      .last_number = r->last_number,
-                                      .age_us = event_journal_age_ms(r->at_ms) * UINT64_C(1000)});
+                                      .last_number = r->is_missed ? r->last_number : r->number,
+                                      .copies = r->is_missed || r->last_number < r->number ? 0 : (uint32_t)(r->last_number - r->number),
+                                      .age_us = event_ledger_age_ms(&j->ledger, r->at_ms) * UINT64_C(1000)});
     }
     event_ledger_deinit(&former);
     event_journal_schedule(j);
 }
 
-static void event_journal_restore_one(struct door *door, enum input_kind kind, const char *name, const struct ledger_record *r)
+static void event_journal_restore_one(void *door, const char *name, const struct ledger_record *r, uint32_t age_ms)
 {
-    struct input input = {.kind = kind, .number = r->number, .flag = r->coalesce};
-    input.former = (struct former_event){name, r->payload, r->life, r->ltime, event_journal_age_ms(r->at_ms)};
+    struct input input = {
+        .kind = r->kind == LEDGER_KEEP ? INPUT_RESTORE_EVENT : INPUT_RESTORE_SENDER, .number = r->number, .flag = r->coalesce};
+    input.former = (struct former_event){name, r->payload, r->life, r->ltime, age_ms};
     (void)door_apply(door, &input, NULL); /* the node reports what it then lacks as missed */
 }
 
-static void event_journal_restore(const struct event_ledger *l, struct door *door)
+void event_journal_restore(const struct event_journal *j)
 {
-    const struct ledger_entry *own = l->own.first;
-    if (l->joined_ms != 0) {
-        event_journal_restore_one(door, INPUT_RESTORE_SENDER, NULL, &(struct ledger_record){.at_ms = l->joined_ms});
-    }
-    for (const struct ledger_entry *e = l->positions.first; e != NULL; e = e->next) {
-        if (e->record.reader != LEDGER_LARGE) {
-            event_journal_restore_one(door, INPUT_RESTORE_SENDER, e->record.reader == LEDGER_CLUSTER ? NULL : e->record.from, &e->record);
-        }
-        for (; own != NULL && own->record.life == e->record.life; own = own->next) {
-            event_journal_restore_one(door, INPUT_RESTORE_EVENT, own->record.name, &own->record);
-        }
+    if (j != NULL) {
+        event_ledger_restore(&j->ledger, event_journal_restore_one, j->door);
     }
 }
 
@@ -321,22 +364,39 @@ static int event_journal_read(const char *path, struct text *content)
     return err;
 }
 
-struct event_journal *event_journal_open(struct door *door, const char *folder, const struct hearsay_options *node, char *error,
-                                         size_t size)
+bool event_journal_note_foreign_run(const char *folder, uint64_t event_clock)
+{
+    struct text path = {0}, record = {0};
+    text_printf(&path, "%s/events.journal", folder);
+    int fd = open(path.data, O_WRONLY | O_APPEND | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
+    bool exists = fd >= 0 || errno != ENOENT;
+    if (fd >= 0 && event_clock != 0 && lseek(fd, 0, SEEK_END) > 0) {
+        event_ledger_note(&(struct event_ledger){0}, &(struct ledger_record){.kind = LEDGER_FOREIGN, .ltime = event_clock}, &record);
+        (void)event_journal_put(fd, &record);
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+    text_deinit(&path);
+    text_deinit(&record);
+    return exists;
+}
+
+struct event_journal *event_journal_open(struct door *door, const char *folder, struct hearsay_options *node, char *error, size_t size)
 {
     struct event_journal *j = must(malloc(sizeof *j));
     struct text content = {0};
-    *j = (struct event_journal){
-        .door = door,
-        .worker.door = door,
-        .needed_from_ms = INT64_MIN,
-        .ledger = {.own_ms = node->event_history_s * UINT64_C(1000), .own_bytes = (uint64_t)node->event_history_mib << 20},
-        .write = {.task = {.run = event_journal_run, .finish = event_journal_on_run}, .journal = j, .fd = -1}};
+    *j = (struct event_journal){.door = door,
+                                .worker.door = door,
+                                .needed_from_ms = INT64_MIN,
+                                .ledger = {.self = j->self, .own_bytes = (uint64_t)node->event_history_mib << 20},
+                                .write = {.task = {.run = event_journal_run, .finish = event_journal_on_run}, .journal = j, .fd = -1}};
+    snprintf(j->self, sizeof j->self, "%s", node->name == NULL ? "" : node->name);
     text_printf(&j->write.path, "%s/events.journal", folder);
     text_printf(&j->write.next_path, "%s.new", j->write.path.data);
     (void)mkdir(folder, 0750); /* the first write explains a failure */
     int err = event_journal_read(j->write.path.data, &content);
-    bool is_read = err == 0 && event_ledger_read(&j->ledger, text_bytes(&content));
+    bool is_read = err == 0 && event_ledger_read(&j->ledger, text_bytes(&content), event_journal_wall_ms());
     text_deinit(&content);
     if (!is_read) {
         snprintf(error, size, "cannot read %s: %s; move it away to start without the events of the downtime", j->write.path.data,
@@ -344,7 +404,9 @@ struct event_journal *event_journal_open(struct door *door, const char *folder, 
         event_journal_free(j);
         return NULL;
     }
-    event_journal_restore(&j->ledger, door);
+    j->read_ms = j->ledger.now_ms;
+    j->read_at = door_now();
+    node->event_clock = node->event_clock != 0 && j->ledger.clock > node->event_clock ? j->ledger.clock : node->event_clock;
     return j;
 }
 
@@ -381,6 +443,10 @@ void event_journal_stop(struct event_journal *j)
 {
     if (j != NULL) {
         uv_close((uv_handle_t *)&j->timer, event_journal_on_closed);
+        if (j->noted > 0) { /* the time until now counts for all ages */
+            event_journal_note(
+                j, &(struct ledger_record){.kind = LEDGER_RUN, .at_ms = event_journal_ledger(j)->now_ms, .number = j->ledger.forgotten_ms});
+        }
         event_journal_write(j);
     }
 }
@@ -396,6 +462,7 @@ void event_journal_free(struct event_journal *j)
     event_ledger_deinit(&j->ledger);
     text_deinit(&j->fresh);
     text_deinit(&j->write.content);
+    text_deinit(&j->write.whole);
     text_deinit(&j->write.path);
     text_deinit(&j->write.next_path);
     free(j);

@@ -26,6 +26,7 @@
     X(LEAVE, 9, hearsay_leave(node, now), NO_FIELD) \
     X(FORCE_LEAVE, 10, hearsay_force_leave(node, now, in->text, in->flag), FIELD(text), FIELD(flag)) \
     X(EVENT, 11, hearsay_send_event(node, now, in->text, in->bytes.data, in->bytes.size, in->flag), FIELD(text), FIELD(bytes), FIELD(flag)) \
+    X(FLUSH_EVENTS, 99, DONE(hearsay_flush_events(node, now)), NO_FIELD) \
     X(RESTORE_SENDER, 80, hearsay_restore_sender(node, now, in->former.name, in->former.life, in->number, in->former.age_ms), \
       FIELD(former.name), FIELD(former.life), FIELD(number), FIELD(former.age_ms)) \
     X(RESTORE_EVENT, 81, hearsay_restore_event(node, now, in->number, in->former.ltime, in->former.age_ms, in->former.name, \

@@ -4,6 +4,7 @@
  */
 #include "sim/search/event_watch.h"
 
+#include "common/event_ledger.h"
 #include "core/base/bytes.h"
 #include "core/base/check.h"
 #include <stdlib.h>
@@ -14,6 +15,8 @@
 #define JOIN_SLACK_US 2000000u /* an event that is sent this close to a member's join may count as older */
 #define POLL_US 250000u
 #define NEVER UINT64_MAX
+#define LARGE_BYTES 3000
+#define YEAR_MS UINT64_C(31536000000)
 
 struct sender {
     uint64_t life, *sent_at; /* by number */
@@ -23,14 +26,22 @@ struct sender {
     uint64_t former_end; /* of that life, at that time */
 };
 
+struct sent {
+    uint64_t life, number;
+};
+
 struct observer {
     uint64_t joined_at;
     uint64_t *next; /* by sender; 0 = it has had nothing of it */
     uint32_t width;
-    uint32_t former; /* as in struct sender, for its next life */
+    uint32_t former[2]; /* as in struct sender, for its next lives; by their last bit */
     bool is_restored;
     bool has_only_clock; /* of its snapshot: it takes the events of its downtime as Serf does */
     uint64_t accepted;   /* events of its own that it has not heard yet */
+    struct event_ledger *ledger;
+    struct text journal;
+    uint64_t read_ms, read_at; /* the ledger's time and the host's at the start */
+    struct observer *copy;     /* of its disk at an earlier start */
 };
 
 struct event_watch {
@@ -40,7 +51,9 @@ struct event_watch {
     uint64_t until, slack_us;
     struct sender *senders;
     struct observer *observers;
-    uint32_t sender_count, observer_count;
+    struct sent *sent; /* by the payload of a watched event */
+    uint32_t sender_count, observer_count, sent_count;
+    bool is_mixed;
 };
 
 void event_watch_draw(uint64_t seed, struct hearsay_options *options)
@@ -48,13 +61,37 @@ void event_watch_draw(uint64_t seed, struct hearsay_options *options)
     options->event_history_s = seed % 3 == 0 ? 20 : options->event_history_s;
 }
 
-struct event_watch *event_watch_create(struct cluster *cluster, struct checkers *checkers, uint64_t seed)
+struct event_watch *event_watch_create(struct cluster *cluster, struct checkers *checkers, uint64_t seed, bool is_mixed)
 {
     struct event_watch *w = calloc(1, sizeof *w);
     CHECK(w != NULL);
-    *w = (struct event_watch){.cluster = cluster, .checkers = checkers};
+    *w = (struct event_watch){.cluster = cluster, .checkers = checkers, .is_mixed = is_mixed};
     rng_init(&w->rng, ~seed);
     return w;
+}
+
+bool event_watch_is_mixed(const struct event_watch *w)
+{
+    return w->is_mixed;
+}
+
+static bool has_numbers(const struct event_watch *w, const struct seat *seat)
+{
+    return !w->is_mixed || seat->number % 3 != 0;
+}
+
+static void observer_deinit(struct observer *o)
+{
+    for (struct observer *at = o; at != NULL; at = at->copy) {
+        if (at->ledger != NULL) {
+            event_ledger_deinit(at->ledger);
+        }
+        free(at->ledger);
+        free(at->next);
+        text_deinit(&at->journal);
+    }
+    free(o->copy);
+    *o = (struct observer){.joined_at = NEVER};
 }
 
 void event_watch_destroy(struct event_watch *w)
@@ -63,8 +100,9 @@ void event_watch_destroy(struct event_watch *w)
         free(w->senders[i].sent_at);
     }
     for (uint32_t i = 0; i < w->observer_count; i++) {
-        free(w->observers[i].next);
+        observer_deinit(&w->observers[i]);
     }
+    free(w->sent);
     free(w->senders);
     free(w->observers);
     free(w);
@@ -84,6 +122,33 @@ static struct observer *observer_of(struct event_watch *w, const struct seat *se
     return o;
 }
 
+static struct event_ledger *ledger_of(const struct observer *o, const struct seat *seat)
+{
+    o->ledger->now_ms = o->read_ms + (host_now(seat->host) - o->read_at) / 1000;
+    return o->ledger;
+}
+
+static void send_one(struct event_watch *w, const struct seat *seat, bool is_large)
+{
+    static const uint8_t payload[LARGE_BYTES];
+    struct host *host = seat->host;
+    struct observer *o = observer_of(w, seat);
+    struct hearsay_event event = {.type = HEARSAY_USER_EVENT, .name = has_numbers(w, seat) ? "watched" : "of Serf"};
+    if (is_large && has_numbers(w, seat)) {
+        (void)!hearsay_send_large_event(host->node, host_now(host), "large", payload, sizeof payload);
+        return;
+    }
+    uint32_t index = w->sent_count;
+    event.payload = bytes_of(&index, sizeof index);
+    if (hearsay_send_event(host->node, host_now(host), event.name, &index, sizeof index, false) == HEARSAY_OK && has_numbers(w, seat)) {
+        o->accepted++;
+        event.number = hearsay_last_event(host->node, &event.life, &event.ltime);
+        w->sent = world_resize(w->sent, ++w->sent_count * sizeof *w->sent);
+        w->sent[index] = (struct sent){event.life, event.number};
+        event_ledger_on_sent(ledger_of(o, seat), &event, &o->journal);
+    }
+}
+
 static void on_send(struct world *world, struct event *event)
 {
     struct event_watch *w = event->object;
@@ -93,8 +158,9 @@ static void on_send(struct world *world, struct event *event)
     struct seat *seat = w->cluster->seats[rng_below(&w->rng, w->cluster->count)];
     struct host *host = seat->host;
     if (host->node != NULL && host->state == HOST_RUNNING) {
+        bool is_large = rng_below(&w->rng, 6) == 0;
         for (uint64_t left = rng_below(&w->rng, 4) == 0 ? 1 + rng_below(&w->rng, BURST_MAX) : 1; left > 0; left--) {
-            observer_of(w, seat)->accepted += hearsay_send_event(host->node, host_now(host), "watched", NULL, 0, false) == HEARSAY_OK;
+            send_one(w, seat, is_large);
         }
         host_drain(host);
     }
@@ -117,7 +183,7 @@ static uint32_t note_sender(struct event_watch *w, const struct seat *seat, cons
     }
     if (at == w->sender_count) {
         w->senders = world_resize(w->senders, ++w->sender_count * sizeof *w->senders);
-        uint32_t former = w->observers[seat->number].former;
+        uint32_t former = w->observers[seat->number].former[event->life % 2];
         w->senders[at] = (struct sender){
             .life = event->life, .end = 1, .seat = seat, .former = former, .former_end = former == 0 ? 0 : w->senders[former - 1].end};
     }
@@ -138,17 +204,47 @@ static bool is_due(const struct event_watch *w, const struct observer *o, const 
     return number > 0 && o->joined_at != NEVER && s->sent_at[number] > o->joined_at + w->slack_us;
 }
 
+static bool is_running(const struct event_watch *w, const struct seat *seat)
+{
+    return seat->host->node != NULL && !seat->has_left && has_numbers(w, seat);
+}
+
+/* Members of Serf may be the only ones that still have an event. Then nobody can give it its number. */
+static bool has_known_number(struct event_watch *w, const struct hearsay_event *event)
+{
+    uint32_t index = 0;
+    if (strcmp(event->name, "watched") != 0) {
+        return event->type == HEARSAY_LARGE_EVENT;
+    }
+    memcpy(&index, event->payload.data, sizeof index);
+    for (uint32_t at = 0; at < w->sender_count; at++) {
+        for (uint32_t i = 0; i < w->cluster->count && w->senders[at].life == w->sent[index].life; i++) {
+            if (is_running(w, w->cluster->seats[i]) && observer_of(w, w->cluster->seats[i])->next[at] > w->sent[index].number) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void event_watch_on_event(struct event_watch *w, struct seat *seat, const struct hearsay_event *event)
 {
     struct observer *o = observer_of(w, seat);
     if (event->type == HEARSAY_JOIN_RESULT && event->contacted && !o->is_restored) { /* a join leaves out the past of strangers */
         o->joined_at = w->cluster->world->now;
     }
-    if (event->type != HEARSAY_USER_EVENT && event->type != HEARSAY_EVENTS_MISSED) {
+    if (event->type == HEARSAY_LARGE_EVENT && event->member.is_self) {
+        event_ledger_on_sent(ledger_of(o, seat), event, &o->journal);
+    }
+    if (o->ledger != NULL) {
+        event_ledger_on_handled(ledger_of(o, seat), event, &o->journal);
+    }
+    bool is_user = event->type == HEARSAY_USER_EVENT || event->type == HEARSAY_LARGE_EVENT;
+    if ((!is_user && event->type != HEARSAY_EVENTS_MISSED) || !has_numbers(w, seat)) {
         return;
     }
     if (event->life == 0) {
-        if (!o->has_only_clock) {
+        if (!o->has_only_clock && (!w->is_mixed || has_known_number(w, event))) {
             checkers_blame(w->checkers, "every event has a number: %s hears one without", seat->host->name);
         }
         return;
@@ -168,45 +264,72 @@ void event_watch_on_event(struct event_watch *w, struct seat *seat, const struct
     o->next[at] = event->last_number + 1;
 }
 
-static uint32_t age_ms(const struct event_watch *w, uint64_t at)
+/* One start in four copies the disk, and one in four goes back to that copy. */
+static void swap_disks(struct event_watch *w, struct observer *o)
 {
-    return (uint32_t)((w->cluster->world->now - at) / 1000);
-}
-
-/* As the driver's journal does. */
-static bool restore(const struct event_watch *w, struct seat *seat, const struct sender *s, uint64_t next)
-{
-    struct host *host = seat->host;
-    const char *name = s->seat == seat ? NULL : s->seat->host->name;
-    bool is_done = hearsay_restore_sender(host->node, host_now(host), name, s->life, next, age_ms(w, s->sent_at[next - 1])) == HEARSAY_OK;
-    for (uint64_t number = 1; is_done && name == NULL && number < s->end; number++) {
-        (void)!hearsay_restore_event(host->node, host_now(host), number, 0, age_ms(w, s->sent_at[number]), "restored", bytes_of(NULL, 0),
-                                     false);
+    uint64_t choice = rng_below(&w->rng, 4);
+    struct observer *copy = o->copy;
+    if (choice == 0 && copy == NULL) {
+        copy = o->copy = must(calloc(1, sizeof *copy));
+        *copy = (struct observer){.joined_at = o->joined_at, .next = must(malloc(o->width * sizeof *o->next)), .width = o->width};
+        memcpy(copy->next, o->next, o->width * sizeof *o->next);
+        text_put(&copy->journal, o->journal.data, o->journal.size);
+    } else if (choice == 1 && copy != NULL) {
+        o->copy = NULL;
+        observer_deinit(o);
+        *o = *copy;
+        free(copy);
     }
-    return is_done;
 }
 
-void event_watch_on_boot(struct event_watch *w, struct seat *seat, bool keeps_disk)
+void event_watch_configure(struct event_watch *w, const struct seat *seat, bool keeps_disk, struct hearsay_options *options)
 {
     struct observer *o = observer_of(w, seat);
+    if (keeps_disk) {
+        swap_disks(w, o);
+    } else {
+        observer_deinit(o);
+    }
+    o = observer_of(w, seat);
+    o->ledger = o->ledger != NULL ? o->ledger : must(calloc(1, sizeof *o->ledger));
+    event_ledger_deinit(o->ledger);
+    *o->ledger = (struct event_ledger){.self = seat->host->name, .own_bytes = (uint64_t)options->event_history_mib << 20};
+    CHECK(event_ledger_read(o->ledger, text_bytes(&o->journal), HOST_UNIX_MS - YEAR_MS + rng_below(&w->rng, 2 * YEAR_MS)));
+    o->read_ms = o->ledger->now_ms;
+    o->read_at = host_now(seat->host);
+    text_clear(&o->journal);
+    event_ledger_write(o->ledger, options->event_history_s * UINT64_C(1000), &o->journal);
+    options->extensions &= has_numbers(w, seat);
+}
+
+static void restore(void *context, const char *name, const struct ledger_record *r, uint32_t age_ms)
+{
+    struct seat *seat = context;
     struct host *host = seat->host;
-    o->is_restored = keeps_disk && o->joined_at != NEVER &&
-                     hearsay_restore_sender(host->node, host_now(host), NULL, 0, 0, age_ms(w, o->joined_at)) == HEARSAY_OK;
-    o->former = 0;
+    bool was_scarce = seat->cluster->is_scarce;
+    seat->cluster->is_scarce = false; /* a start without memory is another matter */
+    (void)!(r->kind == LEDGER_KEEP
+                ? hearsay_restore_event(host->node, host_now(host), r->number, r->ltime, age_ms, name, r->payload, r->coalesce)
+                : hearsay_restore_sender(host->node, host_now(host), name, r->life, r->number, age_ms));
+    seat->cluster->is_scarce = was_scarce;
+}
+
+void event_watch_on_boot(struct event_watch *w, struct seat *seat)
+{
+    struct observer *o = observer_of(w, seat);
+    event_ledger_restore(o->ledger, restore, seat);
+    o->is_restored = o->ledger->joined_ms != 0;
+    o->former[0] = o->former[1] = 0;
     for (uint32_t i = 0; i < w->sender_count; i++) {
         const struct sender *s = &w->senders[i];
-        bool goes_on = keeps_disk && o->next[i] != 0 && restore(w, seat, s, o->next[i]); /* memory may be scarce */
-        o->former = goes_on && s->seat == seat && o->next[i] == s->end ? i + 1 : o->former;
-        o->next[i] = goes_on ? o->next[i] : 0;
+        const struct ledger_record *position = event_ledger_position(o->ledger, s->life);
+        if (position != NULL && position->reader == LEDGER_CLUSTER) {
+            o->former[s->life % 2] = o->next[i] == s->end ? i + 1 : 0;
+        }
     }
     o->joined_at = o->is_restored ? o->joined_at : NEVER;
     o->accepted = 0;
-    o->has_only_clock = keeps_disk && !o->is_restored;
-}
-
-static bool is_running(const struct seat *seat)
-{
-    return seat->host->node != NULL && !seat->has_left;
+    o->has_only_clock = !o->is_restored && seat->event_clock != 0;
 }
 
 /* A running member that lacks the newest event of the sender that any running member has had; else NULL. */
@@ -217,8 +340,8 @@ static const struct seat *find_laggard(struct event_watch *w, uint32_t at, uint6
         for (uint32_t i = 0; i < w->cluster->count; i++) {
             const struct seat *seat = w->cluster->seats[i];
             const struct observer *o = observer_of(w, seat);
-            *end = is_running(seat) && o->next[at] > *end ? o->next[at] : *end;
-            if (is_judging && is_running(seat) &&
+            *end = is_running(w, seat) && o->next[at] > *end ? o->next[at] : *end;
+            if (is_judging && is_running(w, seat) &&
                 (o->accepted > 0 || (o->next[at] < *end && (o->next[at] != 0 || is_due(w, o, &w->senders[at], *end - 1))))) {
                 return seat;
             }

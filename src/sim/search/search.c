@@ -155,10 +155,17 @@ static void on_event_of_strangers(void *context, struct seat *seat, const struct
     checkers_on_event_of_strangers(run->checkers, seat, event);
 }
 
+static void configure(void *context, const struct seat *seat, bool keeps_disk, struct hearsay_options *options)
+{
+    struct run *run = context;
+    event_watch_configure(run->events, seat, keeps_disk, options);
+}
+
 static void on_boot(void *context, struct seat *seat, bool keeps_disk)
 {
     struct run *run = context;
-    event_watch_on_boot(run->events, seat, keeps_disk);
+    (void)keeps_disk;
+    event_watch_on_boot(run->events, seat);
 }
 
 static void on_wipe(void *context, struct seat *seat)
@@ -390,16 +397,16 @@ static void live(struct cluster *cluster, struct search_draft *draft, struct run
     if (!is_broken(run)) {
         event_watch_expect_all(run->events, options->bound_us);
     }
-    if (!is_broken(run) && draft->cluster.world.link.loss == 0) {
+    if (!is_broken(run) && draft->cluster.world.link.loss == 0 && !event_watch_is_mixed(run->events)) {
         expect_acks(cluster, run);
     }
     if (run->store != NULL && !is_broken(run)) {
         store_watch_expect_equal(run->store, options->bound_us);
     }
-    if (!is_broken(run)) {
+    if (!is_broken(run) && !event_watch_is_mixed(run->events)) {
         expect_repair_of_a_short_cut(cluster, run, draft->cluster.world.seed);
     }
-    if (!is_broken(run) && run->store == NULL) {
+    if (!is_broken(run) && run->store == NULL && !event_watch_is_mixed(run->events)) {
         expect_mass_failures_to_be_known(cluster, run, draft->cluster.world.seed);
     }
     faults_destroy(faults);
@@ -418,16 +425,21 @@ void search_run_draft(struct search_draft draft, uint64_t kept, const struct sea
     uint64_t at, seed = draft.cluster.world.seed;
     kept &= ((uint64_t)1 << draft.fault_count) - 1;
     *result = (struct search_result){.seed = seed, .nodes = draft.nodes, .kept = kept, .converged_s = -1};
+    bool is_mixed = !options->store && seed % 4 == 3;
+    for (size_t i = 0; i < draft.fault_count; i++) { /* a member of Serf would join the two clusters */
+        is_mixed = is_mixed && draft.faults[i].kind != FAULT_BEQUEATH;
+    }
     size_t fault_count = keep(&draft, kept);
     uint64_t nonces = seed;
     draft.cluster.node.cipher = cipher_toy(&nonces);
     draft.cluster.on_event = on_event;
     draft.cluster.on_wipe = on_wipe;
+    draft.cluster.configure = configure;
     draft.cluster.on_boot = on_boot;
     draft.cluster.context = &run;
     struct cluster *cluster = cluster_create(&draft.cluster);
     run.checkers = checkers_create(cluster, options->bound_us);
-    run.events = event_watch_create(cluster, run.checkers, seed);
+    run.events = event_watch_create(cluster, run.checkers, seed, is_mixed);
     run.store = options->store ? store_watch_create(cluster, run.checkers, seed) : NULL;
     live(cluster, &draft, &run, options, fault_count);
     const char *claim = checkers_verdict(run.checkers, &at);

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * One handler: its line in the configuration, and the work that waits for it.
+ */
+#ifndef HEARSAY_AGENT_HANDLERS_HANDLER_H
+#define HEARSAY_AGENT_HANDLERS_HANDLER_H
+
+#include "agent/handlers/errand.h"
+
+struct waiting {
+    struct waiting *next;
+    struct errand *errand;
+};
+
+/* Events of one sender that a handler lost because it was too far behind. */
+struct gap {
+    struct gap *next;
+    uint64_t life, first, last;
+    char from[];
+};
+
+struct handler {
+    struct handler *next;
+    struct handlers *h;
+    char *line, *script; /* script points into line */
+    struct filter filter;
+    bool is_judge; /* it wants nothing but to judge … */
+    char *cause;   /* … the large events of this name; NULL = all */
+    struct waiting *oldest, **end;
+    uint32_t count;
+    size_t size;
+    uint64_t reader;  /* names it in the journal */
+    uint64_t dropped; /* since it was last said */
+    struct gap *gaps; /* while there are any, it gets no user events */
+    struct script *running;
+    struct errand *errand; /* of running */
+    uint64_t began_ms;
+    bool is_taken; /* over from the former configuration */
+    bool is_gone;  /* of an older configuration; freed when its script ends */
+};
+
+void handler_free(struct handler *r);
+
+#endif
