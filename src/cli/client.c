@@ -205,38 +205,57 @@ bool client_header(struct client *c, uint64_t *seq, char *error, size_t size, bo
     return judge(c, is_header ? RPC_DONE : RPC_GARBLED, false);
 }
 
-bool client_ask(struct client *c, const char *command, struct hearsay_bytes body)
+static bool is_accepted(struct client *c)
 {
     char error[1024];
     uint64_t seq;
-    if (!client_send(c, command, body) || !client_header(c, &seq, error, sizeof error, false)) {
+    if (!client_header(c, &seq, error, sizeof error, false)) {
         return false;
     }
     if (c->is_mute) {
         return error[0] == 0;
     }
     if (c->unsupported != NULL && strcmp(error, "Unsupported command") == 0) {
-        command_fail("%s", c->unsupported);
-        return false;
+        return COMMAND_FAIL_FALSE("%s", c->unsupported);
     }
     if (error[0] != 0) {
         bool needs_token = strcmp(error, "Authentication required") == 0 || strcmp(error, "Invalid authentication token") == 0;
         const char *remedy = strstr(error, "user event exceeds") == NULL ? ""
                              : "; name and payload together may have 40 bytes less. Send more with --large, or raise event_bytes_max everywhere";
         plain_tame(error);
-        command_fail("%s%s", error, needs_token ? "; give the agent's token with --rpc-auth @FILE"
-                                                  " or HEARSAY_RPC_AUTH (package: @/etc/hearsay/rpc.token)" : remedy);
-        return false;
+        return COMMAND_FAIL_FALSE("%s%s", error, needs_token ? "; give the agent's token with --rpc-auth @FILE"
+                                                               " or HEARSAY_RPC_AUTH (package: @/etc/hearsay/rpc.token)" : remedy);
     }
     return true;
 }
 
-bool client_writer(struct writer *w, size_t room)
+bool client_ask(struct client *c, const char *command, struct hearsay_bytes body)
 {
-    void *memory = malloc(room + 1024);
-    *w = writer_of(memory, memory == NULL ? 0 : room + 1024);
-    if (memory == NULL) {
-        command_fail("out of memory");
+    return client_send(c, command, body) && is_accepted(c);
+}
+
+bool client_send_fields(struct client *c, const char *command, const struct field *fields)
+{
+    size_t size = fields_size(fields);
+    struct writer w = writer_of(malloc(size), size);
+    if (w.data == NULL) {
+        return judge(c, RPC_NO_MEMORY, false);
     }
-    return memory != NULL;
+    fields_write(&w, fields);
+    bool is_sent = client_send(c, command, writer_bytes(&w));
+    free(w.data);
+    return is_sent;
+}
+
+bool client_ask_fields(struct client *c, const char *command, const struct field *fields)
+{
+    return client_send_fields(c, command, fields) && is_accepted(c);
+}
+
+int client_run(void)
+{
+    struct client client;
+    int result = client_open(&client) ? command_running->talk(&client) : EXIT_FAILED;
+    client_close(&client);
+    return result;
 }

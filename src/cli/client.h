@@ -6,6 +6,7 @@
 #ifndef HEARSAY_CLI_CLIENT_H
 #define HEARSAY_CLI_CLIENT_H
 
+#include "common/rpc/fields.h"
 #include "common/rpc/rpc.h"
 
 struct client {
@@ -35,7 +36,10 @@ bool client_next(struct client *c, struct hearsay_bytes *object, bool is_quiet);
 bool client_header(struct client *c, uint64_t *seq, char *error, size_t size, bool is_quiet);
 /* Sends and reads the header of the answer; false after saying the agent's error. has_body_on_error: skip one object then. */
 bool client_ask(struct client *c, const char *command, struct hearsay_bytes body);
-/* A request in memory of its own, to be freed; room is for everything but small fields. False after saying why. */
-bool client_writer(struct writer *w, size_t room);
+/* As client_send and client_ask, for a body of any size. */
+bool client_send_fields(struct client *c, const char *command, const struct field *fields);
+bool client_ask_fields(struct client *c, const char *command, const struct field *fields);
+/* Connects, calls the running command's talk, and hangs up. Returns the exit code. */
+int client_run(void);
 
 #endif

@@ -17,7 +17,11 @@
 
 const char *command_rpc_addr;
 char *command_rpc_auth;
-static const struct command *running;
+const char *command_format_word = "text";
+bool command_is_json;
+const struct flag command_rpc_flags[] = {COMMAND_RPC_FLAGS, {.name = NULL}};
+const struct flag command_format_flags[] = {COMMAND_FORMAT_FLAG("how to print (default text)"), COMMAND_RPC_FLAGS, {.name = NULL}};
+const struct command *command_running;
 static bool was_misused;
 static const char *about_file;
 static unsigned about_line;
@@ -30,7 +34,7 @@ void command_at(const char *file, unsigned line)
 
 static void say(const char *format, va_list arguments)
 {
-    fprintf(stderr, "hearsay%s%s: ", running == NULL ? "" : " ", running == NULL ? "" : running->name);
+    fprintf(stderr, "hearsay%s%s: ", command_running == NULL ? "" : " ", command_running == NULL ? "" : command_running->name);
     if (about_line > 0) {
         fprintf(stderr, "%s:%u: ", about_file, about_line);
     }
@@ -104,10 +108,9 @@ static void read_secret(char **target, char *value, enum secret_form form, const
     }
 }
 
-bool command_secret(char **target, char *value)
+void command_secret(char **target, char *value)
 {
     read_secret(target, value, SECRET_KEY, "the key");
-    return true;
 }
 
 static bool take_key(const char *name, struct command_keys *keys, char *value)
@@ -187,8 +190,7 @@ static int read_flag(const struct command *command, const struct flag *flag, cha
         return wrong_usage(command, "this flag needs a value:", argv[*at - 1]);
     }
     if (!take(flag, value)) {
-        (void)command_misused("--%s %s: %s", flag->name, value, flag->kind == FLAG_SWITCH ? "give true or false" : "give it at most 64 times");
-        return EXIT_USAGE;
+        return COMMAND_USAGE("--%s %s: %s", flag->name, value, flag->kind == FLAG_SWITCH ? "give true or false" : "give it at most 64 times");
     }
     return EXIT_DONE;
 }
@@ -207,8 +209,7 @@ static int unknown_flag(const struct command *command, char *token)
     if (nearest == NULL) {
         return wrong_usage(command, "there is no flag", token);
     }
-    (void)command_misused("there is no flag %s; did you mean --%s?", token, nearest);
-    return EXIT_USAGE;
+    return COMMAND_USAGE("there is no flag %s; did you mean --%s?", token, nearest);
 }
 
 /* Reads the whole line; its arguments then stand at argv[1..*count]. Flags may follow arguments, and "--" ends them. Serf's commands take
@@ -248,7 +249,7 @@ int command_run(const struct command *command, int argc, char **argv)
 {
     bool wants_help = false;
     int count;
-    running = command;
+    command_running = command;
     int result = read_line(command, argc, argv, &count, &wants_help);
     if (wants_help) {
         help(command, stdout);
@@ -260,8 +261,10 @@ int command_run(const struct command *command, int argc, char **argv)
     if (result == EXIT_DONE && command->most >= 0 && count > command->most) {
         result = wrong_usage(command, "unexpected argument", argv[command->most + 1]);
     }
-    if (result == EXIT_DONE) {
-        result = command->run(count, argv + 1);
+    if (result == EXIT_DONE && command_format(command_format_word, &command_is_json)) {
+        result = command->run_bare != NULL  ? command->run_bare()
+                 : command->run_one != NULL ? command->run_one(argv[1])
+                                            : command->run(count, argv + 1);
     }
     return was_misused ? EXIT_USAGE : result;
 }

@@ -38,6 +38,8 @@ struct flag {
     const char *help;
 };
 
+struct client;
+
 struct command {
     const char *name;
     const char *summary; /* one line for the list of commands */
@@ -47,6 +49,9 @@ struct command {
     int least, most;     /* arguments after the flags; most -1 = any number */
     bool flags_anywhere; /* what looks like a flag behind an argument must be one; Serf's commands take it for an argument */
     int (*run)(int count, char **arguments);
+    int (*run_bare)(void);              /* instead of run, for a command without arguments */
+    int (*run_one)(char *argument);     /* instead of run, for a command with exactly one */
+    int (*talk)(struct client *client); /* with client_run as run_bare */
 };
 
 /* One per line and sorted, as in main.c. */
@@ -95,12 +100,18 @@ bool command_is_help(const char *word);
 int command_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* The same for wrong usage: whatever the command answers, the program's exit code is then EXIT_USAGE. Answers false. */
 bool command_misused(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* The same two for a function with the other type of result. */
+#define COMMAND_FAIL_FALSE(...) ((void)command_fail(__VA_ARGS__), false)
+#define COMMAND_USAGE(...) ((void)command_misused(__VA_ARGS__), EXIT_USAGE)
 /* What the next errors are about: the line of a file. line 0 = nothing any more. */
 void command_at(const char *file, unsigned line);
 /* A secret argument: an owned copy, wiped from argv; @FILE reads a file. */
-bool command_secret(char **target, char *value);
+void command_secret(char **target, char *value);
 /* "text" or "json" into *is_json; else a line on stderr and false. */
 bool command_format(const char *format, bool *is_json);
+
+/* The command that command_run has begun, or NULL. */
+extern const struct command *command_running;
 
 /* The flags of every command that talks to an agent. */
 extern const char *command_rpc_addr;
@@ -108,5 +119,11 @@ extern char *command_rpc_auth;
 #define COMMAND_RPC_FLAGS                                                                                                    \
     {"rpc-addr", FLAG_TEXT, &command_rpc_addr, "HOST:PORT", "RPC address of the agent (default 127.0.0.1:7373, or HEARSAY_RPC_ADDR)"}, \
     {"rpc-auth", FLAG_SECRET, &command_rpc_auth, "TOKEN|@FILE", "RPC auth token of the agent (or HEARSAY_RPC_AUTH)"}
+/* command_run checks this flag and sets command_is_json before the command runs. */
+extern const char *command_format_word;
+extern bool command_is_json;
+#define COMMAND_FORMAT_FLAG(help) {"format", FLAG_TEXT, &command_format_word, "text|json", help}
+/* Whole lists: the RPC flags alone, and with --format. */
+extern const struct flag command_rpc_flags[], command_format_flags[];
 
 #endif

@@ -352,8 +352,7 @@ static int run(int count, char **arguments)
             return EXIT_DONE;
         }
     }
-    (void)command_misused("%s: there are completions for bash, zsh and fish", arguments[count - 1]);
-    return EXIT_USAGE;
+    return COMMAND_USAGE("%s: there are completions for bash, zsh and fish", arguments[count - 1]);
 }
 
 static const struct flag flags[] = {

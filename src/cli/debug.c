@@ -44,11 +44,8 @@ static void folder_of(struct hearsay_bytes member, char folder[TAR_FOLDER_SIZE])
 
 static bool ask(struct client *client, const char *file)
 {
-    uint8_t room[64];
-    struct writer w = writer_of(room, sizeof room);
-    fields_write(&w, FIELDS(field_text("Name", bytes_of(file, strcspn(file, ".")))));
     client->wait_ms = WAIT_MS;
-    return client_send(client, "documents", writer_bytes(&w));
+    return client_send_fields(client, "documents", FIELDS(field_text("Name", bytes_of(file, strcspn(file, ".")))));
 }
 
 /* Empties the JSON strings under this key, or keeps only their first line. It works on text, since a document may be cut. */
@@ -191,8 +188,6 @@ static int run(int count, char **arguments)
     return result;
 }
 
-static const struct flag flags[] = {COMMAND_RPC_FLAGS, {.name = NULL}};
-
 const struct command command_debug = {
     .name = "debug",
     .summary = "write an archive for a support request",
@@ -200,7 +195,7 @@ const struct command command_debug = {
     .text = "  Writes the problems, views, log, metrics and settings of all living members into one .tar.gz file.\n"
             "  It has names, addresses and tags, but no keys, tokens, payloads of events or values of the store.\n\n"
             "    hearsay debug support.tar.gz\n",
-    .flags = flags,
+    .flags = command_rpc_flags,
     .most = 1,
     .flags_anywhere = true,
     .run = run,

@@ -32,16 +32,15 @@ static int run_large(const char *name, const char *path)
 {
     struct hearsay_bytes payload;
     struct client client;
-    struct writer w;
     uint64_t able = 0, alive = 0;
     if (!value_file(path, &payload)) {
         return EXIT_FAILED;
     }
     int result = EXIT_FAILED;
-    if (client_writer(&w, strlen(name) + payload.size) && client_open(&client)) {
-        fields_write(&w, FIELDS(field_str("Name", name), field_bin("Payload", payload)));
+    if (client_open(&client)) {
         client.unsupported = "this agent does not support large events: it is a Serf agent, or an older hearsay";
-        if (client_ask(&client, "event-large", writer_bytes(&w)) && read_audience(&client, &able, &alive)) {
+        if (client_ask_fields(&client, "event-large", FIELDS(field_str("Name", name), field_bin("Payload", payload))) &&
+            read_audience(&client, &able, &alive)) {
             printf("Event '%s' of %zu bytes dispatched: %llu of %llu members alive are known to be hearsay agents and fetch it; Serf agents do not "
                    "receive it\n",
                    name, payload.size, (unsigned long long)able, (unsigned long long)alive);
@@ -49,7 +48,6 @@ static int run_large(const char *name, const char *path)
         }
         client_close(&client);
     }
-    free(w.data);
     free((void *)(uintptr_t)payload.data);
     return result;
 }
@@ -61,9 +59,7 @@ static int run(int count, char **arguments)
     struct client client;
     const char *payload = count > 1 ? arguments[1] : "";
     if (is_large) {
-        return count > 1                                                          ? run_large(arguments[0], payload)
-               : command_misused("--large needs a file, or - for standard input") ? 0
-                                                                                  : EXIT_USAGE;
+        return count > 1 ? run_large(arguments[0], payload) : COMMAND_USAGE("--large needs a file, or - for standard input");
     }
     fields_write(&w, FIELDS(field_bool("Coalesce", coalesce), field_str("Name", arguments[0]), field_bin("Payload", bytes_of_string(payload))));
     if (w.is_full) {

@@ -49,33 +49,30 @@ static bool may_remove(struct client *client, const char *name)
     }
     roster_free(&roster);
     if (is_strict && !is_known) {
-        command_fail("no member is called %s", name);
-        return false;
+        return COMMAND_FAIL_FALSE("no member is called %s", name);
     }
     if (!is_known) { /* the exit code stays Serf's */
         (void)command_fail("this agent knows no member called %s; force-leave takes a name from `hearsay members`", name);
     }
     if (is_alive && is_answering(name)) {
-        command_fail("%s is alive and would come back at once; run `hearsay leave` on its host, or stop it first", name);
-        return false;
+        return COMMAND_FAIL_FALSE("%s is alive and would come back at once; run `hearsay leave` on its host, or stop it first", name);
     }
     return true;
 }
 
-static int run(int count, char **arguments)
+static int run(char *argument)
 {
-    (void)count;
     uint8_t room[1024];
     struct writer w = writer_of(room, sizeof room);
     struct client client;
-    fields_write(&w, FIELDS(field_str("Node", arguments[0]), field_bool("Prune", prune)));
+    fields_write(&w, FIELDS(field_str("Node", argument), field_bool("Prune", prune)));
     if (w.is_full) {
-        return command_fail("%s: this is longer than any member's name", arguments[0]);
+        return command_fail("%s: this is longer than any member's name", argument);
     }
     if (!client_open(&client)) {
         return EXIT_FAILED;
     }
-    bool done = may_remove(&client, arguments[0]) && client_ask(&client, "force-leave", writer_bytes(&w));
+    bool done = may_remove(&client, argument) && client_ask(&client, "force-leave", writer_bytes(&w));
     client_close(&client);
     return done ? EXIT_DONE : EXIT_FAILED;
 }
@@ -96,5 +93,5 @@ const struct command command_force_leave = {
     .flags = flags,
     .least = 1,
     .most = 1,
-    .run = run,
+    .run_one = run,
 };

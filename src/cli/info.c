@@ -12,8 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *format = "text";
-
 static json_t *read_stats(struct hearsay_bytes object)
 {
     struct reader r = reader_of(object);
@@ -88,17 +86,17 @@ static void print_group(const char *key, json_t *group)
     sorted(group, print_value);
 }
 
-static int show(struct client *client, bool is_json)
+static int show(struct client *client)
 {
     struct hearsay_bytes object;
-    if (!client_next(client, &object, false)) {
+    if (!client_ask(client, "stats", bytes_of(NULL, 0)) || !client_next(client, &object, false)) {
         return EXIT_FAILED;
     }
     json_t *stats = read_stats(object);
     if (stats == NULL) {
         return command_fail("the agent sent invalid data");
     }
-    if (is_json) {
+    if (command_is_json) {
         plain_put_json(stdout, stats, JSON_INDENT(2) | JSON_SORT_KEYS);
         putchar('\n');
     } else {
@@ -108,31 +106,12 @@ static int show(struct client *client, bool is_json)
     return EXIT_DONE;
 }
 
-static int run(int count, char **arguments)
-{
-    (void)count;
-    (void)arguments;
-    struct client client;
-    bool is_json;
-    if (!command_format(format, &is_json) || !client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    int result = client_ask(&client, "stats", bytes_of(NULL, 0)) ? show(&client, is_json) : EXIT_FAILED;
-    client_close(&client);
-    return result;
-}
-
-static const struct flag flags[] = {
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
-    COMMAND_RPC_FLAGS,
-    {.name = NULL},
-};
-
 const struct command command_info = {
     .name = "info",
     .summary = "print the state of the agent itself",
     .usage = "info [flags]",
     .text = "  Prints the state of the agent itself: queues, clocks, health, tags. Example: hearsay info --format json\n",
-    .flags = flags,
-    .run = run,
+    .flags = command_format_flags,
+    .run_bare = client_run,
+    .talk = show,
 };

@@ -13,7 +13,6 @@
 
 #include <hearsay/items_uv.h>
 
-static const char *format = "text";
 static bool lists_all;
 static struct rollout rollout = {.timeout = "1m"};
 
@@ -78,7 +77,7 @@ static int list_items(void)
     if (!FIELDS_READ(&r, INTO("TimeMs", &now_ms), INTO("Items", &items))) {
         return command_fail("the agent sent an invalid answer");
     }
-    if (rollout.is_json) {
+    if (command_is_json) {
         json_open(&json, FIELDS(field_uint("time_ms", now_ms)));
         json_key(&json, "items", "[");
     } else {
@@ -88,13 +87,13 @@ static int list_items(void)
         if (is_gone(&item) && !lists_all) {
             continue;
         }
-        if (rollout.is_json) {
+        if (command_is_json) {
             add_json(&json, &item);
         } else {
             add_row(&table, &item, now_ms);
         }
     }
-    if (rollout.is_json) {
+    if (command_is_json) {
         printf("%s]}\n", json.data);
     } else {
         columns_print(&table);
@@ -105,10 +104,7 @@ static int list_items(void)
 
 static int change_item(const char *request, const char *name)
 {
-    uint8_t body[512];
-    struct writer w = writer_of(body, sizeof body);
-    fields_write(&w, FIELDS(field_str("Name", name)));
-    return rollout_ask(&rollout, request, writer_bytes(&w)) ? rollout_follow(&rollout) : EXIT_FAILED;
+    return rollout_ask(&rollout, request, FIELDS(field_str("Name", name))) ? rollout_follow(&rollout) : EXIT_FAILED;
 }
 
 /* Tags give one name several versions, and each may have failed somewhere. */
@@ -141,16 +137,14 @@ static int run_items(int count, char **arguments)
 {
     const char *verb = count == 0 ? "list" : arguments[0];
     const char *request = strcmp(verb, "withdraw") == 0 ? "item-withdraw" : strcmp(verb, "retry") == 0 ? "item-retry" : NULL;
-    if (!command_format(format, &rollout.is_json) || !value_span("timeout", rollout.timeout, &rollout.timeout_ms)) {
+    if (!value_span("timeout", rollout.timeout, &rollout.timeout_ms)) {
         return EXIT_USAGE;
     }
     if (request == NULL ? strcmp(verb, "list") != 0 || count > 1 : count != 2) {
-        command_misused("give no argument for the list, or `withdraw NAME`, or `retry NAME`");
-        return EXIT_USAGE;
+        return COMMAND_USAGE("give no argument for the list, or `withdraw NAME`, or `retry NAME`");
     }
     if (request != NULL && !hearsay_item_name_is_valid(arguments[1])) {
-        command_misused("%s", hearsay_err_text(HEARSAY_ERR_ITEM_NAME));
-        return EXIT_USAGE;
+        return COMMAND_USAGE("%s", hearsay_err_text(HEARSAY_ERR_ITEM_NAME));
     }
     if (!client_open(&rollout.client)) {
         return EXIT_FAILED;
@@ -168,7 +162,7 @@ static const struct flag flags[] = {
     {"ignore-failed", FLAG_SWITCH, &rollout.ignores_failed, NULL, "withdraw, retry: succeed although members are down"},
     {"no-wait", FLAG_SWITCH, &rollout.is_not_waiting, NULL, "withdraw, retry: print the id and end"},
     {"timeout", FLAG_TEXT, &rollout.timeout, "TIME", "stop waiting after this long without progress (default 1m)"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };

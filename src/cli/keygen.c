@@ -13,17 +13,14 @@
 
 static const char *key_size = "32";
 
-static int run(int count, char **arguments)
+static int run(void)
 {
-    (void)count;
-    (void)arguments;
     char *end;
     long size = strtol(key_size, &end, 10);
     uint8_t key[32];
     char text[64];
     if (*end != 0 || (size != 16 && size != 24 && size != 32)) {
-        (void)command_misused("--size %s: a key has 16, 24 or 32 bytes", key_size);
-        return EXIT_USAGE;
+        return COMMAND_USAGE("--size %s: a key has 16, 24 or 32 bytes", key_size);
     }
     if (getrandom(key, (size_t)size, 0) != size) {
         return command_fail("the system provided no random bytes");
@@ -44,5 +41,5 @@ const struct command command_keygen = {
     .text = "  Prints a new random key in base64. Keep it in a file that only the agent can read:\n\n"
             "    (umask 077; hearsay keygen > cluster.key); hearsay agent --encrypt @cluster.key\n",
     .flags = flags,
-    .run = run,
+    .run_bare = run,
 };

@@ -21,15 +21,6 @@ static int by_name(const void *a, const void *b)
     return strcmp(((const struct keyring_pair *)a)->name, ((const struct keyring_pair *)b)->name);
 }
 
-static char *read_text(struct reader *r)
-{
-    char *text = plain_copy(msgpack_get_raw(r));
-    if (text != NULL) {
-        plain_tame(text);
-    }
-    return text;
-}
-
 enum values { NAMES_ONLY, TEXTS, COUNTS };
 
 /* A list of names, or a map of names to texts or to counts. */
@@ -39,8 +30,8 @@ static bool read_pairs(struct reader r, struct keyring_pair **pairs, size_t *cou
     *pairs = left > reader_left(&r) ? NULL : calloc(left + 1, sizeof **pairs);
     for (; *pairs != NULL && left > 0 && !r.is_bad; left--) {
         struct keyring_pair *pair = &(*pairs)[(*count)++];
-        pair->name = read_text(&r);
-        pair->text = values == TEXTS ? read_text(&r) : NULL;
+        pair->name = plain_tame_copy(msgpack_get_raw(&r));
+        pair->text = values == TEXTS ? plain_tame_copy(msgpack_get_raw(&r)) : NULL;
         pair->count = values == COUNTS ? (uint32_t)msgpack_get_uint(&r, UINT32_MAX) : 0;
         if (pair->name == NULL || (values == TEXTS && pair->text == NULL)) {
             return false;
@@ -71,8 +62,7 @@ bool keyring_ask(struct client *client, const char *command, const char *key, st
     if (key != NULL) {
         fields_write(&w, FIELDS(field_str("Key", key)));
         if (w.is_full) {
-            command_fail("that is no key: a key is 16, 24 or 32 bytes in base64");
-            return false;
+            return COMMAND_FAIL_FALSE("that is no key: a key is 16, 24 or 32 bytes in base64");
         }
     }
     client->wait_ms = 120000; /* the agent waits for every member */
@@ -83,8 +73,7 @@ bool keyring_ask(struct client *client, const char *command, const char *key, st
     }
     plain_tame(k->error);
     if (strcmp(k->error, "Authentication required") == 0) { /* nothing follows */
-        command_fail("%s; give the agent's token with --rpc-auth @FILE", k->error);
-        return false;
+        return COMMAND_FAIL_FALSE("%s; give the agent's token with --rpc-auth @FILE", k->error);
     }
     if (!client_next(client, &object, false)) {
         return false;
@@ -124,10 +113,10 @@ uint32_t keyring_count(const struct keyring *k, const char *key)
     return 0;
 }
 
-void keyring_warn(const struct keyring *k)
+void keyring_print_messages(const struct keyring *k, const char *heading)
 {
     for (size_t i = 0; i < k->message_count; i++) {
-        fprintf(stderr, "warning: %s: %s\n", k->messages[i].name, k->messages[i].text);
+        fprintf(stderr, "%s: %s: %s\n", heading, k->messages[i].name, k->messages[i].text);
     }
 }
 

@@ -27,8 +27,8 @@ bool keyring_ask(struct client *client, const char *command, const char *key, st
 void keyring_free(struct keyring *k);
 /* On how many members the key is; of list-keys. */
 uint32_t keyring_count(const struct keyring *k, const char *key);
-/* Warns of what members remarked, such as that they told only a part of their keys. */
-void keyring_warn(const struct keyring *k);
+/* Prints what members remarked, such as that they told only a part of their keys. */
+void keyring_print_messages(const struct keyring *k, const char *heading);
 /* Warns of members whose restart undoes a change of keys. */
 void keyring_warn_of_unkept(const struct keyring *k);
 

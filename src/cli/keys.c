@@ -15,7 +15,6 @@
 #include <string.h>
 #include <sys/random.h>
 
-static const char *format = "text";
 static char *installed, *used, *removed;
 static bool is_listing, keeps_old, ignores_failed;
 
@@ -101,7 +100,7 @@ static int run_deed(struct client *client, const struct deed *deed, const char *
     if (is_done && key == NULL) {
         print_keys(&k, is_json);
         fflush(stdout);
-        keyring_warn(&k);
+        keyring_print_messages(&k, "warning");
     }
     keyring_free(&k);
     return is_done ? EXIT_DONE : EXIT_FAILED;
@@ -112,8 +111,7 @@ static bool make_key(char room[48])
 {
     uint8_t key[32];
     if (getrandom(key, sizeof key, 0) != sizeof key) {
-        command_fail("the system provided no random bytes");
-        return false;
+        return COMMAND_FAIL_FALSE("the system provided no random bytes");
     }
     base64_encode(room, key, sizeof key);
     memory_wipe(key, sizeof key);
@@ -158,8 +156,8 @@ static bool choose(int count, char **arguments, const struct deed **deed, char *
     if (*deed == NULL) {
         return command_misused("give one of install KEY, use KEY, remove KEY, list and rotate");
     }
-    if (count > 1 && !command_secret(key, arguments[1])) {
-        return false;
+    if (count > 1) {
+        command_secret(key, arguments[1]);
     }
     bool needs_key = *deed < &deeds[3], takes_key = needs_key || *deed == &deeds[4];
     if (needs_key != (*key != NULL) && !(takes_key && !needs_key)) {
@@ -173,11 +171,10 @@ static int run(int count, char **arguments)
     const struct deed *deed;
     struct client client;
     char *key;
-    bool is_json;
-    if (!command_format(format, &is_json) || !choose(count, arguments, &deed, &key) || !client_open(&client)) {
+    if (!choose(count, arguments, &deed, &key) || !client_open(&client)) {
         return EXIT_FAILED;
     }
-    int result = deed->command == NULL ? rotate(&client, key) : run_deed(&client, deed, key, is_json && deed == &deeds[3]);
+    int result = deed->command == NULL ? rotate(&client, key) : run_deed(&client, deed, key, command_is_json && deed == &deeds[3]);
     if (key != NULL) {
         memory_wipe(key, strlen(key));
         free(key);
@@ -193,7 +190,7 @@ static const struct flag flags[] = {
     {"list", FLAG_SWITCH, &is_listing, NULL, "Serf's spelling of list"},
     {"keep-old", FLAG_SWITCH, &keeps_old, NULL, "rotate: stop before old keys are removed"},
     {"ignore-failed", FLAG_SWITCH, &ignores_failed, NULL, "rotate: remove old keys although members are failed"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print a list (default text)"},
+    COMMAND_FORMAT_FLAG("how to print a list (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };

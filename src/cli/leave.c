@@ -9,30 +9,22 @@
 
 #define LEAVE_WAIT_MS 60000
 
-static int run(int count, char **arguments)
+static int talk(struct client *client)
 {
-    (void)count;
-    (void)arguments;
-    struct client client;
-    if (!client_open(&client)) {
+    client->wait_ms = LEAVE_WAIT_MS;
+    if (!client_ask(client, "leave", bytes_of(NULL, 0))) {
         return EXIT_FAILED;
     }
-    client.wait_ms = LEAVE_WAIT_MS;
-    bool done = client_ask(&client, "leave", bytes_of(NULL, 0));
-    client_close(&client);
-    if (done) {
-        puts("Graceful leave complete");
-    }
-    return done ? EXIT_DONE : EXIT_FAILED;
+    puts("Graceful leave complete");
+    return EXIT_DONE;
 }
-
-static const struct flag flags[] = {COMMAND_RPC_FLAGS, {.name = NULL}};
 
 const struct command command_leave = {
     .name = "leave",
     .summary = "make the agent leave the cluster and exit",
     .usage = "leave [flags]",
     .text = "  The agent announces that it leaves, so that nobody reports it as failed, and exits. Example: hearsay leave\n",
-    .flags = flags,
-    .run = run,
+    .flags = command_rpc_flags,
+    .run_bare = client_run,
+    .talk = talk,
 };

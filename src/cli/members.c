@@ -13,7 +13,7 @@
 #define ROOM 65536
 
 static bool is_detailed;
-static const char *format = "text", *name = "", *status = "", *role;
+static const char *name = "", *status = "", *role;
 static struct flag_list tags;
 
 /* A word that is no status would give an empty list, which looks like good news. */
@@ -41,16 +41,13 @@ static bool put_request(struct writer *w)
     return !w->is_full && !filters.is_full;
 }
 
-static int run(int count, char **arguments)
+static int run(void)
 {
-    (void)count;
-    (void)arguments;
     static uint8_t room[ROOM];
     struct writer w = writer_of(room, sizeof room);
     struct client client;
     struct roster roster;
-    bool is_json;
-    if (!command_format(format, &is_json) || !put_request(&w) || !client_open(&client)) {
+    if (!put_request(&w) || !client_open(&client)) {
         return EXIT_FAILED;
     }
     client.closed_hint = "; is one of the regular expressions wrong?";
@@ -59,7 +56,7 @@ static int run(int count, char **arguments)
     if (!is_told) {
         return EXIT_FAILED;
     }
-    if (is_json) {
+    if (command_is_json) {
         roster_print_json(&roster);
     } else {
         roster_print_text(&roster, is_detailed);
@@ -70,7 +67,7 @@ static int run(int count, char **arguments)
 
 static const struct flag flags[] = {
     {"detailed", FLAG_SWITCH, &is_detailed, NULL, "also show protocol versions (text only)"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
     {"name", FLAG_TEXT, &name, "REGEXP", "only members whose whole name matches"},
     {"status", FLAG_TEXT, &status, "REGEXP", "only members with this status: alive, leaving, left, failed"},
     {"tag", FLAG_LIST, &tags, "KEY=REGEXP", "only members with this tag (may be repeated)"},
@@ -86,5 +83,5 @@ const struct command command_members = {
     .text = "  Lists the members that an agent knows: name, address, status, tags.\n\n"
             "    hearsay members --status alive --tag role=web --format json\n",
     .flags = flags,
-    .run = run,
+    .run_bare = run,
 };

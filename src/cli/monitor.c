@@ -18,9 +18,8 @@ static const char *level = "info";
 /* Others' bytes must neither steer the terminal nor look like lines of ours. */
 static void print_raw(struct hearsay_bytes b)
 {
-    char *text = plain_copy(b);
+    char *text = plain_tame_copy(b);
     if (text != NULL) {
-        plain_tame(text);
         fputs(text, stdout);
         free(text);
     }
@@ -111,21 +110,11 @@ static int watch(struct client *client, uint64_t stream, uint64_t monitor)
     return command_fail("the agent has stopped");
 }
 
-static int run(int count, char **arguments)
+static int talk(struct client *client)
 {
-    (void)count;
-    (void)arguments;
-    struct client client;
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    client.wait_ms = -1;
-    int result = EXIT_FAILED;
-    if (subscribe(&client, "stream", "Type", "*") && subscribe(&client, "monitor", "LogLevel", level)) {
-        result = watch(&client, client.rpc.seq - 1, client.rpc.seq);
-    }
-    client_close(&client);
-    return result;
+    client->wait_ms = -1;
+    bool is_sent = subscribe(client, "stream", "Type", "*") && subscribe(client, "monitor", "LogLevel", level);
+    return is_sent ? watch(client, client->rpc.seq - 1, client->rpc.seq) : EXIT_FAILED;
 }
 
 static const struct flag flags[] = {
@@ -141,5 +130,6 @@ const struct command command_monitor = {
     .text = "  Prints the agent's last log lines, then log and events as they happen, until interrupted.\n\n"
             "    hearsay monitor --log-level debug\n",
     .flags = flags,
-    .run = run,
+    .run_bare = client_run,
+    .talk = talk,
 };

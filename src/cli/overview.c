@@ -18,11 +18,7 @@ const char *const overview_orders[OVERVIEW_ORDERS + 1] = {"status", "name", "rtt
 /* An owned copy that is safe for a terminal, or NULL if the text is missing. */
 static char *copy(struct hearsay_bytes text)
 {
-    char *tame = text.data == NULL ? NULL : plain_copy(text);
-    if (tame != NULL) {
-        plain_tame(tame);
-    }
-    return tame;
+    return text.data == NULL ? NULL : plain_tame_copy(text);
 }
 
 static bool read_node(struct reader r, struct overview *o)

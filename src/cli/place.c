@@ -49,8 +49,7 @@ bool place_resolve(const char *text, const char *default_port, struct places *pl
     struct addrinfo *found = NULL;
     int err = names_resolve(host, port, &found);
     if (err != 0) {
-        command_fail("cannot resolve %s: %s", text, gai_strerror(err));
-        return false;
+        return COMMAND_FAIL_FALSE("cannot resolve %s: %s", text, gai_strerror(err));
     }
     for (struct addrinfo *i = found; i != NULL && places->count < sizeof places->at / sizeof places->at[0]; i = i->ai_next) {
         struct place *place = &places->at[places->count++];

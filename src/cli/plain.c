@@ -48,6 +48,15 @@ void plain_tame_lines(char *text)
     text_tame(text, "\n\t");
 }
 
+char *plain_tame_copy(struct hearsay_bytes bytes)
+{
+    char *text = plain_copy(bytes);
+    if (text != NULL) {
+        plain_tame(text);
+    }
+    return text;
+}
+
 void plain_print_json(const struct field *fields, int indent)
 {
     struct text json = {0}, safe = {0};

@@ -73,8 +73,7 @@ bool query_send(struct client *client, const struct query *q)
                         field_uint("RelayFactor", q->relays), field_bool("RequestAck", q->wants_acks),
                         field_int("Timeout", q->timeout_ms * 1000000)));
     if (w.is_full || nodes.is_full || tags.is_full) {
-        command_fail("the query is too long; queries are limited to 1024 bytes by default");
-        return false;
+        return COMMAND_FAIL_FALSE("the query is too long; queries are limited to 1024 bytes by default");
     }
     client->closed_hint = "; is one of the regular expressions wrong?";
     return client_ask(client, "query", writer_bytes(&w));
@@ -122,15 +121,13 @@ static bool read_answers(struct client *client, const struct query *q, struct aw
             return false;
         }
         if (error[0] != 0) {
-            command_fail("%s", error);
-            return false;
+            return COMMAND_FAIL_FALSE("%s", error);
         }
         if (!client_next(client, &object, false)) {
             return false;
         }
         if (!read_record(object, &type, &from, &payload)) {
-            command_fail("the agent sent an invalid answer");
-            return false;
+            return COMMAND_FAIL_FALSE("the agent sent an invalid answer");
         }
         if (msgpack_is(type, "done")) {
             return true;
@@ -168,12 +165,11 @@ bool query_wait(struct client *client, const struct query *q)
 
 /* ---- the command ---- */
 
-static const char *format = "text", *timeout, *relay_factor = "0";
+static const char *timeout, *relay_factor = "0";
 static bool has_no_acks;
 static struct flag_list nodes, tags;
 
 struct tally {
-    bool is_json;
     unsigned acks, answers;
     struct text acked;       /* items of a JSON list */
     struct taglist answered; /* sorted by member */
@@ -184,7 +180,7 @@ static void on_ack(void *context, struct hearsay_bytes from)
     struct tally *tally = context;
     char *name = plain_copy(from);
     tally->acks++;
-    if (name != NULL && tally->is_json) {
+    if (name != NULL && command_is_json) {
         json_item_str(&tally->acked, name);
     } else if (name != NULL) {
         plain_tame(name);
@@ -199,7 +195,7 @@ static void on_answer(void *context, struct hearsay_bytes from, struct hearsay_b
     struct tally *tally = context;
     char *name = plain_copy(from), *text = plain_copy(payload);
     tally->answers++;
-    if (name != NULL && text != NULL && tally->is_json) {
+    if (name != NULL && text != NULL && command_is_json) {
         lists_set_tag(&tally->answered, name, text);
     } else if (name != NULL && text != NULL) {
         size_t length = strlen(text);
@@ -217,7 +213,7 @@ static void on_answer(void *context, struct hearsay_bytes from, struct hearsay_b
 
 static void show_totals(struct tally *tally)
 {
-    if (!tally->is_json) {
+    if (!command_is_json) {
         if (!has_no_acks) {
             printf("Total Acks: %u\n", tally->acks);
         }
@@ -259,7 +255,7 @@ static int ask(const struct query *q, struct tally *tally)
         return EXIT_FAILED;
     }
     bool done = query_send(&client, q);
-    if (done && !tally->is_json) {
+    if (done && !command_is_json) {
         printf("Query '%s' dispatched\n", q->name);
         fflush(stdout);
     }
@@ -283,7 +279,7 @@ static int run(int count, char **arguments)
                       .on_answer = on_answer,
                       .context = &tally};
     q.payload = bytes_of_string(count > 1 ? arguments[1] : "");
-    if (!command_format(format, &tally.is_json) || !read_numbers(&q)) {
+    if (!read_numbers(&q)) {
         return EXIT_FAILED;
     }
     int result = ask(&q, &tally);
@@ -298,7 +294,7 @@ static const struct flag flags[] = {
     {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest wait for answers (default: by cluster size)"},
     {"no-ack", FLAG_SWITCH, &has_no_acks, NULL, "members need not acknowledge the query"},
     {"relay-factor", FLAG_TEXT, &relay_factor, "COUNT", "also send answers through so many other members (default 0)"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };

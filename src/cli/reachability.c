@@ -2,6 +2,7 @@
  *
  * hearsay reachability: does every living member hear a query of this agent, and is its answer heard?
  */
+#include "cli/clock.h"
 #include "cli/plain.h"
 #include "cli/query.h"
 #include "cli/roster.h"
@@ -9,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 static bool is_verbose;
 
@@ -23,9 +23,7 @@ struct test {
 
 static double now(void)
 {
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
+    return (double)clock_now_us() / 1e6;
 }
 
 static bool has_acked(const struct test *test, const char *name)
@@ -51,7 +49,7 @@ static bool is_alive(const struct roster *roster, const char *name)
 static void on_ack(void *context, struct hearsay_bytes from)
 {
     struct test *test = context;
-    char *name = plain_copy(from), **grown = realloc(test->names, (test->count + 1) * sizeof *grown);
+    char *name = plain_tame_copy(from), **grown = realloc(test->names, (test->count + 1) * sizeof *grown);
     if (grown != NULL) {
         test->names = grown;
     }
@@ -59,7 +57,6 @@ static void on_ack(void *context, struct hearsay_bytes from)
         free(name);
         return;
     }
-    plain_tame(name);
     if (is_verbose) {
         printf("\tAck from '%s'\n", name);
         fflush(stdout);
@@ -138,21 +135,14 @@ static int probe(struct client *client, const struct roster *roster)
     return result;
 }
 
-static int run(int count, char **arguments)
+static int talk(struct client *client)
 {
-    (void)count;
-    (void)arguments;
-    struct client client;
     struct roster roster;
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
     int result = EXIT_FAILED;
-    if (roster_ask(&roster, &client, "members", bytes_of(NULL, 0))) {
-        result = probe(&client, &roster);
+    if (roster_ask(&roster, client, "members", bytes_of(NULL, 0))) {
+        result = probe(client, &roster);
         roster_free(&roster);
     }
-    client_close(&client);
     return result;
 }
 
@@ -169,5 +159,6 @@ const struct command command_reachability = {
     .text = "  Sends a query that every living member must acknowledge, and names those that do not. It takes as long as a query: seconds.\n\n"
             "    hearsay reachability --verbose\n",
     .flags = flags,
-    .run = run,
+    .run_bare = client_run,
+    .talk = talk,
 };

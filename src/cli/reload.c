@@ -11,19 +11,13 @@
 
 #define RELOAD_WAIT_MS 60000
 
-static int run(int count, char **arguments)
+static int talk(struct client *client)
 {
-    (void)count;
-    (void)arguments;
-    struct client client;
     struct hearsay_bytes answer = {NULL, 0}, waiting = {NULL, 0};
     char text[1024];
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    client.wait_ms = RELOAD_WAIT_MS;
-    client.unsupported = "this agent reloads only on SIGHUP: send it that signal";
-    bool is_done = client_ask(&client, "reload", bytes_of(NULL, 0)) && client_next(&client, &answer, false);
+    client->wait_ms = RELOAD_WAIT_MS;
+    client->unsupported = "this agent reloads only on SIGHUP: send it that signal";
+    bool is_done = client_ask(client, "reload", bytes_of(NULL, 0)) && client_next(client, &answer, false);
     if (is_done) {
         struct reader r = reader_of(answer);
         puts("Configuration reloaded");
@@ -33,11 +27,8 @@ static int run(int count, char **arguments)
             printf("%s Restart it.\n", text);
         }
     }
-    client_close(&client);
     return is_done ? EXIT_DONE : EXIT_FAILED;
 }
-
-static const struct flag flags[] = {COMMAND_RPC_FLAGS, {.name = NULL}};
 
 const struct command command_reload = {
     .name = "reload",
@@ -46,6 +37,7 @@ const struct command command_reload = {
     .text =
         "  The agent reads its configuration, tokens and certificate again, as on SIGHUP. The command names the settings that wait for a\n"
         "  restart, and fails if the configuration is invalid. Example: hearsay reload\n",
-    .flags = flags,
-    .run = run,
+    .flags = command_rpc_flags,
+    .run_bare = client_run,
+    .talk = talk,
 };

@@ -31,10 +31,10 @@ static void clear_progress(void)
     fputs(isatty(STDERR_FILENO) ? "\033[K" : "", stderr);
 }
 
-bool rollout_ask(struct rollout *r, const char *request, struct hearsay_bytes body)
+bool rollout_ask(struct rollout *r, const char *request, const struct field *fields)
 {
     struct hearsay_bytes answer, id = {NULL, 0}, warning = id;
-    if (!client_ask(&r->client, request, body) || !client_next(&r->client, &answer, false)) {
+    if (!client_ask_fields(&r->client, request, fields) || !client_next(&r->client, &answer, false)) {
         return false;
     }
     struct reader reader = reader_of(answer);
@@ -50,13 +50,10 @@ bool rollout_ask(struct rollout *r, const char *request, struct hearsay_bytes bo
 /* Frees the earlier report. NULL after saying why. */
 static struct holders *ask_members(struct rollout *r, struct holders *earlier)
 {
-    uint8_t request[128];
-    struct writer w = writer_of(request, sizeof request);
     struct hearsay_bytes answer;
     struct holders *report = NULL;
-    fields_write(&w, FIELDS(field_str("Name", r->id), field_bool("Items", true)));
-    if (client_ask(&r->client, "spread", writer_bytes(&w)) && client_next(&r->client, &answer, false) &&
-        (report = holders_read(answer, earlier)) == NULL) {
+    if (client_ask_fields(&r->client, "spread", FIELDS(field_str("Name", r->id), field_bool("Items", true))) &&
+        client_next(&r->client, &answer, false) && (report = holders_read(answer, earlier)) == NULL) {
         command_fail("the agent sent an invalid answer");
     }
     holders_free(earlier);
@@ -93,8 +90,8 @@ static int judge_rollout(const struct rollout *r, const struct holders *report)
 static int conclude(const struct rollout *r, struct holders *report)
 {
     clear_progress();
-    if (!r->is_earlier || !r->is_json) {
-        holders_print(report, r->is_json, report->count <= LISTED_MAX);
+    if (!r->is_earlier || !command_is_json) {
+        holders_print(report, command_is_json, report->count <= LISTED_MAX);
     }
     fflush(stdout);
     int result = judge_rollout(r, report);
@@ -134,7 +131,7 @@ static void print_id(const struct rollout *r)
     json_key(&json, "item", " ");
     text_json_c(&json, r->id);
     text_puts(&json, "}");
-    puts(r->is_json ? json.data : r->id);
+    puts(command_is_json ? json.data : r->id);
     text_deinit(&json);
 }
 

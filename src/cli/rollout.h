@@ -14,12 +14,12 @@ struct rollout {
     char id[HEARSAY_ITEM_ID_DIGITS + 1];
     const char *timeout; /* as the user wrote it */
     uint64_t timeout_ms, shown_at;
-    bool is_json, ignores_failed, is_not_waiting, has_warned;
+    bool ignores_failed, is_not_waiting, has_warned;
     bool is_earlier; /* a newer version exists, so no node may need this one, and JSON leaves it out */
 };
 
 /* Sends a request and takes the id from its answer. False after saying why. */
-bool rollout_ask(struct rollout *r, const char *request, struct hearsay_bytes body);
+bool rollout_ask(struct rollout *r, const char *request, const struct field *fields);
 /* Prints each member's result, or only the id with is_not_waiting. Returns the exit code. */
 int rollout_follow(struct rollout *r);
 /* A terminal gets one line that changes. */

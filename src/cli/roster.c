@@ -110,8 +110,7 @@ bool roster_ask(struct roster *roster, struct client *client, const char *comman
         return false;
     }
     if (!read_members(roster, object)) {
-        command_fail("the agent sent an invalid list of members");
-        return false;
+        return COMMAND_FAIL_FALSE("the agent sent an invalid list of members");
     }
     return true;
 }

@@ -18,13 +18,6 @@ static bool is_complete(const struct keyring *k)
     return k->error[0] == 0 && k->failures == 0 && k->members > 0 && k->answers == k->members;
 }
 
-static void say_refusals(const struct keyring *k)
-{
-    for (size_t i = 0; i < k->message_count; i++) {
-        fprintf(stderr, "failed: %s: %s\n", k->messages[i].name, k->messages[i].text);
-    }
-}
-
 /* One step that every member must confirm. */
 static bool step(struct client *client, const char *command, const char *key, const char *what, const char *state)
 {
@@ -37,7 +30,7 @@ static bool step(struct client *client, const char *command, const char *key, co
     }
     bool is_done = is_complete(&k);
     if (!is_done) {
-        say_refusals(&k);
+        keyring_print_messages(&k, "failed");
         command_fail("%u of %u members confirmed (%s): stopped; %s", k.answers - (k.failures < k.answers ? k.failures : k.answers), k.members,
                      k.error[0] == 0 ? "some did not answer" : k.error, state);
     }
@@ -99,7 +92,7 @@ static int remove_others(struct client *client, const struct rotation *rotation)
         }
         members = k.members;
         if (!is_complete(&k) || keyring_count(&k, rotation->key) != k.members) {
-            say_refusals(&k);
+            keyring_print_messages(&k, "failed");
             command_fail("%u of %u members confirmed that they have the new key: %s; run it again when all answer",
                          keyring_count(&k, rotation->key), k.members, removed == 0 ? "nothing was removed" : "some old keys are left");
             more = -1;
@@ -107,7 +100,7 @@ static int remove_others(struct client *client, const struct rotation *rotation)
             more = remove_listed(client, rotation, &k);
         }
         if (more == 0 && k.message_count > 0) {
-            say_refusals(&k);
+            keyring_print_messages(&k, "failed");
             command_fail("some members could not list all their keys, and may have old ones: raise response_bytes_max there");
             more = -1;
         }
@@ -130,7 +123,7 @@ int rotation_run(struct client *client, const struct rotation *rotation)
     }
     bool is_fine = is_complete(&k);
     if (!is_fine) {
-        say_refusals(&k);
+        keyring_print_messages(&k, "failed");
         command_fail("%u of %u members answered (%s): nothing was changed", k.answers, k.members, k.error[0] == 0 ? "some did not answer" : k.error);
     } else {
         keyring_warn_of_unkept(&k);

@@ -15,8 +15,6 @@
 
 #define DIMENSIONS_MAX 64
 
-static const char *format = "text";
-
 struct coordinate {
     double at[DIMENSIONS_MAX], height, adjustment;
     uint32_t dimensions;
@@ -44,8 +42,7 @@ static bool get_coordinate(struct client *client, const char *name, struct coord
     fields_write(&w, FIELDS(field_str("Node", name)));
     *c = (struct coordinate){0};
     if (w.is_full) {
-        command_fail("%s: this is longer than any member's name", name);
-        return false;
+        return COMMAND_FAIL_FALSE("%s: this is longer than any member's name", name);
     }
     if (!client_ask(client, "get-coordinate", writer_bytes(&w)) || !client_next(client, &object, false)) {
         return false;
@@ -86,9 +83,9 @@ static char *name_of_agent(struct client *client)
     return strndup((const char *)name.data, name.size);
 }
 
-static int show(char *a, char *b, double ms, bool is_json)
+static int show(char *a, char *b, double ms)
 {
-    if (is_json) {
+    if (command_is_json) {
         plain_print_json(FIELDS(field_str("from", a), field_str("to", b), field_exact("rtt_ms", ms)), 2);
     } else {
         plain_tame(a);
@@ -98,7 +95,7 @@ static int show(char *a, char *b, double ms, bool is_json)
     return EXIT_DONE;
 }
 
-static int estimate(struct client *client, char *a, char *b, bool is_json)
+static int estimate(struct client *client, char *a, char *b)
 {
     struct coordinate one, other;
     if (!get_coordinate(client, a, &one) || !get_coordinate(client, b, &other)) {
@@ -107,31 +104,24 @@ static int estimate(struct client *client, char *a, char *b, bool is_json)
     if (one.dimensions != other.dimensions) {
         return command_fail("the coordinates of %s and %s cannot be compared", a, b);
     }
-    return show(a, b, distance_ms(&one, &other), is_json);
+    return show(a, b, distance_ms(&one, &other));
 }
 
 static int run(int count, char **arguments)
 {
     struct client client;
-    bool is_json;
     int result = EXIT_FAILED;
-    if (!command_format(format, &is_json) || !client_open(&client)) {
+    if (!client_open(&client)) {
         return EXIT_FAILED;
     }
     char *own = count == 1 ? name_of_agent(&client) : NULL;
     if (count == 2 || own != NULL) {
-        result = estimate(&client, arguments[0], own != NULL ? own : arguments[1], is_json);
+        result = estimate(&client, arguments[0], own != NULL ? own : arguments[1]);
     }
     free(own);
     client_close(&client);
     return result;
 }
-
-static const struct flag flags[] = {
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
-    COMMAND_RPC_FLAGS,
-    {.name = NULL},
-};
 
 const struct command command_rtt = {
     .name = "rtt",
@@ -140,7 +130,7 @@ const struct command command_rtt = {
     .text = "  Estimates the time a packet takes from one member to another and back, from their network coordinates; the second is the\n"
             "  agent itself when it is not given. No packet is sent.\n\n"
             "    hearsay rtt web-7 db-2\n",
-    .flags = flags,
+    .flags = command_format_flags,
     .least = 1,
     .most = 2,
     .run = run,

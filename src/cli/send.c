@@ -17,7 +17,7 @@
 #define CHUNK_BYTES 262144
 #define DISK_WAIT_MS 600000
 
-static const char *name, *format = "text";
+static const char *name;
 static bool keeps;
 static struct flag_list tags;
 static struct rollout rollout = {.timeout = "1m"};
@@ -70,7 +70,7 @@ static bool has_changed(const struct sending *s)
 /* The agent sends nothing before the last chunk. An older agent would ignore the options, so they have a request of their own. */
 static int upload(struct sending *s)
 {
-    static uint8_t chunk[CHUNK_BYTES], request[CHUNK_BYTES + 1024];
+    static uint8_t chunk[CHUNK_BYTES];
     bool has_options = keeps || tags.count > 0, is_first = true;
     uint64_t offset = 0;
     rollout.client.wait_ms = DISK_WAIT_MS;
@@ -79,16 +79,14 @@ static int upload(struct sending *s)
     rollout.shown_at = clock_now_us();
     do { /* the first chunk is empty, so that an agent can refuse at once */
         size_t size = is_first ? 0 : s->size - offset < CHUNK_BYTES ? (size_t)(s->size - offset) : CHUNK_BYTES;
-        struct writer w = writer_of(request, sizeof request);
         if (fread(chunk, 1, size, s->file) != size || has_changed(s)) {
             return ferror(s->file)
                        ? command_fail("cannot read %s: %s", s->path, strerror(errno))
                        : command_fail("%s changed while it was read, so nothing was sent; send it when it is complete", s->path);
         }
-        fields_write(&w,
-                     FIELDS(field_str("Name", name), field_uint("Size", s->size), field_uint("Offset", offset), field_bool("Keep", keeps),
-                            field_str("Tags", s->tags), field_bool("Private", s->is_private), field_bin("Data", bytes_of(chunk, size))));
-        if (!rollout_ask(&rollout, has_options ? "item-send-with" : "item-send", writer_bytes(&w))) {
+        if (!rollout_ask(&rollout, has_options ? "item-send-with" : "item-send",
+                         FIELDS(field_str("Name", name), field_uint("Size", s->size), field_uint("Offset", offset), field_bool("Keep", keeps),
+                                field_str("Tags", s->tags), field_bool("Private", s->is_private), field_bin("Data", bytes_of(chunk, size))))) {
             return EXIT_FAILED;
         }
         offset += size;
@@ -116,24 +114,21 @@ static bool read_tags(struct sending *s)
     return true;
 }
 
-static int run_send(int count, char **arguments)
+static int run_send(char *argument)
 {
-    struct sending s = {.path = arguments[0]};
-    (void)count;
-    if (!command_format(format, &rollout.is_json) || !value_span("timeout", rollout.timeout, &rollout.timeout_ms) || !read_tags(&s)) {
+    struct sending s = {.path = argument};
+    if (!value_span("timeout", rollout.timeout, &rollout.timeout_ms) || !read_tags(&s)) {
         return EXIT_USAGE;
     }
     if (name == NULL && strcmp(s.path, "-") == 0) {
-        command_misused("standard input has no name: give one with --name");
-        return EXIT_USAGE;
+        return COMMAND_USAGE("standard input has no name: give one with --name");
     }
     if (open_file(&s) != EXIT_DONE) {
         return EXIT_FAILED;
     }
     name = name != NULL ? name : basename(s.path);
     if (!hearsay_item_name_is_valid(name)) {
-        command_misused("%s: choose another with --name", hearsay_err_text(HEARSAY_ERR_ITEM_NAME));
-        return EXIT_USAGE;
+        return COMMAND_USAGE("%s: choose another with --name", hearsay_err_text(HEARSAY_ERR_ITEM_NAME));
     }
     if (!client_open(&rollout.client)) {
         return EXIT_FAILED;
@@ -150,7 +145,7 @@ static const struct flag flags[] = {
     {"ignore-failed", FLAG_SWITCH, &rollout.ignores_failed, NULL, "succeed although members are down"},
     {"no-wait", FLAG_SWITCH, &rollout.is_not_waiting, NULL, "print the item's id as soon as the agent has it, and end"},
     {"timeout", FLAG_TEXT, &rollout.timeout, "TIME", "stop waiting after this long without progress (default 1m)"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };
@@ -168,5 +163,5 @@ const struct command command_send = {
     .least = 1,
     .most = 1,
     .flags_anywhere = true,
-    .run = run_send,
+    .run_one = run_send,
 };

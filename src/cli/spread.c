@@ -20,7 +20,7 @@
 #define BAR 40   /* columns */
 #define CURVE 12 /* rows at most */
 
-static const char *format = "text", *ltime_word;
+static const char *ltime_word;
 
 struct heard {
     char *name, *from, *how; /* plain */
@@ -206,7 +206,7 @@ static int ask(struct client *client, const char *name, uint64_t ltime)
     return error[0] == '\0' ? EXIT_DONE : command_fail("%s%s%s", name, name[0] == '\0' ? "" : ": ", error);
 }
 
-static int show(struct client *client, bool is_json)
+static int show(struct client *client)
 {
     struct hearsay_bytes object;
     struct spread s = {.name = NULL};
@@ -216,11 +216,11 @@ static int show(struct client *client, bool is_json)
     }
     struct holders *item = holders_read(object, NULL);
     if (item != NULL) {
-        holders_print(item, is_json, true);
+        holders_print(item, command_is_json, true);
         holders_free(item);
     } else if (!read_spread(&s, object)) {
         result = command_fail("the agent sent an invalid answer");
-    } else if (is_json) {
+    } else if (command_is_json) {
         print_json(&s);
     } else {
         print_text(&s);
@@ -232,16 +232,11 @@ static int show(struct client *client, bool is_json)
 static int run(int count, char **arguments)
 {
     struct client client;
-    bool is_json;
     uint64_t ltime = 0;
-    if (!command_format(format, &is_json)) {
-        return EXIT_FAILED;
-    }
     if (ltime_word != NULL) {
         size_t length = strspn(ltime_word, "0123456789");
         if (length == 0 || length > 19 || ltime_word[length] != '\0') {
-            command_misused("--ltime %s: give the number that the event has, as in `hearsay monitor`", ltime_word);
-            return EXIT_USAGE;
+            return COMMAND_USAGE("--ltime %s: give the number that the event has, as in `hearsay monitor`", ltime_word);
         }
         ltime = strtoull(ltime_word, NULL, 10);
     }
@@ -249,14 +244,14 @@ static int run(int count, char **arguments)
         return EXIT_FAILED;
     }
     int result = ask(&client, count > 0 ? arguments[0] : "", ltime);
-    result = result == EXIT_DONE ? show(&client, is_json) : result;
+    result = result == EXIT_DONE ? show(&client) : result;
     client_close(&client);
     return result;
 }
 
 static const struct flag flags[] = {
     {"ltime", FLAG_TEXT, &ltime_word, "NUMBER", "Lamport time of the event, if several have this name (default: the newest)"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };

@@ -16,18 +16,14 @@
 #define WAIT_MS 10000
 #define ROWS_SHOWN 8 /* of each list, unless --all */
 
-static const char *format = "text";
 static bool is_whole;
 
 /* ---- asking: each function returns NULL after saying why ---- */
 
 static json_t *ask_for_json(struct client *client, const char *command, const struct field *fields)
 {
-    uint8_t room[64];
-    struct writer w = writer_of(room, sizeof room);
     struct hearsay_bytes object, content = {NULL, 0};
-    fields_write(&w, fields);
-    if (!client_ask(client, command, writer_bytes(&w)) || !client_next(client, &object, false)) {
+    if (!client_ask_fields(client, command, fields) || !client_next(client, &object, false)) {
         return NULL;
     }
     struct reader r = reader_of(object);
@@ -167,22 +163,15 @@ static void print_status(const json_t *status)
     print_services(status);
 }
 
-static int run_status(int count, char **arguments)
+static int run_status(struct client *client)
 {
-    struct client client;
-    bool is_json;
-    (void)count;
-    (void)arguments;
-    if (!command_format(format, &is_json) || !client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    client.unsupported = "this agent keeps no list of problems: ask a newer hearsay agent, or run `hearsay doctor`";
-    json_t *status = ask_for_status(&client);
-    client_close(&client);
+    client->unsupported = "this agent keeps no list of problems: ask a newer hearsay agent, or run `hearsay doctor`";
+    json_t *status = ask_for_status(client);
+    client_close(client);
     if (status == NULL) {
         return EXIT_FAILED;
     }
-    if (is_json) {
+    if (command_is_json) {
         plain_put_json(stdout, status, JSON_INDENT(2));
         putchar('\n');
     } else {
@@ -195,7 +184,7 @@ static int run_status(int count, char **arguments)
 
 static const struct flag flags[] = {
     {"all", FLAG_SWITCH, &is_whole, NULL, "do not shorten long lists"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };
@@ -209,5 +198,6 @@ const struct command command_status = {
         "  services in trouble. Exit code 0: no problems, 1: problems, or no answer.\n\n"
         "    hearsay status\n",
     .flags = flags,
-    .run = run_status,
+    .run_bare = client_run,
+    .talk = run_status,
 };

@@ -45,16 +45,13 @@ static void say_if_not_kept(struct client *client)
     }
 }
 
-static int run(int count, char **arguments)
+static int run(void)
 {
-    (void)count;
-    (void)arguments;
     static uint8_t room[ROOM];
     struct writer w = writer_of(room, sizeof room);
     struct client client;
     if (set.count == 0 && gone.count == 0) {
-        (void)command_misused("nothing to change: give --set key=value or --delete key");
-        return EXIT_USAGE;
+        return COMMAND_USAGE("nothing to change: give --set key=value or --delete key");
     }
     if (!put_request(&w) || !client_open(&client)) {
         return EXIT_FAILED;
@@ -83,5 +80,5 @@ const struct command command_tags = {
             "  change. Otherwise it holds until the next restart or reload.\n\n"
             "    hearsay tags --set role=web --delete draining\n",
     .flags = flags,
-    .run = run,
+    .run_bare = run,
 };

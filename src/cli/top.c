@@ -31,7 +31,7 @@
 #define LINE_MAX_BYTES 4096
 
 static bool is_once;
-static const char *sort_word = "status", *filter_word = "", *format_word = "text";
+static const char *sort_word = "status", *filter_word = "";
 
 struct top {
     struct client client;
@@ -44,29 +44,13 @@ struct top {
     int width, height, lines; /* lines: of the screen so far */
     bool is_lost;             /* the agent does not answer, so the figures are old */
     uint64_t answered_at;
-    char *screen; /* of this turn: written at once, so that nothing flickers */
-    size_t size, capacity;
+    struct text screen; /* of this turn: written at once, so that nothing flickers */
 };
 
 static struct termios original;
 static volatile sig_atomic_t was_ended;
 
 /* ---- the picture ---------------------------------------------------------------------------------------------------------------- */
-
-static void put(struct top *t, const char *data, size_t size)
-{
-    if (t->capacity - t->size < size) {
-        size_t capacity = (t->capacity + size) * 2;
-        char *more = realloc(t->screen, capacity);
-        if (more == NULL) {
-            return;
-        }
-        t->screen = more;
-        t->capacity = capacity;
-    }
-    memcpy(t->screen + t->size, data, size);
-    t->size += size;
-}
 
 /* One line, cut to the width of the terminal, in this style. */
 __attribute__((format(printf, 3, 4))) static void put_line(struct top *t, const char *style, const char *format, ...)
@@ -83,13 +67,13 @@ __attribute__((format(printf, 3, 4))) static void put_line(struct top *t, const 
     style = t->is_lost && t->lines > 0 ? "\033[2m" : style;
     t->lines++;
     if (t->is_terminal && style[0] != '\0') {
-        put(t, style, strlen(style));
+        text_put(&t->screen, style, strlen(style));
     }
-    put(t, text, size);
+    text_put(&t->screen, text, size);
     if (t->is_terminal) {
-        put(t, "\033[0m\033[K\r", 8);
+        text_put(&t->screen, "\033[0m\033[K\r", 8);
     }
-    put(t, "\n", 1);
+    text_put(&t->screen, "\n", 1);
 }
 
 static double rate(const struct top *t, uint64_t now, uint64_t before)
@@ -283,10 +267,10 @@ static void put_members(struct top *t)
     if (!t->is_terminal) {
         return;
     }
-    put(t, "\033[J", 3);
+    text_put(&t->screen, "\033[J", 3);
     char place[32];
     snprintf(place, sizeof place, "\033[%d;1H", t->height);
-    put(t, place, strlen(place));
+    text_put(&t->screen, place, strlen(place));
     char text[LINE_MAX_BYTES];
     if (t->is_typing) {
         snprintf(text, sizeof text, "filter: %s_", t->filter);
@@ -295,26 +279,26 @@ static void put_members(struct top *t)
                  printed == 0 ? 0 : t->first + 1, t->first + printed, shown, overview_orders[t->order], t->filter[0] != '\0' ? ", with " : "",
                  t->filter);
     }
-    put(t, "\033[2m", 4);
-    put(t, text, columns_cut(text, t->width > 0 ? t->width - 1 : 0));
-    put(t, "\033[0m\033[K", 7);
+    text_put(&t->screen, "\033[2m", 4);
+    text_put(&t->screen, text, columns_cut(text, t->width > 0 ? t->width - 1 : 0));
+    text_put(&t->screen, "\033[0m\033[K", 7);
 }
 
 static void show(struct top *t)
 {
     struct winsize room = {0};
-    t->size = 0;
+    text_clear(&t->screen);
     t->lines = 0;
     if (t->is_terminal) {
         bool is_known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &room) == 0 && room.ws_col > 0 && room.ws_row > 0;
         t->width = is_known ? room.ws_col : 80;
         t->height = is_known ? room.ws_row : 24;
-        put(t, "\033[H", 3);
+        text_put(&t->screen, "\033[H", 3);
     }
     overview_sort(&t->now, t->order);
     put_head(t);
     put_members(t);
-    fwrite(t->screen, 1, t->size, stdout);
+    fwrite(t->screen.data, 1, t->screen.size, stdout);
     fflush(stdout);
 }
 
@@ -328,8 +312,7 @@ static bool refresh(struct top *t)
         return false;
     }
     if (!overview_read(&fresh, object)) {
-        command_fail("the agent sent an invalid answer");
-        return false;
+        return COMMAND_FAIL_FALSE("the agent sent an invalid answer");
     }
     t->has_before = t->is_asked;
     t->is_asked = true;
@@ -484,12 +467,12 @@ static int follow(struct top *t)
     return EXIT_DONE;
 }
 
-static int print_once(struct top *t, bool is_json)
+static int print_once(struct top *t)
 {
     if (!refresh_once(t)) {
         return EXIT_FAILED;
     }
-    if (!is_json) {
+    if (!command_is_json) {
         show(t);
         return EXIT_DONE;
     }
@@ -498,47 +481,39 @@ static int print_once(struct top *t, bool is_json)
     return EXIT_DONE;
 }
 
-static int run(int count, char **arguments)
+static int run(void)
 {
     static struct top t;
-    bool is_json;
-    (void)count;
-    (void)arguments;
-    if (!command_format(format_word, &is_json)) {
-        return EXIT_USAGE;
-    }
     while (overview_orders[t.order] != NULL && strcmp(overview_orders[t.order], sort_word) != 0) {
         t.order++;
     }
     if (overview_orders[t.order] == NULL) {
-        (void)command_misused("--sort %s: sort by status, name, rtt, since, event or health", sort_word);
-        return EXIT_USAGE;
+        return COMMAND_USAGE("--sort %s: sort by status, name, rtt, since, event or health", sort_word);
     }
     snprintf(t.filter, sizeof t.filter, "%s", filter_word);
-    t.is_terminal = !is_once && !is_json;
+    t.is_terminal = !is_once && !command_is_json;
     if (t.is_terminal && (isatty(STDIN_FILENO) == 0 || isatty(STDOUT_FILENO) == 0)) {
-        (void)command_misused("this is not a terminal: use --once or --format json");
-        return EXIT_USAGE;
+        return COMMAND_USAGE("this is not a terminal: use --once or --format json");
     }
     if (!client_open(&t.client)) {
         return EXIT_FAILED;
     }
     int result = EXIT_FAILED;
     if (!t.is_terminal) {
-        result = print_once(&t, is_json);
+        result = print_once(&t);
     } else if (refresh(&t) && take_terminal()) { /* what goes wrong at once is said on a terminal that was not touched */
         result = follow(&t);
         restore_terminal();
     }
     client_close(&t.client);
     overview_free(&t.now);
-    free(t.screen);
+    text_deinit(&t.screen);
     return result;
 }
 
 static const struct flag flags[] = {
     {"once", FLAG_SWITCH, &is_once, NULL, "print once; needs no terminal"},
-    {"format", FLAG_TEXT, &format_word, "text|json", "how to print (default text); json prints once"},
+    COMMAND_FORMAT_FLAG("how to print (default text); json prints once"),
     {"sort", FLAG_TEXT, &sort_word, "status|name|rtt|since|event|health", "order of the members (default status, trouble first)"},
     {"filter", FLAG_TEXT, &filter_word, "TEXT", "only members whose name, address, status or tags contain this"},
     COMMAND_RPC_FLAGS,
@@ -556,5 +531,5 @@ const struct command command_top = {
             "    hearsay top --once --filter role=db\n"
             "    hearsay top --format json --sort name\n",
     .flags = flags,
-    .run = run,
+    .run_bare = run,
 };

@@ -62,8 +62,7 @@ static bool read_all(FILE *in, const char *name, struct hearsay_bytes *value)
 {
     uint8_t *data = malloc(VALUE_FILE_MAX + 1);
     if (data == NULL) {
-        command_fail("out of memory");
-        return false;
+        return COMMAND_FAIL_FALSE("out of memory");
     }
     size_t size = fread(data, 1, VALUE_FILE_MAX + 1, in);
     if (ferror(in)) {
@@ -85,8 +84,7 @@ bool value_file(const char *path, struct hearsay_bytes *value)
     }
     FILE *in = fopen(path, "rb");
     if (in == NULL) {
-        command_fail("cannot read %s: %s", path, strerror(errno));
-        return false;
+        return COMMAND_FAIL_FALSE("cannot read %s: %s", path, strerror(errno));
     }
     bool is_read = read_all(in, path, value);
     fclose(in);

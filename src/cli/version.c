@@ -10,10 +10,8 @@
 /* The program replaces this with a value from a generated file of its own. A new commit thus changes no library. */
 __attribute__((weak)) const char *version_commit = "";
 
-static int run(int count, char **arguments)
+static int run(void)
 {
-    (void)count;
-    (void)arguments;
     printf("hearsay %s\nmemberlist protocol 2 (understands 1 to 5), Serf protocol 5 (understands 2 to 5)\n", hearsay_version());
     if (version_commit[0] != '\0') {
         printf("commit %s\n", version_commit);
@@ -30,5 +28,5 @@ const struct command command_version = {
     .text = "  Prints the version of the program, the protocols that it speaks and, if the build knew it, the commit.\n"
             "  Example: hearsay version\n",
     .flags = flags,
-    .run = run,
+    .run_bare = run,
 };

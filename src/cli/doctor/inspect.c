@@ -21,18 +21,16 @@ static bool look_at(struct look *look, const struct places *places, const struct
         hearsay_inspect_destroy(look->inspection.look);
         *look = (struct look){.inspection = nothing, .place = places->at[i]};
         if (!looks_run(look, 1, rules)) {
-            command_fail("out of memory");
-            return false;
+            return COMMAND_FAIL_FALSE("out of memory");
         }
     }
     return true;
 }
 
-static int run(int count, char **arguments)
+static int run(char *argument)
 {
-    (void)count;
     struct hearsay_inspect_options options;
-    struct look look = {.inspection = {.address = arguments[0], .expected = personality}};
+    struct look look = {.inspection = {.address = argument, .expected = personality}};
     struct places places;
     struct look_rules rules = {.options = &options, .ping_wait_ms = PING_WAIT_MS, .pings = PINGS};
     bool is_json;
@@ -42,7 +40,7 @@ static int run(int count, char **arguments)
     }
     look.inspection.is_dskit = personality != NULL && product_of_word(personality) == PRODUCT_DSKIT;
     if (!command_format(format, &is_json) || !look_read_flags(&options, &rules.timeout_ms) ||
-        !place_resolve(arguments[0], "7946", &places) || !look_at(&look, &places, &rules)) {
+        !place_resolve(argument, "7946", &places) || !look_at(&look, &places, &rules)) {
         return EXIT_FAILED;
     }
     const struct inspection *i = &look.inspection;
@@ -74,5 +72,5 @@ const struct command command_inspect = {
     .least = 1,
     .most = 1,
     .flags_anywhere = true,
-    .run = run,
+    .run_one = run,
 };

@@ -51,8 +51,7 @@ bool look_read_flags(struct hearsay_inspect_options *options, int *timeout_ms)
         }
     }
     if (look_label != NULL && strlen(look_label) > HEARSAY_LABEL_MAX) {
-        command_fail("--label has %zu bytes; at most %d are possible", strlen(look_label), HEARSAY_LABEL_MAX);
-        return false;
+        return COMMAND_FAIL_FALSE("--label has %zu bytes; at most %d are possible", strlen(look_label), HEARSAY_LABEL_MAX);
     }
     return look_keys.count == 0 || take_keys(options);
 }

@@ -23,8 +23,7 @@ static bool add(struct seeds *seeds, const struct place *place, uint32_t source)
     uint32_t *sources = reallocarray(seeds->sources, seeds->count + 1, sizeof *sources);
     seeds->sources = sources == NULL ? seeds->sources : sources;
     if (places == NULL || sources == NULL) {
-        command_fail("out of memory");
-        return false;
+        return COMMAND_FAIL_FALSE("out of memory");
     }
     places[seeds->count] = *place;
     sources[seeds->count++] = source;
@@ -90,8 +89,7 @@ static bool take_answer(struct seeds *seeds, struct hearsay_bytes answer)
         take_keys(&keys);
     }
     if (is_encrypted && look_keys.count == 0) {
-        command_fail("the agent tells its keys only to root and to its own user: use sudo, or give --encrypt @FILE");
-        return false;
+        return COMMAND_FAIL_FALSE("the agent tells its keys only to root and to its own user: use sudo, or give --encrypt @FILE");
     }
     whereabouts_hurry();
     for (uint32_t count = msgpack_get_array(&addresses), i = 1; is_fine && i <= count && seeds->count < AGENT_SEEDS_MAX; i++) {
@@ -108,8 +106,7 @@ bool seeds_ask_agent(struct seeds *seeds)
     struct client client;
     struct hearsay_bytes answer;
     if (!client_open(&client)) {
-        command_fail("without an agent, give the address of a member: hearsay doctor HOST[:PORT]");
-        return false;
+        return COMMAND_FAIL_FALSE("without an agent, give the address of a member: hearsay doctor HOST[:PORT]");
     }
     client.unsupported = "this agent cannot tell its addresses and keys: give the address of a member, and --encrypt and --label if needed";
     seeds->is_from_agent = true;

@@ -72,17 +72,6 @@ static json_t *read_value(struct reader *r, unsigned depth)
     return kind == 0xca || kind == 0xcb ? json_real(msgpack_get_double(r)) : json_integer((json_int_t)msgpack_get_int(r));
 }
 
-/* The next value of r, NULL when it makes no sense. */
-static json_t *facts_read(struct reader *r)
-{
-    json_t *value = read_value(r, 0);
-    if (r->is_bad) {
-        json_decref(value);
-        value = NULL;
-    }
-    return value;
-}
-
 /* A plain value in words. */
 static void describe(const json_t *value, char *out, size_t size)
 {
@@ -110,9 +99,11 @@ json_t *facts_next(struct client *client)
         return NULL;
     }
     struct reader r = reader_of(object);
-    json_t *answer = facts_read(&r);
-    if (answer == NULL) {
+    json_t *answer = read_value(&r, 0);
+    if (r.is_bad || answer == NULL) {
+        json_decref(answer);
         command_fail("the agent sent an invalid answer");
+        return NULL;
     }
     return answer;
 }

@@ -44,6 +44,12 @@ bool kv_ask(struct client *client, const char *command, struct hearsay_bytes bod
     return client_ask(client, command, body);
 }
 
+bool kv_ask_fields(struct client *client, const char *command, const struct field *fields)
+{
+    client->unsupported = KV_UNSUPPORTED;
+    return client_ask_fields(client, command, fields);
+}
+
 void kv_read_item(struct reader *r, struct kv_item *item)
 {
     *item = (struct kv_item){.size = 0};
@@ -75,11 +81,10 @@ void kv_version(const struct kv_item *item, char out[34])
 
 char *kv_key_text(struct hearsay_bytes key)
 {
-    char *text = plain_copy(key);
+    char *text = plain_tame_copy(key);
     if (text == NULL) {
         exit(command_fail("out of memory"));
     }
-    plain_tame(text);
     return text;
 }
 

@@ -35,6 +35,7 @@ int kv_run(int argc, char **argv);
 
 /* As client_ask, and says what it means when the agent knows no store. */
 bool kv_ask(struct client *client, const char *command, struct hearsay_bytes body);
+bool kv_ask_fields(struct client *client, const char *command, const struct field *fields);
 /* Reads a map of named fields; what it does not know it skips. */
 void kv_read_item(struct reader *r, struct kv_item *item);
 /* The next object of an answer as an item; it borrows that object. False after saying why. */

@@ -41,25 +41,23 @@ static bool write_all(FILE *out, uint64_t *count)
     }
     json_print(out, FIELDS(field_uint("entries", *count)));
     if (fflush(out) != 0 || ferror(out) || (fsync(fileno(out)) != 0 && errno != EINVAL)) { /* pipes cannot */
-        command_fail("cannot write the backup: %s", strerror(errno));
-        return false;
+        return COMMAND_FAIL_FALSE("cannot write the backup: %s", strerror(errno));
     }
     return true;
 }
 
 /* Beside the file first, so that an older backup stays until the new one is whole. */
-static int run_backup(int count, char **arguments)
+static int run_backup(char *argument)
 {
     char path[4096];
     uint64_t entries = 0;
-    (void)count;
     if (!await_entries("no backup was written (kv export writes what is there)")) {
         return EXIT_FAILED;
     }
-    if (strcmp(arguments[0], "-") == 0) {
+    if (strcmp(argument, "-") == 0) {
         return write_all(stdout, &entries) ? EXIT_DONE : EXIT_FAILED;
     }
-    if (snprintf(path, sizeof path, "%s.XXXXXX", arguments[0]) >= (int)sizeof path) {
+    if (snprintf(path, sizeof path, "%s.XXXXXX", argument) >= (int)sizeof path) {
         return command_fail("the name of the file is too long");
     }
     int fd = mkstemp(path);
@@ -69,8 +67,8 @@ static int run_backup(int count, char **arguments)
     }
     bool is_done = write_all(out, &entries);
     fclose(out);
-    if (is_done && rename(path, arguments[0]) != 0) {
-        command_fail("cannot write %s: %s", arguments[0], strerror(errno));
+    if (is_done && rename(path, argument) != 0) {
+        command_fail("cannot write %s: %s", argument, strerror(errno));
         is_done = false;
     }
     if (!is_done) {
@@ -188,16 +186,15 @@ static int sweep(struct lines *in)
     return result;
 }
 
-static int run_restore(int count, char **arguments)
+static int run_restore(char *argument)
 {
     char error[400];
     struct lines in;
-    (void)count;
-    if (!lines_open(&in, arguments[0], error, sizeof error)) {
+    if (!lines_open(&in, argument, error, sizeof error)) {
         return command_fail("%s", error);
     }
-    bool can_begin = check(&in, arguments[0]) && (!is_exact || await_entries("nothing was restored"));
-    int result = can_begin ? kv_import(&in, arguments[0], true) : EXIT_FAILED;
+    bool can_begin = check(&in, argument) && (!is_exact || await_entries("nothing was restored"));
+    int result = can_begin ? kv_import(&in, argument, true) : EXIT_FAILED;
     result = result == EXIT_DONE && is_exact ? sweep(&in) : result;
     lines_close(&in);
     return result;
@@ -228,7 +225,7 @@ const struct command command_kv_backup = {
     .least = 1,
     .most = 1,
     .flags_anywhere = true,
-    .run = run_backup,
+    .run_one = run_backup,
 };
 
 const struct command command_kv_restore = {
@@ -243,5 +240,5 @@ const struct command command_kv_restore = {
     .least = 1,
     .most = 1,
     .flags_anywhere = true,
-    .run = run_restore,
+    .run_one = run_restore,
 };

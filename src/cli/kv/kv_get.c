@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *format = "text";
 static bool is_detailed;
 
 static void print_json(const struct kv_item *item)
@@ -33,7 +32,7 @@ static void print_details(const struct kv_item *item)
     free(writer);
 }
 
-static int show(struct client *client, const char *key, bool is_json)
+static int show(struct client *client, const char *key)
 {
     struct kv_item item;
     if (!kv_next_item(client, &item)) {
@@ -45,7 +44,7 @@ static int show(struct client *client, const char *key, bool is_json)
         free(text);
         return EXIT_FAILED;
     }
-    if (is_json) {
+    if (command_is_json) {
         print_json(&item);
     } else if (is_detailed) {
         print_details(&item);
@@ -55,25 +54,20 @@ static int show(struct client *client, const char *key, bool is_json)
     return fflush(stdout) == 0 ? EXIT_DONE : command_fail("cannot write the value: %s", strerror(errno));
 }
 
-static int run(int count, char **arguments)
+static int run(char *argument)
 {
-    uint8_t room[KV_KEY_MAX + 64];
-    struct writer w = writer_of(room, sizeof room);
     struct client client;
-    struct hearsay_bytes key = bytes_of_string(arguments[0]);
-    bool is_json;
-    (void)count;
-    if (!command_format(format, &is_json) || !kv_check_key(key) || !client_open(&client)) {
+    struct hearsay_bytes key = bytes_of_string(argument);
+    if (!kv_check_key(key) || !client_open(&client)) {
         return EXIT_FAILED;
     }
-    fields_write(&w, FIELDS(field_bin("Key", key)));
-    int result = kv_ask(&client, "kv-get", writer_bytes(&w)) ? show(&client, arguments[0], is_json) : EXIT_FAILED;
+    int result = kv_ask_fields(&client, "kv-get", FIELDS(field_bin("Key", key))) ? show(&client, argument) : EXIT_FAILED;
     client_close(&client);
     return result;
 }
 
 static const struct flag flags[] = {
-    {"format", FLAG_TEXT, &format, "text|json", "text is the raw value, json has it in base64, with version and writer (default text)"},
+    COMMAND_FORMAT_FLAG("text is the raw value, json has it in base64, with version and writer (default text)"),
     {"detailed", FLAG_SWITCH, &is_detailed, NULL, "print who wrote the value and when, instead of the value"},
     COMMAND_RPC_FLAGS,
     {.name = NULL},
@@ -89,5 +83,5 @@ const struct command command_kv_get = {
     .least = 1,
     .most = 1,
     .flags_anywhere = true,
-    .run = run,
+    .run_one = run,
 };

@@ -156,11 +156,6 @@ static int run(int count, char **arguments)
     return result;
 }
 
-static const struct flag flags[] = {
-    COMMAND_RPC_FLAGS,
-    {.name = NULL},
-};
-
 const struct command command_kv_import = {
     .name = "kv import",
     .summary = "put entries from JSON lines",
@@ -169,7 +164,7 @@ const struct command command_kv_import = {
             "  prints them. ttl_s is optional; expires_ms, in milliseconds since 1970, takes precedence. Entries of services are left\n"
             "  out. The import stops at the first wrong line and names it.\n\n"
             "    hearsay kv import sessions.jsonl\n",
-    .flags = flags,
+    .flags = command_rpc_flags,
     .least = 0,
     .most = 1,
     .flags_anywhere = true,

@@ -18,8 +18,6 @@
 #define QUIET_MS 1000    /* a longer wait is announced */
 #define PATIENCE_MS 5000 /* of a list, for an agent that expects to be complete soon */
 
-static const char *format = "text";
-
 struct listing {
     bool is_json, is_terminal, has_values;
     kv_visit visit;  /* who takes the entries; NULL = they are printed */
@@ -99,10 +97,9 @@ static bool read_page(struct listing *l, struct hearsay_bytes object, bool *is_m
 
 static bool ask_page(struct client *client, const struct listing *l, struct hearsay_bytes prefix)
 {
-    uint8_t room[2 * KV_KEY_MAX + 128];
-    struct writer w = writer_of(room, sizeof room);
-    fields_write(&w, FIELDS(field_bin("Prefix", prefix), field_bin("After", bytes_of(l->last, l->last_size)), field_bool("Values", l->has_values)));
-    return kv_ask(client, "kv-list", writer_bytes(&w));
+    return kv_ask_fields(client, "kv-list",
+                         FIELDS(field_bin("Prefix", prefix), field_bin("After", bytes_of(l->last, l->last_size)),
+                                field_bool("Values", l->has_values)));
 }
 
 /* Asks until the agent is complete, or time is up. Later pages do not matter: what it misses then was written after the list began. */
@@ -188,8 +185,7 @@ static int list(struct listing *l, int count, char **arguments)
     struct client client;
     struct hearsay_bytes prefix = bytes_of_string(count > 0 ? arguments[0] : "");
     if (prefix.size > KV_KEY_MAX) {
-        (void)command_misused("the prefix has %zu bytes; keys have at most %u", prefix.size, KV_KEY_MAX);
-        return EXIT_USAGE;
+        return COMMAND_USAGE("the prefix has %zu bytes; keys have at most %u", prefix.size, KV_KEY_MAX);
     }
     if (!client_open(&client)) {
         return EXIT_FAILED;
@@ -201,8 +197,8 @@ static int list(struct listing *l, int count, char **arguments)
 
 static int run_list(int count, char **arguments)
 {
-    struct listing l = {.table = {.what = "entries", .right = 1 << 1 | 1 << 2}};
-    return command_format(format, &l.is_json) ? list(&l, count, arguments) : EXIT_FAILED;
+    struct listing l = {.is_json = command_is_json, .table = {.what = "entries", .right = 1 << 1 | 1 << 2}};
+    return list(&l, count, arguments);
 }
 
 static bool write_one(void *context, const struct kv_item *item)
@@ -242,17 +238,6 @@ static int run_export(int count, char **arguments)
     return list(&l, count, arguments);
 }
 
-static const struct flag list_flags[] = {
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
-    COMMAND_RPC_FLAGS,
-    {.name = NULL},
-};
-
-static const struct flag export_flags[] = {
-    COMMAND_RPC_FLAGS,
-    {.name = NULL},
-};
-
 const struct command command_kv_list = {
     .name = "kv list",
     .summary = "list entries in the order of their keys",
@@ -260,7 +245,7 @@ const struct command command_kv_list = {
     .text = "  Lists the entries whose keys begin with PREFIX, or all, with size, version, time and writer. If the agent lacks\n"
             "  entries, it lists what is there, says so and exits with 1.\n\n"
             "    hearsay kv list --format json session/\n",
-    .flags = list_flags,
+    .flags = command_format_flags,
     .least = 0,
     .most = 1,
     .flags_anywhere = true,
@@ -275,7 +260,7 @@ const struct command command_kv_export = {
         "  Writes a JSON line per entry to standard output, which kv import takes: the key (key_base64 if it is no text), the value in\n"
         "  base64, and ttl_s and expires_ms if the entry expires. If the agent lacks entries, it says so and exits with 1.\n\n"
         "    hearsay kv export session/ > sessions.jsonl\n",
-    .flags = export_flags,
+    .flags = command_rpc_flags,
     .least = 0,
     .most = 1,
     .flags_anywhere = true,

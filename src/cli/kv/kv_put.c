@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static const char *format = "text", *file, *ttl, *copies = "1", *timeout = "10s";
+static const char *file, *ttl, *copies = "1", *timeout = "10s";
 static uint64_t copy_count, timeout_ms, ttl_ms;
 
 /* ---- the value ---- */
@@ -44,69 +44,62 @@ static bool read_value(int count, char **arguments, struct hearsay_bytes *value)
 
 /* ---- the request ---- */
 
-static bool read_flags(struct hearsay_bytes key, bool *is_json)
+static bool read_flags(struct hearsay_bytes key)
 {
-    return command_format(format, is_json) && kv_check_key(key) && value_number("copies", copies, 1, 1000, &copy_count) &&
+    return kv_check_key(key) && value_number("copies", copies, 1, 1000, &copy_count) &&
            value_span("timeout", timeout, &timeout_ms) && (ttl == NULL || value_span("ttl", ttl, &ttl_ms));
 }
 
-static int show(struct client *client, struct hearsay_bytes key, bool is_json)
+static int show(struct client *client, struct hearsay_bytes key)
 {
     struct kv_item item;
     char version[34];
     if (!kv_next_item(client, &item)) {
         return EXIT_FAILED;
     }
-    if (is_json) {
+    if (command_is_json) {
         kv_version(&item, version);
         json_print(stdout, FIELDS(kv_field_key(key), field_str("version", version), field_uint("copies", item.copies)));
     }
     return EXIT_DONE;
 }
 
-static int ask(const char *command, struct hearsay_bytes key, const struct hearsay_bytes *value, bool is_json)
+static int ask(const char *command, struct hearsay_bytes key, const struct hearsay_bytes *value)
 {
     struct client client;
-    struct writer w;
-    if (!client_writer(&w, key.size + (value == NULL ? 0 : value->size))) {
+    if (!client_open(&client)) {
         return EXIT_FAILED;
     }
-    fields_write(&w, FIELDS(field_bin("Key", key), field_uint("Copies", copy_count), field_uint("Timeout", timeout_ms),
-                            value == NULL ? field_none() : field_bin("Value", *value), value == NULL ? field_none() : field_uint("TTL", ttl_ms)));
-    int result = EXIT_FAILED;
-    if (client_open(&client)) {
-        client.wait_ms = (int)(timeout_ms < 3600000 ? timeout_ms : 3600000) + 2000; /* the agent gives up first, and says what is missing */
-        result = kv_ask(&client, command, writer_bytes(&w)) ? show(&client, key, is_json) : EXIT_FAILED;
-        client_close(&client);
-    }
-    free(w.data);
+    const struct field *request = FIELDS(field_bin("Key", key), field_uint("Copies", copy_count), field_uint("Timeout", timeout_ms),
+                                         value == NULL ? field_none() : field_bin("Value", *value),
+                                         FIELD_IF(value != NULL, field_uint("TTL", ttl_ms)));
+    client.wait_ms = (int)(timeout_ms < 3600000 ? timeout_ms : 3600000) + 2000; /* the agent gives up first, and says what is missing */
+    int result = kv_ask_fields(&client, command, request) ? show(&client, key) : EXIT_FAILED;
+    client_close(&client);
     return result;
 }
 
 static int run_put(int count, char **arguments)
 {
     struct hearsay_bytes key = bytes_of_string(arguments[0]), value;
-    bool is_json;
-    if (!read_flags(key, &is_json) || !read_value(count, arguments, &value)) {
+    if (!read_flags(key) || !read_value(count, arguments, &value)) {
         return EXIT_FAILED;
     }
-    int result = ask("kv-put", key, &value, is_json);
+    int result = ask("kv-put", key, &value);
     free((void *)(uintptr_t)value.data);
     return result;
 }
 
-static int run_delete(int count, char **arguments)
+static int run_delete(char *argument)
 {
-    struct hearsay_bytes key = bytes_of_string(arguments[0]);
-    bool is_json;
-    (void)count;
-    return read_flags(key, &is_json) ? ask("kv-delete", key, NULL, is_json) : EXIT_FAILED;
+    struct hearsay_bytes key = bytes_of_string(argument);
+    return read_flags(key) ? ask("kv-delete", key, NULL) : EXIT_FAILED;
 }
 
 #define SHARED_FLAGS                                                                                                                       \
     {"copies", FLAG_TEXT, &copies, "COUNT", "wait until so many agents have it, on disk if this agent has one (default 1)"},                 \
         {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest wait for --copies (default 10s)"},                                                   \
-        {"format", FLAG_TEXT, &format, "text|json", "text prints nothing, json the version and how many have it (default text)"},          \
+        COMMAND_FORMAT_FLAG("text prints nothing, json the version and how many have it (default text)"),                                  \
         COMMAND_RPC_FLAGS,                                                                                                                 \
     {                                                                                                                                      \
         .name = NULL                                                                                                                       \
@@ -144,5 +137,5 @@ const struct command command_kv_delete = {
     .least = 1,
     .most = 1,
     .flags_anywhere = true,
-    .run = run_delete,
+    .run_one = run_delete,
 };

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *format = "text";
 static bool is_gossip;
 
 /* Node by node, the agent's own first, as nodetool's gossipinfo. */
@@ -38,9 +37,9 @@ static void print_text(const json_t *answer)
     }
 }
 
-static int show(struct client *client, bool is_json)
+static int show(struct client *client)
 {
-    json_t *answer = facts_next(client), *shown = answer;
+    json_t *answer = kv_ask(client, "kv-status", bytes_of(NULL, 0)) ? facts_next(client) : NULL, *shown = answer;
     if (answer == NULL) {
         return EXIT_FAILED;
     }
@@ -48,7 +47,7 @@ static int show(struct client *client, bool is_json)
         shown = json_object_get(answer, "members");
         (void)json_array_insert(shown, 0, json_object_get(answer, "store"));
     }
-    if (is_json) {
+    if (command_is_json) {
         facts_print_json(shown);
     } else {
         (is_gossip ? print_gossip : print_text)(shown);
@@ -57,23 +56,9 @@ static int show(struct client *client, bool is_json)
     return EXIT_DONE;
 }
 
-static int run(int count, char **arguments)
-{
-    struct client client;
-    bool is_json;
-    (void)count;
-    (void)arguments;
-    if (!command_format(format, &is_json) || !client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    int result = kv_ask(&client, "kv-status", (struct hearsay_bytes){NULL, 0}) ? show(&client, is_json) : EXIT_FAILED;
-    client_close(&client);
-    return result;
-}
-
 static const struct flag flags[] = {
     {"gossip", FLAG_SWITCH, &is_gossip, NULL, "everything that this agent knows about each node"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };
@@ -88,5 +73,6 @@ const struct command command_kv_status = {
             "    hearsay kv status --gossip\n",
     .flags = flags,
     .flags_anywhere = true,
-    .run = run,
+    .run_bare = client_run,
+    .talk = show,
 };

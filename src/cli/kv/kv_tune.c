@@ -61,17 +61,14 @@ static int show_settings(struct hearsay_bytes answer)
     return EXIT_DONE;
 }
 
-static int run(int count, char **arguments)
+static int run(void)
 {
     uint8_t room[128];
     struct writer w = writer_of(room, sizeof room);
     struct client client;
     struct hearsay_bytes object;
-    (void)count;
-    (void)arguments;
     if (mode == NULL && fanout == NULL && interval == NULL && eager == NULL) {
-        (void)command_misused("nothing to change: give --mode, --fanout, --interval or --eager");
-        return EXIT_USAGE;
+        return COMMAND_USAGE("nothing to change: give --mode, --fanout, --interval or --eager");
     }
     if (!put_request(&w) || !client_open(&client)) {
         return EXIT_FAILED;
@@ -100,5 +97,5 @@ const struct command command_kv_tune = {
             "    hearsay kv tune --mode push --fanout 2 --interval 500ms --eager off\n",
     .flags = flags,
     .flags_anywhere = true,
-    .run = run,
+    .run_bare = run,
 };

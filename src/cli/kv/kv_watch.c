@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *format = "text", *after;
+static const char *after;
 
 static void print_text(const struct kv_item *item)
 {
@@ -49,7 +49,7 @@ static bool is_known(struct hearsay_bytes event)
     return msgpack_is(event, "put") || msgpack_is(event, "delete") || msgpack_is(event, "reset") || msgpack_is(event, "listed");
 }
 
-static int follow(struct client *client, bool is_json)
+static int follow(struct client *client)
 {
     char error[1024];
     uint64_t seq;
@@ -68,7 +68,7 @@ static int follow(struct client *client, bool is_json)
             return command_fail("the agent sent an invalid answer");
         }
         if (is_known(item.event)) {
-            (is_json ? print_json : print_text)(&item);
+            (command_is_json ? print_json : print_text)(&item);
         }
         if (fflush(stdout) != 0) {
             return EXIT_FAILED; /* nobody reads any more */
@@ -79,32 +79,28 @@ static int follow(struct client *client, bool is_json)
 
 static int run(int count, char **arguments)
 {
-    uint8_t room[KV_KEY_MAX + 128];
-    struct writer w = writer_of(room, sizeof room);
     struct client client;
     struct hearsay_bytes prefix = bytes_of_string(count > 0 ? arguments[0] : "");
     uint64_t number = 0;
-    bool is_json;
-    if (!command_format(format, &is_json) || (after != NULL && !value_number("after", after, 0, UINT64_MAX, &number))) {
+    if (after != NULL && !value_number("after", after, 0, UINT64_MAX, &number)) {
         return EXIT_FAILED;
     }
     if (prefix.size > KV_KEY_MAX) {
-        (void)command_misused("the prefix has %zu bytes; keys have at most %u", prefix.size, KV_KEY_MAX);
-        return EXIT_USAGE;
+        return COMMAND_USAGE("the prefix has %zu bytes; keys have at most %u", prefix.size, KV_KEY_MAX);
     }
-    fields_write(&w, FIELDS(field_bin("Prefix", prefix), after == NULL ? field_none() : field_uint("After", number)));
+    const struct field *request = FIELDS(field_bin("Prefix", prefix), after == NULL ? field_none() : field_uint("After", number));
     if (!client_open(&client)) {
         return EXIT_FAILED;
     }
     client.wait_ms = -1;
-    int result = kv_ask(&client, "kv-watch", writer_bytes(&w)) ? follow(&client, is_json) : EXIT_FAILED;
+    int result = kv_ask_fields(&client, "kv-watch", request) ? follow(&client) : EXIT_FAILED;
     client_close(&client);
     return result;
 }
 
 static const struct flag flags[] = {
     {"after", FLAG_TEXT, &after, "CHANGE", "continue after the change with this number; 0 = list all entries first"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print; json has values in base64 (default text)"},
+    COMMAND_FORMAT_FLAG("how to print; json has values in base64 (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };

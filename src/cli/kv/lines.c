@@ -4,21 +4,14 @@
  */
 #include "cli/kv/lines.h"
 
+#include "cli/clock.h"
 #include "core/base/base64.h"
 #include "common/input/document.h"
 
 #include <hearsay/services.h>
 #include <string.h>
-#include <time.h>
 
 #define TTL_MOST_S 1e9
-
-static uint64_t unix_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 bool line_is_service(struct hearsay_bytes key)
 {
@@ -94,7 +87,7 @@ static const char *read_value(const json_t *object, struct line *line, uint8_t *
 static const char *read_end(const json_t *object, struct line *line)
 {
     const json_t *ttl = field_of(object, "ttl_s"), *end = field_of(object, "expires_ms");
-    uint64_t now = unix_ms();
+    uint64_t now = clock_unix_ms();
     json_int_t end_ms = 0;
     if (ttl != NULL && (!json_is_number(ttl) || !(json_number_value(ttl) > 0) || json_number_value(ttl) > TTL_MOST_S)) {
         return "ttl_s must be a number of seconds above 0";
@@ -118,5 +111,5 @@ const char *line_read(struct line *line, const json_t *object, uint8_t *room)
 void line_write(FILE *out, const struct kv_item *item)
 {
     json_print(out, FIELDS(kv_field_key(item->key), field_base64("value", item->value), kv_field_ttl(item),
-                           FIELD_IF(item->ttl_ms > 0, field_uint("expires_ms", unix_ms() + item->ttl_ms))));
+                           FIELD_IF(item->ttl_ms > 0, field_uint("expires_ms", clock_unix_ms() + item->ttl_ms))));
 }

@@ -49,7 +49,6 @@ static bool is_fine(const struct puts *p)
 
 bool puts_add(struct puts *p, uint64_t line, struct hearsay_bytes key, const struct hearsay_bytes *value, uint64_t ttl_ms)
 {
-    struct writer w;
     size_t size = value == NULL ? 0 : value->size;
     while (is_fine(p) && p->under_way > 0 && (p->under_way == PUTS_WINDOW || p->bytes + size > WINDOW_BYTES)) {
         take_answer(p);
@@ -57,14 +56,9 @@ bool puts_add(struct puts *p, uint64_t line, struct hearsay_bytes key, const str
     if (!is_fine(p)) {
         return false;
     }
-    if (!client_writer(&w, key.size + size)) {
-        p->is_broken = true;
-        return false;
-    }
-    fields_write(&w, FIELDS(field_bin("Key", key), value == NULL ? field_none() : field_bin("Value", *value),
-                            value == NULL ? field_none() : field_uint("TTL", ttl_ms)));
-    p->is_broken = !client_send(&p->client, value == NULL ? "kv-delete" : "kv-put", writer_bytes(&w));
-    free(w.data);
+    p->is_broken = !client_send_fields(&p->client, value == NULL ? "kv-delete" : "kv-put",
+                                       FIELDS(field_bin("Key", key), value == NULL ? field_none() : field_bin("Value", *value),
+                                              value == NULL ? field_none() : field_uint("TTL", ttl_ms)));
     p->lines[p->client.rpc.seq % PUTS_WINDOW] = line;
     p->sizes[p->client.rpc.seq % PUTS_WINDOW] = size;
     p->under_way++;

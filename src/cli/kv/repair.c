@@ -9,15 +9,15 @@
 
 #include <stdlib.h>
 
-static const char *format = "text", *timeout = "60s";
+static const char *timeout = "60s";
 
-static int show(struct client *client, bool is_json)
+static int show(struct client *client)
 {
     json_t *answer = facts_next(client);
     if (answer == NULL) {
         return EXIT_FAILED;
     }
-    (is_json ? facts_print_json(answer) : facts_print(answer, ""));
+    (command_is_json ? facts_print_json(answer) : facts_print(answer, ""));
     json_decref(answer);
     return EXIT_DONE;
 }
@@ -28,8 +28,7 @@ static int run(int count, char **arguments)
     struct writer w = writer_of(room, sizeof room);
     struct client client;
     uint64_t timeout_ms;
-    bool is_json;
-    if (!command_format(format, &is_json) || !value_span("timeout", timeout, &timeout_ms)) {
+    if (!value_span("timeout", timeout, &timeout_ms)) {
         return EXIT_FAILED;
     }
     fields_write(&w, FIELDS(field_str("Member", count > 0 ? arguments[0] : ""), field_uint("Timeout", timeout_ms)));
@@ -40,14 +39,14 @@ static int run(int count, char **arguments)
         return EXIT_FAILED;
     }
     client.wait_ms = (int)(timeout_ms < 86400000 ? timeout_ms : 86400000) + 2000;
-    int result = kv_ask(&client, "kv-repair", writer_bytes(&w)) ? show(&client, is_json) : EXIT_FAILED;
+    int result = kv_ask(&client, "kv-repair", writer_bytes(&w)) ? show(&client) : EXIT_FAILED;
     client_close(&client);
     return result;
 }
 
 static const struct flag flags[] = {
     {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest wait for the result (default 60s)"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };

@@ -72,12 +72,11 @@ json_t *service_next(struct client *client)
 static const char *reason, *check = "", *note = "";
 static bool is_off;
 
-static int run_deregister(int count, char **arguments)
+static int run_deregister(char *argument)
 {
     uint8_t room[4096];
     struct writer w = writer_of(room, sizeof room);
-    (void)count;
-    fields_write(&w, FIELDS(field_raw("ID", arguments[0])));
+    fields_write(&w, FIELDS(field_raw("ID", argument)));
     return service_ask("service-deregister", &w);
 }
 
@@ -116,33 +115,28 @@ static int run_maint(int count, char **arguments)
     return service_ask("service-maint", &w);
 }
 
-static int report(char **arguments, unsigned state)
+static int report(const char *id, unsigned state)
 {
     uint8_t room[16384];
     struct writer w = writer_of(room, sizeof room);
-    fields_write(&w, FIELDS(field_raw("ID", arguments[0]), field_raw("Check", check), field_raw("Output", note), field_uint("State", state)));
+    fields_write(&w, FIELDS(field_raw("ID", id), field_raw("Check", check), field_raw("Output", note), field_uint("State", state)));
     return service_ask("service-report", &w);
 }
 
-static int run_pass(int count, char **arguments)
+static int run_pass(char *id)
 {
-    (void)count;
-    return report(arguments, 0);
+    return report(id, 0);
 }
 
-static int run_warn(int count, char **arguments)
+static int run_warn(char *id)
 {
-    (void)count;
-    return report(arguments, 1);
+    return report(id, 1);
 }
 
-static int run_fail(int count, char **arguments)
+static int run_fail(char *id)
 {
-    (void)count;
-    return report(arguments, 2);
+    return report(id, 2);
 }
-
-static const struct flag deregister_flags[] = {COMMAND_RPC_FLAGS, {.name = NULL}};
 
 static const struct flag maint_flags[] = {
     {"reason", FLAG_TEXT, &reason, "TEXT", "reason, shown to everybody"},
@@ -164,11 +158,11 @@ const struct command command_service_deregister = {
     .usage = "service deregister [flags] ID",
     .text = "  Removes a service that was registered at this agent. Remove services of the configuration there.\n\n"
             "    hearsay service deregister web\n",
-    .flags = deregister_flags,
+    .flags = command_rpc_flags,
     .least = 1,
     .most = 1,
     .flags_anywhere = true,
-    .run = run_deregister,
+    .run_one = run_deregister,
 };
 
 const struct command command_service_prune = {
@@ -178,7 +172,7 @@ const struct command command_service_prune = {
     .text = "  Removes the services of a node that is not running, in the whole cluster. Without NODE it removes those of all nodes that this\n"
             "  agent does not know. A node that returns publishes its services again.\n\n"
             "    hearsay service prune web-7\n",
-    .flags = deregister_flags,
+    .flags = command_rpc_flags,
     .least = 0,
     .most = 1,
     .flags_anywhere = true,
@@ -215,7 +209,7 @@ const struct command command_maint = {
         .name = "service " #verb, .summary = sentence, .usage = "service " #verb " [flags] ID",                                            \
         .text = "  Reports the result of a check with a ttl. If no report follows within the ttl, the check becomes critical.\n\n"         \
                 "    hearsay service " #verb " web --note 'queue 3'\n",                                                                    \
-        .flags = report_flags, .least = 1, .most = 1, .flags_anywhere = true, .run = run_##verb,                                           \
+        .flags = report_flags, .least = 1, .most = 1, .flags_anywhere = true, .run_one = run_##verb,                                       \
     }
 
 const struct command command_service_pass = REPORT(pass, "report the result of a check with a ttl: passing");

@@ -16,7 +16,7 @@
 
 #define CELL 520
 
-static const char *format = "text", *tag = "", *node = "";
+static const char *tag = "", *node = "";
 static bool is_healthy_only, is_unhealthy_only;
 
 /* ---- tables ---------------------------------------------------------------------------------------------------------------------- */
@@ -162,7 +162,7 @@ static int finish(void)
 }
 
 /* Prints an answer, or all that come. */
-static int follow(struct client *client, bool is_json, bool is_of_one, bool is_watch)
+static int follow(struct client *client, bool is_of_one, bool is_watch)
 {
     int result = EXIT_DONE;
     for (bool is_first = true; result == EXIT_DONE && (is_first || is_watch); is_first = false) {
@@ -180,7 +180,7 @@ static int follow(struct client *client, bool is_json, bool is_of_one, bool is_w
             json_decref(answer);
             return command_fail("this agent is too old for --unhealthy and --node: ask a newer one");
         }
-        if (is_json) {
+        if (command_is_json) {
             plain_put_json(stdout, answer, is_watch ? JSON_COMPACT : JSON_INDENT(1));
             putchar('\n');
         } else {
@@ -198,15 +198,14 @@ static int ask(int count, char **arguments, bool is_watch)
     struct client client;
     uint8_t room[2048];
     struct writer w = writer_of(room, sizeof room);
-    bool is_json;
-    if (!command_format(format, &is_json) || !put_query(&w, count, arguments) || !client_open(&client)) {
+    if (!put_query(&w, count, arguments) || !client_open(&client)) {
         return EXIT_FAILED;
     }
     if (is_watch) {
         client.wait_ms = -1;
     }
     bool is_asked = kv_ask(&client, is_watch ? "service-watch" : "service-list", writer_bytes(&w));
-    int result = is_asked ? follow(&client, is_json, count > 0, is_watch) : EXIT_FAILED;
+    int result = is_asked ? follow(&client, count > 0, is_watch) : EXIT_FAILED;
     client_close(&client);
     return result;
 }
@@ -221,21 +220,14 @@ static int run_watch(int count, char **arguments)
     return ask(count, arguments, true);
 }
 
-static int run_checks(int count, char **arguments)
+static int run_checks(struct client *client)
 {
-    struct client client;
-    bool is_json;
-    (void)count;
-    (void)arguments;
-    if (!command_format(format, &is_json) || !client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    json_t *answer = kv_ask(&client, "service-checks", (struct hearsay_bytes){NULL, 0}) ? service_next(&client) : NULL;
-    client_close(&client);
+    json_t *answer = kv_ask(client, "service-checks", (struct hearsay_bytes){NULL, 0}) ? service_next(client) : NULL;
+    client_close(client);
     if (answer == NULL) {
         return EXIT_FAILED;
     }
-    if (is_json) {
+    if (command_is_json) {
         plain_put_json(stdout, answer, JSON_INDENT(1));
         putchar('\n');
     } else {
@@ -250,12 +242,7 @@ static const struct flag list_flags[] = {
     {"healthy", FLAG_SWITCH, &is_healthy_only, NULL, "only healthy ones"},
     {"unhealthy", FLAG_SWITCH, &is_unhealthy_only, NULL, "only unhealthy ones, with where, since when and why; needs no NAME"},
     {"node", FLAG_TEXT, &node, "NODE", "only instances on this node; needs no NAME"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
-    COMMAND_RPC_FLAGS,
-    {.name = NULL},
-};
-static const struct flag checks_flags[] = {
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };
@@ -295,9 +282,10 @@ const struct command command_service_checks = {
     .text =
         "  The services of the one agent that is asked, with every check, its last result, and all of its output with --format json.\n\n"
         "    hearsay service checks --format json\n",
-    .flags = checks_flags,
+    .flags = command_format_flags,
     .least = 0,
     .most = 0,
     .flags_anywhere = true,
-    .run = run_checks,
+    .run_bare = client_run,
+    .talk = run_checks,
 };

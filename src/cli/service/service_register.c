@@ -56,8 +56,7 @@ static bool set_span(struct text *object, const char *key, const char *flag, con
         return false;
     }
     if (ms < 100) { /* the agent would raise it, as Consul does */
-        command_fail("'%s' must be a time span from 100ms", key);
-        return false;
+        return COMMAND_FAIL_FALSE("'%s' must be a time span from 100ms", key);
     }
     snprintf(text, sizeof text, "%llums", (unsigned long long)ms);
     return set_text(object, key, text);
@@ -136,15 +135,8 @@ static char *text_of(const json_t *object)
 static bool send_definition(struct client *client, const char *text, bool has_more)
 {
     struct hearsay_bytes nothing;
-    struct writer w;
-    if (!client_writer(&w, strlen(text))) {
-        command_fail("out of memory");
-        return false;
-    }
-    fields_write(&w, FIELDS(field_raw("Definition", text), field_bool("More", has_more)));
-    bool is_taken = kv_ask(client, "service-register", writer_bytes(&w));
-    free(w.data);
-    return is_taken && client_next(client, &nothing, false);
+    return kv_ask_fields(client, "service-register", FIELDS(field_raw("Definition", text), field_bool("More", has_more))) &&
+           client_next(client, &nothing, false);
 }
 
 static int register_one(const char *text)
@@ -221,8 +213,7 @@ static int register_file(void)
 static int run(int count, char **arguments)
 {
     if ((count > 0) == (file != NULL)) {
-        (void)command_misused("give the NAME of a service and flags, or --file FILE");
-        return EXIT_USAGE;
+        return COMMAND_USAGE("give the NAME of a service and flags, or --file FILE");
     }
     if (file != NULL) {
         return register_file();

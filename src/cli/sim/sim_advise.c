@@ -215,10 +215,8 @@ static void print_json(const struct spread_need *need, const struct spread_advic
     text_deinit(&json);
 }
 
-static int run(int count, char **arguments)
+static int run(void)
 {
-    (void)count;
-    (void)arguments;
     struct spread_need need = {0};
     struct spread_advice advice[SPREAD_ADVICE_MAX];
     bool is_json;
@@ -258,5 +256,5 @@ const struct command command_sim_advise = {
             "    hearsay sim advise --nodes 1000 --loss 0.05 --within 2s\n"
             "    hearsay sim advise --nodes 5000 --sites 3 --site-latency 40ms --within 5s --budget 50Mbit\n",
     .flags = flags,
-    .run = run,
+    .run_bare = run,
 };

@@ -249,11 +249,9 @@ static int simulate(struct job *job)
     return code;
 }
 
-static int run(int count, char **arguments)
+static int run(void)
 {
     struct job job = {.report = NULL};
-    (void)count;
-    (void)arguments;
     if (lists) {
         return list_scenarios();
     }
@@ -294,5 +292,5 @@ const struct command command_sim_cluster = {
             "    hearsay sim cluster --nodes 200 --scenario split-brain --html split.html\n"
             "    hearsay sim cluster --nodes 10000 --warm --scenario event-and-crash --duration 60\n",
     .flags = flags,
-    .run = run,
+    .run_bare = run,
 };

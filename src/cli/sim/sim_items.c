@@ -75,12 +75,10 @@ static void print_trial(const struct item_cluster *c, const struct item_trial *t
            failed, probes);
 }
 
-static int run_sim_items(int count, char **arguments)
+static int run_sim_items(void)
 {
     struct item_trial t = {.nodes = 0};
     bool is_json;
-    (void)count;
-    (void)arguments;
     if (!command_format(format, &is_json) || !read_trial(&t)) {
         return EXIT_USAGE;
     }
@@ -114,5 +112,5 @@ const struct command command_sim_items = {
         "  and a larger item. Exit code 1 if a node did not get it.\n\n"
         "    hearsay sim items --nodes 50 --mib 8 --liars 5\n",
     .flags = flags,
-    .run = run_sim_items,
+    .run_bare = run_sim_items,
 };

@@ -67,10 +67,8 @@ static void watch(void *context, const char *what, double share)
     fflush(stderr);
 }
 
-static int run(int count, char **arguments)
+static int run(void)
 {
-    (void)count;
-    (void)arguments;
     time_t shown_at = time(NULL);
     struct paper paper = {.out = stdout, .is_whole = whole, .context = &shown_at, .watch = isatty(STDERR_FILENO) != 0 ? watch : NULL};
     uint64_t trial_count;
@@ -110,5 +108,5 @@ const struct command command_sim_paper = {
             "    hearsay sim paper --trials 20000 --seed 7\n"
             "    hearsay sim paper --whole --only sizes\n",
     .flags = flags,
-    .run = run,
+    .run_bare = run,
 };

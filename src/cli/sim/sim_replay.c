@@ -72,14 +72,13 @@ static bool take_store_secret(struct hearsay_options *options)
     return is_good || command_misused("%s", error);
 }
 
-static int run(int count, char **arguments)
+static int run(char *argument)
 {
     struct hearsay_options options;
     struct hearsay_tape_result result;
     char error[400];
     uint64_t began_at = 0;
     bool is_json;
-    (void)count;
     hearsay_options_lan(&options);
     if (!command_format(format, &is_json) || !take_store_secret(&options)) {
         return EXIT_USAGE;
@@ -87,17 +86,15 @@ static int run(int count, char **arguments)
     memcpy(options.keys, keys.at, sizeof options.keys);
     options.key_count = keys.count;
     memory_wipe(&keys, sizeof keys);
-    bool is_read = hearsay_tape_replay(arguments[0], &options, on_output, &began_at, &result, error, sizeof error);
+    bool is_read = hearsay_tape_replay(argument, &options, on_output, &began_at, &result, error, sizeof error);
     memory_wipe(&options.keys, sizeof options.keys);
     memory_wipe(&options.store_secret, sizeof options.store_secret);
     if (!is_read) {
-        (void)command_misused("%s", error);
-        return EXIT_USAGE;
+        return COMMAND_USAGE("%s", error);
     }
     if (result.diverged_at == 0 && result.cut_at_byte > 0) {
-        (void)command_misused("%s is cut off: the record at byte %" PRIu64 " ends too early; %" PRIu64 " inputs before it gave the same outputs",
-                              arguments[0], result.cut_at_byte, result.inputs);
-        return EXIT_USAGE;
+        return COMMAND_USAGE("%s is cut off: the record at byte %" PRIu64 " ends too early; %" PRIu64 " inputs before it gave the same outputs",
+                              argument, result.cut_at_byte, result.inputs);
     }
     return tell(&result, is_json, began_at);
 }
@@ -113,5 +110,5 @@ const struct command command_sim_replay = {
     .least = 1,
     .most = 1,
     .flags_anywhere = true,
-    .run = run,
+    .run_one = run,
 };

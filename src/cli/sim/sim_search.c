@@ -286,13 +286,11 @@ static bool read_flags(struct search *search)
     return true;
 }
 
-static int run(int count, char **arguments)
+static int run(void)
 {
     struct search search = {0};
     long processors = sysconf(_SC_NPROCESSORS_ONLN);
     uint64_t thread_count = processors < 1 ? 1 : processors > THREADS_MAX ? THREADS_MAX : (uint64_t)processors;
-    (void)count;
-    (void)arguments;
     if (!command_format(format, &search.is_json) || !read_flags(&search) ||
         (threads != NULL && !value_number("threads", threads, 1, THREADS_MAX, &thread_count))) {
         return EXIT_USAGE;
@@ -316,5 +314,5 @@ const struct command command_sim_search = {
             "    hearsay sim search --seeds 1..1000 --shard 2/4 --format json > part2.json\n"
             "    hearsay sim search --store --nodes 5..20 --seeds 1..100\n",
     .flags = flags,
-    .run = run,
+    .run_bare = run,
 };

@@ -236,10 +236,8 @@ static bool draw(const struct spread_run *runs, size_t count)
     return is_fine;
 }
 
-static int run(int count, char **arguments)
+static int run(void)
 {
-    (void)count;
-    (void)arguments;
     size_t run_count = 0;
     struct spread_run *runs = calloc(RUNS_MAX, sizeof *runs);
     if (runs == NULL) {
@@ -298,5 +296,5 @@ const struct command command_sim_spread = {
             "  blind-coin:K          after any call, with probability 1/K\n"
             "  transmits[:K]         after K copies; without K memberlist's limit, 4 * ceil(log10(N + 1))\n",
     .flags = flags,
-    .run = run,
+    .run_bare = run,
 };

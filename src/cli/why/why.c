@@ -19,8 +19,8 @@
 #include <string.h>
 #include <time.h>
 
-static const char *format = "text", *timeout;
-static bool is_local, is_whole, is_json;
+static const char *timeout;
+static bool is_local, is_whole;
 
 #define SENTENCE 1024
 #define TOGETHER_MS 1000
@@ -34,7 +34,7 @@ struct records {
 static void take_text(char *out, size_t size, struct hearsay_bytes text)
 {
     plain_into(out, size, text);
-    if (!is_json) {
+    if (!command_is_json) {
         plain_tame(out);
     }
 }
@@ -146,7 +146,7 @@ static int show(struct client *client, const char *name)
         result = command_fail("the agent sent invalid records");
     } else if (records.count == 0) {
         result = command_fail("this agent has no record about '%s'; `hearsay members` lists all names", name);
-    } else if (is_json) {
+    } else if (command_is_json) {
         print_json(&records);
     } else {
         print_text(&records);
@@ -164,7 +164,7 @@ static int ask(struct client *client, const char *name)
         return command_fail("%s: this is longer than any member's name", name);
     }
     client->unsupported = "this is a Serf agent, which keeps no such record; ask a hearsay agent of the same cluster";
-    return client_ask(client, "why", writer_bytes(&w)) ? EXIT_DONE : EXIT_FAILED;
+    return client_ask(client, "why", writer_bytes(&w)) ? show(client, name) : EXIT_FAILED;
 }
 
 /* ---- the whole cluster ---------------------------------------------------------------------------------------------------------- */
@@ -299,7 +299,7 @@ static int ask_everybody(struct client *client, const char *name)
     int result = EXIT_DONE;
     if (recall.observer_count == 0) {
         result = command_fail("no hearsay node answered; Serf agents keep no such record");
-    } else if (is_json) {
+    } else if (command_is_json) {
         print_recall_json(&recall, shown);
     } else {
         print_recall_text(&recall, shown, silent);
@@ -308,19 +308,13 @@ static int ask_everybody(struct client *client, const char *name)
     return recall.count == 0 ? EXIT_FAILED : result;
 }
 
-static int run(int count, char **arguments)
+static int run(char *name)
 {
-    (void)count;
     struct client client;
-    if (!command_format(format, &is_json) || !client_open(&client)) {
+    if (!client_open(&client)) {
         return EXIT_FAILED;
     }
-    int result = EXIT_DONE;
-    if (!is_local) {
-        result = ask_everybody(&client, arguments[0]);
-    } else if ((result = ask(&client, arguments[0])) == EXIT_DONE) {
-        result = show(&client, arguments[0]);
-    }
+    int result = is_local ? ask(&client, name) : ask_everybody(&client, name);
     client_close(&client);
     return result;
 }
@@ -329,7 +323,7 @@ static const struct flag flags[] = {
     {"local", FLAG_SWITCH, &is_local, NULL, "only this agent's record, in full"},
     {"all", FLAG_SWITCH, &is_whole, NULL, "a line for every node, even if many report the same"},
     {"timeout", FLAG_TEXT, &timeout, "SPAN", "longest wait for the others (default: by cluster size)"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };
@@ -344,5 +338,5 @@ const struct command command_why = {
     .least = 1,
     .most = 1,
     .flags_anywhere = true,
-    .run = run,
+    .run_one = run,
 };
