@@ -409,7 +409,7 @@ Simulates a cluster. It needs no agent and opens no socket.
 *hearsay sim cluster* runs a whole cluster of the production core and a scenario: *--nodes* _N_, *--scenario* _NAME_|_FILE_, *--duration*
 _SPAN_, *--config-file* _FILE_ (the agent's own), *--seed* _N_, *--format* _text_|_json_, *--html* _FILE_; *--list* names the built-in scenarios.
 With *--warm* all nodes know each other at the start. Thousands of nodes that join one by one could not finish.
-10,000 nodes need 2 GiB of memory.
+*performance.md* has the memory that large clusters need.
 
 	hearsay sim cluster --nodes 200 --scenario split-brain --html split.html++
 hearsay sim cluster --nodes 10000 --warm --scenario event-and-crash --duration 60

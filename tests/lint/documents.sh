@@ -65,7 +65,7 @@ done
 for package in $(sed -n "/^packages='/,/'\$/p" dev | sed "s/^packages='//;s/'\$//"); do
     grep -q -w -e "$package" HACKING.md || complain "HACKING.md does not explain the package $package"
 done
-rows=$(sed -n '/^## What it costs/,/^## Limits/{/^|/p}' README.md)
+rows=$(sed -n '/^## What it costs/,/^## When to choose it/{/^|/p}' README.md)
 [ -n "$rows" ] || complain 'README.md has no figures'
 echo "$rows" | grep -vxF -f doc/performance.md && complain 'README.md has these rows of figures, and doc/performance.md has not'
 exit $status
