@@ -9,6 +9,7 @@
 
 #include "core/base/rng.h"
 #include "core/store/store.h"
+#include "tests/lib/merkle_diff.h"
 #include <hearsay/hearsay.h>
 
 #include <stdio.h>

@@ -48,11 +48,14 @@ static uint16_t emit(struct expression *e, struct instruction i)
 
 static void compile(struct expression *e, const struct expression_tree *t, uint32_t at);
 
-static void compile_star(struct expression *e, const struct expression_tree *t, uint32_t at)
+/* x* if it repeats, else x? */
+static void compile_optional(struct expression *e, const struct expression_tree *t, uint32_t at, bool repeats)
 {
     uint16_t split = emit(e, (struct instruction){.op = OP_SPLIT});
     compile(e, t, at);
-    emit(e, (struct instruction){.op = OP_JUMP, .x = split});
+    if (repeats) {
+        emit(e, (struct instruction){.op = OP_JUMP, .x = split});
+    }
     if (!e->is_too_large) {
         e->program[split].x = (uint16_t)(split + 1);
         e->program[split].y = (uint16_t)e->size;
@@ -70,16 +73,6 @@ static void compile_plus(struct expression *e, const struct expression_tree *t, 
     }
 }
 
-static void compile_optional(struct expression *e, const struct expression_tree *t, uint32_t at)
-{
-    uint16_t split = emit(e, (struct instruction){.op = OP_SPLIT});
-    compile(e, t, at);
-    if (!e->is_too_large) {
-        e->program[split].x = (uint16_t)(split + 1);
-        e->program[split].y = (uint16_t)e->size;
-    }
-}
-
 static void compile_repeat(struct expression *e, const struct expression_tree *t, const struct expression_node *n)
 {
     bool is_plus = n->most < 0 && n->least > 0;
@@ -89,10 +82,10 @@ static void compile_repeat(struct expression *e, const struct expression_tree *t
     if (is_plus) {
         compile_plus(e, t, n->a);
     } else if (n->most < 0) {
-        compile_star(e, t, n->a);
+        compile_optional(e, t, n->a, true);
     }
     for (int i = n->least; i < n->most && !e->is_too_large; i++) {
-        compile_optional(e, t, n->a);
+        compile_optional(e, t, n->a, false);
     }
 }
 

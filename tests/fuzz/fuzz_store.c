@@ -6,6 +6,7 @@
 #include "fuzz.h"
 
 #include "../lib/allocator_counting.h"
+#include "../lib/merkle_diff.h"
 #include "core/store/store.h"
 
 #include <hearsay/hearsay.h>

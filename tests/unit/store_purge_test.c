@@ -10,6 +10,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
+#include "../lib/merkle_diff.h"
 #include "core/turn/outbox.h"
 #include "core/store/purge.h"
 

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "../lib/allocator_counting.h"
+#include "../lib/merkle_diff.h"
 #include "core/base/rng.h"
 #include "core/store/store.h"
 

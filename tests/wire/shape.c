@@ -367,7 +367,7 @@ static void encode_state(struct serf_state s, struct writer *w)
             more++;
         }
         if (more == 0) {
-            serf_state_put_empty_slot(w);
+            msgpack_put_nil(w);
         } else {
             struct msgpack_map map = serf_state_put_slot_begin(w, more);
             for (uint32_t i = 0; i < more; i++) {

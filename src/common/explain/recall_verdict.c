@@ -27,7 +27,7 @@ struct evidence {
     bool is_pause_guilty; /* for which it was accused */
     uint64_t last_failed_ms, last_alive_ms, last_left_ms, last_accused_ms;
     size_t accusers, failures, denials, refused, streams_answered, silent, unwell, nacks, probes, away;
-    bool has_answered, has_goodbye, is_gone, has_foreign, was_told_to_leave, was_removed, is_reaped;
+    bool has_answered, has_goodbye, is_gone, has_foreign, was_told_to_leave, was_removed;
     const char *lone_accuser, *unwell_one, *away_one, *told_accuser; /* the last: as others were told */
     const struct recall_record *problem; /* that some node lists about it now, or NULL */
     const char *last_stream; /* what the newest failed probe found */
@@ -137,8 +137,6 @@ static void take_decision(struct evidence *e, const struct recall_record *r)
         e->conflict_ms = s->at_ms;
     } else if (is(s->event, "foreign-cluster")) {
         e->has_foreign = true;
-    } else if (is(s->event, "member-reap")) {
-        e->is_reaped = true;
     }
     if (s->accuser[0] != 0 && (is(s->event, "member-suspect") || is(s->event, "member-failed"))) {
         e->told_accuser = s->accuser;

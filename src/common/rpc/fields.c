@@ -4,10 +4,6 @@
  */
 #include "common/rpc/fields.h"
 
-#include "core/wire/msgpack.h"
-
-/* ---- writing ---- */
-
 static inline void put_name(struct writer *w, const struct field *field)
 {
     if (field->name_size < 32 && w->capacity - w->size > 32 && !w->is_full) {
@@ -83,55 +79,4 @@ size_t fields_size(const struct field *fields)
         size += f->kind == FIELD_MAP ? fields_size(f->fields) : f->kind >= FIELD_STR ? f->bytes.size : 0;
     }
     return size;
-}
-
-/* ---- reading ---- */
-
-static void take_value(struct reader *r, const struct field_place *place)
-{
-    uint64_t number;
-    switch (place->kind) {
-    case FIELD_BIN:
-        *(struct hearsay_bytes *)place->to = msgpack_get_raw(r);
-        break;
-    case FIELD_BOOL:
-        *(bool *)place->to = msgpack_get_bool(r);
-        break;
-    case FIELD_INT:
-        *(int64_t *)place->to = msgpack_get_int(r);
-        break;
-    case FIELD_DOUBLE:
-        *(double *)place->to = msgpack_get_double(r);
-        break;
-    case FIELD_ENCODED:
-        *(struct reader *)place->to = *r;
-        msgpack_skip(r);
-        break;
-    default:
-        number = msgpack_get_uint(r, UINT64_MAX >> (64 - 8 * place->size));
-        if (place->size == sizeof(uint64_t)) {
-            *(uint64_t *)place->to = number;
-        } else if (place->size == sizeof(uint32_t)) {
-            *(uint32_t *)place->to = (uint32_t)number;
-        } else {
-            *(uint8_t *)place->to = (uint8_t)number;
-        }
-    }
-}
-
-bool fields_read(struct reader *r, const struct field_place *places)
-{
-    for (uint32_t left = msgpack_get_map(r); left > 0 && !r->is_bad; left--) {
-        struct hearsay_bytes name = msgpack_get_raw(r);
-        const struct field_place *place = places;
-        while (place->name != NULL && !msgpack_is(name, place->name)) {
-            place++;
-        }
-        if (place->name != NULL) {
-            take_value(r, place);
-        } else {
-            msgpack_skip(r);
-        }
-    }
-    return !r->is_bad;
 }

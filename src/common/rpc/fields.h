@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
  * The maps of RPC. Whoever writes one lists its fields, and their number follows from the list. Whoever reads one lists where the values
- * go.
+ * go: see FIELDS_READ in msgpack.h.
  */
 #ifndef HEARSAY_RPC_FIELDS_H
 #define HEARSAY_RPC_FIELDS_H
 
-#include "core/base/cursor.h"
+#include "core/wire/msgpack.h"
 
 enum field_kind {
     FIELD_END, /* of the list */
@@ -124,29 +124,7 @@ void fields_write(struct writer *w, const struct field *fields);
 /* So many bytes are enough for them. */
 size_t fields_size(const struct field *fields);
 
-/* Where the value of a field goes. */
-struct field_place {
-    const char *name;
-    enum field_kind kind;
-    void *to;
-    size_t size; /* of a number */
-};
-
-static inline struct field_place field_into(const char *name, enum field_kind kind, void *to, size_t size)
-{
-    return (struct field_place){.name = name, .kind = kind, .to = to, .size = size};
-}
-
-/* Reads one map from r. Each INTO("Name", &variable) names a field and where it goes: struct hearsay_bytes (any string), a number, bool, or
- * struct reader, which will stand at the value. Fields without a place are skipped, and a variable whose field is missing keeps its value.
- * False if the map makes no sense. */
-#define FIELDS_READ(r, ...) fields_read(r, (const struct field_place[]){__VA_ARGS__, {.name = NULL}})
-/* Where a struct reader stands before: at nil, an empty list or map. */
+/* Where a struct reader stands before FIELDS_READ: at nil, an empty list or map. */
 #define FIELD_MISSING reader_of(bytes_of("\xc0", 1))
-#define INTO(name, to) field_into(name, INTO_KIND(to), to, sizeof *(to))
-#define INTO_KIND(to)                                                                                                                      \
-    _Generic(to, struct hearsay_bytes * : FIELD_BIN, struct reader * : FIELD_ENCODED, bool * : FIELD_BOOL, double * : FIELD_DOUBLE,         \
-             int64_t * : FIELD_INT, default : FIELD_UINT)
-bool fields_read(struct reader *r, const struct field_place *places);
 
 #endif

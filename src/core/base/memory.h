@@ -23,6 +23,9 @@ static inline void memory_free(const struct hearsay_allocator *memory, void *old
     }
 }
 
+/* Doubles an array of *capacity elements, or allocates `first` elements. NULL when memory is out; the array and *capacity then stay. */
+void *memory_double(const struct hearsay_allocator *memory, void *array, uint32_t *capacity, uint32_t first, size_t element_size);
+
 /* realloc and free of the C library. */
 extern const struct hearsay_allocator memory_system;
 

@@ -104,16 +104,6 @@ static void let_go(struct turn *turn, struct held *h)
     *h = (struct held){0};
 }
 
-static bool is_among(const uint32_t *slots, uint32_t count, uint32_t slot)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        if (slots[i] == slot) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Connections of ours: to those who are nearest now, and to nobody else. Answers when to look again, 0 = not before something changes. */
 static uint64_t hold_nearest(struct watch *w, struct turn *turn, const uint32_t *slots, uint32_t count)
 {
@@ -121,7 +111,7 @@ static uint64_t hold_nearest(struct watch *w, struct turn *turn, const uint32_t 
     count = count < turn->options->watch_connections ? count : turn->options->watch_connections;
     for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
         struct held *h = &w->held[i];
-        if (h->stream != 0 && !h->is_inbound && !is_among(slots, count, h->slot)) {
+        if (h->stream != 0 && !h->is_inbound && !members_is_among(slots, count, h->slot)) {
             let_go(turn, h);
         }
     }

@@ -346,7 +346,7 @@ static uint32_t choose_by_shuffle(const struct members *m, struct rng *rng, uint
     return count;
 }
 
-static bool is_chosen(const uint32_t *slots, uint32_t count, uint32_t slot)
+bool members_is_among(const uint32_t *slots, uint32_t count, uint32_t slot)
 {
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] == slot) {
@@ -366,7 +366,7 @@ uint32_t members_choose(const struct members *m, struct rng *rng, uint32_t k, me
     uint64_t draws = 3 * (uint64_t)m->listed; /* as memberlist: enough to find them, bounded when nearly nobody passes */
     for (uint64_t i = 0; i < draws && count < k; i++) {
         uint32_t slot = m->list[rng_below(rng, m->listed)];
-        if (!is_chosen(slots, count, slot) && passes(m, slot, context)) {
+        if (!members_is_among(slots, count, slot) && passes(m, slot, context)) {
             slots[count++] = slot;
         }
     }

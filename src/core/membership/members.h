@@ -245,4 +245,6 @@ static inline void members_begin_leave(struct members *m)
     m->is_leaving = true;
 }
 
+bool members_is_among(const uint32_t *slots, uint32_t count, uint32_t slot);
+
 #endif

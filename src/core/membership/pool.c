@@ -154,13 +154,11 @@ static void share(struct hearsay_pool *pool, struct identity *i)
         pool->free_first = (uint32_t)(uintptr_t)pool->items[i->number];
     } else {
         if (pool->used == pool->capacity) {
-            uint32_t capacity = pool->capacity == 0 ? 16 : pool->capacity * 2;
-            struct identity **items = memory_resize(&pool->memory, pool->items, capacity * sizeof *items);
+            struct identity **items = memory_double(&pool->memory, pool->items, &pool->capacity, 16, sizeof *items);
             if (items == NULL) {
                 return;
             }
             pool->items = items;
-            pool->capacity = capacity;
         }
         i->number = pool->used++;
     }

@@ -116,7 +116,7 @@ static void tell(struct copies *copies, struct turn *turn, struct copy *c, const
     struct talk t;
     for (uint32_t i = 0; i < count && told < missing; i++) {
         if (!has_acked(c, copies->peers->list[chosen[i]].digest) && talk_begin(&t, copies->exchange, turn, chosen[i], 0, STORE_MESSAGE_PUSH, NULL)) {
-            (void)talk_entry(&t, entry, STORE_MESSAGE_ENTRY_RECEIPT);
+            talk_entry(&t, entry, STORE_MESSAGE_ENTRY_RECEIPT);
             talk_end(&t, false);
             told += counts_as_copy(copies, turn, chosen[i]); /* the others may have restarted with a disk */
         }

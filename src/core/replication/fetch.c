@@ -437,7 +437,7 @@ static void upload_entry(struct fetch *s, struct turn *turn, uint32_t peer, uint
 {
     struct talk t;
     if (talk_begin(&t, s->exchange, turn, peer, stream, STORE_MESSAGE_ITEM, NULL) && talk_make_whole(&t)) {
-        (void)talk_entry(&t, entry, 0);
+        talk_entry(&t, entry, 0);
         talk_end(&t, true);
     }
 }

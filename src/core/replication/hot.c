@@ -15,13 +15,11 @@ void hot_deinit(struct hot *h, const struct hearsay_allocator *memory)
 
 static bool grow(struct hot *h, const struct hearsay_allocator *memory)
 {
-    uint32_t capacity = h->capacity == 0 ? 64 : h->capacity * 2;
-    struct hot_entry *list = memory_resize(memory, h->list, capacity * sizeof *list);
+    struct hot_entry *list = memory_double(memory, h->list, &h->capacity, 64, sizeof *list);
     if (list == NULL) {
         return false;
     }
     h->list = list;
-    h->capacity = capacity;
     return true;
 }
 

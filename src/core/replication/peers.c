@@ -63,13 +63,11 @@ static uint32_t add(struct peers *p, struct turn *turn)
         }
     }
     if (p->count == p->capacity) {
-        uint32_t capacity = p->capacity == 0 ? 8 : p->capacity * 2;
-        struct peer *list = memory_resize(turn->memory, p->list, capacity * sizeof *list);
+        struct peer *list = memory_double(turn->memory, p->list, &p->capacity, 8, sizeof *list);
         if (list == NULL) {
             return PEERS_NONE;
         }
         p->list = list;
-        p->capacity = capacity;
     }
     return table_reserve(&p->by_address) ? p->count : PEERS_NONE;
 }

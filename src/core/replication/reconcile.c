@@ -85,15 +85,6 @@ void reconcile_init(struct reconcile *repair, struct exchange *exchange, struct 
     *repair = (struct reconcile){.exchange = exchange, .replica = exchange->replica, .peers = &exchange->peers, .intake = intake};
 }
 
-bool reconcile_is_with(const struct reconcile *repair, uint32_t peer)
-{
-    const struct session *s = repair->sessions;
-    while (s != NULL && s->peer != peer) {
-        s = s->next;
-    }
-    return s != NULL;
-}
-
 void reconcile_deinit(struct reconcile *repair, const struct hearsay_allocator *memory)
 {
     while (repair->sessions != NULL) {
@@ -110,6 +101,11 @@ static struct session *find_peer(const struct reconcile *repair, uint32_t peer)
         s = s->next;
     }
     return s;
+}
+
+bool reconcile_is_with(const struct reconcile *repair, uint32_t peer)
+{
+    return find_peer(repair, peer) != NULL;
 }
 
 static struct session *find_stream(const struct reconcile *repair, uint32_t stream)

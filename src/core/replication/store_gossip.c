@@ -108,7 +108,7 @@ static void tell_hot(struct store_gossip *gossip, struct talk *t)
         if (entry == NULL) {
             hot_drop(&gossip->hot, i);
         } else if (h->from != t->peer || h->tells > 0) { /* it told us itself: not in the first round */
-            (void)talk_entry(t, entry, 0);
+            talk_entry(t, entry, 0);
         }
     }
 }
@@ -313,7 +313,7 @@ static bool tell_eager(struct store_gossip *gossip, struct turn *turn, uint32_t 
             hot_on_eager_copy(&gossip->hot, i);
         }
         if (entry != NULL) {
-            (void)talk_entry(&t, entry, 0);
+            talk_entry(&t, entry, 0);
         }
     }
     talk_end(&t, false);
@@ -413,7 +413,7 @@ static void answer_round(struct store_gossip *gossip, struct turn *turn, uint32_
         const struct entry *entry =
             h->from == peer || id_set_has(&theirs, h->id, false) ? NULL : store_find_id(&gossip->replica->store, h->id);
         if (entry != NULL) {
-            (void)talk_entry(&t, entry, 0);
+            talk_entry(&t, entry, 0);
         }
     }
     talk_end(&t, false); /* with nothing to say nothing is said */
@@ -432,7 +432,7 @@ static void send_wanted(struct store_gossip *gossip, struct turn *turn, uint32_t
         while (type == STORE_MESSAGE_WANTED && t.sent < PACKETS_MAX && store_message_next_number(&body, &id)) {
             const struct entry *entry = store_find_id(&gossip->replica->store, id);
             if (entry != NULL) {
-                (void)talk_entry(&t, entry, 0);
+                talk_entry(&t, entry, 0);
             }
         }
     }

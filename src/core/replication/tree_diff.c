@@ -130,7 +130,7 @@ static void tell(struct talk *out, uint64_t place, const struct entry *entry, bo
         talk_offer(out, place, TALK_ASK_AGAIN);
         return;
     }
-    tally->value_bytes_out += talk_entry(out, entry, 0);
+    talk_entry(out, entry, 0);
     tally->moved_out++;
     tally->work++;
 }

@@ -21,7 +21,6 @@ struct compare_tally {
     uint64_t asked;     /* entries that differ, and that we asked for */
     uint64_t moved_out; /* entries told */
     uint64_t newer;     /* keys that are newer on one side already */
-    uint64_t value_bytes_out;
     uint64_t work;      /* nodes and entries looked at */
     uint8_t level;      /* the deepest that either side has described, in bits of the hash */
 };

@@ -205,20 +205,16 @@ bool hearsay_inside_service_decode(struct hearsay_bytes value, struct hearsay_se
     return !r.is_bad && reader_left(&r) == 0 && is_label(service->name) && service->output.size <= OUTPUT_MAX;
 }
 
+static void read_since(struct reader *r, void *to)
+{
+    *(uint64_t *)to = msgpack_get_uint(r, UINT64_MAX >> 16); /* as the store's clock */
+}
+
 void hearsay_service_decode_detail(struct hearsay_bytes value, struct hearsay_service_detail *detail)
 {
     struct reader r = reader_of(value);
     struct hearsay_service_detail none = {.since_ms = 0}, found = none;
-    for (uint32_t left = msgpack_get_map(&r); left > 0 && !r.is_bad; left--) {
-        struct hearsay_bytes key = msgpack_get_raw(&r);
-        if (msgpack_is(key, "since")) {
-            found.since_ms = msgpack_get_uint(&r, UINT64_MAX >> 16); /* as the store's clock */
-        } else if (msgpack_is(key, "check")) {
-            found.check = msgpack_get_raw(&r);
-        } else {
-            msgpack_skip(&r);
-        }
-    }
+    (void)FIELDS_READ(&r, INTO_BY("since", &found.since_ms, read_since), INTO("check", &found.check));
     *detail = r.is_bad || found.check.size > LABEL_MAX ? none : found;
 }
 

@@ -131,13 +131,11 @@ static bool reserve(struct batches *b)
     if (b->count < b->capacity) {
         return true;
     }
-    uint32_t capacity = b->capacity == 0 ? 16 : b->capacity * 2;
-    struct pending *queue = memory_resize(b->memory, b->queue, capacity * sizeof *queue);
+    struct pending *queue = memory_double(b->memory, b->queue, &b->capacity, 16, sizeof *queue);
     if (queue == NULL) {
         return false;
     }
     b->queue = queue;
-    b->capacity = capacity;
     return true;
 }
 

@@ -22,13 +22,11 @@ bool expiry_reserve(struct expiry *x)
     if (x->count < x->capacity) {
         return true;
     }
-    uint32_t capacity = x->capacity == 0 ? 8 : x->capacity * 2;
-    struct entry **heap = memory_resize(x->memory, x->heap, capacity * sizeof(struct entry *));
+    struct entry **heap = memory_double(x->memory, x->heap, &x->capacity, 8, sizeof(struct entry *));
     if (heap == NULL) {
         return false;
     }
     x->heap = heap;
-    x->capacity = capacity;
     return true;
 }
 

@@ -9,7 +9,6 @@
 
 #define RECORDS_PER_CHANGE 2
 #define RECORDS_KEPT 4096
-#define LEAF_KEYS 16
 
 enum record_state {
     RECORD_WAITS,  /* its epoch is not sealed */
@@ -519,63 +518,4 @@ bool merkle_next(const struct merkle *m, uint64_t *place, unsigned *rank, uint64
         }
     }
     return false;
-}
-
-struct side {
-    const struct merkle *m;
-    uint64_t place;
-    unsigned rank;
-    bool has_item;
-    struct index_item item;
-    struct digest digest;
-};
-
-static void step(struct side *s, uint64_t last)
-{
-    s->has_item = merkle_next(s->m, &s->place, &s->rank, last, &s->item, &s->digest);
-}
-
-static void diff_leaf(const struct merkle *a, const struct merkle *b, uint64_t first, uint64_t last, merkle_found found, void *context)
-{
-    struct side x = {.m = a, .place = first}, y = {.m = b, .place = first};
-    step(&x, last);
-    step(&y, last);
-    while (x.has_item || y.has_item) {
-        bool has_x = x.has_item && (!y.has_item || x.item.place <= y.item.place);
-        bool has_y = y.has_item && (!x.has_item || y.item.place <= x.item.place);
-        if (has_x != has_y || !digest_equal(x.digest, y.digest)) {
-            found(context, has_x ? &x.item : NULL, has_y ? &y.item : NULL);
-        }
-        if (has_x) {
-            step(&x, last);
-        }
-        if (has_y) {
-            step(&y, last);
-        }
-    }
-}
-
-/* Depth first without recursion: at most 16 children of at most 16 levels, the next node follows from the present one. */
-uint64_t merkle_diff(const struct merkle *a, const struct merkle *b, merkle_found found, void *context)
-{
-    uint64_t compared = 0, place = 0, count = a->count > b->count ? a->count : b->count;
-    unsigned depth = 0;
-    for (;;) {
-        uint64_t last = depth == 0 ? UINT64_MAX : place | UINT64_MAX >> depth;
-        compared++;
-        if (!digest_equal(merkle_node(a, place, depth), merkle_node(b, place, depth))) {
-            if (depth < 60 && count >> depth > LEAF_KEYS) {
-                depth += 4;
-                continue;
-            }
-            diff_leaf(a, b, place, last, found, context);
-        }
-        if (last == UINT64_MAX) {
-            return compared;
-        }
-        place = last + 1;
-        while (depth > 4 && place << (depth - 4) == 0) { /* it was the last child: go on beside the parent */
-            depth -= 4;
-        }
-    }
 }

@@ -121,9 +121,4 @@ static inline struct digest merkle_node(const struct merkle *m, uint64_t place, 
  * digest is of the version in the tree; item->entry may be newer (merkle_is_settled tells). */
 bool merkle_next(const struct merkle *m, uint64_t *at, unsigned *rank, uint64_t last, struct index_item *item, struct digest *digest);
 
-/* The walker that finds differences of two trees in one process, as two nodes do by messages; found is called with the item of either side
- * (NULL: it lacks the key or has another digest under the same place). For tests, and the model of the exchange. Answers nodes compared. */
-typedef void (*merkle_found)(void *context, const struct index_item *a, const struct index_item *b);
-uint64_t merkle_diff(const struct merkle *a, const struct merkle *b, merkle_found found, void *context);
-
 #endif

@@ -543,13 +543,11 @@ bool order_reserve(struct order *o)
     if (o->aside_count < o->aside_capacity) {
         return true;
     }
-    uint32_t capacity = o->aside_capacity == 0 ? ASIDE_LEAST : o->aside_capacity * 2;
-    struct sorted *aside = memory_resize(o->memory, o->aside, capacity * sizeof *aside);
+    struct sorted *aside = memory_double(o->memory, o->aside, &o->aside_capacity, ASIDE_LEAST, sizeof *aside);
     if (aside == NULL) {
         return false;
     }
     o->aside = aside;
-    o->aside_capacity = capacity;
     return true;
 }
 

@@ -61,13 +61,11 @@ static struct tombstones_row *add(struct tombstones *t, uint64_t member)
         memmove(row, row + 1, (size_t)(&t->rows[--t->count] - row) * sizeof *row);
     }
     if (t->count == t->capacity) {
-        uint32_t capacity = t->capacity == 0 ? 8 : t->capacity * 2;
-        struct tombstones_row *rows = memory_resize(t->memory, t->rows, capacity * sizeof *rows);
+        struct tombstones_row *rows = memory_double(t->memory, t->rows, &t->capacity, 8, sizeof *rows);
         if (rows == NULL) {
             return NULL;
         }
         t->rows = rows;
-        t->capacity = capacity;
     }
     uint32_t at = position_of(t, member);
     memmove(&t->rows[at + 1], &t->rows[at], (t->count++ - at) * sizeof *t->rows);

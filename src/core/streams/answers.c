@@ -17,16 +17,20 @@
 #define HANDOUT_US 100000u /* how old the list may be that a newcomer gets; it hears soon of those who came since */
 #define ANSWERS_TOLD_BY_NEWCOMERS 256 /* entries of a list that whoever was alone tells on */
 
-static void send(struct turn *turn, uint32_t stream, bool is_outbound, struct hearsay_bytes message)
+static void end_sending(struct turn *turn, bool is_written)
 {
-    struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
-    if (out == NULL) {
-        return;
-    }
-    if (stream_seal(turn->envelope, is_outbound, message, out)) {
+    if (is_written) {
         outbox_end(turn->outbox);
     } else {
         outbox_abort(turn->outbox);
+    }
+}
+
+static void send(struct turn *turn, uint32_t stream, bool is_outbound, struct hearsay_bytes message)
+{
+    struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
+    if (out != NULL) {
+        end_sending(turn, stream_seal(turn->envelope, is_outbound, message, out));
     }
 }
 
@@ -34,13 +38,8 @@ static void send(struct turn *turn, uint32_t stream, bool is_outbound, struct he
 static void send_packed(struct turn *turn, uint32_t stream, bool is_outbound, struct hearsay_bytes packed)
 {
     struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
-    if (out == NULL) {
-        return;
-    }
-    if (stream_seal_packed(turn->envelope, is_outbound, packed, out)) {
-        outbox_end(turn->outbox);
-    } else {
-        outbox_abort(turn->outbox);
+    if (out != NULL) {
+        end_sending(turn, stream_seal_packed(turn->envelope, is_outbound, packed, out));
     }
 }
 
@@ -73,14 +72,9 @@ static void send_list_plainly(struct streams *s, struct turn *turn, uint32_t str
                               struct hearsay_bytes user_state)
 {
     struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
-    if (out == NULL) {
-        return;
-    }
-    if (stream_begin(turn->envelope, is_outbound, out) &&
-        push_pull_write(s->membership, header_of(s, turn, is_outbound, is_join), is_look, user_state, out)) {
-        outbox_end(turn->outbox);
-    } else {
-        outbox_abort(turn->outbox);
+    if (out != NULL) {
+        end_sending(turn, stream_begin(turn->envelope, is_outbound, out) &&
+                          push_pull_write(s->membership, header_of(s, turn, is_outbound, is_join), is_look, user_state, out));
     }
 }
 

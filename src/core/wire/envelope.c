@@ -178,18 +178,8 @@ enum envelope_fault envelope_decompress(struct hearsay_bytes in, size_t limit, s
 {
     struct reader r = reader_of(in);
     struct hearsay_bytes compressed = {NULL, 0};
-    uint64_t algorithm = 0;
-    for (uint32_t n = msgpack_get_map(&r); n > 0 && !r.is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(&r);
-        if (msgpack_is(key, "Algo")) {
-            algorithm = msgpack_get_uint(&r, UINT8_MAX);
-        } else if (msgpack_is(key, "Buf")) {
-            compressed = msgpack_get_raw(&r);
-        } else {
-            msgpack_skip(&r);
-        }
-    }
-    if (r.is_bad || algorithm != 0) {
+    uint8_t algorithm = 0;
+    if (!FIELDS_READ(&r, INTO("Algo", &algorithm), INTO("Buf", &compressed)) || algorithm != 0) {
         return ENVELOPE_LZW;
     }
     size_t before = out->size;

@@ -30,112 +30,52 @@ static uint32_t get_u32(struct reader *r)
     return (uint32_t)msgpack_get_uint(r, UINT32_MAX);
 }
 
-static uint16_t get_port(struct reader *r)
-{
-    return (uint16_t)msgpack_get_uint(r, UINT16_MAX);
-}
-
 static bool decode_ping(struct reader *r, struct message_ping *out)
 {
     *out = (struct message_ping){.sequence = 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "Node")) {
-            out->node = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "SeqNo")) {
-            out->sequence = get_u32(r);
-        } else if (msgpack_is(key, "SourceAddr")) {
-            msgpack_get_address(r, &out->source);
-        } else if (msgpack_is(key, "SourcePort")) {
-            out->source.port = get_port(r);
-        } else if (msgpack_is(key, "SourceNode")) {
-            out->source_node = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "Hearsay")) {
-            out->abilities = get_u32(r);
-        } else if (msgpack_is(key, "Sum")) {
-            out->sum = msgpack_get_uint(r, UINT64_MAX);
-        } else if (msgpack_is(key, "Gone")) {
-            out->gone_sum = msgpack_get_uint(r, UINT64_MAX);
-        } else if (msgpack_is(key, "EventsFrom")) {
-            out->events_from = msgpack_get_uint(r, UINT64_MAX);
-        } else {
-            msgpack_skip(r);
-        }
-    }
-    return !r->is_bad;
+    return FIELDS_READ(r, INTO("Node", &out->node),
+                       INTO("SeqNo", &out->sequence),
+                       INTO("SourceAddr", &out->source),
+                       INTO("SourcePort", &out->source.port),
+                       INTO("SourceNode", &out->source_node),
+                       INTO("Hearsay", &out->abilities),
+                       INTO("Sum", &out->sum),
+                       INTO("Gone", &out->gone_sum),
+                       INTO("EventsFrom", &out->events_from));
 }
 
 static bool decode_indirect_ping(struct reader *r, struct message_indirect_ping *out)
 {
     *out = (struct message_indirect_ping){.sequence = 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "Node")) {
-            out->node = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "SeqNo")) {
-            out->sequence = get_u32(r);
-        } else if (msgpack_is(key, "Target")) {
-            msgpack_get_address(r, &out->target);
-        } else if (msgpack_is(key, "Port")) {
-            out->target.port = get_port(r);
-        } else if (msgpack_is(key, "Nack")) {
-            out->nack = msgpack_get_bool(r);
-        } else if (msgpack_is(key, "SourceAddr")) {
-            msgpack_get_address(r, &out->source);
-        } else if (msgpack_is(key, "SourcePort")) {
-            out->source.port = get_port(r);
-        } else if (msgpack_is(key, "SourceNode")) {
-            out->source_node = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "Hearsay")) {
-            out->abilities = get_u32(r);
-        } else {
-            msgpack_skip(r);
-        }
-    }
-    return !r->is_bad;
+    return FIELDS_READ(r, INTO("Node", &out->node),
+                       INTO("SeqNo", &out->sequence),
+                       INTO("Target", &out->target),
+                       INTO("Port", &out->target.port),
+                       INTO("Nack", &out->nack),
+                       INTO("SourceAddr", &out->source),
+                       INTO("SourcePort", &out->source.port),
+                       INTO("SourceNode", &out->source_node),
+                       INTO("Hearsay", &out->abilities));
 }
 
 /* nack has the shape of an ack without payload. */
 static bool decode_ack(struct reader *r, struct message_ack *out)
 {
     *out = (struct message_ack){.sequence = 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "SeqNo")) {
-            out->sequence = get_u32(r);
-        } else if (msgpack_is(key, "Payload")) {
-            out->payload = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "Hearsay")) {
-            out->abilities = get_u32(r);
-        } else if (msgpack_is(key, "Clock")) {
-            out->clock_ms = msgpack_get_uint(r, UINT64_MAX);
-        } else if (msgpack_is(key, "Digest")) {
-            out->digest = msgpack_get_uint(r, UINT64_MAX);
-        } else if (msgpack_is(key, "EventsFrom")) {
-            out->events_from = msgpack_get_uint(r, UINT64_MAX);
-        } else {
-            msgpack_skip(r);
-        }
-    }
-    return !r->is_bad;
+    return FIELDS_READ(r, INTO("SeqNo", &out->sequence),
+                       INTO("Payload", &out->payload),
+                       INTO("Hearsay", &out->abilities),
+                       INTO("Clock", &out->clock_ms),
+                       INTO("Digest", &out->digest),
+                       INTO("EventsFrom", &out->events_from));
 }
 
 static bool decode_accusation(struct reader *r, struct message_accusation *out)
 {
     *out = (struct message_accusation){.incarnation = 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "Incarnation")) {
-            out->incarnation = get_u32(r);
-        } else if (msgpack_is(key, "Node")) {
-            out->node = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "From")) {
-            out->from = msgpack_get_raw(r);
-        } else {
-            msgpack_skip(r);
-        }
-    }
-    return !r->is_bad;
+    return FIELDS_READ(r, INTO("Incarnation", &out->incarnation),
+                       INTO("Node", &out->node),
+                       INTO("From", &out->from));
 }
 
 /* Do these very bytes come next? Then they are read. */
@@ -166,7 +106,7 @@ static bool decode_usual_alive(struct reader *r, bool is_entry, struct message_a
     is_usual = is_usual && (is_entry ? TAKES(&ahead, "\xa4" "Name") : TAKES(&ahead, "\xa4" "Node"));
     out->node = msgpack_get_raw(&ahead);
     is_usual = is_usual && TAKES(&ahead, "\xa4" "Port");
-    out->address.port = get_port(&ahead);
+    out->address.port = (uint16_t)msgpack_get_uint(&ahead, UINT16_MAX);
     if (is_entry) {
         is_usual = is_usual && TAKES(&ahead, "\xa5" "State");
         *state = get_u32(&ahead);
@@ -195,42 +135,14 @@ static bool decode_alive(struct reader *r, bool is_entry, struct message_alive *
     }
     *out = (struct message_alive){.incarnation = 0};
     *state = 0;
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "Addr")) {
-            msgpack_get_address(r, &out->address);
-        } else if (msgpack_is(key, "Incarnation")) {
-            out->incarnation = get_u32(r);
-        } else if (msgpack_is(key, "Meta")) {
-            out->meta = msgpack_get_raw(r);
-        } else if (msgpack_is(key, name_key)) {
-            out->node = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "Port")) {
-            out->address.port = get_port(r);
-        } else if (msgpack_is(key, "Vsn")) {
-            out->versions = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "Life")) {
-            out->life = get_u32(r);
-        } else if (msgpack_is(key, "State")) {
-            *state = get_u32(r);
-        } else {
-            msgpack_skip(r);
-        }
-    }
-    return !r->is_bad;
-}
-
-static bool decode_error(struct reader *r, struct hearsay_bytes *out)
-{
-    *out = (struct hearsay_bytes){NULL, 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        if (msgpack_is(msgpack_get_raw(r), "Error")) {
-            *out = msgpack_get_raw(r);
-        } else {
-            msgpack_skip(r);
-        }
-    }
-    return !r->is_bad;
+    return FIELDS_READ(r, INTO("Addr", &out->address),
+                       INTO("Incarnation", &out->incarnation),
+                       INTO("Meta", &out->meta),
+                       INTO(name_key, &out->node),
+                       INTO("Port", &out->address.port),
+                       INTO("Vsn", &out->versions),
+                       INTO("Life", &out->life),
+                       INTO("State", state));
 }
 
 bool message_decode(struct hearsay_bytes in, struct message *out)
@@ -264,46 +176,35 @@ bool message_decode(struct hearsay_bytes in, struct message *out)
         out->user = reader_take(&r, reader_left(&r));
         return true;
     case MESSAGE_ERROR:
-        return decode_error(&r, &out->error);
+        out->error = bytes_of(NULL, 0);
+        return FIELDS_READ(&r, INTO("Error", &out->error));
     default:
         return false;
     }
 }
 
-static bool get_length(struct reader *r, uint32_t *out, uint32_t most)
+static void get_nodes(struct reader *r, void *to)
 {
-    *out = (uint32_t)msgpack_get_uint(r, most);
-    return !r->is_bad;
+    *(uint32_t *)to = (uint32_t)msgpack_get_uint(r, NODES_MOST);
+}
+
+static void get_size(struct reader *r, void *to)
+{
+    *(uint32_t *)to = (uint32_t)msgpack_get_uint(r, RAW_MOST);
 }
 
 bool message_decode_push_pull_header(struct reader *r, struct message_push_pull_header *header)
 {
     *header = (struct message_push_pull_header){.nodes = 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "Join")) {
-            header->is_join = msgpack_get_bool(r);
-        } else if (msgpack_is(key, "Cluster")) {
-            header->cluster = msgpack_get_uint(r, UINT64_MAX);
-        } else if (msgpack_is(key, "Founded")) {
-            header->founded_ms = msgpack_get_uint(r, UINT64_MAX);
-        } else if (msgpack_is(key, "Trial")) {
-            header->is_on_trial = msgpack_get_bool(r);
-        } else if (msgpack_is(key, "Crowd")) {
-            header->is_crowded = msgpack_get_bool(r);
-        } else if (msgpack_is(key, "News")) {
-            header->wants_news = msgpack_get_bool(r);
-        } else if (msgpack_is(key, "Nodes")) {
-            (void)get_length(r, &header->nodes, NODES_MOST);
-        } else if (msgpack_is(key, "Origin")) {
-            header->origin = msgpack_get_uint(r, UINT64_MAX);
-        } else if (msgpack_is(key, "UserStateLen")) {
-            (void)get_length(r, &header->user_state_size, RAW_MOST);
-        } else {
-            msgpack_skip(r);
-        }
-    }
-    return !r->is_bad;
+    return FIELDS_READ(r, INTO("Join", &header->is_join),
+                       INTO("Cluster", &header->cluster),
+                       INTO("Founded", &header->founded_ms),
+                       INTO("Trial", &header->is_on_trial),
+                       INTO("Crowd", &header->is_crowded),
+                       INTO("News", &header->wants_news),
+                       INTO_BY("Nodes", &header->nodes, get_nodes),
+                       INTO("Origin", &header->origin),
+                       INTO_BY("UserStateLen", &header->user_state_size, get_size));
 }
 
 bool message_skip_usual_entry(struct reader *r)
@@ -327,14 +228,7 @@ bool message_decode_push_pull_entry(struct reader *r, struct message_alive *entr
 bool message_decode_user_length(struct reader *r, uint32_t *size)
 {
     *size = 0;
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        if (msgpack_is(msgpack_get_raw(r), "UserMsgLen")) {
-            (void)get_length(r, size, RAW_MOST);
-        } else {
-            msgpack_skip(r);
-        }
-    }
-    return !r->is_bad;
+    return FIELDS_READ(r, INTO_BY("UserMsgLen", size, get_size));
 }
 
 bool message_decode_user_stream(struct reader *r, struct hearsay_bytes *payload)

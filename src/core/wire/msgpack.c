@@ -384,6 +384,51 @@ bool msgpack_peek_nil(const struct reader *r)
     return reader_left(r) > 0 && r->at[0] == 0xc0;
 }
 
+static void get_number(struct reader *r, void *to, unsigned size)
+{
+    uint64_t number = msgpack_get_uint(r, UINT64_MAX >> (64 - 8 * size));
+    switch (size) {
+    case sizeof(uint64_t): *(uint64_t *)to = number; break;
+    case sizeof(uint32_t): *(uint32_t *)to = (uint32_t)number; break;
+    case sizeof(uint16_t): *(uint16_t *)to = (uint16_t)number; break;
+    default: *(uint8_t *)to = (uint8_t)number; break;
+    }
+}
+
+static void get_value(struct reader *r, const struct msgpack_place *place)
+{
+    switch (place->kind) {
+    case MSGPACK_RAW: *(struct hearsay_bytes *)place->to = msgpack_get_raw(r); break;
+    case MSGPACK_BOOL: *(bool *)place->to = msgpack_get_bool(r); break;
+    case MSGPACK_UINT: get_number(r, place->to, place->size); break;
+    case MSGPACK_INT: *(int64_t *)place->to = msgpack_get_int(r); break;
+    case MSGPACK_DOUBLE: *(double *)place->to = msgpack_get_double(r); break;
+    case MSGPACK_ADDRESS: msgpack_get_address(r, place->to); break;
+    case MSGPACK_CUSTOM: place->get(r, place->to); break;
+    case MSGPACK_LATER:
+        *(struct reader *)place->to = *r;
+        msgpack_skip(r);
+        break;
+    }
+}
+
+bool msgpack_get_fields(struct reader *r, const struct msgpack_place *places)
+{
+    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
+        struct hearsay_bytes name = msgpack_get_raw(r);
+        const struct msgpack_place *place = places;
+        while (place->name.data != NULL && !bytes_equal(name, place->name)) {
+            place++;
+        }
+        if (place->name.data != NULL) {
+            get_value(r, place);
+        } else {
+            msgpack_skip(r);
+        }
+    }
+    return !r->is_bad;
+}
+
 /* ---- walking ------------------------------------------------------------------------------------------------------ */
 
 void msgpack_scan_init(struct msgpack_scan *scan, uint64_t values)
@@ -464,4 +509,12 @@ void msgpack_skip(struct reader *r)
     if (msgpack_scan_run(&scan, r) != MSGPACK_SCAN_DONE) {
         r->is_bad = true;
     }
+}
+
+bool msgpack_skip_raws(struct reader *r)
+{
+    for (uint32_t n = msgpack_get_array(r); n > 0 && !r->is_bad; n--) {
+        (void)msgpack_get_raw(r);
+    }
+    return !r->is_bad;
 }

@@ -106,6 +106,29 @@ void msgpack_get_address(struct reader *r, struct hearsay_address *out); /* raw 
 bool msgpack_peek_nil(const struct reader *r);
 /* Skips one value of any kind, nested at most 16 deep; cost is bounded by the bytes left. */
 void msgpack_skip(struct reader *r);
+/* Skips an array of strings. False if it is something else. */
+bool msgpack_skip_raws(struct reader *r);
+
+/* Where the value of a field goes. */
+struct msgpack_place {
+    struct hearsay_bytes name;
+    enum { MSGPACK_RAW, MSGPACK_BOOL, MSGPACK_UINT, MSGPACK_INT, MSGPACK_DOUBLE, MSGPACK_ADDRESS, MSGPACK_LATER, MSGPACK_CUSTOM } kind;
+    unsigned size; /* of a number */
+    void *to;
+    void (*get)(struct reader *r, void *to);
+};
+
+/* Reads one map from r. Each INTO("Name", &variable) names a field and where it goes: struct hearsay_bytes (any string), a number, bool, an
+ * address, or struct reader, which will stand at the value. INTO_BY reads the value with a function. Fields without a place are skipped,
+ * and a variable whose field is missing keeps its value. False if the map makes no sense. */
+#define FIELDS_READ(r, ...) msgpack_get_fields(r, (const struct msgpack_place[]){__VA_ARGS__, {.name = {NULL, 0}}})
+#define INTO(name, to) ((struct msgpack_place){bytes_of_string(name), INTO_KIND(to), sizeof *(to), to, NULL})
+#define INTO_BY(name, to, get) ((struct msgpack_place){bytes_of_string(name), MSGPACK_CUSTOM, 0, to, get})
+#define INTO_KIND(to)                                                                                                                      \
+    _Generic(to, struct hearsay_bytes * : MSGPACK_RAW, struct reader * : MSGPACK_LATER, bool * : MSGPACK_BOOL, double * : MSGPACK_DOUBLE,  \
+             int64_t * : MSGPACK_INT, struct hearsay_address * : MSGPACK_ADDRESS, default : MSGPACK_UINT)
+bool msgpack_get_fields(struct reader *r, const struct msgpack_place *places);
+
 /* Walks over whole values whose bytes arrive piece by piece: what was walked over is never looked at again. */
 struct msgpack_scan {
     uint64_t left[17]; /* values still to come, per level of nesting */

@@ -32,14 +32,7 @@ bool serf_inner_read_key_request(struct hearsay_bytes in, struct hearsay_bytes *
     if (reader_u8(&r) != SERF_KEY_REQUEST) {
         return false;
     }
-    for (uint32_t n = msgpack_get_map(&r); n > 0 && !r.is_bad; n--) {
-        if (msgpack_is(msgpack_get_raw(&r), "Key")) {
-            *key = msgpack_get_raw(&r);
-        } else {
-            msgpack_skip(&r);
-        }
-    }
-    return !r.is_bad;
+    return FIELDS_READ(&r, INTO("Key", key));
 }
 
 static void put_base64(struct writer *w, const struct hearsay_key *key)
@@ -84,13 +77,15 @@ void serf_inner_put_key_list(struct writer *w, const char *message, const struct
     msgpack_add_bool(put_keys(w, true, message, keys, key_count), "Kept", keeping == SERF_INNER_KEPT);
 }
 
-static struct reader get_keys(struct reader *r)
+static void get_keys(struct reader *r, void *to)
 {
-    struct reader keys = *r;
-    for (uint32_t n = msgpack_get_array(r); n > 0 && !r->is_bad; n--) {
-        (void)msgpack_get_raw(r);
-    }
-    return keys;
+    *(struct reader *)to = *r;
+    (void)msgpack_skip_raws(r);
+}
+
+static void get_keeping(struct reader *r, void *to)
+{
+    *(enum serf_inner_keeping *)to = msgpack_get_bool(r) ? SERF_INNER_KEPT : SERF_INNER_NOT_KEPT;
 }
 
 bool serf_inner_read_keys(struct hearsay_bytes in, struct serf_inner_keys *out)
@@ -100,23 +95,11 @@ bool serf_inner_read_keys(struct hearsay_bytes in, struct serf_inner_keys *out)
     if (reader_u8(&r) != SERF_KEY_RESPONSE) {
         return false;
     }
-    for (uint32_t n = msgpack_get_map(&r); n > 0 && !r.is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(&r);
-        if (msgpack_is(key, "Result")) {
-            out->is_ok = msgpack_get_bool(&r);
-        } else if (msgpack_is(key, "Message")) {
-            out->message = msgpack_get_raw(&r);
-        } else if (msgpack_is(key, "PrimaryKey")) {
-            out->primary = msgpack_get_raw(&r);
-        } else if (msgpack_is(key, "Keys")) {
-            out->keys = get_keys(&r);
-        } else if (msgpack_is(key, "Kept")) {
-            out->keeping = msgpack_get_bool(&r) ? SERF_INNER_KEPT : SERF_INNER_NOT_KEPT;
-        } else {
-            msgpack_skip(&r);
-        }
-    }
-    return !r.is_bad;
+    return FIELDS_READ(&r, INTO("Result", &out->is_ok),
+                       INTO("Message", &out->message),
+                       INTO("PrimaryKey", &out->primary),
+                       INTO_BY("Keys", &out->keys, get_keys),
+                       INTO_BY("Kept", &out->keeping, get_keeping));
 }
 
 /* ---- a disputed name ------------------------------------------------------------------------------------------------------------- */
@@ -178,15 +161,6 @@ bool serf_inner_agrees(struct hearsay_bytes in, const struct hearsay_address *ad
     if (reader_u8(&r) != SERF_CONFLICT_RESPONSE) {
         return false;
     }
-    for (uint32_t n = msgpack_get_map(&r); n > 0 && !r.is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(&r);
-        if (msgpack_is(key, "Addr")) {
-            msgpack_get_address(&r, &said);
-        } else if (msgpack_is(key, "Port")) {
-            said.port = (uint16_t)msgpack_get_uint(&r, UINT16_MAX);
-        } else {
-            msgpack_skip(&r);
-        }
-    }
+    (void)FIELDS_READ(&r, INTO("Addr", &said), INTO("Port", &said.port));
     return !r.is_bad && said.size > 0 && address_same_place(&said, address);
 }

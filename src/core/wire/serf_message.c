@@ -11,144 +11,69 @@ static uint64_t get_ltime(struct reader *r)
     return msgpack_get_uint(r, UINT64_MAX);
 }
 
-static uint32_t get_number(struct reader *r)
-{
-    return (uint32_t)msgpack_get_uint(r, UINT32_MAX);
-}
-
 static void decode_intent(struct reader *r, struct serf_intent *out)
 {
     *out = (struct serf_intent){.ltime = 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "LTime")) {
-            out->ltime = get_ltime(r);
-        } else if (msgpack_is(key, "Node")) {
-            out->node = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "Prune")) {
-            out->prune = msgpack_get_bool(r);
-        } else {
-            msgpack_skip(r);
-        }
-    }
+    (void)FIELDS_READ(r, INTO("LTime", &out->ltime),
+                      INTO("Node", &out->node),
+                      INTO("Prune", &out->prune));
 }
 
 static void decode_user_event(struct reader *r, struct serf_user_event *out)
 {
     *out = (struct serf_user_event){.ltime = 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "LTime")) {
-            out->ltime = get_ltime(r);
-        } else if (msgpack_is(key, "Name")) {
-            out->name = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "Payload")) {
-            out->payload = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "CC")) {
-            out->coalesce = msgpack_get_bool(r);
-        } else {
-            msgpack_skip(r);
-        }
-    }
+    (void)FIELDS_READ(r, INTO("LTime", &out->ltime),
+                      INTO("Name", &out->name),
+                      INTO("Payload", &out->payload),
+                      INTO("CC", &out->coalesce));
 }
 
 /* The extent of an array of raw, or of nil. */
-static struct hearsay_bytes get_filters(struct reader *r)
+static void get_filters(struct reader *r, void *to)
 {
     const uint8_t *start = r->at;
-    for (uint32_t n = msgpack_get_array(r); n > 0 && !r->is_bad; n--) {
-        (void)msgpack_get_raw(r);
-    }
-    return r->is_bad ? (struct hearsay_bytes){NULL, 0} : bytes_of(start, (size_t)(r->at - start));
-}
-
-static void decode_query_field(struct reader *r, struct hearsay_bytes key, struct serf_query *out)
-{
-    if (msgpack_is(key, "LTime")) {
-        out->ltime = get_ltime(r);
-    } else if (msgpack_is(key, "ID")) {
-        out->id = get_number(r);
-    } else if (msgpack_is(key, "Addr")) {
-        msgpack_get_address(r, &out->address);
-    } else if (msgpack_is(key, "Port")) {
-        out->address.port = (uint16_t)msgpack_get_uint(r, UINT16_MAX);
-    } else if (msgpack_is(key, "SourceNode")) {
-        out->source_node = msgpack_get_raw(r);
-    } else if (msgpack_is(key, "Filters")) {
-        out->filters = get_filters(r);
-    } else if (msgpack_is(key, "Flags")) {
-        out->flags = get_number(r);
-    } else if (msgpack_is(key, "RelayFactor")) {
-        out->relay_factor = (uint8_t)msgpack_get_uint(r, UINT8_MAX);
-    } else if (msgpack_is(key, "Timeout")) {
-        out->timeout_ns = msgpack_get_int(r);
-    } else if (msgpack_is(key, "Name")) {
-        out->name = msgpack_get_raw(r);
-    } else if (msgpack_is(key, "Payload")) {
-        out->payload = msgpack_get_raw(r);
-    } else {
-        msgpack_skip(r);
-    }
+    (void)msgpack_skip_raws(r);
+    *(struct hearsay_bytes *)to = r->is_bad ? (struct hearsay_bytes){NULL, 0} : bytes_of(start, (size_t)(r->at - start));
 }
 
 static void decode_query(struct reader *r, struct serf_query *out)
 {
     *out = (struct serf_query){.ltime = 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        decode_query_field(r, key, out);
-    }
+    (void)FIELDS_READ(r, INTO("LTime", &out->ltime),
+                      INTO("ID", &out->id),
+                      INTO("Addr", &out->address),
+                      INTO("Port", &out->address.port),
+                      INTO("SourceNode", &out->source_node),
+                      INTO_BY("Filters", &out->filters, get_filters),
+                      INTO("Flags", &out->flags),
+                      INTO("RelayFactor", &out->relay_factor),
+                      INTO("Timeout", &out->timeout_ns),
+                      INTO("Name", &out->name),
+                      INTO("Payload", &out->payload));
 }
 
 static void decode_response(struct reader *r, struct serf_response *out)
 {
     *out = (struct serf_response){.ltime = 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "LTime")) {
-            out->ltime = get_ltime(r);
-        } else if (msgpack_is(key, "ID")) {
-            out->id = get_number(r);
-        } else if (msgpack_is(key, "From")) {
-            out->from = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "Flags")) {
-            out->flags = get_number(r);
-        } else if (msgpack_is(key, "Payload")) {
-            out->payload = msgpack_get_raw(r);
-        } else {
-            msgpack_skip(r);
-        }
-    }
+    (void)FIELDS_READ(r, INTO("LTime", &out->ltime),
+                      INTO("ID", &out->id),
+                      INTO("From", &out->from),
+                      INTO("Flags", &out->flags),
+                      INTO("Payload", &out->payload));
 }
 
-static void decode_destination(struct reader *r, struct hearsay_address *out)
+static void decode_destination(struct reader *r, void *to)
 {
+    struct hearsay_address *out = to;
     *out = (struct hearsay_address){.size = 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "IP")) {
-            msgpack_get_address(r, out);
-        } else if (msgpack_is(key, "Port")) {
-            out->port = (uint16_t)msgpack_get_uint(r, UINT16_MAX);
-        } else {
-            msgpack_skip(r);
-        }
-    }
+    (void)FIELDS_READ(r, INTO("IP", out), INTO("Port", &out->port));
 }
 
 static void decode_relay(struct reader *r, struct serf_relay *out)
 {
     *out = (struct serf_relay){.destination = {.size = 0}};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "DestAddr")) {
-            decode_destination(r, &out->destination);
-        } else if (msgpack_is(key, "DestName")) {
-            out->destination_name = msgpack_get_raw(r);
-        } else {
-            msgpack_skip(r);
-        }
-    }
+    (void)FIELDS_READ(r, INTO_BY("DestAddr", &out->destination, decode_destination),
+                      INTO("DestName", &out->destination_name));
     out->inner = reader_take(r, reader_left(r));
     r->is_bad = r->is_bad || out->inner.size == 0;
 }
@@ -240,14 +165,6 @@ struct reader serf_filters_begin(struct hearsay_bytes filters)
     return r;
 }
 
-static bool names_are_good(struct reader r)
-{
-    for (uint32_t n = msgpack_get_array(&r); n > 0 && !r.is_bad; n--) {
-        (void)msgpack_get_raw(&r);
-    }
-    return !r.is_bad;
-}
-
 bool serf_next_filter(struct reader *filters, struct serf_filter *out)
 {
     if (reader_left(filters) == 0) {
@@ -258,24 +175,13 @@ bool serf_next_filter(struct reader *filters, struct serf_filter *out)
     if (filters->is_bad) {
         return false;
     }
-    if (out->type == SERF_FILTER_NAMES && names_are_good(r)) {
-        out->names = r;
+    struct reader names = r;
+    if (out->type == SERF_FILTER_NAMES && msgpack_skip_raws(&r)) {
+        out->names = names;
         return true;
     }
-    if (out->type == SERF_FILTER_TAG) {
-        for (uint32_t n = msgpack_get_map(&r); n > 0 && !r.is_bad; n--) {
-            struct hearsay_bytes key = msgpack_get_raw(&r);
-            if (msgpack_is(key, "Tag")) {
-                out->tag = msgpack_get_raw(&r);
-            } else if (msgpack_is(key, "Expr")) {
-                out->expression = msgpack_get_raw(&r);
-            } else {
-                msgpack_skip(&r);
-            }
-        }
-        if (!r.is_bad) {
-            return true;
-        }
+    if (out->type == SERF_FILTER_TAG && FIELDS_READ(&r, INTO("Tag", &out->tag), INTO("Expr", &out->expression))) {
+        return true;
     }
     out->type = SERF_FILTER_UNKNOWN;
     return true;
@@ -283,20 +189,25 @@ bool serf_next_filter(struct reader *filters, struct serf_filter *out)
 
 /* ---- push/pull user state, read ------------------------------------------------------------------------------------ */
 
+static void get_flag(struct reader *r, void *to)
+{
+    *(bool *)to = msgpack_get_uint(r, 1) == 1;
+}
+
 static void get_event(struct reader *r, struct serf_user_event *out)
 {
     *out = (struct serf_user_event){.ltime = 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "Name")) {
-            out->name = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "Payload")) {
-            out->payload = msgpack_get_raw(r);
-        } else if (msgpack_is(key, "Numbered")) {
-            out->is_numbered = msgpack_get_uint(r, 1) == 1;
-        } else {
-            msgpack_skip(r);
-        }
+    (void)FIELDS_READ(r, INTO("Name", &out->name), INTO("Payload", &out->payload), INTO_BY("Numbered", &out->is_numbered, get_flag));
+}
+
+static void get_events(struct reader *r, void *to)
+{
+    struct serf_state_event_walk *walk = to;
+    struct serf_user_event event;
+    walk->in_slot = msgpack_get_array(r);
+    walk->slot = *r;
+    for (uint32_t n = walk->in_slot; n > 0 && !r->is_bad; n--) {
+        get_event(r, &event);
     }
 }
 
@@ -304,25 +215,12 @@ static void get_event(struct reader *r, struct serf_user_event *out)
 static void get_slot(struct reader *r, struct serf_state_event_walk *walk)
 {
     *walk = (struct serf_state_event_walk){.in_slot = 0};
-    for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(r);
-        if (msgpack_is(key, "LTime")) {
-            walk->ltime = get_ltime(r);
-        } else if (msgpack_is(key, "Events")) {
-            uint32_t count = msgpack_get_array(r);
-            walk->in_slot = count;
-            walk->slot = *r;
-            for (struct serf_user_event event; count > 0 && !r->is_bad; count--) {
-                get_event(r, &event);
-            }
-        } else {
-            msgpack_skip(r);
-        }
-    }
+    (void)FIELDS_READ(r, INTO("LTime", &walk->ltime), INTO_BY("Events", walk, get_events));
 }
 
-static void check_left(struct reader *r, struct serf_state *out)
+static void check_left(struct reader *r, void *to)
 {
+    struct serf_state *out = to;
     out->left_count = msgpack_get_array(r);
     out->left_members = *r;
     for (uint32_t n = out->left_count; n > 0 && !r->is_bad; n--) {
@@ -330,8 +228,9 @@ static void check_left(struct reader *r, struct serf_state *out)
     }
 }
 
-static void check_statuses(struct reader *r, struct serf_state *out)
+static void check_statuses(struct reader *r, void *to)
 {
+    struct serf_state *out = to;
     out->status_count = msgpack_get_map(r);
     out->status_ltimes = *r;
     for (uint32_t n = out->status_count; n > 0 && !r->is_bad; n--) {
@@ -340,8 +239,9 @@ static void check_statuses(struct reader *r, struct serf_state *out)
     }
 }
 
-static void check_events(struct reader *r, struct serf_state *out)
+static void check_events(struct reader *r, void *to)
 {
+    struct serf_state *out = to;
     struct serf_state_event_walk walk;
     out->event_count = msgpack_get_array(r);
     out->events = *r;
@@ -357,33 +257,16 @@ bool serf_state_decode(struct hearsay_bytes in, struct serf_state *out)
     if (reader_u8(&r) != SERF_PUSH_PULL) {
         return false;
     }
-    for (uint32_t n = msgpack_get_map(&r); n > 0 && !r.is_bad; n--) {
-        struct hearsay_bytes key = msgpack_get_raw(&r);
-        if (msgpack_is(key, "LTime")) {
-            out->ltime = get_ltime(&r);
-        } else if (msgpack_is(key, "EventLTime")) {
-            out->event_ltime = get_ltime(&r);
-        } else if (msgpack_is(key, "QueryLTime")) {
-            out->query_ltime = get_ltime(&r);
-        } else if (msgpack_is(key, "LeftMembers")) {
-            check_left(&r, out);
-        } else if (msgpack_is(key, "StatusLTimes")) {
-            check_statuses(&r, out);
-        } else if (msgpack_is(key, "Events")) {
-            check_events(&r, out);
-        } else if (msgpack_is(key, "Senders")) {
-            out->senders = msgpack_get_raw(&r);
-        } else if (msgpack_is(key, "Failed") || msgpack_is(key, "Pruned")) {
-            *(msgpack_is(key, "Failed") ? &out->failed : &out->pruned) = r;
-            msgpack_skip(&r);
-        } else if (msgpack_is(key, "Left")) {
-            out->left_hashes = r;
-            msgpack_skip(&r);
-        } else {
-            msgpack_skip(&r);
-        }
-    }
-    return !r.is_bad;
+    return FIELDS_READ(&r, INTO("LTime", &out->ltime),
+                       INTO("EventLTime", &out->event_ltime),
+                       INTO("QueryLTime", &out->query_ltime),
+                       INTO_BY("LeftMembers", out, check_left),
+                       INTO_BY("StatusLTimes", out, check_statuses),
+                       INTO_BY("Events", out, check_events),
+                       INTO("Senders", &out->senders),
+                       INTO("Failed", &out->failed),
+                       INTO("Pruned", &out->pruned),
+                       INTO("Left", &out->left_hashes));
 }
 
 bool serf_state_next_left(struct serf_state *s, struct hearsay_bytes *name)
@@ -551,11 +434,6 @@ void serf_state_put_slot_event(struct writer *w, const struct serf_user_event *e
 void serf_state_put_slot_end(struct msgpack_map slot, uint64_t ltime)
 {
     msgpack_add_uint(slot, "LTime", ltime);
-}
-
-void serf_state_put_empty_slot(struct writer *w)
-{
-    msgpack_put_nil(w);
 }
 
 void serf_state_put_left(struct msgpack_map state, uint64_t ltime, uint32_t left_count)

@@ -124,12 +124,11 @@ struct serf_state_event_walk {
 };
 bool serf_state_next_event(struct serf_state *s, struct serf_state_event_walk *walk, struct serf_user_event *event);
 
-/* Writing the same, in wire order: begin, slots (event_slots times a slot or an empty slot), left, names, status, statuses. */
+/* Writing the same, in wire order: begin, slots (event_slots times a slot or nil), left, names, status, statuses. */
 struct msgpack_map serf_state_put_begin(struct writer *w, uint64_t event_ltime, uint32_t event_slots);
 struct msgpack_map serf_state_put_slot_begin(struct writer *w, uint32_t event_count); /* then event_count times slot_event, then slot_end */
 void serf_state_put_slot_event(struct writer *w, const struct serf_user_event *event);
 void serf_state_put_slot_end(struct msgpack_map slot, uint64_t ltime);
-void serf_state_put_empty_slot(struct writer *w);
 void serf_state_put_left(struct msgpack_map state, uint64_t ltime, uint32_t left_count); /* then left_count msgpack_put_raw */
 void serf_state_put_status(struct msgpack_map state, uint64_t query_ltime, uint32_t status_count); /* then name, ltime pairs */
 

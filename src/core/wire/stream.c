@@ -13,7 +13,7 @@ enum { ENCRYPT_HEAD = 5, BLOCK_LEAST = 29 };
 
 void stream_reader_init(struct stream_reader *s, const struct envelope *e, bool is_inbound)
 {
-    *s = (struct stream_reader){.envelope = e, .expects_label = is_inbound, .label_done = !is_inbound};
+    *s = (struct stream_reader){.envelope = e, .label_done = !is_inbound};
     buffer_init(&s->raw, e->memory);
     buffer_init(&s->opened[0], e->memory);
     buffer_init(&s->opened[1], e->memory);

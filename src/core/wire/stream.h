@@ -23,7 +23,6 @@ struct stream_reader {
     const struct envelope *envelope;
     struct buffer raw;    /* received so far; wiped of decrypted layers by reuse */
     struct buffer opened[2];
-    bool expects_label;   /* the other side dialled, so it sends the label header if there is one */
     bool label_done;
     struct envelope_label label; /* that the other side sent */
     size_t scanned;       /* bytes of the body walked over so far, or 0 before the first */

@@ -19,13 +19,14 @@
 #define MATCHES_AHEAD 64
 
 struct replay {
+    struct hearsay_cipher inner; /* first: see tape_cipher */
     uint8_t *data; /* ours to change: see read_text */
     size_t size, at, record_at;
     bool is_bad; /* a record ends too early, as in a tape of a process that was killed */
     bool is_malformed;
     uint64_t now;
     struct hearsay_node *node;
-    struct hearsay_cipher cipher, inner;
+    struct hearsay_cipher cipher;
     uint8_t nonces[NONCES_AHEAD][12];
     size_t nonce_first, nonce_count;
     uint8_t matches[MATCHES_AHEAD];
@@ -203,20 +204,6 @@ static void draw_nonce(void *context, uint8_t out[12])
         r->nonce_first = (r->nonce_first + 1) % NONCES_AHEAD;
         r->nonce_count--;
     } /* else the lives have parted, and the digest will say so */
-}
-
-static void seal(void *context, struct hearsay_bytes key, const uint8_t nonce[12], struct hearsay_bytes aad, struct hearsay_bytes plain,
-                 uint8_t *out)
-{
-    struct replay *r = context;
-    r->inner.seal(r->inner.context, key, nonce, aad, plain, out);
-}
-
-static bool open_sealed(void *context, struct hearsay_bytes key, const uint8_t nonce[12], struct hearsay_bytes aad,
-                        struct hearsay_bytes sealed, uint8_t *out)
-{
-    struct replay *r = context;
-    return r->inner.open(r->inner.context, key, nonce, aad, sealed, out);
 }
 
 /* ---- the matcher: its answers come from the tape too ---- */
@@ -411,7 +398,7 @@ bool hearsay_inside_tape_replay(const char *path, const struct hearsay_options *
     if (r.size <= sizeof magic - 1 || memcmp(r.data, magic, sizeof magic - 1) != 0 || r.data[sizeof magic - 1] != TAPE_VERSION) {
         snprintf(r.error, r.error_size, "\"%s\" is no hearsay tape of version %d", path, TAPE_VERSION);
     } else if (hearsay_cipher_nettle(&r.inner)) {
-        r.cipher = (struct hearsay_cipher){.context = &r, .seal = seal, .open = open_sealed, .nonce = draw_nonce};
+        r.cipher = tape_cipher(&r.inner, draw_nonce);
         r.at = sizeof magic;
         replay_all(&r, options);
         if (r.error[0] == '\0' && (r.is_malformed || r.node == NULL)) {

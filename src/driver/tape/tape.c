@@ -17,6 +17,7 @@
 #define WAITING_BYTES_MAX ((size_t)64 << 20)
 
 struct tape {
+    struct hearsay_cipher inner; /* first: see tape_cipher */
     FILE *file; /* only a buffer in front of the appender */
     struct appender *appender;
     bool is_cut;
@@ -24,7 +25,6 @@ struct tape {
     uint64_t digest;
     uint64_t taken; /* outputs not yet written */
     bool is_empty;  /* the node said that there are no more */
-    struct hearsay_cipher inner;
     struct hearsay_matcher matcher;
     struct hearsay_key key; /* the first of the options; size 0 = none */
 };
@@ -199,15 +199,20 @@ void tape_close(struct tape *tape)
 static void seal(void *context, struct hearsay_bytes key, const uint8_t nonce[12], struct hearsay_bytes aad, struct hearsay_bytes plain,
                  uint8_t *out)
 {
-    struct tape *tape = context;
-    tape->inner.seal(tape->inner.context, key, nonce, aad, plain, out);
+    const struct hearsay_cipher *inner = context;
+    inner->seal(inner->context, key, nonce, aad, plain, out);
 }
 
 static bool open_sealed(void *context, struct hearsay_bytes key, const uint8_t nonce[12], struct hearsay_bytes aad,
                         struct hearsay_bytes sealed, uint8_t *out)
 {
-    struct tape *tape = context;
-    return tape->inner.open(tape->inner.context, key, nonce, aad, sealed, out);
+    const struct hearsay_cipher *inner = context;
+    return inner->open(inner->context, key, nonce, aad, sealed, out);
+}
+
+struct hearsay_cipher tape_cipher(struct hearsay_cipher *inner, void (*nonce)(void *context, uint8_t out[12]))
+{
+    return (struct hearsay_cipher){.context = inner, .seal = seal, .open = open_sealed, .nonce = nonce};
 }
 
 static void draw_nonce(void *context, uint8_t out[12])
@@ -222,7 +227,7 @@ static void draw_nonce(void *context, uint8_t out[12])
 void tape_listen(struct tape *tape, struct hearsay_cipher *cipher)
 {
     tape->inner = *cipher;
-    *cipher = (struct hearsay_cipher){.context = tape, .seal = seal, .open = open_sealed, .nonce = draw_nonce};
+    *cipher = tape_cipher(&tape->inner, draw_nonce);
 }
 
 static bool match(void *context, struct hearsay_bytes expression, struct hearsay_bytes text)

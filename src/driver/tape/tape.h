@@ -30,6 +30,9 @@ enum tape_kind {
 #define TAPE_DIGEST_START 0xcbf29ce484222325u
 uint64_t tape_digest(uint64_t digest, const struct hearsay_output *output);
 
+/* *inner with other nonces. Its context is inner, and so also the struct that begins with it. */
+struct hearsay_cipher tape_cipher(struct hearsay_cipher *inner, void (*nonce)(void *context, uint8_t out[12]));
+
 struct tape;
 
 /* Truncates the file. NULL on failure, with errno set. */

@@ -87,7 +87,7 @@ static void *work_beside(void *crew)
     return NULL;
 }
 
-static int compare(const void *a, const void *b)
+int spread_model_compare(const void *a, const void *b)
 {
     double x = *(const double *)a, y = *(const double *)b;
     return (x > y) - (x < y);
@@ -106,7 +106,7 @@ static struct spread_statistic summary(double *values, uint32_t count)
         squares += (values[i] - s.mean) * (values[i] - s.mean);
     }
     s.sd = count > 1 ? sqrt(squares / (count - 1)) : 0;
-    qsort(values, count, sizeof *values, compare);
+    qsort(values, count, sizeof *values, spread_model_compare);
     s.p50 = values[(uint32_t)(((uint64_t)count * 50 + 99) / 100) - 1];
     s.p99 = values[(uint32_t)(((uint64_t)count * 99 + 99) / 100) - 1];
     s.max = values[count - 1];

@@ -84,4 +84,7 @@ const char *spread_model_refuse(const struct spread_setting *setting);
 bool spread_model_run(const struct spread_setting *setting, unsigned threads, void (*is_done)(void *context, uint32_t trials), void *context,
                       struct spread_result *result);
 
+/* Orders doubles for qsort. */
+int spread_model_compare(const void *a, const void *b);
+
 #endif

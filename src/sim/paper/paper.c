@@ -93,16 +93,10 @@ void paper_claim(struct paper *paper, const char *what, bool holds)
     verdict(paper, holds);
 }
 
-static int compare(const void *a, const void *b)
-{
-    double x = *(const double *)a, y = *(const double *)b;
-    return (x > y) - (x < y);
-}
-
 struct paper_median paper_median(double *values, uint32_t count)
 {
     double half = 3.29 * sqrt(count) / 2;
-    qsort(values, count, sizeof *values, compare);
+    qsort(values, count, sizeof *values, spread_model_compare);
     return (struct paper_median){.value = (values[(count - 1) / 2] + values[count / 2]) / 2,
                                  .least = values[(uint32_t)fmax(0, floor(count / 2.0 - half))],
                                  .most = values[(uint32_t)fmin(count - 1.0, ceil(count / 2.0 + half))]};

@@ -59,12 +59,6 @@ static double spread_once(struct spreading *s)
     return periods;
 }
 
-static int by_size(const void *a, const void *b)
-{
-    double x = *(const double *)a, y = *(const double *)b;
-    return (x > y) - (x < y);
-}
-
 static void tell(struct paper *paper, const char *what, const char *mean, const char *p99, double *values, uint32_t count)
 {
     double sum = 0, squares = 0;
@@ -75,7 +69,7 @@ static void tell(struct paper *paper, const char *what, const char *mean, const 
     for (uint32_t i = 0; i < count; i++) {
         squares += (values[i] - sum / count) * (values[i] - sum / count);
     }
-    qsort(values, count, sizeof *values, by_size);
+    qsort(values, count, sizeof *values, spread_model_compare);
     double sd = sqrt(squares / (count - 1));
     paper_row(paper, &(struct paper_row){.what = what, .published = mean, .ours = sum / count, .sd = sd, .trials = count});
     snprintf(text, sizeof text, "%s, the slowest of %u at most p99", what, count);

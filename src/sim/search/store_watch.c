@@ -59,7 +59,6 @@ struct store_watch *store_watch_create(struct cluster *cluster, struct checkers 
     w->cluster = cluster;
     w->checkers = checkers;
     w->lists = store_lists_create(cluster, checkers, "k", on_complete, w);
-    w->figures.equal_s = -1;
     w->is_patient = cluster->options.node.forget_after_ms > 3600000;
     rng_init(&w->rng, seed ^ 0x0a7c4u);
     rng_init(&w->odd, seed ^ 0xc10c4u);
@@ -463,7 +462,6 @@ void store_watch_expect_equal(struct store_watch *w, uint64_t patience_us)
         }
         world_run(world, world->now + POLL_US);
     }
-    w->figures.equal_s = (double)(world->now - began) / 1e6;
     check_roots(w);
     if (a != NULL) {
         check_oracle(w, a);

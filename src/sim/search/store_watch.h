@@ -34,7 +34,6 @@ void store_watch_expect_equal(struct store_watch *w, uint64_t patience_us);
 
 struct store_watch_figures {
     uint64_t writes, deletes, acknowledged, excused, restored;
-    double equal_s;
 };
 void store_watch_get_figures(const struct store_watch *w, struct store_watch_figures *figures);
 

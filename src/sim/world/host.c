@@ -259,7 +259,6 @@ static void keep_waiting(struct host *host, struct parcel *parcel)
     if (parcel->type == PARCEL_PACKET) {
         uint64_t booked = parcel->size + HOST_PACKET_OVERHEAD;
         if (host->waiting_packet_bytes + booked > HOST_BUFFER_BYTES) {
-            host->traffic.buffer_full++;
             network_free(host->world, parcel);
             return;
         }
