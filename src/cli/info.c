@@ -61,22 +61,12 @@ static void sorted(json_t *object, void (*print)(const char *key, json_t *value)
     }
 }
 
-static void print_tame(const char *text)
-{
-    char *copy = strdup(text);
-    if (copy != NULL) {
-        plain_tame(copy);
-        fputs(copy, stdout);
-    }
-    free(copy);
-}
-
 static void print_value(const char *key, json_t *value)
 {
     fputs("\t", stdout);
-    print_tame(key);
+    plain_print_tame(bytes_of_string(key));
     fputs(" = ", stdout);
-    print_tame(json_string_value(value));
+    plain_print_tame(bytes_of_string(json_string_value(value)));
     putchar('\n');
 }
 

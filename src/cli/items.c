@@ -176,7 +176,6 @@ const struct command command_items = {
         "  runs the handlers again on the nodes where they failed. Both wait and end as `hearsay send` does.\n\n"
         "    hearsay items; hearsay items retry app.tar; hearsay items withdraw app.conf\n",
     .flags = flags,
-    .least = 0,
     .most = 2,
     .flags_anywhere = true,
     .run = run_items,

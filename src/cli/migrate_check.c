@@ -9,8 +9,6 @@
 
 #include <string.h>
 
-static const char *format = "text";
-
 struct difference {
     const char *key, *serf, *ours;
 };
@@ -92,12 +90,8 @@ static bool are_members(const char *key, const struct words *members, char *erro
 static int run(int count, char **arguments)
 {
     char error[512];
-    bool is_json;
     struct config given, config;
     struct report report = {.count = 0};
-    if (!command_format(format, &is_json)) {
-        return EXIT_USAGE;
-    }
     bool is_fine = true;
     log_start(fileno(stderr)); /* for the warnings that the agent would log */
     config_init(&given);
@@ -112,7 +106,7 @@ static int run(int count, char **arguments)
         command_fail("%s", error);
     } else {
         compare(&given, &report);
-        (is_json ? print_json : print_text)(&report);
+        (command_is_json ? print_json : print_text)(&report);
     }
     config_deinit(&config);
     config_deinit(&given);
@@ -120,7 +114,7 @@ static int run(int count, char **arguments)
     return !is_fine ? EXIT_USAGE : report.count > 0 ? EXIT_FAILED : EXIT_DONE;
 }
 
-static const struct flag flags[] = {{"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"}, {.name = NULL}};
+static const struct flag flags[] = {COMMAND_FORMAT_FLAG("how to print (default text)"), {.name = NULL}};
 
 const struct command command_migrate_check = {
     .name = "migrate-check",

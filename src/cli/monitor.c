@@ -15,16 +15,6 @@
 
 static const char *level = "info";
 
-/* Others' bytes must neither steer the terminal nor look like lines of ours. */
-static void print_raw(struct hearsay_bytes b)
-{
-    char *text = plain_tame_copy(b);
-    if (text != NULL) {
-        fputs(text, stdout);
-        free(text);
-    }
-}
-
 static void print_members(struct reader *r)
 {
     uint32_t count = msgpack_get_array(r);
@@ -32,7 +22,7 @@ static void print_members(struct reader *r)
         struct hearsay_bytes name = {NULL, 0};
         (void)FIELDS_READ(r, INTO("Name", &name));
         putchar(' ');
-        print_raw(name);
+        plain_print_tame(name);
     }
 }
 
@@ -48,12 +38,12 @@ static void print_event(struct hearsay_bytes object)
             print_members(&r);
         } else if (msgpack_is(key, "Event") || msgpack_is(key, "Name") || msgpack_is(key, "Payload")) {
             putchar(' ');
-            print_raw(key);
+            plain_print_tame(key);
             putchar('=');
-            print_raw(msgpack_get_raw(&r));
+            plain_print_tame(msgpack_get_raw(&r));
         } else if (msgpack_is(key, "LTime") || msgpack_is(key, "ID")) {
             putchar(' ');
-            print_raw(key);
+            plain_print_tame(key);
             printf("=%llu", (unsigned long long)msgpack_get_uint(&r, UINT64_MAX));
         } else {
             msgpack_skip(&r);
@@ -67,7 +57,7 @@ static void print_log(struct hearsay_bytes object)
     struct reader r = reader_of(object);
     (void)msgpack_get_map(&r);
     (void)msgpack_get_raw(&r);
-    print_raw(msgpack_get_raw(&r));
+    plain_print_tame(msgpack_get_raw(&r));
     putchar('\n');
 }
 

@@ -57,6 +57,15 @@ char *plain_tame_copy(struct hearsay_bytes bytes)
     return text;
 }
 
+void plain_print_tame(struct hearsay_bytes bytes)
+{
+    char *text = plain_tame_copy(bytes);
+    if (text != NULL) {
+        fputs(text, stdout);
+    }
+    free(text);
+}
+
 void plain_print_json(const struct field *fields, int indent)
 {
     struct text json = {0}, safe = {0};

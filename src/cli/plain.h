@@ -21,6 +21,8 @@ void plain_tame(char *text);
 void plain_tame_lines(char *text);
 /* plain_copy and plain_tame in one. */
 char *plain_tame_copy(struct hearsay_bytes bytes);
+/* Prints such a copy. Others' bytes must neither steer the terminal nor look like lines of ours. */
+void plain_print_tame(struct hearsay_bytes bytes);
 /* Prints an object as json_lay_out spells it, and a newline. It also escapes DEL and U+0080..U+009F, which steer a terminal. */
 void plain_print_json(const struct field *fields, int indent);
 /* As json_dumpf with the same escapes, for a parsed answer that is passed on. */

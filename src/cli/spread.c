@@ -266,7 +266,6 @@ const struct command command_spread = {
         "  For the name or id of an item from `hearsay send`, it prints how much of it each node has.\n\n"
         "    hearsay spread deploy\n",
     .flags = flags,
-    .least = 0,
     .most = 1,
     .flags_anywhere = true,
     .run = run,

@@ -40,16 +40,11 @@ static void check_same(const struct dns_record *a, const struct dns_record *b)
 
 static void check_record(const struct dns_record *record)
 {
-    struct hearsay_bytes string;
     struct dns_opt opt;
     char text[300];
     dns_name_text(record->name, text, sizeof text);
     FUZZ_CHECK(strlen(text) < sizeof text);
-    if (record->type == DNS_TXT) {
-        for (size_t position = 0; dns_next_string(record->data, &position, &string);) {
-            FUZZ_CHECK(position <= record->data.size);
-        }
-    } else if (record->type == DNS_OPT && dns_read_opt(record, &opt)) {
+    if (record->type == DNS_OPT && dns_read_opt(record, &opt)) {
         FUZZ_CHECK(opt.cookie.size == 0 || opt.cookie.size == 8 || (opt.cookie.size >= 16 && opt.cookie.size <= 40));
     }
 }

@@ -180,12 +180,7 @@ static void records_of_every_kind_survive_the_journey(void **state)
     assert_int_equal(got.ttl, 120);
     assert_name(got.target, "n1.node.hearsay.");
     assert_true(dns_read_record(&r, &got));
-    struct hearsay_bytes string;
-    size_t position = 0;
-    assert_true(dns_next_string(got.data, &position, &string));
-    assert_true(bytes_equal(string, bytes_of_string("a=b")));
-    assert_true(dns_next_string(got.data, &position, &string));
-    assert_false(dns_next_string(got.data, &position, &string));
+    assert_true(bytes_equal(got.data, txt.data));
     assert_true(dns_read_record(&r, &got));
     assert_name(got.name, "n1.node.hearsay.");
     assert_int_equal(got.address.bytes[3], 1);

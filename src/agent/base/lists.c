@@ -13,6 +13,13 @@ void lists_add_word(struct words *words, const char *word)
     words->at[words->count] = NULL;
 }
 
+void lists_copy_words(struct words *to, const struct words *from)
+{
+    for (size_t i = 0; i < from->count; i++) {
+        lists_add_word(to, from->at[i]);
+    }
+}
+
 bool lists_has_word(const struct words *words, const char *word)
 {
     size_t i = 0;

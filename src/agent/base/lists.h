@@ -13,6 +13,7 @@ struct words {
 };
 
 void lists_add_word(struct words *words, const char *word);
+void lists_copy_words(struct words *to, const struct words *from);
 bool lists_has_word(const struct words *words, const char *word);
 void lists_free_words(struct words *words);
 /* The next name of a list with commas, without the blanks around it; *list moves behind it. False at the end. */

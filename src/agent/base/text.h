@@ -10,4 +10,7 @@
 /* Is candidate more similar to word than all before it, and similar at all? *best keeps the score; start with UINT32_MAX. */
 bool text_is_nearer(const char *word, const char *candidate, uint32_t *best);
 
+/* Writes why something fails into `error`, as snprintf does. The result is false. */
+#define TEXT_FAIL(error, size, ...) ((void)snprintf(error, size, __VA_ARGS__), false)
+
 #endif

@@ -315,14 +315,12 @@ static bool set_number(struct config *config, const char *name, size_t length, i
     const char *nearest;
     const struct hearsay_number *number = number_named(name, length, &nearest);
     if (number == NULL) {
-        snprintf(error, size, "there is no number called '%.*s'%s%s%s", (int)length, name,
-                 nearest == NULL ? "" : "; did you mean '", nearest == NULL ? "" : nearest, nearest == NULL ? "" : "'?");
-        return false;
+        return TEXT_FAIL(error, size, "there is no number called '%.*s'%s%s%s", (int)length, name,
+                         nearest == NULL ? "" : "; did you mean '", nearest == NULL ? "" : nearest, nearest == NULL ? "" : "'?");
     }
     if (value < (int64_t)number->least || value > (int64_t)number->most) {
-        snprintf(error, size, "%s must be from %u to %u (%s), not %lld", number->name, number->least, number->most,
-                 number->unit, (long long)value);
-        return false;
+        return TEXT_FAIL(error, size, "%s must be from %u to %u (%s), not %lld", number->name, number->least, number->most,
+                         number->unit, (long long)value);
     }
     add_number(config, number->name, (uint64_t)value);
     return true;
@@ -350,8 +348,7 @@ static bool set_pair(struct config *config, const struct config_field *field, co
     const char *equals = strchr(value, '=');
     int64_t count;
     if (equals == NULL || equals == value) {
-        snprintf(error, size, "--%s must be %s, not '%s'", field->flag, field->argument, value);
-        return false;
+        return TEXT_FAIL(error, size, "--%s must be %s, not '%s'", field->flag, field->argument, value);
     }
     if (field->kind == CONFIG_TAGS) {
         struct hearsay_bytes key = {(const uint8_t *)value, (size_t)(equals - value)};
@@ -359,8 +356,7 @@ static bool set_pair(struct config *config, const struct config_field *field, co
         return true;
     }
     if (!parse_number(value, (size_t)(equals - value), equals + 1, &count)) {
-        snprintf(error, size, "--%s %s: '%s' is no whole number", field->flag, value, equals + 1);
-        return false;
+        return TEXT_FAIL(error, size, "--%s %s: '%s' is no whole number", field->flag, value, equals + 1);
     }
     return set_number(config, value, (size_t)(equals - value), count, error, size);
 }
@@ -471,13 +467,6 @@ bool config_set(struct config *config, const struct config_field *field, const c
     return is_fine;
 }
 
-static void merge_words(struct words *into, const struct words *from)
-{
-    for (size_t i = 0; i < from->count; i++) {
-        lists_add_word(into, from->at[i]);
-    }
-}
-
 void config_merge(struct config *into, const struct config *from)
 {
     for (size_t i = 0; i < config_field_count; i++) {
@@ -488,12 +477,12 @@ void config_merge(struct config *into, const struct config *from)
         } else if (is_integer(field->kind) && *(const int64_t *)(const void *)source >= 0) {
             *(int64_t *)place_of(into, field) = *(const int64_t *)(const void *)source;
         } else if ((field->kind == CONFIG_WORDS || field->kind == CONFIG_SERVICES) && field->key != NULL) {
-            merge_words(place_of(into, field), (const struct words *)(const void *)source);
+            lists_copy_words(place_of(into, field), (const struct words *)(const void *)source);
         }
     }
     lists_copy_tags(&into->tags, &from->tags);
-    merge_words(&into->unread, &from->unread);
-    merge_words(&into->checks, &from->checks);
+    lists_copy_words(&into->unread, &from->unread);
+    lists_copy_words(&into->checks, &from->checks);
     for (size_t i = 0; i < from->number_count; i++) {
         add_number(into, from->numbers[i].name, from->numbers[i].value);
     }

@@ -338,23 +338,13 @@ static bool set_object(struct config *config, const json_t *object, const struct
     return true;
 }
 
-/* What a file says may stand in an error: it must not break the line or speak to the terminal. */
-static void keep_in_line(char *error)
-{
-    for (; *error != 0; error++) {
-        if ((unsigned char)*error < ' ' || *error == 0x7f) {
-            *error = '?';
-        }
-    }
-}
-
 static bool take_document(struct config *config, struct document *file, const char *name, char *error, size_t size)
 {
     struct place at = {.json = file->text, .name = name, .error = error, .size = size};
     bool is_set = json_is_object(file->root) ? set_object(config, file->root, &at) : refuse(&at, "a configuration file must be a JSON object");
     document_close(file);
     if (!is_set) {
-        keep_in_line(error);
+        document_keep_in_line(error);
     }
     return is_set;
 }
@@ -386,7 +376,7 @@ bool config_attach_checks(struct config *config, char *error, size_t size)
         snprintf(error, size, "no file defines '%s', the service_id of a check", json_object_iter_key(json_object_iter(apart)));
     }
     json_decref(apart);
-    keep_in_line(error);
+    document_keep_in_line(error);
     return error[0] == '\0';
 }
 
@@ -425,8 +415,7 @@ static bool read_folder(struct config *config, const char *path, char *error, si
     struct dirent **entries;
     int count = scandir(path, &entries, is_visible, by_bytes);
     if (count < 0) {
-        snprintf(error, size, "cannot read folder %s: %s", path, strerror(errno));
-        return false;
+        return TEXT_FAIL(error, size, "cannot read folder %s: %s", path, strerror(errno));
     }
     bool is_set = true, is_empty = true;
     for (int i = 0; i < count; i++) {

@@ -57,8 +57,7 @@ static void say_unknown(const char *token, char *error, size_t size)
 static bool take(struct config *config, int found, const char *token, char *error, size_t size)
 {
     if (found == ':') {
-        snprintf(error, size, "flag %s needs a value", token);
-        return false;
+        return TEXT_FAIL(error, size, "flag %s needs a value", token);
     }
     if (found == '?' || !is_spelled_out(token, config_fields[found - FIELD].flag)) {
         say_unknown(token, error, size);

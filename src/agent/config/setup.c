@@ -48,8 +48,7 @@ bool setup_gather(const struct config *flags, struct config *config, char *error
 static bool is_given(const char *token, const char *name, const char *flag, char *error, size_t size)
 {
     if (token != NULL && token[0] == '\0') {
-        snprintf(error, size, "the %s token is empty; leave %s out for %s without a token", name, flag, name);
-        return false;
+        return TEXT_FAIL(error, size, "the %s token is empty; leave %s out for %s without a token", name, flag, name);
     }
     return true;
 }
@@ -145,20 +144,17 @@ static bool set_profile(const struct config *config, struct hearsay_options *opt
 {
     bool is_wan = strcmp(config->profile, "wan") == 0, is_local = strcmp(config->profile, "local") == 0;
     if (!is_wan && !is_local && strcmp(config->profile, "lan") != 0) {
-        snprintf(error, size, "unknown profile '%s': it must be lan, wan or local", config->profile);
-        return false;
+        return TEXT_FAIL(error, size, "unknown profile '%s': it must be lan, wan or local", config->profile);
     }
     (is_wan ? hearsay_options_wan : is_local ? hearsay_options_local : hearsay_options_lan)(options);
     bool is_plain = strcmp(config->personality, "memberlist") == 0;
     if (!is_plain && strcmp(config->personality, "serf") != 0) {
-        snprintf(error, size, "unknown personality '%s': it must be serf or memberlist", config->personality);
-        return false;
+        return TEXT_FAIL(error, size, "unknown personality '%s': it must be serf or memberlist", config->personality);
     }
     if (is_plain) {
         hearsay_options_memberlist(options);
     } else if (config->protocol < 2 || config->protocol > 5) {
-        snprintf(error, size, "protocol %lld is not supported: it must be from 2 to 5", (long long)config->protocol);
-        return false;
+        return TEXT_FAIL(error, size, "protocol %lld is not supported: it must be from 2 to 5", (long long)config->protocol);
     } else {
         options->delegate_versions[2] = (uint8_t)config->protocol;
     }
@@ -169,8 +165,7 @@ static bool set_store_profile(const struct config *config, struct hearsay_option
 {
     bool is_cassandra = strcmp(config->store_profile, "cassandra") == 0;
     if (!is_cassandra && strcmp(config->store_profile, "default") != 0) {
-        snprintf(error, size, "unknown store profile '%s': it must be default or cassandra", config->store_profile);
-        return false;
+        return TEXT_FAIL(error, size, "unknown store profile '%s': it must be default or cassandra", config->store_profile);
     }
     if (is_cassandra) {
         hearsay_options_cassandra(options);
@@ -187,8 +182,7 @@ static bool set_keys(const struct config *config, struct hearsay_options *option
                || secret_parse_key(config->encrypt_key, "the encryption key", &options->keys[0], error, size);
     }
     if (config->encrypt_key != NULL) {
-        snprintf(error, size, "an encryption key cannot be given while a keyring is used: add it to %s", config->keyring_file);
-        return false;
+        return TEXT_FAIL(error, size, "an encryption key cannot be given while a keyring is used: add it to %s", config->keyring_file);
     }
     if (!secret_read_keyring(config->keyring_file, options->keys, &options->key_count, &is_open, error, size)) {
         return false;
@@ -220,8 +214,7 @@ static bool set_numbers(const struct config *config, struct hearsay_options *opt
             continue;
         }
         if (hearsay_options_set(options, number->name, number->value) != HEARSAY_OK) {
-            snprintf(error, size, "%s cannot be %llu", number->name, (unsigned long long)number->value);
-            return false;
+            return TEXT_FAIL(error, size, "%s cannot be %llu", number->name, (unsigned long long)number->value);
         }
     }
     return true;
@@ -234,8 +227,7 @@ static bool set_numbers(const struct config *config, struct hearsay_options *opt
 bool setup_store_secret(const char *secret, struct hearsay_options *options, char *error, size_t size)
 {
     if (strlen(secret) < 16) {
-        snprintf(error, size, "the store secret has %zu characters, at least 16 are needed: make one with `hearsay keygen`", strlen(secret));
-        return false;
+        return TEXT_FAIL(error, size, "the store secret has %zu characters, at least 16 are needed: make one with `hearsay keygen`", strlen(secret));
     }
     secret_digest(secret, options->store_secret);
     return true;
@@ -325,17 +317,14 @@ bool setup_options(const struct config *config, const struct taglist *tags, stru
         return false;
     }
     if (node->name == NULL || node->name[0] == '\0' || strlen(node->name) > HEARSAY_NAME_MAX) {
-        snprintf(error, size, "the name of this node must have 1 to %d bytes: give one with --node (\"node_name\")", HEARSAY_NAME_MAX);
-        return false;
+        return TEXT_FAIL(error, size, "the name of this node must have 1 to %d bytes: give one with --node (\"node_name\")", HEARSAY_NAME_MAX);
     }
     if (node->plain_names != 0
         && (strlen(node->name) > 128 || node->name[strspn(node->name, PLAIN_LETTERS)] != '\0')) {
-        snprintf(error, size, "the name '%s' may have letters, digits, dashes and dots only, at most 128 (validate_node_names)", node->name);
-        return false;
+        return TEXT_FAIL(error, size, "the name '%s' may have letters, digits, dashes and dots only, at most 128 (validate_node_names)", node->name);
     }
     if (tags->count > 0 && node->personality == HEARSAY_MEMBERLIST) {
-        snprintf(error, size, "plain memberlist clusters have no tags: leave --tag and --tags-file out");
-        return false;
+        return TEXT_FAIL(error, size, "plain memberlist clusters have no tags: leave --tag and --tags-file out");
     }
     return true;
 }

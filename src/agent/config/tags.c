@@ -23,16 +23,14 @@ static bool take_tags(const struct document *file, json_t *object, const char *p
     const char *key;
     json_t *value;
     if (!json_is_object(object)) {
-        snprintf(error, size, "tags file %s must be a JSON object of strings", path);
-        return false;
+        return TEXT_FAIL(error, size, "tags file %s must be a JSON object of strings", path);
     }
     json_object_foreach(object, key, value)
     {
         struct document_path place = {""};
         if (!json_is_string(value) && !json_is_null(value)) {
             document_down(&place, key);
-            snprintf(error, size, "tags file %s:%u: '%s' must be a string", path, document_line(file->text, &place), key);
-            return false;
+            return TEXT_FAIL(error, size, "tags file %s:%u: '%s' must be a string", path, document_line(file->text, &place), key);
         }
         lists_set_tag(tags, key, json_is_null(value) ? "" : json_string_value(value));
     }
@@ -60,8 +58,7 @@ static bool read_tags(const char *path, struct taglist *tags, char *error, size_
     bool is_read = document_parse(&file, path, content, length, 0, reason, sizeof reason);
     free(content);
     if (!is_read) {
-        snprintf(error, size, "tags file %s", reason);
-        return false;
+        return TEXT_FAIL(error, size, "tags file %s", reason);
     }
     is_read = take_tags(&file, file.root, path, tags, error, size);
     document_close(&file);
@@ -150,8 +147,7 @@ bool tags_load(const struct config *config, struct taglist *tags, char *error, s
         return true;
     }
     if (config->tags.count > 0) {
-        snprintf(error, size, "tags cannot be configured while a tags file is used: put them into %s", config->tags_file);
-        return false;
+        return TEXT_FAIL(error, size, "tags cannot be configured while a tags file is used: put them into %s", config->tags_file);
     }
     /* One that is not there will be written when tags change. */
     return access(config->tags_file, F_OK) != 0 || read_tags(config->tags_file, tags, error, size);

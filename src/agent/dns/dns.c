@@ -55,9 +55,8 @@ static bool read_address(const char *text, struct hearsay_address *address, char
 {
     if (!address_listen(text, "127.0.0.1", DNS_PORT, address)) {
         const char *fault = address_fault(text);
-        snprintf(error, size, "cannot serve DNS at '%s': %s", text,
-                 fault != NULL ? fault : "it must be a numeric address, such as 127.0.0.1:8600");
-        return false;
+        return TEXT_FAIL(error, size, "cannot serve DNS at '%s': %s", text,
+                         fault != NULL ? fault : "it must be a numeric address, such as 127.0.0.1:8600");
     }
     return true;
 }
@@ -80,8 +79,7 @@ static bool open_responder(struct dns *dns, const struct dns_settings *settings,
     dns->room = must(malloc(DNS_QUESTION_BYTES + UINT16_MAX));
     dns->responder = must(malloc(sizeof *dns->responder));
     if (uv_random(NULL, NULL, secret, sizeof secret, 0, NULL) != 0) {
-        snprintf(error, size, "cannot serve DNS: the system has no random numbers");
-        return false;
+        return TEXT_FAIL(error, size, "cannot serve DNS: the system has no random numbers");
     }
     bool is_name = responder_init(dns->responder, &zone, settings->domain, (uint32_t)(settings->ttl_ms / 1000), secret);
     explicit_bzero(secret, sizeof secret);
@@ -95,9 +93,8 @@ bool dns_check(const struct dns_settings *settings, char *error, size_t size)
     struct hearsay_address bound;
     struct dns_name name;
     if (address != NULL && (!dns_name_parse(&name, domain) || name.size == 1)) {
-        snprintf(error, size, "'%s' cannot be a DNS domain: it must have labels of 1 to 63 bytes, such as hearsay. or cluster.example.com.",
-                 domain);
-        return false;
+        return TEXT_FAIL(error, size, "'%s' cannot be a DNS domain: it must have labels of 1 to 63 bytes, such as hearsay. or cluster.example.com.",
+                         domain);
     }
     bool has_networks = dns_clients_init(&clients, &settings->trusted, error, size);
     dns_clients_deinit(&clients);

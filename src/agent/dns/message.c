@@ -115,16 +115,6 @@ bool dns_read_record(struct dns_reader *r, struct dns_record *record)
     return !r->left.is_bad && read_data(r, record);
 }
 
-bool dns_next_string(struct hearsay_bytes data, size_t *position, struct hearsay_bytes *string)
-{
-    if (*position >= data.size || data.size - *position - 1 < data.data[*position]) {
-        return false;
-    }
-    *string = bytes_of(data.data + *position + 1, data.data[*position]);
-    *position += string->size + 1;
-    return true;
-}
-
 bool dns_read_opt(const struct dns_record *record, struct dns_opt *opt)
 {
     struct reader data = reader_of(record->data);

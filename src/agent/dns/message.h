@@ -104,8 +104,6 @@ bool dns_read(struct dns_reader *r, struct hearsay_bytes message, struct dns_hea
 bool dns_read_question(struct dns_reader *r, struct dns_question *question);
 /* The header's counts say how many follow. Known types are decoded; a false means that the message is garbled. */
 bool dns_read_record(struct dns_reader *r, struct dns_record *record);
-/* The strings of a TXT: *position begins at 0. False at the end, or where a string is cut off. */
-bool dns_next_string(struct hearsay_bytes data, size_t *position, struct hearsay_bytes *string);
 
 /* What an OPT says. */
 struct dns_opt {

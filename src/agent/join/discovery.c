@@ -319,12 +319,10 @@ void discovery_close(struct discovery *discovery)
 static bool read_settings(struct mdns *mdns, const struct config *config, const struct hearsay_address *advertised, char *error, size_t size)
 {
     if (!mdns_init(mdns, config->discover, config->node_name, advertised)) {
-        snprintf(error, size, "the name for --discover must have 1 to 57 bytes, unlike '%s'", config->discover);
-        return false;
+        return TEXT_FAIL(error, size, "the name for --discover must have 1 to 57 bytes, unlike '%s'", config->discover);
     }
     if (config->mdns.has_no_ipv4 && config->mdns.has_no_ipv6) {
-        snprintf(error, size, "cannot discover '%s' by multicast DNS: IPv4 and IPv6 are both disabled; allow one of them", config->discover);
-        return false;
+        return TEXT_FAIL(error, size, "cannot discover '%s' by multicast DNS: IPv4 and IPv6 are both disabled; allow one of them", config->discover);
     }
     return true;
 }

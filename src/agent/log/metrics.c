@@ -384,8 +384,7 @@ static bool set_sink(struct metrics_sink *sink, const char *address, bool is_str
         return true;
     }
     if (!address_split(address, 0, host, &port) || host[0] == '\0' || port == 0) {
-        snprintf(error, size, "%s '%s' is not HOST:PORT, such as 10.0.0.9:8125", is_stream ? "statsite_addr" : "statsd_addr", address);
-        return false;
+        return TEXT_FAIL(error, size, "%s '%s' is not HOST:PORT, such as 10.0.0.9:8125", is_stream ? "statsite_addr" : "statsd_addr", address);
     }
     sink->host = must(strdup(host));
     sink->port = port;

@@ -72,19 +72,12 @@ static void on_looked(struct disk_job *job)
     agent_later(a->agent, LOOK_EVERY_MS, start_looking, a);
 }
 
-static void add_paths(struct words *paths, const struct words *more)
-{
-    for (size_t i = 0; i < more->count; i++) {
-        lists_add_word(paths, more->at[i]);
-    }
-}
-
 static void start_looking(void *part)
 {
     struct auto_reload *a = part;
     const struct config *config = a->agent->config;
-    add_paths(&a->paths, &a->flags->files);
-    add_paths(&a->paths, &config->secret_files);
+    lists_copy_words(&a->paths, &a->flags->files);
+    lists_copy_words(&a->paths, &config->secret_files);
     if (config->http_tls_cert != NULL && config->http_tls_key != NULL) {
         lists_add_word(&a->paths, config->http_tls_cert);
         lists_add_word(&a->paths, config->http_tls_key);

@@ -20,8 +20,7 @@ static bool check_log(const struct config *c, char *error, size_t size)
 {
     enum log_level level;
     if (!log_parse_level(c->log_level, &level)) {
-        snprintf(error, size, "log_level '%s': it must be trace, debug, info, warn or err", c->log_level);
-        return false;
+        return TEXT_FAIL(error, size, "log_level '%s': it must be trace, debug, info, warn or err", c->log_level);
     }
     return (c->has_syslog == 0 || syslog_facility(c->syslog_facility, error, size) >= 0) &&
            metrics_check(c->statsd_addr, false, error, size) && metrics_check(c->statsite_addr, true, error, size);
@@ -54,8 +53,7 @@ bool preflight_address(const char *key, const char *value, char *error, size_t s
 static bool check_options(struct hearsay_options *node, char *error, size_t size)
 {
     if (!hearsay_address_parse("127.0.0.1", ADDRESS_DEFAULT_PORT, &node->advertise) || !hearsay_cipher_nettle(&node->cipher)) {
-        snprintf(error, size, "out of memory");
-        return false;
+        return TEXT_FAIL(error, size, "out of memory");
     }
     hearsay_options_error(node, error, size);
     hearsay_cipher_nettle_free(&node->cipher);

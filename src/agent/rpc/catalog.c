@@ -143,15 +143,13 @@ bool catalog_prune(struct session *session, uint64_t seq, struct hearsay_bytes b
     return true;
 }
 
-bool catalog_checks(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void catalog_checks(struct session *session, uint64_t seq)
 {
     struct text json = {0};
-    (void)body;
     if (has_none(session, seq)) {
-        return true;
+        return;
     }
     registry_json(session->agent->registry, &json);
     put_services(session, seq, &json);
     text_deinit(&json);
-    return true;
 }

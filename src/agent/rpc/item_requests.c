@@ -96,14 +96,13 @@ static const char *state_of_item(const struct hearsay_item *item, const struct h
     return details->is_withdrawal && item->state == HEARSAY_ITEM_IS_KEPT ? "withdrawn" : states[item->state];
 }
 
-bool item_requests_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void item_requests_list(struct session *session, uint64_t seq)
 {
     static const char *const installs[] = {"done", "running", "failed", "no-handler"};
     struct hearsay_item item;
     struct hearsay_item_details d;
     struct text items = {0};
     size_t count = 0;
-    (void)body;
     for (size_t position = 0; hearsay_uv_next_item(session->agent->uv, &position, &item); count++) {
         bool is_kept = hearsay_uv_item_details(session->agent->uv, item.id, &d) && item.state == HEARSAY_ITEM_IS_KEPT;
         fields_put(&items, FIELDS(field_str("Item", item.id), field_str("Name", item.name), field_str("From", item.from),
@@ -120,7 +119,6 @@ bool item_requests_list(struct session *session, uint64_t seq, struct hearsay_by
         session_answer(session, seq, FIELDS(field_uint("TimeMs", time_ms), field_array("Items", count, text_bytes(&items))));
     }
     text_deinit(&items);
-    return true;
 }
 
 /* ---- who has it ---- */

@@ -220,7 +220,7 @@ static size_t put_addresses(struct text *out, const struct words *addresses)
     return addresses->count;
 }
 
-bool keys_seeds(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void keys_seeds(struct session *session, uint64_t seq)
 {
     static const struct config none;
     const struct agent *agent = session->agent;
@@ -233,7 +233,6 @@ bool keys_seeds(struct session *session, uint64_t seq, struct hearsay_bytes body
     char own[64];
     size_t key_count = 0;
     bool is_encrypted = hearsay_key_at(agent->node, 0, &key), may_have = session->may_use_keys == NULL || session->may_use_keys(session);
-    (void)body;
     for (; may_have && hearsay_key_at(agent->node, key_count, &key); key_count++) {
         fields_write(&keys, FIELDS(field_bin("Key", bytes_of(key.bytes, key.size))));
     }
@@ -248,5 +247,4 @@ bool keys_seeds(struct session *session, uint64_t seq, struct hearsay_bytes body
     explicit_bzero(room, sizeof room);
     explicit_bzero(&key, sizeof key);
     text_deinit(&seeds);
-    return true;
 }

@@ -116,14 +116,12 @@ bool kv_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
     return true;
 }
 
-bool kv_status(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void kv_status(struct session *session, uint64_t seq)
 {
-    (void)body;
     if (!is_off(session, seq)) {
         session_reply(session, seq, "");
         view_store(session->agent, FACE_RPC, &session->output);
     }
-    return true;
 }
 
 /* ---- repair, tune --------------------------------------------------------------------------------------------------------------- */

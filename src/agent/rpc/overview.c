@@ -37,7 +37,7 @@ static void put_spread(struct text *out, const struct agent *agent, const struct
                            field_bool("HasOrigin", spread->has_origin)));
 }
 
-bool overview_answer(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void overview_answer(struct session *session, uint64_t seq)
 {
     struct agent *agent = session->agent;
     struct text figures = {0}, members = {0}, records = {0}, spread = {0}, problems = {0};
@@ -50,7 +50,6 @@ bool overview_answer(struct session *session, uint64_t seq, struct hearsay_bytes
     bool is_asking = (newest != NULL && newest->cached.is_asking) || vitals_is_asking(agent) || survey_is_asking(agent);
     uint32_t record_count = view_records(agent, FACE_RPC, bytes_of(NULL, 0), RECORDS, &records);
     view_members(agent, FACE_RPC, &members);
-    (void)body;
     put_figures(&figures, agent);
     session_answer(session, seq, FIELDS(field_bool("Asking", is_asking), field_encoded("Node", text_bytes(&figures)),
                                         field_bin("Problems", text_bytes(&problems)),
@@ -62,5 +61,4 @@ bool overview_answer(struct session *session, uint64_t seq, struct hearsay_bytes
     text_deinit(&problems);
     text_deinit(&members);
     text_deinit(&records);
-    return true;
 }

@@ -103,29 +103,23 @@ static void end_reload(const struct op *op, struct op_result result)
     session->is_closing |= !session->is_trusted;
 }
 
-static bool reload(struct session *session, uint64_t seq, struct hearsay_bytes body)
+static void reload(struct session *session, uint64_t seq)
 {
-    (void)body;
     ops_reload(session_op(session, seq, end_reload));
-    return true;
 }
 
-static bool leave(struct session *session, uint64_t seq, struct hearsay_bytes body)
+static void leave(struct session *session, uint64_t seq)
 {
-    (void)body;
     ops_leave(session_op(session, seq, session_end_with_fields));
-    return true;
 }
 
 /* ---- tags ---- */
 
 /* A request of its own, because Serf's reply to "tags" has no room for it. */
-static bool tags_kept(struct session *session, uint64_t seq, struct hearsay_bytes body)
+static void tags_kept(struct session *session, uint64_t seq)
 {
     const struct config *config = session->agent->config;
-    (void)body;
     session_reply(session, seq, config != NULL && tags_are_kept(config) ? "" : "not kept");
-    return true;
 }
 
 static bool tags(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -148,58 +142,58 @@ static bool tags(struct session *session, uint64_t seq, struct hearsay_bytes bod
 }
 
 static const struct request_kind kinds[] = {
-    {"handshake", true, handshake},
-    {"auth", true, authenticate},
-    {"event", true, event},
-    {"force-leave", true, force_leave},
-    {"join", true, join},
-    {"leave", false, leave},
-    {"reload", false, reload},
-    {"tags", true, tags},
-    {"tags-kept", false, tags_kept},
-    {"members", false, views_members},
-    {"members-filtered", true, views_members_filtered},
-    {"stats", false, views_stats},
-    {"stream", true, records_stream},
-    {"monitor", true, records_monitor},
-    {"stop", true, records_stop},
-    {"query", true, session_query},
-    {"respond", true, session_respond},
-    {"get-coordinate", true, views_coordinate},
-    {"install-key", true, keys_install},
-    {"use-key", true, keys_use},
-    {"remove-key", true, keys_remove},
-    {"list-keys", false, keys_list},
-    {"seeds", false, keys_seeds},
-    {"top", false, overview_answer},
-    {"document", true, reports_document},
-    {"documents", true, reports_documents},
-    {"problems", true, reports_problems},
-    {"why", true, views_why},
-    {"spread", true, reports_spread},
-    {"health", false, views_health},
-    {"event-large", true, kv_event_large},
-    {"item-list", false, item_requests_list},
-    {"item-retry", true, item_requests_retry},
-    {"item-send", true, item_requests_send},
-    {"item-send-with", true, item_requests_send},
-    {"item-withdraw", true, item_requests_withdraw},
-    {"kv-put", true, kv_put},
-    {"kv-delete", true, kv_delete},
-    {"kv-get", true, kv_get},
-    {"kv-list", true, kv_list},
-    {"kv-watch", true, watching_keys},
-    {"kv-status", false, kv_status},
-    {"kv-repair", true, kv_repair},
-    {"kv-tune", true, kv_tune},
-    {"service-register", true, catalog_register},
-    {"service-deregister", true, catalog_deregister},
-    {"service-maint", true, catalog_maint},
-    {"service-prune", true, catalog_prune},
-    {"service-report", true, catalog_report},
-    {"service-list", true, catalog_list},
-    {"service-watch", true, watching_services},
-    {"service-checks", false, catalog_checks},
+    {"handshake", true, .run = handshake},
+    {"auth", true, .run = authenticate},
+    {"event", true, .run = event},
+    {"force-leave", true, .run = force_leave},
+    {"join", true, .run = join},
+    {"leave", false, .answer = leave},
+    {"reload", false, .answer = reload},
+    {"tags", true, .run = tags},
+    {"tags-kept", false, .answer = tags_kept},
+    {"members", false, .answer = views_members},
+    {"members-filtered", true, .run = views_members_filtered},
+    {"stats", false, .answer = views_stats},
+    {"stream", true, .run = records_stream},
+    {"monitor", true, .run = records_monitor},
+    {"stop", true, .run = records_stop},
+    {"query", true, .run = session_query},
+    {"respond", true, .run = session_respond},
+    {"get-coordinate", true, .run = views_coordinate},
+    {"install-key", true, .run = keys_install},
+    {"use-key", true, .run = keys_use},
+    {"remove-key", true, .run = keys_remove},
+    {"list-keys", false, .run = keys_list},
+    {"seeds", false, .answer = keys_seeds},
+    {"top", false, .answer = overview_answer},
+    {"document", true, .run = reports_document},
+    {"documents", true, .run = reports_documents},
+    {"problems", true, .run = reports_problems},
+    {"why", true, .run = views_why},
+    {"spread", true, .run = reports_spread},
+    {"health", false, .answer = views_health},
+    {"event-large", true, .run = kv_event_large},
+    {"item-list", false, .answer = item_requests_list},
+    {"item-retry", true, .run = item_requests_retry},
+    {"item-send", true, .run = item_requests_send},
+    {"item-send-with", true, .run = item_requests_send},
+    {"item-withdraw", true, .run = item_requests_withdraw},
+    {"kv-put", true, .run = kv_put},
+    {"kv-delete", true, .run = kv_delete},
+    {"kv-get", true, .run = kv_get},
+    {"kv-list", true, .run = kv_list},
+    {"kv-watch", true, .run = watching_keys},
+    {"kv-status", false, .answer = kv_status},
+    {"kv-repair", true, .run = kv_repair},
+    {"kv-tune", true, .run = kv_tune},
+    {"service-register", true, .run = catalog_register},
+    {"service-deregister", true, .run = catalog_deregister},
+    {"service-maint", true, .run = catalog_maint},
+    {"service-prune", true, .run = catalog_prune},
+    {"service-report", true, .run = catalog_report},
+    {"service-list", true, .run = catalog_list},
+    {"service-watch", true, .run = watching_services},
+    {"service-checks", false, .answer = catalog_checks},
 };
 
 const struct request_kind *requests_find(const char *name)

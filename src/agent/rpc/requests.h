@@ -9,11 +9,14 @@
 
 /* Appends the answer, or begins an operation with session_op. False: the body makes no sense, close the connection. */
 typedef bool request_handler(struct session *session, uint64_t seq, struct hearsay_bytes body);
+/* The same for a request without a body. */
+typedef void request_answer(struct session *session, uint64_t seq);
 
 struct request_kind {
     const char *name;
     bool has_body;
     request_handler *run;
+    request_answer *answer; /* if run is NULL */
 };
 
 const struct request_kind *requests_find(const char *name);
@@ -26,15 +29,16 @@ void requests_open(struct agent *agent);
 /* The agent ends. */
 void requests_deinit(struct agent *agent);
 
-request_handler views_members, views_members_filtered, views_stats, views_coordinate, views_why, views_health, overview_answer;
+request_answer views_members, views_stats, views_health, overview_answer, item_requests_list, kv_status, catalog_checks, keys_seeds;
+request_handler views_members_filtered, views_coordinate, views_why;
 /* Appends one member as RPC has it. */
 void views_put_member(struct text *out, const struct hearsay_member *member);
 
-request_handler keys_install, keys_use, keys_remove, keys_list, keys_seeds;
+request_handler keys_install, keys_use, keys_remove, keys_list;
 request_handler reports_document, reports_documents, reports_problems, reports_spread;
-request_handler kv_put, kv_delete, kv_get, kv_list, kv_status, kv_repair, kv_tune, kv_event_large;
+request_handler kv_put, kv_delete, kv_get, kv_list, kv_repair, kv_tune, kv_event_large;
 
-request_handler catalog_register, catalog_deregister, catalog_maint, catalog_report, catalog_prune, catalog_list, catalog_checks;
+request_handler catalog_register, catalog_deregister, catalog_maint, catalog_report, catalog_prune, catalog_list;
 /* What service-watch shares with service-list. */
 bool catalog_read_query(struct hearsay_bytes body, struct catalog_query *query);
 void catalog_show(struct session *session, uint64_t seq, const struct catalog_query *query);
@@ -59,7 +63,7 @@ void watching_tell(struct session *session);
 /* The same for all sessions. part is the agent. */
 void watching_tell_all(void *part);
 
-request_handler item_requests_send, item_requests_list, item_requests_withdraw, item_requests_retry;
+request_handler item_requests_send, item_requests_withdraw, item_requests_retry;
 void item_requests_open(struct agent *agent);
 /* name is an item's name or id, or empty for the newest. False, without an answer, if it means no item or a newer event. */
 bool item_requests_spread(struct session *session, uint64_t seq, struct hearsay_bytes name);

@@ -396,9 +396,8 @@ static bool listen_on(struct server *server, uv_loop_t *loop, struct hearsay_add
     server->acceptor = acceptor_open(loop, &place, BACKLOG, on_connection, server);
     if (server->acceptor == NULL) {
         int problem = uv_translate_sys_error(errno);
-        snprintf(error, size, "cannot listen for RPC on %s: %s%s", text, uv_strerror(problem),
-                 problem == UV_EADDRINUSE ? "; is another agent running? choose another --rpc-addr" : "");
-        return false;
+        return TEXT_FAIL(error, size, "cannot listen for RPC on %s: %s%s", text, uv_strerror(problem),
+                         problem == UV_EADDRINUSE ? "; is another agent running? choose another --rpc-addr" : "");
     }
     acceptor_resume(server->acceptor);
     address_from_system((struct sockaddr *)&place, address);
@@ -409,9 +408,8 @@ bool server_check(const char *address, bool is_allowed, struct hearsay_address *
 {
     if (!address_listen(address, "0.0.0.0", SERVER_PORT, bound)) {
         const char *fault = address_fault(address);
-        snprintf(error, size, "RPC address '%s' is not IP:PORT, such as 127.0.0.1:7373%s%s", address, fault == NULL ? "" : "; ",
-                 fault == NULL ? "" : fault);
-        return false;
+        return TEXT_FAIL(error, size, "RPC address '%s' is not IP:PORT, such as 127.0.0.1:7373%s%s", address, fault == NULL ? "" : "; ",
+                         fault == NULL ? "" : fault);
     }
     if (!address_is_loopback(bound) && !is_allowed) {
         snprintf(error, size,

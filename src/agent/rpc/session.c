@@ -106,7 +106,10 @@ static bool has_object(struct session *session, size_t begin)
 static bool run(const struct request_kind *kind, struct session *session, struct hearsay_bytes body)
 {
     uint64_t begun = turn_clock();
-    bool is_fine = kind->run(session, session->seq, body);
+    if (kind->answer != NULL) {
+        kind->answer(session, session->seq);
+    }
+    bool is_fine = kind->run == NULL || kind->run(session, session->seq, body);
     turn_clock_check(begun);
     return is_fine;
 }

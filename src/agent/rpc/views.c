@@ -84,11 +84,9 @@ static void list_members(struct session *session, uint64_t seq, const struct mem
     text_deinit(&items);
 }
 
-bool views_members(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void views_members(struct session *session, uint64_t seq)
 {
-    (void)body;
     list_members(session, seq, NULL);
-    return true;
 }
 
 static bool read_filter(struct member_filter *filter, struct hearsay_bytes body)
@@ -160,7 +158,7 @@ static struct text encode_handlers(const struct agent *agent)
     return encoded;
 }
 
-bool views_stats(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void views_stats(struct session *session, uint64_t seq)
 {
     const struct agent *agent = session->agent;
     struct hearsay_member self = {0};
@@ -170,7 +168,6 @@ bool views_stats(struct session *session, uint64_t seq, struct hearsay_bytes bod
     uint8_t tags[VIEW_TAGS_BYTES];
     struct text handlers = encode_handlers(agent);
     const char *arch = uname(&machine) != 0 ? "unknown" : strcmp(machine.machine, "x86_64") == 0 ? "amd64" : machine.machine;
-    (void)body;
     (void)hearsay_next_member(agent->node, &(size_t){0}, &self);
     snprintf(version, sizeof version, "hearsay %s", hearsay_version());
     hearsay_get_stats(agent->node, &s);
@@ -190,7 +187,6 @@ bool views_stats(struct session *session, uint64_t seq, struct hearsay_bytes bod
                                                FIGURE("query_queue", s.query_queue), FIGURE("query_time", s.query_time))),
                       field_encoded("tags", view_tags(&self, tags))));
     text_deinit(&handlers);
-    return true;
 }
 
 /* ---- why: the flight recorder ---- */
@@ -240,10 +236,8 @@ bool views_coordinate(struct session *session, uint64_t seq, struct hearsay_byte
 
 /* ---- health ---- */
 
-bool views_health(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void views_health(struct session *session, uint64_t seq)
 {
-    (void)body;
     session_reply(session, seq, "");
     view_status(session->agent, FACE_RPC, &session->output);
-    return true;
 }

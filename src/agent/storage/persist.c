@@ -10,6 +10,7 @@
 #include "agent/log/problems.h"
 #include "agent/storage/persist_keyring.h"
 #include "core/base/base64.h"
+#include "core/base/bytes.h"
 
 #include <errno.h>
 #include <sys/random.h>
@@ -67,8 +68,7 @@ bool persist_open(struct persist *p, struct worker *disk, struct config *config,
     *p = (struct persist){.snapshot.fd = -1, .rejoins = config->rejoins != 0, .config = config, .disk = disk};
     p->is_kept = config->snapshot_path != NULL || config->data_dir != NULL;
     if (config->data_dir != NULL && mkdir(config->data_dir, 0750) != 0 && errno != EEXIST && errno != ENOSPC && errno != EDQUOT) {
-        snprintf(error, size, "cannot make the data folder %s: %s", config->data_dir, strerror(errno));
-        return false;
+        return TEXT_FAIL(error, size, "cannot make the data folder %s: %s", config->data_dir, strerror(errno));
     }
     if (!snapshot_open(&p->snapshot, config->snapshot_path, p->rejoins, &p->places, error, size)) {
         return false;
@@ -84,14 +84,10 @@ static uint64_t mark_of(const struct hearsay_key *key)
 {
     char base64[45];
     uint8_t digest[16];
-    uint64_t mark = 0;
     base64_encode(base64, key->bytes, key->size);
     secret_digest(base64, digest);
-    for (size_t i = 0; i < sizeof mark; i++) {
-        mark = mark << 8 | digest[i];
-    }
     explicit_bzero(base64, sizeof base64);
-    return mark;
+    return bytes_get_u64(digest);
 }
 
 void persist_set_clocks(const struct persist *p, struct hearsay_options *options)

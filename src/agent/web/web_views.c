@@ -82,8 +82,7 @@ void web_answer_ready(struct call *call)
 {
     struct text why = {0};
     bool is_ready = health_is_ready(call->agent, &why);
-    json_put(&call->body, FIELDS(field_bool("ready", is_ready), field_text("why", text_bytes(&why))));
-    text_puts(&call->body, "\n");
+    json_line(&call->body, FIELDS(field_bool("ready", is_ready), field_text("why", text_bytes(&why))));
     text_deinit(&why);
     call_give(call);
     call->answer->status = is_ready ? 200 : 503;

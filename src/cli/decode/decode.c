@@ -236,8 +236,7 @@ static int run(int count, char **arguments)
         return EXIT_FAILED;
     }
     if (port_text != NULL && ((d.port = strtoul(port_text, &end, 10)) == 0 || *end != 0 || d.port > 65535)) {
-        command_misused("--port %s: it must be from 1 to 65535", port_text);
-        return EXIT_FAILED;
+        return COMMAND_USAGE("--port %s: it must be from 1 to 65535", port_text);
     }
     d.look = hearsay_inspect_create(&options);
     if (d.look == NULL) {
@@ -267,7 +266,6 @@ const struct command command_decode = {
         "  input. Exit code 1 when some could not be read.\n\n"
         "    hearsay decode --encrypt @cluster.key capture.pcapng\n",
     .flags = flags,
-    .least = 0,
     .most = 1,
     .flags_anywhere = true,
     .run = run,

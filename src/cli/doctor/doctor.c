@@ -22,8 +22,6 @@
 
 enum { DOCTOR_HEALTHY = 0, DOCTOR_FINDINGS = 1, DOCTOR_BLIND = 2, DOCTOR_AGAIN = -1 };
 
-static const char *format = "text";
-
 static void tell(uint32_t looked, uint32_t known)
 {
     fprintf(stderr, "\rasked %u of %u \033[K", looked, known);
@@ -95,7 +93,7 @@ static bool may_pass(const struct findings *f)
     return passing > 0 && passing == findings_serious(f);
 }
 
-static int judge(struct census *c, bool is_json, bool is_last)
+static int judge(struct census *c, bool is_last)
 {
     struct findings f = {.count = 0};
     whereabouts_find(c);
@@ -107,7 +105,7 @@ static int judge(struct census *c, bool is_json, bool is_last)
     if (is_last || !may_pass(&f)) {
         findings_sort(&f);
         whereabouts_show(c, &f);
-        (is_json ? print_json : print_text)(c, &f);
+        (command_is_json ? print_json : print_text)(c, &f);
         answer = views_of(c) == 0 ? DOCTOR_BLIND : findings_serious(&f) > 0 || f.is_short ? DOCTOR_FINDINGS : DOCTOR_HEALTHY;
     }
     findings_free(&f);
@@ -115,7 +113,7 @@ static int judge(struct census *c, bool is_json, bool is_last)
     return answer;
 }
 
-static int examine(const struct seeds *seeds, const struct look_rules *rules, bool is_json, bool is_last)
+static int examine(const struct seeds *seeds, const struct look_rules *rules, bool is_last)
 {
     struct census census;
     int answer = DOCTOR_BLIND;
@@ -125,7 +123,7 @@ static int examine(const struct seeds *seeds, const struct look_rules *rules, bo
     }
     if (is_taken) {
         seeds_mark(seeds, &census);
-        answer = judge(&census, is_json, is_last);
+        answer = judge(&census, is_last);
     } else {
         command_fail("out of memory");
     }
@@ -138,11 +136,10 @@ static int run(int count, char **arguments)
     struct hearsay_inspect_options options;
     struct look_rules rules = {.options = &options, .ping_wait_ms = PING_WAIT_MS, .pings = PINGS};
     struct seeds seeds = {.count = 0};
-    bool is_json;
     int answer = DOCTOR_BLIND;
-    if (command_format(format, &is_json) && (count > 0 ? seeds_resolve(&seeds, count, arguments) : seeds_ask_agent(&seeds)) &&
+    if ((count > 0 ? seeds_resolve(&seeds, count, arguments) : seeds_ask_agent(&seeds)) &&
         look_read_flags(&options, &rules.timeout_ms)) {
-        for (int round = 1; (answer = examine(&seeds, &rules, is_json, round == ROUNDS)) == DOCTOR_AGAIN; round++) {
+        for (int round = 1; (answer = examine(&seeds, &rules, round == ROUNDS)) == DOCTOR_AGAIN; round++) {
             poll(NULL, 0, (rules.timeout_ms < 5000 ? rules.timeout_ms : 5000) / 5);
         }
         look_forget(&options);
@@ -153,7 +150,7 @@ static int run(int count, char **arguments)
 
 static const struct flag flags[] = {
     LOOK_FLAGS,
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
     COMMAND_RPC_FLAGS,
     {.name = NULL},
 };

@@ -35,8 +35,7 @@ static int run(char *argument)
     struct look_rules rules = {.options = &options, .ping_wait_ms = PING_WAIT_MS, .pings = PINGS};
     bool is_json;
     if (personality != NULL && product_of_word(personality) == PRODUCT_KINDS) {
-        command_misused("--personality %s: it must be memberlist, serf, alertmanager, consul, nomad or dskit", personality);
-        return EXIT_FAILED;
+        return COMMAND_USAGE("--personality %s: it must be memberlist, serf, alertmanager, consul, nomad or dskit", personality);
     }
     look.inspection.is_dskit = personality != NULL && product_of_word(personality) == PRODUCT_DSKIT;
     if (!command_format(format, &is_json) || !look_read_flags(&options, &rules.timeout_ms) ||

@@ -165,7 +165,6 @@ const struct command command_kv_import = {
             "  out. The import stops at the first wrong line and names it.\n\n"
             "    hearsay kv import sessions.jsonl\n",
     .flags = command_rpc_flags,
-    .least = 0,
     .most = 1,
     .flags_anywhere = true,
     .run = run,

@@ -246,7 +246,6 @@ const struct command command_kv_list = {
             "  entries, it lists what is there, says so and exits with 1.\n\n"
             "    hearsay kv list --format json session/\n",
     .flags = command_format_flags,
-    .least = 0,
     .most = 1,
     .flags_anywhere = true,
     .run = run_list,
@@ -261,7 +260,6 @@ const struct command command_kv_export = {
         "  base64, and ttl_s and expires_ms if the entry expires. If the agent lacks entries, it says so and exits with 1.\n\n"
         "    hearsay kv export session/ > sessions.jsonl\n",
     .flags = command_rpc_flags,
-    .least = 0,
     .most = 1,
     .flags_anywhere = true,
     .run = run_export,

@@ -5,7 +5,6 @@
  */
 #include "cli/kv/kv.h"
 
-#include "cli/sim/sim.h"
 #include "cli/value.h"
 #include "common/rpc/fields.h"
 

@@ -4,7 +4,6 @@
  */
 #include "cli/kv/kv.h"
 
-#include "cli/sim/sim.h"
 #include "cli/value.h"
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
@@ -114,7 +113,6 @@ const struct command command_kv_watch = {
             "  printed.\n\n"
             "    hearsay kv watch --format json --after 0 session/\n",
     .flags = flags,
-    .least = 0,
     .most = 1,
     .flags_anywhere = true,
     .run = run,

@@ -60,7 +60,6 @@ const struct command command_repair = {
             "  was found and moved. Agents also do this by themselves.\n\n"
             "    hearsay repair n3\n",
     .flags = flags,
-    .least = 0,
     .most = 1,
     .flags_anywhere = true,
     .run = run,

@@ -173,7 +173,6 @@ const struct command command_service_prune = {
             "  agent does not know. A node that returns publishes its services again.\n\n"
             "    hearsay service prune web-7\n",
     .flags = command_rpc_flags,
-    .least = 0,
     .most = 1,
     .flags_anywhere = true,
     .run = run_prune,

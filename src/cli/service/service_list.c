@@ -256,7 +256,6 @@ const struct command command_service_list = {
             "  agent's own memory. A service is unhealthy as soon as its node has failed, and goes when its node leaves.\n\n"
             "    hearsay service list web --healthy --tag v1; hearsay service list --unhealthy\n",
     .flags = list_flags,
-    .least = 0,
     .most = 1,
     .flags_anywhere = true,
     .run = run_list,
@@ -269,7 +268,6 @@ const struct command command_service_watch = {
     .text = "  Prints the same as list, and again after every change, until interrupted. JSON has one line each time.\n\n"
             "    hearsay service watch web --healthy --format json\n",
     .flags = list_flags,
-    .least = 0,
     .most = 1,
     .flags_anywhere = true,
     .run = run_watch,
@@ -283,8 +281,6 @@ const struct command command_service_checks = {
         "  The services of the one agent that is asked, with every check, its last result, and all of its output with --format json.\n\n"
         "    hearsay service checks --format json\n",
     .flags = command_format_flags,
-    .least = 0,
-    .most = 0,
     .flags_anywhere = true,
     .run_bare = client_run,
     .talk = run_checks,

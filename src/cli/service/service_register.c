@@ -5,7 +5,6 @@
 #include "cli/service/service.h"
 
 #include "cli/kv/kv.h"
-#include "cli/sim/sim.h"
 #include "cli/value.h"
 #include "common/input/document.h"
 #include "common/rpc/json.h"
@@ -262,7 +261,6 @@ const struct command command_service_register = {
         "  Scripts as checks come from the agent's configuration only.\n\n"
         "    hearsay service register web --port 80 --tag v1 --http http://127.0.0.1/health --interval 5s\n",
     .flags = flags,
-    .least = 0,
     .most = 1,
     .flags_anywhere = true,
     .run = run,

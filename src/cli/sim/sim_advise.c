@@ -17,7 +17,7 @@
 #include <string.h>
 #include <strings.h>
 
-static const char *nodes, *loss = "0", *within, *rumor_bytes = "100", *rate = "1", *seed = "1", *format = "text";
+static const char *nodes, *loss = "0", *within, *rumor_bytes = "100", *rate = "1", *seed = "1";
 static const char *sites = "1", *site_latency, *site_loss, *budget;
 static bool is_encrypted;
 
@@ -219,15 +219,14 @@ static int run(void)
 {
     struct spread_need need = {0};
     struct spread_advice advice[SPREAD_ADVICE_MAX];
-    bool is_json;
-    if (!command_format(format, &is_json) || !read_need(&need)) {
+    if (!read_need(&need)) {
         return EXIT_USAGE;
     }
     size_t found = spread_advice_find(&need, advice);
     if (found == 0) {
         return command_fail("out of memory");
     }
-    (is_json ? print_json : print_text)(&need, advice, found);
+    (command_is_json ? print_json : print_text)(&need, advice, found);
     (void)fflush(stdout);
     return advice[0].verdict == SPREAD_POSSIBLE ? EXIT_DONE : command_fail("no settings fit, so there is no configuration");
 }
@@ -243,7 +242,7 @@ static const struct flag flags[] = {{"nodes", FLAG_TEXT, &nodes, "N", "2 to 1000
                                     {"site-loss", FLAG_TEXT, &site_loss, "P", "further loss from site to site (default 0)"},
                                     {"budget", FLAG_TEXT, &budget, "RATE", "most traffic per second between all sites: 5MB, 40Mbit"},
                                     {"seed", FLAG_TEXT, &seed, "S", "the same seed gives the same figures (default 1)"},
-                                    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+                                    COMMAND_FORMAT_FLAG("how to print (default text)"),
                                     {.name = NULL}};
 
 const struct command command_sim_advise = {

@@ -12,7 +12,7 @@
 #define PATIENCE_TIMES 100
 #define PATIENCE_US 120000000u
 
-static const char *nodes = "100", *mib = "16", *mbit = "100", *latency = "1ms", *liars = "0", *crashes = "0", *seed = "1", *format = "text";
+static const char *nodes = "100", *mib = "16", *mbit = "100", *latency = "1ms", *liars = "0", *crashes = "0", *seed = "1";
 static bool judges;
 
 struct item_trial {
@@ -56,12 +56,12 @@ static void run_trial(struct item_cluster *c, struct item_trial *t)
     }
 }
 
-static void print_trial(const struct item_cluster *c, const struct item_trial *t, bool is_json)
+static void print_trial(const struct item_cluster *c, const struct item_trial *t)
 {
     double all_s = (double)t->all_us / 1e6, one_s = (double)t->one_us / 1e6, received = (double)t->bytes_in_max / (double)(t->mib << 20);
     double wait_ms = (double)c->packet_wait_us / 1e3 / (double)c->packets, wait_max_ms = (double)c->packet_wait_max_us / 1e3;
     unsigned long long probes = t->probes, failed = t->probes_failed;
-    if (is_json) {
+    if (command_is_json) {
         json_print(stdout, FIELDS(field_bool("finished", t->is_finished), field_rounded("all_s", all_s, 6),
                                   field_rounded("one_s", one_s, 6), field_rounded("received_max", received, 6),
                                   field_rounded("packet_wait_ms", wait_ms, 6), field_rounded("packet_wait_max_ms", wait_max_ms, 6),
@@ -78,14 +78,13 @@ static void print_trial(const struct item_cluster *c, const struct item_trial *t
 static int run_sim_items(void)
 {
     struct item_trial t = {.nodes = 0};
-    bool is_json;
-    if (!command_format(format, &is_json) || !read_trial(&t)) {
+    if (!read_trial(&t)) {
         return EXIT_USAGE;
     }
     struct link link = {.latency_us = (uint32_t)t.latency_ms * 1000, .bytes_per_second = (uint32_t)t.mbit * 125000};
     struct item_cluster *c = item_cluster_create((uint32_t)t.nodes, link, t.seed);
     run_trial(c, &t);
-    print_trial(c, &t, is_json);
+    print_trial(c, &t);
     item_cluster_destroy(c);
     return t.is_finished ? EXIT_DONE : EXIT_FAILED;
 }
@@ -99,7 +98,7 @@ static const struct flag flags[] = {
     {"liars", FLAG_TEXT, &liars, "N", "nodes that serve wrong bytes (default 0)"},
     {"crashes", FLAG_TEXT, &crashes, "N", "nodes that are killed and restarted during the transfer (default 0)"},
     {"seed", FLAG_TEXT, &seed, "S", "the same seed gives the same figures (default 1)"},
-    {"format", FLAG_TEXT, &format, "text|json", "how to print (default text)"},
+    COMMAND_FORMAT_FLAG("how to print (default text)"),
     {.name = NULL},
 };
 

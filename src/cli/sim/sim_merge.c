@@ -12,9 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *format = "text";
-
-static const struct flag flags[] = {{"format", FLAG_TEXT, &format, "text|json", "default text"}, {0}};
+static const struct flag flags[] = {COMMAND_FORMAT_FLAG("default text"), {0}};
 
 struct merge {
     json_t *by_seed; /* seed as text -> result */
@@ -79,18 +77,18 @@ static bool read_file(struct merge *merge, const char *path)
     return is_fine;
 }
 
-static void tell(const struct merge *merge, bool is_json)
+static void tell(const struct merge *merge)
 {
     const char *name;
     json_t *result;
     json_object_foreach(merge->by_seed, name, result) {
-        if (is_json ? false : json_is_false(json_object_get(result, "ok"))) {
+        if (command_is_json ? false : json_is_false(json_object_get(result, "ok"))) {
             const char *kept = json_string_value(json_object_get(result, "kept")), *claim = json_string_value(json_object_get(result, "claim"));
             printf("seed %s FAILS: %s\n  again: hearsay sim search --seed %s --faults %s\n", name, claim == NULL ? "?" : claim, name,
                    kept == NULL ? "none" : kept);
         }
     }
-    if (is_json) {
+    if (command_is_json) {
         json_print(stdout, FIELDS(field_uint("seeds", json_object_size(merge->by_seed)), field_uint("failed", merge->failed),
                                   field_uint("parted", merge->parted), field_int("inputs", merge->inputs)));
     } else {
@@ -101,12 +99,12 @@ static void tell(const struct merge *merge, bool is_json)
 static int run(int count, char **arguments)
 {
     struct merge merge = {.by_seed = json_object()};
-    bool is_json, is_fine = command_format(format, &is_json);
+    bool is_fine = true;
     for (int i = 0; i < count && is_fine; i++) {
         is_fine = read_file(&merge, arguments[i]);
     }
     if (is_fine) {
-        tell(&merge, is_json);
+        tell(&merge);
     }
     json_decref(merge.by_seed);
     return !is_fine ? EXIT_USAGE : merge.failed + merge.parted == 0 ? EXIT_DONE : EXIT_FAILED;

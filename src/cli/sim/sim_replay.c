@@ -19,14 +19,13 @@
 
 static struct command_keys keys;
 static const char *store_secret;
-static const char *format = "text";
 static bool verbose;
 
 static const struct flag flags[] = {{"encrypt", FLAG_KEYS, &keys, "KEY|@FILE", 
                                      "a key of the agent (repeatable, in the order of its keyring), or its keyring file"},
                                     {"store-secret", FLAG_TEXT, &store_secret, "TEXT|@FILE", "the agent's --store-secret, if it had one"},
                                     {"verbose", FLAG_SWITCH, &verbose, NULL, "print every member event"},
-                                    {"format", FLAG_TEXT, &format, "text|json", "default text"},
+                                    COMMAND_FORMAT_FLAG("default text"),
                                     {.name = NULL}};
 
 /* The clock of the tape has any zero: times are told since its first output. */
@@ -40,10 +39,10 @@ static void on_output(uint64_t now, const struct hearsay_output *output, void *u
     }
 }
 
-static int tell(const struct hearsay_tape_result *result, bool is_json, uint64_t began_at)
+static int tell(const struct hearsay_tape_result *result, uint64_t began_at)
 {
     bool is_same = result->diverged_at == 0;
-    if (is_json) {
+    if (command_is_json) {
         json_print(stdout, FIELDS(field_bool("same", is_same), field_uint("inputs", result->inputs), field_uint("outputs", result->outputs),
                                   field_hex("digest", result->digest), FIELD_IF(!is_same, field_uint("diverged_at_input", result->diverged_at)),
                                   FIELD_IF(!is_same, field_uint("diverged_at_byte", result->diverged_at_byte))));
@@ -78,9 +77,8 @@ static int run(char *argument)
     struct hearsay_tape_result result;
     char error[400];
     uint64_t began_at = 0;
-    bool is_json;
     hearsay_options_lan(&options);
-    if (!command_format(format, &is_json) || !take_store_secret(&options)) {
+    if (!take_store_secret(&options)) {
         return EXIT_USAGE;
     }
     memcpy(options.keys, keys.at, sizeof options.keys);
@@ -94,9 +92,9 @@ static int run(char *argument)
     }
     if (result.diverged_at == 0 && result.cut_at_byte > 0) {
         return COMMAND_USAGE("%s is cut off: the record at byte %" PRIu64 " ends too early; %" PRIu64 " inputs before it gave the same outputs",
-                              argument, result.cut_at_byte, result.inputs);
+                             argument, result.cut_at_byte, result.inputs);
     }
-    return tell(&result, is_json, began_at);
+    return tell(&result, began_at);
 }
 
 const struct command command_sim_replay = {

@@ -21,7 +21,7 @@
 #define SEEDS_MAX 10000000u
 #define SECONDS_MAX 10000000u
 
-static const char *seeds = "1..20", *shard, *format = "text", *nodes = "30..100", *duration = "600", *bound = "180", *failures = "0", *writes = "5",
+static const char *seeds = "1..20", *shard, *nodes = "30..100", *duration = "600", *bound = "180", *failures = "0", *writes = "5",
                   *threads, *keep, *seed;
 static bool verbose, is_traced, stops_at_first, with_store;
 
@@ -38,7 +38,7 @@ static const struct flag flags[] = {
     {"writes", FLAG_TEXT, &writes, "N", "to that store, about so many a second (default 5)"},
     {"threads", FLAG_TEXT, &threads, "N", "default: one per processor"},
     {"first-failure", FLAG_SWITCH, &stops_at_first, NULL, "stop at the first seed that fails, and do not shrink it"},
-    {"format", FLAG_TEXT, &format, "text|json", "json: one object per line, for hearsay sim merge"},
+    COMMAND_FORMAT_FLAG("json: one object per line, for hearsay sim merge"),
     {"trace", FLAG_SWITCH, &is_traced, NULL, "with --seed: print each event about a member to standard error"},
     {"verbose", FLAG_SWITCH, &verbose, NULL, "a line for every seed, not only for those that fail"},
     {0}};
@@ -46,7 +46,7 @@ static const struct flag flags[] = {
 struct search {
     struct search_options options;
     uint64_t first, last, step, kept;
-    bool is_json, tells_all, is_terminal;
+    bool tells_all, is_terminal;
     pthread_mutex_t lock;
     struct search_result *results; /* by index of seed */
     bool *is_done;
@@ -134,7 +134,7 @@ static void tell_done(struct search *search)
         if (search->is_terminal) {
             fprintf(stderr, "\r\033[K");
         }
-        if (search->is_json) {
+        if (command_is_json) {
             tell_json(r);
         } else if (r->claim[0] != 0 || search->tells_all) {
             tell_text(search, r);
@@ -199,7 +199,7 @@ static int run_all(struct search *search, unsigned thread_count)
     pthread_mutex_destroy(&search->lock);
     free(search->results);
     free(search->is_done);
-    if (!search->is_json) {
+    if (!command_is_json) {
         printf("%" PRIu64 " seeds, %" PRIu64 " failed, %" PRIu64 " inputs", search->count, search->failed, search->inputs);
         printf(with_store ? ", %" PRIu64 " deletes\n" : "\n", search->deletes);
     }
@@ -291,12 +291,12 @@ static int run(void)
     struct search search = {0};
     long processors = sysconf(_SC_NPROCESSORS_ONLN);
     uint64_t thread_count = processors < 1 ? 1 : processors > THREADS_MAX ? THREADS_MAX : (uint64_t)processors;
-    if (!command_format(format, &search.is_json) || !read_flags(&search) ||
+    if (!read_flags(&search) ||
         (threads != NULL && !value_number("threads", threads, 1, THREADS_MAX, &thread_count))) {
         return EXIT_USAGE;
     }
     search.tells_all = verbose || seed != NULL;
-    search.is_terminal = isatty(2) != 0 && !search.is_json;
+    search.is_terminal = isatty(2) != 0 && !command_is_json;
     return run_all(&search, (unsigned)thread_count);
 }
 

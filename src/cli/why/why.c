@@ -285,8 +285,7 @@ static int ask_everybody(struct client *client, const char *name)
         return EXIT_FAILED;
     }
     if (timeout_ms > 86400000) {
-        command_misused("--timeout %s: at most 24h", timeout);
-        return EXIT_FAILED;
+        return COMMAND_USAGE("--timeout %s: at most 24h", timeout);
     }
     struct query query = {.name = RECALL_QUERY, .payload = bytes_of_string(name), .timeout_ms = (int64_t)timeout_ms, .wants_acks = true,
                           .awaits = AWAIT_AGENTS, .silent = silent, .on_ack = on_ack, .on_answer = on_answer,

@@ -68,8 +68,7 @@ static const char *likely_cause(const char *text, size_t length, const json_erro
                                            : "";
 }
 
-/* What a file says must not break the line or speak to the terminal. */
-static void keep_in_line(char *text)
+void document_keep_in_line(char *text)
 {
     for (; *text != '\0'; text++) {
         if ((unsigned char)*text < ' ' || *text == 0x7f) {
@@ -85,7 +84,7 @@ void document_explain(const char *text, size_t length, const json_error_t *probl
     bool is_quote = near != NULL && strncmp(problem->text, "duplicate", 9) != 0 && (strlen(near) != 9 || strchr("{}[],:", near[7]) == NULL);
     const char *end = option != NULL ? option : is_quote ? near : problem->text + strlen(problem->text);
     snprintf(out, size, "%.*s%s", (int)(end - problem->text), problem->text, likely_cause(text, length, problem));
-    keep_in_line(out);
+    document_keep_in_line(out);
 }
 
 static bool parse(struct document *d, const char *name, size_t flags, char *error, size_t size)
@@ -99,7 +98,7 @@ static bool parse(struct document *d, const char *name, size_t flags, char *erro
             char cause[JSON_ERROR_TEXT_LENGTH + 60];
             document_explain(d->text, d->length, &problem, cause, sizeof cause);
             snprintf(error, size, "%s:%d: %s", name, problem.line < 1 ? 1 : problem.line, cause);
-            keep_in_line(error);
+            document_keep_in_line(error);
         }
         document_close(d);
     }

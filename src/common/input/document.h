@@ -22,6 +22,8 @@ bool document_read(struct document *d, const char *path, size_t most, size_t fla
 bool document_parse(struct document *d, const char *name, const char *text, size_t length, size_t flags, char *error, size_t size);
 /* What is wrong with a text that jansson refused, and how to mend it; without its place. */
 void document_explain(const char *text, size_t length, const json_error_t *problem, char *out, size_t size);
+/* What a file says may stand in an error: it must not break the line or speak to the terminal. */
+void document_keep_in_line(char *text);
 /* Wipes all strings: there may be secrets among them. */
 void document_close(struct document *d);
 
