@@ -440,7 +440,7 @@ static void cut_pairs(struct story *c, nodes from, nodes to)
     for (unsigned i = 0; i < c->count; i++) {
         for (unsigned k = 0; is_in(from, i) && k < c->count; k++) {
             if (is_in(to, k) && i != k) {
-                network_cut(c->nodes[i].host, c->nodes[k].host);
+                network_bar(c->nodes[i].host, c->nodes[k].host, BARRIER_SILENCE);
             }
         }
     }

@@ -57,7 +57,7 @@ static uint64_t digest_of(uint64_t seed)
     host_crash(world->hosts[3]);
     host_freeze(world->hosts[4]);
     host_starve(world->hosts[5], 20000, 500000);
-    network_cut(world->hosts[6], world->hosts[7]);
+    network_bar(world->hosts[6], world->hosts[7], BARRIER_SILENCE);
     assert_int_equal(hearsay_send_event(world->hosts[8]->node, world->now, "hello", "payload", 7, false), HEARSAY_OK);
     host_drain(world->hosts[8]);
     live(world, 20);

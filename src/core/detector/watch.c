@@ -65,14 +65,20 @@ static bool is_ours_to_watch(const struct watch *w, uint32_t slot)
     return watch_ring_place(m, m->self) - watch_ring_place(m, slot) <= w->reach;
 }
 
-static struct held *find(struct watch *w, uint32_t stream)
+/* Stream 0 finds a free place. */
+static struct held *find_place(struct watch *w, uint32_t stream)
 {
     for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
-        if (w->held[i].stream == stream && stream != 0) {
+        if (w->held[i].stream == stream) {
             return &w->held[i];
         }
     }
     return NULL;
+}
+
+static struct held *find(struct watch *w, uint32_t stream)
+{
+    return stream == 0 ? NULL : find_place(w, stream);
 }
 
 /* Ours to this member. */
@@ -80,16 +86,6 @@ static struct held *find_own(struct watch *w, uint32_t slot)
 {
     for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
         if (w->held[i].stream != 0 && w->held[i].slot == slot && !w->held[i].is_inbound) {
-            return &w->held[i];
-        }
-    }
-    return NULL;
-}
-
-static struct held *find_free(struct watch *w)
-{
-    for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
-        if (w->held[i].stream == 0) {
             return &w->held[i];
         }
     }
@@ -117,7 +113,7 @@ static uint64_t hold_nearest(struct watch *w, struct turn *turn, const uint32_t 
     }
     for (uint32_t i = 0; i < count; i++) {
         struct held *h = find_own(w, slots[i]);
-        if (h == NULL && (h = find_free(w)) != NULL) {
+        if (h == NULL && (h = find_place(w, 0)) != NULL) {
             *h = (struct held){.slot = slots[i]};
         }
         if (h != NULL && !h->is_open && h->until <= turn->now) {
@@ -279,7 +275,7 @@ void watch_on_request(struct watch *w, struct turn *turn, const struct message_i
 
 bool watch_on_hold(struct watch *w, uint32_t slot, const struct hearsay_address *from, uint32_t stream)
 {
-    struct held *h = find_free(w);
+    struct held *h = find_place(w, 0);
     uint32_t inbound = 0;
     for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
         if (w->held[i].is_inbound && w->held[i].slot == slot) {

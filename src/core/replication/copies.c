@@ -154,13 +154,12 @@ static bool reserve(struct copies *copies, struct turn *turn)
     if (copies->count < copies->capacity) {
         return true;
     }
-    uint32_t capacity = copies->capacity == 0 ? 16 : copies->capacity * 2;
-    struct copy *list = capacity > WAITING_MAX ? NULL : memory_resize(turn->memory, copies->list, capacity * sizeof *list);
+    struct copy *list =
+        copies->capacity * 2 > WAITING_MAX ? NULL : memory_double(turn->memory, copies->list, &copies->capacity, 16, sizeof *list);
     if (list == NULL) {
         return false;
     }
     copies->list = list;
-    copies->capacity = capacity;
     return true;
 }
 

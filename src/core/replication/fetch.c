@@ -54,14 +54,13 @@ static struct fetch_want *find_want(struct fetch *s, uint64_t id)
 static struct fetch_want *add_want(struct fetch *s, struct turn *turn, uint64_t id, bool is_event)
 {
     if (s->want_count == s->want_capacity) {
-        uint32_t capacity = s->want_capacity == 0 ? 16 : s->want_capacity * 2;
-        struct fetch_want *wants = capacity > WANTS_MAX ? NULL : memory_resize(turn->memory, s->wants, capacity * sizeof *wants);
+        struct fetch_want *wants =
+            s->want_capacity * 2 > WANTS_MAX ? NULL : memory_double(turn->memory, s->wants, &s->want_capacity, 16, sizeof *wants);
         if (wants == NULL) {
             turn->counters->drop_items_full++;
             return NULL;
         }
         s->wants = wants;
-        s->want_capacity = capacity;
     }
     s->wants[s->want_count] = (struct fetch_want){.id = id, .is_event = is_event};
     return &s->wants[s->want_count++];

@@ -44,11 +44,6 @@ void network_unbar(struct host *from, const struct host *to, enum barrier barrie
     }
 }
 
-void network_cut(struct host *from, const struct host *to)
-{
-    network_bar(from, to, BARRIER_SILENCE);
-}
-
 void network_mend_all(struct world *world)
 {
     for (uint32_t i = 0; i < world->host_count; i++) {

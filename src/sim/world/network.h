@@ -20,8 +20,6 @@ void network_close(struct host *host, uint32_t stream);
 /* Faults between hosts. A barrier stands in one direction until it is removed; a host is in one group at a time, first all in 0. */
 void network_bar(struct host *from, const struct host *to, enum barrier barrier);
 void network_unbar(struct host *from, const struct host *to, enum barrier barrier);
-/* The same for BARRIER_SILENCE. */
-void network_cut(struct host *from, const struct host *to);
 /* Removes all barriers and groups, and ends every isolation. */
 void network_mend_all(struct world *world);
 /* Do datagrams of `from` never reach `to`? */
