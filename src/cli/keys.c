@@ -106,26 +106,18 @@ static int run_deed(struct client *client, const struct deed *deed, const char *
     return is_done ? EXIT_DONE : EXIT_FAILED;
 }
 
-/* A new key when none was given. */
-static bool make_key(char room[48])
-{
-    uint8_t key[32];
-    if (getrandom(key, sizeof key, 0) != sizeof key) {
-        return COMMAND_FAIL_FALSE("the system provided no random bytes");
-    }
-    base64_encode(room, key, sizeof key);
-    memory_wipe(key, sizeof key);
-    return true;
-}
-
+/* Makes a new key when none was given. */
 static int rotate(struct client *client, const char *key)
 {
     char room[48];
+    uint8_t fresh[32];
     struct rotation rotation = {.key = key, .keeps_old = keeps_old, .ignores_failed = ignores_failed};
     if (key == NULL) {
-        if (!make_key(room)) {
-            return EXIT_FAILED;
+        if (getrandom(fresh, sizeof fresh, 0) != sizeof fresh) {
+            return command_fail("the system provided no random bytes");
         }
+        base64_encode(room, fresh, sizeof fresh);
+        memory_wipe(fresh, sizeof fresh);
         rotation.key = room;
     }
     int result = rotation_run(client, &rotation);

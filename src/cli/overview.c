@@ -154,58 +154,35 @@ static int rank(const char *status)
     return i;
 }
 
-static int by_number(uint64_t a, uint64_t b)
+/* Members with a smaller key come first. */
+static uint64_t key_of(const struct overview_member *m, enum overview_order order)
 {
-    return (a > b) - (a < b);
+    switch (order) {
+    case BY_STATUS:
+        return (uint64_t)rank(m->status);
+    case BY_RTT:
+        return UINT64_MAX - m->rtt_us;
+    case BY_SINCE:
+        return m->since_ms;
+    case BY_EVENT:
+        return m->event == NULL ? UINT64_MAX : m->ago_ms;
+    case BY_HEALTH: /* the sick first, then those who say nothing: unknown becomes 1 */
+        return UINT64_MAX - (m->score == 0 ? 0 : m->score + 2);
+    default:
+        return 0;
+    }
 }
 
-static int by_name(const void *a, const void *b)
+static int compare(const void *a, const void *b, void *order)
 {
     const struct overview_member *x = a, *y = b;
-    return strverscmp(x->name, y->name);
-}
-
-static int by_status(const void *a, const void *b)
-{
-    const struct overview_member *x = a, *y = b;
-    int order = rank(x->status) - rank(y->status);
-    return order != 0 ? order : by_name(a, b);
-}
-
-static int by_rtt(const void *a, const void *b)
-{
-    const struct overview_member *x = a, *y = b;
-    int order = by_number(y->rtt_us, x->rtt_us);
-    return order != 0 ? order : by_name(a, b);
-}
-
-static int by_since(const void *a, const void *b)
-{
-    const struct overview_member *x = a, *y = b;
-    int order = by_number(x->since_ms, y->since_ms);
-    return order != 0 ? order : by_name(a, b);
-}
-
-static int by_event(const void *a, const void *b)
-{
-    const struct overview_member *x = a, *y = b;
-    int order = by_number(x->event == NULL ? UINT64_MAX : x->ago_ms, y->event == NULL ? UINT64_MAX : y->ago_ms);
-    return order != 0 ? order : by_name(a, b);
-}
-
-/* The sick first, then those who say nothing. */
-static int by_health(const void *a, const void *b)
-{
-    const struct overview_member *x = a, *y = b;
-    uint64_t left = x->score == 0 ? 0 : x->score + 2, right = y->score == 0 ? 0 : y->score + 2; /* unknown becomes 1 */
-    int order = by_number(right, left);
-    return order != 0 ? order : by_name(a, b);
+    uint64_t left = key_of(x, *(enum overview_order *)order), right = key_of(y, *(enum overview_order *)order);
+    return left == right ? strverscmp(x->name, y->name) : left < right ? -1 : 1;
 }
 
 void overview_sort(struct overview *o, enum overview_order order)
 {
-    static int (*const compare[])(const void *, const void *) = {by_status, by_name, by_rtt, by_since, by_event, by_health};
-    qsort(o->members, o->count, sizeof *o->members, compare[order]);
+    qsort_r(o->members, o->count, sizeof *o->members, compare, &order);
 }
 
 bool overview_matches(const struct overview_member *m, const char *filter)

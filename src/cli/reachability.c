@@ -18,13 +18,8 @@ struct test {
     char **names; /* of acks, in the order they came */
     size_t count;
     bool has_twins;
-    double began, last;
+    uint64_t began, last; /* microseconds */
 };
-
-static double now(void)
-{
-    return (double)clock_now_us() / 1e6;
-}
 
 static bool has_acked(const struct test *test, const char *name)
 {
@@ -66,7 +61,7 @@ static void on_ack(void *context, struct hearsay_bytes from)
         printf("Duplicate response from '%s'\n", name);
     }
     test->names[test->count++] = name;
-    test->last = now();
+    test->last = clock_now_us();
 }
 
 static int complain(const char *what)
@@ -111,7 +106,7 @@ static int judge(const struct test *test, size_t alive)
 
 static int probe(struct client *client, const struct roster *roster)
 {
-    struct test test = {.roster = roster, .began = now()};
+    struct test test = {.roster = roster, .began = clock_now_us()};
     struct query q = {.name = "_serf_ping", .wants_acks = true, .awaits = AWAIT_ACKS, .on_ack = on_ack, .context = &test};
     size_t alive = 0;
     for (size_t i = 0; i < roster->count; i++) {
@@ -124,7 +119,8 @@ static int probe(struct client *client, const struct roster *roster)
     int result = EXIT_FAILED;
     if (query_send(client, &q) && query_wait(client, &q)) {
         if (is_verbose) {
-            printf("Query time: %.2f sec, time to last response: %.2f sec\n", now() - test.began, test.last - test.began);
+            printf("Query time: %.2f sec, time to last response: %.2f sec\n", (double)(clock_now_us() - test.began) / 1e6,
+                   (double)(test.last - test.began) / 1e6);
         }
         result = judge(&test, alive);
     }

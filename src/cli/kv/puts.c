@@ -6,7 +6,6 @@
 
 #include "common/rpc/fields.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define WINDOW_BYTES (4u << 20) /* of values under way */
