@@ -36,7 +36,7 @@ for folder in "$all/members/n1" "$all"/members/_._up+*; do
     has_line "$folder/metrics.txt" '^hearsay_' || fail "$folder has no metrics"
     has_line "$folder/log.txt" n1 || fail "$folder has no log"
 done
-has_line "$all/members/n1/timeline.jsonl" '"name":"file".*"payload":"","payload_bytes":12' || fail 'the timeline keeps a file'
+has_line "$all/members/n1/timeline.jsonl" '"name":"file".*"payload":"",.*"payload_bytes":12' || fail 'the timeline keeps a file'
 ! grep -rF -e "$key" -e secret- -e "$(printf secret | base64)" "$all" || fail 'the archive has a secret'
 ! "$HEARSAY" debug "$work/all.tar.gz" 2>/dev/null || fail 'a file was overwritten'
 ! "$HEARSAY" debug - >/dev/full 2>&1 || fail 'a full disk counts as success'

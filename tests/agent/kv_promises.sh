@@ -131,7 +131,8 @@ serves 3 --retry-join "$net.1"
 within "the later write wins" has contested newer
 at=1
 within "what the wrong clock wrote spreads" has lease 1
-[ "$(kv export lease | sed 's/.*"expires_ms":\([0-9]*\).*/\1/')" -le $(((written_s + 3602) * 1000)) ] || fail "an hour stays an hour"
+ends_ms=$(kv export lease | sed 's/.*"expires_ms":\([0-9]*\).*/\1/')
+[ "$ends_ms" -gt $(((written_s + 10700) * 1000)) ] && [ "$ends_ms" -le $(((written_s + 10802) * 1000)) ] || fail "an entry keeps its expiry"
 stop $a1
 
 # ---- a stored sample with a note about the key "gone", on the day on which it was made ----

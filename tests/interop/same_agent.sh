@@ -88,10 +88,10 @@ same force-leave nobody
 same keygen -h
 same version
 
-# info: the same things are told, with the same values where these are no figures of the process.
+# info: the same things are told, with the same values where these are no figures of the process. Only we have a cluster id.
 told() { # NUMBER
     serf info -rpc-addr="$net.$1:7373" "$2" >"$work/info" || fail "info at $1"
-    steady "$1" <"$work/info" | sed -e '/_time/d' -e '/_queue/d' -e 's/\(goroutines\|version\|max_procs\|cpu_count\|health_score\)\b.*/\1/'
+    steady "$1" <"$work/info" | sed -e '/^[[:space:]"]*cluster\b/d' -e '/_time/d' -e '/_queue/d' -e 's/\(goroutines\|version\|max_procs\|cpu_count\|health_score\)\b.*/\1/'
 }
 for format in -format=text -format=json; do
     told 1 $format >"$work/1.out"

@@ -94,7 +94,14 @@ within "h2 leaves" sees 1 h2 left
 within "a goodbye" why 0 '^h2 left the cluster itself' h2
 "$HEARSAY" force-leave -rpc-addr="$net.1:7373" h4 >/dev/null || fail force-leave
 within "h4 is made to leave" sees 1 h4 left
-within "a forced leave" why 0 '^h4 was removed.* with force-leave' h4
+within "a forced leave" why 0 '^h4 was removed with force-leave' h4
+ours h8 8 --retry-join "$net.1"
+within "h8 joins" sees 1 h8 alive
+kill -STOP "$pid"
+serf force-leave -rpc-addr="$net.1:7373" h8 >/dev/null || fail "force-leave of a living member"
+kill -KILL "$pid"
+within "h8 goes" sees 1 h8 left
+within "no goodbye" why 0 '^h8 counts as left, but nobody heard its goodbye: it ended while it was leaving, or force-leave removed it' h8
 
 theirs s7 7
 answers 7

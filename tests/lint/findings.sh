@@ -31,7 +31,7 @@ pieces=$(tr '\n' ' ' <src/common/explain/recall_verdict.c | sed 's/" *"//g' | gr
                gsub(/^[ :;,.]+|[ :;,.]+$/, "", piece[i])
                if (length(piece[i]) >= 12) { print piece[i]; next }
            }
-           if ($0 !~ /^(,| and) /) print "?" $0 }') # these continue a list of names
+           if ($0 !~ /^(,| and) |^%s$/) print "?" $0 }') # these continue a list of names, or pass a text on
 [ "$(echo "$pieces" | wc -l)" -ge 18 ] || complain "the sentences of diagnosis could not be read: $pieces"
 echo "$pieces" | {
     while read -r piece; do

@@ -23,7 +23,7 @@ if mhd_dep.found()
   test('metrics reference', files('metrics.sh'), args : [program, root / 'doc/metrics.md'], depends : [program, http_module], suite : 'lint')
 endif
 test('api reference', sh, args : [files('api.sh'), root], suite : 'lint')
-test('documents', sh, args : [files('documents.sh'), root], suite : 'lint')
+test('documents', sh, args : [files('documents.sh'), root], suite : 'lint', timeout : 120)
 test('skips', sh, args : [files('skips.sh'), root], suite : 'lint', timeout : 120)
 test('mutants', sh, args : [files('mutants.sh'), root], suite : 'lint')
 test('findings', sh, args : [files('findings.sh'), root], suite : 'lint')

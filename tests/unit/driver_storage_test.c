@@ -232,7 +232,7 @@ static void meetings_are_there_again_unless_they_are_damaged(void **state)
     storage_put_meeting(s, &(struct hearsay_meeting){6, 100, 1});
     storage_put_meeting(s, &(struct hearsay_meeting){6, 0, 1}); /* forgotten */
     storage_put_meeting(s, &(struct hearsay_meeting){7, 101, UINT64_MAX});
-    assert_true(storage_commit(s, 5, 60, error, sizeof error)); /* without an entry */
+    assert_true(storage_commit(s, 65, 60, error, sizeof error)); /* without an entry */
     storage_begin(s);
     storage_put_meeting(s, &(struct hearsay_meeting){9, 1, 1});
     storage_close(s);

@@ -150,7 +150,7 @@ static void start_one(struct handler *r)
     }
     int lock = e->is_install ? r->h->item_lock : e->life != 0 || is_about_members(e) ? r->h->lock : 0;
     if (lock > 0 && !e->is_install) {
-        (void)!(lseek(lock, 0, SEEK_END) > NOTES_MAX * 64 && ftruncate(lock, 0));
+        text_puts(&command, ++r->h->notes % NOTES_MAX == 0 ? "true 2>&- >/dev/fd/3; " : ""); /* the loop must not wait for a disk */
         text_printf(&command, "( :; %s\n) 3<&-; s=$?; [ $s -gt 128 ] || echo " NOTE_FORMAT " >&3 2>&-; exit $s", r->script,
                     (unsigned long long)r->reader, (unsigned long long)e->life, (unsigned long long)e->number);
     } else if (lock > 0) { /* a daemon that the script starts must not inherit the lock */

@@ -40,6 +40,7 @@ struct handlers {
     void *item_context;
     int item_lock;         /* the shell of an item's handler keeps this descriptor open, even if the agent ends; 0 = none */
     int lock;              /* the same for user and member events; a script that has ended notes its event there */
+    uint32_t notes;        /* scripts that were started with that lock */
     bool is_held;          /* these events wait: a script of the last run may still work, or one has been killed */
     bool is_stopping;
     struct handler *first; /* in the order of the configuration */

@@ -12,7 +12,7 @@
 #include "core/detector/detector.h"
 
 #define TRIES_MAX 8 /* to find witnesses: packets get lost, and so do members */
-#define LOOKS_MAX 3
+#define LOOKS_MAX 3 /* without any answer: news comes only once. Among several failures we spare that cost */
 
 enum check_stage {
     NEW,
@@ -457,10 +457,9 @@ void connection_check_on_timer(struct connection_checks *s, struct turn *turn, u
         on_gone(s, turn, c);
     } else if (c->stage == CERTAIN) {
         declare_dead(s, turn, c);
-    } else if (c->stage == WAITING || (c->stage == ASKING && ++c->tries < TRIES_MAX)) {
+    } else if (c->stage == WAITING || (c->stage == ASKING && ++c->tries < TRIES_MAX) ||
+               (c->stage == LOOKING && (c->is_ours || c->is_claimed) && s->count == 1 && ++c->tries < LOOKS_MAX)) {
         look(s, turn, c);
-    } else if (c->stage == LOOKING && (c->is_ours || c->is_claimed) && s->count == 1 && ++c->tries < LOOKS_MAX) {
-        look(s, turn, c); /* the news comes only once, and a packet may be lost; among many failures we spare the cost */
     } else {
         connection_check_end(s, turn, c->slot); /* no answer at all says nothing: that is for the suspicion timer to judge */
     }

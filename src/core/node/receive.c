@@ -87,7 +87,7 @@ void receive_packet(struct hearsay_node *node, struct arrival a, const struct he
         } else if (repair_message_decode(packet.parts[i], &repair)) {
             a.is_repair |= repair.kind == REPAIR_FACTS;
             if (a.speaker != MEMBERS_NONE && repair.kind == REPAIR_FETCH) {
-                large_events_on_fetchable(&node->replication.large_events, a.turn, a.speaker, reader_of(repair.body));
+                large_events_on_ids(&node->replication.large_events, a.turn, a.speaker, reader_of(repair.body), true);
             } else if (a.speaker != MEMBERS_NONE && (repair.kind == REPAIR_POSITIONS || repair.kind == REPAIR_GONE || pings_may_answer(&a))) {
                 anti_entropy_on_message(&node->anti_entropy, a.turn, a.speaker, &repair);
             }

@@ -457,27 +457,18 @@ static void delay_offer(struct large_events *l, struct turn *turn, uint32_t slot
     rounds_go_on(l, turn);
 }
 
-void large_events_on_ids(struct large_events *l, struct turn *turn, uint32_t slot, struct reader body)
+/* What the history has asked for is fetched even if we have seen it before. */
+void large_events_on_ids(struct large_events *l, struct turn *turn, uint32_t slot, struct reader body, bool is_asked)
 {
     bool is_distrusted = reputation_is_bad(&l->reputation, turn, reputation_key(&l->fetch->membership->members, slot));
     uint64_t id;
-    while (store_message_next_number(&body, &id) && fetch_take_offer(turn)) {
-        if (id == 0 || has_seen(l->kept, id) || has_lied(l->kept, id, slot)) {
+    while ((!is_asked || has_numbers(turn)) && store_message_next_number(&body, &id) && fetch_take_offer(turn)) {
+        if (id == 0 || (!is_asked && has_seen(l->kept, id)) || has_lied(l->kept, id, slot)) {
             continue;
         }
         if (is_distrusted) {
             delay_offer(l, turn, slot, id);
         } else {
-            fetch_want_event(l->fetch, turn, slot, id);
-        }
-    }
-}
-
-void large_events_on_fetchable(struct large_events *l, struct turn *turn, uint32_t slot, struct reader ids)
-{
-    uint64_t id;
-    while (has_numbers(turn) && store_message_next_number(&ids, &id) && fetch_take_offer(turn)) {
-        if (!has_lied(l->kept, id, slot)) {
             fetch_want_event(l->fetch, turn, slot, id);
         }
     }

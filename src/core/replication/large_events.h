@@ -40,10 +40,8 @@ hearsay_err large_events_send_fallback(struct large_events *l, struct turn *turn
 /* What the application thinks of an event that waits for its judgement. False: there is none. */
 bool large_events_judge(struct large_events *l, struct turn *turn, uint64_t id, bool is_good);
 
-/* A section of numbers of those that the member holds. */
-void large_events_on_ids(struct large_events *l, struct turn *turn, uint32_t slot, struct reader body);
-/* The member answers our question for missing numbers with these ids. */
-void large_events_on_fetchable(struct large_events *l, struct turn *turn, uint32_t slot, struct reader ids);
+/* A section of numbers of those that the member holds. is_asked: it answers our question for missing events. */
+void large_events_on_ids(struct large_events *l, struct turn *turn, uint32_t slot, struct reader body, bool is_asked);
 /* The body that this member sent for the number; verified here. False: it is something else, and another may have the true one. */
 bool large_events_on_body(struct large_events *l, struct turn *turn, uint32_t slot, uint64_t id, const struct fetch_body *body);
 /* The member turned out to be able: it hears of what is recent. */

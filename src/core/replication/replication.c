@@ -118,7 +118,7 @@ static void hear_announcement(struct replication *r, struct turn *turn, uint32_t
     }
     while (store_message_next_section(&sections, &type, &body)) {
         if (type == STORE_MESSAGE_ITEMS) {
-            large_events_on_ids(&r->large_events, turn, slot, body);
+            large_events_on_ids(&r->large_events, turn, slot, body, false);
         }
     }
 }
