@@ -85,8 +85,9 @@ static int upload(struct sending *s)
                        : command_fail("%s changed while it was read, so nothing was sent; send it when it is complete", s->path);
         }
         if (!rollout_ask(&rollout, has_options ? "item-send-with" : "item-send",
-                         FIELDS(field_str("Name", name), field_uint("Size", s->size), field_uint("Offset", offset), field_bool("Keep", keeps),
-                                field_str("Tags", s->tags), field_bool("Private", s->is_private), field_bin("Data", bytes_of(chunk, size))))) {
+                         FIELDS(field_str("Name", name), field_uint("Size", s->size), field_uint("Offset", offset),
+                                field_bool("Keep", keeps), field_str("Tags", s->tags), field_bool("Private", s->is_private),
+                                field_bin("Data", bytes_of(chunk, size))))) {
             return EXIT_FAILED;
         }
         offset += size;

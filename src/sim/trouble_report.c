@@ -9,7 +9,8 @@
 #define KINDS ((size_t)HEARSAY_TROUBLE_NO_DIRECT_PATH + 1)
 #define LINES_MAX 5
 
-static const char *const words[KINDS] = {"udp-blocked", "tcp-blocked", "lossy", "unstable", "unreachable", "large-packets", "no-direct-path"};
+static const char *const words[KINDS] = {"udp-blocked", "tcp-blocked",   "lossy",         "unstable",
+                                         "unreachable", "large-packets", "no-direct-path"};
 
 static void count_trouble(void *context, const struct hearsay_trouble *trouble)
 {

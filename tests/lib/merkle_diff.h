@@ -26,7 +26,8 @@ static inline void diff_step(struct diff_side *s, uint64_t last)
     s->has_item = merkle_next(s->m, &s->place, &s->rank, last, &s->item, &s->digest);
 }
 
-static inline void diff_leaf(const struct merkle *a, const struct merkle *b, uint64_t first, uint64_t last, merkle_found found, void *context)
+static inline void diff_leaf(const struct merkle *a, const struct merkle *b, uint64_t first, uint64_t last, merkle_found found,
+                             void *context)
 {
     struct diff_side x = {.m = a, .place = first}, y = {.m = b, .place = first};
     diff_step(&x, last);

@@ -90,9 +90,10 @@ static void a_flood_of_strangers_is_bounded_and_hides_nothing(void **state)
 {
     (void)state;
     for (unsigned i = 0; i < 10000; i++) {
-        struct hearsay_event event = {
-            .type = HEARSAY_REFUSED, .errors = ENVELOPE_CIPHER, .text = "it has another key",
-            .other_address = {{10, 0, (uint8_t)(i >> 8), (uint8_t)i}, 1, 4}};
+        struct hearsay_event event = {.type = HEARSAY_REFUSED,
+                                      .errors = ENVELOPE_CIPHER,
+                                      .text = "it has another key",
+                                      .other_address = {{10, 0, (uint8_t)(i >> 8), (uint8_t)i}, 1, 4}};
         hearsay_problems_on_event(list, world.now, &event);
     }
     assert_int_equal(begun, HEARSAY_PROBLEMS_OF_A_KIND + 1);

@@ -169,7 +169,7 @@ static void a_reset_is_no_refusal(void **state)
     connection_check_begin(&w->checks, &w->parts.turn, w->victim, 0);
     connection_check_on_closed(&w->checks, &w->parts.turn, w->streams);
     wait_ms(w, 10000);
-    assert_int_equal(w->streams, 3); /* packets may have been lost */
+    assert_int_equal(w->streams, 3);      /* packets may have been lost */
     assert_int_equal(w->checks.count, 0); /* it is left to the suspicion timers */
     assert_int_equal(parts_member(&w->parts, "m1")->state, ALIVE);
 }

@@ -44,7 +44,7 @@
 #define CHECK_EVERY_MS 950
 #define UNSENT_SHOWN_MS 30000
 #define UNSENT_LASTS_MS 2000 /* a buffer that is full for a moment is no problem */
-#define CHECK_QUIET_MS 2950 /* without problems, queries and a store; events and readers of the list cause checks of their own */
+#define CHECK_QUIET_MS 2950  /* without problems, queries and a store; events and readers of the list cause checks of their own */
 #define CHECK_LATEST_MS 10000
 #define LAST_ANSWERS_MS 300 /* for clients to read them when the agent stops */
 
@@ -449,7 +449,8 @@ static void check_sending(const struct agent *agent)
         last_ms = now_ms;
         hearsay_address_text(&to, place, sizeof place);
         if (now_ms - first_ms >= UNSENT_LASTS_MS) {
-            problem_seen(&refused, "", UNSENT_SHOWN_MS, "This host's system refuses to send datagrams, lately to %s: %s.", place, strerror(error));
+            problem_seen(&refused, "", UNSENT_SHOWN_MS, "This host's system refuses to send datagrams, lately to %s: %s.", place,
+                         strerror(error));
         }
     }
     before = count;
@@ -484,8 +485,10 @@ static void report_takeover(const struct process *p)
         count += !own->is_configured;
     }
     if (former[0] != '\0' && count > 0) {
-        log_put(LOG_WARN, "agent: %s belonged to %s; this agent takes over its registered services (%zu). If they do not run here, remove them"
-                          " with `hearsay service deregister`", p->config.data_dir, former, count);
+        log_put(LOG_WARN,
+                "agent: %s belonged to %s; this agent takes over its registered services (%zu). If they do not run here, remove them"
+                " with `hearsay service deregister`",
+                p->config.data_dir, former, count);
     }
 }
 

@@ -100,8 +100,12 @@ void ping_table_send_indirect(struct detector *d, struct turn *turn, const struc
     uint8_t bytes[MESSAGE_BYTES_MAX];
     const struct identity *self = members_at(d->members, d->members->self)->identity;
     struct message m = {.type = MESSAGE_INDIRECT_PING,
-                        .indirect_ping = {.sequence = sequence, .target = target->address, .node = pool_name(target), .nack = wants_nack,
-                                          .source = self->address, .source_node = pool_name(self)}};
+                        .indirect_ping = {.sequence = sequence,
+                                          .target = target->address,
+                                          .node = pool_name(target),
+                                          .nack = wants_nack,
+                                          .source = self->address,
+                                          .source_node = pool_name(self)}};
     packing_send(turn, &relay->address, message_bytes(&m, bytes), true);
 }
 

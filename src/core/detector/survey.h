@@ -14,8 +14,8 @@
 
 #include "core/turn/turn.h"
 
-#define SURVEY_UDP_ONLY 0x10000u /* in a ping: answer with a datagram only, and without rumours */
-#define SURVEY_NO_TCP 0x20000u   /* in a ping: I cannot connect to you; in an ack: somebody cannot connect to me */
+#define SURVEY_UDP_ONLY 0x10000u    /* in a ping: answer with a datagram only, and without rumours */
+#define SURVEY_NO_TCP 0x20000u      /* in a ping: I cannot connect to you; in an ack: somebody cannot connect to me */
 #define SURVEY_NO_ANSWER 0x8000000u /* in a ping: neither UDP nor TCP gets an answer at your address */
 
 struct detector;

@@ -107,7 +107,8 @@ static const struct problem_rule rule_member_unstable = {
     .for_us = 3 * PROBLEM_SECOND};
 static const struct problem_rule rule_address_unreachable = {
     .kind = {"address-unreachable", HEARSAY_WARNING, false,
-             "Open its port, or give that agent a reachable address with --advertise (\"advertise\"). A host name is resolved only at the start."},
+             "Open its port, or give that agent a reachable address with --advertise (\"advertise\"). A host name is resolved only at the "
+             "start."},
     .for_us = 3 * PROBLEM_SECOND};
 static const struct problem_rule rule_no_direct_path = {
     .kind = {"no-direct-path", HEARSAY_WARNING, false, "Check routes and firewalls between the two hosts, in both directions."},
@@ -121,7 +122,8 @@ static void report_trouble(void *context, const struct hearsay_trouble *t)
 {
     struct hearsay_problems *list = context;
     const char *about = t->is_self ? "" : t->name, *who = t->is_self ? "this node" : t->name, *where = ADDRESS_PIECE(&t->address);
-    if ((t->kind == HEARSAY_TROUBLE_UDP_BLOCKED || t->kind == HEARSAY_TROUBLE_LOSSY) && problem_list_find(list, "send-refused", "") != NULL) {
+    if ((t->kind == HEARSAY_TROUBLE_UDP_BLOCKED || t->kind == HEARSAY_TROUBLE_LOSSY) &&
+        problem_list_find(list, "send-refused", "") != NULL) {
         return; /* the pings may never have left this host */
     }
     switch (t->kind) {
@@ -152,8 +154,9 @@ static void report_trouble(void *context, const struct hearsay_trouble *t)
         break;
     case HEARSAY_TROUBLE_ADDRESS:
         REPORT_SINCE(list, &rule_address_unreachable, about, t->since_us, t->is_self ? "Nobody reaches " : list->own_name,
-                     t->is_self ? "" : " hears from ", who, t->is_self ? "" : ", but does not reach it", " at its advertised address ", where,
-                     t->seen_at.size == 0 ? "" : "; its packets come from ", t->seen_at.size == 0 ? "" : ADDRESS_PIECE(&t->seen_at), ".");
+                     t->is_self ? "" : " hears from ", who, t->is_self ? "" : ", but does not reach it", " at its advertised address ",
+                     where, t->seen_at.size == 0 ? "" : "; its packets come from ", t->seen_at.size == 0 ? "" : ADDRESS_PIECE(&t->seen_at),
+                     ".");
         break;
     }
 }
@@ -172,7 +175,8 @@ static void report_corrections(struct hearsay_problems *list, const struct hears
 /* ---- strangers: the node reports each host once a minute ---- */
 
 static const struct problem_rule rule_wrong_key = {
-    .kind = {"wrong-key", HEARSAY_WARNING, false, "If it belongs to this cluster, give both agents the same key; `hearsay keys list` shows them."},
+    .kind = {"wrong-key", HEARSAY_WARNING, false,
+             "If it belongs to this cluster, give both agents the same key; `hearsay keys list` shows them."},
     .for_us = 100 * PROBLEM_SECOND};
 static const struct problem_rule rule_wrong_label = {
     .kind = {"wrong-label", HEARSAY_WARNING, false, "If it belongs to this cluster, give both agents the same --label (\"label\")."},

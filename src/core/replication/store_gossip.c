@@ -526,8 +526,8 @@ void store_gossip_on_message(struct store_gossip *gossip, struct turn *turn, uin
         if (type == STORE_MESSAGE_ENTRIES) {
             (void)intake_receive(gossip->intake, turn, peer, body, 0);
         } else if (type == STORE_MESSAGE_ITEMS) {
-            large_events_on_ids(gossip->large_events, turn, gossip->peers->list[peer].slot,
-                                body, false); /* from 0.1.0, before it knows that we fetch */
+            large_events_on_ids(gossip->large_events, turn, gossip->peers->list[peer].slot, body,
+                                false); /* from 0.1.0, before it knows that we fetch */
         }
     }
     if (m->head.kind == STORE_MESSAGE_PULL || m->head.kind == STORE_MESSAGE_PUSH_PULL) {

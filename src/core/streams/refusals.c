@@ -8,7 +8,8 @@
 
 #define REFUSALS_PAUSE_US 60000000u
 
-void refusals_note_text(struct refusals *r, struct turn *turn, const struct hearsay_address *from, enum envelope_fault fault, const char *text)
+void refusals_note_text(struct refusals *r, struct turn *turn, const struct hearsay_address *from, enum envelope_fault fault,
+                        const char *text)
 {
     bool is_about_settings = fault == ENVELOPE_LABEL || fault == ENVELOPE_PLAINTEXT || fault == ENVELOPE_CIPHER;
     unsigned place = REFUSALS_MAX;

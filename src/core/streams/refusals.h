@@ -22,6 +22,7 @@ struct refusals {
 /* Notifies HEARSAY_REFUSED unless it is too soon, or nothing was wrong. */
 void refusals_note(struct refusals *r, struct turn *turn, const struct hearsay_address *from, enum envelope_fault fault);
 /* The same for what could be read, but not used. The event's field `errors` gets the fault. */
-void refusals_note_text(struct refusals *r, struct turn *turn, const struct hearsay_address *from, enum envelope_fault fault, const char *text);
+void refusals_note_text(struct refusals *r, struct turn *turn, const struct hearsay_address *from, enum envelope_fault fault,
+                        const char *text);
 
 #endif

@@ -12,7 +12,7 @@
 struct store_traffic {
     double bytes_per_s;
     double site_bytes_per_s; /* of all nodes, between sites */
-    bool is_overloaded; /* gossip would leave writes to repair */
+    bool is_overloaded;      /* gossip would leave writes to repair */
 };
 
 /* With these settings, and so many writes per second in the whole cluster. */
