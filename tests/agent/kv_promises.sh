@@ -123,9 +123,9 @@ written_s=$(date +%s)
 act "join" "$HEARSAY" join --rpc-addr "$net.3:7373" "$net.1"
 within "an agent that refuses writes is not ready" answers 503 'clock' /readyz
 wrong 1 clock kv put refused 1
-stop $pid
-within "two seconds pass" sh -c "[ \$(date +%s) -gt $((written_s + 2)) ]"
 at=1
+within "a1 holds the entry that is dated ahead" has contested older
+stop $pid
 kv put contested newer || fail "put"
 serves 3 --retry-join "$net.1"
 within "the later write wins" has contested newer
