@@ -30,7 +30,7 @@ extern "C" {
     X(gossip_interval_ms, 200, 0, 3600000, "ms", "time between gossip ticks; 0 = none") \
     X(gossip_nodes, 3, 0, 255, "members", "members that each gossip tick contacts (fan-out)") \
     X(gossip_to_the_dead_ms, 30000, 0, 86400000, "ms", "how long dead members stay in the list and still get gossip") \
-    X(retransmit_mult, 4, 1, 1000, "factor", "each rumour is sent this often times log10(n+1), rounded up") \
+    X(retransmit_mult, 4, 1, 1000, "factor", "a node sends each rumour this factor times ceil(log10(n+1)) times") \
     X(push_pull_interval_ms, 30000, 0, 86400000, "ms", "time between full exchanges for up to 32 members; 0 = none") \
     X(stream_timeout_ms, 10000, 10, 3600000, "ms", "whole time one stream may take per phase") \
     X(dead_reclaim_ms, 0, 0, 86400000, "ms", "after this, a dead member's name may come from another address; 0 = never") \
@@ -141,7 +141,7 @@ struct hearsay_options {
 #undef HEARSAY_NUMBER_FIELD
 };
 
-/* Profiles fill in all options; call one first. LAN is the usual one. WAN tolerates long distances. Local is for one machine. */
+/* Profiles fill in all options; call one first. LAN is the usual one. WAN has far longer timeouts. Local is for one machine. */
 HEARSAY_INLINE void hearsay_options_lan(struct hearsay_options *options);
 HEARSAY_INLINE void hearsay_options_wan(struct hearsay_options *options);
 HEARSAY_INLINE void hearsay_options_local(struct hearsay_options *options);
