@@ -206,7 +206,7 @@ STORY(an_event_crosses_between_two_sites_a_few_times)
     before = crossing_of_all(c);
     send_event(c, n1, "deploy", payload);
     expect_heard_within(c, ms(50), everyone, "deploy");
-    expect(c, crossing_of_all(c) - before < 8 * 500, "six copies cross");
+    expect(c, crossing_of_all(c) - before < UINT64_C(8) * 500, "six copies cross");
 }
 
 STORY(news_stays_fast_while_only_some_members_know_of_sites)
