@@ -208,7 +208,7 @@ static bool ledger_apply(struct event_ledger *l, struct hearsay_bytes frame)
         return false;
     }
     l->now_ms = r->at_ms > l->now_ms ? r->at_ms : l->now_ms;
-    l->clock = r->ltime > l->clock && (r->kind == LEDGER_POSITION || r->kind == LEDGER_RUN) ? r->ltime : l->clock;
+    uint64_t clock = r->kind == LEDGER_POSITION || r->kind == LEDGER_RUN || r->kind == LEDGER_FOREIGN ? r->ltime : 0;
     if (r->kind == LEDGER_POSITION) {
         ledger_set_position(l, e);
     } else if (r->kind == LEDGER_KEEP) {
@@ -219,6 +219,7 @@ static bool ledger_apply(struct event_ledger *l, struct hearsay_bytes frame)
         ledger_change(l, r);
         free(e);
     }
+    l->clock = clock > l->clock ? clock : l->clock;
     return true;
 }
 

@@ -42,8 +42,27 @@ static struct text rewritten(struct hearsay_bytes content)
     return file;
 }
 
+/* A run may be killed before its snapshot says that the journal has its clock. The next start then notes that clock again. */
+static void check_that_a_foreign_clock_counts_once(void)
+{
+    struct event_ledger l = empty;
+    struct text notes = {0}, file = {0};
+    const struct ledger_record foreign = {.kind = LEDGER_FOREIGN, .ltime = 9};
+    event_ledger_note(&l, &(struct ledger_record){.kind = LEDGER_POSITION, .at_ms = NOON_MS, .life = 7, .number = 3}, &notes);
+    event_ledger_note(&l, &foreign, &notes);
+    event_ledger_write(&l, UINT64_MAX, &file);
+    event_ledger_note(&l, &foreign, &file);
+    event_ledger_deinit(&l);
+    l = empty;
+    FUZZ_CHECK(event_ledger_read(&l, text_bytes(&file), NOON_MS) && event_ledger_position(&l, 7) != NULL);
+    event_ledger_deinit(&l);
+    text_deinit(&notes);
+    text_deinit(&file);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    check_that_a_foreign_clock_counts_once();
     struct event_ledger l = empty;
     struct text files[8] = {{0}};
     choices = reader_of(bytes_of(data, size));
