@@ -401,6 +401,42 @@ STORY(the_events_of_a_new_life_wait_for_those_of_the_former_ones)
     expect_heard_in_order(c, everyone, "deploy", 3);
 }
 
+static void has_sent_two(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->event_clock = 2;
+}
+
+STORY(a_node_that_has_only_run_alone_joins_as_a_newcomer)
+{
+    start(c, 3);
+    send_events(c, n1, "old", 1, 5, 0);
+    advance(c, seconds(5));
+    start_apart_with(c, 1, has_sent_two);
+    expect(c, hearsay_restore_sender(host_of(c, n4)->node, host_now(host_of(c, n4)), NULL, 7, 3, 0) == HEARSAY_OK, "its life is restored");
+    join(c, n4, n1);
+    expect_converged_within(c, seconds(2));
+    advance(c, seconds(60));
+    expect_heard_times(c, n4, "old 5", 0);
+}
+
+STORY(a_node_that_became_a_member_by_gossip_skips_nothing_at_its_first_exchange)
+{
+    start_with(c, 5, no_exchanges);
+    advance(c, seconds(10));
+    crash(c, n5);
+    restart(c, n5);
+    expect_sees_within(c, seconds(10), n5, n1, ALIVE);
+    cut(c, n1, everyone);
+    advance(c, ms(10));
+    send_events(c, n1, "cut off", 1, 3, 0);
+    advance(c, ms(100));
+    mend(c);
+    join(c, n5, n1);
+    advance(c, seconds(10));
+    expect_heard_in_order(c, everyone, "cut off", 3);
+}
+
 STORY(the_largest_event_has_the_documented_size)
 {
     static const char payload[512];

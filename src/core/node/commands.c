@@ -233,6 +233,7 @@ hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, cons
         user_state_restore(&node->serf, (int64_t)turn->host_now - (int64_t)age_ms * 1000);
     }
     node->serf.restored_life = life;
+    node->serf.restored_events += name == NULL && h->kind == HISTORY_EVENTS ? next - 1 : 0;
     bool is_done = life == 0 || history_restore(h, turn, &position, name == NULL);
     node_end(node);
     return is_done ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;

@@ -223,8 +223,9 @@ static void merge_intents(struct serf *s, struct membership *b, struct turn *tur
     unmark_left(m, state);
 }
 
-/* A ring is told from its first slot on, which may be in the middle of time: what is older than that comes first. */
-static void merge_events(struct events *e, struct turn *turn, const struct serf_state *state, struct event_source source)
+/* A ring is told from its first slot on, which may be in the middle of time: what is older than that comes first.
+ * may_come_again: numbered copies may follow, and the ring must tell that the host has had them. */
+static void merge_events(struct events *e, struct turn *turn, const struct serf_state *state, struct event_source source, bool may_come_again)
 {
     uint64_t first = 0;
     for (int is_newer = 0; is_newer <= 1; is_newer++) {
@@ -233,6 +234,7 @@ static void merge_events(struct events *e, struct turn *turn, const struct serf_
         struct serf_user_event event;
         while (serf_state_next_event(&rest, &walk, &event)) {
             first = first == 0 ? event.ltime : first;
+            event.is_numbered &= !may_come_again;
             if ((event.ltime >= first) == is_newer) {
                 (void)events_receive(e, turn, &event, source);
             }
@@ -251,7 +253,9 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     witness(&s->presence.clock, state.ltime);
     witness(&s->events.clock, state.event_ltime);
     witness(&s->queries.clock, state.query_ltime);
-    bool is_new = !s->has_merged && !s->is_restored, has_clock = turn->options->event_clock > 0;
+    bool is_first = !s->has_merged && !s->is_restored;
+    bool is_new = is_first && s->histories[HISTORY_EVENTS].joined_at >= (int64_t)turn->host_now; /* else gossip has made it a member */
+    bool has_clock = turn->options->event_clock > (s->is_restored ? 0 : s->restored_events); /* else it has only run alone */
     bool replays = past == USER_STATE_REPLAY || turn->options->replay_on_join;
     bool ignores_old = !replays && (s->has_merged ? past == USER_STATE_IGNORE && !(s->is_restored && has_clock) : !has_clock);
     if (!s->has_merged) {
@@ -270,12 +274,13 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     struct repair_position position;
     uint64_t skipped_at = s->histories[HISTORY_EVENTS].skipped_at;
     while (features_repair(turn->options) && repair_message_next_position(&senders, &position)) {
-        history_hear_position(&s->histories[position.history], turn, &position, MEMBERS_NONE, is_new || (ignores_old && !s->is_restored));
+        history_hear_position(&s->histories[position.history], turn, &position, MEMBERS_NONE,
+                              is_new || (ignores_old && past == USER_STATE_IGNORE && !s->is_restored));
     }
     s->histories[HISTORY_EVENTS].skipped_at = skipped_at; /* this state shows the events that it has made us skip */
     /* A newcomer starts behind these events, so it gets them from the state or never. */
-    struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = is_new || !features_repair(turn->options)};
-    merge_events(&s->events, turn, &state, source);
+    struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = is_first || !features_repair(turn->options)};
+    merge_events(&s->events, turn, &state, source, is_first && !is_new);
     return true;
 }
 

@@ -20,6 +20,7 @@ struct serf {
     uint64_t *seen_messages; /* plain personality: hashes of the last raw messages */
     uint32_t seen_next;
     uint64_t restored_life; /* the last one that the host has restored */
+    uint64_t restored_events; /* so many have our former lives sent */
     bool is_restored; /* the positions of a former run are known */
     bool has_merged; /* the state of another node, in this life */
     uint64_t join_query_time; /* the query clock after the first merge */
