@@ -9,6 +9,7 @@
 #include "cli/plain.h"
 #include "common/input/secret.h"
 #include "common/rpc/fields.h"
+#include "common/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -22,7 +23,6 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#define SECRET_ROOM 4224
 #define CLIENT_WAIT_MS 10000
 
 /* What is set but empty, as in files for containers, is not given. */
@@ -81,19 +81,11 @@ static int connect_to(const struct client *c, const char *address)
 
 static bool handshake(struct client *c)
 {
-    uint8_t room[SECRET_ROOM];
-    struct writer w = writer_of(room, sizeof room);
-    fields_write(&w, FIELDS(field_uint("Version", 1)));
-    if (!client_ask(c, "handshake", writer_bytes(&w))) {
+    if (!client_ask_fields(c, "handshake", FIELDS(field_uint("Version", 1)))) {
         return false;
     }
     const char *token = token_of();
-    if (token == NULL || token[0] == 0) {
-        return true;
-    }
-    w = writer_of(room, sizeof room);
-    fields_write(&w, FIELDS(field_str("AuthKey", token)));
-    return client_ask(c, "auth", writer_bytes(&w));
+    return token == NULL || token[0] == 0 || client_ask_fields(c, "auth", FIELDS(field_str("AuthKey", token)));
 }
 
 static bool connect_and_greet(struct client *c)
@@ -115,6 +107,21 @@ bool client_open(struct client *c)
 {
     *c = (struct client){.wait_ms = CLIENT_WAIT_MS};
     return connect_and_greet(c);
+}
+
+static struct client own = {.rpc.fd = -1};
+
+struct client *client_connect(void)
+{
+    if (!client_open(&own)) {
+        exit(EXIT_FAILED);
+    }
+    return &own;
+}
+
+void client_hang_up(void)
+{
+    client_close(&own);
 }
 
 bool client_reopen(struct client *c, int wait_ms)
@@ -146,34 +153,22 @@ void client_close(struct client *c)
 /* True if all went well, else false after saying why. */
 static bool judge(const struct client *c, enum rpc_result result, bool is_quiet)
 {
-    if (c->is_mute) {
+    static const char *const texts[] = {
+        [RPC_GARBLED] = "the answer is not valid RPC: is that an agent's RPC address?",
+        [RPC_DEAF] = "the agent does not accept the request",
+        [RPC_CUT] = "the agent closed the connection",
+        [RPC_NO_MEMORY] = "out of memory",
+    };
+    if (result == RPC_DONE || c->is_mute || (result == RPC_ENDED && is_quiet)) {
         return result == RPC_DONE;
     }
-    switch (result) {
-    case RPC_DONE:
-        return true;
-    case RPC_SILENT:
-        command_fail("no answer from the agent within %d s", c->wait_ms / 1000);
-        break;
-    case RPC_ENDED:
-        if (!is_quiet) {
-            command_fail("the agent closed the connection without an answer%s", c->closed_hint == NULL ? "" : c->closed_hint);
-        }
-        break;
-    case RPC_GARBLED:
-        command_fail("the answer is not valid RPC: is that an agent's RPC address?");
-        break;
-    case RPC_DEAF:
-        command_fail("the agent does not accept the request");
-        break;
-    case RPC_CUT:
-        command_fail("the agent closed the connection");
-        break;
-    case RPC_NO_MEMORY:
-        command_fail("out of memory");
-        break;
+    if (result == RPC_SILENT) {
+        return COMMAND_FAIL_FALSE("no answer from the agent within %d s", c->wait_ms / 1000);
     }
-    return false;
+    if (result == RPC_ENDED) {
+        return COMMAND_FAIL_FALSE("the agent closed the connection without an answer%s", c->closed_hint == NULL ? "" : c->closed_hint);
+    }
+    return COMMAND_FAIL_FALSE("%s", texts[result]);
 }
 
 bool client_send(struct client *c, const char *command, struct hearsay_bytes body)
@@ -198,9 +193,8 @@ bool client_header(struct client *c, uint64_t *seq, char *error, size_t size, bo
     if (!client_next(c, &object, is_quiet)) {
         return false;
     }
-    struct reader r = reader_of(object);
     *seq = 0;
-    bool is_header = FIELDS_READ(&r, INTO("Error", &text), INTO("Seq", seq));
+    bool is_header = ANSWER_READ(object, INTO("Error", &text), INTO("Seq", seq));
     plain_into(error, size, text);
     return judge(c, is_header ? RPC_DONE : RPC_GARBLED, false);
 }
@@ -237,10 +231,7 @@ bool client_ask(struct client *c, const char *command, struct hearsay_bytes body
 bool client_send_fields(struct client *c, const char *command, const struct field *fields)
 {
     size_t size = fields_size(fields);
-    struct writer w = writer_of(malloc(size), size);
-    if (w.data == NULL) {
-        return judge(c, RPC_NO_MEMORY, false);
-    }
+    struct writer w = writer_of(must(malloc(size)), size);
     fields_write(&w, fields);
     bool is_sent = client_send(c, command, writer_bytes(&w));
     free(w.data);
@@ -254,8 +245,5 @@ bool client_ask_fields(struct client *c, const char *command, const struct field
 
 int client_run(void)
 {
-    struct client client;
-    int result = client_open(&client) ? command_running->talk(&client) : EXIT_FAILED;
-    client_close(&client);
-    return result;
+    return command_running->talk(client_connect());
 }

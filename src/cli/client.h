@@ -20,6 +20,9 @@ struct client {
 
 /* Connects to --rpc-addr and is ready to ask. False after saying why. */
 bool client_open(struct client *c);
+/* The same for the command's one connection, which lasts until client_hang_up. If it fails, the program ends with EXIT_FAILED. */
+struct client *client_connect(void);
+void client_hang_up(void);
 /* Connects again, for a command that outlives its agent. From now on it prints no failures, and waits wait_ms at most. */
 bool client_reopen(struct client *c, int wait_ms);
 /* Waits so long for something to read. False if nothing came. */
@@ -39,7 +42,9 @@ bool client_ask(struct client *c, const char *command, struct hearsay_bytes body
 /* As client_send and client_ask, for a body of any size. */
 bool client_send_fields(struct client *c, const char *command, const struct field *fields);
 bool client_ask_fields(struct client *c, const char *command, const struct field *fields);
-/* Connects, calls the running command's talk, and hangs up. Returns the exit code. */
+/* As FIELDS_READ, for a whole object. */
+#define ANSWER_READ(object, ...) FIELDS_READ((struct reader[]){reader_of(object)}, __VA_ARGS__)
+/* Connects and calls the running command's talk. Returns the exit code. */
 int client_run(void);
 
 #endif

@@ -248,18 +248,18 @@ int command_read_flags(const struct command *command, int argc, char **argv)
 int command_run(const struct command *command, int argc, char **argv)
 {
     bool wants_help = false;
-    int count;
+    int count, least = command->run_one != NULL ? 1 : command->least, most = command->run_one != NULL ? 1 : command->most;
     command_running = command;
     int result = read_line(command, argc, argv, &count, &wants_help);
     if (wants_help) {
         help(command, stdout);
         return EXIT_DONE;
     }
-    if (result == EXIT_DONE && count < command->least) {
+    if (result == EXIT_DONE && count < least) {
         result = wrong_usage(command, "an argument is missing", NULL);
     }
-    if (result == EXIT_DONE && command->most >= 0 && count > command->most) {
-        result = wrong_usage(command, "unexpected argument", argv[command->most + 1]);
+    if (result == EXIT_DONE && most >= 0 && count > most) {
+        result = wrong_usage(command, "unexpected argument", argv[most + 1]);
     }
     if (result == EXIT_DONE && command_format(command_format_word, &command_is_json)) {
         result = command->run_bare != NULL  ? command->run_bare()

@@ -47,10 +47,10 @@ struct command {
     const char *text;    /* what it does, and an example */
     const struct flag *flags; /* ends with name NULL */
     int least, most;     /* arguments after the flags; most -1 = any number */
-    bool flags_anywhere; /* what looks like a flag behind an argument must be one; Serf's commands take it for an argument */
+    bool flags_anywhere; /* what looks like a flag is one, even where a further argument fits; Serf's commands take it for that */
     int (*run)(int count, char **arguments);
     int (*run_bare)(void);              /* instead of run, for a command without arguments */
-    int (*run_one)(char *argument);     /* instead of run, for a command with exactly one */
+    int (*run_one)(char *argument);     /* instead of run, for a command with exactly one; it needs no least and most */
     int (*talk)(struct client *client); /* with client_run as run_bare */
 };
 

@@ -197,6 +197,5 @@ const struct command command_debug = {
             "    hearsay debug support.tar.gz\n",
     .flags = command_rpc_flags,
     .most = 1,
-    .flags_anywhere = true,
     .run = run,
 };

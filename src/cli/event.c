@@ -15,48 +15,30 @@
 
 static bool coalesce = true, is_large;
 
-/* Of so many members alive so many are known to hear of it, the agent itself included. */
-static bool read_audience(struct client *client, uint64_t *able, uint64_t *alive)
-{
-    struct hearsay_bytes object;
-    *able = *alive = 0;
-    if (!client_next(client, &object, false)) {
-        return false;
-    }
-    struct reader r = reader_of(object);
-    return FIELDS_READ(&r, INTO("Hearsay", able), INTO("Alive", alive));
-}
-
 /* The payload is the content of a file. */
 static int run_large(const char *name, const char *path)
 {
-    struct hearsay_bytes payload;
-    struct client client;
-    uint64_t able = 0, alive = 0;
+    struct hearsay_bytes payload, answer;
+    uint64_t able = 0, alive = 0; /* of so many members alive so many are known to hear of it, the agent itself included */
     if (!value_file(path, &payload)) {
         return EXIT_FAILED;
     }
-    int result = EXIT_FAILED;
-    if (client_open(&client)) {
-        client.unsupported = "this agent does not support large events: it is a Serf agent, or an older hearsay";
-        if (client_ask_fields(&client, "event-large", FIELDS(field_str("Name", name), field_bin("Payload", payload))) &&
-            read_audience(&client, &able, &alive)) {
-            printf("Event '%s' of %zu bytes dispatched: %llu of %llu members alive are known to be hearsay agents and fetch it; Serf agents do not "
-                   "receive it\n",
-                   name, payload.size, (unsigned long long)able, (unsigned long long)alive);
-            result = EXIT_DONE;
-        }
-        client_close(&client);
+    struct client *client = client_connect();
+    client->unsupported = "this agent does not support large events: it is a Serf agent, or an older hearsay";
+    if (!client_ask_fields(client, "event-large", FIELDS(field_str("Name", name), field_bin("Payload", payload))) ||
+        !client_next(client, &answer, false) || !ANSWER_READ(answer, INTO("Hearsay", &able), INTO("Alive", &alive))) {
+        return EXIT_FAILED;
     }
-    free((void *)(uintptr_t)payload.data);
-    return result;
+    printf("Event '%s' of %zu bytes dispatched: %llu of %llu members alive are known to be hearsay agents and fetch it; Serf agents do not "
+           "receive it\n",
+           name, payload.size, (unsigned long long)able, (unsigned long long)alive);
+    return EXIT_DONE;
 }
 
 static int run(int count, char **arguments)
 {
     static uint8_t room[ROOM];
     struct writer w = writer_of(room, sizeof room);
-    struct client client;
     const char *payload = count > 1 ? arguments[1] : "";
     if (is_large) {
         return count > 1 ? run_large(arguments[0], payload) : COMMAND_USAGE("--large needs a file, or - for standard input");
@@ -65,11 +47,7 @@ static int run(int count, char **arguments)
     if (w.is_full) {
         return command_fail("the payload has %zu bytes; name and payload may have 472 together by default. Send more with --large", strlen(payload));
     }
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    bool done = client_ask(&client, "event", writer_bytes(&w));
-    client_close(&client);
+    bool done = client_ask(client_connect(), "event", writer_bytes(&w));
     if (done) {
         printf("Event '%s' dispatched! Coalescing enabled: %s\n", arguments[0], coalesce ? "true" : "false");
     }

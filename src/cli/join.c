@@ -48,7 +48,6 @@ static int run(int count, char **arguments)
 {
     uint8_t room[ROOM], peer_room[ROOM];
     struct writer w = writer_of(room, sizeof room), peers = writer_of(peer_room, sizeof peer_room);
-    struct client client;
     char error[1024];
     uint64_t seq;
     for (int i = 0; i < count; i++) {
@@ -59,25 +58,20 @@ static int run(int count, char **arguments)
     if (w.is_full || peers.is_full) {
         return command_fail("too many addresses");
     }
-    if (!client_open(&client)) {
+    struct client *client = client_connect();
+    client->wait_ms = JOIN_WAIT_MS;
+    if (!client_send(client, "join", writer_bytes(&w)) || !client_header(client, &seq, error, sizeof error, false)) {
         return EXIT_FAILED;
     }
-    client.wait_ms = JOIN_WAIT_MS;
-    int result = EXIT_FAILED;
-    if (client_send(&client, "join", writer_bytes(&w)) && client_header(&client, &seq, error, sizeof error, false)) {
-        if (error[0] != 0) {
-            squeeze(error);
-            command_fail("could not join: %s", error);
-        } else {
-            int number = contacted(&client);
-            if (number >= 0) {
-                printf("Successfully joined cluster by contacting %d nodes.\n", number);
-                result = EXIT_DONE;
-            }
-        }
+    if (error[0] != 0) {
+        squeeze(error);
+        return command_fail("could not join: %s", error);
     }
-    client_close(&client);
-    return result;
+    int number = contacted(client);
+    if (number >= 0) {
+        printf("Successfully joined cluster by contacting %d nodes.\n", number);
+    }
+    return number >= 0 ? EXIT_DONE : EXIT_FAILED;
 }
 
 static const struct flag flags[] = {

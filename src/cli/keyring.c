@@ -9,6 +9,7 @@
 #include "cli/plain.h"
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
+#include "common/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,20 +28,15 @@ enum values { NAMES_ONLY, TEXTS, COUNTS };
 static bool read_pairs(struct reader r, struct keyring_pair **pairs, size_t *count, enum values values)
 {
     uint32_t left = values == NAMES_ONLY ? msgpack_get_array(&r) : msgpack_get_map(&r);
-    *pairs = left > reader_left(&r) ? NULL : calloc(left + 1, sizeof **pairs);
-    for (; *pairs != NULL && left > 0 && !r.is_bad; left--) {
+    *pairs = must(calloc(left + 1, sizeof **pairs));
+    for (; left > 0 && !r.is_bad; left--) {
         struct keyring_pair *pair = &(*pairs)[(*count)++];
         pair->name = plain_tame_copy(msgpack_get_raw(&r));
         pair->text = values == TEXTS ? plain_tame_copy(msgpack_get_raw(&r)) : NULL;
         pair->count = values == COUNTS ? (uint32_t)msgpack_get_uint(&r, UINT32_MAX) : 0;
-        if (pair->name == NULL || (values == TEXTS && pair->text == NULL)) {
-            return false;
-        }
     }
-    if (*pairs != NULL) {
-        qsort(*pairs, *count, sizeof **pairs, by_name);
-    }
-    return *pairs != NULL && !r.is_bad;
+    qsort(*pairs, *count, sizeof **pairs, by_name);
+    return !r.is_bad;
 }
 
 static bool read_answer(struct hearsay_bytes object, struct keyring *k)

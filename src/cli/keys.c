@@ -9,6 +9,7 @@
 #include "cli/plain.h"
 #include "cli/rotation.h"
 #include "core/base/base64.h"
+#include "common/input/secret.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -161,17 +162,13 @@ static bool choose(int count, char **arguments, const struct deed **deed, char *
 static int run(int count, char **arguments)
 {
     const struct deed *deed;
-    struct client client;
     char *key;
-    if (!choose(count, arguments, &deed, &key) || !client_open(&client)) {
+    if (!choose(count, arguments, &deed, &key)) {
         return EXIT_FAILED;
     }
-    int result = deed->command == NULL ? rotate(&client, key) : run_deed(&client, deed, key, command_is_json && deed == &deeds[3]);
-    if (key != NULL) {
-        memory_wipe(key, strlen(key));
-        free(key);
-    }
-    client_close(&client);
+    struct client *client = client_connect();
+    int result = deed->command == NULL ? rotate(client, key) : run_deed(client, deed, key, command_is_json && deed == &deeds[3]);
+    secret_forget(key);
     return result;
 }
 

@@ -35,25 +35,20 @@ static bool put_request(struct writer *w)
         return false;
     }
     fields_write(w, FIELDS(field_str("Name", name), field_str("Status", status), field_encoded("Tags", writer_bytes(&filters))));
-    if (w->is_full || filters.is_full) {
-        command_fail("the filters are too long");
-    }
-    return !w->is_full && !filters.is_full;
+    return (!w->is_full && !filters.is_full) || COMMAND_FAIL_FALSE("the filters are too long");
 }
 
 static int run(void)
 {
     static uint8_t room[ROOM];
     struct writer w = writer_of(room, sizeof room);
-    struct client client;
     struct roster roster;
-    if (!put_request(&w) || !client_open(&client)) {
+    if (!put_request(&w)) {
         return EXIT_FAILED;
     }
-    client.closed_hint = "; is one of the regular expressions wrong?";
-    bool is_told = roster_ask(&roster, &client, "members-filtered", writer_bytes(&w));
-    client_close(&client);
-    if (!is_told) {
+    struct client *client = client_connect();
+    client->closed_hint = "; is one of the regular expressions wrong?";
+    if (!roster_ask(&roster, client, "members-filtered", writer_bytes(&w))) {
         return EXIT_FAILED;
     }
     if (command_is_json) {

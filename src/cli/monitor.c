@@ -60,14 +60,6 @@ static void print_log(struct hearsay_bytes object)
     putchar('\n');
 }
 
-static bool subscribe(struct client *client, const char *command, const char *key, const char *value)
-{
-    uint8_t room[256];
-    struct writer w = writer_of(room, sizeof room);
-    fields_write(&w, FIELDS(field_str(key, value)));
-    return client_send(client, command, writer_bytes(&w));
-}
-
 /* Subscriptions are confirmed between the records of others. */
 static int watch(struct client *client, uint64_t stream, uint64_t monitor)
 {
@@ -102,7 +94,8 @@ static int watch(struct client *client, uint64_t stream, uint64_t monitor)
 static int talk(struct client *client)
 {
     client->wait_ms = -1;
-    bool is_sent = subscribe(client, "stream", "Type", "*") && subscribe(client, "monitor", "LogLevel", level);
+    bool is_sent = client_send_fields(client, "stream", FIELDS(field_str("Type", "*"))) &&
+                   client_send_fields(client, "monitor", FIELDS(field_str("LogLevel", level)));
     return is_sent ? watch(client, client->rpc.seq - 1, client->rpc.seq) : EXIT_FAILED;
 }
 

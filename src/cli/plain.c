@@ -5,6 +5,7 @@
 #include "cli/plain.h"
 
 #include "common/escape.h"
+#include "common/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -31,10 +32,8 @@ void plain_into(char *out, size_t size, struct hearsay_bytes bytes)
 char *plain_copy(struct hearsay_bytes bytes)
 {
     size_t size = bytes.size * 3 + 1;
-    char *text = malloc(size);
-    if (text != NULL) {
-        plain_into(text, size, bytes);
-    }
+    char *text = must(malloc(size));
+    plain_into(text, size, bytes);
     return text;
 }
 
@@ -51,18 +50,14 @@ void plain_tame_lines(char *text)
 char *plain_tame_copy(struct hearsay_bytes bytes)
 {
     char *text = plain_copy(bytes);
-    if (text != NULL) {
-        plain_tame(text);
-    }
+    plain_tame(text);
     return text;
 }
 
 void plain_print_tame(struct hearsay_bytes bytes)
 {
     char *text = plain_tame_copy(bytes);
-    if (text != NULL) {
-        fputs(text, stdout);
-    }
+    fputs(text, stdout);
     free(text);
 }
 

@@ -11,7 +11,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-/* An owned copy where every byte that is not UTF-8, and NUL, is replaced by U+FFFD. NULL when out of memory. */
+/* An owned copy where every byte that is not UTF-8, and NUL, is replaced by U+FFFD. */
 char *plain_copy(struct hearsay_bytes bytes);
 /* The same into memory of the caller, cut at a whole character. */
 void plain_into(char *out, size_t size, struct hearsay_bytes bytes);

@@ -79,14 +79,6 @@ bool query_send(struct client *client, const struct query *q)
     return client_ask(client, "query", writer_bytes(&w));
 }
 
-/* One record of the answers. Type is "ack", "response", "too-large" or "done". */
-static bool read_record(struct hearsay_bytes object, struct hearsay_bytes *type, struct hearsay_bytes *from, struct hearsay_bytes *payload)
-{
-    struct reader r = reader_of(object);
-    *type = *from = *payload = bytes_of(NULL, 0);
-    return FIELDS_READ(&r, INTO("Type", type), INTO("From", from), INTO("Payload", payload));
-}
-
 /* Waits for the next record. False if nobody is left who could cause one. */
 static bool is_more_coming(struct client *client, struct awaited *awaited, uint64_t began_at)
 {
@@ -116,7 +108,7 @@ static bool read_answers(struct client *client, const struct query *q, struct aw
     uint64_t seq;
     client->wait_ms = q->timeout_ms > 0 && q->timeout_ms < INT32_MAX - 10000 ? (int)q->timeout_ms + 10000 : DEFAULT_WAIT_MS;
     while (is_more_coming(client, awaited, began_at)) {
-        struct hearsay_bytes object, type, from, payload;
+        struct hearsay_bytes object, type = {0}, from = {0}, payload = {0}; /* type is "ack", "response", "too-large" or "done" */
         if (!client_header(client, &seq, error, sizeof error, false)) {
             return false;
         }
@@ -126,7 +118,7 @@ static bool read_answers(struct client *client, const struct query *q, struct aw
         if (!client_next(client, &object, false)) {
             return false;
         }
-        if (!read_record(object, &type, &from, &payload)) {
+        if (!ANSWER_READ(object, INTO("Type", &type), INTO("From", &from), INTO("Payload", &payload))) {
             return COMMAND_FAIL_FALSE("the agent sent an invalid answer");
         }
         if (msgpack_is(type, "done")) {
@@ -180,9 +172,9 @@ static void on_ack(void *context, struct hearsay_bytes from)
     struct tally *tally = context;
     char *name = plain_copy(from);
     tally->acks++;
-    if (name != NULL && command_is_json) {
+    if (command_is_json) {
         json_item_str(&tally->acked, name);
-    } else if (name != NULL) {
+    } else {
         plain_tame(name);
         printf("Ack from '%s'\n", name);
         fflush(stdout);
@@ -195,9 +187,9 @@ static void on_answer(void *context, struct hearsay_bytes from, struct hearsay_b
     struct tally *tally = context;
     char *name = plain_copy(from), *text = plain_copy(payload);
     tally->answers++;
-    if (name != NULL && text != NULL && command_is_json) {
+    if (command_is_json) {
         lists_set_tag(&tally->answered, name, text);
-    } else if (name != NULL && text != NULL) {
+    } else {
         size_t length = strlen(text);
         if (length > 0 && text[length - 1] == '\n') {
             text[length - 1] = 0;
@@ -250,17 +242,13 @@ static bool read_numbers(struct query *q)
 
 static int ask(const struct query *q, struct tally *tally)
 {
-    struct client client;
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    bool done = query_send(&client, q);
+    struct client *client = client_connect();
+    bool done = query_send(client, q);
     if (done && !command_is_json) {
         printf("Query '%s' dispatched\n", q->name);
         fflush(stdout);
     }
-    done = done && query_wait(&client, q);
-    client_close(&client);
+    done = done && query_wait(client, q);
     if (done) {
         show_totals(tally);
     }

@@ -6,6 +6,7 @@
 #include "cli/plain.h"
 #include "cli/query.h"
 #include "cli/roster.h"
+#include "common/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -44,14 +45,8 @@ static bool is_alive(const struct roster *roster, const char *name)
 static void on_ack(void *context, struct hearsay_bytes from)
 {
     struct test *test = context;
-    char *name = plain_tame_copy(from), **grown = realloc(test->names, (test->count + 1) * sizeof *grown);
-    if (grown != NULL) {
-        test->names = grown;
-    }
-    if (name == NULL || grown == NULL) {
-        free(name);
-        return;
-    }
+    char *name = plain_tame_copy(from);
+    test->names = must(realloc(test->names, (test->count + 1) * sizeof *test->names));
     if (is_verbose) {
         printf("\tAck from '%s'\n", name);
         fflush(stdout);

@@ -17,17 +17,16 @@ static int talk(struct client *client)
     char text[1024];
     client->wait_ms = RELOAD_WAIT_MS;
     client->unsupported = "this agent reloads only on SIGHUP: send it that signal";
-    bool is_done = client_ask(client, "reload", bytes_of(NULL, 0)) && client_next(client, &answer, false);
-    if (is_done) {
-        struct reader r = reader_of(answer);
-        puts("Configuration reloaded");
-        if (FIELDS_READ(&r, INTO("Waiting", &waiting)) && waiting.size > 0) {
-            plain_into(text, sizeof text, waiting);
-            plain_tame(text);
-            printf("%s Restart it.\n", text);
-        }
+    if (!client_ask(client, "reload", bytes_of(NULL, 0)) || !client_next(client, &answer, false)) {
+        return EXIT_FAILED;
     }
-    return is_done ? EXIT_DONE : EXIT_FAILED;
+    puts("Configuration reloaded");
+    if (ANSWER_READ(answer, INTO("Waiting", &waiting)) && waiting.size > 0) {
+        plain_into(text, sizeof text, waiting);
+        plain_tame(text);
+        printf("%s Restart it.\n", text);
+    }
+    return EXIT_DONE;
 }
 
 const struct command command_reload = {

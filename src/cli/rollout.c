@@ -37,8 +37,7 @@ bool rollout_ask(struct rollout *r, const char *request, const struct field *fie
     if (!client_ask_fields(&r->client, request, fields) || !client_next(&r->client, &answer, false)) {
         return false;
     }
-    struct reader reader = reader_of(answer);
-    (void)FIELDS_READ(&reader, INTO("Item", &id), INTO("Warning", &warning));
+    (void)ANSWER_READ(answer, INTO("Item", &id), INTO("Warning", &warning));
     if (warning.size > 0 && !r->has_warned) {
         r->has_warned = true;
         fprintf(stderr, "warning: %.*s\n", (int)warning.size, (const char *)warning.data);

@@ -27,38 +27,21 @@ static void insert_tag(struct roster_member *m, char *key, char *value)
     m->values[at] = value;
 }
 
-static bool read_tags(struct roster_member *m, struct reader *r)
+static void read_tags(struct roster_member *m, struct reader *r)
 {
+    struct text joined = {0};
     uint32_t count = msgpack_get_map(r);
-    if (count > reader_left(r)) {
-        return false;
+    m->keys = must(calloc(count + 1, sizeof *m->keys));
+    m->values = must(calloc(count + 1, sizeof *m->values));
+    for (uint32_t i = 0; i < count; i++) {
+        char *key = plain_copy(msgpack_get_raw(r));
+        insert_tag(m, key, plain_copy(msgpack_get_raw(r)));
     }
-    m->keys = calloc(count + 1, sizeof *m->keys);
-    m->values = calloc(count + 1, sizeof *m->values);
-    for (uint32_t i = 0; i < count && m->keys != NULL && m->values != NULL; i++) {
-        char *key = plain_copy(msgpack_get_raw(r)), *value = plain_copy(msgpack_get_raw(r));
-        if (key == NULL || value == NULL) {
-            free(key);
-            free(value);
-            return false;
-        }
-        insert_tag(m, key, value);
+    text_puts(&joined, "");
+    for (size_t i = 0; i < count; i++) {
+        text_printf(&joined, "%s%s=%s", i == 0 ? "" : ",", m->keys[i], m->values[i]);
     }
-    return m->keys != NULL && m->values != NULL;
-}
-
-static bool join_tags(struct roster_member *m)
-{
-    size_t size = 1;
-    for (size_t i = 0; i < m->tag_count; i++) {
-        size += strlen(m->keys[i]) + strlen(m->values[i]) + 2;
-    }
-    m->tags = calloc(1, size);
-    for (size_t i = 0; i < m->tag_count && m->tags != NULL; i++) {
-        size_t used = strlen(m->tags);
-        snprintf(m->tags + used, size - used, "%s%s=%s", i == 0 ? "" : ",", m->keys[i], m->values[i]);
-    }
-    return m->tags != NULL;
+    m->tags = joined.data;
 }
 
 static bool read_member(struct roster_member *m, struct reader *r)
@@ -77,7 +60,8 @@ static bool read_member(struct roster_member *m, struct reader *r)
     hearsay_address_text(&address, m->address, sizeof m->address);
     m->name = plain_copy(name);
     m->status = plain_copy(status);
-    return !ip.is_bad && m->name != NULL && m->status != NULL && read_tags(m, &tags) && join_tags(m);
+    read_tags(m, &tags);
+    return !ip.is_bad;
 }
 
 /* Reads {Members [..]}. */
@@ -89,18 +73,18 @@ static bool read_members(struct roster *roster, struct hearsay_bytes object)
         return false;
     }
     uint32_t count = msgpack_get_array(&r);
-    if (r.is_bad || count > reader_left(&r)) {
+    if (r.is_bad) {
         return false;
     }
-    roster->at = calloc(count + 1, sizeof *roster->at);
-    for (uint32_t i = 0; i < count && roster->at != NULL; i++) {
+    roster->at = must(calloc(count + 1, sizeof *roster->at));
+    for (uint32_t i = 0; i < count; i++) {
         roster->count++;
         if (!read_member(&roster->at[i], &r)) {
             roster_free(roster);
             return false;
         }
     }
-    return roster->at != NULL;
+    return true;
 }
 
 bool roster_ask(struct roster *roster, struct client *client, const char *command, struct hearsay_bytes body)
@@ -109,10 +93,7 @@ bool roster_ask(struct roster *roster, struct client *client, const char *comman
     if (!client_ask(client, command, body) || !client_next(client, &object, false)) {
         return false;
     }
-    if (!read_members(roster, object)) {
-        return COMMAND_FAIL_FALSE("the agent sent an invalid list of members");
-    }
-    return true;
+    return read_members(roster, object) || COMMAND_FAIL_FALSE("the agent sent an invalid list of members");
 }
 
 void roster_free(struct roster *roster)

@@ -75,8 +75,7 @@ static char *name_of_agent(struct client *client)
     if (!client_ask(client, "stats", bytes_of(NULL, 0)) || !client_next(client, &object, false)) {
         return NULL;
     }
-    struct reader r = reader_of(object);
-    if (!FIELDS_READ(&r, INTO("agent", &agent)) || !FIELDS_READ(&agent, INTO("name", &name)) || name.data == NULL) {
+    if (!ANSWER_READ(object, INTO("agent", &agent)) || !FIELDS_READ(&agent, INTO("name", &name)) || name.data == NULL) {
         command_fail("the agent did not send its name");
         return NULL;
     }
@@ -109,17 +108,10 @@ static int estimate(struct client *client, char *a, char *b)
 
 static int run(int count, char **arguments)
 {
-    struct client client;
-    int result = EXIT_FAILED;
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    char *own = count == 1 ? name_of_agent(&client) : NULL;
-    if (count == 2 || own != NULL) {
-        result = estimate(&client, arguments[0], own != NULL ? own : arguments[1]);
-    }
+    struct client *client = client_connect();
+    char *own = count == 1 ? name_of_agent(client) : NULL;
+    int result = count == 2 || own != NULL ? estimate(client, arguments[0], own != NULL ? own : arguments[1]) : EXIT_FAILED;
     free(own);
-    client_close(&client);
     return result;
 }
 

@@ -53,7 +53,7 @@ static bool read_nodes(struct reader *r, struct spread *s)
         h->name = plain_copy(name);
         h->from = plain_copy(from);
         h->how = plain_copy(how);
-        if (name.data == NULL || from.data == NULL || how.data == NULL || h->name == NULL || h->from == NULL || h->how == NULL) {
+        if (name.data == NULL || from.data == NULL || how.data == NULL) {
             return false;
         }
     }
@@ -68,7 +68,7 @@ static bool read_spread(struct spread *s, struct hearsay_bytes object)
                                INTO("Answered", &s->answered), INTO("Hops", &s->hops), INTO("HalfUs", &s->half_us), INTO("MostUs", &s->most_us),
                                INTO("AllUs", &s->all_us), INTO("MovedUs", &s->moved_us), INTO("IsOrigin", &s->has_origin), INTO("Nodes", &nodes));
     s->name = plain_copy(name);
-    is_read = is_read && name.data != NULL && s->name != NULL && (nodes.at == NULL || read_nodes(&nodes, s));
+    is_read = is_read && name.data != NULL && (nodes.at == NULL || read_nodes(&nodes, s));
     s->has_origin &= s->count > 0;
     return is_read;
 }
@@ -231,7 +231,6 @@ static int show(struct client *client)
 
 static int run(int count, char **arguments)
 {
-    struct client client;
     uint64_t ltime = 0;
     if (ltime_word != NULL) {
         size_t length = strspn(ltime_word, "0123456789");
@@ -240,13 +239,8 @@ static int run(int count, char **arguments)
         }
         ltime = strtoull(ltime_word, NULL, 10);
     }
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    int result = ask(&client, count > 0 ? arguments[0] : "", ltime);
-    result = result == EXIT_DONE ? show(&client) : result;
-    client_close(&client);
-    return result;
+    struct client *client = client_connect();
+    return ask(client, count > 0 ? arguments[0] : "", ltime) == EXIT_DONE ? show(client) : EXIT_FAILED;
 }
 
 static const struct flag flags[] = {
@@ -267,6 +261,5 @@ const struct command command_spread = {
         "    hearsay spread deploy\n",
     .flags = flags,
     .most = 1,
-    .flags_anywhere = true,
     .run = run,
 };

@@ -26,8 +26,7 @@ static json_t *ask_for_json(struct client *client, const char *command, const st
     if (!client_ask_fields(client, command, fields) || !client_next(client, &object, false)) {
         return NULL;
     }
-    struct reader r = reader_of(object);
-    bool is_read = FIELDS_READ(&r, INTO("Content", &content), INTO("Services", &content));
+    bool is_read = ANSWER_READ(object, INTO("Content", &content), INTO("Services", &content));
     json_t *json = is_read ? json_loadb((const char *)content.data, content.size, JSON_ALLOW_NUL, NULL) : NULL;
     if (json == NULL) {
         command_fail("the agent sent an invalid answer");
@@ -167,7 +166,6 @@ static int run_status(struct client *client)
 {
     client->unsupported = "this agent keeps no list of problems: ask a newer hearsay agent, or run `hearsay doctor`";
     json_t *status = ask_for_status(client);
-    client_close(client);
     if (status == NULL) {
         return EXIT_FAILED;
     }

@@ -49,20 +49,19 @@ static int run(void)
 {
     static uint8_t room[ROOM];
     struct writer w = writer_of(room, sizeof room);
-    struct client client;
     if (set.count == 0 && gone.count == 0) {
         return COMMAND_USAGE("nothing to change: give --set key=value or --delete key");
     }
-    if (!put_request(&w) || !client_open(&client)) {
+    if (!put_request(&w)) {
         return EXIT_FAILED;
     }
-    bool done = client_ask(&client, "tags", writer_bytes(&w));
-    if (done) {
-        puts("Successfully updated agent tags");
-        say_if_not_kept(&client);
+    struct client *client = client_connect();
+    if (!client_ask(client, "tags", writer_bytes(&w))) {
+        return EXIT_FAILED;
     }
-    client_close(&client);
-    return done ? EXIT_DONE : EXIT_FAILED;
+    puts("Successfully updated agent tags");
+    say_if_not_kept(client);
+    return EXIT_DONE;
 }
 
 static const struct flag flags[] = {

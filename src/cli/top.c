@@ -34,7 +34,7 @@ static bool is_once;
 static const char *sort_word = "status", *filter_word = "";
 
 struct top {
-    struct client client;
+    struct client *client;
     struct overview now;
     struct overview before; /* only its figures: rates are differences */
     bool has_before, is_terminal, is_typing, is_quitting, is_asked;
@@ -66,14 +66,7 @@ __attribute__((format(printf, 3, 4))) static void put_line(struct top *t, const 
     }
     style = t->is_lost && t->lines > 0 ? "\033[2m" : style;
     t->lines++;
-    if (t->is_terminal && style[0] != '\0') {
-        text_put(&t->screen, style, strlen(style));
-    }
-    text_put(&t->screen, text, size);
-    if (t->is_terminal) {
-        text_put(&t->screen, "\033[0m\033[K\r", 8);
-    }
-    text_put(&t->screen, "\n", 1);
+    text_printf(&t->screen, "%s%.*s%s\n", t->is_terminal ? style : "", (int)size, text, t->is_terminal ? "\033[0m\033[K\r" : "");
 }
 
 static double rate(const struct top *t, uint64_t now, uint64_t before)
@@ -267,10 +260,7 @@ static void put_members(struct top *t)
     if (!t->is_terminal) {
         return;
     }
-    text_put(&t->screen, "\033[J", 3);
-    char place[32];
-    snprintf(place, sizeof place, "\033[%d;1H", t->height);
-    text_put(&t->screen, place, strlen(place));
+    text_printf(&t->screen, "\033[J\033[%d;1H", t->height);
     char text[LINE_MAX_BYTES];
     if (t->is_typing) {
         snprintf(text, sizeof text, "filter: %s_", t->filter);
@@ -279,9 +269,7 @@ static void put_members(struct top *t)
                  printed == 0 ? 0 : t->first + 1, t->first + printed, shown, overview_orders[t->order], t->filter[0] != '\0' ? ", with " : "",
                  t->filter);
     }
-    text_put(&t->screen, "\033[2m", 4);
-    text_put(&t->screen, text, columns_cut(text, t->width > 0 ? t->width - 1 : 0));
-    text_put(&t->screen, "\033[0m\033[K", 7);
+    text_printf(&t->screen, "\033[2m%.*s\033[0m\033[K", (int)columns_cut(text, t->width > 0 ? t->width - 1 : 0), text);
 }
 
 static void show(struct top *t)
@@ -293,7 +281,7 @@ static void show(struct top *t)
         bool is_known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &room) == 0 && room.ws_col > 0 && room.ws_row > 0;
         t->width = is_known ? room.ws_col : 80;
         t->height = is_known ? room.ws_row : 24;
-        text_put(&t->screen, "\033[H", 3);
+        text_puts(&t->screen, "\033[H");
     }
     overview_sort(&t->now, t->order);
     put_head(t);
@@ -308,7 +296,7 @@ static bool refresh(struct top *t)
 {
     struct hearsay_bytes object;
     struct overview fresh;
-    if (!client_ask(&t->client, "top", bytes_of(NULL, 0)) || !client_next(&t->client, &object, false)) {
+    if (!client_ask(t->client, "top", bytes_of(NULL, 0)) || !client_next(t->client, &object, false)) {
         return false;
     }
     if (!overview_read(&fresh, object)) {
@@ -446,13 +434,13 @@ static void on_keys(struct top *t, const char *keys, size_t size)
 static int follow(struct top *t)
 {
     uint64_t due = 0;
-    t->client.is_mute = true;
-    t->client.wait_ms = REFRESH_MS;
+    t->client->is_mute = true;
+    t->client->wait_ms = REFRESH_MS;
     while (was_ended == 0 && !t->is_quitting) {
         uint64_t now = clock_now_us() / 1000;
         if (now >= due) {
             due = now + REFRESH_MS;
-            t->is_lost = (t->is_lost && !client_reopen(&t->client, REFRESH_MS)) || !refresh(t);
+            t->is_lost = (t->is_lost && !client_reopen(t->client, REFRESH_MS)) || !refresh(t);
         }
         show(t);
         char keys[64];
@@ -495,9 +483,7 @@ static int run(void)
     if (t.is_terminal && (isatty(STDIN_FILENO) == 0 || isatty(STDOUT_FILENO) == 0)) {
         return COMMAND_USAGE("this is not a terminal: use --once or --format json");
     }
-    if (!client_open(&t.client)) {
-        return EXIT_FAILED;
-    }
+    t.client = client_connect();
     int result = EXIT_FAILED;
     if (!t.is_terminal) {
         result = print_once(&t);
@@ -505,7 +491,6 @@ static int run(void)
         result = follow(&t);
         restore_terminal();
     }
-    client_close(&t.client);
     overview_free(&t.now);
     text_deinit(&t.screen);
     return result;

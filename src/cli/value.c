@@ -57,36 +57,17 @@ bool value_span_within(const char *flag, const char *text, uint64_t least_s, uin
     return true;
 }
 
-/* Everything that the stream has, to be freed. False after saying why not. */
-static bool read_all(FILE *in, const char *name, struct hearsay_bytes *value)
-{
-    uint8_t *data = malloc(VALUE_FILE_MAX + 1);
-    if (data == NULL) {
-        return COMMAND_FAIL_FALSE("out of memory");
-    }
-    size_t size = fread(data, 1, VALUE_FILE_MAX + 1, in);
-    if (ferror(in)) {
-        command_fail("cannot read %s: %s", name, strerror(errno));
-    } else if (size > VALUE_FILE_MAX) {
-        command_fail("%s is longer than %u bytes, the most that a value can have", name, VALUE_FILE_MAX);
-    } else {
-        *value = (struct hearsay_bytes){data, size};
-        return true;
-    }
-    free(data);
-    return false;
-}
-
 bool value_file(const char *path, struct hearsay_bytes *value)
 {
-    if (strcmp(path, "-") == 0) {
-        return read_all(stdin, "standard input", value);
+    static uint8_t data[VALUE_FILE_MAX + 1];
+    bool is_stdin = strcmp(path, "-") == 0;
+    const char *name = is_stdin ? "standard input" : path;
+    FILE *in = is_stdin ? stdin : fopen(path, "rb");
+    *value = (struct hearsay_bytes){data, in == NULL ? 0 : fread(data, 1, sizeof data, in)};
+    bool is_read = (in != NULL && !ferror(in)) || COMMAND_FAIL_FALSE("cannot read %s: %s", name, strerror(errno));
+    if (in != NULL && !is_stdin) {
+        fclose(in);
     }
-    FILE *in = fopen(path, "rb");
-    if (in == NULL) {
-        return COMMAND_FAIL_FALSE("cannot read %s: %s", path, strerror(errno));
-    }
-    bool is_read = read_all(in, path, value);
-    fclose(in);
-    return is_read;
+    return is_read && (value->size <= VALUE_FILE_MAX ||
+                       COMMAND_FAIL_FALSE("%s is longer than %u bytes, the most that a value can have", name, VALUE_FILE_MAX));
 }

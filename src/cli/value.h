@@ -17,7 +17,7 @@ bool value_span(const char *flag, const char *text, uint64_t *ms);
 bool value_is_bare(const char *text);
 /* As value_span, from least to most seconds. */
 bool value_span_within(const char *flag, const char *text, uint64_t least_s, uint64_t most_s, uint64_t *ms);
-/* Up to 1 MiB of a file, or of standard input if it is "-", to be freed. */
+/* Up to 1 MiB of a file, or of standard input if it is "-". The bytes stay until the next call. */
 bool value_file(const char *path, struct hearsay_bytes *value);
 
 #endif

@@ -24,35 +24,32 @@ struct decoding {
     unsigned long port; /* 0 = any */
     bool is_json;
     unsigned shown, faults;
-    struct text messages; /* of the datagram at hand, as items of a JSON list */
-    char *text;
-    size_t size;
-    FILE *out; /* writes text */
+    struct text messages; /* of the datagram at hand: lines, or the items of a JSON list */
 };
 
-static void print_field(const struct hearsay_field *f, FILE *out)
+static void print_field(const struct hearsay_field *f, struct text *out)
 {
     char place[64], plain[HEARSAY_NAME_MAX * 3 + 1];
     switch (f->kind) {
     case HEARSAY_FIELD_NUMBER:
-        fprintf(out, " %s=%llu", f->name, (unsigned long long)f->number);
+        text_printf(out, " %s=%llu", f->name, (unsigned long long)f->number);
         break;
     case HEARSAY_FIELD_TEXT:
         plain_into(plain, sizeof plain, f->bytes);
         plain_tame(plain);
-        fprintf(out, " %s=\"%s\"", f->name, plain);
+        text_printf(out, " %s=\"%s\"", f->name, plain);
         break;
     case HEARSAY_FIELD_ADDRESS:
         hearsay_address_text(&f->address, place, sizeof place);
-        fprintf(out, " %s=%s", f->name, place);
+        text_printf(out, " %s=%s", f->name, place);
         break;
     case HEARSAY_FIELD_BYTES:
-        fprintf(out, " %s=", f->name);
+        text_printf(out, " %s=", f->name);
         for (size_t i = 0; i < f->bytes.size && i < BYTES_SHOWN; i++) {
-            fprintf(out, "%02x", f->bytes.data[i]);
+            text_printf(out, "%02x", f->bytes.data[i]);
         }
         if (f->bytes.size > BYTES_SHOWN) {
-            fprintf(out, "… (%zu bytes)", f->bytes.size);
+            text_printf(out, "… (%zu bytes)", f->bytes.size);
         }
     }
 }
@@ -89,20 +86,12 @@ static void on_message(void *context, const struct hearsay_dissection *message)
         json_next(&d->messages, "");
         json_open(&d->messages, FIELDS(field_str("type", message->type)));
     } else {
-        fprintf(d->out, "    %-14s", message->type);
+        text_printf(&d->messages, "    %-14s", message->type);
     }
     for (size_t i = 0; i < message->count; i++) {
-        if (d->is_json) {
-            add_field(&message->fields[i], &d->messages);
-        } else {
-            print_field(&message->fields[i], d->out);
-        }
+        (d->is_json ? add_field : print_field)(&message->fields[i], &d->messages);
     }
-    if (d->is_json) {
-        text_puts(&d->messages, "}");
-    } else {
-        fputc('\n', d->out);
-    }
+    text_puts(&d->messages, d->is_json ? "}" : "\n");
 }
 
 static void when_text(uint64_t at_us, char out[32])
@@ -136,8 +125,7 @@ static void print_text(struct decoding *d, const struct frame_datagram *datagram
     if (facts->fault != NULL) {
         printf("    cannot be read: %s\n", facts->fault);
     }
-    fflush(d->out);
-    fwrite(d->text, 1, d->size, stdout);
+    fputs(d->messages.size > 0 ? d->messages.data : "", stdout);
 }
 
 static void print_json(struct decoding *d, const struct frame_datagram *datagram, const struct hearsay_datagram_facts *facts)
@@ -162,20 +150,11 @@ static void on_datagram(void *context, const struct frame_datagram *datagram)
     if (d->port != 0 && datagram->from.size > 0 && datagram->from.port != d->port && datagram->to.port != d->port) {
         return;
     }
-    d->text = NULL;
-    d->size = 0;
-    d->out = open_memstream(&d->text, &d->size);
-    if (d->out != NULL) {
-        hearsay_inspect_datagram(d->look, datagram->payload.data, datagram->payload.size, &facts, on_message, d);
-        d->shown++;
-        d->faults += facts.fault != NULL;
-        (d->is_json ? print_json : print_text)(d, datagram, &facts);
-    }
-    if (d->out != NULL) {
-        fclose(d->out);
-    }
+    hearsay_inspect_datagram(d->look, datagram->payload.data, datagram->payload.size, &facts, on_message, d);
+    d->shown++;
+    d->faults += facts.fault != NULL;
+    (d->is_json ? print_json : print_text)(d, datagram, &facts);
     text_deinit(&d->messages);
-    free(d->text);
 }
 
 /* Any bytes pass for an application's message, and only the head of a store's message is read. */
@@ -267,6 +246,5 @@ const struct command command_decode = {
         "    hearsay decode --encrypt @cluster.key capture.pcapng\n",
     .flags = flags,
     .most = 1,
-    .flags_anywhere = true,
     .run = run,
 };

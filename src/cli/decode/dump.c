@@ -8,6 +8,7 @@
 
 #include "core/base/bytes.h"
 #include "common/input/lines.h"
+#include "common/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,18 +56,12 @@ static void finish(struct dump *d)
     d->size = d->width = 0;
 }
 
-static bool reserve(struct dump *d, size_t count)
+static void reserve(struct dump *d, size_t count)
 {
     if (d->capacity - d->size < count) {
-        size_t capacity = 2 * d->capacity + count;
-        uint8_t *more = realloc(d->bytes, capacity);
-        if (more == NULL) {
-            return refuse(d, d->number, "does not fit into memory");
-        }
-        d->bytes = more;
-        d->capacity = capacity;
+        d->capacity = 2 * d->capacity + count;
+        d->bytes = must(realloc(d->bytes, d->capacity));
     }
-    return true;
 }
 
 /* ---- one datagram a line ------------------------------------------------------------------------------------------------------------ */
@@ -112,9 +107,7 @@ static bool take_bytes(struct dump *d, struct hearsay_bytes line)
         finish(d);
         d->width = line.size;
     }
-    if (!reserve(d, line.size)) {
-        return false;
-    }
+    reserve(d, line.size);
     memcpy(d->bytes + d->size, line.data, line.size);
     d->size += line.size;
     d->is_wrapped = line.size == d->width && is_wrap_width(d->width) && d->sink->is_whole != NULL &&
@@ -127,8 +120,8 @@ static bool take_bytes(struct dump *d, struct hearsay_bytes line)
 
 static bool take_hex(struct dump *d, const char *text)
 {
-    uint8_t *room = malloc(strlen(text) / 2 + 1);
-    long count = room == NULL ? -1 : read_hex(text, room);
+    uint8_t *room = must(malloc(strlen(text) / 2 + 1));
+    long count = read_hex(text, room);
     bool is_fine = true;
     if (count < 0) {
         d->strange = d->strange == 0 ? d->number : d->strange;
@@ -227,9 +220,7 @@ static bool take_dump(struct dump *d, const struct offset *o)
         return refuse(d, d->number, "has an offset that does not follow the line before; if lines were left out for *, dump with -v");
     }
     size_t most = d->width == 0 ? WIDTH_MOST : d->width;
-    if (!reserve(d, most)) {
-        return false;
-    }
+    reserve(d, most);
     d->line_begin = d->size;
     d->size += read_groups(o, most, d->bytes + d->size);
     return d->size <= DUMP_MOST || refuse(d, d->number, "makes a dump of more than 1 MiB");

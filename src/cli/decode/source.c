@@ -5,6 +5,7 @@
 #include "cli/decode/source.h"
 
 #include "core/base/bytes.h"
+#include "common/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -50,24 +51,16 @@ static bool fill(struct source *s)
         s->at = 0;
     }
     if (s->capacity - s->size < STEP) {
-        size_t capacity = s->capacity == 0 ? 2 * STEP : 2 * s->capacity;
-        uint8_t *more = realloc(s->data, capacity);
-        if (more == NULL) {
-            s->problem = "out of memory";
-            s->is_over = true;
-            return false;
-        }
-        s->data = more;
-        s->capacity = capacity;
+        s->capacity = s->capacity == 0 ? 2 * STEP : 2 * s->capacity;
+        s->data = must(realloc(s->data, s->capacity));
     }
     int got = gzread(s->file, s->data + s->size, (unsigned)STEP);
     int code = Z_OK;
-    const char *text = gzerror(s->file, &code);
+    (void)gzerror(s->file, &code);
     if (code != Z_OK && code != Z_STREAM_END) {
         s->problem = code == Z_ERRNO       ? strerror(errno)
                      : code == Z_BUF_ERROR ? "the gzipped file is cut short"
                                            : "the gzipped file is damaged";
-        (void)text;
     }
     s->size += got > 0 ? (size_t)got : 0;
     s->is_over = got <= 0 || s->problem != NULL;

@@ -24,9 +24,7 @@ static json_t *read_map(struct reader *r, unsigned depth)
     for (uint32_t n = msgpack_get_map(r); n > 0 && !r->is_bad; n--) {
         char *key = plain_copy(msgpack_get_raw(r));
         json_t *value = read_value(r, depth + 1);
-        if (key == NULL || value == NULL || json_object_set_new(object, key, value) != 0) {
-            r->is_bad = true;
-        }
+        r->is_bad |= value == NULL || json_object_set_new(object, key, value) != 0;
         free(key);
     }
     return object;
@@ -40,14 +38,6 @@ static json_t *read_array(struct reader *r, unsigned depth)
         r->is_bad |= value == NULL || json_array_append_new(array, value) != 0;
     }
     return array;
-}
-
-static json_t *read_text(struct reader *r)
-{
-    char *text = plain_copy(msgpack_get_raw(r));
-    json_t *value = text == NULL ? NULL : json_string(text);
-    free(text);
-    return value;
 }
 
 static json_t *read_value(struct reader *r, unsigned depth)
@@ -64,7 +54,10 @@ static json_t *read_value(struct reader *r, unsigned depth)
         return read_array(r, depth);
     }
     if ((kind & 0xe0) == 0xa0 || (kind >= 0xd9 && kind <= 0xdb) || (kind >= 0xc4 && kind <= 0xc6)) {
-        return read_text(r);
+        char *text = plain_copy(msgpack_get_raw(r));
+        json_t *value = json_string(text);
+        free(text);
+        return value;
     }
     if (kind == 0xc2 || kind == 0xc3) {
         return json_boolean(msgpack_get_bool(r));

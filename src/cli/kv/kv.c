@@ -68,24 +68,12 @@ bool kv_next_item(struct client *client, struct kv_item *item)
     }
     struct reader r = reader_of(object);
     kv_read_item(&r, item);
-    if (r.is_bad) {
-        command_fail("the agent sent an invalid answer");
-    }
-    return !r.is_bad;
+    return !r.is_bad || COMMAND_FAIL_FALSE("the agent sent an invalid answer");
 }
 
 void kv_version(const struct kv_item *item, char out[34])
 {
     snprintf(out, 34, "%016" PRIx64 "-%016" PRIx64, item->hlc, item->origin);
-}
-
-char *kv_key_text(struct hearsay_bytes key)
-{
-    char *text = plain_tame_copy(key);
-    if (text == NULL) {
-        exit(command_fail("out of memory"));
-    }
-    return text;
 }
 
 struct field kv_field_key(struct hearsay_bytes key)
@@ -105,7 +93,7 @@ struct field kv_field_writer(const struct kv_item *item)
 
 char *kv_writer_text(const struct kv_item *item)
 {
-    return kv_key_text(item->writer.size == 0 ? bytes_of_string("unknown") : item->writer);
+    return plain_tame_copy(item->writer.size == 0 ? bytes_of_string("unknown") : item->writer);
 }
 
 const char *kv_written_text(const struct kv_item *item, char out[32])
@@ -123,4 +111,3 @@ bool kv_check_key(struct hearsay_bytes key)
     return key.size >= 1 && key.size <= KV_KEY_MAX ? true
                                                    : command_misused("the key has %zu bytes; it must have 1 to %u", key.size, KV_KEY_MAX);
 }
-

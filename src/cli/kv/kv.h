@@ -42,8 +42,6 @@ void kv_read_item(struct reader *r, struct kv_item *item);
 bool kv_next_item(struct client *client, struct kv_item *item);
 /* "0193a0b1c2d3e4f5-89abcdef01234567"; later versions sort after earlier ones. */
 void kv_version(const struct kv_item *item, char out[34]);
-/* Key for people: nothing in it steers the terminal. To be freed. */
-char *kv_key_text(struct hearsay_bytes key);
 /* Fields for JSON: "key" or "key_base64"; "ttl_s" if the entry expires; "writer", which is null if it is unknown. */
 struct field kv_field_key(struct hearsay_bytes key);
 struct field kv_field_ttl(const struct kv_item *item);

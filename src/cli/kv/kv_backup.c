@@ -123,14 +123,14 @@ static bool check(struct lines *in, const char *name)
 }
 
 /* The next key of the backup, in its order, which is that of the store too. False at the end. */
-static bool next_key(struct lines *in, struct line *line, json_t **object, uint8_t *value)
+static bool next_key(struct lines *in, struct line *line, json_t **object)
 {
     char *text;
     size_t size;
     while (lines_next(in, &text, &size)) {
         json_decref(*object);
         *object = json_loadb(text, size, JSON_ALLOW_NUL, NULL);
-        if (*object != NULL && line_read(line, *object, value) == NULL) {
+        if (*object != NULL && line_read(line, *object) == NULL) {
             return true;
         }
     }
@@ -140,7 +140,6 @@ static bool next_key(struct lines *in, struct line *line, json_t **object, uint8
 struct sweep {
     struct lines *in;
     json_t *object;
-    uint8_t *value;
     struct line line;
     bool has_line;
     struct puts puts;
@@ -158,7 +157,7 @@ static bool sweep_one(void *context, const struct kv_item *item)
 {
     struct sweep *s = context;
     while (s->has_line && compare(s->line.key, item->key) < 0) {
-        s->has_line = next_key(s->in, &s->line, &s->object, s->value);
+        s->has_line = next_key(s->in, &s->line, &s->object);
     }
     bool is_kept = line_is_service(item->key) || (s->has_line && compare(s->line.key, item->key) == 0);
     return is_kept || puts_add(&s->puts, 0, item->key, NULL, 0);
@@ -167,13 +166,12 @@ static bool sweep_one(void *context, const struct kv_item *item)
 /* Deletes what the backup does not have. */
 static int sweep(struct lines *in)
 {
-    struct sweep s = {.in = in, .value = malloc(KV_VALUE_MAX + 8)};
+    struct sweep s = {.in = in};
     int result = EXIT_FAILED;
-    if (!lines_again(in) || s.value == NULL || !puts_begin(&s.puts)) {
-        free(s.value);
+    if (!lines_again(in) || !puts_begin(&s.puts)) {
         return EXIT_FAILED;
     }
-    s.has_line = next_key(in, &s.line, &s.object, s.value);
+    s.has_line = next_key(in, &s.line, &s.object);
     bool is_walked = kv_walk(bytes_of_string(""), false, sweep_one, &s);
     if (puts_end(&s.puts) && is_walked) {
         printf("%llu other entries deleted\n", (unsigned long long)s.puts.done);
@@ -182,7 +180,6 @@ static int sweep(struct lines *in)
         command_fail("not all keys that the backup lacks were deleted: %s", s.puts.wrong);
     }
     json_decref(s.object);
-    free(s.value);
     return result;
 }
 
@@ -222,9 +219,6 @@ const struct command command_kv_backup = {
             "  each entry is as it was at some moment of the backup. If the agent lacks entries, the backup waits, and then fails.\n\n"
             "    hearsay kv backup /var/backups/hearsay.jsonl\n",
     .flags = backup_flags,
-    .least = 1,
-    .most = 1,
-    .flags_anywhere = true,
     .run_one = run_backup,
 };
 
@@ -237,8 +231,5 @@ const struct command command_kv_restore = {
             "  Entries that have expired since are left out. Without --exact, keys that the backup does not have stay.\n\n"
             "    hearsay kv restore /var/backups/hearsay.jsonl\n",
     .flags = restore_flags,
-    .least = 1,
-    .most = 1,
-    .flags_anywhere = true,
     .run_one = run_restore,
 };

@@ -3,6 +3,7 @@
  * hearsay kv get: the value of one entry, byte for byte.
  */
 #include "cli/kv/kv.h"
+#include "cli/plain.h"
 
 #include "cli/columns.h"
 #include "common/rpc/fields.h"
@@ -24,7 +25,7 @@ static void print_json(const struct kv_item *item)
 
 static void print_details(const struct kv_item *item)
 {
-    char version[34], written[32], ttl[16], *key = kv_key_text(item->key), *writer = kv_writer_text(item);
+    char version[34], written[32], ttl[16], *key = plain_tame_copy(item->key), *writer = kv_writer_text(item);
     kv_version(item, version);
     printf("key      %s\nwriter   %s\nwritten  %s\nversion  %s\nsize     %zu\nttl      %s\n", key, writer, kv_written_text(item, written), version,
            item->value.size, item->ttl_ms == 0 ? "-" : columns_age(ttl, item->ttl_ms));
@@ -39,7 +40,7 @@ static int show(struct client *client, const char *key)
         return EXIT_FAILED;
     }
     if (item.key.size == 0) {
-        char *text = kv_key_text(bytes_of_string(key));
+        char *text = plain_tame_copy(bytes_of_string(key));
         command_fail("there is no '%s'", text);
         free(text);
         return EXIT_FAILED;
@@ -56,14 +57,12 @@ static int show(struct client *client, const char *key)
 
 static int run(char *argument)
 {
-    struct client client;
     struct hearsay_bytes key = bytes_of_string(argument);
-    if (!kv_check_key(key) || !client_open(&client)) {
+    if (!kv_check_key(key)) {
         return EXIT_FAILED;
     }
-    int result = kv_ask_fields(&client, "kv-get", FIELDS(field_bin("Key", key))) ? show(&client, argument) : EXIT_FAILED;
-    client_close(&client);
-    return result;
+    struct client *client = client_connect();
+    return kv_ask_fields(client, "kv-get", FIELDS(field_bin("Key", key))) ? show(client, argument) : EXIT_FAILED;
 }
 
 static const struct flag flags[] = {
@@ -80,8 +79,5 @@ const struct command command_kv_get = {
     .text = "  Prints the value as it is, without adding a line end. Exits with 1 if there is no such key.\n\n"
             "    hearsay kv get conf.tar | tar t\n",
     .flags = flags,
-    .least = 1,
-    .most = 1,
-    .flags_anywhere = true,
     .run_one = run,
 };

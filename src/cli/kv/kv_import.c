@@ -18,7 +18,6 @@ struct import {
     uint64_t total;             /* bytes of the file, 0 = unknown */
     uint64_t services, expired; /* lines left out */
     bool is_backup, is_terminal;
-    uint8_t *value; /* where base64 becomes bytes */
     char wrong[1024];
 };
 
@@ -29,11 +28,11 @@ static bool is_frame(const struct import *im, const json_t *object)
 }
 
 /* NULL, or what is wrong. */
-static const char *read_line(struct import *im, struct line *line, json_t *object, const char *text, size_t size, const json_error_t *problem)
+static const char *read_line(struct line *line, json_t *object, const char *text, size_t size, const json_error_t *problem)
 {
     static char cause[200];
     if (object != NULL) {
-        return line_read(line, object, im->value);
+        return line_read(line, object);
     }
     if (text[strspn(text, " \t")] == '[') {
         return "this begins an array; write one object on each line, for example with `jq -c '.[]'`";
@@ -54,7 +53,7 @@ static bool take_line(struct import *im, const char *text, size_t size)
         json_decref(object);
         return true;
     }
-    const char *wrong = read_line(im, &line, object, text, size, &problem);
+    const char *wrong = read_line(&line, object, text, size, &problem);
     bool is_fine = wrong == NULL;
     if (!is_fine) {
         snprintf(im->wrong, sizeof im->wrong, "%s", wrong);
@@ -127,20 +126,14 @@ int kv_import(struct lines *in, const char *name, bool is_backup)
 {
     static struct import im;
     struct stat facts;
-    im = (struct import){.name = name, .in = in, .is_backup = is_backup, .value = malloc(KV_VALUE_MAX + 8)};
+    im = (struct import){.name = name, .in = in, .is_backup = is_backup};
     im.total = fstat(in->fd, &facts) == 0 && S_ISREG(facts.st_mode) ? (uint64_t)facts.st_size : 0;
     im.is_terminal = isatty(STDERR_FILENO) != 0 && isatty(in->fd) == 0;
-    if (im.value == NULL) {
-        return command_fail("out of memory");
+    if (!puts_begin(&im.puts)) {
+        return EXIT_FAILED;
     }
-    int result = EXIT_FAILED;
-    if (puts_begin(&im.puts)) {
-        read_lines(&im);
-        bool is_fine = puts_end(&im.puts);
-        result = conclude(&im, is_fine);
-    }
-    free(im.value);
-    return result;
+    read_lines(&im);
+    return conclude(&im, puts_end(&im.puts));
 }
 
 static int run(int count, char **arguments)
@@ -166,6 +159,5 @@ const struct command command_kv_import = {
             "    hearsay kv import sessions.jsonl\n",
     .flags = command_rpc_flags,
     .most = 1,
-    .flags_anywhere = true,
     .run = run,
 };

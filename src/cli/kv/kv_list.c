@@ -32,9 +32,9 @@ struct listing {
 
 /* ---- one entry ---- */
 
-static void print_text(struct listing *l, const struct kv_item *item, const char *key)
+static void print_text(struct listing *l, const struct kv_item *item)
 {
-    char version[34], ttl[32] = "-", size[24], written[32], *writer = kv_writer_text(item);
+    char version[34], ttl[32] = "-", size[24], written[32], *key = plain_tame_copy(item->key), *writer = kv_writer_text(item);
     kv_version(item, version);
     if (item->ttl_ms > 0) {
         snprintf(ttl, sizeof ttl, "%.0fs", (double)item->ttl_ms / 1000);
@@ -44,6 +44,7 @@ static void print_text(struct listing *l, const struct kv_item *item, const char
     }
     snprintf(size, sizeof size, "%llu", (unsigned long long)item->size);
     COLUMNS_ADD(&l->table, key, size, ttl, version, kv_written_text(item, written), writer);
+    free(key);
     free(writer);
 }
 
@@ -73,9 +74,7 @@ static bool print_page(struct listing *l, struct reader *r)
         } else if (l->is_json) {
             print_json(l, &item);
         } else {
-            char *key = kv_key_text(item.key);
-            print_text(l, &item, key);
-            free(key);
+            print_text(l, &item);
         }
         l->count++;
         memcpy(l->last, item.key.data, item.key.size);
@@ -111,8 +110,7 @@ static bool first_page(struct client *client, struct listing *l, struct hearsay_
         if (!ask_page(client, l, prefix) || !client_next(client, page, false)) {
             return false;
         }
-        struct reader r = reader_of(*page);
-        (void)FIELDS_READ(&r, INTO("Incomplete", &gap), INTO("Brief", &is_brief));
+        (void)ANSWER_READ(*page, INTO("Incomplete", &gap), INTO("Brief", &is_brief));
         snprintf(l->gap, sizeof l->gap, "%.*s", (int)gap.size, gap.size == 0 ? "" : (const char *)gap.data);
         plain_tame(l->gap);
         if (gap.size == 0 || waited_ms >= (timeout_ms == 0 && is_brief ? PATIENCE_MS : timeout_ms)) {
@@ -182,17 +180,11 @@ static int walk(struct client *client, struct listing *l, struct hearsay_bytes p
 
 static int list(struct listing *l, int count, char **arguments)
 {
-    struct client client;
     struct hearsay_bytes prefix = bytes_of_string(count > 0 ? arguments[0] : "");
     if (prefix.size > KV_KEY_MAX) {
         return COMMAND_USAGE("the prefix has %zu bytes; keys have at most %u", prefix.size, KV_KEY_MAX);
     }
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    int result = walk(&client, l, prefix);
-    client_close(&client);
-    return result;
+    return walk(client_connect(), l, prefix);
 }
 
 static int run_list(int count, char **arguments)
@@ -247,7 +239,6 @@ const struct command command_kv_list = {
             "    hearsay kv list --format json session/\n",
     .flags = command_format_flags,
     .most = 1,
-    .flags_anywhere = true,
     .run = run_list,
 };
 
@@ -261,6 +252,5 @@ const struct command command_kv_export = {
         "    hearsay kv export session/ > sessions.jsonl\n",
     .flags = command_rpc_flags,
     .most = 1,
-    .flags_anywhere = true,
     .run = run_export,
 };

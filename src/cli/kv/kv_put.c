@@ -23,22 +23,11 @@ static bool read_value(int count, char **arguments, struct hearsay_bytes *value)
     if ((count > 1) == (file != NULL)) {
         return command_misused("give the value as an argument, as - for standard input, or with --file FILE");
     }
-    if (file != NULL) {
-        return value_file(file, value);
+    if (file != NULL || strcmp(arguments[1], "-") == 0) {
+        return value_file(file != NULL ? file : "-", value);
     }
-    if (strcmp(arguments[1], "-") == 0) {
-        return value_file("-", value);
-    }
-    size_t size = strlen(arguments[1]);
-    uint8_t *data = malloc(size + 1);
-    if (data == NULL || size > KV_VALUE_MAX) {
-        command_fail("the value has %zu bytes; at most %u are possible", size, KV_VALUE_MAX);
-        free(data);
-        return false;
-    }
-    memcpy(data, arguments[1], size);
-    *value = (struct hearsay_bytes){data, size};
-    return true;
+    *value = bytes_of_string(arguments[1]);
+    return value->size <= KV_VALUE_MAX || COMMAND_FAIL_FALSE("the value has %zu bytes; at most %u are possible", value->size, KV_VALUE_MAX);
 }
 
 /* ---- the request ---- */
@@ -65,28 +54,18 @@ static int show(struct client *client, struct hearsay_bytes key)
 
 static int ask(const char *command, struct hearsay_bytes key, const struct hearsay_bytes *value)
 {
-    struct client client;
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
+    struct client *client = client_connect();
     const struct field *request = FIELDS(field_bin("Key", key), field_uint("Copies", copy_count), field_uint("Timeout", timeout_ms),
                                          value == NULL ? field_none() : field_bin("Value", *value),
                                          FIELD_IF(value != NULL, field_uint("TTL", ttl_ms)));
-    client.wait_ms = (int)(timeout_ms < 3600000 ? timeout_ms : 3600000) + 2000; /* the agent gives up first, and says what is missing */
-    int result = kv_ask_fields(&client, command, request) ? show(&client, key) : EXIT_FAILED;
-    client_close(&client);
-    return result;
+    client->wait_ms = (int)(timeout_ms < 3600000 ? timeout_ms : 3600000) + 2000; /* the agent gives up first, and says what is missing */
+    return kv_ask_fields(client, command, request) ? show(client, key) : EXIT_FAILED;
 }
 
 static int run_put(int count, char **arguments)
 {
     struct hearsay_bytes key = bytes_of_string(arguments[0]), value;
-    if (!read_flags(key) || !read_value(count, arguments, &value)) {
-        return EXIT_FAILED;
-    }
-    int result = ask("kv-put", key, &value);
-    free((void *)(uintptr_t)value.data);
-    return result;
+    return read_flags(key) && read_value(count, arguments, &value) ? ask("kv-put", key, &value) : EXIT_FAILED;
 }
 
 static int run_delete(char *argument)
@@ -133,8 +112,5 @@ const struct command command_kv_delete = {
         "  Deletes an entry everywhere. A missing key is not an error, since another agent may have one that this agent has not received yet.\n\n"
         "    hearsay kv delete session/42\n",
     .flags = delete_flags,
-    .least = 1,
-    .most = 1,
-    .flags_anywhere = true,
     .run_one = run_delete,
 };

@@ -4,6 +4,7 @@
  */
 #include "cli/kv/facts.h"
 #include "cli/kv/kv.h"
+#include "cli/plain.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +19,7 @@ static void print_gossip(const json_t *nodes)
     json_array_foreach((json_t *)nodes, i, node)
     {
         const char *name = json_string_value(json_object_get(node, "name"));
-        char *text = kv_key_text(bytes_of_string(name == NULL ? "?" : name));
+        char *text = plain_tame_copy(bytes_of_string(name == NULL ? "?" : name));
         printf("%s\n", text);
         free(text);
         json_object_update_missing(node, json_object_get(node, "said"));
@@ -72,7 +73,6 @@ const struct command command_kv_status = {
             "  repair has moved. Two agents with the same root at the same epoch hold the same entries.\n\n"
             "    hearsay kv status --gossip\n",
     .flags = flags,
-    .flags_anywhere = true,
     .run_bare = client_run,
     .talk = show,
 };

@@ -46,10 +46,9 @@ static bool put_request(struct writer *w)
 /* Older agents answer with an empty map. */
 static int show_settings(struct hearsay_bytes answer)
 {
-    struct reader r = reader_of(answer);
     uint64_t modes = 0, members = 0, ms = 0;
     bool is_eager = false;
-    if (!FIELDS_READ(&r, INTO("Mode", &modes), INTO("Fanout", &members), INTO("Interval", &ms), INTO("Eager", &is_eager)) || modes - 1 > 2) {
+    if (!ANSWER_READ(answer, INTO("Mode", &modes), INTO("Fanout", &members), INTO("Interval", &ms), INTO("Eager", &is_eager)) || modes - 1 > 2) {
         return eager == NULL ? EXIT_DONE : command_fail("this agent is too old for --eager; upgrade it, or start it with --set eager=0");
     }
     printf("%s with fan-out %llu every %llu ms, eager copies %s\n", words[modes - 1], (unsigned long long)members, (unsigned long long)ms,
@@ -64,17 +63,15 @@ static int run(void)
 {
     uint8_t room[128];
     struct writer w = writer_of(room, sizeof room);
-    struct client client;
     struct hearsay_bytes object;
     if (mode == NULL && fanout == NULL && interval == NULL && eager == NULL) {
         return COMMAND_USAGE("nothing to change: give --mode, --fanout, --interval or --eager");
     }
-    if (!put_request(&w) || !client_open(&client)) {
+    if (!put_request(&w)) {
         return EXIT_FAILED;
     }
-    int result = kv_ask(&client, "kv-tune", writer_bytes(&w)) && client_next(&client, &object, false) ? show_settings(object) : EXIT_FAILED;
-    client_close(&client);
-    return result;
+    struct client *client = client_connect();
+    return kv_ask(client, "kv-tune", writer_bytes(&w)) && client_next(client, &object, false) ? show_settings(object) : EXIT_FAILED;
 }
 
 static const struct flag flags[] = {
@@ -95,6 +92,5 @@ const struct command command_kv_tune = {
             "  --eager off, mode, fan-out and interval alone decide.\n\n"
             "    hearsay kv tune --mode push --fanout 2 --interval 500ms --eager off\n",
     .flags = flags,
-    .flags_anywhere = true,
     .run_bare = run,
 };

@@ -3,6 +3,7 @@
  * hearsay kv watch: changes as they happen, until interrupted.
  */
 #include "cli/kv/kv.h"
+#include "cli/plain.h"
 
 #include "cli/value.h"
 #include "common/rpc/fields.h"
@@ -15,7 +16,7 @@ static const char *after;
 
 static void print_text(const struct kv_item *item)
 {
-    char version[34], *key = kv_key_text(item->key);
+    char version[34], *key = plain_tame_copy(item->key);
     kv_version(item, version);
     if (msgpack_is(item->event, "put")) {
         printf("%llu put %s %s %llu bytes\n", (unsigned long long)item->change, key, version, (unsigned long long)item->size);
@@ -78,7 +79,6 @@ static int follow(struct client *client)
 
 static int run(int count, char **arguments)
 {
-    struct client client;
     struct hearsay_bytes prefix = bytes_of_string(count > 0 ? arguments[0] : "");
     uint64_t number = 0;
     if (after != NULL && !value_number("after", after, 0, UINT64_MAX, &number)) {
@@ -88,13 +88,9 @@ static int run(int count, char **arguments)
         return COMMAND_USAGE("the prefix has %zu bytes; keys have at most %u", prefix.size, KV_KEY_MAX);
     }
     const struct field *request = FIELDS(field_bin("Prefix", prefix), after == NULL ? field_none() : field_uint("After", number));
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    client.wait_ms = -1;
-    int result = kv_ask_fields(&client, "kv-watch", request) ? follow(&client) : EXIT_FAILED;
-    client_close(&client);
-    return result;
+    struct client *client = client_connect();
+    client->wait_ms = -1;
+    return kv_ask_fields(client, "kv-watch", request) ? follow(client) : EXIT_FAILED;
 }
 
 static const struct flag flags[] = {
@@ -114,6 +110,5 @@ const struct command command_kv_watch = {
             "    hearsay kv watch --format json --after 0 session/\n",
     .flags = flags,
     .most = 1,
-    .flags_anywhere = true,
     .run = run,
 };

@@ -66,8 +66,9 @@ static const char *read_key(const json_t *object, struct line *line)
     return line->key.size == 0 ? "the key is empty" : line->key.size > KV_KEY_MAX ? "the key has more than 512 bytes" : NULL;
 }
 
-static const char *read_value(const json_t *object, struct line *line, uint8_t *room)
+static const char *read_value(const json_t *object, struct line *line)
 {
+    static uint8_t room[KV_VALUE_MAX];
     const json_t *value = json_object_get(object, "value");
     if (!json_is_string(value)) {
         return "it needs a value, a string";
@@ -100,11 +101,11 @@ static const char *read_end(const json_t *object, struct line *line)
     return NULL;
 }
 
-const char *line_read(struct line *line, const json_t *object, uint8_t *room)
+const char *line_read(struct line *line, const json_t *object)
 {
     const char *wrong = json_is_object(object) ? check_fields(object) : "it is not a JSON object";
     wrong = wrong != NULL ? wrong : read_key(object, line);
-    wrong = wrong != NULL ? wrong : read_value(object, line, room);
+    wrong = wrong != NULL ? wrong : read_value(object, line);
     return wrong != NULL ? wrong : read_end(object, line);
 }
 

@@ -17,8 +17,8 @@ struct line {
     uint8_t key_room[KV_KEY_MAX + 3];
 };
 
-/* room has KV_VALUE_MAX + 8 bytes, and the line borrows it and the object. Answers what is wrong, or NULL. */
-const char *line_read(struct line *line, const json_t *object, uint8_t *room);
+/* The line borrows the object, and its value stays until the next call. Answers what is wrong, or NULL. */
+const char *line_read(struct line *line, const json_t *object);
 void line_write(FILE *out, const struct kv_item *item);
 /* Services write these entries themselves. */
 bool line_is_service(struct hearsay_bytes key);

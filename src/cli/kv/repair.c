@@ -26,7 +26,6 @@ static int run(int count, char **arguments)
 {
     uint8_t room[HEARSAY_NAME_MAX + 64];
     struct writer w = writer_of(room, sizeof room);
-    struct client client;
     uint64_t timeout_ms;
     if (!value_span("timeout", timeout, &timeout_ms)) {
         return EXIT_FAILED;
@@ -35,13 +34,9 @@ static int run(int count, char **arguments)
     if (w.is_full) {
         return command_fail("the name of a member has at most %d bytes", HEARSAY_NAME_MAX);
     }
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    client.wait_ms = (int)(timeout_ms < 86400000 ? timeout_ms : 86400000) + 2000;
-    int result = kv_ask(&client, "kv-repair", writer_bytes(&w)) ? show(&client) : EXIT_FAILED;
-    client_close(&client);
-    return result;
+    struct client *client = client_connect();
+    client->wait_ms = (int)(timeout_ms < 86400000 ? timeout_ms : 86400000) + 2000;
+    return kv_ask(client, "kv-repair", writer_bytes(&w)) ? show(client) : EXIT_FAILED;
 }
 
 static const struct flag flags[] = {
@@ -61,6 +56,5 @@ const struct command command_repair = {
             "    hearsay repair n3\n",
     .flags = flags,
     .most = 1,
-    .flags_anywhere = true,
     .run = run,
 };

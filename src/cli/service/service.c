@@ -37,28 +37,21 @@ int service_run(int argc, char **argv)
 
 int service_ask(const char *command, const struct writer *body)
 {
-    struct client client;
     struct hearsay_bytes nothing;
     if (body->is_full) {
         return command_fail("the arguments are too long");
     }
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    bool is_done = kv_ask(&client, command, writer_bytes(body)) && client_next(&client, &nothing, false);
-    client_close(&client);
-    return is_done ? EXIT_DONE : EXIT_FAILED;
+    struct client *client = client_connect();
+    return kv_ask(client, command, writer_bytes(body)) && client_next(client, &nothing, false) ? EXIT_DONE : EXIT_FAILED;
 }
 
 json_t *service_next(struct client *client)
 {
     struct hearsay_bytes object, text = {NULL, 0};
-    json_error_t problem;
     if (!client_next(client, &object, false)) {
         return NULL;
     }
-    struct reader r = reader_of(object);
-    json_t *json = FIELDS_READ(&r, INTO("Services", &text)) ? json_loadb((const char *)text.data, text.size, 0, &problem) : NULL;
+    json_t *json = ANSWER_READ(object, INTO("Services", &text)) ? json_loadb((const char *)text.data, text.size, 0, NULL) : NULL;
     if (!json_is_array(json_object_get(json, "services"))) {
         json_decref(json);
         command_fail("the agent sent an invalid answer");
@@ -84,25 +77,20 @@ static int run_prune(int count, char **arguments)
 {
     uint8_t room[4096];
     struct writer w = writer_of(room, sizeof room);
-    struct client client;
     struct hearsay_bytes answer;
     uint64_t removed = 0;
     fields_write(&w, FIELDS(field_raw("Node", count > 0 ? arguments[0] : "")));
     if (w.is_full || (count > 0 && arguments[0][0] == '\0')) {
         return command_fail("the name of the node is %s", w.is_full ? "too long" : "empty");
     }
-    if (!client_open(&client)) {
+    struct client *client = client_connect();
+    client->unsupported = "this agent cannot prune services: ask a newer one";
+    if (!client_ask(client, "service-prune", writer_bytes(&w)) || !client_next(client, &answer, false)) {
         return EXIT_FAILED;
     }
-    client.unsupported = "this agent cannot prune services: ask a newer one";
-    bool is_done = client_ask(&client, "service-prune", writer_bytes(&w)) && client_next(&client, &answer, false);
-    if (is_done) {
-        struct reader r = reader_of(answer);
-        (void)FIELDS_READ(&r, INTO("Removed", &removed));
-        printf("Removed %llu service%s.\n", (unsigned long long)removed, removed == 1 ? "" : "s");
-    }
-    client_close(&client);
-    return is_done ? EXIT_DONE : EXIT_FAILED;
+    (void)ANSWER_READ(answer, INTO("Removed", &removed));
+    printf("Removed %llu service%s.\n", (unsigned long long)removed, removed == 1 ? "" : "s");
+    return EXIT_DONE;
 }
 
 static int run_maint(int count, char **arguments)
@@ -159,9 +147,6 @@ const struct command command_service_deregister = {
     .text = "  Removes a service that was registered at this agent. Remove services of the configuration there.\n\n"
             "    hearsay service deregister web\n",
     .flags = command_rpc_flags,
-    .least = 1,
-    .most = 1,
-    .flags_anywhere = true,
     .run_one = run_deregister,
 };
 
@@ -174,7 +159,6 @@ const struct command command_service_prune = {
             "    hearsay service prune web-7\n",
     .flags = command_rpc_flags,
     .most = 1,
-    .flags_anywhere = true,
     .run = run_prune,
 };
 
@@ -188,7 +172,6 @@ const struct command command_service_maint = {
     .flags = maint_flags,
     .least = 1,
     .most = 1,
-    .flags_anywhere = true,
     .run = run_maint,
 };
 
@@ -199,7 +182,6 @@ const struct command command_maint = {
     .text = "  From now on all services of this agent count as unhealthy, until --off. With --data-dir this survives a restart.\n\n"
             "    hearsay maint --reason 'new kernel'; hearsay maint --off\n",
     .flags = maint_flags,
-    .flags_anywhere = true,
     .run = run_maint,
 };
 
@@ -208,7 +190,7 @@ const struct command command_maint = {
         .name = "service " #verb, .summary = sentence, .usage = "service " #verb " [flags] ID",                                            \
         .text = "  Reports the result of a check with a ttl. If no report follows within the ttl, the check becomes critical.\n\n"         \
                 "    hearsay service " #verb " web --note 'queue 3'\n",                                                                    \
-        .flags = report_flags, .least = 1, .most = 1, .flags_anywhere = true, .run_one = run_##verb,                                       \
+        .flags = report_flags, .run_one = run_##verb,                                                                                      \
     }
 
 const struct command command_service_pass = REPORT(pass, "report the result of a check with a ttl: passing");

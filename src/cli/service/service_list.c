@@ -195,19 +195,17 @@ static int follow(struct client *client, bool is_of_one, bool is_watch)
 
 static int ask(int count, char **arguments, bool is_watch)
 {
-    struct client client;
     uint8_t room[2048];
     struct writer w = writer_of(room, sizeof room);
-    if (!put_query(&w, count, arguments) || !client_open(&client)) {
+    if (!put_query(&w, count, arguments)) {
         return EXIT_FAILED;
     }
+    struct client *client = client_connect();
     if (is_watch) {
-        client.wait_ms = -1;
+        client->wait_ms = -1;
     }
-    bool is_asked = kv_ask(&client, is_watch ? "service-watch" : "service-list", writer_bytes(&w));
-    int result = is_asked ? follow(&client, count > 0, is_watch) : EXIT_FAILED;
-    client_close(&client);
-    return result;
+    return kv_ask(client, is_watch ? "service-watch" : "service-list", writer_bytes(&w)) ? follow(client, count > 0, is_watch)
+                                                                                         : EXIT_FAILED;
 }
 
 static int run_list(int count, char **arguments)
@@ -223,7 +221,6 @@ static int run_watch(int count, char **arguments)
 static int run_checks(struct client *client)
 {
     json_t *answer = kv_ask(client, "service-checks", (struct hearsay_bytes){NULL, 0}) ? service_next(client) : NULL;
-    client_close(client);
     if (answer == NULL) {
         return EXIT_FAILED;
     }
@@ -257,7 +254,6 @@ const struct command command_service_list = {
             "    hearsay service list web --healthy --tag v1; hearsay service list --unhealthy\n",
     .flags = list_flags,
     .most = 1,
-    .flags_anywhere = true,
     .run = run_list,
 };
 
@@ -269,7 +265,6 @@ const struct command command_service_watch = {
             "    hearsay service watch web --healthy --format json\n",
     .flags = list_flags,
     .most = 1,
-    .flags_anywhere = true,
     .run = run_watch,
 };
 
@@ -281,7 +276,6 @@ const struct command command_service_checks = {
         "  The services of the one agent that is asked, with every check, its last result, and all of its output with --format json.\n\n"
         "    hearsay service checks --format json\n",
     .flags = command_format_flags,
-    .flags_anywhere = true,
     .run_bare = client_run,
     .talk = run_checks,
 };

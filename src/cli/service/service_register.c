@@ -22,11 +22,7 @@ static bool skips_verify;
 
 static bool is_utf8(const char *flag, const char *value)
 {
-    bool is_fine = text_is_utf8(bytes_of_string(value));
-    if (!is_fine) {
-        command_fail("--%s: give it in UTF-8", flag);
-    }
-    return is_fine;
+    return text_is_utf8(bytes_of_string(value)) || COMMAND_FAIL_FALSE("--%s: give it in UTF-8", flag);
 }
 
 static bool set_text(struct text *object, const char *key, const char *value)
@@ -140,38 +136,24 @@ static bool send_definition(struct client *client, const char *text, bool has_mo
 
 static int register_one(const char *text)
 {
-    struct client client;
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    bool is_done = send_definition(&client, text, false);
-    client_close(&client);
-    return is_done ? EXIT_DONE : EXIT_FAILED;
+    return send_definition(client_connect(), text, false) ? EXIT_DONE : EXIT_FAILED;
 }
 
 /* Over one connection, up to the first that is refused. */
 static int register_all(const struct document *document, const struct document_path *path, const json_t *list)
 {
-    struct client client;
+    struct client *client = client_connect();
     size_t count = json_array_size(list);
-    if (!client_open(&client)) {
-        return EXIT_FAILED;
-    }
-    unsigned *lines = calloc(count, sizeof *lines);
-    if (lines == NULL) {
-        client_close(&client);
-        return command_fail("out of memory");
-    }
+    unsigned *lines = must(calloc(count, sizeof *lines));
     document_lines(document->text, path, lines, count);
     bool is_done = true;
     for (size_t i = 0; i < count && is_done; i++) {
         command_at(file, lines[i]);
         char *text = text_of(json_array_get(list, i));
-        is_done = send_definition(&client, text, i + 1 < count);
+        is_done = send_definition(client, text, i + 1 < count);
         free(text);
     }
     free(lines);
-    client_close(&client);
     return is_done ? EXIT_DONE : EXIT_FAILED;
 }
 
@@ -262,6 +244,5 @@ const struct command command_service_register = {
         "    hearsay service register web --port 80 --tag v1 --http http://127.0.0.1/health --interval 5s\n",
     .flags = flags,
     .most = 1,
-    .flags_anywhere = true,
     .run = run,
 };

@@ -105,8 +105,5 @@ const struct command command_sim_replay = {
             "  difference, 2 if the tape is damaged or cut off.\n\n"
             "    hearsay agent --record web-7.tape …; hearsay sim replay web-7.tape\n",
     .flags = flags,
-    .least = 1,
-    .most = 1,
-    .flags_anywhere = true,
     .run_one = run,
 };
