@@ -28,12 +28,7 @@ static void add(struct report *report, bool does_differ, const char *key, const 
 /* Was a longer time asked for than can be had? */
 static bool is_cut(const struct config *config, const char *name)
 {
-    for (size_t i = 0; i < config->number_count; i++) {
-        if (strcmp(config->numbers[i].name, name) == 0) {
-            return config->numbers[i].value == 2000000000;
-        }
-    }
-    return false;
+    return config_number(config, name, 0) == 2000000000;
 }
 
 /* Settings that do not do quite the same here. All others do. */

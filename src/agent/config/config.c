@@ -163,6 +163,11 @@ static bool is_text(enum config_kind kind)
     return kind == CONFIG_TEXT || kind == CONFIG_SECRET;
 }
 
+static bool is_list(enum config_kind kind)
+{
+    return kind == CONFIG_WORDS || kind == CONFIG_SERVICES;
+}
+
 void config_init(struct config *config)
 {
     *config = (struct config){0};
@@ -175,10 +180,7 @@ void config_init(struct config *config)
 
 static void replace(char **place, const char *value)
 {
-    if (*place != NULL) {
-        explicit_bzero(*place, strlen(*place));
-        free(*place);
-    }
+    secret_forget(*place);
     *place = value == NULL ? NULL : must(strdup(value));
 }
 
@@ -187,14 +189,10 @@ void config_deinit(struct config *config)
     for (size_t i = 0; i < config_field_count; i++) {
         if (is_text(config_fields[i].kind)) {
             replace(place_of(config, &config_fields[i]), NULL);
+        } else if (is_list(config_fields[i].kind)) {
+            lists_free_words(place_of(config, &config_fields[i]));
         }
     }
-    lists_free_words(&config->event_handlers);
-    lists_free_words(&config->services);
-    lists_free_words(&config->dns_trust);
-    lists_free_words(&config->start_join);
-    lists_free_words(&config->retry_join);
-    lists_free_words(&config->files);
     lists_free_words(&config->unread);
     lists_free_words(&config->checks);
     lists_free_words(&config->readable_secrets);
@@ -278,6 +276,16 @@ static bool parse_count(const char *text, int64_t *out)
     }
     *out = value;
     return true;
+}
+
+uint64_t config_number(const struct config *config, const char *name, uint64_t otherwise)
+{
+    for (size_t i = 0; i < config->number_count; i++) {
+        if (strcmp(config->numbers[i].name, name) == 0) {
+            return config->numbers[i].value;
+        }
+    }
+    return otherwise;
 }
 
 static void add_number(struct config *config, const char *name, uint64_t value)
@@ -476,7 +484,7 @@ void config_merge(struct config *into, const struct config *from)
             replace(place_of(into, field), *(char *const *)(const void *)source);
         } else if (is_integer(field->kind) && *(const int64_t *)(const void *)source >= 0) {
             *(int64_t *)place_of(into, field) = *(const int64_t *)(const void *)source;
-        } else if ((field->kind == CONFIG_WORDS || field->kind == CONFIG_SERVICES) && field->key != NULL) {
+        } else if (is_list(field->kind) && field->key != NULL) {
             lists_copy_words(place_of(into, field), (const struct words *)(const void *)source);
         }
     }

@@ -99,6 +99,8 @@ void config_deinit(struct config *config);
 void config_default(struct config *config);
 /* Sets one field from a flag's value (NULL = a switch given without value). An empty value is none, as in Serf, but for tokens. */
 bool config_set(struct config *config, const struct config_field *field, const char *value, char *error, size_t size);
+/* The value that was set for one of HEARSAY_NUMBERS, or `otherwise`. */
+uint64_t config_number(const struct config *config, const char *name, uint64_t otherwise);
 /* What from has replaces or extends what into has. */
 void config_merge(struct config *into, const struct config *from);
 /* One file; name is for error lines. */

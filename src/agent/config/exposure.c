@@ -59,22 +59,13 @@ static bool is_beyond_loopback(const char *text)
     return text != NULL && address_listen(text, "0.0.0.0", 0, &address) && !address_is_loopback(&address);
 }
 
-static bool is_switched_off(const struct config *c, const char *option)
-{
-    bool is_off = false;
-    for (size_t i = 0; i < c->number_count; i++) {
-        is_off = strcmp(c->numbers[i].name, option) == 0 ? c->numbers[i].value == 0 : is_off;
-    }
-    return is_off;
-}
-
 /* These options exist for bringing a key into a running cluster. */
 static void report_encryption(const struct config *c)
 {
     static const struct hearsay_problem_kind unfinished = {
         "encryption-unfinished", HEARSAY_WARNING, false,
         "When all agents have the key, remove verify_outgoing=0 and restart each. Then do the same with verify_incoming=0."};
-    bool sends = is_switched_off(c, "verify_outgoing"), accepts = is_switched_off(c, "verify_incoming");
+    bool sends = config_number(c, "verify_outgoing", 1) == 0, accepts = config_number(c, "verify_incoming", 1) == 0;
     if ((c->encrypt_key != NULL || c->keyring_file != NULL) && (sends || accepts)) {
         problem_begin(&unfinished, "", "This agent has a key, but %s plaintext: anybody who can %s.",
                       sends && accepts ? "sends and accepts"

@@ -193,28 +193,17 @@ static bool set_keys(const struct config *config, struct hearsay_options *option
     return true;
 }
 
-static const struct hearsay_number *number_named(const char *name)
-{
-    size_t i = 0;
-    while (i < hearsay_number_count() && strcmp(hearsay_number_at(i)->name, name) != 0) {
-        i++;
-    }
-    return i < hearsay_number_count() ? hearsay_number_at(i) : NULL;
-}
-
 static bool set_numbers(const struct config *config, struct hearsay_options *options, char *error, size_t size)
 {
-    for (size_t i = 0; i < config->number_count; i++) {
-        const struct config_number *number = &config->numbers[i];
-        const struct hearsay_number *known = number_named(number->name);
-        if (known != NULL && number->value > known->most) { /* Serf takes some sizes that we do not */
-            log_put(LOG_WARN, "agent: %s is reduced from %llu to %u, the most that there can be", number->name, (unsigned long long)number->value,
-                    known->most);
-            (void)!hearsay_options_set(options, number->name, known->most);
-            continue;
+    for (size_t i = 0; i < hearsay_number_count(); i++) {
+        const struct hearsay_number *number = hearsay_number_at(i);
+        unsigned long long value = config_number(config, number->name, UINT64_MAX);
+        if (value != UINT64_MAX && value > number->most) { /* Serf takes some sizes that we do not */
+            log_put(LOG_WARN, "agent: %s is reduced from %llu to %u, the most that there can be", number->name, value, number->most);
+            value = number->most;
         }
-        if (hearsay_options_set(options, number->name, number->value) != HEARSAY_OK) {
-            return TEXT_FAIL(error, size, "%s cannot be %llu", number->name, (unsigned long long)number->value);
+        if (value != UINT64_MAX && hearsay_options_set(options, number->name, value) != HEARSAY_OK) {
+            return TEXT_FAIL(error, size, "%s cannot be %llu", number->name, value);
         }
     }
     return true;

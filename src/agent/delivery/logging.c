@@ -96,10 +96,7 @@ static unsigned limit_of(const struct agent *agent, const char *option)
     for (size_t i = 0; i < hearsay_number_count(); i++) {
         limit = strcmp(hearsay_number_at(i)->name, option) == 0 ? hearsay_number_at(i)->lan_default : limit;
     }
-    for (size_t i = 0; i < agent->config->number_count; i++) {
-        limit = strcmp(agent->config->numbers[i].name, option) == 0 ? agent->config->numbers[i].value : limit;
-    }
-    return (unsigned)limit;
+    return (unsigned)config_number(agent->config, option, limit);
 }
 
 /* With their number and the limit that was reached, once a second at most. */

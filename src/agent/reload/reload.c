@@ -123,20 +123,6 @@ static void add_name(struct text *names, const char *name)
     text_printf(names, "%s%s", names->size == 0 ? "" : ", ", name);
 }
 
-/* Numbers that one has, and the other has not or has otherwise. */
-static void compare_numbers(const struct config *one, const struct config *other, bool is_second, struct text *names)
-{
-    for (size_t i = 0; i < one->number_count; i++) {
-        size_t k = 0;
-        while (k < other->number_count && strcmp(one->numbers[i].name, other->numbers[k].name) != 0) {
-            k++;
-        }
-        if (k == other->number_count || (!is_second && one->numbers[i].value != other->numbers[k].value)) {
-            add_name(names, one->numbers[i].name);
-        }
-    }
-}
-
 /* After a rotation the file has another key than at the start, and nothing waits for a restart. */
 static bool is_key_in_use(const struct agent *agent, const char *base64)
 {
@@ -173,8 +159,12 @@ static void say_waiting(struct agent *agent, struct config *fresh, bool has_secr
             add_name(&names, field->key == NULL ? field->flag : field->key);
         }
     }
-    compare_numbers(fresh, now, false, &names);
-    compare_numbers(now, fresh, true, &names);
+    for (size_t i = 0; i < hearsay_number_count(); i++) {
+        const char *name = hearsay_number_at(i)->name;
+        if (config_number(now, name, UINT64_MAX) != config_number(fresh, name, UINT64_MAX)) {
+            add_name(&names, name);
+        }
+    }
     if (names.size > 0) {
         log_put(LOG_WARN, "agent: changed, but not in use before a restart: %s", names.data);
         problem_begin(&restart_needed, "", "The agent still uses the old values of %s.", names.data);
