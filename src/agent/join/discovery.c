@@ -7,6 +7,7 @@
 #include "agent/join/discovery.h"
 
 #include "agent/log/log.h"
+#include "common/address.h"
 #include "core/base/bytes.h"
 
 #include <net/if.h>
@@ -186,18 +187,14 @@ static bool may_answer(struct discovery *d)
     return d->answers++ < ANSWERS_PER_SECOND;
 }
 
-static uint16_t port_of(const struct sockaddr *from)
-{
-    return ntohs(from->sa_family == AF_INET6 ? ((const struct sockaddr_in6 *)(const void *)from)->sin6_port
-                                             : ((const struct sockaddr_in *)(const void *)from)->sin_port);
-}
-
 static void hear(struct discovery *d, uv_udp_t *socket, struct hearsay_bytes message, const struct sockaddr *from)
 {
     uint8_t room[MDNS_BYTES];
     bool is_for_all;
+    struct hearsay_address sender;
+    address_from_system(from, &sender);
     follow_address(d);
-    struct hearsay_bytes answer = mdns_answer(&d->mdns, message, port_of(from) != PORT, room, &is_for_all);
+    struct hearsay_bytes answer = mdns_answer(&d->mdns, message, sender.port != PORT, room, &is_for_all);
     if (answer.size == 0) {
         hear_answer(d, message);
     } else if (may_answer(d)) {
@@ -279,13 +276,8 @@ static void close_socket(struct discovery *d, struct discovery_socket *s)
 /* 0 or libuv's error; then nothing is open, but handles may still be closing. */
 static int open_socket(struct discovery *d, struct discovery_socket *s, uv_loop_t *loop, const char *interface)
 {
-    struct sockaddr_storage any = {0}, shared = {0};
-    any.ss_family = s->is_six ? AF_INET6 : AF_INET;
-    if (s->is_six) {
-        uv_ip6_addr("::", PORT, (struct sockaddr_in6 *)&shared);
-    } else {
-        uv_ip4_addr("0.0.0.0", PORT, (struct sockaddr_in *)&shared);
-    }
+    struct sockaddr_storage any = {.ss_family = s->is_six ? AF_INET6 : AF_INET}, shared;
+    (void)address_to_system(&(struct hearsay_address){.size = s->is_six ? 16 : 4, .port = PORT}, any.ss_family, &shared);
     uv_udp_init(loop, &s->hearing);
     uv_udp_init(loop, &s->asking);
     s->hearing.data = s->asking.data = d;

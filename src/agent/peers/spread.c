@@ -40,12 +40,6 @@ static int by_name(const void *left, const void *right)
     return strcmp(a->name, b->name);
 }
 
-static int by_hops(const void *left, const void *right)
-{
-    const struct spread_node *const *a = left, *const *b = right;
-    return (*a)->hops == (*b)->hops ? by_name(*a, *b) : (*a)->hops < (*b)->hops ? -1 : 1;
-}
-
 static int by_time(const void *left, const void *right)
 {
     const struct spread_node *a = left, *b = right;
@@ -61,7 +55,8 @@ static struct spread_node *teller_of(const struct spread *s, const struct spread
     return node->from == NULL || node->how == HEARSAY_HEARD_OURS ? NULL : bsearch(&wanted, s->nodes, s->count, sizeof wanted, by_name);
 }
 
-/* From each the way back to the sender, or to one whose way is known already. Liars may lead in a circle: that leads nowhere. */
+/* From each the way back to the sender, or to one whose way is known already. Liars may lead in a circle: that leads nowhere.
+ * On the way forward again, a node that seems to have heard before its teller is moved to the teller's time. */
 static void count_hops(struct spread *s)
 {
     struct spread_node **way = must(malloc((s->count + 1) * sizeof(struct spread_node *)));
@@ -77,31 +72,17 @@ static void count_hops(struct spread *s)
             at->hops = 0;
         }
         uint32_t hops = at == NULL ? SPREAD_NO_HOPS : at->hops;
-        while (length > 0) {
-            hops += hops != SPREAD_NO_HOPS;
-            way[--length]->hops = hops;
+        while (length > 0 && hops != SPREAD_NO_HOPS) {
+            int64_t told_at_us = at->at_us;
+            at = way[--length];
+            at->hops = ++hops;
+            if (told_at_us > at->at_us) {
+                s->moved_us = told_at_us - at->at_us > s->moved_us ? told_at_us - at->at_us : s->moved_us;
+                at->at_us = told_at_us;
+            }
         }
     }
     free(way);
-}
-
-/* Tellers before those whom they told, so that who is moved moves the others. */
-static void move_behind_tellers(struct spread *s)
-{
-    struct spread_node **order = must(malloc((s->count + 1) * sizeof(struct spread_node *)));
-    for (size_t i = 0; i < s->count; i++) {
-        order[i] = &s->nodes[i];
-    }
-    qsort(order, s->count, sizeof(struct spread_node *), by_hops);
-    for (size_t i = 0; i < s->count && order[i]->hops != SPREAD_NO_HOPS; i++) {
-        const struct spread_node *teller = teller_of(s, order[i]);
-        if (teller != NULL && teller->at_us > order[i]->at_us) {
-            int64_t move = teller->at_us - order[i]->at_us;
-            s->moved_us = move > s->moved_us ? move : s->moved_us;
-            order[i]->at_us = teller->at_us;
-        }
-    }
-    free(order);
 }
 
 static int64_t time_of(const struct spread *s, uint32_t tenths)
@@ -117,7 +98,6 @@ void spread_finish(struct spread *s)
         qsort(s->nodes, s->count, sizeof s->nodes[0], by_name);
     }
     count_hops(s);
-    move_behind_tellers(s);
     for (size_t i = 0; i < s->count; i++) {
         const struct spread_node *n = &s->nodes[i];
         bool is_better = first == NULL || (n->how == HEARSAY_HEARD_OURS) > (first->how == HEARSAY_HEARD_OURS) ||
