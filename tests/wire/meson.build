@@ -5,7 +5,7 @@ vectors = declare_dependency(compile_args : '-DVECTORS="@0@"'.format(meson.curre
 wire_vectors = declare_dependency(dependencies : vectors,
   link_with : static_library('vectors', 'capture.c', 'generic.c', 'shape.c', 'vector.c', dependencies : vectors, override_options : test_options))
 
-foreach name : ['codec', 'inspect', 'lzw', 'receive', 'repair', 'rpc', 'streams', 'udp']
+foreach name : ['cluster', 'codec', 'inspect', 'lzw', 'receive', 'repair', 'rpc', 'streams', 'udp']
   test('wire ' + name, executable('wire_' + name + '_test', name + '_test.c', dependencies : wire_vectors,
     override_options : test_options), suite : 'wire')
 endforeach

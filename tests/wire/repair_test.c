@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The messages of repair as agents of 0.3.0 sent them: each body is read as its notes say, and is written again byte for byte.
+ * The messages of repair as agents sent them: each body is read as its notes say, and is written again byte for byte.
  */
 #include "vector.h"
 
@@ -76,20 +76,36 @@ static void copy_resent(struct hearsay_bytes body, struct vector_fields *f, stru
     repair_message_encode_resent(w, &resent);
 }
 
+static void copy_gone(struct hearsay_bytes body, struct vector_fields *f, struct writer *w)
+{
+    struct repair_gone gone;
+    vector_expect(!repair_message_decode_gone(bytes_of(body.data, body.size - 1), &gone), "a GONE that is cut short is refused");
+    vector_expect(repair_message_decode_gone(body, &gone), "a GONE");
+    vector_field_number(f, "age_ms", gone.age_ms);
+    vector_field_number(f, "ltime", (int64_t)gone.ltime);
+    vector_field_raw(f, "name", gone.entry.node);
+    vector_field_number(f, "incarnation", gone.entry.incarnation);
+    vector_field_number(f, "port", gone.entry.address.port);
+    vector_field_bool(f, "has_left", gone.has_left);
+    repair_message_encode_gone(w, &gone);
+}
+
 static void compare_message(struct hearsay_bytes bytes, const struct repair_message *m, const json_t *reading)
 {
     uint8_t body[REPAIR_MESSAGE_BODY_MAX], again[REPAIR_MESSAGE_HEAD + sizeof body];
     struct writer w = writer_of(body, sizeof body), whole = writer_of(again, sizeof again);
     struct vector_fields f = {.object = reading};
     vector_field_number(&f, "kind", m->kind);
-    if (m->kind == REPAIR_SKETCH || m->kind == REPAIR_WANT) {
-        copy_words(m->body, &f, &w);
+    if (m->kind == REPAIR_GONE) {
+        copy_gone(m->body, &f, &w);
     } else if (m->kind == REPAIR_POSITIONS) {
         copy_positions(m->body, &f, &w);
     } else if (m->kind == REPAIR_ASK) {
         copy_ask(m->body, &f, &w);
     } else if (m->kind == REPAIR_RESENT) {
         copy_resent(m->body, &f, &w);
+    } else if (m->kind != REPAIR_FACTS) {
+        copy_words(m->body, &f, &w);
     }
     vector_fields_end(&f);
     repair_message_encode(&whole, m->kind, writer_bytes(&w));
@@ -120,7 +136,7 @@ static void every_kind_is_read_and_written_as_released(void **state)
     }
     buffer_deinit(&scratch[0]);
     buffer_deinit(&scratch[1]);
-    assert_int_equal(kinds & 0x3f, 0x3f);
+    assert_int_equal(kinds, (2U << REPAIR_FETCH) - 1);
     vector_report("repair");
 }
 
