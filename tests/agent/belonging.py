@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: MIT
 #
 # What operators see of doc/cluster.md. tests/driver/belonging_test.c has the rules themselves.
+# HEARSAY_OLD may name the program of an earlier release, for the rollback.
+import os
 import shutil
 
 from stage import Agent, Stage, play, within
@@ -11,17 +13,16 @@ def problems(agent: Agent) -> str:
     return agent.call("status").stdout
 
 
-def member(stage: Stage, name: str, number: int, cluster: str, *flags: str) -> Agent:
+def member(stage: Stage, name: str, number: int, cluster: str, *flags: str, program: str = "") -> Agent:
     key = stage.work / cluster
     key.write_text(cluster.ljust(22, "A") + "==")
     key.chmod(0o600)
-    return Agent(stage, name, number, "--data-dir", str(stage.work / f"d{number}"), "--encrypt", f"@{key}", *flags).start()
+    return Agent(stage, name, number, "--data-dir", str(stage.work / f"d{number}"), "--encrypt", f"@{key}", *flags).start(program)
 
 
 def a_moved_host_names_its_folder_and_brings_no_key(stage: Stage) -> None:
     prod, moved = member(stage, "prod", 1, "prod"), member(stage, "moved", 2, "test")
     moved.run("kv put", "from", "test")
-    moved.run("kv backup", str(stage.work / "backup"))
     moved.stop()
     moved = member(stage, "moved", 2, "prod", "--join", prod.ip)
     within("it says why it stays out", lambda: "stays out" in problems(moved))
@@ -30,8 +31,29 @@ def a_moved_host_names_its_folder_and_brings_no_key(stage: Stage) -> None:
     assert not moved.get("/v1/problems")["ready"]
     assert "test" not in (stage.work / "d2/keyring.json").read_text()
     assert prod.call("kv get", "from").returncode != 0
-    prod.run("kv restore", str(stage.work / "backup"))  # a backup has no id
-    assert prod.run("kv get", "from").strip() == "test"
+
+
+def registered_services_alone_keep_a_host_out(stage: Stage) -> None:
+    prod, moved = member(stage, "prod", 1, "prod"), member(stage, "moved", 2, "test")
+    moved.register({"name": "web", "port": 80})
+    moved.stop()
+    for file in [*(stage.work / "d2").glob("store.db*"), *(stage.work / "d2").glob("events.journal")]:
+        file.unlink()
+    moved = member(stage, "moved", 2, "prod", "--retry-join", prod.ip)
+    within("it stays out", lambda: "stays out" in problems(moved))
+    assert "moved" not in prod.run("members")
+
+
+def a_backup_is_restored_after_all_disks_are_lost(stage: Stage) -> None:
+    a = member(stage, "a", 1, "prod")
+    a.run("kv put", "motd", "hello")
+    a.run("kv backup", str(stage.work / "backup"))
+    a.stop()
+    shutil.rmtree(stage.work / "d1")
+    a = member(stage, "a", 1, "next")
+    b = member(stage, "b", 2, "next", "--join", a.ip)
+    a.run("kv restore", str(stage.work / "backup"))
+    within("the other has it", lambda: b.call("kv get", "motd").stdout.strip() == "hello")
 
 
 def a_clone_says_that_it_takes_over_services(stage: Stage) -> None:
@@ -52,4 +74,29 @@ def a_folder_without_the_file_starts_as_before(stage: Stage) -> None:
     within("its data is merged", lambda: prod.call("kv get", "from").returncode == 0)
 
 
-play([a_moved_host_names_its_folder_and_brings_no_key, a_clone_says_that_it_takes_over_services, a_folder_without_the_file_starts_as_before])
+def a_host_returns_from_a_rollback_during_which_the_label_changed(stage: Stage) -> None:
+    a = member(stage, "a", 1, "prod")
+    b = member(stage, "b", 2, "prod", "--join", a.ip)
+    b.run("kv put", "before", "1")
+    within("they have met", lambda: a.call("kv get", "before").returncode == 0)
+    a.stop()
+    b.stop()
+    file, old = stage.work / "d2/cluster", os.environ.get("HEARSAY_OLD", "")
+    written = file.read_text()
+    if not old:  # this version then plays one that neither reads nor writes the file
+        file.unlink()
+    b = member(stage, "b", 2, "prod", "--label", "blue", program=old)
+    assert b.run("kv get", "before").strip() == "1"
+    b.run("kv put", "during", "2")
+    b.stop()
+    if not old:
+        file.write_text(written)
+    assert file.read_text() == written
+    a = member(stage, "a", 1, "prod", "--label", "blue")
+    member(stage, "b", 2, "prod", "--label", "blue", "--retry-join", a.ip)
+    within("its write arrives", lambda: a.call("kv get", "during").returncode == 0)
+
+
+play([a_moved_host_names_its_folder_and_brings_no_key, registered_services_alone_keep_a_host_out, a_backup_is_restored_after_all_disks_are_lost,
+      a_clone_says_that_it_takes_over_services, a_folder_without_the_file_starts_as_before,
+      a_host_returns_from_a_rollback_during_which_the_label_changed])

@@ -15,7 +15,8 @@
 static char root[] = "/tmp/hearsay-belonging-XXXXXX";
 
 struct host {
-    const char *label, *key, *name, *data, *items;
+    const char *label, *key, *name, *data, *items, *events;
+    bool skips_label_check;
     bool has_no_ids; /* as Serf and older releases */
 };
 
@@ -41,6 +42,8 @@ static struct told *start(struct world *w, int n, struct host host)
     options.node.announce_abilities = !host.has_no_ids;
     options.data_dir = host.has_no_ids ? NULL : host.data != NULL ? host.data : folder;
     options.items_dir = host.items;
+    options.events_dir = host.events;
+    options.node.skip_label_check = host.skips_label_check;
     if (host.key != NULL) {
         options.node.keys[0].size = 16;
         snprintf((char *)options.node.keys[0].bytes, 16, "%s", host.key);
@@ -154,6 +157,19 @@ static void items_alone_keep_a_host_out_and_an_empty_folder_does_not(void **stat
     shell("test -s full/.hearsay/cluster");
 }
 
+static void own_events_alone_keep_a_host_out(void **state)
+{
+    struct world *w = *state;
+    struct told *a = START(1, .label = "test", .events = "journal"), *prod = START(0, .label = "prod");
+    assert_int_equal(hearsay_uv_send_event(a->uv, "wipe-database", "", 0, false), HEARSAY_OK);
+    world_until(w, a->events[HEARSAY_USER_EVENT] == 1);
+    stop(a);
+    shell("rm -r d1");
+    expect_out(START(1, .label = "prod", .events = "journal"), prod);
+    assert_non_null(strstr(a->join_error, "journal (label test)"));
+    assert_int_equal(prod->events[HEARSAY_USER_EVENT], 0);
+}
+
 static void islands_merge_and_all_take_one_id(void **state)
 {
     struct world *w = *state;
@@ -175,6 +191,16 @@ static void hosts_that_are_replaced_one_by_one_keep_data_and_id(void **state)
         stop(&w->nodes[n - 1]);
         assert_int_equal(cluster_of(&w->nodes[n]).id.number, id);
     }
+}
+
+static void all_restart_without_a_trial(void **state)
+{
+    struct world *w = *state;
+    uint64_t id = run_test_cluster(w);
+    struct told *a = START(1, .label = "test"), *b = START(2, .label = "test");
+    assert_int_equal(cluster_of(a).belonging, HEARSAY_CLUSTER_KNOWN);
+    assert_true(joins(b, a));
+    assert_int_equal(cluster_of(b).id.number, id);
 }
 
 static void all_are_restored_with_other_names_addresses_key_and_label(void **state)
@@ -208,6 +234,39 @@ static void a_host_that_missed_a_rotation_returns_with_its_writes(void **state)
     assert_true(cluster_of(START(1, .key = "new")).belonging >= HEARSAY_TRIAL_LOOKING);
     assert_true(joins(b, a));
     world_until(w, has(a, "lone"));
+}
+
+static void hosts_take_part_in_a_label_migration_or_miss_it(void **state)
+{
+    static const struct host rounds[] = {{.skips_label_check = true}, {.label = "x", .skips_label_check = true}, {.label = "x"}};
+    struct world *w = *state;
+    struct told *a = put(START(0, .label = NULL), "first"), *b = START(1, .label = NULL), *late = START(2, .label = NULL);
+    assert_true(joins(b, a) && joins(late, a));
+    stop(a);
+    stop(b);
+    stop(put(late, "lone"));
+    START(0, .label = NULL);
+    START(1, .label = NULL);
+    for (size_t round = 0; round < 3; round++) {
+        for (int n = 0; n < 2; n++) {
+            stop(&w->nodes[n]);
+            assert_true(joins(start(w, n, rounds[round]), &w->nodes[1 - n]));
+        }
+    }
+    assert_true(cluster_of(START(2, .label = "x")).belonging >= HEARSAY_TRIAL_LOOKING);
+    assert_true(joins(late, a));
+    world_until(w, has(b, "lone") && has(late, "first"));
+}
+
+static void a_cluster_takes_the_key_of_another_and_removes_its_files_to_merge(void **state)
+{
+    struct world *w = *state;
+    run_test_cluster(w);
+    struct told *prod = put(START(0, .label = "prod", .key = "prod"), "prod");
+    shell("rm d1/cluster d2/cluster");
+    struct told *a = START(1, .label = "prod", .key = "prod"), *b = START(2, .label = "prod", .key = "prod");
+    assert_true(joins(b, a) && joins(a, prod));
+    world_until(w, has(prod, "test") && has(b, "prod") && cluster_of(b).id.number == cluster_of(prod).id.number);
 }
 
 static void a_seed_without_an_id_is_judged_by_its_members(void **state)
@@ -247,10 +306,14 @@ int main(void)
         BELONGING_TEST(moved_hosts_stay_out_until_their_file_is_removed),
         BELONGING_TEST(a_host_with_another_key_stays_out_at_a_dead_members_name_and_address),
         BELONGING_TEST(items_alone_keep_a_host_out_and_an_empty_folder_does_not),
+        BELONGING_TEST(own_events_alone_keep_a_host_out),
         BELONGING_TEST(islands_merge_and_all_take_one_id),
         BELONGING_TEST(hosts_that_are_replaced_one_by_one_keep_data_and_id),
+        BELONGING_TEST(all_restart_without_a_trial),
         BELONGING_TEST(all_are_restored_with_other_names_addresses_key_and_label),
         BELONGING_TEST(a_host_that_missed_a_rotation_returns_with_its_writes),
+        BELONGING_TEST(hosts_take_part_in_a_label_migration_or_miss_it),
+        BELONGING_TEST(a_cluster_takes_the_key_of_another_and_removes_its_files_to_merge),
         BELONGING_TEST(a_seed_without_an_id_is_judged_by_its_members),
         BELONGING_TEST(the_stored_sample_is_read_and_a_damaged_file_is_written_anew),
     };

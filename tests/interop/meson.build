@@ -5,7 +5,7 @@ foreach name : ['conflict', 'keyring_unkept', 'keyrotation', 'keys', 'mdns', 'me
 endforeach
 
 # These need the whole command line.
-foreach name : ['alertmanager', 'commands', 'compression', 'dns_join', 'doctor', 'doctor_inside', 'hashicorp', 'inspect', 'label', 'moving', 'reconnect', 'why', 'why_early', 'why_judges']
+foreach name : ['alertmanager', 'belonging', 'commands', 'compression', 'dns_join', 'doctor', 'doctor_inside', 'hashicorp', 'inspect', 'label', 'moving', 'reconnect', 'why', 'why_early', 'why_judges']
   test('interop ' + name, files(name + '.sh'), args : program, depends : program, timeout : 300, priority : 10, suite : 'interop')
 endforeach
 
