@@ -27,6 +27,13 @@ static void number(struct hearsay_dissection *d, const char *name, uint64_t valu
     add(d, name, HEARSAY_FIELD_NUMBER)->number = value;
 }
 
+static void number_if_any(struct hearsay_dissection *d, const char *name, uint64_t value)
+{
+    if (value != 0) {
+        number(d, name, value);
+    }
+}
+
 static void text(struct hearsay_dissection *d, const char *name, struct hearsay_bytes value)
 {
     add(d, name, HEARSAY_FIELD_TEXT)->bytes = value;
@@ -77,9 +84,7 @@ static bool take_serf(struct hearsay_dissection *d, struct hearsay_bytes in)
         d->type = m.type == SERF_JOIN ? "join-intent" : "leave-intent";
         number(d, "ltime", m.intent.ltime);
         text(d, "node", m.intent.node);
-        if (m.intent.prune) {
-            number(d, "prune", 1);
-        }
+        number_if_any(d, "prune", m.intent.prune);
         break;
     case SERF_USER_EVENT:
         d->type = "user-event";
@@ -143,29 +148,16 @@ static bool take_store_message(struct hearsay_dissection *d, struct hearsay_byte
     return true;
 }
 
-static void take_ping(struct hearsay_dissection *d, const struct message *m)
+static void take_ping(struct hearsay_dissection *d, const struct message_ping *m)
 {
-    bool is_indirect = m->type == MESSAGE_INDIRECT_PING;
-    number(d, "sequence", is_indirect ? m->indirect_ping.sequence : m->ping.sequence);
-    text(d, "node", is_indirect ? m->indirect_ping.node : m->ping.node);
-    if (is_indirect) {
-        address(d, "target", &m->indirect_ping.target);
-        number(d, "nack", m->indirect_ping.nack);
-    }
-    text(d, "source", is_indirect ? m->indirect_ping.source_node : m->ping.source_node);
-    address(d, "source_address", is_indirect ? &m->indirect_ping.source : &m->ping.source);
-    if (!is_indirect && m->ping.abilities != 0) {
-        number(d, "hearsay", m->ping.abilities);
-    }
-    if (!is_indirect && m->ping.events_from != 0) {
-        number(d, "events_from", m->ping.events_from);
-    }
-    if (!is_indirect && m->ping.sum != 0) {
-        number(d, "sum", m->ping.sum);
-    }
-    if (!is_indirect && m->ping.gone_sum != 0) {
-        number(d, "gone_sum", m->ping.gone_sum);
-    }
+    number(d, "sequence", m->sequence);
+    text(d, "node", m->node);
+    text(d, "source", m->source_node);
+    address(d, "source_address", &m->source);
+    number_if_any(d, "hearsay", m->abilities);
+    number_if_any(d, "events_from", m->events_from);
+    number_if_any(d, "sum", m->sum);
+    number_if_any(d, "gone_sum", m->gone_sum);
 }
 
 static bool take_set_message(struct hearsay_dissection *d, struct hearsay_bytes in)
@@ -302,18 +294,21 @@ static bool take_message(struct hearsay_dissection *d, struct hearsay_bytes in)
     }
     switch (m.type) {
     case MESSAGE_PING:
+        take_ping(d, &m.ping);
+        break;
     case MESSAGE_INDIRECT_PING:
-        take_ping(d, &m);
+        number(d, "sequence", m.indirect_ping.sequence);
+        text(d, "node", m.indirect_ping.node);
+        address(d, "target", &m.indirect_ping.target);
+        number(d, "nack", m.indirect_ping.nack);
+        text(d, "source", m.indirect_ping.source_node);
+        address(d, "source_address", &m.indirect_ping.source);
         break;
     case MESSAGE_ACK:
         number(d, "sequence", m.ack.sequence);
         bytes(d, "payload", m.ack.payload);
-        if (m.ack.clock_ms != 0) {
-            number(d, "clock_ms", m.ack.clock_ms);
-        }
-        if (m.ack.abilities != 0) {
-            number(d, "hearsay", m.ack.abilities);
-        }
+        number_if_any(d, "clock_ms", m.ack.clock_ms);
+        number_if_any(d, "hearsay", m.ack.abilities);
         if (m.ack.digest != 0) {
             number(d, "digest", m.ack.digest);
             number(d, "events_from", m.ack.events_from);

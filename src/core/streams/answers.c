@@ -96,11 +96,6 @@ static void send_state(struct streams *s, struct turn *turn, uint32_t stream, bo
     buffer_deinit(&user);
 }
 
-static void send_push_pull(struct streams *s, struct turn *turn, uint32_t stream, bool is_outbound, bool is_join, bool is_look)
-{
-    send_state(s, turn, stream, is_outbound, is_join, is_look, bytes_of(NULL, 0));
-}
-
 static void ask_for_list(struct streams *s, struct turn *turn, uint32_t stream)
 {
     struct buffer body = {.memory = turn->memory};
@@ -149,13 +144,11 @@ void answers_forget_list(struct streams *s, const struct turn *turn)
 void answers_send_ping(struct streams *s, struct turn *turn, uint32_t stream, const struct identity *target, uint32_t sequence,
                        uint32_t abilities)
 {
-    uint8_t bytes[1024];
+    uint8_t bytes[MESSAGE_BYTES_MAX];
     const struct identity *self = members_at(&s->membership->members, s->membership->members.self)->identity;
-    struct writer w = writer_of(bytes, sizeof bytes);
     struct message ping = {.type = MESSAGE_PING, .ping = {.node = pool_name(target), .sequence = sequence, .source = self->address,
                                                           .source_node = pool_name(self), .abilities = abilities}};
-    message_encode(&w, &ping);
-    send_packed(turn, stream, true, writer_bytes(&w));
+    send_packed(turn, stream, true, message_bytes(&ping, bytes));
 }
 
 void answers_send_user(struct turn *turn, uint32_t stream, struct hearsay_bytes message)
@@ -171,11 +164,9 @@ void answers_send_user(struct turn *turn, uint32_t stream, struct hearsay_bytes 
 
 void answers_send_ack(struct turn *turn, uint32_t stream, uint32_t sequence, uint32_t abilities)
 {
-    uint8_t bytes[64];
-    struct writer w = writer_of(bytes, sizeof bytes);
+    uint8_t bytes[MESSAGE_BYTES_MAX];
     struct message ack = {.type = MESSAGE_ACK, .ack = {.sequence = sequence, .abilities = abilities}};
-    message_encode(&w, &ack);
-    send_packed(turn, stream, false, writer_bytes(&w));
+    send_packed(turn, stream, false, message_bytes(&ack, bytes));
 }
 
 /* Differs: who comes alone into a large cluster does not tell the cluster about itself, nor ask it again before its turn. In memberlist each
@@ -236,7 +227,7 @@ static void answer_push_pull(struct streams *s, struct turn *turn, uint32_t stre
         if (theirs.header.wants_news) {
             push_pull_mark_known(s->membership, &theirs);
         }
-        send_push_pull(s, turn, stream, false, theirs.header.is_join, false); /* before merging, as memberlist does */
+        send_state(s, turn, stream, false, theirs.header.is_join, false, bytes_of(NULL, 0)); /* before merging, as memberlist does */
         if (theirs.header.wants_news) {
             push_pull_unmark(s->membership);
         }
@@ -305,18 +296,20 @@ const char *answers_fault_text(enum envelope_fault fault)
     }
 }
 
+void answers_send_error(struct turn *turn, uint32_t stream, const char *text)
+{
+    uint8_t bytes[MESSAGE_BYTES_MAX];
+    send(turn, stream, false, message_bytes(&(struct message){.type = MESSAGE_ERROR, .error = bytes_of_string(text)}, bytes));
+}
+
 void answers_refuse(struct turn *turn, uint32_t stream, enum envelope_fault fault, bool was_encrypted)
 {
-    uint8_t bytes[160];
-    struct writer w = writer_of(bytes, sizeof bytes);
     if (fault != ENVELOPE_PLAINTEXT && fault != ENVELOPE_CIPHER && fault != ENVELOPE_LZW) {
         return;
     }
     bool has_no_key = fault == ENVELOPE_CIPHER && was_encrypted && turn->envelope->key_count == 0;
     const char *text = has_no_key ? "remote state is encrypted and encryption is not configured" : answers_fault_text(fault);
-    struct message m = {.type = MESSAGE_ERROR, .error = bytes_of_string(text)};
-    message_encode(&w, &m);
-    send(turn, stream, false, writer_bytes(&w));
+    answers_send_error(turn, stream, text);
 }
 
 bool answers_is_member_host(const struct members *m, const struct hearsay_address *from)
@@ -334,39 +327,20 @@ bool answers_is_member_host(const struct members *m, const struct hearsay_addres
 
 void answers_count_fault(struct hearsay_counters *c, enum envelope_fault fault)
 {
-    switch (fault) {
-    case ENVELOPE_OK:
-        break;
-    case ENVELOPE_LABEL:
-        c->drop_label++;
-        break;
-    case ENVELOPE_PLAINTEXT:
-        c->drop_plaintext++;
-        break;
-    case ENVELOPE_CIPHER:
-        c->drop_cipher++;
-        break;
-    case ENVELOPE_CRC:
-        c->drop_crc++;
-        break;
-    case ENVELOPE_LZW:
-        c->drop_lzw++;
-        break;
-    case ENVELOPE_NESTED:
-        c->drop_nested++;
-        break;
-    case ENVELOPE_TRUNCATED:
-        c->drop_truncated++;
-        break;
-    case ENVELOPE_MALFORMED:
-        c->drop_malformed++;
-        break;
-    case ENVELOPE_UNKNOWN_TYPE:
-        c->drop_unknown_type++;
-        break;
-    case ENVELOPE_NO_MEMORY:
-        c->drop_no_memory++;
-        break;
+    uint64_t *const counters[] = {
+        [ENVELOPE_LABEL] = &c->drop_label,
+        [ENVELOPE_PLAINTEXT] = &c->drop_plaintext,
+        [ENVELOPE_CIPHER] = &c->drop_cipher,
+        [ENVELOPE_CRC] = &c->drop_crc,
+        [ENVELOPE_LZW] = &c->drop_lzw,
+        [ENVELOPE_NESTED] = &c->drop_nested,
+        [ENVELOPE_TRUNCATED] = &c->drop_truncated,
+        [ENVELOPE_UNKNOWN_TYPE] = &c->drop_unknown_type,
+        [ENVELOPE_MALFORMED] = &c->drop_malformed,
+        [ENVELOPE_NO_MEMORY] = &c->drop_no_memory,
+    };
+    if (fault != ENVELOPE_OK) {
+        ++*counters[fault];
     }
 }
 
@@ -389,6 +363,6 @@ void answers_open_exchange(struct streams *s, struct turn *turn, struct conversa
     if (request == ANSWERS_FETCH) {
         ask_for_list(s, turn, c->timer.number);
     } else {
-        send_push_pull(s, turn, c->timer.number, true, request == ANSWERS_JOIN, request == ANSWERS_LOOK);
+        send_state(s, turn, c->timer.number, true, request == ANSWERS_JOIN, request == ANSWERS_LOOK, bytes_of(NULL, 0));
     }
 }

@@ -15,6 +15,7 @@ void answers_forget_list(struct streams *s, const struct turn *turn);
 void answers_send_ping(struct streams *s, struct turn *turn, uint32_t stream, const struct identity *target, uint32_t sequence,
                        uint32_t abilities);
 void answers_send_ack(struct turn *turn, uint32_t stream, uint32_t sequence, uint32_t abilities);
+void answers_send_error(struct turn *turn, uint32_t stream, const char *text);
 void answers_send_user(struct turn *turn, uint32_t stream, struct hearsay_bytes message);
 /* Answers a whole request that somebody sent us. */
 void answers_to(struct streams *s, struct turn *turn, struct conversation *c, struct hearsay_bytes body);

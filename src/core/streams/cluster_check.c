@@ -17,20 +17,6 @@ bool cluster_check_is_family(const struct streams *s, const struct push_pull *th
     return push_pull_names(theirs, name) && push_pull_is_kin(s->membership, theirs, name);
 }
 
-static void refuse(struct turn *turn, uint32_t stream, const char *text)
-{
-    uint8_t bytes[128];
-    struct writer w = writer_of(bytes, sizeof bytes);
-    struct message m = {.type = MESSAGE_ERROR, .error = bytes_of_string(text)};
-    struct buffer *out = outbox_begin(turn->outbox, HEARSAY_SEND_STREAM, NULL, stream);
-    message_encode(&w, &m);
-    if (out != NULL && stream_seal(turn->envelope, false, writer_bytes(&w), out)) {
-        outbox_end(turn->outbox);
-    } else if (out != NULL) {
-        outbox_abort(turn->outbox);
-    }
-}
-
 bool cluster_check_is_welcome(struct streams *s, struct turn *turn, const struct conversation *c, struct hearsay_bytes request)
 {
     const struct members *m = &s->membership->members;
@@ -38,7 +24,7 @@ bool cluster_check_is_welcome(struct streams *s, struct turn *turn, const struct
     const char *refusal =
         push_pull_is_own(s->membership, request) ? CLUSTER_CHECK_OWN : belonging_judge_request(&s->belonging, turn, &c->address, request);
     if (refusal != NULL) {
-        refuse(turn, c->timer.number, refusal);
+        answers_send_error(turn, c->timer.number, refusal);
         return false;
     }
     if (!features_check_cluster(turn->options) || request.data[0] != MESSAGE_PUSH_PULL || !push_pull_read(request, &theirs) ||
@@ -50,7 +36,7 @@ bool cluster_check_is_welcome(struct streams *s, struct turn *turn, const struct
         return true;
     }
     turn->counters->drop_foreign++;
-    refuse(turn, c->timer.number, CLUSTER_CHECK_OTHER);
+    answers_send_error(turn, c->timer.number, CLUSTER_CHECK_OTHER);
     return false;
 }
 

@@ -57,7 +57,7 @@ static void send_frame(void *context, struct turn *turn, uint32_t stream, struct
         return;
     }
     packing_note_size(turn, &c->address, message.size);
-    if ((c->has_spoken || frames_open(turn->envelope, out)) && frames_seal(turn->envelope, message, out)) {
+    if ((c->has_spoken || stream_begin(turn->envelope, true, out)) && frames_seal(turn->envelope, message, out)) {
         c->has_spoken = true;
         c->queued += outbox_end(turn->outbox);
         c->was_full |= is_full(c);

@@ -49,13 +49,6 @@ static enum stream_status bad(struct frames *f, enum envelope_fault fault)
     return STREAM_BAD;
 }
 
-static struct hearsay_bytes aad_of(const struct envelope *e, const uint8_t *head, uint8_t aad[SEALED_HEAD + HEARSAY_LABEL_MAX])
-{
-    memcpy(aad, head, SEALED_HEAD);
-    memcpy(aad + SEALED_HEAD, e->label, e->label_size);
-    return bytes_of(aad, (size_t)SEALED_HEAD + e->label_size);
-}
-
 static enum stream_status next_sealed(struct frames *f, struct hearsay_bytes in, struct hearsay_bytes *message)
 {
     if (f->envelope->key_count == 0) {
@@ -143,29 +136,17 @@ void frames_return(struct frames *f)
 
 /* ---- sending ------------------------------------------------------------------------------------------------------ */
 
-bool frames_open(const struct envelope *e, struct buffer *out)
-{
-    uint8_t head[2] = {MESSAGE_LABEL, e->label_size};
-    return e->label_size == 0 || (buffer_reserve(out, sizeof head + e->label_size) && buffer_append(out, head, sizeof head) &&
-                                  buffer_append(out, e->label, e->label_size));
-}
-
 bool frames_seal(const struct envelope *e, struct hearsay_bytes message, struct buffer *out)
 {
     CHECK(message.size <= STORE_MESSAGE_MAX);
-    size_t before = out->size;
-    bool is_good;
     if (envelope_encrypts(e)) {
-        size_t pad = e->encryption_version == 0 ? 16 - message.size % 16 : 0;
-        uint8_t head[SEALED_HEAD] = {MESSAGE_ENCRYPT}, aad[SEALED_HEAD + HEARSAY_LABEL_MAX];
-        bytes_put_u32(head + 1, (uint32_t)(message.size + pad + SEALED_LEAST));
-        is_good = buffer_append(out, head, sizeof head) && envelope_seal(e, aad_of(e, head, aad), message, out);
-    } else {
-        uint8_t head[PLAIN_HEAD] = {MESSAGE_STORE};
-        bytes_put_u32(head + 1, (uint32_t)message.size);
-        bytes_put_u32(head + 5, crc_of(message));
-        is_good = buffer_append(out, head, sizeof head) && buffer_append(out, message.data, message.size);
+        return stream_seal_packed(e, false, message, out);
     }
+    size_t before = out->size;
+    uint8_t head[PLAIN_HEAD] = {MESSAGE_STORE};
+    bytes_put_u32(head + 1, (uint32_t)message.size);
+    bytes_put_u32(head + 5, crc_of(message));
+    bool is_good = buffer_append(out, head, sizeof head) && buffer_append(out, message.data, message.size);
     if (!is_good) {
         out->size = before;
     }

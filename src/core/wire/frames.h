@@ -43,8 +43,6 @@ bool frames_feed(struct frames *f, struct hearsay_bytes bytes);
 enum stream_status frames_next(struct frames *f, struct hearsay_bytes *message);
 void frames_return(struct frames *f);
 
-/* Appends the label header that opens a dialled stream; nothing without a label. False when memory is out. */
-bool frames_open(const struct envelope *e, struct buffer *out);
 /* Appends one frame. False when memory is out. */
 bool frames_seal(const struct envelope *e, struct hearsay_bytes message, struct buffer *out);
 

@@ -243,6 +243,13 @@ bool message_decode_user_stream(struct reader *r, struct hearsay_bytes *payload)
 
 /* ---- writing ------------------------------------------------------------------------------------------------------ */
 
+MSGPACK_INLINE void add_unless_zero(struct msgpack_map map, const char *name, uint64_t value)
+{
+    if (value != 0) {
+        msgpack_add_uint(map, name, value);
+    }
+}
+
 /* Left out piece by piece where empty, as Go's omitempty does. */
 static void put_source(struct msgpack_map map, const struct hearsay_address *source, struct hearsay_bytes source_node)
 {
@@ -252,37 +259,25 @@ static void put_source(struct msgpack_map map, const struct hearsay_address *sou
     if (source_node.size > 0) {
         msgpack_add_raw(map, "SourceNode", source_node);
     }
-    if (source->port > 0) {
-        msgpack_add_uint(map, "SourcePort", source->port);
-    }
+    add_unless_zero(map, "SourcePort", source->port);
 }
 
 static void encode_ping(struct writer *w, const struct message_ping *m)
 {
     struct msgpack_map map = msgpack_begin_map(w);
-    if (m->events_from != 0) {
-        msgpack_add_uint(map, "EventsFrom", m->events_from);
-    }
-    if (m->abilities != 0) {
-        msgpack_add_uint(map, "Hearsay", m->abilities);
-    }
+    add_unless_zero(map, "EventsFrom", m->events_from);
+    add_unless_zero(map, "Hearsay", m->abilities);
     msgpack_add_raw(map, "Node", m->node);
     msgpack_add_uint(map, "SeqNo", m->sequence);
     put_source(map, &m->source, m->source_node);
-    if (m->sum != 0) {
-        msgpack_add_uint(map, "Sum", m->sum);
-    }
-    if (m->gone_sum != 0) {
-        msgpack_add_uint(map, "Gone", m->gone_sum);
-    }
+    add_unless_zero(map, "Sum", m->sum);
+    add_unless_zero(map, "Gone", m->gone_sum);
 }
 
 static void encode_indirect_ping(struct writer *w, const struct message_indirect_ping *m)
 {
     struct msgpack_map map = msgpack_begin_map(w);
-    if (m->abilities != 0) {
-        msgpack_add_uint(map, "Hearsay", m->abilities);
-    }
+    add_unless_zero(map, "Hearsay", m->abilities);
     msgpack_add_bool(map, "Nack", m->nack);
     msgpack_add_raw(map, "Node", m->node);
     msgpack_add_uint(map, "Port", m->target.port);
@@ -294,18 +289,10 @@ static void encode_indirect_ping(struct writer *w, const struct message_indirect
 static void encode_ack(struct writer *w, const struct message_ack *m)
 {
     struct msgpack_map map = msgpack_begin_map(w);
-    if (m->clock_ms != 0) {
-        msgpack_add_uint(map, "Clock", m->clock_ms);
-    }
-    if (m->digest != 0) {
-        msgpack_add_uint(map, "Digest", m->digest);
-    }
-    if (m->events_from != 0) {
-        msgpack_add_uint(map, "EventsFrom", m->events_from);
-    }
-    if (m->abilities != 0) {
-        msgpack_add_uint(map, "Hearsay", m->abilities);
-    }
+    add_unless_zero(map, "Clock", m->clock_ms);
+    add_unless_zero(map, "Digest", m->digest);
+    add_unless_zero(map, "EventsFrom", m->events_from);
+    add_unless_zero(map, "Hearsay", m->abilities);
     msgpack_add_raw_or_nil(map, "Payload", m->payload);
     msgpack_add_uint(map, "SeqNo", m->sequence);
 }
@@ -330,9 +317,7 @@ static void put_alive(struct writer *w, const struct message_alive *m, const cha
         msgpack_add_uint(map, "State", *state);
     }
     msgpack_add_raw_or_nil(map, "Vsn", m->versions);
-    if (m->life != 0) {
-        msgpack_add_uint(map, "Life", m->life);
-    }
+    add_unless_zero(map, "Life", m->life);
 }
 
 void message_encode(struct writer *w, const struct message *m)
@@ -385,9 +370,7 @@ void message_encode_push_pull_header(struct writer *w, const struct message_push
         msgpack_add_bool(map, "News", true);
     }
     msgpack_add_uint(map, "Nodes", header->nodes);
-    if (header->origin != 0) {
-        msgpack_add_uint(map, "Origin", header->origin);
-    }
+    add_unless_zero(map, "Origin", header->origin);
     if (header->is_on_trial) {
         msgpack_add_bool(map, "Trial", true);
     }

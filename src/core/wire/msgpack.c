@@ -48,31 +48,12 @@ static inline struct head head_of(uint8_t code)
 
 /* ---- writing ------------------------------------------------------------------------------------------------------ */
 
-static void put_u8(struct writer *w, uint8_t code, uint8_t v)
-{
-    uint8_t b[2] = {code, v};
-    writer_put(w, b, sizeof b);
-}
-
-static void put_u16(struct writer *w, uint8_t code, uint16_t v)
-{
-    uint8_t b[3] = {code};
-    bytes_put_u16(b + 1, v);
-    writer_put(w, b, sizeof b);
-}
-
-static void put_u32(struct writer *w, uint8_t code, uint32_t v)
-{
-    uint8_t b[5] = {code};
-    bytes_put_u32(b + 1, v);
-    writer_put(w, b, sizeof b);
-}
-
-static void put_u64(struct writer *w, uint8_t code, uint64_t v)
+/* A code, and the last `width` bytes of v. */
+MSGPACK_INLINE void put_number(struct writer *w, uint8_t code, uint64_t v, unsigned width)
 {
     uint8_t b[9] = {code};
-    bytes_put_u64(b + 1, v);
-    writer_put(w, b, sizeof b);
+    bytes_put_u64(b + 1, v << (64 - 8 * width));
+    writer_put(w, b, 1 + width);
 }
 
 static void put_count(struct writer *w, uint32_t count, uint8_t fix, uint8_t wide)
@@ -80,9 +61,9 @@ static void put_count(struct writer *w, uint32_t count, uint8_t fix, uint8_t wid
     if (count < 16) {
         writer_u8(w, (uint8_t)(fix | count));
     } else if (count <= UINT16_MAX) {
-        put_u16(w, wide, (uint16_t)count);
+        put_number(w, wide, count, 2);
     } else {
-        put_u32(w, wide + 1, count);
+        put_number(w, wide + 1, count, 4);
     }
 }
 
@@ -111,13 +92,13 @@ void msgpack_put_uint(struct writer *w, uint64_t v)
     if (v < 0x80) {
         writer_u8(w, (uint8_t)v);
     } else if (v <= UINT8_MAX) {
-        put_u8(w, 0xcc, (uint8_t)v);
+        put_number(w, 0xcc, (uint8_t)v, 1);
     } else if (v <= UINT16_MAX) {
-        put_u16(w, 0xcd, (uint16_t)v);
+        put_number(w, 0xcd, (uint16_t)v, 2);
     } else if (v <= UINT32_MAX) {
-        put_u32(w, 0xce, (uint32_t)v);
+        put_number(w, 0xce, (uint32_t)v, 4);
     } else {
-        put_u64(w, 0xcf, v);
+        put_number(w, 0xcf, v, 8);
     }
 }
 
@@ -128,13 +109,13 @@ void msgpack_put_int(struct writer *w, int64_t v)
     } else if (v >= -32) {
         writer_u8(w, (uint8_t)v);
     } else if (v >= INT8_MIN) {
-        put_u8(w, 0xd0, (uint8_t)v);
+        put_number(w, 0xd0, (uint8_t)v, 1);
     } else if (v >= INT16_MIN) {
-        put_u16(w, 0xd1, (uint16_t)v);
+        put_number(w, 0xd1, (uint16_t)v, 2);
     } else if (v >= INT32_MIN) {
-        put_u32(w, 0xd2, (uint32_t)v);
+        put_number(w, 0xd2, (uint32_t)v, 4);
     } else {
-        put_u64(w, 0xd3, (uint64_t)v);
+        put_number(w, 0xd3, (uint64_t)v, 8);
     }
 }
 
@@ -142,15 +123,15 @@ void msgpack_put_double(struct writer *w, double v)
 {
     uint64_t bits;
     memcpy(&bits, &v, sizeof bits);
-    put_u64(w, 0xcb, bits);
+    put_number(w, 0xcb, bits, 8);
 }
 
 static void put_sized(struct writer *w, struct hearsay_bytes v, uint8_t wide)
 {
     if (v.size <= UINT16_MAX) {
-        put_u16(w, wide, (uint16_t)v.size);
+        put_number(w, wide, v.size, 2);
     } else if (v.size <= UINT32_MAX) {
-        put_u32(w, wide + 1, (uint32_t)v.size);
+        put_number(w, wide + 1, v.size, 4);
     } else {
         w->is_full = true;
     }
@@ -184,7 +165,7 @@ void msgpack_put_address(struct writer *w, const struct hearsay_address *v)
 void msgpack_put_str(struct writer *w, struct hearsay_bytes v)
 {
     if (v.size >= 32 && v.size <= UINT8_MAX) {
-        put_u8(w, 0xd9, (uint8_t)v.size);
+        put_number(w, 0xd9, v.size, 1);
         writer_put(w, v.data, v.size);
     } else {
         msgpack_put_raw(w, v);
@@ -196,7 +177,7 @@ void msgpack_put_bin(struct writer *w, struct hearsay_bytes v)
     if (v.data == NULL) {
         msgpack_put_nil(w);
     } else if (v.size <= UINT8_MAX) {
-        put_u8(w, 0xc4, (uint8_t)v.size);
+        put_number(w, 0xc4, v.size, 1);
         writer_put(w, v.data, v.size);
     } else {
         put_sized(w, v, 0xc5);
