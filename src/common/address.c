@@ -3,10 +3,12 @@
  * See address.h.
  */
 #include "common/address.h"
+#include "core/base/bytes.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const uint8_t mapped_prefix[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
@@ -42,11 +44,7 @@ void address_from_system(const struct sockaddr *system, struct hearsay_address *
         address->size = 16;
         address->port = ntohs(v6->sin6_port);
         memcpy(address->bytes, &v6->sin6_addr, 16);
-        if (is_mapped(address)) {
-            address->size = 4;
-            memmove(address->bytes, address->bytes + 12, 4);
-            memset(address->bytes + 4, 0, 12);
-        }
+        *address = address_normal(address);
     }
 }
 
@@ -104,16 +102,10 @@ void address_map(struct hearsay_address *address)
 
 static bool parse_port(const char *text, uint16_t *port)
 {
-    unsigned long value = 0;
     size_t digits = strlen(text);
-    if (digits == 0 || digits > 5 || strspn(text, "0123456789") != digits) {
-        return false;
-    }
-    for (; *text != '\0'; text++) {
-        value = value * 10 + (unsigned long)(*text - '0');
-    }
+    unsigned long value = strtoul(text, NULL, 10);
     *port = (uint16_t)value;
-    return value <= UINT16_MAX;
+    return digits > 0 && digits <= 5 && strspn(text, "0123456789") == digits && value <= UINT16_MAX;
 }
 
 /* The system takes 127.053.1.1 for octal, 127.1 for 127.0.0.1 and 4711 for an address too; people never mean that. */

@@ -3,6 +3,7 @@
  * See expression_parse.h. Recursive descent; depth and size of the tree are bounded.
  */
 #include "common/expression_parse.h"
+#include "core/base/bytes.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -31,26 +32,13 @@ int32_t expression_rune(struct hearsay_bytes text, size_t *at)
         return -1;
     }
     const uint8_t *p = text.data + *at;
-    size_t left = text.size - *at;
-    size_t more = p[0] < 0x80 ? 0 : p[0] >= 0xc2 && p[0] < 0xe0 ? 1 : (p[0] & 0xf0) == 0xe0 ? 2 : p[0] >= 0xf0 && p[0] < 0xf5 ? 3 : 9;
-    ++*at;
-    if (more == 0) {
-        return p[0];
-    }
-    if (more >= left || more > 3) {
-        return RUNE_BAD;
-    }
-    int32_t rune = p[0] & (0x3f >> more);
-    for (size_t i = 1; i <= more; i++) {
-        if ((p[i] & 0xc0) != 0x80) {
-            return RUNE_BAD;
-        }
+    size_t size = utf8_size(p, text.size - *at);
+    int32_t rune = size == 0 ? RUNE_BAD : size == 1 ? p[0] : p[0] & (0x7f >> size);
+    for (size_t i = 1; i < size; i++) {
         rune = rune << 6 | (p[i] & 0x3f);
     }
-    bool is_surrogate = rune >= 0xd800 && rune <= 0xdfff;
-    bool is_good = more == 1 || (more == 2 && rune >= 0x800 && !is_surrogate) || (more == 3 && rune >= 0x10000 && rune <= RUNE_MAX);
-    *at += is_good ? more : 0;
-    return is_good ? rune : RUNE_BAD;
+    *at += size == 0 ? 1 : size;
+    return rune;
 }
 
 /* ---- the tree ---------------------------------------------------------------------------------------------------------------- */
