@@ -112,14 +112,15 @@ static uint32_t pick_target(const struct seat *seat)
     return picked == number ? (picked + 1) % bound : picked;
 }
 
-static void on_retry(struct world *world, struct event *event);
-
-static void retry_later(struct seat *seat)
+/* The handler gets the seat, and the number of its present life. */
+static void later(struct seat *seat, uint64_t delay_us, void (*handler)(struct world *world, struct event *event))
 {
-    struct event *event = world_schedule(seat->cluster->world, seat->cluster->world->now + CLUSTER_RETRY_US, on_retry);
+    struct event *event = world_schedule(seat->cluster->world, seat->cluster->world->now + delay_us, handler);
     event->object = seat;
     event->number = seat->host->life;
 }
+
+static void on_retry(struct world *world, struct event *event);
 
 static struct hearsay_target target_of(struct seat *seat)
 {
@@ -139,7 +140,7 @@ static void call_on_others(struct seat *seat)
         targets[i] = target_of(cluster->seats[pick_target(seat)]);
     }
     if (hearsay_join(seat->host->node, host_now(seat->host), targets, count, false, &seat->ticket) != HEARSAY_OK) {
-        retry_later(seat);
+        later(seat, CLUSTER_RETRY_US, on_retry);
     }
     host_drain(seat->host);
 }
@@ -150,20 +151,11 @@ static void on_retry(struct world *world, struct event *event)
     (void)world;
     if (seat->host->node != NULL && seat->host->life == event->number && !seat->is_met && !seat->has_left) {
         if (seat->host->state == HOST_FROZEN) {
-            retry_later(seat);
+            later(seat, CLUSTER_RETRY_US, on_retry);
         } else {
             call_on_others(seat);
         }
     }
-}
-
-static void on_ask_again(struct world *world, struct event *event);
-
-static void ask_again_later(struct seat *seat)
-{
-    struct event *event = world_schedule(seat->cluster->world, seat->cluster->world->now + CLUSTER_ASK_US, on_ask_again);
-    event->object = seat;
-    event->number = seat->host->life;
 }
 
 /* DNS named only some: as an agent does, it asks again, and joins those whom it does not know. */
@@ -189,7 +181,7 @@ static void on_ask_again(struct world *world, struct event *event)
         host_drain(seat->host);
     }
     if (count > 0 || cluster->told_count > 0 || seat->host->state != HOST_RUNNING) {
-        ask_again_later(seat);
+        later(seat, CLUSTER_ASK_US, on_ask_again);
     }
 }
 
@@ -248,7 +240,7 @@ static void on_event(void *context, struct host *host, const struct hearsay_even
         seat->is_met |= event->contacted && !is_lost(seat);
         seat->ticket = event->is_last ? 0 : seat->ticket;
         if (event->is_last && !seat->is_met) {
-            retry_later(seat);
+            later(seat, CLUSTER_RETRY_US, on_retry);
         }
     }
     if (event->type == HEARSAY_JOIN_RESULT && event->ticket == seat->seek_ticket && event->is_last) {
@@ -258,9 +250,7 @@ static void on_event(void *context, struct host *host, const struct hearsay_even
         begin_to_seek(cluster);
     }
     if (event->type == HEARSAY_LEAVE_DONE && seat->has_left) { /* the agent ends; its node cannot while it speaks */
-        struct event *end = world_schedule(cluster->world, cluster->world->now, on_left);
-        end->object = seat;
-        end->number = host->life;
+        later(seat, 0, on_left);
     }
     if (cluster->options.on_event != NULL) {
         cluster->options.on_event(cluster->options.context, seat, event);
@@ -318,9 +308,7 @@ void cluster_boot(struct seat *seat, bool keeps_disk)
         disk_wipe(&seat->host->disk);
     }
     if (start_node(seat, keeps_disk) != HEARSAY_OK) { /* memory is scarce: whoever supervises it starts it again */
-        struct event *event = world_schedule(seat->cluster->world, seat->cluster->world->now + CLUSTER_RETRY_US, on_boot_again);
-        event->object = seat;
-        event->number = seat->host->life;
+        later(seat, CLUSTER_RETRY_US, on_boot_again);
         return;
     }
     if (seat->cluster->options.on_boot != NULL) {
@@ -330,7 +318,7 @@ void cluster_boot(struct seat *seat, bool keeps_disk)
         remember_members(seat);
     }
     if (seat->cluster->told_count > 0) {
-        ask_again_later(seat);
+        later(seat, CLUSTER_ASK_US, on_ask_again);
     }
     call_on_others(seat);
 }

@@ -359,14 +359,11 @@ static void begin_whole(struct active *active)
     struct cluster *cluster = active->faults->cluster;
     active->is_on = true;
     active->occurrence++;
+    if (is_about_pairs(active->fault.kind)) {
+        each_pair(active, network_bar);
+    }
     switch (active->fault.kind) {
     case FAULT_JOIN: cluster_grow(cluster, active->fault.who.count, active->fault.spacing_us); break;
-    case FAULT_CUT:
-    case FAULT_CUT_ONE_WAY:
-    case FAULT_REJECT:
-    case FAULT_REFUSE:
-    case FAULT_DROP_UDP:
-    case FAULT_IGNORE: each_pair(active, network_bar); break;
     case FAULT_PARTITION: set_group(active, active->group); break;
     case FAULT_LINK: set_link(active, true); break;
     case FAULT_GARBAGE: make_noise_later(active); break;
@@ -388,13 +385,10 @@ static void begin_whole(struct active *active)
 static void end_whole(struct active *active)
 {
     active->is_on = false;
+    if (is_about_pairs(active->fault.kind)) {
+        each_pair(active, network_unbar);
+    }
     switch (active->fault.kind) {
-    case FAULT_CUT:
-    case FAULT_CUT_ONE_WAY:
-    case FAULT_REJECT:
-    case FAULT_REFUSE:
-    case FAULT_DROP_UDP:
-    case FAULT_IGNORE: each_pair(active, network_unbar); break;
     case FAULT_PARTITION: set_group(active, 0); break;
     case FAULT_LINK: set_link(active, false); break;
     case FAULT_BEQUEATH: start_again(active); break;

@@ -117,7 +117,7 @@ static bool read_crowd(const struct reader *r, const char *key, json_t *value, s
     return is_fine && (most <= r->nodes || wrong(r, key, "speaks of %u nodes, but there are only %u", most, r->nodes));
 }
 
-static bool read_link(const struct reader *r, const char *key, json_t *value, struct link *link, bool *is_known)
+static bool read_link(const struct reader *r, const char *key, json_t *value, struct link *link)
 {
     static const struct {
         const char *name;
@@ -129,12 +129,14 @@ static bool read_link(const struct reader *r, const char *key, json_t *value, st
     while (i < count && strcmp(fields[i].name, key) != 0) {
         i++;
     }
-    *is_known = i < count;
+    if (i == count) {
+        return wrong(r, key, "is not known here");
+    }
     json_t *switched = json_is_boolean(value) && i == LONG_TAIL ? json_integer(json_is_true(value)) : NULL;
-    bool is_read = *is_known && read_number(r, key, switched != NULL ? switched : value, 0, fields[i].most, &number);
+    bool is_read = read_number(r, key, switched != NULL ? switched : value, 0, fields[i].most, &number);
     json_decref(switched);
     if (!is_read) {
-        return !*is_known;
+        return false;
     }
     uint32_t us = (uint32_t)(number * 1e6 < 4e9 ? number * 1e6 : 4e9);
     switch (i) {
@@ -188,7 +190,6 @@ static bool read_field(const struct reader *r, const char *key, json_t *value, s
 {
     uint64_t us;
     double number;
-    bool is_link;
     if (strcmp(key, "fault") == 0) {
         return read_kind(r, value, fault);
     } else if (strcmp(key, "at") == 0) {
@@ -227,7 +228,7 @@ static bool read_field(const struct reader *r, const char *key, json_t *value, s
         fault->keeps_disk = json_is_true(value);
         return json_is_boolean(value) || wrong(r, key, "must be true or false");
     }
-    return read_link(r, key, value, &fault->link, &is_link) && (is_link || wrong(r, key, "is not known here"));
+    return read_link(r, key, value, &fault->link);
 }
 
 /* A key that says nothing about this kind of fault is one that was meant otherwise. */
@@ -409,7 +410,6 @@ static bool read_route(const struct reader *r, json_t *object, struct sites *sit
     uint32_t other = find_site(sites, json_string_value(json_array_get(pair, 1)));
     struct link link = {0};
     const char *key;
-    bool is_known;
     if (!json_is_object(object)) {
         return wrong(r, "between", "must be a list of objects");
     }
@@ -418,7 +418,7 @@ static bool read_route(const struct reader *r, json_t *object, struct sites *sit
     }
     json_object_foreach(object, key, value) {
         bool is_of_route = strcmp(key, "latency") == 0 || strcmp(key, "jitter") == 0 || strcmp(key, "loss") == 0;
-        if (is_of_route ? !read_link(r, key, value, &link, &is_known) : value != pair) {
+        if (is_of_route ? !read_link(r, key, value, &link) : value != pair) {
             return !is_of_route && wrong(r, key, "is not known here: a route has sites, latency, jitter and loss");
         }
     }
@@ -460,7 +460,6 @@ static bool read_all(struct reader *r, json_t *root, struct scenario *scenario)
 {
     const char *key;
     json_t *value;
-    bool is_link;
     if (!json_is_object(root)) {
         return wrong(r, "faults", "is missing: a scenario is an object");
     }
@@ -488,10 +487,8 @@ static bool read_all(struct reader *r, json_t *root, struct scenario *scenario)
             (void)snprintf(scenario->description, sizeof scenario->description, "%s", json_string_value(value));
         } else if (strcmp(key, "faults") == 0 || strcmp(key, "sites") == 0 || strcmp(key, "between") == 0) {
             continue;
-        } else if (!read_link(r, key, value, &scenario->link, &is_link)) {
+        } else if (!read_link(r, key, value, &scenario->link)) {
             return false;
-        } else if (!is_link) {
-            return wrong(r, key, "is not known here");
         }
     }
     if ((scenario->cores > 0) != (scenario->wake_cpu_us > 0)) {

@@ -24,23 +24,11 @@ static const struct part {
              {"rapid", paper_rapid, false},   {"sizes", paper_sizes, true},    {"store", paper_store, true}};
 #define PART_COUNT (sizeof parts / sizeof parts[0])
 
-/* Stands in the list of --only; the list has been checked. */
-static bool is_wanted(const struct part *part)
+static bool read_only(bool is_wanted[PART_COUNT])
 {
-    size_t length = strlen(part->name);
-    if (strcmp(only, "all") == 0) {
-        return !part->is_long || whole;
+    for (size_t i = 0; i < PART_COUNT; i++) {
+        is_wanted[i] = strcmp(only, "all") == 0 && (!parts[i].is_long || whole);
     }
-    for (const char *at = only; at != NULL; at = strchr(at, ',') == NULL ? NULL : strchr(at, ',') + 1) {
-        if (strncmp(at, part->name, length) == 0 && (at[length] == ',' || at[length] == 0)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool check_only(void)
-{
     for (const char *at = only; strcmp(only, "all") != 0 && at != NULL; at = strchr(at, ',') == NULL ? NULL : strchr(at, ',') + 1) {
         size_t i = 0, length = strcspn(at, ",");
         while (i < PART_COUNT && (strlen(parts[i].name) != length || strncmp(at, parts[i].name, length) != 0)) {
@@ -48,8 +36,10 @@ static bool check_only(void)
         }
         if (i == PART_COUNT) {
             return command_misused(
-                "--only %s: it must be all, rounds, demers, spread, swim, crash, lifeguard, rapid, sizes, store, or some with commas", only);
+                "--only %s: it must be all, rounds, demers, spread, swim, crash, lifeguard, rapid, sizes, store, or some with commas",
+                only);
         }
+        is_wanted[i] = true;
     }
     return true;
 }
@@ -72,14 +62,15 @@ static int run(void)
     time_t shown_at = time(NULL);
     struct paper paper = {.out = stdout, .is_whole = whole, .context = &shown_at, .watch = isatty(STDERR_FILENO) != 0 ? watch : NULL};
     uint64_t trial_count;
+    bool is_wanted[PART_COUNT];
     if (!value_number("trials", trials, 100, 1000000, &trial_count) || !value_number("seed", seed, 0, UINT64_MAX, &paper.seed) ||
-        !check_only()) {
+        !read_only(is_wanted)) {
         return EXIT_USAGE;
     }
     paper.trials = (uint32_t)trial_count;
     printf("Published figures, exact ones and ours; %u trials, seed %llu\n", paper.trials, (unsigned long long)paper.seed);
     for (size_t i = 0; i < PART_COUNT; i++) {
-        if (is_wanted(&parts[i]) && !parts[i].run(&paper)) {
+        if (is_wanted[i] && !parts[i].run(&paper)) {
             return command_fail("out of memory");
         }
         fflush(stdout);

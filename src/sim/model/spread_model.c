@@ -119,20 +119,9 @@ static struct spread_statistic summary(double *values, uint32_t count)
 
 static double value_of(const struct spread_outcome *o, int which, double nodes)
 {
-    switch (which) {
-    case 0:
-        return o->last_at;
-    case 1:
-        return (double)o->payloads / nodes;
-    case 2:
-        return (double)o->messages / nodes;
-    case 3:
-        return 1 - o->reached / nodes;
-    case 4:
-        return o->busiest;
-    default:
-        return o->connections;
-    }
+    const double values[] = {o->last_at,    (double)o->payloads / nodes, (double)o->messages / nodes, 1 - o->reached / nodes, o->busiest,
+                             o->connections};
+    return values[which];
 }
 
 static void summarise(const struct crew *crew, double *values, struct spread_result *result)

@@ -9,6 +9,7 @@
 #ifndef HEARSAY_SIM_PAPER_H
 #define HEARSAY_SIM_PAPER_H
 
+#include "sim/faults.h"
 #include "sim/model/spread_model.h"
 
 #include <stdio.h>
@@ -61,6 +62,13 @@ bool paper_measure(struct paper *paper, struct spread_setting setting, struct sp
 /* Whole rounds must also be at most one apart, if there are enough trials to bound the percentile. */
 void paper_p99_row(struct paper *paper, const char *what, const char *published, const char *exact, const struct spread_statistic *s,
                    bool is_whole);
+
+/* Lets so many nodes meet and settle, and then suffer the fault. Counts verdicts about members that it does not harm. */
+struct paper_verdicts {
+    uint32_t at_all, at_healthy;
+    bool has_met;
+};
+struct paper_verdicts paper_suffer(struct cluster_options options, uint32_t nodes, const struct fault *fault, uint64_t duration_us);
 
 /* The tables. False when memory is out. */
 bool paper_rounds(struct paper *paper);

@@ -8,6 +8,7 @@
 #include "sim/crew.h"
 #include "sim/paper/paper.h"
 #include "sim/world/warm.h"
+#include "common/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -95,26 +96,23 @@ struct outcome {
     bool is_fine;
 };
 
-static bool run(struct paper *paper, struct experiment *e, const char *what, struct outcome *outcome)
+static struct outcome run(struct paper *paper, struct experiment *e, const char *what)
 {
     uint32_t crashes = e->clusters * e->victims;
     e->seed = paper->seed;
-    e->first_s = calloc(crashes, sizeof *e->first_s);
-    e->all_s = calloc(crashes, sizeof *e->all_s);
-    e->is_fine = calloc(e->clusters, sizeof *e->is_fine);
-    bool has_memory = e->first_s != NULL && e->all_s != NULL && e->is_fine != NULL;
-    if (has_memory) {
-        paper_begin(paper, what, e->clusters);
-        crew_work(e->clusters, run_cluster, e, paper_done, paper);
-        *outcome = (struct outcome){paper_median(e->first_s, crashes), paper_median(e->all_s, crashes), true};
-        for (uint32_t i = 0; i < e->clusters; i++) {
-            outcome->is_fine &= e->is_fine[i];
-        }
+    e->first_s = must(calloc(crashes, sizeof *e->first_s));
+    e->all_s = must(calloc(crashes, sizeof *e->all_s));
+    e->is_fine = must(calloc(e->clusters, sizeof *e->is_fine));
+    paper_begin(paper, what, e->clusters);
+    crew_work(e->clusters, run_cluster, e, paper_done, paper);
+    struct outcome outcome = {paper_median(e->first_s, crashes), paper_median(e->all_s, crashes), true};
+    for (uint32_t i = 0; i < e->clusters; i++) {
+        outcome.is_fine &= e->is_fine[i];
     }
     free(e->first_s);
     free(e->all_s);
     free(e->is_fine);
-    return has_memory;
+    return outcome;
 }
 
 static void median_row(struct paper *paper, const char *what, const char *published, struct paper_median m)
@@ -132,10 +130,7 @@ static struct paper_median ratio(struct paper_median a, struct paper_median b)
 static bool large(struct paper *paper)
 {
     struct experiment e = {.nodes = 1000, .alpha = 4, .beta = 6, .clusters = 8, .victims = 10};
-    struct outcome outcome;
-    if (!run(paper, &e, "crashes, n = 1000", &outcome)) {
-        return false;
-    }
+    struct outcome outcome = run(paper, &e, "crashes, n = 1000");
     median_row(paper, "n = 1000 (4,6): first detection, p50, s", "13.7", outcome.first);
     median_row(paper, "n = 1000 (4,6): everybody knows, p50, s", "14.3", outcome.all);
     paper_claim(paper, "n = 1000: everybody noticed every crash, and nobody else was called failed", outcome.is_fine);
@@ -147,13 +142,11 @@ bool paper_crash(struct paper *paper)
     uint32_t clusters = paper->trials / 20 > 12 ? paper->trials / 20 : 12;
     struct experiment slow = {.nodes = 128, .alpha = 5, .beta = 6, .clusters = clusters, .victims = 3};
     struct experiment fast = {.nodes = 128, .alpha = 4, .beta = 6, .clusters = clusters, .victims = 3};
-    struct outcome at_5, at_4;
     paper_section(
         paper, "memberlist: one crash, noticed by the production core",
         "full protocol over a virtual network, 0.5 ms, no loss; memberlist's and Lifeguard's options, nothing of our own; (alpha,beta)");
-    if (!run(paper, &slow, "crashes, (5,6)", &at_5) || !run(paper, &fast, "crashes, (4,6)", &at_4)) {
-        return false;
-    }
+    struct outcome at_5 = run(paper, &slow, "crashes, (5,6)");
+    struct outcome at_4 = run(paper, &fast, "crashes, (4,6)");
     median_row(paper, "n = 128 (5,6): first detection, p50, s", "12.2", at_5.first);
     median_row(paper, "n = 128 (5,6): everybody knows, p50, s", "12.6", at_5.all);
     median_row(paper, "n = 128 (4,6) / (5,6): first detection", "0.835", ratio(at_4.first, at_5.first));

@@ -11,6 +11,7 @@
 #include "sim/crew.h"
 #include "sim/faults.h"
 #include "sim/paper/paper.h"
+#include "common/text.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -48,21 +49,16 @@ static const char why[] =
     "  once an interval, while memberlist's prober stands still in its send, so LHA-Probe has more to save here; and nearly all verdicts at healthy\n"
     "  members are told to them by those that were blocked, against which Buddy, which hastens denials of suspicions, cannot help.\n";
 
-struct count {
-    uint32_t at_all, at_healthy;
-};
-
 struct run {
     const struct cluster *cluster;
     bool is_watched;
-    struct count count;
+    struct paper_verdicts count;
 };
 
 struct experiment {
     const struct anomaly *anomalies;
     uint64_t seed;
-    struct count *counts; /* [anomaly * CONFIGURATIONS + configuration] */
-    bool *has_met;
+    struct paper_verdicts *counts; /* [anomaly * CONFIGURATIONS + configuration] */
 };
 
 static void on_event(void *context, struct seat *seat, const struct hearsay_event *event)
@@ -75,18 +71,36 @@ static void on_event(void *context, struct seat *seat, const struct hearsay_even
     run->count.at_healthy += !seat->is_harmed;
 }
 
-static struct cluster *begin(struct run *run, uint32_t configuration, uint64_t seed)
+struct paper_verdicts paper_suffer(struct cluster_options options, uint32_t nodes, const struct fault *fault, uint64_t duration_us)
 {
-    struct cluster_options options = {.world = world_options_quiet(seed), .on_event = on_event, .context = run};
+    struct run run = {0};
+    options.on_event = on_event;
+    options.context = &run;
+    options.node.compression = 0; /* costs time, changes nothing */
+    struct cluster *cluster = cluster_create(&options);
+    run.cluster = cluster;
+    cluster_grow(cluster, nodes, JOIN_SPACING_US);
+    run.count.has_met = cluster_meet(cluster, PATIENCE_US);
+    world_run(cluster->world, cluster->world->now + QUIET_US);
+    run.is_watched = true;
+    struct faults *faults = faults_start(cluster, fault, 1, NULL, NULL);
+    world_run(cluster->world, cluster->world->now + duration_us);
+    faults_destroy(faults);
+    cluster_destroy(cluster);
+    return run.count;
+}
+
+static struct cluster_options options_of(uint32_t configuration, uint64_t seed)
+{
+    struct cluster_options options = {.world = world_options_quiet(seed)};
     bool is_all = configuration == LIFEGUARD;
     hearsay_options_lan(&options.node);
     hearsay_options_memberlist(&options.node);
-    options.node.compression = 0; /* costs time, changes nothing */
     options.node.suspicion_mult = 5;
     options.node.lha_probe = options.node.nacks = is_all || configuration == LHA_PROBE;
     options.node.lha_suspicion = is_all || configuration == LHA_SUSPICION;
     options.node.buddy = is_all || configuration == BUDDY;
-    return cluster_create(&options);
+    return options;
 }
 
 /* All configurations meet the same anomaly with the same seed. */
@@ -100,18 +114,7 @@ static void run_one(void *context, uint32_t number)
                           .for_us = a->block_ms * 1000u,
                           .every_us = (a->block_ms + a->work_ms) * 1000u,
                           .until_us = DURATION_US};
-    struct run run = {0};
-    struct cluster *cluster = begin(&run, number % CONFIGURATIONS, seed);
-    run.cluster = cluster;
-    cluster_grow(cluster, NODES, JOIN_SPACING_US);
-    e->has_met[number] = cluster_meet(cluster, PATIENCE_US);
-    world_run(cluster->world, cluster->world->now + QUIET_US);
-    run.is_watched = true;
-    struct faults *faults = faults_start(cluster, &fault, 1, NULL, NULL);
-    world_run(cluster->world, cluster->world->now + DURATION_US);
-    e->counts[number] = run.count;
-    faults_destroy(faults);
-    cluster_destroy(cluster);
+    e->counts[number] = paper_suffer(options_of(number % CONFIGURATIONS, seed), NODES, &fault, DURATION_US);
 }
 
 static void share_row(struct paper *paper, const char *what, const char *published, double ours, bool may_be_less)
@@ -124,7 +127,7 @@ static void share_row(struct paper *paper, const char *what, const char *publish
                                          .most = may_be_less ? INFINITY : fmax(ours * WITHIN, 1e-9)});
 }
 
-static void tell(struct paper *paper, const struct count sums[CONFIGURATIONS])
+static void tell(struct paper *paper, const struct paper_verdicts sums[CONFIGURATIONS])
 {
     static const char *const published[CONFIGURATIONS][2] = {
         {NULL, NULL}, {"67.7", "32.9"}, {"3.0", "6.7"}, {"94.1", "44.6"}, {"1.53", "1.89"}};
@@ -161,25 +164,20 @@ bool paper_lifeguard(struct paper *paper)
     }
     uint32_t jobs = count * CONFIGURATIONS;
     struct experiment e = {.anomalies = paper->is_whole ? grid : some, .seed = paper->seed};
-    e.counts = calloc(jobs, sizeof *e.counts);
-    e.has_met = calloc(jobs, sizeof *e.has_met);
-    bool has_memory = e.counts != NULL && e.has_met != NULL;
-    if (has_memory) {
-        struct count sums[CONFIGURATIONS] = {0};
-        bool has_met = true;
-        paper_section(paper, "Lifeguard (A. Dadgar et al., 2017): false positives as a share of SWIM's", paper->is_whole ? model_whole : model);
-        paper_begin(paper, "Lifeguard", jobs);
-        crew_work(jobs, run_one, &e, paper_done, paper);
-        for (uint32_t i = 0; i < jobs; i++) {
-            sums[i % CONFIGURATIONS].at_all += e.counts[i].at_all;
-            sums[i % CONFIGURATIONS].at_healthy += e.counts[i].at_healthy;
-            has_met &= e.has_met[i];
-        }
-        tell(paper, sums);
-        paper_claim(paper, "every cluster had met before", has_met);
-        fputs(why, paper->out);
+    struct paper_verdicts sums[CONFIGURATIONS] = {0};
+    bool has_met = true;
+    e.counts = must(calloc(jobs, sizeof *e.counts));
+    paper_section(paper, "Lifeguard (A. Dadgar et al., 2017): false positives as a share of SWIM's", paper->is_whole ? model_whole : model);
+    paper_begin(paper, "Lifeguard", jobs);
+    crew_work(jobs, run_one, &e, paper_done, paper);
+    for (uint32_t i = 0; i < jobs; i++) {
+        sums[i % CONFIGURATIONS].at_all += e.counts[i].at_all;
+        sums[i % CONFIGURATIONS].at_healthy += e.counts[i].at_healthy;
+        has_met &= e.counts[i].has_met;
     }
+    tell(paper, sums);
+    paper_claim(paper, "every cluster had met before", has_met);
+    fputs(why, paper->out);
     free(e.counts);
-    free(e.has_met);
-    return has_memory;
+    return true;
 }

@@ -12,9 +12,6 @@
 
 #define NODES 100
 #define SEEDS 4
-#define JOIN_SPACING_US 20000u
-#define PATIENCE_US 600000000u
-#define QUIET_US 15000000u
 #define DURATION_US 150000000u
 
 enum { MEMBERLIST, OURS, CONFIGURATIONS };
@@ -32,26 +29,10 @@ static const struct {
 #define EXPERIMENTS (sizeof experiments / sizeof experiments[0])
 #define JOBS (EXPERIMENTS * CONFIGURATIONS * SEEDS)
 
-struct run {
-    const struct cluster *cluster;
-    bool is_watched;
-    uint32_t wrong; /* verdicts about healthy members, wherever */
-};
-
 struct table {
     uint64_t seed;
-    uint32_t wrong[JOBS];
-    bool has_met[JOBS];
+    struct paper_verdicts verdicts[JOBS];
 };
-
-static void on_event(void *context, struct seat *seat, const struct hearsay_event *event)
-{
-    struct run *run = context;
-    (void)seat;
-    if (run->is_watched && event->type == HEARSAY_MEMBER_FAILED) {
-        run->wrong += !cluster_find(run->cluster, event->member.name)->is_harmed;
-    }
-}
 
 /* Both configurations meet the same faults with the same seeds. */
 static void run_one(void *context, uint32_t number)
@@ -59,25 +40,13 @@ static void run_one(void *context, uint32_t number)
     struct table *table = context;
     uint64_t seed = table->seed * 1000003 + number % SEEDS;
     struct fault fault = experiments[number / SEEDS / CONFIGURATIONS].fault;
-    struct run run = {0};
-    struct cluster_options options = {.world = world_options_quiet(seed), .on_event = on_event, .context = &run};
+    struct cluster_options options = {.world = world_options_quiet(seed)};
     fault.who.salt = seed | 1;
     hearsay_options_lan(&options.node);
     if (number / SEEDS % CONFIGURATIONS == MEMBERLIST) {
         hearsay_options_memberlist(&options.node);
     }
-    options.node.compression = 0; /* costs time, changes nothing */
-    struct cluster *cluster = cluster_create(&options);
-    run.cluster = cluster;
-    cluster_grow(cluster, NODES, JOIN_SPACING_US);
-    table->has_met[number] = cluster_meet(cluster, PATIENCE_US);
-    world_run(cluster->world, cluster->world->now + QUIET_US);
-    run.is_watched = true;
-    struct faults *faults = faults_start(cluster, &fault, 1, NULL, NULL);
-    world_run(cluster->world, cluster->world->now + DURATION_US);
-    table->wrong[number] = run.wrong;
-    faults_destroy(faults);
-    cluster_destroy(cluster);
+    table->verdicts[number] = paper_suffer(options, NODES, &fault, DURATION_US);
 }
 
 bool paper_rapid(struct paper *paper)
@@ -95,8 +64,8 @@ bool paper_rapid(struct paper *paper)
         char what[128];
         uint32_t sums[CONFIGURATIONS] = {0};
         for (uint32_t k = 0; k < CONFIGURATIONS * SEEDS; k++) {
-            sums[k / SEEDS] += table.wrong[i * CONFIGURATIONS * SEEDS + k];
-            has_met &= table.has_met[i * CONFIGURATIONS * SEEDS + k];
+            sums[k / SEEDS] += table.verdicts[i * CONFIGURATIONS * SEEDS + k].at_all;
+            has_met &= table.verdicts[i * CONFIGURATIONS * SEEDS + k].has_met;
         }
         snprintf(what, sizeof what, "%-42s %24u %24u", experiments[i].name, sums[MEMBERLIST], sums[OURS]);
         paper_claim(paper, what, sums[OURS] == 0);
