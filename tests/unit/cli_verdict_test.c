@@ -194,8 +194,46 @@ static void a_leave_intent_names_no_author(void **state)
     SAYS("it is still a member");
     say(12000, "n1", "member-leave", "process-gone");
     SAYS("it ended while it was leaving, or force-leave");
-    say(12001, "n2", "member-leave", "leave-intent");
+    say(12001, "n2", "member-leave", "leave-intent"); /* n2 hears late of the same announcement */
+    SAYS("it ended while it was leaving, or force-leave");
+}
+
+static void a_leave_after_the_failure_was_forced(void **state)
+{
+    (void)state;
+    break_down(10000, "refused");
+    say(20000, "n1", "member-leave", "leave-intent");
+    say(20001, "n2", "member-leave", "leave-intent");
     SAYS("n3 was removed with force-leave");
+}
+
+static void fail_probe(uint64_t at_ms, const char *stream)
+{
+    struct story_record *s = say(at_ms, "n1", "note", "probe-failed");
+    strcpy(s->direct, "silent");
+    strcpy(s->stream, stream);
+}
+
+static void refused_datagrams_explain_no_silent_stream(void **state)
+{
+    (void)state;
+    fail_probe(10000, "answered");
+    say(12000, "n3", "problem", "send-refused");
+    assert_ptr_equal(strstr(judge(), "n3 has the problem send-refused"), verdict);
+    strcpy(records[0].record.stream, "silent");
+    SAYS("Only n1 could not reach n3: look at the path between the two. n3 has the problem send-refused");
+}
+
+static void a_pause_of_the_accuser_counts_only_just_before_a_probe(void **state)
+{
+    (void)state;
+    fail_probe(10000, "silent");
+    say(13000, "n1", "note", "paused")->own_pause_ms = 2000;
+    SAYS("Only n1 could not reach n3");
+    fail_probe(20000, "silent");
+    SAYS("Only n1 could not reach n3");
+    records[2].record.at_ms = 14000;
+    SAYS("n1 suspected n3 after a pause of 2.0 s");
 }
 
 static void a_member_that_does_not_answer_is_not_well(void **state)
@@ -237,6 +275,9 @@ int main(void)
         cmocka_unit_test_setup(a_change_of_address_is_no_name_conflict, begin),
         cmocka_unit_test_setup(a_goodbye_from_before_a_restart_is_no_accusation, begin),
         cmocka_unit_test_setup(a_leave_intent_names_no_author, begin),
+        cmocka_unit_test_setup(a_leave_after_the_failure_was_forced, begin),
+        cmocka_unit_test_setup(refused_datagrams_explain_no_silent_stream, begin),
+        cmocka_unit_test_setup(a_pause_of_the_accuser_counts_only_just_before_a_probe, begin),
         cmocka_unit_test_setup(a_member_that_does_not_answer_is_not_well, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

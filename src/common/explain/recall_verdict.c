@@ -26,12 +26,13 @@ struct evidence {
     uint64_t pause_ms; /* a pause of the member itself */
     bool is_pause_guilty; /* for which it was accused */
     uint64_t last_failed_ms, last_alive_ms, last_left_ms, last_accused_ms;
-    size_t accusers, failures, denials, refused, streams_answered, silent, unwell, nacks, probes, away;
-    bool has_answered, has_goodbye, is_gone, has_foreign, was_told_to_leave, was_removed;
-    const char *lone_accuser, *unwell_one, *away_one, *told_accuser; /* the last: as others were told */
+    size_t accusers, failures, denials, refused, streams_answered, silent, unwell, nacks, probes;
+    bool has_goodbye, is_gone, has_foreign, was_told_to_leave, was_removed;
+    const char *lone_accuser, *unwell_one, *told_accuser; /* the last: as others were told */
     const struct recall_record *problem; /* that some node lists about it now, or NULL */
     const char *last_stream; /* what the newest failed probe found */
-    uint64_t away_ms, conflict_ms;
+    uint64_t away_ms; /* a pause of an accuser, just before its probe failed */
+    uint64_t conflict_ms;
 };
 
 static bool is(const char *a, const char *b)
@@ -116,6 +117,11 @@ static void take_probe(struct evidence *e, const struct recall_record *r)
         e->unwell++;
         e->unwell_one = r->observer;
     }
+    for (const struct recall_record *at = e->recall->at; at < r; at++) {
+        if (at->record.at_ms + BLAME_MS >= s->at_ms && is(at->record.reason, "paused") && is(at->observer, r->observer)) {
+            e->away_ms = at->record.own_pause_ms;
+        }
+    }
     e->accusers += is_news(e, r, is_failed_probe);
     e->lone_accuser = r->observer;
     e->last_accused_ms = s->at_ms;
@@ -142,8 +148,9 @@ static void take_decision(struct evidence *e, const struct recall_record *r)
         e->told_accuser = s->accuser;
     }
     if (is(s->reason, "leave-intent")) {
+        /* Only force-leave comes after the failure. A node that missed the first announcement proves nothing. */
+        e->was_removed |= !e->was_told_to_leave && is(s->event, "member-leave");
         e->was_told_to_leave = true;
-        e->was_removed |= is(s->event, "member-leave"); /* it had failed before */
     }
 }
 
@@ -179,9 +186,6 @@ static void take(struct evidence *e, const struct recall_record *r)
     if (is(s->reason, "paused")) {
         if (is_own) {
             take_pause(e, s);
-        } else if (s->own_pause_ms > e->away_ms) {
-            e->away_ms = s->own_pause_ms;
-            e->away_one = r->observer;
         }
         return;
     }
@@ -256,8 +260,8 @@ static void say_trouble(struct line *line, const struct evidence *e)
         doubt = " A firewall that rejects connections looks the same.";
     } else if (e->unwell > 0 && e->unwell == e->probes) {
         line_say(line, "The nodes that suspected %s had problems themselves (%s): check them first.", e->name, e->unwell_one);
-    } else if (e->away_ms > 0 && e->accusers == 1 && is(e->away_one, e->lone_accuser)) {
-        line_say(line, "%s suspected %s after a pause of %.1f s of its own, so the suspicion is doubtful.", e->away_one, e->name,
+    } else if (e->away_ms > 0 && e->accusers == 1) {
+        line_say(line, "%s suspected %s after a pause of %.1f s of its own, so the suspicion is doubtful.", e->lone_accuser, e->name,
             (double)e->away_ms / 1000);
     } else if (e->probes == 0) {
         line_say(line, "%s was suspected by %s, which keeps no record or did not answer.", e->name,
@@ -342,7 +346,8 @@ void recall_verdict(const struct recall *recall, const char *name, char *out, si
         return;
     }
     const char *id = e.problem == NULL || e.failures > 0 ? "" : e.problem->record.reason;
-    bool is_explained = is(id, "udp-blocked") || is(id, "address-unreachable") || is(id, "send-refused"); /* its failed probes */
+    bool is_udp_only = e.probes == 0 || is(e.last_stream, "answered"); /* a fault of UDP explains no silent stream */
+    bool is_explained = is(id, "address-unreachable") || (is_udp_only && (is(id, "udp-blocked") || is(id, "send-refused")));
     if ((e.probes > 0 && !is_explained) || e.failures > 0 || e.is_pause_guilty) {
         say_trouble(&line, &e);
         if (e.problem != NULL) {
