@@ -42,7 +42,7 @@ sleep 10 # the news of the joins ebbs away
 measure udp
 printf '%s agents with UDP:    event %4s ms, crash %5s ms\n' "$2" "$event_ms" "$crash_ms"
 drop meta l4proto udp
-within "all notice the block" all_logged '"problem-begin".*send-refused'
+within "all notice the block" all_logged '"problem-begin".*udp-blocked'
 sleep 20 # tunnels open
 measure tcp
 ready=$(curl -s --noproxy '*' -w '%{http_code}\n' "http://$net.[1-$living]:7380/readyz" | grep -c '^200')

@@ -13,7 +13,7 @@ counts() { # NUMBER STATUS COUNT
     [ "$("$hearsay" members --rpc-addr "$net.$1:7373" --status "$2" | grep -c '^n[0-9]')" -eq "$3" ]
 }
 all_acknowledge() {
-    "$hearsay" query --rpc-addr "$net.2:7373" hello | grep -q 'Total Acks: 4'
+    "$hearsay" query --rpc-addr "$net.2:7373" --timeout 3s hello >"$work/out" && has_line "$work/out" 'Total Acks: 4'
 }
 
 drop meta l4proto udp
@@ -28,9 +28,9 @@ has_line "$work/out" 'leads back to this node' || fail "the join fails without t
 for i in 2 3 4; do
     start "n$i" $i --store --join "$net.9"
 done
-within "n2 knows all" counts 2 alive 4
-for i in 1 2 3 4; do
-    within "n$i finds that its host refuses datagrams" has_line "$work/n$i.log" 'problem send-refused'
+for i in 1 2 3 4; do # an answer is sent only once, so each must have switched to TCP
+    within "n$i knows all" counts $i alive 4
+    within "n$i finds that UDP is blocked" has_line "$work/n$i.log" 'problem udp-blocked'
 done
 act "a query reaches all" all_acknowledge
 act "n2 writes" "$hearsay" kv put --rpc-addr "$net.2:7373" colour green

@@ -53,7 +53,8 @@ holds() {
 alertmanager 1
 tells inspect 0 "^$net.1:9094: Alertmanager, NOT ENCRYPTED, compressed, 1 member\$" "$net.1:9094"
 tells inspect 0 '^state of [0-9]+ bytes: .*0 silences \(0 bytes\)' "$net.1:9094"
-within "a silence is taken" silence 1 one 'a short one'
+within "its API is ready" curl -sf "http://$net.1:9093/-/ready"
+act "a silence is taken" silence 1 one 'a short one'
 alertmanager 2 --cluster.peer="$net.1:9094"
 tells inspect 0 ' 2 members$' "$net.1:9094"
 alertmanager 3 --cluster.peer="$net.1:9094" --cluster.peer="$net.2:9094"
@@ -74,9 +75,9 @@ tells doctor 0 '^3 of 3 members reported their view in [0-9.]+ s: they agree, an
 grep -q 'next: give it TLS' "$work/out" || fail "TLS is not recommended: $(cat "$work/out")"
 
 # what is too large for a packet goes by stream: while 3 refuses that, a silence does not arrive there, though all are well
-nft add rule ip broken out ip daddr "$net.3" tcp dport 9094 reject with tcp reset
+nft add rule ip broken in ip daddr "$net.3" tcp dport 9094 reject with tcp reset
 long=$(printf '%1400s' '' | tr ' ' x)
-within "a long silence is taken" silence 1 two "$long"
+act "a long silence is taken" silence 1 two "$long"
 within "told to 2 by stream" holds 2 2
 given_up() {
     curl -s -f "http://$net.1:9093/metrics" | grep -Eq '^alertmanager_oversized_gossip_message_failure_total\{.*\} [1-9]'

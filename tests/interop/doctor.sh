@@ -48,29 +48,26 @@ expect 2 'this agent cannot tell its addresses' --rpc-addr "$net.1"
 drop ip saddr 127.0.0.1 ip daddr "$net.3" udp dport 7946
 finds udp-blocked '^problem +h3 serves streams but answers no ping: UDP' "$net.1"
 mend
-nft add rule ip broken out ip saddr 127.0.0.1 ip daddr "$net.3" tcp dport 7946 reject with tcp reset
+nft add rule ip broken in ip saddr 127.0.0.1 ip daddr "$net.3" tcp dport 7946 reject with tcp reset
 finds tcp-blocked '^problem +h3 answers pings but no stream: TCP' "$net.1"
 mend
 drop ip saddr 127.0.0.1 ip daddr "$net.3" udp dport 7946 numgen inc mod 3 == 0
 finds packet-loss '^warning +1 of 3 pings to h3 were lost' "$net.1"
 mend
 
-# frozen, then suspected, then back
-kill -STOP "$h3"
-finds frozen '^problem +h3 at .* accepts connections .* frozen or overloaded' "$net.1"
-# suspicion lasts 3 s: who missed it wakes h3 and begins again
-suspected() {
-    shows suspected '^warning +h3 is currently suspected' --timeout 200 "$net.1" && return 0
-    if sees 1 h3 failed; then
-        kill -CONT "$h3"
-        within "h3 is back" sees 1 h3 alive
-        kill -STOP "$h3"
-    fi
-    return 1
-}
-within "suspected" suspected
-kill -CONT "$h3"
-within "h3 is well again" says 0 '^3 of 3 members reported .*they agree' "$net.1"
+# frozen and suspected, then back, then dead: in a cluster that declares nobody failed while this test lasts
+for number in 11 12; do
+    ours h$number $number --retry-join "$net.11" --retry-interval 1s --set suspicion_mult=1000 --set watch_connections=0
+done
+h12=$pid
+within "h11 sees h12" sees 11 h12 alive
+kill -STOP "$h12"
+finds frozen '^problem +h12 at .* accepts connections .* frozen or overloaded' "$net.11"
+within "suspected" shows suspected '^warning +h12 is currently suspected' --timeout 200 "$net.11"
+kill -CONT "$h12"
+within "h12 is well again" says 0 '^2 of 2 members reported .*they agree' "$net.11"
+kill -9 "$h12"
+finds unreachable '^problem +h12 does not answer at .*, but 1 of 1 members consider it alive' "$net.11"
 
 # cut off from the others, but not from here
 drop ip saddr "$net.3" ip daddr "{ $net.1, $net.2 }"
@@ -81,16 +78,6 @@ within "healed" says 0 '^3 of 3 members reported .*they agree' "$net.1"
 
 # dead, and its address taken over by another node
 kill -9 "$h3"
-still_believed() {
-    shows unreachable '^problem +h3 does not answer at .*, but [12] of 2 members consider it alive' "$net.1" && return 0
-    if sees 1 h3 failed; then # too late: once more
-        ours h3 3 --retry-join "$net.1" --retry-interval 1s
-        within "h3 is back" sees 1 h3 alive
-        kill -9 "$pid"
-    fi
-    return 1
-}
-within "dead and believed alive" still_believed
 finds down "^problem +h3 is down: it does not answer at $net.3:7946" "$net.1"
 ours h9 3 --join "$net.1"
 within "h9 is met" sees 1 h9 alive

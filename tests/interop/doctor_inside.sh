@@ -38,7 +38,7 @@ chmod 600 "$work/key"
 pod() { # NUMBER FLAGS...
     number=$1
     shift
-    start "p$number" "$number" --encrypt "@$work/key" --label blue --retry-interval 1s "$@"
+    start "p$number" "$number" --encrypt "@$work/key" --label blue --retry-interval 1s --set gossip_to_the_dead_ms=3600000 "$@"
 }
 
 # A name may appear later, as at a cold start. An address at which nobody answers is a problem soon.
@@ -76,15 +76,14 @@ finds split-brain '^problem +split brain, 2 views: .* \{p7\}' --encrypt "@$work/
 kill -9 "$stray"
 
 # Silence is no proof that the process has ended, but a refusal is.
-nft add chain ip broken in '{ type filter hook input priority 0; }'
-nft add rule ip broken in ip daddr $net.3 drop
-nft add rule ip broken in ip saddr $net.3 drop
+drop ip daddr $net.3
+drop ip saddr $net.3
 finds down '^problem +p3 is cut off, or its host is down'
 has_line "$work/out" "p3 is at $net.3:7946, pod-3.pods.test" || fail 'the finding does not say where p3 is'
 ! has_line "$work/out" 'start it again' || fail 'a restart does not repair the network'
-nft add rule ip broken in ip daddr $net.2 drop
+drop ip daddr $net.2
 finds cut-off '^problem +p1, on this host, is probably cut off: none of the 2 others answers'
 kill -9 "$third"
-nft flush chain ip broken in
+mend
 finds down '^problem +p3 is down'
 has_line "$work/out" 'start it again' || fail 'a dead process needs a start'

@@ -19,6 +19,9 @@ why() {
 expect() {
     within "exit code $1 and '$2' for: why $3" why "$@"
 }
+is_well() { # NUMBER NAME
+    "$HEARSAY" why -rpc-addr="$net.$1:7373" --local "$2" | grep -Eq "^$2 (is well|failed earlier and is back)"
+}
 
 for number in 1 2 3 4 5 6; do
     # awareness_max: whoever judges is well, however busy this machine is; indirect_checks: a single relay may stall and report nothing
@@ -27,7 +30,7 @@ for number in 1 2 3 4 5 6; do
 done
 for number in 1 2 3 4 5 6; do
     answers $number
-    within "$number sees h6" sees $number h6 alive
+    within "$number sees all" all_meet $number 6
 done
 
 # a machine without CPU may have had it suspected already
@@ -42,28 +45,33 @@ expect 0 "\"diagnosis\": \".*($well)" --format json h3
 grep -q '"observer": "h' "$work/out" || fail "observers in JSON: $(cat "$work/out")"
 expect 0 'h3 is well' --local h3
 
-# frozen, and back in time
+# frozen, and back
 kill -STOP "$h3"
 within "somebody suspects h3" why 0 'suspected by us' h3
 kill -CONT "$h3"
 within "h3 tells of its pause" why 0 '^h3 was frozen for [0-9]+ s: it answered nobody, and its own timers fired [0-9]+[.][0-9] s late' h3
 expect 0 '  h3 +note +this node was not running for [0-9]+ ms' h3
 expect 0 '  h3 +note +we were accused by h[0-9] and denied it with incarnation [0-9]+' h3
-expect 0 '  h[12456] +member-alive +(denied the suspicion|answered us before the verdict)' h3 # the others call it alive again
 # and again: the diagnosis is about the last time
+for number in 1 2 4 5 6; do
+    within "h$number takes h3 for well again" is_well $number h3
+done
+sleep 1 # a trouble within a second of the return belongs to the same incident
 kill -STOP "$h3"
 within "the first time is counted" why 0 'This explains the last incident; the timeline has [0-9]+ earlier' h3
 kill -CONT "$h3"
 
 # gone without a word: the host refuses
 kill -9 "$h4"
-within "h4 fails" sees 1 h4 failed
+for number in 1 2 3 5 6; do
+    within "h$number finds h4 failed" sees $number h4 failed
+done
 within "its end is explained" why 0 '^The host of h4 answered, but refused connections: its process was gone\. [0-9]+ of [0-9]+ nodes declared it failed, and it has not come back' h4
 
 # datagrams only: UDP to h5 is lost, streams get through
 drop ip daddr "$net.5" udp dport 7946
-# A busy machine may add a pause, which the diagnosis names first.
-within "UDP is blamed" why 0 '^(h5 was frozen .*)?Datagrams to h5 are lost while streams are answered' h5
+# A busy machine may add a pause or a silent probe, which the diagnosis names first.
+within "UDP is blamed" why 0 'Datagrams to h5 are lost while streams are answered' h5
 mend
 
 # cut off altogether
@@ -95,8 +103,12 @@ within "a goodbye" why 0 '^h2 left the cluster itself' h2
 "$HEARSAY" force-leave -rpc-addr="$net.1:7373" h4 >/dev/null || fail force-leave
 within "h4 is made to leave" sees 1 h4 left
 within "a forced leave" why 0 '^h4 was removed with force-leave' h4
-ours h8 8 --retry-join "$net.1"
-within "h8 joins" sees 1 h8 alive
+ours h8 8
+answers 8
+calls 8 1 # if h8 joined, the news of that could arrive late, and revoke the force-leave
+for number in 1 3 5 6; do
+    within "h$number sees h8" sees $number h8 alive
+done
 kill -STOP "$pid"
 serf force-leave -rpc-addr="$net.1:7373" h8 >/dev/null || fail "force-leave of a living member"
 kill -KILL "$pid"

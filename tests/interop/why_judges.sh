@@ -20,7 +20,6 @@ calm='--set awareness_max=1 --set probe_interval_ms=20000 --set probe_timeout_ms
 
 # ---- one path: h1 asks no relays, so only its own counts
 ours h1 1 --set indirect_checks=0 --set awareness_max=1
-h1=$pid
 for number in 2 3; do
     # shellcheck disable=SC2086 # a list of flags
     ours h$number $number --retry-join "$net.1" --retry-interval 1s $calm
@@ -34,10 +33,18 @@ done
 both_ways 1 3
 # (a machine without CPU may have made it pause by itself, too)
 within "one path" why 2 '^Only h1 could not reach h3: look at the path between the two|^h1 suspected h3 after a pause' h3
-kill -STOP "$h1"
+mend
+
+# ---- a judge that was away: its first probe after the pause fails
+ours h9 9 --set suspicion_mult=1000
+h9=$pid
+ours h10 10 --retry-join "$net.9" --retry-interval 1s --set probe_interval_ms=0
+within "h9 sees h10" sees 9 h10 alive
+kill -STOP "$h9"
+both_ways 9 10
 sleep 2 # so long is it away
-kill -CONT "$h1"
-within "the judge was away" why 2 '^h1 suspected h3 after a pause of [0-9.]+ s of its own' h3
+kill -CONT "$h9"
+within "the judge was away" why 9 '^h9 suspected h10 after a pause of [0-9.]+ s of its own' h10
 mend
 
 # ---- a judge that hears nothing: the more it accuses, the less well it is, and of whom it accuses late that is said
@@ -52,7 +59,7 @@ for name in h5 h6 h7 h8; do
     within "h4 sees $name" sees 4 $name alive
     within "h2 sees $name" sees 2 $name alive
 done
-drop ip daddr "$net.4" udp dport 7946
+drop ip daddr "$net.4" th dport 7946 # TCP too, or a tunnel would bring it answers
 drop ip daddr "$net.4" tcp sport 7946
 unwell() {
     for name in h5 h6 h7 h8; do
@@ -132,4 +139,5 @@ kill -STOP "$h52"
 within "h52 is suspected" suspects
 kill -CONT "$h52"
 within "the suspicion was denied" why 51 'and its own timers fired [0-9]+[.][0-9] s late.* It refuted the suspicion in time: nobody declared it failed' h52
+within "the denial is recorded" why 51 '  h51 +member-alive +(denied the suspicion|answered us before the verdict)' h52
 exit 0
