@@ -46,8 +46,8 @@ numbers | sort -nc || fail "they are heard in their order"
 kill -STOP $second
 send 2001 8000
 kill -CONT $second
-told() { # later events reach it, and it knows what it lacks
-    "$HEARSAY" event --rpc-addr "$net.1:7373" --coalesce=false e9999 >/dev/null
+act "a later event" "$HEARSAY" event --rpc-addr "$net.1:7373" --coalesce=false e9999
+told() { # it knows what it lacks
     lost=$(sed -n 's/.* \([0-9]*\) user events were lost.*event_buffer.*/\1/p' "$work/b.log" | awk '{ sum += $1 } END { print sum + 0 }')
     [ $((lost + $(numbers | awk '$1 <= 8000' | wc -l))) -eq 8000 ]
 }

@@ -205,7 +205,8 @@ def health_spreads_while_the_clock_is_wrong(stage: Stage) -> None:
     c.register({"name": "db", "check": {"ttl": "1h", "status": "passing"}})
     within("it is known", lambda: shown(a, "db").get("healthy"))
     offset.write_text("-7200")
-    within("c refuses writes", lambda: "clock" in c.call("kv put", "k", "v").stderr)
+    within("c notices it", lambda: "problem clock-wrong" in c.log.read_text())
+    assert "clock" in c.call("kv put", "k", "v").stderr
     c.run("service fail", "db")
     within("it is known to be down", lambda: not shown(a, "db")["healthy"])
 

@@ -21,12 +21,7 @@ watches "$work/all" --format json
 all=$watcher
 watches "$work/some" some/
 watches "$work/zero" --after 0
-# Whether a watcher is there cannot be asked; so it is told until it hears.
-tell() {
-    kv put some/probe x
-    has_line "$work/some" 'put some/probe' && has_line "$work/all" '"key":"some/probe"'
-}
-within "watchers hear" tell
+within "the watchers are there" are_served 1 3 2 # handshake and watch
 kv put other 2 && kv put some/thing 3 && kv delete some/thing && kv put --ttl 1s some/short 4 || fail "writes"
 within "an expiry is a change" has_line "$work/some" 'delete some/short'
 has_line "$work/some" 'other' && fail "a prefix is kept"

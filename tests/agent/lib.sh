@@ -100,6 +100,11 @@ exits() {
     [ $code -eq "$2" ] || fail "exit code $code instead of $2"
 }
 
+# are_served NUMBER CLIENTS ANSWERS: so many RPC clients of this agent have got so many answers (at most 9), so their streams have begun
+are_served() {
+    [ "$(ss -Htni state established dst "$net.$1:7373" | grep -Ec "data_segs_in:([$3-9]|[0-9]{2})")" -ge "$2" ]
+}
+
 # Sanitizers take much memory of their own.
 is_sanitized() {
     grep -q libasan "${AGENT%% *}"

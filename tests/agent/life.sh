@@ -134,13 +134,13 @@ has_line "$work/a8.log" 'skipped 1 damaged' || fail "damaged line is told"
 # ---- an event log whose reader has ended ------------------------------------------------------------
 mkfifo "$work/ended"
 head -n 1 <"$work/ended" >/dev/null &
+reader=$!
 $AGENT --node unheard --bind "$net.20" --rpc-addr "$net.20:7373" --event-log - --join "$net.1" >"$work/ended" 2>"$work/unheard.log" &
 unheard=$!
-loses_lines() {
-    serf event -rpc-addr="$net.1:7373" again
-    has_line "$work/unheard.log" 'event log: [0-9]+ lines were dropped because nobody reads it any more'
-}
-within "it says why lines are lost" loses_lines
+exits $reader 0
+started unheard
+act "an event" serf event -rpc-addr="$net.20:7373" again
+within "it says why lines are lost" has_line "$work/unheard.log" 'event log: [0-9]+ lines were dropped because nobody reads it any more'
 kill -INT $unheard
 exits $unheard 0
 exit 0

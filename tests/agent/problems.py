@@ -176,7 +176,7 @@ def a_full_disk_takes_only_its_own_agent_out_of_service(stage: Stage) -> None:
     a, b = agent(stage, 1), join(stage, 2, "--data-dir", str(disk))
     with contextlib.suppress(OSError):
         (disk / "filler").write_bytes(bytes(5 << 20))
-    within("a write fails", lambda: b.call("kv put", "key", os.urandom(30000).hex()).returncode != 0)
+    assert b.call("kv put", "key", os.urandom(30000).hex()).returncode != 0
     assert str(disk) in shows_everywhere(b, "disk-full", a)["text"]
     assert "full" in b.run("kv status") and readiness(a)["ready"]
     (disk / "filler").unlink()
@@ -202,6 +202,7 @@ def a_cut_pair_is_named_and_commands_work(stage: Stage) -> None:
         return shell("dig", "+short", f"@{a.ip}", "-p", "8600", "web.service.hearsay").split()
 
     within("DNS has both", lambda: sorted(addresses()) == [b.ip, c.ip])
+    within("each store knows both others", lambda: all(each.run("kv status", "--format", "json").count('"equal_epoch"') == 2 for each in (a, b, c)))
     for one, other in (a, b), (b, a):
         for port in "sport", "dport":
             drop(f"ip saddr {one.ip} ip daddr {other.ip} th {port} 7946")
@@ -399,18 +400,15 @@ def a_member_that_keeps_failing_is_unstable(stage: Stage) -> None:
 
 
 def missed_events_are_reported(stage: Stage) -> None:
-    flags = ("--set", "event_buffer=2", "--set", "extensions=0")  # without numbers, as among Serf agents
+    flags = ("--set", "event_buffer=2", "--set", "extensions=0", "--set", "suspicion_mult=100")  # without numbers, as among Serf agents
     a, b = agent(stage, 1, *flags, "--set", "queue_max=16"), join(stage, 2, *flags)
-
-    def loses_some() -> list[Any]:
-        drop(f"ip daddr {b.ip} th dport 7946")
-        for _ in range(40):
-            a.call("event", "unheard")
-        shell("nft", "flush ruleset")
-        a.call("event", "heard")
-        return listed(a, "events-lost", "/v1/problems?all")
-
-    within("events are lost", loses_some)
+    within("n1 knows n2", lambda: "n2" in a.run("members"))
+    drop(f"ip daddr {b.ip} th dport 7946")
+    for _ in range(40):
+        a.call("event", "unheard")
+    shell("nft", "flush ruleset")
+    a.call("event", "heard")
+    within("events are lost", lambda: listed(a, "events-lost") or listed(b, "events-lost"))
     shows(a if listed(a, "events-lost") else b, "events-lost")
 
 
@@ -486,7 +484,8 @@ def files_that_cannot_be_written_are_reported(stage: Stage) -> None:
     key = ("--encrypt", shell(sys.argv[1], "keygen").strip())
     a, b = agent(stage, 1, *key, "--items-dir", str(stage.work / "items")), join(stage, 2, *key, "--data-dir", str(data), "--items-dir", str(data / "items"))
     shell("prlimit", "--pid", str(b.process.pid), "--fsize=200000:")  # room for its logs
-    within("a write fails", lambda: b.call("kv put", os.urandom(4).hex(), os.urandom(30000).hex()).returncode != 0)
+    (stage.work / "value").write_bytes(os.urandom(300000))
+    assert b.call("kv put", "--file", str(stage.work / "value"), "key").returncode != 0
     shows(b, "disk-failing")
     a.run("send", "--no-wait", str(item))
     shows(b, "item-not-stored")
@@ -506,7 +505,8 @@ def old_certificates_are_reported(stage: Stage) -> None:
 def a_stuck_handler_is_reported(stage: Stage) -> None:
     a = agent(stage, 1, "--event-handler", f"user=tail --pid={os.getpid()} -f /dev/null")
     (stage.work / "large").write_bytes(bytes(1000000))
-    within("its queue overflows", lambda: a.call("event", "--large", "deploy", str(stage.work / "large")) and listed(a, "events-dropped"))
+    for _ in range(20):  # its queue takes 16 MiB
+        a.run("event", "--large", "deploy", str(stage.work / "large"))
     assert shows(a, "events-dropped")["about"] == "event handlers"
 
 

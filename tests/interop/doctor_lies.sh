@@ -113,8 +113,9 @@ done
 # the same told as a claim to an agent, and what its own commands show of it
 : >"$work/view"
 printf "%s %s:7946 alive 1 role=%s\n" "y${esc}[2J\"<b>$csi" "$net.33" "${esc}[31m$csi" >"$work/view"
+act "the liar tells" "$liar" tell "$net.21:7946" "$work/view"
 believes() {
-    "$liar" tell "$net.21:7946" "$work/view" && "$HEARSAY" members -rpc-addr="$net.21:7373" >"$work/out" 2>&1 && grep -q '2J' "$work/out"
+    "$HEARSAY" members -rpc-addr="$net.21:7373" >"$work/out" 2>&1 && grep -q '2J' "$work/out"
 }
 within "the claim is heard" believes
 is_clean || fail "members: $(cat -v "$work/out")"

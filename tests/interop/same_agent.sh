@@ -103,8 +103,11 @@ done
 for number in 1 2; do
     serf monitor -rpc-addr="$net.$number:7373" -log-level=err >"$work/monitor$number" 2>&1 &
 done
+for number in 1 2; do
+    within "the monitor of $number is there" are_served $number 1 3 # handshake, stream and monitor
+done
+act "an event" serf event -rpc-addr="$net.3:7373" -coalesce=false shown now
 shown() {
-    serf event -rpc-addr="$net.3:7373" -coalesce=false shown now >/dev/null
     grep -q shown "$work/monitor1" && grep -q shown "$work/monitor2"
 }
 within "both monitors show an event" shown

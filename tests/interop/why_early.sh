@@ -21,7 +21,11 @@ kill -CONT "$frozen"
 
 theirs s3 3 -profile wan -join "$net.1"
 within 's3 sees h2' sees 3 h2 alive
-is_told_to_leave() { # the denial of h2 may reach h1 first, and then h1 has nothing to record
-    serf force-leave -rpc-addr="$net.3:7373" h2 && why h2 'A leave or force-leave of h2 was announced'
+is_told_to_leave() {
+    "$HEARSAY" why --rpc-addr "$net.1:7373" --local h2 | grep -q 'leave announced'
 }
-within 'the force-leave is named' is_told_to_leave
+kill -STOP "$frozen" # or its denial may reach h1 first, and h1 has nothing to record
+act 'force-leave' serf force-leave -rpc-addr="$net.3:7373" h2
+within 'h1 hears of the force-leave' is_told_to_leave
+kill -CONT "$frozen"
+within 'the force-leave is named' why h2 'A leave or force-leave of h2 was announced'
