@@ -113,7 +113,6 @@ agent_sources = files(
   'services/registry_journal.c',
   'services/registry_results.c',
   'services/registry_tidy.c',
-  'storage/autosave.c',
   'storage/book.c',
   'storage/persist.c',
   'storage/persist_keyring.c',

@@ -86,7 +86,7 @@ static void an_edited_file_is_read_and_written_anew(void **state)
         assert_int_equal(s.clocks.member, 12);
         snapshot_close(&s);
         places_deinit(&places);
-        char *content = disk_read(path, 4096, &length, error, sizeof error);
+        char *content = file_read(path, 4096, &length, error, sizeof error);
         assert_string_equal(content, "alive: n1 1.2.3.4:5\nclock: 12\nevent-clock: 0\nquery-clock: 0\n");
         free(content);
     }
@@ -214,7 +214,7 @@ static void what_is_written_is_read_again(void **state)
     places_deinit(&places);
 
     size_t length;
-    char *content = disk_read(path, 4096, &length, error, sizeof error);
+    char *content = file_read(path, 4096, &length, error, sizeof error);
     assert_string_equal(content, "alive: n1 10.0.0.1:7946\nalive: n2 10.0.0.2:7946\nnot-alive: n2\nclock: 3\nquery-clock: 9\n");
     free(content);
     assert_int_equal(truncate(path, (off_t)length - 5), 0); /* half of the last line */
@@ -259,7 +259,7 @@ static void a_grown_file_is_compacted(void **state)
     assert_true(snapshot_flush(&s, error, sizeof error));
     assert_true(s.written < (128 << 10));
     size_t length;
-    char *content = disk_read(path, 1 << 20, &length, error, sizeof error);
+    char *content = file_read(path, 1 << 20, &length, error, sizeof error);
     assert_int_equal(length, s.written);
     assert_ptr_equal(strstr(content, "alive: survivor 10.0.0.1:7946\nclock: "), content);
     free(content);
@@ -305,7 +305,7 @@ static void what_did_not_fit_on_a_full_disk_is_written_when_there_is_room(void *
     assert_false(snapshot_flush(&s, error, sizeof error));
     assert_non_null(strstr(error, path));
     size_t length;
-    char *content = disk_read(path, 4096, &length, error, sizeof error);
+    char *content = file_read(path, 4096, &length, error, sizeof error);
     assert_int_equal(length, whole); /* no half line stays */
     free(content);
     assert_false(snapshot_flush(&s, error, sizeof error)); /* there is no room yet */
@@ -373,7 +373,7 @@ static void the_book_remembers_those_seen_lately(void **state)
     assert_int_equal(places_find(&again, "alive one")->seen_s, 2 * BOOK_SECONDS);
     assert_int_equal(places_find(&again, "gone")->seen_s, BOOK_SECONDS + 1000);
     places_deinit(&again);
-    char *content = disk_read(path, 4096, &length, error, sizeof error);
+    char *content = file_read(path, 4096, &length, error, sizeof error);
     for (size_t size = 0; size <= length; size++) { /* cut off anywhere */
         book_replay(content, size, 2 * BOOK_SECONDS, &again, &skipped);
         assert_true(skipped.count <= 1);

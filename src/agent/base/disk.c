@@ -66,11 +66,11 @@ static int write_in_place(const char *path, const void *data, size_t length, mod
 /* like has the mode, and the owner or -1. */
 static int write_and_rename(const char *path, const void *data, size_t length, const struct stat *like, bool is_durable)
 {
-    struct text name = {0};
-    text_printf(&name, "%s.new", path);
-    int fd = open(name.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    bool is_done = fd >= 0 && (like->st_uid == (uid_t)-1 || fchown(fd, like->st_uid, like->st_gid) == 0) && fchmod(fd, like->st_mode) == 0 &&
-                   disk_write_all(fd, data, length) && (!is_durable || fsync(fd) == 0) && rename(name.data, path) == 0;
+    char *name = text_format("%s.new", path);
+    int fd = open(name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    bool is_done = fd >= 0 && (like->st_uid == (uid_t)-1 || fchown(fd, like->st_uid, like->st_gid) == 0) &&
+                   fchmod(fd, like->st_mode) == 0 && disk_write_all(fd, data, length) && (!is_durable || fsync(fd) == 0) &&
+                   rename(name, path) == 0;
     int error = is_done ? 0 : errno;
     if (fd >= 0) {
         close(fd);
@@ -78,9 +78,9 @@ static int write_and_rename(const char *path, const void *data, size_t length, c
     if (is_done && is_durable) {
         disk_sync_folder(path);
     } else if (!is_done) {
-        (void)unlink(name.data);
+        (void)unlink(name);
     }
-    text_deinit(&name);
+    free(name);
     return error;
 }
 

@@ -17,11 +17,6 @@ static inline bool disk_is_missing(const char *path)
     return access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
 }
 
-/* The content of path as it is. */
-static inline char *disk_read(const char *path, size_t most, size_t *length, char *error, size_t size)
-{
-    return file_read(path, most, length, error, size);
-}
 /* Writes path.new and renames it onto path, so that a reader sees the old or the new content. Links to the file, its owner and its mode stay
  * as they are. Where only writing in place achieves that, or the folder allows no rename, it writes in place, as Serf does.
  * mode is for a new file. It also replaces a mode that gives all users more, unless it includes DISK_NO_SECRET.

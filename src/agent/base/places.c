@@ -94,15 +94,9 @@ void places_visit(const struct places *places, void (*visit)(void *context, stru
     tree_walk(places->tree, visit_node, &v);
 }
 
-bool places_parse(const char *text, size_t size, struct hearsay_address *address)
+bool places_parse(const char *text, struct hearsay_address *address)
 {
-    char copy[64];
-    if (size >= sizeof copy) {
-        return false;
-    }
-    memcpy(copy, text, size);
-    copy[size] = '\0';
-    return hearsay_address_parse(copy, 0, address) && address->port != 0;
+    return hearsay_address_parse(text, 0, address) && address->port != 0;
 }
 
 bool places_can_write(const char *name)

@@ -28,8 +28,8 @@ const struct place *places_find(const struct places *places, const char *name);
 void places_deinit(struct places *places);
 /* In order of names. visit must not change the set. */
 void places_visit(const struct places *places, void (*visit)(void *context, struct place *place), void *context);
-/* The numeric address "1.2.3.4:7946" or "[::1]:7946" of size bytes. */
-bool places_parse(const char *text, size_t size, struct hearsay_address *address);
+/* The numeric address "1.2.3.4:7946" or "[::1]:7946". */
+bool places_parse(const char *text, struct hearsay_address *address);
 /* Names that fit on a line: no control bytes. */
 bool places_can_write(const char *name);
 

@@ -4,6 +4,30 @@
  */
 #include "agent/base/text.h"
 
+#include "common/address.h"
+
+#include <stdarg.h>
+
+char *text_format(const char *format, ...)
+{
+    char *text;
+    va_list list;
+    va_start(list, format);
+    int size = vasprintf(&text, format, list);
+    va_end(list);
+    return must(size < 0 ? NULL : text);
+}
+
+const char *text_address(const struct hearsay_address *address, bool has_port, char room[56])
+{
+    if (has_port) {
+        hearsay_address_text(address, room, HEARSAY_ADDRESS_TEXT_MAX);
+    } else {
+        address_host_text(address, room);
+    }
+    return room;
+}
+
 /* Levenshtein's distance; words longer than 63 are compared by their first 63 letters. */
 static uint32_t distance(const char *a, const char *b)
 {

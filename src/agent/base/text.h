@@ -10,6 +10,14 @@
 /* Is candidate more similar to word than all before it, and similar at all? *best keeps the score; start with UINT32_MAX. */
 bool text_is_nearer(const char *word, const char *candidate, uint32_t *best);
 
+/* A new string, to be freed. */
+char *text_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+/* An address with its port, and without. The text lasts until the end of the caller's block. */
+#define ADDRESS_TEXT(address) text_address(address, true, (char[56]){0})
+#define HOST_TEXT(address) text_address(address, false, (char[56]){0})
+const char *text_address(const struct hearsay_address *address, bool has_port, char room[56]);
+
 /* Writes why something fails into `error`, as snprintf does. The result is false. */
 #define TEXT_FAIL(error, size, ...) ((void)snprintf(error, size, __VA_ARGS__), false)
 

@@ -7,7 +7,7 @@
 #include "agent/config/config.h"
 #include "agent/config/secret.h"
 #include "agent/log/log.h"
-#include "agent/storage/autosave.h"
+#include "agent/storage/persist_keyring.h"
 #include "core/base/join_fault.h"
 #include "driver/seek.h"
 
@@ -15,12 +15,6 @@
 
 #define DELAY_MS 2000 /* peers that have the newer key get their chance first */
 #define PAUSE_MS 20000
-
-static void on_saved(void *user, const char *error)
-{
-    (void)user;
-    (void)error; /* autosave_keyring reports it */
-}
 
 static void end_trial(struct hearsay_uv *uv, size_t contacted, const char *error, void *user)
 {
@@ -34,7 +28,7 @@ static void end_trial(struct hearsay_uv *uv, size_t contacted, const char *error
     }
     if (contacted > 0) {
         log_put(LOG_WARN, "agent: %s uses the given key, which a rotation had replaced; this agent now uses it again", given->peer);
-        autosave_keyring(agent, agent->config->keyring_file, on_saved, NULL);
+        persist_keyring_save(agent, 0);
     } else if (seek_change_key(uv, HEARSAY_KEYS_USE, &given->primary) == HEARSAY_OK) {
         (void)seek_change_key(uv, HEARSAY_KEYS_REMOVE, &given->key);
     }

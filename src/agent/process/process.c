@@ -5,7 +5,7 @@
 #include "agent/process/process.h"
 
 #include "agent/reload/auto_reload.h"
-#include "agent/storage/autosave.h"
+#include "agent/storage/persist.h"
 #include "agent/base/loop_guard.h"
 #include "agent/base/watches.h"
 #include "agent/config/credentials.h"
@@ -63,7 +63,7 @@ struct process {
     struct worker disk, reading; /* the configuration is read while the disk of the data hangs */
     struct logging logging;
     struct dispatch dispatch;
-    struct autosave autosave;
+    struct persist persist;
     struct joining joining;
     struct reload reload;
     struct auto_reload auto_reload;
@@ -291,7 +291,7 @@ static bool open_node(struct process *p, char *error, size_t size)
     struct taglist tags = {0};
     bool is_open = tags_load(&p->config, &tags, error, size) && setup_options(&p->config, &tags, &options, error, size);
     if (is_open) {
-        persist_set_clocks(&p->autosave.persist, &options.node);
+        persist_set_clocks(&p->persist, &options.node);
         options.on_event = on_event;
         options.node.diagnosis = 0; /* see documents_answer */
         options.data_dir = options.node.store ? p->config.data_dir : NULL;
@@ -396,7 +396,7 @@ static bool open_parts(struct process *p, char *error, size_t size)
 {
     struct agent *agent = &p->agent;
     if (!logging_open(&p->logging, agent, error, size) || !dispatch_open(&p->dispatch, agent, &p->logging.metrics, error, size) ||
-        !autosave_open(&p->autosave, agent, error, size) || !open_node(p, error, size)) {
+        !persist_open(&p->persist, agent, error, size) || !open_node(p, error, size)) {
         return false;
     }
     log_banner("==> Starting hearsay agent RPC...");
@@ -500,9 +500,9 @@ static void start(struct process *p)
     exposure_sift(&p->config);
     exposure_report(&p->config);
     agent_flush(agent);
-    persist_remember(&p->autosave.persist, agent->uv);
+    persist_remember(&p->persist);
     agent_flush(agent);
-    joining_start(&p->joining, agent, &p->autosave.persist.rejoin);
+    joining_start(&p->joining, agent, &p->persist.rejoin);
     p->watchdog_ms = notify_watchdog_ms();
     if (p->watchdog_ms > 0) {
         agent_later(agent, p->watchdog_ms, feed_watchdog, p);
@@ -556,7 +556,7 @@ static int run_process(struct process *p)
         credentials_name_originals(error, size);
         close_parts(p);
         run_loop(p);
-        persist_abandon(&p->autosave.persist);
+        persist_abandon(&p->persist);
         free_parts(p);
         log_failure("%s", error);
         return 1;
@@ -630,7 +630,7 @@ int agent_main(int argc, char **argv)
     } else {
         struct process *p = must(calloc(1, sizeof *p));
         p->flags = &flags;
-        p->logging.events.sink.fd = p->autosave.persist.snapshot.fd = -1;
+        p->logging.events.sink.fd = p->persist.snapshot.fd = -1;
         code = run_process(p);
         config_deinit(&p->config);
         free(p);

@@ -81,7 +81,7 @@ static void set_aside(const struct registry *r)
     (void)unlink(path.data);
     char error[512];
     size_t length;
-    char *content = disk_read(r->journal.file_path, FILE_BYTES_MAX, &length, error, sizeof error);
+    char *content = file_read(r->journal.file_path, FILE_BYTES_MAX, &length, error, sizeof error);
     if (content == NULL || !disk_replace(path.data, content, length, 0600, false, error, sizeof error)) {
         log_put(LOG_WARN, "agent: there is no copy of the damaged file: %s", error);
     }
@@ -118,7 +118,7 @@ bool registry_restore(struct registry *r, char *error, size_t size)
     if (disk_is_missing(r->journal.file_path)) {
         return true;
     }
-    char *content = disk_read(r->journal.file_path, FILE_BYTES_MAX, &length, error, size);
+    char *content = file_read(r->journal.file_path, FILE_BYTES_MAX, &length, error, size);
     if (content == NULL) {
         return false;
     }

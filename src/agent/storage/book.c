@@ -7,30 +7,23 @@
 #include "agent/base/disk.h"
 
 #include <hearsay/hearsay_uv.h>
+#include <ctype.h>
 #include <unistd.h>
 
 #define BOOK_BYTES_MAX ((size_t)64 << 20)
 
-static bool replay_line(const char *line, size_t size, uint64_t now_s, struct places *places)
+static bool replay_line(char *line, uint64_t now_s, struct places *places)
 {
-    char name[HEARSAY_NAME_MAX + 1];
     struct hearsay_address address;
-    const char *space = memchr(line, ' ', size);
-    if (space == NULL || !places_parse(line, (size_t)(space - line), &address)) {
+    char *rest = line;
+    if (!places_parse(strsep(&rest, " "), &address) || rest == NULL || !isdigit((unsigned char)*rest)) {
         return false;
     }
-    uint64_t seen = 0;
-    const char *p = space + 1, *end = line + size;
-    for (; p < end && *p >= '0' && *p <= '9' && seen < UINT64_MAX / 20; p++) {
-        seen = seen * 10 + (uint64_t)(*p - '0');
-    }
-    size_t length = p < end ? (size_t)(end - p) - 1 : 0;
-    bool is_shaped = p > space + 1 && p < end && *p == ' ' && length > 0 && length <= HEARSAY_NAME_MAX;
-    if (!is_shaped || memchr(p, '\0', length + 1) != NULL) {
+    uint64_t seen = strtoull(rest, &rest, 10);
+    const char *name = rest + 1;
+    if (seen > INT64_MAX || *rest != ' ' || *name == '\0' || strlen(name) > HEARSAY_NAME_MAX) {
         return false;
     }
-    memcpy(name, p + 1, length);
-    name[length] = '\0';
     if (seen + BOOK_SECONDS >= now_s) {
         places_set(places, name, &address, false, seen < now_s ? seen : now_s);
     }
@@ -45,7 +38,7 @@ void book_replay(const char *data, size_t size, uint64_t now_s, struct places *p
     lines_begin_memory(&lines, data, size);
     while (lines_next(&lines, &line, &length)) {
         bool is_note = strspn(line, " \t") == length || line[0] == '#';
-        if (!lines.has_end || (!is_note && !replay_line(line, length, now_s, places))) {
+        if (!lines.has_end || (!is_note && (strlen(line) != length || !replay_line(line, now_s, places)))) {
             lines_skip(&lines);
         }
     }
@@ -60,7 +53,7 @@ bool book_read(const char *path, uint64_t now_s, struct places *places, struct l
     if (disk_is_missing(path)) {
         return true;
     }
-    char *data = disk_read(path, BOOK_BYTES_MAX, &length, error, size);
+    char *data = file_read(path, BOOK_BYTES_MAX, &length, error, size);
     if (data == NULL) {
         return false;
     }
@@ -78,13 +71,11 @@ struct page {
 static void put_place(void *context, struct place *place)
 {
     struct page *page = context;
-    char address[56];
     if (place->is_alive) {
         place->seen_s = page->now_s;
     }
     if (place->seen_s + BOOK_SECONDS >= page->now_s && places_can_write(place->name) && strcmp(place->name, page->own) != 0) {
-        hearsay_address_text(&place->address, address, sizeof address);
-        text_printf(page->text, "%s %llu %s\n", address, (unsigned long long)place->seen_s, place->name);
+        text_printf(page->text, "%s %llu %s\n", ADDRESS_TEXT(&place->address), (unsigned long long)place->seen_s, place->name);
     }
 }
 

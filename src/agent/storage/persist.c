@@ -20,12 +20,9 @@
 static void collect(void *context, struct place *place)
 {
     if (place->is_alive) {
-        struct text peer = {0};
-        char address[56];
-        hearsay_address_text(&place->address, address, sizeof address);
-        text_printf(&peer, "%s/%s", place->name, address);
-        lists_add_word(context, peer.data);
-        text_deinit(&peer);
+        char *peer = text_format("%s/%s", place->name, ADDRESS_TEXT(&place->address));
+        lists_add_word(context, peer);
+        free(peer);
     }
 }
 
@@ -53,30 +50,12 @@ static void warn_of(const char *what, const char *path, const struct lines_skipp
 static bool open_book(struct persist *p, const char *folder, char *error, size_t size)
 {
     struct lines_skipped skipped;
-    struct text path = {0};
-    text_printf(&path, "%s/addresses", folder);
-    p->book_path = path.data;
+    p->book_path = text_format("%s/addresses", folder);
     if (!book_read(p->book_path, (uint64_t)time(NULL), &p->places, &skipped, error, size)) {
         return false;
     }
     warn_of("address book", p->book_path, &skipped);
     return true;
-}
-
-bool persist_open(struct persist *p, struct worker *disk, struct config *config, char *error, size_t size)
-{
-    *p = (struct persist){.snapshot.fd = -1, .rejoins = config->rejoins != 0, .config = config, .disk = disk};
-    p->is_kept = config->snapshot_path != NULL || config->data_dir != NULL;
-    if (config->data_dir != NULL && mkdir(config->data_dir, 0750) != 0 && errno != EEXIST && errno != ENOSPC && errno != EDQUOT) {
-        return TEXT_FAIL(error, size, "cannot make the data folder %s: %s", config->data_dir, strerror(errno));
-    }
-    if (!snapshot_open(&p->snapshot, config->snapshot_path, p->rejoins, &p->places, error, size)) {
-        return false;
-    }
-    warn_of("snapshot", config->snapshot_path, &p->snapshot.skipped);
-    places_visit(&p->places, collect, &p->rejoin);
-    shuffle(&p->rejoin);
-    return config->data_dir == NULL || open_book(p, config->data_dir, error, size);
 }
 
 /* Tells one key from another in a file that others may read: what sha256sum begins with for its base64. */
@@ -92,7 +71,7 @@ static uint64_t mark_of(const struct hearsay_key *key)
 
 void persist_set_clocks(const struct persist *p, struct hearsay_options *options)
 {
-    struct config *config = p->config;
+    struct config *config = p->agent->config;
     if (config->keyring_file == NULL && config_keeps_given_key(config)) {
         config->keyring_file = persist_keyring_path(config->data_dir);
         persist_keyring_restore(config->keyring_file, options);
@@ -106,32 +85,23 @@ void persist_set_clocks(const struct persist *p, struct hearsay_options *options
     options->query_clock = p->snapshot.clocks.query;
 }
 
-struct remembering {
-    struct hearsay_uv *uv;
-    const char *own;
-};
-
 static void remember(void *context, struct place *place)
 {
-    struct remembering *r = context;
-    if (strcmp(place->name, r->own) != 0
-        && hearsay_uv_remember(r->uv, place->name, &place->address) != HEARSAY_OK) {
+    const struct agent *agent = context;
+    if (strcmp(place->name, agent->name) != 0 && hearsay_uv_remember(agent->uv, place->name, &place->address) != HEARSAY_OK) {
         log_put(LOG_DEBUG, "agent: could not remember %s", place->name);
     }
 }
 
-void persist_remember(const struct persist *p, struct hearsay_uv *uv)
+void persist_remember(const struct persist *p)
 {
-    struct remembering r = {uv, p->config->node_name};
-    places_visit(&p->places, remember, &r);
+    places_visit(&p->places, remember, p->agent);
 }
 
-bool persist_event(struct persist *p, const struct hearsay_event *event)
+/* Answers whether something should be written soon. */
+static bool note_event(struct persist *p, const struct hearsay_event *event)
 {
     const struct hearsay_member *member = &event->member;
-    if (!p->is_kept || p->has_left) {
-        return false;
-    }
     switch (event->type) {
     case HEARSAY_MEMBER_JOIN:
         places_set(&p->places, member->name, &member->address, true, (uint64_t)time(NULL));
@@ -157,31 +127,25 @@ bool persist_event(struct persist *p, const struct hearsay_event *event)
     return true;
 }
 
-void persist_clocks(struct persist *p, const struct hearsay_node *node)
+static void note_clocks(struct persist *p)
 {
+    const struct hearsay_node *node = p->agent->node;
     if (p->snapshot.fd >= 0) {
         struct hearsay_stats stats;
         hearsay_get_stats(node, &stats);
-        struct snapshot_clocks clocks = {stats.member_time - (stats.member_time > 0), stats.event_time - (stats.event_time > 0),
-                                         stats.query_time - (stats.query_time > 0), stats.sealed, 0, 0, p->config->data_dir != NULL};
+        struct snapshot_clocks clocks = {stats.member_time - (stats.member_time > 0),
+                                         stats.event_time - (stats.event_time > 0),
+                                         stats.query_time - (stats.query_time > 0),
+                                         stats.sealed,
+                                         0,
+                                         0,
+                                         p->agent->config->data_dir != NULL};
         struct hearsay_key key;
         if (stats.sealed > 0 && hearsay_key_at(node, 0, &key)) {
             clocks.key = mark_of(&key);
             explicit_bzero(&key, sizeof key);
         }
         snapshot_clocks(&p->snapshot, &clocks);
-    }
-}
-
-void persist_leave(struct persist *p)
-{
-    if (p->is_kept && !p->has_left) {
-        p->has_left = true;
-        if (!p->rejoins) {
-            places_deinit(&p->places); /* who leaves wants to be found by nobody */
-        }
-        snapshot_leave(&p->snapshot);
-        persist_flush(p);
     }
 }
 
@@ -192,12 +156,12 @@ static void on_book(void *user, const char *error)
     p->is_book_failing = error != NULL;
 }
 
-void persist_flush_book(struct persist *p)
+static void flush_book(struct persist *p)
 {
     if (p->book_path != NULL) {
         struct disk_file file = {.path = p->book_path, .mode = 0644}; /* not worth a wait for the disk */
-        book_write(&file.content, (uint64_t)time(NULL), &p->places, p->config->node_name);
-        disk_queue_replace(p->disk, &file, on_book, p);
+        book_write(&file.content, (uint64_t)time(NULL), &p->places, p->agent->config->node_name);
+        disk_queue_replace(p->agent->disk, &file, on_book, p);
     }
 }
 
@@ -247,32 +211,102 @@ static void begin_step(struct persist *p)
     p->is_due = false;
     p->is_writing = snapshot_begin(&p->snapshot, &step->write);
     if (p->is_writing) {
-        disk_queue_put(p->disk, &step->job);
+        disk_queue_put(p->agent->disk, &step->job);
     } else {
         free(step);
     }
 }
 
-void persist_flush(struct persist *p)
+static void flush(struct persist *p)
 {
     p->is_due = p->is_writing;
     if (!p->is_writing) {
         begin_step(p);
     }
     if (p->is_book_failing) {
-        persist_flush_book(p);
+        flush_book(p);
     }
 }
 
-void persist_close(struct persist *p)
+/* ---- when they are written ---- */
+
+static void save_snapshot(void *part)
 {
-    persist_flush_book(p);
-    persist_flush(p);
+    struct persist *p = part;
+    if (p->agent->state == AGENT_IS_RUNNING && p->snapshot.fd >= 0) {
+        note_clocks(p);
+        flush(p);
+        agent_later(p->agent, 10000, save_snapshot, p); /* clocks also grow without events */
+    }
+}
+
+static void save_book(void *part)
+{
+    struct persist *p = part;
+    flush_book(p);
+    if (p->book_path != NULL) {
+        agent_later(p->agent, 3600000, save_book, p); /* so that "last seen" stays true */
+    }
+}
+
+static void on_event(void *part, const struct hearsay_event *event)
+{
+    struct persist *p = part;
+    if (event->type == HEARSAY_KEYRING_CHANGED) {
+        save_snapshot(p); /* with the query clock, so that a crash does not let us carry out this change again */
+        persist_keyring_save(p->agent, event->query);
+    } else if (p->is_kept && note_event(p, event)) {
+        agent_later(p->agent, 500, save_snapshot, p);
+        agent_later(p->agent, 3000, save_book, p);
+    }
+}
+
+static void on_leaving(void *part)
+{
+    struct persist *p = part;
+    note_clocks(p);
+    p->is_kept = false;
+    if (!p->snapshot.rejoins) {
+        places_deinit(&p->places); /* who leaves wants to be found by nobody */
+    }
+    snapshot_leave(&p->snapshot);
+    flush(p);
+}
+
+/* Writes everything, then forgets it. The loop runs until then. */
+static void on_stopping(void *part)
+{
+    struct persist *p = part;
+    if (!p->agent->has_left) {
+        note_clocks(p);
+    }
+    flush_book(p);
+    flush(p);
     p->is_kept = false;
     p->is_closing = true;
     if (!p->is_writing) {
         persist_abandon(p);
     }
+}
+
+bool persist_open(struct persist *p, struct agent *agent, char *error, size_t size)
+{
+    const struct config *config = agent->config;
+    *p = (struct persist){.snapshot.fd = -1, .agent = agent};
+    agent_listen(agent, EVENTS_NEWS | EVENT(HEARSAY_KEYRING_CHANGED), on_event, p);
+    agent_on(agent, AGENT_LEAVING, on_leaving, p);
+    agent_on(agent, AGENT_STOPPING, on_stopping, p);
+    p->is_kept = config->snapshot_path != NULL || config->data_dir != NULL;
+    if (config->data_dir != NULL && mkdir(config->data_dir, 0750) != 0 && errno != EEXIST && errno != ENOSPC && errno != EDQUOT) {
+        return TEXT_FAIL(error, size, "cannot make the data folder %s: %s", config->data_dir, strerror(errno));
+    }
+    if (!snapshot_open(&p->snapshot, config->snapshot_path, config->rejoins != 0, &p->places, error, size)) {
+        return false;
+    }
+    warn_of("snapshot", config->snapshot_path, &p->snapshot.skipped);
+    places_visit(&p->places, collect, &p->rejoin);
+    shuffle(&p->rejoin);
+    return config->data_dir == NULL || open_book(p, config->data_dir, error, size);
 }
 
 void persist_abandon(struct persist *p)

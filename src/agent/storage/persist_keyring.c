@@ -5,10 +5,11 @@
 #include "agent/storage/persist_keyring.h"
 
 #include "agent/base/disk.h"
+#include "agent/base/disk_queue.h"
+#include "agent/config/config.h"
 #include "agent/config/secret.h"
 #include "agent/log/log.h"
-
-#include <unistd.h>
+#include "agent/log/problems.h"
 
 #define SEED_BYTES 33 /* 16 bytes in hexadecimal, and the end of the line */
 
@@ -19,9 +20,7 @@ struct ring {
 
 char *persist_keyring_path(const char *folder)
 {
-    struct text path = {0};
-    text_printf(&path, "%s/keyring.json", folder);
-    return path.data;
+    return text_format("%s/keyring.json", folder);
 }
 
 static void digest_of(const struct hearsay_key *key, char line[SEED_BYTES + 1])
@@ -34,27 +33,17 @@ static void digest_of(const struct hearsay_key *key, char line[SEED_BYTES + 1])
         snprintf(line + 2 * i, 3, "%02x", digest[i]);
     }
     memcpy(line + SEED_BYTES - 1, "\n", 2);
-    explicit_bzero(base64.data, base64.size);
-    text_deinit(&base64);
+    secret_forget(base64.data);
 }
 
-static char *seed_path(const char *path)
-{
-    struct text seed = {0};
-    text_put(&seed, path, strlen(path) - strlen(".json"));
-    text_puts(&seed, ".seed");
-    return seed.data;
-}
-
-static bool is_seeded_by(const char *path, const struct hearsay_key *key)
+static bool is_seeded_by(const char *seed_path, const struct hearsay_key *key)
 {
     char wanted[SEED_BYTES + 1], error[400];
     size_t length = 0;
-    char *name = seed_path(path), *found = disk_read(name, SEED_BYTES, &length, error, sizeof error);
+    char *found = file_read(seed_path, SEED_BYTES, &length, error, sizeof error);
     digest_of(key, wanted);
     bool is_same = found != NULL && strcmp(found, wanted) == 0;
     free(found);
-    free(name);
     return is_same;
 }
 
@@ -81,26 +70,24 @@ static void put_first(struct ring *ring, const struct hearsay_key *key)
     explicit_bzero(&fresh, sizeof fresh);
 }
 
-static void seed(const char *path, struct ring *ring, const struct hearsay_key *key)
+static void seed(const char *path, const char *seed_path, struct ring *ring, const struct hearsay_key *key)
 {
     char line[SEED_BYTES + 1], error[400];
-    char *name = seed_path(path);
     if (!is_in(ring, key)) { /* the host may have moved to another cluster, which must not get or accept the old keys */
         ring->count = 0;
     }
     put_first(ring, key);
     digest_of(key, line);
     if (!secret_write_keyring(path, ring->keys, ring->count, error, sizeof error) ||
-        !disk_replace(name, line, SEED_BYTES, 0600, true, error, sizeof error)) {
+        !disk_replace(seed_path, line, SEED_BYTES, 0600, true, error, sizeof error)) {
         log_put(LOG_ERR, "agent: the keyring is not kept over a restart: %s", error);
     }
-    free(name);
 }
 
 void persist_keyring_restore(const char *path, struct hearsay_options *options)
 {
     struct ring ring = {.count = 0};
-    char error[400];
+    char error[400], *seed_path = text_format("%.*s.seed", (int)(strlen(path) - strlen(".json")), path);
     bool is_open = false, is_there = !disk_is_missing(path);
     options->keyring_durable = 1;
     if (is_there && !secret_read_keyring(path, ring.keys, &ring.count, &is_open, error, sizeof error)) {
@@ -110,12 +97,71 @@ void persist_keyring_restore(const char *path, struct hearsay_options *options)
     if (is_open) {
         log_put(LOG_WARN, "agent: keyring %s can be read by others: chmod 600 it", path);
     }
-    if (ring.count == 0 || !is_seeded_by(path, &options->keys[0])) {
-        seed(path, &ring, &options->keys[0]);
+    if (ring.count == 0 || !is_seeded_by(seed_path, &options->keys[0])) {
+        seed(path, seed_path, &ring, &options->keys[0]);
     } else if (!is_in(&ring, &options->keys[0])) {
         log_put(LOG_INFO, "agent: the key that was given has been replaced by a rotation; the keys in %s are used", path);
     }
     memcpy(options->keys, ring.keys, sizeof ring.keys);
     options->key_count = ring.count;
     explicit_bzero(&ring, sizeof ring);
+    free(seed_path);
+}
+
+/* A keyring on its way to its file. */
+struct saving {
+    struct agent *agent;
+    uint64_t query;
+    size_t count;
+    char path[];
+};
+
+/* Who asked for the change is told when the file could not be written: then it lasts only as long as this process. */
+static void answer_query(struct agent *agent, uint64_t query, const char *error)
+{
+    if (query == 0 || agent->state == AGENT_IS_STOPPING) {
+        return;
+    }
+    if (hearsay_uv_keyring_kept(agent->uv, query, error) != HEARSAY_OK) {
+        log_put(LOG_WARN, "agent: the keyring was changed, but the query has ended, so its sender gets no answer");
+    }
+    hearsay_uv_flush(agent->uv);
+}
+
+static void on_saved(void *user, const char *error)
+{
+    struct saving *saving = user;
+    if (error == NULL) {
+        log_put(LOG_INFO, "agent: the keyring was changed; %s now has %zu keys", saving->path, saving->count);
+    } else {
+        log_put(LOG_ERR, "agent: the keyring was changed, but cannot be saved: %s", error);
+    }
+    problem_file("keyring", error);
+    answer_query(saving->agent, saving->query, error);
+    free(saving);
+}
+
+void persist_keyring_save(struct agent *agent, uint64_t query)
+{
+    const char *path = agent->config->keyring_file;
+    struct hearsay_key keys[HEARSAY_KEYS_MAX];
+    size_t count = 0;
+    if (path == NULL) {
+        if (agent->config->reloads_itself <= 0) {
+            log_put(LOG_WARN, "agent: the keyring was changed, but not saved to a file: the change is lost when the agent stops;"
+                              " use --data-dir or --keyring-file");
+        }
+        answer_query(agent, query, NULL); /* nobody expects more of such an agent */
+        return;
+    }
+    while (count < HEARSAY_KEYS_MAX && hearsay_key_at(agent->node, count, &keys[count])) {
+        count++;
+    }
+    struct disk_file file = {.path = path, .mode = 0600, .is_durable = true};
+    secret_put_keyring(&file.content, keys, count);
+    explicit_bzero(keys, sizeof keys);
+    struct saving *saving = must(malloc(sizeof *saving + strlen(path) + 1));
+    *saving = (struct saving){.agent = agent, .query = query, .count = count};
+    strcpy(saving->path, path);
+    disk_queue_replace(agent->disk, &file, on_saved, saving);
 }

@@ -9,6 +9,7 @@
 #include "common/input/lines.h"
 
 #include <errno.h>
+#include <ctype.h>
 #include <fcntl.h>
 #include <hearsay/hearsay_uv.h>
 #include <sys/file.h>
@@ -20,109 +21,71 @@
 #define BYTES_PER_NODE ((size_t)128)
 #define SEALED_STEP 4096
 
-static bool begins(const char *line, size_t size, const char *word, const char **rest, size_t *left)
+/* If the line begins with this word, *rest is what follows. */
+static bool begins(char *line, const char *word, char **rest)
 {
-    size_t length = strlen(word);
-    if (size < length || memcmp(line, word, length) != 0) {
-        return false;
-    }
-    *rest = line + length;
-    *left = size - length;
-    return true;
+    bool is_there = strncmp(line, word, strlen(word)) == 0;
+    *rest = is_there ? line + strlen(word) : NULL;
+    return is_there;
 }
 
-static bool parse_clock(const char *text, size_t size, uint64_t *clock)
+static bool parse_clock(const char *text, uint64_t *clock)
 {
-    uint64_t value = 0;
-    for (size_t i = 0; i < size; i++) {
-        if (text[i] < '0' || text[i] > '9' || value > (UINT64_MAX - 9) / 10) {
-            return false;
-        }
-        value = value * 10 + (uint64_t)(text[i] - '0');
-    }
-    if (size == 0) {
+    char *end;
+    uint64_t value = strtoull(text, &end, 10);
+    if (!isdigit((unsigned char)text[0]) || *end != '\0' || value == UINT64_MAX) {
         return false;
     }
     *clock = value;
     return true;
 }
 
-static bool name_of(const char *text, size_t size, char name[HEARSAY_NAME_MAX + 1])
-{
-    if (size == 0 || size > HEARSAY_NAME_MAX || memchr(text, '\0', size) != NULL) {
-        return false;
-    }
-    memcpy(name, text, size);
-    name[size] = '\0';
-    return true;
-}
-
 /* Behind "# sealed: ": the mark of a key in 16 hexadecimal digits, and a count. Who writes other comments is left alone. */
-static void replay_sealed(const char *text, size_t size, struct snapshot_clocks *clocks)
+static void replay_sealed(const char *text, struct snapshot_clocks *clocks)
 {
-    char mark[17], *end;
-    uint64_t sealed;
-    if (size > 17 && text[16] == ' ' && parse_clock(text + 17, size - 17, &sealed)) {
-        memcpy(mark, text, 16);
-        mark[16] = '\0';
-        clocks->key = strtoull(mark, &end, 16);
-        clocks->sealed = *end == '\0' ? sealed : 0;
+    if (strspn(text, "0123456789abcdefABCDEF") == 16 && text[16] == ' ' && parse_clock(text + 17, &clocks->sealed)) {
+        clocks->key = strtoull(text, NULL, 16);
     }
 }
 
-/* Blanks behind it are an editor's, unless a member is called so. */
-static bool replay_gone(const char *text, size_t size, size_t blanks, struct places *places)
+static bool replay_alive(char *name, struct places *places)
 {
-    char name[HEARSAY_NAME_MAX + 1];
-    bool is_exact = name_of(text, size + blanks, name) && places_find(places, name) != NULL;
-    if (!is_exact && !name_of(text, size, name)) {
+    struct hearsay_address address;
+    char *space = strrchr(name, ' ');
+    if (space == NULL || space == name || space - name > HEARSAY_NAME_MAX || !places_parse(space + 1, &address)) {
         return false;
     }
-    places_mark_gone(places, name);
+    *space = '\0';
+    places_set(places, name, &address, true, 0);
     return true;
 }
 
-static bool replay_line(const char *line, size_t size, bool rejoins, struct places *places, struct snapshot_clocks *clocks)
+/* Blanks at its end are an editor's, unless a member is called so. */
+static bool replay_line(char *line, bool rejoins, struct places *places, struct snapshot_clocks *clocks)
 {
-    const char *rest;
-    size_t left, blanks = 0;
-    char name[HEARSAY_NAME_MAX + 1];
-    struct hearsay_address address;
-    for (; size > 0 && (line[size - 1] == ' ' || line[size - 1] == '\t'); size--) {
-        blanks++;
+    char *rest;
+    bool is_exact = begins(line, "not-alive: ", &rest) && places_find(places, rest) != NULL;
+    for (size_t size = strlen(line); !is_exact && size > 0 && isblank((unsigned char)line[size - 1]); size--) {
+        line[size - 1] = '\0';
     }
-    if (begins(line, size, "alive: ", &rest, &left)) {
-        const char *space = memrchr(rest, ' ', left);
-        if (space == NULL || !name_of(rest, (size_t)(space - rest), name)
-            || !places_parse(space + 1, left - (size_t)(space - rest) - 1, &address)) {
-            return false;
-        }
-        places_set(places, name, &address, true, 0);
-        return true;
+    if (begins(line, "not-alive: ", &rest)) {
+        places_mark_gone(places, rest);
+        return strlen(rest) <= HEARSAY_NAME_MAX;
     }
-    if (begins(line, size, "not-alive: ", &rest, &left)) {
-        return replay_gone(rest, left, blanks, places);
-    }
-    if (size == 5 && memcmp(line, "leave", 5) == 0) {
-        if (!rejoins) {
-            places_deinit(places);
-            clocks->member = clocks->event = clocks->query = 0;
-        }
-        return true;
-    }
-    if (begins(line, size, "# sealed: ", &rest, &left)) {
-        replay_sealed(rest, left, clocks);
-        return true;
-    }
-    if (begins(line, size, "# journaled", &rest, &left)) {
+    bool is_leave = strcmp(line, "leave") == 0;
+    if (is_leave && !rejoins) {
+        places_deinit(places);
+        clocks->member = clocks->event = clocks->query = 0;
+    } else if (begins(line, "# sealed: ", &rest)) {
+        replay_sealed(rest, clocks);
+    } else if (begins(line, "# journaled", &rest)) {
         clocks->foreign_event = 0;
     }
-    return begins(line, size, "clock: ", &rest, &left)         ? parse_clock(rest, left, &clocks->member)
-           : begins(line, size, "event-clock: ", &rest, &left) ? parse_clock(rest, left, &clocks->event) &&
-                                                                     parse_clock(rest, left, &clocks->foreign_event)
-           : begins(line, size, "query-clock: ", &rest, &left) ? parse_clock(rest, left, &clocks->query)
-                                                               : size == 0 || line[0] == '#'
-                                                                     || begins(line, size, "coordinate: ", &rest, &left);
+    return begins(line, "alive: ", &rest)         ? replay_alive(rest, places)
+           : begins(line, "clock: ", &rest)       ? parse_clock(rest, &clocks->member)
+           : begins(line, "event-clock: ", &rest) ? parse_clock(rest, &clocks->event) && parse_clock(rest, &clocks->foreign_event)
+           : begins(line, "query-clock: ", &rest) ? parse_clock(rest, &clocks->query)
+                                                  : is_leave || line[0] == '\0' || line[0] == '#' || begins(line, "coordinate: ", &rest);
 }
 
 bool snapshot_replay(const char *data, size_t size, bool rejoins, struct places *places, struct snapshot_clocks *clocks,
@@ -133,7 +96,7 @@ bool snapshot_replay(const char *data, size_t size, bool rejoins, struct places 
     size_t length;
     lines_begin_memory(&lines, data, size);
     while (lines_next(&lines, &line, &length)) {
-        if (!lines.has_end || !replay_line(line, length, rejoins, places, clocks)) {
+        if (!lines.has_end || strlen(line) != length || !replay_line(line, rejoins, places, clocks)) {
             lines_skip(&lines);
         }
     }
@@ -148,7 +111,7 @@ static bool read_former_life(struct snapshot *s, struct places *places, char *er
 {
     char reason[400];
     size_t length;
-    char *data = disk_read(s->path, SNAPSHOT_BYTES_MAX, &length, error, size);
+    char *data = file_read(s->path, SNAPSHOT_BYTES_MAX, &length, error, size);
     if (data == NULL) {
         return false;
     }
@@ -223,10 +186,8 @@ static bool is_kept(const struct snapshot *s)
 
 void snapshot_alive(struct snapshot *s, const char *name, const struct hearsay_address *address)
 {
-    char place[56];
     if (is_kept(s) && places_can_write(name)) {
-        hearsay_address_text(address, place, sizeof place);
-        text_printf(&s->pending, "alive: %s %s\n", name, place);
+        text_printf(&s->pending, "alive: %s %s\n", name, ADDRESS_TEXT(address));
     }
 }
 
@@ -281,9 +242,7 @@ void snapshot_leave(struct snapshot *s)
 static void put_alive(void *context, struct place *place)
 {
     if (place->is_alive && places_can_write(place->name)) {
-        char address[56];
-        hearsay_address_text(&place->address, address, sizeof address);
-        text_printf(context, "alive: %s %s\n", place->name, address);
+        text_printf(context, "alive: %s %s\n", place->name, ADDRESS_TEXT(&place->address));
     }
 }
 
@@ -351,10 +310,10 @@ static bool replace(struct snapshot_write *write)
     if (fstat(write->fd, &facts) == 0 && !S_ISREG(facts.st_mode)) {
         return false;
     }
-    struct text path = {0};
-    text_printf(&path, "%s.compact", write->path);
-    int fd = open_locked(path.data, O_TRUNC, write->error, sizeof write->error);
-    write->is_fine = fd >= 0 && disk_write_all(fd, write->lines.data, write->lines.size) && fsync(fd) == 0 && rename(path.data, write->path) == 0;
+    char *path = text_format("%s.compact", write->path);
+    int fd = open_locked(path, O_TRUNC, write->error, sizeof write->error);
+    write->is_fine =
+        fd >= 0 && disk_write_all(fd, write->lines.data, write->lines.size) && fsync(fd) == 0 && rename(path, write->path) == 0;
     bool is_refused = !write->is_fine && !write->is_missing && (errno == EBUSY || errno == EACCES || errno == EROFS);
     if (write->is_fine) {
         disk_sync_folder(write->path);
@@ -362,11 +321,11 @@ static bool replace(struct snapshot_write *write)
         write->fd = fd;
         write->written = write->lines.size;
     } else if (fd >= 0) {
-        snprintf(write->error, sizeof write->error, "cannot write %s: %s", path.data, strerror(errno));
-        (void)unlink(path.data); /* it takes room that others need */
+        snprintf(write->error, sizeof write->error, "cannot write %s: %s", path, strerror(errno));
+        (void)unlink(path); /* it takes room that others need */
         close(fd);
     }
-    text_deinit(&path);
+    free(path);
     return !is_refused;
 }
 
