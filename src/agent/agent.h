@@ -6,6 +6,7 @@
 #ifndef HEARSAY_AGENT_H
 #define HEARSAY_AGENT_H
 
+#include "agent/base/linked.h"
 #include "agent/base/lists.h"
 
 #include <hearsay/hearsay_uv.h>
@@ -86,7 +87,7 @@ struct agent {
     uint64_t items_bytes_max; /* 0 = this agent keeps no items */
     struct agent_store store;
     struct worker *disk;            /* whatever is written there besides the store */
-    struct op *ops, *last_op;           /* requests under way (ops/op.h) */
+    struct op *ops;                 /* requests under way (ops/op.h) */
     uint64_t accepted, commands;        /* connections and requests so far */
     struct query *queries;              /* of ours, under way (peers/query.h) */
     struct cached *cache;               /* the answers of other agents */
@@ -101,6 +102,20 @@ static inline uint64_t agent_ago_ms(const struct agent *agent, uint64_t at_us)
 {
     uint64_t now = hearsay_uv_now(agent->uv);
     return (int64_t)(now - at_us) > 0 ? (now - at_us) / 1000 : 0; /* at_us may lie before the zero of the clock */
+}
+
+static inline struct hearsay_stats agent_stats(const struct agent *agent)
+{
+    struct hearsay_stats stats;
+    hearsay_get_stats(agent->node, &stats);
+    return stats;
+}
+
+static inline struct hearsay_store_stats agent_store_stats(const struct agent *agent)
+{
+    struct hearsay_store_stats stats;
+    hearsay_get_store_stats(agent->node, &stats);
+    return stats;
 }
 
 void agent_open(struct agent *agent, uv_loop_t *loop);

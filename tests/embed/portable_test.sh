@@ -28,12 +28,13 @@ cat hearsay.h hearsay.c | grep -v '^ *# *include' | cc -std=c17 -E -P -undef - >
 
 need musl-gcc
 if [ -n "${HEARSAY_LONG:-}" ]; then
-    sources=$(find "$root/src" -name '*.c' ! -path '*/src/core/*' ! -path '*/http/files.c') # that one needs a generated header
+    sources=$(find "$root/src" -name '*.c' ! -path '*/src/core/*')
+    sh "$root/src/agent/http/embed.sh" "$root/src/agent/http/ui/icon.svg" >files_table.h
 else
     sources=$(grep -rl --include='*.c' '<malloc.h>' "$root/src")
 fi
 # The headers of libuv, nettle and Linux come from this system.
-set -- -fsyntax-only -Werror=implicit-function-declaration -Werror=incompatible-pointer-types -Werror=int-conversion \
+set -- -iquote . -fsyntax-only -Werror=implicit-function-declaration -Werror=incompatible-pointer-types -Werror=int-conversion \
     -idirafter /usr/include -idirafter "/usr/include/$(cc -print-multiarch)"
 musl-gcc -std=c17 "$@" hearsay_uv.c || fail 'the driver does not compile with musl'
 # shellcheck disable=SC2086 # names without blanks

@@ -5,7 +5,7 @@
  */
 #include "fuzz.h"
 
-#include "agent/dns/message.h"
+#include "../lib/dns_text.h"
 
 #include <string.h>
 

@@ -9,7 +9,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "agent/dns/message.h"
+#include "../lib/dns_text.h"
 
 #include <stdio.h>
 

@@ -8,6 +8,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
+#include "../lib/dns_text.h"
 #include "agent/dns/cookie.h"
 #include "agent/dns/responder.h"
 

@@ -20,5 +20,8 @@ void acceptor_resume(struct acceptor *a);
 void acceptor_pause(struct acceptor *a);
 /* The loop must run once more. a may be NULL. */
 void acceptor_close(struct acceptor *a);
+/* Raises the limit of open files to wanted, as far as the system allows, and returns it. The usual 1,024 is for programs that use select.
+ */
+uint64_t acceptor_allow_files(uint64_t wanted);
 
 #endif

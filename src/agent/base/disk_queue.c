@@ -24,22 +24,15 @@ void disk_queue_put(struct worker *queue, struct disk_job *job)
     worker_put(queue, &job->task);
 }
 
-static bool run_nothing(struct disk_job *job)
+static void run_nothing(void *task)
 {
-    (void)job;
-    return true;
-}
-
-static void free_job(struct disk_job *job)
-{
-    free(job);
+    (void)task;
 }
 
 void disk_queue_warm(struct worker *queue)
 {
-    struct disk_job *job = must(malloc(sizeof *job));
-    *job = (struct disk_job){.run = run_nothing, .done = free_job};
-    disk_queue_put(queue, job);
+    static struct disk_job job = {.task.run = run_nothing};
+    worker_put(queue, &job.task);
 }
 
 /* ---- whole files ---- */

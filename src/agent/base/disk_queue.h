@@ -18,7 +18,7 @@ struct disk_job {
     char error[400];
 };
 
-/* Starts the threads now. libuv starts them with the first job, and aborts if the host has none left by then. */
+/* Starts the threads now; call it once. libuv starts them with the first job, and aborts if the host has none left by then. */
 void disk_queue_warm(struct worker *queue);
 /* The loop does not end before the job is done. */
 void disk_queue_put(struct worker *queue, struct disk_job *job);

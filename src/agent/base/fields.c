@@ -19,9 +19,7 @@ void fields_put(struct text *out, const struct field *fields)
 bool fields_read_words(struct reader r, struct words *words, size_t most)
 {
     for (uint32_t n = msgpack_get_array(&r); n > 0 && !r.is_bad && words->count < most; n--) {
-        char *word = fields_string(msgpack_get_raw(&r));
-        lists_add_word(words, word);
-        free(word);
+        (void)lists_add_bytes(words, msgpack_get_raw(&r));
     }
     return !r.is_bad && words->count < most;
 }

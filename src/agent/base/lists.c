@@ -6,11 +6,21 @@
 
 #include <strings.h>
 
-void lists_add_word(struct words *words, const char *word)
+static char *string_of(struct hearsay_bytes bytes)
+{
+    return must(strndup(bytes.size == 0 ? "" : (const char *)bytes.data, bytes.size));
+}
+
+const char *lists_add_bytes(struct words *words, struct hearsay_bytes word)
 {
     words->at = must(realloc(words->at, (words->count + 2) * sizeof *words->at));
-    words->at[words->count++] = must(strdup(word));
-    words->at[words->count] = NULL;
+    words->at[words->count + 1] = NULL;
+    return words->at[words->count++] = string_of(word);
+}
+
+void lists_add_word(struct words *words, const char *word)
+{
+    (void)lists_add_bytes(words, bytes_of_string(word));
 }
 
 void lists_copy_words(struct words *to, const struct words *from)
@@ -87,11 +97,6 @@ void lists_set_tag(struct taglist *tags, const char *key, const char *value)
         tags->count++;
     }
     tags->at[i] = tag;
-}
-
-static char *string_of(struct hearsay_bytes bytes)
-{
-    return must(strndup(bytes.size == 0 ? "" : (const char *)bytes.data, bytes.size));
 }
 
 void lists_set_tag_bytes(struct taglist *tags, struct hearsay_bytes key, struct hearsay_bytes value)

@@ -12,7 +12,9 @@ struct words {
     size_t count;
 };
 
+/* Both add a copy. The second ends it at a NUL, and returns it. */
 void lists_add_word(struct words *words, const char *word);
+const char *lists_add_bytes(struct words *words, struct hearsay_bytes word);
 void lists_copy_words(struct words *to, const struct words *from);
 bool lists_has_word(const struct words *words, const char *word);
 void lists_free_words(struct words *words);

@@ -5,7 +5,6 @@
 #include "agent/consul/routes.h"
 
 #include "agent/services/instances.h"
-#include "common/address.h"
 
 void shapes_id(struct hearsay_bytes seed, char id[CONSUL_ID_SIZE])
 {
@@ -34,12 +33,10 @@ void shapes_member(struct call *call, const struct hearsay_member *member)
         [HEARSAY_ALIVE] = 1, [HEARSAY_SUSPECT] = 1, [HEARSAY_LEAVING] = 2, [HEARSAY_LEFT] = 3, [HEARSAY_FAILED] = 4};
     const uint8_t *v = member->versions;
     struct hearsay_bytes known;
-    char ip[46];
-    address_host_text(&member->address, ip);
-    json_open(&call->body, FIELDS(field_str("Name", member->name), field_str("Addr", ip), field_uint("Port", member->address.port),
-                                  field_uint("Status", statuses[member->status]), field_uint("ProtocolMin", v[0]),
-                                  field_uint("ProtocolMax", v[1]), field_uint("ProtocolCur", v[2]), field_uint("DelegateMin", v[3]),
-                                  field_uint("DelegateMax", v[4]), field_uint("DelegateCur", v[5])));
+    json_open(&call->body, FIELDS(field_str("Name", member->name), field_str("Addr", HOST_TEXT(&member->address)),
+                                  field_uint("Port", member->address.port), field_uint("Status", statuses[member->status]),
+                                  field_uint("ProtocolMin", v[0]), field_uint("ProtocolMax", v[1]), field_uint("ProtocolCur", v[2]),
+                                  field_uint("DelegateMin", v[3]), field_uint("DelegateMax", v[4]), field_uint("DelegateCur", v[5])));
     shapes_open_tags(&call->body, "Tags", member);
     json_add(&call->body, FIELDS(FIELD_IF(!hearsay_find_tag(member, "dc", &known), field_str("dc", call->agent->config->consul_datacenter)),
                                  FIELD_IF(!hearsay_find_tag(member, "role", &known), field_str("role", "node"))));
@@ -48,9 +45,9 @@ void shapes_member(struct call *call, const struct hearsay_member *member)
 
 void shapes_node(struct call *call, const struct hearsay_member *member, const char *meta_key)
 {
-    char id[CONSUL_ID_SIZE], ip[46];
+    char id[CONSUL_ID_SIZE];
     shapes_id(bytes_of_string(member->name), id);
-    address_host_text(&member->address, ip);
+    const char *ip = HOST_TEXT(&member->address);
     bool is_six = strchr(ip, ':') != NULL;
     const struct field *addresses = FIELDS(field_str("lan", ip), field_str(is_six ? "lan_ipv6" : "lan_ipv4", ip), field_str("wan", ip),
                                            field_str(is_six ? "wan_ipv6" : "wan_ipv4", ip));
@@ -68,12 +65,10 @@ void shapes_service(struct call *call, const struct hearsay_service *service, st
     struct text *out = &call->body;
     struct hearsay_service own = {.rtt = 0}; /* without the address of its node */
     struct extras extras;
-    char ip[46];
     (void)hearsay_service_decode(value, &own);
     extras_read(value, &extras);
-    address_host_text(&own.address, ip);
     json_add(out, FIELDS(field_text(KEY("ID"), service->id), field_text(is_flat ? "ServiceName" : "Service", service->name),
-                         field_text(KEY("Address"), extras.host.size > 0 ? extras.host : bytes_of_string(ip)),
+                         field_text(KEY("Address"), extras.host.size > 0 ? extras.host : bytes_of_string(HOST_TEXT(&own.address))),
                          field_uint(KEY("Port"), service->address.port),
                          field_map(KEY("Weights"), FIELDS(field_uint("Passing", 1), field_uint("Warning", 1))),
                          field_bool(KEY("EnableTagOverride"), false), FIELD_IF(is_flat, field_str("ServiceKind", ""))));

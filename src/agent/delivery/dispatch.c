@@ -215,12 +215,11 @@ static void on_stopping(void *part)
 static void open_journal(void *part)
 {
     struct dispatch *d = part;
-    struct text path = {0};
     if (d->agent->config->data_dir != NULL) {
-        text_printf(&path, "%s/handlers.lock", d->agent->config->data_dir);
-        d->handlers.lock = open(path.data, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
+        char *path = text_format("%s/handlers.lock", d->agent->config->data_dir);
+        d->handlers.lock = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
         d->handlers.is_held = d->handlers.lock > 0;
-        text_deinit(&path);
+        free(path);
     }
     d->held_until_ms = d->handlers.limit_ms == 0 ? UINT64_MAX : uv_now(d->agent->loop) + d->handlers.limit_ms;
     d->listed_at_ms = uv_now(d->agent->loop) + LISTED_ALONE_MS;

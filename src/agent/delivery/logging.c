@@ -7,7 +7,6 @@
 #include "agent/config/config.h"
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
-#include "common/address.h"
 
 #include <unistd.h>
 
@@ -16,19 +15,17 @@
 /* In Serf's words, and under its name: programs read logs, too. */
 static void say_member(const struct hearsay_event *event, const char *word)
 {
-    char ip[46];
     enum log_level level = problem_exists("member-unstable", event->member.name) ? LOG_DEBUG : LOG_INFO;
-    address_host_text(&event->member.address, ip);
     const struct hearsay_cause *cause = &event->cause;
     if (event->type == HEARSAY_MEMBER_JOIN || cause->reason == HEARSAY_BECAUSE_UNKNOWN) {
-        log_put(level, "serf: %s: %s %s", word, event->member.name, ip);
+        log_put(level, "serf: %s: %s %s", word, event->member.name, HOST_TEXT(&event->member.address));
     } else if (cause->reason == HEARSAY_BECAUSE_GONE) {
-        log_put(level, "serf: %s: %s %s (%s: connection refused to %u node%s after %u ms)", word, event->member.name, ip,
-                hearsay_reason_text(cause->reason), cause->probe.nacks + 1u, cause->probe.nacks == 0 ? "" : "s",
-                (unsigned)cause->probe.waited_ms);
+        log_put(level, "serf: %s: %s %s (%s: connection refused to %u node%s after %u ms)", word, event->member.name,
+                HOST_TEXT(&event->member.address), hearsay_reason_text(cause->reason), cause->probe.nacks + 1u,
+                cause->probe.nacks == 0 ? "" : "s", (unsigned)cause->probe.waited_ms);
     } else {
-        log_put(level, "serf: %s: %s %s (%s%s%s)", word, event->member.name, ip, hearsay_reason_text(cause->reason),
-                cause->accuser == NULL ? "" : ", says ", cause->accuser == NULL ? "" : cause->accuser);
+        log_put(level, "serf: %s: %s %s (%s%s%s)", word, event->member.name, HOST_TEXT(&event->member.address),
+                hearsay_reason_text(cause->reason), cause->accuser == NULL ? "" : ", says ", cause->accuser == NULL ? "" : cause->accuser);
     }
 }
 
@@ -44,7 +41,6 @@ static void say_event(const struct hearsay_event *event)
         [HEARSAY_MEMBER_LEAVE] = "EventMemberLeave", [HEARSAY_MEMBER_UPDATE] = "EventMemberUpdate",
         [HEARSAY_MEMBER_REAP] = "EventMemberReap",
     };
-    char place[56];
     if ((size_t)event->type < sizeof words / sizeof words[0] && words[event->type] != NULL) {
         say_member(event, words[event->type]);
     }
@@ -66,12 +62,11 @@ static void say_event(const struct hearsay_event *event)
         log_put(LOG_INFO, "agent: Received event: query: %s", event->name);
         break;
     case HEARSAY_CONFLICT:
-        hearsay_address_text(&event->other_address, place, sizeof place);
-        log_put(LOG_INFO, "agent: %s is also announced at %s; this is normal if it has moved", event->member.name, place);
+        log_put(LOG_INFO, "agent: %s is also announced at %s; this is normal if it has moved", event->member.name,
+                ADDRESS_TEXT(&event->other_address));
         break;
     case HEARSAY_REFUSED:
-        hearsay_address_text(&event->other_address, place, sizeof place);
-        log_put(LOG_INFO, "agent: refused traffic from %s: %s", place, event->text);
+        log_put(LOG_INFO, "agent: refused traffic from %s: %s", ADDRESS_TEXT(&event->other_address), event->text);
         break;
     case HEARSAY_REPAIR_DONE:
     case HEARSAY_REPAIRED:

@@ -75,10 +75,8 @@ void dns_clients_note(struct dns_clients *clients, const struct hearsay_address 
     }
     client->last_ms = now_ms;
     if (++client->count >= TURNED_AWAY_TIMES && now_ms - client->first_ms >= TURNED_AWAY_MS && now_ms >= clients->report_ms) {
-        char host[46];
-        address_host_text(address, host);
         clients->report_ms = now_ms + TURNED_AWAY_MS;
         problem_seen(&turned_away, "", FORGET_MS, "The DNS client %s gets only empty, truncated answers: it uses neither cookies nor TCP.",
-                     host);
+                     HOST_TEXT(address));
     }
 }

@@ -6,15 +6,15 @@
 
 #define VERSION 1u
 
-static void make_at(const struct siphash_key *secret, const uint8_t *client, const struct hearsay_address *address, uint32_t made_s,
-                    uint8_t *cookie)
+void cookie_make(const struct siphash_key *secret, const uint8_t client[COOKIE_CLIENT], const struct hearsay_address *address,
+                 uint32_t now_s, uint8_t cookie[COOKIE_WHOLE])
 {
     struct hearsay_address place = address_normal(address);
     struct siphash hash;
     memcpy(cookie, client, COOKIE_CLIENT);
     memset(cookie + 8, 0, 4);
     cookie[8] = VERSION;
-    bytes_put_u32(cookie + 12, made_s);
+    bytes_put_u32(cookie + 12, now_s);
     siphash_begin(&hash, secret, false);
     siphash_add(&hash, cookie, 16);
     siphash_add(&hash, place.bytes, place.size);
@@ -24,12 +24,6 @@ static void make_at(const struct siphash_key *secret, const uint8_t *client, con
     }
 }
 
-void cookie_make(const struct siphash_key *secret, const uint8_t client[COOKIE_CLIENT], const struct hearsay_address *address,
-                 uint32_t now_s, uint8_t cookie[COOKIE_WHOLE])
-{
-    make_at(secret, client, address, now_s, cookie);
-}
-
 bool cookie_is_valid(const struct siphash_key *secret, struct hearsay_bytes cookie, const struct hearsay_address *address, uint32_t now_s)
 {
     uint8_t ours[COOKIE_WHOLE], difference = 0;
@@ -37,7 +31,7 @@ bool cookie_is_valid(const struct siphash_key *secret, struct hearsay_bytes cook
         return false;
     }
     uint32_t made_s = bytes_get_u32(cookie.data + 12);
-    make_at(secret, cookie.data, address, made_s, ours);
+    cookie_make(secret, cookie.data, address, made_s, ours);
     for (unsigned i = 0; i < COOKIE_WHOLE; i++) { /* takes as long whatever differs */
         difference |= (uint8_t)(ours[i] ^ cookie.data[i]);
     }

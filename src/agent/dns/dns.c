@@ -17,14 +17,16 @@ static void on_released(uv_timer_t *timer)
 {
     struct dns *dns = timer->data;
     dns->is_held = false;
-    dns_udp_start(dns);
+    receiver_start(&dns->udp);
     acceptor_resume(dns->acceptor);
 }
 
 static void on_member(void *part, const struct hearsay_event *event)
 {
     struct dns *dns = part;
-    dns_event(dns, event);
+    if (event->type == HEARSAY_MEMBER_JOIN || event->type == HEARSAY_MEMBER_LEARNED || event->type == HEARSAY_MEMBER_REAP) {
+        dns->special.is_known = false;
+    }
     if (dns->is_held && event->type == HEARSAY_MEMBER_JOIN && !event->member.is_self) {
         uv_timer_start(&dns->idle, on_released, 0, 0);
     }
@@ -103,7 +105,6 @@ bool dns_check(const struct dns_settings *settings, char *error, size_t size)
 
 bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struct dns_settings *settings, char *error, size_t size)
 {
-    char place[56];
     *dns = (struct dns){.agent = agent};
     if (settings->address == NULL) {
         return true;
@@ -116,9 +117,8 @@ bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struc
         return false;
     }
     int problem = listen_on(dns, loop);
-    hearsay_address_text(&dns->bound, place, sizeof place);
     if (problem != 0) {
-        snprintf(error, size, "cannot listen for DNS on %s: %s%s", place, uv_strerror(problem),
+        snprintf(error, size, "cannot listen for DNS on %s: %s%s", ADDRESS_TEXT(&dns->bound), uv_strerror(problem),
                  problem == UV_EADDRINUSE ? "; another server is there: choose another --dns-addr"
                  : problem == UV_EACCES   ? "; ports below 1024 need the right to: choose another, such as 8600"
                                           : "");
@@ -127,8 +127,9 @@ bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struc
     agent_listen(agent, EVENTS_MEMBER, on_member, dns);
     hold(dns);
     if (!address_is_loopback(&dns->bound)) {
-        log_put(LOG_WARN, "agent: DNS at %s ANSWERS ANYBODY who can reach it about services and nodes; use a loopback address unless you want that",
-                place);
+        log_put(LOG_WARN,
+                "agent: DNS at %s ANSWERS ANYBODY who can reach it about services and nodes; use a loopback address unless you want that",
+                ADDRESS_TEXT(&dns->bound));
     }
     return true;
 }
@@ -138,7 +139,7 @@ void dns_close(struct dns *dns)
     if (dns->responder == NULL || dns->idle.data == NULL || uv_is_closing((uv_handle_t *)&dns->idle)) {
         return;
     }
-    dns_udp_close(dns);
+    receiver_close(&dns->udp);
     acceptor_close(dns->acceptor);
     uv_close((uv_handle_t *)&dns->idle, NULL);
     uv_close((uv_handle_t *)&dns->again, NULL);
@@ -147,7 +148,7 @@ void dns_close(struct dns *dns)
 
 void dns_deinit(struct dns *dns)
 {
-    dns_zone_deinit(dns);
+    lists_free_words(&dns->special.names);
     dns_clients_deinit(&dns->clients);
     if (dns->responder != NULL) {
         explicit_bzero(&dns->responder->secret, sizeof dns->responder->secret);

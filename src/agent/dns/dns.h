@@ -32,8 +32,7 @@ struct dns_settings {
 
 /* Names of members that have capital letters or dots: DNS forgets case, the node does not; and resolvers may ask for their last part alone. */
 struct dns_special {
-    char **names;
-    size_t count;
+    struct words names;
     bool is_known; /* nobody came or went since they were gathered */
 };
 
@@ -53,7 +52,6 @@ struct dns {
     uint64_t accepted, evicted, unsent; /* connections; those that made room or were silent; answers that did not leave */
     uint32_t turn, answers;             /* answers by TCP since answers_ms */
     uint64_t answers_ms;
-    bool is_timing;
     bool is_held; /* questions and connections wait for the list of members */
     uint8_t *room; /* a question by UDP, then an answer */
 };
@@ -62,8 +60,6 @@ struct dns {
 bool dns_open(struct dns *dns, uv_loop_t *loop, struct agent *agent, const struct dns_settings *settings, char *error, size_t size);
 /* Checks the settings without listening. */
 bool dns_check(const struct dns_settings *settings, char *error, size_t size);
-/* Somebody came or went. */
-void dns_event(struct dns *dns, const struct hearsay_event *event);
 /* Stops at once; the loop must run once more. */
 void dns_close(struct dns *dns);
 /* After the loop has run. */
@@ -71,14 +67,11 @@ void dns_deinit(struct dns *dns);
 
 /* dns_zone.c: what the responder asks. dns is its context. */
 struct dns_zone dns_zone_of(struct dns *dns);
-void dns_zone_deinit(struct dns *dns);
 /* dns_tcp.c: connections. */
 void dns_on_connection(void *user, int fd, const struct sockaddr_storage *from);
 void dns_end_connections(struct dns *dns);
 /* dns_udp.c: 0 or an error of libuv's. */
 int dns_udp_open(struct dns *dns, uv_loop_t *loop);
-void dns_udp_start(struct dns *dns);
-void dns_udp_close(struct dns *dns);
 /* dns_zone.c: asks the responder; the answer stands in dns->room. */
 struct hearsay_bytes dns_answer(struct dns *dns, struct hearsay_bytes question, const struct sockaddr *from, bool is_stream);
 

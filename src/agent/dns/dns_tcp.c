@@ -11,7 +11,7 @@
 
 struct dns_connection {
     struct dns *dns;
-    struct dns_connection *next;
+    struct dns_connection *previous, *next;
     uv_tcp_t tcp;
     struct sockaddr_storage from;
     uint64_t used_ms; /* when its last whole question came */
@@ -38,11 +38,7 @@ static void end(struct dns_connection *c)
         return;
     }
     c->is_over = true;
-    struct dns_connection **at = &c->dns->connections;
-    while (*at != c) {
-        at = &(*at)->next;
-    }
-    *at = c->next;
+    LINKED_REMOVE(c->dns->connections, c);
     c->dns->count--;
     uv_close((uv_handle_t *)&c->tcp, on_closed);
 }
@@ -71,26 +67,15 @@ static bool send_answer(struct dns_connection *c, struct hearsay_bytes answer)
     return true;
 }
 
-/* The first becomes the last, so that everybody comes first in turn. */
-static void rotate(struct dns *dns)
-{
-    struct dns_connection *first = dns->connections, **end_at = &dns->connections;
-    if (first == NULL) {
-        return;
-    }
-    dns->connections = first->next;
-    first->next = NULL;
-    while (*end_at != NULL) {
-        end_at = &(*end_at)->next;
-    }
-    *end_at = first;
-}
-
 static void on_turn(uv_idle_t *again)
 {
     struct dns *dns = again->data;
     uv_idle_stop(again);
-    rotate(dns);
+    struct dns_connection *first = dns->connections;
+    if (first != NULL) { /* it becomes the last, so that everybody comes first in turn */
+        LINKED_REMOVE(dns->connections, first);
+        LINKED_APPEND(dns->connections, first);
+    }
     for (struct dns_connection *c = dns->connections, *next; c != NULL; c = next) {
         next = c->next;
         if (c->is_waiting) {
@@ -188,8 +173,7 @@ static void on_idle(uv_timer_t *timer)
             end(c);
         }
     }
-    dns->is_timing = dns->count > 0;
-    if (dns->is_timing) {
+    if (dns->count > 0) {
         uv_timer_start(timer, on_idle, DNS_IDLE_MS / 4, 0);
     }
 }
@@ -223,12 +207,10 @@ void dns_on_connection(void *user, int fd, const struct sockaddr_storage *from)
         make_room(dns);
     }
     dns->accepted++;
-    c->next = dns->connections;
-    dns->connections = c;
+    LINKED_PREPEND(dns->connections, c);
     dns->count++;
     settle(c);
-    if (!dns->is_timing) {
-        dns->is_timing = true;
+    if (!uv_is_active((uv_handle_t *)&dns->idle)) {
         uv_timer_start(&dns->idle, on_idle, DNS_IDLE_MS / 4, 0);
     }
 }

@@ -100,13 +100,3 @@ int dns_udp_open(struct dns *dns, uv_loop_t *loop)
     }
     return problem;
 }
-
-void dns_udp_start(struct dns *dns)
-{
-    receiver_start(&dns->udp);
-}
-
-void dns_udp_close(struct dns *dns)
-{
-    receiver_close(&dns->udp);
-}

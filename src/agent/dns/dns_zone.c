@@ -41,40 +41,19 @@ static void show_service(void *context, struct hearsay_bytes name, struct hearsa
 
 /* ---- names of nodes ---- */
 
-static void forget_special(struct dns_special *special)
-{
-    for (size_t i = 0; i < special->count; i++) {
-        free(special->names[i]);
-    }
-    free(special->names);
-    *special = (struct dns_special){0};
-}
-
-/* Capitals or dots. */
-static bool is_special(const char *name)
-{
-    while (*name != '\0' && *name != '.' && (*name < 'A' || *name > 'Z')) {
-        name++;
-    }
-    return *name != '\0';
-}
-
-static void gather_special(struct dns_special *special, const struct hearsay_node *node)
+static const struct words *special_names(struct dns *dns)
 {
     struct hearsay_member member;
-    size_t room = 0;
-    forget_special(special);
-    for (size_t position = 0; hearsay_next_member(node, &position, &member);) {
-        if (!is_special(member.name)) {
-            continue;
+    if (!dns->special.is_known) {
+        lists_free_words(&dns->special.names);
+        for (size_t position = 0; hearsay_next_member(dns->agent->node, &position, &member);) {
+            if (strpbrk(member.name, ".ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL) {
+                lists_add_word(&dns->special.names, member.name);
+            }
         }
-        if (special->count == room) {
-            room = room * 2 + 16;
-            special->names = must(realloc(special->names, room * sizeof *special->names));
-        }
-        special->names[special->count++] = must(strdup(member.name));
+        dns->special.is_known = true;
     }
-    special->is_known = true;
+    return &dns->special.names;
 }
 
 /* As it was asked, then in small letters, then any spelling. */
@@ -91,11 +70,9 @@ static bool find_member(struct dns *dns, const char *name, struct hearsay_member
     if (hearsay_find_member(node, small, member)) {
         return true;
     }
-    if (!dns->special.is_known) {
-        gather_special(&dns->special, node);
-    }
-    for (size_t i = 0; i < dns->special.count; i++) {
-        const char *other = dns->special.names[i];
+    const struct words *special = special_names(dns);
+    for (size_t i = 0; i < special->count; i++) {
+        const char *other = special->at[i];
         if (dns_label_equal(bytes_of_string(other), bytes_of_string(name)) && hearsay_find_member(node, other, member)) {
             return true;
         }
@@ -127,15 +104,12 @@ static bool ends_with(struct hearsay_bytes text, struct hearsay_bytes end)
 
 static bool has_node_below(void *context, struct hearsay_bytes name)
 {
-    struct dns *dns = context;
-    if (!dns->special.is_known) {
-        gather_special(&dns->special, dns->agent->node);
-    }
+    const struct words *special = special_names(context);
     size_t i = 0;
-    while (i < dns->special.count && !ends_with(bytes_of_string(dns->special.names[i]), name)) {
+    while (i < special->count && !ends_with(bytes_of_string(special->at[i]), name)) {
         i++;
     }
-    return i < dns->special.count;
+    return i < special->count;
 }
 
 struct tag_search {
@@ -207,16 +181,4 @@ struct hearsay_bytes dns_answer(struct dns *dns, struct hearsay_bytes question, 
     }
     turn_clock_check(begun);
     return answer;
-}
-
-void dns_event(struct dns *dns, const struct hearsay_event *event)
-{
-    if (event->type == HEARSAY_MEMBER_JOIN || event->type == HEARSAY_MEMBER_LEARNED || event->type == HEARSAY_MEMBER_REAP) {
-        dns->special.is_known = false;
-    }
-}
-
-void dns_zone_deinit(struct dns *dns)
-{
-    forget_special(&dns->special);
 }

@@ -209,11 +209,6 @@ static void put_name(struct dns_writer *w, const struct dns_name *name)
     writer_u8(&w->out, 0);
 }
 
-static void count(struct dns_writer *w, enum dns_section section)
-{
-    w->header.counts[section]++;
-}
-
 bool dns_put_question(struct dns_writer *w, const struct dns_question *question)
 {
     size_t before = w->out.size;
@@ -224,7 +219,7 @@ bool dns_put_question(struct dns_writer *w, const struct dns_question *question)
     if (!fits(w, before, suffixes)) {
         return false;
     }
-    count(w, DNS_QUESTION);
+    w->header.counts[DNS_QUESTION]++;
     return true;
 }
 
@@ -269,7 +264,7 @@ bool dns_put_record(struct dns_writer *w, enum dns_section section, const struct
         return false;
     }
     bytes_put_u16(w->out.data + length_at, (uint16_t)(w->out.size - length_at - 2));
-    count(w, section);
+    w->header.counts[section]++;
     return true;
 }
 

@@ -81,8 +81,6 @@ bool dns_name_add(struct dns_name *name, struct hearsay_bytes label);
 bool dns_name_add_all(struct dns_name *name, const struct dns_name *more);
 /* "web.service.hearsay." or without the last dot; no escapes. */
 bool dns_name_parse(struct dns_name *name, const char *text);
-/* For logs: dots between labels, whatever is not printable, and dots and backslashes within labels, as \DDD. */
-void dns_name_text(const struct dns_name *name, char *text, size_t size);
 /* Steps through the labels: *position begins at 0. False at the root. */
 bool dns_name_next(const struct dns_name *name, size_t *position, struct hearsay_bytes *label);
 /* ASCII letters of either case are the same. */

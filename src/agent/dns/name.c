@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Names of DNS: labels added, compared and written for people. See message.h.
+ * Names of DNS: labels added and compared. See message.h.
  */
 #include "agent/dns/message.h"
-
-#include <stdio.h>
 
 void dns_name_clear(struct dns_name *name)
 {
@@ -49,26 +47,6 @@ bool dns_name_parse(struct dns_name *name, const char *text)
         text += length + (dot != NULL);
     } while (*text != '\0');
     return true;
-}
-
-void dns_name_text(const struct dns_name *name, char *text, size_t size)
-{
-    struct hearsay_bytes label;
-    size_t used = 0;
-    for (size_t position = 0; dns_name_next(name, &position, &label);) {
-        for (size_t i = 0; i < label.size && used + 6 < size; i++) {
-            uint8_t c = label.data[i];
-            bool is_plain = c > ' ' && c < 0x7f && c != '.' && c != '\\';
-            used += (size_t)snprintf(text + used, size - used, is_plain ? "%c" : "\\%03u", c);
-        }
-        if (used + 2 < size) {
-            text[used++] = '.';
-        }
-    }
-    if (used == 0 && size > 1) {
-        text[used++] = '.';
-    }
-    text[used] = '\0';
 }
 
 bool dns_name_next(const struct dns_name *name, size_t *position, struct hearsay_bytes *label)

@@ -427,31 +427,25 @@ static bool begin_answer(struct reply *reply)
     return true;
 }
 
-static void count(struct reply *reply)
+static uint64_t *counter_of(const struct reply *reply)
 {
     struct responder_counters *c = &reply->r->counters;
-    bool has_records = reply->out.header.counts[DNS_ANSWER] > 0 && !reply->is_cut;
+    bool has_records = reply->out.header.counts[DNS_ANSWER] > 0;
     switch (reply->code) {
     case DNS_NOERROR:
-        *(reply->is_cut && !reply->is_proven ? &c->unproven : reply->is_cut ? &c->truncated : has_records ? &c->answered : &c->empty) += 1;
-        break;
+        return reply->is_cut && !reply->is_proven ? &c->unproven : reply->is_cut ? &c->truncated : has_records ? &c->answered : &c->empty;
     case DNS_NXDOMAIN:
-        c->nxdomain++;
-        break;
+        return &c->nxdomain;
     case DNS_SERVFAIL:
-        c->servfail++;
-        break;
+        return &c->servfail;
     case DNS_REFUSED:
-        c->refused++;
-        break;
+        return &c->refused;
     case DNS_FORMERR:
-        c->garbled++;
-        break;
+        return &c->garbled;
     case DNS_BADCOOKIE:
-        c->unproven++;
-        break;
+        return &c->unproven;
     default:
-        c->unsupported++;
+        return &c->unsupported;
     }
 }
 
@@ -468,7 +462,7 @@ static struct hearsay_bytes finish(struct reply *reply)
     if (reply->has_opt) {
         (void)dns_put_opt(&reply->out, RESPONDER_UDP_BYTES, reply->code, bytes_of(reply->cookie, reply->has_cookie ? COOKIE_WHOLE : 0));
     }
-    count(reply);
+    ++*counter_of(reply);
     return dns_finish(&reply->out);
 }
 

@@ -5,7 +5,7 @@
  */
 #include "agent/base/acceptor.h"
 #include "agent/http/connections.h"
-#include "agent/http/files.h"
+#include "files_table.h" /* made by embed.sh, so that the page needs no installation */
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -341,7 +341,7 @@ static void on_completed(void *cls, struct MHD_Connection *connection, void **me
     }
     hold(&c->http->held_in, &c->held_in, 0);
     hold(&c->http->held_out, &c->held_out, 0);
-    target_deinit(&c->target);
+    free(c->target.text);
     free(c->answer.body);
     free(c->body);
     free(c->chunk);
@@ -569,6 +569,16 @@ static struct http *http_open(const struct http_host *host, int *port, char *err
     return http;
 }
 
+static const struct http_file *find_file(const char *path)
+{
+    for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
+        if (strcmp(table[i].path, path) == 0) {
+            return &table[i];
+        }
+    }
+    return NULL;
+}
+
 static void http_use_pair(struct http *http, struct tls_pair *pair)
 {
     tls_release(http == NULL ? pair : http->pair);
@@ -582,6 +592,5 @@ static struct http_validity http_validity(const struct http *http)
     return http->pair->validity;
 }
 
-__attribute__((visibility("default")))
-const struct http_module hearsay_http_module = {HTTP_DOOR, http_open, connections_wake, http_close, files_find, tls_read,
-        http_use_pair, http_validity};
+__attribute__((visibility("default"))) const struct http_module hearsay_http_module = {
+    HTTP_DOOR, http_open, connections_wake, http_close, find_file, tls_read, http_use_pair, http_validity};

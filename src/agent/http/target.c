@@ -5,34 +5,22 @@
 #include "agent/http/target.h"
 
 #include <stdlib.h>
+#include <ctype.h>
 #include <string.h>
-
-static int digit(char c)
-{
-    static const char digits[] = "0123456789abcdefABCDEF";
-    const char *at = c == '\0' ? NULL : strchr(digits, c);
-    return at == NULL ? -1 : at - digits < 16 ? (int)(at - digits) : (int)(at - digits) - 6;
-}
 
 /* In place. Nobody may hide a NUL: what follows it would be lost. */
 static bool decode(char *text, bool is_form)
 {
     char *to = text;
-    for (const char *at = text; *at != '\0'; at++) {
-        int high = at[0] == '%' ? digit(at[1]) : 0, low = at[0] == '%' && high >= 0 ? digit(at[2]) : 0;
-        if (high < 0 || low < 0 || (at[0] == '%' && high + low == 0)) {
+    for (const char *at = text; *at != '\0'; at++, to++) {
+        if (*at != '%') {
+            *to = (char)(*at == '+' && is_form ? ' ' : *at);
+        } else if (isxdigit((unsigned char)at[1]) && isxdigit((unsigned char)at[2]) && strncmp(at, "%00", 3) != 0) {
+            *to = (char)strtoul((char[]){at[1], at[2], '\0'}, NULL, 16);
+            at += 2;
+        } else {
             return false;
         }
-        bool is_coded = at[0] == '%';
-        char c = at[0];
-        if (is_coded) {
-            uint8_t byte = (uint8_t)(high * 16 + low);
-            memcpy(&c, &byte, 1);
-        } else if (c == '+' && is_form) {
-            c = ' ';
-        }
-        *to++ = c;
-        at += is_coded ? 2 : 0;
     }
     *to = '\0';
     return true;
@@ -63,10 +51,4 @@ bool target_read(struct target *target, const char *raw)
         }
     }
     return (next == NULL || next[1 + strspn(next + 1, "&")] == '\0') && decode(target->text, false); /* no argument is ignored */
-}
-
-void target_deinit(struct target *target)
-{
-    free(target->text);
-    *target = (struct target){.text = NULL};
 }

@@ -9,12 +9,11 @@
 #include "agent/http/http.h"
 
 struct target {
-    char *text; /* the path; the arguments lie behind it */
+    char *text; /* the path; to be freed. The arguments lie behind it */
     const char *arguments[HTTP_ARGUMENTS];
 };
 
 /* False when it is malformed, or without memory. */
 bool target_read(struct target *target, const char *raw);
-void target_deinit(struct target *target);
 
 #endif

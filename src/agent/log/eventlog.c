@@ -4,8 +4,6 @@
  */
 #include "agent/log/eventlog.h"
 
-#include "common/address.h"
-#include "common/explain/recall.h"
 #include "common/rpc/json.h"
 
 #include <sys/stat.h>
@@ -14,69 +12,62 @@
 
 #define EVENTLOG_PATIENCE_MS 500
 
-void eventlog_visit_cause(const struct hearsay_cause *cause, eventlog_visit visit, void *context)
+struct field *eventlog_evidence(const struct hearsay_cause *cause, struct field room[EVENTLOG_EVIDENCE])
 {
     struct why_field evidence[RECALL_EVIDENCE_COUNT];
+    struct field *next = room;
     why_evidence(cause, evidence);
     for (size_t i = 0; i < RECALL_EVIDENCE_COUNT; i++) {
-        if (evidence[i].text != NULL || evidence[i].number != 0) {
-            visit(context, recall_evidence[i], evidence[i].text, evidence[i].number);
+        if (evidence[i].text != NULL) {
+            *next++ = field_str(recall_evidence[i], evidence[i].text);
+        } else if (evidence[i].number != 0) {
+            *next++ = field_uint(recall_evidence[i], evidence[i].number);
         }
     }
+    *next = (struct field){.kind = FIELD_END};
+    return room;
 }
-
-struct cause_writer {
-    struct text *out;
-    bool is_in_probe;
-};
 
 /* The probe_… pieces follow each other, so they can go into an object of their own while they last. */
-static void write_piece(void *context, const char *key, const char *text, uint64_t number)
-{
-    struct cause_writer *w = context;
-    bool is_probe = strncmp(key, "probe_", 6) == 0;
-    if (w->is_in_probe && !is_probe) {
-        text_puts(w->out, "}");
-    } else if (is_probe && !w->is_in_probe) {
-        json_key(w->out, "probe", "{");
-    }
-    w->is_in_probe = is_probe;
-    key += is_probe ? 6 : 0;
-    json_add(w->out, FIELDS(text != NULL ? field_str(key, text) : field_uint(key, number)));
-}
-
 static void put_cause(struct text *out, const struct hearsay_cause *cause)
 {
-    struct cause_writer w = {out, false};
+    struct field room[EVENTLOG_EVIDENCE];
+    bool is_in_probe = false;
     json_key(out, "cause", "{");
-    eventlog_visit_cause(cause, write_piece, &w);
-    text_puts(out, w.is_in_probe ? "}}" : "}");
-}
-
-static void take_evidence(void *context, const char *key, const char *text, uint64_t number)
-{
-    struct story_place place = story_place(context, key, strlen(key));
-    if (place.text != NULL && text != NULL) {
-        snprintf(place.text, place.size, "%s", text);
-    } else if (place.number != NULL) {
-        *place.number = number;
+    for (const struct field *f = eventlog_evidence(cause, room); f->kind != FIELD_END; f++) {
+        bool is_probe = strncmp(f->name, "probe_", 6) == 0;
+        if (is_in_probe && !is_probe) {
+            text_puts(out, "}");
+        } else if (is_probe && !is_in_probe) {
+            json_key(out, "probe", "{");
+        }
+        is_in_probe = is_probe;
+        const char *key = f->name + (is_probe ? 6 : 0);
+        json_add(out, FIELDS(f->kind == FIELD_STR ? field_text(key, f->bytes) : field_uint(key, f->number)));
     }
+    text_puts(out, is_in_probe ? "}}" : "}");
 }
 
 const char *eventlog_sentence(char out[EVENTLOG_SENTENCE], const char *event, const struct hearsay_cause *cause)
 {
     struct story_record record = {.at_ms = 0};
+    struct field room[EVENTLOG_EVIDENCE];
     snprintf(record.event, sizeof record.event, "%s", event);
-    eventlog_visit_cause(cause, take_evidence, &record);
+    for (const struct field *f = eventlog_evidence(cause, room); f->kind != FIELD_END; f++) {
+        struct story_place place = story_place(&record, f->name, f->name_size);
+        if (place.text != NULL && f->kind == FIELD_STR) {
+            snprintf(place.text, place.size, "%s", (const char *)f->bytes.data);
+        } else if (place.number != NULL && f->kind == FIELD_UINT) {
+            *place.number = f->number;
+        }
+    }
     story_sentence(&record, out, EVENTLOG_SENTENCE);
     return out;
 }
 
 static void put_place(struct text *out, const struct hearsay_address *address)
 {
-    char ip[46];
-    address_host_text(address, ip);
-    json_add(out, FIELDS(field_str("addr", ip), field_uint("port", address->port)));
+    json_add(out, FIELDS(field_str("addr", HOST_TEXT(address)), field_uint("port", address->port)));
 }
 
 static void put_member(struct text *out, const struct hearsay_member *member)

@@ -6,6 +6,7 @@
 #define HEARSAY_AGENT_EVENTLOG_H
 
 #include "agent/log/sink.h"
+#include "common/explain/recall.h"
 #include "common/rpc/json.h"
 
 #include <hearsay/hearsay.h>
@@ -17,10 +18,9 @@ void eventlog_note(struct text *out, const char *event, uint64_t unix_ms, const 
 /* The first line, once the sockets are open. */
 void eventlog_ready(struct text *out, const char *name, const struct hearsay_address *address, const char *rpc_addr, int pid);
 
-/* One piece of evidence under its name; fields that do not apply are not visited. text NULL = it is a number. */
-typedef void (*eventlog_visit)(void *context, const char *key, const char *text, uint64_t number);
-/* Visits reason, accuser, …, own_pause_ms and, flattened, probe_direct … probe_waited_ms. */
-void eventlog_visit_cause(const struct hearsay_cause *cause, eventlog_visit visit, void *context);
+/* Lists the evidence that applies: reason, accuser, …, own_pause_ms and, flattened, probe_direct … probe_waited_ms. Returns room. */
+#define EVENTLOG_EVIDENCE (RECALL_EVIDENCE_COUNT + 1)
+struct field *eventlog_evidence(const struct hearsay_cause *cause, struct field room[EVENTLOG_EVIDENCE]);
 
 /* What happened to a member and why, in the sentence that `hearsay why` prints too. Returns out. */
 #define EVENTLOG_SENTENCE 1024

@@ -92,11 +92,6 @@ void log_set_level(enum log_level level)
     journal.level = level;
 }
 
-enum log_level log_get_level(void)
-{
-    return journal.level;
-}
-
 static void put_line(const char *indent, const char *line)
 {
     char out[LINE_MAX_BYTES + 16];
@@ -158,7 +153,7 @@ void log_put(enum log_level level, const char *format, ...)
     char **place = &journal.lines[journal.count++ % LOG_RING];
     free(*place);
     *place = strdup(line);
-    if (journal.copy != NULL) {
+    if (journal.copy != NULL && level >= journal.level) {
         journal.copy(level, line + 1);
     }
 }
@@ -166,15 +161,13 @@ void log_put(enum log_level level, const char *format, ...)
 void log_script(enum log_level level, const char *words, const char *script, const char *output, const char *format, ...)
 {
     char rest[LINE_MAX_BYTES];
-    struct text censored = {0};
     va_list list;
     va_start(list, format);
     vsnprintf(rest, sizeof rest, format, list);
     va_end(list);
     text_tame(rest, "");
     log_put(level, "agent: %s '%s'%s%s%s", words, script, rest, output[0] == '\0' ? "" : ": ", output);
-    text_printf(&censored, "%s%s] agent: %s '(hidden)'%s", time_stamp(), names[level], words, rest);
-    journal.censored[(journal.count - 1) % LOG_RING] = censored.data;
+    journal.censored[(journal.count - 1) % LOG_RING] = text_format("%s%s] agent: %s '(hidden)'%s", time_stamp(), names[level], words, rest);
 }
 
 void log_banner(const char *format, ...)
@@ -248,7 +241,7 @@ void log_copy_to(void (*put)(enum log_level level, const char *line))
     journal.copy = put;
     for (unsigned i = 0; put != NULL && i < LOG_RING; i++) {
         const char *line = journal.lines[(journal.count + i) % LOG_RING];
-        if (line != NULL) {
+        if (line != NULL && line[0] - '0' >= (int)journal.level) {
             put((enum log_level)(line[0] - '0'), line + 1);
         }
     }

@@ -27,7 +27,6 @@ void log_stop(void);
 /* Case does not matter. False if there is no such level. */
 bool log_parse_level(const char *name, enum log_level *level);
 void log_set_level(enum log_level level);
-enum log_level log_get_level(void);
 /* Writes "2026/11/24 01:02:03 [INFO] " and the text, which begins with the part that speaks: "agent: …". */
 void log_put(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Writes "agent: WORDS 'SCRIPT'", the text, and the script's output if that is not empty. Script and output may contain passwords, so a
@@ -50,7 +49,7 @@ void log_release(void);
 const char *log_read(struct log_reader *reader, uint64_t *lost);
 /* Lines so far: a reader whose next is below has something to look at. */
 uint64_t log_count(void);
-/* Every line also goes there, those that are kept first; NULL = nowhere. It must not log. */
+/* Every line of the present level or above also goes there, those that are kept first; NULL = nowhere. It must not log. */
 void log_copy_to(void (*put)(enum log_level level, const char *line));
 uint64_t log_dropped(void);
 

@@ -12,7 +12,6 @@
 #include "driver/net/lookup.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
@@ -242,11 +241,7 @@ static void sample(struct metrics *m, const char *name, double value)
 
 static uint64_t hash_of(const char *name)
 {
-    uint64_t hash = 14695981039346656037u;
-    for (; *name != '\0'; name++) {
-        hash = (hash ^ (uint8_t)*name) * 1099511628211u;
-    }
-    return hash | 1;
+    return bytes_hash(bytes_of_string(name), 0) | 1;
 }
 
 static bool is_flap(struct metrics *m, const char *name)
@@ -270,45 +265,29 @@ static void note_gone(struct metrics *m, const char *name)
 
 void metrics_event(struct metrics *m, const struct hearsay_event *event)
 {
+    static const char *const counters[HEARSAY_EVENT_END][2] = {
+        [HEARSAY_MEMBER_JOIN] = {"serf.member.join", "memberlist.msg.alive"},
+        [HEARSAY_MEMBER_FAILED] = {"serf.member.failed", "memberlist.msg.dead"},
+        [HEARSAY_MEMBER_LEAVE] = {"serf.member.left", "memberlist.msg.dead"},
+        [HEARSAY_MEMBER_UPDATE] = {"serf.member.update", "memberlist.msg.alive"},
+        [HEARSAY_USER_EVENT] = {"serf.events"},
+        [HEARSAY_QUERY] = {"serf.queries"},
+        [HEARSAY_QUERY_ACK] = {"serf.query_acks"},
+        [HEARSAY_QUERY_RESPONSE] = {"serf.query_responses"},
+    };
     if (!m->is_on) {
         return;
     }
-    switch (event->type) {
-    case HEARSAY_MEMBER_JOIN:
+    if (event->type == HEARSAY_MEMBER_JOIN) {
         count(m, "serf.member.flap", is_flap(m, event->member.name));
-        count(m, "serf.member.join", 1);
-        count(m, "memberlist.msg.alive", 1);
-        break;
-    case HEARSAY_MEMBER_FAILED:
+    } else if (event->type == HEARSAY_MEMBER_FAILED || event->type == HEARSAY_MEMBER_LEAVE) {
         note_gone(m, event->member.name);
-        count(m, "serf.member.failed", 1);
-        count(m, "memberlist.msg.dead", 1);
-        break;
-    case HEARSAY_MEMBER_LEAVE:
-        note_gone(m, event->member.name);
-        count(m, "serf.member.left", 1);
-        count(m, "memberlist.msg.dead", 1);
-        break;
-    case HEARSAY_MEMBER_UPDATE:
-        count(m, "serf.member.update", 1);
-        count(m, "memberlist.msg.alive", 1);
-        break;
-    case HEARSAY_USER_EVENT:
-        count(m, "serf.events", 1);
-        put_line(m, false, "serf.events.", event->name, 1, "c");
-        break;
-    case HEARSAY_QUERY:
-        count(m, "serf.queries", 1);
-        put_line(m, false, "serf.queries.", event->name, 1, "c");
-        break;
-    case HEARSAY_QUERY_ACK:
-        count(m, "serf.query_acks", 1);
-        break;
-    case HEARSAY_QUERY_RESPONSE:
-        count(m, "serf.query_responses", 1);
-        break;
-    default:
-        break;
+    }
+    for (size_t i = 0; i < 2 && counters[event->type][i] != NULL; i++) {
+        count(m, counters[event->type][i], 1);
+    }
+    if (event->type == HEARSAY_USER_EVENT || event->type == HEARSAY_QUERY) {
+        put_line(m, false, event->type == HEARSAY_QUERY ? "serf.queries." : "serf.events.", event->name, 1, "c");
     }
 }
 

@@ -16,7 +16,6 @@ static const char *const facilities[24] = {"KERN", "USER", "MAIL", "DAEMON", "AU
                                            NULL, NULL, NULL, NULL, "LOCAL0", "LOCAL1", "LOCAL2", "LOCAL3", "LOCAL4", "LOCAL5", "LOCAL6", "LOCAL7"};
 
 static struct {
-    enum log_level least;
     int fd;
     int facility;
 } state = {.fd = -1};
@@ -44,9 +43,6 @@ static bool connect_now(void)
 
 static void put_line(enum log_level level, const char *line)
 {
-    if (level < state.least) {
-        return;
-    }
     char out[1200], date[32];
     struct tm parts;
     time_t now = time(NULL);
@@ -83,14 +79,8 @@ bool syslog_open(const char *facility, char *error, size_t size)
     if (!connect_now()) {
         log_put(LOG_WARN, "agent: cannot reach the system's log at %s: %s; it gets the lines from when it runs", socket_path(), strerror(errno));
     }
-    state.least = log_get_level();
     log_copy_to(put_line);
     return true;
-}
-
-void syslog_set_level(enum log_level level)
-{
-    state.least = level;
 }
 
 void syslog_close(void)

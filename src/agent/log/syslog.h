@@ -12,7 +12,5 @@ bool syslog_open(const char *facility, char *error, size_t size);
 /* The number of a facility, or -1 with a line in error. */
 int syslog_facility(const char *facility, char *error, size_t size);
 void syslog_close(void);
-/* The log's level has changed. */
-void syslog_set_level(enum log_level level);
 
 #endif

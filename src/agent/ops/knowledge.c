@@ -6,8 +6,7 @@
 
 const char *ops_disk_fault(const struct agent *agent)
 {
-    struct hearsay_store_stats stats;
-    hearsay_get_store_stats(agent->node, &stats);
+    struct hearsay_store_stats stats = agent_store_stats(agent);
     if (!stats.is_on || !stats.is_disk_failing) {
         return NULL;
     }
@@ -39,9 +38,7 @@ bool ops_gap_is_brief(const struct agent *agent)
 
 struct op_result ops_check_store(const struct agent *agent, enum ops_need need)
 {
-    struct hearsay_store_stats stats;
-    hearsay_get_store_stats(agent->node, &stats);
-    if (!stats.is_on) {
+    if (!agent_store_stats(agent).is_on) {
         return OP_ERROR(OP_STORE_OFF,
                         "the store of this agent is off: start it with --store (package: \"store\": true in /etc/hearsay/settings.json)");
     }

@@ -9,13 +9,8 @@
 struct op *op_begin(struct agent *agent, op_done *done, void *client, uint64_t seq)
 {
     struct op *op = must(malloc(sizeof *op));
-    *op = (struct op){.previous = agent->last_op, .agent = agent, .done = done, .client = client, .seq = seq, .deadline_us = UINT64_MAX};
-    if (agent->ops == NULL) {
-        agent->ops = op;
-    } else {
-        agent->last_op->next = op;
-    }
-    agent->last_op = op;
+    *op = (struct op){.agent = agent, .done = done, .client = client, .seq = seq, .deadline_us = UINT64_MAX};
+    LINKED_APPEND(agent->ops, op);
     return op;
 }
 
@@ -30,16 +25,7 @@ void op_set_timeout(struct op *op, uint64_t timeout_ms, const char *too_late)
 
 void op_finish(struct op *op, struct op_result result)
 {
-    if (op->previous == NULL) {
-        op->agent->ops = op->next;
-    } else {
-        op->previous->next = op->next;
-    }
-    if (op->next == NULL) {
-        op->agent->last_op = op->previous;
-    } else {
-        op->next->previous = op->previous;
-    }
+    LINKED_REMOVE(op->agent->ops, op);
     if (op->done != NULL) {
         op->done(op, result);
     }

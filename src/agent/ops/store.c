@@ -28,9 +28,7 @@ struct op_result ops_get(const struct agent *agent, struct hearsay_bytes key, en
 
 uint64_t ops_newest_change(const struct agent *agent)
 {
-    struct hearsay_store_stats stats;
-    hearsay_get_store_stats(agent->node, &stats);
-    return stats.change;
+    return agent_store_stats(agent).change;
 }
 
 bool ops_is_of_service(struct hearsay_bytes key)

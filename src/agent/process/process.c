@@ -331,31 +331,21 @@ static bool open_discovery(struct process *p, char *error, size_t size)
 
 static void show_banner(struct process *p, const char *bound, const struct hearsay_address *advertised, bool is_encrypted)
 {
-    char rpc[56];
-    hearsay_address_text(&p->rpc, rpc, sizeof rpc);
     log_banner("==> hearsay agent running!");
     log_banner("                      Node name: '%s'", p->config.node_name);
     log_banner("                      Bind addr: '%s'", bound);
     if (p->config.advertise != NULL) {
-        char place[56];
-        hearsay_address_text(advertised, place, sizeof place);
-        log_banner("                 Advertise addr: '%s'", place);
+        log_banner("                 Advertise addr: '%s'", ADDRESS_TEXT(advertised));
     }
-    log_banner("                       RPC addr: '%s'", rpc);
+    log_banner("                       RPC addr: '%s'", ADDRESS_TEXT(&p->rpc));
     if (p->web.own.http != NULL) {
-        char place[56];
-        hearsay_address_text(&p->web.own.bound, place, sizeof place);
-        log_banner("                      HTTP addr: '%s'", place);
+        log_banner("                      HTTP addr: '%s'", ADDRESS_TEXT(&p->web.own.bound));
     }
     if (p->consul.listener.http != NULL) {
-        char place[56];
-        hearsay_address_text(&p->consul.listener.bound, place, sizeof place);
-        log_banner("                    Consul addr: '%s'", place);
+        log_banner("                    Consul addr: '%s'", ADDRESS_TEXT(&p->consul.listener.bound));
     }
     if (p->dns.responder != NULL) {
-        char place[56];
-        hearsay_address_text(&p->dns.bound, place, sizeof place);
-        log_banner("                       DNS addr: '%s', for %s", place, p->config.dns_domain);
+        log_banner("                       DNS addr: '%s', for %s", ADDRESS_TEXT(&p->dns.bound), p->config.dns_domain);
     }
     log_banner("                      Encrypted: %s", is_encrypted ? "true" : "false");
     log_banner("                       Snapshot: %s", p->config.snapshot_path != NULL ? "true" : "false");
@@ -372,14 +362,10 @@ static void show_banner(struct process *p, const char *bound, const struct hears
 static void say_ready(struct process *p)
 {
     struct hearsay_address bound, advertised;
-    struct hearsay_stats stats;
-    char bind[56], rpc[56];
     hearsay_uv_bound(p->agent.uv, &bound, &advertised);
-    hearsay_get_stats(p->agent.node, &stats);
-    hearsay_address_text(&bound, bind, sizeof bind);
-    hearsay_address_text(&p->rpc, rpc, sizeof rpc);
+    const char *bind = ADDRESS_TEXT(&bound);
     log_hold();
-    show_banner(p, bind, &advertised, stats.is_encrypted);
+    show_banner(p, bind, &advertised, agent_stats(&p->agent).is_encrypted);
     log_put(LOG_INFO, "agent: hearsay agent starting");
     if (p->config.encrypt_key == NULL && p->config.keyring_file == NULL) {
         log_put(LOG_WARN,
@@ -388,7 +374,7 @@ static void say_ready(struct process *p)
                 bind);
     }
     log_release();
-    logging_ready(&p->logging, &advertised, rpc);
+    logging_ready(&p->logging, &advertised, ADDRESS_TEXT(&p->rpc));
     notify_send("READY=1");
 }
 
@@ -441,16 +427,14 @@ static void check_sending(const struct agent *agent)
                                                         "Check this host's routes, its outgoing firewall rules and `dmesg`."};
     static uint64_t before, first_ms, last_ms;
     struct hearsay_address to;
-    char place[56];
     int error;
     uint64_t count = seek_unsent(agent->uv, &to, &error), now_ms = uv_now(agent->loop);
     if (count > before && now_ms - last_ms >= UNSENT_LASTS_MS / 2 && needs_address(agent, &to)) {
         first_ms = last_ms == 0 || now_ms - last_ms > UNSENT_SHOWN_MS ? now_ms : first_ms;
         last_ms = now_ms;
-        hearsay_address_text(&to, place, sizeof place);
         if (now_ms - first_ms >= UNSENT_LASTS_MS) {
-            problem_seen(&refused, "", UNSENT_SHOWN_MS, "This host's system refuses to send datagrams, lately to %s: %s.", place,
-                         strerror(error));
+            problem_seen(&refused, "", UNSENT_SHOWN_MS, "This host's system refuses to send datagrams, lately to %s: %s.",
+                         ADDRESS_TEXT(&to), strerror(error));
         }
     }
     before = count;

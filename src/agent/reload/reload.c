@@ -10,7 +10,6 @@
 #include "agent/log/log.h"
 #include "agent/log/notify.h"
 #include "agent/log/problems.h"
-#include "agent/log/syslog.h"
 #include "agent/reload/preflight.h"
 #include "agent/storage/persist_keyring.h"
 #include "core/base/check.h"
@@ -26,7 +25,6 @@ static void apply(struct agent *agent, const struct config *fresh, const struct 
     enum log_level level;
     if (log_parse_level(fresh->log_level, &level)) {
         log_set_level(level);
-        syslog_set_level(level);
     } else {
         log_put(LOG_ERR, "agent: invalid log level: %s; it stays as it was", fresh->log_level);
     }

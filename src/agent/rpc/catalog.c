@@ -27,38 +27,21 @@ static void end_change(const struct op *op, struct op_result result)
     session_end(op, error, result.code == OP_OK ? FIELDS(field_none()) : NULL);
 }
 
-static bool change(struct session *session, uint64_t seq, struct hearsay_bytes body, struct service_request request)
+bool catalog_change(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
+    struct service_request request = {.kind = session->variant};
     struct hearsay_bytes id = {NULL, 0}, reason = id;
     bool is_off = false, is_of_node = false;
     if (!BODY_READ(body, INTO("Definition", &request.definition), INTO("ID", &id), INTO("Reason", &reason), INTO("Off", &is_off),
                    INTO("More", &request.has_more), INTO("WholeNode", &is_of_node))) {
         return false;
     }
-    char *own_id = fields_string(id), *own_reason = fields_string(reason);
-    request.id = is_of_node && request.kind == SERVICE_MAINTAIN ? NULL : own_id;
-    request.reason = is_off ? NULL : own_reason;
+    request.id = is_of_node && request.kind == SERVICE_MAINTAIN ? NULL : session_string(session, id);
+    request.reason = is_off ? NULL : session_string(session, reason);
     request.has_more &= request.kind == SERVICE_REGISTER;
     request.may_end_series = true;
     ops_change_service(&request, session_op(session, seq, end_change));
-    free(own_id);
-    free(own_reason);
     return true;
-}
-
-bool catalog_register(struct session *session, uint64_t seq, struct hearsay_bytes body)
-{
-    return change(session, seq, body, (struct service_request){.kind = SERVICE_REGISTER});
-}
-
-bool catalog_deregister(struct session *session, uint64_t seq, struct hearsay_bytes body)
-{
-    return change(session, seq, body, (struct service_request){.kind = SERVICE_DEREGISTER});
-}
-
-bool catalog_maint(struct session *session, uint64_t seq, struct hearsay_bytes body)
-{
-    return change(session, seq, body, (struct service_request){.kind = SERVICE_MAINTAIN});
 }
 
 bool catalog_report(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -72,14 +55,12 @@ bool catalog_report(struct session *session, uint64_t seq, struct hearsay_bytes 
     if (has_none(session, seq)) {
         return true;
     }
-    char *own_id = fields_string(id), *own_check = fields_string(check);
-    const char *error = registry_report(session->agent->registry, own_id, own_check, (enum hearsay_service_state)state, output);
+    const char *error = registry_report(session->agent->registry, session_string(session, id), session_string(session, check),
+                                        (enum hearsay_service_state)state, output);
     session_reply(session, seq, error);
     if (error[0] == '\0') {
         fields_put(&session->output, FIELDS(field_none()));
     }
-    free(own_id);
-    free(own_check);
     return true;
 }
 
@@ -129,17 +110,15 @@ bool catalog_prune(struct session *session, uint64_t seq, struct hearsay_bytes b
     if (!BODY_READ(body, INTO("Node", &name))) {
         return false;
     }
-    char *node = fields_string(name);
     struct pruning done = {.error = ops_check_catalog(session->agent).text};
     if (done.error[0] == '\0') {
-        done = leftovers_prune(session->agent, name.size == 0 ? NULL : node);
+        done = leftovers_prune(session->agent, name.size == 0 ? NULL : session_string(session, name));
     }
     if (done.error[0] == '\0') {
         session_answer(session, seq, FIELDS(field_uint("Removed", done.removed)));
     } else {
         session_reply(session, seq, done.error);
     }
-    free(node);
     return true;
 }
 

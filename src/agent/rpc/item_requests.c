@@ -61,14 +61,12 @@ bool item_requests_send(struct session *session, uint64_t seq, struct hearsay_by
                    INTO("Keep", &chunk.keeps), INTO("Tags", &tags), INTO("Private", &chunk.is_private))) {
         return false;
     }
-    char *text = fields_string(name), *lines = fields_string(tags);
+    const char *text = session_string(session, name), *lines = session_string(session, tags);
     chunk.tags = strlen(lines) == tags.size ? lines : "=";
     chunk.name = strlen(text) == name.size ? text : "";
     chunk.answer = chunk.offset == 0 && ends_keeping(session->agent->uv, &chunk) ? answer_with_warning : answer_chunk;
     chunk.user = session_op(session, seq, session_end_with_fields);
     spool_put(session->agent, &chunk);
-    free(text);
-    free(lines);
     return true;
 }
 
@@ -79,11 +77,10 @@ bool item_requests_withdraw(struct session *session, uint64_t seq, struct hearsa
     if (!BODY_READ(body, INTO("Name", &name))) {
         return false;
     }
-    char *text = fields_string(name);
+    const char *text = session_string(session, name);
     hearsay_err err = hearsay_uv_withdraw_item(session->agent->uv, strlen(text) == name.size ? text : "", id);
     const char *error = err == HEARSAY_ERR_ITEMS_OFF ? NO_FOLDER : err == HEARSAY_ERR_UNKNOWN_ITEM ? NO_ITEM : hearsay_err_text(err);
     answer_chunk(session_op(session, seq, session_end_with_fields), err == HEARSAY_OK ? "" : error, id);
-    free(text);
     return true;
 }
 

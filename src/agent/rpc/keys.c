@@ -163,8 +163,13 @@ static void ask(struct agent *agent, struct key_round *round, enum hearsay_key_w
     }
 }
 
-static bool run(struct session *session, uint64_t seq, struct hearsay_bytes body, enum hearsay_key_wish wish, const char *what)
+bool keys_ask(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
+    static const char *const words[] = {[HEARSAY_KEYS_INSTALL] = "key installation",
+                                        [HEARSAY_KEYS_USE] = "primary key change",
+                                        [HEARSAY_KEYS_REMOVE] = "key removal",
+                                        [HEARSAY_KEYS_LIST] = "key listing"};
+    enum hearsay_key_wish wish = (enum hearsay_key_wish)session->variant;
     struct hearsay_bytes base64 = {NULL, 0};
     if (wish != HEARSAY_KEYS_LIST && !BODY_READ(body, INTO("Key", &base64))) {
         return false;
@@ -179,7 +184,7 @@ static bool run(struct session *session, uint64_t seq, struct hearsay_bytes body
     struct hearsay_key key = {.size = 0};
     uint8_t bytes[64];
     int size = base64_decode(base64, bytes, sizeof bytes);
-    log_put(LOG_INFO, "agent: Initiating %s", what);
+    log_put(LOG_INFO, "agent: Initiating %s", words[wish]);
     if (size < 0) {
         end_round(round, "illegal base64 data: a key is 16, 24 or 32 bytes in base64; make one with `hearsay keygen`");
     } else {
@@ -190,26 +195,6 @@ static bool run(struct session *session, uint64_t seq, struct hearsay_bytes body
     explicit_bzero(bytes, sizeof bytes);
     explicit_bzero(&key, sizeof key);
     return true;
-}
-
-bool keys_install(struct session *session, uint64_t seq, struct hearsay_bytes body)
-{
-    return run(session, seq, body, HEARSAY_KEYS_INSTALL, "key installation");
-}
-
-bool keys_use(struct session *session, uint64_t seq, struct hearsay_bytes body)
-{
-    return run(session, seq, body, HEARSAY_KEYS_USE, "primary key change");
-}
-
-bool keys_remove(struct session *session, uint64_t seq, struct hearsay_bytes body)
-{
-    return run(session, seq, body, HEARSAY_KEYS_REMOVE, "key removal");
-}
-
-bool keys_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
-{
-    return run(session, seq, body, HEARSAY_KEYS_LIST, "key listing");
 }
 
 static size_t put_addresses(struct text *out, const struct words *addresses)
@@ -230,15 +215,13 @@ void keys_seeds(struct session *session, uint64_t seq)
     struct text seeds = {0};
     uint8_t room[HEARSAY_KEYS_MAX * 48];
     struct writer keys = writer_of(room, sizeof room);
-    char own[64];
     size_t key_count = 0;
     bool is_encrypted = hearsay_key_at(agent->node, 0, &key), may_have = session->may_use_keys == NULL || session->may_use_keys(session);
     for (; may_have && hearsay_key_at(agent->node, key_count, &key); key_count++) {
         fields_write(&keys, FIELDS(field_bin("Key", bytes_of(key.bytes, key.size))));
     }
     (void)hearsay_next_member(agent->node, &(size_t){0}, &self);
-    hearsay_address_text(&self.address, own, sizeof own);
-    fields_put(&seeds, FIELDS(field_str("Addr", own)));
+    fields_put(&seeds, FIELDS(field_str("Addr", ADDRESS_TEXT(&self.address))));
     size_t count = 1 + put_addresses(&seeds, &config->retry_join);
     count += put_addresses(&seeds, &config->start_join);
     session_answer(session, seq,

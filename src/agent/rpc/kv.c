@@ -40,25 +40,15 @@ static struct op *begin_write(struct session *session, uint64_t seq)
     return op_begin(session->agent, end_write, session, seq);
 }
 
-static bool write_one(struct session *session, uint64_t seq, struct hearsay_bytes body, bool is_delete)
+bool kv_write(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
-    struct write_request w = {.copies = 1, .is_delete = is_delete};
+    struct write_request w = {.copies = 1, .is_delete = session->variant == KV_DELETE};
     if (!BODY_READ(body, INTO("Key", &w.key), INTO("Value", &w.value), INTO("TTL", &w.ttl_ms), INTO("Copies", &w.copies),
                    INTO("Timeout", &w.timeout_ms))) {
         return false;
     }
     ops_write(&w, begin_write(session, seq));
     return true;
-}
-
-bool kv_put(struct session *session, uint64_t seq, struct hearsay_bytes body)
-{
-    return write_one(session, seq, body, false);
-}
-
-bool kv_delete(struct session *session, uint64_t seq, struct hearsay_bytes body)
-{
-    return write_one(session, seq, body, true);
 }
 
 /* ---- looking ---- */
@@ -133,9 +123,7 @@ bool kv_repair(struct session *session, uint64_t seq, struct hearsay_bytes body)
     if (!BODY_READ(body, INTO("Member", &member), INTO("Timeout", &timeout_ms))) {
         return false;
     }
-    char *name = member.size == 0 ? NULL : fields_string(member);
-    ops_repair(name, timeout_ms, begin_write(session, seq));
-    free(name);
+    ops_repair(member.size == 0 ? NULL : session_string(session, member), timeout_ms, begin_write(session, seq));
     return true;
 }
 
@@ -186,8 +174,7 @@ bool kv_event_large(struct session *session, uint64_t seq, struct hearsay_bytes 
     if (!BODY_READ(body, INTO("Name", &name), INTO("Payload", &payload))) {
         return false;
     }
-    char *text = fields_string(name);
-    ops_send_large_event(&(struct event_request){.name = text, .payload = payload}, session_op(session, seq, on_large_sent));
-    free(text);
+    ops_send_large_event(&(struct event_request){.name = session_string(session, name), .payload = payload},
+                         session_op(session, seq, on_large_sent));
     return true;
 }

@@ -13,10 +13,8 @@
 static void put_figures(struct text *out, const struct agent *agent)
 {
     const struct hearsay_counters *c = hearsay_counters(agent->node);
-    struct hearsay_store_stats store;
-    struct hearsay_stats s;
-    hearsay_get_stats(agent->node, &s);
-    hearsay_get_store_stats(agent->node, &store);
+    struct hearsay_store_stats store = agent_store_stats(agent);
+    struct hearsay_stats s = agent_stats(agent);
     fields_put(out, FIELDS(field_str("Name", agent->name), field_str("Version", hearsay_version()),
                            field_uint("Now", hearsay_uv_now(agent->uv) / 1000), field_uint("Health", s.health_score),
                            field_uint("PacketsIn", c->packets_in), field_uint("PacketsOut", c->packets_out),

@@ -68,10 +68,9 @@ struct wish {
     struct hearsay_question question;
     struct words nodes;
     struct taglist tags;
-    char *name;
 };
 
-static bool read_wish(struct wish *wish, struct hearsay_bytes body)
+static bool read_wish(struct session *session, struct wish *wish, struct hearsay_bytes body)
 {
     struct hearsay_question *q = &wish->question;
     struct hearsay_bytes name = {NULL, 0};
@@ -82,8 +81,7 @@ static bool read_wish(struct wish *wish, struct hearsay_bytes body)
                   INTO("RequestAck", &q->wants_acks), INTO("RelayFactor", &q->relay_factor), INTO("Timeout", &timeout_ns)) &&
         fields_read_words(nodes, &wish->nodes, FILTERS_MAX) && fields_read_tags(tags, &wish->tags, FILTERS_MAX);
     q->timeout_us = timeout_ns <= 0 ? 0 : ((uint64_t)timeout_ns + 999) / 1000;
-    wish->name = fields_string(name);
-    q->name = wish->name;
+    q->name = session_string(session, name);
     q->nodes = (const char *const *)wish->nodes.at;
     q->node_count = wish->nodes.count;
     q->tags = wish->tags.at;
@@ -125,14 +123,13 @@ static void ask(struct session *session, uint64_t seq, const struct hearsay_ques
 
 bool session_query(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
-    struct wish wish = {.name = NULL};
-    bool is_read = read_wish(&wish, body);
+    struct wish wish = {.nodes.count = 0};
+    bool is_read = read_wish(session, &wish, body);
     if (is_read) {
         ask(session, seq, &wish.question);
     }
     lists_free_words(&wish.nodes);
     lists_free_tags(&wish.tags);
-    free(wish.name);
     return is_read;
 }
 

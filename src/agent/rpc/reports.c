@@ -19,11 +19,8 @@ bool reports_document(struct session *session, uint64_t seq, struct hearsay_byte
     if (!BODY_READ(body, INTO("Node", &node), INTO("Name", &name))) {
         return false;
     }
-    char *member = fields_string(node), *document = fields_string(name);
-    documents_fetch(session->agent, node.size == 0 ? session->agent->name : member, document, reply_with_document,
-                    session_op(session, seq, session_end_with_fields));
-    free(member);
-    free(document);
+    documents_fetch(session->agent, node.size == 0 ? session->agent->name : session_string(session, node), session_string(session, name),
+                    reply_with_document, session_op(session, seq, session_end_with_fields));
     return true;
 }
 
@@ -46,9 +43,7 @@ bool reports_documents(struct session *session, uint64_t seq, struct hearsay_byt
     if (!BODY_READ(body, INTO("Name", &name))) {
         return false;
     }
-    char *document = fields_string(name);
-    documents_fetch_all(session->agent, document, collect_document, session_op(session, seq, session_end_with_fields));
-    free(document);
+    documents_fetch_all(session->agent, session_string(session, name), collect_document, session_op(session, seq, session_end_with_fields));
     return true;
 }
 

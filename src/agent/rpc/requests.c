@@ -45,10 +45,8 @@ static bool event(struct session *session, uint64_t seq, struct hearsay_bytes bo
     if (!BODY_READ(body, INTO("Name", &name), INTO("Payload", &request.payload), INTO("Coalesce", &request.is_coalescing))) {
         return false;
     }
-    char *text = fields_string(name);
-    request.name = text;
+    request.name = session_string(session, name);
     ops_send_event(&request, session_op(session, seq, session_end_with_fields));
-    free(text);
     return true;
 }
 
@@ -60,7 +58,7 @@ static bool force_leave(struct session *session, uint64_t seq, struct hearsay_by
         return false;
     }
     struct agent *agent = session->agent;
-    char *text = fields_string(name);
+    const char *text = session_string(session, name);
     log_put(LOG_INFO, "agent: Force leaving node: %s%s", text, is_pruning ? " (prune)" : "");
     hearsay_err err = hearsay_uv_force_leave(agent->uv, text, is_pruning);
     if (err == HEARSAY_ERR_UNKNOWN_MEMBER && is_pruning) {
@@ -70,7 +68,6 @@ static bool force_leave(struct session *session, uint64_t seq, struct hearsay_by
         log_put(LOG_WARN, "agent: force leave: no member is called %s; the others were informed anyway", text);
         err = HEARSAY_OK;
     }
-    free(text);
     session_reply(session, seq, err == HEARSAY_OK ? "" : hearsay_err_text(err));
     agent_flush(agent);
     return true;
@@ -151,8 +148,8 @@ static const struct request_kind kinds[] = {
     {"reload", false, .answer = reload},
     {"tags", true, .run = tags},
     {"tags-kept", false, .answer = tags_kept},
-    {"members", false, .answer = views_members},
-    {"members-filtered", true, .run = views_members_filtered},
+    {"members", false, .run = views_members},
+    {"members-filtered", true, .run = views_members},
     {"stats", false, .answer = views_stats},
     {"stream", true, .run = records_stream},
     {"monitor", true, .run = records_monitor},
@@ -160,10 +157,10 @@ static const struct request_kind kinds[] = {
     {"query", true, .run = session_query},
     {"respond", true, .run = session_respond},
     {"get-coordinate", true, .run = views_coordinate},
-    {"install-key", true, .run = keys_install},
-    {"use-key", true, .run = keys_use},
-    {"remove-key", true, .run = keys_remove},
-    {"list-keys", false, .run = keys_list},
+    {"install-key", true, .run = keys_ask, .variant = HEARSAY_KEYS_INSTALL},
+    {"use-key", true, .run = keys_ask, .variant = HEARSAY_KEYS_USE},
+    {"remove-key", true, .run = keys_ask, .variant = HEARSAY_KEYS_REMOVE},
+    {"list-keys", false, .run = keys_ask, .variant = HEARSAY_KEYS_LIST},
     {"seeds", false, .answer = keys_seeds},
     {"top", false, .answer = overview_answer},
     {"document", true, .run = reports_document},
@@ -178,17 +175,17 @@ static const struct request_kind kinds[] = {
     {"item-send", true, .run = item_requests_send},
     {"item-send-with", true, .run = item_requests_send},
     {"item-withdraw", true, .run = item_requests_withdraw},
-    {"kv-put", true, .run = kv_put},
-    {"kv-delete", true, .run = kv_delete},
+    {"kv-put", true, .run = kv_write, .variant = KV_PUT},
+    {"kv-delete", true, .run = kv_write, .variant = KV_DELETE},
     {"kv-get", true, .run = kv_get},
     {"kv-list", true, .run = kv_list},
     {"kv-watch", true, .run = watching_keys},
     {"kv-status", false, .answer = kv_status},
     {"kv-repair", true, .run = kv_repair},
     {"kv-tune", true, .run = kv_tune},
-    {"service-register", true, .run = catalog_register},
-    {"service-deregister", true, .run = catalog_deregister},
-    {"service-maint", true, .run = catalog_maint},
+    {"service-register", true, .run = catalog_change, .variant = SERVICE_REGISTER},
+    {"service-deregister", true, .run = catalog_change, .variant = SERVICE_DEREGISTER},
+    {"service-maint", true, .run = catalog_change, .variant = SERVICE_MAINTAIN},
     {"service-prune", true, .run = catalog_prune},
     {"service-report", true, .run = catalog_report},
     {"service-list", true, .run = catalog_list},

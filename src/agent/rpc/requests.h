@@ -17,6 +17,7 @@ struct request_kind {
     bool has_body;
     request_handler *run;
     request_answer *answer; /* if run is NULL */
+    unsigned variant;       /* tells apart the commands that share a handler */
 };
 
 const struct request_kind *requests_find(const char *name);
@@ -29,16 +30,17 @@ void requests_open(struct agent *agent);
 /* The agent ends. */
 void requests_deinit(struct agent *agent);
 
-request_answer views_members, views_stats, views_health, overview_answer, item_requests_list, kv_status, catalog_checks, keys_seeds;
-request_handler views_members_filtered, views_coordinate, views_why;
+request_answer views_stats, views_health, overview_answer, item_requests_list, kv_status, catalog_checks, keys_seeds;
+request_handler views_members, views_coordinate, views_why;
 /* Appends one member as RPC has it. */
 void views_put_member(struct text *out, const struct hearsay_member *member);
 
-request_handler keys_install, keys_use, keys_remove, keys_list;
+request_handler keys_ask;
 request_handler reports_document, reports_documents, reports_problems, reports_spread;
-request_handler kv_put, kv_delete, kv_get, kv_list, kv_repair, kv_tune, kv_event_large;
+enum { KV_PUT, KV_DELETE };
+request_handler kv_write, kv_get, kv_list, kv_repair, kv_tune, kv_event_large;
 
-request_handler catalog_register, catalog_deregister, catalog_maint, catalog_report, catalog_prune, catalog_list;
+request_handler catalog_change, catalog_report, catalog_prune, catalog_list;
 /* What service-watch shares with service-list. */
 bool catalog_read_query(struct hearsay_bytes body, struct catalog_query *query);
 void catalog_show(struct session *session, uint64_t seq, const struct catalog_query *query);

@@ -11,7 +11,6 @@
 #include "common/address.h"
 
 #include <errno.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #define READ_BYTES ((size_t)16384)
@@ -23,7 +22,7 @@
 struct connection {
     struct session session;
     struct server *server;
-    struct connection *next;
+    struct connection *previous, *next;
     uv_tcp_t tcp;
     uint64_t since_ms, used_ms;
     bool is_reading, is_ending, is_over;
@@ -61,11 +60,7 @@ static void end(struct connection *c)
         return;
     }
     c->is_over = true;
-    struct connection **at = &c->server->connections;
-    while (*at != c) {
-        at = &(*at)->next;
-    }
-    *at = c->next;
+    LINKED_REMOVE(c->server->connections, c);
     c->server->count--;
     session_deinit(&c->session);
     uv_close((uv_handle_t *)&c->tcp, on_closed);
@@ -216,16 +211,10 @@ static void go_on(struct connection *c)
 /* Those who were served go to the end of the list, so that the next turn begins with this one. */
 static void put_first(struct server *server, struct connection *first)
 {
-    struct connection **end = &first->next, **cut = &server->connections;
-    while (*cut != first) {
-        cut = &(*cut)->next;
+    for (struct connection *served; (served = server->connections) != first;) {
+        LINKED_REMOVE(server->connections, served);
+        LINKED_APPEND(server->connections, served);
     }
-    while (*end != NULL) {
-        end = &(*end)->next;
-    }
-    *cut = NULL;
-    *end = server->connections;
-    server->connections = first;
 }
 
 static void on_turn(uv_idle_t *idle)
@@ -313,7 +302,6 @@ static void on_greeting(uv_timer_t *timer)
             is_any |= is_stranger(c);
         }
     }
-    server->is_timing = is_any;
     if (is_any) {
         uv_timer_start(timer, on_greeting, SERVER_GREETING_MS / 2, 0);
     }
@@ -358,33 +346,18 @@ static void on_connection(void *user, int fd, const struct sockaddr_storage *fro
     c->session.slice = &server->slice;
     c->session.may_use_keys = may_use_keys;
     c->session.is_refused = others >= SERVER_CONNECTIONS;
-    c->next = server->connections;
-    server->connections = c;
+    LINKED_PREPEND(server->connections, c);
     server->count++;
     set_reading(c);
-    if (!server->is_timing) {
-        server->is_timing = true;
+    if (!uv_is_active((uv_handle_t *)&server->greeting)) {
         uv_timer_start(&server->greeting, on_greeting, SERVER_GREETING_MS, 0);
-    }
-}
-
-/* Room for all clients beside what the agent has open already. The usual limit of 1,024 is for programs that use select. */
-static void raise_limit(void)
-{
-    struct rlimit limit;
-    rlim_t wanted = SERVER_CONNECTIONS + SERVER_REFUSED + SESSION_FOLLOWERS + 2048;
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < wanted) {
-        limit.rlim_cur = wanted < limit.rlim_max ? wanted : limit.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &limit);
     }
 }
 
 static bool listen_on(struct server *server, uv_loop_t *loop, struct hearsay_address *address, char *error, size_t size)
 {
     struct sockaddr_storage place;
-    char text[56];
     (void)address_to_system(address, address_family(address), &place);
-    hearsay_address_text(address, text, sizeof text);
     server->is_open = true;
     uv_timer_init(loop, &server->greeting);
     uv_idle_init(loop, &server->turn);
@@ -396,7 +369,7 @@ static bool listen_on(struct server *server, uv_loop_t *loop, struct hearsay_add
     server->acceptor = acceptor_open(loop, &place, BACKLOG, on_connection, server);
     if (server->acceptor == NULL) {
         int problem = uv_translate_sys_error(errno);
-        return TEXT_FAIL(error, size, "cannot listen for RPC on %s: %s%s", text, uv_strerror(problem),
+        return TEXT_FAIL(error, size, "cannot listen for RPC on %s: %s%s", ADDRESS_TEXT(address), uv_strerror(problem),
                          problem == UV_EADDRINUSE ? "; is another agent running? choose another --rpc-addr" : "");
     }
     acceptor_resume(server->acceptor);
@@ -425,7 +398,7 @@ bool server_open(struct server *server, uv_loop_t *loop, struct agent *agent, co
                  struct hearsay_address *bound, char *error, size_t size)
 {
     *server = (struct server){.agent = agent};
-    raise_limit();
+    (void)acceptor_allow_files(SERVER_CONNECTIONS + SERVER_REFUSED + SESSION_FOLLOWERS + 2048); /* the last for the rest of the agent */
     return server_check(address, agent->rpc_auth != NULL || agent->is_open, bound, error, size) && listen_on(server, loop, bound, error, size);
 }
 

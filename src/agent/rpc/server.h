@@ -24,7 +24,7 @@ struct server {
     uint64_t lines;       /* of the log, at the last look */
     struct connection *connections;
     uint32_t count;
-    bool is_open, is_timing, has_turns;
+    bool is_open, has_turns;
     char *room; /* where reads land; one for all */
 };
 

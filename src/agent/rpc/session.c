@@ -12,21 +12,15 @@
 
 void session_init(struct session *session, struct agent *agent)
 {
-    *session = (struct session){.agent = agent, .next = agent->sessions};
+    *session = (struct session){.agent = agent};
     session->is_trusted = agent->rpc_auth == NULL;
-    agent->sessions = session;
+    LINKED_PREPEND(agent->sessions, session);
 }
 
 void session_deinit(struct session *session)
 {
     CHECK(!session->is_running);
-    struct session **at = &session->agent->sessions;
-    while (*at != NULL && *at != session) {
-        at = &(*at)->next;
-    }
-    if (*at != NULL) {
-        *at = session->next;
-    }
+    LINKED_REMOVE(session->agent->sessions, session);
     requests_forget(session);
     records_forget(session);
     text_deinit(&session->input);
@@ -106,10 +100,12 @@ static bool has_object(struct session *session, size_t begin)
 static bool run(const struct request_kind *kind, struct session *session, struct hearsay_bytes body)
 {
     uint64_t begun = turn_clock();
+    session->variant = kind->variant;
     if (kind->answer != NULL) {
         kind->answer(session, session->seq);
     }
     bool is_fine = kind->run == NULL || kind->run(session, session->seq, body);
+    lists_free_words(&session->strings);
     turn_clock_check(begun);
     return is_fine;
 }

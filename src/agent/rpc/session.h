@@ -44,6 +44,8 @@ struct session {
     struct msgpack_scan scan; /* of the object of which input[scanned] is a part */
     size_t scanned;
     size_t header_size; /* of the request under way; 0 = its header is not complete */
+    unsigned variant;   /* of its command (requests.h) */
+    struct words strings; /* that session_string has made for it */
     char command[32];   /* what the last header said */
     uint64_t seq;
     bool is_shaken, is_trusted;
@@ -62,7 +64,7 @@ struct session {
     struct offer *offers; /* queries it may answer (queries.c) */
     uint64_t last_offer;
     uint32_t writes, queries; /* under way; repairs count as writes */
-    struct session *next;
+    struct session *previous, *next;
 };
 
 void session_init(struct session *session, struct agent *agent);
@@ -78,6 +80,11 @@ bool session_follows(const struct session *session);
 void session_reply(struct session *session, uint64_t seq, const char *error);
 /* The header of a success, and what it brings. */
 void session_answer(struct session *session, uint64_t seq, const struct field *fields);
+/* A string of the request under way, with a NUL behind it. It lasts until the handler returns. */
+static inline const char *session_string(struct session *session, struct hearsay_bytes bytes)
+{
+    return lists_add_bytes(&session->strings, bytes);
+}
 /* Tells the owner that output was appended. */
 void session_wake(struct session *session);
 /* Was this the last request? */

@@ -75,18 +75,13 @@ static void list_members(struct session *session, uint64_t seq, const struct mem
     struct hearsay_member member;
     uint32_t count = 0;
     for (size_t position = 0; hearsay_next_member(session->agent->node, &position, &member);) {
-        if (member.status != HEARSAY_NONE && (filter == NULL || matches(filter, &member))) {
+        if (member.status != HEARSAY_NONE && matches(filter, &member)) {
             views_put_member(&items, &member);
             count++;
         }
     }
     session_answer(session, seq, FIELDS(field_array("Members", count, text_bytes(&items))));
     text_deinit(&items);
-}
-
-void views_members(struct session *session, uint64_t seq)
-{
-    list_members(session, seq, NULL);
 }
 
 static bool read_filter(struct member_filter *filter, struct hearsay_bytes body)
@@ -106,10 +101,10 @@ static bool read_filter(struct member_filter *filter, struct hearsay_bytes body)
     return is_fine && !tags.is_bad;
 }
 
-bool views_members_filtered(struct session *session, uint64_t seq, struct hearsay_bytes body)
+bool views_members(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     struct member_filter *filter = must(calloc(1, sizeof *filter));
-    bool is_fine = read_filter(filter, body); /* Serf closes the connection on a bad pattern, without an answer */
+    bool is_fine = body.size == 0 || read_filter(filter, body); /* Serf closes the connection on a bad pattern, without an answer */
     if (is_fine) {
         list_members(session, seq, filter);
     }
@@ -134,10 +129,9 @@ static struct field figure(const char *name, uint64_t value, char digits[24])
 
 static void add_handler(void *context, const char *filter, const char *script)
 {
-    struct text key = {0};
-    text_printf(&key, "%s%s", filter, strchr(filter, ':') == NULL ? ":" : "");
-    lists_set_tag(context, key.data, script);
-    text_deinit(&key);
+    char *key = text_format("%s%s", filter, strchr(filter, ':') == NULL ? ":" : "");
+    lists_set_tag(context, key, script);
+    free(key);
 }
 
 /* "user:deploy" to script, as Serf lists them. */
@@ -162,7 +156,7 @@ void views_stats(struct session *session, uint64_t seq)
 {
     const struct agent *agent = session->agent;
     struct hearsay_member self = {0};
-    struct hearsay_stats s;
+    struct hearsay_stats s = agent_stats(agent);
     struct utsname machine;
     char version[64], cluster[20];
     uint8_t tags[VIEW_TAGS_BYTES];
@@ -170,7 +164,6 @@ void views_stats(struct session *session, uint64_t seq)
     const char *arch = uname(&machine) != 0 ? "unknown" : strcmp(machine.machine, "x86_64") == 0 ? "amd64" : machine.machine;
     (void)hearsay_next_member(agent->node, &(size_t){0}, &self);
     snprintf(version, sizeof version, "hearsay %s", hearsay_version());
-    hearsay_get_stats(agent->node, &s);
     snprintf(cluster, sizeof cluster, "%llx", (unsigned long long)hearsay_get_cluster(agent->node).id.number);
     session_answer(session, seq,
                    FIELDS(field_map("agent", FIELDS(field_str_if_any("cluster", strcmp(cluster, "0") == 0 ? NULL : cluster),
@@ -213,10 +206,8 @@ bool views_coordinate(struct session *session, uint64_t seq, struct hearsay_byte
     if (!BODY_READ(body, INTO("Node", &name))) {
         return false;
     }
-    char *text = fields_string(name);
     struct hearsay_coordinate c = {.error = 0};
-    bool is_known = hearsay_get_coordinate(session->agent->node, text, &c);
-    free(text);
+    bool is_known = hearsay_get_coordinate(session->agent->node, session_string(session, name), &c);
     uint8_t room[16 * HEARSAY_DIMENSIONS];
     struct writer vec = writer_of(room, sizeof room);
     if (is_known) {

@@ -4,6 +4,7 @@
  */
 #include "agent/services/checks.h"
 
+#include "agent/base/linked.h"
 #include "agent/handlers/script.h"
 #include "agent/log/problems.h"
 #include "agent/services/check_http.h"
@@ -35,10 +36,8 @@ void checks_init(struct checks *checks, uv_loop_t *loop)
     uint64_t seed = 0;
     (void)uv_random(NULL, NULL, &seed, sizeof seed, 0, NULL);
     *checks = (struct checks){.loop = loop, .scripts.most = CHECKS_SCRIPTS, .looks.most = CHECKS_LOOKS};
-    checks->scripts.end = &checks->scripts.oldest;
-    checks->looks.end = &checks->looks.oldest;
-    checks->slow_scripts = (struct check_line){.end = &checks->slow_scripts.oldest, .most = CHECKS_SLOW_SCRIPTS};
-    checks->slow_looks = (struct check_line){.end = &checks->slow_looks.oldest, .most = CHECKS_SLOW_LOOKS};
+    checks->slow_scripts.most = CHECKS_SLOW_SCRIPTS;
+    checks->slow_looks.most = CHECKS_SLOW_LOOKS;
     rng_init(&checks->rng, seed ^ uv_hrtime());
 }
 
@@ -326,8 +325,7 @@ static void run_some(struct checks *checks, struct check_line *line)
 {
     while (!checks->is_over && line->oldest != NULL && line->running < line->most) {
         struct check *check = line->oldest;
-        line->oldest = check->next_in_line;
-        line->end = line->oldest == NULL ? &line->oldest : line->end;
+        LINKED_REMOVE(line->oldest, check);
         check->is_waiting = false;
         run(check);
     }
@@ -359,9 +357,7 @@ static void on_due(uv_timer_t *timer)
     }
     struct check_line *line = line_of(check);
     check->is_waiting = true;
-    check->next_in_line = NULL;
-    *line->end = check;
-    line->end = &check->next_in_line;
+    LINKED_APPEND(line->oldest, check);
     run_some(check->checks, line);
 }
 
@@ -429,12 +425,7 @@ void check_stop(struct check *check)
 {
     struct check_line *line = line_of(check);
     if (check->is_waiting) {
-        struct check **at = &line->oldest;
-        while (*at != check) {
-            at = &(*at)->next_in_line;
-        }
-        *at = check->next_in_line;
-        line->end = *at == NULL ? at : line->end;
+        LINKED_REMOVE(line->oldest, check);
     }
     if (check->running != NULL) {
         line->running--;

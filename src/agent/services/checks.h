@@ -26,7 +26,7 @@ struct checks {
     uv_loop_t *loop;
     struct rng rng;
     struct check_line {
-        struct check *oldest, **end;
+        struct check *oldest;
         uint32_t running, most;
     } scripts, looks, slow_scripts, slow_looks;
     uint64_t runs;
@@ -40,7 +40,7 @@ struct check {
     const struct check_definition *definition;
     const struct words *variables; /* for scripts */
     uv_timer_t timer;
-    struct check *next_in_line;
+    struct check *previous, *next; /* in its line */
     void *running; /* struct script or struct check_net */
     bool is_waiting, has_result;
     bool is_slow;

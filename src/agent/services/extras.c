@@ -4,7 +4,7 @@
  */
 #include "agent/services/extras.h"
 
-#include "core/wire/msgpack.h"
+#include "common/rpc/fields.h"
 
 #define CHECK_FIELDS 5
 
@@ -60,22 +60,12 @@ static void read_checks(struct reader *r, struct extras *extras)
 
 void extras_read(struct hearsay_bytes value, struct extras *extras)
 {
-    struct reader r = reader_of(value);
+    struct reader r = reader_of(value), checks = FIELD_MISSING;
     extras->host = extras->node_maintenance = bytes_of(NULL, 0);
-    extras->check_count = 0;
-    for (uint32_t left = msgpack_get_map(&r); left > 0 && !r.is_bad; left--) {
-        struct hearsay_bytes key = msgpack_get_raw(&r);
-        if (msgpack_is(key, "host")) {
-            extras->host = msgpack_get_raw(&r);
-        } else if (msgpack_is(key, "node_maintenance")) {
-            extras->node_maintenance = msgpack_get_raw(&r);
-        } else if (msgpack_is(key, "checks")) {
-            read_checks(&r, extras);
-        } else {
-            msgpack_skip(&r);
-        }
-    }
-    if (r.is_bad) {
+    bool is_read =
+        FIELDS_READ(&r, INTO("host", &extras->host), INTO("node_maintenance", &extras->node_maintenance), INTO("checks", &checks));
+    read_checks(&checks, extras);
+    if (!is_read || checks.is_bad) {
         extras->host.size = extras->node_maintenance.size = extras->check_count = 0;
     }
 }

@@ -198,18 +198,10 @@ static bool is_in_file(const struct journal *j)
     return !j->is_behind && j->bytes + j->lines.size + j->writes == 0;
 }
 
-static char *path_of(const char *folder, const char *name, const char *ending)
-{
-    struct text path = {0};
-    text_puts(&path, folder);
-    text_printf(&path, "/%s.%s", name, ending);
-    return path.data;
-}
-
 void journal_open(struct journal *j, const char *folder, const char *name)
 {
-    j->file_path = path_of(folder, name, "json");
-    j->path = path_of(folder, name, "journal");
+    j->file_path = text_format("%s/%s.json", folder, name);
+    j->path = text_format("%s/%s.journal", folder, name);
     j->tail.fd = -1;
     uv_timer_init(j->disk->loop, &j->timer);
     j->timer.data = j;

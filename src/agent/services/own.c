@@ -185,10 +185,9 @@ static void on_resolved(void *user, const struct lookup_answer *answer)
         chosen = is_better && !address_is_any(next) ? *next : chosen;
     }
     if (chosen.size == 0 && own->unresolved == NULL) {
-        struct text why = {0};
-        text_printf(&why, "cannot resolve %s: %s", own->d.host, answer->error != NULL ? answer->error : "it has no usable address");
-        log_put(LOG_WARN, "agent: service '%s': %s%s", own->d.id, why.data, lacks_address(own) ? "" : "; it keeps its last address");
-        own->unresolved = why.data;
+        own->unresolved =
+            text_format("cannot resolve %s: %s", own->d.host, answer->error != NULL ? answer->error : "it has no usable address");
+        log_put(LOG_WARN, "agent: service '%s': %s%s", own->d.id, own->unresolved, lacks_address(own) ? "" : "; it keeps its last address");
     } else if (chosen.size > 0) {
         free(own->unresolved);
         own->unresolved = NULL;
@@ -281,10 +280,9 @@ struct own *registry_parse(struct registry *r, json_t *object, struct complaint 
 
 static void add_variable(struct own *own, const char *name, const char *value)
 {
-    struct text line = {0};
-    text_printf(&line, "%s=%s", name, value);
-    lists_add_word(&own->variables, line.data);
-    text_deinit(&line);
+    char *line = text_format("%s=%s", name, value);
+    lists_add_word(&own->variables, line);
+    free(line);
 }
 
 /* A check whose definition stayed the same moves over from the predecessor, with its results and its schedule. */
@@ -320,12 +318,8 @@ static void link_own(struct registry *r, struct own *own)
     }
     struct own **bucket = &r->by_id[bucket_of(own->d.id)];
     own->next_alike = *bucket;
-    own->next = r->first;
-    own->here = &r->first;
-    if (own->next != NULL) {
-        own->next->here = &own->next;
-    }
-    *bucket = r->first = own;
+    *bucket = own;
+    LINKED_PREPEND(r->first, own);
     r->count++;
 }
 
@@ -336,10 +330,7 @@ static void remove_own(struct registry *r, struct own *own)
         alike = &(*alike)->next_alike;
     }
     *alike = own->next_alike;
-    *own->here = own->next;
-    if (own->next != NULL) {
-        own->next->here = own->here;
-    }
+    LINKED_REMOVE(r->first, own);
     r->count--;
     bool was_over = r->checks.is_over;
     r->checks.is_over = true; /* or one of its checks that stops would start the next */

@@ -16,8 +16,8 @@
 #define REGISTRY_BATCH_MS 100 /* for what need not reach store and disk at once */
 
 struct own {
-    struct own *next, *next_alike; /* of all; of those whose ids have the same hash */
-    struct own **here;             /* what points to it in the list of all */
+    struct own *previous, *next; /* of all */
+    struct own *next_alike;      /* of those whose ids have the same hash */
     struct registry *registry;
     char *json; /* as it was defined */
     struct definition d;

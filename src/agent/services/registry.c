@@ -87,16 +87,9 @@ static void take_all(struct registry *r, struct own *list)
     }
 }
 
-static bool registry_is_on(const struct registry *r)
-{
-    struct hearsay_store_stats stats;
-    hearsay_get_store_stats(r->agent->node, &stats);
-    return stats.is_on;
-}
-
 static bool registry_configure(struct registry *r, const struct words *configured, char *error, size_t size)
 {
-    struct own *list = parse_all(r, configured, registry_is_on(r), error, size);
+    struct own *list = parse_all(r, configured, agent_store_stats(r->agent).is_on, error, size);
     if (error[0] == '\0') {
         take_all(r, list);
     }
@@ -137,7 +130,7 @@ bool registry_open(struct registry *r, struct agent *agent, char *error, size_t 
     checks_init(&r->checks, agent->loop);
     r->checks.on_result = registry_refresh_result;
     agent_on(agent, AGENT_RELOADED, reload, r);
-    if (!registry_is_on(r) && config->services.count == 0) {
+    if (!agent_store_stats(r->agent).is_on && config->services.count == 0) {
         return true;
     }
     if (!registry_configure(r, &config->services, error, size) || (config->data_dir != NULL && !restore(r, config->data_dir, error, size))) {
@@ -186,7 +179,7 @@ static const char *cannot_take(const struct registry *r, const struct own *own, 
 const char *registry_register(struct registry *r, struct hearsay_bytes json, bool has_more)
 {
     struct complaint complaint;
-    if (!registry_is_on(r)) {
+    if (!agent_store_stats(r->agent).is_on) {
         return NO_STORE;
     }
     json_error_t problem;
@@ -243,7 +236,7 @@ const char *registry_deregister(struct registry *r, const char *id)
 const char *registry_maintain(struct registry *r, const char *id, const char *reason)
 {
     struct own *named = id == NULL ? NULL : registry_find(r, id);
-    if (id == NULL ? !registry_is_on(r) : named == NULL) {
+    if (id == NULL ? !agent_store_stats(r->agent).is_on : named == NULL) {
         return id == NULL ? NO_STORE : unknown(id);
     }
     if (reason != NULL && strlen(reason) > REASON_BYTES_MAX) {

@@ -76,17 +76,16 @@ bool registry_restore_service(struct registry *r, const json_t *service)
 /* A copy of what the next change replaces. A hard link would change too, since disk_replace keeps such links. */
 static void set_aside(const struct registry *r)
 {
-    struct text path = {0};
-    text_printf(&path, "%s.damaged", r->journal.file_path);
-    (void)unlink(path.data);
+    char *path = text_format("%s.damaged", r->journal.file_path);
+    (void)unlink(path);
     char error[512];
     size_t length;
     char *content = file_read(r->journal.file_path, FILE_BYTES_MAX, &length, error, sizeof error);
-    if (content == NULL || !disk_replace(path.data, content, length, 0600, false, error, sizeof error)) {
+    if (content == NULL || !disk_replace(path, content, length, 0600, false, error, sizeof error)) {
         log_put(LOG_WARN, "agent: there is no copy of the damaged file: %s", error);
     }
     free(content);
-    text_deinit(&path);
+    free(path);
 }
 
 static void restore_all(struct registry *r, const json_t *file)

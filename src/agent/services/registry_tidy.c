@@ -78,10 +78,8 @@ static void tidy(void *part)
         hold_against(r, &entry, prefix.size);
     }
     if (!r->has_listed || change == HEARSAY_CHANGE_TOO_OLD) {
-        struct hearsay_store_stats stats;
-        hearsay_get_store_stats(r->agent->node, &stats);
         r->has_listed = true;
-        r->number = stats.change;
+        r->number = agent_store_stats(r->agent).change;
         struct hearsay_bytes after = {NULL, 0};
         while (r->has_listed && hearsay_next_entry(r->agent->node, own, &after, &entry)) {
             text_clear(&key);

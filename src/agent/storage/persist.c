@@ -129,19 +129,15 @@ static bool note_event(struct persist *p, const struct hearsay_event *event)
 
 static void note_clocks(struct persist *p)
 {
-    const struct hearsay_node *node = p->agent->node;
     if (p->snapshot.fd >= 0) {
-        struct hearsay_stats stats;
-        hearsay_get_stats(node, &stats);
-        struct snapshot_clocks clocks = {stats.member_time - (stats.member_time > 0),
-                                         stats.event_time - (stats.event_time > 0),
-                                         stats.query_time - (stats.query_time > 0),
-                                         stats.sealed,
-                                         0,
-                                         0,
-                                         p->agent->config->data_dir != NULL};
+        struct hearsay_stats stats = agent_stats(p->agent);
+        struct snapshot_clocks clocks = {.member = stats.member_time - (stats.member_time > 0),
+                                         .event = stats.event_time - (stats.event_time > 0),
+                                         .query = stats.query_time - (stats.query_time > 0),
+                                         .sealed = stats.sealed,
+                                         .is_journaled = p->agent->config->data_dir != NULL};
         struct hearsay_key key;
-        if (stats.sealed > 0 && hearsay_key_at(node, 0, &key)) {
+        if (stats.sealed > 0 && hearsay_key_at(p->agent->node, 0, &key)) {
             clocks.key = mark_of(&key);
             explicit_bzero(&key, sizeof key);
         }

@@ -7,7 +7,6 @@
 #include "agent/services/extras.h"
 #include "agent/services/instances.h"
 #include "core/base/bytes.h"
-#include "common/address.h"
 #include "common/rpc/json.h"
 
 struct writing {
@@ -21,15 +20,13 @@ struct writing {
 void catalog_json_instance(const struct agent *agent, const struct hearsay_service *service, struct text *out)
 {
     struct extras extras;
-    char ip[46];
     struct hearsay_service_detail detail = instances_detail(agent, service);
-    address_host_text(&service->address, ip);
     json_next(out, "\n ");
     json_open(out, FIELDS(field_text("name", service->name), field_str("node", service->node), field_text("id", service->id),
-                             field_str("address", ip), field_uint("port", service->address.port), field_bool("healthy", service->is_healthy),
-                             field_str("state", hearsay_service_state_text(service->state)),
-                             field_str("node_status", hearsay_status_text(service->node_status)),
-                             FIELD_IF(service->rtt >= 0, field_fixed("rtt_ms", service->rtt * 1000, 3))));
+                          field_str("address", HOST_TEXT(&service->address)), field_uint("port", service->address.port),
+                          field_bool("healthy", service->is_healthy), field_str("state", hearsay_service_state_text(service->state)),
+                          field_str("node_status", hearsay_status_text(service->node_status)),
+                          FIELD_IF(service->rtt >= 0, field_fixed("rtt_ms", service->rtt * 1000, 3))));
     instances_put_labels(service, "tags", "meta", out);
     json_add(out, FIELDS(field_text("output", service->output), field_uint("since_ms", detail.since_ms), field_text("check", detail.check)));
     extras_read(instances_value(agent, service), &extras);

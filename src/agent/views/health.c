@@ -44,8 +44,9 @@ static void check_drops(const char *reader, uint64_t dropped, uint64_t *before)
     *before = dropped;
 }
 
-void health_check(struct agent *agent)
+void health_check(void *part)
 {
+    struct agent *agent = part;
     static uint64_t by_handlers, by_event_log;
     check_drops("event handlers", agent->handlers == NULL ? 0 : agent->handlers->dropped, &by_handlers);
     check_drops("event log", agent->event_lines_dropped, &by_event_log);
@@ -136,17 +137,12 @@ static void note_problem(void *context, const struct hearsay_problem *p, bool ha
     text_deinit(&line);
 }
 
-static void check_now(void *agent)
-{
-    health_check(agent);
-}
-
 static void take_event(void *part, const struct hearsay_event *event)
 {
     struct agent *agent = part;
     hearsay_problems_on_event(problems_list(), hearsay_uv_now(agent->uv), event);
     if (EVENT(event->type) & EVENTS_MEMBER) {
-        agent_later(agent, 100, check_now, agent);
+        agent_later(agent, 100, health_check, agent);
     }
 }
 
@@ -165,6 +161,6 @@ void health_open(struct agent *agent)
 {
     agent_listen(agent, EVENTS_NEWS, take_event, agent);
     agent_on(agent, AGENT_STARTED, start_noting, agent);
-    agent_on(agent, AGENT_CHECK, check_now, agent);
+    agent_on(agent, AGENT_CHECK, health_check, agent);
     documents_offer(agent, "problems", write_document, agent);
 }

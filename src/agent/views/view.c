@@ -8,7 +8,6 @@
 #include "agent/log/log.h"
 #include "agent/peers/vitals.h"
 #include "core/base/check.h"
-#include "common/address.h"
 
 void view_json(const struct agent *agent, view *write, struct text *out)
 {
@@ -89,7 +88,6 @@ static uint64_t status_age_ms(const struct agent *agent, const struct intents *i
 static void put_member(const struct agent *agent, enum face face, const struct hearsay_coordinate *own, const struct hearsay_member *m,
                        uint64_t status_ms, struct text *out)
 {
-    char host[46], address[56];
     uint8_t tags[VIEW_TAGS_BYTES], room[9 * HEARSAY_DIMENSIONS];
     struct writer vector = writer_of(room, sizeof room);
     struct hearsay_coordinate c;
@@ -101,13 +99,12 @@ static void put_member(const struct agent *agent, enum face face, const struct h
     for (int i = 0; is_placed && i < HEARSAY_DIMENSIONS; i++) {
         msgpack_put_double(&vector, c.vec[i]);
     }
-    address_host_text(&m->address, host);
-    hearsay_address_text(&m->address, address, sizeof address);
     const struct field *health =
         FIELDS(field_uint("score", v.score), field_uint("waiting", v.waiting), field_uint("pauses", v.pauses),
                field_uint("paused_ms", v.paused_ms), field_uint("probes_failed", v.probes_failed), field_uint("age_ms", age_ms));
     fields_put(out,
-               FIELDS(field_str(NAMED("Name", "name"), m->name), NAMED(field_str("Address", address), field_str("addr", host)),
+               FIELDS(field_str(NAMED("Name", "name"), m->name),
+                      NAMED(field_str("Address", ADDRESS_TEXT(&m->address)), field_str("addr", HOST_TEXT(&m->address))),
                       field_uint("port", m->address.port), field_str(NAMED("Status", "status"), hearsay_status_text(m->status)),
                       field_uint("incarnation", m->incarnation),
                       NAMED(field_uint("Since", status_ms), field_uint("since_ms", agent_unix_ms(agent) - status_ms)),
@@ -145,8 +142,7 @@ void view_status(const struct agent *agent, enum face face, struct text *out)
 {
     const struct hearsay_counters *counters = hearsay_counters(agent->node);
     struct text store = {0};
-    struct hearsay_stats s;
-    hearsay_get_stats(agent->node, &s);
+    struct hearsay_stats s = agent_stats(agent);
     view_store_figures(agent, face, &store);
     const struct field *counted = FIELDS(HEARSAY_COUNTERS(COUNTER) field_uint("lines_dropped", log_dropped() + agent->event_lines_dropped));
     const struct field *stats =
@@ -168,29 +164,14 @@ void view_status(const struct agent *agent, enum face face, struct text *out)
 
 /* ---- the flight recorder ---- */
 
-#define PIECES_MAX 32
-
-struct pieces {
-    struct field at[PIECES_MAX + 1];
-    uint32_t count;
-};
-
-static void add_piece(void *context, const char *key, const char *text, uint64_t number)
-{
-    struct pieces *p = context;
-    CHECK(p->count < PIECES_MAX);
-    p->at[p->count++] = text != NULL ? field_str(key, text) : field_uint(key, number);
-}
-
 static void put_record(const struct agent *agent, enum face face, const struct hearsay_record *r, struct text *out)
 {
     char sentence[EVENTLOG_SENTENCE];
-    struct pieces cause = {.count = 0};
+    struct field cause[EVENTLOG_EVIDENCE];
     const char *event = r->type == HEARSAY_EVENT_COUNT ? "note" : hearsay_event_text(r->type);
     uint64_t ago_ms = agent_ago_ms(agent, r->at_us);
-    eventlog_visit_cause(&r->cause, add_piece, &cause);
     fields_put(out, FIELDS(field_uint(NAMED("AtMs", "at_ms"), agent_unix_ms(agent) - ago_ms), field_str(NAMED("Event", "event"), event),
-                           FOR_RPC(field_str("Name", r->name)), field_map(NAMED("Cause", "cause"), cause.at),
+                           FOR_RPC(field_str("Name", r->name)), field_map(NAMED("Cause", "cause"), eventlog_evidence(&r->cause, cause)),
                            field_str("text", eventlog_sentence(sentence, event, &r->cause)), FOR_RPC(field_uint("Ago", ago_ms)),
                            FOR_RPC(field_str("Reason", hearsay_reason_text(r->cause.reason))),
                            FOR_RPC(field_str("Accuser", r->cause.accuser == NULL ? "" : r->cause.accuser))));

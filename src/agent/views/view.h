@@ -48,8 +48,8 @@ void kv_writers_deinit(struct agent *agent);
 void support_offer(struct agent *agent);
 
 void health_open(struct agent *agent);
-/* Applies the rules now, so that a reader sees no stale entry. */
-void health_check(struct agent *agent);
+/* Applies the rules now, so that a reader sees no stale entry. part is the agent. */
+void health_check(void *part);
 /* Appends why this agent is not ready, if it is not. */
 bool health_is_ready(struct agent *agent, struct text *why);
 /* Appends the JSON of GET /v1/problems. */

@@ -22,11 +22,11 @@ static void write_member(struct text *out, enum face face, const struct hearsay_
                          uint64_t unix_ms)
 {
     static const struct hearsay_store_peer none = {.name = NULL};
-    char place[56], root[33];
+    char root[33];
     const struct hearsay_store_peer *p = peer == NULL ? &none : peer;
-    hearsay_address_text(&member->address, place, sizeof place);
     fields_put(
-        out, FIELDS(field_str("name", member->name), FOR_HTTP(field_bool("up", p->is_up)), FOR_RPC(field_str("address", place)),
+        out, FIELDS(field_str("name", member->name), FOR_HTTP(field_bool("up", p->is_up)),
+                    FOR_RPC(field_str("address", ADDRESS_TEXT(&member->address))),
                     FOR_RPC(field_str("status", hearsay_status_text(member->status))),
                     FOR_RPC(field_str("store", peer != NULL             ? "yes"
                                                : member->abilities == 0 ? "unknown"
@@ -44,33 +44,24 @@ static int compare_peers(const void *a, const void *b)
     return strcmp(((const struct hearsay_store_peer *)a)->name, ((const struct hearsay_store_peer *)b)->name);
 }
 
-/* Sorted by name; free it. Without memory there are none. */
-static struct hearsay_store_peer *list_peers(const struct hearsay_node *node, size_t *count)
+/* Appends them sorted by name, and returns their number. */
+static size_t list_peers(const struct hearsay_node *node, struct text *peers)
 {
-    struct hearsay_store_peer peer, *peers;
-    size_t most = 0;
+    struct hearsay_store_peer peer;
     for (size_t position = 0; hearsay_next_store_peer(node, &position, &peer);) {
-        most++;
+        text_put(peers, &peer, peer.name == NULL ? 0 : sizeof peer);
     }
-    *count = 0;
-    peers = most == 0 ? NULL : calloc(most, sizeof *peers);
-    for (size_t position = 0; peers != NULL && hearsay_next_store_peer(node, &position, &peer);) {
-        if (peer.name != NULL) {
-            peers[(*count)++] = peer;
-        }
+    if (peers->size > 0) {
+        qsort(peers->data, peers->size / sizeof peer, sizeof peer, compare_peers);
     }
-    if (*count > 0) {
-        qsort(peers, *count, sizeof *peers, compare_peers);
-    }
-    return peers;
+    return peers->size / sizeof peer;
 }
 
 void view_store_figures(const struct agent *agent, enum face face, struct text *out)
 {
     char root[33];
-    struct hearsay_store_stats s;
+    struct hearsay_store_stats s = agent_store_stats(agent);
     const char *unwritable = ops_disk_fault(agent);
-    hearsay_get_store_stats(agent->node, &s);
     if (!s.is_on) {
         text_puts(out, "\xc0"); /* nil */
         return;
@@ -96,12 +87,12 @@ void view_store_figures(const struct agent *agent, enum face face, struct text *
 void view_store(const struct agent *agent, enum face face, struct text *out)
 {
     struct hearsay_member member;
-    struct text figures = {0}, members = {0};
-    size_t peer_count, count = 0;
-    struct hearsay_store_peer *peers = list_peers(agent->node, &peer_count);
+    struct text figures = {0}, members = {0}, peers = {0};
+    size_t peer_count = list_peers(agent->node, &peers), count = 0;
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &member);) {
         const struct hearsay_store_peer wanted = {.name = member.name};
-        const struct hearsay_store_peer *peer = peer_count == 0 ? NULL : bsearch(&wanted, peers, peer_count, sizeof *peers, compare_peers);
+        const struct hearsay_store_peer *peer =
+            peer_count == 0 ? NULL : bsearch(&wanted, peers.data, peer_count, sizeof wanted, compare_peers);
         if (!member.is_self && (face == FACE_RPC || peer != NULL)) {
             write_member(&members, face, &member, peer, agent_unix_ms(agent));
             count++;
@@ -112,5 +103,5 @@ void view_store(const struct agent *agent, enum face face, struct text *out)
                FIELDS(field_encoded("store", text_bytes(&figures)), field_array(NAMED("members", "peers"), count, text_bytes(&members))));
     text_deinit(&figures);
     text_deinit(&members);
-    free(peers);
+    text_deinit(&peers);
 }

@@ -4,6 +4,7 @@
  */
 #include "agent/web/web.h"
 
+#include "agent/base/acceptor.h"
 #include "agent/base/places.h"
 #include "agent/base/turn_clock.h"
 #include "agent/log/log.h"
@@ -12,7 +13,6 @@
 #include "core/base/bytes.h"
 
 #include <dlfcn.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #define HTTP_PORT 7380
@@ -227,20 +227,13 @@ bool web_check(const struct config *c, char *error, size_t size)
 /* Raises the limit of open files. The rest of the agent keeps as many as each listener gets. */
 static unsigned reserve_connections(unsigned listeners)
 {
-    struct rlimit limit = {1024, 1024};
-    rlim_t wanted = (rlim_t)CONNECTIONS * (listeners + 1);
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < wanted) {
-        limit.rlim_cur = wanted < limit.rlim_max ? wanted : limit.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &limit);
-        (void)getrlimit(RLIMIT_NOFILE, &limit);
-    }
-    return limit.rlim_cur < wanted ? (unsigned)(limit.rlim_cur / (listeners + 1)) : CONNECTIONS;
+    uint64_t each = acceptor_allow_files((uint64_t)CONNECTIONS * (listeners + 1)) / (listeners + 1);
+    return each < CONNECTIONS ? (unsigned)each : CONNECTIONS;
 }
 
 bool web_serve(struct web *web, struct web_listener *listener, const struct web_api *api, char *error, size_t size)
 {
     const struct config *c = web->agent->config;
-    char ip[46];
     int port;
     if (api->address == NULL) {
         return true;
@@ -248,12 +241,11 @@ bool web_serve(struct web *web, struct web_listener *listener, const struct web_
     if (!check(c, api, &listener->bound, error, size) || (web->module = load(error, size)) == NULL) {
         return false;
     }
-    address_host_text(&listener->bound, ip);
     unsigned connections = reserve_connections((unsigned)(c->http_addr != NULL) + (c->consul_addr != NULL));
     web->waiting_most = connections > 2 * SHORT_REQUESTS ? connections - SHORT_REQUESTS : connections / 2;
     struct http_host host = {.loop = web->agent->loop,
                              .connections = connections,
-                             .address = ip,
+                             .address = HOST_TEXT(&listener->bound),
                              .port = listener->bound.port,
                              .certificate = c->http_tls_cert,
                              .key = c->http_tls_key,

@@ -59,7 +59,7 @@ typedef void web_reply(struct call *call, struct op_result result);
 
 /* What a request keeps from one try to the next, and a stream from one chunk to the next. */
 struct web_talk {
-    struct web_talk *next, **here; /* in its list of web->topics */
+    struct web_talk *previous, *next; /* in its list of web->topics */
     struct http_talk *request;
     uint64_t topic, token;
     bool is_counted;       /* in web->waiting */

@@ -104,12 +104,9 @@ struct web_talk *web_talk(struct call *call, enum web_subject subject, struct he
         web->change = ops_newest_change(web->agent);
     }
     uint64_t topic = web_topic(subject, name);
-    struct web_talk *talk = must(malloc(sizeof *talk)), **list = &web->topics[topic % TOPICS];
-    *talk = (struct web_talk){.next = *list, .here = list, .request = call->request->talk, .topic = topic, .token = call->token};
-    if (talk->next != NULL) {
-        talk->next->here = &talk->next;
-    }
-    *list = talk;
+    struct web_talk *talk = must(malloc(sizeof *talk));
+    *talk = (struct web_talk){.request = call->request->talk, .topic = topic, .token = call->token};
+    LINKED_PREPEND(web->topics[topic % TOPICS], talk);
     talk->is_counted = subject != ABOUT_NOTHING;
     web->waiting += talk->is_counted;
     *call->request->memory = talk;
@@ -118,10 +115,7 @@ struct web_talk *web_talk(struct call *call, enum web_subject subject, struct he
 
 void web_talk_free(struct web *web, struct web_talk *talk)
 {
-    *talk->here = talk->next;
-    if (talk->next != NULL) {
-        talk->next->here = talk->here;
-    }
+    LINKED_REMOVE(web->topics[talk->topic % TOPICS], talk);
     web->waiting -= talk->is_counted;
     ops_watch_deinit(&talk->watch);
     text_deinit(&talk->list.rest);

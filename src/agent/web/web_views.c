@@ -21,9 +21,7 @@ static void put_why(const struct agent *agent, const char *name, const char *dia
 
 void web_answer_health(struct call *call)
 {
-    struct hearsay_stats stats;
-    hearsay_get_stats(call->agent->node, &stats);
-    json_line(&call->body, FIELDS(field_str("status", "alive"), field_uint("health_score", stats.health_score)));
+    json_line(&call->body, FIELDS(field_str("status", "alive"), field_uint("health_score", agent_stats(call->agent).health_score)));
     call_give(call);
 }
 
