@@ -23,6 +23,7 @@
 #define ROW_STORE 17
 #define ROW_EVENT_OFFER 18
 #define ROW_REPAIR 19
+#define LAST_PROBE_US 1300000u /* a verdict follows the last probe within this time */
 #define MARK_GAP_US 100000u /* begins of a fault that are closer get one mark */
 
 struct cluster_report *report_create(struct cluster *cluster)
@@ -81,11 +82,17 @@ static bool can_talk(const struct host *a, const struct host *b)
     return a->is_flapping || b->is_flapping || !(network_is_cut(a, b) || network_is_cut(b, a)) || !network_is_barred(a, b);
 }
 
+static uint32_t group_at_last_probe(const struct host *host)
+{
+    return host->world->now - host->regrouped_at < LAST_PROBE_US ? host->former_group : host->group;
+}
+
 /* Directly, or through a relay. */
 static bool can_reach(const struct cluster *cluster, const struct host *from, const struct host *to)
 {
-    bool is_reached = can_talk(from, to);
-    for (uint32_t i = 0; i < cluster->count && !is_reached && from->group == to->group; i++) {
+    bool is_together = from->group == to->group && group_at_last_probe(from) == group_at_last_probe(to);
+    bool is_reached = is_together && can_talk(from, to);
+    for (uint32_t i = 0; i < cluster->count && !is_reached && is_together; i++) {
         const struct host *relay = cluster->seats[i]->host;
         is_reached = relay->node != NULL && can_talk(from, relay) && can_talk(relay, to);
     }

@@ -121,6 +121,8 @@ static void set_group(struct active *active, uint32_t group)
     for (uint32_t i = 0; i < active->who_count; i++) {
         struct host *host = active->faults->cluster->seats[active->who[i]]->host;
         if (group != 0 || host->group == active->group) {
+            host->former_group = host->group;
+            host->regrouped_at = host->world->now;
             host->group = group;
         }
     }

@@ -70,7 +70,8 @@ struct host {
     uint32_t number, place;
     uint32_t life;               /* counts the starts of its process */
     enum host_state state;
-    uint32_t group;              /* hosts of different groups do not hear each other */
+    uint32_t group, former_group; /* hosts of different groups do not hear each other */
+    uint64_t regrouped_at;
     struct barred barred[BARRIERS]; /* from whom this host's traffic is kept */
     const struct link *link;     /* of this host alone, or NULL; borrowed */
     enum way link_way;
