@@ -11,7 +11,7 @@
 #define SWEEP_LEAST_MEMBERS 9 /* among fewer, the probes of a few seconds reach everybody */
 #define SWEEP_APART_PROBES 5  /* probe intervals. A suspicion is fresh for so long, and wrong ones are refuted meanwhile */
 #define SWEEP_FIRST_WINDOW 3  /* for each answer that is needed */
-#define SWEEP_GROWTH 16       /* a lost site is one long run on each ring */
+#define SWEEP_GROWTH 16
 #define SWEEP_WINDOW_MAX 1536
 #define SWEEP_DIALS 3 /* for each ring and step. Loss and blocked UDP hardly explain a longer silent run */
 
@@ -93,12 +93,15 @@ static bool needs_accusers(const struct members *m, uint32_t slot, const void *s
     return s == NULL || s->confirmed < s->wanted;
 }
 
-/* False if nobody is left on this ring, or memory is out. */
-static bool ask_further(struct detector *d, struct turn *turn, unsigned number)
+/* False if nobody is left on this ring, or memory is out. A lost site is one long run on each ring, and it is asked at once. */
+static bool ask_further(struct detector *d, struct turn *turn, unsigned number, uint32_t answers)
 {
     struct sweep_ring *ring = &d->sweep.rings[number];
     uint32_t most = ring->count == 0 ? SWEEP_FIRST_WINDOW * answers_needed(turn) : ring->count * SWEEP_GROWTH;
-    most = most < SWEEP_WINDOW_MAX ? most : SWEEP_WINDOW_MAX;
+    uint32_t last = ring->count > 0 && answers == 0 ? ring->targets[ring->count - 1].slot : d->members->self;
+    if (most > SWEEP_WINDOW_MAX || (members_is_living(d->members, last) && !site_map_is_near(&d->membership->sites, d->members, last))) {
+        most = SWEEP_WINDOW_MAX;
+    }
     struct ring_member *found = memory_resize(turn->memory, NULL, most * sizeof *found);
     struct sweep_target *targets =
         found == NULL ? NULL : memory_resize(turn->memory, ring->targets, (ring->count + most) * sizeof *targets);
@@ -166,7 +169,7 @@ static bool step_on_ring(struct detector *d, struct turn *turn, unsigned number)
             accuse_target(d, turn, ring, target);
         }
     }
-    if ((answers < answers_needed(turn) && ask_further(d, turn, number)) || asked > 0) {
+    if ((answers < answers_needed(turn) && ask_further(d, turn, number, answers)) || asked > 0) {
         return true;
     }
     if (first_answer > 0) {
