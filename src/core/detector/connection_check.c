@@ -237,7 +237,9 @@ static void ask_witnesses(struct connection_checks *s, struct turn *turn, struct
             continue;
         }
         message_encode(&w, &question);
-        packing_send(turn, &members_at(m, slots[i])->identity->address, writer_bytes(&w), false);
+        for (int copies = rings_are_lossy(&s->detector->membership->rings, turn) ? 2 : 1; copies > 0; copies--) {
+            packing_send(turn, &members_at(m, slots[i])->identity->address, writer_bytes(&w), false);
+        }
         c->asked[c->asked_count++] = slots[i];
     }
     timers_set(turn->timers, &c->timer,

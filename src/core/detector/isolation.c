@@ -185,7 +185,7 @@ void isolation_ask_briefly(struct detector *d, struct turn *turn, uint32_t excep
     uint64_t others = members_count_others(d->members), unsuspected = others - d->membership->suspicions.count;
     bool is_well = !is_open(&d->isolation) && d->isolation.since == 0 && turn->options->isolation_percent < BRIEF_PERCENT &&
                    unsuspected * 100 >= others * (turn->options->isolation_percent + RECOVERY_PERCENT);
-    ask_controls(d, turn, except, is_well && others > RUMORS_SMALL_CLUSTER);
+    ask_controls(d, turn, except, is_well && others > RUMORS_SMALL_CLUSTER && !rings_are_lossy(&d->membership->rings, turn));
 }
 
 bool isolation_on_ack(struct detector *d, struct turn *turn, uint32_t sequence)
