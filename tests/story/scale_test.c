@@ -53,6 +53,24 @@ STORY(halves_look_for_each_other_as_soon_as_they_have_parted)
     expect_never_told(c, from_to(1, 30), HEARSAY_MEMBER_FAILED, from_to(1, 30));
 }
 
+STORY(a_partition_that_ends_amid_the_verdicts_harms_no_member_of_the_same_side)
+{
+    start_calm(c, NULL);
+    lose(c, 0.05);
+    partition(c, from_to(1, 30), from_to(31, 60));
+    while (times_told(c, everyone, HEARSAY_MEMBER_FAILED, nobody) == 0) {
+        advance(c, ms(10));
+    }
+    mend(c);
+    advance(c, ms(1300)); /* the final probes of the partition count for so long */
+    unsigned verdicts = times_told(c, everyone, HEARSAY_MEMBER_FAILED, nobody);
+    advance(c, seconds(10));
+    expect(c, times_told(c, everyone, HEARSAY_MEMBER_FAILED, nobody) == verdicts, "no verdict follows");
+    expect_converged_within(c, ms(1));
+    expect_never_told(c, from_to(1, 30), HEARSAY_MEMBER_FAILED, from_to(1, 30));
+    expect_never_told(c, from_to(31, 60), HEARSAY_MEMBER_FAILED, from_to(31, 60));
+}
+
 STORY(a_node_drops_its_suspicions_when_its_cut_ends)
 {
     start_calm(c, NULL);

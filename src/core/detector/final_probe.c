@@ -10,6 +10,8 @@
 #include "core/base/check.h"
 
 #define FRESH_US 1000000u /* an older silence proves nothing */
+#define DOUBT_US 5000000u
+#define DOUBTED_PROBES 6 /* so many must be silent for a verdict that is doubted */
 
 static bool has_been_silent(const struct suspicion *s, const struct turn *turn)
 {
@@ -27,6 +29,16 @@ static void ask(struct detector *d, struct turn *turn, struct suspicion *s)
     isolation_ask_briefly(d, turn, slot);
 }
 
+/* When a partition ends, each side hears what the other holds against it, and thousands of final probes are under way. Some are lost. */
+static bool is_doubted(const struct detector *d, const struct turn *turn, const struct suspicion *s)
+{
+    uint64_t troubled_at = d->membership->accused_at > d->isolation.over_at ? d->membership->accused_at : d->isolation.over_at;
+    bool is_hastened = s->declarer != SUSPICION_UNDECLARED && suspicion_ran_ms(s, turn) < s->min_ms;
+    const struct member *declarer = is_hastened ? members_read(d->members, s->declarer) : NULL;
+    bool was_declarer_away = is_hastened && (declarer->state != MESSAGE_STATE_ALIVE || members_state_age_ms(declarer, turn) < DOUBT_US / 1000);
+    return was_declarer_away || (troubled_at != 0 && turn->now - troubled_at < DOUBT_US);
+}
+
 static bool is_silent(struct detector *d, struct turn *turn, struct suspicion *s)
 {
     if (!detection_has_final_probe(turn->options) || s->is_goodbye) {
@@ -34,7 +46,8 @@ static bool is_silent(struct detector *d, struct turn *turn, struct suspicion *s
     }
     suspicion_set_distance(s, round_trips_far_us(d, turn, s->timer.number));
     /* A move explains the silence. If all others have moved, the isolation ends only with these verdicts. */
-    if (s->due_at <= turn->now && has_been_silent(s, turn) && (s->is_replaced || isolation_allows_verdict(d, turn, s->pinged_at))) {
+    if (s->due_at <= turn->now && has_been_silent(s, turn) && (s->is_replaced || isolation_allows_verdict(d, turn, s->pinged_at)) &&
+        (!is_doubted(d, turn, s) || ++s->silences >= DOUBTED_PROBES)) {
         return true;
     }
     if (s->pinged_at == 0 || turn->now - s->pinged_at >= suspicion_silence_us(s, turn)) {

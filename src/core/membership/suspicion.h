@@ -18,7 +18,7 @@ struct suspicion {
     uint32_t sequence;      /* of a probe whose late ack ends the suspicion */
     uint32_t declarer;      /* slot of who declared the member dead meanwhile, or SUSPICION_UNDECLARED */
     uint64_t recheck_at;    /* the silence may have been ours, so the member is pinged then; 0 = it is not */
-    uint32_t rechecks;      /* so far */
+    uint16_t rechecks, silences; /* so far; of final probes while the verdict was doubted */
     struct suspicion *next, *previous; /* the newest first */
     struct suspicion *next_in_bucket;
     uint64_t started_at;    /* attended time */
