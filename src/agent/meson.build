@@ -67,6 +67,7 @@ agent_sources = files(
   'ops/control.c',
   'ops/events.c',
   'ops/knowledge.c',
+  'ops/listing.c',
   'ops/op.c',
   'ops/spreads.c',
   'ops/store.c',

@@ -11,6 +11,7 @@ import subprocess
 import sys
 import threading
 import time
+from contextlib import closing
 from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
@@ -150,6 +151,17 @@ def all_apis_agree_on_what_is_missing(stage: Stage) -> None:
 
 # ---- long work ----
 
+HANDSHAKE = rpc("handshake", Version=1)
+
+
+def hold_nobody_up(a: Agent, port: int, request: bytes) -> None:
+    readers = [send(a.stage, port, request) for _ in range(30)]
+    worst = max(ping_ms(a) for _ in readers)
+    print(f"{request[:70]!r}: a ping waited for at most {worst:.0f} ms of CPU time")
+    assert worst <= 50
+    for reader in readers:
+        reader.close()
+
 
 def long_lists_come_whole_and_hold_nobody_up(stage: Stage) -> None:
     a = agent(stage).start()
@@ -205,13 +217,65 @@ def a_long_catalog_comes_in_slices(stage: Stage) -> None:
     own = a.get("/v1/services/web")["services"]
     assert len(own) == 2001 and own == json.loads(a.run("service list", "web", "--format", "json"))["services"]
     assert sorted(listed("/v1/agent/services")) == [*ids, "x"] and listed("/v1/agent/checks") == ["service:x"]
-    for port, path in (CONSUL, "/v1/health/service/web"), (CONSUL, "/v1/agent/services"), (OWN, "/v1/services/web"):
-        readers = [send(stage, port, get(path)) for _ in range(30)]
-        worst = max(ping_ms(a) for _ in readers)
-        print(f"{path}: a ping waited for at most {worst:.0f} ms of CPU time")
-        assert worst <= 50
-        for reader in readers:
-            reader.close()
+    assert list(json.loads(ask(CONSUL, "GET", "/v1/catalog/node/a")[1])["Services"]) == [*ids, "x"]
+    assert sorted(entry["Service"]["ID"] for entry in listed("/v1/agent/health/service/name/web")) == [*ids, "x"]
+    assert len(json.loads(a.run("service checks", "--format", "json"))["services"]) == 2001
+
+    stream = stage.enter_context(closing(HTTPConnection(IP, OWN, timeout=PATIENCE_S)))
+    stream.request("GET", "/v1/services/web?watch")
+    results = (json.loads(line[6:])["services"] for line in stream.getresponse() if line.startswith(b"data: "))
+    assert next(results) == own
+    watcher = send(stage, RPC, HANDSHAKE + rpc("service-watch", Name="web"))
+    assert read_until(watcher, b"]}\n").count(b'"id":') == 2001
+    a.run("service deregister", "x")
+    assert len(next(results)) == 2000 and read_until(watcher, b"]}\n").count(b'"id":') == 2000
+    watcher.close()
+
+    for path in "health/service/web", "agent/services", "catalog/node/a", "agent/health/service/name/web":
+        hold_nobody_up(a, CONSUL, get(f"/v1/{path}"))
+    for path in "/v1/services/web", "/v1/services/web?watch":
+        hold_nobody_up(a, OWN, get(path))
+    for request in rpc("service-list", Name="web"), rpc("service-watch", Name="web"), pack(Command="service-checks", Seq=1):
+        hold_nobody_up(a, RPC, HANDSHAKE + request)
+
+
+def a_long_list_of_members_comes_in_slices(stage: Stage) -> None:
+    a = agent(stage, "--set", "probe_interval_ms=600000").start()
+    names = [f"m{i:04}" for i in range(2000)]
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as udp:
+        for i, name in enumerate(names):
+            alive = b"\x85" + pack(Incarnation=1, Node=name, Port=1)[1:] + b"\xa4Addr\xa4" + socket.inet_aton(PEER) + b"\xa3Vsn\xa6\1\5\2\2\5\5"
+            udp.sendto(b"\4" + alive, (IP, 7946))
+            if i % 50 == 49:
+                ping_ms(a)  # so that its socket does not overflow
+    assert sorted(member["name"] for member in a.get("/v1/members")) == ["a", *names]
+    assert sorted(member["name"] for member in json.loads(a.run("members", "--format", "json"))["members"]) == ["a", *names]
+    assert len(json.loads(a.run("members", "--name", "m1.*", "--format", "json"))["members"]) == 1000
+    both = read_until(send(stage, RPC, HANDSHAKE + pack(Command="top", Seq=1) + pack(Command="end", Seq=2)), b"")
+    assert both.count(b"RoundTrip") == 2001 and both.rindex(b"RoundTrip") < both.index(b"Unsupported command")
+    hold_nobody_up(a, OWN, get("/v1/members"))
+    for command in "members", "top":
+        hold_nobody_up(a, RPC, HANDSHAKE + pack(Command=command, Seq=1))
+
+
+def slow_readers_leave_room_only_for_small_answers(stage: Stage) -> None:
+    def read_slowly() -> bytes:
+        reader = stage.enter_context(socket.socket())
+        reader.settimeout(PATIENCE_S)
+        reader.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)  # or the kernel would take the whole answer
+        reader.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        reader.connect((IP, OWN))
+        reader.sendall(get("/v1/kv/large") + get("/v1/kv/small"))
+        status = reader.recv(12)[9:]
+        if status == b"503":
+            read_until(reader, b"small value")  # an answer that was built in vain would end the connection
+        return status
+
+    a = agent(stage).start()
+    assert ask(OWN, "PUT", "/v1/kv/large", "v" * (1 << 20))[0] == ask(OWN, "PUT", "/v1/kv/small", "small value")[0] == 200
+    statuses = enumerate(read_slowly() for _ in range(900))
+    count, status = next((count, status) for count, status in statuses if status != b"200")
+    assert count > 256 and status == b"503", (count, status)
 
 
 def an_endless_answer_to_a_check_is_given_up(stage: Stage) -> None:
@@ -304,5 +368,6 @@ def a_token_ends_with_all_that_it_opened(stage: Stage) -> None:
 
 
 play([all_apis_agree_on_what_is_missing, long_lists_come_whole_and_hold_nobody_up, a_long_catalog_comes_in_slices,
+      a_long_list_of_members_comes_in_slices, slow_readers_leave_room_only_for_small_answers,
       an_endless_answer_to_a_check_is_given_up, events_above_the_rate_wait_in_both_apis,
       a_write_refuses_what_would_change_its_meaning, a_token_ends_with_all_that_it_opened])

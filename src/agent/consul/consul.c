@@ -38,7 +38,6 @@ static void put_member(struct call *call, const struct row *row)
 
 static void answer_members(struct call *call)
 {
-    struct hearsay_member member;
     struct web_list list = {.put = put_member, .end = "]"};
     const char *segment = call_argument(call, "segment");
     if (segment != NULL && segment[0] != '\0' && strcmp(segment, "_all") != 0) {
@@ -46,9 +45,7 @@ static void answer_members(struct call *call)
         return;
     }
     text_puts(&call->body, "[");
-    for (size_t position = 0; hearsay_next_member(call->agent->node, &position, &member);) {
-        web_list_add(&list, member.name, &(struct hearsay_service){.rtt = 0});
-    }
+    listing_add_members(&list.rows, call->agent);
     web_list_give(call, &list);
 }
 

@@ -15,8 +15,7 @@ struct rows {
     const char *node;    /* NULL = any */
     const char *state;   /* only rows with such a check; may be NULL */
     bool has_nodes, is_passing_only, takes_tags;
-    row_writer *put;                  /* for an array; or */
-    void (*write)(struct rows *rows); /* for an object */
+    row_writer *put; /* NULL = only the names of services are written */
     struct row *at;
     size_t count, capacity;
 };
@@ -135,11 +134,13 @@ static int by_service(const void *first, const void *second)
     return order != 0 ? order : by_place(first, second);
 }
 
+static row_writer put_named_service;
+
 /* As in Consul, ?near of an unknown node changes nothing. */
 static void sort(struct rows *rows, int (*compare)(const void *, const void *))
 {
     const struct agent *agent = rows->call->agent;
-    const char *near = rows->put == NULL ? NULL : call_argument(rows->call, "near");
+    const char *near = rows->put == NULL || rows->put == put_named_service ? NULL : call_argument(rows->call, "near");
     struct hearsay_coordinate from, to;
     near = near != NULL && strcmp(near, "_agent") == 0 ? agent->name : near;
     bool is_near = near != NULL && hearsay_get_coordinate(agent->node, near, &from);
@@ -223,6 +224,12 @@ static void put_key(struct text *out, struct hearsay_bytes key, const char *star
     text_printf(out, ":%s", start);
 }
 
+static void put_named_service(struct call *call, const struct row *row)
+{
+    put_key(&call->body, row->service.id, "");
+    put_service(call, row, false);
+}
+
 /* ---- results ---- */
 
 /* Each name with the tags of all its instances. */
@@ -252,25 +259,6 @@ static void write_services(struct rows *rows)
     json_decref(seen);
 }
 
-static void write_node(struct rows *rows)
-{
-    struct call *call = rows->call;
-    if (rows->count == 0) {
-        text_puts(&call->body, "null");
-        return;
-    }
-    sort(rows, by_place); /* the node is first */
-    json_open(&call->body, NULL);
-    json_key(&call->body, "Node", "");
-    put_node(call, &rows->at[0]);
-    json_key(&call->body, "Services", "{");
-    for (size_t i = 1; i < rows->count; i++) {
-        put_key(&call->body, rows->at[i].service.id, "");
-        put_service(call, &rows->at[i], false);
-    }
-    text_puts(&call->body, "}}");
-}
-
 /* ---- routes ---- */
 
 /* What a list shows of a row, and for a list of checks a little more. */
@@ -296,10 +284,10 @@ static uint64_t digest_result(struct call *call, const void *query)
     struct rows rows = *(const struct rows *)query;
     uint64_t digest = 0;
     gather(&rows);
-    for (size_t i = 0; rows.write != write_services && i < rows.count; i++) { /* in any order */
+    for (size_t i = 0; rows.put != NULL && i < rows.count; i++) { /* in any order */
         digest += digest_row(&rows, &rows.at[i]);
     }
-    if (rows.write == write_services) { /* it shows little of its rows */
+    if (rows.put == NULL) { /* it shows little of its rows */
         write_services(&rows);
         digest = bytes_hash(text_bytes(&call->body), 0);
         text_clear(&call->body);
@@ -310,18 +298,30 @@ static uint64_t digest_result(struct call *call, const void *query)
 
 static void give_result(struct rows *rows)
 {
-    struct web_list list = {.put = rows->put, .end = "]"};
-    if (rows->write != NULL) {
-        rows->write(rows);
-        call_give(rows->call);
+    struct call *call = rows->call;
+    bool is_of_node = rows->put == put_named_service;
+    struct web_list list = {.put = rows->put, .end = is_of_node ? "}}" : "]"};
+    if (rows->put == NULL) {
+        write_services(rows);
+        call_give(call);
         return;
     }
     sort(rows, by_place);
-    for (size_t i = 0; i < rows->count; i++) {
-        web_list_add(&list, rows->at[i].member.name, &rows->at[i].service);
+    if (!is_of_node) {
+        text_puts(&call->body, "[");
+    } else if (rows->count == 0) {
+        text_puts(&call->body, "null");
+        list.end = "";
+    } else { /* the node is first */
+        json_open(&call->body, NULL);
+        json_key(&call->body, "Node", "");
+        put_node(call, &rows->at[0]);
+        json_key(&call->body, "Services", "{");
     }
-    text_puts(&rows->call->body, "[");
-    web_list_give(rows->call, &list);
+    for (size_t i = is_of_node; i < rows->count; i++) {
+        listing_add(&list.rows, rows->at[i].member.name, &rows->at[i].service);
+    }
+    web_list_give(call, &list);
 }
 
 /* An empty list from an agent that does not know yet would make proxies drop their routes, so it gives an error. */
@@ -347,11 +347,11 @@ void find_in_catalog(struct call *call)
 {
     const char *what = call->request->path + strlen("/v1/catalog/");
     if (strcmp(what, "services") == 0) {
-        answer((struct rows){call, .service = "", .write = write_services});
+        answer((struct rows){call, .service = ""});
     } else if (strcmp(what, "nodes") == 0) {
         answer((struct rows){call, .has_nodes = true, .put = put_listed_node});
     } else if (strncmp(what, "node/", 5) == 0) {
-        answer((struct rows){call, .service = "", .node = call->name, .has_nodes = true, .write = write_node});
+        answer((struct rows){call, .service = "", .node = call->name, .has_nodes = true, .put = put_named_service});
     } else {
         answer((struct rows){call, .service = call->name, .takes_tags = true, .put = put_flat});
     }

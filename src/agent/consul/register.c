@@ -148,9 +148,7 @@ static void put_service(struct call *call, struct own *own)
 static void give_all(struct call *call, row_writer *put)
 {
     struct web_list list = {.put = put, .end = "}"};
-    for (const struct own *own = call->agent->registry->first; own != NULL; own = own->next) {
-        web_list_add(&list, "", &(struct hearsay_service){.id = bytes_of_string(own->d.id)});
-    }
+    listing_add_own(&list.rows, call->agent, NULL);
     web_list_give(call, &list);
 }
 
@@ -221,37 +219,46 @@ void register_checks(struct call *call)
     give_all(call, put_named_checks);
 }
 
+static void put_health(struct call *call, const struct row *row)
+{
+    json_next(&call->body, "");
+    json_open(&call->body, FIELDS(field_str("AggregatedStatus", hearsay_service_state_text(registry_state(row->own)))));
+    json_key(&call->body, "Service", "");
+    put_service(call, row->own);
+    json_key(&call->body, "Checks", "[");
+    put_node_check(call, false);
+    put_checks(call, row->own, false);
+    text_puts(&call->body, "]}");
+}
+
 /* For balancers: the status code tells the worst state. */
 void register_health(struct call *call)
 {
     bool is_by_id = strncmp(call->name - 4, "/id/", 4) == 0;
     const char *format = call_argument(call, "format");
-    bool is_text = (format != NULL && strcmp(format, "text") == 0) || strncmp(call->request->accept, "text/plain", 10) == 0;
     int worst = -1;
-    text_puts(&call->body, is_by_id ? "" : "[");
-    for (struct own *own = call->agent->registry->first; own != NULL; own = own->next) {
-        if (strcmp(is_by_id ? own->d.id : own->d.name, call->name) == 0) {
-            enum hearsay_service_state state = registry_state(own);
-            text_puts(&call->body, worst < 0 ? "" : ",");
-            worst = (int)state > worst ? (int)state : worst;
-            json_open(&call->body, FIELDS(field_str("AggregatedStatus", hearsay_service_state_text(state))));
-            json_key(&call->body, "Service", "");
-            put_service(call, own);
-            json_key(&call->body, "Checks", "[");
-            put_node_check(call, false);
-            put_checks(call, own, false);
-            text_puts(&call->body, "]}");
+    for (const struct own *own = call->agent->registry->first; own != NULL; own = own->next) {
+        if (strcmp(is_by_id ? own->d.id : own->d.name, call->name) == 0 && (int)registry_state(own) > worst) {
+            worst = (int)registry_state(own);
         }
     }
-    if (is_by_id && worst < 0) {
-        json_put(&call->body, FIELDS(field_str("AggregatedStatus", "critical"), field_nil("Service"), field_nil("Checks")));
-    }
-    text_puts(&call->body, is_by_id ? "" : "]");
-    if (is_text) {
-        text_clear(&call->body);
+    if ((format != NULL && strcmp(format, "text") == 0) || strncmp(call->request->accept, "text/plain", 10) == 0) {
         text_puts(&call->body, worst < 0 ? "no such service" : hearsay_service_state_text((enum hearsay_service_state)worst));
         call->answer->type = WEB_TEXT;
+        call_give(call);
+    } else if (is_by_id && worst < 0) {
+        json_put(&call->body, FIELDS(field_str("AggregatedStatus", "critical"), field_nil("Service"), field_nil("Checks")));
+        call_give(call);
+    } else if (is_by_id) {
+        put_health(call, &(struct row){.own = registry_find(call->agent->registry, call->name)});
+        call_give(call);
+    } else {
+        struct web_list list = {.put = put_health, .end = "]"};
+        listing_add_own(&list.rows, call->agent, call->name);
+        text_puts(&call->body, "[");
+        web_list_give(call, &list);
     }
-    call_give(call);
-    call->answer->status = (const int[]){404, 200, 429, 503, 503}[worst + 1];
+    if (call->answer->status == 200) {
+        call->answer->status = (const int[]){404, 200, 429, 503, 503}[worst + 1];
+    }
 }

@@ -79,7 +79,7 @@ static void put_slice(const struct agent *agent, struct page *page, struct text 
 
 static enum http_next next_slice(struct web *web, struct web_talk *talk)
 {
-    struct text *after = &talk->list.rest;
+    struct text *after = &talk->watch.after;
     struct page page = page_of(talk->name, talk->separator, SLICE_BYTES);
     if (after->size == 0) {
         return HTTP_END;
@@ -95,7 +95,8 @@ static void answer_list(struct call *call)
 {
     struct web_read read = {ops_newest_change(call->agent), ABOUT_PREFIX, bytes_of_string(call->name), digest_list, NULL};
     struct page page = page_of(call->name, separator_of(call), SLICE_BYTES);
-    if (call_refuses(call, ops_check_store(call->agent, NEED_MOST_ENTRIES)) || web_read_waits(call, &read)) {
+    if (call_refuses(call, ops_check_store(call->agent, NEED_MOST_ENTRIES)) || web_read_waits(call, &read) ||
+        call_lacks_room_for_page(call, page)) {
         return;
     }
     text_puts(&call->body, "[");
@@ -110,7 +111,7 @@ static void answer_list(struct call *call)
         talk->next_chunk = next_slice;
         talk->name = call->name;
         talk->separator = separator_of(call);
-        text_put(&talk->list.rest, page.after.data, page.after.size);
+        text_put(&talk->watch.after, page.after.data, page.after.size);
         call->answer->is_stream = true;
     }
 }
@@ -124,7 +125,8 @@ static void answer_one(struct call *call)
     if (is_there && call->index == index_of(&entry)) { /* some clients wait with ModifyIndex */
         call->index = read.index;
     }
-    if ((result.code != OP_NOT_FOUND && call_refuses(call, result)) || web_read_waits(call, &read)) {
+    if ((result.code != OP_NOT_FOUND && call_refuses(call, result)) || web_read_waits(call, &read) ||
+        (is_there && call_lacks_room(call, entry.value.size))) {
         return;
     }
     if (!is_there) {

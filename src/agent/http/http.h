@@ -10,9 +10,10 @@
 #include <hearsay/types.h>
 #include <uv.h>
 
-#define HTTP_DOOR 11u /* changes when this header does */
+#define HTTP_DOOR 12u /* changes when this header does */
 #define HTTP_ARGUMENTS 32
 #define HTTP_BODY_MAX (1u << 20)
+#define HTTP_CROWDED "too many large bodies are on their way: try again later, or ask another agent"
 
 struct http_talk; /* one request, for as long as it lasts */
 
@@ -27,6 +28,7 @@ struct http_request {
     struct http_talk *talk; /* for wake, until forget */
     bool is_last_try;      /* its time to wait is over; it may ask for more */
     const char *condition; /* name of a header field that makes the request conditional or partial; NULL = none */
+    size_t room;           /* a longer answer would be refused, so it need not be built; SIZE_MAX = any */
 };
 
 struct http_answer {

@@ -196,6 +196,7 @@ static struct http_request request_of(struct http_talk *c, bool is_last_try)
                                    .body = {c->body, c->body_size},
                                    .memory = &c->memory,
                                    .talk = c,
+                                   .room = !c->was_asked && c->http->held_out > HELD_MAX ? SMALL_BYTES : SIZE_MAX,
                                    .is_last_try = is_last_try};
     memcpy(request.arguments, c->target.arguments, sizeof request.arguments);
     return request;
@@ -209,7 +210,7 @@ static bool ask(struct http_talk *c, bool is_last_try)
     c->http->host.answer(c->http->host.context, &request, &c->answer);
     c->has_answer = c->answer.wait_ms == 0;
     hold(&c->http->held_out, &c->held_out, c->answer.body == NULL ? 0 : c->answer.size);
-    c->is_crowded_out = !c->was_asked && c->held_out > SMALL_BYTES && c->http->held_out - c->held_out > HELD_MAX;
+    c->is_crowded_out = c->held_out > request.room;
     c->was_asked = true;
     return c->has_answer;
 }
@@ -323,7 +324,7 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *connection, 
     if (c->is_crowded_out) {
         free(c->answer.body);
         hold(&c->http->held_out, &c->held_out, 0);
-        return refuse(c, 503, "too many large bodies are on their way: try again later, or ask another agent");
+        return refuse(c, 503, HTTP_CROWDED);
     }
     return send_answer(c);
 }

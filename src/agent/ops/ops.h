@@ -120,6 +120,40 @@ struct service_request {
 /* It ends when the change is on disk. With OP_FAILED and OP_TIMEOUT the change is made, and the text says what is wrong with the disk. */
 void ops_change_service(const struct service_request *request, struct op *op);
 
+/* ---- listing.c: long lists of members and instances go in slices. Only their names are kept, so a row shows what is true by then ---- */
+
+#define LISTING_SLICE_ROWS 256
+
+struct listing {
+    struct text marks;
+    size_t done;           /* bytes of them */
+    uint32_t added, count; /* rows; those that were still there at their turn */
+    uint32_t in_slice;
+};
+
+/* An instance, or with an empty service.name a member alone. */
+struct row {
+    struct hearsay_member member;
+    struct hearsay_service service;
+    double distance;
+    struct own *own; /* instead of the others: a service of this agent's registry */
+};
+
+/* Appends the next slice. */
+typedef void listing_writer(const struct agent *agent, struct listing *rows, struct text *out);
+
+/* service NULL = the member alone. */
+void listing_add(struct listing *rows, const char *member, const struct hearsay_service *service);
+void listing_add_members(struct listing *rows, const struct agent *agent);
+/* The services of the registry with this name; NULL = all. */
+void listing_add_own(struct listing *rows, const struct agent *agent, const char *name);
+/* False at the end of each slice. */
+bool listing_next(const struct agent *agent, struct listing *rows, struct row *row);
+static inline bool listing_is_over(const struct listing *rows)
+{
+    return rows->done == rows->marks.size;
+}
+
 /* ---- watch.c: cursors that move as fast as their clients read, so a slow client costs nothing ---- */
 
 enum watch_step {

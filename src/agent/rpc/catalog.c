@@ -73,20 +73,19 @@ bool catalog_read_query(struct hearsay_bytes body, struct catalog_query *query)
                      INTO("Node", &query->node), INTO("Unhealthy", &query->is_unhealthy_only));
 }
 
-static void put_services(struct session *session, uint64_t seq, const struct text *json)
+static void answer_services(struct session *session, struct session_list *list)
 {
     uint8_t head[5] = {0xdb}; /* str 32 */
-    bytes_put_u32(head + 1, (uint32_t)json->size);
-    session_answer(session, seq, FIELDS(field_encoded("Services", bytes_of(head, sizeof head))));
-    text_put(&session->output, json->data, json->size);
+    text_puts(&list->body, list->write == catalog_json_slice ? CATALOG_JSON_END : "]}");
+    bytes_put_u32(head + 1, (uint32_t)list->body.size);
+    session_answer(session, list->seq, FIELDS(field_encoded("Services", bytes_of(head, sizeof head))));
+    text_put(&session->output, list->body.data, list->body.size);
 }
 
 void catalog_show(struct session *session, uint64_t seq, const struct catalog_query *query)
 {
-    struct text json = {0};
-    catalog_json(session->agent, query, &json);
-    put_services(session, seq, &json);
-    text_deinit(&json);
+    session->list = (struct session_list){catalog_json_slice, answer_services, .seq = seq};
+    catalog_json_begin(session->agent, query, &session->list.rows, &session->list.body);
 }
 
 bool catalog_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -122,13 +121,20 @@ bool catalog_prune(struct session *session, uint64_t seq, struct hearsay_bytes b
     return true;
 }
 
+static void write_checks(const struct agent *agent, struct listing *rows, struct text *out)
+{
+    for (struct row row; listing_next(agent, rows, &row);) {
+        json_next(out, "");
+        registry_json(row.own, out);
+    }
+}
+
 void catalog_checks(struct session *session, uint64_t seq)
 {
-    struct text json = {0};
-    if (has_none(session, seq)) {
-        return;
+    if (!has_none(session, seq)) {
+        session->list = (struct session_list){write_checks, answer_services, .seq = seq};
+        listing_add_own(&session->list.rows, session->agent, NULL);
+        json_open(&session->list.body, NULL);
+        json_key(&session->list.body, "services", "[");
     }
-    registry_json(session->agent->registry, &json);
-    put_services(session, seq, &json);
-    text_deinit(&json);
 }

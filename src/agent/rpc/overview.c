@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The RPC request "top" of hearsay top: this node's figures, all members with their round trips, and the last records of the flight recorder,
- * in one answer, so that what is shown together was true together.
+ * The RPC request "top" of hearsay top: this node's figures, all members with their round trips, and the last records of the flight
+ * recorder, in one answer. Only a long list of members is older than the rest, by a few turns of the loop.
  */
 #include "agent/peers/survey.h"
 #include "agent/peers/vitals.h"
@@ -35,28 +35,33 @@ static void put_spread(struct text *out, const struct agent *agent, const struct
                            field_bool("HasOrigin", spread->has_origin)));
 }
 
-void overview_answer(struct session *session, uint64_t seq)
+static void answer(struct session *session, struct session_list *members)
 {
     struct agent *agent = session->agent;
-    struct text figures = {0}, members = {0}, records = {0}, spread = {0}, problems = {0};
+    struct text figures = {0}, records = {0}, spread = {0}, problems = {0};
     const struct spreading *newest = spreads_glance(agent);
-    vitals_want(agent);
     survey_json(agent, &problems);
     if (newest != NULL && !newest->cached.is_asking) {
         put_spread(&spread, agent, newest);
     }
     bool is_asking = (newest != NULL && newest->cached.is_asking) || vitals_is_asking(agent) || survey_is_asking(agent);
     uint32_t record_count = view_records(agent, FACE_RPC, bytes_of(NULL, 0), RECORDS, &records);
-    view_members(agent, FACE_RPC, &members);
     put_figures(&figures, agent);
-    session_answer(session, seq, FIELDS(field_bool("Asking", is_asking), field_encoded("Node", text_bytes(&figures)),
-                                        field_bin("Problems", text_bytes(&problems)),
-                                        field_encoded("Members", text_bytes(&members)),
-                                        field_array("Records", record_count, text_bytes(&records)),
-                                        spread.size == 0 ? field_none() : field_encoded("Spread", text_bytes(&spread))));
+    session_answer(session, members->seq,
+                   FIELDS(field_bool("Asking", is_asking), field_encoded("Node", text_bytes(&figures)),
+                          field_bin("Problems", text_bytes(&problems)),
+                          field_array("Members", members->rows.count, text_bytes(&members->body)),
+                          field_array("Records", record_count, text_bytes(&records)),
+                          spread.size == 0 ? field_none() : field_encoded("Spread", text_bytes(&spread))));
     text_deinit(&figures);
     text_deinit(&spread);
     text_deinit(&problems);
-    text_deinit(&members);
     text_deinit(&records);
+}
+
+void overview_answer(struct session *session, uint64_t seq)
+{
+    vitals_want(session->agent);
+    session->list = (struct session_list){view_members, answer, .seq = seq};
+    listing_add_members(&session->list.rows, session->agent);
 }

@@ -117,6 +117,7 @@ bool records_stop(struct session *session, uint64_t seq, struct hearsay_bytes bo
 void records_forget(struct session *session)
 {
     session->is_monitoring = false;
+    session_drop_list(session);
     while (session->subscriptions != NULL) {
         unsubscribe(session, session->subscriptions->seq);
     }

@@ -3,6 +3,7 @@
  * How requests answer a session. See session.h.
  */
 #include "agent/base/fields.h"
+#include "agent/base/turn_clock.h"
 #include "agent/rpc/session.h"
 
 void session_reply(struct session *session, uint64_t seq, const char *error)
@@ -21,6 +22,28 @@ void session_wake(struct session *session)
     if (session->wake != NULL) {
         session->wake(session);
     }
+}
+
+bool session_write_list(struct session *session)
+{
+    struct session_list *list = &session->list;
+    for (bool has_time = true; list->write != NULL && has_time; has_time = !slice_is_over(session->slice)) {
+        uint64_t begun = turn_clock();
+        list->write(session->agent, &list->rows, &list->body);
+        turn_clock_check(begun);
+        if (listing_is_over(&list->rows)) {
+            list->answer(session, list);
+            session_drop_list(session);
+        }
+    }
+    return list->write == NULL;
+}
+
+void session_drop_list(struct session *session)
+{
+    text_deinit(&session->list.rows.marks);
+    text_deinit(&session->list.body);
+    session->list = (struct session_list){.write = NULL};
 }
 
 struct op *session_op(struct session *session, uint64_t seq, op_done *done)

@@ -41,7 +41,7 @@ enum { KV_PUT, KV_DELETE };
 request_handler kv_write, kv_get, kv_list, kv_repair, kv_tune, kv_event_large;
 
 request_handler catalog_change, catalog_report, catalog_prune, catalog_list;
-/* What service-watch shares with service-list. */
+/* What service-watch shares with service-list. The second begins session->list. */
 bool catalog_read_query(struct hearsay_bytes body, struct catalog_query *query);
 void catalog_show(struct session *session, uint64_t seq, const struct catalog_query *query);
 

@@ -415,6 +415,7 @@ void server_close(struct server *server, bool at_once)
          * take the end for the answer. Nothing more is done for it. */
         bool is_theirs = !at_once && session_has_asked(&c->session, "leave");
         c->session.is_busy |= is_theirs;
+        session_drop_list(&c->session);
         c->is_ending = !is_theirs;
         if (at_once) {
             end(c);

@@ -152,12 +152,14 @@ void session_resume(struct session *session)
         return; /* the loop below goes on by itself */
     }
     session->is_running = true;
-    session->has_more = false;
-    for (unsigned count = 0; !session->is_closing && !session->is_busy && !session->is_paused && session->input.size > 0; count++) {
+    session->has_more = session->list.write != NULL && (slice_is_over(session->slice) || !session_write_list(session));
+    for (unsigned count = 0;
+         !session->has_more && !session->is_closing && !session->is_busy && !session->is_paused && session->input.size > 0; count++) {
         session->has_more = count == SESSION_AT_ONCE || session->output.size >= SESSION_ANSWER_BYTES || slice_is_over(session->slice);
         if (session->has_more || !handle_one(session)) {
             break;
         }
+        session->has_more = !session_write_list(session);
     }
     session->is_running = false;
     if (session->input.size == 0 || session->is_closing) {

@@ -32,6 +32,17 @@ struct subscription {
     struct watch watch;   /* of the others */
 };
 
+struct session;
+
+/* A long answer. MessagePack puts the length first, so it is sent when its last slice is written. */
+struct session_list {
+    listing_writer *write; /* NULL = there is none */
+    void (*answer)(struct session *session, struct session_list *list);
+    uint64_t seq;
+    struct listing rows;
+    struct text body;
+};
+
 struct session {
     struct agent *agent;
     void *owner;
@@ -56,6 +67,7 @@ struct session {
     bool has_untold; /* a watch has more to tell than fits into the output or the slice */
     bool is_closing; /* send what is in output, then close */
     bool is_refused; /* there is no place: it is told so, and ends */
+    struct session_list list; /* until it is answered, no request is begun and no watch is told */
     struct subscription *subscriptions;
     uint32_t subscription_count, watch_count; /* of events; of the others */
     struct log_reader monitor;
@@ -87,6 +99,9 @@ static inline const char *session_string(struct session *session, struct hearsay
 }
 /* Tells the owner that output was appended. */
 void session_wake(struct session *session);
+/* Writes slices of session->list while there is time, and answers after the last. Returns whether none is left. */
+bool session_write_list(struct session *session);
+void session_drop_list(struct session *session);
 /* Was this the last request? */
 static inline bool session_has_asked(const struct session *session, const char *command)
 {

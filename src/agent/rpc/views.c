@@ -69,19 +69,27 @@ static bool matches(const struct member_filter *filter, const struct hearsay_mem
     return true;
 }
 
+static void write_members(const struct agent *agent, struct listing *rows, struct text *out)
+{
+    for (struct row row; listing_next(agent, rows, &row);) {
+        views_put_member(out, &row.member);
+    }
+}
+
+static void answer_members(struct session *session, struct session_list *list)
+{
+    session_answer(session, list->seq, FIELDS(field_array("Members", list->rows.count, text_bytes(&list->body))));
+}
+
 static void list_members(struct session *session, uint64_t seq, const struct member_filter *filter)
 {
-    struct text items = {0};
     struct hearsay_member member;
-    uint32_t count = 0;
+    session->list = (struct session_list){write_members, answer_members, .seq = seq};
     for (size_t position = 0; hearsay_next_member(session->agent->node, &position, &member);) {
         if (member.status != HEARSAY_NONE && matches(filter, &member)) {
-            views_put_member(&items, &member);
-            count++;
+            listing_add(&session->list.rows, member.name, NULL);
         }
     }
-    session_answer(session, seq, FIELDS(field_array("Members", count, text_bytes(&items))));
-    text_deinit(&items);
 }
 
 static bool read_filter(struct member_filter *filter, struct hearsay_bytes body)

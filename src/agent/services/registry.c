@@ -296,22 +296,16 @@ static void put_check(const struct registry *r, const struct check *check, struc
                          field_text("output", bytes_of(check->output, check->output_size))));
 }
 
-void registry_json(const struct registry *r, struct text *out)
+void registry_json(const struct own *own, struct text *out)
 {
-    json_open(out, NULL);
-    json_key(out, "services", "[");
-    for (const struct own *own = r->first; own != NULL; own = own->next) {
+    json_open(out, FIELDS(field_str("id", own->d.id), field_str("name", own->d.name),
+                          field_str("state", hearsay_service_state_text(registry_state(own))),
+                          field_str("from", own->is_configured ? "configuration" : "request"),
+                          field_str_if_any("maintenance", registry_reason(own))));
+    json_key(out, "checks", "[");
+    for (size_t i = 0; i < own->d.check_count; i++) {
         json_next(out, "");
-        json_open(out, FIELDS(field_str("id", own->d.id), field_str("name", own->d.name),
-                              field_str("state", hearsay_service_state_text(registry_state(own))),
-                              field_str("from", own->is_configured ? "configuration" : "request"),
-                              field_str_if_any("maintenance", registry_reason(own))));
-        json_key(out, "checks", "[");
-        for (size_t i = 0; i < own->d.check_count; i++) {
-            json_next(out, "");
-            put_check(r, own->checks[i], out);
-        }
-        text_puts(out, "]}");
+        put_check(own->registry, own->checks[i], out);
     }
     text_puts(out, "]}");
 }

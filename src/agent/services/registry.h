@@ -57,7 +57,7 @@ void registry_sync(struct registry *r, agent_kept kept, void *user);
 /* check "": the only heartbeat it has. */
 const char *registry_report(struct registry *r, const char *id, const char *check, enum hearsay_service_state state,
                             struct hearsay_bytes output);
-/* {"services":[{…,"checks":[…]}]}: with everything that is known here only. */
-void registry_json(const struct registry *r, struct text *out);
+/* {…,"checks":[…]}: with everything that is known here only. */
+void registry_json(const struct own *own, struct text *out);
 
 #endif

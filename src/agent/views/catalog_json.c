@@ -12,12 +12,11 @@
 struct writing {
     const struct agent *agent;
     const struct catalog_query *query;
+    struct listing *rows;
     struct text *out;
-    hearsay_services_visit visit; /* NULL = instances are written */
-    void *context;
 };
 
-void catalog_json_instance(const struct agent *agent, const struct hearsay_service *service, struct text *out)
+static void put_instance(const struct agent *agent, const struct hearsay_service *service, struct text *out)
 {
     struct extras extras;
     struct hearsay_service_detail detail = instances_detail(agent, service);
@@ -34,14 +33,20 @@ void catalog_json_instance(const struct agent *agent, const struct hearsay_servi
     text_puts(out, "}");
 }
 
-static bool put_instance(void *context, const struct hearsay_service *service)
+void catalog_json_slice(const struct agent *agent, struct listing *rows, struct text *out)
+{
+    for (struct row row; listing_next(agent, rows, &row);) {
+        put_instance(agent, &row.service, out);
+    }
+}
+
+static bool add_instance(void *context, const struct hearsay_service *service)
 {
     struct writing *w = context;
-    bool is_wanted = ops_wants_instance(w->query, service);
-    if (is_wanted && w->visit == NULL) {
-        catalog_json_instance(w->agent, service, w->out);
+    if (ops_wants_instance(w->query, service)) {
+        listing_add(w->rows, service->node, service);
     }
-    return !is_wanted || w->visit == NULL || w->visit(w->context, service);
+    return true;
 }
 
 static int by_name(const void *a, const void *b)
@@ -49,10 +54,10 @@ static int by_name(const void *a, const void *b)
     return instances_compare(((const struct hearsay_services_name *)a)->name, ((const struct hearsay_services_name *)b)->name);
 }
 
-static void put_instances(struct writing *w, struct hearsay_bytes name)
+static void add_instances(struct writing *w, struct hearsay_bytes name)
 {
     struct hearsay_services_query q = {.name = name, .tag = w->query->tag, .is_healthy_only = w->query->is_healthy_only};
-    (void)hearsay_services_find(w->agent->catalog, hearsay_uv_now(w->agent->uv), &q, put_instance, w);
+    (void)hearsay_services_find(w->agent->catalog, hearsay_uv_now(w->agent->uv), &q, add_instance, w);
 }
 
 static bool count_warning(void *count, const struct hearsay_service *service)
@@ -88,16 +93,15 @@ static void put_all(struct writing *w)
         if (!ops_wants_instances(w->query)) {
             put_name(w, &names[i]);
         } else if (!w->query->is_unhealthy_only || names[i].healthy < names[i].instances) {
-            put_instances(w, names[i].name);
+            add_instances(w, names[i].name);
         }
     }
     free(names);
 }
 
-void catalog_json_begin(const struct agent *agent, const struct catalog_query *query, struct text *out, hearsay_services_visit visit,
-                        void *context)
+void catalog_json_begin(const struct agent *agent, const struct catalog_query *query, struct listing *rows, struct text *out)
 {
-    struct writing writing = {agent, query, out, visit, context};
+    struct writing writing = {agent, query, rows, out};
     const char *gap = ops_gap(agent, NEED_ALL_ENTRIES);
     json_open(out, FIELDS(field_uint("index", ops_catalog_index(agent, query->name)), FIELD_IF(gap != NULL, field_bool("complete", false)),
                           field_str_if_any("warning", gap)));
@@ -105,12 +109,6 @@ void catalog_json_begin(const struct agent *agent, const struct catalog_query *q
     if (query->name.size == 0) {
         put_all(&writing);
     } else {
-        put_instances(&writing, query->name);
+        add_instances(&writing, query->name);
     }
-}
-
-void catalog_json(const struct agent *agent, const struct catalog_query *query, struct text *out)
-{
-    catalog_json_begin(agent, query, out, NULL, NULL);
-    text_puts(out, CATALOG_JSON_END);
 }

@@ -9,9 +9,22 @@
 #include "agent/peers/documents.h"
 #include "common/rpc/json.h"
 
+/* All pages of a document show one moment, so its list is written at once. */
+static void write_list(const struct agent *agent, struct listing *rows, listing_writer *write, const char *end, struct text *out)
+{
+    while (!listing_is_over(rows)) {
+        write(agent, rows, out);
+    }
+    text_puts(out, end);
+    text_deinit(&rows->marks);
+}
+
 static void write_members(void *agent, struct text *out)
 {
-    view_json(agent, view_members, out);
+    struct listing rows = {0};
+    listing_add_members(&rows, agent);
+    text_puts(out, "[");
+    write_list(agent, &rows, view_members_json, VIEW_MEMBERS_END, out);
 }
 
 static void write_status(void *agent, struct text *out)
@@ -33,7 +46,9 @@ static void write_metrics(void *agent, struct text *out)
 static void write_services(void *part, struct text *out)
 {
     const struct agent *agent = part;
-    catalog_json(agent, &(struct catalog_query){.node = bytes_of_string(agent->name)}, out);
+    struct listing rows = {0};
+    catalog_json_begin(agent, &(struct catalog_query){.node = bytes_of_string(agent->name)}, &rows, out);
+    write_list(agent, &rows, catalog_json_slice, CATALOG_JSON_END, out);
 }
 
 /* Debug lines stay here: they may quote what scripts printed. */

@@ -117,20 +117,32 @@ static void put_member(const struct agent *agent, enum face face, const struct h
                       is_heard ? FOR_RPC(field_uint("ScoreAge", age_ms)) : field_none()));
 }
 
-void view_members(const struct agent *agent, enum face face, struct text *out)
+static void put_members(const struct agent *agent, enum face face, struct listing *rows, struct text *out)
 {
     struct hearsay_coordinate own;
-    struct hearsay_member m;
     bool is_placed = hearsay_get_coordinate(agent->node, agent->name, &own);
     struct intents intents;
     find_intents(agent, &intents);
-    size_t head = out->size;
-    uint32_t count = 0;
-    text_put(out, "\xdd\0\0\0\0", 5); /* array 32 */
-    for (size_t position = 0; hearsay_next_member(agent->node, &position, &m); count++) {
-        put_member(agent, face, is_placed ? &own : NULL, &m, status_age_ms(agent, &intents, &m), out);
+    for (struct row row; listing_next(agent, rows, &row);) {
+        put_member(agent, face, is_placed ? &own : NULL, &row.member, status_age_ms(agent, &intents, &row.member), out);
     }
-    bytes_put_u32((uint8_t *)out->data + head + 1, count);
+}
+
+void view_members(const struct agent *agent, struct listing *rows, struct text *out)
+{
+    put_members(agent, FACE_RPC, rows, out);
+}
+
+void view_members_json(const struct agent *agent, struct listing *rows, struct text *out)
+{
+    struct text encoded = {0};
+    put_members(agent, FACE_HTTP, rows, &encoded);
+    for (struct reader r = reader_of(text_bytes(&encoded)); reader_left(&r) > 0; msgpack_skip(&r)) {
+        json_next(out, "\n");
+        json_from_msgpack(out, bytes_of(r.at, reader_left(&r)));
+        out->size--; /* its newline */
+    }
+    text_deinit(&encoded);
 }
 
 /* ---- figures ---- */

@@ -18,20 +18,20 @@ enum face { FACE_RPC, FACE_HTTP };
 
 /* Appends one value in msgpack. */
 typedef void view(const struct agent *agent, enum face face, struct text *out);
-view view_members, view_status, view_store, view_store_figures;
+view view_status, view_store, view_store_figures;
 void view_json(const struct agent *agent, view *write, struct text *out);
 
 /* Appends the flight recorder's records about this member, or about all if name is empty: the newest `most`. Returns their number. */
 uint32_t view_records(const struct agent *agent, enum face face, struct hearsay_bytes name, size_t most, struct text *out);
 /* Appends a spread that is over, in msgpack. */
 void view_spread(const struct spreading *s, enum face face, struct text *out);
-/* {"index":…,"services":[…]}, for RPC too. */
-void catalog_json(const struct agent *agent, const struct catalog_query *query, struct text *out);
-/* The same in parts. The beginning hands the instances to visit instead of writing them. */
+/* Members as items of an array: in msgpack for RPC, and in JSON. */
+listing_writer view_members, view_members_json;
+#define VIEW_MEMBERS_END "]\n"
+/* Begins {"index":…,"services":[…]}, for RPC too. Instances go to rows, and catalog_json_slice writes them. */
+void catalog_json_begin(const struct agent *agent, const struct catalog_query *query, struct listing *rows, struct text *out);
+listing_writer catalog_json_slice;
 #define CATALOG_JSON_END "]}\n"
-void catalog_json_begin(const struct agent *agent, const struct catalog_query *query, struct text *out, hearsay_services_visit visit,
-                        void *context);
-void catalog_json_instance(const struct agent *agent, const struct hearsay_service *service, struct text *out);
 /* prometheus.c: Prometheus' text format. accept is the request's header, by which scrapers are known. */
 void view_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out);
 

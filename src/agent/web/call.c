@@ -128,6 +128,19 @@ bool call_has_fault(struct call *call)
     return call->fault != NULL && call_refuses(call, OP_ERROR(OP_INVALID, call->fault));
 }
 
+bool call_lacks_room(struct call *call, size_t bytes)
+{
+    return bytes > call->request->room && call_refuses(call, OP_ERROR(OP_UNAVAILABLE, HTTP_CROWDED));
+}
+
+bool call_lacks_room_for_page(struct call *call, struct page page)
+{
+    struct hearsay_entry entry;
+    while (call->request->room != SIZE_MAX && page.bytes <= call->request->room && ops_next_entry(call->agent, &page, &entry)) {
+    }
+    return call_lacks_room(call, page.bytes);
+}
+
 /* ---- operations ---- */
 
 static void on_done(const struct op *op, struct op_result result)

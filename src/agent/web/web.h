@@ -36,22 +36,14 @@ struct call {
     struct text body;
 };
 
-/* An instance, or with an empty service.name a node alone. */
-struct row {
-    struct hearsay_member member;
-    struct hearsay_service service;
-    double distance;
-    struct own *own; /* instead of the others, in a list of this agent's registry */
-};
-
 typedef void row_writer(struct call *call, const struct row *row);
 
 struct web_list {
+    listing_writer *write; /* or */
     row_writer *put;
     const char *end; /* the text behind the last row */
-    struct text rest;
-    size_t sent;
-    char last;
+    struct listing rows;
+    char last; /* of what was sent */
 };
 
 typedef void web_route(struct call *call);
@@ -175,6 +167,9 @@ void call_fail(struct call *call, int status, const char *format, ...) __attribu
 /* These answer and return true if there is an error. */
 bool call_refuses(struct call *call, struct op_result result);
 bool call_has_fault(struct call *call);
+/* The same if slow clients hold so much that there is no room for an answer of about so many bytes, or for this page. */
+bool call_lacks_room(struct call *call, size_t bytes);
+bool call_lacks_room_for_page(struct call *call, struct page page);
 /* Begins a request for an operation. reply writes the answer, now or later. The route does not run again. */
 struct op *call_op(struct call *call, web_reply *reply);
 /* If the request has an operation: takes its answer, or lets the request wait. */
@@ -222,12 +217,10 @@ bool web_read_waits(struct call *call, const struct web_read *read);
 
 /* ---- web_list.c: long lists go in slices ---- */
 
-#define WEB_SLICE_ROWS 256
-
-/* The node "" stands for the registry. */
-void web_list_add(struct web_list *list, const char *node, const struct hearsay_service *service);
 /* Answers with call->body, which ends within the open list, and then with the rows. Takes the list over. */
 void web_list_give(struct call *call, struct web_list *list);
+/* Appends the next slice of talk->list to web->chunk, and its end after the last. */
+void web_list_put(struct web *web, struct web_talk *talk);
 
 /* ---- the routes of our own API ---- */
 

@@ -103,8 +103,8 @@ static void answer_one(struct call *call, const struct kv_request *r)
     struct op_result result = ops_get(call->agent, r->key, call_argument(call, "index") != NULL ? NEED_MOST_ENTRIES : NEED_ALL_ENTRIES, &entry);
     if (result.code == OP_NOT_KNOWN_YET) {
         call_fail(call, 503, KV_INCOMPLETE, result.text);
-    } else if (result.code != OP_OK) {
-        (void)call_refuses(call, result);
+    } else if (call_refuses(call, result) || call_lacks_room(call, entry.value.size)) {
+        return;
     } else if (r->is_raw) {
         text_put(&call->body, entry.value.data, entry.value.size);
         call->answer->type = "application/octet-stream";
@@ -133,6 +133,8 @@ static void answer_list(struct call *call, const struct kv_request *r)
     struct hearsay_entry entry;
     if (gap != NULL) {
         call_fail(call, 503, "%s: ask another agent, or add &partial to list what is here", gap);
+    }
+    if (gap != NULL || call_lacks_room_for_page(call, page)) {
         return;
     }
     json_open(&call->body, FIELDS(field_uint("index", ops_newest_change(call->agent))));

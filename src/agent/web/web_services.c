@@ -30,30 +30,27 @@ static uint64_t digest_result(struct call *call, const void *query)
     return ops_catalog_digest(call->agent, query);
 }
 
+/* A long result takes several chunks. */
 static enum http_next next_result(struct web *web, struct web_talk *talk)
 {
-    if (ops_watch_next(web->agent, &talk->watch, NULL) == WATCH_NOTHING) {
-        return HTTP_NOTHING;
+    struct listing *rows = &talk->list.rows;
+    size_t begun = 0;
+    if (listing_is_over(rows)) {
+        text_deinit(&rows->marks);
+        talk->list = (struct web_list){.write = catalog_json_slice, .end = CATALOG_JSON_END};
+        if (ops_watch_next(web->agent, &talk->watch, NULL) == WATCH_NOTHING) {
+            return HTTP_NOTHING;
+        }
+        text_printf(&web->chunk, "id: %llu\ndata: ", (unsigned long long)talk->watch.number);
+        begun = web->chunk.size;
+        catalog_json_begin(web->agent, &talk->watch.query, rows, &web->chunk);
     }
-    text_printf(&web->chunk, "id: %llu\ndata: ", (unsigned long long)talk->watch.number);
-    size_t begun = web->chunk.size;
-    catalog_json(web->agent, &talk->watch.query, &web->chunk);
+    web_list_put(web, talk);
     for (char *at = web->chunk.data + begun; (at = strchr(at, '\n')) != NULL;) { /* an event's data is one line */
         *at = ' ';
     }
-    text_puts(&web->chunk, "\n\n");
+    text_puts(&web->chunk, listing_is_over(rows) ? "\n\n" : "");
     return HTTP_CHUNK;
-}
-
-static bool add_instance(void *list, const struct hearsay_service *service)
-{
-    web_list_add(list, service->node, service);
-    return true;
-}
-
-static void put_instance(struct call *call, const struct row *row)
-{
-    catalog_json_instance(call->agent, &row->service, &call->body);
 }
 
 void web_services(struct call *call)
@@ -70,8 +67,8 @@ void web_services(struct call *call)
             ops_watch_services(&talk->watch, &query);
         }
     } else if (!web_read_waits(call, &read)) {
-        struct web_list list = {.put = put_instance, .end = CATALOG_JSON_END};
-        catalog_json_begin(call->agent, &query, &call->body, add_instance, &list);
+        struct web_list list = {.write = catalog_json_slice, .end = CATALOG_JSON_END};
+        catalog_json_begin(call->agent, &query, &list.rows, &call->body);
         web_list_give(call, &list);
     }
 }

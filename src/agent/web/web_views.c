@@ -38,8 +38,10 @@ void web_answer_members(struct call *call)
     if (call_argument(call, "health") != NULL) {
         vitals_want(call->agent);
     }
-    view_json(call->agent, view_members, &call->body);
-    call_give(call);
+    struct web_list list = {.write = view_members_json, .end = VIEW_MEMBERS_END};
+    listing_add_members(&list.rows, call->agent);
+    text_puts(&call->body, "[");
+    web_list_give(call, &list);
 }
 
 void web_answer_status(struct call *call)
