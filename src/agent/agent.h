@@ -33,7 +33,8 @@ struct agent_store {
     const char *path; /* NULL = in memory */
     char fault[400];  /* why the last batch could not be written; empty if it was */
     bool is_disk_full;
-    struct kv_writers *writers; /* NULL until somebody asks */
+    struct text writers, writer_names; /* of views/kv_write.c */
+    uint64_t writers_read_at;
 };
 
 enum agent_state { AGENT_IS_RUNNING, AGENT_IS_LEAVING, AGENT_IS_STOPPING };

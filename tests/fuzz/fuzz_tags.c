@@ -5,7 +5,7 @@
  */
 #include "fuzz.h"
 
-#include "agent/base/pattern.h"
+#include "agent/base/fields.h"
 #include "agent/config/config.h"
 #include "core/base/base64.h"
 
@@ -58,7 +58,6 @@ static void check_node(const struct taglist *tags, const char *string, size_t si
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct config config;
-    struct pattern pattern = {.expression = NULL};
     char error[500];
     uint8_t bytes[64];
     if (size < 1) {
@@ -82,9 +81,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     string = must(strndup((const char *)data + 1, size - 1));
     int count = base64_decode(bytes_of_string(string), bytes, sizeof bytes);
     FUZZ_CHECK(count >= -1 && count <= (int)sizeof bytes);
-    if (pattern_set(&pattern, bytes_of_string(string), true)) {
-        (void)pattern_matches(&pattern, bytes_of_string("web-17"));
-        pattern_free(&pattern);
+    struct expression *pattern = fields_pattern(bytes_of_string(string));
+    if (pattern != NULL) {
+        (void)expression_matches(pattern, bytes_of_string("web-17"));
+        expression_destroy(pattern);
     }
     check_json(string);
     check_node(&config.tags, string, length);

@@ -6,6 +6,7 @@
 #define HEARSAY_AGENT_FIELDS_H
 
 #include "agent/base/lists.h"
+#include "common/expression.h"
 #include "common/rpc/json.h"
 #include "core/wire/msgpack.h"
 
@@ -27,6 +28,9 @@ static inline struct field field_payload(const char *name, struct hearsay_bytes 
 /* Reads a list of strings, or a map of them. False if it makes no sense or has `most` or more. */
 bool fields_read_words(struct reader r, struct words *words, size_t most);
 bool fields_read_tags(struct reader r, struct taglist *tags, size_t most);
+
+/* A regular expression by which a client filters members. NULL if it is refused, as expression.h says. */
+struct expression *fields_pattern(struct hearsay_bytes text);
 
 /* Appends a map. */
 void fields_put(struct text *out, const struct field *fields);

@@ -101,13 +101,9 @@ bool places_parse(const char *text, struct hearsay_address *address)
 
 bool places_can_write(const char *name)
 {
-    if (name[0] == '\0') {
-        return false;
+    const char *at = name;
+    while ((unsigned char)*at >= 0x20) {
+        at++;
     }
-    for (; *name != '\0'; name++) {
-        if ((unsigned char)*name < 0x20) {
-            return false;
-        }
-    }
-    return true;
+    return at != name && *at == '\0';
 }

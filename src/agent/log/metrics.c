@@ -232,11 +232,6 @@ static void count(struct metrics *m, const char *name, uint64_t value)
     }
 }
 
-static void sample(struct metrics *m, const char *name, double value)
-{
-    put_line(m, false, name, "", value, "ms");
-}
-
 /* ---- events ---- */
 
 static uint64_t hash_of(const char *name)
@@ -316,10 +311,10 @@ static void put_changes(struct metrics *m, const struct hearsay_node *node, uint
     if (stats.health_score != m->score_before) {
         put_line(m, true, "memberlist.health.score", "", stats.health_score, "g");
     }
-    sample(m, "memberlist.queue.broadcasts", stats.member_queue);
-    sample(m, "serf.queue.Intent", stats.intent_queue);
-    sample(m, "serf.queue.Event", stats.event_queue);
-    sample(m, "serf.queue.Query", stats.query_queue);
+    put_line(m, false, "memberlist.queue.broadcasts", "", stats.member_queue, "ms");
+    put_line(m, false, "serf.queue.Intent", "", stats.intent_queue, "ms");
+    put_line(m, false, "serf.queue.Event", "", stats.event_queue, "ms");
+    put_line(m, false, "serf.queue.Query", "", stats.query_queue, "ms");
     m->before = now;
     m->accepted_before = accepted;
     m->commands_before = commands;

@@ -12,11 +12,7 @@
 /* Of those who are only part of an agent. */
 static bool has_none(struct session *session, uint64_t seq)
 {
-    bool is_none = session->agent->registry == NULL;
-    if (is_none) {
-        session_reply(session, seq, "services are not kept here");
-    }
-    return is_none;
+    return session->agent->registry == NULL && session_refuses(session, seq, OP_ERROR(OP_UNAVAILABLE, "services are not kept here"));
 }
 
 static void end_change(const struct op *op, struct op_result result)
@@ -91,13 +87,10 @@ void catalog_show(struct session *session, uint64_t seq, const struct catalog_qu
 bool catalog_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     struct catalog_query query;
-    const char *error = ops_check_catalog(session->agent).text;
     if (!catalog_read_query(body, &query)) {
         return false;
     }
-    if (error[0] != '\0') {
-        session_reply(session, seq, error);
-    } else {
+    if (!session_refuses(session, seq, ops_check_catalog(session->agent))) {
         catalog_show(session, seq, &query);
     }
     return true;

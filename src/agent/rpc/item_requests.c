@@ -281,9 +281,3 @@ bool item_requests_retry(struct session *session, uint64_t seq, struct hearsay_b
     }
     return true;
 }
-
-void item_requests_open(struct agent *agent)
-{
-    spool_open(agent);
-    agent_listen(agent, EVENT(HEARSAY_ITEM), records_item, agent);
-}

@@ -33,11 +33,9 @@ struct key_round {
 static void put_str(struct text *out, const char *string)
 {
     size_t size = strlen(string);
-    uint8_t *room = must(malloc(size + 8));
-    struct writer w = writer_of(room, size + 8);
+    struct writer w = writer_of(text_extend(out, size + 8), size + 8);
     msgpack_put_str(&w, bytes_of(string, size));
-    text_put(out, room, w.size);
-    free(room);
+    out->size -= size + 8 - w.size;
 }
 
 /* The answer of a round that is over, or was never begun. Keys is nil unless members were asked for it. Serf's answers have no NotKept. */

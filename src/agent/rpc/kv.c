@@ -55,11 +55,7 @@ bool kv_write(struct session *session, uint64_t seq, struct hearsay_bytes body)
 
 static bool is_off(struct session *session, uint64_t seq)
 {
-    const char *error = ops_check_store(session->agent, NEED_NOTHING).text;
-    if (error[0] != '\0') {
-        session_reply(session, seq, error);
-    }
-    return error[0] != '\0';
+    return session_refuses(session, seq, ops_check_store(session->agent, NEED_NOTHING));
 }
 
 bool kv_get(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -142,7 +138,9 @@ bool kv_tune(struct session *session, uint64_t seq, struct hearsay_bytes body)
         err = hearsay_uv_store_tune(s->uv, mode, store.fanout, store.interval_ms);
     }
     if (err == HEARSAY_OK) {
-        s->store = store;
+        s->store.mode = store.mode;
+        s->store.fanout = store.fanout;
+        s->store.interval_ms = store.interval_ms;
         session_answer(session, seq, FIELDS(field_uint("Mode", store.mode), field_uint("Fanout", store.fanout),
                                             field_uint("Interval", store.interval_ms), field_bool("Eager", store.is_eager)));
     } else if (!is_off(session, seq)) {

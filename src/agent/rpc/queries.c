@@ -63,32 +63,6 @@ static void hear(struct agent *agent, struct query *query, const struct hearsay_
     }
 }
 
-/* What a client asks, read from its request. */
-struct wish {
-    struct hearsay_question question;
-    struct words nodes;
-    struct taglist tags;
-};
-
-static bool read_wish(struct session *session, struct wish *wish, struct hearsay_bytes body)
-{
-    struct hearsay_question *q = &wish->question;
-    struct hearsay_bytes name = {NULL, 0};
-    struct reader nodes = FIELD_MISSING, tags = FIELD_MISSING;
-    int64_t timeout_ns = 0;
-    bool is_read =
-        BODY_READ(body, INTO("Name", &name), INTO("Payload", &q->payload), INTO("FilterNodes", &nodes), INTO("FilterTags", &tags),
-                  INTO("RequestAck", &q->wants_acks), INTO("RelayFactor", &q->relay_factor), INTO("Timeout", &timeout_ns)) &&
-        fields_read_words(nodes, &wish->nodes, FILTERS_MAX) && fields_read_tags(tags, &wish->tags, FILTERS_MAX);
-    q->timeout_us = timeout_ns <= 0 ? 0 : ((uint64_t)timeout_ns + 999) / 1000;
-    q->name = session_string(session, name);
-    q->nodes = (const char *const *)wish->nodes.at;
-    q->node_count = wish->nodes.count;
-    q->tags = wish->tags.at;
-    q->tag_count = wish->tags.count;
-    return is_read;
-}
-
 static const char *query_error(hearsay_err err, uint32_t limit, char room[100])
 {
     if (err == HEARSAY_ERR_RESERVED) {
@@ -123,13 +97,27 @@ static void ask(struct session *session, uint64_t seq, const struct hearsay_ques
 
 bool session_query(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
-    struct wish wish = {.nodes.count = 0};
-    bool is_read = read_wish(session, &wish, body);
+    struct hearsay_question q = {.name = NULL};
+    struct hearsay_bytes name = {NULL, 0};
+    struct reader node_list = FIELD_MISSING, tag_map = FIELD_MISSING;
+    struct words nodes = {0};
+    struct taglist tags = {0};
+    int64_t timeout_ns = 0;
+    bool is_read =
+        BODY_READ(body, INTO("Name", &name), INTO("Payload", &q.payload), INTO("FilterNodes", &node_list), INTO("FilterTags", &tag_map),
+                  INTO("RequestAck", &q.wants_acks), INTO("RelayFactor", &q.relay_factor), INTO("Timeout", &timeout_ns)) &&
+        fields_read_words(node_list, &nodes, FILTERS_MAX) && fields_read_tags(tag_map, &tags, FILTERS_MAX);
     if (is_read) {
-        ask(session, seq, &wish.question);
+        q.timeout_us = timeout_ns <= 0 ? 0 : ((uint64_t)timeout_ns + 999) / 1000;
+        q.name = session_string(session, name);
+        q.nodes = (const char *const *)nodes.at;
+        q.node_count = nodes.count;
+        q.tags = tags.at;
+        q.tag_count = tags.count;
+        ask(session, seq, &q);
     }
-    lists_free_words(&wish.nodes);
-    lists_free_tags(&wish.tags);
+    lists_free_words(&nodes);
+    lists_free_tags(&tags);
     return is_read;
 }
 
@@ -203,9 +191,5 @@ bool session_respond(struct session *session, uint64_t seq, struct hearsay_bytes
 
 void session_forget_offers(struct session *session)
 {
-    while (session->offers != NULL) {
-        struct offer *gone = session->offers;
-        session->offers = gone->next;
-        free(gone);
-    }
+    forget_old(session, UINT64_MAX);
 }

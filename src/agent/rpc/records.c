@@ -77,26 +77,22 @@ bool records_monitor(struct session *session, uint64_t seq, struct hearsay_bytes
     if (!BODY_READ(body, INTO("LogLevel", &name))) {
         return false;
     }
-    size_t size = name.size < sizeof word ? name.size : sizeof word - 1;
-    bytes_copy(word, name.data, size);
-    word[size] = '\0';
+    snprintf(word, sizeof word, "%s", session_string(session, name));
     for (char *p = word; *p != '\0'; p++) {
         *p = (char)toupper((unsigned char)*p);
     }
     if (!log_parse_level(word, &least)) {
         snprintf(error, sizeof error, "Unknown log level: %s", word);
         session_reply(session, seq, error);
-        return true;
-    }
-    if (session->is_monitoring) {
+    } else if (session->is_monitoring) {
         session_reply(session, seq, "Monitor already exists");
-        return true;
+    } else {
+        session_reply(session, seq, "");
+        session->monitor_seq = seq;
+        session->monitor = (struct log_reader){.least = least};
+        session->is_monitoring = true;
+        records_put_lines(session);
     }
-    session_reply(session, seq, "");
-    session->monitor_seq = seq;
-    session->monitor = (struct log_reader){.least = least};
-    session->is_monitoring = true;
-    records_put_lines(session);
     return true;
 }
 

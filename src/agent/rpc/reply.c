@@ -11,6 +11,14 @@ void session_reply(struct session *session, uint64_t seq, const char *error)
     fields_put(&session->output, FIELDS(field_text("Error", bytes_of(error, strnlen(error, 900))), field_uint("Seq", seq)));
 }
 
+bool session_refuses(struct session *session, uint64_t seq, struct op_result result)
+{
+    if (result.code != OP_OK) {
+        session_reply(session, seq, result.text);
+    }
+    return result.code != OP_OK;
+}
+
 void session_answer(struct session *session, uint64_t seq, const struct field *fields)
 {
     session_reply(session, seq, "");

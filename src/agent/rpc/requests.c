@@ -231,13 +231,15 @@ static void end_trusted_sessions(void *part)
 void requests_open(struct agent *agent)
 {
     agent_on(agent, AGENT_RPC_TOKEN_ENDED, end_trusted_sessions, agent);
-    item_requests_open(agent);
+    spool_open(agent);
+    agent_listen(agent, EVENT(HEARSAY_ITEM), records_item, agent);
     watching_open(agent);
 }
 
 void requests_deinit(struct agent *agent)
 {
-    kv_writers_deinit(agent);
+    text_deinit(&agent->store.writers);
+    text_deinit(&agent->store.writer_names);
     text_deinit(&agent->members);
     spool_deinit(agent);
 }

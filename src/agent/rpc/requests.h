@@ -66,7 +66,6 @@ void watching_tell(struct session *session);
 void watching_tell_all(void *part);
 
 request_handler item_requests_send, item_requests_withdraw, item_requests_retry;
-void item_requests_open(struct agent *agent);
 /* name is an item's name or id, or empty for the newest. False, without an answer, if it means no item or a newer event. */
 bool item_requests_spread(struct session *session, uint64_t seq, struct hearsay_bytes name);
 

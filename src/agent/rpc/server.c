@@ -36,8 +36,7 @@ struct sending {
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct connection *c = handle->data;
-    free(c);
+    free(handle->data);
 }
 
 static void on_turn(uv_idle_t *idle);
@@ -70,12 +69,9 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer);
 
 static void give_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 {
-    struct connection *c = handle->data;
-    (void)suggested;
-    if (c->server->room == NULL) {
-        c->server->room = malloc(READ_BYTES);
-    }
-    *buffer = uv_buf_init(c->server->room, c->server->room == NULL ? 0 : READ_BYTES);
+    static char room[READ_BYTES]; /* one for all: a session copies what it is fed */
+    (void)handle, (void)suggested;
+    *buffer = uv_buf_init(room, sizeof room);
 }
 
 /* Reads as long as somebody can use what comes. */
@@ -427,9 +423,5 @@ void server_close(struct server *server, bool at_once)
         server->has_turns = false;
         uv_close((uv_handle_t *)&server->turn, NULL);
         uv_close((uv_handle_t *)&server->reading, NULL);
-    }
-    if (at_once) {
-        free(server->room);
-        server->room = NULL;
     }
 }

@@ -25,7 +25,6 @@ struct server {
     struct connection *connections;
     uint32_t count;
     bool is_open, has_turns;
-    char *room; /* where reads land; one for all */
 };
 
 /* address is "host:port", numeric or localhost. bound gets what was opened. An agent without a token is only offered on loopback, unless it

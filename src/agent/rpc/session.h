@@ -90,6 +90,8 @@ void session_resume(struct session *session);
 bool session_follows(const struct session *session);
 /* Appends a response header to the output. */
 void session_reply(struct session *session, uint64_t seq, const char *error);
+/* Replies and returns true if there is an error. */
+bool session_refuses(struct session *session, uint64_t seq, struct op_result result);
 /* The header of a success, and what it brings. */
 void session_answer(struct session *session, uint64_t seq, const struct field *fields);
 /* A string of the request under way, with a NUL behind it. It lasts until the handler returns. */

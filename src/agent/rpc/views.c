@@ -2,7 +2,6 @@
  *
  * RPC requests that only look: members, stats, and hearsay's own why and health.
  */
-#include "agent/base/pattern.h"
 #include "agent/handlers/handlers.h"
 #include "agent/rpc/requests.h"
 #include "agent/views/view.h"
@@ -34,35 +33,35 @@ void views_put_member(struct text *out, const struct hearsay_member *member)
 
 #define TAG_FILTERS 64
 
+enum { BY_NAME, BY_STATUS, BY_TAG };
+
+/* A condition for the name, one for the status, and one for each tag. */
 struct member_filter {
-    struct pattern name, status;
     struct {
-        struct hearsay_bytes key; /* of the request */
-        struct pattern value;
-    } tags[TAG_FILTERS];
-    uint32_t tag_count;
+        struct hearsay_bytes tag;   /* of the request */
+        struct expression *pattern; /* NULL: everything matches */
+    } at[BY_TAG + TAG_FILTERS];
+    uint32_t count;
 };
 
-static bool tag_matches(const struct hearsay_member *member, struct hearsay_bytes wanted, const struct pattern *pattern)
+/* Empty if it has no such tag. */
+static struct hearsay_bytes tag_of(const struct hearsay_member *member, struct hearsay_bytes wanted)
 {
     struct hearsay_bytes key, value;
     for (size_t position = 0; hearsay_next_tag(member, &position, &key, &value);) {
         if (bytes_equal(key, wanted)) {
-            return pattern_matches(pattern, value);
+            return value;
         }
     }
-    return pattern_matches(pattern, (struct hearsay_bytes){NULL, 0});
+    return bytes_of(NULL, 0);
 }
 
 static bool matches(const struct member_filter *filter, const struct hearsay_member *member)
 {
-    const char *status = status_word(member->status);
-    if (!pattern_matches(&filter->name, bytes_of_string(member->name))
-        || !pattern_matches(&filter->status, bytes_of_string(status))) {
-        return false;
-    }
-    for (uint32_t i = 0; i < filter->tag_count; i++) {
-        if (!tag_matches(member, filter->tags[i].key, &filter->tags[i].value)) {
+    const char *words[] = {[BY_NAME] = member->name, [BY_STATUS] = status_word(member->status)};
+    for (uint32_t i = 0; i < filter->count; i++) {
+        struct hearsay_bytes subject = i < BY_TAG ? bytes_of_string(words[i]) : tag_of(member, filter->at[i].tag);
+        if (filter->at[i].pattern != NULL && !expression_matches(filter->at[i].pattern, subject)) {
             return false;
         }
     }
@@ -92,36 +91,37 @@ static void list_members(struct session *session, uint64_t seq, const struct mem
     }
 }
 
+/* An empty name or status is no condition. */
+static bool add_condition(struct member_filter *filter, struct hearsay_bytes tag, struct hearsay_bytes text)
+{
+    uint32_t i = filter->count++;
+    filter->at[i].tag = tag;
+    return (i < BY_TAG && text.size == 0) || (filter->at[i].pattern = fields_pattern(text)) != NULL;
+}
+
 static bool read_filter(struct member_filter *filter, struct hearsay_bytes body)
 {
-    struct hearsay_bytes name = {NULL, 0}, status = {NULL, 0};
+    struct hearsay_bytes none = {NULL, 0}, name = none, status = none;
     struct reader tags = FIELD_MISSING;
     bool is_fine = BODY_READ(body, INTO("Name", &name), INTO("Status", &status), INTO("Tags", &tags)) &&
-                   pattern_set(&filter->name, name, true) && pattern_set(&filter->status, status, true);
+                   add_condition(filter, none, name) && add_condition(filter, none, status);
     for (uint32_t n = msgpack_get_map(&tags); n > 0 && is_fine; n--) {
-        is_fine = filter->tag_count < TAG_FILTERS;
-        if (is_fine) {
-            filter->tags[filter->tag_count].key = msgpack_get_raw(&tags);
-            is_fine = pattern_set(&filter->tags[filter->tag_count].value, msgpack_get_raw(&tags), false) && !tags.is_bad;
-            filter->tag_count++;
-        }
+        struct hearsay_bytes tag = msgpack_get_raw(&tags);
+        is_fine = n <= TAG_FILTERS && add_condition(filter, tag, msgpack_get_raw(&tags)) && !tags.is_bad;
     }
     return is_fine && !tags.is_bad;
 }
 
 bool views_members(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
-    struct member_filter *filter = must(calloc(1, sizeof *filter));
-    bool is_fine = body.size == 0 || read_filter(filter, body); /* Serf closes the connection on a bad pattern, without an answer */
+    struct member_filter filter = {.count = 0};
+    bool is_fine = body.size == 0 || read_filter(&filter, body); /* Serf closes the connection on a bad pattern, without an answer */
     if (is_fine) {
-        list_members(session, seq, filter);
+        list_members(session, seq, &filter);
     }
-    pattern_free(&filter->name);
-    pattern_free(&filter->status);
-    for (uint32_t i = 0; i < filter->tag_count; i++) {
-        pattern_free(&filter->tags[i].value);
+    for (uint32_t i = 0; i < filter.count; i++) {
+        expression_destroy(filter.at[i].pattern);
     }
-    free(filter);
     return is_fine;
 }
 

@@ -81,16 +81,13 @@ static bool keep_output(struct check *check, struct hearsay_bytes output)
         output.size--;
         size = output.size < size ? output.size : size;
     }
-    if (check->output != NULL && size == check->output_size &&
-        (size == 0 || memcmp(check->output, output.data + (output.size - size), size) == 0)) {
+    struct hearsay_bytes last = bytes_of(size == 0 ? NULL : output.data + (output.size - size), size);
+    if (check->output != NULL && bytes_equal(last, bytes_of(check->output, check->output_size))) {
         return false;
     }
     free(check->output);
-    check->output = must(malloc(size + 1));
-    if (size > 0) {
-        memcpy(check->output, output.data + (output.size - size), size);
-    }
-    check->output[size] = '\0';
+    check->output = must(calloc(size + 1, 1));
+    bytes_copy(check->output, last.data, size);
     check->output_size = size;
     return true;
 }

@@ -104,17 +104,12 @@ void registry_drop(struct registry *r, struct own *own);
 
 /* registry_file.c: the content of services.json. */
 void registry_describe(void *registry, struct text *json);
-/* False with a line in error. */
+/* Reads the file and its journal. False with a line in error. */
 bool registry_restore(struct registry *r, char *error, size_t size);
-void registry_restore_result(struct registry *r, const json_t *result);
-/* A service as a client defined it; the configuration wins. False after a line in the log when it makes no sense. */
-bool registry_restore_service(struct registry *r, const json_t *service);
-
-/* registry_journal.c: notes one change. */
+/* Each notes one change. */
 void registry_keep_service(struct registry *r, const struct own *own);
 void registry_keep_removal(struct registry *r, const char *id);
 void registry_keep_maintenance(struct registry *r, const char *id, const char *reason);
-bool registry_journal_restore(struct registry *r, char *error, size_t size);
 
 /* registry_tidy.c */
 void registry_tidy_start(struct registry *r);

@@ -110,7 +110,7 @@ static bool restore(struct registry *r, const char *data_dir, char *error, size_
 {
     r->journal = (struct journal){.disk = r->agent->disk, .describe = registry_describe, .user = r};
     journal_open(&r->journal, data_dir, "services");
-    if (!registry_restore(r, error, size) || !registry_journal_restore(r, error, size)) {
+    if (!registry_restore(r, error, size)) {
         return false;
     }
     for (struct own *own = r->first; own != NULL; own = own->next) {

@@ -47,36 +47,26 @@ static bool is_seeded_by(const char *seed_path, const struct hearsay_key *key)
     return is_same;
 }
 
-static bool is_in(const struct ring *ring, const struct hearsay_key *key)
+/* ring->count if it is not there. */
+static size_t place_of(const struct ring *ring, const struct hearsay_key *key)
 {
-    for (size_t i = 0; i < ring->count; i++) {
-        if (ring->keys[i].size == key->size && memcmp(ring->keys[i].bytes, key->bytes, key->size) == 0) {
-            return true;
-        }
+    size_t i = 0;
+    while (i < ring->count && !bytes_equal(bytes_of(ring->keys[i].bytes, ring->keys[i].size), bytes_of(key->bytes, key->size))) {
+        i++;
     }
-    return false;
-}
-
-/* The given key is used from now on; of a full ring the last key goes. */
-static void put_first(struct ring *ring, const struct hearsay_key *key)
-{
-    struct ring fresh = {.keys = {*key}, .count = 1};
-    for (size_t i = 0; i < ring->count && fresh.count < HEARSAY_KEYS_MAX; i++) {
-        if (!is_in(&fresh, &ring->keys[i])) {
-            fresh.keys[fresh.count++] = ring->keys[i];
-        }
-    }
-    *ring = fresh;
-    explicit_bzero(&fresh, sizeof fresh);
+    return i;
 }
 
 static void seed(const char *path, const char *seed_path, struct ring *ring, const struct hearsay_key *key)
 {
     char line[SEED_BYTES + 1], error[400];
-    if (!is_in(ring, key)) { /* the host may have moved to another cluster, which must not get or accept the old keys */
-        ring->count = 0;
+    size_t place = place_of(ring, key);
+    if (place == ring->count) { /* the host may have moved to another cluster, which must not get or accept the old keys */
+        *ring = (struct ring){.count = 1};
+    } else {
+        memmove(ring->keys + 1, ring->keys, place * sizeof *key);
     }
-    put_first(ring, key);
+    ring->keys[0] = *key; /* it is used from now on */
     digest_of(key, line);
     if (!secret_write_keyring(path, ring->keys, ring->count, error, sizeof error) ||
         !disk_replace(seed_path, line, SEED_BYTES, 0600, true, error, sizeof error)) {
@@ -99,7 +89,7 @@ void persist_keyring_restore(const char *path, struct hearsay_options *options)
     }
     if (ring.count == 0 || !is_seeded_by(seed_path, &options->keys[0])) {
         seed(path, seed_path, &ring, &options->keys[0]);
-    } else if (!is_in(&ring, &options->keys[0])) {
+    } else if (place_of(&ring, &options->keys[0]) == ring.count) {
         log_put(LOG_INFO, "agent: the key that was given has been replaced by a rotation; the keys in %s are used", path);
     }
     memcpy(options->keys, ring.keys, sizeof ring.keys);

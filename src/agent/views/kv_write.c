@@ -9,13 +9,7 @@
 /* A version has only a hash of its writer's name, so we keep the members sorted by that hash. */
 struct kv_writer {
     uint64_t origin;
-    size_t name; /* offset in names */
-};
-
-struct kv_writers {
-    struct text list, names;
-    size_t count;
-    uint64_t read_at;
+    size_t name; /* offset in writer_names */
 };
 
 static int compare_origins(const void *a, const void *b)
@@ -24,53 +18,41 @@ static int compare_origins(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static void read_members(struct kv_writers *w, const struct agent *agent)
+static void read_members(struct agent_store *store, const struct agent *agent)
 {
     struct hearsay_member member;
-    text_clear(&w->list);
-    text_clear(&w->names);
-    w->count = 0;
-    for (size_t position = 0; hearsay_next_member(agent->node, &position, &member); w->count++) {
-        struct kv_writer writer = {hearsay_store_origin(agent->node, member.name), w->names.size};
-        text_put(&w->list, &writer, sizeof writer);
-        text_put(&w->names, member.name, strlen(member.name) + 1);
+    text_clear(&store->writers);
+    text_clear(&store->writer_names);
+    for (size_t position = 0; hearsay_next_member(agent->node, &position, &member);) {
+        struct kv_writer writer = {hearsay_store_origin(agent->node, member.name), store->writer_names.size};
+        text_put(&store->writers, &writer, sizeof writer);
+        text_put(&store->writer_names, member.name, strlen(member.name) + 1);
     }
-    if (w->count > 0) { /* an agent that has left can prune itself */
-        qsort(w->list.data, w->count, sizeof(struct kv_writer), compare_origins);
+    if (store->writers.size > 0) { /* an agent that has left can prune itself */
+        qsort(store->writers.data, store->writers.size / sizeof(struct kv_writer), sizeof(struct kv_writer), compare_origins);
     }
-    w->read_at = hearsay_uv_now(agent->uv);
+    store->writers_read_at = hearsay_uv_now(agent->uv);
 }
 
-static const char *look_up(const struct kv_writers *w, uint64_t origin)
+static const char *look_up(const struct agent_store *store, uint64_t origin)
 {
     const struct kv_writer wanted = {.origin = origin};
-    const struct kv_writer *found = w->count == 0 ? NULL : bsearch(&wanted, w->list.data, w->count, sizeof wanted, compare_origins);
-    return found == NULL ? NULL : w->names.data + found->name;
+    size_t count = store->writers.size / sizeof wanted;
+    const struct kv_writer *found = count == 0 ? NULL : bsearch(&wanted, store->writers.data, count, sizeof wanted, compare_origins);
+    return found == NULL ? NULL : store->writer_names.data + found->name;
 }
 
 /* The name is valid until the next call. NULL if no known member wrote it. */
 static const char *find_writer(struct agent *agent, const struct hearsay_entry *entry)
 {
-    if (agent->store.writers == NULL) {
-        agent->store.writers = must(calloc(1, sizeof *agent->store.writers));
-    }
-    struct kv_writers *w = agent->store.writers;
-    const char *name = look_up(w, entry->version.origin);
-    if (name != NULL || hearsay_uv_now(agent->uv) - w->read_at < w->count * REST_US_PER_MEMBER) {
+    struct agent_store *store = &agent->store;
+    const char *name = look_up(store, entry->version.origin);
+    uint64_t rest_us = store->writers.size / sizeof(struct kv_writer) * REST_US_PER_MEMBER;
+    if (name != NULL || hearsay_uv_now(agent->uv) - store->writers_read_at < rest_us) {
         return name;
     }
-    read_members(w, agent);
-    return look_up(w, entry->version.origin);
-}
-
-void kv_writers_deinit(struct agent *agent)
-{
-    if (agent->store.writers != NULL) {
-        text_deinit(&agent->store.writers->list);
-        text_deinit(&agent->store.writers->names);
-        free(agent->store.writers);
-        agent->store.writers = NULL;
-    }
+    read_members(store, agent);
+    return look_up(store, entry->version.origin);
 }
 
 static uint64_t ttl_left_ms(const struct hearsay_entry *entry, uint64_t unix_ms)

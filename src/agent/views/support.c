@@ -27,6 +27,14 @@ static void write_members(void *agent, struct text *out)
     write_list(agent, &rows, view_members_json, VIEW_MEMBERS_END, out);
 }
 
+static void view_json(const struct agent *agent, view *write, struct text *out)
+{
+    struct text encoded = {0};
+    write(agent, FACE_HTTP, &encoded);
+    json_from_msgpack(out, text_bytes(&encoded));
+    text_deinit(&encoded);
+}
+
 static void write_status(void *agent, struct text *out)
 {
     view_json(agent, view_status, out);

@@ -9,14 +9,6 @@
 #include "agent/peers/vitals.h"
 #include "core/base/check.h"
 
-void view_json(const struct agent *agent, view *write, struct text *out)
-{
-    struct text encoded = {0};
-    write(agent, FACE_HTTP, &encoded);
-    json_from_msgpack(out, text_bytes(&encoded));
-    text_deinit(&encoded);
-}
-
 /* ---- members ---- */
 
 /* The head of the map goes before the tags once they are counted. */

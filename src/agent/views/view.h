@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * What the agent shows of its members, its figures, its records and its store. Each view is described once, as a list of fields. RPC sends
- * it as msgpack, and HTTP as JSON (view_json). A new field is one line in its view, and appears in both. `face` only selects among the
+ * it as msgpack, and HTTP as JSON. A new field is one line in its view, and appears in both. `face` only selects among the
  * older fields, which RPC and HTTP were released with under different names.
  */
 #ifndef HEARSAY_AGENT_VIEW_H
@@ -19,7 +19,6 @@ enum face { FACE_RPC, FACE_HTTP };
 /* Appends one value in msgpack. */
 typedef void view(const struct agent *agent, enum face face, struct text *out);
 view view_status, view_store, view_store_figures;
-void view_json(const struct agent *agent, view *write, struct text *out);
 
 /* Appends the flight recorder's records about this member, or about all if name is empty: the newest `most`. Returns their number. */
 uint32_t view_records(const struct agent *agent, enum face face, struct hearsay_bytes name, size_t most, struct text *out);
@@ -41,8 +40,6 @@ void kv_write_entry(struct text *out, enum face face, struct agent *agent, const
                     bool has_value);
 /* The same with Change and Event: "put" or "delete". */
 void kv_write_change(struct text *out, struct agent *agent, const struct hearsay_entry *entry, uint64_t unix_ms, uint64_t change);
-/* Frees the names of writers. */
-void kv_writers_deinit(struct agent *agent);
 
 /* Offers the documents that `hearsay status` and `hearsay debug` collect from members (peers/documents.h). */
 void support_offer(struct agent *agent);

@@ -225,8 +225,8 @@ void web_list_put(struct web *web, struct web_talk *talk);
 /* ---- the routes of our own API ---- */
 
 web_route web_kv_get, web_kv_write, web_services, web_timeline, web_timeline_earlier, web_spread_list, web_spread;
-web_route web_answer_health, web_answer_ready, web_answer_problems, web_answer_metrics, web_answer_members, web_answer_status,
-    web_answer_store, web_answer_why;
+web_route web_answer_health, web_answer_ready, web_answer_problems, web_answer_metrics, web_answer_members, web_answer_document,
+    web_answer_why;
 /* Only looks for wrong values. */
 web_route web_kv_check;
 

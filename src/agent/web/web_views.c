@@ -2,6 +2,7 @@
  *
  * The routes that only look: health, readiness, problems, metrics, the timeline, and the views of src/agent/views as JSON.
  */
+#include "agent/peers/documents.h"
 #include "agent/peers/survey.h"
 #include "agent/peers/verdicts.h"
 #include "agent/peers/vitals.h"
@@ -44,15 +45,10 @@ void web_answer_members(struct call *call)
     web_list_give(call, &list);
 }
 
-void web_answer_status(struct call *call)
+/* The document that the path names, as other members get it. */
+void web_answer_document(struct call *call)
 {
-    view_json(call->agent, view_status, &call->body);
-    call_give(call);
-}
-
-void web_answer_store(struct call *call)
-{
-    view_json(call->agent, view_store, &call->body);
+    (void)documents_write(call->agent, call->request->path + strlen("/v1/"), &call->body);
     call_give(call);
 }
 
