@@ -29,6 +29,8 @@ extern "C" {
 /* The piece number of the manifest, and its largest size. */
 #define HEARSAY_PIECE_MANIFEST 65535u
 #define HEARSAY_MANIFEST_MAX 263168u
+/* An id that begins so belongs to a notice (doc/items-wire.md). Pass this text to hearsay_item_set_extended to take notices. */
+#define HEARSAY_ITEM_NOTICES "0000000000000000"
 
 /* The host has this item's manifest. Bit i % 8 of stored[i / 8] says that it also has piece i; the node fetches the others. It passes
  * nothing of a withheld item on before hearsay_item_accept. Errors: ITEMS_OFF, UNKNOWN_ITEM (a malformed id), TOO_LARGE, NULL, NO_MEMORY.

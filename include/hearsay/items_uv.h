@@ -68,7 +68,7 @@ enum hearsay_item_state {
 struct hearsay_item {
     const char *id, *name;
     const char *from;    /* what the sender calls itself; nothing proves it */
-    const char *problem; /* why it is waiting or dropped; else "" */
+    const char *problem; /* why it is waiting, rejected or dropped; else "" */
     uint64_t size, stored_bytes;
     uint64_t sent_ms; /* Unix time on the sender's clock */
     enum hearsay_item_state state;
@@ -84,7 +84,7 @@ struct hearsay_item_details {
     const char *failure; /* why the install failed; else "" */
     enum hearsay_install install;
     bool keeps, is_withdrawal;
-    bool is_for_others; /* its tags do not match this node, which only passes it on */
+    bool is_for_others; /* this node only passes it on: its tags do not match, or a newer version is for this node */
     bool is_queued;     /* it is WAITING only until other transfers or installs end */
 };
 /* False if the node has no record of this id. */

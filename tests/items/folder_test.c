@@ -361,6 +361,21 @@ static void the_fourth_format_of_the_folder_is_read(void **state)
     HOLDS_IN_SHELL("[ \"$(cat b/app)\" = lone ]");
 }
 
+/* The sample has `app`, which no handler wanted, and the notice of `gone`. */
+static void the_fifth_format_of_the_folder_is_read(void **state)
+{
+    struct world *w = *state;
+    struct hearsay_item item;
+    struct hearsay_item_details details = {.install = HEARSAY_INSTALL_DONE};
+    HOLDS_IN_SHELL("mkdir a && cp -R '" SAMPLES "/folder-5' a/.hearsay");
+    struct told *a = start(w, 0), *b = start(w, 1);
+    world_until(w, b->events[HEARSAY_ITEM] == 1 && count_in_state(b, HEARSAY_ITEM_IS_DROPPED) == 1);
+    for (size_t position = 0; hearsay_uv_next_item(a->uv, &position, &item);) {
+        assert_true(item.state != HEARSAY_ITEM_IS_KEPT || hearsay_uv_item_details(a->uv, item.id, &details));
+    }
+    assert_int_equal(details.install, HEARSAY_INSTALL_NO_HANDLER);
+}
+
 static void an_item_is_kept_if_the_only_other_clock_is_far_ahead(void **state)
 {
     struct world *w = *state;
@@ -473,6 +488,7 @@ int main(void)
         FOLDER_TEST(a_lone_item_that_is_dated_ahead_is_not_offered),
         FOLDER_TEST(a_lone_item_does_not_expire_when_the_clock_is_set),
         FOLDER_TEST(the_fourth_format_of_the_folder_is_read),
+        FOLDER_TEST(the_fifth_format_of_the_folder_is_read),
         FOLDER_TEST(an_item_is_kept_if_the_only_other_clock_is_far_ahead),
         FOLDER_TEST(the_third_format_of_the_folder_is_read),
         FOLDER_TEST(a_wrong_piece_is_not_stored),

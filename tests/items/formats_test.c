@@ -57,16 +57,16 @@ static void manifests_alone_do_not_empty_the_folder(struct rng *rng)
         snprintf(m.id, sizeof m.id, "%u", i);
         snprintf(m.name, sizeof m.name, "%u", i);
         struct item_record *r = item_list_enter(&l, &m), *victim;
-        r->is_accepted = i < 10;
+        item_record_step(r, i < 10 ? STEP_ACCEPT : STEP_ADMIT);
         r->active_ms = now_ms;
-        r->is_on_disk = item_list_refusal(&l, r, now_ms, &is_for_now) == NULL;
-        while (r->is_on_disk && (victim = item_list_victim(&l, r, now_ms)) != NULL) {
-            victim->is_on_disk = false;
+        item_record_step(r, item_list_refusal(&l, r, now_ms, &is_for_now) == NULL ? STEP_ADMIT : STEP_DROP);
+        while (item_record_has_files(r) && (victim = item_list_victim(&l, r, now_ms)) != NULL) {
+            item_record_step(victim, STEP_DROP);
         }
     }
     for (size_t i = 0; i < l.count; i++) {
-        all += l.records[i]->is_on_disk ? l.records[i]->manifest.size : 0;
-        accepted += l.records[i]->is_on_disk && l.records[i]->is_accepted;
+        all += item_record_has_files(l.records[i]) ? l.records[i]->manifest.size : 0;
+        accepted += l.records[i]->stage >= STAGE_ACCEPTED;
     }
     HOLDS(all <= l.bytes_max && accepted >= 7, "%u bytes, %u accepted items", (unsigned)all, (unsigned)accepted);
     item_list_deinit(&l);
@@ -83,15 +83,16 @@ static void every_evicted_item_had_to_go(struct rng *rng)
         snprintf(m.name, sizeof m.name, "%u", (unsigned)rng_below(rng, 20));
         snprintf(m.marks, sizeof m.marks, "%s", keeps ? "\tk" : "");
         struct item_record *r = item_list_enter(&l, &m), *victim;
-        r->is_accepted = true;
-        r->is_on_disk = item_list_refusal(&l, r, 0, &is_for_now) == NULL;
-        while (r->is_on_disk && (victim = item_list_victim(&l, r, 0)) != NULL) {
-            HOLDS(keeps || !manifest_has(&victim->manifest, MANIFEST_KEEPS) || item_record_replaces(r, victim), "a kept item made room");
-            victim->is_on_disk = false;
+        item_record_step(r, STEP_ACCEPT);
+        item_record_step(r, item_list_refusal(&l, r, 0, &is_for_now) == NULL ? STEP_ADMIT : STEP_DROP);
+        while (item_record_has_files(r) && (victim = item_list_victim(&l, r, 0)) != NULL) {
+            HOLDS(keeps || !manifest_has(&victim->manifest, MANIFEST_KEEPS) || (item_record_effects(r, victim) & ITEM_REPLACES) != 0,
+                  "a kept item made room");
+            item_record_step(victim, STEP_DROP);
             smallest = victim->manifest.size < smallest ? victim->manifest.size : smallest;
         }
         for (size_t k = 0; k < l.count; k++) {
-            all += l.records[k]->is_on_disk ? l.records[k]->manifest.size : 0;
+            all += item_record_has_files(l.records[k]) ? l.records[k]->manifest.size : 0;
         }
         HOLDS(all <= l.bytes_max && smallest > l.bytes_max - all, "%u bytes are used, and %u went", (unsigned)all, (unsigned)smallest);
     }

@@ -1,6 +1,6 @@
 # Items: the protocol in virtual time, the driver with real files, agents, and the example.
 
-foreach name, more : {'swarm' : [], 'folder' : ['../driver/world.c']}
+foreach name, more : {'swarm' : [], 'folder' : ['../driver/world.c'], 'promise' : ['../driver/world.c']}
   test('items ' + name, executable('items_' + name + '_test', name + '_test.c', more, override_options : test_options,
     c_args : ['-D_GNU_SOURCE', '-DSAMPLES="@0@"'.format(meson.current_source_dir() / 'samples')],
     dependencies : [sim, hearsay_dep, cmocka_dep]), suite : 'items', timeout : 300)

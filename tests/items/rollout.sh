@@ -60,7 +60,7 @@ within "status tells after a restart" has_problem
 sends 0 '^1 of 1 nodes have app' canary --tag ring=10
 says 1 'the install failed on b' items retry app
 mkdir "$work/b-site"
-says 0 '^b +kept' items retry app
+says 0 '^2 of 2 nodes have app' items retry app
 holds b-site/app one || fail "retry did not install"
 within "the problem ends" not has_problem
 
@@ -112,12 +112,13 @@ within "c logs it" has_line "$work/c.log" 'Removed item app .*withdrawn'
 says 0 '^app .* withdrawn' items --all
 sends 0 '^3 of 3 nodes have app' six --keep
 
-# ---- the end of a --keep, and hosts that have no handler, reject a file or have left
+# ---- the end of a --keep, and hosts that have no handler, reject a file, miss one or have left
 start d 4 --items-dir "$work/d" --items-max-age 1s --leave-on-term --retry-join "$net.1" --retry-interval 200ms \
     --event-handler 'judge:bad=echo checked; echo "line 3 is wrong"; false'
 within "d gets what is kept" test -e "$work/d/app"
 says 0 '^d +kept .*no handler' items retry app
 sends 1 '^d +rejected .*line 3 is wrong' bad --name bad --keep
+within "status names the file" sh -c '"$1" status | grep -q "lacks the item bad: .*line 3"' sh "$HEARSAY"
 kill -TERM "$pid"
 exits "$pid" 0
 sends 0 '^d +left' seven

@@ -194,7 +194,7 @@ class Round:
         with self.alone(agent, self.random.choice([s for s in CLOCKS_S if abs(s) > 10])):
             pass
         self.settle()
-        within('the sender asks to send it again', lambda: 'send it again' in agent.ask('items', '--all').stdout)
+        within('the sender asks to send it again', lambda: all(w in agent.ask('status', '--all').stdout for w in ('send it again', 'Send the file again')))
         self.send(agent)
 
     # ---- a round ----

@@ -9,6 +9,7 @@
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
 #include "agent/log/eventlog.h"
+#include "driver/items/item_host.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,12 +20,15 @@
 #define TRIM_AFTER_MS 30000
 #define ORPHANS_WAIT_MS 10000
 #define ORPHANS_POLL_MS 200
-#define PROBLEM_MS 300000 /* longer than the pause between two attempts */
+#define FAILED_SEND_MS 300000
+#define LACK_MS 3000 /* the driver repeats a lack every second */
 
 static const struct hearsay_problem_kind not_stored = {"item-not-stored", HEARSAY_WARNING, false,
                                                        "Check the space and the limits of --items-dir."};
 static const struct hearsay_problem_kind not_installed = {"item-not-installed", HEARSAY_WARNING, false,
                                                           "Remove the cause, then run `hearsay items retry NAME`."};
+static const struct hearsay_problem_kind missing = {"item-missing", HEARSAY_WARNING, false,
+                                                    "Send the file again, or run `hearsay items withdraw NAME` if no node needs it."};
 
 static struct {
     struct agent *agent;
@@ -45,6 +49,23 @@ static void note_item(struct agent *agent, const char *word, const struct hearsa
     text_deinit(&line);
 }
 
+static void on_lack(enum item_lack lack, const char *name, const char *cause)
+{
+    if (lack == ITEM_NOT_INSTALLED) {
+        problem_seen(&not_installed, name, LACK_MS, "The item %s is not installed: %s.", name, cause);
+    } else {
+        problem_seen(lack == ITEM_NOT_STORED ? &not_stored : &missing, name, LACK_MS, "%s the item %s: %s.",
+                     lack == ITEM_NOT_OFFERED ? "The other nodes lack" : "This node lacks", name, cause);
+    }
+}
+
+static void end_problems(const char *name)
+{
+    problem_end(&not_stored, name);
+    problem_end(&not_installed, name);
+    problem_end(&missing, name);
+}
+
 static void log_item(void *agent, const struct hearsay_event *event)
 {
     if (event->type == HEARSAY_ITEM && event->path == NULL) {
@@ -53,9 +74,9 @@ static void log_item(void *agent, const struct hearsay_event *event)
     if (event->type == HEARSAY_ITEM) {
         log_put(LOG_INFO, "agent: Received item: %s (%.12s, %llu bytes, from %s)", event->name, event->item,
                 (unsigned long long)event->bytes, event->from);
-        problem_end(&not_stored, event->name);
-    } else {
-        problem_seen(&not_stored, event->name, PROBLEM_MS, "This node lacks the item %s: %s.", event->name, event->text);
+        end_problems(event->name);
+    } else if (event->ticket != 0) {
+        problem_seen(&not_stored, event->name, FAILED_SEND_MS, "This node lacks the item %s: %s.", event->name, event->text);
     }
     note_item(agent, hearsay_event_text(event->type), event);
     agent_trim(agent, TRIM_AFTER_MS);
@@ -83,21 +104,6 @@ static void note_about(const char *word, const struct hearsay_item *item, const 
     note_item(arrivals.agent, word, &event);
 }
 
-/* The problem lasts while the version in the folder is not installed. */
-static void review_install(const char *name)
-{
-    struct hearsay_item item;
-    struct hearsay_item_details details;
-    for (size_t position = 0; hearsay_uv_next_item(arrivals.agent->uv, &position, &item);) {
-        if (item.state == HEARSAY_ITEM_IS_KEPT && strcmp(item.name, name) == 0 &&
-            hearsay_uv_item_details(arrivals.agent->uv, item.id, &details) && details.install == HEARSAY_INSTALL_FAILED) {
-            problem_begin(&not_installed, name, "The item %s is not installed: %s.", name, details.failure);
-            return;
-        }
-    }
-    problem_end(&not_installed, name);
-}
-
 static void on_item_change(void *user, const struct hearsay_item *item, const char *change)
 {
     (void)user;
@@ -113,10 +119,9 @@ static void on_item_change(void *user, const struct hearsay_item *item, const ch
         log_put(LOG_INFO, "agent: Item %s (%.12s): %s", item->name, item->id, change);
     }
     if (item->state == HEARSAY_ITEM_IS_KEPT) {
-        problem_end(&not_stored, item->name);
+        end_problems(item->name);
     }
     handlers_cancel_judges(arrivals.handlers, item->id);
-    review_install(item->name);
 }
 
 /* ---- judges ---- */
@@ -169,15 +174,14 @@ static void judge_item(void *part, const struct hearsay_event *event)
 
 static void on_item_handled(void *context, const char *id, const char *failure, bool has_handler)
 {
-    enum hearsay_install success = has_handler ? HEARSAY_INSTALL_DONE : HEARSAY_INSTALL_NO_HANDLER;
     struct hearsay_item item;
+    enum hearsay_install result = failure != NULL ? HEARSAY_INSTALL_FAILED
+                                  : has_handler   ? HEARSAY_INSTALL_DONE
+                                                  : HEARSAY_INSTALL_NO_HANDLER;
     (void)context;
-    (void)hearsay_uv_report_item(arrivals.agent->uv, id, failure == NULL ? success : HEARSAY_INSTALL_FAILED, failure);
-    if (find_by_id(id, &item)) {
-        review_install(item.name);
-        if (failure != NULL) {
-            note_about("item-install-failed", &item, failure);
-        }
+    (void)hearsay_uv_report_item(arrivals.agent->uv, id, result, failure);
+    if (failure != NULL && find_by_id(id, &item)) {
+        note_about("item-install-failed", &item, failure);
     }
 }
 
@@ -244,6 +248,7 @@ void arrivals_open(struct agent *agent, struct handlers *handlers)
     arrivals.held_until_ms = uv_now(agent->loop) + ORPHANS_WAIT_MS;
     await_orphans(&arrivals);
     hearsay_uv_watch_items(agent->uv, on_item_change, NULL);
+    item_host_watch_lacks(agent->uv, on_lack);
     agent_listen(agent, EVENT(HEARSAY_ITEM) | EVENT(HEARSAY_ITEM_FAILED), log_item, agent);
     agent_listen(agent, EVENT(HEARSAY_ITEM), install_item, NULL);
     agent_listen(agent, EVENT(HEARSAY_ITEM_CHECK), judge_item, NULL);

@@ -44,14 +44,23 @@ void announcer_on_traffic(struct announcer *a, struct turn *turn, struct invento
 
 /* ---- telling ---- */
 
-/* Appends news or the other items, from a random one on, until `chosen` has `most`. Returns the new count. */
-static size_t choose_entries(const struct inventory *v, struct turn *turn, bool wants_news, struct inventory_item **chosen, size_t count,
-                             size_t most)
+enum entry_class { ENTRY_NEWS, ENTRY_QUIET, ENTRY_NOTICE };
+
+static enum entry_class class_of_entry(const struct announcer *a, const struct inventory_item *item)
 {
+    bool is_notice = a->takes_notices && bytes_get_u64(item->id) == 0;
+    return is_notice ? ENTRY_NOTICE : item->news > 0 || inventory_missing(item) > 0 ? ENTRY_NEWS : ENTRY_QUIET;
+}
+
+/* Appends the items of one class, from a random one on, until `chosen` has `most`. Returns the new count. */
+static size_t choose_entries(const struct announcer *a, struct turn *turn, enum entry_class wanted, struct inventory_item **chosen,
+                             size_t count, size_t most)
+{
+    const struct inventory *v = a->inventory;
     uint32_t first = (uint32_t)rng_below(turn->rng, v->count);
     for (uint32_t i = 0; i < v->count && count < most; i++) {
         struct inventory_item *item = v->items[(first + i) % v->count];
-        if (item->state == INVENTORY_ADDED && (item->news > 0 || inventory_missing(item) > 0) == wants_news) {
+        if (item->state == INVENTORY_ADDED && class_of_entry(a, item) == wanted) {
             chosen[count++] = item;
         }
     }
@@ -76,12 +85,14 @@ static void send_entries(struct announcer *a, struct turn *turn, uint32_t slot, 
     while (most > 1 && beside + most * ITEM_MESSAGE_ENTRY_BYTES > turn->packet_bytes) {
         most--;
     }
-    size_t count = choose_entries(a->inventory, turn, true, chosen, 0, most - most / 4);
-    count = choose_entries(a->inventory, turn, false, chosen, count, most);
+    size_t count = choose_entries(a, turn, ENTRY_NEWS, chosen, 0, most - most / 4);
+    count = choose_entries(a, turn, ENTRY_QUIET, chosen, count, a->takes_notices ? most - most / 8 : most);
+    count = a->takes_notices ? choose_entries(a, turn, ENTRY_NOTICE, chosen, count, most) : count;
     for (size_t i = 0; i < count; i++) {
         struct inventory_item *item = chosen[i];
         writer_put(&w, item->id, sizeof item->id);
         int offer = item->is_extended ? ITEM_MESSAGE_OFFERS_EXTENDED : ITEM_MESSAGE_OFFERS;
+        offer = class_of_entry(a, item) == ENTRY_NOTICE ? ITEM_MESSAGE_OFFERS_NOTICE : offer;
         writer_u8(&w, (uint8_t)((inventory_is_offered(item) ? offer : 0) | (inventory_missing(item) > 0 ? ITEM_MESSAGE_LACKS : 0)));
         item->news -= item->news > 0;
     }
@@ -131,7 +142,8 @@ static bool hear_entry(struct announcer *a, struct turn *turn, uint32_t slot, co
     if (item != NULL && (flags & ITEM_MESSAGE_LACKS) != 0) {
         item->news |= 1;
     }
-    bool is_offered = (flags & (ITEM_MESSAGE_OFFERS | ITEM_MESSAGE_OFFERS_EXTENDED)) != 0;
+    bool is_offered =
+        (flags & (ITEM_MESSAGE_OFFERS | ITEM_MESSAGE_OFFERS_EXTENDED | (a->takes_notices ? ITEM_MESSAGE_OFFERS_NOTICE : 0))) != 0;
     if (!is_offered || (item == NULL && (item = inventory_enter(a->inventory, turn, id, slot)) == NULL)) {
         return false;
     }

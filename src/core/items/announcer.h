@@ -18,6 +18,7 @@ struct announcer {
     struct item_clock clock;
     struct timer round;
     uint64_t interval_us;
+    bool takes_notices;
 };
 
 void announcer_start(struct announcer *a, struct turn *turn);

@@ -285,6 +285,10 @@ hearsay_err swarm_piece_done(struct swarm *s, struct turn *turn, uint32_t ticket
 hearsay_err swarm_set_extended(struct swarm *s, const char *id)
 {
     struct inventory_item *item = find_by_text(s, id);
+    if (s != NULL && bytes_equal(bytes_of_string(id), bytes_of_string(HEARSAY_ITEM_NOTICES))) {
+        s->announcer.takes_notices = true;
+        return HEARSAY_OK;
+    }
     if (item == NULL) {
         return why_not_found(s);
     }

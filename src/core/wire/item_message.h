@@ -27,6 +27,7 @@ enum item_message_kind {
 };
 /* Flags of an entry. Nodes of 0.2.0 ignore the last two: an offer with a manifest of version 2, and a wall clock in place of the id. */
 enum { ITEM_MESSAGE_OFFERS = 1, ITEM_MESSAGE_LACKS = 2, ITEM_MESSAGE_OFFERS_EXTENDED = 4, ITEM_MESSAGE_CLOCK = 8 };
+enum { ITEM_MESSAGE_OFFERS_NOTICE = 16 }; /* nodes up to 0.3.0 ignore it */
 /* Flags of WANT. */
 enum { ITEM_MESSAGE_ACKS = 1, ITEM_MESSAGE_WITHHOLDS = 2 };
 

@@ -355,10 +355,11 @@ int item_files_publish(struct item_files *f, const struct manifest *m, struct it
     return error != 0 ? error : sync_path(work_path(f, "", "", path));
 }
 
-void item_files_note_installed(const struct item_files *f, const struct manifest *m)
+void item_files_move_mark(const struct item_files *f, const struct manifest *m, const char *from, const char *to)
 {
-    char path[PATH_MAX];
-    unlink(work_path(f, m->id, ".pending", path));
+    char path[PATH_MAX], target[PATH_MAX];
+    work_path(f, m->id, from, path);
+    (void)(to == NULL ? unlink(path) : rename(path, work_path(f, m->id, to, target)));
 }
 
 int item_files_refuse(const struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded, bool is_for_good)
@@ -397,7 +398,7 @@ void item_files_evict(struct item_files *f, const struct manifest *m)
 
 void item_files_remove(struct item_files *f, const struct manifest *m)
 {
-    static const char *const endings[] = {".accepted", ".pending", ".manifest", ".refused", ".alone", ".undated"};
+    static const char *const endings[] = {".accepted", ".pending", ".unhandled", ".manifest", ".refused", ".alone", ".undated"};
     char path[PATH_MAX];
     item_files_evict(f, m);
     for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
@@ -484,14 +485,6 @@ bool item_files_migrate(struct item_files *f, const struct manifest *m, const st
 
 /* ---- remembered items ---- */
 
-static bool take_remembered(struct reader *r, struct manifest *m)
-{
-    struct hearsay_bytes id = reader_take(r, HEARSAY_ITEM_ID_DIGITS);
-    bool is_sound = manifest_take_head(r, m);
-    bytes_copy(m->id, id.data, id.size);
-    return is_sound && strspn(m->id, "0123456789abcdef") == HEARSAY_ITEM_ID_DIGITS;
-}
-
 int item_files_remember(struct item_files *f, struct hearsay_bytes list)
 {
     char fresh[PATH_MAX], path[PATH_MAX];
@@ -499,7 +492,7 @@ int item_files_remember(struct item_files *f, struct hearsay_bytes list)
     int error = save_work_file(f, REMEMBERED, ".new", list.data, list.size);
     error = error != 0 ? error : sync_path(work_path(f, REMEMBERED, ".new", fresh));
     error = error != 0 ? error : rename(fresh, work_path(f, REMEMBERED, "", path)) == 0 ? sync_path(work_path(f, "", "", path)) : errno;
-    for (struct reader r = reader_of(list); error == 0 && take_remembered(&r, &m);) {
+    for (struct reader r = reader_of(list); error == 0 && manifest_take_notice(&r, &m);) {
         if (has_work_file(f, m.id, ".manifest") && !has_work_file(f, m.id, ".data") && !has_work_file(f, m.id, ".pending")) {
             unlink(work_path(f, m.id, ".manifest", path)); /* first: a manifest alone would mean a refused item */
             item_files_remove(f, &m);
@@ -517,8 +510,13 @@ static void list_remembered(const struct item_files *f, item_files_visitor visit
         stat(work_path(f, REMEMBERED, "", path), &status) == 0 && status.st_size <= REMEMBERED_BYTES_MAX ? (size_t)status.st_size : 0;
     uint8_t *bytes = malloc(size + 1);
     if (bytes != NULL && read_work_file(f, REMEMBERED, "", bytes, size, 0) == 0) {
-        for (struct reader r = reader_of(bytes_of(bytes, size)); take_remembered(&r, &m);) {
-            visit(context, &m, (struct item_facts){.is_published = true, .is_listed = true});
+        for (struct reader r = reader_of(bytes_of(bytes, size)); reader_left(&r) > 0;) {
+            bool is_published = bytes[size - reader_left(&r)] != '-';
+            (void)reader_take(&r, !is_published);
+            if (!manifest_take_notice(&r, &m)) {
+                break;
+            }
+            visit(context, &m, (struct item_facts){.is_published = is_published, .is_listed = true});
         }
     }
     free(bytes);
@@ -547,6 +545,7 @@ static struct item_facts facts_of(const struct item_files *f, const struct manif
                                .is_published = has_work_file(f, m->id, ".accepted"),
                                .is_refused = has_work_file(f, m->id, ".refused"),
                                .is_pending = has_work_file(f, m->id, ".pending"),
+                               .is_unhandled = has_work_file(f, m->id, ".unhandled"),
                                .lone = load_lone(f, m, ".alone", NULL)};
 }
 

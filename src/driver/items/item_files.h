@@ -7,9 +7,10 @@
  *     .hearsay/ID.data       the item at its full size; the hashes show which pieces it has
  *     .hearsay/ID.accepted   empty: the item has had its name. It stays with the manifest when only the data is removed
  *     .hearsay/ID.pending    the item is not installed yet; the size counts the starts since
+ *     .hearsay/ID.unhandled  replaces .pending if no handler wanted the item
  *     .hearsay/ID.refused    empty: the item was dated ahead
  *     .hearsay/ID.alone      struct lone_date
- *     .hearsay/remembered    id and head of the manifest of each published item whose files are gone
+ *     .hearsay/remembered    the notice of each item whose files are gone; after a "-" if it was not published here
  *     NAME                   a hard link to the data of an accepted item
  */
 #ifndef HEARSAY_DRIVER_ITEM_FILES_H
@@ -33,7 +34,7 @@ struct item_files {
 
 /* What the folder says about an item. */
 struct item_facts {
-    bool has_data, is_published, is_refused, is_pending;
+    bool has_data, is_published, is_refused, is_pending, is_unhandled;
     bool is_listed;      /* it is known only from the file of remembered items */
     bool is_whole;       /* it was published, and its data is verified */
     bool is_restored;    /* its name was missing, and is back */
@@ -67,7 +68,8 @@ int item_files_read_fresh(const struct item_files *f, const struct manifest *m, 
 int item_files_write(const struct item_files *f, const struct manifest *m, uint32_t piece, const uint8_t *bytes);
 /* Makes the item durable and gives it its name. EEXIST: a file of that name is not an item. */
 int item_files_publish(struct item_files *f, const struct manifest *m, struct item_facts *facts);
-void item_files_note_installed(const struct item_files *f, const struct manifest *m);
+/* Renames a mark such as ".pending", or removes it if `to` is NULL. */
+void item_files_move_mark(const struct item_files *f, const struct manifest *m, const char *from, const char *to);
 /* Saves the manifest of an item that is not fetched. */
 int item_files_refuse(const struct item_files *f, const struct manifest *m, struct hearsay_bytes encoded, bool is_for_good);
 /* Saves `lone`, or removes it if it is not set. */

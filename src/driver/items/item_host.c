@@ -5,6 +5,7 @@
  */
 #include "driver/items/item_host.h"
 
+#include "driver/items/item_notices.h"
 #include "driver/items/item_send.h"
 #include "driver/items/item_steps.h"
 
@@ -16,6 +17,9 @@
 #define TICK_ASKING_MS 50
 #define CHECK_EVERY_MS 2000
 #define CHECKS_AT_ONCE 32
+#define LACKS_MAX 64
+#define NOTICE_GRACE_MS 2000 /* another member may still have the item */
+#define PATIENCE_MS 15000
 #define TRUSTED_MS 600000 /* for so long a verified file is served without hashing, unless it was modified */
 #define AHEAD "it is dated more than 10 minutes ahead: set the clocks of this node and of the sender, and send the right version again"
 
@@ -39,19 +43,18 @@ static void run_refuse(void *task)
 static bool refuse_if_ahead(struct item_host *h, struct item_record *r, struct hearsay_bytes encoded)
 {
     enum hearsay_item_clock source;
-    if (r->is_refused) {
-        item_give_up(h, r, HEARSAY_ITEM_IS_DROPPED, AHEAD);
+    if (r->memory == MEMORY_REFUSED) {
+        item_give_up(h, r, STEP_DROP, AHEAD);
         return true;
     }
-    if (r->is_on_disk || !item_list_is_ahead(&h->list, r, item_cluster_ms(h, &source))) {
+    if (item_record_has_files(r) || !item_list_is_ahead(&h->list, r, item_cluster_ms(h, &source))) {
         return false;
     }
     struct item_task *t = item_task_create(h, r, encoded.size, run_refuse, NULL);
-    r->is_refused = source == HEARSAY_CLOCK_AGREED;
-    item_give_up(h, r, r->is_refused ? HEARSAY_ITEM_IS_DROPPED : HEARSAY_ITEM_IS_WAITING, AHEAD);
+    item_record_step(r, source == HEARSAY_CLOCK_AGREED ? STEP_REFUSE : STEP_DEFER);
+    item_give_up(h, r, r->memory == MEMORY_REFUSED ? STEP_DROP : STEP_POSTPONE, AHEAD);
     if (t != NULL) {
-        r->is_noted = true;
-        t->facts.is_refused = r->is_refused;
+        t->facts.is_refused = r->memory == MEMORY_REFUSED;
         memcpy(t->bytes, encoded.data, encoded.size);
         worker_put(&h->wholes, &t->work);
     }
@@ -65,8 +68,9 @@ static void on_decoded(void *task)
     struct item_host *h = t->host;
     struct hearsay_bytes encoded = {t->bytes, t->size};
     struct item_record *r = t->error == 0 ? item_enter(h, &t->manifest) : NULL;
-    bool is_resuming = r != NULL && r->state < HEARSAY_ITEM_IS_WAITING; /* we found it on disk, and add it when it is verified */
-    if (r != NULL && !is_resuming && (item_list_is_replaced(&h->list, r) || !refuse_if_ahead(h, r, encoded)) && item_admit(h, r, 0)) {
+    bool is_resuming = r != NULL && r->stage > STAGE_PAUSED; /* we found it on disk, and add it when it is verified */
+    bool is_replaced = r != NULL && (item_list_effects(&h->list, r) & ITEM_REPLACES) != 0;
+    if (r != NULL && !is_resuming && (is_replaced || !refuse_if_ahead(h, r, encoded)) && item_admit(h, r, 0)) {
         item_prepare(h, r, encoded, t->ticket);
         return;
     }
@@ -132,7 +136,7 @@ static void start_job(struct item_host *h, struct item_record *r, const struct h
     }
     if (t == NULL) {
         if (r != NULL && !is_read) {
-            item_give_up(h, r, HEARSAY_ITEM_IS_WAITING, strerror(ENOMEM));
+            item_give_up(h, r, STEP_POSTPONE, strerror(ENOMEM));
         }
         item_end_job(h, job->ticket, is_new);
         return;
@@ -153,7 +157,7 @@ bool item_host_on_event(struct item_host *h, const struct hearsay_event *event)
         return false;
     }
     struct item_record *r = item_list_find(&h->list, event->name);
-    if (event->type != HEARSAY_PIECES_WHOLE) {
+    if (event->type != HEARSAY_PIECES_WHOLE && !item_notice_on_job(h, event)) {
         start_job(h, r, event);
     } else if (r != NULL) {
         item_on_whole(h, r);
@@ -174,20 +178,26 @@ bool hearsay_uv_next_item(struct hearsay_uv *uv, size_t *position, struct hearsa
 
 bool hearsay_uv_item_details(struct hearsay_uv *uv, const char *id, struct hearsay_item_details *details)
 {
+    static const enum hearsay_install installs[INSTALL_DONE + 1] = {/* the others are DONE */
+                                                                    [INSTALL_DUE] = HEARSAY_INSTALL_RUNNING,
+                                                                    [INSTALL_RUNNING] = HEARSAY_INSTALL_RUNNING,
+                                                                    [INSTALL_FAILED] = HEARSAY_INSTALL_FAILED,
+                                                                    [INSTALL_MISSED] = HEARSAY_INSTALL_FAILED,
+                                                                    [INSTALL_NO_HANDLER] = HEARSAY_INSTALL_NO_HANDLER};
     const struct item_record *r = item_find(uv, id);
     if (r == NULL) {
         return false;
     }
     const struct manifest *m = &r->manifest;
     *details = (struct hearsay_item_details){
-        .path = (r->is_published ? item_files_public_path : item_files_data_path)(&uv->items->files, m, uv->items->path),
+        .path = (r->memory == MEMORY_PUBLISHED ? item_files_public_path : item_files_data_path)(&uv->items->files, m, uv->items->path),
         .tags = m->tags,
         .failure = r->failure,
-        .install = r->install,
+        .install = installs[r->install],
         .keeps = manifest_has(m, MANIFEST_KEEPS),
         .is_withdrawal = manifest_has(m, MANIFEST_WITHDRAWS),
-        .is_for_others = r->is_staged,
-        .is_queued = r->is_queued};
+        .is_for_others = r->is_for_others,
+        .is_queued = r->stage == STAGE_QUEUED};
     return true;
 }
 
@@ -199,12 +209,62 @@ void hearsay_uv_watch_items(struct hearsay_uv *uv, hearsay_uv_item_watcher watch
     }
 }
 
-void item_host_retry(struct item_host *h, const char *id)
+void item_host_watch_lacks(struct hearsay_uv *uv, item_lack_watcher watcher)
 {
-    struct item_record *r = h == NULL ? NULL : item_list_find(&h->list, id);
-    if (r != NULL && r->state == HEARSAY_ITEM_IS_KEPT && r->install == HEARSAY_INSTALL_FAILED) {
-        item_await_install(r);
-        item_check(h, r);
+    uv->items->on_lack = watcher;
+}
+
+/* ---- what the node lacks ---- */
+
+/* Why the item is not in place, or NULL if it is in place or on its way. */
+static const char *cause_of_lack(const struct item_host *h, const struct item_record *r, enum item_lack *lack)
+{
+    bool is_gone = r->stage == STAGE_DROPPED, is_published = r->memory == MEMORY_PUBLISHED;
+    uint64_t idle_ms = item_steady_ms(h) - r->active_ms;
+    *lack = is_gone && r->memory == MEMORY_NONE ? ITEM_NOT_STORED : ITEM_MISSING;
+    if (r->lone.is_wrong) {
+        *lack = ITEM_NOT_OFFERED;
+        return ITEM_MISDATED;
+    }
+    if (is_published && (r->install == INSTALL_FAILED || r->install == INSTALL_MISSED)) {
+        *lack = is_gone ? ITEM_MISSING : ITEM_NOT_INSTALLED;
+        return is_gone ? "it was removed before its install had succeeded" : r->failure;
+    }
+    if (r->stage == STAGE_OBSOLETE || (is_gone && (is_published || idle_ms < NOTICE_GRACE_MS)) ||
+        manifest_has(&r->manifest, MANIFEST_WITHDRAWS)) {
+        return NULL;
+    }
+    if (r->stage == STAGE_KEPT && r->is_for_others) {
+        return "it has a newer version, which was meant for its earlier tags";
+    }
+    if (r->stage == STAGE_FETCHING || r->stage == STAGE_WITHHELD) {
+        return idle_ms > PATIENCE_MS ? "no member delivers the rest of it" : NULL;
+    }
+    *lack = r->stage >= STAGE_WAITING ? ITEM_NOT_STORED : *lack;
+    return r->problem[0] != '\0' ? r->problem : r->stage == STAGE_REJECTED ? "a judge rejected it" : NULL;
+}
+
+/* True if r is the newest version that is meant for this node. */
+static bool is_wanted(const struct item_host *h, const struct item_record *r)
+{
+    bool is_for_us = item_is_for_us(h, &r->manifest);
+    for (struct item_record *const *newer = h->list.records; is_for_us && *newer != r; newer++) {
+        const struct manifest *m = &(*newer)->manifest;
+        is_for_us = (*newer)->stage == STAGE_OBSOLETE || strcmp(m->name, r->manifest.name) != 0 || !item_is_for_us(h, m);
+    }
+    return is_for_us;
+}
+
+static void report_lacks(const struct item_host *h)
+{
+    for (size_t i = 0, count = 0; h->on_lack != NULL && i < h->list.count && count < LACKS_MAX; i++) {
+        const struct item_record *r = h->list.records[i];
+        enum item_lack lack;
+        const char *cause = cause_of_lack(h, r, &lack);
+        if (cause != NULL && (r->lone.is_wrong || lack == ITEM_NOT_INSTALLED || is_wanted(h, r))) {
+            h->on_lack(lack, r->manifest.name, cause);
+            count++;
+        }
     }
 }
 
@@ -212,15 +272,17 @@ void item_host_retry(struct item_host *h, const char *id)
 
 static void resume_items(struct item_host *h)
 {
+    (void)item_input(h, (struct input){.kind = INPUT_ITEM_EXTENDED, .text = HEARSAY_ITEM_NOTICES});
     for (size_t i = 0; i < h->list.count; i++) {
         h->list.records[i]->seen_ms = item_own_ms();
     }
     for (size_t i = 0; i < h->list.count; i++) {
         struct item_record *r = h->list.records[i];
-        if (r->attempt == 0 && !r->is_on_disk && item_list_is_replaced(&h->list, r)) {
-            item_remove(h, r, true);
-        } else if (r->attempt == 0 && r->is_on_disk) {
+        if (r->attempt == 0 && item_record_has_files(r)) {
             item_resume(h, r);
+        } else if (r->attempt == 0) {
+            item_learn(h, r);
+            item_notice_update(h, r);
         }
     }
 }
@@ -230,14 +292,15 @@ static void review_items(struct item_host *h)
     size_t remembered = 0;
     for (size_t i = 0; i < h->list.count; i++) {
         struct item_record *r = h->list.records[i];
-        if (!r->is_on_disk) {
-            remembered += r->is_published || r->is_noted;
-            item_remove(h, r, remembered > ITEM_LIST_REMEMBERED_MAX);
-        } else if (item_is_expired(h, r) && (r->install != HEARSAY_INSTALL_RUNNING || r->is_due)) {
-            item_give_up(h, r, HEARSAY_ITEM_IS_DROPPED, ITEM_EXPIRED);
-        } else if (r->is_staged && r->state == HEARSAY_ITEM_IS_KEPT && item_is_for_us(h, &r->manifest)) { /* our tags have changed */
-            r->is_staged = false;
-            r->state = HEARSAY_ITEM_IS_FETCHING;
+        if (!item_record_has_files(r)) {
+            if (r->memory != MEMORY_NONE && ++remembered > ITEM_LIST_REMEMBERED_MAX) {
+                item_give_up(h, r, STEP_RETIRE, r->problem);
+            }
+        } else if (item_is_expired(h, r) && r->install != INSTALL_RUNNING) {
+            item_give_up(h, r, STEP_DROP, ITEM_EXPIRED);
+            item_learn(h, r);
+        } else if (r->is_for_others && r->stage == STAGE_KEPT && item_is_for_us(h, &r->manifest) &&
+                   (item_list_effects(&h->list, r) & ITEM_PRECEDES) == 0) { /* our tags have changed */
             (void)item_publish(h, r, NULL);
         }
     }
@@ -248,7 +311,7 @@ static void check_some_items(struct item_host *h)
     h->checked_ms = item_steady_ms(h);
     for (size_t seen = 0, checks = 0; seen < h->list.count && checks < CHECKS_AT_ONCE; seen++) {
         const struct item_record *r = h->list.records[h->next_check++ % h->list.count];
-        if (r->state == HEARSAY_ITEM_IS_KEPT && r->is_published) {
+        if (r->stage == STAGE_KEPT && r->memory == MEMORY_PUBLISHED) {
             item_check(h, r);
             checks++;
         }
@@ -268,7 +331,8 @@ static void on_item_tick(uv_timer_t *timer)
     if (h->wholes.running == NULL && h->checked_ms + CHECK_EVERY_MS <= item_steady_ms(h)) {
         check_some_items(h);
     }
-    item_list_remembered(h);
+    item_notices_save(h);
+    report_lacks(h);
     item_send_held(h);
     if (!h->uv->door.is_stopping) {
         uv_timer_start(timer, on_item_tick, h->held != NULL ? TICK_ASKING_MS : TICK_MS, 0);
@@ -279,15 +343,18 @@ static void on_item_tick(uv_timer_t *timer)
 
 static void note_found_item(void *context, const struct manifest *m, struct item_facts facts)
 {
-    struct item_record *r = item_list_enter(context, m);
+    struct item_host *h = context;
+    struct item_record *r = item_list_enter(&h->list, m);
     if (r != NULL) {
-        r->is_on_disk = facts.has_data;
-        r->is_published = facts.is_published;
-        r->is_noted = !facts.has_data && !facts.is_published;
-        r->is_refused = facts.is_refused;
-        r->is_listed = facts.is_listed;
+        enum item_state unpublished = facts.is_listed ? MEMORY_KNOWN : facts.has_data ? MEMORY_NONE : MEMORY_AHEAD;
+        r->stage = facts.has_data ? STAGE_PAUSED : STAGE_DROPPED;
+        r->memory = facts.is_published ? MEMORY_PUBLISHED : facts.is_refused ? MEMORY_REFUSED : unpublished;
+        r->install = facts.is_pending && !facts.has_data ? INSTALL_MISSED : facts.is_unhandled ? INSTALL_NO_HANDLER : INSTALL_IDLE;
         r->lone = facts.has_data ? facts.lone : r->lone;
-        item_record_set_text(&r->problem, r->is_noted ? AHEAD : "its file is gone; the node remembers its version");
+        h->has_unsaved_notices |= facts.is_published && !facts.has_data && !facts.is_listed;
+        item_record_set_text(&r->problem, facts.has_data             ? ""
+                                          : r->memory < MEMORY_KNOWN ? AHEAD
+                                                                     : "its file is gone; the node remembers its version");
     }
 }
 
@@ -295,13 +362,13 @@ static void find_items(struct item_host *h)
 {
     struct lone_date now = lone_date_now(h->boot, item_own_ms());
     bool has_changed = false;
-    item_files_list(&h->files, note_found_item, &h->list);
+    item_files_list(&h->files, note_found_item, h);
     for (size_t i = 0; i < h->list.count; i++) {
-        has_changed |= h->list.records[i]->is_on_disk && item_files_migrate(&h->files, &h->list.records[i]->manifest, &now);
+        has_changed |= item_record_has_files(h->list.records[i]) && item_files_migrate(&h->files, &h->list.records[i]->manifest, &now);
     }
     if (has_changed) {
         item_list_deinit(&h->list);
-        item_files_list(&h->files, note_found_item, &h->list);
+        item_files_list(&h->files, note_found_item, h);
     }
 }
 
@@ -375,8 +442,8 @@ void item_host_free(struct item_host *h)
         return;
     }
     for (size_t i = 0; i < h->list.count; i++) { /* the worker may have been stopped first */
-        if (h->list.records[i]->is_marked && h->list.records[i]->install == HEARSAY_INSTALL_DONE) {
-            item_files_note_installed(&h->files, &h->list.records[i]->manifest);
+        if (h->list.records[i]->install == INSTALL_DONE) {
+            item_files_move_mark(&h->files, &h->list.records[i]->manifest, ".pending", NULL);
         }
     }
     for (struct worker_task *task; (task = h->held) != NULL; free(task)) {

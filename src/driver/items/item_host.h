@@ -15,8 +15,13 @@ bool item_host_open(struct hearsay_uv *uv, const struct hearsay_uv_options *opti
 void item_host_start(struct item_host *h);
 /* True if the event was for the host. */
 bool item_host_on_event(struct item_host *h, const struct hearsay_event *event);
-/* Repeats the install of this item if it has failed. */
-void item_host_retry(struct item_host *h, const char *id);
+/* Repeats the install of this item if it has failed or had no handler. */
+void item_host_retry(struct hearsay_uv *uv, const char *id);
+
+enum item_lack { ITEM_NOT_STORED, ITEM_NOT_INSTALLED, ITEM_MISSING, ITEM_NOT_OFFERED };
+/* Hears every second of each name whose newest version for this node is not in place. */
+typedef void (*item_lack_watcher)(enum item_lack lack, const char *name, const char *cause);
+void item_host_watch_lacks(struct hearsay_uv *uv, item_lack_watcher watcher);
 /* As hearsay_uv_send_item_with. Unless is_private is NULL, it counts instead of the file's mode. */
 hearsay_err item_host_send(struct hearsay_uv *uv, const char *name, const char *path, bool takes_file, bool keeps, const char *tags,
                            const bool *is_private, uint32_t *ticket);

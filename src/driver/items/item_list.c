@@ -8,24 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CLOCK_AHEAD_MAX_MS 600000
 #define DATE_AHEAD_MAX_MS (UINT64_C(100) * 365 * 86400000) /* so that a later date always exists */
 #define STALLED_MS 60000
 
 struct item_sum {
     uint64_t bytes, count;
 };
-
-static const char no_item_text[] = "", lost_item_text[] = "out of memory";
-
-void item_record_set_text(const char **field, const char *text)
-{
-    const char *copy = text[0] == '\0' ? no_item_text : strndup(text, ITEM_TEXT_BYTES - 1);
-    if (*field != no_item_text && *field != lost_item_text) {
-        free((char *)*field);
-    }
-    *field = copy != NULL ? copy : lost_item_text;
-}
 
 static void free_item_record(struct item_record *r)
 {
@@ -41,14 +29,19 @@ void item_list_deinit(struct item_list *l)
     }
 }
 
-struct item_record *item_list_find(const struct item_list *l, const char *id)
+struct item_record *item_list_find_start(const struct item_list *l, const char *digits)
 {
-    for (size_t i = 0; i < l->count; i++) {
-        if (strcmp(l->records[i]->manifest.id, id) == 0) {
+    for (size_t i = 0, size = strlen(digits); i < l->count; i++) {
+        if (strncmp(l->records[i]->manifest.id, digits, size) == 0) {
             return l->records[i];
         }
     }
     return NULL;
+}
+
+struct item_record *item_list_find(const struct item_list *l, const char *id)
+{
+    return strlen(id) == HEARSAY_ITEM_ID_DIGITS ? item_list_find_start(l, id) : NULL;
 }
 
 static struct item_record *insert_record(struct item_list *l, struct item_record *r)
@@ -64,10 +57,11 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
 {
     struct item_record *r = item_list_find(l, m->id);
     if (r != NULL) {
+        r->manifest = *m; /* no hash covers a notice */
         return r;
     }
     for (size_t i = l->count; l->count == ITEM_LIST_MAX && i-- > 0;) {
-        if (!l->records[i]->is_on_disk && !l->records[i]->is_published && !l->records[i]->is_noted) {
+        if (!item_record_has_files(l->records[i]) && l->records[i]->memory == MEMORY_NONE) {
             free_item_record(l->records[i]);
             memmove(l->records + i, l->records + i + 1, (--l->count - i) * sizeof(struct item_record *));
         }
@@ -75,7 +69,9 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
     if (l->count == ITEM_LIST_MAX || (r = malloc(sizeof *r)) == NULL) {
         return NULL;
     }
-    *r = (struct item_record){.manifest = *m, .state = HEARSAY_ITEM_IS_DROPPED, .problem = no_item_text, .failure = no_item_text};
+    *r = (struct item_record){.manifest = *m, .stage = STAGE_DROPPED, .memory = MEMORY_NONE, .install = INSTALL_IDLE};
+    item_record_set_text(&r->problem, "");
+    item_record_set_text(&r->failure, "");
     return insert_record(l, r);
 }
 
@@ -86,25 +82,33 @@ static bool is_later_version(const struct item_record *newer, const struct item_
     return manifest_is_newer(&newer->manifest, &older->manifest) && strcmp(newer->manifest.name, older->manifest.name) == 0;
 }
 
-static bool would_replace(const struct item_record *newer, const struct item_record *older)
+static bool covers(const struct item_record *newer, const struct item_record *older)
 {
-    return is_later_version(newer, older) &&
-           (!newer->is_staged || (older->is_staged && strcmp(newer->manifest.tags, older->manifest.tags) == 0));
+    return newer->manifest.tags[0] == '\0' || strcmp(newer->manifest.tags, older->manifest.tags) == 0;
 }
 
-bool item_record_replaces(const struct item_record *newer, const struct item_record *older)
+static bool has_name(const struct item_record *r)
 {
-    return (newer->is_accepted || newer->is_published) && would_replace(newer, older);
+    return r->memory == MEMORY_PUBLISHED || (r->stage >= STAGE_ACCEPTED && !r->is_for_others);
 }
 
-bool item_list_is_replaced(const struct item_list *l, const struct item_record *r)
+unsigned item_record_effects(const struct item_record *newer, const struct item_record *older)
 {
-    for (size_t i = 0; i < l->count; i++) {
-        if (item_record_replaces(l->records[i], r)) {
-            return true;
-        }
+    if ((newer->stage < STAGE_ACCEPTED && newer->memory < MEMORY_KNOWN) || !is_later_version(newer, older)) {
+        return 0;
     }
-    return false;
+    bool frees_name = has_name(newer) || !has_name(older) || manifest_has(&newer->manifest, MANIFEST_WITHDRAWS);
+    return (newer->is_for_others ? 0 : ITEM_PRECEDES) | (has_name(newer) ? ITEM_DEMOTES : 0) |
+           (covers(newer, older) ? ITEM_OUTDATES | (frees_name ? ITEM_REPLACES : 0) : 0);
+}
+
+unsigned item_list_effects(const struct item_list *l, const struct item_record *r)
+{
+    unsigned effects = 0;
+    for (size_t i = 0; i < l->count && l->records[i] != r; i++) {
+        effects |= item_record_effects(l->records[i], r);
+    }
+    return effects;
 }
 
 bool item_list_is_expired(const struct item_list *l, const struct item_record *r, uint64_t now_ms)
@@ -116,12 +120,12 @@ bool item_list_is_expired(const struct item_list *l, const struct item_record *r
 
 bool item_list_is_ahead(const struct item_list *l, const struct item_record *r, uint64_t now_ms)
 {
-    uint64_t latest_ms = now_ms + CLOCK_AHEAD_MAX_MS;
-    if (r->is_accepted || r->is_published || r->manifest.sent_ms <= latest_ms) {
+    uint64_t latest_ms = now_ms + ITEM_AHEAD_MAX_MS;
+    if (r->stage >= STAGE_ACCEPTED || r->memory >= MEMORY_KNOWN || r->manifest.sent_ms <= latest_ms) {
         return false;
     }
     for (size_t i = 0; i < l->count && !manifest_has(&r->manifest, MANIFEST_FOLLOWS); i++) {
-        if (l->records[i]->is_published && is_later_version(r, l->records[i])) {
+        if (l->records[i]->memory == MEMORY_PUBLISHED && is_later_version(r, l->records[i])) {
             return true;
         }
     }
@@ -132,8 +136,8 @@ uint64_t item_list_last_ms(const struct item_list *l, const char *name, uint64_t
 {
     for (size_t i = 0; i < l->count; i++) {
         const struct item_record *r = l->records[i];
-        uint64_t ahead_max_ms = r->state == HEARSAY_ITEM_IS_REJECTED ? CLOCK_AHEAD_MAX_MS : DATE_AHEAD_MAX_MS;
-        if (strcmp(r->manifest.name, name) == 0 && (r->is_published || r->manifest.sent_ms <= now_ms + ahead_max_ms)) {
+        uint64_t ahead_max_ms = r->stage == STAGE_REJECTED ? ITEM_AHEAD_MAX_MS : DATE_AHEAD_MAX_MS;
+        if (strcmp(r->manifest.name, name) == 0 && (r->memory == MEMORY_PUBLISHED || r->manifest.sent_ms <= now_ms + ahead_max_ms)) {
             return r->manifest.sent_ms;
         }
     }
@@ -144,7 +148,7 @@ uint64_t item_list_last_ms(const struct item_list *l, const char *name, uint64_t
 
 static bool is_stalled_item(const struct item_record *r, uint64_t now_ms)
 {
-    return !r->is_accepted && r->state != HEARSAY_ITEM_IS_CHECKING && r->active_ms + STALLED_MS < now_ms;
+    return r->stage < STAGE_CHECKING && r->active_ms + STALLED_MS < now_ms;
 }
 
 static void add_to_sum(struct item_sum *sum, const struct item_record *r, bool counts)
@@ -167,9 +171,9 @@ static bool outranks(const struct item_record *r, const struct item_record *othe
 {
     bool keeps = manifest_has(&r->manifest, MANIFEST_KEEPS);
     if (strcmp(r->manifest.name, other->manifest.name) == 0) {
-        return would_replace(r, other);
+        return is_later_version(r, other) && (!r->is_for_others || (other->is_for_others && covers(r, other)));
     }
-    if (r->is_staged && !r->is_accepted) {
+    if (r->is_for_others && r->stage < STAGE_ACCEPTED) {
         return false; /* this node would lose an item for one that it does not need */
     }
     if (keeps != manifest_has(&other->manifest, MANIFEST_KEEPS)) {
@@ -189,10 +193,10 @@ static enum victim_class class_of_victim(const struct item_record *r, const stru
     if (!outranks(r, other)) {
         return VICTIM_NONE;
     }
-    if (would_replace(r, other)) {
+    if (is_later_version(r, other) && covers(r, other)) {
         return VICTIM_REPLACED;
     }
-    if (other->install == HEARSAY_INSTALL_RUNNING) {
+    if (other->install >= INSTALL_DUE && other->install <= INSTALL_RUNNING) {
         return VICTIM_INSTALLING;
     }
     return manifest_has(&other->manifest, MANIFEST_KEEPS) ? VICTIM_KEPT : VICTIM_OLDER;
@@ -207,18 +211,18 @@ const char *item_list_refusal(const struct item_list *l, const struct item_recor
     }
     for (size_t i = 0; i < l->count; i++) {
         const struct item_record *other = l->records[i];
-        if (other != r && other->is_on_disk && !is_stalled_item(other, now_ms)) {
+        if (other != r && item_record_has_files(other) && !is_stalled_item(other, now_ms)) {
             enum victim_class kind = class_of_victim(r, other, now_ms);
             add_to_sum(&all, other, true);
             add_to_sum(&staying, other, kind >= VICTIM_INSTALLING);
-            add_to_sum(&lasting, other, kind == VICTIM_NONE && other->is_accepted);
-            add_to_sum(&unfinished, other, !other->is_accepted);
+            add_to_sum(&lasting, other, kind == VICTIM_NONE && other->stage >= STAGE_ACCEPTED);
+            add_to_sum(&unfinished, other, other->stage < STAGE_ACCEPTED);
         }
     }
     if (!sum_fits(l, lasting, 1)) {
         return "items that are newer, kept or in use fill the folder (items_max_mib, or 1024 items): raise the limit or withdraw some";
     }
-    bool may_displace = r->is_accepted || unfinished.count == 1 || sum_fits(l, unfinished, 4);
+    bool may_displace = r->stage >= STAGE_ACCEPTED || unfinished.count == 1 || sum_fits(l, unfinished, 4);
     *is_for_now = !sum_fits(l, may_displace ? staying : all, 1);
     return *is_for_now ? "the folder is full until other transfers or installs end (items_max_mib)" : NULL;
 }
@@ -228,12 +232,12 @@ struct item_record *item_list_victim(const struct item_list *l, const struct ite
 {
     struct item_sum rest = {r->manifest.size, 1};
     for (size_t i = 0; i < l->count; i++) {
-        add_to_sum(&rest, l->records[i], l->records[i] != r && l->records[i]->is_on_disk);
+        add_to_sum(&rest, l->records[i], l->records[i] != r && item_record_has_files(l->records[i]));
     }
     for (enum victim_class kind = VICTIM_STALLED; kind < VICTIM_INSTALLING && !sum_fits(l, rest, 1); kind++) {
         for (size_t i = l->count; i-- > 0;) {
             struct item_record *other = l->records[i];
-            if (other != r && other->is_on_disk && class_of_victim(r, other, now_ms) == kind) {
+            if (other != r && item_record_has_files(other) && class_of_victim(r, other, now_ms) == kind) {
                 rest = (struct item_sum){rest.bytes - other->manifest.size, rest.count - 1};
                 if (sum_fits(l, rest, 1)) {
                     return other;

@@ -5,36 +5,13 @@
 #ifndef HEARSAY_DRIVER_ITEM_LIST_H
 #define HEARSAY_DRIVER_ITEM_LIST_H
 
-#include "driver/items/lone_date.h"
-#include "driver/items/manifest.h"
+#include "driver/items/item_record.h"
 
 #define ITEM_LIST_ON_DISK_MAX 1024
 #define ITEM_LIST_REMEMBERED_MAX 2816 /* items that are gone, but whose records stay on disk */
 #define ITEM_LIST_MAX 4096
 #define ITEM_PROBLEM_BYTES 160
-#define ITEM_TEXT_BYTES 300
-
-struct item_record {
-    struct manifest manifest;
-    enum hearsay_item_state state;
-    bool is_on_disk; /* it counts against the limits */
-    bool is_withheld, is_accepted;
-    bool is_published; /* it has had its name. The record outlives the data until a newer item replaces it, so no older one returns */
-    bool is_noted;     /* it was dated ahead. That record stays too, so that the next version gets a later date */
-    bool is_refused;   /* and it is not taken even when its date has come */
-    bool is_staged;    /* it is for other members: this node passes it on without publishing it */
-    bool is_queued;
-    bool is_due;    /* HEARSAY_ITEM must be reported */
-    bool is_marked; /* the folder says that it is not installed yet */
-    bool is_listed; /* the file of remembered items has it */
-    struct lone_date lone;
-    enum hearsay_install install;
-    uint64_t attempt; /* work for an earlier attempt is ignored */
-    uint64_t seen_ms; /* an item that is dated later ranks as if it had been sent then */
-    uint64_t active_ms, verified_ms, reminded_ms;
-    int64_t modified_ns;           /* of its file when it was verified */
-    const char *problem, *failure; /* never NULL; see item_record_set_text */
-};
+#define ITEM_AHEAD_MAX_MS 600000
 
 struct item_list {
     struct item_record *records[ITEM_LIST_MAX];
@@ -42,14 +19,22 @@ struct item_list {
     uint64_t bytes_max, age_max_ms;
 };
 
-/* Replaces the problem or the failure of a record by a copy of text. Most records have neither, and thousands are kept. */
-void item_record_set_text(const char **field, const char *text);
 void item_list_deinit(struct item_list *l);
 struct item_record *item_list_find(const struct item_list *l, const char *id);
+struct item_record *item_list_find_start(const struct item_list *l, const char *digits);
 /* The record of this item; a new one is DROPPED. NULL if there is no room. */
 struct item_record *item_list_enter(struct item_list *l, const struct manifest *m);
-bool item_record_replaces(const struct item_record *newer, const struct item_record *older);
-bool item_list_is_replaced(const struct item_list *l, const struct item_record *r);
+
+/* What a version means for an older one of its name. */
+enum item_effect {
+    ITEM_PRECEDES = 1, /* it is for this node, so the older one is not installed here */
+    ITEM_DEMOTES = 2,  /* it has the name here, so the older one stays only for other nodes */
+    ITEM_OUTDATES = 4, /* it is for all nodes that the older one is for, so nobody needs that */
+    ITEM_REPLACES = 8  /* and this node does not need the older one either */
+};
+unsigned item_record_effects(const struct item_record *newer, const struct item_record *older);
+/* The effects of all versions on r. */
+unsigned item_list_effects(const struct item_list *l, const struct item_record *r);
 bool item_list_is_expired(const struct item_list *l, const struct item_record *r, uint64_t now_ms);
 /* True if the item would replace a published one only because it is dated ahead. */
 bool item_list_is_ahead(const struct item_list *l, const struct item_record *r, uint64_t now_ms);

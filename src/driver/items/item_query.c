@@ -76,7 +76,7 @@ bool item_query_answer(struct hearsay_uv *uv, const struct hearsay_event *event)
     bool retries = strcmp(question + HEARSAY_ITEM_ID_DIGITS, RETRY) == 0;
     question[HEARSAY_ITEM_ID_DIGITS] = '\0';
     if (retries) {
-        item_host_retry(uv->items, question);
+        item_host_retry(uv, question);
     }
     struct item_answer answer = answer_about(uv, question);
     if (send_answer(uv, query, &answer, PROBLEM_BYTES) == HEARSAY_ERR_TOO_LARGE) {

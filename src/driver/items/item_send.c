@@ -4,7 +4,6 @@
  */
 #include "driver/items/item_send.h"
 
-#include "driver/items/item_host.h"
 #include "driver/items/item_steps.h"
 #include "driver/items/item_tags.h"
 
@@ -56,7 +55,7 @@ static void on_lone_judged(void *task)
     if (r->lone.is_wrong) {
         r->reminded_ms = item_steady_ms(t->host);
         item_report_failure(t->host, &r->manifest, 0, ITEM_MISDATED);
-    } else if (r->is_accepted || !r->is_withheld) {
+    } else if (r->stage != STAGE_WITHHELD && r->stage != STAGE_CHECKING) {
         (void)item_input(t->host, (struct input){.kind = INPUT_ITEM_ACCEPT, .text = r->manifest.id});
     }
 }
@@ -130,7 +129,7 @@ static void on_imported(void *task)
         item_report_failure(h, &t->manifest, t->ticket, problem);
         return;
     }
-    r->is_on_disk = r->is_accepted = true;
+    item_record_step(r, STEP_ACCEPT);
     r->lone = t->facts.lone;
     if (item_admit(h, r, t->ticket) && !item_publish(h, r, t)) {
         item_report_failure(h, &t->manifest, t->ticket, r->problem);
@@ -204,9 +203,7 @@ hearsay_err item_host_send(struct hearsay_uv *uv, const char *name, const char *
         end = &(*end)->next;
     }
     *end = &t->work;
-    if (!uv->door.is_stopping) {
-        uv_timer_start(&h->tick, h->on_tick, 0, 0);
-    }
+    item_tick_soon(h);
     return HEARSAY_OK;
 }
 
@@ -251,7 +248,7 @@ hearsay_err hearsay_uv_withdraw_item(struct hearsay_uv *uv, const char *name, ch
         free(t);
         return HEARSAY_ERR_NO_MEMORY;
     }
-    r->state = HEARSAY_ITEM_IS_FETCHING;
+    item_record_step(r, STEP_ADMIT);
     r->lone = t->facts.lone;
     r->attempt = t->attempt = ++h->attempts;
     memcpy(id, r->manifest.id, sizeof r->manifest.id);

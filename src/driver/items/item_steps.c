@@ -5,6 +5,7 @@
 #include "driver/items/item_steps.h"
 
 #include "driver/cipher_bulk.h"
+#include "driver/items/item_notices.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,40 +24,87 @@ static void run_remove(void *task)
     (t->facts.is_published ? item_files_evict : item_files_remove)(&t->host->files, &t->manifest);
 }
 
-void item_remove(struct item_host *h, struct item_record *r, bool forgets)
+void item_give_up(struct item_host *h, struct item_record *r, enum item_step step, const char *problem)
 {
-    bool has_files = r->is_on_disk || (forgets && (r->is_published || r->is_noted));
-    r->is_on_disk = r->lone.is_set = r->lone.is_wrong = false;
-    r->is_published = r->is_published && !forgets;
-    r->is_noted = r->is_noted && !forgets;
-    r->is_refused = r->is_refused && !forgets;
-    struct item_task *t = has_files ? item_task_create(h, r, 0, run_remove, NULL) : NULL;
-    if (t != NULL) {
-        worker_put(&h->wholes, &t->work);
-    }
-}
-
-void item_give_up(struct item_host *h, struct item_record *r, enum hearsay_item_state state, const char *problem)
-{
-    bool was_active = r->state < HEARSAY_ITEM_IS_WAITING || (r->is_on_disk && state != HEARSAY_ITEM_IS_WAITING);
-    bool is_replaced = item_list_is_replaced(&h->list, r);
+    bool is_replaced = (item_list_effects(&h->list, r) & ITEM_REPLACES) != 0, had_files = item_record_has_files(r);
+    bool was_active = step == STEP_POSTPONE ? r->stage > STAGE_PAUSED : had_files, was_remembered = r->memory != MEMORY_NONE;
     /* Our clock may be ahead, so an expired item gets another look while members offer it. */
-    bool may_return = state == HEARSAY_ITEM_IS_WAITING || (!is_replaced && item_is_expired(h, r));
-    if (state != HEARSAY_ITEM_IS_WAITING) {
-        item_remove(h, r, is_replaced);
+    bool may_return = step == STEP_POSTPONE || (!is_replaced && item_is_expired(h, r));
+    step = step == STEP_DROP && is_replaced ? STEP_RETIRE : step;
+    item_record_step(r, step);
+    if (step != STEP_POSTPONE && (had_files || (step == STEP_RETIRE && was_remembered))) {
+        r->lone = (struct lone_date){.is_set = false};
+        h->has_unsaved_notices |= r->memory >= MEMORY_KNOWN;
+        item_task_run(h, &h->wholes, r, run_remove, NULL);
+        item_notice_update(h, r);
     }
-    r->is_accepted = r->is_queued = false;
-    r->state = state;
     r->attempt = ++h->attempts;
     item_record_set_text(&r->problem, problem);
     item_drop_in_node(h, r->manifest.id,
-                      state == HEARSAY_ITEM_IS_REJECTED ? HEARSAY_DROP_INVALID
-                      : may_return                      ? HEARSAY_DROP_FOR_NOW
-                                                        : HEARSAY_DROP_UNWANTED);
+                      step == STEP_REJECT ? HEARSAY_DROP_INVALID
+                      : may_return        ? HEARSAY_DROP_FOR_NOW
+                                          : HEARSAY_DROP_UNWANTED);
     if (was_active) {
-        item_tell_change(h, r, state == HEARSAY_ITEM_IS_REJECTED ? "a judge rejected it" : r->problem);
+        item_tell_change(h, r, step == STEP_REJECT ? "a judge rejected it" : r->problem);
     }
 }
+
+/* ---- versions ---- */
+
+static void run_demote(void *task)
+{
+    const struct item_task *t = task;
+    item_files_move_mark(&t->host->files, &t->manifest, ".accepted", NULL);
+    item_files_move_mark(&t->host->files, &t->manifest, ".pending", NULL);
+}
+
+unsigned item_place(struct item_host *h, struct item_record *r)
+{
+    unsigned effects = item_list_effects(&h->list, r);
+    if ((effects & (ITEM_DEMOTES | ITEM_REPLACES)) == ITEM_DEMOTES && r->memory == MEMORY_PUBLISHED) {
+        item_record_step(r, STEP_DEMOTE);
+        h->has_unsaved_notices |= !item_record_has_files(r);
+        item_task_run(h, &h->wholes, r, item_record_has_files(r) ? run_demote : run_remove, NULL);
+    }
+    r->is_for_others = r->memory != MEMORY_PUBLISHED && ((effects & ITEM_PRECEDES) != 0 || !item_is_for_us(h, &r->manifest));
+    return effects;
+}
+
+static bool add_whole_item(struct item_host *h, const struct item_record *r)
+{
+    uint8_t all[ITEM_FILES_BITMAP_BYTES];
+    memset(all, 0xff, sizeof all);
+    return item_add_to_node(h, r, all);
+}
+
+static void settle_older_versions(struct item_host *h, const struct item_record *newer)
+{
+    for (size_t i = 0; i < h->list.count; i++) {
+        struct item_record *r = h->list.records[i];
+        unsigned effects = r->stage == STAGE_OBSOLETE || r->stage == STAGE_REJECTED ? 0 : item_record_effects(newer, r);
+        if ((effects & ITEM_REPLACES) != 0) {
+            item_give_up(h, r, STEP_RETIRE, manifest_has(&newer->manifest, MANIFEST_WITHDRAWS) ? "it was withdrawn" : REPLACED);
+        } else if ((effects & ITEM_OUTDATES) != 0 && r->stage == STAGE_KEPT) { /* it keeps its file, and is added as withheld */
+            item_drop_in_node(h, r->manifest.id, HEARSAY_DROP_UNWANTED);
+            (void)add_whole_item(h, r);
+        } else if ((effects & ITEM_DEMOTES) != 0) {
+            (void)item_place(h, r);
+        }
+    }
+}
+
+void item_learn(struct item_host *h, struct item_record *r)
+{
+    if ((item_place(h, r) & ITEM_REPLACES) != 0) {
+        item_give_up(h, r, STEP_RETIRE, REPLACED);
+    } else if (item_record_step(r, STEP_LEARN)) {
+        h->has_unsaved_notices = true;
+        item_notice_update(h, r);
+        settle_older_versions(h, r);
+    }
+}
+
+/* ---- admitting ---- */
 
 static void describe_error(char *problem, size_t size, int error)
 {
@@ -70,7 +118,7 @@ void item_fail(struct item_host *h, struct item_record *r, uint32_t ticket, int 
 {
     char problem[ITEM_PROBLEM_BYTES];
     describe_error(problem, sizeof problem, error);
-    item_give_up(h, r, ticket == 0 ? HEARSAY_ITEM_IS_WAITING : HEARSAY_ITEM_IS_DROPPED, problem);
+    item_give_up(h, r, ticket == 0 ? STEP_POSTPONE : STEP_RETIRE, problem);
     item_report_failure(h, &r->manifest, ticket, r->problem);
 }
 
@@ -84,25 +132,27 @@ static void load_bulk_cipher(struct item_host *h, const struct item_record *r)
 {
     struct hearsay_key key;
     bool is_worth_it = r->manifest.size >= BULK_FROM_BYTES && hearsay_key_at(h->uv->door.node, 0, &key);
-    struct item_task *t = is_worth_it ? item_task_create(h, NULL, 0, run_load_cipher, NULL) : NULL;
     explicit_bzero(&key, sizeof key);
-    if (t != NULL) {
-        worker_put(&h->wholes, &t->work);
+    if (is_worth_it) {
+        item_task_run(h, &h->wholes, NULL, run_load_cipher, NULL);
     }
 }
 
 bool item_admit(struct item_host *h, struct item_record *r, uint32_t ticket)
 {
     uint64_t now_ms = item_steady_ms(h);
-    r->is_staged = !r->is_published && !item_is_for_us(h, &r->manifest);
-    const char *end = item_list_is_replaced(&h->list, r) ? REPLACED : item_is_expired(h, r) ? ITEM_EXPIRED : NULL;
+    const char *end = (item_place(h, r) & ITEM_REPLACES) != 0 ? REPLACED : item_is_expired(h, r) ? ITEM_EXPIRED : NULL;
     bool is_for_now = false;
     const char *refusal = end != NULL ? end : item_list_refusal(&h->list, r, now_ms, &is_for_now);
     if (refusal != NULL) {
-        bool waits = ticket == 0 && (is_for_now || (r->is_staged && end == NULL && !r->is_on_disk));
-        item_give_up(h, r, waits ? HEARSAY_ITEM_IS_WAITING : HEARSAY_ITEM_IS_DROPPED, refusal);
-        r->is_queued = waits && is_for_now;
-        if (ticket != 0 || (end == NULL && !r->is_published && !r->is_staged)) {
+        bool waits = is_for_now || (r->is_for_others && end == NULL && !item_record_has_files(r));
+        item_give_up(h, r, ticket != 0 ? STEP_RETIRE : waits ? STEP_POSTPONE : STEP_DROP, refusal);
+        if (is_for_now) {
+            item_record_step(r, STEP_QUEUE);
+        } else if (end != NULL && r->stage == STAGE_DROPPED) {
+            item_learn(h, r);
+        }
+        if (ticket != 0 || (end == NULL && r->memory != MEMORY_PUBLISHED && !r->is_for_others)) {
             item_report_failure(h, &r->manifest, ticket, refusal);
         }
         return false;
@@ -110,52 +160,14 @@ bool item_admit(struct item_host *h, struct item_record *r, uint32_t ticket)
     for (struct item_record *victim; (victim = item_list_victim(&h->list, r, now_ms)) != NULL;) {
         char problem[ITEM_PROBLEM_BYTES];
         snprintf(problem, sizeof problem, "it made room for %.80s (items_max_mib, or 1024 items)", r->manifest.name);
-        item_give_up(h, victim, HEARSAY_ITEM_IS_DROPPED, problem);
+        item_give_up(h, victim, STEP_DROP, problem);
     }
-    r->state = HEARSAY_ITEM_IS_FETCHING;
+    item_record_step(r, STEP_ADMIT);
     r->attempt = ++h->attempts;
     r->active_ms = now_ms;
-    r->is_on_disk = true;
-    r->is_queued = r->is_noted = r->is_listed = false;
     item_record_set_text(&r->problem, "");
     load_bulk_cipher(h, r);
     return true;
-}
-
-static void run_remember(void *task)
-{
-    const struct item_task *t = task;
-    (void)item_files_remember(&t->host->files, bytes_of(t->bytes, t->size)); /* after a failure each item keeps its own files */
-}
-
-static bool is_remembered_item(const struct item_record *r)
-{
-    return r->is_published && !r->is_on_disk;
-}
-
-void item_list_remembered(struct item_host *h)
-{
-    size_t size = 0;
-    bool has_news = false;
-    for (size_t i = 0; i < h->list.count; i++) {
-        const struct item_record *r = h->list.records[i];
-        size += is_remembered_item(r) ? HEARSAY_ITEM_ID_DIGITS + manifest_hash_at(&r->manifest, 0) : 0;
-        has_news = has_news || (is_remembered_item(r) && !r->is_listed);
-    }
-    struct item_task *t = has_news ? item_task_create(h, NULL, size, run_remember, NULL) : NULL;
-    if (t == NULL) {
-        return;
-    }
-    struct writer w = writer_of(t->bytes, size);
-    for (size_t i = 0; i < h->list.count; i++) {
-        struct item_record *r = h->list.records[i];
-        r->is_listed = is_remembered_item(r);
-        if (r->is_listed) {
-            writer_put(&w, r->manifest.id, HEARSAY_ITEM_ID_DIGITS);
-            manifest_put_head(&w, &r->manifest);
-        }
-    }
-    worker_put(&h->wholes, &t->work);
 }
 
 /* ---- installing ---- */
@@ -163,44 +175,51 @@ void item_list_remembered(struct item_host *h)
 static void run_note_installed(void *task)
 {
     const struct item_task *t = task;
-    item_files_note_installed(&t->host->files, &t->manifest);
+    item_files_move_mark(&t->host->files, &t->manifest, ".pending", NULL);
+}
+
+static void run_note_unhandled(void *task)
+{
+    const struct item_task *t = task;
+    item_files_move_mark(&t->host->files, &t->manifest, ".pending", ".unhandled");
+}
+
+static void run_note_retry(void *task)
+{
+    const struct item_task *t = task;
+    item_files_move_mark(&t->host->files, &t->manifest, ".unhandled", ".pending");
 }
 
 static void on_installed_noted(void *task)
 {
     struct item_record *r = item_task_record(task);
     if (r != NULL) {
-        r->is_marked = false;
+        item_record_step(r, STEP_UNMARK);
     }
 }
 
-static void end_install(struct item_host *h, const struct item_record *r)
+static bool step_install(struct item_host *h, struct item_record *r, enum item_step step, const char *failure)
 {
-    bool is_over = r->install == HEARSAY_INSTALL_DONE || r->install == HEARSAY_INSTALL_NO_HANDLER;
-    struct item_task *t = is_over ? item_task_create(h, r, 0, run_note_installed, on_installed_noted) : NULL;
-    if (t != NULL) {
-        worker_put(&h->pieces, &t->work);
+    if (!item_record_step(r, step)) {
+        return false;
     }
+    item_record_set_text(&r->failure, step == STEP_FAIL && failure != NULL ? failure : "");
+    if (step == STEP_FAIL) {
+        item_tick_soon(h);
+    } else if (r->install == INSTALL_DONE) {
+        item_task_run(h, &h->pieces, r, run_note_installed, on_installed_noted);
+    } else if (step == STEP_SKIP || step == STEP_RETRY) {
+        item_task_run(h, &h->pieces, r, step == STEP_SKIP ? run_note_unhandled : run_note_retry, NULL);
+    }
+    return true;
 }
 
-static void begin_install(struct item_host *h, struct item_record *r, uint32_t ticket)
+void item_host_retry(struct hearsay_uv *uv, const char *id)
 {
-    char path[PATH_MAX];
-    item_files_public_path(&h->files, &r->manifest, path);
-    if (h->uv->door.is_stopping) {
-        return;
+    struct item_record *r = item_find(uv, id);
+    if (r != NULL && r->stage == STAGE_KEPT && !r->is_for_others && step_install(uv->items, r, STEP_RETRY, NULL)) {
+        item_check(uv->items, r);
     }
-    r->install = HEARSAY_INSTALL_DONE; /* unless the program reports something else; is_due allows that */
-    item_report(h, &r->manifest, (struct hearsay_event){.type = HEARSAY_ITEM, .ticket = ticket, .path = path});
-    r->is_due = false;
-    end_install(h, r);
-}
-
-void item_await_install(struct item_record *r)
-{
-    r->is_due = r->is_marked = true;
-    r->install = HEARSAY_INSTALL_RUNNING;
-    item_record_set_text(&r->failure, "");
 }
 
 struct item_record *item_find(struct hearsay_uv *uv, const char *id)
@@ -210,25 +229,20 @@ struct item_record *item_find(struct hearsay_uv *uv, const char *id)
 
 bool hearsay_uv_report_item(struct hearsay_uv *uv, const char *id, enum hearsay_install install, const char *failure)
 {
+    static const enum item_step steps[] = {STEP_SUCCEED, STEP_RUN, STEP_FAIL, STEP_SKIP};
     struct item_record *r = item_find(uv, id);
-    if (r != NULL && r->state == HEARSAY_ITEM_IS_CHECKING && !r->is_accepted && install == HEARSAY_INSTALL_FAILED) {
-        item_give_up(uv->items, r, HEARSAY_ITEM_IS_REJECTED, failure != NULL ? failure : "");
+    if (r != NULL && r->stage == STAGE_CHECKING && install == HEARSAY_INSTALL_FAILED) {
+        item_give_up(uv->items, r, STEP_REJECT, failure != NULL ? failure : "");
+        item_tick_soon(uv->items);
         return true;
     }
-    if (r == NULL || (!r->is_due && r->install != HEARSAY_INSTALL_RUNNING) || (unsigned)install > HEARSAY_INSTALL_NO_HANDLER) {
-        return false;
-    }
-    r->install = install;
-    item_record_set_text(&r->failure, install == HEARSAY_INSTALL_FAILED && failure != NULL ? failure : "");
-    if (!r->is_due) {
-        end_install(uv->items, r);
-    }
-    return true;
+    return r != NULL && (unsigned)install <= HEARSAY_INSTALL_NO_HANDLER && step_install(uv->items, r, steps[install], failure);
 }
 
 /* The task has found the item whole, and has tried to give it its name. */
 static void on_item_kept(struct item_host *h, struct item_record *r, const struct item_task *t, uint32_t ticket)
 {
+    char path[PATH_MAX];
     bool was_blocked = r->problem[0] != '\0';
     r->verified_ms = r->modified_ns != t->facts.modified_ns ? item_steady_ms(h) : r->verified_ms;
     r->modified_ns = t->facts.modified_ns;
@@ -246,8 +260,10 @@ static void on_item_kept(struct item_host *h, struct item_record *r, const struc
     if (t->facts.is_restored) {
         item_tell_change(h, r, "its file was missing, and is restored");
     }
-    if (r->is_due) {
-        begin_install(h, r, ticket);
+    if (!h->uv->door.is_stopping && item_record_step(r, STEP_TELL)) {
+        item_files_public_path(&h->files, &r->manifest, path);
+        item_report(h, &r->manifest, (struct hearsay_event){.type = HEARSAY_ITEM, .ticket = ticket, .path = path});
+        (void)step_install(h, r, STEP_RETURN, NULL);
     }
 }
 
@@ -264,22 +280,10 @@ static void run_publish(void *task)
 
 static bool offer_own_item(struct item_host *h, const struct item_record *r, const struct item_task *t)
 {
-    uint8_t all[ITEM_FILES_BITMAP_BYTES];
-    memset(all, 0xff, sizeof all);
     if (t->size == r->manifest.size && !manifest_is_extended(&r->manifest)) {
         (void)item_input(h, (struct input){.kind = INPUT_ITEM_FALLBACK, .text = r->manifest.name, .bytes = {t->bytes, t->size}});
     }
-    return item_add_to_node(h, r, all);
-}
-
-static void drop_older_versions(struct item_host *h, const struct item_record *newer)
-{
-    for (size_t i = 0; i < h->list.count; i++) {
-        struct item_record *r = h->list.records[i];
-        if ((r->is_on_disk || r->is_published || r->is_noted || r->state == HEARSAY_ITEM_IS_WAITING) && item_record_replaces(newer, r)) {
-            item_give_up(h, r, HEARSAY_ITEM_IS_DROPPED, manifest_has(&newer->manifest, MANIFEST_WITHDRAWS) ? "it was withdrawn" : REPLACED);
-        }
-    }
+    return add_whole_item(h, r);
 }
 
 static void on_published(void *task)
@@ -297,18 +301,20 @@ static void on_published(void *task)
         item_fail(h, r, t->ticket, t->error != 0 ? t->error : ENOMEM);
         return;
     }
-    bool is_repair = r->is_published;
-    r->state = HEARSAY_ITEM_IS_KEPT;
-    r->is_published = !r->is_staged;
-    drop_older_versions(h, r);
-    if (r->is_staged) {
+    bool is_repair = r->memory == MEMORY_PUBLISHED;
+    item_record_step(r, STEP_KEEP);
+    if (!r->is_for_others) {
+        item_record_step(r, STEP_PUBLISH);
+    }
+    settle_older_versions(h, r);
+    if (r->is_for_others) {
         if (t->ticket != 0) {
             item_report(h, &r->manifest, (struct hearsay_event){.type = HEARSAY_ITEM, .ticket = t->ticket});
         }
         return;
     }
-    if (t->facts.is_pending && !r->is_marked) {
-        item_await_install(r);
+    if (t->facts.is_pending) {
+        (void)step_install(h, r, STEP_AWAIT, NULL);
     }
     if (is_repair || manifest_has(&r->manifest, MANIFEST_WITHDRAWS)) {
         item_tell_change(h, r, is_repair ? "it is whole again" : "its name is withdrawn");
@@ -316,26 +322,21 @@ static void on_published(void *task)
     on_item_kept(h, r, t, t->ticket);
 }
 
-void item_run_nothing(void *task)
-{
-    (void)task;
-}
-
 bool item_publish(struct item_host *h, struct item_record *r, const struct item_task *sent)
 {
-    uint32_t ticket = sent != NULL ? sent->ticket : 0;
-    if (item_list_is_replaced(&h->list, r)) {
-        item_give_up(h, r, HEARSAY_ITEM_IS_DROPPED, REPLACED);
+    if ((item_place(h, r) & ITEM_REPLACES) != 0) {
+        item_give_up(h, r, STEP_RETIRE, REPLACED);
         return false;
     }
-    size_t size = sent != NULL && !sent->is_private && r->manifest.size <= FALLBACK_MAX ? (size_t)r->manifest.size : 0;
-    struct item_task *t = item_task_create(h, r, size, r->is_staged ? item_run_nothing : run_publish, on_published);
+    bool needs_bytes = sent != NULL && !sent->is_private && r->manifest.size <= FALLBACK_MAX; /* for members without items */
+    struct item_task *t =
+        item_task_create(h, r, needs_bytes ? (size_t)r->manifest.size : 0, r->is_for_others ? NULL : run_publish, on_published);
     if (t == NULL) {
-        item_give_up(h, r, HEARSAY_ITEM_IS_WAITING, strerror(ENOMEM));
+        item_give_up(h, r, STEP_POSTPONE, strerror(ENOMEM));
         return false;
     }
-    r->is_accepted = true;
-    t->ticket = ticket;
+    item_record_step(r, STEP_ACCEPT);
+    t->ticket = sent != NULL ? sent->ticket : 0;
     worker_put(&h->wholes, &t->work);
     if (!r->lone.is_set) {
         (void)item_input(h, (struct input){.kind = INPUT_ITEM_ACCEPT, .text = r->manifest.id});
@@ -346,29 +347,21 @@ bool item_publish(struct item_host *h, struct item_record *r, const struct item_
 void item_on_whole(struct item_host *h, struct item_record *r)
 {
     char path[PATH_MAX];
-    if (r->is_accepted) {
-        return;
-    }
-    if (!r->is_withheld) {
+    if (r->stage == STAGE_FETCHING) {
         (void)item_publish(h, r, NULL);
-        return;
+    } else if (item_record_step(r, STEP_COMPLETE)) {
+        item_files_data_path(&h->files, &r->manifest, path);
+        item_report(h, &r->manifest, (struct hearsay_event){.type = HEARSAY_ITEM_CHECK, .path = path});
     }
-    r->state = HEARSAY_ITEM_IS_CHECKING;
-    item_report(h, &r->manifest,
-                (struct hearsay_event){.type = HEARSAY_ITEM_CHECK, .path = item_files_data_path(&h->files, &r->manifest, path)});
 }
 
 bool hearsay_uv_judge_item(struct hearsay_uv *uv, const char *id, bool is_valid)
 {
     struct item_record *r = item_find(uv, id);
-    if (r == NULL || r->state != HEARSAY_ITEM_IS_CHECKING || r->is_accepted) {
+    if (r == NULL || r->stage != STAGE_CHECKING) {
         return false;
     }
-    if (is_valid) {
-        (void)item_publish(uv->items, r, NULL);
-    } else {
-        item_give_up(uv->items, r, HEARSAY_ITEM_IS_REJECTED, "");
-    }
+    (void)(is_valid ? item_publish(uv->items, r, NULL) : hearsay_uv_report_item(uv, id, HEARSAY_INSTALL_FAILED, NULL));
     return true;
 }
 
@@ -384,7 +377,7 @@ static void run_prepare(void *task)
 
 static bool needs_judge(struct item_host *h, const struct item_record *r)
 {
-    if (r->is_published || manifest_has(&r->manifest, MANIFEST_WITHDRAWS)) {
+    if (r->memory == MEMORY_PUBLISHED || manifest_has(&r->manifest, MANIFEST_WITHDRAWS)) {
         return false;
     }
     return h->judges_item == NULL ? h->judges_all : h->judges_item(h->uv, r->manifest.name, h->uv->user);
@@ -393,16 +386,11 @@ static bool needs_judge(struct item_host *h, const struct item_record *r)
 /* A handler that ends the node would otherwise do so after every start. */
 static void resume_install(struct item_host *h, struct item_record *r, uint32_t starts)
 {
-    if (starts <= STARTS_MAX) {
-        item_await_install(r);
-        return;
-    }
-    r->is_due = false;
-    r->install = HEARSAY_INSTALL_FAILED;
     char failure[ITEM_TEXT_BYTES];
     snprintf(failure, sizeof failure, "the install did not succeed in %d starts of the node", STARTS_MAX);
-    item_record_set_text(&r->failure, failure);
-    item_tell_change(h, r, r->failure);
+    if (step_install(h, r, STEP_AWAIT, NULL) && starts > STARTS_MAX && step_install(h, r, STEP_FAIL, failure)) {
+        item_tell_change(h, r, r->failure);
+    }
 }
 
 static void on_prepared(void *task)
@@ -411,15 +399,16 @@ static void on_prepared(void *task)
     struct item_host *h = t->host;
     struct item_record *r = item_task_record(t);
     if (r != NULL && t->error == 0) {
-        r->is_accepted = t->facts.is_whole;
-        r->state = r->is_accepted ? HEARSAY_ITEM_IS_KEPT : HEARSAY_ITEM_IS_FETCHING;
-        r->is_withheld = needs_judge(h, r);
+        item_record_step(r, t->facts.is_whole ? STEP_KEEP : STEP_PREPARE);
+        if (needs_judge(h, r)) {
+            item_record_step(r, STEP_WITHHOLD);
+        }
     }
     if (r != NULL && (t->error != 0 || !item_add_to_node(h, r, t->bytes))) {
         item_fail(h, r, 0, t->error != 0 ? t->error : ENOMEM);
-    } else if (r != NULL && t->facts.is_whole) {
-        r->is_published = true;
-        if (t->facts.is_pending && (r->is_due || !r->is_marked)) {
+    } else if (r != NULL && t->facts.is_whole && !r->is_for_others) {
+        item_record_step(r, STEP_PUBLISH);
+        if (t->facts.is_pending) {
             resume_install(h, r, t->facts.starts);
         }
         on_item_kept(h, r, t, 0);
@@ -446,7 +435,9 @@ void item_prepare(struct item_host *h, struct item_record *r, struct hearsay_byt
 
 void item_resume(struct item_host *h, struct item_record *r)
 {
-    r->is_accepted = r->is_published;
+    if (r->memory == MEMORY_PUBLISHED) {
+        item_record_step(r, STEP_ACCEPT);
+    }
     if (item_admit(h, r, 0)) {
         item_prepare(h, r, (struct hearsay_bytes){NULL, 0}, 0);
     }
@@ -461,7 +452,7 @@ bool item_is_damage(int error)
 
 void item_fetch_again(struct item_host *h, struct item_record *r)
 {
-    item_give_up(h, r, HEARSAY_ITEM_IS_WAITING, "its file was changed or damaged, so the node fetches it again");
+    item_give_up(h, r, STEP_POSTPONE, "its file was changed or damaged, so the node fetches it again");
     item_report_failure(h, &r->manifest, 0, r->problem);
     item_record_set_text(&r->problem, "");
     r->modified_ns = 0;
@@ -481,15 +472,12 @@ static void on_checked(void *task)
     struct item_record *r = item_task_record(t);
     if (r != NULL && item_is_damage(t->error)) {
         item_fetch_again(t->host, r);
-    } else if (r != NULL && t->error == 0) {
+    } else if (r != NULL && t->error == 0 && !r->is_for_others) {
         on_item_kept(t->host, r, t, 0);
     }
 }
 
 void item_check(struct item_host *h, const struct item_record *r)
 {
-    struct item_task *t = item_task_create(h, r, 0, run_check, on_checked);
-    if (t != NULL) {
-        worker_put(&h->wholes, &t->work);
-    }
+    item_task_run(h, &h->wholes, r, run_check, on_checked);
 }

@@ -10,19 +10,17 @@
 
 #define ITEM_EXPIRED "it is older than items_max_age_s"
 
-/* The record of a published item stays on disk, unless it is to be forgotten. */
-void item_remove(struct item_host *h, struct item_record *r, bool forgets);
-/* state is WAITING, which keeps the files, or REJECTED or DROPPED. */
-void item_give_up(struct item_host *h, struct item_record *r, enum hearsay_item_state state, const char *problem);
+/* step is POSTPONE, which keeps the files, or REJECT, DROP or RETIRE. */
+void item_give_up(struct item_host *h, struct item_record *r, enum item_step step, const char *problem);
+/* Decides whether the item is for this node. Returns the effects of newer versions on it. */
+unsigned item_place(struct item_host *h, struct item_record *r);
+/* The item was a version in the cluster, although this node does not have it. */
+void item_learn(struct item_host *h, struct item_record *r);
 /* ticket: of hearsay_uv_send_item. Nobody else has such an item, so waiting is of no use. */
 void item_fail(struct item_host *h, struct item_record *r, uint32_t ticket, int error);
 /* Makes room for the item, or gives it up. Only its sender hears that it was replaced or has expired. */
 bool item_admit(struct item_host *h, struct item_record *r, uint32_t ticket);
-/* Moves the records of published items whose data is gone into one file. */
-void item_list_remembered(struct item_host *h);
-void item_await_install(struct item_record *r);
 struct item_record *item_find(struct hearsay_uv *uv, const char *id);
-void item_run_nothing(void *task);
 /* sent is the task that imported our own item, or NULL. False if the item was given up. */
 bool item_publish(struct item_host *h, struct item_record *r, const struct item_task *sent);
 /* The node says that an item is whole only while a task finishes. */

@@ -30,6 +30,13 @@ uint64_t item_steady_ms(const struct item_host *h)
     return hearsay_uv_now(h->uv) / 1000;
 }
 
+void item_tick_soon(struct item_host *h)
+{
+    if (!h->uv->door.is_stopping) {
+        uv_timer_start(&h->tick, h->on_tick, 0, 0);
+    }
+}
+
 void item_tell_clock(struct item_host *h)
 {
     uint64_t unix_ms = item_own_ms();
@@ -79,18 +86,23 @@ bool item_is_for_us(const struct item_host *h, const struct manifest *m)
 
 struct hearsay_item item_describe(const struct item_host *h, const struct item_record *r)
 {
+    static const enum hearsay_item_state states[STAGE_KEPT + 1] = {
+        /* the others are FETCHING */
+        [STAGE_OBSOLETE] = HEARSAY_ITEM_IS_DROPPED,  [STAGE_DROPPED] = HEARSAY_ITEM_IS_DROPPED, [STAGE_REJECTED] = HEARSAY_ITEM_IS_REJECTED,
+        [STAGE_WAITING] = HEARSAY_ITEM_IS_WAITING,   [STAGE_QUEUED] = HEARSAY_ITEM_IS_WAITING,  [STAGE_PAUSED] = HEARSAY_ITEM_IS_WAITING,
+        [STAGE_CHECKING] = HEARSAY_ITEM_IS_CHECKING, [STAGE_KEPT] = HEARSAY_ITEM_IS_KEPT};
     const struct manifest *m = &r->manifest;
     uint64_t stored = (uint64_t)hearsay_item_pieces(h->uv->door.node, m->id) * HEARSAY_PIECE_BYTES;
-    struct hearsay_item item = {m->id, m->name, m->from, r->problem, m->size, stored < m->size ? stored : m->size, m->sent_ms, r->state};
-    if (r->state == HEARSAY_ITEM_IS_KEPT && r->is_staged) {
-        item.state = HEARSAY_ITEM_IS_DROPPED;
-        item.problem = "its tags name other nodes";
-    } else if (r->state == HEARSAY_ITEM_IS_KEPT && r->problem[0] != '\0') { /* it lacks only its name */
-        item.state = HEARSAY_ITEM_IS_WAITING;
-    }
-    if (r->state == HEARSAY_ITEM_IS_KEPT && r->lone.is_wrong) {
+    struct hearsay_item item = {m->id,      m->name,         m->from, r->problem, m->size, stored < m->size ? stored : m->size,
+                                m->sent_ms, states[r->stage]};
+    if (r->stage == STAGE_KEPT && r->lone.is_wrong) {
         item.state = HEARSAY_ITEM_IS_WAITING;
         item.problem = ITEM_MISDATED;
+    } else if (r->stage == STAGE_KEPT && r->is_for_others) {
+        item.state = HEARSAY_ITEM_IS_DROPPED;
+        item.problem = "this node keeps it only for other nodes";
+    } else if (r->stage == STAGE_KEPT && r->problem[0] != '\0') { /* it lacks only its name */
+        item.state = HEARSAY_ITEM_IS_WAITING;
     }
     return item;
 }
@@ -116,7 +128,7 @@ void item_drop_in_node(struct item_host *h, const char *id, enum hearsay_drop wh
 bool item_add_to_node(struct item_host *h, const struct item_record *r, const uint8_t *stored)
 {
     struct input input = {.kind = INPUT_ITEM_ADD, .text = r->manifest.id, .number = r->manifest.size};
-    input.flag = r->is_withheld || r->lone.is_set;
+    input.flag = r->stage == STAGE_WITHHELD || r->lone.is_set || (item_list_effects(&h->list, r) & ITEM_OUTDATES) != 0;
     input.bytes = (struct hearsay_bytes){stored, (manifest_pieces(&r->manifest) + 7) / 8};
     return item_input(h, input) == HEARSAY_OK &&
            (!manifest_is_extended(&r->manifest) ||
@@ -144,19 +156,32 @@ void item_report_failure(struct item_host *h, const struct manifest *m, uint32_t
 
 /* ---- tasks ---- */
 
+static void run_nothing(void *task)
+{
+    (void)task;
+}
+
 struct item_task *item_task_create(struct item_host *h, const struct item_record *r, size_t size, void (*work)(void *),
                                    void (*done)(void *))
 {
     struct item_task *t = malloc(sizeof *t + size);
     if (t != NULL) {
-        *t = (struct item_task){.work = {NULL, work, done}, .host = h, .size = size};
+        *t = (struct item_task){.work = {NULL, work != NULL ? work : run_nothing, done}, .host = h, .size = size};
     }
     if (t != NULL && r != NULL) {
         t->manifest = r->manifest;
         t->attempt = r->attempt;
-        t->facts = (struct item_facts){.is_published = r->is_published, .modified_ns = r->modified_ns};
+        t->facts = (struct item_facts){.is_published = r->memory == MEMORY_PUBLISHED, .modified_ns = r->modified_ns};
     }
     return t;
+}
+
+void item_task_run(struct item_host *h, struct worker *w, const struct item_record *r, void (*work)(void *), void (*done)(void *))
+{
+    struct item_task *t = item_task_create(h, r, 0, work, done);
+    if (t != NULL) {
+        worker_put(w, &t->work);
+    }
 }
 
 struct item_record *item_task_record(const struct item_task *t)

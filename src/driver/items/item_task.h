@@ -8,6 +8,7 @@
 
 #include "driver/driver.h"
 #include "driver/items/item_files.h"
+#include "driver/items/item_host.h"
 #include "driver/items/item_list.h"
 #include "driver/door.h"
 #include "driver/worker.h"
@@ -25,7 +26,8 @@ struct item_host {
     uv_timer_cb on_tick;
     hearsay_uv_item_watcher watcher;
     void *watcher_user;
-    bool is_resumed, judges_all;
+    item_lack_watcher on_lack;
+    bool is_resumed, judges_all, has_unsaved_notices;
     bool (*judges_item)(struct hearsay_uv *uv, const char *name, void *user);
     char self[256], path[PATH_MAX];
     int64_t clock_offset_ms; /* as the node knows it */
@@ -52,6 +54,7 @@ uint64_t item_own_ms(void);
 hearsay_err item_input(struct item_host *h, struct input input);
 /* For durations. */
 uint64_t item_steady_ms(const struct item_host *h);
+void item_tick_soon(struct item_host *h);
 void item_tell_clock(struct item_host *h);
 /* For new dates. */
 uint64_t item_dating_ms(const struct item_host *h, enum hearsay_item_clock *source);
@@ -69,9 +72,11 @@ void item_drop_in_node(struct item_host *h, const char *id, enum hearsay_drop wh
 bool item_add_to_node(struct item_host *h, const struct item_record *r, const uint8_t *stored);
 void item_report(struct item_host *h, const struct manifest *m, struct hearsay_event event);
 void item_report_failure(struct item_host *h, const struct manifest *m, uint32_t ticket, const char *text);
-/* With room for `size` bytes; r may be NULL. NULL if memory is out. */
+/* With room for `size` bytes; r, work and done may be NULL. NULL if memory is out. */
 struct item_task *item_task_create(struct item_host *h, const struct item_record *r, size_t size, void (*work)(void *),
                                    void (*done)(void *));
+/* Queues a task without bytes, unless memory is out. */
+void item_task_run(struct item_host *h, struct worker *w, const struct item_record *r, void (*work)(void *), void (*done)(void *));
 /* NULL if the item was given up meanwhile. */
 struct item_record *item_task_record(const struct item_task *t);
 struct item_record *item_enter(struct item_host *h, const struct manifest *m);

@@ -89,7 +89,7 @@ static void put_short_text(struct writer *w, const char *text, const char *endin
     writer_put(w, ending, strlen(ending));
 }
 
-void manifest_put_head(struct writer *w, const struct manifest *m)
+static void manifest_put_head(struct writer *w, const struct manifest *m)
 {
     uint8_t numbers[17] = {manifest_is_extended(m) ? 2 : 1};
     bytes_put_u64(numbers + 1, m->size);
@@ -126,7 +126,7 @@ static void take_marks(struct manifest *m)
     }
 }
 
-bool manifest_take_head(struct reader *r, struct manifest *m)
+static bool manifest_take_head(struct reader *r, struct manifest *m)
 {
     uint8_t version = reader_u8(r);
     *m = (struct manifest){.size = reader_u64(r)};
@@ -148,6 +148,20 @@ bool manifest_decode(struct hearsay_bytes bytes, struct manifest *m)
     bool is_sound = manifest_take_head(&r, m);
     set_manifest_id(m, bytes);
     return is_sound && bytes.size == manifest_size(m);
+}
+
+void manifest_put_notice(struct writer *w, const struct manifest *m)
+{
+    writer_put(w, m->id, HEARSAY_ITEM_ID_DIGITS);
+    manifest_put_head(w, m);
+}
+
+bool manifest_take_notice(struct reader *r, struct manifest *m)
+{
+    struct hearsay_bytes id = reader_take(r, HEARSAY_ITEM_ID_DIGITS);
+    bool is_sound = manifest_take_head(r, m);
+    bytes_copy(m->id, id.data, id.size);
+    return is_sound && strspn(m->id, "0123456789abcdef") == HEARSAY_ITEM_ID_DIGITS;
 }
 
 bool manifest_is_newer(const struct manifest *a, const struct manifest *b)

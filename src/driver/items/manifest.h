@@ -39,10 +39,10 @@ size_t manifest_piece_size(const struct manifest *m, uint32_t piece);
 size_t manifest_hash_at(const struct manifest *m, uint32_t piece);
 size_t manifest_size(const struct manifest *m);
 
-/* The head is all that stands before the hashes. */
-void manifest_put_head(struct writer *w, const struct manifest *m);
-/* False if it is malformed. It leaves the id empty. */
-bool manifest_take_head(struct reader *r, struct manifest *m);
+/* A notice is the id in hex digits, and the head: all that stands before the hashes. */
+void manifest_put_notice(struct writer *w, const struct manifest *m);
+/* False if it is malformed. */
+bool manifest_take_notice(struct reader *r, struct manifest *m);
 /* Writes the head in front of the hashes that are in `bytes` already, and sets the id. */
 void manifest_finish(struct manifest *m, uint8_t *bytes);
 /* Sets the id in any case. False if the rest is malformed. */
