@@ -8,15 +8,17 @@
 #include "cli/columns.h"
 #include "cli/plain.h"
 #include "common/rpc/fields.h"
-#include "core/wire/msgpack.h"
 
 #include <stdlib.h>
 
-static char *copy_text(struct hearsay_bytes bytes)
+void holders_get_text(struct reader *r, void *to)
 {
-    char text[1024];
-    plain_into(text, sizeof text, bytes);
-    return must(strdup(text));
+    plain_into(to, HOLDERS_TEXT_BYTES, msgpack_get_raw(r));
+}
+
+void holders_get_word(struct reader *r, void *to)
+{
+    plain_into(to, HOLDERS_WORD_BYTES, msgpack_get_raw(r));
 }
 
 const char *holders_state(const char *state, const char *install)
@@ -24,25 +26,19 @@ const char *holders_state(const char *state, const char *install)
     return strcmp(install, "running") == 0 ? "installing" : strcmp(install, "failed") == 0 ? "install-failed" : state;
 }
 
-static const char *state_of(const struct holder *node)
-{
-    return holders_state(node->state, node->install);
-}
-
 static bool is_in_state(const struct holder *node, const char *state)
 {
-    return strcmp(state_of(node), state) == 0;
+    return strcmp(holders_state(node->state, node->install), state) == 0;
 }
 
 /* A lost answer changes nothing, and neither does a crash after the install. */
-static bool stays_valid(const struct holder *before, struct hearsay_bytes state)
+static bool stays_valid(const struct holder *before, const struct holder *now)
 {
     if (before == NULL || is_in_state(before, "silent") || is_in_state(before, "failed") || is_in_state(before, "skipped") ||
         is_in_state(before, "left")) {
         return false;
     }
-    bool is_down = bytes_equal(state, bytes_of_string("failed")) || bytes_equal(state, bytes_of_string("left"));
-    return is_down ? is_in_state(before, "kept") : !bytes_equal(state, bytes_of_string("skipped"));
+    return is_in_state(now, "failed") || is_in_state(now, "left") ? is_in_state(before, "kept") : !is_in_state(now, "skipped");
 }
 
 static struct holder *find_node(const struct holders *report, const char *name)
@@ -51,64 +47,36 @@ static struct holder *find_node(const struct holders *report, const char *name)
     return place == NULL ? NULL : &report->nodes[json_integer_value(place)];
 }
 
-static void free_node(struct holder *node)
-{
-    free(node->name);
-    free(node->state);
-    free(node->problem);
-    free(node->install);
-}
-
-/* Takes the node over. It replaces one of the same name. */
-static void put_node(struct holders *report, struct holder node)
-{
-    struct holder *place = find_node(report, node.name);
-    if (place != NULL) {
-        free_node(place);
-    } else {
-        json_object_set_new(report->places, node.name, json_integer((json_int_t)report->count));
-        report->nodes = must(realloc(report->nodes, (report->count + 1) * sizeof node));
-        place = &report->nodes[report->count++];
-    }
-    *place = node;
-}
-
+/* A node replaces one of the same name. */
 static void read_nodes(struct holders *report, struct reader r, const struct holders *earlier)
 {
     for (uint32_t count = msgpack_get_array(&r); count > 0; count--) {
-        struct hearsay_bytes name = {NULL, 0}, state = name, problem = name, install = name;
-        uint64_t bytes = 0;
-        if (!FIELDS_READ(&r, INTO("Name", &name), INTO("State", &state), INTO("Bytes", &bytes), INTO("Problem", &problem),
-                         INTO("Install", &install))) {
+        struct holder node = {.bytes = 0};
+        if (!FIELDS_READ(&r, INTO_PLAIN("Name", node.name), INTO_PLAIN("State", node.state), INTO("Bytes", &node.bytes),
+                         INTO_PLAIN("Problem", node.problem), INTO_PLAIN("Install", node.install))) {
             return;
         }
-        char *key = copy_text(name);
-        const struct holder *before = find_node(earlier, key);
-        if (stays_valid(before, state)) {
-            state = bytes_of_string(before->state);
-            problem = bytes_of_string(before->problem);
-            install = bytes_of_string(before->install);
-            bytes = before->bytes;
+        struct holder *before = find_node(earlier, node.name), *place = find_node(report, node.name);
+        if (place == NULL) {
+            json_object_set_new(report->places, node.name, json_integer((json_int_t)report->count));
+            report->nodes = must(realloc(report->nodes, (report->count + 1) * sizeof node));
+            place = &report->nodes[report->count++];
         }
-        put_node(report, (struct holder){key, copy_text(state), copy_text(problem), copy_text(install), bytes});
+        *place = stays_valid(before, &node) ? *before : node;
     }
 }
 
 struct holders *holders_read(struct hearsay_bytes answer, const struct holders *earlier)
 {
     struct reader r = reader_of(answer), members = FIELD_MISSING, answers = members, left = members;
-    struct hearsay_bytes id = {NULL, 0}, name = id, from = id;
     struct holders *report = must(calloc(1, sizeof *report));
-    if (!FIELDS_READ(&r, INTO("Item", &id), INTO("Name", &name), INTO("From", &from), INTO("Size", &report->size),
-                     INTO("AtMs", &report->began_ms), INTO("Members", &members), INTO("Answers", &answers),
+    if (!FIELDS_READ(&r, INTO_PLAIN("Item", report->item), INTO_PLAIN("Name", report->name), INTO_PLAIN("From", report->origin),
+                     INTO("Size", &report->size), INTO("AtMs", &report->began_ms), INTO("Members", &members), INTO("Answers", &answers),
                      INTO("Withdrawal", &report->is_withdrawal), INTO("Joining", &report->is_joining), INTO("Left", &left)) ||
-        id.size == 0) {
+        report->item[0] == '\0') {
         free(report);
         return NULL;
     }
-    report->item = copy_text(id);
-    report->name = copy_text(name);
-    report->origin = copy_text(from);
     report->places = must(json_object());
     read_nodes(report, members, earlier);
     read_nodes(report, left, earlier);
@@ -118,18 +86,11 @@ struct holders *holders_read(struct hearsay_bytes answer, const struct holders *
 
 void holders_free(struct holders *report)
 {
-    if (report == NULL) {
-        return;
+    if (report != NULL) {
+        free(report->nodes);
+        json_decref(report->places);
+        free(report);
     }
-    for (size_t i = 0; i < report->count; i++) {
-        free_node(&report->nodes[i]);
-    }
-    free(report->nodes);
-    free(report->item);
-    free(report->name);
-    free(report->origin);
-    json_decref(report->places);
-    free(report);
 }
 
 struct holders_tally holders_count(const struct holders *report)
@@ -197,29 +158,29 @@ static int compare_names(const void *a, const void *b)
     return strverscmp(((const struct holder *)a)->name, ((const struct holder *)b)->name);
 }
 
-static void print_nodes(const struct holders *report, bool lists_all)
+static void print_nodes(struct holders *report, bool lists_all)
 {
-    struct holder *shown = must(calloc(report->count + 1, sizeof *shown));
-    size_t count = 0;
-    for (size_t i = 0; i < report->count; i++) {
-        shown[count] = report->nodes[i];
-        count += lists_all || (!is_in_state(&shown[count], "kept") && !is_in_state(&shown[count], "skipped"));
+    struct columns table = {.what = "members", .right = 1u << 2};
+    if (report->count > 0) {
+        qsort(report->nodes, report->count, sizeof *report->nodes, compare_names);
     }
-    if (count > 0) {
-        struct columns table = {.what = "members", .right = 1u << 2};
-        qsort(shown, count, sizeof *shown, compare_names);
-        COLUMNS_ADD(&table, "NODE", "STATE", "HAS", "DETAIL");
-        for (size_t i = 0; i < count; i++) {
-            const struct holder *node = &shown[i];
-            char share[16];
-            snprintf(share, sizeof share, "%u %%",
-                     report->size == 0 ? 100u * is_in_state(node, "kept") : (unsigned)(100 * node->bytes / report->size));
-            COLUMNS_ADD(&table, node->name, state_of(node), share, detail_of(node));
+    for (size_t i = 0; i < report->count; i++) {
+        const struct holder *node = &report->nodes[i];
+        char share[16];
+        if (!lists_all && (is_in_state(node, "kept") || is_in_state(node, "skipped"))) {
+            continue;
         }
+        if (table.rows == 0) {
+            COLUMNS_ADD(&table, "NODE", "STATE", "HAS", "DETAIL");
+        }
+        snprintf(share, sizeof share, "%u %%",
+                 report->size == 0 ? 100u * is_in_state(node, "kept") : (unsigned)(100 * node->bytes / report->size));
+        COLUMNS_ADD(&table, node->name, holders_state(node->state, node->install), share, detail_of(node));
+    }
+    if (table.rows > 0) {
         columns_print(&table);
         putchar('\n');
     }
-    free(shown);
 }
 
 static void print_json(const struct holders *report)
@@ -238,27 +199,25 @@ static void print_json(const struct holders *report)
     text_deinit(&nodes);
 }
 
-void holders_print(const struct holders *report, bool is_json, bool lists_all)
+void holders_print(struct holders *report, bool is_json, bool lists_all)
 {
     struct holders_tally t = holders_count(report);
     uint64_t size = report->size, sent_ms = report->began_ms, now_ms = clock_unix_ms();
-    char line[2200], age[16];
+    char age[16];
     if (is_json) {
         print_json(report);
         return;
     }
     print_nodes(report, lists_all && !report->is_withdrawal);
+    plain_tame(report->name);
+    plain_tame(report->item);
+    plain_tame(report->origin);
     if (report->is_withdrawal) {
-        snprintf(line, sizeof line, "%zu of %zu nodes have removed %s.", t.kept, report->count, report->name);
-        plain_tame(line);
-        puts(line);
+        printf("%zu of %zu nodes have removed %s.\n", t.kept, report->count, report->name);
         return;
     }
-    snprintf(line, sizeof line, "%zu of %zu nodes have %s (item %.12s, %llu bytes, sent by %s %s ago).", t.kept, report->count - t.skipped,
-             report->name, report->item, (unsigned long long)size, report->origin,
-             columns_age(age, now_ms > sent_ms ? now_ms - sent_ms : 0));
-    plain_tame(line);
-    puts(line);
+    printf("%zu of %zu nodes have %s (item %.12s, %llu bytes, sent by %s %s ago).\n", t.kept, report->count - t.skipped, report->name,
+           report->item, (unsigned long long)size, report->origin, columns_age(age, now_ms > sent_ms ? now_ms - sent_ms : 0));
     if (t.unhandled > 0) {
         printf("%zu of them %s no handler for it.\n", t.unhandled, t.unhandled == 1 ? "has" : "have");
     }

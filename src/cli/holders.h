@@ -5,16 +5,25 @@
 #ifndef HEARSAY_CLI_HOLDERS_H
 #define HEARSAY_CLI_HOLDERS_H
 
-#include <hearsay/types.h>
+#include "core/wire/msgpack.h"
+
 #include <jansson.h>
 
+#define HOLDERS_WORD_BYTES 72 /* a state or an id */
+#define HOLDERS_TEXT_BYTES 768
+
+/* For FIELDS_READ: a string as plain text, in an array of one of these sizes. */
+#define INTO_PLAIN(name, array) INTO_BY(name, array, sizeof(array) == HOLDERS_TEXT_BYTES ? holders_get_text : holders_get_word)
+void holders_get_text(struct reader *r, void *to);
+void holders_get_word(struct reader *r, void *to);
+
 struct holder {
-    char *name, *state, *problem, *install;
+    char name[HOLDERS_TEXT_BYTES], problem[HOLDERS_TEXT_BYTES], state[HOLDERS_WORD_BYTES], install[HOLDERS_WORD_BYTES];
     uint64_t bytes;
 };
 
 struct holders {
-    char *item, *name, *origin;
+    char item[HOLDERS_WORD_BYTES], name[HOLDERS_TEXT_BYTES], origin[HOLDERS_TEXT_BYTES];
     uint64_t size, began_ms;
     bool is_withdrawal, is_joining;
     struct holder *nodes;
@@ -35,8 +44,8 @@ struct holders_tally {
 struct holders *holders_read(struct hearsay_bytes answer, const struct holders *earlier);
 void holders_free(struct holders *report);
 struct holders_tally holders_count(const struct holders *report);
-/* lists_all: also the members that are done. */
-void holders_print(const struct holders *report, bool is_json, bool lists_all);
+/* lists_all: also the members that are done. It sorts the members, so the report cannot serve as `earlier` afterwards. */
+void holders_print(struct holders *report, bool is_json, bool lists_all);
 /* The state as tables show it: "installing" and "install-failed" stand for "kept". */
 const char *holders_state(const char *state, const char *install);
 /* Writes the names of the first members in this state, with commas. */

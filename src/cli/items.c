@@ -4,12 +4,9 @@
  */
 #include "cli/columns.h"
 #include "cli/command.h"
-#include "cli/holders.h"
-#include "cli/plain.h"
 #include "cli/rollout.h"
 #include "cli/value.h"
 #include "common/rpc/json.h"
-#include "core/wire/msgpack.h"
 
 #include <hearsay/items_uv.h>
 
@@ -17,7 +14,8 @@ static bool lists_all;
 static struct rollout rollout = {.timeout = "1m"};
 
 struct listed_item {
-    struct hearsay_bytes id, name, from, tags, state, install, problem;
+    char id[HOLDERS_WORD_BYTES], state[HOLDERS_WORD_BYTES], install[HOLDERS_WORD_BYTES];
+    char name[HOLDERS_TEXT_BYTES], from[HOLDERS_TEXT_BYTES], tags[HOLDERS_TEXT_BYTES], problem[HOLDERS_TEXT_BYTES];
     uint64_t size, sent_ms;
     bool keeps;
 };
@@ -25,58 +23,42 @@ struct listed_item {
 static bool read_item(struct reader *r, struct listed_item *i)
 {
     *i = (struct listed_item){.size = 0};
-    return FIELDS_READ(r, INTO("Item", &i->id), INTO("Name", &i->name), INTO("From", &i->from), INTO("Tags", &i->tags),
-                       INTO("State", &i->state), INTO("Install", &i->install), INTO("Problem", &i->problem), INTO("Size", &i->size),
-                       INTO("AtMs", &i->sent_ms), INTO("Keep", &i->keeps));
+    return FIELDS_READ(r, INTO_PLAIN("Item", i->id), INTO_PLAIN("Name", i->name), INTO_PLAIN("From", i->from), INTO_PLAIN("Tags", i->tags),
+                       INTO_PLAIN("State", i->state), INTO_PLAIN("Install", i->install), INTO_PLAIN("Problem", i->problem),
+                       INTO("Size", &i->size), INTO("AtMs", &i->sent_ms), INTO("Keep", &i->keeps));
 }
 
 static bool is_gone(const struct listed_item *i)
 {
-    return bytes_equal(i->state, bytes_of_string("dropped")) || bytes_equal(i->state, bytes_of_string("rejected")) ||
-           bytes_equal(i->state, bytes_of_string("withdrawn"));
+    return strcmp(i->state, "dropped") == 0 || strcmp(i->state, "rejected") == 0 || strcmp(i->state, "withdrawn") == 0;
 }
 
-static void add_row(struct columns *table, const struct listed_item *i, uint64_t now_ms)
+static void add_row(struct columns *table, struct listed_item *i, uint64_t now_ms)
 {
-    char name[1024], id[13], from[1024], tags[1024], state[32], install[32], problem[1024], size[24], age[16];
-    plain_into(name, sizeof name, i->name);
-    snprintf(id, sizeof id, "%.*s", (int)i->id.size, i->id.size == 0 ? "" : (const char *)i->id.data);
-    plain_into(from, sizeof from, i->from);
-    snprintf(tags, sizeof tags, "%.*s", (int)i->tags.size, i->tags.size == 0 ? "" : (const char *)i->tags.data);
-    for (char *end = tags; (end = strchr(end, '\n')) != NULL;) {
+    char size[24], age[16];
+    i->id[12] = '\0';
+    for (char *end = i->tags; (end = strchr(end, '\n')) != NULL;) {
         *end = ',';
     }
-    plain_into(state, sizeof state, i->state);
-    plain_into(install, sizeof install, i->install);
-    plain_into(problem, sizeof problem, i->problem);
     snprintf(size, sizeof size, "%llu", (unsigned long long)i->size);
-    COLUMNS_ADD(table, name, id, size, holders_state(state, install), columns_age(age, now_ms > i->sent_ms ? now_ms - i->sent_ms : 0), from,
-                i->keeps ? "yes" : "no", tags[0] == '\0' ? "-" : tags, problem);
+    COLUMNS_ADD(table, i->name, i->id, size, holders_state(i->state, i->install),
+                columns_age(age, now_ms > i->sent_ms ? now_ms - i->sent_ms : 0), i->from, i->keeps ? "yes" : "no",
+                i->tags[0] == '\0' ? "-" : i->tags, i->problem);
 }
 
 static void add_json(struct text *json, const struct listed_item *i)
 {
     json_next(json, "\n");
-    json_put(json,
-             FIELDS(field_text("item", i->id), field_text("name", i->name), field_text("origin", i->from), field_uint("size", i->size),
-                    field_uint("began_ms", i->sent_ms), field_bool("keep", i->keeps), field_text("tags", i->tags),
-                    field_text("state", i->state), field_text("install", i->install), field_text("problem", i->problem)));
+    json_put(json, FIELDS(field_str("item", i->id), field_str("name", i->name), field_str("origin", i->from), field_uint("size", i->size),
+                          field_uint("began_ms", i->sent_ms), field_bool("keep", i->keeps), field_str("tags", i->tags),
+                          field_str("state", i->state), field_str("install", i->install), field_str("problem", i->problem)));
 }
 
-static int list_items(void)
+static int list_items(struct reader items, uint64_t now_ms)
 {
-    struct hearsay_bytes answer;
     struct columns table = {.what = "items", .right = 1u << 2 | 1u << 4};
     struct text json = {0};
     struct listed_item item;
-    if (!client_ask(&rollout.client, "item-list", bytes_of(NULL, 0)) || !client_next(&rollout.client, &answer, false)) {
-        return EXIT_FAILED;
-    }
-    struct reader r = reader_of(answer), items = FIELD_MISSING;
-    uint64_t now_ms = 0;
-    if (!FIELDS_READ(&r, INTO("TimeMs", &now_ms), INTO("Items", &items))) {
-        return command_fail("the agent sent an invalid answer");
-    }
     if (command_is_json) {
         json_open(&json, FIELDS(field_uint("time_ms", now_ms)));
         json_key(&json, "items", "[");
@@ -108,27 +90,34 @@ static int change_item(const char *request, const char *name)
 }
 
 /* Tags give one name several versions, and each may have failed somewhere. */
-static int retry_versions(const char *name)
+static int retry_versions(struct reader items, const char *name)
 {
-    struct hearsay_bytes answer;
-    struct text copy = {0};
     struct listed_item item;
-    if (!client_ask(&rollout.client, "item-list", bytes_of(NULL, 0)) || !client_next(&rollout.client, &answer, false)) {
-        return EXIT_FAILED;
-    }
-    text_put(&copy, answer.data, answer.size);
-    struct reader r = reader_of(bytes_of(copy.data, copy.size)), items = FIELD_MISSING;
     int result = change_item("item-retry", name);
-    for (uint32_t count = FIELDS_READ(&r, INTO("Items", &items)) ? msgpack_get_array(&items) : 0; count > 0 && read_item(&items, &item);
-         count--) {
-        char id[HEARSAY_ITEM_ID_DIGITS + 1];
-        bool is_version = bytes_equal(item.name, bytes_of_string(name));
-        snprintf(id, sizeof id, "%.*s", (int)item.id.size, item.id.size == 0 ? "" : (const char *)item.id.data);
-        if (is_version && rollout.is_earlier && !is_gone(&item) && change_item("item-retry", id) != EXIT_DONE) {
+    for (uint32_t count = msgpack_get_array(&items); count > 0 && read_item(&items, &item); count--) {
+        bool is_version = strcmp(item.name, name) == 0;
+        if (is_version && rollout.is_earlier && !is_gone(&item) && change_item("item-retry", item.id) != EXIT_DONE) {
             result = EXIT_FAILED;
         }
         rollout.is_earlier |= is_version;
     }
+    return result;
+}
+
+/* Prints the agent's items, or retries the versions of one name. */
+static int use_list(const char *retried)
+{
+    struct hearsay_bytes answer;
+    struct text copy = {0}; /* further answers take its place */
+    uint64_t now_ms = 0;
+    if (!client_ask(rollout.client, "item-list", bytes_of(NULL, 0)) || !client_next(rollout.client, &answer, false)) {
+        return EXIT_FAILED;
+    }
+    text_put(&copy, answer.data, answer.size);
+    struct reader r = reader_of(text_bytes(&copy)), items = FIELD_MISSING;
+    int result = !FIELDS_READ(&r, INTO("TimeMs", &now_ms), INTO("Items", &items)) ? command_fail("the agent sent an invalid answer")
+                 : retried == NULL                                                ? list_items(items, now_ms)
+                                                                                  : retry_versions(items, retried);
     text_deinit(&copy);
     return result;
 }
@@ -136,25 +125,19 @@ static int retry_versions(const char *name)
 static int run_items(int count, char **arguments)
 {
     const char *verb = count == 0 ? "list" : arguments[0];
-    const char *request = strcmp(verb, "withdraw") == 0 ? "item-withdraw" : strcmp(verb, "retry") == 0 ? "item-retry" : NULL;
+    bool withdraws = strcmp(verb, "withdraw") == 0, has_name = withdraws || strcmp(verb, "retry") == 0;
     if (!value_span("timeout", rollout.timeout, &rollout.timeout_ms)) {
         return EXIT_USAGE;
     }
-    if (request == NULL ? strcmp(verb, "list") != 0 || count > 1 : count != 2) {
+    if (has_name ? count != 2 : strcmp(verb, "list") != 0 || count > 1) {
         return COMMAND_USAGE("give no argument for the list, or `withdraw NAME`, or `retry NAME`");
     }
-    if (request != NULL && !hearsay_item_name_is_valid(arguments[1])) {
+    if (has_name && !hearsay_item_name_is_valid(arguments[1])) {
         return COMMAND_USAGE("%s", hearsay_err_text(HEARSAY_ERR_ITEM_NAME));
     }
-    if (!client_open(&rollout.client)) {
-        return EXIT_FAILED;
-    }
-    rollout.client.unsupported = "this is a Serf agent or an older hearsay agent, which cannot list or withdraw items";
-    int result = request == NULL              ? list_items()
-                 : strcmp(verb, "retry") == 0 ? retry_versions(arguments[1])
-                                              : change_item(request, arguments[1]);
-    client_close(&rollout.client);
-    return result;
+    rollout.client = client_connect();
+    rollout.client->unsupported = "this is a Serf agent or an older hearsay agent, which cannot list or withdraw items";
+    return withdraws ? change_item("item-withdraw", arguments[1]) : use_list(has_name ? arguments[1] : NULL);
 }
 
 static const struct flag flags[] = {

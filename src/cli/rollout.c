@@ -6,9 +6,8 @@
 
 #include "cli/clock.h"
 #include "cli/command.h"
-#include "cli/holders.h"
-#include "common/rpc/json.h"
 
+#include <hearsay/items.h>
 #include <unistd.h>
 
 #define PAUSE_FIRST_US 50000u
@@ -33,16 +32,15 @@ static void clear_progress(void)
 
 bool rollout_ask(struct rollout *r, const char *request, const struct field *fields)
 {
-    struct hearsay_bytes answer, id = {NULL, 0}, warning = id;
-    if (!client_ask_fields(&r->client, request, fields) || !client_next(&r->client, &answer, false)) {
+    struct hearsay_bytes answer, warning = {NULL, 0};
+    if (!client_ask_fields(r->client, request, fields) || !client_next(r->client, &answer, false)) {
         return false;
     }
-    (void)ANSWER_READ(answer, INTO("Item", &id), INTO("Warning", &warning));
+    (void)ANSWER_READ(answer, INTO_PLAIN("Item", r->id), INTO("Warning", &warning));
     if (warning.size > 0 && !r->has_warned) {
         r->has_warned = true;
         fprintf(stderr, "warning: %.*s\n", (int)warning.size, (const char *)warning.data);
     }
-    snprintf(r->id, sizeof r->id, "%.*s", (int)id.size, id.size == 0 ? "" : (const char *)id.data);
     return true;
 }
 
@@ -51,8 +49,8 @@ static struct holders *ask_members(struct rollout *r, struct holders *earlier)
 {
     struct hearsay_bytes answer;
     struct holders *report = NULL;
-    if (client_ask_fields(&r->client, "spread", FIELDS(field_str("Name", r->id), field_bool("Items", true))) &&
-        client_next(&r->client, &answer, false) && (report = holders_read(answer, earlier)) == NULL) {
+    if (client_ask_fields(r->client, "spread", FIELDS(field_str("Name", r->id), field_bool("Items", true))) &&
+        client_next(r->client, &answer, false) && (report = holders_read(answer, earlier)) == NULL) {
         command_fail("the agent sent an invalid answer");
     }
     holders_free(earlier);
@@ -123,17 +121,6 @@ static int follow(struct rollout *r)
     }
 }
 
-static void print_id(const struct rollout *r)
-{
-    struct text json = {0};
-    json_open(&json, NULL);
-    json_key(&json, "item", " ");
-    text_json_c(&json, r->id);
-    text_puts(&json, "}");
-    puts(command_is_json ? json.data : r->id);
-    text_deinit(&json);
-}
-
 int rollout_follow(struct rollout *r)
 {
     clear_progress();
@@ -144,7 +131,7 @@ int rollout_follow(struct rollout *r)
         return follow(r);
     }
     if (!r->is_earlier) {
-        print_id(r);
+        printf(command_is_json ? "{\"item\": \"%.64s\"}\n" : "%.64s\n", r->id);
     }
     return EXIT_DONE;
 }

@@ -6,12 +6,11 @@
 #define HEARSAY_CLI_ROLLOUT_H
 
 #include "cli/client.h"
-
-#include <hearsay/items.h>
+#include "cli/holders.h"
 
 struct rollout {
-    struct client client;
-    char id[HEARSAY_ITEM_ID_DIGITS + 1];
+    struct client *client;
+    char id[HOLDERS_WORD_BYTES];
     const char *timeout; /* as the user wrote it */
     uint64_t timeout_ms, shown_at;
     bool ignores_failed, is_not_waiting, has_warned;

@@ -7,7 +7,6 @@
 #include "cli/query.h"
 #include "cli/rollout.h"
 #include "cli/value.h"
-#include "common/rpc/fields.h"
 
 #include <errno.h>
 #include <hearsay/items_uv.h>
@@ -45,18 +44,15 @@ static FILE *copy_of_pipe(FILE *pipe)
 
 static int open_file(struct sending *s)
 {
-    struct stat status = {0};
     s->file = strcmp(s->path, "-") == 0 ? stdin : fopen(s->path, "rbe");
-    if (s->file != NULL && fstat(fileno(s->file), &status) == 0 && (!S_ISREG(status.st_mode) || status.st_size == 0)) {
-        s->file = copy_of_pipe(s->file);
-    } else if (s->file != NULL) {
-        s->is_private = (status.st_mode & (S_IRGRP | S_IROTH)) == 0;
+    if (s->file != NULL && fstat(fileno(s->file), &s->status) == 0) {
+        s->is_private = S_ISREG(s->status.st_mode) && (s->status.st_mode & (S_IRGRP | S_IROTH)) == 0;
+        s->file = S_ISREG(s->status.st_mode) && s->status.st_size > 0 ? s->file : copy_of_pipe(s->file);
     }
-    if (s->file == NULL || fstat(fileno(s->file), &status) != 0) {
+    if (s->file == NULL || fstat(fileno(s->file), &s->status) != 0) {
         return command_fail("cannot read %s: %s%s", s->path, strerror(errno), errno == EISDIR ? "; pack it with tar first" : "");
     }
-    s->status = status;
-    s->size = (uint64_t)(status.st_size - ftello(s->file));
+    s->size = (uint64_t)(s->status.st_size - ftello(s->file));
     return s->size > HEARSAY_ITEM_MAX ? command_fail("%s is larger than 1 GiB, the limit of an item: split it", s->path) : EXIT_DONE;
 }
 
@@ -73,8 +69,8 @@ static int upload(struct sending *s)
     static uint8_t chunk[CHUNK_BYTES];
     bool has_options = keeps || tags.count > 0, is_first = true;
     uint64_t offset = 0;
-    rollout.client.wait_ms = DISK_WAIT_MS;
-    rollout.client.unsupported = has_options ? "this is a Serf agent or an older hearsay agent, which knows neither --keep nor --tag"
+    rollout.client->wait_ms = DISK_WAIT_MS;
+    rollout.client->unsupported = has_options ? "this is a Serf agent or an older hearsay agent, which knows neither --keep nor --tag"
                                              : "this is a Serf agent or an older hearsay agent, which cannot send files";
     rollout.shown_at = clock_now_us();
     do { /* the first chunk is empty, so that an agent can refuse at once */
@@ -131,12 +127,8 @@ static int run_send(char *argument)
     if (!hearsay_item_name_is_valid(name)) {
         return COMMAND_USAGE("%s: choose another with --name", hearsay_err_text(HEARSAY_ERR_ITEM_NAME));
     }
-    if (!client_open(&rollout.client)) {
-        return EXIT_FAILED;
-    }
-    int result = upload(&s) == EXIT_DONE ? rollout_follow(&rollout) : EXIT_FAILED;
-    client_close(&rollout.client);
-    return result;
+    rollout.client = client_connect();
+    return upload(&s) == EXIT_DONE ? rollout_follow(&rollout) : EXIT_FAILED;
 }
 
 static const struct flag flags[] = {

@@ -234,15 +234,14 @@ static void judges_decide_by_their_exit_code(void **state)
 
 static char item_result[600];
 
-static void item_judged(void *context, const char *id, const char *failure)
+static void item_judged(const char *id, const char *failure)
 {
-    (void)context;
     snprintf(item_result, sizeof item_result, "%s: %s", id, failure == NULL ? "done" : failure);
 }
 
-static void item_handled(void *context, const char *id, const char *failure, bool has_handler)
+static void item_handled(const char *id, const char *failure, bool has_handler)
 {
-    item_judged(context, id, has_handler ? failure : "no handler");
+    item_judged(id, has_handler ? failure : "no handler");
 }
 
 static void items_report_their_result_and_judges_can_be_cancelled(void **state)

@@ -12,9 +12,9 @@ static void tell_result(const struct handlers *h, const struct errand *e)
     bool is_good = e->approvals == e->judges;
     const char *failure = is_good ? NULL : e->failure != NULL ? e->failure : "the script could not be started";
     if (e->is_install && h->item_handled != NULL) {
-        h->item_handled(h->item_context, e->file_id, failure, e->judges > 0);
+        h->item_handled(e->file_id, failure, e->judges > 0);
     } else if (!e->is_install && e->file_id != NULL && h->item_judged != NULL) {
-        h->item_judged(h->item_context, e->file_id, failure);
+        h->item_judged(e->file_id, failure);
     } else if (e->file_id == NULL && h->judged != NULL) {
         h->judged(h->context, e->item, is_good);
     }

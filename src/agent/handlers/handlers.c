@@ -387,9 +387,6 @@ void handlers_event(struct handlers *h, const struct hearsay_event *event)
         handlers_member_line(h, event->type, bytes_of("", 0));
         member_line_put(&h->members, &event->member);
         break;
-    case HEARSAY_ITEM:
-        handlers_item(h, event);
-        break;
     case HEARSAY_USER_EVENT:
     case HEARSAY_EVENTS_MISSED:
         handlers_flush(h);

@@ -34,10 +34,9 @@ struct handlers {
     void (*on_run)(void *context, const char *script, uint64_t ms); /* a script ended; may be NULL */
     void *context;
     /* As judged, for an item. */
-    void (*item_judged)(void *item_context, const char *id, const char *failure);
+    void (*item_judged)(const char *id, const char *failure);
     /* All handlers of an item have ended. failure describes the first that failed, or is NULL. */
-    void (*item_handled)(void *item_context, const char *id, const char *failure, bool has_handler);
-    void *item_context;
+    void (*item_handled)(const char *id, const char *failure, bool has_handler);
     int item_lock;         /* the shell of an item's handler keeps this descriptor open, even if the agent ends; 0 = none */
     int lock;              /* the same for user and member events; a script that has ended notes its event there */
     uint32_t notes;        /* scripts that were started with that lock */

@@ -82,16 +82,6 @@ static void log_item(void *agent, const struct hearsay_event *event)
     agent_trim(agent, TRIM_AFTER_MS);
 }
 
-static bool find_by_id(const char *id, struct hearsay_item *item)
-{
-    for (size_t position = 0; hearsay_uv_next_item(arrivals.agent->uv, &position, item);) {
-        if (strcmp(item->id, id) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static struct hearsay_event event_about(const struct hearsay_item *item, enum hearsay_event_type type, const char *path, const char *text)
 {
     return (struct hearsay_event){
@@ -126,62 +116,45 @@ static void on_item_change(void *user, const struct hearsay_item *item, const ch
 
 /* ---- judges ---- */
 
-static void on_item_judged(void *context, const char *id, const char *failure)
+static void on_item_judged(const char *id, const char *failure)
 {
     struct hearsay_uv *uv = arrivals.agent->uv;
-    (void)context;
     (void)(failure == NULL ? hearsay_uv_judge_item(uv, id, true) : hearsay_uv_report_item(uv, id, HEARSAY_INSTALL_FAILED, failure));
 }
 
-static void cancel_judges(const struct hearsay_item *item, const char *path)
-{
-    (void)path;
-    handlers_cancel_judges(arrivals.handlers, item->id);
-}
-
-static void ask_judges(const struct hearsay_item *item, const char *path)
-{
-    struct hearsay_event event = event_about(item, HEARSAY_ITEM_CHECK, path, NULL);
-    if (!handlers_judge(arrivals.handlers, &event)) { /* a reload removed the judge */
-        on_item_judged(NULL, item->id, NULL);
-    }
-}
-
-/* Visits the versions that wait for a verdict, from this one to the oldest. */
-static void visit_unjudged(const struct hearsay_event *first, void (*visit)(const struct hearsay_item *item, const char *path))
+/* A newer version goes first. The older ones begin again behind it, in case it is rejected. */
+static void judge_item(void *part, const struct hearsay_event *newest)
 {
     struct hearsay_item item;
     struct hearsay_item_details details;
     bool is_reached = false;
+    (void)part;
     for (size_t position = 0; hearsay_uv_next_item(arrivals.agent->uv, &position, &item);) {
-        is_reached = is_reached || strcmp(item.id, first->item) == 0;
-        if (is_reached && item.state == HEARSAY_ITEM_IS_CHECKING && strcmp(item.name, first->name) == 0 &&
+        is_reached = is_reached || strcmp(item.id, newest->item) == 0;
+        if (is_reached && item.state == HEARSAY_ITEM_IS_CHECKING && strcmp(item.name, newest->name) == 0 &&
             hearsay_uv_item_details(arrivals.agent->uv, item.id, &details)) {
-            visit(&item, details.path);
+            struct hearsay_event event = event_about(&item, HEARSAY_ITEM_CHECK, details.path, NULL);
+            handlers_cancel_judges(arrivals.handlers, item.id);
+            if (!handlers_judge(arrivals.handlers, &event)) { /* a reload removed the judge */
+                on_item_judged(item.id, NULL);
+            }
         }
     }
 }
 
-/* A newer version goes first. The older ones begin again behind it, in case it is rejected. */
-static void judge_item(void *part, const struct hearsay_event *event)
-{
-    (void)part;
-    visit_unjudged(event, cancel_judges);
-    visit_unjudged(event, ask_judges);
-}
-
 /* ---- handlers ---- */
 
-static void on_item_handled(void *context, const char *id, const char *failure, bool has_handler)
+static void on_item_handled(const char *id, const char *failure, bool has_handler)
 {
     struct hearsay_item item;
     enum hearsay_install result = failure != NULL ? HEARSAY_INSTALL_FAILED
                                   : has_handler   ? HEARSAY_INSTALL_DONE
                                                   : HEARSAY_INSTALL_NO_HANDLER;
-    (void)context;
     (void)hearsay_uv_report_item(arrivals.agent->uv, id, result, failure);
-    if (failure != NULL && find_by_id(id, &item)) {
-        note_about("item-install-failed", &item, failure);
+    for (size_t position = 0; failure != NULL && hearsay_uv_next_item(arrivals.agent->uv, &position, &item);) {
+        if (strcmp(item.id, id) == 0) {
+            note_about("item-install-failed", &item, failure);
+        }
     }
 }
 

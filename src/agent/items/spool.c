@@ -4,13 +4,13 @@
  */
 #include "agent/items/spool.h"
 
+#include "agent/base/disk.h"
 #include "agent/base/disk_queue.h"
 #include "agent/config/config.h"
 #include "driver/items/item_host.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <hearsay/items_uv.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -81,11 +81,8 @@ static bool append_chunk(struct disk_job *job)
         restore_folders(s->path.data);
     }
     int fd = open(s->path.data, O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | (s->written == 0 ? O_CREAT | O_TRUNC : 0), 0640);
-    size_t done = 0;
-    for (ssize_t n; fd >= 0 && done < s->data.size && (n = write(fd, s->data.data + done, s->data.size - done)) > 0;) {
-        done += (size_t)n;
-    }
-    if (fd >= 0 && close(fd) == 0 && done == s->data.size) {
+    bool is_written = fd >= 0 && disk_write_all(fd, s->data.data, s->data.size);
+    if (fd >= 0 && close(fd) == 0 && is_written) {
         return true;
     }
     snprintf(job->error, sizeof job->error, "the agent cannot write %s: %s; check its --items-dir", s->path.data, strerror(errno));

@@ -120,13 +120,6 @@ void downloads_request(struct downloads *s, struct turn *turn)
 
 /* ---- what holders say ---- */
 
-void downloads_on_connected(struct downloads *s, struct turn *turn, const struct download *d)
-{
-    struct hearsay_bytes self = bytes_of_string(members_name(s->members, s->members->self));
-    transfer_send(turn, d->stream,
-                  (struct item_message){.kind = ITEM_MESSAGE_OPEN, .name = self, .body = {d->item->id, sizeof d->item->id}});
-}
-
 static void acknowledge(struct downloads *s, struct turn *turn, struct download *d)
 {
     d->gap_us = turn->now - d->since;

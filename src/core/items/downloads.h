@@ -42,7 +42,6 @@ void downloads_request(struct downloads *s, struct turn *turn);
 void downloads_end_item(struct downloads *s, struct turn *turn, const struct inventory_item *item);
 
 struct download *downloads_find(struct downloads *s, uint32_t stream);
-void downloads_on_connected(struct downloads *s, struct turn *turn, const struct download *d);
 /* False: end the link. */
 bool downloads_on_message(struct downloads *s, struct turn *turn, struct download *d, const struct item_message *m);
 void downloads_on_closed(struct downloads *s, struct download *d);

@@ -19,12 +19,8 @@ struct item_clock {
     struct {
         uint64_t heard_at; /* 0 = never */
         int64_t offset_ms;
-    } lent; /* the time of a member's majority */
-    struct {
-        uint64_t heard_at; /* 0 = unused */
-        int64_t offset_ms;
         uint32_t slot;
-    } peers[ITEM_CLOCK_PEERS];
+    } peers[ITEM_CLOCK_PEERS], lent; /* lent: the time of a member's majority */
 };
 
 void item_clock_set(struct item_clock *c, uint64_t host_now, uint64_t unix_ms);

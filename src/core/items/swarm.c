@@ -4,23 +4,10 @@
  */
 #include "core/items/swarm.h"
 
-#include "core/items/announcer.h"
-#include "core/items/downloads.h"
-#include "core/items/uploads.h"
 #include "core/spread/links.h"
 
 #define REVIEW_US 50000u
 #define REVIEW_SOON_US 500u
-
-struct swarm {
-    struct members *members;
-    struct reputation *reputation;
-    struct inventory inventory;
-    struct announcer announcer;
-    struct downloads downloads;
-    struct uploads uploads;
-    struct timer review;
-};
 
 static void review_within(struct swarm *s, struct turn *turn, uint64_t delay_us)
 {
@@ -113,9 +100,10 @@ static bool on_item_frame(void *context, struct turn *turn, uint32_t stream, con
 static void on_item_link_connected(void *context, struct turn *turn, uint32_t stream)
 {
     struct swarm *s = context;
-    const struct download *download = downloads_find(&s->downloads, stream);
-    if (download != NULL) {
-        downloads_on_connected(&s->downloads, turn, download);
+    const struct download *d = downloads_find(&s->downloads, stream);
+    struct hearsay_bytes self = bytes_of_string(members_name(s->members, s->members->self));
+    if (d != NULL) {
+        transfer_send(turn, stream, (struct item_message){ITEM_MESSAGE_OPEN, .name = self, .body = {d->item->id, sizeof d->item->id}});
     }
 }
 
@@ -162,13 +150,13 @@ void swarm_destroy(struct swarm *s, const struct hearsay_allocator *memory)
 
 /* ---- the host ---- */
 
-static struct inventory_item *find_by_text(const struct swarm *s, const char *text)
+struct inventory_item *swarm_find(const struct swarm *s, const char *text)
 {
     uint8_t id[ITEM_MESSAGE_ID_BYTES];
     return s != NULL && inventory_parse_id(text, id) ? inventory_find(&s->inventory, id) : NULL;
 }
 
-static hearsay_err why_not_found(const struct swarm *s)
+hearsay_err swarm_why_not_found(const struct swarm *s)
 {
     return s == NULL ? HEARSAY_ERR_ITEMS_OFF : HEARSAY_ERR_UNKNOWN_ITEM;
 }
@@ -199,7 +187,7 @@ hearsay_err swarm_add(struct swarm *s, struct turn *turn, const char *id, uint32
 {
     uint8_t bytes[ITEM_MESSAGE_ID_BYTES];
     if (s == NULL || !inventory_parse_id(id, bytes)) {
-        return why_not_found(s);
+        return swarm_why_not_found(s);
     }
     struct inventory_item *item = inventory_find(&s->inventory, bytes);
     if (item != NULL && item->state == INVENTORY_ADDED) {
@@ -218,9 +206,9 @@ hearsay_err swarm_add(struct swarm *s, struct turn *turn, const char *id, uint32
 
 hearsay_err swarm_accept(struct swarm *s, struct turn *turn, const char *id)
 {
-    struct inventory_item *item = find_by_text(s, id);
+    struct inventory_item *item = swarm_find(s, id);
     if (item == NULL || item->state != INVENTORY_ADDED) {
-        return why_not_found(s);
+        return swarm_why_not_found(s);
     }
     for (uint32_t i = 0; i < INVENTORY_SENDERS && item->senders[i] != 0; i++) {
         reputation_credit(s->reputation, item->senders[i]);
@@ -235,9 +223,9 @@ hearsay_err swarm_accept(struct swarm *s, struct turn *turn, const char *id)
 
 hearsay_err swarm_drop(struct swarm *s, struct turn *turn, const char *id, enum hearsay_drop why)
 {
-    struct inventory_item *item = find_by_text(s, id);
+    struct inventory_item *item = swarm_find(s, id);
     if (item == NULL) {
-        return why_not_found(s);
+        return swarm_why_not_found(s);
     }
     for (uint32_t i = 0; why == HEARSAY_DROP_INVALID && i < INVENTORY_SENDERS && item->senders[i] != 0; i++) {
         reputation_strike(s->reputation, turn, item->senders[i], REPUTATION_INVALID);
@@ -274,54 +262,10 @@ hearsay_err swarm_piece_done(struct swarm *s, struct turn *turn, uint32_t ticket
         }
         downloads_request(&s->downloads, turn);
     } else {
-        return why_not_found(s);
+        return swarm_why_not_found(s);
     }
     if (job.item != NULL) {
         announcer_on_traffic(&s->announcer, turn, job.item);
     }
     return HEARSAY_OK;
-}
-
-hearsay_err swarm_set_extended(struct swarm *s, const char *id)
-{
-    struct inventory_item *item = find_by_text(s, id);
-    if (s != NULL && bytes_equal(bytes_of_string(id), bytes_of_string(HEARSAY_ITEM_NOTICES))) {
-        s->announcer.takes_notices = true;
-        return HEARSAY_OK;
-    }
-    if (item == NULL) {
-        return why_not_found(s);
-    }
-    item->is_extended = true;
-    return HEARSAY_OK;
-}
-
-hearsay_err swarm_set_clock(struct swarm *s, const struct turn *turn, uint64_t unix_ms)
-{
-    if (s == NULL) {
-        return HEARSAY_ERR_ITEMS_OFF;
-    }
-    item_clock_set(&s->announcer.clock, turn->host_now, unix_ms);
-    return HEARSAY_OK;
-}
-
-enum hearsay_item_clock swarm_time(const struct swarm *s, uint64_t host_now, uint64_t *unix_ms)
-{
-    if (s == NULL || s->announcer.clock.started_at == 0) {
-        *unix_ms = 0;
-        return HEARSAY_CLOCK_OWN;
-    }
-    return item_clock_time(&s->announcer.clock, host_now, members_count_others(s->members) - s->announcer.membership->suspicions.count,
-                           unix_ms);
-}
-
-uint64_t swarm_latest_time(const struct swarm *s, uint64_t host_now)
-{
-    return s == NULL || s->announcer.clock.started_at == 0 ? 0 : item_clock_latest_ms(&s->announcer.clock, host_now);
-}
-
-uint32_t swarm_pieces(const struct swarm *s, const char *id)
-{
-    const struct inventory_item *item = find_by_text(s, id);
-    return item == NULL ? 0 : item->stored_count;
 }

@@ -6,12 +6,19 @@
 #ifndef HEARSAY_ITEMS_SWARM_H
 #define HEARSAY_ITEMS_SWARM_H
 
-#include "core/membership/abilities.h"
-#include "core/membership/reputation.h"
-#include "core/wire/item_message.h"
-#include <hearsay/items.h>
+#include "core/items/announcer.h"
+#include "core/items/downloads.h"
+#include "core/items/uploads.h"
 
-struct swarm;
+struct swarm {
+    struct members *members;
+    struct reputation *reputation;
+    struct inventory inventory;
+    struct announcer announcer;
+    struct downloads downloads;
+    struct uploads uploads;
+    struct timer review;
+};
 
 /* NULL if memory is out. */
 struct swarm *swarm_create(struct turn *turn, struct membership *membership, struct abilities *abilities, struct reputation *reputation);
@@ -24,10 +31,7 @@ hearsay_err swarm_add(struct swarm *s, struct turn *turn, const char *id, uint32
 hearsay_err swarm_accept(struct swarm *s, struct turn *turn, const char *id);
 hearsay_err swarm_drop(struct swarm *s, struct turn *turn, const char *id, enum hearsay_drop why);
 hearsay_err swarm_piece_done(struct swarm *s, struct turn *turn, uint32_t ticket, bool is_ok, struct hearsay_bytes bytes);
-hearsay_err swarm_set_extended(struct swarm *s, const char *id);
-hearsay_err swarm_set_clock(struct swarm *s, const struct turn *turn, uint64_t unix_ms);
-enum hearsay_item_clock swarm_time(const struct swarm *s, uint64_t host_now, uint64_t *unix_ms);
-uint64_t swarm_latest_time(const struct swarm *s, uint64_t host_now);
-uint32_t swarm_pieces(const struct swarm *s, const char *id);
+struct inventory_item *swarm_find(const struct swarm *s, const char *text);
+hearsay_err swarm_why_not_found(const struct swarm *s);
 
 #endif

@@ -59,26 +59,46 @@ hearsay_err hearsay_item_fallback(struct hearsay_node *node, uint64_t now, const
 
 hearsay_err hearsay_item_set_extended(struct hearsay_node *node, uint64_t now, const char *id)
 {
+    struct inventory_item *item = swarm_find(node->swarm, id);
     (void)node_begin(node, now);
-    return end_item_turn(node, swarm_set_extended(node->swarm, id));
+    if (item != NULL) {
+        item->is_extended = true;
+    } else if (node->swarm != NULL && bytes_equal(bytes_of_string(id), bytes_of_string(HEARSAY_ITEM_NOTICES))) {
+        node->swarm->announcer.takes_notices = true;
+    } else {
+        return end_item_turn(node, swarm_why_not_found(node->swarm));
+    }
+    return end_item_turn(node, HEARSAY_OK);
 }
 
 hearsay_err hearsay_item_set_clock(struct hearsay_node *node, uint64_t now, uint64_t unix_ms)
 {
-    return end_item_turn(node, swarm_set_clock(node->swarm, node_begin(node, now), unix_ms));
+    const struct turn *turn = node_begin(node, now);
+    if (node->swarm != NULL) {
+        item_clock_set(&node->swarm->announcer.clock, turn->host_now, unix_ms);
+    }
+    return end_item_turn(node, node->swarm != NULL ? HEARSAY_OK : HEARSAY_ERR_ITEMS_OFF);
+}
+
+static bool has_item_clock(const struct hearsay_node *node)
+{
+    return node->swarm != NULL && node->swarm->announcer.clock.started_at != 0;
 }
 
 enum hearsay_item_clock hearsay_item_time(const struct hearsay_node *node, uint64_t now, uint64_t *unix_ms)
 {
-    return swarm_time(node->swarm, now, unix_ms);
+    uint32_t others = members_count_others(&node->membership.members) - node->membership.suspicions.count;
+    *unix_ms = 0;
+    return has_item_clock(node) ? item_clock_time(&node->swarm->announcer.clock, now, others, unix_ms) : HEARSAY_CLOCK_OWN;
 }
 
 uint64_t hearsay_item_latest_time(const struct hearsay_node *node, uint64_t now)
 {
-    return swarm_latest_time(node->swarm, now);
+    return has_item_clock(node) ? item_clock_latest_ms(&node->swarm->announcer.clock, now) : 0;
 }
 
 uint32_t hearsay_item_pieces(const struct hearsay_node *node, const char *id)
 {
-    return swarm_pieces(node->swarm, id);
+    const struct inventory_item *item = swarm_find(node->swarm, id);
+    return item == NULL ? 0 : item->stored_count;
 }

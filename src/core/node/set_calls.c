@@ -91,7 +91,16 @@ hearsay_err hearsay_set_stats(const struct hearsay_node *node, uint32_t set, str
     if (found == NULL || stats == NULL) {
         return found == NULL ? HEARSAY_ERR_UNKNOWN_SET : HEARSAY_ERR_NULL;
     }
-    *stats = sets_stats(found);
+    *stats = found->stats;
+    stats->rows = hearsay_sums_rows(found->sums);
+    stats->root = hearsay_sums_root(found->sums);
+    stats->settled = found->holders.settled;
+    stats->peers = found->holders.count;
+    stats->buckets_corrected = found->rebuild.corrected;
+    stats->is_ready = rebuild_is_ready(&found->rebuild);
+    for (uint32_t i = 0; i < found->holders.count; i++) {
+        stats->peers_equal += found->holders.all[i].is_equal;
+    }
     return HEARSAY_OK;
 }
 

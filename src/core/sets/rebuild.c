@@ -157,11 +157,6 @@ bool rebuild_advance(struct set_rebuild *r)
            scan_buckets(r, REBUILD_SOME_TIME);
 }
 
-void rebuild_restart(struct set_rebuild *r)
-{
-    scan_begin(&r->scan, r->scan.range, r->scan.shift);
-}
-
 hearsay_err rebuild_take(struct set_rebuild *r, uint64_t last, const struct hearsay_row *rows, size_t count)
 {
     scan_shorten(&r->scan, last);

@@ -45,8 +45,6 @@ void rebuild_mark(struct set_rebuild *r, struct hearsay_range range, enum rebuil
 void rebuild_patrol(struct set_rebuild *r, uint64_t elapsed_ms, uint64_t period_ms);
 /* True if r->scan waits for a page. */
 bool rebuild_advance(struct set_rebuild *r);
-/* Begins the running scan again. */
-void rebuild_restart(struct set_rebuild *r);
 /* Takes the page, as far as the position `last`. */
 hearsay_err rebuild_take(struct set_rebuild *r, uint64_t last, const struct hearsay_row *rows, size_t count);
 /* Has everything with REBUILD_FIRST been listed? */

@@ -62,7 +62,7 @@ static hearsay_err answer_rebuild(struct row_set *set, struct turn *turn, const 
     enum trial_result result =
         faults_on_answer(&set->faults, &set->rebuild_trial, turn, &set->request, is_ok, set->rebuild.scan.range.last);
     if (result == TRIAL_FAILED) {
-        rebuild_restart(&set->rebuild);
+        scan_begin(&set->rebuild.scan, set->rebuild.scan.range, set->rebuild.scan.shift); /* the same scan again */
         set->rests_until = turn->now + CHORES_US;
     }
     return result == TRIAL_SKIPPED ? rebuild_take(&set->rebuild, set->request.range.last, NULL, 0) : HEARSAY_OK;
@@ -154,21 +154,6 @@ void sets_rescan(struct row_set *set, struct turn *turn, struct hearsay_range ra
     rebuild_mark(&set->rebuild, range, REBUILD_FIRST);
     holders_begin_round(&set->holders);
     serve_set(set, turn);
-}
-
-struct hearsay_set_stats sets_stats(const struct row_set *set)
-{
-    struct hearsay_set_stats stats = set->stats;
-    stats.rows = hearsay_sums_rows(set->sums);
-    stats.root = hearsay_sums_root(set->sums);
-    stats.settled = set->holders.settled;
-    stats.peers = set->holders.count;
-    stats.buckets_corrected = set->rebuild.corrected;
-    stats.is_ready = rebuild_is_ready(&set->rebuild);
-    for (uint32_t i = 0; i < set->holders.count; i++) {
-        stats.peers_equal += set->holders.all[i].is_equal;
-    }
-    return stats;
 }
 
 /* ---- time ---- */

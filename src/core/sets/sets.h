@@ -34,6 +34,5 @@ hearsay_err sets_change(struct row_set *set, const struct turn *turn, uint64_t h
 void sets_rescan(struct row_set *set, struct turn *turn, struct hearsay_range range);
 bool sets_next_request(struct row_sets *all, struct hearsay_set_request *request);
 hearsay_err sets_answer(struct row_set *set, struct turn *turn, const struct hearsay_row *rows, size_t count, bool is_ok);
-struct hearsay_set_stats sets_stats(const struct row_set *set);
 
 #endif
