@@ -9,7 +9,6 @@
 #include "common/address.h"
 #include "common/expression.h"
 #include "driver/items/item_host.h"
-#include "driver/items/item_query.h"
 #include "driver/net/names.h"
 #include "driver/net/sockets.h"
 #include <hearsay/network.h>

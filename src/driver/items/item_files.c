@@ -8,7 +8,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -92,9 +91,11 @@ static int sync_path(const char *path)
     return fd < 0 ? errno : close_after(fd, fsync(fd) == 0 ? 0 : errno);
 }
 
-/* Creates each folder in the path that ends with a slash. */
-static int make_folders(char *path)
+/* Also creates the folders above it. */
+static int make_work_folder(const struct item_files *f)
 {
+    char path[PATH_MAX];
+    work_path(f, "", "", path);
     for (char *slash = path; (slash = strchr(slash + 1, '/')) != NULL; *slash = '/') {
         *slash = '\0';
         if (access(path, F_OK) != 0 && mkdir(path, 0750) != 0 && errno != EEXIST) {
@@ -102,13 +103,6 @@ static int make_folders(char *path)
         }
     }
     return 0;
-}
-
-static int make_work_folder(const struct item_files *f)
-{
-    char path[PATH_MAX];
-    work_path(f, "", "", path);
-    return make_folders(path);
 }
 
 int item_files_open(struct item_files *f, const char *folder)
@@ -155,42 +149,42 @@ static int check_piece(const struct item_files *f, const struct manifest *m, uin
     return error == 0 && memcmp(expected, actual, sizeof actual) != 0 ? ITEM_FILES_WRONG : error;
 }
 
-static int read_manifest(const struct item_files *f, const char *id, uint8_t *bytes, size_t size, struct manifest *m)
+/* The caller frees *bytes in any case. ITEM_FILES_WRONG: the file is missing or larger than `most`. */
+static int load_work_file(const struct item_files *f, const char *id, const char *ending, off_t most, uint8_t **bytes, size_t *size)
 {
-    int error = read_work_file(f, id, ".manifest", bytes, size, 0);
-    if (error != 0) {
-        return error;
-    }
-    return manifest_decode((struct hearsay_bytes){bytes, size}, m) && strncmp(m->id, id, HEARSAY_ITEM_ID_DIGITS) == 0 ? 0
-                                                                                                                      : ITEM_FILES_WRONG;
+    char path[PATH_MAX];
+    struct stat status;
+    bool fits = stat(work_path(f, id, ending, path), &status) == 0 && status.st_size <= most;
+    *size = fits ? (size_t)status.st_size : 0;
+    *bytes = malloc(*size + 1);
+    return !fits ? ITEM_FILES_WRONG : *bytes == NULL ? ENOMEM : read_work_file(f, id, ending, *bytes, *size, 0);
+}
+
+static int check_manifest(const char *id, struct hearsay_bytes bytes, struct manifest *m)
+{
+    return manifest_decode(bytes, m) && strncmp(m->id, id, HEARSAY_ITEM_ID_DIGITS) == 0 ? 0 : ITEM_FILES_WRONG;
 }
 
 static int load_manifest(const struct item_files *f, const char *id, struct manifest *m)
 {
-    char path[PATH_MAX];
-    struct stat status;
-    if (stat(work_path(f, id, ".manifest", path), &status) != 0 || status.st_size > HEARSAY_MANIFEST_MAX) {
-        return ITEM_FILES_WRONG;
-    }
-    uint8_t *bytes = malloc((size_t)status.st_size + 1);
-    int error = bytes == NULL ? ENOMEM : read_manifest(f, id, bytes, (size_t)status.st_size, m);
+    uint8_t *bytes;
+    size_t size;
+    int error = load_work_file(f, id, ".manifest", HEARSAY_MANIFEST_MAX, &bytes, &size);
+    error = error != 0 ? error : check_manifest(id, bytes_of(bytes, size), m);
     free(bytes);
     return error;
 }
 
-int item_files_read_fresh(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes)
-{
-    struct manifest found;
-    if (piece == HEARSAY_PIECE_MANIFEST) {
-        return read_manifest(f, m->id, bytes, manifest_size(m), &found);
-    }
-    return read_work_file(f, m->id, ".data", bytes, manifest_piece_size(m, piece), (size_t)piece * HEARSAY_PIECE_BYTES);
-}
-
 int item_files_read(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes, int64_t modified_ns)
 {
-    int error = item_files_read_fresh(f, m, piece, bytes);
-    return error != 0 || piece == HEARSAY_PIECE_MANIFEST || is_unchanged(f, m, modified_ns) ? error : check_piece(f, m, piece, bytes);
+    struct manifest found;
+    size_t size = manifest_piece_size(m, piece);
+    if (piece == HEARSAY_PIECE_MANIFEST) {
+        int error = read_work_file(f, m->id, ".manifest", bytes, size, 0);
+        return error != 0 ? error : check_manifest(m->id, bytes_of(bytes, size), &found);
+    }
+    int error = read_work_file(f, m->id, ".data", bytes, size, (size_t)piece * HEARSAY_PIECE_BYTES);
+    return error != 0 || modified_ns == ITEM_FILES_FRESH || is_unchanged(f, m, modified_ns) ? error : check_piece(f, m, piece, bytes);
 }
 
 int item_files_write(const struct item_files *f, const struct manifest *m, uint32_t piece, const uint8_t *bytes)
@@ -248,37 +242,29 @@ static bool has_ending(const char *name, const char *ending)
     return strlen(name) > HEARSAY_ITEM_ID_DIGITS && strcmp(name + HEARSAY_ITEM_ID_DIGITS, ending) == 0;
 }
 
-static bool is_linked_data(const struct item_files *f, const struct stat *file)
+/* Is the file the data of any item? With m: is it, under m's name, a copy of any version of m? */
+static bool belongs_to_item(struct item_files *f, const struct stat *file, const struct manifest *m)
 {
     char path[PATH_MAX];
+    struct manifest other;
     bool is_found = false;
     DIR *work = opendir(work_path(f, "", "", path));
     if (work == NULL) {
         return false;
     }
     for (const struct dirent *entry; !is_found && (entry = readdir(work)) != NULL;) {
-        is_found = has_ending(entry->d_name, ".data") && is_same_file(dirfd(work), entry->d_name, file);
+        is_found = m == NULL ? has_ending(entry->d_name, ".data") && is_same_file(dirfd(work), entry->d_name, file)
+                             : has_ending(entry->d_name, ".manifest") && load_manifest(f, entry->d_name, &other) == 0 &&
+                                   strcmp(other.name, m->name) == 0 && is_copy_of(f, &other, item_files_public_path(f, m, path));
     }
     closedir(work);
     return is_found;
 }
 
-/* Does the file that has m's name belong to any version of it? */
+/* Does the file that has m's name belong to any version of it? Links come first, because they need no hashing. */
 static bool is_some_version(struct item_files *f, const struct manifest *m, const struct stat *file)
 {
-    char path[PATH_MAX];
-    struct manifest other;
-    bool is_found = is_linked_data(f, file);
-    DIR *work = is_found ? NULL : opendir(work_path(f, "", "", path));
-    if (work == NULL) {
-        return is_found;
-    }
-    for (const struct dirent *entry; !is_found && (entry = readdir(work)) != NULL;) {
-        is_found = has_ending(entry->d_name, ".manifest") && load_manifest(f, entry->d_name, &other) == 0 &&
-                   strcmp(other.name, m->name) == 0 && is_copy_of(f, &other, item_files_public_path(f, m, path));
-    }
-    closedir(work);
-    return is_found;
+    return belongs_to_item(f, file, NULL) || belongs_to_item(f, file, m);
 }
 
 static int link_name(const struct item_files *f, const struct manifest *m)
@@ -390,8 +376,8 @@ void item_files_evict(struct item_files *f, const struct manifest *m)
     char name[PATH_MAX];
     struct stat there;
     remove_data(f, m);
-    if (has_work_file(f, m->id, ".accepted") && lstat(item_files_public_path(f, m, name), &there) == 0 && !is_linked_data(f, &there) &&
-        is_copy_of(f, m, name)) {
+    if (has_work_file(f, m->id, ".accepted") && lstat(item_files_public_path(f, m, name), &there) == 0 &&
+        !belongs_to_item(f, &there, NULL) && is_copy_of(f, m, name)) {
         unlink(name);
     }
 }
@@ -503,13 +489,10 @@ int item_files_remember(struct item_files *f, struct hearsay_bytes list)
 
 static void list_remembered(const struct item_files *f, item_files_visitor visit, void *context)
 {
-    char path[PATH_MAX];
-    struct stat status;
     struct manifest m;
-    size_t size =
-        stat(work_path(f, REMEMBERED, "", path), &status) == 0 && status.st_size <= REMEMBERED_BYTES_MAX ? (size_t)status.st_size : 0;
-    uint8_t *bytes = malloc(size + 1);
-    if (bytes != NULL && read_work_file(f, REMEMBERED, "", bytes, size, 0) == 0) {
+    uint8_t *bytes;
+    size_t size;
+    if (load_work_file(f, REMEMBERED, "", REMEMBERED_BYTES_MAX, &bytes, &size) == 0) {
         for (struct reader r = reader_of(bytes_of(bytes, size)); reader_left(&r) > 0;) {
             bool is_published = bytes[size - reader_left(&r)] != '-';
             (void)reader_take(&r, !is_published);

@@ -24,6 +24,7 @@
 #include <stdatomic.h>
 
 #define ITEM_FILES_WRONG (-1)
+#define ITEM_FILES_FRESH INT64_MIN /* as a time of modification: the pieces were just verified, and no user can reach them yet */
 #define ITEM_FILES_BITMAP_BYTES (HEARSAY_ITEM_MAX / HEARSAY_PIECE_BYTES / 8)
 
 struct item_files {
@@ -63,8 +64,6 @@ int item_files_prepare(struct item_files *f, const struct manifest *m, struct he
 int item_files_check(struct item_files *f, const struct manifest *m, struct item_facts *facts);
 /* Verifies the piece unless the data still has this time of modification, which may be 0. */
 int item_files_read(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes, int64_t modified_ns);
-/* Skips the hash, for pieces that were just verified and that no user can reach yet. */
-int item_files_read_fresh(const struct item_files *f, const struct manifest *m, uint32_t piece, uint8_t *bytes);
 int item_files_write(const struct item_files *f, const struct manifest *m, uint32_t piece, const uint8_t *bytes);
 /* Makes the item durable and gives it its name. EEXIST: a file of that name is not an item. */
 int item_files_publish(struct item_files *f, const struct manifest *m, struct item_facts *facts);

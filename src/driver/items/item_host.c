@@ -11,7 +11,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define TICK_MS 1000
 #define TICK_ASKING_MS 50
@@ -103,9 +102,8 @@ static void on_piece_saved(void *task)
 static void run_read(void *task)
 {
     struct item_task *t = task;
-    const struct item_files *files = &t->host->files;
-    t->error = t->facts.is_published ? item_files_read(files, &t->manifest, t->piece, t->bytes, t->facts.modified_ns)
-                                     : item_files_read_fresh(files, &t->manifest, t->piece, t->bytes);
+    int64_t modified_ns = t->facts.is_published ? t->facts.modified_ns : ITEM_FILES_FRESH;
+    t->error = item_files_read(&t->host->files, &t->manifest, t->piece, t->bytes, modified_ns);
 }
 
 static void on_piece_loaded(void *task)

@@ -15,6 +15,8 @@ bool item_host_open(struct hearsay_uv *uv, const struct hearsay_uv_options *opti
 void item_host_start(struct item_host *h);
 /* True if the event was for the host. */
 bool item_host_on_event(struct item_host *h, const struct hearsay_event *event);
+/* True if the event was HEARSAY_ITEM_QUERY. */
+bool item_query_answer(struct hearsay_uv *uv, const struct hearsay_event *event);
 /* Repeats the install of this item if it has failed or had no handler. */
 void item_host_retry(struct hearsay_uv *uv, const char *id);
 

@@ -6,7 +6,6 @@
 #include "driver/items/item_list.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define DATE_AHEAD_MAX_MS (UINT64_C(100) * 365 * 86400000) /* so that a later date always exists */
 #define STALLED_MS 60000

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * See item_query.h. The answer is a msgpack map. The driver sees only the core's public functions, so it writes the few bytes itself.
+ * Answers the query by which `hearsay send` asks how far each member is with an item. The driver does it, so agents and programs answer
+ * alike. The answer is a msgpack map, and doc/items-wire.md has its fields. The driver sees only the core's public functions, so it writes
+ * the few bytes itself.
  */
-#include "driver/items/item_query.h"
-
-#include "core/base/cursor.h"
-#include "driver/driver.h"
-#include "driver/items/item_host.h"
+#include "driver/items/item_steps.h"
 
 #define RETRY " retry"
 #define PROBLEM_BYTES 300
@@ -52,17 +50,15 @@ static struct item_answer answer_about(struct hearsay_uv *uv, const char *id)
 {
     static const char *const states[] = {"fetching", "checking", "kept", "waiting", "rejected", "dropped"};
     static const char *const installs[] = {"done", "running", "failed", "no-handler"};
-    struct hearsay_item item;
     struct hearsay_item_details details;
-    for (size_t position = 0; hearsay_uv_next_item(uv, &position, &item);) {
-        if (strcmp(item.id, id) == 0 && hearsay_uv_item_details(uv, id, &details)) {
-            const char *state = details.is_for_others ? "skipped" : details.is_queued ? "queued" : states[item.state];
-            bool is_kept = item.state == HEARSAY_ITEM_IS_KEPT;
-            return (struct item_answer){state, is_kept ? installs[details.install] : "none", is_kept ? details.failure : item.problem,
-                                        item.stored_bytes};
-        }
+    if (!hearsay_uv_item_details(uv, id, &details)) {
+        return (struct item_answer){uv->items == NULL ? "off" : "missing", "none", "", 0};
     }
-    return (struct item_answer){uv->items == NULL ? "off" : "missing", "none", "", 0};
+    struct hearsay_item item = item_describe(uv->items, item_find(uv, id));
+    const char *state = details.is_for_others ? "skipped" : details.is_queued ? "queued" : states[item.state];
+    bool is_kept = item.state == HEARSAY_ITEM_IS_KEPT;
+    return (struct item_answer){state, is_kept ? installs[details.install] : "none", is_kept ? details.failure : item.problem,
+                                item.stored_bytes};
 }
 
 bool item_query_answer(struct hearsay_uv *uv, const struct hearsay_event *event)

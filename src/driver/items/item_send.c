@@ -5,11 +5,9 @@
 #include "driver/items/item_send.h"
 
 #include "driver/items/item_steps.h"
-#include "driver/items/item_tags.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define FOLLOWS_FROM_MS 60000
 #define DATE_TOLERANCE_MS 500

@@ -9,7 +9,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define STARTS_MAX 10
 #define BULK_FROM_BYTES (8u << 20)
@@ -106,19 +105,20 @@ void item_learn(struct item_host *h, struct item_record *r)
 
 /* ---- admitting ---- */
 
-static void describe_error(char *problem, size_t size, int error)
+static void note_error(struct item_record *r, int error)
 {
+    char problem[ITEM_PROBLEM_BYTES];
     const char *cause = error == EEXIST             ? "another file has its name; move that file away"
                         : error == ITEM_FILES_WRONG ? "its manifest is damaged"
                                                     : strerror(error);
-    snprintf(problem, size, "cannot store it in items_dir: %s%s", cause, error == ENOSPC ? "; free some space" : "");
+    snprintf(problem, sizeof problem, "cannot store it in items_dir: %s%s", cause, error == ENOSPC ? "; free some space" : "");
+    item_record_set_text(&r->problem, problem);
 }
 
 void item_fail(struct item_host *h, struct item_record *r, uint32_t ticket, int error)
 {
-    char problem[ITEM_PROBLEM_BYTES];
-    describe_error(problem, sizeof problem, error);
-    item_give_up(h, r, ticket == 0 ? STEP_POSTPONE : STEP_RETIRE, problem);
+    note_error(r, error);
+    item_give_up(h, r, ticket == 0 ? STEP_POSTPONE : STEP_RETIRE, r->problem);
     item_report_failure(h, &r->manifest, ticket, r->problem);
 }
 
@@ -172,22 +172,11 @@ bool item_admit(struct item_host *h, struct item_record *r, uint32_t ticket)
 
 /* ---- installing ---- */
 
-static void run_note_installed(void *task)
+static void run_note_install(void *task)
 {
     const struct item_task *t = task;
-    item_files_move_mark(&t->host->files, &t->manifest, ".pending", NULL);
-}
-
-static void run_note_unhandled(void *task)
-{
-    const struct item_task *t = task;
-    item_files_move_mark(&t->host->files, &t->manifest, ".pending", ".unhandled");
-}
-
-static void run_note_retry(void *task)
-{
-    const struct item_task *t = task;
-    item_files_move_mark(&t->host->files, &t->manifest, ".unhandled", ".pending");
+    const char *mark = t->install == INSTALL_DUE ? ".pending" : t->install == INSTALL_NO_HANDLER ? ".unhandled" : NULL;
+    item_files_move_mark(&t->host->files, &t->manifest, t->install == INSTALL_DUE ? ".unhandled" : ".pending", mark);
 }
 
 static void on_installed_noted(void *task)
@@ -206,10 +195,8 @@ static bool step_install(struct item_host *h, struct item_record *r, enum item_s
     item_record_set_text(&r->failure, step == STEP_FAIL && failure != NULL ? failure : "");
     if (step == STEP_FAIL) {
         item_tick_soon(h);
-    } else if (r->install == INSTALL_DONE) {
-        item_task_run(h, &h->pieces, r, run_note_installed, on_installed_noted);
-    } else if (step == STEP_SKIP || step == STEP_RETRY) {
-        item_task_run(h, &h->pieces, r, step == STEP_SKIP ? run_note_unhandled : run_note_retry, NULL);
+    } else if (r->install == INSTALL_DONE || step == STEP_SKIP || step == STEP_RETRY) {
+        item_task_run(h, &h->pieces, r, run_note_install, r->install == INSTALL_DONE ? on_installed_noted : NULL);
     }
     return true;
 }
@@ -248,9 +235,7 @@ static void on_item_kept(struct item_host *h, struct item_record *r, const struc
     r->modified_ns = t->facts.modified_ns;
     item_record_set_text(&r->problem, "");
     if (t->facts.name_error != 0) {
-        char problem[ITEM_PROBLEM_BYTES];
-        describe_error(problem, sizeof problem, t->facts.name_error);
-        item_record_set_text(&r->problem, problem);
+        note_error(r, t->facts.name_error);
         if (!was_blocked || r->active_ms + ITEM_REMINDER_MS < item_steady_ms(h)) {
             r->active_ms = item_steady_ms(h);
             item_report_failure(h, &r->manifest, 0, r->problem);

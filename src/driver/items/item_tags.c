@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * See item_tags.h. An expression must match the whole value, as in `hearsay members --tag`.
+ * The tags that choose the members for an item: lines KEY=REGEXP. An expression must match the whole value, as in `hearsay members --tag`.
  */
-#include "driver/items/item_tags.h"
+#include "driver/items/manifest.h"
 
 #include "common/expression.h"
-#include "core/base/bytes.h"
 
 #include <stdio.h>
 

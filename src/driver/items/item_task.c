@@ -6,7 +6,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define CLOCK_STEP_MS 100
 #define START_GRACE_MS 1900
@@ -172,6 +171,7 @@ struct item_task *item_task_create(struct item_host *h, const struct item_record
         t->manifest = r->manifest;
         t->attempt = r->attempt;
         t->facts = (struct item_facts){.is_published = r->memory == MEMORY_PUBLISHED, .modified_ns = r->modified_ns};
+        t->install = r->install;
     }
     return t;
 }

@@ -10,7 +10,6 @@
 #include "driver/items/item_files.h"
 #include "driver/items/item_host.h"
 #include "driver/items/item_list.h"
-#include "driver/door.h"
 #include "driver/worker.h"
 
 #define ITEM_REMINDER_MS 60000
@@ -45,6 +44,7 @@ struct item_task {
     uint32_t piece;
     bool takes_file, is_private, heeds_mode;
     struct item_facts facts;
+    enum item_state install;
     int error;
     size_t size;
     uint8_t bytes[];

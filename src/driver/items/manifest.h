@@ -31,6 +31,8 @@ struct manifest {
 bool manifest_has(const struct manifest *m, enum manifest_mark mark);
 void manifest_set(struct manifest *m, enum manifest_mark mark);
 bool manifest_is_extended(const struct manifest *m);
+/* Errors: TOO_LARGE, TAG. */
+hearsay_err item_tags_check(const char *tags);
 
 void manifest_hash(struct hearsay_bytes bytes, uint8_t hash[MANIFEST_HASH_BYTES]);
 uint32_t manifest_pieces(const struct manifest *m);
