@@ -101,6 +101,7 @@ struct holders_tally holders_count(const struct holders *report)
         t.kept += is_in_state(node, "kept");
         t.refusing +=
             is_in_state(node, "rejected") || is_in_state(node, "dropped") || is_in_state(node, "waiting") || is_in_state(node, "outdated");
+        t.dropped += is_in_state(node, "dropped");
         t.broken += is_in_state(node, "install-failed");
         t.skipped += is_in_state(node, "skipped");
         t.unsupported += is_in_state(node, "unsupported");
@@ -150,7 +151,7 @@ static const char *detail_of(const struct holder *node)
     if (is_in_state(node, "kept") && node->install[0] == '\0') {
         return "an older hearsay, which does not tell how its handlers ended";
     }
-    return strcmp(node->install, "no-handler") == 0 ? "no handler: it has the file, but has installed nothing" : node->problem;
+    return strcmp(node->install, "no-handler") == 0 ? HOLDERS_NO_HANDLER : node->problem;
 }
 
 static int compare_names(const void *a, const void *b)
@@ -158,7 +159,7 @@ static int compare_names(const void *a, const void *b)
     return strverscmp(((const struct holder *)a)->name, ((const struct holder *)b)->name);
 }
 
-static void print_nodes(struct holders *report, bool lists_all)
+static void print_nodes(struct holders *report, bool lists_all, bool lists_unhandled)
 {
     struct columns table = {.what = "members", .right = 1u << 2};
     if (report->count > 0) {
@@ -167,7 +168,8 @@ static void print_nodes(struct holders *report, bool lists_all)
     for (size_t i = 0; i < report->count; i++) {
         const struct holder *node = &report->nodes[i];
         char share[16];
-        if (!lists_all && (is_in_state(node, "kept") || is_in_state(node, "skipped"))) {
+        bool is_done = is_in_state(node, "kept") && !(lists_unhandled && strcmp(node->install, "no-handler") == 0);
+        if (!lists_all && (is_done || is_in_state(node, "skipped"))) {
             continue;
         }
         if (table.rows == 0) {
@@ -208,7 +210,7 @@ void holders_print(struct holders *report, bool is_json, bool lists_all)
         print_json(report);
         return;
     }
-    print_nodes(report, lists_all && !report->is_withdrawal);
+    print_nodes(report, lists_all && !report->is_withdrawal, 2 * t.unhandled <= t.kept);
     plain_tame(report->name);
     plain_tame(report->item);
     plain_tame(report->origin);

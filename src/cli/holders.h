@@ -11,6 +11,7 @@
 
 #define HOLDERS_WORD_BYTES 72 /* a state or an id */
 #define HOLDERS_TEXT_BYTES 768
+#define HOLDERS_NO_HANDLER "no handler: it has the file, but has installed nothing"
 
 /* For FIELDS_READ: a string as plain text, in an array of one of these sizes. */
 #define INTO_PLAIN(name, array) INTO_BY(name, array, sizeof(array) == HOLDERS_TEXT_BYTES ? holders_get_text : holders_get_word)
@@ -33,7 +34,7 @@ struct holders {
 
 struct holders_tally {
     size_t kept, busy, refusing, broken; /* kept: and installed; broken: the install failed */
-    size_t skipped;                      /* the item's tags do not match them */
+    size_t skipped, dropped;             /* skipped: the item's tags do not match them; dropped: a part of refusing */
     size_t unsupported, failed, off;     /* these cannot take the item now */
     size_t left, unhandled;              /* unhandled: kept, but no handler wanted it */
     uint64_t bytes;

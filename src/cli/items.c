@@ -4,9 +4,9 @@
  */
 #include "cli/columns.h"
 #include "cli/command.h"
+#include "cli/plain.h"
 #include "cli/rollout.h"
 #include "cli/value.h"
-#include "common/rpc/json.h"
 
 #include <hearsay/items_uv.h>
 
@@ -43,7 +43,7 @@ static void add_row(struct columns *table, struct listed_item *i, uint64_t now_m
     snprintf(size, sizeof size, "%llu", (unsigned long long)i->size);
     COLUMNS_ADD(table, i->name, i->id, size, holders_state(i->state, i->install),
                 columns_age(age, now_ms > i->sent_ms ? now_ms - i->sent_ms : 0), i->from, i->keeps ? "yes" : "no",
-                i->tags[0] == '\0' ? "-" : i->tags, i->problem);
+                i->tags[0] == '\0' ? "-" : i->tags, strcmp(i->install, "no-handler") == 0 ? HOLDERS_NO_HANDLER : i->problem);
 }
 
 static void add_json(struct text *json, const struct listed_item *i)
@@ -89,18 +89,24 @@ static int change_item(const char *request, const char *name)
     return rollout_ask(&rollout, request, FIELDS(field_str("Name", name))) ? rollout_follow(&rollout) : EXIT_FAILED;
 }
 
-/* Tags give one name several versions, and each may have failed somewhere. */
+/* Tags give one name several versions, and each may have failed somewhere, even if this agent has no room for it. */
 static int retry_versions(struct reader items, const char *name)
 {
     struct listed_item item;
+    char listed_name[sizeof item.name];
+    json_t *newer = must(json_object()); /* the tags of newer versions */
     int result = change_item("item-retry", name);
+    plain_into(listed_name, sizeof listed_name, bytes_of_string(name));
     for (uint32_t count = msgpack_get_array(&items); count > 0 && read_item(&items, &item); count--) {
-        bool is_version = strcmp(item.name, name) == 0;
-        if (is_version && rollout.is_earlier && !is_gone(&item) && change_item("item-retry", item.id) != EXIT_DONE) {
-            result = EXIT_FAILED;
+        if (strcmp(item.name, listed_name) != 0) {
+            continue;
         }
-        rollout.is_earlier |= is_version;
+        bool is_replaced = is_gone(&item) && (json_object_get(newer, "") != NULL || json_object_get(newer, item.tags) != NULL);
+        result = rollout.is_earlier && !is_replaced && change_item("item-retry", item.id) != EXIT_DONE ? EXIT_FAILED : result;
+        rollout.is_earlier = true;
+        json_object_set_new(newer, item.tags, json_true());
     }
+    json_decref(newer);
     return result;
 }
 

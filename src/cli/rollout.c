@@ -68,7 +68,7 @@ static int judge_rollout(const struct rollout *r, const struct holders *report)
     if (t.busy > 0) {
         result = command_fail("no progress for %s; the agents go on, and `hearsay spread %.12s` shows how far they are", r->timeout, r->id);
     }
-    if (t.refusing > 0 && !r->is_earlier) {
+    if (t.refusing > (r->is_earlier ? t.dropped : 0)) {
         result = command_fail("%zu node%s did not take the item", t.refusing, t.refusing == 1 ? "" : "s");
     }
     if (t.broken > 0) {

@@ -114,15 +114,38 @@ sends 0 '^3 of 3 nodes have app' six --keep
 
 # ---- the end of a --keep, and hosts that have no handler, reject a file, miss one or have left
 start d 4 --items-dir "$work/d" --items-max-age 1s --leave-on-term --retry-join "$net.1" --retry-interval 200ms \
-    --event-handler 'judge:bad=echo checked; echo "line 3 is wrong"; false'
+    --event-log "$work/events" --event-handler 'judge:bad=echo checked; cat; false' \
+    --event-handler 'item:key=echo checked; cat "$HEARSAY_ITEM_PATH"; false'
 within "d gets what is kept" test -e "$work/d/app"
 says 0 '^d +kept .*no handler' items retry app
-sends 1 '^d +rejected .*line 3 is wrong' bad --name bad --keep
-within "status names the file" sh -c '"$1" status | grep -q "lacks the item bad: .*line 3"' sh "$HEARSAY"
+says 0 '^app .*no handler' items --rpc-addr "$net.4:7373"
+sends 1 '^d +rejected .*checked \| secret-one' secret-one --name bad --keep
+sends 1 '^d +install-failed .*checked \| secret-two' secret-two --name key --keep
+for text in 'lacks the item bad: a judge rejected it' 'key is not installed: .*exit status 1'; do
+    within "status names the file" sh -c '"$1" status | grep -q "$2"' sh "$HEARSAY" "$text"
+    within "so does the event log" has_line "$work/events" "$text"
+done
+within "the log has the reason" has_line "$work/d.log" 'rejected: checked \| secret-one'
+within "the log has the cause" has_line "$work/d.log" 'exit status 1: checked \| secret-two'
+"$HEARSAY" debug - | gzip -d >"$work/debug"
+has_line "$work/debug" 'key is not installed' || fail "the archive lacks the problem"
+not grep -aE 'secret-(one|two)' "$work/debug" "$work/events" || fail "a script's output is given away"
 kill -TERM "$pid"
 exits "$pid" 0
 sends 0 '^d +left' seven
 has_line "$work/out" 'earlier version was sent with --keep' || fail "no warning"
+sends 0 . one --name ring --keep --tag ring=1
+sends 0 'earlier version was sent with --keep' two --name ring --tag 'ring=1|2'
+
+# ---- retry covers a version for which the asking agent has no room
+start e 5 --items-dir "$work/e" --items-max-mib 1 --tag small=yes --retry-join "$net.1" --retry-interval 200ms
+within "e gets the other items" test -e "$work/e/app"
+rm -r "$work/b-site"
+head -c 2000000 /dev/zero >"$work/big"
+says 1 '^b +install-failed' send "$work/big" --tag ring=1
+sends 0 '^e +kept' canary --name big --tag small=yes
+within "e knows both" sh -c '"$1" items --all --rpc-addr "$2" | grep -q "^big .* 2000000 "' sh "$HEARSAY" "$net.5:7373"
+says 1 'the install failed on b' items retry big --rpc-addr "$net.5:7373"
 
 # ---- a file that changes while it is read
 truncate -s 200M "$work/growing"

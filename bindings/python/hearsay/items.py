@@ -68,5 +68,7 @@ class Items:
 
         The node repeats the ITEM after each start until it is installed.
         """
-        line = (failure or "").partition("\n")[0]
+        line = " | ".join((failure or "").splitlines())
+        if len(line) > 220:  # the cause stands at the beginning or at the end
+            line = f"{line[:80]} ... {line[-140:]}"
         return bool(self._node._channel.ask("report_item", [_encode(event.item or ""), _encode(line)], [failure is not None]))

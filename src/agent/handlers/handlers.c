@@ -77,25 +77,28 @@ static void on_end(void *user, const struct script_result *result)
                    (unsigned long long)result->printed, SCRIPT_OUTPUT_BYTES);
     }
     log_put(LOG_DEBUG, "agent: Event '%s' script output: %.*s", e->event, (int)result->output.size, (const char *)result->output.data);
+    bool has_failed = result->was_stopped || result->signal != 0 || result->exit_code != 0;
+    char *failure = has_failed ? script_describe_failure(result, r->is_judge ? "judge" : "handler") : NULL;
+    const char *colon = has_failed ? strchr(failure, ':') : NULL, *output = colon != NULL ? colon + 2 : "";
     if (result->was_stopped) {
-        log_script(LOG_ERR, "Error invoking script", r->script, "", ": stopped after its time limit of %llu s (handler_timeout)",
+        log_script(LOG_ERR, "Error invoking script", r->script, output, ": stopped after its time limit of %llu s (handler_timeout)",
                    (unsigned long long)h->limit_ms / 1000);
     } else if (result->signal != 0) {
-        log_script(LOG_ERR, "Error invoking script", r->script, "", ": signal: %s", strsignal(result->signal));
+        log_script(LOG_ERR, "Error invoking script", r->script, output, ": signal: %s", strsignal(result->signal));
     } else if (result->exit_code != 0 && e->file_id != NULL && r->is_judge) {
-        log_script(LOG_WARN, "Script", r->script, "", " judged item '%s': exit status %d, so the item is rejected", e->name, result->exit_code);
+        log_script(LOG_WARN, "Script", r->script, output, " judged item '%s': exit status %d, so the item is rejected", e->name,
+                   result->exit_code);
     } else if (result->exit_code != 0 && r->is_judge) {
-        log_script(LOG_INFO, "Script", r->script, "", " judged large event '%s': exit status %d, so the event is not passed on",
+        log_script(LOG_INFO, "Script", r->script, output, " judged large event '%s': exit status %d, so the event is not passed on",
                    e->name, result->exit_code);
     } else if (result->exit_code != 0) {
-        log_script(LOG_ERR, "Error invoking script", r->script, result->summary, ": exit status %d", result->exit_code);
+        log_script(LOG_ERR, "Error invoking script", r->script, output, ": exit status %d", result->exit_code);
     } else {
         e->approvals++;
         answer(h, e, result->output);
     }
-    if (e->file_id != NULL && e->failure == NULL && (result->was_stopped || result->signal != 0 || result->exit_code != 0)) {
-        e->failure = script_describe_failure(result, r->is_judge ? "judge" : "handler");
-    }
+    free(e->failure != NULL ? failure : NULL); /* the first one counts */
+    e->failure = e->failure != NULL ? e->failure : failure;
     if (h->is_stopping && h->lock > 0 && e->life != 0 && !result->was_stopped && (result->signal != 0 || result->exit_code > 128)) {
         log_script(LOG_WARN, "Script", r->script, "", " was killed with the agent, so its event waits for the next start");
         h->is_held = true;

@@ -43,7 +43,7 @@ void script_stop(struct script *script);
 void script_forget(struct script *script);
 /* As process 1: buries the dead, but for scripts, whose ends somebody waits for. */
 void script_bury_orphans(void);
-/* The caller frees the text. */
+/* How it ended, and after a colon the beginning and the end of its output. The caller frees the text. */
 char *script_describe_failure(const struct script_result *result, const char *role);
 
 #endif

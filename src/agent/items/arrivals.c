@@ -26,7 +26,7 @@
 static const struct hearsay_problem_kind not_stored = {"item-not-stored", HEARSAY_WARNING, false,
                                                        "Check the space and the limits of --items-dir."};
 static const struct hearsay_problem_kind not_installed = {"item-not-installed", HEARSAY_WARNING, false,
-                                                          "Remove the cause, then run `hearsay items retry NAME`."};
+                                                          "See `hearsay items` there, remove the cause, and run `hearsay items retry NAME`."};
 static const struct hearsay_problem_kind missing = {"item-missing", HEARSAY_WARNING, false,
                                                     "Send the file again, or run `hearsay items withdraw NAME` if no node needs it."};
 
@@ -49,10 +49,18 @@ static void note_item(struct agent *agent, const char *word, const struct hearsa
     text_deinit(&line);
 }
 
+/* A script's output follows the colon. It may quote a private file, so it stays out of the problems, the event log and `hearsay debug`. */
+static const char *without_output(const char *failure)
+{
+    static char verdict[80];
+    snprintf(verdict, sizeof verdict, "%.*s", (int)strcspn(failure, ":"), failure);
+    return verdict;
+}
+
 static void on_lack(enum item_lack lack, const char *name, const char *cause)
 {
     if (lack == ITEM_NOT_INSTALLED) {
-        problem_seen(&not_installed, name, LACK_MS, "The item %s is not installed: %s.", name, cause);
+        problem_seen(&not_installed, name, LACK_MS, "The item %s is not installed: %s.", name, without_output(cause));
     } else {
         problem_seen(lack == ITEM_NOT_STORED ? &not_stored : &missing, name, LACK_MS, "%s the item %s: %s.",
                      lack == ITEM_NOT_OFFERED ? "The other nodes lack" : "This node lacks", name, cause);
@@ -98,8 +106,8 @@ static void on_item_change(void *user, const struct hearsay_item *item, const ch
 {
     (void)user;
     if (item->state == HEARSAY_ITEM_IS_REJECTED) {
-        log_put(LOG_WARN, "agent: Rejected item %s (%.12s): %s", item->name, item->id, item->problem);
-        note_about("item-rejected", item, item->problem);
+        log_put(LOG_WARN, "agent: Rejected item %s (%.12s): %s", item->name, item->id, without_output(item->problem));
+        note_about("item-rejected", item, without_output(item->problem));
         return;
     }
     if (item->state == HEARSAY_ITEM_IS_DROPPED) {
@@ -153,7 +161,7 @@ static void on_item_handled(const char *id, const char *failure, bool has_handle
     (void)hearsay_uv_report_item(arrivals.agent->uv, id, result, failure);
     for (size_t position = 0; failure != NULL && hearsay_uv_next_item(arrivals.agent->uv, &position, &item);) {
         if (strcmp(item.id, id) == 0) {
-            note_about("item-install-failed", &item, failure);
+            note_about("item-install-failed", &item, without_output(failure));
         }
     }
 }

@@ -38,16 +38,15 @@ static void answer_with_warning(void *op, const char *error, const char *id)
     op_finish(op, error[0] == '\0' ? OP_SUCCESS(FIELDS(field_str("Item", id), field_str("Warning", warning))) : OP_ERROR(OP_FAILED, error));
 }
 
+/* Different tags may choose the same node, so every kept version counts, back to the last one that is for all these nodes. */
 static bool ends_keeping(struct hearsay_uv *uv, const struct spool_chunk *chunk)
 {
     struct hearsay_item item;
     struct hearsay_item_details d;
     for (size_t position = 0; !chunk->keeps && hearsay_uv_next_item(uv, &position, &item);) {
-        if (strcmp(item.name, chunk->name) == 0 && hearsay_uv_item_details(uv, item.id, &d)) {
-            bool covers = d.tags[0] == '\0' || strcmp(d.tags, chunk->tags) == 0;
-            if (covers || (d.keeps && chunk->tags[0] == '\0')) {
-                return d.keeps;
-            }
+        if (strcmp(item.name, chunk->name) == 0 && hearsay_uv_item_details(uv, item.id, &d) &&
+            (d.keeps || d.tags[0] == '\0' || strcmp(d.tags, chunk->tags) == 0)) {
+            return d.keeps;
         }
     }
     return false;

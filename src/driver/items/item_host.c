@@ -20,6 +20,7 @@
 #define NOTICE_GRACE_MS 2000 /* another member may still have the item */
 #define PATIENCE_MS 15000
 #define TRUSTED_MS 600000 /* for so long a verified file is served without hashing, unless it was modified */
+#define REJECTED "a judge rejected it; `hearsay items --all` there shows why" /* the reason may quote the file */
 #define AHEAD "it is dated more than 10 minutes ahead: set the clocks of this node and of the sender, and send the right version again"
 
 /* ---- manifests ---- */
@@ -239,7 +240,7 @@ static const char *cause_of_lack(const struct item_host *h, const struct item_re
         return idle_ms > PATIENCE_MS ? "no member delivers the rest of it" : NULL;
     }
     *lack = r->stage >= STAGE_WAITING ? ITEM_NOT_STORED : *lack;
-    return r->problem[0] != '\0' ? r->problem : r->stage == STAGE_REJECTED ? "a judge rejected it" : NULL;
+    return r->stage == STAGE_REJECTED ? REJECTED : r->problem[0] != '\0' ? r->problem : NULL;
 }
 
 /* True if r is the newest version that is meant for this node. */

@@ -54,10 +54,12 @@ static struct item_answer answer_about(struct hearsay_uv *uv, const char *id)
     if (!hearsay_uv_item_details(uv, id, &details)) {
         return (struct item_answer){uv->items == NULL ? "off" : "missing", "none", "", 0};
     }
-    struct hearsay_item item = item_describe(uv->items, item_find(uv, id));
-    const char *state = details.is_for_others ? "skipped" : details.is_queued ? "queued" : states[item.state];
-    bool is_kept = item.state == HEARSAY_ITEM_IS_KEPT;
-    return (struct item_answer){state, is_kept ? installs[details.install] : "none", is_kept ? details.failure : item.problem,
+    const struct item_record *r = item_find(uv, id);
+    struct hearsay_item item = item_describe(uv->items, r);
+    bool is_skipped = r->is_for_others || (r->stage == STAGE_REJECTED && (item_list_effects(&uv->items->list, r) & ITEM_PRECEDES) != 0);
+    bool is_kept = item.state == HEARSAY_ITEM_IS_KEPT, is_missed = r->install == INSTALL_MISSED && r->memory == MEMORY_PUBLISHED;
+    const char *state = is_skipped ? "skipped" : details.is_queued ? "queued" : states[item.state];
+    return (struct item_answer){state, is_kept || is_missed ? installs[details.install] : "none", is_kept ? details.failure : item.problem,
                                 item.stored_bytes};
 }
 
