@@ -63,22 +63,14 @@ static void answer_chunk(struct spool *s, const char *error, const char *id)
     chunk.answer(chunk.user, error, id);
 }
 
-/* A user may have deleted the two folders above the file to make room. */
-static void restore_folders(char *path)
-{
-    char *inner = strrchr(path, '/'), *outer = inner - sizeof HEARSAY_ITEMS_WORK_DIR;
-    *inner = *outer = '\0';
-    mkdir(path, 0750);
-    *outer = '/';
-    mkdir(path, 0750);
-    *inner = '/';
-}
-
 static bool append_chunk(struct disk_job *job)
 {
     struct spool *s = (struct spool *)job;
-    if (s->written == 0) {
-        restore_folders(s->path.data);
+    for (char *slash = strrchr(s->path.data, '/') - sizeof HEARSAY_ITEMS_WORK_DIR; s->written == 0 && slash != NULL;
+         slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        mkdir(s->path.data, 0750); /* a user may have deleted the two folders above the file to make room */
+        *slash = '/';
     }
     int fd = open(s->path.data, O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW | (s->written == 0 ? O_CREAT | O_TRUNC : 0), 0640);
     bool is_written = fd >= 0 && disk_write_all(fd, s->data.data, s->data.size);

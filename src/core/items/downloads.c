@@ -26,8 +26,9 @@ struct download *downloads_find(struct downloads *s, uint32_t stream)
     return NULL;
 }
 
-void downloads_on_closed(struct downloads *s, struct download *d)
+void downloads_close(struct downloads *s, struct turn *turn, struct download *d)
 {
+    links_close(turn, d->stream);
     for (uint32_t i = 0; i < d->asked_count; i++) {
         inventory_take(d->item, d->asked[i], false);
     }
@@ -36,17 +37,11 @@ void downloads_on_closed(struct downloads *s, struct download *d)
     s->count--;
 }
 
-static void close_download(struct downloads *s, struct turn *turn, struct download *d)
-{
-    links_close(turn, d->stream);
-    downloads_on_closed(s, d);
-}
-
 void downloads_end_item(struct downloads *s, struct turn *turn, const struct inventory_item *item)
 {
     for (struct download *d = s->list; d < s->list + DOWNLOADS_MAX; d++) {
         if (d->item == item) {
-            close_download(s, turn, d);
+            downloads_close(s, turn, d);
         }
     }
 }
@@ -185,7 +180,7 @@ void downloads_on_wrong_piece(struct downloads *s, struct turn *turn, const stru
     inventory_take(job->item, job->piece, false);
     job->item->progress_at = turn->now; /* the other members get their time again */
     if (d != NULL) {
-        close_download(s, turn, d);
+        downloads_close(s, turn, d);
     }
 }
 
@@ -288,11 +283,11 @@ static void review_download(struct downloads *s, struct turn *turn, struct downl
     if (is_idle_download(d)) {
         bool is_replaceable = s->count == DOWNLOADS_MAX || choose_holder(s, turn, d->item) != NULL;
         if (waited > (is_replaceable ? PATIENCE_US : timeout)) {
-            close_download(s, turn, d);
+            downloads_close(s, turn, d);
         }
     } else if (waited > 2 * timeout || (waited > PATIENCE_US && is_overtaken(s, d, waited))) {
         reputation_strike(s->reputation, turn, d->member, REPUTATION_SLOW);
-        close_download(s, turn, d);
+        downloads_close(s, turn, d);
     }
 }
 

@@ -44,7 +44,7 @@ void downloads_end_item(struct downloads *s, struct turn *turn, const struct inv
 struct download *downloads_find(struct downloads *s, uint32_t stream);
 /* False: end the link. */
 bool downloads_on_message(struct downloads *s, struct turn *turn, struct download *d, const struct item_message *m);
-void downloads_on_closed(struct downloads *s, struct download *d);
+void downloads_close(struct downloads *s, struct turn *turn, struct download *d); /* its link may have ended already */
 /* The host found that a piece has the wrong hash. */
 void downloads_on_wrong_piece(struct downloads *s, struct turn *turn, const struct transfer_job *job);
 

@@ -113,9 +113,9 @@ static void on_item_link_closed(void *context, struct turn *turn, uint32_t strea
     struct download *download = downloads_find(&s->downloads, stream);
     struct upload *upload = uploads_find(&s->uploads, stream);
     if (download != NULL) {
-        downloads_on_closed(&s->downloads, download);
+        downloads_close(&s->downloads, turn, download);
     } else if (upload != NULL) {
-        uploads_on_closed(&s->uploads, upload);
+        uploads_close(&s->uploads, turn, upload);
     }
     review_within(s, turn, REVIEW_SOON_US);
 }

@@ -26,23 +26,18 @@ struct upload *uploads_find(struct uploads *s, uint32_t stream)
     return NULL;
 }
 
-void uploads_on_closed(struct uploads *s, struct upload *u)
-{
-    u->item = NULL;
-    s->count--;
-}
-
-static void close_upload(struct uploads *s, struct turn *turn, struct upload *u)
+void uploads_close(struct uploads *s, struct turn *turn, struct upload *u)
 {
     links_close(turn, u->stream);
-    uploads_on_closed(s, u);
+    u->item = NULL;
+    s->count--;
 }
 
 void uploads_end_item(struct uploads *s, struct turn *turn, const struct inventory_item *item)
 {
     for (struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
         if (u->item == item) {
-            close_upload(s, turn, u);
+            uploads_close(s, turn, u);
         }
     }
 }
@@ -71,7 +66,7 @@ bool uploads_open(struct uploads *s, struct turn *turn, uint32_t stream, const s
     uint32_t of_item = 0, of_member = 0;
     for (struct upload *u = s->list; u < s->list + UPLOADS_MAX; u++) {
         if (u->item != NULL && (is_stale_upload(u, turn) || (u->item == item && u->member == member))) {
-            close_upload(s, turn, u);
+            uploads_close(s, turn, u);
         }
         unused = u->item == NULL ? u : unused;
         of_item += u->item == item;
@@ -134,7 +129,7 @@ static void read_next_piece(struct uploads *s, struct turn *turn, struct upload 
     memmove(u->wanted, u->wanted + 1, --u->wanted_count * sizeof u->wanted[0]);
     u->reading++;
     if (!transfer_start_job(&s->reads, turn, job, bytes_of(NULL, 0))) {
-        close_upload(s, turn, u);
+        uploads_close(s, turn, u);
     }
 }
 
@@ -173,7 +168,7 @@ void uploads_on_read(struct uploads *s, struct turn *turn, const struct transfer
         send_have(turn, u);
         transfer_send(turn, u->stream, (struct item_message){.kind = ITEM_MESSAGE_PIECE, .number = (uint16_t)job->piece, .body = bytes});
     } else if (u != NULL) {
-        close_upload(s, turn, u);
+        uploads_close(s, turn, u);
     }
     uploads_serve(s, turn);
 }

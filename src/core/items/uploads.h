@@ -37,7 +37,7 @@ bool uploads_open(struct uploads *s, struct turn *turn, uint32_t stream, const s
 struct upload *uploads_find(struct uploads *s, uint32_t stream);
 /* False: end the link. */
 bool uploads_on_want(struct uploads *s, struct turn *turn, struct upload *u, const struct item_message *m);
-void uploads_on_closed(struct uploads *s, struct upload *u);
+void uploads_close(struct uploads *s, struct turn *turn, struct upload *u); /* its link may have ended already */
 /* No bytes: the host could not read the piece. */
 void uploads_on_read(struct uploads *s, struct turn *turn, const struct transfer_job *job, struct hearsay_bytes bytes);
 void uploads_on_stored(struct uploads *s, struct turn *turn, const struct inventory_item *item, uint32_t piece);

@@ -95,9 +95,13 @@ void set_sync_destroy_all(struct row_set *set)
     }
 }
 
-void set_sync_on_closed(struct set_sync *s, struct turn *turn)
+void set_sync_end(struct set_sync *s, struct turn *turn)
 {
     struct row_set *set = s->set;
+    if (s->stream == 0) {
+        return;
+    }
+    links_close(turn, s->stream);
     s->stream = 0;
     set->all->syncs--;
     set->stats.comparisons += s->is_complete;
@@ -108,19 +112,11 @@ void set_sync_on_closed(struct set_sync *s, struct turn *turn)
     set_wake(set, turn, 1 + rng_below(turn->rng, PAUSE_US));
 }
 
-static void end_sync(struct set_sync *s, struct turn *turn)
-{
-    if (s->stream != 0) {
-        links_close(turn, s->stream);
-        set_sync_on_closed(s, turn);
-    }
-}
-
 void set_sync_end_all(struct row_set *set, struct turn *turn)
 {
     for (struct set_sync *s = set->syncs, *next; s != NULL; s = next) {
         next = s->next;
-        end_sync(s, turn);
+        set_sync_end(s, turn);
     }
 }
 
@@ -210,7 +206,7 @@ static void work_on_sync(struct set_sync *s, struct turn *turn)
     s->moved_at = turn->now;
     while (s->state == SYNC_WORKS) {
         if (!work_once(s, turn)) {
-            end_sync(s, turn);
+            set_sync_end(s, turn);
             return;
         }
     }
@@ -256,12 +252,12 @@ static void continue_sync(struct set_sync *s, struct turn *turn, enum trial_resu
     s->moved_at = turn->now;
     s->exclusive_until = is_merge && result == TRIAL_DONE ? turn->now + EXCLUSIVE_US : s->exclusive_until;
     if (((is_flawed || s->trial.has_reported) && !say_flaw(s, turn)) || result == TRIAL_FAILED) {
-        end_sync(s, turn);
+        set_sync_end(s, turn);
     } else if (result != TRIAL_AGAIN && !(is_merge && s->request.count > 0)) {
         if (!is_merge || send_in_sync(s, turn, (struct set_message){.kind = SET_MESSAGE_MERGED})) {
             work_on_sync(s, turn);
         } else {
-            end_sync(s, turn);
+            set_sync_end(s, turn);
         }
     }
 }
@@ -473,7 +469,7 @@ static void give_way(struct row_set *set, struct turn *turn, const struct set_ho
     for (struct set_sync *s = set->syncs, *next; is_behind && s != NULL; s = next) {
         next = s->next;
         if (!s->is_accepted && (s->holder == caller->id || is_exclusive(s, turn))) {
-            end_sync(s, turn);
+            set_sync_end(s, turn);
         }
     }
 }
@@ -489,7 +485,7 @@ bool set_sync_on_open(struct row_set *set, struct turn *turn, struct set_holder 
     }
     s->cut = cut < s->cut ? cut : s->cut;
     if (!send_in_sync(s, turn, (struct set_message){SET_MESSAGE_ACCEPT, .cut = s->cut})) {
-        end_sync(s, turn);
+        set_sync_end(s, turn);
     }
     return true;
 }
@@ -500,7 +496,7 @@ void set_sync_on_connected(struct set_sync *s, struct turn *turn)
     if (send_in_sync(s, turn, m)) {
         work_on_sync(s, turn);
     } else {
-        end_sync(s, turn);
+        set_sync_end(s, turn);
     }
 }
 
@@ -545,7 +541,7 @@ void set_sync_on_timer(struct row_set *set, struct turn *turn)
     for (struct set_sync *s = set->syncs, *next; s != NULL; s = next) {
         next = s->next;
         if (s->stream != 0 && !keep_sync_alive(s, turn)) {
-            end_sync(s, turn);
+            set_sync_end(s, turn);
         } else if (s->state == SYNC_WORKS) {
             work_on_sync(s, turn);
         }

@@ -20,8 +20,8 @@ void set_sync_on_connected(struct set_sync *s, struct turn *turn);
 /* For these two, false means that the stream shall end. */
 bool set_sync_on_open(struct row_set *set, struct turn *turn, struct set_holder *holder, uint32_t stream, uint64_t cut);
 bool set_sync_on_message(struct set_sync *s, struct turn *turn, const struct set_message *m);
-/* A sync whose request is with the program keeps its memory until the answer. */
-void set_sync_on_closed(struct set_sync *s, struct turn *turn);
+/* Its stream may have ended already. A sync whose request is with the program keeps its memory until the answer. */
+void set_sync_end(struct set_sync *s, struct turn *turn);
 /* Closes the streams of all syncs. */
 void set_sync_end_all(struct row_set *set, struct turn *turn);
 /* Frees the memory only. */

@@ -299,7 +299,7 @@ static void on_set_closed(void *context, struct turn *turn, uint32_t stream)
 {
     struct set_sync *sync = set_sync_find(context, stream);
     if (sync != NULL) {
-        set_sync_on_closed(sync, turn);
+        set_sync_end(sync, turn);
     }
 }
 

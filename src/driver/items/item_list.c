@@ -43,15 +43,6 @@ struct item_record *item_list_find(const struct item_list *l, const char *id)
     return strlen(id) == HEARSAY_ITEM_ID_DIGITS ? item_list_find_start(l, id) : NULL;
 }
 
-static struct item_record *insert_record(struct item_list *l, struct item_record *r)
-{
-    size_t at = l->count++;
-    for (; at > 0 && manifest_is_newer(&r->manifest, &l->records[at - 1]->manifest); at--) {
-        l->records[at] = l->records[at - 1];
-    }
-    return l->records[at] = r;
-}
-
 struct item_record *item_list_enter(struct item_list *l, const struct manifest *m)
 {
     struct item_record *r = item_list_find(l, m->id);
@@ -71,7 +62,11 @@ struct item_record *item_list_enter(struct item_list *l, const struct manifest *
     *r = (struct item_record){.manifest = *m, .stage = STAGE_DROPPED, .memory = MEMORY_NONE, .install = INSTALL_IDLE};
     item_record_set_text(&r->problem, "");
     item_record_set_text(&r->failure, "");
-    return insert_record(l, r);
+    size_t at = l->count++;
+    for (; at > 0 && manifest_is_newer(m, &l->records[at - 1]->manifest); at--) {
+        l->records[at] = l->records[at - 1];
+    }
+    return l->records[at] = r;
 }
 
 /* ---- order ---- */

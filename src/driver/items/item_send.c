@@ -14,6 +14,13 @@
 
 /* ---- dates ---- */
 
+static enum hearsay_item_clock source_of_time(const struct item_host *h)
+{
+    enum hearsay_item_clock source;
+    (void)item_dating_ms(h, &source);
+    return source;
+}
+
 static bool is_time_known(enum hearsay_item_clock source)
 {
     return source == HEARSAY_CLOCK_AGREED || source == HEARSAY_CLOCK_OWN;
@@ -73,9 +80,7 @@ static void judge_lone(struct item_host *h, const struct item_record *r)
 /* While the worker is idle, no item is between two steps. */
 void item_send_lone(struct item_host *h)
 {
-    enum hearsay_item_clock source;
-    (void)item_dating_ms(h, &source);
-    for (size_t i = is_time_known(source) && h->wholes.running == NULL ? h->list.count : 0; i-- > 0;) {
+    for (size_t i = is_time_known(source_of_time(h)) && h->wholes.running == NULL ? h->list.count : 0; i-- > 0;) {
         const struct item_record *r = h->list.records[i];
         if (r->lone.is_set && (!r->lone.is_wrong || r->reminded_ms == 0 || r->reminded_ms + ITEM_REMINDER_MS < item_steady_ms(h))) {
             judge_lone(h, r);
@@ -85,14 +90,6 @@ void item_send_lone(struct item_host *h)
 
 /* ---- sending ---- */
 
-static void run_note_new(void *task)
-{
-    const struct item_task *t = task;
-    if (t->error == 0 && t->facts.lone.is_set) {
-        run_note_lone(task);
-    }
-}
-
 /* The task's bytes are the path. */
 static void run_import(void *task)
 {
@@ -101,7 +98,9 @@ static void run_import(void *task)
     bool is_private = false;
     t->error = item_files_import(&t->host->files, &t->manifest, (const char *)t->bytes, t->takes_file, most, &is_private);
     t->is_private = t->heeds_mode ? is_private : t->is_private;
-    run_note_new(t);
+    if (t->error == 0) {
+        run_note_lone(t);
+    }
 }
 
 static const char *import_problem(const struct item_task *t)
@@ -150,16 +149,9 @@ static void date_item(struct item_host *h, struct item_task *t)
     t->facts.lone = set_date(h, &t->manifest, last_ms);
 }
 
-static bool must_wait_for_date(const struct item_host *h)
-{
-    enum hearsay_item_clock source;
-    (void)item_dating_ms(h, &source);
-    return source == HEARSAY_CLOCK_ASKING;
-}
-
 void item_send_held(struct item_host *h)
 {
-    for (struct worker_task *task; (task = h->held) != NULL && !must_wait_for_date(h);) {
+    for (struct worker_task *task; (task = h->held) != NULL && source_of_time(h) != HEARSAY_CLOCK_ASKING;) {
         h->held = task->next;
         date_item(h, (struct item_task *)task);
         worker_put(&h->wholes, task);
@@ -232,7 +224,7 @@ hearsay_err hearsay_uv_withdraw_item(struct hearsay_uv *uv, const char *name, ch
     if (h == NULL || name == NULL || item_list_last_ms(&h->list, name, item_cluster_ms(h, NULL)) == 0) {
         return h == NULL ? HEARSAY_ERR_ITEMS_OFF : HEARSAY_ERR_UNKNOWN_ITEM;
     }
-    struct item_task *t = item_task_create(h, NULL, sizeof t->manifest, run_note_new, on_withdrawal_begun);
+    struct item_task *t = item_task_create(h, NULL, sizeof t->manifest, run_note_lone, on_withdrawal_begun);
     if (t == NULL) {
         return HEARSAY_ERR_NO_MEMORY;
     }

@@ -10,32 +10,6 @@
 
 #define TAGS_BYTES_MAX 255
 
-/* Reads the line at *tags and moves behind it. NULL if it is malformed. */
-static struct expression *take_line(const char **tags, struct hearsay_bytes *key)
-{
-    char whole[TAGS_BYTES_MAX + 8];
-    const char *line = *tags;
-    size_t size = strcspn(line, "\n");
-    *key = bytes_of(line, strcspn(line, "=\n"));
-    *tags += size + (line[size] != '\0');
-    if (key->size == 0 || key->size == size || size > TAGS_BYTES_MAX) {
-        return NULL;
-    }
-    snprintf(whole, sizeof whole, "^(?:%.*s)$", (int)(size - key->size - 1), line + key->size + 1);
-    return expression_create(bytes_of_string(whole));
-}
-
-hearsay_err item_tags_check(const char *tags)
-{
-    hearsay_err err = strlen(tags) > TAGS_BYTES_MAX ? HEARSAY_ERR_TOO_LARGE : HEARSAY_OK;
-    for (struct hearsay_bytes key; err == HEARSAY_OK && tags[0] != '\0';) {
-        struct expression *e = take_line(&tags, &key);
-        err = e == NULL ? HEARSAY_ERR_TAG : HEARSAY_OK;
-        expression_destroy(e);
-    }
-    return err;
-}
-
 static struct hearsay_bytes value_of_tag(const struct hearsay_member *member, struct hearsay_bytes wanted)
 {
     struct hearsay_bytes key, value;
@@ -47,13 +21,31 @@ static struct hearsay_bytes value_of_tag(const struct hearsay_member *member, st
     return bytes_of_string("");
 }
 
-bool hearsay_item_is_for(const char *tags, const struct hearsay_member *member)
+/* Without a member it checks only that the lines are well formed. */
+static bool match_lines(const char *line, const struct hearsay_member *member)
 {
     bool matches = true;
-    for (struct hearsay_bytes key; matches && tags != NULL && tags[0] != '\0';) {
-        struct expression *e = take_line(&tags, &key);
-        matches = e != NULL && expression_matches(e, value_of_tag(member, key));
+    for (size_t size; matches && line[0] != '\0'; line += size + (line[size] != '\0')) {
+        char whole[TAGS_BYTES_MAX + 8];
+        struct hearsay_bytes key = bytes_of(line, strcspn(line, "=\n"));
+        size = strcspn(line, "\n");
+        if (key.size == 0 || key.size == size || size > TAGS_BYTES_MAX) {
+            return false;
+        }
+        snprintf(whole, sizeof whole, "^(?:%.*s)$", (int)(size - key.size - 1), line + key.size + 1);
+        struct expression *e = expression_create(bytes_of_string(whole));
+        matches = e != NULL && (member == NULL || expression_matches(e, value_of_tag(member, key)));
         expression_destroy(e);
     }
     return matches;
+}
+
+hearsay_err item_tags_check(const char *tags)
+{
+    return strlen(tags) > TAGS_BYTES_MAX ? HEARSAY_ERR_TOO_LARGE : match_lines(tags, NULL) ? HEARSAY_OK : HEARSAY_ERR_TAG;
+}
+
+bool hearsay_item_is_for(const char *tags, const struct hearsay_member *member)
+{
+    return tags == NULL || match_lines(tags, member);
 }
