@@ -137,15 +137,14 @@ has_line "$work/out" 'earlier version was sent with --keep' || fail "no warning"
 sends 0 . one --name ring --keep --tag ring=1
 sends 0 'earlier version was sent with --keep' two --name ring --tag 'ring=1|2'
 
-# ---- retry covers a version for which the asking agent has no room
-start e 5 --items-dir "$work/e" --items-max-mib 1 --tag small=yes --retry-join "$net.1" --retry-interval 200ms
-within "e gets the other items" test -e "$work/e/app"
+# ---- retry covers a version that has expired on the asking agent
+start e 5 --items-dir "$work/e" --items-max-age 1s --tag canary=yes --retry-join "$net.1" --retry-interval 200ms
+within "e gets what is kept" test -e "$work/e/bad"
 rm -r "$work/b-site"
-head -c 2000000 /dev/zero >"$work/big"
-says 1 '^b +install-failed' send "$work/big" --tag ring=1
-sends 0 '^e +kept' canary --name big --tag small=yes
-within "e knows both" sh -c '"$1" items --all --rpc-addr "$2" | grep -q "^big .* 2000000 "' sh "$HEARSAY" "$net.5:7373"
-says 1 'the install failed on b' items retry big --rpc-addr "$net.5:7373"
+sends 1 '^b +install-failed' one --name conf --tag ring=1
+within "it expires on e" sh -c '"$1" items --all --rpc-addr "$2" | grep -q "^conf .* dropped "' sh "$HEARSAY" "$net.5:7373"
+sends 0 '^e +kept' two --name conf --keep --tag canary=yes
+says 1 'the install failed on b' items retry conf --rpc-addr "$net.5:7373"
 
 # ---- a file that changes while it is read
 truncate -s 200M "$work/growing"
