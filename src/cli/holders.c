@@ -7,7 +7,6 @@
 #include "cli/clock.h"
 #include "cli/columns.h"
 #include "cli/plain.h"
-#include "common/rpc/fields.h"
 
 #include <stdlib.h>
 
@@ -78,6 +77,7 @@ struct holders *holders_read(struct hearsay_bytes answer, const struct holders *
         return NULL;
     }
     report->places = must(json_object());
+    report->nodes = must(malloc(sizeof *report->nodes));
     read_nodes(report, members, earlier);
     read_nodes(report, left, earlier);
     read_nodes(report, answers, NULL);
@@ -162,9 +162,7 @@ static int compare_names(const void *a, const void *b)
 static void print_nodes(struct holders *report, bool lists_all, bool lists_unhandled)
 {
     struct columns table = {.what = "members", .right = 1u << 2};
-    if (report->count > 0) {
-        qsort(report->nodes, report->count, sizeof *report->nodes, compare_names);
-    }
+    qsort(report->nodes, report->count, sizeof *report->nodes, compare_names);
     for (size_t i = 0; i < report->count; i++) {
         const struct holder *node = &report->nodes[i];
         char share[16];

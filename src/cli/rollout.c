@@ -6,6 +6,7 @@
 
 #include "cli/clock.h"
 #include "cli/command.h"
+#include "cli/plain.h"
 
 #include <hearsay/items.h>
 #include <unistd.h>
@@ -130,8 +131,10 @@ int rollout_follow(struct rollout *r)
     if (!r->is_not_waiting) {
         return follow(r);
     }
-    if (!r->is_earlier) {
-        printf(command_is_json ? "{\"item\": \"%.64s\"}\n" : "%.64s\n", r->id);
+    if (!r->is_earlier && command_is_json) {
+        plain_print_json(FIELDS(field_str("item", r->id)), 0);
+    } else if (!r->is_earlier) {
+        puts(r->id);
     }
     return EXIT_DONE;
 }

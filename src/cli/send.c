@@ -71,7 +71,7 @@ static int upload(struct sending *s)
     uint64_t offset = 0;
     rollout.client->wait_ms = DISK_WAIT_MS;
     rollout.client->unsupported = has_options ? "this is a Serf agent or an older hearsay agent, which knows neither --keep nor --tag"
-                                             : "this is a Serf agent or an older hearsay agent, which cannot send files";
+                                              : "this is a Serf agent or an older hearsay agent, which cannot send files";
     rollout.shown_at = clock_now_us();
     do { /* the first chunk is empty, so that an agent can refuse at once */
         size_t size = is_first ? 0 : s->size - offset < CHUNK_BYTES ? (size_t)(s->size - offset) : CHUNK_BYTES;

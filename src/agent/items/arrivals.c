@@ -13,7 +13,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <hearsay/items_uv.h>
 #include <malloc.h>
 #include <sys/file.h>
 
@@ -25,8 +24,8 @@
 
 static const struct hearsay_problem_kind not_stored = {"item-not-stored", HEARSAY_WARNING, false,
                                                        "Check the space and the limits of --items-dir."};
-static const struct hearsay_problem_kind not_installed = {"item-not-installed", HEARSAY_WARNING, false,
-                                                          "See `hearsay items` there, remove the cause, and run `hearsay items retry NAME`."};
+static const struct hearsay_problem_kind not_installed = {
+    "item-not-installed", HEARSAY_WARNING, false, "See `hearsay items` there, remove the cause, and run `hearsay items retry NAME`."};
 static const struct hearsay_problem_kind missing = {"item-missing", HEARSAY_WARNING, false,
                                                     "Send the file again, or run `hearsay items withdraw NAME` if no node needs it."};
 

@@ -36,7 +36,7 @@ static bool holds_some(const struct set_holders *h, const struct set_holder *hol
     return range_overlaps(holder->common, range) && bytes_equal(pool_name(holder->who), pool_name(members_at(h->members, slot)->identity));
 }
 
-static struct set_holder *holder_within(const struct set_holders *h, uint32_t slot, struct hearsay_range range)
+struct set_holder *holders_within(const struct set_holders *h, uint32_t slot, struct hearsay_range range)
 {
     for (uint32_t i = 0; i < h->count; i++) {
         if (holds_some(h, &h->all[i], slot, range)) {
@@ -44,11 +44,6 @@ static struct set_holder *holder_within(const struct set_holders *h, uint32_t sl
         }
     }
     return NULL;
-}
-
-bool holders_include(const struct set_holders *h, uint32_t slot)
-{
-    return holder_within(h, slot, h->sums->range) != NULL;
 }
 
 void holders_remove(struct set_holders *h, uint32_t slot, struct hearsay_range range)
@@ -74,7 +69,7 @@ static void make_room_for_holder(struct set_holders *h, struct turn *turn, uint3
         shards += holds_some(h, &h->all[i], slot, h->sums->range);
     }
     if (shards == HEARSAY_SETS_MAX) {
-        drop_holder(h, holder_within(h, slot, h->sums->range));
+        drop_holder(h, holders_within(h, slot, h->sums->range));
     } else if (h->count == HEARSAY_REPLICAS_MAX) {
         drop_holder(h, &h->all[rng_below(turn->rng, h->count)]);
     }
@@ -119,7 +114,7 @@ static void welcome_back(struct set_holders *h, struct set_holder *holder)
 struct set_holder *holders_note(struct set_holders *h, struct turn *turn, uint32_t slot, struct hearsay_range range)
 {
     struct hearsay_range common = range_common(range, h->sums->range);
-    struct set_holder *holder = holder_within(h, slot, common);
+    struct set_holder *holder = holders_within(h, slot, common);
     if (holder == NULL || !range_equal(holder->common, common)) {
         holders_remove(h, slot, common);
         holder = add_holder(h, turn, slot, common);

@@ -51,7 +51,7 @@ struct set_holders {
 void holders_deinit(struct set_holders *h);
 /* Pointers to holders are valid until one is added or removed. */
 struct set_holder *holders_find(const struct set_holders *h, uint32_t id);
-bool holders_include(const struct set_holders *h, uint32_t slot);
+struct set_holder *holders_within(const struct set_holders *h, uint32_t slot, struct hearsay_range range);
 /* The member says that it holds this range, which overlaps ours. NULL when memory is out. */
 struct set_holder *holders_note(struct set_holders *h, struct turn *turn, uint32_t slot, struct hearsay_range range);
 /* The member says that it holds nothing of this range. */

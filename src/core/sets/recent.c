@@ -18,25 +18,16 @@ static void drop_oldest_change(struct recent_changes *r)
     r->count--;
 }
 
-static bool widen_ring(struct recent_changes *r, const struct hearsay_allocator *memory)
-{
-    uint32_t capacity = r->capacity == 0 ? CHANGES_MIN : 2 * r->capacity;
-    struct recent_change *ring = capacity > CHANGES_MAX ? NULL : memory_resize(memory, r->ring, capacity * sizeof *ring);
-    if (ring == NULL) {
-        return false;
-    }
-    memcpy(ring + r->capacity, ring, r->first * sizeof *ring);
-    r->ring = ring;
-    r->capacity = capacity;
-    return true;
-}
-
 void recent_add(struct recent_changes *r, const struct hearsay_allocator *memory, const struct recent_change *change)
 {
-    if (r->count == r->capacity && !widen_ring(r, memory)) {
-        if (r->count == 0) {
-            return;
-        }
+    bool grows = r->count == r->capacity && r->capacity < CHANGES_MAX;
+    struct recent_change *ring = grows ? memory_double(memory, r->ring, &r->capacity, CHANGES_MIN, sizeof *ring) : NULL;
+    if (ring != NULL) {
+        memcpy(ring + r->count, ring, r->first * sizeof *ring);
+        r->ring = ring;
+    } else if (r->capacity == 0) {
+        return;
+    } else if (r->count == r->capacity) {
         drop_oldest_change(r);
     }
     *nth_change(r, r->count++) = *change;

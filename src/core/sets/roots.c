@@ -56,7 +56,7 @@ void roots_offer(struct row_sets *all, struct turn *turn, uint32_t slot)
     struct writer w = writer_of(bytes, sizeof bytes);
     size_t overhead = envelope_overhead(turn->envelope) + 8 + sets_own_name(all).size;
     for (struct row_set *set = all->first; set != NULL; set = set->next) {
-        if (!holders_include(&set->holders, slot)) {
+        if (holders_within(&set->holders, slot, set->sums->range) == NULL) {
             set_message_put_shard(&w, &set->shard);
         }
         bool is_full = w.size == w.capacity || overhead + w.size + SET_MESSAGE_SHARD > turn->packet_bytes;

@@ -11,9 +11,7 @@
 
 void shipment_init(struct shipment *s, const struct hearsay_allocator *memory)
 {
-    *s = (struct shipment){.batch = FIRST_BATCH};
-    buffer_init(&s->positions, memory);
-    buffer_init(&s->rows, memory);
+    *s = (struct shipment){.positions.memory = memory, .batch = FIRST_BATCH, .rows.memory = memory};
 }
 
 void shipment_deinit(struct shipment *s)

@@ -273,9 +273,6 @@ static void resume_items(struct item_host *h)
 {
     (void)item_input(h, (struct input){.kind = INPUT_ITEM_EXTENDED, .text = HEARSAY_ITEM_NOTICES});
     for (size_t i = 0; i < h->list.count; i++) {
-        h->list.records[i]->seen_ms = item_own_ms();
-    }
-    for (size_t i = 0; i < h->list.count; i++) {
         struct item_record *r = h->list.records[i];
         if (r->attempt == 0 && item_record_has_files(r)) {
             item_resume(h, r);
@@ -349,6 +346,7 @@ static void note_found_item(void *context, const struct manifest *m, struct item
         r->stage = facts.has_data ? STAGE_PAUSED : STAGE_DROPPED;
         r->memory = facts.is_published ? MEMORY_PUBLISHED : facts.is_refused ? MEMORY_REFUSED : unpublished;
         r->install = facts.is_pending && !facts.has_data ? INSTALL_MISSED : facts.is_unhandled ? INSTALL_NO_HANDLER : INSTALL_IDLE;
+        r->seen_ms = item_own_ms();
         r->lone = facts.has_data ? facts.lone : r->lone;
         h->has_unsaved_notices |= facts.is_published && !facts.has_data && !facts.is_listed;
         item_record_set_text(&r->problem, facts.has_data             ? ""

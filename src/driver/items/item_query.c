@@ -12,11 +12,6 @@
 
 enum { MSGPACK_MAP = 0x80, MSGPACK_SHORT_TEXT = 0xa0, MSGPACK_U32 = 0xce, MSGPACK_TEXT = 0xda };
 
-struct item_answer {
-    const char *state, *install, *problem;
-    uint64_t bytes;
-};
-
 static void put_key(struct writer *w, const char *key, uint8_t type_of_value)
 {
     writer_u8(w, (uint8_t)(MSGPACK_SHORT_TEXT | strlen(key)));
@@ -32,35 +27,33 @@ static void put_text(struct writer *w, const char *key, const char *text, size_t
     writer_put(w, text, size);
 }
 
-static hearsay_err send_answer(struct hearsay_uv *uv, uint64_t query, const struct item_answer *answer, size_t text_max)
+static const char *state_in_answer(const struct item_host *h, const struct item_record *r, const struct hearsay_item *item)
 {
+    static const char *const states[] = {"fetching", "checking", "kept", "waiting", "rejected", "dropped"};
+    if (r->is_for_others || (r->stage == STAGE_REJECTED && (item_list_effects(&h->list, r) & ITEM_PRECEDES) != 0)) {
+        return "skipped";
+    }
+    return r->stage == STAGE_QUEUED ? "queued" : states[item->state];
+}
+
+static hearsay_err send_answer(struct hearsay_uv *uv, uint64_t query, const char *id, size_t text_max)
+{
+    static const char *const installs[] = {"done", "running", "failed", "no-handler"};
+    const struct item_record *r = item_find(uv, id);
+    struct hearsay_item item = r != NULL ? item_describe(uv->items, r) : (struct hearsay_item){.problem = ""};
+    struct hearsay_item_details details;
+    bool is_kept = item.state == HEARSAY_ITEM_IS_KEPT;
+    bool has_install = is_kept || (r != NULL && r->install == INSTALL_MISSED && r->memory == MEMORY_PUBLISHED);
     uint8_t bytes[512];
     struct writer w = writer_of(bytes, sizeof bytes);
     writer_u8(&w, MSGPACK_MAP | 4);
-    put_text(&w, "State", answer->state, text_max);
-    put_text(&w, "Install", answer->install, text_max);
-    put_text(&w, "Problem", answer->problem, text_max);
+    put_text(&w, "State", r != NULL ? state_in_answer(uv->items, r, &item) : uv->items == NULL ? "off" : "missing", text_max);
+    put_text(&w, "Install", has_install && hearsay_uv_item_details(uv, id, &details) ? installs[details.install] : "none", text_max);
+    put_text(&w, "Problem", r != NULL && is_kept ? r->failure : item.problem, text_max);
     put_key(&w, "Bytes", MSGPACK_U32);
-    writer_u16(&w, (uint16_t)(answer->bytes >> 16));
-    writer_u16(&w, (uint16_t)answer->bytes);
+    writer_u16(&w, (uint16_t)(item.stored_bytes >> 16));
+    writer_u16(&w, (uint16_t)item.stored_bytes);
     return hearsay_uv_respond(uv, query, bytes, w.size);
-}
-
-static struct item_answer answer_about(struct hearsay_uv *uv, const char *id)
-{
-    static const char *const states[] = {"fetching", "checking", "kept", "waiting", "rejected", "dropped"};
-    static const char *const installs[] = {"done", "running", "failed", "no-handler"};
-    struct hearsay_item_details details;
-    if (!hearsay_uv_item_details(uv, id, &details)) {
-        return (struct item_answer){uv->items == NULL ? "off" : "missing", "none", "", 0};
-    }
-    const struct item_record *r = item_find(uv, id);
-    struct hearsay_item item = item_describe(uv->items, r);
-    bool is_skipped = r->is_for_others || (r->stage == STAGE_REJECTED && (item_list_effects(&uv->items->list, r) & ITEM_PRECEDES) != 0);
-    bool is_kept = item.state == HEARSAY_ITEM_IS_KEPT, is_missed = r->install == INSTALL_MISSED && r->memory == MEMORY_PUBLISHED;
-    const char *state = is_skipped ? "skipped" : details.is_queued ? "queued" : states[item.state];
-    return (struct item_answer){state, is_kept || is_missed ? installs[details.install] : "none", is_kept ? details.failure : item.problem,
-                                item.stored_bytes};
 }
 
 bool item_query_answer(struct hearsay_uv *uv, const struct hearsay_event *event)
@@ -76,9 +69,8 @@ bool item_query_answer(struct hearsay_uv *uv, const struct hearsay_event *event)
     if (retries) {
         item_host_retry(uv, question);
     }
-    struct item_answer answer = answer_about(uv, question);
-    if (send_answer(uv, query, &answer, PROBLEM_BYTES) == HEARSAY_ERR_TOO_LARGE) {
-        (void)send_answer(uv, query, &answer, PROBLEM_SHORT_BYTES);
+    if (send_answer(uv, query, question, PROBLEM_BYTES) == HEARSAY_ERR_TOO_LARGE) {
+        (void)send_answer(uv, query, question, PROBLEM_SHORT_BYTES);
     }
     return true;
 }

@@ -8,7 +8,6 @@
 #include "driver/items/item_notices.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #define STARTS_MAX 10
 #define BULK_FROM_BYTES (8u << 20)
