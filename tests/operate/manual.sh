@@ -212,10 +212,11 @@ mount -o "remount,size=$(df -k --output=used "$work/over1" | tail -n 1 | tr -d '
 put_large() {
     head -c 1000000 /dev/urandom | on 1 hearsay kv put --file - large
 }
-within 'a write is refused' not put_large
-within 'the journal names the cause' logged 1 hearsay 'disk.*full|[Nn]o space'
+! put_large || fail 'a full disk takes a write'
+within 'the journal names the cause' logged 1 hearsay 'problem disk-full: '
 mount -o remount,size=50% "$work/over1"
-within 'writing resumes' put_large
+within 'the agent finds room again' logged 1 hearsay 'problem disk-full is over'
+put_large || fail 'writing does not resume'
 warned_only_of 'disk|no space'
 
 # n3 burns; a new host takes its place, and has the data.
