@@ -439,6 +439,32 @@ STORY(two_nodes_that_repair_each_other_move_what_differs_once)
     expect(c, named <= (uint64_t)changed * 180, "to name it took at most 180 bytes for each, not %" PRIu64, named / changed);
 }
 
+static void with_slow_first(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->store_interval_ms = number == 1 ? 700 : o->store_interval_ms; /* it seals its epochs later */
+}
+
+STORY(equal_stores_whose_trees_are_of_different_epochs_move_nothing)
+{
+    start_with(c, 2, with_slow_first);
+    settle(c, 1, 2);
+    for (unsigned round = 0; round < 4; round++) { /* new keys and new versions, in a small store and in a deep tree */
+        put_many(c, n1, "common", round < 2 ? 1 : 300);
+        expect_equal_within(c, seconds(20), 1, 2);
+        uint64_t before = SUM(c, 1, 2, repair_entries_out);
+        for (unsigned i = 0; i < 24; i++) {
+            struct host *host = host_of(c, n(1 + i % 2));
+            hearsay_err err = hearsay_repair(host->node, host_now(host), NULL, NULL);
+            expect(c, err == HEARSAY_OK || err == HEARSAY_ERR_BUSY, "it can ask for a repair: %s", hearsay_err_text(err));
+            host_drain(host);
+            advance(c, ms(300));
+        }
+        uint64_t moved = SUM(c, 1, 2, repair_entries_out) - before;
+        expect(c, moved == 0, "in round %u nothing was moved, not %" PRIu64, round, moved);
+    }
+}
+
 STORY(a_newcomer_with_an_empty_store_is_filled)
 {
     start_with(c, 3, with_store);

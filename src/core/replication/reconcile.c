@@ -365,7 +365,7 @@ bool reconcile_must_fill(const struct reconcile *repair, const struct store_mess
     if (replica_is_blank(repair->replica)) { /* its tree takes seconds to have a root to compare */
         return beacon->count > 0;
     }
-    return beacon->count >= FILL_LEAST && repair->replica->store.merkle.count < beacon->count / FILL_RATIO;
+    return beacon->count >= FILL_LEAST && repair->replica->store.index.count < beacon->count / FILL_RATIO;
 }
 
 /* The fill that has most still to ask for, if this peer has as much as its own. */
@@ -614,7 +614,8 @@ void reconcile_on_ask(struct reconcile *repair, struct turn *turn, uint32_t peer
         turn->counters->drop_malformed++;
         return;
     }
-    struct store_message_session session = {.sequence = m->session.sequence, .epoch = m->session.epoch, .salt = m->session.salt};
+    uint32_t epoch = merkle_root(&repair->replica->store.merkle).epoch;
+    struct store_message_session session = {.sequence = m->session.sequence, .epoch = epoch, .salt = m->session.salt};
     if (!talk_begin(&t, repair->exchange, turn, peer, stream, STORE_MESSAGE_TELL, &session)) {
         return;
     }

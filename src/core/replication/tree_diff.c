@@ -112,6 +112,16 @@ static bool has_key(struct reader prints, uint32_t print)
     return false;
 }
 
+static bool has_own_key(const struct walk_view *own, uint32_t print)
+{
+    for (size_t i = 0; i < own->count; i++) {
+        if (own->prints[i] >> 16 == print >> 16) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Asks nobody for what somebody was asked for just now. */
 static bool want(struct talk *out, uint64_t place)
 {
@@ -135,6 +145,19 @@ static void tell(struct talk *out, uint64_t place, const struct entry *entry, bo
     tally->work++;
 }
 
+/* Is an entry between these places newer than our tree? Then our prints say nothing about it. */
+static bool has_unsettled(const struct talk *out, uint64_t first, uint64_t last)
+{
+    unsigned rank = 0;
+    struct index_item item;
+    for (uint64_t at = first; index_next(&out->x->replica->store.index, &at, &rank, &item) && item.place - first <= last - first;) {
+        if (!merkle_is_settled(item.entry)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Prints of theirs that we lack, and that we have not asked somebody for just now. */
 static void want_prints(struct talk *out, uint8_t level, const struct store_message_prints *theirs, const struct walk_view *own,
                         struct compare_tally *tally)
@@ -145,9 +168,9 @@ static void want_prints(struct talk *out, uint8_t level, const struct store_mess
     while (reader_left(&prints) > 0) {
         uint32_t print = reader_u32(&prints);
         uint64_t place = walk_first((struct walk_node){level, theirs->index}) | (uint64_t)(print >> 16) << 48 >> level;
-        if (!walk_has(own, print) && want(out, place)) {
+        if (!walk_has(own, print) && !has_unsettled(out, place, place | UINT64_MAX >> 16 >> level) && want(out, place)) {
             wanted[count++] = print;
-            tally->asked++;
+            tally->asked += !has_own_key(own, print); /* else their version may be the older one */
         }
         if (count == 64 || (count > 0 && reader_left(&prints) == 0)) {
             talk_prints(out, STORE_MESSAGE_WANTED_PRINTS, level, theirs->index, wanted, count);
@@ -156,22 +179,27 @@ static void want_prints(struct talk *out, uint8_t level, const struct store_mess
     }
 }
 
-/* Who has nothing of this key is told it at once; who may have another version decides by its moment. */
-static void tell_or_offer(struct talk *out, const struct index_item *item, bool is_disputed, struct compare_tally *tally)
+/* Who has nothing of this key is told it at once; who may have another version decides by its moment. The two trees may be of different
+ * epochs, and an entry that only one of them can have is no difference. */
+static void tell_or_offer(struct talk *out, const struct walk_row *row, bool is_disputed, uint32_t their_epoch, struct compare_tally *tally)
 {
-    bool is_small = item->entry->key_size + item->entry->value_size <= TOLD_BYTES && (out->stream != 0 || out->sent < TOLD_PACKETS);
-    if (is_disputed || !is_small || !merkle_is_settled(item->entry)) {
-        talk_offer(out, item->place, item->entry->hlc);
+    const struct entry *entry = row->owner;
+    bool is_small = entry->key_size + entry->value_size <= TOLD_BYTES && (out->stream != 0 || out->sent < TOLD_PACKETS);
+    bool is_in_their_epochs = merkle_epoch_of(entry->hlc) <= their_epoch;
+    if (is_in_their_epochs && !merkle_is_settled(entry)) {
+        tally->newer++;
+    } else if (is_disputed || !is_small || !is_in_their_epochs) {
+        talk_offer(out, row->position, entry->hlc);
     } else {
-        tell(out, item->place, item->entry, true, tally);
+        tell(out, row->position, entry, true, tally);
     }
 }
 
-static void answer_prints(struct talk *out, uint32_t salt, struct reader body, struct compare_tally *tally)
+static void answer_prints(struct talk *out, const struct store_message *m, struct reader body, struct compare_tally *tally)
 {
     uint8_t level = reach_level(tally, reader_u8(&body));
     struct store_message_prints theirs = {0};
-    struct walk walk = store_walk(out, salt);
+    struct walk walk = store_walk(out, m->session.salt);
     struct walk_view own;
     while (store_message_next_prints(&body, level, &theirs) && talk_takes_group(out)) {
         struct walk_node node = {level, theirs.index};
@@ -187,8 +215,7 @@ static void answer_prints(struct talk *out, uint32_t salt, struct reader body, s
         walk_match(&own, theirs.prints);
         for (size_t i = 0; i < own.count; i++) {
             if (!own.is_shared[i]) {
-                struct index_item item = {own.rows[i].position, own.rows[i].owner};
-                tell_or_offer(out, &item, has_key(theirs.prints, own.prints[i]), tally);
+                tell_or_offer(out, &own.rows[i], has_key(theirs.prints, own.prints[i]), m->session.epoch, tally);
             }
         }
         want_prints(out, level, &theirs, &own, tally);
@@ -213,7 +240,7 @@ static void answer_offers(struct talk *out, struct reader body, struct compare_t
     while (store_message_next_number(&body, &place) && store_message_next_number(&body, &hlc)) {
         uint64_t ours = own_moment(out, place);
         tally->work++;
-        if (ours > hlc) {
+        if (ours > hlc || (ours == hlc && has_unsettled(out, place, place))) {
             tally->newer++;
         } else if (hlc == TALK_ASK_AGAIN) {
             talk_number(out, STORE_MESSAGE_WANTED_KEYS, place);
@@ -287,7 +314,7 @@ void tree_diff_answer(struct talk *out, const struct store_message *m, struct co
             answer_nodes(out, m->session.salt, body, tally);
             break;
         case STORE_MESSAGE_PRINTS:
-            answer_prints(out, m->session.salt, body, tally);
+            answer_prints(out, m, body, tally);
             break;
         case STORE_MESSAGE_OFFERS:
             answer_offers(out, body, tally);
