@@ -207,6 +207,18 @@ static void a_leave_after_the_failure_was_forced(void **state)
     SAYS("n3 was removed with force-leave");
 }
 
+static void a_failed_probe_that_lowers_the_health_of_most_is_not_their_fault(void **state)
+{
+    (void)state;
+    break_down(10000, "silent");
+    for (size_t i = 0; i < recall.count; i++) {
+        records[i].record.own_health = 3;
+    }
+    SAYS("n3 was silent on every path to 2 nodes");
+    recall.observer_count = 20;
+    SAYS("had problems themselves");
+}
+
 static void fail_probe(uint64_t at_ms, const char *stream)
 {
     struct story_record *s = say(at_ms, "n1", "note", "probe-failed");
@@ -276,6 +288,7 @@ int main(void)
         cmocka_unit_test_setup(a_goodbye_from_before_a_restart_is_no_accusation, begin),
         cmocka_unit_test_setup(a_leave_intent_names_no_author, begin),
         cmocka_unit_test_setup(a_leave_after_the_failure_was_forced, begin),
+        cmocka_unit_test_setup(a_failed_probe_that_lowers_the_health_of_most_is_not_their_fault, begin),
         cmocka_unit_test_setup(refused_datagrams_explain_no_silent_stream, begin),
         cmocka_unit_test_setup(a_pause_of_the_accuser_counts_only_just_before_a_probe, begin),
         cmocka_unit_test_setup(a_member_that_does_not_answer_is_not_well, begin),

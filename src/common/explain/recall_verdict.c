@@ -258,7 +258,7 @@ static void say_trouble(struct line *line, const struct evidence *e)
     } else if (e->is_gone || (is(e->last_stream, "refused") && e->refused >= e->silent)) {
         line_say(line, "The host of %s answered, but refused connections: its process was gone.", e->name);
         doubt = " A firewall that rejects connections looks the same.";
-    } else if (e->unwell > 0 && e->unwell == e->probes) {
+    } else if (e->unwell > 0 && e->unwell == e->probes && (e->accusers == 1 || 2 * e->accusers <= e->recall->observer_count)) {
         line_say(line, "The nodes that suspected %s had problems themselves (%s): check them first.", e->name, e->unwell_one);
     } else if (e->away_ms > 0 && e->accusers == 1) {
         line_say(line, "%s suspected %s after a pause of %.1f s of its own, so the suspicion is doubtful.", e->lone_accuser, e->name,

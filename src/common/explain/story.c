@@ -201,16 +201,6 @@ void story_sentence(const struct story_record *r, char *out, size_t size)
     }
 }
 
-static const struct story_record *last_of(const struct story_record *records, size_t count, const char *event)
-{
-    for (size_t i = count; i > 0; i--) {
-        if (is(records[i - 1].event, event)) {
-            return &records[i - 1];
-        }
-    }
-    return NULL;
-}
-
 static size_t count_of(const struct story_record *records, size_t count, const char *event)
 {
     size_t found = 0;
@@ -231,11 +221,11 @@ static void diagnose_failure(struct line *line, const struct story_record *recor
     line_say(line, "%s is considered failed", failed->name);
     if (was_refused) {
         line_say(line, ": its host answers, but refuses connections, so the process is gone, unless a firewall rejects them");
-    } else if (failed->own_pause_ms > 0 || failed->own_health > 1) {
-        line_say(line, "; this node was not well itself at the time (health %llu), so ask another one too", (unsigned long long)failed->own_health);
     } else if (failed->confirmations > 0) {
         line_say(line, ": %llu other member%s could not reach it either, so the host is down, frozen or cut off",
             (unsigned long long)failed->confirmations, failed->confirmations == 1 ? "" : "s");
+    } else if (failed->own_pause_ms > 0 || failed->own_health > 1) {
+        line_say(line, "; this node was not well itself at the time (health %llu), so ask another one too", (unsigned long long)failed->own_health);
     } else {
         line_say(line, ": it was silent and nobody else vouched for it");
     }
@@ -261,7 +251,7 @@ bool story_tells_of_path(const struct story_record *r)
 void story_diagnosis(const struct story_record *records, size_t count, char *out, size_t size)
 {
     struct line line = line_of(out, size);
-    const struct story_record *last = NULL, *failed = last_of(records, count, "member-failed");
+    const struct story_record *last = NULL;
     for (size_t i = count; i > 0 && last == NULL; i--) {
         last = is(records[i - 1].event, "note") ? NULL : &records[i - 1];
     }
@@ -280,7 +270,7 @@ void story_diagnosis(const struct story_record *records, size_t count, char *out
         line_say(&line, is(last->reason, "leave-intent") ? "%s was removed with force-leave." : "%s left; that was intended.", last->name);
     } else if (refuted > 1) {
         line_say(&line, "%s is well now, but was suspected wrongly %zu times: look for packet loss or an overloaded host.", last->name, refuted);
-    } else if (failed != NULL) {
+    } else if (count_of(records, count, "member-failed") > 0) {
         line_say(&line, "%s failed earlier and is back.", last->name);
     } else {
         line_say(&line, "%s is well.", last->name);
