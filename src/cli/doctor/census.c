@@ -14,22 +14,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Room for one more of size bytes. */
-static bool grow(void *array, uint32_t count, uint32_t *capacity, size_t size)
+/* The array, with room for one more of size bytes. It has 64 places at first, and doubles whenever it is full. */
+static void *grown(void *array, uint32_t count, size_t size)
 {
-    void *old;
-    memcpy(&old, array, sizeof old);
-    if (count < *capacity) {
-        return true;
-    }
-    uint32_t wanted = *capacity == 0 ? 64 : *capacity * 2;
-    void *more = realloc(old, wanted * size);
-    if (more == NULL) {
-        return false;
-    }
-    memcpy(array, &more, sizeof more);
-    *capacity = wanted;
-    return true;
+    bool is_full = count == 0 || (count >= 64 && (count & (count - 1)) == 0);
+    return is_full ? must(reallocarray(array, count == 0 ? 64 : 2 * (size_t)count, size)) : array;
+}
+
+static void enter(struct table *table, uint32_t number)
+{
+    (void)must(table_reserve(table) ? table : NULL);
+    table_insert(table, number);
 }
 
 /* ---- who and where -------------------------------------------------------------------------------------------------------------- */
@@ -55,18 +50,10 @@ uint32_t census_subject(struct census *c, const char *name)
     if (number != TABLE_NONE) {
         return number;
     }
-    if (!grow(&c->subjects, c->subject_count, &c->subject_capacity, sizeof *c->subjects) || !table_reserve(&c->by_name)) {
-        return CENSUS_NONE;
-    }
-    struct subject s = {.key = strdup(name), .name = plain_copy(bytes_of_string(name)), .look = CENSUS_NONE, .tenant = CENSUS_NONE};
-    if (s.key == NULL || s.name == NULL) {
-        free(s.key);
-        free(s.name);
-        return CENSUS_NONE;
-    }
-    plain_tame(s.name);
-    c->subjects[c->subject_count] = s;
-    table_insert(&c->by_name, c->subject_count);
+    c->subjects = grown(c->subjects, c->subject_count, sizeof *c->subjects);
+    c->subjects[c->subject_count] = (struct subject){
+        .key = must(strdup(name)), .name = plain_tame_copy(bytes_of_string(name)), .look = CENSUS_NONE, .tenant = CENSUS_NONE};
+    enter(&c->by_name, c->subject_count);
     return c->subject_count++;
 }
 
@@ -81,14 +68,11 @@ uint32_t census_address(struct census *c, const struct hearsay_address *address)
     if (number != TABLE_NONE) {
         return number;
     }
-    uint32_t capacity = c->address_capacity;
-    if (!grow(&c->look_at, c->address_count, &capacity, sizeof *c->look_at) ||
-        !grow(&c->addresses, c->address_count, &c->address_capacity, sizeof *c->addresses) || !table_reserve(&c->by_address)) {
-        return CENSUS_NONE;
-    }
+    c->look_at = grown(c->look_at, c->address_count, sizeof *c->look_at);
+    c->addresses = grown(c->addresses, c->address_count, sizeof *c->addresses);
     c->addresses[c->address_count] = key;
     c->look_at[c->address_count] = CENSUS_NONE;
-    table_insert(&c->by_address, c->address_count);
+    enter(&c->by_address, c->address_count);
     return c->address_count++;
 }
 
@@ -96,6 +80,15 @@ struct claim census_claim(const struct census *c, uint32_t look, uint32_t subjec
 {
     const struct observation *o = &c->observations[look];
     return subject < o->claim_count ? o->claims[subject] : (struct claim){.status = HEARSAY_NONE};
+}
+
+uint32_t census_views(const struct census *c)
+{
+    uint32_t seen = 0;
+    for (uint32_t i = 0; i < c->look_count; i++) {
+        seen += c->observations[i].is_seen;
+    }
+    return seen;
 }
 
 const char *census_name(const struct census *c, uint32_t look)
@@ -120,30 +113,23 @@ const char *census_list(const struct census *c, const uint32_t *subjects, size_t
 
 /* ---- looks ---------------------------------------------------------------------------------------------------------------------- */
 
-bool census_add_look(struct census *c, const struct place *place, const char *name)
+void census_add_look(struct census *c, const struct place *place, const char *name)
 {
-    uint32_t capacity = c->look_capacity;
     if (c->look_count == CENSUS_LOOKS_MAX) {
         c->is_cut = true;
-        return true;
+        return;
     }
-    if (!grow(&c->looks, c->look_count, &c->look_capacity, sizeof *c->looks) ||
-        !grow(&c->observations, c->look_count, &capacity, sizeof *c->observations)) {
-        return false;
-    }
+    c->looks = grown(c->looks, c->look_count, sizeof *c->looks);
+    c->observations = grown(c->observations, c->look_count, sizeof *c->observations);
     struct hearsay_address address;
     struct observation *o = &c->observations[c->look_count];
     *o = (struct observation){.subject = CENSUS_NONE};
     place_address(place, &address);
     hearsay_address_text(&address, o->address, sizeof o->address);
     uint32_t number = census_address(c, &address);
-    if (number == CENSUS_NONE) {
-        return false;
-    }
     c->look_at[number] = c->look_at[number] == CENSUS_NONE ? c->look_count : c->look_at[number];
     c->looks[c->look_count++] = (struct look){.place = *place, .name = name, .inspection.is_dskit = c->is_dskit};
     c->view_count = c->look_count;
-    return true;
 }
 
 /* A hearsay agent adds its problems to Serf's state, a map behind one byte. */
@@ -156,34 +142,26 @@ static char *copy_report(struct hearsay_bytes state)
 }
 
 /* Takes the view out of the look. */
-static bool read_view(struct census *c, uint32_t number)
+static void read_view(struct census *c, uint32_t number)
 {
     struct observation *o = &c->observations[number];
     struct hearsay_inspection *view = c->looks[number].inspection.look;
     struct hearsay_member m;
-    o->is_seen = c->looks[number].inspection.has_connected && c->looks[number].inspection.status == HEARSAY_INSPECT_DONE;
+    o->is_seen = inspection_is_seen(&c->looks[number].inspection);
     hearsay_inspect_get_facts(view, &o->facts);
     if (!o->is_seen) {
-        return true;
+        return;
     }
     for (size_t position = 0; hearsay_inspect_next_member(view, &position, &m);) {
-        if (census_subject(c, m.name) == CENSUS_NONE) {
-            return false;
-        }
+        (void)census_subject(c, m.name);
     }
-    o->claims = calloc(c->subject_count + 1, sizeof *o->claims);
-    if (o->claims == NULL) {
-        return false;
-    }
+    o->claims = must(calloc(c->subject_count + 1, sizeof *o->claims));
     o->claim_count = c->subject_count;
     for (size_t position = 0; hearsay_inspect_next_member(view, &position, &m);) {
         struct claim claim = {.incarnation = m.incarnation,
                               .address = census_address(c, &m.address),
                               .status = (uint8_t)m.status,
                               .tags = (uint32_t)bytes_hash(m.meta, 1)};
-        if (claim.address == CENSUS_NONE) {
-            return false;
-        }
         memcpy(claim.versions, m.versions, sizeof claim.versions);
         o->claims[census_subject(c, m.name)] = claim;
     }
@@ -191,7 +169,6 @@ static bool read_view(struct census *c, uint32_t number)
     o->report = o->facts.is_serf ? copy_report(hearsay_inspect_user_state(view)) : NULL;
     hearsay_inspect_destroy(view); /* its bytes are no longer needed */
     c->looks[number].inspection.look = NULL;
-    return true;
 }
 
 /* Whose view is this? Whoever acknowledged pings for its name; else whom the view itself places, up, at the address we spoke to. */
@@ -252,7 +229,7 @@ static bool is_up_somewhere(const struct census *c, uint32_t subject)
 
 /* The next wave: whoever is named and whose place nobody looked at; the living first, so that a look at a reused address asks for who is
  * there now. Of the living, every so many-th is asked for its view; is_rest: the others. */
-static bool plan(struct census *c, bool is_rest)
+static void plan(struct census *c, bool is_rest)
 {
     uint32_t step = c->subject_count / CENSUS_VIEWS + 1;
     for (int pass = 0; pass < 2; pass++) {
@@ -263,12 +240,9 @@ static bool plan(struct census *c, bool is_rest)
                 (pass == 0 && !is_rest && s % step != 0) || c->look_at[address] != CENSUS_NONE || !place_of(&c->addresses[address], &place)) {
                 continue;
             }
-            if (!census_add_look(c, &place, c->subjects[s].key)) {
-                return false;
-            }
+            census_add_look(c, &place, c->subjects[s].key);
         }
     }
-    return true;
 }
 
 /* A look without an identity stands for the one subject that everybody places there; one with another identity has found its tenant. */
@@ -290,50 +264,40 @@ static void attach_silent(struct census *c)
 }
 
 /* Pings those of whom no view is wanted. Who does not answer is looked at like the others after all, for evidence. */
-static bool ping_rest(struct census *c, const struct look_rules *rules)
+static void ping_rest(struct census *c, const struct look_rules *rules)
 {
     uint32_t views = c->look_count, silent = 0;
-    if (!plan(c, true)) {
-        return false;
-    }
+    plan(c, true);
     c->view_count = views;
     for (uint32_t i = views; i < c->look_count; i++) {
         c->looks[i].is_brief = true;
     }
-    if (!looks_run(c->looks + views, c->look_count - views, rules)) {
-        return false;
-    }
-    struct look *again = calloc((size_t)c->look_count - views + 1, sizeof *again);
-    for (uint32_t i = views; again != NULL && i < c->look_count; i++) {
+    looks_run(c->looks + views, c->look_count - views, rules);
+    struct look *again = must(calloc((size_t)c->look_count - views + 1, sizeof *again));
+    for (uint32_t i = views; i < c->look_count; i++) {
         hearsay_inspect_destroy(c->looks[i].inspection.look);
         c->looks[i].inspection.look = NULL;
         if (c->looks[i].inspection.acks == 0) {
             again[silent++] = (struct look){.place = c->looks[i].place, .name = c->looks[i].name};
         }
     }
-    bool is_done = again != NULL && looks_run(again, silent, rules);
-    for (uint32_t i = views, k = 0; is_done && i < c->look_count; i++) {
+    looks_run(again, silent, rules);
+    for (uint32_t i = views, k = 0; i < c->look_count; i++) {
         if (c->looks[i].inspection.acks == 0) {
             c->looks[i] = again[k++];
-            is_done = read_view(c, i);
+            read_view(c, i);
         }
         identify(c, i);
     }
     free(again);
-    return is_done;
 }
 
-static bool plan_seeds(struct census *c, const struct place *seeds, size_t count)
+uint32_t census_look_at(struct census *c, const struct place *place)
 {
-    for (size_t i = 0; i < count; i++) {
-        struct hearsay_address address;
-        place_address(&seeds[i], &address);
-        uint32_t number = census_address(c, &address);
-        if (number == CENSUS_NONE || (c->look_at[number] == CENSUS_NONE && !census_add_look(c, &seeds[i], NULL))) {
-            return false;
-        }
-    }
-    return true;
+    struct hearsay_address address;
+    place_address(place, &address);
+    uint32_t number = census_address(c, &address); /* it may move look_at */
+    return c->look_at[number];
 }
 
 void census_init(struct census *c)
@@ -343,41 +307,34 @@ void census_init(struct census *c)
     table_init(&c->by_address, &memory_system, clock_now_us(), address_key, c);
 }
 
-bool census_take(struct census *c, const struct place *seeds, size_t count, const struct look_rules *rules,
+void census_take(struct census *c, const struct place *seeds, size_t count, const struct look_rules *rules,
                  void (*tell)(uint32_t looked, uint32_t known))
 {
     uint64_t begun_at = clock_now_us();
     census_init(c);
-    if (!plan_seeds(c, seeds, count)) {
-        return false;
+    for (size_t i = 0; i < count; i++) {
+        if (census_look_at(c, &seeds[i]) == CENSUS_NONE) {
+            census_add_look(c, &seeds[i], NULL);
+        }
     }
     for (uint32_t done = 0; done < c->look_count;) {
         uint32_t end = c->look_count;
         if (tell != NULL) {
             tell(done, end);
         }
-        if (!looks_run(c->looks + done, end - done, rules)) {
-            return false;
-        }
+        looks_run(c->looks + done, end - done, rules);
         for (uint32_t i = done; i < end; i++) {
-            if (!read_view(c, i)) {
-                return false;
-            }
+            read_view(c, i);
         }
         for (; done < end; done++) {
             identify(c, done);
             c->is_dskit |= c->looks[done].inspection.is_dskit;
         }
-        if (!plan(c, false)) {
-            return false;
-        }
+        plan(c, false);
     }
-    if (!ping_rest(c, rules)) {
-        return false;
-    }
+    ping_rest(c, rules);
     attach_silent(c);
     c->took_us = clock_now_us() - begun_at;
-    return true;
 }
 
 void census_free(struct census *c)

@@ -57,28 +57,29 @@ struct census {
     bool is_dskit; /* a member used dskit's transport, so the others are asked that way first */
     struct look *looks;
     struct observation *observations; /* parallel to looks */
-    uint32_t look_count, look_capacity;
+    uint32_t look_count;
     uint32_t view_count; /* looks from here on were pings */
     struct subject *subjects;
-    uint32_t subject_count, subject_capacity;
+    uint32_t subject_count;
     struct hearsay_address *addresses;
     uint32_t *look_at; /* parallel to addresses: the look there, or CENSUS_NONE */
-    uint32_t address_count, address_capacity;
+    uint32_t address_count;
     struct table by_name, by_address;
     uint64_t took_us, dns_us;
     bool is_cut; /* more were named than CENSUS_LOOKS_MAX */
 };
 
-/* The steps of it, one by one: nobody yet; the number of a name or an address, entered if it is new (CENSUS_NONE: no memory); one more
- * look, with its observation still empty. */
+/* The steps of it, one by one: nobody yet; the number of a name or an address, entered if it is new; one more look,
+ * with its observation still empty. */
 void census_init(struct census *c);
 uint32_t census_subject(struct census *c, const char *name);
 uint32_t census_address(struct census *c, const struct hearsay_address *address);
-bool census_add_look(struct census *c, const struct place *place, const char *name);
+void census_add_look(struct census *c, const struct place *place, const char *name);
+/* The first look at this place, or CENSUS_NONE. */
+uint32_t census_look_at(struct census *c, const struct place *place);
 
-/* Looks at the seeds and then at everybody. False when out of memory; either way census_free. tell is called as looks end, on a
- * terminal's behalf; may be NULL. */
-bool census_take(struct census *c, const struct place *seeds, size_t count, const struct look_rules *rules,
+/* Looks at the seeds and then at everybody. tell is called as looks end, on a terminal's behalf; may be NULL. */
+void census_take(struct census *c, const struct place *seeds, size_t count, const struct look_rules *rules,
                  void (*tell)(uint32_t looked, uint32_t known));
 void census_free(struct census *c);
 
@@ -94,6 +95,8 @@ static inline bool census_observes(const struct census *c, uint32_t look)
 {
     return c->observations[look].is_seen && c->observations[look].subject != CENSUS_NONE;
 }
+/* How many looks brought a view. */
+uint32_t census_views(const struct census *c);
 /* Name of who was looked at, or its address when that is all we have. */
 const char *census_name(const struct census *c, uint32_t look);
 /* "a, b, c and 4 more" into out. */

@@ -13,11 +13,11 @@
 
 /* Observers that hold the same members up, as groups; the largest first. */
 struct groups {
-    uint32_t *of;     /* group of each look, CENSUS_NONE: no observer */
+    uint32_t *of;     /* group of each look, CENSUS_NONE: no observer; all five arrays lie in this allocation */
     uint32_t *sample; /* one look of each group */
     uint32_t *size;
     uint32_t *order;
-    uint32_t *who; /* room for a list */
+    uint32_t *who; /* room for a list of observers or subjects */
     uint32_t count;
 };
 
@@ -31,23 +31,11 @@ static bool see_the_same(const struct census *c, uint32_t a, uint32_t b)
     return true;
 }
 
-static void groups_free(struct groups *g)
+static void groups_init(struct groups *g, const struct census *c)
 {
-    free(g->of);
-    free(g->sample);
-    free(g->size);
-    free(g->order);
-    free(g->who);
-}
-
-static bool groups_init(struct groups *g, const struct census *c)
-{
-    size_t size = ((size_t)c->look_count + 1) * sizeof(uint32_t);
-    *g = (struct groups){malloc(size), malloc(size), malloc(size), malloc(size), malloc(size), 0};
-    if (g->of == NULL || g->sample == NULL || g->size == NULL || g->order == NULL || g->who == NULL) {
-        groups_free(g);
-        return false;
-    }
+    size_t step = (size_t)c->look_count + 1;
+    uint32_t *room = must(calloc(5 * step + c->subject_count, sizeof *room));
+    *g = (struct groups){room, room + step, room + 2 * step, room + 3 * step, room + 4 * step, 0};
     for (uint32_t i = 0; i < c->view_count; i++) {
         uint32_t group = 0;
         g->of[i] = CENSUS_NONE;
@@ -73,7 +61,6 @@ static bool groups_init(struct groups *g, const struct census *c)
             g->order[j - 1] = swapped;
         }
     }
-    return true;
 }
 
 static const char *group_list(const struct groups *g, const struct census *c, uint32_t group, char out[CENSUS_LIST])
@@ -129,17 +116,15 @@ static void show_difference(struct finding *one, const struct census *c, struct 
     for (int side = 0; side < 2; side++) {
         uint32_t yes = side == 0 ? a : b, no = side == 0 ? b : a;
         size_t count = 0;
-        uint32_t *who = malloc(((size_t)c->subject_count + 1) * sizeof *who);
-        for (uint32_t s = 0; who != NULL && s < c->subject_count; s++) {
+        group_list(g, c, yes, them);
+        for (uint32_t s = 0; s < c->subject_count; s++) {
             if (claim_is_up(census_claim(c, g->sample[yes], s)) && !claim_is_up(census_claim(c, g->sample[no], s))) {
-                who[count++] = s;
+                g->who[count++] = s;
             }
         }
         if (count > 0) {
-            group_list(g, c, yes, them);
-            finding_show(one, "seen as alive only by {%s}: %s", them, census_list(c, who, count, list));
+            finding_show(one, "seen as alive only by {%s}: %s", them, census_list(c, g->who, count, list));
         }
-        free(who);
     }
 }
 
@@ -243,9 +228,9 @@ static void compare_clocks(const struct census *c, struct findings *f)
 /* Two members up at one address, as one observer tells it. */
 static void compare_places(const struct census *c, struct findings *f)
 {
-    uint32_t *tenant = malloc(((size_t)c->address_count + 1) * sizeof *tenant);
-    bool *is_told = calloc((size_t)c->address_count + 1, sizeof *is_told);
-    for (uint32_t i = 0; tenant != NULL && is_told != NULL && i < c->view_count; i++) {
+    uint32_t *tenant = must(calloc((size_t)c->address_count + 1, sizeof *tenant));
+    bool *is_told = must(calloc((size_t)c->address_count + 1, sizeof *is_told));
+    for (uint32_t i = 0; i < c->view_count; i++) {
         const struct observation *o = &c->observations[i];
         memset(tenant, 0xff, ((size_t)c->address_count + 1) * sizeof *tenant);
         for (uint32_t s = 0; s < o->claim_count; s++) {
@@ -272,12 +257,9 @@ static void compare_places(const struct census *c, struct findings *f)
 bool diagnosis_of_cluster(const struct census *c, struct findings *f)
 {
     struct groups g;
-    if (!groups_init(&g, c)) {
-        f->is_short = true;
-        return false;
-    }
+    groups_init(&g, c);
     bool is_split = g.count > 1 && say_groups(c, &g, f);
-    groups_free(&g);
+    free(g.of);
     if (c->is_cut) {
         findings_add(f, FINDING_NOTE, "cut", "also start from other seeds", "the cluster has more members than the %u that were asked",
                      c->look_count);

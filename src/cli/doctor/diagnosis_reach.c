@@ -26,16 +26,6 @@ static unsigned believers(const struct census *c, uint32_t subject, unsigned *ob
     return up;
 }
 
-static bool any_seen(const struct census *c)
-{
-    for (uint32_t i = 0; i < c->view_count; i++) {
-        if (c->observations[i].is_seen) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A host that refuses has no such process. Of one that says nothing we do not know that. */
 static bool is_out_of_reach(const struct inspection *i)
 {
@@ -140,6 +130,9 @@ static void say_half(const struct census *c, uint32_t number, struct findings *f
         finding_show(findings_add(f, FINDING_PROBLEM, "tcp-blocked", "open TCP to this port as well: exchanges and joins need it",
                                   "%s answers pings but no stream: TCP from this host to %s fails", census_name(c, number), o->address),
                      "stream: %s; %u of %u pings answered", strerror(i->tcp_error), i->acks, i->pings);
+    } else if (i->udp_error != 0 && !i->is_dskit) {
+        findings_add(f, FINDING_PROBLEM, "send-refused", "check this host's routes, its outgoing firewall rules and dmesg",
+                     "this host's system refuses to send pings to %s: %s", census_name(c, number), strerror(i->udp_error));
     } else if (i->acks == 0 && !i->is_dskit && o->is_seen && !c->looks[number].is_other_name) {
         finding_show(
             findings_add(f, FINDING_PROBLEM, "udp-blocked",
@@ -165,7 +158,7 @@ static void say_refused(const struct census *c, uint32_t number, struct findings
     const struct inspection *i = &c->looks[number].inspection;
     const char *at = c->observations[number].address;
     char who[CENSUS_LIST];
-    bool is_mix = any_seen(c);
+    bool is_mix = census_views(c) > 0;
     char why[512];
     inspection_finding(i, why, sizeof why);
     struct finding *one;
@@ -238,29 +231,29 @@ static void find_reused(const struct census *c, struct findings *f)
     }
 }
 
-static int by_size(const void *left, const void *right)
+static int by_value(const void *left, const void *right)
 {
-    const uint64_t *a = left, *b = right;
+    const int64_t *a = left, *b = right;
     return *a < *b ? -1 : *a > *b;
 }
 
-static uint64_t mean_us(const struct inspection *i)
+static int64_t mean_us(const struct inspection *i)
 {
-    return i->rtt_sum_us / i->acks;
+    return (int64_t)(i->rtt_sum_us / i->acks);
 }
 
 static void say_slow(const struct census *c, struct findings *f)
 {
-    uint64_t *all = malloc((c->look_count + 1) * sizeof *all);
+    int64_t *all = must(calloc(c->look_count + 1, sizeof *all));
     size_t count = 0;
-    for (uint32_t i = 0; all != NULL && i < c->look_count; i++) {
+    for (uint32_t i = 0; i < c->look_count; i++) {
         if (c->looks[i].inspection.acks > 0) {
             all[count++] = mean_us(&c->looks[i].inspection);
         }
     }
     if (count >= 3) {
-        qsort(all, count, sizeof all[0], by_size);
-        uint64_t median = all[count / 2];
+        qsort(all, count, sizeof all[0], by_value);
+        int64_t median = all[count / 2];
         for (uint32_t i = 0; i < c->look_count; i++) {
             const struct inspection *it = &c->looks[i].inspection;
             if (it->acks > 0 && mean_us(it) > LOUD_US + 5 * median) {
@@ -274,18 +267,12 @@ static void say_slow(const struct census *c, struct findings *f)
     free(all);
 }
 
-static int by_value(const void *left, const void *right)
-{
-    const int64_t *a = left, *b = right;
-    return *a < *b ? -1 : *a > *b;
-}
-
 /* Wall clocks, held against the middle of them all: ours may be the one that is wrong. Only hearsay nodes tell theirs. */
 static void say_clocks(const struct census *c, struct findings *f)
 {
-    int64_t *all = malloc((c->look_count + 1) * sizeof *all);
+    int64_t *all = must(calloc(c->look_count + 1, sizeof *all));
     uint32_t count = 0, mute = 0;
-    for (uint32_t i = 0; all != NULL && i < c->look_count; i++) {
+    for (uint32_t i = 0; i < c->look_count; i++) {
         const struct inspection *it = &c->looks[i].inspection;
         if (it->has_clock) {
             all[count++] = it->clock_ahead_ms;

@@ -17,12 +17,6 @@ struct poll {
     uint32_t *room;
 };
 
-static bool poll_init(struct poll *p, const struct census *c)
-{
-    p->room = calloc(5 * ((size_t)c->look_count + 1), sizeof *p->room);
-    return p->room != NULL;
-}
-
 static void poll_take(struct poll *p, const struct census *c, uint32_t subject)
 {
     uint32_t *room = p->room, step = c->look_count + 1;
@@ -181,11 +175,7 @@ static void compare_tags(const struct census *c, uint32_t s, struct findings *f)
 
 void diagnosis_of_views(const struct census *c, bool is_split, struct findings *f)
 {
-    struct poll p;
-    if (!poll_init(&p, c)) {
-        f->is_short = true;
-        return;
-    }
+    struct poll p = {.room = must(calloc(5 * ((size_t)c->look_count + 1), sizeof *p.room))};
     for (uint32_t s = 0; s < c->subject_count; s++) {
         poll_take(&p, c, s);
         if (!is_split || c->subjects[s].look == CENSUS_NONE || !census_observes(c, c->subjects[s].look)) {

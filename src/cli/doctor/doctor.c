@@ -27,18 +27,9 @@ static void tell(uint32_t looked, uint32_t known)
     fprintf(stderr, "\rasked %u of %u \033[K", looked, known);
 }
 
-static uint32_t views_of(const struct census *c)
-{
-    uint32_t seen = 0;
-    for (uint32_t i = 0; i < c->look_count; i++) {
-        seen += c->observations[i].is_seen;
-    }
-    return seen;
-}
-
 static void print_text(const struct census *c, const struct findings *f)
 {
-    uint32_t seen = views_of(c), members = 0;
+    uint32_t seen = census_views(c), members = 0;
     for (uint32_t s = 0; s < c->subject_count; s++) {
         members += !c->subjects[s].has_left;
     }
@@ -106,7 +97,7 @@ static int judge(struct census *c, bool is_last)
         findings_sort(&f);
         whereabouts_show(c, &f);
         (command_is_json ? print_json : print_text)(c, &f);
-        answer = views_of(c) == 0 ? DOCTOR_BLIND : findings_serious(&f) > 0 || f.is_short ? DOCTOR_FINDINGS : DOCTOR_HEALTHY;
+        answer = census_views(c) == 0 ? DOCTOR_BLIND : findings_serious(&f) > 0 ? DOCTOR_FINDINGS : DOCTOR_HEALTHY;
     }
     findings_free(&f);
     problem_set_deinit(&reports);
@@ -116,17 +107,13 @@ static int judge(struct census *c, bool is_last)
 static int examine(const struct seeds *seeds, const struct look_rules *rules, bool is_last)
 {
     struct census census;
-    int answer = DOCTOR_BLIND;
-    bool is_shown = isatty(STDERR_FILENO), is_taken = census_take(&census, seeds->places, seeds->count, rules, is_shown ? tell : NULL);
+    bool is_shown = isatty(STDERR_FILENO);
+    census_take(&census, seeds->places, seeds->count, rules, is_shown ? tell : NULL);
     if (is_shown) {
         fputs("\r\033[K", stderr);
     }
-    if (is_taken) {
-        seeds_mark(seeds, &census);
-        answer = judge(&census, is_last);
-    } else {
-        command_fail("out of memory");
-    }
+    seeds_mark(seeds, &census);
+    int answer = judge(&census, is_last);
     census_free(&census);
     return answer;
 }

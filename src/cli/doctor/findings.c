@@ -14,21 +14,15 @@
 
 static const char *const words[] = {"problem", "warning", "note"};
 static const char *const colours[] = {"\033[1;31m", "\033[1;33m", "\033[1;36m"};
-static struct finding nowhere; /* takes what memory has no room for */
 
 struct finding *findings_add(struct findings *f, enum severity severity, const char *kind, const char *next, const char *format, ...)
 {
     va_list arguments;
     char *sentence;
-    struct finding *more = realloc(f->at, (f->count + 1) * sizeof *more);
-    f->at = more == NULL ? f->at : more;
     va_start(arguments, format);
-    int size = vasprintf(&sentence, format, arguments);
+    sentence = must(vasprintf(&sentence, format, arguments) < 0 ? NULL : sentence);
     va_end(arguments);
-    if (more == NULL || size < 0) {
-        f->is_short = true;
-        return &nowhere;
-    }
+    f->at = must(reallocarray(f->at, f->count + 1, sizeof *f->at));
     f->at[f->count] = (struct finding){severity, kind, must(strdup(next)), sentence, {NULL, 0}, f->count};
     return &f->at[f->count++];
 }
@@ -36,12 +30,10 @@ struct finding *findings_add(struct findings *f, enum severity severity, const c
 struct finding *finding_name(struct finding *finding, const char *name)
 {
     struct text next = {0};
-    if (finding != &nowhere) {
-        text_printf(&next, "%s ", finding->next);
-        text_shell(&next, name);
-        free(finding->next);
-        finding->next = next.data;
-    }
+    text_printf(&next, "%s ", finding->next);
+    text_shell(&next, name);
+    free(finding->next);
+    finding->next = next.data;
     return finding;
 }
 
@@ -50,14 +42,12 @@ void finding_show(struct finding *finding, const char *format, ...)
     va_list arguments;
     char *line;
     va_start(arguments, format);
-    int size = vasprintf(&line, format, arguments);
+    line = must(vasprintf(&line, format, arguments) < 0 ? NULL : line);
     va_end(arguments);
-    if (size >= 0) {
-        if (finding != &nowhere && text_is_utf8(bytes_of_string(line))) {
-            lists_add_word(&finding->evidence, line);
-        }
-        free(line);
+    if (text_is_utf8(bytes_of_string(line))) {
+        lists_add_word(&finding->evidence, line);
     }
+    free(line);
 }
 
 static int worse(const void *left, const void *right)
@@ -99,9 +89,6 @@ void findings_print(const struct findings *f, bool has_colour)
             printf("           and %zu more\n", lines - EVIDENCE_SHOWN);
         }
         printf("         next: %s\n", one->next);
-    }
-    if (f->is_short) {
-        printf("\nout of memory: there may be more findings\n");
     }
 }
 

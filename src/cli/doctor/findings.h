@@ -24,10 +24,9 @@ struct finding {
 struct findings {
     struct finding *at;
     size_t count;
-    bool is_short; /* memory ran out: some are missing */
 };
 
-/* Adds one; the answer lives until the next. Never NULL. */
+/* Adds one; the answer lives until the next. */
 struct finding *findings_add(struct findings *f, enum severity severity, const char *kind, const char *next, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 /* Appends a name, quoted for the shell, to the command with which `next` ends. Returns finding. */

@@ -14,17 +14,14 @@
 static const char *format = "text", *personality;
 
 /* The places a name stands for, one after the other until one takes the stream. */
-static bool look_at(struct look *look, const struct places *places, const struct look_rules *rules)
+static void look_at(struct look *look, const struct places *places, const struct look_rules *rules)
 {
     const struct inspection nothing = look->inspection;
     for (size_t i = 0; i < places->count && !look->inspection.has_connected; i++) {
         hearsay_inspect_destroy(look->inspection.look);
         *look = (struct look){.inspection = nothing, .place = places->at[i]};
-        if (!looks_run(look, 1, rules)) {
-            return COMMAND_FAIL_FALSE("out of memory");
-        }
+        looks_run(look, 1, rules);
     }
-    return true;
 }
 
 static int run(char *argument)
@@ -39,11 +36,11 @@ static int run(char *argument)
     }
     look.inspection.is_dskit = personality != NULL && product_of_word(personality) == PRODUCT_DSKIT;
     if (!command_format(format, &is_json) || !look_read_flags(&options, &rules.timeout_ms) ||
-        !place_resolve(argument, "7946", &places) || !look_at(&look, &places, &rules)) {
+        !place_resolve(argument, "7946", &places)) {
         return EXIT_FAILED;
     }
+    look_at(&look, &places, &rules);
     const struct inspection *i = &look.inspection;
-    bool is_seen = i->status == HEARSAY_INSPECT_DONE && i->has_connected;
     if (is_json) {
         inspection_print_json(i);
     } else {
@@ -51,7 +48,7 @@ static int run(char *argument)
     }
     hearsay_inspect_destroy(i->look);
     look_forget(&options);
-    return is_seen ? EXIT_DONE : EXIT_FAILED;
+    return inspection_is_seen(i) ? EXIT_DONE : EXIT_FAILED;
 }
 
 static const struct flag flags[] = {

@@ -34,11 +34,6 @@ void inspection_take_ack(struct inspection *i, uint64_t rtt_us, uint64_t clock_m
     i->acks++;
 }
 
-static bool is_seen(const struct inspection *i)
-{
-    return i->has_connected && i->status == HEARSAY_INSPECT_DONE;
-}
-
 /* The stream did not bring a view: why not, and what to try next? */
 static void say_refusal(const struct inspection *i, char *out, size_t size)
 {
@@ -99,11 +94,13 @@ static bool say_clash(const struct inspection *i, char *out, size_t size)
 void inspection_finding(const struct inspection *i, char *out, size_t size)
 {
     out[0] = 0;
-    if (!is_seen(i)) {
+    if (!inspection_is_seen(i)) {
         say_refusal(i, out, size);
         return;
     }
-    if (i->acks == 0 && !i->is_dskit) {
+    if (i->udp_error != 0 && !i->is_dskit) {
+        snprintf(out, size, "this host's system refuses to send pings there: %s", strerror(i->udp_error));
+    } else if (i->acks == 0 && !i->is_dskit) {
         snprintf(out, size, "streams work but no ping is answered: UDP to this port is blocked, and others will suspect this node");
     } else if (i->acks < i->pings) {
         snprintf(out, size, "%u of %u pings were lost", i->pings - i->acks, i->pings);
@@ -137,12 +134,6 @@ static void tags_text(const struct hearsay_member *m, bool is_serf, char *out, s
     plain_tame(out);
 }
 
-static void name_text(const struct hearsay_member *m, char out[NAME_BYTES])
-{
-    plain_into(out, NAME_BYTES, bytes_of_string(m->name));
-    plain_tame(out);
-}
-
 static void print_members(const struct inspection *i, bool is_serf)
 {
     struct hearsay_member m;
@@ -154,7 +145,8 @@ static void print_members(const struct inspection *i, bool is_serf)
         snprintf(versions, sizeof versions, "%u-%u/%u %u-%u/%u", m.versions[0], m.versions[1], m.versions[2], m.versions[3], m.versions[4],
                  m.versions[5]);
         tags_text(&m, is_serf, tags, sizeof tags);
-        name_text(&m, who);
+        plain_into(who, sizeof who, bytes_of_string(m.name));
+        plain_tame(who);
         snprintf(incarnation, sizeof incarnation, "%u", m.incarnation);
         COLUMNS_ADD(&table, who, place, hearsay_status_text(m.status), incarnation, versions, tags);
     }
@@ -169,7 +161,7 @@ void inspection_print_text(const struct inspection *i)
     char finding[512], state[4096];
     inspection_finding(i, finding, sizeof finding);
     printf("%s", i->address);
-    if (is_seen(i)) {
+    if (inspection_is_seen(i)) {
         hearsay_inspect_get_facts(i->look, &f);
         product_read(&product, i->look);
         product_describe(&product, state, sizeof state);
@@ -200,7 +192,7 @@ void inspection_print_text(const struct inspection *i)
         printf(", its clock %.3f s %s ours", fabs((double)i->clock_ahead_ms) / 1000, i->clock_ahead_ms < 0 ? "behind" : "ahead of");
     }
     putchar('\n');
-    if (is_seen(i)) {
+    if (inspection_is_seen(i)) {
         print_members(i, f.is_serf);
     }
     if (finding[0] != 0) {
@@ -236,7 +228,7 @@ void inspection_print_json(const struct inspection *i)
     struct hearsay_member m;
     struct product product;
     struct text state = {0}, members = {0};
-    bool seen = is_seen(i);
+    bool seen = inspection_is_seen(i);
     inspection_finding(i, finding, sizeof finding);
     if (seen) {
         hearsay_inspect_get_facts(i->look, &f);

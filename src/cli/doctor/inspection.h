@@ -11,9 +11,10 @@ struct inspection {
     const char *address, *expected; /* expected personality, or NULL */
     bool has_key, has_label;
     struct hearsay_inspection *look;
-    bool has_connected, has_timed_out;
+    bool has_connected;
     bool is_dskit; /* the transport of Loki, Mimir and Tempo: TCP only. Before a look: try it first */
     int tcp_error; /* errno, 0 = none */
+    int udp_error; /* with which this host refused to send a ping */
     enum hearsay_inspect_status status;
     size_t bytes;  /* received on the stream */
     unsigned pings, acks;
@@ -22,6 +23,11 @@ struct inspection {
     bool has_clock;
     int64_t clock_ahead_ms; /* its wall clock minus ours, by the quickest ping: right to half of rtt_least_us */
 };
+
+static inline bool inspection_is_seen(const struct inspection *i)
+{
+    return i->has_connected && i->status == HEARSAY_INSPECT_DONE;
+}
 
 /* A ping was answered: after rtt_us, by somebody whose wall clock then showed clock_ms (0: it did not say). */
 void inspection_take_ack(struct inspection *i, uint64_t rtt_us, uint64_t clock_ms);

@@ -11,6 +11,7 @@
 #include "cli/command.h"
 #include "cli/value.h"
 #include "common/input/span.h"
+#include "common/text.h"
 
 #include <errno.h>
 #include <hearsay/hearsay_uv.h>
@@ -155,7 +156,6 @@ static void on_stream(struct look *l)
 
 static void on_stream_late(struct look *l)
 {
-    l->inspection.has_timed_out = l->inspection.has_connected;
     l->inspection.tcp_error = l->inspection.has_connected ? 0 : ETIMEDOUT;
     end(&l->stream);
 }
@@ -175,7 +175,9 @@ static void next_ping(struct look *l, const struct look_rules *rules, uint64_t n
     struct hearsay_bytes ping = hearsay_inspect_ping(i->look, is_asking_anybody ? NULL : l->name, ++l->sequence);
     l->pinged_at = now;
     l->ping_until = now + (uint64_t)rules->ping_wait_ms * 1000;
-    (void)send(l->datagrams, ping.data, ping.size, 0); /* what cannot be sent is a ping without an answer */
+    if (send(l->datagrams, ping.data, ping.size, 0) < 0 && errno != ECONNREFUSED) { /* that one is the answer to an earlier ping */
+        i->udp_error = errno;
+    }
 }
 
 static void open_datagrams(struct look *l, const struct look_rules *rules, uint64_t now)
@@ -213,15 +215,11 @@ static void on_datagram(struct look *l, const struct look_rules *rules, uint64_t
 
 /* ---- all of them ---------------------------------------------------------------------------------------------------------------- */
 
-static bool begin(struct look *l, const struct look_rules *rules)
+static void begin(struct look *l, const struct look_rules *rules)
 {
     uint64_t now = clock_now_us();
-    l->is_begun = true;
     l->stream = l->datagrams = -1;
-    l->inspection.look = hearsay_inspect_create(rules->options);
-    if (l->inspection.look == NULL) {
-        return false;
-    }
+    l->inspection.look = must(hearsay_inspect_create(rules->options));
     l->inspection.has_key = rules->options->key_count > 0;
     l->inspection.has_label = rules->options->label != NULL && rules->options->label[0] != 0;
     l->stream_until = now + (uint64_t)rules->timeout_ms * 1000;
@@ -233,7 +231,6 @@ static bool begin(struct look *l, const struct look_rules *rules)
     if (!l->is_brief || !l->is_prefixed) {
         open_datagrams(l, rules, now);
     }
-    return true;
 }
 
 /* If the guess at dskit was wrong, the first result stands: the node hung up. */
@@ -242,7 +239,6 @@ static void conclude(struct look *l)
     struct inspection *i = &l->inspection;
     if (l->is_second_try && l->is_prefixed && !i->is_dskit && i->status != HEARSAY_INSPECT_PLAINTEXT) {
         i->has_connected = true;
-        i->has_timed_out = false;
         i->status = HEARSAY_INSPECT_BAD;
         i->bytes = 0;
     }
@@ -250,7 +246,7 @@ static void conclude(struct look *l)
 
 static bool is_running(const struct look *l)
 {
-    return l->is_begun && (l->stream >= 0 || l->datagrams >= 0);
+    return l->stream >= 0 || l->datagrams >= 0;
 }
 
 static uint64_t due(const struct look *l)
@@ -298,15 +294,13 @@ static void turn(struct look **running, size_t count, const struct look_rules *r
     }
 }
 
-bool looks_run(struct look *looks, size_t count, const struct look_rules *rules)
+void looks_run(struct look *looks, size_t count, const struct look_rules *rules)
 {
     struct look *running[AT_ONCE];
     size_t begun = 0, open = 0;
     while (begun < count || open > 0) {
         for (; begun < count && open < AT_ONCE; begun++) {
-            if (!begin(&looks[begun], rules)) {
-                return false;
-            }
+            begin(&looks[begun], rules);
             running[open++] = &looks[begun];
         }
         turn(running, open, rules);
@@ -320,5 +314,4 @@ bool looks_run(struct look *looks, size_t count, const struct look_rules *rules)
     for (size_t i = 0; i < count; i++) {
         conclude(&looks[i]);
     }
-    return true;
 }

@@ -21,7 +21,6 @@ struct look {
     int stream, datagrams; /* -1 when closed */
     uint32_t sequence;
     uint64_t stream_until, ping_until, pinged_at;
-    bool is_begun;
     bool is_prefixed;   /* the stream begins as dskit wants it */
     bool is_second_try; /* with the other transport */
 };
@@ -48,7 +47,7 @@ bool look_read_flags(struct hearsay_inspect_options *options, int *timeout_ms);
 void look_forget(struct hearsay_inspect_options *options);
 
 /* Looks at all of them, at most 128 at a time, and returns when each has answered or run out of time. place and name are set by the
- * caller, everything else begins as zero. Each look then owns its inspection.look (hearsay_inspect_destroy). False when out of memory. */
-bool looks_run(struct look *looks, size_t count, const struct look_rules *rules);
+ * caller, everything else begins as zero. Each look then owns its inspection.look (hearsay_inspect_destroy). */
+void looks_run(struct look *looks, size_t count, const struct look_rules *rules);
 
 #endif

@@ -16,18 +16,12 @@
 
 #define AGENT_SEEDS_MAX 64 /* each is asked for its view, and a DaemonSet's name has an address for every node */
 
-static bool add(struct seeds *seeds, const struct place *place, uint32_t source)
+static void add(struct seeds *seeds, const struct place *place, uint32_t source)
 {
-    struct place *places = reallocarray(seeds->places, seeds->count + 1, sizeof *places);
-    seeds->places = places == NULL ? seeds->places : places;
-    uint32_t *sources = reallocarray(seeds->sources, seeds->count + 1, sizeof *sources);
-    seeds->sources = sources == NULL ? seeds->sources : sources;
-    if (places == NULL || sources == NULL) {
-        return COMMAND_FAIL_FALSE("out of memory");
-    }
-    places[seeds->count] = *place;
-    sources[seeds->count++] = source;
-    return true;
+    seeds->places = must(reallocarray(seeds->places, seeds->count + 1, sizeof *seeds->places));
+    seeds->sources = must(reallocarray(seeds->sources, seeds->count + 1, sizeof *seeds->sources));
+    seeds->places[seeds->count] = *place;
+    seeds->sources[seeds->count++] = source;
 }
 
 bool seeds_resolve(struct seeds *seeds, int count, char **arguments)
@@ -37,30 +31,30 @@ bool seeds_resolve(struct seeds *seeds, int count, char **arguments)
         struct places found;
         is_fine = place_resolve(arguments[i], "7946", &found);
         for (size_t k = 0; is_fine && k < found.count; k++) {
-            is_fine = add(seeds, &found.at[k], (uint32_t)i + 1);
+            add(seeds, &found.at[k], (uint32_t)i + 1);
         }
     }
     return is_fine;
 }
 
 /* text is [NAME/]HOST[:PORT]. What cannot be resolved is left out: the agent reports that itself if it matters. */
-static bool add_host(struct seeds *seeds, struct hearsay_bytes text, uint32_t source)
+static void add_host(struct seeds *seeds, struct hearsay_bytes text, uint32_t source)
 {
     char peer[HEARSAY_NAME_MAX + ADDRESS_HOST_MAX + 16], host[ADDRESS_HOST_MAX];
     struct names_found found = {0};
     uint16_t port;
-    bool is_fine = true;
     snprintf(peer, sizeof peer, "%.*s", (int)text.size, text.size == 0 ? "" : (const char *)text.data);
     const char *slash = strrchr(peer, '/');
     if (address_split(slash == NULL ? peer : slash + 1, ADDRESS_DEFAULT_PORT, host, &port)) {
         names_of_host(&found, host, port);
     }
-    for (size_t i = 0; is_fine && i < found.count && seeds->count < AGENT_SEEDS_MAX; i++) {
+    for (size_t i = 0; i < found.count && seeds->count < AGENT_SEEDS_MAX; i++) {
         struct place place;
-        is_fine = !place_of(&found.addresses[i], &place) || add(seeds, &place, source);
+        if (place_of(&found.addresses[i], &place)) {
+            add(seeds, &place, source);
+        }
     }
     free(found.addresses);
-    return is_fine;
 }
 
 static void take_keys(struct reader *keys)
@@ -93,7 +87,8 @@ static bool take_answer(struct seeds *seeds, struct hearsay_bytes answer)
     }
     whereabouts_hurry();
     for (uint32_t count = msgpack_get_array(&addresses), i = 1; is_fine && i <= count && seeds->count < AGENT_SEEDS_MAX; i++) {
-        is_fine = FIELDS_READ(&addresses, INTO("Addr", &address)) && add_host(seeds, address, i);
+        is_fine = FIELDS_READ(&addresses, INTO("Addr", &address));
+        add_host(seeds, address, i);
     }
     if (!is_fine || seeds->count == 0) {
         command_fail("the agent sent no usable address: give the address of a member");
@@ -118,12 +113,10 @@ bool seeds_ask_agent(struct seeds *seeds)
 void seeds_mark(const struct seeds *seeds, struct census *c)
 {
     for (size_t i = 0; i < seeds->count; i++) {
-        struct hearsay_address address;
-        place_address(&seeds->places[i], &address);
-        uint32_t number = census_address(c, &address);
-        if (number != CENSUS_NONE && c->look_at[number] != CENSUS_NONE) {
-            c->observations[c->look_at[number]].seed = seeds->sources[i];
-            c->observations[c->look_at[number]].is_optional = seeds->is_from_agent && c->look_at[number] > 0;
+        uint32_t look = census_look_at(c, &seeds->places[i]);
+        if (look != CENSUS_NONE) {
+            c->observations[look].seed = seeds->sources[i];
+            c->observations[look].is_optional = seeds->is_from_agent && look > 0;
         }
     }
 }

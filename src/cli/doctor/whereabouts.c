@@ -91,10 +91,7 @@ static void ask_dns(struct census *c, uint32_t look)
     }
     c->dns_us += clock_now_us() - begun_at;
     o->is_nameless = err == EAI_NONAME;
-    o->dns_name = err == 0 ? plain_copy(bytes_of_string(name)) : NULL;
-    if (o->dns_name != NULL) {
-        plain_tame(o->dns_name);
-    }
+    o->dns_name = err == 0 ? plain_tame_copy(bytes_of_string(name)) : NULL;
 }
 
 /* A host can bind only its own addresses. */
@@ -172,7 +169,7 @@ static uint32_t look_of(struct census *c, const char *word)
     }
     if (strchr(word, ':') != NULL && hearsay_address_parse(word, 0, &address)) {
         number = census_address(c, &address);
-        return number == CENSUS_NONE ? CENSUS_NONE : c->look_at[number];
+        return c->look_at[number];
     }
     for (uint32_t i = 0; i < c->view_count; i++) {
         if (c->observations[i].dns_name != NULL && strcmp(census_name(c, i), word) == 0) {
@@ -201,8 +198,8 @@ static void show(struct census *c, uint32_t look, struct finding *finding)
 
 void whereabouts_show(struct census *c, struct findings *f)
 {
-    size_t *shown_in = calloc((size_t)c->look_count + 1, sizeof *shown_in);
-    for (size_t i = 0; shown_in != NULL && i < f->count; i++) {
+    size_t *shown_in = must(calloc((size_t)c->look_count + 1, sizeof *shown_in));
+    for (size_t i = 0; i < f->count; i++) {
         char *words = strdup(f->at[i].sentence), *rest = words;
         for (char *word; (word = strsep(&rest, " ,{}")) != NULL;) {
             size_t length = strlen(word);

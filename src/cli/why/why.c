@@ -207,12 +207,12 @@ static size_t fold(const struct recall *recall, char (*texts)[SENTENCE], size_t 
 
 static void print_timeline(const struct recall *recall, int width)
 {
-    char(*texts)[SENTENCE] = calloc(recall->count + 1, sizeof *texts);
+    char(*texts)[SENTENCE] = must(calloc(recall->count + 1, sizeof *texts));
     uint64_t before = recall->count > 0 ? recall->at[0].record.at_ms : 0, last_ms = 0;
-    for (size_t i = 0; texts != NULL && i < recall->count; i++) {
+    for (size_t i = 0; i < recall->count; i++) {
         story_sentence(&recall->at[i].record, texts[i], sizeof texts[i]);
     }
-    for (size_t i = 0; texts != NULL && i < recall->count; i++) {
+    for (size_t i = 0; i < recall->count; i++) {
         if (texts[i][0] == '\0') {
             continue;
         }
