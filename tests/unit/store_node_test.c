@@ -134,6 +134,21 @@ static void restart(struct host *h, bool has_clock)
     drain(h);
 }
 
+/* As of a host whose clock began in 1970. */
+static void entries_of_the_first_second_can_be_loaded(void **state)
+{
+    struct host *h = *state;
+    struct hearsay_entry early = {.key = bytes_of("early", 5), .value = bytes_of("v", 1), .version = {1 << 16, 1}}, later = early;
+    later.key = bytes_of("later", 5);
+    later.version.hlc = (uint64_t)5000 << 16;
+    hearsay_destroy(h->node);
+    begin(h);
+    assert_int_equal(hearsay_store_load(h->node, &early), HEARSAY_OK);
+    assert_int_equal(hearsay_store_load(h->node, &later), HEARSAY_OK);
+    hearsay_set_wall_clock(h->node, h->now, NOON);
+    assert_true(hearsay_get(h->node, early.key, &later));
+}
+
 static void wait(struct host *h, uint64_t us)
 {
     uint64_t until = h->now + us;
@@ -588,6 +603,7 @@ int main(void)
         HOST(a_lease_ends_on_time),
         HOST(an_epoch_is_sealed_two_seconds_after_its_end),
         HOST(a_restart_has_everything_and_the_same_root),
+        HOST(entries_of_the_first_second_can_be_loaded),
         HOST(a_prefix_lists_its_keys_in_order),
         HOST(a_watcher_sees_changes_and_knows_when_it_missed_some),
         HOST(a_purge_line_goes_to_the_disk_at_once),

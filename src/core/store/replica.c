@@ -589,8 +589,9 @@ static hearsay_err load(struct replica *s, struct turn *turn, const struct hears
         memory_free(turn->memory, packed);
         return HEARSAY_OK;
     }
-    if (merkle_epoch_of(moment) > s->passed_epoch) { /* what was on the disk is settled */
-        s->passed_epoch = merkle_epoch_of(moment);
+    uint32_t epoch = merkle_epoch_of(moment) == 0 ? 1 : merkle_epoch_of(moment); /* as the tree counts it */
+    if (epoch > s->passed_epoch) {                                               /* what was on the disk is settled */
+        s->passed_epoch = epoch;
         merkle_start_at(&s->store.merkle, s->passed_epoch);
     }
     hlc_on_loaded(&s->hlc, moment);
