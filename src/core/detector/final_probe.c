@@ -29,14 +29,19 @@ static void ask(struct detector *d, struct turn *turn, struct suspicion *s)
     isolation_ask_briefly(d, turn, slot);
 }
 
+static bool is_recent(const struct turn *turn, uint64_t at)
+{
+    return at != 0 && turn->now - at < DOUBT_US;
+}
+
 /* When a partition ends, each side hears what the other holds against it, and thousands of final probes are under way. Some are lost. */
 static bool is_doubted(const struct detector *d, const struct turn *turn, const struct suspicion *s)
 {
-    uint64_t troubled_at = d->membership->accused_at > d->isolation.over_at ? d->membership->accused_at : d->isolation.over_at;
+    const struct membership *b = d->membership;
     bool is_hastened = s->declarer != SUSPICION_UNDECLARED && suspicion_ran_ms(s, turn) < s->min_ms;
     const struct member *declarer = is_hastened ? members_read(d->members, s->declarer) : NULL;
     bool was_declarer_away = is_hastened && (declarer->state != MESSAGE_STATE_ALIVE || members_state_age_ms(declarer, turn) < DOUBT_US / 1000);
-    return was_declarer_away || (troubled_at != 0 && turn->now - troubled_at < DOUBT_US);
+    return was_declarer_away || is_recent(turn, b->accused_at) || is_recent(turn, b->regained_at) || is_recent(turn, d->isolation.over_at);
 }
 
 static bool is_silent(struct detector *d, struct turn *turn, struct suspicion *s)
