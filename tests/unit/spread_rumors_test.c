@@ -177,51 +177,22 @@ static void above_the_eager_rate_there_are_only_ticks(void **state)
     assert_true(rumors_eager_token(&p->turn));
 }
 
-static uint32_t waiting(const struct parts *p)
-{
-    return p->rumors.queues[RUMOR_MEMBER].count;
-}
-
-static void what_is_heard_again_in_a_crowd_is_told_less_often(void **state)
-{
-    struct parts *p = *state;
-    char name[8];
-    p->turn.population = 99; /* told eight times */
-    add(p, "first", "m", NULL);
-    assert_false(rumors_hear(&p->turn, bytes_of_string("first"))); /* no crowd: loss may need every copy */
-    for (int i = 0; i < RUMORS_MANY; i++) {
-        (void)snprintf(name, sizeof name, "m%d", i);
-        add(p, name, name, NULL);
-    }
-    assert_false(rumors_hear(&p->turn, bytes_of_string("news")));
-    for (int i = 0; i < 8; i++) {
-        assert_int_equal(waiting(p), RUMORS_MANY + 1);
-        assert_true(rumors_hear(&p->turn, bytes_of_string("first")));
-    }
-    assert_int_equal(waiting(p), RUMORS_MANY);
-    assert_false(rumors_hear(&p->turn, bytes_of_string("first")));
-    rumors_on_equal(&p->turn); /* a random member knows them all, */
-    assert_int_equal(waiting(p), RUMORS_MANY);
-    rumors_on_equal(&p->turn); /* and another one */
-    assert_in_range(waiting(p), 0, RUMORS_MANY - 1);
-}
-
-static void copies_of_greetings_and_suspicions_do_not_hurry_when_there_are_several(void **state)
+static void copies_of_greetings_and_suspicions_do_not_hurry_when_there_are_many(void **state)
 {
     struct parts *p = *state;
     static const char alive[] = {MESSAGE_ALIVE, 0}, suspect[] = {MESSAGE_SUSPECT, 0}, dead[] = {MESSAGE_DEAD, 0};
     p->options.eager = 1;
     p->turn.population = 100;
-    for (uint32_t i = 0; i < RUMORS_SEVERAL; i++) {
+    for (uint32_t i = 0; i < RUMORS_MANY; i++) {
         add(p, alive, (char[]){(char)('a' + i), 0}, NULL);
         assert_int_equal(p->rumors.eager_count, i + 1);
     }
     add(p, alive, "z", NULL);
-    assert_int_equal(p->rumors.eager_count, RUMORS_SEVERAL);
+    assert_int_equal(p->rumors.eager_count, RUMORS_MANY);
     add(p, suspect, "y", NULL);
-    assert_int_equal(p->rumors.eager_count, RUMORS_SEVERAL);
+    assert_int_equal(p->rumors.eager_count, RUMORS_MANY);
     add(p, dead, "x", NULL);
-    assert_int_equal(p->rumors.eager_count, RUMORS_SEVERAL + 1);
+    assert_int_equal(p->rumors.eager_count, RUMORS_MANY + 1);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, parts_setup, parts_teardown)
@@ -238,8 +209,7 @@ int main(void)
         TEST(nobody_is_owed_two_eager_copies),
         TEST(a_long_queue_about_many_members_replaces_the_right_one),
         TEST(the_first_copy_leaves_at_once_and_others_soon_after),
-        TEST(what_is_heard_again_in_a_crowd_is_told_less_often),
-        TEST(copies_of_greetings_and_suspicions_do_not_hurry_when_there_are_several),
+        TEST(copies_of_greetings_and_suspicions_do_not_hurry_when_there_are_many),
         TEST(above_the_eager_rate_there_are_only_ticks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -99,8 +99,6 @@ void receive_packet(struct hearsay_node *node, struct arrival a, const struct he
             }
         } else if (packet.count == 1 && packet.parts[0].data[0] == MESSAGE_USER && node->options.personality != HEARSAY_SERF) {
             user_messages_receive_alone(&node->serf, &node->membership, a.turn, bytes_of(packet.parts[0].data + 1, packet.parts[0].size - 1), from);
-        } else if (rumors_hear(a.turn, packet.parts[i])) {
-            continue;
         } else if (message_decode(packet.parts[i], &message)) {
             on_message(node, &a, &message);
         } else if (is_known_type(packet.parts[i].data[0])) {

@@ -15,8 +15,7 @@
 #define RUMORS_GREETINGS 2 /* in a crowd, each greeting is sent so often: lists tell it too */
 
 struct rumor {
-    struct rumor *next;       /* in its bucket, if it has a subject */
-    struct rumor *next_alike; /* in its bucket of by_bytes */
+    struct rumor *next; /* in its bucket, if it has a subject */
     uint64_t id;
     struct hearsay_address from; /* size 0 = ours */
     uint32_t size;
@@ -126,26 +125,6 @@ static void unlink_subject(struct rumors *r, const struct rumor *rumor)
     *at = rumor->next;
 }
 
-/* What can come in crowds is also found by its bytes. */
-static bool is_indexed(int class)
-{
-    return class == RUMOR_MEMBER || class == RUMOR_INTENT;
-}
-
-static struct rumor **alike_of(struct rumors *r, struct hearsay_bytes message)
-{
-    return &r->by_bytes[bytes_hash(message, 7) % RUMORS_BUCKETS];
-}
-
-static void unlink_alike(struct rumors *r, const struct rumor *rumor)
-{
-    struct rumor **at = alike_of(r, bytes_of(rumor->bytes, rumor->size));
-    while (*at != rumor) {
-        at = &(*at)->next_alike;
-    }
-    *at = rumor->next_alike;
-}
-
 static void finish(struct turn *turn, struct rumor *rumor)
 {
     struct rumors *r = turn->rumors;
@@ -156,9 +135,6 @@ static void finish(struct turn *turn, struct rumor *rumor)
     if (rumor->subject_size > 0) {
         unlink_subject(r, rumor);
     }
-    if (is_indexed(rumor->class)) {
-        unlink_alike(r, rumor);
-    }
     memory_free(turn->memory, rumor);
 }
 
@@ -168,8 +144,7 @@ static void remove_at(struct rumor_queue *q, uint32_t index)
     memmove(q->items + index, q->items + index + 1, (q->count - index) * sizeof(struct rumor *));
 }
 
-/* True when there was one. */
-static bool replace_older(struct turn *turn, struct rumor_queue *q, struct hearsay_bytes subject)
+static void replace_older(struct turn *turn, struct rumor_queue *q, struct hearsay_bytes subject)
 {
     struct rumor *old = *bucket_of(turn->rumors, subject);
     while (old != NULL && !bytes_equal(subject_of(old), subject)) {
@@ -181,7 +156,6 @@ static bool replace_older(struct turn *turn, struct rumor_queue *q, struct hears
         remove_at(q, index);
         finish(turn, old);
     }
-    return old != NULL;
 }
 
 static void arm_timers(struct turn *turn)
@@ -234,21 +208,18 @@ static struct rumor *make(struct turn *turn, enum rumor_class class, struct hear
     return rumor;
 }
 
-/* What nobody waits for: Serf's greeting, which comes behind the news that somebody joined; this news, if several join a cluster of some size at a
- * time; suspicions, if there are several; and all but deaths when packets are full of such rumours or many join, since whoever is suspected has
- * seconds to deny it. In a small cluster these copies cost little, and reach who joins at the same time. */
-static bool can_wait(const struct turn *turn, enum rumor_class class, struct hearsay_bytes message, bool is_newer)
+/* What nobody waits for: Serf's greeting, which comes behind the news that somebody joined, and all but deaths when packets are full of
+ * such rumours or many join, since whoever is suspected has seconds to deny it. In a small cluster these copies cost little, and reach who
+ * joins at the same time. */
+static bool can_wait(const struct turn *turn, enum rumor_class class, struct hearsay_bytes message)
 {
-    const struct rumors *r = turn->rumors;
     if (turn->population <= RUMORS_SMALL_CLUSTER) {
         return false;
     }
     if (class != RUMOR_MEMBER || message.data[0] == MESSAGE_DEAD) {
         return class == RUMOR_INTENT && is_join_intent(message);
     }
-    bool is_common = message.data[0] == MESSAGE_SUSPECT || (message.data[0] == MESSAGE_ALIVE && !is_newer);
-    bool is_one_of_several = is_common && r->queues[class].count >= RUMORS_SEVERAL;
-    return is_one_of_several || rumors_are_many(turn) || rumors_are_of_a_crowd(turn);
+    return rumors_are_many(turn) || rumors_are_of_a_crowd(turn);
 }
 
 static void note_greeting(struct rumors *r, const struct turn *turn)
@@ -273,12 +244,14 @@ void rumors_add(struct turn *turn, enum rumor_class class, struct hearsay_bytes 
     struct rumors *r = turn->rumors;
     struct rumor_queue *q = &r->queues[class];
     if (source.from != NULL && rumors_are_in_lull(turn) && is_greeting(class, message, &source)) {
-        (void)(source.is_greeting && replace_older(turn, q, source.subject));
+        if (source.is_greeting) {
+            replace_older(turn, q, source.subject);
+        }
         return;
     }
     if (source.from != NULL && q->count >= RUMORS_MANY && rumors_are_of_a_mass_start(turn) && is_greeting(class, message, &source)) {
         if (source.is_greeting) { /* a few greetings make the others ask for a list, which tells the rest */
-            (void)replace_older(turn, q, source.subject);
+            replace_older(turn, q, source.subject);
             note_greeting(r, turn);
         }
         return;
@@ -290,8 +263,10 @@ void rumors_add(struct turn *turn, enum rumor_class class, struct hearsay_bytes 
         r->told |= source.notice;
         return;
     }
-    bool is_newer = source.subject.size > 0 && replace_older(turn, q, source.subject);
-    source.is_quiet |= can_wait(turn, class, message, is_newer);
+    if (source.subject.size > 0) {
+        replace_older(turn, q, source.subject);
+    }
+    source.is_quiet |= can_wait(turn, class, message);
     if (q->count >= turn->options->queue_max) {
         struct rumor *last = q->items[q->count - 1];
         remove_at(q, q->count - 1);
@@ -311,11 +286,6 @@ void rumors_add(struct turn *turn, enum rumor_class class, struct hearsay_bytes 
         rumor->next = *bucket;
         *bucket = rumor;
     }
-    if (is_indexed(class)) {
-        struct rumor **bucket = alike_of(r, message);
-        rumor->next_alike = *bucket;
-        *bucket = rumor;
-    }
     insert(q, rumor);
     arm_timers(turn);
     if (source.is_greeting) {
@@ -326,49 +296,10 @@ void rumors_add(struct turn *turn, enum rumor_class class, struct hearsay_bytes 
 void rumors_pass_over(struct turn *turn, enum rumor_class class, const struct rumor_source *source)
 {
     if (source->subject.size > 0) {
-        (void)replace_older(turn, &turn->rumors->queues[class], source->subject);
+        replace_older(turn, &turn->rumors->queues[class], source->subject);
     }
     if (source->is_greeting && !source->is_return) {
         note_greeting(turn->rumors, turn);
-    }
-}
-
-/* It counts as told `times` more. */
-static void count_told(struct turn *turn, struct rumor *rumor, uint32_t times)
-{
-    struct rumor_queue *q = &turn->rumors->queues[rumor->class];
-    remove_at(q, index_of(q, rumor));
-    rumor->transmits = (uint16_t)(rumor->transmits + times);
-    if (rumor->transmits >= rumors_limit(turn)) {
-        finish(turn, rumor);
-    } else {
-        insert(q, rumor);
-    }
-}
-
-bool rumors_hear(struct turn *turn, struct hearsay_bytes message)
-{
-    if (!rumors_are_many(turn) && !rumors_are_of_a_crowd(turn)) {
-        return false;
-    }
-    struct rumor *rumor = *alike_of(turn->rumors, message);
-    while (rumor != NULL && !bytes_equal(bytes_of(rumor->bytes, rumor->size), message)) {
-        rumor = rumor->next_alike;
-    }
-    if (rumor != NULL) {
-        count_told(turn, rumor, 1);
-    }
-    return rumor != NULL;
-}
-
-void rumors_on_equal(struct turn *turn)
-{
-    struct rumors *r = turn->rumors;
-    for (int c = 0; c < RUMOR_CLASSES && rumors_are_many(turn); c++) {
-        struct rumor_queue *q = &r->queues[c];
-        for (uint32_t i = q->count; is_indexed(c) && i-- > 0;) { /* what is moved goes towards the end, which was looked at */
-            count_told(turn, q->items[i], (rumors_limit(turn) + 1) / 2);
-        }
     }
 }
 

@@ -36,7 +36,6 @@ struct rumor_queue {
 struct rumors {
     struct rumor_queue queues[RUMOR_CLASSES];
     struct rumor *by_subject[RUMORS_BUCKETS]; /* those about members, chained by the hash of the name */
-    struct rumor *by_bytes[RUMORS_BUCKETS];   /* those about members and intents */
     struct rumor **taken; /* by the packet being filled */
     uint32_t taken_count, taken_capacity;
     uint64_t next_id;
@@ -71,12 +70,6 @@ struct rumor_source {
 void rumors_add(struct turn *turn, enum rumor_class class, struct hearsay_bytes message, struct rumor_source source);
 /* Instead of rumors_add, for news that travels otherwise. It still replaces an older rumour, and counts towards a mass join. */
 void rumors_pass_over(struct turn *turn, enum rumor_class class, const struct rumor_source *source);
-
-/* While many wait: true when the same waits here. Whoever says it knows it, and so do others by now: it is told less often (Demers et al. 1987,
- * section 1.4, "feedback" and "counter"). */
-bool rumors_hear(struct turn *turn, struct hearsay_bytes message);
-/* A random member knows all that we know of members: while many such rumours wait, they count as told half as often as they should be. */
-void rumors_on_equal(struct turn *turn);
 
 /* Takes rumours whose size + 2 each fits into space, for one packet; at most max parts. The parts live until rumors_settle, which
  * counts the transmission. */

@@ -108,7 +108,6 @@ void list_sync_on_ack(struct streams *s, struct turn *turn, const struct message
         schedule_soon(s, turn, CROWDED_US + (rumors_are_in_lull(turn) ? turn->population * CROWDED_MEMBER_US : 0));
     } else if (ack->digest != 0 && ack->digest == digest_with_id(s, ack->events_from)) {
         turn->counters->lists_equal++;
-        rumors_on_equal(turn);
         conversation_drop(s, turn, c, false);
     } else {
         c->is_acked = true;
