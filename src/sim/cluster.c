@@ -475,6 +475,7 @@ void cluster_add_strangers(struct cluster *cluster, uint32_t count)
     strangers->options.on_event = NULL;
     strangers->options.on_wipe = NULL;
     strangers->options.on_boot = NULL;
+    strangers->options.configure = NULL;
     strangers->world = cluster->world;
     strangers->letter = 'm';
     cluster->strangers = strangers;

@@ -296,8 +296,8 @@ void store_watch_note_survivors(struct store_watch *w)
 {
     for (uint32_t i = 0; i < KEYS; i++) {
         w->common.of[i] = bit_of(w->keys[i].count % DEEDS) - 1;
-        for (uint32_t s = 0; s < w->seat_count; s++) {
-            w->common.of[i] &= w->cluster->seats[s]->host->node == NULL ? UINT64_MAX : w->observers[s].seen.of[i];
+        for (uint32_t s = 0; s < w->cluster->count; s++) { /* nobody has watched what a later member holds */
+            w->common.of[i] &= w->cluster->seats[s]->host->node == NULL ? UINT64_MAX : s < w->seat_count ? w->observers[s].seen.of[i] : 0;
         }
     }
     store_lists_begin(w->lists);
