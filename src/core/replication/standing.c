@@ -314,11 +314,12 @@ static void hear_sealed_keys(struct standing *s, const struct turn *turn, struct
     }
 }
 
-/* A peer whose clock is far behind would look older than it is. */
+/* Of two nodes whose clocks are far apart, the one that is behind would look older than it is. */
 static bool is_timely(const struct standing *s, const struct turn *turn, const struct store_message *m)
 {
     const struct hlc *h = &s->replica->hlc;
-    return hlc_is_astray(h) || hlc_ms(m->head.hlc) + h->drift_max_ms >= hlc_wall_ms(h, turn->host_now);
+    return hlc_is_plausible(h, turn->host_now, m->head.hlc) &&
+           hlc_ms(m->head.hlc) + 2 * (uint64_t)h->drift_max_ms >= hlc_ms(hlc_now(h, turn->host_now));
 }
 
 static void hear_standing(struct standing *s, struct turn *turn, uint32_t peer, const struct store_message *m)
