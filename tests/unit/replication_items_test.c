@@ -346,8 +346,9 @@ static void without_a_store_an_announcement_is_followed_and_told_on(void **state
     assert_int_equal(opened, 0);
     counters = *hearsay_counters(node);
     assert_int_equal(counters.drop_store_stranger, 1);
-    announce(4, id); /* it says itself that it can */
+    announce(4, id);
     assert_int_equal(dialled, 4);
+    show_abilities(4, HEARSAY_WIRE_VERSION | HEARSAY_CAN_FETCH); /* it is asked, since it may hold a store too */
     connect();
     upload(id, bytes_of(truth, sizeof truth - 1));
     assert_int_equal(delivered, 1);

@@ -57,23 +57,16 @@ static uint32_t who_is_named(const struct replication *r, const struct store_mes
     return MEMBERS_NONE;
 }
 
-/* The message is its sender's word for what it can. */
-static void learn(struct replication *r, struct turn *turn, uint32_t slot, uint32_t ability)
-{
-    struct members *m = &r->membership->members;
-    uint32_t fresh = abilities_learn(m, slot, abilities_of(members_at(m, slot)) | HEARSAY_WIRE_VERSION | ability);
-    replication_on_able(r, turn, slot, fresh);
-}
-
 /* The member as one who holds the store; PEERS_NONE when it does not, or we do not. is_word: only who holds it says such things. */
 static uint32_t peer_of(struct replication *r, struct turn *turn, uint32_t slot, bool is_word)
 {
-    const struct members *m = &r->membership->members;
+    struct members *m = &r->membership->members;
     if (r->store == NULL) {
         return PEERS_NONE;
     }
     if (is_word && !members_at(m, slot)->can_store) {
-        learn(r, turn, slot, HEARSAY_CAN_STORE | HEARSAY_CAN_FETCH); /* who holds the store fetches, too */
+        uint32_t known = abilities_of(members_at(m, slot)) | HEARSAY_WIRE_VERSION | HEARSAY_CAN_STORE | HEARSAY_CAN_FETCH;
+        replication_on_able(r, turn, slot, abilities_learn(m, slot, known)); /* who holds the store fetches, too */
     }
     if (!members_at(m, slot)->can_store) {
         return PEERS_NONE;
@@ -114,7 +107,7 @@ static void hear_announcement(struct replication *r, struct turn *turn, uint32_t
     struct reader sections = m->sections, body;
     enum store_message_section_type type;
     if (!members_at(&r->membership->members, slot)->can_fetch) {
-        learn(r, turn, slot, HEARSAY_CAN_FETCH);
+        abilities_ask(r->abilities, r->membership, turn, slot); /* with this one ability, it would pass for a member without a store */
     }
     while (store_message_next_section(&sections, &type, &body)) {
         if (type == STORE_MESSAGE_ITEMS) {
