@@ -12,6 +12,7 @@
 struct relay {
     struct timer timer; /* number: our sequence */
     struct relay *next;
+    uint64_t ends_at;
     uint32_t asked_sequence;
     struct hearsay_address reply_to;
     bool wants_nack, is_dead, is_ours;
@@ -25,6 +26,13 @@ void relays_deinit(struct relays *r, const struct hearsay_allocator *memory)
         r->first = next;
     }
     r->count = 0;
+}
+
+static void add_relay(struct relays *r, struct relay *n)
+{
+    n->next = r->first;
+    r->first = n;
+    r->count++;
 }
 
 void relay_on_request(struct relays *r, struct detector *d, struct turn *turn, const struct message_indirect_ping *request,
@@ -51,13 +59,14 @@ void relay_on_request(struct relays *r, struct detector *d, struct turn *turn, c
     n->is_ours = is_ours;
     n->timer.kind = TIMER_RELAY;
     n->timer.number = ping_table_add(&d->pings, turn, PING_RELAYED, slot);
-    n->next = r->first;
-    r->first = n;
-    r->count++;
+    add_relay(r, n);
     uint8_t bytes[MESSAGE_BYTES_MAX];
     struct message ping = ping_table_message(d->members, turn, request->node, n->timer.number);
     packing_send(turn, &target, message_bytes(&ping, bytes), is_ours && !n->is_dead); /* a stranger's target is a stranger too */
-    timers_set(turn->timers, &n->timer, turn->now + round_trips_timeout_us(d, turn, slot));
+    uint64_t timeout = round_trips_timeout_us(d, turn, slot);
+    n->ends_at = turn->now + timeout;
+    /* Differs: memberlist's nack leaves at the timeout, and so comes just after the probe has ended. Lifeguard sends it at 80 %. */
+    timers_set(turn->timers, &n->timer, n->wants_nack && features_repair(turn->options) ? n->ends_at - timeout / 5 : n->ends_at);
 }
 
 static struct relay *take(struct relays *r, struct turn *turn, uint32_t sequence)
@@ -101,6 +110,12 @@ void relay_on_timer(struct relays *r, struct turn *turn, uint32_t sequence)
     if (n != NULL && n->wants_nack) {
         struct message nack = {.type = MESSAGE_NACK, .nack_sequence = n->asked_sequence};
         answer(turn, n, &nack);
+        n->wants_nack = false;
     }
-    memory_free(turn->memory, n);
+    if (n != NULL && turn->now < n->ends_at) {
+        add_relay(r, n);
+        timers_set(turn->timers, &n->timer, n->ends_at);
+    } else {
+        memory_free(turn->memory, n);
+    }
 }
