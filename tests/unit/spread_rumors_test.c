@@ -184,7 +184,7 @@ static void copies_of_greetings_and_suspicions_do_not_hurry_when_there_are_many(
     p->options.eager = 1;
     p->turn.population = 100;
     for (uint32_t i = 0; i < RUMORS_MANY; i++) {
-        add(p, alive, (char[]){(char)('a' + i), 0}, NULL);
+        add(p, alive, (char[]){(char)('A' + i), 0}, NULL);
         assert_int_equal(p->rumors.eager_count, i + 1);
     }
     add(p, alive, "z", NULL);

@@ -311,7 +311,7 @@ static struct buffer three_frames(struct fixture *f)
     memset(message, 7, sizeof message);
     message[0] = MESSAGE_STORE;
     buffer_init(&out, &f->memory);
-    assert_true(frames_open(&f->envelope, &out));
+    assert_true(stream_begin(&f->envelope, true, &out));
     assert_true(frames_seal(&f->envelope, bytes_of(beacon_vector, sizeof beacon_vector), &out));
     assert_true(frames_seal(&f->envelope, bytes_of(message, sizeof message), &out));
     assert_true(frames_seal(&f->envelope, bytes_of(beacon_vector, STORE_MESSAGE_HEAD_BYTES), &out));

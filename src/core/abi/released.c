@@ -32,35 +32,35 @@ RELEASED(size_t, number_count, (void))
     return atomic_load_explicit(&is_first_release, memory_order_relaxed) ? RELEASED_NUMBERS : RELEASED_2_NUMBERS;
 }
 
-RELEASED(void, options_lan, (struct hearsay_options *options))
+RELEASED(void, options_lan, (struct hearsay_options * options))
 {
     released_fill_options();
     hearsay_options_lan_as(options, released_options_layout());
 }
 
-RELEASED(void, options_wan, (struct hearsay_options *options))
+RELEASED(void, options_wan, (struct hearsay_options * options))
 {
     released_fill_options();
     hearsay_options_wan_as(options, released_options_layout());
 }
 
-RELEASED(void, options_local, (struct hearsay_options *options))
+RELEASED(void, options_local, (struct hearsay_options * options))
 {
     released_fill_options();
     hearsay_options_local_as(options, released_options_layout());
 }
 
-RELEASED(void, options_memberlist, (struct hearsay_options *options))
+RELEASED(void, options_memberlist, (struct hearsay_options * options))
 {
     hearsay_options_memberlist_as(options, released_options_layout());
 }
 
-RELEASED(void, options_cassandra, (struct hearsay_options *options))
+RELEASED(void, options_cassandra, (struct hearsay_options * options))
 {
     hearsay_options_cassandra_as(options, released_options_layout());
 }
 
-RELEASED(hearsay_err, options_set, (struct hearsay_options *options, const char *name, uint64_t value))
+RELEASED(hearsay_err, options_set, (struct hearsay_options * options, const char *name, uint64_t value))
 {
     return hearsay_options_set_as(options, name, value, released_options_layout());
 }
@@ -90,12 +90,12 @@ RELEASED(struct hearsay_node *, create, (const struct hearsay_options *options, 
     return hearsay_create_as(options, now, err, released_options_layout());
 }
 
-RELEASED(bool, next_output, (struct hearsay_node *node, struct hearsay_output *output))
+RELEASED(bool, next_output, (struct hearsay_node * node, struct hearsay_output *output))
 {
     return hearsay_next_output_as(node, output, released_output_layout());
 }
 
-RELEASED(hearsay_err, query, (struct hearsay_node *node, uint64_t now, const struct hearsay_question *question, uint32_t *ticket))
+RELEASED(hearsay_err, query, (struct hearsay_node * node, uint64_t now, const struct hearsay_question *question, uint32_t *ticket))
 {
     return hearsay_query_as(node, now, question, ticket, RELEASED_SIZE(struct hearsay_question, timeout_us));
 }
@@ -146,7 +146,7 @@ RELEASED(bool, inspect_next_member, (const struct hearsay_inspection *inspection
 }
 
 RELEASED(void, inspect_datagram,
-         (struct hearsay_inspection *inspection, const void *data, size_t size, struct hearsay_datagram_facts *facts,
+         (struct hearsay_inspection * inspection, const void *data, size_t size, struct hearsay_datagram_facts *facts,
           void (*show)(void *context, const struct hearsay_dissection *message), void *context))
 {
     hearsay_inspect_datagram_as(inspection, data, size, facts, show, context, RELEASED_SIZE(struct hearsay_datagram_facts, fault));
@@ -168,13 +168,13 @@ RELEASED(bool, service_decode, (struct hearsay_bytes value, struct hearsay_servi
 }
 
 RELEASED(size_t, services_find,
-         (struct hearsay_services *services, uint64_t now, const struct hearsay_services_query *query, hearsay_services_visit visit,
+         (struct hearsay_services * services, uint64_t now, const struct hearsay_services_query *query, hearsay_services_visit visit,
           void *context))
 {
     return hearsay_services_find_as(services, now, query, visit, context, RELEASED_SIZE(struct hearsay_services_query, turn));
 }
 
-RELEASED(bool, services_next_name, (struct hearsay_services *services, size_t *position, struct hearsay_services_name *name))
+RELEASED(bool, services_next_name, (struct hearsay_services * services, size_t *position, struct hearsay_services_name *name))
 {
     return hearsay_services_next_name_as(services, position, name, RELEASED_SIZE(struct hearsay_services_name, change));
 }
