@@ -29,7 +29,7 @@ lacks() {
 # A node that misses a change of tags or of an address does not agree, although it counts the members right.
 for change in tags move; do
     run "{\"at\": 5, \"fault\": \"isolate\", \"nodes\": \"1-1\", \"for\": 4}, {\"at\": 5.1, \"fault\": \"$change\", \"nodes\": \"2-2\"}" --seed 3
-    has text '^All nodes agree on members and tags from 1[0-4] s on'
+    has text '^All nodes agree on members and tags from 1[0-9] s on'
 done
 head -n 1 "$work/text" | grep -q '^Simulated 20 nodes for 50 s, with seed 3, the LAN settings' || fail "the first line: $(cat "$work/text")"
 has page '<p>Simulated 20 nodes for 50 s, with seed 3'

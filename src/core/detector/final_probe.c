@@ -39,9 +39,13 @@ static bool is_doubted(const struct detector *d, const struct turn *turn, const 
 {
     const struct membership *b = d->membership;
     bool is_hastened = s->declarer != SUSPICION_UNDECLARED && suspicion_ran_ms(s, turn) < s->min_ms;
-    const struct member *declarer = is_hastened ? members_read(d->members, s->declarer) : NULL;
-    bool was_declarer_away = is_hastened && (declarer->state != MESSAGE_STATE_ALIVE || members_state_age_ms(declarer, turn) < DOUBT_US / 1000);
-    return was_declarer_away || is_recent(turn, b->accused_at) || is_recent(turn, b->regained_at) || is_recent(turn, d->isolation.over_at);
+    return (is_hastened && members_read(d->members, s->declarer)->state != MESSAGE_STATE_ALIVE) || is_recent(turn, b->accused_at) ||
+           is_recent(turn, b->regained_at) || is_recent(turn, d->isolation.over_at);
+}
+
+static bool allows_verdict(const struct detector *d, const struct turn *turn, struct suspicion *s)
+{
+    return isolation_allows_verdict(d, turn, s->pinged_at) && (!is_doubted(d, turn, s) || ++s->silences >= DOUBTED_PROBES);
 }
 
 static bool is_silent(struct detector *d, struct turn *turn, struct suspicion *s)
@@ -51,8 +55,7 @@ static bool is_silent(struct detector *d, struct turn *turn, struct suspicion *s
     }
     suspicion_set_distance(s, round_trips_far_us(d, turn, s->timer.number));
     /* A move explains the silence. If all others have moved, the isolation ends only with these verdicts. */
-    if (s->due_at <= turn->now && has_been_silent(s, turn) && (s->is_replaced || isolation_allows_verdict(d, turn, s->pinged_at)) &&
-        (!is_doubted(d, turn, s) || ++s->silences >= DOUBTED_PROBES)) {
+    if (s->due_at <= turn->now && has_been_silent(s, turn) && (s->is_replaced || allows_verdict(d, turn, s))) {
         return true;
     }
     if (s->pinged_at == 0 || turn->now - s->pinged_at >= suspicion_silence_us(s, turn)) {

@@ -265,10 +265,11 @@ static void alive_apply(struct membership *b, struct turn *turn, uint32_t slot, 
         return;
     }
     struct hearsay_cause cause = alive_cause(b, turn, claim, source, was == MESSAGE_STATE_SUSPECT, is_reclaim);
+    bool was_long_suspect = was == MESSAGE_STATE_SUSPECT && members_state_age_ms(member, turn) > suspicion_least_ms(turn) / 2;
+    if (!is_restart && (was_long_suspect || member->status == MEMBERS_STATUS_FAILED)) {
+        b->regained_at = turn->now;
+    }
     if (was == MESSAGE_STATE_SUSPECT) {
-        if (!is_restart && members_state_age_ms(member, turn) > suspicion_least_ms(turn) / 2) {
-            b->regained_at = turn->now;
-        }
         suspicion_stop(&b->suspicions, turn, slot);
     }
     member->is_remembered = member->is_strange = member->is_foreign = false;
