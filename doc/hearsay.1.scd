@@ -97,6 +97,10 @@ Starts a node and runs until it is interrupted.
 *--keyring-file* _FILE_
 	JSON array of keys, instead of *--encrypt*. The first encrypts, all decrypt. If keys change and the file cannot be written, the command that changed
 	them reports it.
+*--allowed-network* _NETWORK_
+	Accept only members in this network, such as 10.0.0.0/8, as memberlist's CIDRsAllowed does. Repeatable. Packets and connections must come from
+	such a network too, so include proxies and hosts that run *hearsay doctor*. The counter drop_network counts what is refused. Give all members
+	the same list.
 *--label* _TEXT_
 	Label of the cluster. Nodes with another label are ignored.
 *--tag* _KEY=VALUE_, *--role* _NAME_

@@ -135,6 +135,7 @@ struct hearsay_options {
     uint64_t store_hlc_mark, store_purge_hlc; /* from the last HEARSAY_PERSIST before a restart; 0 = none */
     uint64_t clock, event_clock, query_clock; /* Serf: the Lamport times before a restart; 0 = none */
     const char *site_tag;            /* Serf: the tag that holds each member's site, such as a zone; NULL or "" = no sites; copied */
+    const char *allowed_networks;    /* members must be in one of these, such as "10.0.0.0/8,fd00::/8"; NULL or "" = anywhere; copied */
 
 #define HEARSAY_NUMBER_FIELD(field, lan, least, most, unit, sentence) uint32_t field;
     HEARSAY_NUMBERS(HEARSAY_NUMBER_FIELD)

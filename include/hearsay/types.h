@@ -396,7 +396,8 @@ struct hearsay_tag {
     X(bytes_to_other_sites, "bytes sent to members of other sites, in datagrams and on streams") \
     X(direct_messages_in, "messages for this node alone that were delivered") \
     X(direct_messages_out, "messages to one member that were accepted") \
-    X(direct_messages_unconfirmed, "reliable messages of which it is unknown whether they arrived")
+    X(direct_messages_unconfirmed, "reliable messages of which it is unknown whether they arrived") \
+    X(drop_network, "packets, streams and members from outside allowed_networks")
 
 struct hearsay_counters {
 #define HEARSAY_COUNTER_FIELD(field, sentence) uint64_t field;

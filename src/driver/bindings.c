@@ -37,10 +37,17 @@ static const char **find_text(struct hearsay_settings *s, const char *name)
     struct {
         const char *name, **text;
     } texts[] = {
-        {"name", &s->options.node.name},         {"bind", &s->options.bind},         {"advertise", &s->options.advertise},
-        {"interface", &s->options.interface},    {"tape", &s->options.tape},         {"label", &s->options.node.label},
-        {"items_dir", &s->options.items_dir},    {"data_dir", &s->options.data_dir}, {"events_dir", &s->options.events_dir},
+        {"name", &s->options.node.name},
+        {"bind", &s->options.bind},
+        {"advertise", &s->options.advertise},
+        {"interface", &s->options.interface},
+        {"tape", &s->options.tape},
+        {"label", &s->options.node.label},
+        {"items_dir", &s->options.items_dir},
+        {"data_dir", &s->options.data_dir},
+        {"events_dir", &s->options.events_dir},
         {"site_tag", &s->options.node.site_tag},
+        {"allowed_networks", &s->options.node.allowed_networks},
     };
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         if (name == NULL) {

@@ -2,11 +2,16 @@
 # SPDX-License-Identifier: MIT
 #
 # What operators see of doc/cluster.md. tests/driver/belonging_test.c has the rules themselves.
-# HEARSAY_OLD may name the program of an earlier release, for the rollback.
+# HEARSAY_OLD may name the program of an earlier release. Without it, this version plays that part.
 import os
 import shutil
+import signal
+import subprocess
+import sys
 
-from stage import Agent, Stage, play, within
+from stage import DIRECT, NET, Agent, Stage, play, within
+
+OLD = os.environ.get("HEARSAY_OLD", "")
 
 
 def problems(agent: Agent) -> str:
@@ -81,15 +86,15 @@ def a_host_returns_from_a_rollback_during_which_the_label_changed(stage: Stage) 
     within("they have met", lambda: a.call("kv get", "before").returncode == 0)
     a.stop()
     b.stop()
-    file, old = stage.work / "d2/cluster", os.environ.get("HEARSAY_OLD", "")
+    file = stage.work / "d2/cluster"
     written = file.read_text()
-    if not old:  # this version then plays one that neither reads nor writes the file
+    if not OLD:  # an earlier release neither reads nor writes the file
         file.unlink()
-    b = member(stage, "b", 2, "prod", "--label", "blue", program=old)
+    b = member(stage, "b", 2, "prod", "--label", "blue", program=OLD)
     assert b.run("kv get", "before").strip() == "1"
     b.run("kv put", "during", "2")
     b.stop()
-    if not old:
+    if not OLD:
         file.write_text(written)
     assert file.read_text() == written
     a = member(stage, "a", 1, "prod", "--label", "blue")
@@ -97,6 +102,28 @@ def a_host_returns_from_a_rollback_during_which_the_label_changed(stage: Stage) 
     within("its write arrives", lambda: a.call("kv get", "during").returncode == 0)
 
 
+def status_of(agent: Agent, name: str) -> str:
+    return next((line.split()[2] for line in agent.run("members").splitlines() if line.split()[0] == name), "")
+
+
+def other_networks_are_refused_and_counted(stage: Stage) -> None:
+    a = Agent(stage, "a", 1, "--allowed-network", "fd00::/8", "--allowed-network", f"{NET}.0/30").start()
+    b, c = Agent(stage, "b", 2, "--retry-join", a.ip).start(), Agent(stage, "c", 4).start()
+    within("b is inside", lambda: status_of(a, "b") == "alive")
+    assert "allowed_networks" in c.call("join", a.ip).stderr and "allowed_networks" in a.call("join", c.ip).stderr
+    c.run("join", b.ip)
+    b.run("tags", "--set", "after=c")
+    within("later news arrives", lambda: "after=c" in a.run("members"))
+    assert status_of(a, "c") == ""
+    with DIRECT.open(a.web + "/metrics") as answer:
+        assert any(b"network" in line and line[:1] != b"#" and int(line.split()[-1]) >= 2 for line in answer)
+    for wrong in ("10.0.0.0/33", "host", ""):
+        words = ["agent", "--bind", f"{NET}.9", "--rpc-addr", f"{NET}.9:7373", "--allowed-network", wrong]
+        done = subprocess.run([sys.argv[1], *words], capture_output=True, text=True, timeout=60)
+        assert done.returncode == 1 and f"but is {wrong}" in done.stdout + done.stderr, done
+
+
 play([a_moved_host_names_its_folder_and_brings_no_key, registered_services_alone_keep_a_host_out, a_backup_is_restored_after_all_disks_are_lost,
       a_clone_says_that_it_takes_over_services, a_folder_without_the_file_starts_as_before,
-      a_host_returns_from_a_rollback_during_which_the_label_changed])
+      a_host_returns_from_a_rollback_during_which_the_label_changed,
+      other_networks_are_refused_and_counted])

@@ -57,6 +57,7 @@ static void start_two(struct world *w, const char *path, enum hearsay_personalit
         options.node.key_count = 1;
         options.node.keyring_durable = 1;
         options.node.judge_events = 1;
+        options.node.allowed_networks = "127.44.8.0/30";
         options.node.store = options.node.store_durable = personality == HEARSAY_SERF;
         options.node.matcher.match = is_everything;
         options.on_persist = on_persist;

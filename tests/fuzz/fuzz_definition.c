@@ -45,7 +45,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     extras_read(bytes_of(data, size), &extras);
     FUZZ_CHECK(extras.check_count <= DEFINITION_CHECKS_MAX);
     if (dns_clients_init(&clients, &(struct words){.at = &text, .count = 1}, error, sizeof error)) {
-        FUZZ_CHECK(dns_clients_trust(&clients, &clients.trusted[0].address));
+        struct hearsay_address first;
+        memcpy(&first, clients.trusted.data, sizeof first);
+        FUZZ_CHECK(dns_clients_trust(&clients, &first));
     }
     dns_clients_deinit(&clients);
     free(text);

@@ -13,6 +13,7 @@ keys:
   numbers: "object"
   validate_node_names: "switch"
   disable_name_resolution: "switch"
+  allowed_networks: "list"
   bind: "text"
   advertise: "text"
   interface: "text"

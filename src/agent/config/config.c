@@ -64,6 +64,8 @@ const struct config_field config_fields[] = {
      "JSON array of keys, the first encrypts; instead of --encrypt", false},
     {"label", "label", CONFIG_TEXT, AT(label), NULL, "TEXT",
      "label of the cluster; nodes with another one are ignored", false},
+    {"allowed_networks", "allowed-network", CONFIG_WORDS, AT(allowed_networks), NULL, "NETWORK",
+     "accept only members in this network, such as 10.0.0.0/8 (repeatable)", false},
     {"tags", "tag", CONFIG_TAGS, AT(tags), NULL, "KEY=VALUE", "a tag of this node (repeatable)", true},
     {"role", "role", CONFIG_TEXT, AT(role), NULL, "NAME", "the same as --tag role=NAME, which it replaces", true},
     {"site_tag", "site-tag", CONFIG_TEXT, AT(site_tag), NULL, "KEY",
@@ -198,6 +200,7 @@ void config_deinit(struct config *config)
     lists_free_words(&config->readable_secrets);
     lists_free_words(&config->secret_files);
     lists_free_tags(&config->tags);
+    text_deinit(&config->networks);
     free(config->numbers);
     *config = (struct config){0};
 }

@@ -32,7 +32,8 @@ struct config {
     struct config_mdns mdns;
     char *http_addr, *http_token, *http_read_token, *http_tls_cert, *http_tls_key, *http_metrics, *dns_addr, *dns_domain;
     char *consul_addr, *consul_datacenter;
-    struct words dns_trust;
+    struct words dns_trust, allowed_networks;
+    struct text networks; /* allowed_networks with commas, as the library takes them */
     int64_t retry_interval_ms, retry_max, protocol, dns_ttl_ms;
     int64_t handler_timeout_ms, handler_limit, coalesce_period_ms, coalesce_quiet_ms, has_syslog;
     int64_t has_new_times; /* how Go writes moments; no message of Serf holds one */

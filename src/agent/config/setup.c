@@ -33,6 +33,10 @@ bool setup_gather(const struct config *flags, struct config *config, char *error
     for (size_t i = 0; i < config->retry_join.count; i++) {
         address_drop_secrets(config->retry_join.at[i]);
     }
+    for (size_t i = 0; i < config->allowed_networks.count; i++) {
+        const char *network = config->allowed_networks.at[i]; /* an empty one is an error: who gives it believes a door shut */
+        text_printf(&config->networks, "%s%s", i == 0 ? "" : ",", network[0] == '\0' ? "empty" : network);
+    }
     if (config->role != NULL) {
         lists_set_tag(&config->tags, "role", config->role);
     }
@@ -287,6 +291,7 @@ bool setup_options(const struct config *config, const struct taglist *tags, stru
     node->name = config->node_name;
     node->label = config->label;
     node->site_tag = config->site_tag;
+    node->allowed_networks = config->networks.data;
     node->tags = tags->at;
     node->tag_count = tags->count;
     node->compression = config->is_compressing != 0;

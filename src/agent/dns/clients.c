@@ -13,26 +13,12 @@
 #define TURNED_AWAY_MS 3000 /* time enough to come back by TCP */
 #define FORGET_MS 120000
 
-static bool read_network(const char *text, struct dns_network *network)
-{
-    char host[ADDRESS_TEXT_MAX];
-    const char *slash = text + strcspn(text, "/"), *digits = slash + (*slash == '/');
-    int length = snprintf(host, sizeof host, "%.*s", (int)(slash - text), text);
-    if (length >= (int)sizeof host || !address_from_host(host, &network->address)) {
-        return false;
-    }
-    unsigned long most = strchr(host, ':') != NULL ? 128 : 32, bits = *slash == '/' ? strtoul(digits, NULL, 10) : most;
-    address_map(&network->address);
-    network->bits = (unsigned)(bits + 128 - most);
-    return bits <= most && strspn(digits, "0123456789") == strlen(digits) && (*slash != '/' || *digits != '\0');
-}
-
 bool dns_clients_init(struct dns_clients *clients, const struct words *networks, char *error, size_t size)
 {
-    *clients = (struct dns_clients){.trusted = must(calloc(networks->count + 1, sizeof *clients->trusted))};
-    for (; clients->trusted_count < networks->count; clients->trusted_count++) {
-        const char *text = networks->at[clients->trusted_count];
-        if (!read_network(text, &clients->trusted[clients->trusted_count])) {
+    *clients = (struct dns_clients){.trusted.memory = &memory_system};
+    for (size_t i = 0; i < networks->count; i++) {
+        const char *text = networks->at[i];
+        if (!networks_read(text, &clients->trusted)) {
             snprintf(error, size, "--dns-trust: '%s' is no network: give one such as 172.17.0.0/16, or an address, for each flag", text);
             return false;
         }
@@ -42,21 +28,14 @@ bool dns_clients_init(struct dns_clients *clients, const struct words *networks,
 
 void dns_clients_deinit(struct dns_clients *clients)
 {
-    free(clients->trusted);
-    *clients = (struct dns_clients){.trusted = NULL};
+    buffer_deinit(&clients->trusted);
 }
 
 bool dns_clients_trust(const struct dns_clients *clients, const struct hearsay_address *address)
 {
-    bool is_trusted = address_is_loopback(address);
-    struct hearsay_address mapped = *address;
+    struct hearsay_address normal = address_normal(address), mapped = *address; /* ::/0 has IPv4 too */
     address_map(&mapped);
-    for (size_t i = 0; i < clients->trusted_count && !is_trusted; i++) {
-        const uint8_t *network = clients->trusted[i].address.bytes;
-        unsigned whole = clients->trusted[i].bits / 8, rest = clients->trusted[i].bits % 8;
-        is_trusted = memcmp(network, mapped.bytes, whole) == 0 && (rest == 0 || (network[whole] ^ mapped.bytes[whole]) >> (8 - rest) == 0);
-    }
-    return is_trusted;
+    return address_is_loopback(address) || networks_contain(&clients->trusted, &normal) || networks_contain(&clients->trusted, &mapped);
 }
 
 void dns_clients_note(struct dns_clients *clients, const struct hearsay_address *address, bool is_proven, uint64_t now_ms)

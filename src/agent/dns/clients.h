@@ -7,15 +7,12 @@
 #define HEARSAY_DNS_CLIENTS_H
 
 #include "agent/base/lists.h"
+#include "core/turn/networks.h"
 
 #define CLIENTS_WATCHED 64
 
 struct dns_clients {
-    struct dns_network {
-        struct hearsay_address address; /* 16 bytes */
-        unsigned bits;
-    } * trusted;
-    size_t trusted_count;
+    struct buffer trusted; /* networks */
     struct dns_client {
         struct hearsay_address address;
         uint64_t first_ms, last_ms;

@@ -114,7 +114,7 @@ static bool alive_is_sound(struct turn *turn, const struct message_alive *claim,
         turn->counters->drop_address++;
         return false;
     }
-    return true;
+    return turn_allows(turn, &claim->address);
 }
 
 static void copy_versions(uint8_t to[6], struct hearsay_bytes versions, const uint8_t fallback[6])

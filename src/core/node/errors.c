@@ -68,6 +68,9 @@ const char *hearsay_inside_options_error(const struct hearsay_options *options, 
         print_text(&p, " is too large: the limit is ");
         print_number(&p, is_keys ? HEARSAY_KEYRING_MAX : is_field(what, "label") ? HEARSAY_LABEL_MAX : HEARSAY_META_MAX, 10);
         print_text(&p, is_keys ? " keys" : " bytes, as encoded");
+    } else if (is_field(what, "allowed_networks")) {
+        print_text(&p, " needs networks such as 10.0.0.0/8 or fd00::/8, but is ");
+        print_text(&p, options->allowed_networks);
     } else {
         print_text(&p, " does not fit: ");
         print_text(&p, is_field(what, "size") ? "fill in the options with a profile first, such as hearsay_options_lan"

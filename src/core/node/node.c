@@ -309,6 +309,7 @@ static void forget_pointers(struct hearsay_options *o)
     o->name = NULL;
     o->label = NULL;
     o->site_tag = NULL;
+    o->allowed_networks = NULL;
     o->tags = NULL;
     o->meta = bytes_of(NULL, 0);
     memory_wipe(o->keys, sizeof o->keys); /* the envelope has them */
@@ -317,6 +318,7 @@ static void forget_pointers(struct hearsay_options *o)
 static void init_parts(struct hearsay_node *node, const struct hearsay_options *o)
 {
     struct turn *turn = &node->turn;
+    buffer_init(&turn->networks, &node->memory);
     buffer_init(&node->scratch[0], &node->memory);
     buffer_init(&node->scratch[1], &node->memory);
     buffer_init(&node->opened[0], &node->memory);
@@ -385,9 +387,11 @@ struct hearsay_node *hearsay_inside_create(const struct hearsay_options *options
     node->replication = (struct replication){.membership = &node->membership, .abilities = &node->abilities, .serf = &node->serf};
     node->problems = options->diagnosis ? hearsay_problems_create(memory, NULL, NULL) : NULL;
     node->document.memory = &node->memory;
+    bool has_networks = bytes_of_string(options->allowed_networks).size > 0;
     if ((options->diagnosis && node->problems == NULL) || (options->store && node->replica == NULL) ||
         !replication_init(&node->replication, &node->turn, node->replica) ||
-        !own_member_enter(&node->membership, &node->turn, options)) {
+        !own_member_enter(&node->membership, &node->turn, options) ||
+        (has_networks && !networks_read(options->allowed_networks, &node->turn.networks))) {
         hearsay_destroy(node);
         return NULL;
     }
@@ -428,6 +432,7 @@ void hearsay_destroy(struct hearsay_node *node)
     rumors_deinit(&node->rumors, &memory);
     recorder_deinit(&node->recorder);
     outbox_deinit(&node->outbox);
+    buffer_deinit(&node->turn.networks);
     buffer_deinit(&node->scratch[0]);
     buffer_deinit(&node->scratch[1]);
     buffer_deinit(&node->opened[0]);

@@ -4,6 +4,7 @@
  * DefaultLocalConfig).
  */
 #include "core/abi/inside.h"
+#include "core/turn/networks.h"
 #include "core/wire/serf_message.h"
 
 static const struct hearsay_number numbers[] = {
@@ -186,6 +187,10 @@ hearsay_err hearsay_inside_options_check(const struct hearsay_options *o, const 
             *what = numbers[i].name;
             return HEARSAY_ERR_OPTION;
         }
+    }
+    *what = "allowed_networks";
+    if (bytes_of_string(o->allowed_networks).size > 0 && !networks_read(o->allowed_networks, NULL)) {
+        return HEARSAY_ERR_OPTION;
     }
     hearsay_err err = check_name_and_address(o, what);
     err = err != HEARSAY_OK ? err : check_keys(o, what);

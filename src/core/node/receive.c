@@ -61,6 +61,9 @@ void receive_packet(struct hearsay_node *node, struct arrival a, const struct he
     a.speaker = MEMBERS_NONE;
     node->counters.packets_in++;
     node->counters.bytes_in += size;
+    if (!turn_allows(a.turn, source)) {
+        return;
+    }
     enum envelope_fault fault = packet_open(&node->envelope, bytes_of(data, size), node->opened, &packet);
     answers_count_fault(&node->counters, fault);
     refusals_note(&node->streams.refusals, a.turn, from, fault);

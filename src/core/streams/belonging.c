@@ -90,11 +90,20 @@ const char *belonging_judge_request(struct belonging *b, struct turn *turn, cons
 {
     struct reader r = reader_of(request);
     struct message_push_pull_header theirs;
+    struct message_alive joiner;
+    enum message_state state;
     uint8_t type = reader_u8(&r);
     bool is_list = type == MESSAGE_PUSH_PULL && message_decode_push_pull_header(&r, &theirs);
+    bool is_lone = is_list && theirs.nodes == 1 && message_decode_push_pull_entry(&r, &joiner, &state);
+    if (!turn_allows(turn, from) || (is_lone && !turn_allows(turn, &joiner.address))) {
+        return BELONGING_NETWORK;
+    }
+    if (is_list && theirs.nodes == 0) { /* who only looks brings nothing */
+        return NULL;
+    }
     const char *refusal = NULL;
     if (is_list) {
-        refusal = theirs.nodes == 0 ? NULL : judge_list(b, &theirs, from); /* who only looks brings nothing */
+        refusal = judge_list(b, &theirs, from);
     } else if (belonging_is_on_trial(b) && (type != MESSAGE_PING || b->cluster.objection != NULL)) {
         refusal = BELONGING_UNDECIDED;
     }

@@ -12,6 +12,7 @@
 
 #define BELONGING_OTHER "this is another cluster"
 #define BELONGING_UNDECIDED "a node with a new key or label has not found its cluster yet"
+#define BELONGING_NETWORK "the address is outside allowed_networks"
 
 struct belonging {
     struct hearsay_cluster cluster;

@@ -252,6 +252,9 @@ static const char *try_address(struct streams *s, struct turn *turn, struct join
     if (address_same_place(&join->targets[place].address, members_address(m, m->self))) {
         return "this is our own address";
     }
+    if (!turn_allows(turn, &join->targets[place].address)) {
+        return BELONGING_NETWORK;
+    }
     struct conversation *c = conversation_add(s, turn, &joining, &join->targets[place].address);
     if (c == NULL) {
         return "out of memory";

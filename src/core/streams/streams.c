@@ -96,6 +96,10 @@ void streams_on_connected(struct streams *s, struct turn *turn, uint32_t id)
     if (c == NULL || c->stage != STAGE_CONNECTING) {
         return;
     }
+    if (!turn_allows(turn, &c->address)) {
+        failed(s, turn, c, BELONGING_NETWORK);
+        return;
+    }
     c->stage = STAGE_TALKING;
     c->purpose->on_connected(s, turn, c);
 }
@@ -166,7 +170,7 @@ static void hear_bytes(struct streams *s, struct turn *turn, uint32_t id, struct
     case STREAM_MORE:
         return;
     case STREAM_FRAMES:
-        if (c->is_inbound && s->listener_count > 0 && !belonging_is_on_trial(&s->belonging)) {
+        if (c->is_inbound && s->listener_count > 0 && !belonging_is_on_trial(&s->belonging) && turn_allows(turn, &c->address)) {
             link_streams_accept(s, turn, c);
         } else {
             turn->counters->drop_store_stranger++;

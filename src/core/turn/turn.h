@@ -9,6 +9,7 @@
 #include "core/base/print.h"
 #include "core/base/rng.h"
 #include "core/base/timers.h"
+#include "core/turn/networks.h"
 #include "core/wire/envelope.h"
 #include "core/turn/features.h"
 #include <hearsay/options.h>
@@ -25,6 +26,7 @@ struct turn {
     const struct hearsay_allocator *memory;
     struct hearsay_counters *counters;
     const struct envelope *envelope;
+    struct buffer networks; /* of the option allowed_networks; empty = all */
     struct rng *rng;
     struct timers *timers;
     struct outbox *outbox;
@@ -98,6 +100,19 @@ static inline hearsay_err turn_too_large(struct turn *turn, const char *what, co
     struct printer p = print_begin(turn->refusal, sizeof turn->refusal);
     print_limit(&p, what, limit_name, limit, unit);
     return turn->refused = HEARSAY_ERR_TOO_LARGE;
+}
+
+/* Is the address inside allowed_networks? Counts a refusal. Differs: memberlist checks only claims that a member is alive (CIDRsAllowed).
+ * Here every packet and stream must come from such a network too. */
+static inline bool turn_allows(struct turn *turn, const struct hearsay_address *address)
+{
+    if (turn->networks.size == 0) {
+        return true;
+    }
+    struct hearsay_address host = address_normal(address);
+    bool is_allowed = networks_contain(&turn->networks, &host);
+    turn->counters->drop_network += !is_allowed;
+    return is_allowed;
 }
 
 #endif

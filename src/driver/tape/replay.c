@@ -244,8 +244,8 @@ static void read_numbers(struct replay *r, struct hearsay_options *options)
     for (uint64_t i = 0; i < count && !r->is_bad; i++) {
         const char *name = read_text(r);
         uint64_t value = read_number(r);
-        if (name != NULL && strcmp(name, "site_tag") == 0) {
-            options->site_tag = read_text(r);
+        if (name != NULL && (strcmp(name, "site_tag") == 0 || strcmp(name, "allowed_networks") == 0)) {
+            *(strcmp(name, "site_tag") == 0 ? &options->site_tag : &options->allowed_networks) = read_text(r);
             (void)read_number(r);
             i++;
         } else if (name != NULL && hearsay_options_set(options, name, value) != HEARSAY_OK) {

@@ -314,18 +314,25 @@ static void begin_record(struct tape *tape, uint8_t kind, uint64_t now)
     tape->last = now > tape->last ? now : tape->last;
 }
 
+/* Among the pairs of names and numbers, its value is the name of the next pair. */
+static void write_text_option(struct tape *tape, const char *name, const char *value)
+{
+    if (value != NULL) {
+        write_text(tape, name);
+        write_number(tape, 0);
+        write_text(tape, value);
+        write_number(tape, 0);
+    }
+}
+
 void tape_options(struct tape *tape, uint64_t now, const struct hearsay_options *options)
 {
     begin_record(tape, TAPE_OPTIONS, now);
     write_fields(tape, option_fields, options);
     tape->key = options->key_count == 0 ? (struct hearsay_key){.size = 0} : options->keys[0];
-    write_number(tape, hearsay_number_count() + (options->site_tag != NULL ? 2 : 0));
-    if (options->site_tag != NULL) {
-        write_text(tape, "site_tag"); /* its value is the name of the next pair */
-        write_number(tape, 0);
-        write_text(tape, options->site_tag);
-        write_number(tape, 0);
-    }
+    write_number(tape, hearsay_number_count() + (options->site_tag != NULL ? 2 : 0) + (options->allowed_networks != NULL ? 2 : 0));
+    write_text_option(tape, "site_tag", options->site_tag);
+    write_text_option(tape, "allowed_networks", options->allowed_networks);
     for (size_t i = 0; i < hearsay_number_count(); i++) {
         const char *name = hearsay_number_at(i)->name;
         write_text(tape, name);
