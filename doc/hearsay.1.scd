@@ -101,6 +101,12 @@ Starts a node and runs until it is interrupted.
 	Accept only members in this network, such as 10.0.0.0/8, as memberlist's CIDRsAllowed does. Repeatable. Packets and connections must come from
 	such a network too, so include proxies and hosts that run *hearsay doctor*. The counter drop_network counts what is refused. Give all members
 	the same list.
+*--min-members* _COUNT_
+	With fewer members the agent is not ready, and refuses its own writes except those of services. A missing key is an error, and *kv backup*
+	fails. Joins, gossip and repair go on. The agent counts itself and the members that are alive or suspect; if it has a store, only those with
+	a store, which a starting agent learns over some seconds. An isolated agent counts 1. This is no quorum.
+	There is no timeout: after a disaster, lower min_members in the configuration file
+	and run *hearsay reload*. In Kubernetes the pods must start in parallel, as the chart's do; with OrderedReady the first would wait for ever.
 *--label* _TEXT_
 	Label of the cluster. Nodes with another label are ignored.
 *--tag* _KEY=VALUE_, *--role* _NAME_

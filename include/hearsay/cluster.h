@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Which cluster a node's data belongs to. The driver keeps the id in the node's folders and makes
- * the calls of hearsay_set_cluster itself. doc/cluster.md has the rules.
+ * Which cluster a node's data belongs to, and whether enough members are there. The driver keeps the id in the node's folders
+ * and makes the calls of hearsay_set_cluster itself. doc/cluster.md has the rules.
  */
 #ifndef HEARSAY_CLUSTER_H
 #define HEARSAY_CLUSTER_H
@@ -31,8 +31,8 @@ enum hearsay_belonging {
 struct hearsay_cluster {
     struct hearsay_cluster_id id;
     enum hearsay_belonging belonging;
-    bool is_unconfirmed;   /* a trial has ended among members without an id */
-    const char *objection; /* NULL, or why the node stays out */
+    bool is_unconfirmed;    /* a trial has ended among members without an id */
+    const char *objection;  /* NULL, or why the node stays out */
 };
 
 /* Sets the id before the first join, and each step of a trial. The node ends the trial itself. `data` names the data on trial in messages;
@@ -41,6 +41,11 @@ HEARSAY_API void hearsay_set_cluster(struct hearsay_node *node, struct hearsay_c
                                      const char *data);
 /* Returns the present state. Store the id when it changes. */
 HEARSAY_API struct hearsay_cluster hearsay_get_cluster(const struct hearsay_node *node);
+
+/* Changes the option min_members. */
+HEARSAY_API void hearsay_set_min_members(struct hearsay_node *node, uint32_t count);
+/* Returns how many members are missing to min_members. If `least` is not NULL, it gets that option. */
+HEARSAY_API uint32_t hearsay_missing_members(const struct hearsay_node *node, uint32_t *least);
 
 #ifdef __cplusplus
 }

@@ -118,6 +118,7 @@ HEARSAY_API bool hearsay_uv_judge_event(struct hearsay_uv *uv, uint64_t id, bool
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_store_tune(struct hearsay_uv *uv, enum hearsay_store_mode mode, uint32_t fanout,
                                                                  uint32_t interval_ms);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_store_set_eager(struct hearsay_uv *uv, bool is_eager);
+HEARSAY_API void hearsay_uv_set_min_members(struct hearsay_uv *uv, uint32_t count);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_store_load(struct hearsay_uv *uv, const struct hearsay_entry *entry);
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_uv_store_load_meeting(struct hearsay_uv *uv, const struct hearsay_meeting *meeting);
 HEARSAY_API void hearsay_uv_store_load_clock(struct hearsay_uv *uv, uint64_t clock_hlc, uint64_t steady_hlc);

@@ -81,6 +81,7 @@ typedef enum hearsay_err {
     HEARSAY_ERR_NOT_ASKED = 31,   /* no request waits for this answer */
     HEARSAY_ERR_UNKNOWN_SET = 32, /* no open set has this id */
     HEARSAY_ERR_CALLBACKS = 33,   /* a set lacks list, read or merge, or has settled without the option replicas */
+    HEARSAY_ERR_TOO_FEW = 34,     /* fewer members are there than min_members */
     HEARSAY_ERR_COUNT
 } hearsay_err;
 

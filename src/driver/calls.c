@@ -171,6 +171,11 @@ hearsay_err hearsay_uv_store_tune(struct hearsay_uv *uv, enum hearsay_store_mode
     return door_call(&uv->door, &(struct input){.kind = INPUT_TUNE, .tune = {mode, fanout, interval_ms}}, NULL);
 }
 
+void hearsay_uv_set_min_members(struct hearsay_uv *uv, uint32_t count)
+{
+    (void)door_call(&uv->door, &(struct input){.kind = INPUT_MIN_MEMBERS, .number = count}, NULL);
+}
+
 hearsay_err hearsay_uv_store_set_eager(struct hearsay_uv *uv, bool is_eager)
 {
     return door_call(&uv->door, &(struct input){.kind = INPUT_SET_EAGER, .flag = is_eager}, NULL);

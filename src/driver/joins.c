@@ -25,6 +25,7 @@
 #define PEERS_AT_ONCE 128       /* more would only wait for a stream, in lists that each result has to search */
 #define ADDRESSES_FIRST 8       /* of one name. The others are tried only if none of these answers */
 #define ADDRESSES_LATER 32      /* … so many at a time */
+#define SILENT_NAMED 5
 #define TRIAL_WAIT_US 100000u   /* until a join on trial looks again whether the others are over */
 #define NEXT_FORMER_US 500000u  /* so long the next one waits for the answer of the one before */
 
@@ -53,6 +54,7 @@ struct join {
     bool found_self;            /* a peer is this node */
     size_t open;                /* lookups and tickets under way */
     size_t contacted;
+    size_t address_count;       /* of this round, with ours and those of members */
     size_t asked;               /* peers of this round so far */
     uint64_t began_at, due;     /* due: when to go on; NEVER = waiting for something else */
     uint64_t tell_at;           /* once somebody has answered: when the caller hears of it at the latest */
@@ -64,7 +66,7 @@ struct join {
 
 static void release_memory(struct join *join)
 {
-    for (size_t i = 0; i < join->peer_count; i++) {
+    for (size_t i = 0; join != NULL && i < join->peer_count; i++) {
         if (join->peers[i].lookup != NULL) {
             lookup_forget(join->peers[i].lookup);
         }
@@ -96,7 +98,12 @@ static void forget(struct join *join)
         at = &(*at)->next;
     }
     *at = join->next;
-    release_memory(join);
+    if (join->kind == JOINS_SEEK) {
+        release_memory(j->last_seek);
+        j->last_seek = join;
+    } else {
+        release_memory(join);
+    }
     find_deadline(j);
 }
 
@@ -239,6 +246,7 @@ static void ask_node(struct peer *peer, const struct hearsay_address *addresses,
     }
     free(peer->targets);
     peer->targets = targets;
+    join->address_count += count;
     peer->target_count = wanted;
     peer->asked = 0;
     peer->is_contacted = false;
@@ -311,7 +319,7 @@ static void ask_more(struct join *join)
 static void start_round(struct join *join)
 {
     join->is_waiting = join->had_targets = join->found_self = join->is_undecided = false;
-    join->contacted = 0;
+    join->contacted = join->address_count = 0;
     join->error[0] = '\0';
     join->began_at = door_now();
     join->asked = 0;
@@ -465,6 +473,8 @@ void joins_stop(struct joins *j)
             done(j->uv, contacted, contacted > 0 ? NULL : "cannot join: the node was stopped", user);
         }
     }
+    release_memory(j->last_seek);
+    j->last_seek = NULL;
     j->deadline = NEVER;
 }
 
@@ -521,6 +531,36 @@ void seek_company(struct hearsay_uv *uv, const char *const *peers, size_t count,
 void seek_former(struct hearsay_uv *uv, const char *const *peers, size_t count, hearsay_uv_joined done, void *user)
 {
     joins_begin(&uv->joins, peers, count, true, JOINS_FORMER, done, user);
+}
+
+static bool has_answered(struct joins *j, const struct hearsay_address *address)
+{
+    struct hearsay_member member;
+    bool is_known = find_met(j, address) != NULL;
+    for (size_t position = 0; !is_known && hearsay_next_member(j->door->node, &position, &member);) {
+        is_known = address_is_same(&member.address, address);
+    }
+    return is_known;
+}
+
+size_t seek_silent(struct hearsay_uv *uv, size_t *all, struct text *names)
+{
+    struct join *join = uv->joins.last_seek;
+    size_t silent = 0;
+    *all = join == NULL ? 0 : join->address_count;
+    for (size_t p = 0; join != NULL && p < join->peer_count; p++) {
+        struct peer *peer = &join->peers[p];
+        for (size_t i = peer->target_count; i-- > 0;) {
+            char place[ADDRESS_TEXT_MAX];
+            if (has_answered(&uv->joins, &peer->targets[i].address)) {
+                peer->targets[i] = peer->targets[--peer->target_count];
+            } else if (silent++ < SILENT_NAMED) {
+                hearsay_address_text(&peer->targets[i].address, place, sizeof place);
+                text_printf(names, "%s%s", silent == 1 ? "" : ", ", place);
+            }
+        }
+    }
+    return silent;
 }
 
 bool seek_found_self(const struct hearsay_uv *uv)

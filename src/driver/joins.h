@@ -16,6 +16,7 @@ struct joins {
     struct door *door;
     struct hearsay_uv *uv;   /* to be handed to callbacks, and to ask where we are */
     struct join *first;
+    struct join *last_seek;  /* the last JOINS_SEEK that is over, for seek_silent */
     uint32_t retry_ms;       /* 0 = do not */
     uint64_t deadline;       /* UINT64_MAX = none */
     bool found_self;         /* of the join whose outcome is being told */

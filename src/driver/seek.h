@@ -5,6 +5,8 @@
 #ifndef HEARSAY_DRIVER_SEEK_H
 #define HEARSAY_DRIVER_SEEK_H
 
+#include "common/text.h"
+
 #include <hearsay/hearsay_uv.h>
 
 /* As hearsay_uv_join, but contacts only addresses at which no living member is known. done gets error NULL when there was none. */
@@ -22,6 +24,8 @@ uint64_t seek_unsent(const struct hearsay_uv *uv, struct hearsay_address *to, in
 struct event_journal *seek_event_journal(struct hearsay_uv *uv);
 /* In done: was our own address among the peers? Then it is no failure to be the first. */
 bool seek_found_self(const struct hearsay_uv *uv);
+/* Of `all` addresses of the last seek_company that is over: returns how many have never answered and are no member's, and names some. */
+size_t seek_silent(struct hearsay_uv *uv, size_t *all, struct text *names);
 /* "", or the other node that has used data_dir or events_dir before this start. */
 const char *seek_former_node(const struct hearsay_uv *uv);
 

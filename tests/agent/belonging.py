@@ -123,7 +123,40 @@ def other_networks_are_refused_and_counted(stage: Stage) -> None:
         assert done.returncode == 1 and f"but is {wrong}" in done.stdout + done.stderr, done
 
 
+def too_few_members_refuse_writes_until_a_reload(stage: Stage) -> None:
+    settings, override = stage.work / "settings.json", stage.work / "override.json"
+    settings.write_text('{"min_members": 2}')
+    override.write_text("{}")
+    a = Agent(stage, "a", 1, "--config-file", str(settings), "--config-file", str(override)).start()
+    Agent(stage, "sidecar", 2, "--store=false", "--join", a.ip).start()
+    within("the sidecar does not count", lambda: status_of(a, "sidecar") == "alive" and "1 of at least 2" in problems(a))
+    assert not a.get("/v1/problems")["ready"]
+    assert "min_members" in a.call("kv put", "k", "v").stderr and "min_members" in a.call("kv get", "k").stderr
+    assert "min_members" in a.call("kv backup", "--timeout", "100ms", str(stage.work / "backup")).stderr and not (stage.work / "backup").exists()
+    a.register({"name": "web", "port": 80})
+    b = Agent(stage, "b", 3, "--join", a.ip).start()
+    within("two are enough", lambda: a.get("/v1/problems")["ready"])
+    a.run("kv put", "k", "v")
+    b.stop(signal.SIGINT)
+    within("one is too few again", lambda: "1 of at least 2" in problems(a))
+    override.write_text('{"min_members": 0}')
+    a.run("reload")
+    a.run("kv put", "k", "w")
+    within("nothing waits for a restart", lambda: "min_members" not in problems(a))
+
+
+def each_of_a_group_names_its_silent_seeds(stage: Stage) -> None:
+    seeds = [word for number in (1, 2, 3, 4) for word in ("--join", f"{NET}.{number}")]
+    group = [Agent(stage, f"n{number}", number, *seeds).start() for number in (1, 2)]
+    for agent in group:
+        within("the warning", lambda: f"2 of 4 addresses to join have never answered, such as {NET}.3" in problems(agent))
+    Agent(stage, "n3", 3, "--join", group[0].ip).start()
+    for agent in group:
+        within("it ends", lambda: "never answered" not in problems(agent))
+
+
 play([a_moved_host_names_its_folder_and_brings_no_key, registered_services_alone_keep_a_host_out, a_backup_is_restored_after_all_disks_are_lost,
       a_clone_says_that_it_takes_over_services, a_folder_without_the_file_starts_as_before,
       a_host_returns_from_a_rollback_during_which_the_label_changed,
-      other_networks_are_refused_and_counted])
+      other_networks_are_refused_and_counted,
+      too_few_members_refuse_writes_until_a_reload, each_of_a_group_names_its_silent_seeds])

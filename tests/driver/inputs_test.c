@@ -135,6 +135,7 @@ static void live_as_serf(struct world *w, const char *path)
     assert_int_equal(hearsay_uv_send_event(a->uv, "one", "1", 1, true), HEARSAY_OK);
     assert_int_equal(hearsay_uv_force_leave(a->uv, "nobody", true), HEARSAY_ERR_UNKNOWN_MEMBER);
     hearsay_uv_hold_messages(a->uv, false);
+    hearsay_uv_set_min_members(a->uv, 1);
     assert_int_equal(hearsay_uv_send_best_effort(a->uv, "b", "1", 1), HEARSAY_OK);
     assert_int_equal(hearsay_uv_send_reliable(a->uv, "b", "2", 1, NULL), HEARSAY_OK);
     world_until(w, a->events[HEARSAY_MESSAGE_DONE] == 1 && b->events[HEARSAY_DIRECT_MESSAGE] == 2);

@@ -7,10 +7,10 @@ story_lib = static_library('story', files('../lib/story.c', '../lib/story_claims
 stories = declare_dependency(link_with : story_lib, link_args : fast_link, include_directories : include_directories('..'),
   dependencies : [sim, dependency('cmocka')])
 
-foreach topic : ['budget', 'convergence', 'crash', 'determinism', 'events', 'identity', 'isolation', 'joining', 'leaving', 'long_answers', 'loss', 'memory', 'overload', 'partition',
+foreach topic : ['belonging', 'budget', 'convergence', 'crash', 'determinism', 'events', 'identity', 'isolation', 'joining', 'leaving', 'long_answers', 'loss', 'memory', 'overload', 'partition',
     'failures', 'messages', 'fast_path', 'networks', 'scale',
     'pauses', 'personality', 'queries', 'refutation', 'secrecy', 'services', 'starvation', 'store', 'strangers', 'switches']
-  teller = executable('story_' + topic + '_test', topic + '_test.c', dependencies : [stories] + (topic == 'services' ? [core_inside] : []), override_options : test_options)
+  teller = executable('story_' + topic + '_test', topic + '_test.c', dependencies : [stories] + (topic in ['belonging', 'services'] ? [core_inside] : []), override_options : test_options)
   test('story ' + topic, teller, suite : 'story', timeout : 300, priority : topic == 'store' ? 5 : 0)
   if topic == 'determinism'
     story_determinism = teller

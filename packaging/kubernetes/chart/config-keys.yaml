@@ -22,6 +22,7 @@ keys:
   protocol_personality: "serf|memberlist"
   enable_compression: "switch"
   msgpack_use_new_time_format: "switch"
+  min_members: "0 to 1000000"
   start_join: "list"
   retry_join: "list"
   retry_interval: "time"
@@ -83,6 +84,7 @@ numbers:
   name_conflicts: [0, 1]
   dead_reclaim_ms: [0, 86400000]
   members_max: [2, 1000000]
+  min_members: [0, 1000000]
   packet_bytes_max: [256, 65000]
   compression: [0, 1]
   skip_label_check: [0, 1]

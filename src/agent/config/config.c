@@ -48,6 +48,8 @@ const struct config_field config_fields[] = {
     {"dns_trust", "dns-trust", CONFIG_WORDS, AT(dns_trust), NULL, "NETWORK",
      "clients in this network need neither cookies nor TCP (repeatable)", false},
     {"dns_ttl", "dns-ttl", CONFIG_SPAN, AT(dns_ttl_ms), NULL, "SPAN", "how long clients may cache answers (default 0: not at all)", false},
+    {"min_members", "min-members", CONFIG_NUMBER, 0, "min_members", "COUNT",
+     "with fewer members, be not ready and refuse writes (default 0: off)", true},
     {"start_join", "join", CONFIG_WORDS, AT(start_join), NULL, "ADDR",
      "join through this member, or exit (repeatable)", false},
     {"retry_join", "retry-join", CONFIG_WORDS, AT(retry_join), NULL, "ADDR",
@@ -446,7 +448,7 @@ bool config_set(struct config *config, const struct config_field *field, const c
     case CONFIG_NUMBER:
     case CONFIG_NUMBER_SPAN:
         is_fine = field->kind == CONFIG_NUMBER ? parse_count(value, &number) : span_read(value, SPAN_UNIT_NEEDED, &number);
-        if (is_fine && number == 0) {
+        if (is_fine && number == 0 && strcmp(field->number, "min_members") != 0) {
             return true; /* none, to Serf */
         }
         if (is_fine && field->kind == CONFIG_NUMBER && at_most(field->number, number) < number) {

@@ -16,12 +16,15 @@
 
 #define ALONE_ATTEMPTS 3 /* a second apart, since a name server may learn of the others a little later */
 #define JOIN_PATIENCE_MS 5000
+#define NAME_CACHED_MS 30000
 #define NAME_PATIENCE_MS 45000 /* a name may be unknown or outdated while its hosts start, and caches keep that for 30 s */
 
 static const struct hearsay_problem_kind alone = {
     "alone", HEARSAY_WARNING, false, "This is normal for the first or only agent. Otherwise check the addresses to join."};
 static const struct hearsay_problem_kind not_joined = {
     "not-joined", HEARSAY_CRITICAL, true, "Check the addresses to join, the firewall, the key and the label."};
+static const struct hearsay_problem_kind seeds_silent = {
+    "seeds-silent", HEARSAY_WARNING, false, "They may be a cluster that this group cannot reach. Check the network, or remove them."};
 
 static const char *const *peers_of(const struct words *words)
 {
@@ -62,10 +65,6 @@ static void on_join_result(void *part, const struct hearsay_event *event)
     hearsay_get_store_stats(joining->agent->node, &store);
     joining->may_have_others |= store.is_on || event->errors != JOIN_FAULT_REFUSED;
     joining->met_other_cluster = event->errors == JOIN_FAULT_CLUSTER;
-    if (!joining->has_warned && hearsay_get_cluster(joining->agent->node).is_unconfirmed) {
-        joining->has_warned = true;
-        log_put(LOG_WARN, "agent: the key or label has changed, and no member could confirm that this agent's data belongs to this cluster");
-    }
 }
 
 /* Without an error, every address led to this agent, perhaps through a load balancer. */
@@ -96,11 +95,34 @@ static bool has_host_name(const struct words *peers)
     return false;
 }
 
-static void on_member(void *agent, const struct hearsay_event *event)
+/* A name may list former addresses of members until caches have forgotten them. */
+static void report_silent_seeds(void *part)
 {
+    struct joining *joining = part;
+    struct agent *agent = joining->agent;
+    struct text names = {0};
+    size_t all = 0, silent = agent->state == AGENT_IS_RUNNING ? seek_silent(agent->uv, &all, &names) : 0;
+    bool has_names = has_host_name(&agent->config->retry_join) || has_host_name(&agent->config->start_join);
+    joining->silent_ms = 2 * silent >= all ? joining->silent_ms + JOIN_PATIENCE_MS : 0;
+    if (silent > 0 && joining->silent_ms > (has_names ? NAME_CACHED_MS : 0) && has_company(agent)) {
+        problem_begin(&seeds_silent, "", "%zu of %zu addresses to join have never answered, such as %s.", silent, all, names.data);
+    } else {
+        problem_end(&seeds_silent, "");
+    }
+    text_deinit(&names);
+    agent_later(agent, JOIN_PATIENCE_MS, report_silent_seeds, joining);
+}
+
+static void on_member(void *part, const struct hearsay_event *event)
+{
+    struct joining *joining = part;
     if (!event->member.is_self) {
-        stop_seeking(agent);
+        stop_seeking(joining->agent);
         problem_end(&alone, "");
+    }
+    if (!joining->has_warned && hearsay_get_cluster(joining->agent->node).is_unconfirmed) {
+        joining->has_warned = true;
+        log_put(LOG_WARN, "agent: the key or label has changed, and no member could confirm that this agent's data belongs to this cluster");
     }
 }
 
@@ -270,11 +292,14 @@ void joining_start(struct joining *joining, struct agent *agent, struct words *f
     *joining = (struct joining){.agent = agent};
     given_key_open(&joining->given_key, agent);
     agent_listen(agent, EVENT(HEARSAY_CONFLICT_RESOLVED), on_conflict, agent);
-    agent_listen(agent, EVENT(HEARSAY_MEMBER_JOIN), on_member, agent);
+    agent_listen(agent, EVENT(HEARSAY_MEMBER_JOIN), on_member, joining);
     agent_listen(agent, EVENT(HEARSAY_JOIN_RESULT), on_join_result, joining);
     agent_later(agent, has_host_name(&agent->config->retry_join) ? NAME_PATIENCE_MS : JOIN_PATIENCE_MS, report_not_joined, joining);
     const struct words *start = &agent->config->start_join;
     agent->is_seeking = start->count + agent->config->retry_join.count > 0 || agent->config->discover != NULL;
+    if (agent->is_seeking) {
+        agent_later(agent, JOIN_PATIENCE_MS, report_silent_seeds, joining);
+    }
     if (start->count > 0) {
         log_banner("==> Joining cluster...(replay: %s)", agent->config->is_replaying ? "true" : "false");
         start_join(joining);

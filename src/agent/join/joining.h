@@ -14,6 +14,7 @@ struct joining {
     int64_t attempts;       /* of retry_join */
     char refusal[256];      /* the last seed's address that another cluster has, as it was logged */
     char failure[256];      /* of the last attempt */
+    uint64_t silent_ms;     /* for how long at most half of the addresses to join have answered */
     bool has_warned;        /* that a trial has ended without proof */
     bool may_have_others;   /* in this attempt, some address may belong to a cluster */
     bool met_other_cluster; /* at the last address that was tried */

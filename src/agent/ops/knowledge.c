@@ -4,6 +4,8 @@
  */
 #include "agent/ops/ops.h"
 
+#include <hearsay/cluster.h>
+
 const char *ops_disk_fault(const struct agent *agent)
 {
     struct hearsay_store_stats stats = agent_store_stats(agent);
@@ -15,6 +17,9 @@ const char *ops_disk_fault(const struct agent *agent)
 
 const char *ops_gap(const struct agent *agent, enum ops_need need)
 {
+    if (need >= NEED_SERVICES && hearsay_missing_members(agent->node, NULL) > 0) {
+        return "fewer members are here than min_members";
+    }
     enum hearsay_completeness store = need >= NEED_SERVICES ? hearsay_store_completeness(agent->node) : HEARSAY_STORE_COMPLETE;
     if (store == HEARSAY_STORE_LACKING && (need >= NEED_MOST_ENTRIES || ops_disk_fault(agent) == NULL)) {
         return "the store lacks entries that others have";

@@ -30,6 +30,8 @@ static void apply(struct agent *agent, const struct config *fresh, const struct 
     }
     agent->config->leaves_on_term = fresh->leaves_on_term;
     agent->config->stays_on_int = fresh->stays_on_int;
+    uint64_t least = config_number(fresh, "min_members", 0);
+    hearsay_uv_set_min_members(agent->uv, least < UINT32_MAX ? (uint32_t)least : UINT32_MAX);
     if (strcmp(agent->config->personality, "serf") != 0) {
         return;
     }
@@ -159,7 +161,7 @@ static void say_waiting(struct agent *agent, struct config *fresh, bool has_secr
     }
     for (size_t i = 0; i < hearsay_number_count(); i++) {
         const char *name = hearsay_number_at(i)->name;
-        if (config_number(now, name, UINT64_MAX) != config_number(fresh, name, UINT64_MAX)) {
+        if (strcmp(name, "min_members") != 0 && config_number(now, name, UINT64_MAX) != config_number(fresh, name, UINT64_MAX)) {
             add_name(&names, name);
         }
     }

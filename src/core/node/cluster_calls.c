@@ -17,3 +17,21 @@ struct hearsay_cluster hearsay_get_cluster(const struct hearsay_node *node)
 {
     return node->streams.belonging.cluster;
 }
+
+void hearsay_set_min_members(struct hearsay_node *node, uint32_t count)
+{
+    node->options.min_members = count;
+}
+
+uint32_t hearsay_missing_members(const struct hearsay_node *node, uint32_t *least)
+{
+    const struct members *m = &node->membership.members;
+    uint32_t missing = node->options.min_members - (node->options.min_members > 0);
+    for (uint32_t i = 0; i < m->listed && missing > 0 && node->detector.isolation.since == 0; i++) {
+        missing -= members_is_other_living(m, m->list[i], NULL) && (node->replica == NULL || members_at(m, m->list[i])->can_store);
+    }
+    if (least != NULL) {
+        *least = node->options.min_members;
+    }
+    return missing;
+}

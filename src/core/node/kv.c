@@ -78,6 +78,9 @@ static hearsay_err write(struct hearsay_node *node, uint64_t now, struct hearsay
     if (!owned_may_write(node->replica, &node->membership.members, entry)) {
         return HEARSAY_ERR_RESERVED;
     }
+    if (!owned_is_key(entry->key) && hearsay_missing_members(node, NULL) > 0) {
+        return HEARSAY_ERR_TOO_FEW;
+    }
     hearsay_err err = replica_put(node->replica, node_begin(node, now), entry, ttl_ms, copies, ticket);
     node_end(node);
     return err;
@@ -183,6 +186,9 @@ enum hearsay_change hearsay_next_change(const struct hearsay_node *node, struct 
 
 enum hearsay_completeness hearsay_store_completeness(const struct hearsay_node *node)
 {
+    if (node->replica != NULL && hearsay_missing_members(node, NULL) > 0) {
+        return HEARSAY_STORE_LACKING;
+    }
     return node->replica == NULL ? HEARSAY_STORE_COMPLETE : standing_judge(&node->replication.store->standing, &node->turn);
 }
 

@@ -42,6 +42,7 @@ const char *hearsay_err_text(hearsay_err err)
         [HEARSAY_ERR_MALFORMED] = "the bytes are damaged or of an unknown version: build the sums or start the comparison again",
         [HEARSAY_ERR_NOT_ASKED] = "no request waits for this answer: answer each request once",
         [HEARSAY_ERR_UNKNOWN_SET] = "no open set has this id",
+        [HEARSAY_ERR_TOO_FEW] = "too few members are here: wait for them, or lower min_members",
         [HEARSAY_ERR_CALLBACKS] = "a set needs list, read and merge, and settled needs the option replicas",
     };
     return WORD(words, err);

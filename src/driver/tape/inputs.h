@@ -86,6 +86,7 @@
     X(RESUMED, 38, DONE(hearsay_store_resumed(node, now, in->number)), FIELD(number)) \
     X(CLUSTER, 110, DONE(hearsay_set_cluster(node, in->cluster.id, (enum hearsay_belonging)in->number, in->cluster.data)), \
       FIELD(cluster.id.founded_ms), FIELD(cluster.id.number), FIELD(number), FIELD(cluster.data)) \
+    X(MIN_MEMBERS, 111, DONE(hearsay_set_min_members(node, (uint32_t)in->number)), FIELD(number)) \
     X(JUDGE, 32, DONE(*answer = hearsay_judge_event(node, now, in->number, in->flag)), FIELD(number), FIELD(flag))
 /* clang-format on */
 
