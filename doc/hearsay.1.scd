@@ -279,6 +279,16 @@ configuration or the certificate is invalid.
 
 	hearsay reload
 
+## hearsay evict NAME
+
+Asks a running member to leave, and waits until it is listed as left. The member keeps running, joins nobody and reports the problem
+evicted. After a restart it is a member again, and so is a replacement under its name.
+
+Exits with 1 if the member does not answer; use *force-leave* then. It also fails for Serf, releases up to 0.3.0, programs without the option
+evictable, and agents with *--set evictable=0*. Stop those on their hosts.
+
+	hearsay evict web-7
+
 ## hearsay force-leave [--prune] [--strict] NAME
 
 Changes the status of a failed member to left, so that the others stop looking for it. *--prune* also removes it from the list. With *--strict* an unknown

@@ -33,6 +33,7 @@ struct hearsay_cluster {
     enum hearsay_belonging belonging;
     bool is_unconfirmed;    /* a trial has ended among members without an id */
     const char *objection;  /* NULL, or why the node stays out */
+    const char *evicted_by; /* NULL, or the member that has removed this node */
 };
 
 /* Sets the id before the first join, and each step of a trial. The node ends the trial itself. `data` names the data on trial in messages;
@@ -46,6 +47,9 @@ HEARSAY_API struct hearsay_cluster hearsay_get_cluster(const struct hearsay_node
 HEARSAY_API void hearsay_set_min_members(struct hearsay_node *node, uint32_t count);
 /* Returns how many members are missing to min_members. If `least` is not NULL, it gets that option. */
 HEARSAY_API uint32_t hearsay_missing_members(const struct hearsay_node *node, uint32_t *least);
+
+/* The query of `hearsay evict`. A node with the option evictable answers with its life, and leaves if that is the payload. */
+#define HEARSAY_EVICT_QUERY "hearsay-evict"
 
 #ifdef __cplusplus
 }

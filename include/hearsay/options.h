@@ -109,7 +109,8 @@ extern "C" {
     X(store_eager, 1, 0, 1, "switch", "push new entries at once as eager copies, whatever store_mode, store_fanout and store_interval_ms say") \
     X(rings, 1, 0, 1, "switch", "among more than 32 members, news and writes go to three successors on hash rings; 0 = to random members") \
     X(diagnosis, 1, 0, 1, "switch", "a library node keeps its problems and answers status, why and spread; the agent does that itself") \
-    X(min_members, 0, 0, 1000000, "members", "with fewer members a node is not ready and refuses its own writes; 0 = off")
+    X(min_members, 0, 0, 1000000, "members", "with fewer members a node is not ready and refuses its own writes; 0 = off") \
+    X(evictable, 0, 0, 1, "switch", "Serf: leave when a member asks for it with hearsay evict; the agent sets this")
 
 struct hearsay_pool;
 

@@ -92,6 +92,7 @@ static const struct {
     void (*offer)(const char *prefix);
 } takers[] = {
     {&command_force_leave, 1, offer_members},
+    {&command_evict, 1, offer_members},
     {&command_repair, 1, offer_members},
     {&command_rtt, 2, offer_members},
     {&command_why, 1, offer_members},

@@ -60,6 +60,7 @@ extern const struct command command_debug;
 extern const struct command command_decode;
 extern const struct command command_doctor;
 extern const struct command command_event;
+extern const struct command command_evict;
 extern const struct command command_force_leave;
 extern const struct command command_info;
 extern const struct command command_inspect;

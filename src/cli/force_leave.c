@@ -36,18 +36,11 @@ static bool is_answering(const char *name)
 /* Agents accept any name, as Serf's do. False after saying why not. */
 static bool may_remove(struct client *client, const char *name)
 {
-    struct roster roster;
-    bool is_known = false, is_alive = false;
-    if (!roster_ask(&roster, client, "members", bytes_of(NULL, 0))) {
+    char status[ROSTER_STATUS_MAX];
+    if (!roster_ask_status(client, name, status)) {
         return false;
     }
-    for (size_t i = 0; i < roster.count; i++) {
-        if (strcmp(roster.at[i].name, name) == 0) {
-            is_known = true;
-            is_alive = strcmp(roster.at[i].status, "alive") == 0;
-        }
-    }
-    roster_free(&roster);
+    bool is_known = status[0] != '\0', is_alive = strcmp(status, "alive") == 0;
     if (is_strict && !is_known) {
         return COMMAND_FAIL_FALSE("no member is called %s", name);
     }
@@ -55,7 +48,7 @@ static bool may_remove(struct client *client, const char *name)
         (void)command_fail("this agent knows no member called %s; force-leave takes a name from `hearsay members`", name);
     }
     if (is_alive && is_answering(name)) {
-        return COMMAND_FAIL_FALSE("%s is alive and would come back at once; run `hearsay leave` on its host, or stop it first", name);
+        return COMMAND_FAIL_FALSE("%s is alive and would come back at once; use `hearsay evict`, or run `hearsay leave` on its host", name);
     }
     return true;
 }

@@ -24,6 +24,7 @@ const struct command *const command_all[] = {
     &command_doctor,
     &command_event,
     &command_force_leave,
+    &command_evict,
     &command_info,
     &command_inspect,
     &command_items,

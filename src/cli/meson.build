@@ -11,6 +11,7 @@ cli_sources = files(
   'tar.c',
   'completion.c',
   'event.c',
+  'evict.c',
   'force_leave.c',
   'info.c',
   'items.c',

@@ -96,6 +96,22 @@ bool roster_ask(struct roster *roster, struct client *client, const char *comman
     return read_members(roster, object) || COMMAND_FAIL_FALSE("the agent sent an invalid list of members");
 }
 
+bool roster_ask_status(struct client *client, const char *name, char status[ROSTER_STATUS_MAX])
+{
+    struct roster roster;
+    if (!roster_ask(&roster, client, "members", bytes_of(NULL, 0))) {
+        return false;
+    }
+    status[0] = '\0';
+    for (size_t i = 0; i < roster.count; i++) {
+        if (strcmp(roster.at[i].name, name) == 0) {
+            snprintf(status, ROSTER_STATUS_MAX, "%s", roster.at[i].status);
+        }
+    }
+    roster_free(&roster);
+    return true;
+}
+
 void roster_free(struct roster *roster)
 {
     for (size_t i = 0; i < roster->count; i++) {

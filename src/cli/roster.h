@@ -24,6 +24,9 @@ struct roster {
 
 /* Asks the agent with "members" or "members-filtered" and its body. False after saying why. */
 bool roster_ask(struct roster *roster, struct client *client, const char *command, struct hearsay_bytes body);
+#define ROSTER_STATUS_MAX 16
+/* Asks for the status of one member; it is empty if none has the name. False after saying why. */
+bool roster_ask_status(struct client *client, const char *name, char status[ROSTER_STATUS_MAX]);
 void roster_free(struct roster *roster);
 void roster_print_text(const struct roster *roster, bool is_detailed);
 void roster_print_json(const struct roster *roster);

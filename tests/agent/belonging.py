@@ -155,8 +155,51 @@ def each_of_a_group_names_its_silent_seeds(stage: Stage) -> None:
         within("it ends", lambda: "never answered" not in problems(agent))
 
 
+def an_evicted_member_stays_out_until_it_restarts(stage: Stage) -> None:
+    a = Agent(stage, "a", 1).start()
+    b = Agent(stage, "b", 2, "--data-dir", str(stage.work / "d"), "--retry-join", a.ip).start()
+    b.register({"name": "web", "port": 80})
+    within("its service is known", lambda: "passing" in a.call("service list", "web").stdout)
+    a.run("evict", "b")
+    assert status_of(a, "b") == "left" and "passing" not in a.call("service list", "web").stdout
+    within("it says why", lambda: "a has removed this node" in problems(b))
+    assert "evicted" in b.call("kv get", "missing").stderr
+    assert not b.get("/v1/problems")["ready"] and b.call("join", a.ip).returncode != 0
+    a.run("evict", "b")  # it has left already
+    b.stop(signal.SIGINT)
+    b.start()
+    within("it is back with its service", lambda: status_of(a, "b") == "alive" and "passing" in a.call("service list", "web").stdout)
+
+
+def an_evicted_member_is_replaced_under_its_name(stage: Stage) -> None:
+    a = Agent(stage, "a", 1).start()
+    old = Agent(stage, "b", 2, "--retry-join", a.ip, "--retry-interval", "200ms").start()
+    within("they meet", lambda: status_of(a, "b") == "alive")
+    a.run("evict", "b")
+    new = Agent(stage, "b", 3, "--retry-join", a.ip).start()
+    within("the new one has the name", lambda: f"{new.ip}:7946" in a.run("members", "--status", "alive"))
+    within("it is ready", lambda: new.get("/v1/problems")["ready"])
+    new.run("kv put", "from", "new")
+    within("its write arrives", lambda: a.call("kv get", "from").returncode == 0)
+    assert "has removed this node" not in problems(new)
+    within("the old one runs, and stays out", lambda: "has removed this node" in problems(old))
+
+
+def evict_says_why_it_cannot(stage: Stage) -> None:
+    a = Agent(stage, "a", 1).start()
+    b = Agent(stage, "b", 2, "--join", a.ip, *([] if OLD else ["--set", "evictable=0"])).start(OLD)
+    within("they meet", lambda: status_of(a, "b") == "alive")
+    for name, reason in (("c", "no member is called c"), ("b", "b cannot be evicted; stop it on its host")):
+        refused = a.call("evict", name)
+        assert refused.returncode == 1 and reason in refused.stderr, refused
+    b.stop(signal.SIGKILL)
+    refused = a.call("evict", "b")
+    assert refused.returncode == 1 and "force-leave" in refused.stderr, refused
+
+
 play([a_moved_host_names_its_folder_and_brings_no_key, registered_services_alone_keep_a_host_out, a_backup_is_restored_after_all_disks_are_lost,
       a_clone_says_that_it_takes_over_services, a_folder_without_the_file_starts_as_before,
       a_host_returns_from_a_rollback_during_which_the_label_changed,
       other_networks_are_refused_and_counted,
-      too_few_members_refuse_writes_until_a_reload, each_of_a_group_names_its_silent_seeds])
+      too_few_members_refuse_writes_until_a_reload, each_of_a_group_names_its_silent_seeds,
+      an_evicted_member_stays_out_until_it_restarts, an_evicted_member_is_replaced_under_its_name, evict_says_why_it_cannot])

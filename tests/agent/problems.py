@@ -124,7 +124,7 @@ def a_failed_member_stays_a_problem_also_after_a_restart(stage: Stage) -> None:
     a, b, c = agent(stage, 1, *flags), join(stage, 2, *flags, "--data-dir", str(stage.work / "data")), join(stage, 3)
     c.register({"name": "web", "port": 80})
     within("the service is known", lambda: "web" in a.run("service list"))
-    assert "n3 is alive" in a.call("force-leave", "n3").stderr
+    assert "n3 is alive and would come back at once; use `hearsay evict`" in a.call("force-leave", "n3").stderr
     assert "no member called" in a.call("force-leave", f"{NET}.3").stderr
     c.stop(signal.SIGKILL)
     shows_everywhere(a, "member-failed", b)

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # Serf has no cluster id. An agent whose key has changed joins it with a warning, unless another member shows that the data is foreign.
+# Serf cannot be evicted, and sees the eviction of an agent as an ordinary leave.
 HEARSAY=$1
 AGENT="$1 agent"
 . "$(dirname "$0")/lib.sh"
@@ -38,3 +39,11 @@ ours n3 3 --encrypt "@$work/new" --store --data-dir "$work/d3" --retry-join "$ne
 within "n3 finds the id of n2 through Serf" reports 3 'stays out'
 not sees 1 n3 alive || fail "n3 has joined"
 not at 2 kv get from3 2>/dev/null || fail "the data of n3 has come in"
+
+at 2 evict serf 2>"$work/out"
+{ [ $? = 1 ] && has_line "$work/out" 'serf cannot be evicted'; } || fail "evict does not say that Serf stays"
+ours n4 4 --encrypt "@$work/new" --retry-join "$net.1"
+within "n4 meets n2" sees 4 n2 alive
+within "n2 meets n4" sees 2 n4 alive
+act "evict" at 2 evict n4
+within "Serf sees a leave" sees 1 n4 left

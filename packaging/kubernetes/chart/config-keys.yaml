@@ -85,6 +85,7 @@ numbers:
   dead_reclaim_ms: [0, 86400000]
   members_max: [2, 1000000]
   min_members: [0, 1000000]
+  evictable: [0, 1]
   packet_bytes_max: [256, 65000]
   compression: [0, 1]
   skip_label_check: [0, 1]

@@ -292,6 +292,7 @@ bool setup_options(const struct config *config, const struct taglist *tags, stru
     node->label = config->label;
     node->site_tag = config->site_tag;
     node->allowed_networks = config->networks.data;
+    node->evictable = 1;
     node->tags = tags->at;
     node->tag_count = tags->count;
     node->compression = config->is_compressing != 0;

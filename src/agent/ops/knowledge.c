@@ -17,6 +17,9 @@ const char *ops_disk_fault(const struct agent *agent)
 
 const char *ops_gap(const struct agent *agent, enum ops_need need)
 {
+    if (need >= NEED_MEMBERS && hearsay_get_cluster(agent->node).evicted_by != NULL) {
+        return "this agent was evicted";
+    }
     if (need >= NEED_SERVICES && hearsay_missing_members(agent->node, NULL) > 0) {
         return "fewer members are here than min_members";
     }

@@ -205,7 +205,7 @@ static void start_fetch(struct agent *agent, struct fetch *f)
 void documents_fetch(struct agent *agent, const char *member, const char *name, document_reader done, void *user)
 {
     struct hearsay_member m;
-    if (!hearsay_find_member(agent->node, member, &m) || !poll_is_living(&m)) {
+    if (!hearsay_find_member(agent->node, member, &m) || !(m.is_self || poll_is_living(&m))) {
         done(user, bytes_of("", 0), "no living member has this name");
         return;
     }

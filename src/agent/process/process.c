@@ -110,6 +110,10 @@ static void on_leaving(void *part)
     p->registry.checks.is_over = true;
     agent_listen(&p->agent, EVENT(HEARSAY_LEAVE_DONE), on_left, &p->agent);
     hearsay_err err = hearsay_uv_leave(p->agent.uv);
+    if (err == HEARSAY_ERR_LEFT) { /* it was evicted */
+        agent_later(&p->agent, 0, finish_leaving, &p->agent);
+        return;
+    }
     if (err != HEARSAY_OK) {
         log_put(LOG_WARN, "agent: cannot leave: %s", hearsay_err_text(err));
     }

@@ -15,7 +15,9 @@ void hearsay_set_cluster(struct hearsay_node *node, struct hearsay_cluster_id id
 
 struct hearsay_cluster hearsay_get_cluster(const struct hearsay_node *node)
 {
-    return node->streams.belonging.cluster;
+    struct hearsay_cluster cluster = node->streams.belonging.cluster;
+    cluster.evicted_by = node->serf.evicted_by[0] == '\0' ? NULL : node->serf.evicted_by;
+    return cluster;
 }
 
 void hearsay_set_min_members(struct hearsay_node *node, uint32_t count)

@@ -160,6 +160,9 @@ hearsay_err hearsay_check_event(struct hearsay_node *node, const char *name, con
     if (node->options.personality != HEARSAY_SERF) {
         return HEARSAY_ERR_PERSONALITY;
     }
+    if (node->streams.belonging.is_out) {
+        return HEARSAY_ERR_LEFT;
+    }
     if (name == NULL) {
         return HEARSAY_ERR_NAME;
     }

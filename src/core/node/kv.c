@@ -186,7 +186,7 @@ enum hearsay_change hearsay_next_change(const struct hearsay_node *node, struct 
 
 enum hearsay_completeness hearsay_store_completeness(const struct hearsay_node *node)
 {
-    if (node->replica != NULL && hearsay_missing_members(node, NULL) > 0) {
+    if (node->replica != NULL && (node->streams.belonging.is_out || hearsay_missing_members(node, NULL) > 0)) {
         return HEARSAY_STORE_LACKING;
     }
     return node->replica == NULL ? HEARSAY_STORE_COMPLETE : standing_judge(&node->replication.store->standing, &node->turn);

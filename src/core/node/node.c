@@ -124,6 +124,9 @@ struct turn *node_begin(struct hearsay_node *node, uint64_t now)
 
 void node_end(struct hearsay_node *node)
 {
+    if (node->serf.evicted_by[0] != '\0' && node->leave.stage == LEAVE_NOT) {
+        leave_start(&node->leave, &node->turn);
+    }
     if (node->streams.belonging.is_changed) {
         list_sync_spread(&node->streams, &node->turn);
     }
@@ -134,6 +137,7 @@ void node_end(struct hearsay_node *node)
     if (node->leave.stage != LEAVE_NOT) {
         node->leave.is_joining = join_has_sent_list(&node->streams);
         leave_advance(&node->leave, &node->turn);
+        node->streams.belonging.is_out = node->serf.evicted_by[0] != '\0' && node->leave.stage == LEAVE_DONE;
     }
     keyring_look(&node->keyring, &node->turn);
     answers_forget_list(&node->streams, &node->turn);
@@ -175,7 +179,9 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
     case TIMER_HEAL:
     case TIMER_SWEEP:
     case TIMER_WATCH:
-        detector_on_timer(&node->detector, turn, timer);
+        if (!node->streams.belonging.is_out) { /* it hears nobody, so it would suspect everybody */
+            detector_on_timer(&node->detector, turn, timer);
+        }
         break;
     case TIMER_GOSSIP:
         gossip_on_tick(b, turn);
@@ -252,7 +258,10 @@ static void count_crossing(struct hearsay_node *node, const struct hearsay_outpu
 
 bool hearsay_inside_next_output(struct hearsay_node *node, struct hearsay_output *output)
 {
-    if (outbox_next(&node->outbox, output)) {
+    while (outbox_next(&node->outbox, output)) {
+        if (output->type == HEARSAY_SEND_PACKET && node->streams.belonging.is_out) {
+            continue;
+        }
         if (node->membership.sites.tag != 0) {
             count_crossing(node, output);
         }

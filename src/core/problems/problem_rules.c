@@ -257,6 +257,7 @@ static const struct problem_rule rule_other_cluster = {
     .kind = {"other-cluster", HEARSAY_CRITICAL, true,
              "Stop it and empty these folders. To merge their data, where the newer write of a key wins, remove only their file `cluster`"
              " (items: `.hearsay/cluster`)."}};
+static const struct problem_rule rule_evicted = {.kind = {"evicted", HEARSAY_CRITICAL, true, "Restart it to join again."}};
 static const struct problem_rule rule_too_few_members = {
     .kind = {"too-few-members", HEARSAY_CRITICAL, true, "Start or reconnect the others. If they are lost, lower min_members and reload."}};
 
@@ -266,6 +267,8 @@ static void check_belonging(struct hearsay_problems *list, const struct hearsay_
     uint32_t least, missing = hearsay_missing_members(node, &least);
     if (cluster.objection != NULL) {
         REPORT_PROBLEM(list, &rule_other_cluster, "", "This node stays out: ", cluster.objection, ".");
+    } else if (cluster.evicted_by != NULL) {
+        REPORT_PROBLEM(list, &rule_evicted, "", cluster.evicted_by, " has removed this node from the cluster.");
     } else if (missing > 0) {
         REPORT_PROBLEM(list, &rule_too_few_members, "", NUMBER_PIECE(least - missing), " of at least ", NUMBER_PIECE(least),
                        " members are here.");
@@ -348,7 +351,7 @@ static void check_store_health(struct hearsay_problems *list, const struct hears
     if (s.is_disk_failing && problem_list_find(list, "disk-full", "") == NULL) {
         REPORT_PROBLEM(list, &rule_disk_failing, "", "The store cannot be written.");
     }
-    bool is_apart = hearsay_missing_members(node, NULL) > 0;
+    bool is_apart = hearsay_missing_members(node, NULL) > 0 || hearsay_get_cluster(node).evicted_by != NULL;
     if (!s.is_disk_failing && !is_apart && hearsay_store_completeness(node) == HEARSAY_STORE_LACKING) {
         REPORT_PROBLEM(list, &rule_store_incomplete, "", "The store lacks entries that others have.");
     }

@@ -9,6 +9,8 @@
 #include "core/wire/serf_inner.h"
 #include "core/spread/rumors.h"
 
+#include <hearsay/cluster.h>
+
 #define ANSWER_BYTES 4096
 
 bool query_routes_is_internal(struct hearsay_bytes name)
@@ -73,6 +75,16 @@ static void on_inner(struct serf *s, struct membership *b, struct turn *turn, co
     }
 }
 
+static void on_evict(struct serf *s, struct membership *b, struct turn *turn, const struct serf_query *query)
+{
+    uint8_t life[8];
+    bytes_put_u64(life, b->members.life);
+    (void)queries_answer(&s->queries, b, turn, query, 0, bytes_of(life, sizeof life));
+    if (bytes_equal(query->payload, bytes_of(life, sizeof life)) && !b->members.is_leaving && query->source_node.size <= HEARSAY_NAME_MAX) {
+        bytes_copy(s->evicted_by, query->source_node.data, query->source_node.size);
+    }
+}
+
 bool query_routes_receive(struct serf *s, struct membership *b, struct turn *turn, const struct serf_query *query)
 {
     bool is_for_us;
@@ -81,6 +93,8 @@ bool query_routes_receive(struct serf *s, struct membership *b, struct turn *tur
     }
     if (is_for_us && query_routes_is_internal(query->name)) {
         on_inner(s, b, turn, query);
+    } else if (is_for_us && turn->options->evictable && msgpack_is(query->name, HEARSAY_EVICT_QUERY)) {
+        on_evict(s, b, turn, query);
     } else if (is_for_us) {
         queries_deliver(&s->queries, turn, query);
     }

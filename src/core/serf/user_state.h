@@ -23,6 +23,7 @@ struct serf {
     uint64_t restored_events; /* so many have our former lives sent */
     bool is_restored; /* the positions of a former run are known */
     bool has_merged; /* the state of another node, in this life */
+    char evicted_by[HEARSAY_NAME_MAX + 1]; /* empty, or the member that has asked this node to leave */
     uint64_t join_query_time; /* the query clock after the first merge */
 };
 

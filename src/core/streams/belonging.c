@@ -102,7 +102,9 @@ const char *belonging_judge_request(struct belonging *b, struct turn *turn, cons
         return NULL;
     }
     const char *refusal = NULL;
-    if (is_list) {
+    if (b->is_out) {
+        refusal = BELONGING_EVICTED;
+    } else if (is_list) {
         refusal = judge_list(b, &theirs, from);
     } else if (belonging_is_on_trial(b) && (type != MESSAGE_PING || b->cluster.objection != NULL)) {
         refusal = BELONGING_UNDECIDED;

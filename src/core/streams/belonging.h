@@ -10,6 +10,7 @@
 #include "core/wire/message.h"
 #include <hearsay/cluster.h>
 
+#define BELONGING_EVICTED "this node was evicted"
 #define BELONGING_OTHER "this is another cluster"
 #define BELONGING_UNDECIDED "a node with a new key or label has not found its cluster yet"
 #define BELONGING_NETWORK "the address is outside allowed_networks"
@@ -17,6 +18,7 @@
 struct belonging {
     struct hearsay_cluster cluster;
     bool is_changed; /* members should hear of the new id */
+    bool is_out;     /* the node was evicted, and has said goodbye */
     char data[256];  /* what is on trial; empty = nothing */
     char objection[400];
 };
@@ -24,6 +26,12 @@ struct belonging {
 static inline bool belonging_is_on_trial(const struct belonging *b)
 {
     return b->cluster.belonging >= HEARSAY_TRIAL_LOOKING;
+}
+
+/* The node believes nothing that it hears, and exchanges no data. */
+static inline bool belonging_is_closed(const struct belonging *b)
+{
+    return belonging_is_on_trial(b) || b->is_out;
 }
 
 void belonging_sign(const struct belonging *b, struct message_push_pull_header *header, bool is_request);
