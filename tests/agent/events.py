@@ -307,6 +307,15 @@ def a_stored_journal_with_runs_and_members_opens(stage: Stage) -> None:
     within("the handlers that waited run", lambda: got.exists() and got.read_text().split() == ["small", "large"])
 
 
+def a_stored_lock_and_snapshot_tell_what_has_run(stage: Stage) -> None:
+    """The first script ended after its agent had stopped. The snapshot's clock is ahead of the journal's, but no other program set it."""
+    data, got = stage.work / "n1", stage.work / "got"
+    shutil.copytree(Path(__file__).parent / "samples/events-2", data)
+    Agent(stage, "n1", 1, "--data-dir", str(data), "--event-handler", 'user=[ -z "$HANG" ] || sleep 9; echo $SERF_USER_EVENT >>"$GOT"').start(GOT=str(got))
+    within("a handler runs", lambda: got.exists() and got.read_text().endswith("\n"))
+    assert got.read_text().split() == ["large"]
+
+
 TESTS = [
     the_promise_holds_under_kills_cuts_and_bursts,
     a_senders_order_holds_over_its_crashes,
@@ -315,6 +324,7 @@ TESTS = [
     handlers_and_streams_are_told_what_nobody_has_kept,
     a_stored_journal_opens_and_a_foreign_file_is_named,
     a_stored_journal_with_runs_and_members_opens,
+    a_stored_lock_and_snapshot_tell_what_has_run,
     a_stream_resumes_after_a_restart,
     a_reload_keeps_the_events_that_wait,
     a_handler_hears_of_a_member_that_went_during_a_restart,
