@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 #
-# SWIM's main path: a host falls silent. Ping and relays get no answer, the others suspect it, and then declare it failed.
+# SWIM's main path: a host falls silent. Its ping gets no ack and the relays send nacks. The others suspect it, and then declare it failed.
 # shellcheck shell=sh disable=SC2154,SC2034 # variables of lib.sh
 
 names='n1 n2 n3 n4 n5'
@@ -25,7 +25,7 @@ title 'The host of n5 falls silent: nothing answers, and nothing refuses a conne
 cut_links 5 '1 2 3 4'
 silent_since=$(now_ms)
 
-title 'A ping gets no ack. Its sender asks relays to ping n5. They get no ack either, so n5 becomes a suspect'
+title 'A ping gets no ack. Its sender asks relays to ping n5. They get no ack either, and say so with a nack. n5 becomes a suspect'
 wait_for 30 'a suspicion' logged member-suspect
 echo "The first agent suspects n5 after $(($(now_ms) - silent_since)) ms."
 
@@ -34,6 +34,7 @@ wait_for 60 'the verdict' all_others_see_it_failed
 echo "All four have declared n5 failed after $(($(now_ms) - silent_since)) ms."
 show n1 members
 show n1 why n5
+echo '"Got no answer either" counts the nacks. They show an accuser that its own network works.'
 
 stay_if_asked 'why n5'
 
