@@ -284,7 +284,7 @@ configuration or the certificate is invalid.
 Asks a running member to leave, and waits until it is listed as left. The member keeps running, joins nobody and reports the problem
 evicted. After a restart it is a member again, and so is a replacement under its name.
 
-Exits with 1 if the member does not answer; use *force-leave* then. It also fails for Serf, releases up to 0.3.0, programs without the option
+Exits with 1 if the member does not answer; use *force-leave* then. It also fails for Serf, older releases, programs without the option
 evictable, and agents with *--set evictable=0*. Stop those on their hosts.
 
 	hearsay evict web-7
