@@ -178,6 +178,7 @@ static void ledger_on_foreign_run(struct event_ledger *l)
         e->record.is_missed = true;
     }
     l->joined_ms = 0;
+    l->has_runs = false; /* so the time of that run counts for the ages of our own events, which others have had meanwhile */
 }
 
 static void ledger_change(struct event_ledger *l, const struct ledger_record *r)

@@ -420,6 +420,43 @@ STORY(a_node_that_has_only_run_alone_joins_as_a_newcomer)
     expect_heard_times(c, n4, "old 5", 0);
 }
 
+static void has_a_clock_ahead(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->event_clock = 100;
+}
+
+STORY(a_node_with_only_a_clock_gets_what_is_sent_from_its_start_on)
+{
+    start(c, 3);
+    send_event(c, n1, "old", "");
+    advance(c, seconds(10));
+    start_apart_with(c, 1, has_a_clock_ahead);
+    advance(c, seconds(1));
+    send_events(c, n1, "meanwhile", 1, 3, 0);
+    advance(c, seconds(5));
+    join(c, n4, n1);
+    advance(c, seconds(10));
+    expect_heard_in_order(c, everyone, "meanwhile", 3);
+    expect_heard_times(c, n4, "old", 0);
+}
+
+STORY(a_gap_behind_old_events_is_not_taken_for_old)
+{
+    start(c, 2);
+    advance(c, seconds(20));
+    crash(c, n1);
+    restart(c, n1);
+    struct host *host = host_of(c, n1);
+    const struct hearsay_bytes none = {NULL, 0};
+    expect(c, hearsay_restore_sender(host->node, host_now(host), NULL, 7, 4, 0) == HEARSAY_OK &&
+                  hearsay_restore_event(host->node, host_now(host), 1, 1, 60000, "old", none, false) == HEARSAY_OK &&
+                  hearsay_restore_event(host->node, host_now(host), 3, 3, 0, "new", none, false) == HEARSAY_OK, "its events are restored");
+    join(c, n1, n2);
+    expect_heard_within(c, seconds(20), n2, "new");
+    expect(c, counters_of(c, n2)->events_lost == 1, "the second is reported as missed");
+}
+
 STORY(a_node_that_became_a_member_by_gossip_skips_nothing_at_its_first_exchange)
 {
     start_with(c, 5, no_exchanges);

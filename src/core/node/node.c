@@ -35,8 +35,8 @@ static void on_change(void *context, struct turn *turn, uint32_t slot, enum memb
     if (change == MEMBERS_RESTARTED) {
         return; /* it is for the program; the parts have their own signs */
     }
-    for (unsigned kind = 0; kind < HISTORY_KINDS && change == MEMBERS_JOINED && slot != node->membership.members.self; kind++) {
-        history_join(&node->serf.histories[kind], (int64_t)turn->host_now);
+    if (change == MEMBERS_JOINED && slot != node->membership.members.self) {
+        user_state_on_company(&node->serf, turn);
     }
     bool is_disputed = change == MEMBERS_CONFLICT && slot == node->membership.members.self;
     if (is_disputed) {
@@ -352,6 +352,7 @@ static void init_parts(struct hearsay_node *node, const struct hearsay_options *
     events_init(&node->serf.events, turn, &node->serf.histories[HISTORY_EVENTS]);
     queries_init(&node->serf.queries, turn);
     node->serf.keyring = &node->keyring;
+    node->serf.started_at = turn->host_now;
     node->leave = (struct leave){.membership = &node->membership, .presence = &node->serf.presence};
     node->streams = (struct streams){.pool = node->pool, .membership = &node->membership, .abilities = &node->abilities,
                                      .serf = &node->serf,

@@ -195,12 +195,13 @@ static uint64_t first_kept(const struct history_sender *s, const struct turn *tu
     if (has_first ? s->entries[at]->is_withheld && history_age_ms(turn, s->entries[at]->sent_at) <= horizon_ms : first >= s->next) {
         return 0;
     }
-    for (; at < last && s->entries[at]->number < s->next && history_age_ms(turn, s->entries[at]->sent_at) > horizon_ms; at++) {
+    for (; at < last && s->entries[at]->number < s->next && history_age_ms(turn, s->entries[at]->sent_at) > horizon_ms; at++, first++) {
+        if (has_first && s->entries[at]->number != first) {
+            break; /* those of the gap may be younger, so they need an answer of their own */
+        }
         *gone_at = s->entries[at]->sent_at > *gone_at ? s->entries[at]->sent_at : *gone_at;
     }
-    return has_first && at == history_index(s, first)      ? first
-           : at < last && s->entries[at]->number < s->next ? s->entries[at]->number
-                                                           : s->next;
+    return has_first ? first : at < last && s->entries[at]->number < s->next ? s->entries[at]->number : s->next;
 }
 
 static void on_ask(struct serf *serf, const struct membership *b, struct turn *turn, uint32_t slot, const struct repair_ask *question)

@@ -19,6 +19,7 @@
 #define EVENT_HEARD 28
 #define EVENT_NUMBERED 0x80 /* in `how` */
 #define EVENT_IN_DOUBT 0x40
+#define EVENT_SPENT 0x20 /* it has a number, but the host has had it from a state */
 #define DOUBT_ROUND_US 1000000u
 #define EVENT_BYTES_MAX (HEARSAY_EVENT_HARD_MAX + HEARSAY_NAME_MAX + 160)
 #define EVENT_HEAD (EVENT_HEARD + 10)
@@ -81,7 +82,7 @@ bool events_next(const struct events *e, uint64_t *position, struct hearsay_hear
         }
         const uint8_t *head = slot->events.data + begin;
         *hearing = (struct hearsay_hearing){.name = event.name, .payload = event.payload, .ltime = event.ltime, .at_us = bytes_get_u64(head),
-                                            .how = (enum hearsay_heard)(head[8] & ~(EVENT_NUMBERED | EVENT_IN_DOUBT)),
+                                            .how = (enum hearsay_heard)(head[8] & ~(EVENT_NUMBERED | EVENT_IN_DOUBT | EVENT_SPENT)),
                                             .from = {.size = head[9], .port = bytes_get_u16(head + 10)}};
         bytes_copy(hearing->from.bytes, head + 12, head[9]);
         *position = (uint64_t)at << 32 | offset;
@@ -113,6 +114,7 @@ static bool remember(struct event_slot *slot, struct turn *turn, const struct se
     size_t before = slot->events.size;
     bytes_put_u64(head, turn->host_now);
     head[8] = (uint8_t)(source.how | (event->is_numbered ? EVENT_NUMBERED : 0) | (is_in_doubt(event, source) ? EVENT_IN_DOUBT : 0));
+    head[8] |= event->is_numbered && source.ignores_numbers ? EVENT_SPENT : 0;
     if (source.from != NULL) {
         head[9] = source.from->size;
         bytes_put_u16(head + 10, source.from->port);
@@ -212,8 +214,8 @@ static enum ring_verdict add_to_ring(struct events *e, struct turn *turn, const 
         return event->is_numbered ? RING_KNOWN : RING_NEW;
     }
     if (known != NULL) {
-        bool is_claimed = source.how != HEARSAY_HEARD_EXCHANGE && event->is_numbered && (known[8] & EVENT_NUMBERED) == 0;
-        known[8] |= is_claimed ? EVENT_NUMBERED : 0;
+        bool is_claimed = source.how != HEARSAY_HEARD_EXCHANGE && event->is_numbered && (known[8] & (EVENT_NUMBERED | EVENT_SPENT)) != EVENT_NUMBERED;
+        known[8] = is_claimed ? (uint8_t)((known[8] & ~EVENT_SPENT) | EVENT_NUMBERED) : known[8];
         return is_claimed ? RING_DELIVERED : RING_KNOWN;
     }
     turn->counters->drop_queue_full += slot->count >= SLOT_EVENTS_MAX;

@@ -223,9 +223,8 @@ static void merge_intents(struct serf *s, struct membership *b, struct turn *tur
     unmark_left(m, state);
 }
 
-/* A ring is told from its first slot on, which may be in the middle of time: what is older than that comes first.
- * may_come_again: numbered copies may follow, and the ring must tell that the host has had them. */
-static void merge_events(struct events *e, struct turn *turn, const struct serf_state *state, struct event_source source, bool may_come_again)
+/* A ring is told from its first slot on, which may be in the middle of time: what is older than that comes first. */
+static void merge_events(struct events *e, struct turn *turn, const struct serf_state *state, struct event_source source)
 {
     uint64_t first = 0;
     for (int is_newer = 0; is_newer <= 1; is_newer++) {
@@ -234,11 +233,24 @@ static void merge_events(struct events *e, struct turn *turn, const struct serf_
         struct serf_user_event event;
         while (serf_state_next_event(&rest, &walk, &event)) {
             first = first == 0 ? event.ltime : first;
-            event.is_numbered &= !may_come_again;
             if ((event.ltime >= first) == is_newer) {
                 (void)events_receive(e, turn, &event, source);
             }
         }
+    }
+}
+
+/* The clock of a node that has only run alone counts its own events. */
+static bool has_former_clock(const struct serf *s, const struct turn *turn)
+{
+    return turn->options->event_clock > (s->is_restored ? 0 : s->restored_events);
+}
+
+void user_state_on_company(struct serf *s, const struct turn *turn)
+{
+    for (unsigned kind = 0; kind < HISTORY_KINDS; kind++) {
+        bool was_member = kind == HISTORY_EVENTS && has_former_clock(s, turn);
+        history_join(&s->histories[kind], (int64_t)(was_member ? s->started_at : turn->host_now));
     }
 }
 
@@ -254,8 +266,8 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     witness(&s->events.clock, state.event_ltime);
     witness(&s->queries.clock, state.query_ltime);
     bool is_first = !s->has_merged && !s->is_restored;
-    bool is_new = is_first && s->histories[HISTORY_EVENTS].joined_at >= (int64_t)turn->host_now; /* else gossip has made it a member */
-    bool has_clock = turn->options->event_clock > (s->is_restored ? 0 : s->restored_events); /* else it has only run alone */
+    bool is_new = is_first && s->histories[HISTORY_EVENTS].joined_at >= (int64_t)turn->host_now; /* else it was a member before */
+    bool has_clock = has_former_clock(s, turn);
     bool replays = past == USER_STATE_REPLAY || turn->options->replay_on_join;
     bool ignores_old = !replays && (s->has_merged ? past == USER_STATE_IGNORE && !(s->is_restored && has_clock) : !has_clock);
     if (!s->has_merged) {
@@ -280,7 +292,7 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     s->histories[HISTORY_EVENTS].skipped_at = skipped_at; /* this state shows the events that it has made us skip */
     /* A newcomer starts behind these events, so it gets them from the state or never. */
     struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = is_first || !features_repair(turn->options)};
-    merge_events(&s->events, turn, &state, source, is_first && !is_new);
+    merge_events(&s->events, turn, &state, source);
     return true;
 }
 

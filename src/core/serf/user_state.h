@@ -21,6 +21,7 @@ struct serf {
     uint32_t seen_next;
     uint64_t restored_life; /* the last one that the host has restored */
     uint64_t restored_events; /* so many have our former lives sent */
+    uint64_t started_at;      /* host time */
     bool is_restored; /* the positions of a former run are known */
     bool has_merged; /* the state of another node, in this life */
     char evicted_by[HEARSAY_NAME_MAX + 1]; /* empty, or the member that has asked this node to leave */
@@ -39,6 +40,8 @@ enum user_state_past {
 /* Merges the state that came from there. False when malformed (nothing was merged). */
 bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, struct hearsay_bytes state,
                       const struct hearsay_address *from, enum user_state_past past);
+/* Another member has joined. */
+void user_state_on_company(struct serf *s, const struct turn *turn);
 /* A former run became a member at this host time. */
 void user_state_restore(struct serf *s, int64_t joined_at);
 /* So much time may have passed that the host's clock has not counted. */
