@@ -93,7 +93,8 @@ static bool is_awaited(const struct standing *s, const struct turn *turn, uint32
     if (!is_established(s, turn) && may_still_answer(turn, p)) {
         return true;
     }
-    bool may_be_senior = p->is_heard && p->told.since_ms == 0 && !s->is_vouched_for && was_lately(turn, s->company_at);
+    bool is_unsure = hlc_is_astray(&s->replica->hlc) || (!s->is_vouched_for && was_lately(turn, s->company_at));
+    bool may_be_senior = p->is_heard && p->told.since_ms == 0 && is_unsure;
     return (may_be_senior || !is_established(s, turn)) && !p->was_equal && !is_catching_up(s, p);
 }
 
@@ -314,12 +315,14 @@ static void hear_sealed_keys(struct standing *s, const struct turn *turn, struct
     }
 }
 
-/* Of two nodes whose clocks are far apart, the one that is behind would look older than it is. */
+/* Of two nodes whose clocks are far apart, the one that is behind would look older than it is. Most clocks together correct ours. */
 static bool is_timely(const struct standing *s, const struct turn *turn, const struct store_message *m)
 {
     const struct hlc *h = &s->replica->hlc;
-    return hlc_is_plausible(h, turn->host_now, m->head.hlc) &&
-           hlc_ms(m->head.hlc) + 2 * (uint64_t)h->drift_max_ms >= hlc_ms(hlc_now(h, turn->host_now));
+    if (hlc_is_astray(h)) {
+        return h->median_ms != 0 && hlc_ms(m->head.hlc) + 3 * (uint64_t)h->drift_max_ms >= hlc_ms(hlc_now(h, turn->host_now));
+    }
+    return hlc_ms(m->head.hlc) + h->drift_max_ms >= hlc_wall_ms(h, turn->host_now);
 }
 
 static void hear_standing(struct standing *s, struct turn *turn, uint32_t peer, const struct store_message *m)

@@ -17,7 +17,7 @@ void wrong_clock_follow(struct replica *s, const struct turn *turn)
     if (is_sealed_ahead) {
         s->passed_epoch = epoch - 1;
         s->passed_count = 0;
-        s->loaded_epoch = s->loaded_epoch > epoch ? epoch : s->loaded_epoch;
+        s->loaded_epoch = s->loaded_epoch > epoch ? 1 : s->loaded_epoch; /* the disk may be of any age */
         merkle_step_back(&s->store.merkle, epoch - 1);
     }
     if (is_sealed_ahead || s->tombstones.met_most > last || s->tombstones.purge_hlc >= now) {

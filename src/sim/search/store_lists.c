@@ -100,6 +100,12 @@ static bool is_witness(const struct store_lists *l, const char *name)
            hearsay_store_completeness(seat->host->node) == HEARSAY_STORE_COMPLETE;
 }
 
+/* By its own clock, which a fault may set ahead. */
+static uint64_t uptime_us(const struct seat *seat)
+{
+    return host_now(seat->host) - seat->up_at_host;
+}
+
 /* A node that has reached no holder for a while takes itself for a new cluster, and those whom it fills believe it. */
 static bool has_founder(const struct store_lists *l)
 {
@@ -107,8 +113,8 @@ static bool has_founder(const struct store_lists *l)
     for (uint32_t i = 0; i < l->seat_count && !is_found; i++) {
         const struct seat *seat = l->cluster->seats[i];
         const struct hearsay_node *node = seat->host->node;
-        is_found = node != NULL && l->cluster->world->now - seat->up_at >= FOUNDING_US &&
-                   hearsay_store_completeness(node) == HEARSAY_STORE_COMPLETE && missing_key(l, node) != NULL;
+        is_found = node != NULL && uptime_us(seat) >= FOUNDING_US && hearsay_store_completeness(node) == HEARSAY_STORE_COMPLETE &&
+                   missing_key(l, node) != NULL;
     }
     return is_found;
 }
@@ -117,7 +123,7 @@ static bool knows_witness(const struct store_lists *l, const struct seat *seat)
 {
     struct hearsay_member member;
     struct hearsay_store_peer peer;
-    bool is_known = false, must_wait = l->cluster->world->now - seat->up_at < SILENT_US / 2 && !has_founder(l);
+    bool is_known = false, must_wait = uptime_us(seat) < SILENT_US / 2 && !has_founder(l);
     for (size_t position = 0; must_wait && !is_known && hearsay_next_member(seat->host->node, &position, &member);) {
         is_known = member.status == HEARSAY_ALIVE && is_witness(l, member.name);
     }
