@@ -32,7 +32,9 @@ bool cluster_check_is_welcome(struct streams *s, struct turn *turn, const struct
         return true;
     }
     bool is_joining = s->joins != NULL && recipient_is_alone(s->membership); /* and listens to nobody else */
-    if (!is_joining && cluster_check_is_family(s, &theirs, pool_name(members_at(m, m->self)->identity))) {
+    struct hearsay_bytes name = pool_name(members_at(m, m->self)->identity);
+    bool is_expected = m->is_leaving || push_pull_names(&theirs, name); /* a list may have dropped a member that leaves */
+    if (!is_joining && is_expected && push_pull_is_kin(s->membership, &theirs, name)) {
         return true;
     }
     turn->counters->drop_foreign++;
