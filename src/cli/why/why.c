@@ -74,7 +74,7 @@ static void print_line(const struct story_record *r, const char *text, uint64_t 
     struct tm when;
     localtime_r(&seconds, &when);
     strftime(clock, sizeof clock, "%H:%M:%S", &when);
-    printf("%s.%03u  %+9.3f s  ", clock, (unsigned)(r->at_ms % 1000), (double)(r->at_ms - *before) / 1000);
+    printf("%s.%03u  %+9.3f s  ", clock, (unsigned)(r->at_ms % 1000), (double)(int64_t)(r->at_ms - *before) / 1000);
     if (observer != NULL) {
         printf("%s%*s  ", observer, width - columns_width(observer), "");
     }
