@@ -109,7 +109,7 @@ struct hearsay_target {
     struct hearsay_address address;
     const char *name; /* NULL, or the member expected there; the node then refuses another cluster at this address */
 };
-/* Joins a cluster through these addresses, one after the other. A HEARSAY_JOIN_RESULT with *ticket reports each, and the last one has
+/* Joins a cluster through these addresses, up to 32 at once. A HEARSAY_JOIN_RESULT with *ticket reports each, and the last one has
  * is_last. The node tries a busy peer several times. With replay it also delivers user events from before the join. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_join(struct hearsay_node *node, uint64_t now, const struct hearsay_target *targets,
                                                         size_t count, bool replay, uint32_t *ticket);

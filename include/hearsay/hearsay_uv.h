@@ -126,8 +126,8 @@ HEARSAY_API void hearsay_uv_persisted(struct hearsay_uv *uv, uint64_t batch, boo
 /* Returns the bytes that wait to be written to data_dir. */
 HEARSAY_API size_t hearsay_uv_disk_waiting(const struct hearsay_uv *uv);
 
-/* The only call for other threads. It runs function once on the loop, in the order of the posts. Functions that wait at hearsay_uv_stop run
- * before on_stopped; no thread may post after that. Returns false if memory is out. */
+/* The only call of this header for other threads. It runs function once on the loop, in the order of the posts. Functions that wait at
+ * hearsay_uv_stop run before on_stopped; no thread may post after that. Returns false if memory is out. */
 HEARSAY_MUST_CHECK HEARSAY_API bool hearsay_uv_post(struct hearsay_uv *uv, void (*function)(struct hearsay_uv *uv, void *data), void *data);
 
 /* Returns the node, for views such as hearsay_next_member and hearsay_get, and for hearsay_last_error. If you make a request of hearsay.h

@@ -98,10 +98,9 @@ HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_put(struct hearsay_node *node
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_delete(struct hearsay_node *node, uint64_t now, struct hearsay_bytes key,
                                                           uint32_t copies, uint32_t *ticket);
 
-/* HEARSAY_REPAIR_DONE with ticket 0 reports, once, why no comparison with a member is possible. */
-
 /* Compares with this member (NULL: any) now, instead of at the next sign of a difference. HEARSAY_REPAIR_DONE with *ticket (may be NULL)
- * follows. HEARSAY_ERR_UNKNOWN_MEMBER: it does not hold the store, or is not there. */
+ * follows. HEARSAY_ERR_UNKNOWN_MEMBER: it does not hold the store, or is not there. Without a call, the same event with ticket 0
+ * reports once why no comparison with a member is possible. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_repair(struct hearsay_node *node, uint64_t now, const char *member, uint32_t *ticket);
 /* Changes the options store_mode, store_fanout and store_interval_ms of a running node. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_store_tune(struct hearsay_node *node, uint64_t now, enum hearsay_store_mode mode,
