@@ -21,6 +21,8 @@ faketime faketime
 fish fish
 g++ g\+\+|c\+\+
 git git
+golang-github-hashicorp-memberlist-dev GOPATH
+golang-go GOPATH
 haproxy haproxy
 iproute2 ip|ss
 libclang-rt-dev clang

@@ -17,3 +17,7 @@ test('interop doctor_views', files('doctor_views.sh'), args : [program, shifted_
 liar = executable('liar', 'liar.c', dependencies : [core_inside, hearsay_dep], c_args : '-D_GNU_SOURCE', override_options : test_options)
 test('interop doctor_lies', files('doctor_lies.sh'), args : [program, shifted_clock.full_path(), liar], depends : [program, shifted_clock, liar], timeout : 300,
   priority : 5, suite : 'interop')
+
+# Our library beside a Go program on memberlist. ./dev test runs the suite `long` only with --long, or by a test's name.
+member = executable('memberlist_member', 'memberlist/member.c', dependencies : hearsay_dep, override_options : test_options)
+test('interop memberlist', files('memberlist/messages.sh'), args : member, timeout : 300, priority : 5, suite : 'long')
