@@ -441,6 +441,23 @@ STORY(a_node_with_only_a_clock_gets_what_is_sent_from_its_start_on)
     expect_heard_times(c, n4, "old", 0);
 }
 
+STORY(a_node_with_only_a_clock_does_not_repeat_what_a_returning_sender_has_kept)
+{
+    start(c, 2);
+    crash(c, n1);
+    start_apart_with(c, 1, has_a_clock_ahead);
+    join(c, n3, n2);
+    advance(c, seconds(5));
+    restart(c, n1);
+    restore_former_life(c, n1, 7, "old");
+    join(c, n1, n2);
+    expect_heard_within(c, seconds(10), n2, "old");
+    send_event(c, n1, "new", "");
+    expect_heard_within(c, seconds(10), everyone, "new");
+    expect_heard_times(c, n3, "old", 0);
+    expect_never_told(c, n3, HEARSAY_EVENTS_MISSED, nobody);
+}
+
 STORY(a_gap_behind_old_events_is_not_taken_for_old)
 {
     start(c, 2);

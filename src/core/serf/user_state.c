@@ -250,6 +250,7 @@ void user_state_on_company(struct serf *s, const struct turn *turn)
 {
     for (unsigned kind = 0; kind < HISTORY_KINDS; kind++) {
         bool was_member = kind == HISTORY_EVENTS && has_former_clock(s, turn);
+        s->histories[kind].former_clock = was_member && !s->is_restored ? turn->options->event_clock : 0;
         history_join(&s->histories[kind], (int64_t)(was_member ? s->started_at : turn->host_now));
     }
 }
