@@ -9,6 +9,7 @@
 #include "common/input/document.h"
 
 #include <dirent.h>
+#include <limits.h>
 #include <errno.h>
 #include <strings.h>
 #include <sys/stat.h>

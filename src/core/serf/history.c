@@ -11,7 +11,6 @@
 #define SENDERS_MAX 65536      /* above it the oldest are forgotten */
 #define SENDERS_FEW 1024       /* so many senders of events are remembered for ever */
 #define AGE_MAX_MS 3456000000u /* 40 days */
-#define AGE_RESTORED 1u        /* in the age of a position: it leaves out a downtime */
 #define AGES_DIFFER_US 10000000
 #define LARGE_BYTES_MAX ((size_t)64 << 20)
 #define LARGE_COST_LEAST 16384
@@ -307,12 +306,11 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
     }
     s->search.teller = s->search.ask_at == 0 ? origin.teller : s->search.teller;
     raise_end(h, turn, s, e->number + 1, e->sent_at);
-    s->is_age_restored |= origin.is_own && s->life != h->life;
     wake_for_entries(h, turn);
     if (e->number == 1 && stamp->former.life != 0 && h->kind != HISTORY_NOTICES) {
         uint64_t age_ms = (uint64_t)stamp->age_ms + stamp->former.before_ms;
         struct repair_position former = {(uint8_t)h->kind, stamp->former.life, stamp->former.end,
-                                         age_ms < UINT32_MAX ? (uint32_t)age_ms | AGE_RESTORED : UINT32_MAX, stamp->sender};
+                                         age_ms < UINT32_MAX ? (uint32_t)age_ms : UINT32_MAX, stamp->sender};
         s->former_life = former.life;
         s->former_end = former.end;
         history_hear_position(h, turn, &former, origin.teller, false);
@@ -372,20 +370,13 @@ static bool notify(struct turn *turn, const struct history_sender *s, struct hea
     return turn->counters->drop_no_memory == lost;
 }
 
-/* A former run without positions may have had this sender's events, however young they look. */
-static bool may_have_had(const struct history *h, const struct history_sender *s)
-{
-    return h->former_clock != 0 && s->is_age_restored && !s->is_anchored;
-}
-
 /* False if the event could not be handed to the host. */
 static bool deliver_one(struct history *h, struct turn *turn, struct history_sender *s, const struct history_entry *e)
 {
     char name[HEARSAY_EVENT_HARD_MAX + 1];
     struct hearsay_past_event past;
     struct hearsay_event event = {.type = HEARSAY_EVENTS_SKIPPED};
-    bool is_repeat = may_have_had(h, s) && history_describe(h, turn, e, &past) && past.ltime <= h->former_clock;
-    s->is_anchored |= !is_repeat && history_concerns_us(h, turn, s, e->sent_at);
+    s->is_anchored |= history_concerns_us(h, turn, s, e->sent_at);
     if (h->kind == HISTORY_NOTICES) {
         return true;
     }
@@ -470,7 +461,6 @@ bool history_add_own(struct history *h, struct turn *turn, struct hearsay_bytes 
 void history_skip(struct history *h, struct turn *turn, struct history_sender *s, uint64_t to, int64_t gone_at, bool is_silent)
 {
     uint32_t at = history_index(s, s->next);
-    is_silent |= may_have_had(h, s) && host_time(turn, 0) - h->joined_at < fact_us(h);
     to = at < s->first + s->count && s->entries[at]->number < to ? s->entries[at]->number : to < s->end ? to : s->end;
     if (to > s->next && h->kind != HISTORY_NOTICES) {
         if (!notify(turn, s, (struct hearsay_event){.type = is_silent ? HEARSAY_EVENTS_SKIPPED : HEARSAY_EVENTS_MISSED}, to, gone_at)) {
@@ -502,10 +492,7 @@ void history_hear_position(struct history *h, struct turn *turn, const struct re
         return;
     }
     check_own(h, s, position->end);
-    if (position->end > s->end) {
-        raise_end(h, turn, s, position->end, last_at);
-        s->is_age_restored = (position->age_ms & AGE_RESTORED) != 0;
-    }
+    raise_end(h, turn, s, position->end, last_at);
     if (s->is_age_restored && position->end == s->end && last_at < s->last_at) {
         s->last_at = last_at;
         update_fact(h, turn, s);
@@ -522,8 +509,8 @@ void history_hear_position(struct history *h, struct turn *turn, const struct re
 
 void history_put_position(const struct history *h, const struct turn *turn, const struct history_sender *s, struct writer *w)
 {
-    uint32_t age_ms = (history_age_ms(turn, s->last_at) & ~AGE_RESTORED) | (s->is_age_restored ? AGE_RESTORED : 0);
-    repair_message_put_position(w, &(struct repair_position){(uint8_t)h->kind, s->life, s->end, age_ms, bytes_of(s->name, s->name_size)});
+    repair_message_put_position(
+        w, &(struct repair_position){(uint8_t)h->kind, s->life, s->end, history_age_ms(turn, s->last_at), bytes_of(s->name, s->name_size)});
 }
 
 bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own)

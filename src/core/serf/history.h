@@ -42,7 +42,7 @@ struct history_sender {
     uint32_t first, count, capacity;
     uint64_t former_life, former_end; /* our number 1 waits for that life's numbers below former_end */
     bool is_anchored;                 /* we have had one of its messages, so all later ones concern us */
-    bool is_age_restored;             /* last_at leaves out a downtime */
+    bool is_age_restored;             /* last_at leaves out our downtime */
     /* The search for the number `next`, while next < end. It starts anew with each progress. */
     struct history_search {
         uint64_t ask_at, since; /* ask_at 0 = nothing is missing */
@@ -65,9 +65,8 @@ struct history {
     uint64_t restored[2];       /* our former lives: the latest, and the one before it */
     struct history_entry *oldest, *newest;
     size_t bytes;
-    int64_t joined_at;     /* host time; of unknown senders, what was sent earlier does not concern us. INT64_MAX = we have met nobody */
-    uint64_t former_clock; /* a former run has had events up to this Lamport time, and kept no positions; 0 = there was none */
-    uint64_t skipped_at;   /* when we last passed numbers whose events we have not seen; 0 = never */
+    int64_t joined_at;   /* host time; of unknown senders, what was sent earlier does not concern us. INT64_MAX = we have met nobody */
+    uint64_t skipped_at; /* when we last passed numbers whose events we have not seen; 0 = never */
     int64_t needed_from[2], reviewed_at; /* host times: the last two results of history_review, and when it ran */
     struct timer timer;                  /* number: kind */
 };

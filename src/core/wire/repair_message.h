@@ -89,7 +89,7 @@ bool repair_message_decode_gone(struct hearsay_bytes body, struct repair_gone *o
 struct repair_position {
     uint8_t history;    /* 0 events, 1 notices, 2 large events */
     uint64_t life, end; /* end: one more than the highest number */
-    uint32_t age_ms;    /* of that message. Since 0.4.0 it is odd if it leaves out a downtime */
+    uint32_t age_ms;    /* of that message */
     struct hearsay_bytes sender;
 };
 
