@@ -40,7 +40,7 @@ static bool is_doubted(const struct detector *d, const struct turn *turn, const 
     const struct membership *b = d->membership;
     bool is_hastened = s->declarer != SUSPICION_UNDECLARED && suspicion_ran_ms(s, turn) < s->min_ms;
     return (is_hastened && members_read(d->members, s->declarer)->state != MESSAGE_STATE_ALIVE) || is_recent(turn, b->accused_at) ||
-           is_recent(turn, b->regained_at) || is_recent(turn, d->isolation.over_at);
+           is_recent(turn, b->regained_at);
 }
 
 static bool allows_verdict(const struct detector *d, const struct turn *turn, struct suspicion *s)
