@@ -443,7 +443,9 @@ STORY(a_node_with_only_a_clock_gets_what_is_sent_from_its_start_on)
 
 STORY(a_node_with_only_a_clock_does_not_repeat_what_a_returning_sender_has_kept)
 {
-    start(c, 2);
+    start_with(c, 2, the_second_is_go);
+    send_event(c, n1, "old", "");
+    advance(c, seconds(5));
     crash(c, n1);
     start_apart_with(c, 1, has_a_clock_ahead);
     join(c, n3, n2);
@@ -451,11 +453,22 @@ STORY(a_node_with_only_a_clock_does_not_repeat_what_a_returning_sender_has_kept)
     restart(c, n1);
     restore_former_life(c, n1, 7, "old");
     join(c, n1, n2);
-    expect_heard_within(c, seconds(10), n2, "old");
+    expect_converged_within(c, seconds(10));
     send_event(c, n1, "new", "");
-    expect_heard_within(c, seconds(10), everyone, "new");
+    expect_heard_within(c, seconds(10), n3, "new");
     expect_heard_times(c, n3, "old", 0);
-    expect_never_told(c, n3, HEARSAY_EVENTS_MISSED, nobody);
+}
+
+STORY(a_node_with_only_a_clock_that_meets_its_cluster_late_keeps_the_order)
+{
+    start(c, 3);
+    start_apart_with(c, 1, has_sent_two);
+    send_events(c, n1, "before", 1, 2, 0);
+    send_events(c, n1, "burst", 1, 700, 0);
+    advance(c, seconds(5));
+    join(c, n4, n1);
+    advance(c, seconds(10));
+    expect_heard_in_order(c, everyone, "burst", 700);
 }
 
 STORY(a_gap_behind_old_events_is_not_taken_for_old)

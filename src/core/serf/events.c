@@ -184,9 +184,9 @@ static void account(struct events *e, struct turn *turn)
 
 /* ---- coming --------------------------------------------------------------------------------------------------------------------------- */
 
-static bool is_too_old(const struct events *e, uint64_t ltime)
+static bool is_behind_ring(const struct events *e, uint64_t ltime)
 {
-    return ltime < e->least || (e->clock.time > e->slot_count && ltime < e->clock.time - e->slot_count);
+    return e->clock.time > e->slot_count && ltime < e->clock.time - e->slot_count;
 }
 
 enum ring_verdict { RING_NEW, RING_KNOWN, RING_DELIVERED /* known, and delivered without its number */, RING_OLD, RING_FULL };
@@ -196,7 +196,8 @@ static enum ring_verdict add_to_ring(struct events *e, struct turn *turn, const 
     events_expect(e, event->ltime);
     lamport_witness(&e->clock, event->ltime);
     account(e, turn);
-    if (is_too_old(e, event->ltime)) {
+    bool is_old = event->ltime < e->least;
+    if (is_behind_ring(e, event->ltime) || (is_old && e->history->former_clock == 0)) {
         return RING_OLD;
     }
     struct event_slot *slot = slot_of(e, turn, event->ltime);
@@ -217,6 +218,10 @@ static enum ring_verdict add_to_ring(struct events *e, struct turn *turn, const 
         bool is_claimed = source.how != HEARSAY_HEARD_EXCHANGE && event->is_numbered && (known[8] & (EVENT_NUMBERED | EVENT_SPENT)) != EVENT_NUMBERED;
         known[8] = is_claimed ? (uint8_t)((known[8] & ~EVENT_SPENT) | EVENT_NUMBERED) : known[8];
         return is_claimed ? RING_DELIVERED : RING_KNOWN;
+    }
+    if (is_old) {
+        (void)(source.keeps_old && slot->count < SLOT_EVENTS_MAX && remember(slot, turn, event, source));
+        return RING_OLD;
     }
     turn->counters->drop_queue_full += slot->count >= SLOT_EVENTS_MAX;
     return slot->count < SLOT_EVENTS_MAX && remember(slot, turn, event, source) ? RING_NEW : RING_FULL;
@@ -318,7 +323,7 @@ static bool lacks(const struct events *e, const uint8_t id[EVENT_ID_BYTES])
             return false;
         }
     }
-    return !is_too_old(e, ltime);
+    return ltime >= e->least && !is_behind_ring(e, ltime);
 }
 
 void events_on_offer(struct events *e, struct membership *b, struct turn *turn, const struct event_offer *offer)

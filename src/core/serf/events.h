@@ -27,6 +27,7 @@ struct event_source {
     uint32_t teller;                    /* slot, or MEMBERS_NONE */
     bool is_repair;                     /* we asked for it, so it is not passed on */
     bool ignores_numbers;               /* a numbered event in a state is delivered like one without */
+    bool keeps_old;                     /* a former run has had those before `least`, so their numbered copies are repeats */
 };
 
 #define EVENTS_CLEARED_MAX 256

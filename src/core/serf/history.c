@@ -320,16 +320,21 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
 
 /* ---- delivering ---- */
 
-uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s)
+static uint32_t horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s, int64_t before_us)
 {
-    uint32_t age_ms = h->joined_at == INT64_MAX ? 0 : history_age_ms(turn, h->joined_at);
+    uint32_t age_ms = h->joined_at == INT64_MAX ? 0 : history_age_ms(turn, h->joined_at - before_us);
     uint32_t most = h->kind == HISTORY_NOTICES ? (uint32_t)(sender_us(h) / 1000) : AGE_MAX_MS;
     return s->is_anchored ? UINT32_MAX : age_ms < most ? age_ms : most;
 }
 
+uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s)
+{
+    return horizon_ms(h, turn, s, h->look_back_us);
+}
+
 bool history_concerns_us(const struct history *h, const struct turn *turn, const struct history_sender *s, int64_t sent_at)
 {
-    return history_age_ms(turn, sent_at) <= history_horizon_ms(h, turn, s);
+    return history_age_ms(turn, sent_at) <= horizon_ms(h, turn, s, 0);
 }
 
 bool history_describe(const struct history *h, const struct turn *turn, const struct history_entry *e, struct hearsay_past_event *event)
@@ -376,7 +381,8 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
     char name[HEARSAY_EVENT_HARD_MAX + 1];
     struct hearsay_past_event past;
     struct hearsay_event event = {.type = HEARSAY_EVENTS_SKIPPED};
-    s->is_anchored |= history_concerns_us(h, turn, s, e->sent_at);
+    s->is_anchored |= history_concerns_us(h, turn, s, e->sent_at) ||
+                      (h->former_clock != 0 && history_describe(h, turn, e, &past) && past.ltime > h->former_clock);
     if (h->kind == HISTORY_NOTICES) {
         return true;
     }
@@ -461,6 +467,7 @@ bool history_add_own(struct history *h, struct turn *turn, struct hearsay_bytes 
 void history_skip(struct history *h, struct turn *turn, struct history_sender *s, uint64_t to, int64_t gone_at, bool is_silent)
 {
     uint32_t at = history_index(s, s->next);
+    is_silent |= h->former_clock != 0 && !history_concerns_us(h, turn, s, gone_at);
     to = at < s->first + s->count && s->entries[at]->number < to ? s->entries[at]->number : to < s->end ? to : s->end;
     if (to > s->next && h->kind != HISTORY_NOTICES) {
         if (!notify(turn, s, (struct hearsay_event){.type = is_silent ? HEARSAY_EVENTS_SKIPPED : HEARSAY_EVENTS_MISSED}, to, gone_at)) {
@@ -484,7 +491,7 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
 void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here)
 {
     int64_t last_at = host_time(turn, position->age_ms);
-    bool is_past = !history_concerns_us(h, turn, &(struct history_sender){.is_anchored = false}, last_at);
+    bool is_past = position->age_ms > history_horizon_ms(h, turn, &(struct history_sender){.is_anchored = false});
     bool is_old = host_time(turn, 0) - last_at >= sender_us(h);
     bool is_forgotten = h->kind == HISTORY_NOTICES ? is_old : is_past && h->count >= (is_old ? SENDERS_FEW : SENDERS_MAX - SENDERS_MAX / 4);
     struct history_sender *s = is_forgotten ? history_find(h, position->life) : find_or_add(h, turn, position->life, position->sender);

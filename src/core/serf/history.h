@@ -65,8 +65,12 @@ struct history {
     uint64_t restored[2];       /* our former lives: the latest, and the one before it */
     struct history_entry *oldest, *newest;
     size_t bytes;
-    int64_t joined_at;   /* host time; of unknown senders, what was sent earlier does not concern us. INT64_MAX = we have met nobody */
-    uint64_t skipped_at; /* when we last passed numbers whose events we have not seen; 0 = never */
+    int64_t joined_at; /* host time; of unknown senders, what was sent earlier does not concern us. INT64_MAX = we have met nobody */
+    /* A former run without positions has had the events up to this Lamport time; 0 = there was none. Later ones concern us too, if they
+     * were sent at most look_back_us before joined_at. */
+    uint64_t former_clock;
+    int64_t look_back_us;
+    uint64_t skipped_at;                 /* when we last passed numbers whose events we have not seen; 0 = never */
     int64_t needed_from[2], reviewed_at; /* host times: the last two results of history_review, and when it ran */
     struct timer timer;                  /* number: kind */
 };
@@ -122,7 +126,7 @@ bool history_describe(const struct history *h, const struct turn *turn, const st
 /* The index in s->entries of the first kept message from this number on; first + count if there is none. */
 uint32_t history_index(const struct history_sender *s, uint64_t number);
 uint32_t history_age_ms(const struct turn *turn, int64_t at);
-/* The age beyond which messages of this sender do not concern us; UINT32_MAX = all do. */
+/* The age beyond which no message of this sender can concern us; UINT32_MAX = all do. */
 uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s);
 /* Events are kept for a minute, and beyond that only while a member is away. Call history_review whenever this returns true. */
 bool history_wants_review(const struct history *h, const struct turn *turn);

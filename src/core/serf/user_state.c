@@ -9,6 +9,9 @@
 
 #define STATE_FIXED_BYTES 160
 #define STATE_PER_NAME_BYTES 16
+#define STATE_LATE_US 1000000u
+#define STATE_UNDER_WAY_US 250000 /* the first state may lack the events of so long */
+#define STATE_ALL_KEPT_US (INT64_MAX / 4)
 #define STATE_UNKNOWN_LEFT_MAX 64 /* names of strangers that left, looked up one by one */
 
 static uint32_t filled_slots(const struct events *e)
@@ -246,12 +249,18 @@ static bool has_former_clock(const struct serf *s, const struct turn *turn)
     return turn->options->event_clock > (s->is_restored ? 0 : s->restored_events);
 }
 
+/* A node with only a clock takes the events of its downtime from its first state, as Serf does. If that comes late, it has too few of them
+ * and they would overtake others, so the node asks for all that the members keep. */
 void user_state_on_company(struct serf *s, const struct turn *turn)
 {
+    struct history *h = &s->histories[HISTORY_EVENTS];
+    if (h->joined_at == INT64_MAX && has_former_clock(s, turn)) {
+        h->former_clock = turn->options->event_clock;
+        h->look_back_us = turn->host_now - s->started_at > STATE_LATE_US ? STATE_ALL_KEPT_US : STATE_UNDER_WAY_US;
+        history_join(h, (int64_t)s->started_at);
+    }
     for (unsigned kind = 0; kind < HISTORY_KINDS; kind++) {
-        bool was_member = kind == HISTORY_EVENTS && has_former_clock(s, turn);
-        s->histories[kind].former_clock = was_member && !s->is_restored ? turn->options->event_clock : 0;
-        history_join(&s->histories[kind], (int64_t)(was_member ? s->started_at : turn->host_now));
+        history_join(&s->histories[kind], (int64_t)turn->host_now);
     }
 }
 
@@ -292,7 +301,9 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     }
     s->histories[HISTORY_EVENTS].skipped_at = skipped_at; /* this state shows the events that it has made us skip */
     /* A newcomer starts behind these events, so it gets them from the state or never. */
-    struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = is_first || !features_repair(turn->options)};
+    bool takes_all = is_first && (replays || s->histories[HISTORY_EVENTS].look_back_us != STATE_ALL_KEPT_US);
+    struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = takes_all || !features_repair(turn->options),
+                                  .keeps_old = takes_all && features_repair(turn->options)};
     merge_events(&s->events, turn, &state, source);
     return true;
 }
