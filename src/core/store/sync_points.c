@@ -130,6 +130,5 @@ hearsay_err sync_points_load(struct sync_points *m, struct tombstones *t, const 
         add_surplus(m, turn, meeting->member);
         return HEARSAY_OK;
     }
-    uint32_t met = meeting->epoch < t->late_least ? meeting->epoch : t->late_least - 1;
-    return tombstones_recall(t, meeting->member, met, turn->host_now - away * 1000) ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
+    return tombstones_recall(t, meeting->member, meeting->epoch, turn->host_now - away * 1000) ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
 }

@@ -106,9 +106,11 @@ bool tombstones_recall(struct tombstones *t, uint64_t member, uint32_t met, uint
 {
     struct tombstones_row *row = find(t, member);
     if (row == NULL && (row = add(t, member)) != NULL) {
-        row->floor = row->kept = met;
+        row->kept = met;
+        row->floor = met < t->late_least ? met : t->late_least - 1;
+        t->has_news |= row->floor != met; /* or the next start would believe the disk again */
         row->alive_at = alive_at;
-        note_met(t, row, met);
+        note_met(t, row, row->floor);
     }
     return row != NULL;
 }
