@@ -48,6 +48,7 @@ for processor in arm:arm-linux-gnueabihf s390x:s390x-linux-gnu; do
     # shellcheck disable=SC2046 # names without blanks
     "$compiler" -static -O1 -std=gnu17 -D_GNU_SOURCE -fno-strict-aliasing -ffp-contract=off -I"$root/include" -I"$root/src" \
         -ffunction-sections -Wl,--gc-sections hearsay.c "$root"/src/core/base/*.c "$root/tests/embed/portable.c" \
+        "$root/src/common/event_ledger.c" "$root/src/common/text.c" \
         $(find "$root/src/sim" -name '*.c' ! -path '*/paper/*' ! -path '*/model/*' -exec grep -L '<jansson.h>' {} +) -lm -o program
     "$qemu" program >there
     diff here there || fail "the core sends other bytes under $qemu"
