@@ -276,7 +276,9 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     witness(&s->events.clock, state.event_ltime);
     witness(&s->queries.clock, state.query_ltime);
     bool is_first = !s->has_merged && !s->is_restored;
-    bool is_new = is_first && s->histories[HISTORY_EVENTS].joined_at >= (int64_t)turn->host_now; /* else it was a member before */
+    const struct history *h = &s->histories[HISTORY_EVENTS];
+    bool is_late = h->look_back_us == STATE_ALL_KEPT_US;
+    bool is_new = is_first && !is_late && history_age_ms(turn, h->joined_at) <= (h->former_clock != 0 ? STATE_LATE_US / 1000 : 0);
     bool has_clock = has_former_clock(s, turn);
     bool replays = past == USER_STATE_REPLAY || turn->options->replay_on_join;
     bool ignores_old = !replays && (s->has_merged ? past == USER_STATE_IGNORE && !(s->is_restored && has_clock) : !has_clock);
@@ -301,7 +303,7 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     }
     s->histories[HISTORY_EVENTS].skipped_at = skipped_at; /* this state shows the events that it has made us skip */
     /* A newcomer starts behind these events, so it gets them from the state or never. */
-    bool takes_all = is_first && (replays || s->histories[HISTORY_EVENTS].look_back_us != STATE_ALL_KEPT_US);
+    bool takes_all = is_first && (replays || !is_late);
     struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = takes_all || !features_repair(turn->options),
                                   .keeps_old = takes_all && features_repair(turn->options)};
     merge_events(&s->events, turn, &state, source);
