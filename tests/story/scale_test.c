@@ -227,6 +227,18 @@ STORY(an_event_crosses_between_two_sites_a_few_times)
     expect(c, crossing_of_all(c) - before < UINT64_C(8) * 500, "six copies cross");
 }
 
+/* Members of the other site are seldom probed, so their round trips of that time would count for long. */
+STORY(a_slow_spell_does_not_slow_a_later_mass_failure)
+{
+    start_calm(c, have_two_sites);
+    latency(c, ms(1000), 0);
+    advance(c, seconds(200));
+    latency(c, ms(1), 0);
+    advance(c, seconds(130));
+    switch_off(c, from_to(31, 60));
+    expect_agree_within(c, seconds(12), from_to(1, 30));
+}
+
 STORY(news_stays_fast_while_only_some_members_know_of_sites)
 {
     start_calm(c, half_know_of_sites);

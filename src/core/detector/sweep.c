@@ -190,7 +190,8 @@ void sweep_on_timer(struct detector *d, struct turn *turn)
     }
     bool may_blame = (s->is_answered || s->step < 2) && d->isolation.since == 0; /* else the fault may be ours */
     bool goes_on = false;
-    timers_set(turn->timers, &s->timer, turn->now + round_trips_timeout_us(d, turn, MEMBERS_NONE));
+    uint64_t far_us = round_trips_far_us(d, turn, MEMBERS_NONE) / 2, least_us = turn_ms(turn->options->probe_timeout_ms);
+    timers_set(turn->timers, &s->timer, turn->now + (far_us > least_us ? far_us : least_us)); /* a member has two steps to answer */
     for (unsigned i = 0; i < RINGS; i++) {
         if (may_blame && (s->step == 0 || s->rings[i].targets != NULL) && step_on_ring(d, turn, i)) {
             goes_on = true;
