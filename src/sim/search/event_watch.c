@@ -139,8 +139,10 @@ static void send_one(struct event_watch *w, const struct seat *seat, bool is_lar
         return;
     }
     uint32_t index = w->sent_count;
-    event.payload = bytes_of(&index, sizeof index);
-    if (hearsay_send_event(host->node, host_now(host), event.name, &index, sizeof index, false) == HEARSAY_OK && has_numbers(w, seat)) {
+    uint8_t bytes[4];
+    bytes_put_u32(bytes, index);
+    event.payload = bytes_of(bytes, sizeof bytes);
+    if (hearsay_send_event(host->node, host_now(host), event.name, bytes, sizeof bytes, false) == HEARSAY_OK && has_numbers(w, seat)) {
         o->accepted++;
         event.number = hearsay_last_event(host->node, &event.life, &event.ltime);
         w->sent = world_resize(w->sent, ++w->sent_count * sizeof *w->sent);
@@ -212,11 +214,10 @@ static bool is_running(const struct event_watch *w, const struct seat *seat)
 /* Members of Serf may be the only ones that still have an event. Then nobody can give it its number. */
 static bool has_known_number(struct event_watch *w, const struct hearsay_event *event)
 {
-    uint32_t index = 0;
     if (strcmp(event->name, "watched") != 0) {
         return event->type == HEARSAY_LARGE_EVENT;
     }
-    memcpy(&index, event->payload.data, sizeof index);
+    uint32_t index = bytes_get_u32(event->payload.data);
     for (uint32_t at = 0; at < w->sender_count; at++) {
         for (uint32_t i = 0; i < w->cluster->count && w->senders[at].life == w->sent[index].life; i++) {
             if (is_running(w, w->cluster->seats[i]) && observer_of(w, w->cluster->seats[i])->next[at] > w->sent[index].number) {
