@@ -303,7 +303,7 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     }
     s->histories[HISTORY_EVENTS].skipped_at = skipped_at; /* this state shows the events that it has made us skip */
     /* A newcomer starts behind these events, so it gets them from the state or never. */
-    bool takes_all = is_first && (replays || !is_late);
+    bool takes_all = is_first && !is_late;
     struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = takes_all || !features_repair(turn->options),
                                   .keeps_old = takes_all && features_repair(turn->options)};
     merge_events(&s->events, turn, &state, source);
