@@ -103,8 +103,8 @@ void round_trips_on_ack(struct detector *d, struct turn *turn, struct ping *ping
 void round_trips_on_round(struct detector *d, struct turn *turn)
 {
     struct round_trips *r = &d->round_trips;
-    uint32_t farthest = MEMBERS_NONE, former_us = r->horizon_us;
-    bool was_anybody_far = former_us > 0;
+    uint32_t farthest = MEMBERS_NONE;
+    bool was_anybody_far = r->horizon_us > 0;
     r->extra_pings = r->horizon_us = 0;
     for (uint32_t i = 0; i < d->paths.count; i++) {
         struct path *path = &d->paths.list[i];
@@ -120,8 +120,11 @@ void round_trips_on_round(struct detector *d, struct turn *turn)
         }
     }
     turn->far_us = round_trips_far_us(d, turn, MEMBERS_NONE);
-    bool has_come_near = r->horizon_us < former_us; /* so may the next one: a slow link of ours makes all members far */
+    /* If the last one has come near, so may the next: a slow link of ours makes all members far. */
+    bool has_come_near = r->remeasured != 0 && round_trips_far_us(d, turn, r->remeasured - 1) == 0;
+    r->remeasured = 0;
     if ((++r->rounds % HORIZON_ROUNDS == 0 || has_come_near) && farthest != MEMBERS_NONE) {
+        r->remeasured = farthest + 1;
         measure_again(d, turn, farthest);
     }
 }
