@@ -41,9 +41,11 @@ class Page(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
         self.send_response(302 if self.path.startswith("/to/") or self.path == "/loop" else 200)
         self.send_header("Location", self.path.removeprefix("/to/"))
-        self.end_headers()
         host = self.headers["Host"].split(":")[0]
-        self.wfile.write(f"{self.command} {self.path} {host} {self.headers['Authorization']} {self.headers['X-Key']} [{body}] {self.headers['Content-Type']}".encode())
+        told = f"{self.command} {self.path} {host} {self.headers['Authorization']} {self.headers['X-Key']} [{body}] {self.headers['Content-Type']}"
+        self.send_header("Content-Length", str(len(told.encode())))  # Python closes TLS without notice, which newer libcurl calls a broken answer
+        self.end_headers()
+        self.wfile.write(told.encode())
 
     do_GET = do_POST = do_HEAD = answer
 
