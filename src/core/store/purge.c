@@ -119,7 +119,8 @@ void purge_on_row(struct replica *s, uint64_t peer, uint32_t equal, uint64_t mem
         tombstones_on_birth(&s->tombstones, peer, epoch);
     } else if (member == s->origin) { /* only if we have forgotten it, else we know better what came late here; and not of a life before this one */
         epoch = s->is_new || may_precede(s, epoch, s->born) ? 0 : epoch;
-        tombstones_remind(&s->tombstones, peer, epoch, s->loaded_epoch == 0 ? UINT32_MAX : s->loaded_epoch);
+        /* A disk that knows its birth knows whom it has met, and a wrong clock may have dated that birth too early. */
+        tombstones_remind(&s->tombstones, peer, epoch, s->loaded_epoch == 0 ? UINT32_MAX : s->born != 0 ? 0 : s->loaded_epoch);
     } else if (equal > 0) {
         tombstones_on_row(&s->tombstones, equal, member, epoch);
     }
