@@ -336,7 +336,9 @@ void rumors_settle(struct turn *turn)
 {
     struct rumors *r = turn->rumors;
     bool is_crowd = rumors_are_of_a_crowd(turn) || rumors_are_many(turn) || rumors_are_in_lull(turn);
-    uint32_t limit = rumors_limit(turn);
+    bool is_doubled = rumors_are_many(turn) && turn->population > RUMORS_SMALL_CLUSTER && features_rings(turn->options) &&
+                      !rumors_reach_other_programs(turn); /* by the rings, and by repair */
+    uint32_t limit = is_doubled ? turn->options->retransmit_mult : rumors_limit(turn);
     for (uint32_t i = 0; i < r->taken_count; i++) {
         struct rumor *rumor = r->taken[i];
         if (rumor->transmits + 1u >= ((is_crowd || rumor->is_of_mass_start) && rumor->is_greeting ? RUMORS_GREETINGS : limit)) {
