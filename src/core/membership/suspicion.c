@@ -9,9 +9,11 @@
 
 #include "core/base/logarithm.h"
 #include "core/base/memory.h"
+#include "core/spread/rumors.h"
 
 #define SUSPICION_EXACT 1e-9 /* log10(1000) is 3, whatever rounding makes of it */
 #define SUSPICION_BUCKETS_LEAST 8
+#define SUSPICION_CHECK_WAITS 4 /* times watch_answer_ms */
 #define SUSPICION_RECHECKS_FAST 3 /* at the pace of the probe timeout; then the pauses double */
 
 void suspicions_deinit(struct suspicions *s, const struct hearsay_allocator *memory)
@@ -138,7 +140,12 @@ bool suspicion_confirm(struct suspicion *n, struct turn *turn, struct hearsay_by
 
 void suspicion_hasten(struct suspicion *n, struct turn *turn)
 {
+    bool is_news = n->started_at == turn->now && n->pinged_at == 0;
     hasten(n, turn, turn->now);
+    /* A refused connection may spare the final probe and its controls. In a small cluster that probe also brings the denial soonest. */
+    if (is_news && turn->options->watch_connections > 0 && turn->population > RUMORS_SMALL_CLUSTER) {
+        timers_set(turn->timers, &n->timer, turn->now + SUSPICION_CHECK_WAITS * turn_ms(turn->options->watch_answer_ms));
+    }
 }
 
 void suspicion_settle(struct suspicion *n, struct turn *turn)
