@@ -32,7 +32,8 @@ def loading(tab: Tab, n1: Agent) -> None:
     for view in ("map", "timeline", "store", "services", "spread", "members"):
         tab.click(f"#tab-{view}")
         tab.shows(f"#{view}-section", "Loading …")
-        assert not re.search(r"\d|\b[Nn]ot?\b|healthy|--store", tab.text("body")), tab.text("body")
+        text = re.sub(r"no answer|The agent does not answer", "", tab.text("body"))  # that is true once the page's patience has ended
+        assert not re.search(r"\d|\b[Nn]ot?\b|healthy|--store", text), text
     tab.call("Fetch.disable")
     tab.shows("#detail", "n2", "alive")
     tab.click("#detail-close")
