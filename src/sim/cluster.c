@@ -270,6 +270,7 @@ static hearsay_err start_node(struct seat *seat, bool keeps_disk)
     if (seat->cluster->options.configure != NULL) {
         seat->cluster->options.configure(seat->cluster->options.context, seat, keeps_disk, &options);
     }
+    seat->plays_serf = !options.extensions;
     return host_start(seat->host, &options);
 }
 

@@ -21,6 +21,7 @@ struct seat {
     bool has_left;           /* this life said goodbye */
     bool is_unsought;        /* the last one did, and this one remembers nobody: nor does anybody look for it */
     bool is_moved;             /* has had more than one address */
+    bool plays_serf;         /* this life has no extensions */
     bool is_harmed;          /* some fault was aimed at this host */
     uint64_t sought_at;      /* when somebody last began to join through it */
     uint64_t up_at;          /* when this life began */

@@ -156,7 +156,7 @@ static void check_life(struct checkers *checkers, const struct seat *observer, c
     if ((status != HEARSAY_ALIVE && status != HEARSAY_SUSPECT) || sight->left_life != life || life == 0) {
         return;
     }
-    if (member->incarnation <= sight->left_incarnation) {
+    if (member->incarnation <= sight->left_incarnation && !(observer->plays_serf && may_be_forgotten(checkers, observer, sight))) {
         checkers_blame(checkers, "who left does not come back by itself: %s shows %s as %s again", observer->host->name,
                        subject->host->name, hearsay_status_text(status));
     }
