@@ -101,12 +101,18 @@ bool cluster_check_is_lone_stranger(const struct streams *s, const struct push_p
 
 void cluster_check_trust(struct streams *s, struct turn *turn, struct conversation *c)
 {
-    c->trusted_until = turn->host_now + (turn->host_now - c->began_at) + TRUST_SLACK_US;
+    uint64_t took_us = turn->host_now - c->began_at;
+    c->trusted_until = c->began_at + 2 * (took_us < c->patience_us ? took_us : c->patience_us) + TRUST_SLACK_US;
+    c->patience_us = took_us;
     conversation_again(s, turn, c, 0, true);
 }
 
 void cluster_check_look_or_join(struct streams *s, struct turn *turn, struct conversation *c)
 {
+    if (c->trusted_until == 0) {
+        c->patience_us = turn->host_now - c->began_at;
+    }
+    c->began_at = turn->host_now;
     c->is_looking = (c->target != NULL || belonging_is_on_trial(&s->belonging)) && turn->host_now >= c->trusted_until;
     answers_open_exchange(s, turn, c, c->is_looking ? ANSWERS_LOOK : ANSWERS_JOIN);
 }

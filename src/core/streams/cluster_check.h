@@ -21,8 +21,8 @@ const struct identity *cluster_check_former(const struct members *m, const struc
 bool cluster_check_is_heir(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former);
 /* Is this the list of a lone node under another name, while we have a cluster? It may be about to join a cluster of its own. */
 bool cluster_check_is_lone_stranger(const struct streams *s, const struct push_pull *theirs, struct hearsay_bytes former);
-/* A look has found our cluster, so a join follows on a new stream. The address may change hands while that stream waits to connect. So the
- * look only counts for about as long as it took. */
+/* A look has found our cluster, so a join follows on a new stream. The address may change hands while the answer is delayed, or while that
+ * stream waits to connect. So the look counts for two round trips from its request. A slow link looks twice, and gets twice that time. */
 void cluster_check_trust(struct streams *s, struct turn *turn, struct conversation *c);
 /* Opens the exchange of a stream that has connected: a join while the last look counts, and otherwise a look. */
 void cluster_check_look_or_join(struct streams *s, struct turn *turn, struct conversation *c);

@@ -51,6 +51,7 @@ struct conversation {
     bool only_asks;                   /* EXCHANGE: for a list, without telling ours */
     bool is_looking;                  /* JOIN, MEET: this stream only asks who is there */
     uint64_t began_at, trusted_until; /* host time; see cluster_check_trust */
+    uint64_t patience_us;             /* how long the last look took, or else the first connection */
     uint32_t attempts;
     size_t place;                         /* JOIN: in the list of addresses */
     uint32_t sequence;                    /* PING */
