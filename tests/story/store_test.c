@@ -1495,6 +1495,36 @@ STORY(clocks_that_leap_by_a_year_let_no_delete_be_forgotten)
     disk_deinit(&snapshot);
 }
 
+STORY(a_restored_disk_keeps_its_keys_beside_new_disks_that_were_born_under_an_old_clock)
+{
+    struct disk empty = {0}, snapshot = {0};
+    start_with(c, 2, with_short_grace);
+    write_until_shown(c, n1, "saved", 5, false);
+    advance(c, seconds(30));
+    put_until_shown(c, n1, "last", "v");
+    advance(c, seconds(10));
+    disk_copy(&snapshot, &host_of(c, n1)->disk);
+    crash(c, n1 | n2);
+    for (unsigned i = 1; i <= 2; i++) {
+        disk_copy(&host_of(c, n(i))->disk, &empty);
+        put_clock_ahead(c, n(i), -DAY_MS);
+        restart(c, n(i));
+    }
+    join(c, n1, n2);
+    advance(c, seconds(20));
+    put_until_shown(c, n2, "new", "v");
+    advance(c, seconds(20));
+    for (unsigned i = 1; i <= 2; i++) {
+        boot_with_clock(c, n(i), 0);
+        join(c, n(i), n(3 - i));
+    }
+    advance(c, seconds(300));
+    restart_with(c, n1, &snapshot, n2);
+    expect_equal_within(c, seconds(60), 1, 2);
+    expect(c, store_of(c, n2).entries == 7, "all seven keys are there, not %" PRIu64, store_of(c, n2).entries);
+    disk_deinit(&snapshot);
+}
+
 STORY(a_node_stops_following_wrong_clocks_when_their_members_are_gone)
 {
     start_with(c, 3, with_store);

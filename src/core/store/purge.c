@@ -184,7 +184,8 @@ bool purge_may_take(struct replica *s, struct turn *turn, uint64_t peer, uint64_
     bool is_behind = entry->is_tombstone ? line < s->tombstones.purge_hlc : purge_was_away(s, peer);
     bool is_gone = is_behind && moment <= both_had(s, peer);
     if (is_gone && !entry->is_tombstone) {
-        is_gone = !knows_better(s, peer, moment) && !is_ahead(s, turn, peer) && is_remembered(s, turn);
+        bool would_have_note = moment > notes_floor(s, turn) && moment > s->store.purged_keys.forgotten_hlc;
+        is_gone = !would_have_note && !knows_better(s, peer, moment) && !is_ahead(s, turn, peer) && is_remembered(s, turn);
     }
     turn->counters->drop_entry_purged += is_gone;
     return !is_gone;
