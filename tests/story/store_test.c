@@ -1525,6 +1525,29 @@ STORY(a_restored_disk_keeps_its_keys_beside_new_disks_that_were_born_under_an_ol
     disk_deinit(&snapshot);
 }
 
+static void with_brief_notes(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_short_grace(c, o, number);
+    o->forget_after_ms = 60000;
+}
+
+STORY(a_write_beats_a_delete_that_the_disk_has_just_forgotten)
+{
+    struct hearsay_entry entry;
+    start_with(c, 2, with_brief_notes);
+    write_until_shown(c, n1, "token", 1, false);
+    uint64_t written_hlc = hearsay_get(at(c, n1), text("token0"), &entry) ? entry.version.hlc : UINT64_MAX;
+    write_until_shown(c, n1, "token", 1, true);
+    for (span until = time_of(c) + seconds(400); disk_find(&host_of(c, n1)->disk, text("token0")) != NULL && time_of(c) < until;) {
+        put(c, n1, "busy", "v");
+        advance(c, ms(200));
+    }
+    expect(c, disk_find(&host_of(c, n1)->disk, text("token0")) == NULL, "the disk has dropped the note");
+    boot_with_clock(c, n1, -DAY_MS);
+    put_until_shown(c, n1, "token0", "again");
+    expect(c, hearsay_get(at(c, n1), text("token0"), &entry) && entry.version.hlc > written_hlc, "the write is dated after the delete");
+}
+
 STORY(a_node_stops_following_wrong_clocks_when_their_members_are_gone)
 {
     start_with(c, 3, with_store);

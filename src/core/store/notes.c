@@ -4,12 +4,6 @@
  */
 #include "core/store/notes.h"
 
-uint64_t notes_floor(const struct replica *s, const struct turn *turn)
-{
-    uint64_t line = s->tombstones.purge_hlc, kept = hlc_of_ms(turn->options->forget_after_ms);
-    return line > kept ? line - kept : 0;
-}
-
 static const struct entry *entry_of_note(const struct replica *s, const struct purged_key *note)
 {
     struct index_item item;

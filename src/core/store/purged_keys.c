@@ -86,6 +86,7 @@ static uint64_t middle(const struct purged_keys_bucket *y)
 
 void purged_keys_add(struct purged_keys *g, uint64_t place, uint64_t hlc)
 {
+    g->newest_hlc = hlc > g->newest_hlc ? hlc : g->newest_hlc;
     struct purged_keys_bucket *y = yard_of(g, place);
     if (y->count >= g->most) {
         move(g, y, y->capacity, middle(y));

@@ -29,6 +29,7 @@ struct purged_keys {
     uint64_t count;
     uint64_t digest;        /* the sum over all notes */
     uint64_t forgotten_hlc; /* of the newest note that has expired or found no room */
+    uint64_t newest_hlc;    /* of all notes, ever */
     uint32_t most;          /* in one yard */
     uint32_t tidied;        /* yards, ever */
 };

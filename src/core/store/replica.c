@@ -6,6 +6,7 @@
 
 #include "core/base/logarithm.h"
 #include "core/turn/outbox.h"
+#include "core/store/notes.h"
 #include "core/store/owned.h"
 #include "core/store/wrong_clock.h"
 
@@ -636,6 +637,14 @@ hearsay_err replica_load_meeting(struct replica *s, struct turn *turn, const str
 
 /* ---- the disk -------------------------------------------------------------------------------------------------------------------- */
 
+/* The disk drops notes as soon as it learns the line, and memory does so later. No note that it drops is newer than this. */
+static uint64_t forgotten_on_disk(const struct replica *s, const struct turn *turn)
+{
+    const struct purged_keys *notes = &s->store.purged_keys;
+    uint64_t newest = s->tombstones.purging != 0 ? UINT64_MAX : notes->newest_hlc;
+    return later(notes->forgotten_hlc, earlier(notes_floor(s, turn), newest));
+}
+
 bool replica_next_batch(struct replica *s, struct turn *turn, struct hearsay_persist *persist)
 {
     bool is_due = turn->options->store_durable && sync_points_are_due(&s->sync_points, &s->tombstones, turn->host_now);
@@ -646,7 +655,7 @@ bool replica_next_batch(struct replica *s, struct turn *turn, struct hearsay_per
                                         .entries = s->batches.views,
                                         .count = s->batches.out,
                                         .hlc_mark = hlc_now(&s->hlc, turn->host_now)};
-    sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, turn, s->store.purged_keys.forgotten_hlc, persist);
+    sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, turn, forgotten_on_disk(s, turn), persist);
     return true;
 }
 
