@@ -186,9 +186,11 @@ static void date_start(struct standing *s, const struct turn *turn)
 static void add_standing(struct standing *s, struct talk *t, bool is_question)
 {
     const struct store *store = &s->replica->store;
+    bool is_early = s->replica->dated_ahead.newest_hlc > hlc_now(&s->replica->hlc, t->turn->host_now);
     date_start(s, t->turn);
     store_message_put_standing(&t->w, &(struct store_message_standing){.is_question = is_question,
                                                                        .is_established = is_established(s, t->turn),
+                                                                       .has_early_entries = is_early,
                                                                        .completeness = (uint8_t)standing_judge(s, t->turn),
                                                                        .since_ms = s->since_ms,
                                                                        .keys = keys_held(s),
@@ -334,7 +336,8 @@ static void hear_standing(struct standing *s, struct turn *turn, uint32_t peer, 
         replica_note_equal(s->replica, turn->now); /* it has caught up, and noticed that before we did */
     }
     if (is_news) {
-        p->told_epoch = merkle_epoch_of(m->head.hlc);
+        uint32_t drift = turn->options->store_drift_max_ms / MERKLE_EPOCH_MS + 1;
+        p->told_epoch = merkle_epoch_of(m->head.hlc) + (m->standing.has_early_entries ? drift : 0);
         p->doubt_at = turn->now;
         p->was_equal = p->was_equal && m->standing.since_ms < p->told.since_ms;
     }

@@ -38,7 +38,7 @@ struct standing {
 /* What we know about one peer since it last came up. */
 struct standing_peer {
     struct store_message_standing told; /* since_ms 0: nothing yet, or an older version */
-    uint32_t told_epoch;                /* when it first told this since_ms */
+    uint32_t told_epoch;                /* a root from this epoch on has all that it held when it first told this since_ms */
     uint64_t sealed_keys;               /* of its last beacon */
     uint64_t doubt_at;                  /* when we began to doubt that we have its entries, or last received one by repair */
     uint64_t greeted_at;

@@ -99,6 +99,7 @@ struct store_message_beacon {
 /* replication/standing.h explains it. */
 struct store_message_standing {
     bool is_question, is_established;
+    bool has_early_entries; /* they are dated after the sender's clock, so no root of the next seconds may have them */
     uint8_t completeness; /* enum hearsay_completeness */
     uint64_t since_ms;
     uint64_t keys, digest; /* sealed or not */
