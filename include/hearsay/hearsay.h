@@ -144,7 +144,9 @@ struct hearsay_past_event {
 HEARSAY_API bool hearsay_next_past_event(const struct hearsay_node *node, size_t sender, uint64_t number, struct hearsay_past_event *event);
 /* For hosts that keep events over restarts, as the driver does; call both before the first input. The node goes on with the event `next` of
  * this sender, whose event before that is age_ms old. name NULL: this is a former life of the node; give those oldest first.
- * life 0: the node has been a member for at most age_ms. Give UINT32_MAX if you have kept the positions of HEARSAY_EVENTS_SKIPPED. */
+ * life 0: the node has been a member for at most age_ms. Give UINT32_MAX if you have kept the positions of HEARSAY_EVENTS_SKIPPED.
+ * Give life 0 first. If its `next` is UINT64_MAX, the node has met nobody in the age_ms since a run that left only the option event_clock.
+ * That run may have gone beyond the other positions. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, const char *name, uint64_t life,
                                                                   uint64_t next, uint32_t age_ms);
 /* An event of the life that was restored last. Members that lack it get it, and so does this node from its `next` on. */

@@ -164,20 +164,15 @@ static void ledger_trim_own(struct event_ledger *l, uint64_t own_ms)
     }
 }
 
-/* Our positions are out of date, so the node goes on from that program's clock, as after an upgrade. What waited would come too late. */
+/* The node goes on from that program's clock, as after an upgrade. Its positions only say what it has had at least. What waited would come
+ * too late. */
 static void ledger_on_foreign_run(struct event_ledger *l)
 {
-    for (struct ledger_entry *e = l->positions.first, *next; e != NULL; e = next) {
-        next = e->next;
-        if (e->record.reader == 0) {
-            ledger_remove(l, &l->positions, e);
-        }
-    }
     for (struct ledger_entry *e = l->waiting.first; e != NULL; e = e->next) {
         e->record.last_number = e->record.is_missed ? e->record.last_number : e->record.number;
         e->record.is_missed = true;
     }
-    l->joined_ms = 0;
+    l->joined_ms = l->started_ms = 0;
     l->has_runs = false; /* so the time of that run counts for the ages of our own events, which others have had meanwhile */
 }
 
@@ -185,11 +180,13 @@ static void ledger_change(struct event_ledger *l, const struct ledger_record *r)
 {
     if (r->kind == LEDGER_JOINED) {
         l->joined_ms = r->at_ms;
+        l->started_ms = r->number;
     } else if (r->kind == LEDGER_RELEASE) {
         ledger_release(l, r);
     } else if (r->kind == LEDGER_RUN) {
         l->has_runs = true;
         l->forgotten_ms = r->number;
+        l->boot_ms = r->last_number != 0 ? r->last_number : l->boot_ms;
     } else if (r->kind == LEDGER_FOREIGN && l->has_runs && r->ltime > l->clock) {
         ledger_on_foreign_run(l);
     }
@@ -294,6 +291,8 @@ void event_ledger_restore(const struct event_ledger *l,
     const struct ledger_entry *own[2] = {l->own[0].first, l->own[1].first};
     if (l->joined_ms != 0) {
         restore(context, NULL, &(struct ledger_record){0}, l->horizon_ms);
+    } else if (l->started_ms != 0) {
+        restore(context, NULL, &(struct ledger_record){.number = UINT64_MAX}, event_ledger_age_ms(l, l->started_ms));
     }
     for (const struct ledger_entry *e = l->positions.first; e != NULL; e = e->next) {
         const struct ledger_record *r = &e->record;
@@ -332,6 +331,25 @@ static void ledger_read_records(struct event_ledger *l, struct hearsay_bytes lef
     }
 }
 
+/* The time since the last record, as far as the wall clock and the monotonic clock both confirm it. A reboot starts the latter at 0. */
+static uint64_t ledger_downtime_ms(const struct event_ledger *l, uint64_t wall_ms)
+{
+    if (l->boot_ms == 0 || wall_ms < l->now_ms) {
+        return 0;
+    }
+    uint64_t former_uptime_ms = l->now_ms - l->boot_ms;
+    uint64_t ms = l->uptime_ms < former_uptime_ms ? l->uptime_ms : l->uptime_ms - former_uptime_ms;
+    ms = ms < wall_ms - l->now_ms ? ms : wall_ms - l->now_ms;
+    return ms < LEDGER_DAY_MS ? ms : LEDGER_DAY_MS;
+}
+
+/* Downtime fills at most half of the history, so that events which have reached nobody are still kept afterwards. */
+static uint64_t ledger_add_downtime(const struct event_ledger *l, uint64_t age_ms, uint64_t downtime_ms)
+{
+    uint64_t room_ms = age_ms < l->history_ms / 2 ? l->history_ms / 2 - age_ms : 0;
+    return age_ms + (downtime_ms < room_ms ? downtime_ms : room_ms);
+}
+
 bool event_ledger_read(struct event_ledger *l, struct hearsay_bytes content, uint64_t wall_ms)
 {
     struct ledger_list *lists[] = {&l->positions, &l->own[0], &l->own[1], &l->waiting};
@@ -345,10 +363,12 @@ bool event_ledger_read(struct event_ledger *l, struct hearsay_bytes content, uin
         return false;
     }
     struct event_ledger then = {.now_ms = l->has_runs ? l->now_ms : wall_ms};
+    uint64_t downtime_ms = l->has_runs ? ledger_downtime_ms(l, wall_ms) : 0;
     l->now_ms = wall_ms > 2 * (uint64_t)UINT32_MAX ? wall_ms : 2 * (uint64_t)UINT32_MAX;
+    l->boot_ms = l->now_ms - l->uptime_ms;
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         for (struct ledger_entry *e = lists[i]->first; e != NULL; e = e->next) {
-            e->record.at_ms = l->now_ms - event_ledger_age_ms(&then, e->record.at_ms);
+            e->record.at_ms = l->now_ms - ledger_add_downtime(l, event_ledger_age_ms(&then, e->record.at_ms), downtime_ms);
         }
     }
     l->horizon_ms = l->forgotten_ms == 0 ? UINT32_MAX : event_ledger_age_ms(&then, l->forgotten_ms);
@@ -357,6 +377,7 @@ bool event_ledger_read(struct event_ledger *l, struct hearsay_bytes content, uin
         uint32_t member_ms = event_ledger_age_ms(&then, l->joined_ms);
         l->horizon_ms = member_ms < LEDGER_DAY_MS ? member_ms : LEDGER_DAY_MS;
     }
+    l->started_ms = l->now_ms - (l->started_ms == 0 ? 0 : event_ledger_age_ms(&then, l->started_ms) + downtime_ms);
     l->joined_ms = l->joined_ms > l->now_ms ? l->now_ms : l->joined_ms;
     return true;
 }
@@ -382,8 +403,10 @@ void event_ledger_write(struct event_ledger *l, uint64_t own_ms, struct text *ou
     ledger_forget_senders(l);
     ledger_trim_own(l, own_ms);
     text_puts(out, LEDGER_HEAD);
-    ledger_encode(&(struct ledger_record){.kind = LEDGER_JOINED, .at_ms = l->joined_ms}, out);
-    ledger_encode(&(struct ledger_record){.kind = LEDGER_RUN, .at_ms = l->now_ms, .number = l->forgotten_ms, .ltime = l->clock}, out);
+    ledger_encode(&(struct ledger_record){.kind = LEDGER_JOINED, .at_ms = l->joined_ms, .number = l->started_ms}, out);
+    struct ledger_record run = {
+        .kind = LEDGER_RUN, .at_ms = l->now_ms, .number = l->forgotten_ms, .last_number = l->boot_ms, .ltime = l->clock};
+    ledger_encode(&run, out);
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         for (const struct ledger_entry *e = lists[i]->first; e != NULL; e = e->next) {
             ledger_encode(&e->record, out);

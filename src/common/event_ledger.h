@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The content of the event journal, its format, and what a node notes in it and restores from it. This file does no I/O, so the simulator
- * runs it too. Positions decide which events a node has had. Ages only count the time for which it ran, so no wall clock can make a
- * record expire.
+ * runs it too. Positions decide which events a node has had. Ages only count time that a monotonic clock confirms, so no wall clock
+ * can make a record expire.
  *
  * The format is the line "hearsay events 1", then records. Numbers are big-endian, and texts end with a NUL:
  *     size 4 | checksum 8 | kind 1 | flags 1 | reader 8 | time 8 | life 8 | number 8 | last number 8 | ltime 8 | from | name | payload
@@ -19,11 +19,12 @@
 #define LEDGER_MEMBER 3  /* the reader in a position that stands for a member of which handlers know: from, and its line as payload */
 
 enum ledger_kind {
-    LEDGER_JOINED = 1,   /* the node has been a member since at_ms */
+    LEDGER_JOINED = 1,   /* the node has been a member since at_ms. If that is 0, it has tried since the time in `number` */
     LEDGER_POSITION = 2, /* the node has passed this life's events below `number`. Reader LEDGER_CLUSTER marks our own lives */
     LEDGER_KEEP = 3,     /* the event waits for its reader. Unless it is missed, last_number - number were coalesced into it */
     LEDGER_RELEASE = 4,  /* the reader is done with this life and number */
-    LEDGER_RUN = 5,      /* the node ran until at_ms, and had events up to ltime. It has forgotten senders up to the time in `number` */
+    LEDGER_RUN = 5,      /* the node ran until at_ms, and had events up to ltime. It has forgotten senders up to the time in `number`.
+                          * Its monotonic clock began at last_number, unless that is 0 */
     LEDGER_RENAME = 6,   /* the events of this reader wait for the reader in `life` */
     LEDGER_FOREIGN = 7   /* a program that may keep no journal has had the events up to ltime */
 };
@@ -48,12 +49,16 @@ struct ledger_list {
     size_t bytes, count;
 };
 
-/* Set `self` and own_bytes, then read. Afterwards add the time that passes to now_ms. */
+/* Set the first four fields, then read. Afterwards add the time that passes to now_ms. */
 struct event_ledger {
     const char *self;
     uint64_t own_bytes; /* of our own events, and as much of our large ones */
+    uint64_t history_ms;
+    uint64_t uptime_ms; /* the monotonic clock at the start */
     uint64_t now_ms;
+    uint64_t boot_ms;      /* when that clock began; 0 = unknown */
     uint64_t joined_ms;    /* 0 = not yet */
+    uint64_t started_ms;   /* of the first run with this journal since a foreign one */
     uint64_t forgotten_ms; /* 0 = no sender was forgotten */
     uint32_t horizon_ms;   /* when the file was read: unknown senders that were younger than this concerned the node */
     uint64_t clock;        /* the highest Lamport time of the events that were noted */

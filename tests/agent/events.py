@@ -316,6 +316,29 @@ def a_stored_lock_and_snapshot_tell_what_has_run(stage: Stage) -> None:
     assert got.read_text().split() == ["large"]
 
 
+def a_rollback_repeats_no_event_of_a_sender_that_was_down(stage: Stage) -> None:
+    """n2 keeps its positions, and n3 has only its clock. Both start long enough after the events to tell them by their age."""
+    a, b, c = member(stage, 1), member(stage, 2), member(stage, 3)
+    meet(a, b, c)
+    send(a, ["old-1", "old-2"])
+    within("all have them", lambda: all(len(names(x, "old")) == 2 for x in (a, b, c)))
+    for x in a, b, c:
+        x.stop(signal.SIGTERM)
+    stopped = time.monotonic()
+    for x in b, c:  # as a program without a journal leaves it
+        snapshot = stage.work / x.name / "snapshot"
+        snapshot.write_text(snapshot.read_text().replace("# journaled\n", "") + "event-clock: 50\n")
+    (stage.work / "n3/events.journal").unlink()
+    within("the events are 2 s old", lambda: time.monotonic() > stopped + 2)
+    for x in b, c, a:
+        x.start()
+    within("all know each other", lambda: all(x.run("members").count("alive") == 3 for x in (a, b, c)))
+    send(a, ["new"])
+    within("all have the new event", lambda: all(names(x, "new") for x in (b, c)))
+    for x in b, c:
+        assert [line[4] for line in handled(x) if line[1] == "n1"] == ["hello", "n1-0", "old-1", "old-2", "new"], handled(x)
+
+
 TESTS = [
     the_promise_holds_under_kills_cuts_and_bursts,
     a_senders_order_holds_over_its_crashes,
@@ -325,6 +348,7 @@ TESTS = [
     a_stored_journal_opens_and_a_foreign_file_is_named,
     a_stored_journal_with_runs_and_members_opens,
     a_stored_lock_and_snapshot_tell_what_has_run,
+    a_rollback_repeats_no_event_of_a_sender_that_was_down,
     a_stream_resumes_after_a_restart,
     a_reload_keeps_the_events_that_wait,
     a_handler_hears_of_a_member_that_went_during_a_restart,

@@ -520,14 +520,15 @@ void history_put_position(const struct history *h, const struct turn *turn, cons
         w, &(struct repair_position){(uint8_t)h->kind, s->life, s->end, history_age_ms(turn, s->last_at), bytes_of(s->name, s->name_size)});
 }
 
-bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own)
+bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own, bool is_exact)
 {
     struct history_sender *s = find_or_add(h, turn, position->life, position->sender);
     if (s != NULL) {
         raise_end(h, turn, s, position->end, host_time(turn, position->age_ms));
         s->next = position->end > s->next ? position->end : s->next;
         s->gone_at = s->last_at;
-        s->is_anchored = s->is_age_restored = true;
+        s->is_anchored = is_exact;
+        s->is_age_restored = true;
     }
     if (s != NULL && is_own) {
         h->restored[1] = h->restored[0];

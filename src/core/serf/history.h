@@ -42,7 +42,7 @@ struct history_sender {
     uint32_t first, count, capacity;
     uint64_t former_life, former_end; /* our number 1 waits for that life's numbers below former_end */
     bool is_anchored;                 /* we have had one of its messages, so all later ones concern us */
-    bool is_age_restored;             /* last_at leaves out our downtime */
+    bool is_age_restored;             /* last_at may leave out our downtime */
     /* The search for the number `next`, while next < end. It starts anew with each progress. */
     struct history_search {
         uint64_t ask_at, since; /* ask_at 0 = nothing is missing */
@@ -113,8 +113,9 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
 /* Another member says how far a sender has got. starts_here: we begin at that position, unless we have had messages of the sender. */
 void history_hear_position(struct history *h, struct turn *turn, const struct repair_position *position, uint32_t teller, bool starts_here);
 void history_put_position(const struct history *h, const struct turn *turn, const struct history_sender *s, struct writer *w);
-/* The position that a former run had reached. Our own lives come oldest first. False without memory. */
-bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own);
+/* The position that a former run had reached. Our own lives come oldest first. Unless is_exact, a run without a journal
+ * may have gone further. False without memory. */
+bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own, bool is_exact);
 
 struct history_sender *history_find(const struct history *h, uint64_t life);
 /* NULL if no kept message has this id. */

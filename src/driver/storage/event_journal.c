@@ -389,7 +389,10 @@ struct event_journal *event_journal_open(struct door *door, const char *folder, 
     *j = (struct event_journal){.door = door,
                                 .worker.door = door,
                                 .needed_from_ms = INT64_MIN,
-                                .ledger = {.self = j->self, .own_bytes = (uint64_t)node->event_history_mib << 20},
+                                .ledger = {.self = j->self,
+                                           .own_bytes = (uint64_t)node->event_history_mib << 20,
+                                           .history_ms = node->event_history_s * UINT64_C(1000),
+                                           .uptime_ms = door_now() / 1000},
                                 .write = {.task = {.run = event_journal_run, .finish = event_journal_on_run}, .journal = j, .fd = -1}};
     snprintf(j->self, sizeof j->self, "%s", node->name == NULL ? "" : node->name);
     text_printf(&j->write.path, "%s/events.journal", folder);
@@ -405,7 +408,7 @@ struct event_journal *event_journal_open(struct door *door, const char *folder, 
         return NULL;
     }
     j->read_ms = j->ledger.now_ms;
-    j->read_at = door_now();
+    j->read_at = j->ledger.uptime_ms * 1000;
     node->event_clock = node->event_clock != 0 && j->ledger.clock > node->event_clock ? j->ledger.clock : node->event_clock;
     return j;
 }

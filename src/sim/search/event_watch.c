@@ -294,12 +294,15 @@ void event_watch_configure(struct event_watch *w, const struct seat *seat, bool 
     o = observer_of(w, seat);
     o->ledger = o->ledger != NULL ? o->ledger : must(calloc(1, sizeof *o->ledger));
     event_ledger_deinit(o->ledger);
-    *o->ledger = (struct event_ledger){.self = seat->host->name, .own_bytes = (uint64_t)options->event_history_mib << 20};
+    *o->ledger = (struct event_ledger){.self = seat->host->name,
+                                       .own_bytes = (uint64_t)options->event_history_mib << 20,
+                                       .history_ms = options->event_history_s * UINT64_C(1000),
+                                       .uptime_ms = host_now(seat->host) / 1000};
     CHECK(event_ledger_read(o->ledger, text_bytes(&o->journal), HOST_UNIX_MS - YEAR_MS + rng_below(&w->rng, 2 * YEAR_MS)));
     o->read_ms = o->ledger->now_ms;
     o->read_at = host_now(seat->host);
     text_clear(&o->journal);
-    event_ledger_write(o->ledger, options->event_history_s * UINT64_C(1000), &o->journal);
+    event_ledger_write(o->ledger, o->ledger->history_ms, &o->journal);
     options->extensions &= has_numbers(w, seat);
 }
 
