@@ -5,12 +5,14 @@
  */
 #include "agent/services/check_http.h"
 
+#include "agent/base/linked.h"
 #include "agent/base/slice.h"
 #include "core/base/bytes.h"
 
 #define CURL_DISABLE_TYPECHECK
 #include <curl/curl.h>
 #include <dlfcn.h>
+#include <errno.h>
 #include <strings.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -33,7 +35,8 @@ static struct {
 #define DECLARE(name) __typeof__(curl_##name) *name; /* NOLINT(bugprone-macro-parentheses) */
     FUNCTIONS(DECLARE)
     CURLM *multi;
-    bool is_resting; /* a timer will go on */
+    uv_idle_t *turn;            /* NULL = libcurl has nothing to do */
+    struct check_socket *ready; /* in the order in which they are served */
 } curl;
 
 struct check_http {
@@ -54,8 +57,22 @@ struct check_http {
 /* A socket for which libcurl waits. */
 struct check_socket {
     uv_poll_t poll; /* first */
-    int fd;
+    struct check_socket *previous, *next;
+    int fd, flags; /* 0 unless it is ready */
 };
+
+static _Thread_local struct slice *reading; /* NULL outside libcurl */
+
+/* It takes the place of the C library's function. libcurl reads frames of HTTP/2 for as long as they come, and calls nobody meanwhile. */
+__attribute__((visibility("default"))) ssize_t check_http_recv(int fd, void *buffer, size_t size, int flags) __asm__("recv");
+ssize_t check_http_recv(int fd, void *buffer, size_t size, int flags)
+{
+    if (slice_is_over(reading)) {
+        errno = EAGAIN;
+        return -1;
+    }
+    return recvfrom(fd, buffer, size, flags, NULL, NULL);
+}
 
 static struct check_http *request_of(CURL *easy)
 {
@@ -161,43 +178,56 @@ static void free_handle(uv_handle_t *handle)
     free(handle);
 }
 
-static void on_rested(uv_timer_t *timer);
+static int take_flags(struct check_socket *watched)
+{
+    int flags = watched->flags;
+    if (flags != 0) {
+        LINKED_REMOVE(curl.ready, watched);
+    }
+    watched->flags = 0;
+    return flags;
+}
 
-/* A service that never stops sending gives libcurl work for ever. */
-static void go_on(uv_loop_t *loop)
+/* Services that never stop sending give libcurl work for ever, so all share one slice. */
+static void on_turn(uv_idle_t *turn)
 {
     struct slice slice = {0};
     int count;
     long ms = -1;
-    while (curl.multi_timeout(curl.multi, &ms) == CURLM_OK && ms == 0 && !slice_is_over(&slice)) {
-        curl.multi_socket_action(curl.multi, CURL_SOCKET_TIMEOUT, 0, &count);
+    for (reading = &slice; !slice_is_over(&slice);) {
+        struct check_socket *watched = curl.ready;
+        if (curl.multi == NULL || (watched == NULL && (curl.multi_timeout(curl.multi, &ms) != CURLM_OK || ms != 0))) {
+            uv_close((uv_handle_t *)turn, free_handle);
+            curl.turn = NULL;
+            break;
+        }
+        curl.multi_socket_action(curl.multi, watched == NULL ? CURL_SOCKET_TIMEOUT : watched->fd, watched == NULL ? 0 : take_flags(watched),
+                                 &count);
+        for (CURLMsg *done; (done = curl.multi_info_read(curl.multi, &count)) != NULL;) {
+            conclude(request_of(done->easy_handle), done->data.result);
+        }
     }
-    if (ms == 0 && !curl.is_resting) {
-        uv_timer_t *timer = must(malloc(sizeof *timer));
-        uv_timer_init(loop, timer);
-        uv_timer_start(timer, on_rested, 1, 0);
-        curl.is_resting = true;
-    }
-    for (CURLMsg *done; (done = curl.multi_info_read(curl.multi, &count)) != NULL;) {
-        conclude(request_of(done->easy_handle), done->data.result);
-    }
+    reading = NULL;
 }
 
-static void on_rested(uv_timer_t *timer)
+static void go_on(uv_loop_t *loop)
 {
-    curl.is_resting = false;
-    uv_close((uv_handle_t *)timer, free_handle);
-    if (curl.multi != NULL) {
-        go_on(timer->loop);
+    if (curl.turn == NULL) {
+        curl.turn = must(malloc(sizeof *curl.turn));
+        uv_idle_init(loop, curl.turn);
+        uv_idle_start(curl.turn, on_turn);
     }
 }
 
 /* After an error of the socket libuv polls no longer, and libcurl finds the error when it reads. */
 static void on_ready(uv_poll_t *poll, int status, int events)
 {
-    int count,
-        flags = (status < 0 || events & UV_READABLE ? CURL_CSELECT_IN : 0) | (status < 0 || events & UV_WRITABLE ? CURL_CSELECT_OUT : 0);
-    curl.multi_socket_action(curl.multi, ((struct check_socket *)poll)->fd, flags, &count);
+    struct check_socket *watched = (struct check_socket *)poll;
+    if (watched->flags == 0) {
+        LINKED_APPEND(curl.ready, watched);
+    }
+    watched->flags |= status < 0 || events & UV_WRITABLE ? CURL_CSELECT_OUT : 0;
+    watched->flags |= status < 0 || events != UV_WRITABLE ? CURL_CSELECT_IN : 0;
     go_on(poll->loop);
 }
 
@@ -208,10 +238,11 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *s
     struct check_socket *watched = socket_user;
     (void)user;
     if (http == NULL && watched != NULL) {
+        (void)take_flags(watched);
         uv_close((uv_handle_t *)&watched->poll, free_handle);
         watched = NULL;
     } else if (http != NULL && watched == NULL) {
-        watched = must(malloc(sizeof *watched));
+        watched = must(calloc(1, sizeof *watched));
         watched->fd = fd;
         if (uv_poll_init(http->loop, &watched->poll, fd) != 0) {
             free(watched);
