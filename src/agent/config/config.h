@@ -45,6 +45,7 @@ struct config {
     struct taglist tags;
     struct words unread;           /* warnings about files and folders that were skipped */
     struct words secret_files;     /* from which secrets were read */
+    bool is_resolved; /* setup_resolve has read all secrets */
     struct words readable_secrets; /* files with a secret that every user can read */
     int64_t key_written_at;        /* when the file of encrypt_key was changed, in Unix seconds; 0 = it has none */
     const char *overriding;        /* a file of the package that replaces a configured secret; NULL = none */

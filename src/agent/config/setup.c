@@ -123,13 +123,16 @@ bool setup_resolve(struct config *config, char *error, size_t size)
     take_environment(config);
     secret_note_readable(&config->readable_secrets, config->http_tls_key);
     secret_note_readable(&config->readable_secrets, config->keyring_file);
-    return resolve(config, &config->store_secret, SECRET_TEXT, "--store-secret", error, size)
-           && resolve(config, &config->http_read_token, SECRET_TOKEN, "--http-read-token", error, size)
-           && is_given(config->http_read_token, "HTTP", "--http-read-token", error, size)
-           && resolve(config, &config->http_token, SECRET_TOKEN, "--http-token", error, size)
-           && resolve(config, &config->encrypt_key, SECRET_KEY, "--encrypt", error, size)
-           && resolve(config, &config->rpc_auth, SECRET_TOKEN, "--rpc-auth", error, size)
-           && is_given(config->rpc_auth, "RPC", "--rpc-auth", error, size) && is_given(config->http_token, "HTTP", "--http-token", error, size);
+    config->is_resolved =
+        resolve(config, &config->store_secret, SECRET_TEXT, "--store-secret", error, size)
+        && resolve(config, &config->http_read_token, SECRET_TOKEN, "--http-read-token", error, size)
+        && is_given(config->http_read_token, "HTTP", "--http-read-token", error, size)
+        && resolve(config, &config->http_token, SECRET_TOKEN, "--http-token", error, size)
+        && resolve(config, &config->encrypt_key, SECRET_KEY, "--encrypt", error, size)
+        && resolve(config, &config->rpc_auth, SECRET_TOKEN, "--rpc-auth", error, size)
+        && is_given(config->rpc_auth, "RPC", "--rpc-auth", error, size)
+        && is_given(config->http_token, "HTTP", "--http-token", error, size);
+    return config->is_resolved;
 }
 
 /* Only a warning: version 0.1.0 started with any names. */

@@ -78,7 +78,8 @@ static void take_secrets(struct agent *agent, struct config *fresh)
     struct config *now = agent->config;
     struct words files = now->secret_files;
     bool lacks_http = fresh->http_token == NULL && fresh->http_read_token == NULL;
-    if (now->http_token != NULL || now->http_read_token != NULL) {
+    bool lets_readers_write = !lacks_http && is_same_text(fresh->http_token, fresh->http_read_token);
+    if ((now->http_token != NULL || now->http_read_token != NULL) && !lets_readers_write) {
         (void)take_token(&now->http_token, fresh->http_token, lacks_http, "http_token");
         (void)take_token(&now->http_read_token, fresh->http_read_token, lacks_http, "http_read_token");
     }
@@ -204,7 +205,7 @@ static void use_files(struct reload *r)
         r->has_runtime_tags = agent->config->tags_file == NULL;
     }
     apply(agent, &r->fresh, &r->tags, r->has_runtime_tags);
-    if (r->can_start) {
+    if (r->fresh.is_resolved) { /* also if the next start would fail, since a leaked token must end */
         take_secrets(agent, &r->fresh);
     }
     agent->reloaded = &r->fresh;
