@@ -11,24 +11,22 @@
 #include "core/base/bytes.h"
 #include "driver/net/lookup.h"
 
-#define BUCKETS 1024
+#include <search.h>
+
 #define RESOLVE_MS 10000
 #define REASON_GAP_MS 2000 /* doubles, because an output may contain the time */
 #define REASON_GAP_MOST_MS 60000
 #define DETAIL_NAME_BYTES 63
 
-static uint64_t bucket_of(const char *id)
+static int compare_ids(const void *a, const void *b)
 {
-    return bytes_hash(bytes_of_string(id), 0) % BUCKETS;
+    return strcmp(((const struct own *)a)->d.id, ((const struct own *)b)->d.id);
 }
 
 struct own *registry_find(const struct registry *r, const char *id)
 {
-    struct own *own = r->by_id == NULL ? NULL : r->by_id[bucket_of(id)];
-    while (own != NULL && strcmp(own->d.id, id) != 0) {
-        own = own->next_alike;
-    }
-    return own;
+    struct own **found = tfind(&(struct own){.d.id = (char *)id}, &r->by_id, compare_ids);
+    return found == NULL ? NULL : *found;
 }
 
 /* ---- publishing ---- */
@@ -311,25 +309,9 @@ static struct check *begin_check(struct own *own, size_t at, struct own *old)
     return check;
 }
 
-static void link_own(struct registry *r, struct own *own)
-{
-    if (r->by_id == NULL) {
-        r->by_id = must(calloc(BUCKETS, sizeof(struct own *)));
-    }
-    struct own **bucket = &r->by_id[bucket_of(own->d.id)];
-    own->next_alike = *bucket;
-    *bucket = own;
-    LINKED_PREPEND(r->first, own);
-    r->count++;
-}
-
 static void remove_own(struct registry *r, struct own *own)
 {
-    struct own **alike = &r->by_id[bucket_of(own->d.id)];
-    while (*alike != own) {
-        alike = &(*alike)->next_alike;
-    }
-    *alike = own->next_alike;
+    (void)tdelete(own, &r->by_id, compare_ids);
     LINKED_REMOVE(r->first, own);
     r->count--;
     bool was_over = r->checks.is_over;
@@ -361,7 +343,9 @@ void registry_take(struct registry *r, struct own *own)
     if (own->d.ignored != NULL) {
         log_put(LOG_WARN, "agent: service '%s': these keys of Consul's have no effect here: %s", own->d.id, own->d.ignored);
     }
-    link_own(r, own);
+    must(tsearch(own, &r->by_id, compare_ids));
+    LINKED_PREPEND(r->first, own);
+    r->count++;
     registry_resolve(own);
     own->is_dirty = true;
 }

@@ -17,7 +17,6 @@
 
 struct own {
     struct own *previous, *next; /* of all */
-    struct own *next_alike;      /* of those whose ids have the same hash */
     struct registry *registry;
     char *json; /* as it was defined */
     struct definition d;

@@ -8,6 +8,8 @@
 #include "agent/log/log.h"
 #include "common/rpc/json.h"
 
+#include <search.h>
+
 #define REASON_BYTES_MAX 255
 #define TOO_MANY "there are more than 4096 services"
 #define NO_STORE                                                                                                                           \
@@ -147,11 +149,10 @@ void registry_close(struct registry *r)
 {
     r->checks.is_over = true; /* or each check that is stopped makes room for the next */
     journal_close(&r->journal, r->is_restored);
-    free_all(r->first);
+    tdestroy(r->by_id, (void (*)(void *))registry_free);
     r->first = NULL;
     leftovers_close(&r->leftovers);
     instances_close(&r->instances);
-    free(r->by_id);
     r->by_id = NULL;
     (void)registry_set_reason(r, "", NULL);
 }

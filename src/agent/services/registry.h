@@ -20,7 +20,8 @@ struct own;
 struct registry {
     struct agent *agent;
     struct checks checks;
-    struct own *first, **by_id;
+    struct own *first;
+    void *by_id; /* a tree of tsearch */
     uint32_t count;
     char *maintenance;      /* why the node is in maintenance, or NULL */
     uint64_t maintenance_changes;
