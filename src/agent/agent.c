@@ -4,6 +4,8 @@
  */
 #include "agent/agent.h"
 
+#include "agent/base/slice.h"
+
 #include <malloc.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -107,11 +109,12 @@ static void arm_timer(struct agent *agent, uint64_t least_ms)
     }
 }
 
-/* Runs a limited number, so that a task which defers itself again cannot keep the loop from its sockets. */
+/* Runs for one slice, so that a task which defers itself again cannot keep the loop from its sockets. */
 static void run_tasks(uv_timer_t *timer)
 {
     struct agent *agent = timer->data;
-    for (int left = 16; left > 0 && has_timer(agent) && agent->tasks != NULL && agent->tasks->due_ms <= uv_now(agent->loop); left--) {
+    struct slice slice = {0};
+    while (has_timer(agent) && agent->tasks != NULL && agent->tasks->due_ms <= uv_now(agent->loop) && !slice_is_over(&slice)) {
         struct task task = *agent->tasks;
         free(agent->tasks);
         agent->tasks = task.next;

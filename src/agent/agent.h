@@ -33,7 +33,7 @@ struct agent_store {
     const char *path; /* NULL = in memory */
     char fault[400];  /* why the last batch could not be written; empty if it was */
     bool is_disk_full;
-    struct text writers, writer_names; /* of views/kv_write.c */
+    struct json_t *writers; /* of views/kv_write.c: names by their hash */
     uint64_t writers_read_at;
 };
 

@@ -171,31 +171,41 @@ struct outcomes {
 static void count_outcome(void *user, const char *member, struct hearsay_bytes content, const char *error)
 {
     struct outcomes *outcomes = user;
-    if (member != NULL && strcmp(member, "n1") == 0) {
+    if (member != NULL && strcmp(member, "n2") == 0) {
         outcomes->whole += content.size == DOCUMENT_BYTES_MAX;
         outcomes->refused += error != NULL && strstr(error, "64 MiB") != NULL;
     }
 }
 
+/* n2 answers with one page of 1 MiB. */
+static void fetch_large_document(struct agent *agent, struct outcomes *outcomes)
+{
+    static uint8_t page[8 + DOCUMENT_BYTES_MAX] = {0x93, DOCUMENT_VERSION, 1, 0xdb, 0, 0x10, 0, 0};
+    const struct query *before = agent->queries;
+    documents_fetch_all(agent, "log", count_outcome, outcomes);
+    if (agent->queries != before) {
+        query_event(agent,
+                    &(struct hearsay_event){
+                        .type = HEARSAY_QUERY_RESPONSE, .ticket = agent->queries->ticket, .from = "n2", .payload = {page, sizeof page}});
+    }
+}
+
 static void open_fetches_share_one_limit_of_size(void **state)
 {
-    static char content[DOCUMENT_BYTES_MAX];
-    struct text original = {.data = content, .size = sizeof content};
     struct outcomes outcomes = {0};
     struct agent *agent = &world.nodes[0].agent;
     (void)state;
-    documents_offer(agent, "log", write_original, &original);
-    small_world_add(&world, "n2", 2, "", NULL, true); /* It never answers, so the fetches stay open. */
+    small_world_add(&world, "n2", 2, "", NULL, true);
+    small_world_add(&world, "n3", 3, "", NULL, true); /* It never answers, so the fetches stay open. */
     for (unsigned i = 0; i < 100; i++) {
-        documents_fetch_all(agent, "log", count_outcome, &outcomes);
+        fetch_large_document(agent, &outcomes);
     }
-    assert_in_range(outcomes.whole, 64, 65);
-    assert_int_equal(outcomes.whole + outcomes.refused, 100);
+    assert_int_equal(outcomes.whole, 64);
+    assert_int_equal(outcomes.refused, 36);
     small_world_pass(&world, 5000);
-    outcomes.whole = 0;
-    documents_fetch_all(agent, "log", count_outcome, &outcomes);
+    fetch_large_document(agent, &outcomes);
     small_world_pass(&world, 5000);
-    assert_int_equal(outcomes.whole, 1);
+    assert_int_equal(outcomes.whole, 65);
 }
 
 static void write_string(void *string, struct text *out)
@@ -206,7 +216,11 @@ static void write_string(void *string, struct text *out)
 static void assert_survey_has(const char *part)
 {
     struct text json = {0};
-    survey_json(&world.nodes[0].agent, &json);
+    struct listing rows = {0};
+    survey_list(&world.nodes[0].agent, bytes_of_string("{}"), true, &rows, &json);
+    while (!listing_write(&world.nodes[0].agent, &rows, &json)) {
+    }
+    listing_deinit(&rows);
     if (strstr(json.data, part) == NULL) {
         fail_msg("%s lacks %s", json.data, part);
     }

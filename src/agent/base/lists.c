@@ -4,18 +4,15 @@
  */
 #include "agent/base/lists.h"
 
-#include <strings.h>
+#include "agent/base/fields.h"
 
-static char *string_of(struct hearsay_bytes bytes)
-{
-    return must(strndup(bytes.size == 0 ? "" : (const char *)bytes.data, bytes.size));
-}
+#include <strings.h>
 
 const char *lists_add_bytes(struct words *words, struct hearsay_bytes word)
 {
     words->at = must(realloc(words->at, (words->count + 2) * sizeof *words->at));
     words->at[words->count + 1] = NULL;
-    return words->at[words->count++] = string_of(word);
+    return words->at[words->count++] = fields_string(word);
 }
 
 void lists_add_word(struct words *words, const char *word)
@@ -37,6 +34,28 @@ bool lists_has_word(const struct words *words, const char *word)
         i++;
     }
     return i < words->count;
+}
+
+bool lists_has_name(const char *list, struct hearsay_bytes name)
+{
+    for (struct hearsay_bytes next; lists_next_name(&list, &next);) {
+        if (bytes_equal(next, next.data[0] == '/' && name.size > next.size ? bytes_of(name.data, next.size) : name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int lists_compare_names(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+void lists_sort_words(struct words *words)
+{
+    if (words->count > 1) {
+        qsort(words->at, words->count, sizeof *words->at, lists_compare_names);
+    }
 }
 
 void lists_free_words(struct words *words)
@@ -101,7 +120,7 @@ void lists_set_tag(struct taglist *tags, const char *key, const char *value)
 
 void lists_set_tag_bytes(struct taglist *tags, struct hearsay_bytes key, struct hearsay_bytes value)
 {
-    char *k = string_of(key), *v = string_of(value);
+    char *k = fields_string(key), *v = fields_string(value);
     lists_set_tag(tags, k, v);
     free(k);
     free(v);
@@ -109,7 +128,7 @@ void lists_set_tag_bytes(struct taglist *tags, struct hearsay_bytes key, struct 
 
 void lists_delete_tag(struct taglist *tags, struct hearsay_bytes key)
 {
-    char *k = string_of(key);
+    char *k = fields_string(key);
     bool is_there;
     size_t i = place_of(tags, k, &is_there);
     free(k);

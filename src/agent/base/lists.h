@@ -17,6 +17,11 @@ void lists_add_word(struct words *words, const char *word);
 const char *lists_add_bytes(struct words *words, struct hearsay_bytes word);
 void lists_copy_words(struct words *to, const struct words *from);
 bool lists_has_word(const struct words *words, const char *word);
+/* Is name in this list with commas? An item that begins with '/' stands for all that begins so. */
+bool lists_has_name(const char *list, struct hearsay_bytes name);
+/* For qsort and bsearch, of strings and of structs that begin with one. */
+int lists_compare_names(const void *a, const void *b);
+void lists_sort_words(struct words *words);
 void lists_free_words(struct words *words);
 /* The next name of a list with commas, without the blanks around it; *list moves behind it. False at the end. */
 bool lists_next_name(const char **list, struct hearsay_bytes *name);

@@ -9,9 +9,8 @@
 #include <stdbool.h>
 #include <uv.h>
 
-#define SLICE_NS 5000000u
+#define SLICE_NS 3000000u
 
-/* Its owner zeroes it on each turn. */
 struct slice {
     uint64_t ends_ns;
 };
@@ -24,6 +23,12 @@ static inline bool slice_is_over(struct slice *slice)
         return false;
     }
     return slice != NULL && uv_hrtime() > slice->ends_ns;
+}
+
+/* Begins the next turn. After a step that took longer than a whole slice, that turn belongs to the others. */
+static inline void slice_renew(struct slice *slice)
+{
+    slice->ends_ns = slice->ends_ns > 1 && uv_hrtime() > slice->ends_ns + SLICE_NS ? 1 : 0;
 }
 
 #endif

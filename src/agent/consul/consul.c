@@ -38,14 +38,14 @@ static void put_member(struct call *call, const struct row *row)
 
 static void answer_members(struct call *call)
 {
-    struct web_list list = {.put = put_member, .end = "]"};
+    struct web_list list = {.rows.end = "]", .put = put_member};
     const char *segment = call_argument(call, "segment");
     if (segment != NULL && segment[0] != '\0' && strcmp(segment, "_all") != 0) {
         call_fail(call, 501, "hearsay has no network segments");
         return;
     }
     text_puts(&call->body, "[");
-    listing_add_members(&list.rows, call->agent);
+    ops_mark_members(&list.rows, call->agent);
     web_list_give(call, &list);
 }
 
@@ -161,10 +161,10 @@ static const struct refusal {
 static bool explain(struct call *call, struct hearsay_bytes name, bool asks_nothing)
 {
     const struct http_request *request = call->request;
-    bool is_write = strncmp(request->path, "/v1/kv/", 7) == 0 && !router_is_listed("GET,HEAD", bytes_of_string(request->method));
+    bool is_write = strncmp(request->path, "/v1/kv/", 7) == 0 && !lists_has_name("GET,HEAD", bytes_of_string(request->method));
     for (const struct refusal *r = refusals; r < refusals + sizeof refusals / sizeof refusals[0]; r++) {
-        bool applies = r->paths == NULL ? is_write : !asks_nothing && router_is_listed(r->paths, bytes_of_string(request->path));
-        if ((applies || name.data == (const uint8_t *)request->path) && router_is_listed(r->names, name)) {
+        bool applies = r->paths == NULL ? is_write : !asks_nothing && lists_has_name(r->paths, bytes_of_string(request->path));
+        if ((applies || name.data == (const uint8_t *)request->path) && lists_has_name(r->names, name)) {
             call_fail(call, 501, "%s not supported: %s", r->what, r->why);
             return true;
         }

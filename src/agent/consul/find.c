@@ -9,15 +9,17 @@
 
 #include <math.h>
 
+#define DIGEST_ROWS 5000 /* in a longer list any change counts */
+
 struct rows {
     struct call *call;
     const char *service; /* "" = all, NULL = none */
     const char *node;    /* NULL = any */
     const char *state;   /* only rows with such a check; may be NULL */
     bool has_nodes, is_passing_only, takes_tags;
-    row_writer *put; /* NULL = only the names of services are written */
-    struct row *at;
-    size_t count, capacity;
+    row_writer *put;            /* NULL = only the names of services are written */
+    struct hearsay_service *at; /* a node has only its name; rtt is the distance for ?near */
+    size_t count, capacity, most;
 };
 
 /* ---- gathering ---- */
@@ -70,67 +72,65 @@ static size_t checks_of(const struct agent *agent, const struct row *row, bool i
     return kept;
 }
 
-static void add_row(struct rows *rows, const struct row *row)
+static bool add_row(void *context, const struct hearsay_service *service)
 {
-    enum hearsay_status status = row->member.status;
-    const char *pair;
-    bool is_wanted = status == HEARSAY_ALIVE || status == HEARSAY_SUSPECT || status == HEARSAY_FAILED;
-    struct consul_check checks[CONSUL_CHECKS_MAX];
-    is_wanted &= rows->state == NULL || checks_of(rows->call->agent, row, row->service.name.size == 0, rows->state, checks) > 0;
-    for (size_t position = 0; is_wanted && rows->node == NULL && (pair = call_next(rows->call, "node-meta", &position)) != NULL;) {
-        is_wanted = has_meta(&row->member, pair);
+    struct rows *rows = context;
+    struct hearsay_member member;
+    const char *value;
+    bool is_wanted = (rows->node == NULL || strcmp(rows->node, service->node) == 0) &&
+                     (!rows->is_passing_only || (service->is_healthy && service->state == HEARSAY_SERVICE_PASSING));
+    for (size_t position = 0; is_wanted && rows->takes_tags && (value = call_next(rows->call, "tag", &position)) != NULL;) {
+        is_wanted = value[0] == '\0' || hearsay_service_has_tag(service, bytes_of_string(value));
+    }
+    for (size_t position = 0; is_wanted && rows->node == NULL && (value = call_next(rows->call, "node-meta", &position)) != NULL;) {
+        is_wanted = hearsay_find_member(rows->call->agent->node, service->node, &member) && has_meta(&member, value);
     }
     if (is_wanted && rows->count == rows->capacity) {
         rows->capacity = 2 * rows->capacity + 16;
         rows->at = must(realloc(rows->at, rows->capacity * sizeof *rows->at));
     }
     if (is_wanted) {
-        rows->at[rows->count++] = *row;
+        rows->at[rows->count] = *service;
+        rows->at[rows->count++].rtt = 0;
     }
+    return rows->count < rows->most;
 }
 
-static bool add_instance(void *context, const struct hearsay_service *service)
-{
-    struct rows *rows = context;
-    struct row row = {.service = *service};
-    const char *tag;
-    bool is_wanted = (rows->node == NULL || strcmp(rows->node, service->node) == 0) &&
-                     (!rows->is_passing_only || (service->is_healthy && service->state == HEARSAY_SERVICE_PASSING));
-    for (size_t position = 0; is_wanted && rows->takes_tags && (tag = call_next(rows->call, "tag", &position)) != NULL;) {
-        is_wanted = tag[0] == '\0' || hearsay_service_has_tag(service, bytes_of_string(tag));
-    }
-    if (is_wanted && hearsay_find_member(rows->call->agent->node, service->node, &row.member)) {
-        add_row(rows, &row);
-    }
-    return true;
-}
-
-static void gather(struct rows *rows)
+/* It stops soon after `most` rows. */
+static void gather(struct rows *rows, size_t most)
 {
     const struct agent *agent = rows->call->agent;
-    struct row row = {.distance = 0};
-    for (size_t position = 0; rows->has_nodes && hearsay_next_member(agent->node, &position, &row.member);) {
-        if (rows->node == NULL || strcmp(rows->node, row.member.name) == 0) {
-            add_row(rows, &row);
+    struct hearsay_member m;
+    rows->most = most;
+    for (size_t position = 0; rows->has_nodes && rows->count < most && hearsay_next_member(agent->node, &position, &m);) {
+        if (m.status == HEARSAY_ALIVE || m.status == HEARSAY_SUSPECT || m.status == HEARSAY_FAILED) {
+            (void)add_row(rows, &(struct hearsay_service){.node = m.name});
         }
     }
     if (rows->service != NULL) {
-        instances_each(agent, (struct hearsay_services_query){.name = bytes_of_string(rows->service)}, add_instance, rows);
+        instances_each(agent, (struct hearsay_services_query){.name = bytes_of_string(rows->service)}, add_row, rows);
     }
+}
+
+static struct row row_at(const struct rows *rows, size_t i)
+{
+    struct row row = {.service = rows->at[i]};
+    (void)hearsay_find_member(rows->call->agent->node, row.service.node, &row.member);
+    return row;
 }
 
 /* ---- order ---- */
 
 static int by_place(const void *first, const void *second)
 {
-    const struct row *a = first, *b = second;
-    int order = a->distance != b->distance ? (a->distance > b->distance ? 1 : -1) : strcmp(a->member.name, b->member.name);
-    return order != 0 ? order : instances_compare(a->service.id, b->service.id);
+    const struct hearsay_service *a = first, *b = second;
+    int order = a->rtt != b->rtt ? (a->rtt > b->rtt ? 1 : -1) : strcmp(a->node, b->node);
+    return order != 0 ? order : instances_compare(a->id, b->id);
 }
 
 static int by_service(const void *first, const void *second)
 {
-    int order = instances_compare(((const struct row *)first)->service.name, ((const struct row *)second)->service.name);
+    int order = instances_compare(((const struct hearsay_service *)first)->name, ((const struct hearsay_service *)second)->name);
     return order != 0 ? order : by_place(first, second);
 }
 
@@ -145,10 +145,10 @@ static void sort(struct rows *rows, int (*compare)(const void *, const void *))
     near = near != NULL && strcmp(near, "_agent") == 0 ? agent->name : near;
     bool is_near = near != NULL && hearsay_get_coordinate(agent->node, near, &from);
     for (size_t i = 0; is_near && i < rows->count; i++) {
-        const char *name = rows->at[i].member.name;
-        rows->at[i].distance = strcmp(name, near) == 0                          ? -1
-                               : hearsay_get_coordinate(agent->node, name, &to) ? hearsay_round_trip(&from, &to)
-                                                                                : INFINITY;
+        const char *name = rows->at[i].node;
+        rows->at[i].rtt = strcmp(name, near) == 0                          ? -1
+                          : hearsay_get_coordinate(agent->node, name, &to) ? hearsay_round_trip(&from, &to)
+                                                                           : INFINITY;
     }
     if (rows->count > 1) {
         qsort(rows->at, rows->count, sizeof *rows->at, compare);
@@ -233,30 +233,39 @@ static void put_named_service(struct call *call, const struct row *row)
 /* ---- results ---- */
 
 /* Each name with the tags of all its instances. */
-static void write_services(struct rows *rows)
+static void put_names(struct rows *rows, struct text *out)
 {
-    struct call *call = rows->call;
     struct hearsay_bytes tag;
     json_t *seen = must(json_object());
     sort(rows, by_service);
-    text_puts(&call->body, "{");
     for (size_t i = 0; i < rows->count; i++) {
-        const struct hearsay_service *service = &rows->at[i].service;
-        if (i == 0 || !bytes_equal(service->name, rows->at[i - 1].service.name)) {
-            text_puts(&call->body, i == 0 ? "" : "]");
-            put_key(&call->body, service->name, "[");
+        const struct hearsay_service *service = &rows->at[i];
+        if (i == 0 || !bytes_equal(service->name, service[-1].name)) {
+            text_puts(out, i == 0 ? "" : "]");
+            put_key(out, service->name, "[");
             json_object_clear(seen);
         }
         for (size_t position = 0; hearsay_service_next_tag(service, &position, &tag);) {
             if (json_object_getn(seen, (const char *)tag.data, tag.size) == NULL) {
                 json_object_setn_new_nocheck(seen, (const char *)tag.data, tag.size, json_true());
-                json_next(&call->body, "");
-                text_json(&call->body, tag);
+                json_next(out, "");
+                text_json(out, tag);
             }
         }
     }
-    text_puts(&call->body, rows->count == 0 ? "}" : "]}");
+    text_puts(out, rows->count == 0 ? "" : "]");
     json_decref(seen);
+}
+
+/* The context is a copy of the request, for its filters. */
+static void write_names(struct agent *agent, struct listing *names, struct text *out)
+{
+    struct call call = {.agent = agent, .request = (const void *)names->context.data};
+    for (struct rows rows = {.call = &call}; (rows.service = listing_next(names, out, NULL)) != NULL; rows = (struct rows){.call = &call}) {
+        gather(&rows, SIZE_MAX);
+        put_names(&rows, out);
+        free(rows.at);
+    }
 }
 
 /* ---- routes ---- */
@@ -267,6 +276,10 @@ static uint64_t digest_row(const struct rows *rows, const struct row *row)
     const struct hearsay_service *s = &row->service;
     const struct hearsay_member *m = &row->member;
     bool has_health = rows->put == put_health || rows->put == put_listed_checks, is_node = s->name.size == 0;
+    struct consul_check checks[CONSUL_CHECKS_MAX];
+    if (rows->state != NULL && checks_of(rows->call->agent, row, is_node, rows->state, checks) == 0) {
+        return 0;
+    }
     struct extras extras;
     struct hearsay_bytes value = read_extras(rows->call->agent, row, &extras);
     struct hearsay_bytes address = bytes_of(m->address.bytes, m->address.size), place = bytes_of(s->address.bytes, s->address.size);
@@ -283,44 +296,66 @@ static uint64_t digest_result(struct call *call, const void *query)
 {
     struct rows rows = *(const struct rows *)query;
     uint64_t digest = 0;
-    gather(&rows);
-    for (size_t i = 0; rows.put != NULL && i < rows.count; i++) { /* in any order */
-        digest += digest_row(&rows, &rows.at[i]);
-    }
-    if (rows.put == NULL) { /* it shows little of its rows */
-        write_services(&rows);
+    gather(&rows, DIGEST_ROWS);
+    if (rows.count >= DIGEST_ROWS) {
+        digest = WEB_NO_DIGEST;
+    } else if (rows.put == NULL) { /* it shows little of its rows */
+        put_names(&rows, &call->body);
         digest = bytes_hash(text_bytes(&call->body), 0);
         text_clear(&call->body);
+    }
+    for (size_t i = 0; rows.put != NULL && rows.count < DIGEST_ROWS && i < rows.count; i++) { /* in any order */
+        digest += digest_row(&rows, (struct row[]){row_at(&rows, i)});
     }
     free(rows.at);
     return digest;
 }
 
-static void give_result(struct rows *rows)
+/* As its first instance spells it. */
+static bool add_name(void *names, const struct hearsay_service *service)
+{
+    (void)lists_add_bytes(names, service->name);
+    return false;
+}
+
+static void give_names(struct rows *rows)
+{
+    struct call *call = rows->call;
+    struct web_list list = {.rows = {.write = write_names, .end = "}"}};
+    struct words names = {0};
+    text_put(&list.rows.context, call->request, sizeof *call->request);
+    instances_each(call->agent, (struct hearsay_services_query){.turn = 0}, add_name, &names);
+    lists_sort_words(&names);
+    for (size_t i = 0; i < names.count; i++) {
+        listing_mark(&list.rows, names.at[i], NULL, 0);
+    }
+    lists_free_words(&names);
+    text_puts(&call->body, "{");
+    web_list_give(call, &list);
+}
+
+static void give_rows(struct rows *rows)
 {
     struct call *call = rows->call;
     bool is_of_node = rows->put == put_named_service;
-    struct web_list list = {.put = rows->put, .end = is_of_node ? "}}" : "]"};
-    if (rows->put == NULL) {
-        write_services(rows);
-        call_give(call);
-        return;
-    }
+    struct web_list list = {.rows.end = is_of_node ? "}}" : "]", .put = rows->put};
+    gather(rows, SIZE_MAX);
     sort(rows, by_place);
     if (!is_of_node) {
         text_puts(&call->body, "[");
     } else if (rows->count == 0) {
         text_puts(&call->body, "null");
-        list.end = "";
+        list.rows.end = NULL;
     } else { /* the node is first */
         json_open(&call->body, NULL);
         json_key(&call->body, "Node", "");
-        put_node(call, &rows->at[0]);
+        put_node(call, (struct row[]){row_at(rows, 0)});
         json_key(&call->body, "Services", "{");
     }
     for (size_t i = is_of_node; i < rows->count; i++) {
-        listing_add(&list.rows, rows->at[i].member.name, &rows->at[i].service);
+        ops_mark_instance(&list.rows, &rows->at[i]);
     }
+    free(rows->at);
     web_list_give(call, &list);
 }
 
@@ -336,9 +371,7 @@ static void answer(struct rows rows)
         read.index = ((struct consul *)call->listener)->member_changes + call->agent->registry->maintenance_changes +
                      ops_catalog_index(call->agent, read.name);
         if (!web_read_waits(call, &read)) {
-            gather(&rows);
-            give_result(&rows);
-            free(rows.at);
+            (rows.put == NULL ? give_names : give_rows)(&rows);
         }
     }
 }

@@ -147,8 +147,8 @@ static void put_service(struct call *call, struct own *own)
 /* An object with what put writes for each service. */
 static void give_all(struct call *call, row_writer *put)
 {
-    struct web_list list = {.put = put, .end = "}"};
-    listing_add_own(&list.rows, call->agent, NULL);
+    struct web_list list = {.rows.end = "}", .put = put};
+    ops_mark_own(&list.rows, call->agent, NULL);
     web_list_give(call, &list);
 }
 
@@ -253,8 +253,8 @@ void register_health(struct call *call)
         put_health(call, &(struct row){.own = registry_find(call->agent->registry, call->name)});
         call_give(call);
     } else {
-        struct web_list list = {.put = put_health, .end = "]"};
-        listing_add_own(&list.rows, call->agent, call->name);
+        struct web_list list = {.rows.end = "]", .put = put_health};
+        ops_mark_own(&list.rows, call->agent, call->name);
         text_puts(&call->body, "[");
         web_list_give(call, &list);
     }

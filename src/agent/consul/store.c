@@ -5,7 +5,6 @@
  */
 #include "agent/consul/routes.h"
 
-#define SLICE_BYTES ((size_t)64 << 10)
 #define DIGEST_BYTES ((size_t)1 << 20)
 
 /* ---- reading ---- */
@@ -62,58 +61,43 @@ static uint64_t digest_one(struct call *call, const void *entry)
     return entry == NULL ? 0 : bytes_hash(((const struct hearsay_entry *)entry)->value, 1);
 }
 
-/* Ends the array after the last slice. */
-static void put_slice(const struct agent *agent, struct page *page, struct text *out)
+/* The context has the prefix and then the separator, if there is one. The only mark is the key behind which the list goes on. */
+static void write_entries(struct agent *agent, struct listing *rows, struct text *out)
 {
+    size_t split = strlen(rows->context.data);
+    struct page page = page_of(rows->context.data, split < rows->context.size ? rows->context.data + split + 1 : NULL, LISTING_SLICE_BYTES);
     struct hearsay_entry entry;
-    for (bool is_first = page->after.size == 0; ops_next_entry(agent, page, &entry); is_first = false) {
-        text_puts(out, is_first ? "" : ",");
-        if (page->has_values) {
+    page.after = text_bytes(&rows->marks);
+    while (ops_next_entry(agent, &page, &entry)) {
+        json_next(out, "");
+        if (page.has_values) {
             put_entry(out, &entry);
         } else {
             text_json(out, entry.key);
         }
     }
-    text_puts(out, page->is_more ? "" : "]");
-}
-
-static enum http_next next_slice(struct web *web, struct web_talk *talk)
-{
-    struct text *after = &talk->watch.after;
-    struct page page = page_of(talk->name, talk->separator, SLICE_BYTES);
-    if (after->size == 0) {
-        return HTTP_END;
-    }
-    page.after = text_bytes(after);
-    put_slice(web->agent, &page, &web->chunk);
-    text_clear(after);
-    text_put(after, page.after.data, page.is_more ? page.after.size : 0);
-    return HTTP_CHUNK;
+    text_clear(&rows->marks);
+    text_put(&rows->marks, page.after.data, page.is_more ? page.after.size : 0);
 }
 
 static void answer_list(struct call *call)
 {
+    const char *separator = separator_of(call);
     struct web_read read = {ops_newest_change(call->agent), ABOUT_PREFIX, bytes_of_string(call->name), digest_list, NULL};
-    struct page page = page_of(call->name, separator_of(call), SLICE_BYTES);
+    struct page page = page_of(call->name, separator, LISTING_SLICE_BYTES);
+    struct web_list list = {.rows = {.write = write_entries, .end = "]"}};
     if (call_refuses(call, ops_check_store(call->agent, NEED_MOST_ENTRIES)) || web_read_waits(call, &read) ||
         call_lacks_room_for_page(call, page)) {
         return;
     }
-    text_puts(&call->body, "[");
-    put_slice(call->agent, &page, &call->body);
-    if (page.count == 0 && (call->name[0] != '\0' || page.has_values)) {
+    if (!ops_next_entry(call->agent, &page, &(struct hearsay_entry){.key.size = 0}) && (call->name[0] != '\0' || page.has_values)) {
         call_fail(call, 404, "%s", "");
         return;
     }
-    call_give(call);
-    if (page.is_more) {
-        struct web_talk *talk = web_talk(call, ABOUT_NOTHING, read.name);
-        talk->next_chunk = next_slice;
-        talk->name = call->name;
-        talk->separator = separator_of(call);
-        text_put(&talk->watch.after, page.after.data, page.after.size);
-        call->answer->is_stream = true;
-    }
+    text_put(&list.rows.context, call->name, strlen(call->name) + (separator != NULL));
+    text_puts(&list.rows.context, separator == NULL ? "" : separator);
+    text_puts(&call->body, "[");
+    web_list_give(call, &list);
 }
 
 static void answer_one(struct call *call)

@@ -8,6 +8,7 @@
 
 #include "agent/agent.h"
 
+#include "agent/base/slice.h"
 #include "agent/dns/clients.h"
 #include "agent/dns/responder.h"
 #include "driver/net/receiver.h"
@@ -20,7 +21,6 @@
 #define DNS_IDLE_MS 10000             /* without a whole question */
 #define DNS_REJOIN_MS 1000            /* after a restart, questions wait at most so long for the list of members */
 #define DNS_QUESTION_BYTES 4096       /* longer ones are not read */
-#define DNS_ANSWERS_AT_ONCE 64u       /* by TCP in one millisecond; then gossip comes first */
 #define DNS_WAITING_BYTES (64u << 10) /* no further question of a connection is answered above this */
 
 struct dns_settings {
@@ -50,8 +50,8 @@ struct dns {
     struct dns_connection *connections;
     uint32_t count;
     uint64_t accepted, evicted, unsent; /* connections; those that made room or were silent; answers that did not leave */
-    uint32_t turn, answers;             /* answers by TCP since answers_ms */
-    uint64_t answers_ms;
+    uint32_t turn;
+    struct slice slice; /* for answers by TCP; on_turn renews it */
     bool is_held; /* questions and connections wait for the list of members */
     uint8_t *room; /* a question by UDP, then an answer */
 };

@@ -71,36 +71,20 @@ static void on_turn(uv_idle_t *again)
 {
     struct dns *dns = again->data;
     uv_idle_stop(again);
-    struct dns_connection *first = dns->connections;
-    if (first != NULL) { /* it becomes the last, so that everybody comes first in turn */
-        LINKED_REMOVE(dns->connections, first);
-        LINKED_APPEND(dns->connections, first);
-    }
+    dns->slice = (struct slice){0};
     for (struct dns_connection *c = dns->connections, *next; c != NULL; c = next) {
         next = c->next;
-        if (c->is_waiting) {
+        if (c->is_waiting && !slice_is_over(&dns->slice)) { /* it becomes the last, so that everybody comes first in turn */
+            LINKED_REMOVE(dns->connections, c);
+            LINKED_APPEND(dns->connections, c);
             settle(c);
+        } else if (c->is_waiting) {
+            uv_idle_start(again, on_turn);
         }
     }
 }
 
-/* May one more be answered now? Else it is when timers and packets have had their turn. */
-static bool is_turn(struct dns_connection *c)
-{
-    struct dns *dns = c->dns;
-    uint64_t now = uv_now(c->tcp.loop);
-    if (dns->answers_ms != now) {
-        dns->answers_ms = now;
-        dns->answers = 0;
-    }
-    c->is_waiting = dns->answers >= DNS_ANSWERS_AT_ONCE;
-    if (c->is_waiting) {
-        uv_idle_start(&dns->again, on_turn);
-    }
-    return !c->is_waiting;
-}
-
-/* One whole question from the front of the input. False: there is none, or the connection is over. */
+/* One whole question from the front of the input. False: there is none, it has to wait, or the connection is over. */
 static bool answer_next(struct dns_connection *c)
 {
     size_t size = c->size < FRAME ? 0 : bytes_get_u16(c->input);
@@ -108,10 +92,13 @@ static bool answer_next(struct dns_connection *c)
         end(c);
         return false;
     }
-    if (c->size < FRAME + size || c->size < FRAME || !is_turn(c)) {
+    if (c->size < FRAME + size || c->size < FRAME) {
         return false;
     }
-    c->dns->answers++;
+    uv_idle_start(&c->dns->again, on_turn);
+    if ((c->is_waiting = slice_is_over(&c->dns->slice))) {
+        return false;
+    }
     struct hearsay_bytes answer = dns_answer(c->dns, bytes_of(c->input + FRAME, size), (struct sockaddr *)&c->from, true);
     if (answer.size == 0 || !send_answer(c, answer)) { /* who sends what cannot be answered is not a client */
         end(c);

@@ -68,7 +68,8 @@ static bool take_packet(struct dns *dns)
 
 static bool take_packets(void *user)
 {
-    for (int i = 0; i < PACKETS_AT_ONCE; i++) {
+    struct slice slice = {0};
+    for (int i = 0; i < PACKETS_AT_ONCE && !slice_is_over(&slice); i++) {
         if (!take_packet(user)) {
             return errno == EAGAIN;
         }

@@ -10,7 +10,7 @@
 #include <hearsay/types.h>
 #include <uv.h>
 
-#define HTTP_DOOR 12u /* changes when this header does */
+#define HTTP_DOOR 13u /* changes when this header does */
 #define HTTP_ARGUMENTS 32
 #define HTTP_BODY_MAX (1u << 20)
 #define HTTP_CROWDED "too many large bodies are on their way: try again later, or ask another agent"
@@ -41,6 +41,7 @@ struct http_answer {
     const char *bytes;  /* instead of body: content that lives for ever */
     const char *cache;  /* Cache-Control; NULL = no-store */
     bool is_stream;     /* chunks from next_chunk follow the body */
+    size_t kept;        /* bytes that the agent holds for them */
     const char *index_field; /* name of the header field for index; NULL = none */
     uint64_t index;
     const char *const *fields; /* further names and values, static, up to a NULL; may be NULL */

@@ -104,7 +104,7 @@ static bool next_chunk(struct http_talk *c)
     c->chunk_size = bytes.size;
     c->chunk_sent = 0;
     c->heartbeat_at = 0;
-    hold(&c->http->held_out, &c->held_out, bytes.size);
+    hold(&c->http->held_out, &c->held_out, bytes.size + c->answer.kept);
     return true;
 }
 
@@ -209,7 +209,7 @@ static bool ask(struct http_talk *c, bool is_last_try)
     c->answer = (struct http_answer){.status = 500};
     c->http->host.answer(c->http->host.context, &request, &c->answer);
     c->has_answer = c->answer.wait_ms == 0;
-    hold(&c->http->held_out, &c->held_out, c->answer.body == NULL ? 0 : c->answer.size);
+    hold(&c->http->held_out, &c->held_out, c->answer.body == NULL ? 0 : c->answer.size + c->answer.kept);
     c->is_crowded_out = c->held_out > request.room;
     c->was_asked = true;
     return c->has_answer;
@@ -380,7 +380,8 @@ static void serve_woken(struct http *http)
 
 static void serve_deferred(struct http *http)
 {
-    for (struct wait *wait; !slice_is_over(&http->slice) && (wait = link_first(&http->deferred)) != NULL;) {
+    struct wait *wait;
+    for (int left = WOKEN_AT_ONCE; left > 0 && !slice_is_over(&http->slice) && (wait = link_first(&http->deferred)) != NULL; left--) {
         struct http_talk *c = wait->c;
         c->is_due = false;
         if (c->answer.is_stream) {
@@ -432,7 +433,7 @@ static void on_timer(uv_timer_t *timer)
 
 static void on_turn(uv_prepare_t *turn)
 {
-    ((struct http *)turn->data)->slice = (struct slice){0};
+    slice_renew(&((struct http *)turn->data)->slice);
 }
 
 static void on_events(uv_poll_t *poll, int status, int events)

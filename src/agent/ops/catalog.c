@@ -16,7 +16,8 @@ struct op_result ops_check_catalog(const struct agent *agent)
                                   " (package: \"store\": true in /etc/hearsay/settings.json)");
 }
 
-bool ops_wants_instance(const struct catalog_query *query, const struct hearsay_service *service)
+/* Applies the filters that the library's catalog lacks. */
+static bool wants_instance(const struct catalog_query *query, const struct hearsay_service *service)
 {
     return !(query->is_unhealthy_only && service->is_healthy) &&
            (query->node.size == 0 || bytes_equal(query->node, bytes_of_string(service->node)));
@@ -27,34 +28,62 @@ bool ops_wants_instances(const struct catalog_query *query)
     return query->name.size > 0 || query->node.size > 0 || query->is_unhealthy_only;
 }
 
-struct digesting {
-    const struct agent *agent;
+struct selection {
     const struct catalog_query *query;
-    uint64_t sum; /* so the order does not count */
+    struct listing *rows; /* or */
+    uint64_t digest;      /* a sum, so the order does not count */
 };
 
-static bool add_instance(void *context, const struct hearsay_service *s)
+static bool select_instance(void *context, const struct hearsay_service *s)
 {
-    struct digesting *d = context;
-    uint64_t hash = bytes_hash(s->name, s->is_healthy ? 1u + s->state : 0); /* all that a list of names shows of it */
-    if (ops_wants_instances(d->query)) {
-        struct hearsay_bytes parts[] = {bytes_of_string(s->node), s->id, bytes_of(s->address.bytes, s->address.size),
-                                        bytes_of_string(hearsay_status_text(s->node_status)), instances_value(d->agent, s)};
-        for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-            hash = bytes_hash(parts[i], hash);
-        }
+    struct selection *selection = context;
+    if (!wants_instance(selection->query, s)) {
+        return true;
     }
-    d->sum += ops_wants_instance(d->query, s) ? hash : 0;
+    if (selection->rows != NULL) {
+        ops_mark_instance(selection->rows, s);
+    } else if (ops_wants_instances(selection->query)) {
+        selection->digest += bytes_hash(s->id, s->change);
+    } else { /* all that a list of names shows of it */
+        selection->digest += bytes_hash(s->name, s->is_healthy ? 1u + s->state : 0);
+    }
     return true;
+}
+
+static void select_instances(const struct agent *agent, struct hearsay_bytes name, struct selection *selection)
+{
+    const struct catalog_query *q = selection->query;
+    instances_each(agent, (struct hearsay_services_query){.name = name, .tag = q->tag, .is_healthy_only = q->is_healthy_only},
+                   select_instance, selection);
 }
 
 uint64_t ops_catalog_digest(const struct agent *agent, const struct catalog_query *query)
 {
-    struct digesting d = {agent, query, 0};
-    instances_each(agent,
-                   (struct hearsay_services_query){.name = query->name, .tag = query->tag, .is_healthy_only = query->is_healthy_only},
-                   add_instance, &d);
-    return d.sum;
+    struct selection selection = {.query = query};
+    select_instances(agent, query->name, &selection);
+    return selection.digest;
+}
+
+void ops_mark_services(struct listing *rows, const struct agent *agent, const struct catalog_query *query)
+{
+    struct hearsay_services_name name;
+    struct words names = {0};
+    if (query->name.size > 0) {
+        select_instances(agent, query->name, &(struct selection){query, rows, 0});
+        return;
+    }
+    for (size_t position = 0; hearsay_services_next_name(agent->catalog, &position, &name);) {
+        (void)lists_add_bytes(&names, name.name);
+    }
+    lists_sort_words(&names);
+    for (size_t i = 0; i < names.count; i++) {
+        if (ops_wants_instances(query)) {
+            select_instances(agent, bytes_of_string(names.at[i]), &(struct selection){query, rows, 0});
+        } else {
+            listing_mark(rows, names.at[i], NULL, 0);
+        }
+    }
+    lists_free_words(&names);
 }
 
 uint64_t ops_catalog_index(const struct agent *agent, struct hearsay_bytes name)

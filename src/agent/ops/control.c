@@ -34,7 +34,7 @@ void ops_leave(struct op *op)
 
 void ops_left(struct agent *agent)
 {
-    op_finish_all(agent, OP_AWAITS_LEAVE, 0, OP_SUCCESS(NULL));
+    op_finish_all(agent, OP_AWAITS_LEAVE, OP_SUCCESS(NULL));
 }
 
 void ops_reload(struct op *op)
@@ -58,7 +58,7 @@ static void on_reloaded(void *agent)
             result.value = p->text;
         }
     }
-    op_finish_all(agent, OP_AWAITS_RELOAD, 0, result);
+    op_finish_all(agent, OP_AWAITS_RELOAD, result);
 }
 
 static void on_tags_kept(void *op, const char *error)

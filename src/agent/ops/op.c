@@ -43,9 +43,9 @@ struct op *op_find(const struct agent *agent, enum op_wait awaits, uint64_t key)
     return op;
 }
 
-void op_finish_all(struct agent *agent, enum op_wait awaits, uint64_t key, struct op_result result)
+void op_finish_all(struct agent *agent, enum op_wait awaits, struct op_result result)
 {
-    for (struct op *op; (op = op_find(agent, awaits, key)) != NULL;) {
+    for (struct op *op; (op = op_find(agent, awaits, 0)) != NULL;) {
         op_finish(op, result);
     }
 }

@@ -66,7 +66,7 @@ void op_set_timeout(struct op *op, uint64_t timeout_ms, const char *too_late);
 void op_finish(struct op *op, struct op_result result);
 /* The oldest that awaits this, or NULL. */
 struct op *op_find(const struct agent *agent, enum op_wait awaits, uint64_t key);
-void op_finish_all(struct agent *agent, enum op_wait awaits, uint64_t key, struct op_result result);
+void op_finish_all(struct agent *agent, enum op_wait awaits, struct op_result result);
 /* The client is gone. The operation goes on. */
 static inline void op_cancel(struct op *op)
 {

@@ -6,6 +6,7 @@
 #ifndef HEARSAY_AGENT_OPS_OPS_H
 #define HEARSAY_AGENT_OPS_OPS_H
 
+#include "agent/base/listing.h"
 #include "agent/ops/op.h"
 #include "agent/peers/cache.h"
 #include "agent/peers/spread.h"
@@ -98,8 +99,6 @@ struct catalog_query {
 struct op_result ops_check_catalog(const struct agent *agent);
 /* Does it ask for instances, and not for the names? */
 bool ops_wants_instances(const struct catalog_query *query);
-/* Applies the filters that the library's catalog lacks. */
-bool ops_wants_instance(const struct catalog_query *query, const struct hearsay_service *service);
 /* Changes when the result does, apart from its distances and order. */
 uint64_t ops_catalog_digest(const struct agent *agent, const struct catalog_query *query);
 /* Grows with every change of this service, or with an empty name of any. */
@@ -120,39 +119,24 @@ struct service_request {
 /* It ends when the change is on disk. With OP_FAILED and OP_TIMEOUT the change is made, and the text says what is wrong with the disk. */
 void ops_change_service(const struct service_request *request, struct op *op);
 
-/* ---- listing.c: long lists of members and instances go in slices. Only their names are kept, so a row shows what is true by then ---- */
-
-#define LISTING_SLICE_ROWS 256
-
-struct listing {
-    struct text marks;
-    size_t done;           /* bytes of them */
-    uint32_t added, count; /* rows; those that were still there at their turn */
-    uint32_t in_slice;
-};
+/* ---- listing.c: members and instances as rows of a long list (base/listing.h) ---- */
 
 /* An instance, or with an empty service.name a member alone. */
 struct row {
     struct hearsay_member member;
     struct hearsay_service service;
-    double distance;
     struct own *own; /* instead of the others: a service of this agent's registry */
 };
 
-/* Appends the next slice. */
-typedef void listing_writer(const struct agent *agent, struct listing *rows, struct text *out);
-
-/* service NULL = the member alone. */
-void listing_add(struct listing *rows, const char *member, const struct hearsay_service *service);
-void listing_add_members(struct listing *rows, const struct agent *agent);
+/* With an empty id it marks the node alone. */
+void ops_mark_instance(struct listing *rows, const struct hearsay_service *service);
+void ops_mark_members(struct listing *rows, const struct agent *agent);
 /* The services of the registry with this name; NULL = all. */
-void listing_add_own(struct listing *rows, const struct agent *agent, const char *name);
-/* False at the end of each slice. */
-bool listing_next(const struct agent *agent, struct listing *rows, struct row *row);
-static inline bool listing_is_over(const struct listing *rows)
-{
-    return rows->done == rows->marks.size;
-}
+void ops_mark_own(struct listing *rows, const struct agent *agent, const char *name);
+/* The instances that the query wants, or else the names of all services, which listing_next reads. Both are sorted by name. */
+void ops_mark_services(struct listing *rows, const struct agent *agent, const struct catalog_query *query);
+/* Skips the rows that are gone. False at the end of each slice. */
+bool ops_next_row(const struct agent *agent, struct listing *rows, const struct text *out, struct row *row);
 
 /* ---- watch.c: cursors that move as fast as their clients read, so a slow client costs nothing ---- */
 

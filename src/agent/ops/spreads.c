@@ -17,6 +17,7 @@
 #define GLANCE_TIMES 3u
 #define ACKED_MEMBERS_MAX 256u /* acks show who will not answer; more of them would crowd out the answers */
 #define QUESTION_BYTES 1024u
+#define TOO_MANY "too many events are being asked about already: try again in some seconds"
 
 /* All who are there now have said that they heard it: nothing can be new. */
 static bool is_whole(const struct agent *agent, const struct spreading *s)
@@ -47,13 +48,29 @@ static void on_answer(struct agent *agent, struct poll *poll, const struct hears
     }
 }
 
+static const struct cache_kind spreads;
+
+/* One at a time, since each answer lists all members. op->text is the key. */
+static void tell_waiting(void *part)
+{
+    struct agent *agent = part;
+    for (struct op *op = agent->ops; op != NULL; op = op->next) {
+        const struct spreading *s = cache_find(agent, &spreads, text_bytes(&op->text));
+        if (op->awaits == OP_AWAITS_SPREAD && (s == NULL || !s->cached.is_asking)) {
+            op_finish(op, s != NULL && s->cached.error == HEARSAY_OK ? OP_SUCCESS(s) : OP_ERROR(OP_UNAVAILABLE, TOO_MANY));
+            agent_later(agent, 0, tell_waiting, agent);
+            return;
+        }
+    }
+}
+
 static void on_done(struct agent *agent, struct poll *poll)
 {
     struct spreading *s = (struct spreading *)poll;
     spread_finish(&s->spread);
     cache_finish(agent, &s->cached);
     s->began_ms = agent_unix_ms(agent) - (uint64_t)(((int64_t)s->cached.answered_us - s->spread.began_at_us) / 1000);
-    op_finish_all(agent, OP_AWAITS_SPREAD, (uintptr_t)s, OP_SUCCESS(s));
+    agent_later(agent, 0, tell_waiting, agent);
     agent_changed(agent);
 }
 
@@ -93,12 +110,12 @@ void ops_spread(struct hearsay_bytes name, uint64_t ltime, struct op *op)
     const struct spreading *s = cache_find(agent, &spreads, key);
     s = cache_get(agent, &spreads, key, s != NULL && is_whole(agent, s) ? FRESH_WHOLE_MS : FRESH_MS);
     if (s == NULL) {
-        op_finish(op, OP_ERROR(OP_UNAVAILABLE, "too many events are being asked about already: try again in some seconds"));
+        op_finish(op, OP_ERROR(OP_UNAVAILABLE, TOO_MANY));
     } else if (s->cached.error != HEARSAY_OK) {
         op_finish(op, OP_ERROR(OP_UNAVAILABLE, hearsay_err_text(s->cached.error)));
     } else if (s->cached.is_asking) {
         op->awaits = OP_AWAITS_SPREAD;
-        op->key = (uintptr_t)s;
+        text_put(&op->text, key.data, key.size);
     } else {
         op_finish(op, OP_SUCCESS(s));
     }

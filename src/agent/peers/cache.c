@@ -75,11 +75,8 @@ uint64_t cache_age_ms(const struct agent *agent, const struct cached *entry)
 
 bool cache_is_asking(const struct agent *agent, const struct cache_kind *kind)
 {
-    const struct cached *entry = agent->cache;
-    while (entry != NULL && (entry->kind != kind || !entry->is_asking)) {
-        entry = entry->next;
-    }
-    return entry != NULL;
+    const struct cached *entry = cache_find(agent, kind, CACHE_NO_KEY);
+    return entry != NULL && entry->is_asking;
 }
 
 void cache_deinit(struct agent *agent)

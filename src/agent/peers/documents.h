@@ -10,6 +10,7 @@
 #define HEARSAY_AGENT_DOCUMENTS_H
 
 #include "agent/agent.h"
+#include "agent/base/listing.h"
 #include "core/diagnosis/diagnosis.h"
 
 #define DOCUMENT_NAME_MAX 63
@@ -17,17 +18,19 @@
 typedef void (*document_writer)(void *part, struct text *out);
 /* name must outlive the agent. Every member may read the document, so it must not contain secrets. */
 void documents_offer(struct agent *agent, const char *name, document_writer write, void *part);
-/* Appends our own document. False if there is none of this name. */
-bool documents_write(const struct agent *agent, const char *name, struct text *out);
+/* The same for one that ends with a long list in JSON. */
+void documents_offer_list(struct agent *agent, const char *name, listing_writer *begin);
+/* Begins our own document, which listing_write continues. False if there is none of this name. */
+bool documents_begin(struct agent *agent, struct hearsay_bytes name, struct listing *rows, struct text *out);
 /* Answers the queries for documents and the others of diagnosis.h. They reach no listener. False for all other events. */
 bool documents_answer(struct agent *agent, const struct hearsay_event *event);
 
 /* Gets a whole document, or error says why not. */
 typedef void (*document_reader)(void *user, struct hearsay_bytes content, const char *error);
-/* Calls done exactly once, possibly before it returns or while the agent ends. */
+/* Asks another member. Calls done exactly once, possibly before it returns or while the agent ends. */
 void documents_fetch(struct agent *agent, const char *member, const char *name, document_reader done, void *user);
 
-/* The same for each living member, this one included. It is called with member NULL at the end. */
+/* The same for each other living member. It is called with member NULL at the end. */
 typedef void (*documents_reader)(void *user, const char *member, struct hearsay_bytes content, const char *error);
 void documents_fetch_all(struct agent *agent, const char *name, documents_reader each, void *user);
 void documents_deinit(struct agent *agent);

@@ -103,11 +103,6 @@ static void ask_for_page(struct agent *agent, struct fetch *f)
     agent_flush(agent);
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static size_t bytes_of_all_fetches(const struct agent *agent)
 {
     size_t bytes = 0;
@@ -119,7 +114,7 @@ static size_t bytes_of_all_fetches(const struct agent *agent)
 
 static void take_page(const struct agent *agent, struct fetch *f, const char *from, struct hearsay_bytes answer)
 {
-    struct source *s = bsearch(&from, f->sources, f->count, sizeof *s, compare_names);
+    struct source *s = bsearch(&from, f->sources, f->count, sizeof *s, lists_compare_names);
     if (s == NULL || !owes_page(f, s)) {
         return;
     }
@@ -192,20 +187,14 @@ static void start_fetch(struct agent *agent, struct fetch *f)
         end_fetch(f, "this agent is fetching 64 MiB of documents already; try again later");
         return;
     }
-    qsort(f->sources, f->count, sizeof *f->sources, compare_names);
-    struct source *own = bsearch(&agent->name, f->sources, f->count, sizeof *own, compare_names);
-    if (own != NULL) {
-        bool is_written = documents_write(agent, f->name, &own->content);
-        f->bytes = own->content.size;
-        end_source(f, own, is_written ? NULL : "it has no such document");
-    }
+    qsort(f->sources, f->count, sizeof *f->sources, lists_compare_names);
     ask_for_page(agent, f);
 }
 
 void documents_fetch(struct agent *agent, const char *member, const char *name, document_reader done, void *user)
 {
     struct hearsay_member m;
-    if (!hearsay_find_member(agent->node, member, &m) || !(m.is_self || poll_is_living(&m))) {
+    if (!hearsay_find_member(agent->node, member, &m) || !poll_is_living(&m)) {
         done(user, bytes_of("", 0), "no living member has this name");
         return;
     }
@@ -221,7 +210,7 @@ void documents_fetch_all(struct agent *agent, const char *name, documents_reader
     struct hearsay_member m;
     f->each = each;
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
-        if (poll_is_living(&m) && !vitals_is_stranger(agent, &m)) {
+        if (!m.is_self && poll_is_living(&m) && !vitals_is_stranger(agent, &m)) {
             f->sources[f->count++].name = must(strdup(m.name));
         }
     }

@@ -55,12 +55,8 @@ void query_abandon_all(void *part)
 
 uint32_t poll_population(const struct agent *agent)
 {
-    struct hearsay_member m;
-    uint32_t count = 0;
-    for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
-        count += poll_is_living(&m);
-    }
-    return count;
+    struct hearsay_stats stats = agent_stats(agent);
+    return stats.alive + stats.suspect;
 }
 
 static void hear_poll(struct agent *agent, struct query *query, const struct hearsay_event *event)

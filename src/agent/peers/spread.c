@@ -4,6 +4,8 @@
  */
 #include "agent/peers/spread.h"
 
+#include "agent/base/lists.h"
+
 #define UNSEEN (UINT32_MAX - 1)
 
 void spread_add(struct spread *s, const char *name, const struct hearing_answer *answer, int64_t arrived_at_us)
@@ -34,25 +36,19 @@ void spread_clear(struct spread *s)
     *s = (struct spread){.count = 0};
 }
 
-static int by_name(const void *left, const void *right)
-{
-    const struct spread_node *a = left, *b = right;
-    return strcmp(a->name, b->name);
-}
-
 static int by_time(const void *left, const void *right)
 {
     const struct spread_node *a = left, *b = right;
     if (a->after_us != b->after_us) {
         return a->after_us < b->after_us ? -1 : 1;
     }
-    return a->hops == b->hops ? by_name(a, b) : a->hops < b->hops ? -1 : 1;
+    return a->hops == b->hops ? lists_compare_names(a, b) : a->hops < b->hops ? -1 : 1;
 }
 
 static struct spread_node *teller_of(const struct spread *s, const struct spread_node *node)
 {
-    struct spread_node wanted = {.name = node->from};
-    return node->from == NULL || node->how == HEARSAY_HEARD_OURS ? NULL : bsearch(&wanted, s->nodes, s->count, sizeof wanted, by_name);
+    bool is_first = node->from == NULL || node->how == HEARSAY_HEARD_OURS;
+    return is_first ? NULL : bsearch(&node->from, s->nodes, s->count, sizeof *node, lists_compare_names);
 }
 
 /* From each the way back to the sender, or to one whose way is known already. Liars may lead in a circle: that leads nowhere.
@@ -95,7 +91,7 @@ void spread_finish(struct spread *s)
 {
     const struct spread_node *first = NULL;
     if (s->count > 0) {
-        qsort(s->nodes, s->count, sizeof s->nodes[0], by_name);
+        qsort(s->nodes, s->count, sizeof s->nodes[0], lists_compare_names);
     }
     count_hops(s);
     for (size_t i = 0; i < s->count; i++) {

@@ -15,7 +15,7 @@
 #define SPREAD_NO_HOPS UINT32_MAX /* its tellers do not lead back to the sender: some of them have not answered */
 
 struct spread_node {
-    char *name, *from; /* from NULL = nobody known */
+    char *name, *from; /* name is first; from NULL = nobody known */
     enum hearsay_heard how;
     uint32_t hops;
     int64_t at_us;    /* by the asker's clock */

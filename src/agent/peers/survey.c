@@ -46,7 +46,7 @@ static void take_list(void *user, const char *member, struct hearsay_bytes list,
         s->shown_at = s->cached.asked_us;
         s->growing = (struct problem_set){0};
         cache_finish(agent, &s->cached);
-    } else if (error == NULL && strcmp(member, agent->name) != 0 && problem_set_add(&s->growing, member, list, agent_unix_ms(agent))) {
+    } else if (error == NULL && problem_set_add(&s->growing, member, list, agent_unix_ms(agent))) {
         json_object_set_new_nocheck(s->answered_at, member, json_integer((json_int_t)hearsay_uv_now(agent->uv)));
     }
 }
@@ -101,7 +101,7 @@ bool survey_is_asking(const struct agent *agent)
 
 /* Members that should have answered. Serf agents keep no list, and a member that joined since was not asked. A round does
  * not wait for a member that has shown no abilities yet. */
-static void list_silent(const struct agent *agent, const struct survey *s, struct text *silent)
+static void mark_silent(const struct agent *agent, const struct survey *s, struct listing *rows)
 {
     uint64_t asked_at = agent_ago_ms(agent, s->cached.asked_us) < PATIENCE_MS ? s->shown_at : s->cached.asked_us;
     struct hearsay_member m;
@@ -112,31 +112,34 @@ static void list_silent(const struct agent *agent, const struct survey *s, struc
         bool is_expected = m.status == HEARSAY_SUSPECT || (m.status == HEARSAY_ALIVE && m.status_since_us < asked_at && is_awaited);
         if (!m.is_self && is_expected && at < asked_at) {
             uint64_t last_ms = at == 0 ? 0 : agent_unix_ms(agent) - agent_ago_ms(agent, at);
-            json_item(silent, FIELDS(field_str("name", m.name), field_uint("last_answer_ms", last_ms)));
+            listing_mark(rows, m.name, &last_ms, sizeof last_ms);
         }
     }
 }
 
-void survey_json(struct agent *agent, struct text *out)
+static void write_silent(struct agent *agent, struct listing *rows, struct text *out)
 {
-    struct text own = {0}, problems = {0}, silent = {0};
+    uint64_t last_ms;
+    (void)agent;
+    for (const char *name; (name = listing_next(rows, out, &last_ms)) != NULL;) {
+        json_item(out, FIELDS(field_str("name", name), field_uint("last_answer_ms", last_ms)));
+    }
+}
+
+void survey_list(struct agent *agent, struct hearsay_bytes own, bool is_ready, struct listing *rows, struct text *out)
+{
+    struct text problems = {0};
     survey_want(agent, SURVEY_EVERY_MS);
     const struct survey *s = cache_find(agent, &surveys, CACHE_NO_KEY);
-    if (!documents_write(agent, "problems", &own)) {
-        text_puts(&own, "{}");
-    }
     struct problem_set set = problem_set_copy(s->shown_at != 0 ? &s->set : &s->growing);
-    (void)problem_set_add(&set, agent->name, text_bytes(&own), agent_unix_ms(agent));
+    (void)problem_set_add(&set, agent->name, own, agent_unix_ms(agent));
     problem_set_json(&set, &problems);
-    list_silent(agent, s, &silent);
-    json_lay_out(out,
-                 FIELDS(field_str("node", agent->name), field_uint("time_ms", strtoull(json_find(own.data, "time_ms"), NULL, 10)),
-                        field_bool("ready", json_find(own.data, "ready")[0] == 't'), field_list("problems", &problems),
-                        field_uint("omitted", set.omitted), field_bool("asking", survey_is_asking(agent)), field_list("silent", &silent)),
-                 0);
-    text_puts(out, "\n");
+    rows->is_json = true;
+    listing_open(rows, write_silent, out,
+                 FIELDS(field_str("node", agent->name), field_uint("time_ms", agent_unix_ms(agent)), field_bool("ready", is_ready),
+                        field_list("problems", &problems), field_uint("omitted", set.omitted),
+                        field_bool("asking", survey_is_asking(agent)), LISTING_ROWS(rows, "silent")));
+    mark_silent(agent, s, rows);
     problem_set_deinit(&set);
     text_deinit(&problems);
-    text_deinit(&silent);
-    text_deinit(&own);
 }

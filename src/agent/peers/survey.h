@@ -7,13 +7,14 @@
 #define HEARSAY_AGENT_SURVEY_H
 
 #include "agent/agent.h"
+#include "agent/base/listing.h"
 
 #define SURVEY_EVERY_MS 5000 /* for those who keep looking */
 
 /* Begins a round unless the last one is younger than age_ms. */
 void survey_want(struct agent *agent, uint64_t age_ms);
 bool survey_is_asking(const struct agent *agent);
-/* Appends the JSON of GET /v1/problems?all: our own list as it is now, and what the others said last. */
-void survey_json(struct agent *agent, struct text *out);
+/* Begins the JSON of GET /v1/problems?all: our own document of problems, and what the others said last. */
+void survey_list(struct agent *agent, struct hearsay_bytes own, bool is_ready, struct listing *rows, struct text *out);
 
 #endif

@@ -72,7 +72,6 @@ bool catalog_read_query(struct hearsay_bytes body, struct catalog_query *query)
 static void answer_services(struct session *session, struct session_list *list)
 {
     uint8_t head[5] = {0xdb}; /* str 32 */
-    text_puts(&list->body, list->write == catalog_json_slice ? CATALOG_JSON_END : "]}");
     bytes_put_u32(head + 1, (uint32_t)list->body.size);
     session_answer(session, list->seq, FIELDS(field_encoded("Services", bytes_of(head, sizeof head))));
     text_put(&session->output, list->body.data, list->body.size);
@@ -80,8 +79,8 @@ static void answer_services(struct session *session, struct session_list *list)
 
 void catalog_show(struct session *session, uint64_t seq, const struct catalog_query *query)
 {
-    session->list = (struct session_list){catalog_json_slice, answer_services, .seq = seq};
-    catalog_json_begin(session->agent, query, &session->list.rows, &session->list.body);
+    struct session_list *list = session_list(session, seq, answer_services);
+    view_catalog(session->agent, query, &list->rows, &list->body);
 }
 
 bool catalog_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -114,9 +113,9 @@ bool catalog_prune(struct session *session, uint64_t seq, struct hearsay_bytes b
     return true;
 }
 
-static void write_checks(const struct agent *agent, struct listing *rows, struct text *out)
+static void write_checks(struct agent *agent, struct listing *rows, struct text *out)
 {
-    for (struct row row; listing_next(agent, rows, &row);) {
+    for (struct row row; ops_next_row(agent, rows, out, &row);) {
         json_next(out, "");
         registry_json(row.own, out);
     }
@@ -125,9 +124,9 @@ static void write_checks(const struct agent *agent, struct listing *rows, struct
 void catalog_checks(struct session *session, uint64_t seq)
 {
     if (!has_none(session, seq)) {
-        session->list = (struct session_list){write_checks, answer_services, .seq = seq};
-        listing_add_own(&session->list.rows, session->agent, NULL);
-        json_open(&session->list.body, NULL);
-        json_key(&session->list.body, "services", "[");
+        struct session_list *list = session_list(session, seq, answer_services);
+        list->rows = (struct listing){.write = write_checks, .end = "]}"};
+        ops_mark_own(&list->rows, session->agent, NULL);
+        json_open(&list->body, FIELDS(field_json("services", "[")));
     }
 }

@@ -92,33 +92,6 @@ static const char *state_of_item(const struct hearsay_item *item, const struct h
     return details->is_withdrawal && item->state == HEARSAY_ITEM_IS_KEPT ? "withdrawn" : states[item->state];
 }
 
-void item_requests_list(struct session *session, uint64_t seq)
-{
-    static const char *const installs[] = {"done", "running", "failed", "no-handler"};
-    struct hearsay_item item;
-    struct hearsay_item_details d;
-    struct text items = {0};
-    size_t count = 0;
-    for (size_t position = 0; hearsay_uv_next_item(session->agent->uv, &position, &item); count++) {
-        bool is_kept = hearsay_uv_item_details(session->agent->uv, item.id, &d) && item.state == HEARSAY_ITEM_IS_KEPT;
-        fields_put(&items, FIELDS(field_str("Item", item.id), field_str("Name", item.name), field_str("From", item.from),
-                                  field_uint("Size", item.size), field_uint("AtMs", item.sent_ms), field_bool("Keep", d.keeps),
-                                  field_str("Tags", d.tags), field_str("State", state_of_item(&item, &d)),
-                                  field_str("Install", is_kept && !d.is_withdrawal ? installs[d.install] : "none"),
-                                  field_str("Problem", is_kept ? d.failure : item.problem)));
-    }
-    uint64_t time_ms;
-    (void)hearsay_item_time(session->agent->node, hearsay_uv_now(session->agent->uv), &time_ms);
-    if (session->agent->items_bytes_max == 0) {
-        session_reply(session, seq, NO_FOLDER);
-    } else {
-        session_answer(session, seq, FIELDS(field_uint("TimeMs", time_ms), field_array("Items", count, text_bytes(&items))));
-    }
-    text_deinit(&items);
-}
-
-/* ---- who has it ---- */
-
 static bool find_item(const struct agent *agent, struct hearsay_bytes name, struct hearsay_item *item)
 {
     bool may_be_id = name.size >= ID_DIGITS_LEAST && name.size <= HEARSAY_ITEM_ID_DIGITS;
@@ -130,6 +103,45 @@ static bool find_item(const struct agent *agent, struct hearsay_bytes name, stru
     }
     return false;
 }
+
+/* A mark has the id and the position of an item, where another may stand by now. */
+static void write_items(struct agent *agent, struct listing *rows, struct text *out)
+{
+    static const char *const installs[] = {"done", "running", "failed", "no-handler"};
+    struct hearsay_item item;
+    struct hearsay_item_details d;
+    size_t position;
+    for (const char *id; (id = listing_next(rows, out, &position)) != NULL;) {
+        bool is_in_place = hearsay_uv_next_item(agent->uv, &position, &item) && strcmp(item.id, id) == 0;
+        if ((is_in_place || find_item(agent, bytes_of_string(id), &item)) && hearsay_uv_item_details(agent->uv, id, &d)) {
+            bool is_kept = item.state == HEARSAY_ITEM_IS_KEPT;
+            listing_put(rows, out,
+                        FIELDS(field_str("Item", item.id), field_str("Name", item.name), field_str("From", item.from),
+                               field_uint("Size", item.size), field_uint("AtMs", item.sent_ms), field_bool("Keep", d.keeps),
+                               field_str("Tags", d.tags), field_str("State", state_of_item(&item, &d)),
+                               field_str("Install", is_kept && !d.is_withdrawal ? installs[d.install] : "none"),
+                               field_str("Problem", is_kept ? d.failure : item.problem)));
+        }
+    }
+}
+
+void item_requests_list(struct session *session, uint64_t seq)
+{
+    struct hearsay_item item;
+    uint64_t time_ms;
+    if (session->agent->items_bytes_max == 0) {
+        session_reply(session, seq, NO_FOLDER);
+        return;
+    }
+    struct session_list *list = session_list(session, seq, session_answer_rows);
+    (void)hearsay_item_time(session->agent->node, hearsay_uv_now(session->agent->uv), &time_ms);
+    listing_open(&list->rows, write_items, &list->body, FIELDS(field_uint("TimeMs", time_ms), LISTING_ROWS(&list->rows, "Items")));
+    for (size_t position = 0; hearsay_uv_next_item(session->agent->uv, &position, &item);) {
+        listing_mark(&list->rows, item.id, &(size_t){position - 1}, sizeof position);
+    }
+}
+
+/* ---- who has it ---- */
 
 static void on_item_answer(struct agent *agent, struct poll *poll, const struct hearsay_member *from, struct hearsay_bytes payload)
 {
@@ -176,12 +188,8 @@ static const char *state_without_answer(const struct item_poll *p, const struct 
     if (m->status == HEARSAY_FAILED) {
         return "failed";
     }
-    for (size_t i = 0; i < p->acks.count && (m->abilities & HEARSAY_CAN_ITEMS) == 0; i++) {
-        if (strcmp(p->acks.at[i], m->name) == 0) {
-            return "unsupported";
-        }
-    }
-    return "silent";
+    bool has_acked = p->acks.count > 0 && bsearch(&m->name, p->acks.at, p->acks.count, sizeof *p->acks.at, lists_compare_names) != NULL;
+    return has_acked && (m->abilities & HEARSAY_CAN_ITEMS) == 0 ? "unsupported" : "silent";
 }
 
 static bool lacked_answers; /* in the last poll; then the next one asks for relays */
@@ -192,6 +200,7 @@ static void on_item_poll_done(struct agent *agent, struct poll *poll)
     struct hearsay_member m;
     struct text members = {0}, left = {0};
     size_t count = 0, left_count = 0;
+    lists_sort_words(&p->acks);
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &m);) {
         if (m.status == HEARSAY_ALIVE || m.status == HEARSAY_SUSPECT || m.status == HEARSAY_FAILED) {
             fields_put(&members, FIELDS(field_str("Name", m.name), field_str("State", state_without_answer(p, &m))));
@@ -227,6 +236,9 @@ static void poll_members(struct session *session, uint64_t seq, const struct hea
     struct agent *agent = session->agent;
     struct hearsay_item_details details = {.tags = ""};
     char payload[HEARSAY_ITEM_ID_DIGITS + 8];
+    if (session_refuses_poll(session, seq)) {
+        return;
+    }
     (void)hearsay_uv_item_details(agent->uv, item->id, &details);
     struct item_poll *p = must(malloc(sizeof *p));
     *p = (struct item_poll){.op = session_op(session, seq, session_end_with_fields),

@@ -105,8 +105,8 @@ bool kv_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
 void kv_status(struct session *session, uint64_t seq)
 {
     if (!is_off(session, seq)) {
-        session_reply(session, seq, "");
-        view_store(session->agent, FACE_RPC, &session->output);
+        struct session_list *list = session_list(session, seq, session_answer_rows);
+        view_store(session->agent, &list->rows, &list->body);
     }
 }
 

@@ -35,33 +35,40 @@ static void put_spread(struct text *out, const struct agent *agent, const struct
                            field_bool("HasOrigin", spread->has_origin)));
 }
 
-static void answer(struct session *session, struct session_list *members)
+/* The list has the problems as its body, and the members as its context and count. */
+static void answer(struct session *session, struct session_list *list)
 {
     struct agent *agent = session->agent;
-    struct text figures = {0}, records = {0}, spread = {0}, problems = {0};
+    struct text figures = {0}, records = {0}, spread = {0};
     const struct spreading *newest = spreads_glance(agent);
-    survey_json(agent, &problems);
     if (newest != NULL && !newest->cached.is_asking) {
         put_spread(&spread, agent, newest);
     }
     bool is_asking = (newest != NULL && newest->cached.is_asking) || vitals_is_asking(agent) || survey_is_asking(agent);
     uint32_t record_count = view_records(agent, FACE_RPC, bytes_of(NULL, 0), RECORDS, &records);
     put_figures(&figures, agent);
-    session_answer(session, members->seq,
+    session_answer(session, list->seq,
                    FIELDS(field_bool("Asking", is_asking), field_encoded("Node", text_bytes(&figures)),
-                          field_bin("Problems", text_bytes(&problems)),
-                          field_array("Members", members->rows.count, text_bytes(&members->body)),
+                          field_bin("Problems", text_bytes(&list->body)),
+                          field_array("Members", list->rows.count, text_bytes(&list->rows.context)),
                           field_array("Records", record_count, text_bytes(&records)),
                           spread.size == 0 ? field_none() : field_encoded("Spread", text_bytes(&spread))));
     text_deinit(&figures);
     text_deinit(&spread);
-    text_deinit(&problems);
     text_deinit(&records);
+}
+
+static void list_problems(struct session *session, struct session_list *members)
+{
+    struct session_list *list = session_list(session, members->seq, answer);
+    list->rows = (struct listing){.context = members->body, .count = members->rows.count};
+    members->body = (struct text){0};
+    health_survey(session->agent, &list->rows, &list->body);
 }
 
 void overview_answer(struct session *session, uint64_t seq)
 {
     vitals_want(session->agent);
-    session->list = (struct session_list){view_members, answer, .seq = seq};
-    listing_add_members(&session->list.rows, session->agent);
+    struct session_list *list = session_list(session, seq, list_problems);
+    view_members(session->agent, &list->rows, &list->body);
 }

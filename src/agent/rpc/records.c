@@ -4,12 +4,11 @@
  */
 #include "agent/rpc/requests.h"
 
-#include "agent/base/fields.h"
-
 #include <ctype.h>
 
 #define FILTER_BYTES 1024
 #define RESUMED_BYTES ((size_t)4 << 20) /* of past events for one client */
+#define COPIED_BYTES 16384             /* a longer record is copied when its client has its turn */
 #define MSGPACK_NIL_BYTE 0xc0
 
 struct subscription *records_subscribe(struct session *session, uint64_t seq, enum subscription_kind kind, const char *error)
@@ -113,26 +112,39 @@ bool records_stop(struct session *session, uint64_t seq, struct hearsay_bytes bo
 void records_forget(struct session *session)
 {
     session->is_monitoring = false;
-    session_drop_list(session);
+    session_drop_lists(session);
     while (session->subscriptions != NULL) {
         unsubscribe(session, session->subscriptions->seq);
     }
 }
 
-/* One body to every stream that wants this event. name is of a user event or query, else NULL. */
-static void put_event(struct session *session, enum hearsay_event_type type, const char *name, const struct text *body)
+static void put_record(struct session *session, struct session_list *list)
 {
-    bool is_any = false;
-    for (const struct subscription *s = session->subscriptions; s != NULL && !session->is_closing; s = s->next) {
-        if (s->kind == FOLLOWS_EVENTS && filter_wants(&s->filter, hearsay_event_text(type), name)) {
-            session_reply(session, s->seq, "");
-            text_put(&session->output, body->data, body->size);
-            is_any = true;
+    session_reply(session, list->seq, "");
+    text_put(&session->output, list->record->body.data, list->record->body.size);
+}
+
+/* Takes the body over, for every stream that wants this event. only NULL = of all sessions. name is of a user event or query, else NULL. */
+static void put_event(struct agent *agent, struct session *only, enum hearsay_event_type type, const char *name, struct text *body)
+{
+    struct record *record = must(malloc(sizeof *record));
+    *record = (struct record){*body, 1};
+    for (struct session *session = only != NULL ? only : agent->sessions; session != NULL; session = only != NULL ? NULL : session->next) {
+        for (const struct subscription *s = session->subscriptions; s != NULL && !session->is_closing; s = s->next) {
+            if (s->kind != FOLLOWS_EVENTS || !filter_wants(&s->filter, hearsay_event_text(type), name)) {
+                continue;
+            }
+            if (session->slice != NULL && (body->size > COPIED_BYTES || session->lists != NULL)) {
+                session_list(session, s->seq, put_record)->record = record;
+                session->held_bytes += body->size + sizeof(struct session_list);
+                record->users++;
+            } else {
+                put_record(session, &(struct session_list){.seq = s->seq, .record = record});
+            }
+            session_wake(session);
         }
     }
-    if (is_any) {
-        session_wake(session);
-    }
+    record_release(record);
 }
 
 /* With the number under which this client may answer it. */
@@ -148,16 +160,7 @@ static void put_query(struct session *session, const struct hearsay_event *event
     struct text body = {0};
     fields_put(&body, FIELDS(field_str("Event", "query"), field_uint("ID", session_offer(session, event)), field_uint("LTime", event->ltime),
                              field_str("Name", event->name), field_payload("Payload", event->payload)));
-    put_event(session, HEARSAY_QUERY, event->name, &body);
-    text_deinit(&body);
-}
-
-static void put_to_all(struct agent *agent, enum hearsay_event_type type, const char *name, struct text *body)
-{
-    for (struct session *s = agent->sessions; s != NULL; s = s->next) {
-        put_event(s, type, name, body);
-    }
-    text_deinit(body);
+    put_event(session->agent, session, HEARSAY_QUERY, event->name, &body);
 }
 
 void records_flush(struct agent *agent)
@@ -170,7 +173,7 @@ void records_flush(struct agent *agent)
                              field_array("Members", agent->member_count, text_bytes(&agent->members))));
     agent->member_count = 0;
     text_shrink(&agent->members);
-    put_to_all(agent, agent->member_type, NULL, &body);
+    put_event(agent, NULL, agent->member_type, NULL, &body);
 }
 
 /* Does any stream of any session want events? Spares encoding them. */
@@ -191,7 +194,7 @@ void records_item(void *agent, const struct hearsay_event *event)
     }
     fields_put(&body, FIELDS(field_str("Event", "item"), field_str("From", event->from), field_str("Item", event->item),
                              field_str("Name", event->name), field_str("Path", event->path), field_uint("Size", event->bytes)));
-    put_to_all(agent, HEARSAY_ITEM, event->name, &body);
+    put_event(agent, NULL, HEARSAY_ITEM, event->name, &body);
 }
 
 static void put_user_event(struct text *body, const struct hearsay_past_event *e)
@@ -216,24 +219,67 @@ static int by_life(const void *a, const void *b)
     return (*(const uint64_t *)a > *(const uint64_t *)b) - (*(const uint64_t *)a < *(const uint64_t *)b);
 }
 
-/* Sends what the agent has passed beyond these positions, and tells of what it cannot send. Gaps ignore the filter. */
-static void resume_stream(struct session *session, const struct subscription *s, const struct reached *after, size_t count)
+/* The events of one life that a stream has not had. Another life may have its number as a sender by now. */
+struct backlog_mark {
+    uint64_t life, done, last;
+    size_t sender;
+};
+
+/* Gives a gap if the node has forgotten that life. */
+static struct hearsay_past_event next_past_event(const struct hearsay_node *node, const char *from, struct backlog_mark *mark)
 {
     struct hearsay_past_event e;
+    bool is_found = hearsay_next_past_event(node, mark->sender, mark->done + 1, &e) && e.life == mark->life;
+    for (size_t sender = 0; !is_found && hearsay_next_past_event(node, sender, mark->done + 1, &e); sender++) {
+        is_found = e.life == mark->life;
+        mark->sender = sender;
+    }
+    if (!is_found || e.last_number <= mark->done) {
+        e = (struct hearsay_past_event){from, mark->life, mark->done + 1, mark->last, .is_missed = true};
+    }
+    return e;
+}
+
+/* The context points to the stream, which no request can stop meanwhile. Gaps ignore its filter. */
+static void write_past_events(struct agent *agent, struct listing *rows, struct text *out)
+{
+    const struct subscription *s = *(const struct subscription **)(void *)rows->context.data;
+    struct backlog_mark mark;
+    size_t place = rows->done;
+    for (const char *from; (from = listing_next(rows, out, &mark)) != NULL; place = rows->done) {
+        struct hearsay_past_event e = next_past_event(agent->node, from, &mark);
+        e.is_missed |= out->size > RESUMED_BYTES;
+        e.last_number = mark.done = out->size > RESUMED_BYTES || e.last_number > mark.last ? mark.last : e.last_number;
+        char *name = fields_string(e.name);
+        if (e.is_missed || filter_wants(&s->filter, "user", name)) {
+            fields_put(out, FIELDS(field_str("Error", ""), field_uint("Seq", s->seq)));
+            put_user_event(out, &e);
+        }
+        free(name);
+        if (mark.done < mark.last) { /* this mark is also the next */
+            memcpy(rows->marks.data + rows->done - sizeof mark, &mark, sizeof mark);
+            rows->done = place;
+        }
+    }
+}
+
+static void send_past_events(struct session *session, struct session_list *list)
+{
+    text_put(&session->output, list->body.data, list->body.size);
+}
+
+/* Sends what the agent has passed beyond these positions, and tells of what it cannot send. */
+static void resume_stream(struct session *session, const struct subscription *s, const struct reached *after, size_t count)
+{
+    struct listing *rows = &session_list(session, s->seq, send_past_events)->rows;
+    struct hearsay_past_event e;
+    rows->write = write_past_events;
+    text_put(&rows->context, &s, sizeof(void *));
     for (size_t sender = 0; hearsay_next_past_event(session->agent->node, sender, UINT64_MAX, &e); sender++) {
         const struct reached *known = bsearch(&e.life, after, count, sizeof *after, by_life);
-        for (uint64_t last = e.last_number, done = known == NULL ? 0 : known->number; done < last; done = e.last_number) {
-            (void)hearsay_next_past_event(session->agent->node, sender, done + 1, &e);
-            if (session->output.size > RESUMED_BYTES) {
-                e.is_missed = true;
-                e.last_number = last;
-            }
-            char *name = fields_string(e.name);
-            if (e.is_missed || filter_wants(&s->filter, "user", name)) {
-                session_reply(session, s->seq, "");
-                put_user_event(&session->output, &e);
-            }
-            free(name);
+        struct backlog_mark mark = {e.life, known == NULL ? 0 : known->number, e.last_number, sender};
+        if (mark.done < mark.last) {
+            listing_mark(rows, e.from, &mark, sizeof mark);
         }
     }
 }
@@ -292,7 +338,7 @@ void records_event(struct agent *agent, const struct hearsay_event *event)
         put_user_event(&body, &(struct hearsay_past_event){event->from, event->life, event->number, event->last_number, event->ltime, 0,
                                                            bytes_of_string(event->name == NULL ? "" : event->name), event->payload,
                                                            event->coalesce, false, event->type == HEARSAY_EVENTS_MISSED});
-        put_to_all(agent, event->type, event->name, &body);
+        put_event(agent, NULL, event->type, event->name, &body);
     } else {
         for (struct session *s = agent->sessions; s != NULL; s = s->next) {
             put_query(s, event);

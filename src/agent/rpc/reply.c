@@ -2,9 +2,10 @@
  *
  * How requests answer a session. See session.h.
  */
-#include "agent/base/fields.h"
 #include "agent/base/turn_clock.h"
 #include "agent/rpc/session.h"
+
+#define AWAITED_MAX 60000 /* answers of members; a question ends with work for each of them */
 
 void session_reply(struct session *session, uint64_t seq, const char *error)
 {
@@ -32,26 +33,69 @@ void session_wake(struct session *session)
     }
 }
 
-bool session_write_list(struct session *session)
+bool session_refuses_poll(struct session *session, uint64_t seq)
 {
-    struct session_list *list = &session->list;
-    for (bool has_time = true; list->write != NULL && has_time; has_time = !slice_is_over(session->slice)) {
-        uint64_t begun = turn_clock();
-        list->write(session->agent, &list->rows, &list->body);
-        turn_clock_check(begun);
-        if (listing_is_over(&list->rows)) {
-            list->answer(session, list);
-            session_drop_list(session);
-        }
+    uint64_t open = 0;
+    for (const struct query *query = session->agent->queries; query != NULL; query = query->next) {
+        open++;
     }
-    return list->write == NULL;
+    return open > 0 && open * poll_population(session->agent) >= AWAITED_MAX &&
+           session_refuses(session, seq,
+                           OP_ERROR(OP_UNAVAILABLE, "the agent awaits too many answers of members: try again in some seconds"));
 }
 
-void session_drop_list(struct session *session)
+struct session_list *session_list(struct session *session, uint64_t seq, session_list_end *answer)
 {
-    text_deinit(&session->list.rows.marks);
-    text_deinit(&session->list.body);
-    session->list = (struct session_list){.write = NULL};
+    struct session_list *list = must(malloc(sizeof *list));
+    *list = (struct session_list){.answer = answer, .seq = seq};
+    LINKED_APPEND(session->lists, list);
+    return list;
+}
+
+void session_answer_rows(struct session *session, struct session_list *list)
+{
+    uint8_t count[5];
+    struct writer w = writer_of(count, sizeof count);
+    msgpack_put_array(&w, list->rows.count);
+    session_reply(session, list->seq, "");
+    text_put(&session->output, list->rows.head.data, list->rows.head.size);
+    text_put(&session->output, count, w.size);
+    text_put(&session->output, list->body.data, list->body.size);
+}
+
+static void drop_list(struct session *session, struct session_list *list)
+{
+    LINKED_REMOVE(session->lists, list);
+    if (list->record != NULL) {
+        session->held_bytes -= list->record->body.size + sizeof *list;
+        record_release(list->record);
+    }
+    listing_deinit(&list->rows);
+    text_deinit(&list->body);
+    free(list);
+}
+
+bool session_write_lists(struct session *session)
+{
+    for (bool has_time = true; session->lists != NULL && has_time && !session_list_waits(session);) {
+        struct session_list *list = session->lists;
+        uint64_t begun = turn_clock();
+        bool is_over = listing_write(session->agent, &list->rows, &list->body);
+        turn_clock_check(begun);
+        if (is_over) {
+            list->answer(session, list);
+            drop_list(session, list);
+        }
+        has_time = session->slice == NULL || (!slice_is_over(session->slice) && session->output.size < SESSION_ANSWER_BYTES);
+    }
+    return session->lists == NULL;
+}
+
+void session_drop_lists(struct session *session)
+{
+    while (session->lists != NULL) {
+        drop_list(session, session->lists);
+    }
 }
 
 struct op *session_op(struct session *session, uint64_t seq, op_done *done)

@@ -9,7 +9,6 @@
 #include "agent/base/fields.h"
 #include "agent/items/spool.h"
 #include "agent/services/leftovers.h"
-#include "agent/views/view.h"
 
 #define JOIN_PEERS 1024
 
@@ -174,20 +173,20 @@ static const struct request_kind kinds[] = {
     {"item-retry", true, .run = item_requests_retry},
     {"item-send", true, .run = item_requests_send},
     {"item-send-with", true, .run = item_requests_send},
-    {"item-withdraw", true, .run = item_requests_withdraw},
-    {"kv-put", true, .run = kv_write, .variant = KV_PUT},
-    {"kv-delete", true, .run = kv_write, .variant = KV_DELETE},
+    {"item-withdraw", true, .run = item_requests_withdraw, .refused = "Item,Tags,Node"},
+    {"kv-put", true, .run = kv_write, .variant = KV_PUT, .refused = "Prefix,After,Index,CAS"},
+    {"kv-delete", true, .run = kv_write, .variant = KV_DELETE, .refused = "Prefix,Recurse,After,Index,CAS,TTL"},
     {"kv-get", true, .run = kv_get},
     {"kv-list", true, .run = kv_list},
     {"kv-watch", true, .run = watching_keys},
     {"kv-status", false, .answer = kv_status},
     {"kv-repair", true, .run = kv_repair},
     {"kv-tune", true, .run = kv_tune},
-    {"service-register", true, .run = catalog_change, .variant = SERVICE_REGISTER},
-    {"service-deregister", true, .run = catalog_change, .variant = SERVICE_DEREGISTER},
-    {"service-maint", true, .run = catalog_change, .variant = SERVICE_MAINTAIN},
-    {"service-prune", true, .run = catalog_prune},
-    {"service-report", true, .run = catalog_report},
+    {"service-register", true, .run = catalog_change, .variant = SERVICE_REGISTER, .refused = "Node,TTL"},
+    {"service-deregister", true, .run = catalog_change, .variant = SERVICE_DEREGISTER, .refused = "Node,WholeNode,Check"},
+    {"service-maint", true, .run = catalog_change, .variant = SERVICE_MAINTAIN, .refused = "Node,Check,TTL"},
+    {"service-prune", true, .run = catalog_prune, .refused = "ID,Name,Tag"},
+    {"service-report", true, .run = catalog_report, .refused = "Node,WholeNode,TTL"},
     {"service-list", true, .run = catalog_list},
     {"service-watch", true, .run = watching_services},
     {"service-checks", false, .answer = catalog_checks},
@@ -206,6 +205,21 @@ const struct request_kind *requests_find(const char *name)
 bool requests_follows(const struct request_kind *kind)
 {
     return kind->run == records_stream || kind->run == records_monitor || kind->run == watching_keys || kind->run == watching_services;
+}
+
+/* nil, false, 0 and an empty string set nothing. */
+bool requests_refuses_field(struct session *session, const struct request_kind *kind, struct hearsay_bytes body)
+{
+    struct reader r = reader_of(body);
+    for (uint32_t n = kind->refused == NULL ? 0 : msgpack_get_map(&r); n > 0 && !r.is_bad; n--, msgpack_skip(&r)) {
+        struct hearsay_bytes name = msgpack_get_raw(&r);
+        if (reader_left(&r) > 0 && strchr("\xc0\xc2\xa0", *r.at) == NULL && lists_has_name(kind->refused, name)) {
+            char error[100];
+            snprintf(error, sizeof error, "%s has no field %.*s: nothing was changed", kind->name, (int)name.size, (const char *)name.data);
+            return session_refuses(session, session->seq, OP_ERROR(OP_INVALID, error));
+        }
+    }
+    return false;
 }
 
 void requests_forget(struct session *session)
@@ -238,8 +252,7 @@ void requests_open(struct agent *agent)
 
 void requests_deinit(struct agent *agent)
 {
-    text_deinit(&agent->store.writers);
-    text_deinit(&agent->store.writer_names);
+    json_decref(agent->store.writers);
     text_deinit(&agent->members);
     spool_deinit(agent);
 }

@@ -18,11 +18,14 @@ struct request_kind {
     request_handler *run;
     request_answer *answer; /* if run is NULL */
     unsigned variant;       /* tells apart the commands that share a handler */
+    const char *refused;    /* of a write: fields that it lacks and that would change its meaning, between commas */
 };
 
 const struct request_kind *requests_find(const char *name);
 /* Do records come after the answer until the client stops them? */
 bool requests_follows(const struct request_kind *kind);
+/* Answers and returns true if the body sets one of the refused fields. */
+bool requests_refuses_field(struct session *session, const struct request_kind *kind, struct hearsay_bytes body);
 /* The session ends: what it waits for will find nobody. */
 void requests_forget(struct session *session);
 /* Registers for the events that clients wait for or watch. */
@@ -41,7 +44,7 @@ enum { KV_PUT, KV_DELETE };
 request_handler kv_write, kv_get, kv_list, kv_repair, kv_tune, kv_event_large;
 
 request_handler catalog_change, catalog_report, catalog_prune, catalog_list;
-/* What service-watch shares with service-list. The second begins session->list. */
+/* What service-watch shares with service-list. The second begins a list. */
 bool catalog_read_query(struct hearsay_bytes body, struct catalog_query *query);
 void catalog_show(struct session *session, uint64_t seq, const struct catalog_query *query);
 

@@ -16,6 +16,9 @@
 #define READ_BYTES ((size_t)16384)
 #define QUEUE_PAUSE ((size_t)256 << 10) /* no further request is begun above this */
 #define QUEUE_CUT ((size_t)4 << 20)     /* a stream whose reader is this far behind is cut */
+#define HELD_CUT ((size_t)32 << 20)     /* the same for held records, which all streams share */
+#define UNSENT_MAX ((size_t)256 << 20)  /* of all connections: above it long lists wait, and stuck readers are cut */
+#define STUCK_MS 10000
 /* After a restart all clients call at once. */
 #define BACKLOG (SESSION_FOLLOWERS + SERVER_CONNECTIONS)
 
@@ -24,7 +27,7 @@ struct connection {
     struct server *server;
     struct connection *previous, *next;
     uv_tcp_t tcp;
-    uint64_t since_ms, used_ms;
+    uint64_t since_ms, used_ms, paused_ms;
     bool is_reading, is_ending, is_over;
     bool is_woken; /* it goes on at the next turn */
 };
@@ -158,8 +161,10 @@ static void plan_turn(struct connection *c)
     if (session->is_paused || c->is_ending) {
         return;
     }
-    if (session->has_untold || (session->has_more && !session->is_busy) ||
-        (session->is_monitoring && session->monitor.next < log_count())) {
+    if (session_list_waits(session)) {
+        c->server->has_waiting_lists = true;
+    } else if (session->has_untold || session->lists != NULL || (session->has_more && !session->is_busy) ||
+               (session->is_monitoring && session->monitor.next < log_count())) {
         wake(c);
     }
 }
@@ -175,12 +180,13 @@ static void settle(struct connection *c)
         return;
     }
     size_t queue = uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp);
-    if (queue > QUEUE_CUT && has_records(&c->session)) {
+    if ((queue > QUEUE_CUT && has_records(&c->session)) || c->session.held_bytes > HELD_CUT) {
         end(c);
         return;
     }
-    if (queue > QUEUE_PAUSE) {
+    if (queue > QUEUE_PAUSE && !c->session.is_paused) {
         c->session.is_paused = true;
+        c->paused_ms = uv_now(c->tcp.loop);
     }
     c->is_ending |= c->session.is_closing;
     if (c->is_ending && (queue == 0 || !c->session.is_trusted)) {
@@ -204,38 +210,62 @@ static void go_on(struct connection *c)
     settle(c);
 }
 
-/* Those who were served go to the end of the list, so that the next turn begins with this one. */
-static void put_first(struct server *server, struct connection *first)
-{
-    for (struct connection *served; (served = server->connections) != first;) {
-        LINKED_REMOVE(server->connections, served);
-        LINKED_APPEND(server->connections, served);
-    }
-}
-
+/* Those who are served go to the end of the list. */
 static void on_turn(uv_idle_t *idle)
 {
     struct server *server = idle->data;
-    struct slice turn = {0};
+    struct slice turn = server->slice;
+    slice_renew(&turn);
     uv_idle_stop(idle);
-    for (struct connection *c = server->connections, *next; c != NULL; c = next) {
-        next = c->next;
+    struct connection *c = server->connections, *last = c == NULL ? NULL : c->previous;
+    for (struct connection *next; c != NULL; c = next) {
+        next = c == last ? NULL : c->next;
         if (c->is_woken && slice_is_over(&turn)) {
-            put_first(server, c);
             wake(c);
             return;
         }
         if (c->is_woken) {
+            LINKED_REMOVE(server->connections, c);
+            LINKED_APPEND(server->connections, c);
             server->slice = (struct slice){0};
             go_on(c);
         }
     }
 }
 
+/* A list is in memory before it is sent. So long ones grow in turn, and only as fast as clients take them. */
+static void let_list_grow(struct server *server)
+{
+    struct connection *oldest = NULL, *stuck = NULL;
+    size_t unsent = 0;
+    for (struct connection *c = server->connections; c != NULL; c = c->next) {
+        const struct session *s = &c->session;
+        unsent += uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp);
+        if (s->is_paused) {
+            stuck = uv_now(c->tcp.loop) - c->paused_ms > STUCK_MS ? c : stuck;
+        } else if (s->lists != NULL && s->lists->may_grow) {
+            return;
+        } else if (session_list_waits(s) && oldest == NULL) {
+            oldest = c;
+        }
+    }
+    server->has_waiting_lists = oldest != NULL;
+    if (oldest != NULL && unsent <= UNSENT_MAX) {
+        oldest->session.lists->may_grow = true;
+        wake(oldest);
+    } else if (oldest != NULL && stuck != NULL) {
+        end(stuck);
+        wake(oldest);
+    }
+}
+
 static void on_reading(uv_prepare_t *reading)
 {
     struct server *server = reading->data;
-    server->slice = (struct slice){0};
+    slice_renew(&server->slice);
+    if (server->has_waiting_lists) {
+        let_list_grow(server);
+    }
     if (server->lines == log_count()) {
         return;
     }
@@ -303,22 +333,12 @@ static void on_greeting(uv_timer_t *timer)
     }
 }
 
-/* Connections that follow nothing. */
-static uint32_t count_others(const struct server *server)
-{
-    uint32_t count = 0;
-    for (const struct connection *c = server->connections; c != NULL; c = c->next) {
-        count += !session_follows(&c->session);
-    }
-    return count;
-}
-
 static void on_connection(void *user, int fd, const struct sockaddr_storage *from)
 {
     struct server *server = user;
     uv_loop_t *loop = server->greeting.loop;
     (void)from;
-    uint32_t others = count_others(server);
+    uint32_t others = server->count - session_count_followers(server->agent);
     struct connection *idle = others >= SERVER_CONNECTIONS ? most_idle(server) : NULL;
     if (idle != NULL) {
         end(idle);
@@ -411,7 +431,7 @@ void server_close(struct server *server, bool at_once)
          * take the end for the answer. Nothing more is done for it. */
         bool is_theirs = !at_once && session_has_asked(&c->session, "leave");
         c->session.is_busy |= is_theirs;
-        session_drop_list(&c->session);
+        session_drop_lists(&c->session);
         c->is_ending = !is_theirs;
         if (at_once) {
             end(c);

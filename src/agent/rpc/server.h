@@ -24,7 +24,7 @@ struct server {
     uint64_t lines;       /* of the log, at the last look */
     struct connection *connections;
     uint32_t count;
-    bool is_open, has_turns;
+    bool is_open, has_turns, has_waiting_lists;
 };
 
 /* address is "host:port", numeric or localhost. bound gets what was opened. An agent without a token is only offered on loopback, unless it

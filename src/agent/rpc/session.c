@@ -5,8 +5,6 @@
 #include "agent/rpc/session.h"
 
 #include "agent/base/turn_clock.h"
-#include "agent/config/secret.h"
-#include "agent/base/fields.h"
 #include "agent/rpc/requests.h"
 #include "core/base/check.h"
 
@@ -32,14 +30,13 @@ bool session_follows(const struct session *session)
     return session->subscriptions != NULL || session->is_monitoring;
 }
 
-/* Who follows something keeps the place, so there is a limit. */
-static bool may_follow(const struct session *session)
+uint32_t session_count_followers(const struct agent *agent)
 {
     uint32_t count = 0;
-    for (const struct session *s = session->agent->sessions; s != NULL; s = s->next) {
-        count += s != session && session_follows(s);
+    for (const struct session *s = agent->sessions; s != NULL; s = s->next) {
+        count += session_follows(s);
     }
-    return count < SESSION_FOLLOWERS;
+    return count;
 }
 
 static size_t request_limit(const struct session *session)
@@ -137,9 +134,9 @@ static bool handle_one(struct session *session)
     size_t end = session->scanned;
     session->agent->commands++;
     struct hearsay_bytes body = {data + session->header_size, end - session->header_size};
-    if (requests_follows(kind) && !session_follows(session) && !may_follow(session)) {
+    if (requests_follows(kind) && !session_follows(session) && session_count_followers(session->agent) >= SESSION_FOLLOWERS) {
         session_reply(session, session->seq, "Too many clients follow this agent; stop some, or ask another agent");
-    } else if (!run(kind, session, body)) {
+    } else if (!requests_refuses_field(session, kind, body) && !run(kind, session, body)) {
         session->is_closing = true;
     }
     consume(session, end);
@@ -152,14 +149,14 @@ void session_resume(struct session *session)
         return; /* the loop below goes on by itself */
     }
     session->is_running = true;
-    session->has_more = session->list.write != NULL && (slice_is_over(session->slice) || !session_write_list(session));
+    session->has_more = session->lists != NULL && (slice_is_over(session->slice) || !session_write_lists(session));
     for (unsigned count = 0;
          !session->has_more && !session->is_closing && !session->is_busy && !session->is_paused && session->input.size > 0; count++) {
         session->has_more = count == SESSION_AT_ONCE || session->output.size >= SESSION_ANSWER_BYTES || slice_is_over(session->slice);
         if (session->has_more || !handle_one(session)) {
             break;
         }
-        session->has_more = !session_write_list(session);
+        session->has_more = !session_write_lists(session);
     }
     session->is_running = false;
     if (session->input.size == 0 || session->is_closing) {

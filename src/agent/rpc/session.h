@@ -6,16 +6,14 @@
 #ifndef HEARSAY_AGENT_SESSION_H
 #define HEARSAY_AGENT_SESSION_H
 
-#include "agent/base/slice.h"
 #include "agent/handlers/filter.h"
 #include "agent/log/log.h"
 #include "agent/ops/ops.h"
-#include "common/rpc/fields.h"
-#include "core/wire/msgpack.h"
 
 #define SESSION_STRANGER_BYTES ((size_t)64 << 10) /* longest request before handshake and authentication */
 #define SESSION_REQUEST_BYTES ((size_t)1088 << 10) /* and after: a value of the store, its key and some words */
 #define SESSION_ANSWER_BYTES ((size_t)64 << 10) /* when so much of its output waits, no further request is begun */
+#define SESSION_LIST_BYTES ((size_t)256 << 10)  /* a longer list grows only when the server lets it */
 #define SESSION_AT_ONCE 64 /* requests; then others have their turn */
 #define SESSION_STREAMS 32 /* also watches of keys, and of services */
 #define SESSION_WRITES 1024 /* under way; further requests wait */
@@ -32,15 +30,34 @@ struct subscription {
     struct watch watch;   /* of the others */
 };
 
+/* The body of an event, which all streams share. */
+struct record {
+    struct text body;
+    size_t users;
+};
+
+static inline void record_release(struct record *record)
+{
+    if (--record->users == 0) {
+        text_deinit(&record->body);
+        free(record);
+    }
+}
+
 struct session;
+struct session_list;
+typedef void session_list_end(struct session *session, struct session_list *list);
 
 /* A long answer. MessagePack puts the length first, so it is sent when its last slice is written. */
 struct session_list {
-    listing_writer *write; /* NULL = there is none */
-    void (*answer)(struct session *session, struct session_list *list);
+    struct session_list *previous, *next;
+    session_list_end *answer; /* it may begin another list */
     uint64_t seq;
     struct listing rows;
     struct text body;
+    struct record *record; /* instead of rows: one that is large, or comes behind a list */
+    const char *error;     /* for answer */
+    bool may_grow;
 };
 
 struct session {
@@ -67,7 +84,8 @@ struct session {
     bool has_untold; /* a watch has more to tell than fits into the output or the slice */
     bool is_closing; /* send what is in output, then close */
     bool is_refused; /* there is no place: it is told so, and ends */
-    struct session_list list; /* until it is answered, no request is begun and no watch is told */
+    struct session_list *lists; /* until they are answered, no request is begun and no watch is told */
+    size_t held_bytes;          /* of their records */
     struct subscription *subscriptions;
     uint32_t subscription_count, watch_count; /* of events; of the others */
     struct log_reader monitor;
@@ -88,6 +106,7 @@ void session_feed(struct session *session, const void *data, size_t size);
 void session_resume(struct session *session);
 /* Do records come by themselves, so that silence is no idleness? */
 bool session_follows(const struct session *session);
+uint32_t session_count_followers(const struct agent *agent);
 /* Appends a response header to the output. */
 void session_reply(struct session *session, uint64_t seq, const char *error);
 /* Replies and returns true if there is an error. */
@@ -101,9 +120,19 @@ static inline const char *session_string(struct session *session, struct hearsay
 }
 /* Tells the owner that output was appended. */
 void session_wake(struct session *session);
-/* Writes slices of session->list while there is time, and answers after the last. Returns whether none is left. */
-bool session_write_list(struct session *session);
-void session_drop_list(struct session *session);
+/* Adds a list, which the caller begins. */
+struct session_list *session_list(struct session *session, uint64_t seq, session_list_end *answer);
+/* For a list in MessagePack from listing_open. */
+session_list_end session_answer_rows;
+/* Writes slices while there is time, and answers after the last. Returns whether no list is left. */
+bool session_write_lists(struct session *session);
+void session_drop_lists(struct session *session);
+static inline bool session_list_waits(const struct session *session)
+{
+    return session->slice != NULL && session->lists != NULL && session->lists->body.size > SESSION_LIST_BYTES && !session->lists->may_grow;
+}
+/* The same as session_refuses, if the agent awaits too many answers to ask all members once more. */
+bool session_refuses_poll(struct session *session, uint64_t seq);
 /* Was this the last request? */
 static inline bool session_has_asked(const struct session *session, const char *command)
 {

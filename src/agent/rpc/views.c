@@ -38,64 +38,30 @@ enum { BY_NAME, BY_STATUS, BY_TAG };
 /* A condition for the name, one for the status, and one for each tag. */
 struct member_filter {
     struct {
-        struct hearsay_bytes tag;   /* of the request */
+        char *tag;
         struct expression *pattern; /* NULL: everything matches */
     } at[BY_TAG + TAG_FILTERS];
     uint32_t count;
 };
 
-/* Empty if it has no such tag. */
-static struct hearsay_bytes tag_of(const struct hearsay_member *member, struct hearsay_bytes wanted)
-{
-    struct hearsay_bytes key, value;
-    for (size_t position = 0; hearsay_next_tag(member, &position, &key, &value);) {
-        if (bytes_equal(key, wanted)) {
-            return value;
-        }
-    }
-    return bytes_of(NULL, 0);
-}
-
 static bool matches(const struct member_filter *filter, const struct hearsay_member *member)
 {
     const char *words[] = {[BY_NAME] = member->name, [BY_STATUS] = status_word(member->status)};
     for (uint32_t i = 0; i < filter->count; i++) {
-        struct hearsay_bytes subject = i < BY_TAG ? bytes_of_string(words[i]) : tag_of(member, filter->at[i].tag);
-        if (filter->at[i].pattern != NULL && !expression_matches(filter->at[i].pattern, subject)) {
+        struct hearsay_bytes subject = bytes_of_string(i < BY_TAG ? words[i] : "");
+        bool is_there = i < BY_TAG || hearsay_find_tag(member, filter->at[i].tag, &subject);
+        if (filter->at[i].pattern != NULL && !expression_matches(filter->at[i].pattern, is_there ? subject : bytes_of(NULL, 0))) {
             return false;
         }
     }
     return true;
 }
 
-static void write_members(const struct agent *agent, struct listing *rows, struct text *out)
-{
-    for (struct row row; listing_next(agent, rows, &row);) {
-        views_put_member(out, &row.member);
-    }
-}
-
-static void answer_members(struct session *session, struct session_list *list)
-{
-    session_answer(session, list->seq, FIELDS(field_array("Members", list->rows.count, text_bytes(&list->body))));
-}
-
-static void list_members(struct session *session, uint64_t seq, const struct member_filter *filter)
-{
-    struct hearsay_member member;
-    session->list = (struct session_list){write_members, answer_members, .seq = seq};
-    for (size_t position = 0; hearsay_next_member(session->agent->node, &position, &member);) {
-        if (member.status != HEARSAY_NONE && matches(filter, &member)) {
-            listing_add(&session->list.rows, member.name, NULL);
-        }
-    }
-}
-
 /* An empty name or status is no condition. */
 static bool add_condition(struct member_filter *filter, struct hearsay_bytes tag, struct hearsay_bytes text)
 {
     uint32_t i = filter->count++;
-    filter->at[i].tag = tag;
+    filter->at[i].tag = fields_string(tag);
     return (i < BY_TAG && text.size == 0) || (filter->at[i].pattern = fields_pattern(text)) != NULL;
 }
 
@@ -112,16 +78,39 @@ static bool read_filter(struct member_filter *filter, struct hearsay_bytes body)
     return is_fine && !tags.is_bad;
 }
 
+static void free_filter(struct member_filter *filter)
+{
+    for (uint32_t i = 0; i < filter->count; i++) {
+        free(filter->at[i].tag);
+        expression_destroy(filter->at[i].pattern);
+    }
+}
+
+/* The context is the body of the request. */
+static void write_members(struct agent *agent, struct listing *rows, struct text *out)
+{
+    struct member_filter filter = {.count = 0};
+    (void)read_filter(&filter, text_bytes(&rows->context));
+    for (struct row row; ops_next_row(agent, rows, out, &row);) {
+        if (row.member.status != HEARSAY_NONE && matches(&filter, &row.member)) {
+            views_put_member(out, &row.member);
+            rows->count++;
+        }
+    }
+    free_filter(&filter);
+}
+
 bool views_members(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     struct member_filter filter = {.count = 0};
     bool is_fine = body.size == 0 || read_filter(&filter, body); /* Serf closes the connection on a bad pattern, without an answer */
     if (is_fine) {
-        list_members(session, seq, &filter);
+        struct session_list *list = session_list(session, seq, session_answer_rows);
+        listing_open(&list->rows, write_members, &list->body, FIELDS(LISTING_ROWS(&list->rows, "Members")));
+        text_put(&list->rows.context, body.data, body.size);
+        ops_mark_members(&list->rows, session->agent);
     }
-    for (uint32_t i = 0; i < filter.count; i++) {
-        expression_destroy(filter.at[i].pattern);
-    }
+    free_filter(&filter);
     return is_fine;
 }
 

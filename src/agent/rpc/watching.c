@@ -16,7 +16,7 @@ static bool tell_one(struct session *session, struct subscription *w, uint64_t u
     }
     if (step == WATCH_SERVICES) {
         catalog_show(session, w->seq, &w->watch.query);
-        (void)session_write_list(session);
+        (void)session_write_lists(session);
         return true;
     }
     if (step == WATCH_RESET) {
@@ -38,7 +38,7 @@ void watching_tell(struct session *session)
     size_t before = session->output.size;
     session->has_untold = false;
     for (struct subscription *w = session->subscriptions; w != NULL && !session->has_untold;) {
-        session->has_untold = session->list.write != NULL || session->output.size >= SESSION_ANSWER_BYTES || slice_is_over(session->slice);
+        session->has_untold = session->lists != NULL || session->output.size >= SESSION_ANSWER_BYTES || slice_is_over(session->slice);
         if (!session->has_untold && !tell_one(session, w, unix_ms)) {
             w = w->next;
         }

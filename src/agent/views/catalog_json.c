@@ -6,15 +6,6 @@
 
 #include "agent/services/extras.h"
 #include "agent/services/instances.h"
-#include "core/base/bytes.h"
-#include "common/rpc/json.h"
-
-struct writing {
-    const struct agent *agent;
-    const struct catalog_query *query;
-    struct listing *rows;
-    struct text *out;
-};
 
 static void put_instance(const struct agent *agent, const struct hearsay_service *service, struct text *out)
 {
@@ -33,82 +24,40 @@ static void put_instance(const struct agent *agent, const struct hearsay_service
     text_puts(out, "}");
 }
 
-void catalog_json_slice(const struct agent *agent, struct listing *rows, struct text *out)
+static void write_instances(struct agent *agent, struct listing *rows, struct text *out)
 {
-    for (struct row row; listing_next(agent, rows, &row);) {
+    for (struct row row; ops_next_row(agent, rows, out, &row);) {
         put_instance(agent, &row.service, out);
     }
 }
 
-static bool add_instance(void *context, const struct hearsay_service *service)
+/* Counts the healthy instances by their state. */
+static bool count_healthy(void *counts, const struct hearsay_service *service)
 {
-    struct writing *w = context;
-    if (ops_wants_instance(w->query, service)) {
-        listing_add(w->rows, service->node, service);
-    }
+    ((size_t *)counts)[service->state] += service->is_healthy;
     return true;
 }
 
-static int by_name(const void *a, const void *b)
+static void write_names(struct agent *agent, struct listing *rows, struct text *out)
 {
-    return instances_compare(((const struct hearsay_services_name *)a)->name, ((const struct hearsay_services_name *)b)->name);
-}
-
-static void add_instances(struct writing *w, struct hearsay_bytes name)
-{
-    struct hearsay_services_query q = {.name = name, .tag = w->query->tag, .is_healthy_only = w->query->is_healthy_only};
-    (void)hearsay_services_find(w->agent->catalog, hearsay_uv_now(w->agent->uv), &q, add_instance, w);
-}
-
-static bool count_warning(void *count, const struct hearsay_service *service)
-{
-    *(unsigned *)count += service->state == HEARSAY_SERVICE_WARNING;
-    return true;
-}
-
-static void put_name(struct writing *w, const struct hearsay_services_name *name)
-{
-    struct hearsay_services_query q = {.name = name->name, .is_healthy_only = true};
-    unsigned warnings = 0;
-    (void)hearsay_services_find(w->agent->catalog, hearsay_uv_now(w->agent->uv), &q, count_warning, &warnings);
-    json_next(w->out, "\n ");
-    json_put(w->out, FIELDS(field_text("name", name->name), field_uint("instances", name->instances), field_uint("healthy", name->healthy),
-                            field_uint("warning", warnings)));
-}
-
-/* The catalog has caught up and the node gets no input meanwhile, so the names stay valid. */
-static void put_all(struct writing *w)
-{
-    const struct agent *agent = w->agent;
-    struct hearsay_services_stats stats;
-    struct hearsay_services_name *names;
-    size_t count = 0;
-    hearsay_services_get_stats(agent->catalog, &stats);
-    names = must(calloc((size_t)stats.names + 1, sizeof *names));
-    for (size_t position = 0; count < stats.names && hearsay_services_next_name(agent->catalog, &position, &names[count]);) {
-        count++;
-    }
-    qsort(names, count, sizeof *names, by_name);
-    for (size_t i = 0; i < count; i++) {
-        if (!ops_wants_instances(w->query)) {
-            put_name(w, &names[i]);
-        } else if (!w->query->is_unhealthy_only || names[i].healthy < names[i].instances) {
-            add_instances(w, names[i].name);
+    for (const char *name; (name = listing_next(rows, out, NULL)) != NULL;) {
+        struct hearsay_services_query query = {.name = bytes_of_string(name)};
+        size_t healthy[HEARSAY_SERVICE_STATE_COUNT] = {0}, *warning = &healthy[HEARSAY_SERVICE_WARNING];
+        size_t count = hearsay_services_find(agent->catalog, hearsay_uv_now(agent->uv), &query, count_healthy, healthy);
+        if (count > 0) {
+            json_next(out, "\n ");
+            json_put(out, FIELDS(field_str("name", name), field_uint("instances", count),
+                                 field_uint("healthy", healthy[HEARSAY_SERVICE_PASSING] + *warning), field_uint("warning", *warning)));
         }
     }
-    free(names);
 }
 
-void catalog_json_begin(const struct agent *agent, const struct catalog_query *query, struct listing *rows, struct text *out)
+void view_catalog(const struct agent *agent, const struct catalog_query *query, struct listing *rows, struct text *out)
 {
-    struct writing writing = {agent, query, rows, out};
     const char *gap = ops_gap(agent, NEED_ALL_ENTRIES);
-    json_open(out, FIELDS(field_uint("index", ops_catalog_index(agent, query->name)), FIELD_IF(gap != NULL, field_bool("complete", false)),
-                          field_str_if_any("warning", gap)));
-    json_key(out, "services", "[");
-    if (query->name.size == 0) {
-        put_all(&writing);
-    } else {
-        add_instances(&writing, query->name);
-    }
+    rows->is_json = true;
+    listing_open(rows, ops_wants_instances(query) ? write_instances : write_names, out,
+                 FIELDS(field_uint("index", ops_catalog_index(agent, query->name)), FIELD_IF(gap != NULL, field_bool("complete", false)),
+                        field_str_if_any("warning", gap), LISTING_ROWS(rows, "services")));
+    ops_mark_services(rows, agent, query);
 }

@@ -8,6 +8,7 @@
 #include "agent/handlers/handlers.h"
 #include "agent/log/problems.h"
 #include "agent/peers/documents.h"
+#include "agent/peers/survey.h"
 #include "agent/log/eventlog.h"
 
 #define DROPS_SHOWN_MS 300000
@@ -22,17 +23,12 @@ static const struct hearsay_problem_kind disk_failing = {"disk-failing", HEARSAY
 
 static void check_disk(const char *fault, bool is_full)
 {
-    const struct hearsay_problem_kind *kind = NULL;
     if (fault != NULL) {
-        kind = is_full ? &disk_full : &disk_failing;
-        problem_begin(kind, "", "The store cannot be written: %s.", fault);
+        problem_begin(is_full ? &disk_full : &disk_failing, "", "The store cannot be written: %s.", fault);
+    } else {
+        problem_end(is_full ? &disk_full : &disk_failing, "");
     }
-    if (kind != &disk_full) {
-        problem_end(&disk_full, "");
-    }
-    if (kind != &disk_failing) {
-        problem_end(&disk_failing, "");
-    }
+    problem_end(is_full ? &disk_failing : &disk_full, "");
 }
 
 static void check_drops(const char *reader, uint64_t dropped, uint64_t *before)
@@ -90,7 +86,7 @@ static void put_problem(struct text *out, const struct agent *agent, const struc
     free(remedy);
 }
 
-void health_json(struct agent *agent, struct text *out)
+bool health_json(struct agent *agent, struct text *out)
 {
     struct text items = {0}, why = {0};
     size_t count = 0;
@@ -104,6 +100,15 @@ void health_json(struct agent *agent, struct text *out)
     text_puts(out, "\n");
     text_deinit(&items);
     text_deinit(&why);
+    return is_ready;
+}
+
+void health_survey(struct agent *agent, struct listing *rows, struct text *out)
+{
+    struct text own = {0};
+    bool is_ready = health_json(agent, &own);
+    survey_list(agent, text_bytes(&own), is_ready, rows, out);
+    text_deinit(&own);
 }
 
 /* Gives the list to the node, from which `hearsay doctor` gets it. */

@@ -4,55 +4,28 @@
  */
 #include "agent/views/view.h"
 
+#include <jansson.h>
+
 #define REST_US_PER_MEMBER 20 /* between two readings of the members, so that unknown writers cost little */
 
-/* A version has only a hash of its writer's name, so we keep the members sorted by that hash. */
-struct kv_writer {
-    uint64_t origin;
-    size_t name; /* offset in writer_names */
-};
-
-static int compare_origins(const void *a, const void *b)
-{
-    uint64_t x = ((const struct kv_writer *)a)->origin, y = ((const struct kv_writer *)b)->origin;
-    return (x > y) - (x < y);
-}
-
-static void read_members(struct agent_store *store, const struct agent *agent)
-{
-    struct hearsay_member member;
-    text_clear(&store->writers);
-    text_clear(&store->writer_names);
-    for (size_t position = 0; hearsay_next_member(agent->node, &position, &member);) {
-        struct kv_writer writer = {hearsay_store_origin(agent->node, member.name), store->writer_names.size};
-        text_put(&store->writers, &writer, sizeof writer);
-        text_put(&store->writer_names, member.name, strlen(member.name) + 1);
-    }
-    if (store->writers.size > 0) { /* an agent that has left can prune itself */
-        qsort(store->writers.data, store->writers.size / sizeof(struct kv_writer), sizeof(struct kv_writer), compare_origins);
-    }
-    store->writers_read_at = hearsay_uv_now(agent->uv);
-}
-
-static const char *look_up(const struct agent_store *store, uint64_t origin)
-{
-    const struct kv_writer wanted = {.origin = origin};
-    size_t count = store->writers.size / sizeof wanted;
-    const struct kv_writer *found = count == 0 ? NULL : bsearch(&wanted, store->writers.data, count, sizeof wanted, compare_origins);
-    return found == NULL ? NULL : store->writer_names.data + found->name;
-}
-
-/* The name is valid until the next call. NULL if no known member wrote it. */
+/* A version has only a hash of its writer's name. The name is valid until the next call. NULL if no known member wrote it. */
 static const char *find_writer(struct agent *agent, const struct hearsay_entry *entry)
 {
     struct agent_store *store = &agent->store;
-    const char *name = look_up(store, entry->version.origin);
-    uint64_t rest_us = store->writers.size / sizeof(struct kv_writer) * REST_US_PER_MEMBER;
-    if (name != NULL || hearsay_uv_now(agent->uv) - store->writers_read_at < rest_us) {
+    struct hearsay_member member;
+    const char *key = (const char *)&entry->version.origin;
+    const char *name = json_string_value(json_object_getn(store->writers, key, sizeof(uint64_t)));
+    if (name != NULL || hearsay_uv_now(agent->uv) - store->writers_read_at < json_object_size(store->writers) * REST_US_PER_MEMBER) {
         return name;
     }
-    read_members(store, agent);
-    return look_up(store, entry->version.origin);
+    json_decref(store->writers);
+    store->writers = must(json_object());
+    store->writers_read_at = hearsay_uv_now(agent->uv);
+    for (size_t position = 0; hearsay_next_member(agent->node, &position, &member);) {
+        uint64_t origin = hearsay_store_origin(agent->node, member.name);
+        json_object_setn_new_nocheck(store->writers, (const char *)&origin, sizeof origin, json_string_nocheck(member.name));
+    }
+    return json_string_value(json_object_getn(store->writers, key, sizeof(uint64_t)));
 }
 
 static uint64_t ttl_left_ms(const struct hearsay_entry *entry, uint64_t unix_ms)

@@ -9,40 +9,12 @@
 #include "agent/peers/documents.h"
 #include "common/rpc/json.h"
 
-/* All pages of a document show one moment, so its list is written at once. */
-static void write_list(const struct agent *agent, struct listing *rows, listing_writer *write, const char *end, struct text *out)
-{
-    while (!listing_is_over(rows)) {
-        write(agent, rows, out);
-    }
-    text_puts(out, end);
-    text_deinit(&rows->marks);
-}
-
-static void write_members(void *agent, struct text *out)
-{
-    struct listing rows = {0};
-    listing_add_members(&rows, agent);
-    text_puts(out, "[");
-    write_list(agent, &rows, view_members_json, VIEW_MEMBERS_END, out);
-}
-
-static void view_json(const struct agent *agent, view *write, struct text *out)
-{
-    struct text encoded = {0};
-    write(agent, FACE_HTTP, &encoded);
-    json_from_msgpack(out, text_bytes(&encoded));
-    text_deinit(&encoded);
-}
-
 static void write_status(void *agent, struct text *out)
 {
-    view_json(agent, view_status, out);
-}
-
-static void write_store(void *agent, struct text *out)
-{
-    view_json(agent, view_store, out);
+    struct text encoded = {0};
+    view_status(agent, FACE_HTTP, &encoded);
+    json_from_msgpack(out, text_bytes(&encoded));
+    text_deinit(&encoded);
 }
 
 static void write_metrics(void *agent, struct text *out)
@@ -51,12 +23,9 @@ static void write_metrics(void *agent, struct text *out)
 }
 
 /* Each member lists its own instances. */
-static void write_services(void *part, struct text *out)
+static void begin_services(struct agent *agent, struct listing *rows, struct text *out)
 {
-    const struct agent *agent = part;
-    struct listing rows = {0};
-    catalog_json_begin(agent, &(struct catalog_query){.node = bytes_of_string(agent->name)}, &rows, out);
-    write_list(agent, &rows, catalog_json_slice, CATALOG_JSON_END, out);
+    view_catalog(agent, &(struct catalog_query){.node = bytes_of_string(agent->name)}, rows, out);
 }
 
 /* Debug lines stay here: they may quote what scripts printed. */
@@ -123,11 +92,11 @@ static void write_settings(void *part, struct text *out)
 
 void support_offer(struct agent *agent)
 {
-    documents_offer(agent, "members", write_members, agent);
+    documents_offer_list(agent, "members", view_members);
     documents_offer(agent, "status", write_status, agent);
-    documents_offer(agent, "store", write_store, agent);
+    documents_offer_list(agent, "store", view_store);
     documents_offer(agent, "metrics", write_metrics, agent);
-    documents_offer(agent, "services", write_services, agent);
+    documents_offer_list(agent, "services", begin_services);
     documents_offer(agent, "log", write_log, NULL);
     documents_offer(agent, "settings", write_settings, agent->config);
 }

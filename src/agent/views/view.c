@@ -77,9 +77,10 @@ static uint64_t status_age_ms(const struct agent *agent, const struct intents *i
 }
 
 /* own: our coordinate, or NULL. */
-static void put_member(const struct agent *agent, enum face face, const struct hearsay_coordinate *own, const struct hearsay_member *m,
-                       uint64_t status_ms, struct text *out)
+static void put_member(const struct agent *agent, struct listing *rows, const struct hearsay_coordinate *own,
+                       const struct hearsay_member *m, uint64_t status_ms, struct text *out)
 {
+    enum face face = FACE_OF(rows);
     uint8_t tags[VIEW_TAGS_BYTES], room[9 * HEARSAY_DIMENSIONS];
     struct writer vector = writer_of(room, sizeof room);
     struct hearsay_coordinate c;
@@ -94,47 +95,38 @@ static void put_member(const struct agent *agent, enum face face, const struct h
     const struct field *health =
         FIELDS(field_uint("score", v.score), field_uint("waiting", v.waiting), field_uint("pauses", v.pauses),
                field_uint("paused_ms", v.paused_ms), field_uint("probes_failed", v.probes_failed), field_uint("age_ms", age_ms));
-    fields_put(out,
-               FIELDS(field_str(NAMED("Name", "name"), m->name),
-                      NAMED(field_str("Address", ADDRESS_TEXT(&m->address)), field_str("addr", HOST_TEXT(&m->address))),
-                      field_uint("port", m->address.port), field_str(NAMED("Status", "status"), hearsay_status_text(m->status)),
-                      field_uint("incarnation", m->incarnation),
-                      NAMED(field_uint("Since", status_ms), field_uint("since_ms", agent_unix_ms(agent) - status_ms)),
-                      field_bool(NAMED("Self", "self"), m->is_self), field_bool("hearsay", m->abilities != 0),
-                      NAMED(field_text("Tags", join_tags(m, tags)), field_encoded("tags", view_tags(m, tags))),
-                      is_placed ? FOR_HTTP(field_array("coordinate", HEARSAY_DIMENSIONS, writer_bytes(&vector))) : field_none(),
-                      is_placed ? FOR_HTTP(field_double("height", c.height)) : field_none(),
-                      NAMED(field_uint("RoundTrip", rtt_us), seconds >= 0 ? field_double("rtt_ms", (double)rtt_us / 1000) : field_none()),
-                      is_heard ? NAMED(field_uint("Score", v.score), field_map("health", health)) : field_none(),
-                      is_heard ? FOR_RPC(field_uint("ScoreAge", age_ms)) : field_none()));
+    listing_put(rows, out,
+                FIELDS(field_str(NAMED("Name", "name"), m->name),
+                       NAMED(field_str("Address", ADDRESS_TEXT(&m->address)), field_str("addr", HOST_TEXT(&m->address))),
+                       field_uint("port", m->address.port), field_str(NAMED("Status", "status"), hearsay_status_text(m->status)),
+                       field_uint("incarnation", m->incarnation),
+                       NAMED(field_uint("Since", status_ms), field_uint("since_ms", agent_unix_ms(agent) - status_ms)),
+                       field_bool(NAMED("Self", "self"), m->is_self), field_bool("hearsay", m->abilities != 0),
+                       NAMED(field_text("Tags", join_tags(m, tags)), field_encoded("tags", view_tags(m, tags))),
+                       is_placed ? FOR_HTTP(field_array("coordinate", HEARSAY_DIMENSIONS, writer_bytes(&vector))) : field_none(),
+                       is_placed ? FOR_HTTP(field_double("height", c.height)) : field_none(),
+                       NAMED(field_uint("RoundTrip", rtt_us), seconds >= 0 ? field_double("rtt_ms", (double)rtt_us / 1000) : field_none()),
+                       is_heard ? NAMED(field_uint("Score", v.score), field_map("health", health)) : field_none(),
+                       is_heard ? FOR_RPC(field_uint("ScoreAge", age_ms)) : field_none()));
 }
 
-static void put_members(const struct agent *agent, enum face face, struct listing *rows, struct text *out)
+static void write_members(struct agent *agent, struct listing *rows, struct text *out)
 {
     struct hearsay_coordinate own;
     bool is_placed = hearsay_get_coordinate(agent->node, agent->name, &own);
     struct intents intents;
     find_intents(agent, &intents);
-    for (struct row row; listing_next(agent, rows, &row);) {
-        put_member(agent, face, is_placed ? &own : NULL, &row.member, status_age_ms(agent, &intents, &row.member), out);
+    for (struct row row; ops_next_row(agent, rows, out, &row);) {
+        put_member(agent, rows, is_placed ? &own : NULL, &row.member, status_age_ms(agent, &intents, &row.member), out);
     }
 }
 
-void view_members(const struct agent *agent, struct listing *rows, struct text *out)
+void view_members(struct agent *agent, struct listing *rows, struct text *out)
 {
-    put_members(agent, FACE_RPC, rows, out);
-}
-
-void view_members_json(const struct agent *agent, struct listing *rows, struct text *out)
-{
-    struct text encoded = {0};
-    put_members(agent, FACE_HTTP, rows, &encoded);
-    for (struct reader r = reader_of(text_bytes(&encoded)); reader_left(&r) > 0; msgpack_skip(&r)) {
-        json_next(out, "\n");
-        json_from_msgpack(out, bytes_of(r.at, reader_left(&r)));
-        out->size--; /* its newline */
-    }
-    text_deinit(&encoded);
+    rows->write = write_members;
+    rows->end = rows->is_json ? "]\n" : NULL;
+    text_puts(out, rows->is_json ? "[" : "");
+    ops_mark_members(rows, agent);
 }
 
 /* ---- figures ---- */

@@ -7,30 +7,26 @@
 #ifndef HEARSAY_AGENT_VIEW_H
 #define HEARSAY_AGENT_VIEW_H
 
-#include "agent/base/fields.h"
 #include "agent/ops/ops.h"
 
 enum face { FACE_RPC, FACE_HTTP };
 
 #define FOR_RPC(field) (face == FACE_RPC ? (field) : field_none())
 #define FOR_HTTP(field) (face == FACE_HTTP ? (field) : field_none())
+#define FACE_OF(rows) ((rows)->is_json ? FACE_HTTP : FACE_RPC)
 #define NAMED(rpc, http) (face == FACE_RPC ? (rpc) : (http))
 
 /* Appends one value in msgpack. */
 typedef void view(const struct agent *agent, enum face face, struct text *out);
-view view_status, view_store, view_store_figures;
+view view_status, view_store_figures;
 
 /* Appends the flight recorder's records about this member, or about all if name is empty: the newest `most`. Returns their number. */
 uint32_t view_records(const struct agent *agent, enum face face, struct hearsay_bytes name, size_t most, struct text *out);
-/* Appends a spread that is over, in msgpack. */
-void view_spread(const struct spreading *s, enum face face, struct text *out);
-/* Members as items of an array: in msgpack for RPC, and in JSON. */
-listing_writer view_members, view_members_json;
-#define VIEW_MEMBERS_END "]\n"
-/* Begins {"index":…,"services":[…]}, for RPC too. Instances go to rows, and catalog_json_slice writes them. */
-void catalog_json_begin(const struct agent *agent, const struct catalog_query *query, struct listing *rows, struct text *out);
-listing_writer catalog_json_slice;
-#define CATALOG_JSON_END "]}\n"
+/* These begin a long list. The last one is the JSON of GET /v1/problems?all, for RPC too. */
+listing_writer view_members, view_store, health_survey;
+void view_spread(const struct spreading *s, struct listing *rows, struct text *out);
+/* {"index":…,"services":[…]}, for RPC too. */
+void view_catalog(const struct agent *agent, const struct catalog_query *query, struct listing *rows, struct text *out);
 /* prometheus.c: Prometheus' text format. accept is the request's header, by which scrapers are known. */
 void view_metrics(const struct agent *agent, const char *names, const char *accept, struct text *out);
 
@@ -49,8 +45,8 @@ void health_open(struct agent *agent);
 void health_check(void *part);
 /* Appends why this agent is not ready, if it is not. */
 bool health_is_ready(struct agent *agent, struct text *why);
-/* Appends the JSON of GET /v1/problems. */
-void health_json(struct agent *agent, struct text *out);
+/* Appends the JSON of GET /v1/problems, and returns whether the agent is ready. */
+bool health_json(struct agent *agent, struct text *out);
 
 #define VIEW_TAGS_BYTES ((size_t)2 * HEARSAY_META_MAX)
 /* The tags as a map. */

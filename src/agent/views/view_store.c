@@ -4,6 +4,8 @@
  */
 #include "agent/views/view.h"
 
+#include <jansson.h>
+
 static const char *mode_word(uint32_t mode)
 {
     return mode == HEARSAY_PUSH ? "push" : mode == HEARSAY_PULL ? "pull" : "push-pull";
@@ -18,43 +20,41 @@ static struct field root_field(const uint8_t *root, size_t size, char text[33])
 }
 
 /* What this node knows of a member as a holder of the store; peer NULL: nothing. */
-static void write_member(struct text *out, enum face face, const struct hearsay_member *member, const struct hearsay_store_peer *peer,
-                         uint64_t unix_ms)
+static void put_member(struct listing *rows, struct text *out, const struct hearsay_member *member, const struct hearsay_store_peer *peer,
+                       uint64_t unix_ms)
 {
+    enum face face = FACE_OF(rows);
     static const struct hearsay_store_peer none = {.name = NULL};
     char root[33];
     const struct hearsay_store_peer *p = peer == NULL ? &none : peer;
-    fields_put(
-        out, FIELDS(field_str("name", member->name), FOR_HTTP(field_bool("up", p->is_up)),
-                    FOR_RPC(field_str("address", ADDRESS_TEXT(&member->address))),
-                    FOR_RPC(field_str("status", hearsay_status_text(member->status))),
-                    FOR_RPC(field_str("store", peer != NULL             ? "yes"
-                                               : member->abilities == 0 ? "unknown"
-                                                                        : "no")),
-                    field_uint("equal_epoch", p->equal_epoch),
-                    field_uint("equal_s_ago", p->equal_epoch == 0 || unix_ms / 1000 < p->equal_epoch ? 0 : unix_ms / 1000 - p->equal_epoch),
-                    field_uint("repairs", p->sessions), field_uint("bytes_in", p->bytes_in), field_uint("bytes_out", p->bytes_out),
-                    field_uint("entries_in", p->entries_in), field_uint("entries_out", p->entries_out),
-                    field_map("said", FIELDS(field_uint("incarnation", member->incarnation), root_field(p->root, sizeof p->root, root),
-                                             field_uint("root_epoch", p->root_epoch), field_uint("root_entries", p->root_count)))));
+    listing_put(
+        rows, out,
+        FIELDS(field_str("name", member->name), FOR_HTTP(field_bool("up", p->is_up)),
+               FOR_RPC(field_str("address", ADDRESS_TEXT(&member->address))),
+               FOR_RPC(field_str("status", hearsay_status_text(member->status))),
+               FOR_RPC(field_str("store", peer != NULL             ? "yes"
+                                          : member->abilities == 0 ? "unknown"
+                                                                   : "no")),
+               field_uint("equal_epoch", p->equal_epoch),
+               field_uint("equal_s_ago", p->equal_epoch == 0 || unix_ms / 1000 < p->equal_epoch ? 0 : unix_ms / 1000 - p->equal_epoch),
+               field_uint("repairs", p->sessions), field_uint("bytes_in", p->bytes_in), field_uint("bytes_out", p->bytes_out),
+               field_uint("entries_in", p->entries_in), field_uint("entries_out", p->entries_out),
+               field_map("said", FIELDS(field_uint("incarnation", member->incarnation), root_field(p->root, sizeof p->root, root),
+                                        field_uint("root_epoch", p->root_epoch), field_uint("root_entries", p->root_count)))));
 }
 
-static int compare_peers(const void *a, const void *b)
+/* The detail of a mark is the position of the member among the peers of the store, where another may stand by now. */
+static void write_members(struct agent *agent, struct listing *rows, struct text *out)
 {
-    return strcmp(((const struct hearsay_store_peer *)a)->name, ((const struct hearsay_store_peer *)b)->name);
-}
-
-/* Appends them sorted by name, and returns their number. */
-static size_t list_peers(const struct hearsay_node *node, struct text *peers)
-{
+    struct hearsay_member member;
     struct hearsay_store_peer peer;
-    for (size_t position = 0; hearsay_next_store_peer(node, &position, &peer);) {
-        text_put(peers, &peer, peer.name == NULL ? 0 : sizeof peer);
+    size_t position;
+    for (const char *name; (name = listing_next(rows, out, &position)) != NULL;) {
+        bool is_peer = hearsay_next_store_peer(agent->node, &position, &peer) && peer.name != NULL && strcmp(peer.name, name) == 0;
+        if (hearsay_find_member(agent->node, name, &member)) {
+            put_member(rows, out, &member, is_peer ? &peer : NULL, agent_unix_ms(agent));
+        }
     }
-    if (peers->size > 0) {
-        qsort(peers->data, peers->size / sizeof peer, sizeof peer, compare_peers);
-    }
-    return peers->size / sizeof peer;
 }
 
 void view_store_figures(const struct agent *agent, enum face face, struct text *out)
@@ -84,24 +84,25 @@ void view_store_figures(const struct agent *agent, enum face face, struct text *
 }
 
 /* RPC lists all other members, and HTTP those that hold the store. */
-void view_store(const struct agent *agent, enum face face, struct text *out)
+void view_store(struct agent *agent, struct listing *rows, struct text *out)
 {
+    enum face face = FACE_OF(rows);
     struct hearsay_member member;
-    struct text figures = {0}, members = {0}, peers = {0};
-    size_t peer_count = list_peers(agent->node, &peers), count = 0;
+    struct hearsay_store_peer peer;
+    struct text figures = {0};
+    json_t *ends = must(json_object()); /* by name: the position behind each peer */
+    for (size_t position = 0; hearsay_next_store_peer(agent->node, &position, &peer);) {
+        json_object_set_new_nocheck(ends, peer.name, json_integer((json_int_t)position));
+    }
     for (size_t position = 0; hearsay_next_member(agent->node, &position, &member);) {
-        const struct hearsay_store_peer wanted = {.name = member.name};
-        const struct hearsay_store_peer *peer =
-            peer_count == 0 ? NULL : bsearch(&wanted, peers.data, peer_count, sizeof wanted, compare_peers);
-        if (!member.is_self && (face == FACE_RPC || peer != NULL)) {
-            write_member(&members, face, &member, peer, agent_unix_ms(agent));
-            count++;
+        size_t end = (size_t)json_integer_value(json_object_get(ends, member.name));
+        if (!member.is_self && (face == FACE_RPC || end > 0)) {
+            listing_mark(rows, member.name, &(size_t){end - 1}, sizeof end);
         }
     }
     view_store_figures(agent, face, &figures);
-    fields_put(out,
-               FIELDS(field_encoded("store", text_bytes(&figures)), field_array(NAMED("members", "peers"), count, text_bytes(&members))));
+    listing_open(rows, write_members, out,
+                 FIELDS(field_encoded("store", text_bytes(&figures)), LISTING_ROWS(rows, NAMED("members", "peers"))));
     text_deinit(&figures);
-    text_deinit(&members);
-    text_deinit(&peers);
+    json_decref(ends);
 }

@@ -149,6 +149,7 @@ static void on_done(const struct op *op, struct op_result result)
     struct web_later *later = talk->later;
     later->op = NULL;
     later->reply(&later->call, result);
+    text_deinit(&later->call.body);
     later->call.web->module->wake(talk->request);
 }
 

@@ -126,25 +126,22 @@ bool router_refuse(void *context, const struct http_request *request, struct htt
     return admit(&call, context, request, answer) == NULL;
 }
 
-bool router_is_listed(const char *list, struct hearsay_bytes name)
-{
-    for (struct hearsay_bytes next; lists_next_name(&list, &next);) {
-        if (bytes_equal(next, next.data[0] == '/' && name.size > next.size ? bytes_of(name.data, next.size) : name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* False after an answer. */
 static bool knows_parameters(struct call *call, const struct route *route)
 {
     const struct web_api *api = &call->listener->api;
     const char *given;
     for (size_t i = 0; route->parameters != NULL && (given = call_parameter_at(call, i)) != NULL; i++) {
-        if (!router_is_listed(route->parameters, bytes_of(given, strcspn(given, "="))) && !api->tolerates(call, route, given)) {
+        if (!lists_has_name(route->parameters, bytes_of(given, strcspn(given, "="))) && !api->tolerates(call, route, given)) {
             return false;
         }
+    }
+    if (call->request->condition != NULL && !is_reading(call->request)) { /* not 412: a client would read and try again for ever */
+        call_fail(call, 400,
+                  "%s is not supported, and nothing was changed: the agents' stores are equal only eventually, so a write cannot depend on "
+                  "the present value; send the whole request without this header",
+                  call->request->condition);
+        return false;
     }
     return api->read_options == NULL || api->read_options(call, route);
 }

@@ -67,7 +67,7 @@ static void on_start(void *user, const char *member, struct hearsay_bytes conten
     uint64_t start = strtoull(digits, NULL, 10);
     if (member == NULL && t->agent->state == AGENT_IS_RUNNING) {
         agent_later(t->agent, 0, fetch_lines, t);
-    } else if (member != NULL && error == NULL && start > 0 && start < t->earlier.start_ms && strcmp(member, t->agent->name) != 0) {
+    } else if (member != NULL && error == NULL && start > 0 && start < t->earlier.start_ms) {
         t->earlier.start_ms = start;
         snprintf(t->earlier.observer, sizeof t->earlier.observer, "%s", member);
     }

@@ -5,9 +5,7 @@
 #include "agent/web/web.h"
 
 #include "agent/base/acceptor.h"
-#include "agent/base/places.h"
 #include "agent/base/turn_clock.h"
-#include "agent/log/log.h"
 #include "common/address.h"
 
 #include "core/base/bytes.h"
@@ -109,9 +107,9 @@ static bool tolerates(struct call *call, const struct route *route, const char *
 {
     static const char *const ignored[] = {"x-hearsay-warning", "unknown parameters were ignored", NULL};
     struct hearsay_bytes name = bytes_of(parameter, strcspn(parameter, "="));
-    bool is_write = route->answer == web_kv_write, wants_to_wait = !is_write && router_is_listed("index,wait", name);
+    bool is_write = route->answer == web_kv_write, wants_to_wait = !is_write && lists_has_name("index,wait", name);
     bool is_lenient = route->kind == ROUTE_LENIENT || (route->answer == web_spread && call->name[0] == '\0');
-    if (router_is_listed("_,pretty", name) || (is_lenient && !wants_to_wait)) {
+    if (lists_has_name("_,pretty", name) || (is_lenient && !wants_to_wait)) {
         call->answer->fields = ignored;
         return true;
     }

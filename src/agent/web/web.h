@@ -14,7 +14,6 @@
 
 #include "agent/http/http.h"
 #include "common/rpc/switch.h"
-#include "common/rpc/json.h"
 
 #define WEB_TEXT "text/plain; charset=utf-8"
 #define WEB_WAIT_MS 300000 /* of a blocking read; Consul's, if the request says nothing */
@@ -36,14 +35,14 @@ struct call {
     struct text body;
 };
 
+/* Appends to call->body. The call has only agent and name. */
 typedef void row_writer(struct call *call, const struct row *row);
 
 struct web_list {
-    listing_writer *write; /* or */
-    row_writer *put;
-    const char *end; /* the text behind the last row */
     struct listing rows;
-    char last; /* of what was sent */
+    row_writer *put;  /* instead of rows.write */
+    const char *name; /* for put */
+    char last;        /* of what was sent */
 };
 
 typedef void web_route(struct call *call);
@@ -58,8 +57,6 @@ struct web_talk {
     bool is_caught_up;     /* none of the keys that it watches has changed up to web->change */
     struct watch watch;    /* where a stream is; a blocking read has only digest and number of its client's result */
     bool is_strange;       /* a blocking read came with the index of another agent */
-    /* Of a list that is sent in slices. */
-    const char *name, *separator;
     struct web_list list;
     struct web_later *later; /* of an operation; NULL = it has none */
     /* Of a stream: appends the next chunk to web->chunk. */
@@ -139,8 +136,6 @@ bool router_refuse(void *context, const struct http_request *request, struct htt
 void router_answer(void *context, const struct http_request *request, struct http_answer *answer);
 /* Does the token with this hash still admit readers? */
 bool router_knows_token(const struct config *c, uint64_t token);
-/* Is name in this list with commas? An item that begins with '/' stands for all that begins so. */
-bool router_is_listed(const char *list, struct hearsay_bytes name);
 static inline bool web_wants_token(const struct config *c)
 {
     return c->http_token != NULL || c->http_read_token != NULL;

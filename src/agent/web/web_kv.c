@@ -242,11 +242,8 @@ void web_kv_write(struct call *call)
     if (!read_request(call, &r)) {
         return;
     }
-    if (call->request->condition != NULL) { /* not 412: a client would read the value and try again for ever */
-        call_fail(call, 400,
-                  "%s is not supported, and nothing was changed: the agents' stores are equal only eventually, so a write cannot depend on "
-                  "the present value; send the whole request without this header",
-                  call->request->condition);
+    if (call->name[0] != '\0' && !bytes_equal(r.key, bytes_of_string(call->name))) {
+        call_fail(call, 400, "the path and ?key= name different keys, and nothing was changed: give one of them");
         return;
     }
     struct write_request write = {.key = r.key,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * See web.h: long lists (ops/listing.c) as streams. A slice is written when the client has taken the one before.
+ * See web.h: long lists (base/listing.h) as streams. A slice is written when the client has taken the one before.
  */
 #include "agent/web/web.h"
 
@@ -8,19 +8,16 @@
 
 static void put_slice(struct call *call, struct web_list *list)
 {
-    if (list->write != NULL) {
-        list->write(call->agent, &list->rows, &call->body);
-    }
-    for (struct row row; list->write == NULL && listing_next(call->agent, &list->rows, &row);) {
+    for (struct row row; list->put != NULL && ops_next_row(call->agent, &list->rows, &call->body, &row);) {
         list->put(call, &row);
     }
+    (void)listing_write(call->agent, &list->rows, &call->body);
     list->last = call->body.data[call->body.size - 1];
-    text_puts(&call->body, listing_is_over(&list->rows) ? list->end : "");
 }
 
 void web_list_put(struct web *web, struct web_talk *talk)
 {
-    struct call call = {.agent = web->agent, .name = talk->name, .body = web->chunk};
+    struct call call = {.agent = web->agent, .name = talk->list.name, .body = web->chunk};
     bool is_begun = call.body.size > 0;
     text_put(&call.body, &talk->list.last, !is_begun); /* stands for what was sent, so that json_next knows */
     put_slice(&call, &talk->list);
@@ -47,12 +44,13 @@ void web_list_give(struct call *call, struct web_list *list)
         call_give(call);
     }
     if (!has_room || listing_is_over(&list->rows)) {
-        text_deinit(&list->rows.marks);
+        listing_deinit(&list->rows);
         return;
     }
     struct web_talk *talk = web_talk(call, ABOUT_NOTHING, bytes_of(NULL, 0));
     talk->list = *list;
-    talk->name = call->name;
+    talk->list.name = call->name;
     talk->next_chunk = next_slice;
     call->answer->is_stream = true;
+    call->answer->kept = list->rows.marks.size;
 }

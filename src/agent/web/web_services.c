@@ -36,14 +36,13 @@ static enum http_next next_result(struct web *web, struct web_talk *talk)
     struct listing *rows = &talk->list.rows;
     size_t begun = 0;
     if (listing_is_over(rows)) {
-        text_deinit(&rows->marks);
-        talk->list = (struct web_list){.write = catalog_json_slice, .end = CATALOG_JSON_END};
+        listing_deinit(rows);
         if (ops_watch_next(web->agent, &talk->watch, NULL) == WATCH_NOTHING) {
             return HTTP_NOTHING;
         }
         text_printf(&web->chunk, "id: %llu\ndata: ", (unsigned long long)talk->watch.number);
         begun = web->chunk.size;
-        catalog_json_begin(web->agent, &talk->watch.query, rows, &web->chunk);
+        view_catalog(web->agent, &talk->watch.query, rows, &web->chunk);
     }
     web_list_put(web, talk);
     for (char *at = web->chunk.data + begun; (at = strchr(at, '\n')) != NULL;) { /* an event's data is one line */
@@ -67,8 +66,8 @@ void web_services(struct call *call)
             ops_watch_services(&talk->watch, &query);
         }
     } else if (!web_read_waits(call, &read)) {
-        struct web_list list = {.write = catalog_json_slice, .end = CATALOG_JSON_END};
-        catalog_json_begin(call->agent, &query, &list.rows, &call->body);
+        struct web_list list = {.put = NULL};
+        view_catalog(call->agent, &query, &list.rows, &call->body);
         web_list_give(call, &list);
     }
 }

@@ -118,7 +118,7 @@ void web_talk_free(struct web *web, struct web_talk *talk)
     LINKED_REMOVE(web->topics[talk->topic % TOPICS], talk);
     web->waiting -= talk->is_counted;
     ops_watch_deinit(&talk->watch);
-    text_deinit(&talk->list.rows.marks);
+    listing_deinit(&talk->list.rows);
     free(talk);
 }
 

@@ -3,20 +3,19 @@
  * The routes that only look: health, readiness, problems, metrics, the timeline, and the views of src/agent/views as JSON.
  */
 #include "agent/peers/documents.h"
-#include "agent/peers/survey.h"
 #include "agent/peers/verdicts.h"
 #include "agent/peers/vitals.h"
 #include "agent/views/view.h"
 #include "agent/web/web.h"
 
+#define METRICS_BYTES 30000 /* about */
+
 static void put_why(const struct agent *agent, const char *name, const char *diagnosis, struct text *out)
 {
-    struct text records = {0}, encoded = {0};
+    struct text records = {0};
     uint32_t count = view_records(agent, FACE_HTTP, bytes_of_string(name), SIZE_MAX, &records);
-    fields_put(&encoded, FIELDS(field_str("name", name), field_str("observer", agent->name), field_str_if_any("diagnosis", diagnosis),
-                                field_array("records", count, text_bytes(&records))));
-    json_from_msgpack(out, text_bytes(&encoded));
-    text_deinit(&encoded);
+    json_line(out, FIELDS(field_str("name", name), field_str("observer", agent->name), field_str_if_any("diagnosis", diagnosis),
+                          field_array("records", count, text_bytes(&records))));
     text_deinit(&records);
 }
 
@@ -28,10 +27,21 @@ void web_answer_health(struct call *call)
 
 void web_answer_metrics(struct call *call)
 {
+    if (call_lacks_room(call, METRICS_BYTES)) {
+        return;
+    }
     health_check(call->agent);
     view_metrics(call->agent, call->agent->config->http_metrics, call->request->accept, &call->body);
     call->answer->type = "text/plain; version=0.0.4; charset=utf-8";
     call_give(call);
+}
+
+/* The document that the path names, as other members get it. */
+void web_answer_document(struct call *call)
+{
+    struct web_list list = {.put = NULL};
+    (void)documents_begin(call->agent, bytes_of_string(call->request->path + strlen("/v1/")), &list.rows, &call->body);
+    web_list_give(call, &list);
 }
 
 void web_answer_members(struct call *call)
@@ -39,17 +49,7 @@ void web_answer_members(struct call *call)
     if (call_argument(call, "health") != NULL) {
         vitals_want(call->agent);
     }
-    struct web_list list = {.write = view_members_json, .end = VIEW_MEMBERS_END};
-    listing_add_members(&list.rows, call->agent);
-    text_puts(&call->body, "[");
-    web_list_give(call, &list);
-}
-
-/* The document that the path names, as other members get it. */
-void web_answer_document(struct call *call)
-{
-    (void)documents_write(call->agent, call->request->path + strlen("/v1/"), &call->body);
-    call_give(call);
+    web_answer_document(call);
 }
 
 void web_answer_why(struct call *call)
@@ -57,7 +57,8 @@ void web_answer_why(struct call *call)
     const char *name = call->name;
     struct hearsay_member member;
     if (!hearsay_find_member(call->agent->node, name, &member)) {
-        call_fail(call, 404, "no member has this name");
+        const char *gap = ops_gap(call->agent, NEED_MEMBERS);
+        (void)call_refuses(call, gap != NULL ? OP_ERROR(OP_NOT_KNOWN_YET, gap) : OP_ERROR(OP_NOT_FOUND, "no member has this name"));
         return;
     }
     bool is_asking = false;
@@ -88,10 +89,16 @@ void web_answer_problems(struct call *call)
 {
     bool is_all = false;
     call_switch(call, "all", &is_all, "the only parameter is `all`; it adds the problems of the other members");
-    if (!call_has_fault(call)) {
-        (is_all ? survey_json : health_json)(call->agent, &call->body);
-        call_give(call);
+    struct web_list list = {.put = NULL};
+    if (call_has_fault(call)) {
+        return;
     }
+    if (is_all) {
+        health_survey(call->agent, &list.rows, &call->body);
+    } else {
+        (void)health_json(call->agent, &call->body);
+    }
+    web_list_give(call, &list);
 }
 
 /* Ends the object with the lines after the cursor. */
@@ -99,6 +106,9 @@ static void give_events(struct call *call, const struct backlog *lines, uint64_t
 {
     struct text *body = &call->body;
     uint64_t lost, all_lost = 0;
+    if (cursor == 0 && call_lacks_room(call, lines->bytes)) {
+        return;
+    }
     json_key(body, "events", "[");
     for (const char *line; (line = backlog_next(lines, &cursor, &lost)) != NULL;) {
         json_next(body, "\n");
@@ -160,12 +170,10 @@ void web_spread_list(struct call *call)
 
 static void reply_spread(struct call *call, struct op_result result)
 {
-    struct text encoded = {0};
+    struct web_list list = {.rows.is_json = true};
     if (!call_refuses(call, result)) {
-        view_spread(result.value, FACE_HTTP, &encoded);
-        json_from_msgpack(&call->body, text_bytes(&encoded));
-        text_deinit(&encoded);
-        call_give(call);
+        view_spread(result.value, &list.rows, &call->body);
+        web_list_give(call, &list);
     }
 }
 

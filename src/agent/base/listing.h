@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A long list in an answer or a document. Its beginning only marks the rows. They are written later in slices, between which the loop does
+ * other work, so each row shows what is true by then.
+ */
+#ifndef HEARSAY_AGENT_BASE_LISTING_H
+#define HEARSAY_AGENT_BASE_LISTING_H
+
+#include "agent/base/fields.h"
+#include "agent/base/slice.h"
+#include "common/rpc/json.h"
+
+#define LISTING_SLICE_ROWS 256
+#define LISTING_SLICE_BYTES ((size_t)64 << 10)
+
+struct agent;
+struct listing;
+
+/* Appends the beginning of a list and marks its rows, or appends the next slice. */
+typedef void listing_writer(struct agent *agent, struct listing *rows, struct text *out);
+
+struct listing {
+    listing_writer *write;           /* of the slices; NULL = there are no rows */
+    const char *end;                 /* the text behind the last row; may be NULL */
+    bool is_json;                    /* or MessagePack */
+    struct text marks, context;      /* the second belongs to the writer, which may also keep a cursor as the marks */
+    struct text head;                /* in MessagePack the number of rows follows it, so it waits here */
+    size_t done, slice_end;          /* in the marks; in the output */
+    uint32_t added, count, in_slice; /* rows; count: those that were written */
+    struct slice slice;
+};
+
+/* A mark is a name and a detail of at most 65,535 bytes. */
+static inline void listing_mark(struct listing *rows, const char *name, const void *detail, size_t size)
+{
+    text_put(&rows->marks, name, strlen(name) + 1);
+    text_put(&rows->marks, &(uint16_t){(uint16_t)size}, sizeof(uint16_t));
+    text_put(&rows->marks, detail, size);
+    rows->added++;
+}
+
+static inline bool listing_is_over(const struct listing *rows)
+{
+    return rows->done == rows->marks.size;
+}
+
+/* Returns the next name and copies its detail. NULL at the end of each slice. */
+static inline const char *listing_next(struct listing *rows, const struct text *out, void *detail)
+{
+    if (rows->in_slice++ == 0) {
+        rows->slice_end = out->size + LISTING_SLICE_BYTES;
+        rows->slice = (struct slice){0};
+    }
+    if (listing_is_over(rows) || rows->in_slice > LISTING_SLICE_ROWS || out->size >= rows->slice_end || slice_is_over(&rows->slice)) {
+        rows->in_slice = 0;
+        return NULL;
+    }
+    const char *name = rows->marks.data + rows->done, *at = name + strlen(name) + 1;
+    uint16_t size;
+    memcpy(&size, at, sizeof size);
+    if (detail != NULL) {
+        memcpy(detail, at + sizeof size, size);
+    }
+    rows->done = (size_t)(at - rows->marks.data) + sizeof size + size;
+    return name;
+}
+
+/* The last field of the map that listing_open appends. The rows are its items. */
+#define LISTING_ROWS(rows, name) ((rows)->is_json ? field_json(name, "[") : field_encoded(name, bytes_of("", 0)))
+
+static inline void listing_open(struct listing *rows, listing_writer *write, struct text *out, const struct field *fields)
+{
+    rows->write = write;
+    rows->end = rows->is_json ? "]}\n" : NULL;
+    (rows->is_json ? json_open : fields_put)(rows->is_json ? out : &rows->head, fields);
+}
+
+static inline void listing_put(struct listing *rows, struct text *out, const struct field *fields)
+{
+    if (rows->is_json) {
+        json_next(out, "\n");
+    }
+    (rows->is_json ? json_put : fields_put)(out, fields);
+    rows->count++;
+}
+
+/* Appends the next slice. After the last one it appends the end, and returns true. */
+static inline bool listing_write(struct agent *agent, struct listing *rows, struct text *out)
+{
+    if (rows->write != NULL) {
+        rows->write(agent, rows, out);
+    }
+    text_puts(out, listing_is_over(rows) && rows->end != NULL ? rows->end : "");
+    return listing_is_over(rows);
+}
+
+static inline void listing_deinit(struct listing *rows)
+{
+    text_deinit(&rows->marks);
+    text_deinit(&rows->head);
+    text_deinit(&rows->context);
+    *rows = (struct listing){0};
+}
+
+#endif

@@ -1,0 +1,399 @@
+#!/usr/bin/env -S python3 -B
+# SPDX-License-Identifier: MIT
+#
+# No client and no checked service holds the agent's loop: beside 300 readers of each long answer, a ping waits for at most 50 ms of CPU time.
+# With HEARSAY_LONG it tries all kinds of answers, among 10,000 members and 24,576 instances. readers.py PROGRAM [TEST…]
+import base64
+import json
+import os
+import random
+import re
+import select
+import socket
+import struct
+import threading
+import time
+from contextlib import ExitStack, closing, suppress
+from http.client import HTTPConnection
+from pathlib import Path
+from typing import Any, Iterable, Optional
+
+from clients import CONSUL, DNS, HANDSHAKE, IP, OWN, PEER, RPC, agent, ask, dns_question, encode, get, pack, read_until, rpc, send
+from stage import PATIENCE_S, Agent, Stage, play, within
+
+IS_LONG = bool(os.environ.get("HEARSAY_LONG"))
+READERS = 300
+WORK_MS = 700 if IS_LONG else 80  # of the agent's CPU time, for which each kind of answer is measured
+SO_TIMESTAMP = 29
+
+
+def fill(a: Agent, keys: list[str]) -> None:
+    value = base64.b64encode(b"v" * 200).decode()
+    file = a.stage.work / "entries"
+    file.write_text("".join(json.dumps({"key": key, "value": value}) + "\n" for key in keys))
+    a.run("kv import", str(file))
+
+
+def cpu_ms(a: Agent) -> float:
+    return int(Path(f"/proc/{a.process.pid}/schedstat").read_text().split()[0]) / 1e6
+
+
+def ping_ms(a: Agent) -> float:
+    """Bounds the CPU time that the agent spends before it answers a ping. The kernel dates the ack, since this process may wake late."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as udp:
+        udp.settimeout(PATIENCE_S)
+        udp.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMP, 1)
+        udp.sendto(b"\0" + pack(SeqNo=1, Node="a"), (IP, 7946))
+        before, sent = cpu_ms(a), time.time()
+        seconds, micros = struct.unpack("ll", udp.recvmsg(2000, 64)[1][0][2])
+        return min(cpu_ms(a) - before, (seconds + micros / 1e6 - sent) * 1000)
+
+
+def peak_mib(a: Agent) -> int:
+    return int(Path(f"/proc/{a.process.pid}/status").read_text().split("VmHWM:")[1].split()[0]) >> 10
+
+
+def worst_ping_ms(a: Agent, readers: list[socket.socket], waits_s: float = 0) -> float:
+    """Pings while the readers read: for waits_s, and then until the agent rests or has worked for WORK_MS."""
+    worst, began, rests = 0.0, cpu_ms(a), 0
+    until, room = time.monotonic() + waits_s, bytearray(1 << 20)
+    with select.epoll() as ready:
+        for reader in readers:
+            ready.register(reader, select.EPOLLIN)
+        while time.monotonic() < until or (rests < 3 and (not readers or cpu_ms(a) - began < WORK_MS)):
+            before = cpu_ms(a)
+            for fd, _ in ready.poll(0)[:20]:
+                with suppress(OSError):
+                    os.readv(fd, [room])
+            worst = max(worst, ping_ms(a))
+            time.sleep(0.003)
+            rests = rests + 1 if cpu_ms(a) - before < 0.5 else 0
+    return worst
+
+
+def report(a: Agent, what: object, worst: float) -> None:
+    print(f"{worst:4.0f} ms of CPU time for a ping beside {what}", flush=True)
+    assert worst <= 50 and a.process.poll() is None
+
+
+def hold_nobody_up(a: Agent, port: int, *requests: bytes, pinged: Optional[Agent] = None, waits_s: float = 0) -> None:
+    """All readers complete their request at the same moment. RPC has 256 places for clients that follow nothing, and ends the others."""
+    for request in requests if IS_LONG else requests[:1]:
+        with ExitStack() as stack:
+            readers = [stack.enter_context(socket.create_connection((a.ip, port), timeout=PATIENCE_S)) for _ in range(READERS)]
+            for part in (HANDSHAKE if port == RPC else b"") + request[:-1], request[-1:]:
+                for reader in readers:
+                    with suppress(OSError):
+                        reader.sendall(part)
+            what = b" ".join(re.findall(rb"[!-~]{2,}", request.split(b" HTTP")[0][:70])).decode()
+            report(a, f"{port} {what}", worst_ping_ms(pinged or a, readers, waits_s if IS_LONG else 0))
+        if IS_LONG:
+            worst_ping_ms(pinged or a, [])  # so that the next figure is not that of two crowds
+
+
+def call(requests: bytes) -> bytes:
+    """All that RPC answers."""
+    with socket.create_connection((IP, RPC), timeout=PATIENCE_S) as client:
+        threading.Thread(target=client.sendall, args=(HANDSHAKE + requests + pack(Command="end", Seq=2),), daemon=True).start()
+        return read_until(client, b"")
+
+
+def alive(name: str, port: int) -> bytes:
+    return b"\4" + pack(Incarnation=1, Node=name, Port=port, Addr=socket.inet_aton(PEER), Vsn=b"\1\5\2\2\5\5")
+
+
+def gossip(a: Agent, messages: Iterable[bytes]) -> None:
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as udp:
+        for i, message in enumerate(messages):
+            udp.sendto(message, (IP, 7946))
+            if i % 50 == 49:
+                ping_ms(a)  # so that its socket does not overflow
+
+
+def number_behind(packet: bytes, key: bytes) -> int:
+    first, *rest = packet[:packet.index(b"hearsay-spread")].split(key)[-1]
+    return first if first < 128 else int.from_bytes(bytes(rest[:1 << (first & 3)]), "big")
+
+
+def long_lists_come_whole_and_hold_nobody_up(stage: Stage) -> None:
+    a = agent(stage).start()
+    keys = sorted([f"app/{i // 4}/{i}" for i in range(8000)] + ["Z", "z"])
+    fill(a, keys)
+    a.run("service register", "web", "--port", "80")
+    assert [entry["Key"] for entry in json.loads(ask(CONSUL, "GET", "/v1/kv/?recurse")[1])] == keys
+    status, body, index = ask(CONSUL, "GET", "/v1/kv/app/?keys&separator=/")
+    assert status == 200 and json.loads(body) == sorted(f"app/{i}/" for i in range(2000))
+
+    blocked = send(stage, CONSUL, get(f"/v1/kv/app/?recurse&index={index}&wait=5m"))
+    a.run("kv put", "elsewhere", "1")
+    a.run("kv put", "app/999/new", "1")
+    assert b"app/999/new" in read_until(blocked, b"app/999/new"), "a write of another prefix has ended the wait"
+
+    assert ask(OWN, "PUT", "/v1/kv/large", "v" * (1 << 20))[0] == 200
+    hold_nobody_up(a, CONSUL, *map(get, ("/v1/kv/app/?recurse", "/v1/kv/app/?keys", "/v1/kv/large")))
+    hold_nobody_up(a, OWN, *map(get, ("/v1/kv/app/?prefix", "/v1/kv/?keys&match=none", "/v1/kv/?watch&index=0")))
+    hold_nobody_up(a, RPC, rpc("kv-list", Prefix="app/", Values=True), rpc("kv-watch", After=0), rpc("kv-get", Key="large"))
+
+    assert ask(CONSUL, "DELETE", "/v1/kv/?recurse")[:2] == (200, b"true")
+    assert ask(CONSUL, "GET", "/v1/kv/?keys")[:2] == (200, b"[]") and a.get("/v1/services/web")["services"]
+
+
+def a_long_catalog_comes_in_slices(stage: Stage) -> None:
+    def listed(path: str) -> list[Any]:
+        return list(json.loads(ask(CONSUL, "GET", path)[1]))
+
+    a = agent(stage).start()
+    ids = [f"w{i:04}" for i in range(2000)]
+    a.register(*({"name": "web", "id": name, "port": 80, "tags": [name], "meta": {"k": "v"}} for name in ids))
+    a.register({"name": "web", "id": "x", "port": 80, "address": "127.0.0.9", "tags": ["x"], "check": {"ttl": "1h"}})
+    within("all are listed", lambda: len(listed("/v1/catalog/service/web")) == 2001)
+    for path in "/v1/health/service/web", "/v1/catalog/service/web":
+        whole = listed(path)
+        assert [whole[0], whole[1999], whole[2000]] == [listed(f"{path}?tag={tag}")[0] for tag in ("w0000", "w1999", "x")]
+    assert [entry["ServiceID"] for entry in listed("/v1/catalog/service/web")] == [*ids, "x"]
+    assert [check["CheckID"] for check in listed("/v1/health/state/any")] == ["serfHealth", "service:x"]
+    assert [check["CheckID"] for check in listed("/v1/health/state/critical")] == ["service:x"]
+
+    blocked = send(stage, CONSUL, get(f"/v1/health/service/web?index={ask(CONSUL, 'GET', '/v1/health/service/web')[2]}&wait=5m"))
+    assert ask(CONSUL, "PUT", "/v1/agent/check/pass/service:x?note=revived")[0] == 200
+    read_until(blocked, b"revived")
+    own = a.get("/v1/services/web")["services"]
+    assert len(own) == 2001 and own == json.loads(a.run("service list", "web", "--format", "json"))["services"]
+    assert sorted(listed("/v1/agent/services")) == [*ids, "x"] and listed("/v1/agent/checks") == ["service:x"]
+    assert list(json.loads(ask(CONSUL, "GET", "/v1/catalog/node/a")[1])["Services"]) == [*ids, "x"]
+    assert sorted(entry["Service"]["ID"] for entry in listed("/v1/agent/health/service/name/web")) == [*ids, "x"]
+    assert len(json.loads(a.run("service checks", "--format", "json"))["services"]) == 2001
+
+    stream = stage.enter_context(closing(HTTPConnection(IP, OWN, timeout=PATIENCE_S)))
+    stream.request("GET", "/v1/services/web?watch")
+    results = (json.loads(line[6:])["services"] for line in stream.getresponse() if line.startswith(b"data: "))
+    assert next(results) == own
+    watcher = send(stage, RPC, HANDSHAKE + rpc("service-watch", Name="web"))
+    assert read_until(watcher, b"]}\n").count(b'"id":') == 2001
+    a.run("service deregister", "x")
+    assert len(next(results)) == 2000 and read_until(watcher, b"]}\n").count(b'"id":') == 2000
+    watcher.close()
+
+    hold_nobody_up(a, CONSUL, *(get(f"/v1/agent/{path}") for path in ("services", "checks", "health/service/name/web")))
+    hold_nobody_up(a, RPC, pack(Command="service-checks", Seq=1))
+
+
+def the_services_of_many_nodes_hold_nobody_up(stage: Stage) -> None:
+    """Half of the instances are of one service, and the others have a name each."""
+    a, each = agent(stage, "--dns-addr", f"{IP}:{DNS}", "--dns-domain", "test").start(), 4096 if IS_LONG else 600
+    nodes = [a, *(Agent(stage, f"n{i}", 10 + i, "--join", IP).start() for i in range(5 if IS_LONG else 1))]
+    for n, node in enumerate(nodes):
+        node.register(*({"name": f"s{n}-{i}" if i % 2 else "web", "id": f"i{i}", "port": 1 + i, "tags": [f"t{i}"]} for i in range(each)))
+    within("all are listed", lambda: len(a.get("/v1/services")["services"]) == len(nodes) * each // 2 + 1
+           and len(a.get("/v1/services/web")["services"]) == len(nodes) * each // 2)
+    names = a.get("/v1/services")["services"]
+    assert names[-1] == {"name": "web", "instances": len(nodes) * each // 2, "healthy": len(nodes) * each // 2, "warning": 0}
+    _, body, index = ask(CONSUL, "GET", "/v1/catalog/services")
+    tags = json.loads(body)
+    assert list(tags) == [name["name"] for name in names] == sorted(tags) and tags["s1-599"] == ["t599"] and len(tags["web"]) == each // 2
+    assert json.loads(ask(CONSUL, "GET", "/v1/catalog/services?node-meta=no:body")[1]) == {}
+    blocked = send(stage, CONSUL, get(f"/v1/catalog/services?index={index}&wait=5m"))
+    nodes[1].run("service deregister", "i1")
+    assert b'"s1-1"' not in read_until(blocked, b'"web"')
+    documents = call(rpc("documents", Name="services"))
+    assert documents.count(b'"node":"a"') == each and documents.count(b'"node":"n0"') == each - 1
+
+    paths = "catalog/services", "catalog/service/web", "catalog/node/a", "health/service/web?near=_agent", "health/state/any"
+    hold_nobody_up(a, CONSUL, *(get(f"/v1/{path}") for path in paths))
+    hold_nobody_up(a, OWN, *map(get, ("/v1/services", "/v1/services?watch", "/v1/services?node=a", "/v1/services/web?watch", "/metrics")))
+    hold_nobody_up(a, RPC, rpc("service-list"), rpc("service-list", Name="web"), rpc("service-watch", Name="web"),
+                   rpc("document", Name="services"))
+    hold_nobody_up(nodes[1], RPC, rpc("document", Node="a", Name="services"), pinged=a)
+    crowd = [send(stage, port, request) for port, request in ((CONSUL, get("/v1/health/service/web")), (OWN, get("/v1/services/web")),
+                                                              (RPC, HANDSHAKE + rpc("service-list", Name="web"))) * (READERS // 3)]
+    report(a, "three APIs at once", worst_ping_ms(a, crowd))
+    for reader in crowd:
+        reader.close()
+    questions = [dns_question("web.service.test", kind) for kind in (1, 33)]
+    hold_nobody_up(a, DNS, *((struct.pack("!H", len(question)) + question) * 10 for question in questions))
+
+
+def a_long_list_of_members_comes_in_slices(stage: Stage) -> None:
+    a = agent(stage, "--set", "probe_interval_ms=600000", "--items-dir", str(stage.work / "items")).start()
+    names = [f"m{i:04}" for i in range(10000 if IS_LONG else 1000)]
+    (stage.work / "file").write_text("content")
+    a.run("send", str(stage.work / "file"), "--no-wait")
+    a.run("event", "deploy")
+    gossip(a, (alive(name, 1) for name in random.Random(1).sample(names, len(names))))
+    assert sorted(member["name"] for member in a.get("/v1/members")) == ["a", *names]
+    assert sorted(member["name"] for member in json.loads(a.run("members", "--format", "json"))["members"]) == ["a", *names]
+    assert len(json.loads(a.run("members", "--name", "m01.*", "--format", "json"))["members"]) == 100
+    assert sorted(member["name"] for member in json.loads(a.run("kv status", "--format", "json"))["members"]) == names
+    assert call(rpc("document", Name="members")).count(b'"incarnation"') == len(names) + 1
+    both = call(pack(Command="top", Seq=1))
+    assert both.count(b"RoundTrip") == len(names) + 1 and both.rindex(b"RoundTrip") < both.index(b"Unsupported command")
+
+    hold_nobody_up(a, OWN, *map(get, ("/v1/members?health", "/v1/store", "/v1/problems?all", "/v1/timeline", "/readyz")))
+    hold_nobody_up(a, CONSUL, *map(get, ("/v1/agent/members", "/v1/catalog/nodes", "/v1/health/state/any")))
+    hold_nobody_up(a, RPC, *(pack(Command=command, Seq=1) for command in ("members", "top", "kv-status")),
+                   rpc("members-filtered", Name="(.?){99}x"), rpc("problems"), rpc("document", Name="members"))
+    hold_nobody_up(a, RPC, rpc("documents", Name="status"), rpc("spread", Name="file", Items=True), waits_s=2.5)
+
+
+def how_an_event_spread_comes_in_slices(stage: Stage) -> None:
+    """The test answers for all members but the agent."""
+    a = agent(stage, "--set", "probe_interval_ms=600000", "--disable-compression").start()
+    names = [f"m{i:04}" for i in range(10000 if IS_LONG else 300)]
+    a.run("event", "deploy")
+    gossip(a, (alive(name, 7946) for name in names))
+    udp = stage.enter_context(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
+    udp.bind((PEER, 7946))
+    udp.settimeout(PATIENCE_S)
+    by_http = stage.enter_context(closing(HTTPConnection(IP, OWN, timeout=PATIENCE_S)))
+    by_http.request("GET", "/v1/spread/deploy")
+    by_rpc = send(stage, RPC, HANDSHAKE + rpc("spread", Name="deploy") + pack(Command="end", Seq=2))
+    packet = b""
+    while b"hearsay-spread" not in packet:
+        packet = udp.recv(65536)
+    readers = [send(stage, OWN, get("/v1/spread/deploy")) for _ in range(READERS // 2)]
+    readers += [send(stage, RPC, HANDSHAKE + rpc("spread", Name="deploy")) for _ in range(READERS // 2)]
+    ltime, number = (number_behind(packet, key) for key in (b"\xa5LTime", b"\xa2ID"))
+    gossip(a, (b"\x08\x05" + pack(LTime=ltime, ID=number, From=name, Flags=0, Payload=encode([1, 0, 1, "a"])) for name in names))
+    report(a, "spread", worst_ping_ms(a, readers))
+    spread = json.load(by_http.getresponse())  # a slow machine may not have taken all answers in time
+    assert spread["heard"] == len(spread["nodes"]) == read_until(by_rpc, b"").count(b"AfterUs")
+    assert [node["from"] for node in spread["nodes"] if node["name"] != "a"] == ["a"] * (spread["heard"] - 1)
+
+
+def streams_of_events_hold_nobody_up(stage: Stage) -> None:
+    a, count = agent(stage, "--set", "event_bytes_per_second=100000000").start(), 15000 if IS_LONG else 2000
+    call(b"".join(rpc("event", Name=f"e{i}.", Payload="x" * 100) for i in range(count)))
+    stream = send(stage, RPC, HANDSHAKE + rpc("stream", Type="user", After=[]))
+    a.run("event", "last")
+    assert re.findall(rb"e(\d+)\.\xa7Payload", read_until(stream, b"last")) == [b"%d" % i for i in range(count)]
+    hold_nobody_up(a, RPC, rpc("stream", Type="user", After=[]), rpc("stream", Type="user:none", After=[]), rpc("monitor", LogLevel="debug"))
+    hold_nobody_up(a, OWN, get("/v1/events?since=0"))
+
+
+def a_large_event_for_many_streams_holds_nobody_up(stage: Stage) -> None:
+    a, streams = agent(stage).start(), []
+    for _ in range(READERS):
+        streams.append(send(stage, RPC, HANDSHAKE + rpc("stream", Type="user") + pack(Command="stats", Seq=2)))
+        read_until(streams[-1], b"goroutines")
+    send(stage, RPC, HANDSHAKE + rpc("event-large", Name="large", Payload="x" * 1000000))
+    worst = ping_ms(a)
+    while len(select.select(streams, [], [], 0)[0]) < READERS:
+        worst = max(worst, ping_ms(a))
+    report(a, "a large event", worst)
+    a.run("event", "behind")
+    assert read_until(streams[0], b"behind").count(b"x") >= 1000000
+
+
+def a_list_of_items_holds_nobody_up(stage: Stage) -> None:
+    a, count = agent(stage, "--items-dir", str(stage.work / "items")).start(), 1000 if IS_LONG else 30
+    call(b"".join(rpc("item-send", Name=f"i{i}", Size=1, Data="x") for i in range(count)))
+    assert call(pack(Command="item-list", Seq=1)).count(b"Install") == count
+    hold_nobody_up(a, RPC, pack(Command="item-list", Seq=1))
+
+
+def lists_over_rpc_grow_only_as_fast_as_clients_read(stage: Stage) -> None:
+    a = agent(stage).start()
+    a.register(*({"name": "web", "id": f"i{i}", "meta": {f"k{k}": "v" * 500 for k in range(6)}} for i in range(4000)))
+    within("all are listed", lambda: a.get("/v1/services")["services"][0]["instances"] == 4000)
+    readers = [send(stage, RPC, HANDSHAKE + rpc("service-list", Name="web")) for _ in range(100)]  # 1.2 GiB together
+    report(a, "lists that nobody reads", worst_ping_ms(a, []))
+    assert a.run("members") and peak_mib(a) < 700, peak_mib(a)
+    last = send(stage, RPC, HANDSHAKE + rpc("service-list", Name="web") + pack(Command="end", Seq=2))
+    for reader in readers[:-30]:
+        reader.close()
+    assert read_until(last, b"").count(b'"id":') == 4000  # when the others have been cut
+
+
+def slow_readers_leave_room_only_for_small_answers(stage: Stage) -> None:
+    def read_slowly() -> bytes:
+        reader = stage.enter_context(socket.socket())
+        reader.settimeout(PATIENCE_S)
+        reader.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)  # or the kernel would take the whole answer
+        reader.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        reader.connect((IP, OWN))
+        reader.sendall(get("/v1/kv/large") + get("/v1/kv/small"))
+        status = reader.recv(12)[9:]
+        if status == b"503":
+            read_until(reader, b"small value")  # an answer that was built in vain would end the connection
+        return status
+
+    a = agent(stage).start()
+    assert ask(OWN, "PUT", "/v1/kv/large", "v" * (1 << 20))[0] == ask(OWN, "PUT", "/v1/kv/small", "small value")[0] == 200
+    statuses = enumerate(read_slowly() for _ in range(900))
+    count, status = next((count, status) for count, status in statuses if status != b"200")
+    assert count > 256 and status == b"503", (count, status)
+
+
+def an_endless_answer_to_a_check_is_given_up(stage: Stage) -> None:
+    chunked = b"Transfer-Encoding: chunked\r\n\r\n"
+    answers = [(b"HTTP/1.1 200 OK\r\n" + chunked + b"0\r\n", b"T: " + b"y" * 1000 + b"\r\n"),
+               (b"HTTP/1.1 200 OK\r\n" + chunked + b"1;", b"y"),
+               (b"HTTP/1.1 302 Found\r\nLocation: /\r\n\r\n", b"y"),
+               (b"", b"HTTP/1.1 100 Continue\r\n\r\n")]
+
+    def flood(server: socket.socket, head: bytes, piece: bytes) -> None:
+        with server.accept()[0] as client:
+            server.close()
+            client.recv(9999)
+            try:
+                client.sendall(head)
+                while True:
+                    client.sendall(piece * (1000000 // len(piece)))
+            except OSError:
+                pass
+
+    a = agent(stage).start()
+    for port, answer in enumerate(answers, 8080):
+        service = threading.Thread(target=flood, args=(socket.create_server((PEER, port)), *answer), daemon=True)
+        service.start()
+        a.run("service register", f"s{port}", "--http", f"http://{PEER}:{port}/", "--interval", "1s", "--timeout", "500ms")
+        within(f"the agent hangs up on {answer[0]!r}", lambda: not service.is_alive())
+    assert peak_mib(a) < 100, peak_mib(a)
+
+
+def many_endless_answers_to_checks_hold_nobody_up(stage: Stage) -> None:
+    def flood(server: socket.socket, head: bytes, piece: bytes) -> None:
+        clients: list[socket.socket] = []
+        with server:
+            clients += (server.accept()[0] for _ in range(count))
+        for client in clients:
+            with suppress(OSError):
+                client.sendall(head)
+        while clients:
+            for client in select.select([], clients, [])[1]:
+                try:
+                    client.sendall(piece * (65536 // len(piece)))
+                except OSError:
+                    clients.remove(client)
+                    client.close()
+
+    file, count = stage.work / "agent.json", READERS if IS_LONG else 3
+    file.write_text("{}")
+    a = agent(stage, "--config-file", str(file)).start()
+    ok, settings = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n", b"\0\0\0\4\0\0\0\0\0"
+    kinds = [("grpc", settings, b"\0\0\0\xee\0\0\0\0\0"), ("http", ok + b"0\r\n", b"T: y\r\n"), ("http", ok + b"1;", b"y"),
+             ("http", b"", b"HTTP/1.1 100 Continue\r\n\r\n"), ("tcp", b"", b"y")]
+    for port, (kind, head, piece) in enumerate(kinds if IS_LONG else kinds[:1], 8080):
+        server = socket.create_server((PEER, port), backlog=count)
+        service = threading.Thread(target=flood, args=(server, head, piece), daemon=True)
+        service.start()
+        check = {kind: f"http://{PEER}:{port}/" if kind == "http" else f"{PEER}:{port}", "interval": "1h", "timeout": "3s" if IS_LONG else "500ms"}
+        a.register(*({"name": "web", "id": f"i{i}", "check": check} for i in range(count)))
+        worst = 0.0
+        while service.is_alive():
+            worst = max(worst, ping_ms(a))
+            time.sleep(0.002)
+        report(a, f"{kind} checks that get {piece!r}", worst)
+    if not IS_LONG:
+        return
+    check = {"script": "yes", "interval": "1h", "timeout": "1s"}
+    file.write_text(json.dumps({"services": [{"name": "script", "id": f"s{i}", "check": check} for i in range(count)]}))
+    a.run("reload")
+    report(a, "scripts", worst_ping_ms(a, [], 4))
+
+
+play([long_lists_come_whole_and_hold_nobody_up, a_long_catalog_comes_in_slices, the_services_of_many_nodes_hold_nobody_up,
+      a_long_list_of_members_comes_in_slices, how_an_event_spread_comes_in_slices, streams_of_events_hold_nobody_up,
+      a_large_event_for_many_streams_holds_nobody_up, a_list_of_items_holds_nobody_up, slow_readers_leave_room_only_for_small_answers,
+      an_endless_answer_to_a_check_is_given_up, many_endless_answers_to_checks_hold_nobody_up,
+      *([lists_over_rpc_grow_only_as_fast_as_clients_read] if IS_LONG else [])])
