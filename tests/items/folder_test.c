@@ -33,7 +33,7 @@ static void note_item(struct told *told, const struct hearsay_event *event)
 }
 
 /* Node 0 is "a" with the folder a, and so on. */
-static struct told *start_with(struct world *w, int n, const char *option, uint32_t value)
+static struct told *start_alone(struct world *w, int n, const char *option, uint32_t value)
 {
     char name[] = {(char)('a' + n), 0}, tape[] = {name[0], '.', 't', 0};
     struct hearsay_uv_options options;
@@ -43,6 +43,12 @@ static struct told *start_with(struct world *w, int n, const char *option, uint3
     assert_int_equal(hearsay_options_set(&options.node, option, value), HEARSAY_OK);
     struct told *told = world_start(w, n, &options);
     told->hook = note_item;
+    return told;
+}
+
+static struct told *start_with(struct world *w, int n, const char *option, uint32_t value)
+{
+    struct told *told = start_alone(w, n, option, value);
     if (n > 0) {
         world_join(told, &w->nodes[0]);
     }
@@ -241,7 +247,9 @@ static void an_older_version_does_not_return_after_eviction(void **state)
     world_until(w, system("[ ! -e a/app ] && [ $(ls a/.hearsay/*.manifest | wc -l) -eq 1 ]") == 0);
     tear_down(a);
     a = start(w, 0);
-    b = start(w, 1);
+    b = start_alone(w, 1, "items_max_mib", 64);
+    world_until(w, count_in_state(b, HEARSAY_ITEM_IS_KEPT) == 1); /* if it hears of the newer version first, it offers nothing */
+    world_join(b, a);
     world_until(w, count_in_state(a, HEARSAY_ITEM_IS_DROPPED) == 2 && b->events[HEARSAY_ITEM] == 1);
     assert_int_equal(a->events[HEARSAY_ITEM] + a->events[HEARSAY_ITEM_FAILED], 0);
 }
