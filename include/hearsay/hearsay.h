@@ -144,11 +144,12 @@ struct hearsay_past_event {
 HEARSAY_API bool hearsay_next_past_event(const struct hearsay_node *node, size_t sender, uint64_t number, struct hearsay_past_event *event);
 /* For hosts that keep events over restarts, as the driver does; call both before the first input. The node goes on with the event `next` of
  * this sender, whose event before that is age_ms old. name NULL: this is a former life of the node; give those oldest first.
- * life 0: the node has been a member for at most age_ms. Give UINT32_MAX if you have kept the positions of HEARSAY_EVENTS_SKIPPED.
- * Give life 0 first. If its `next` is UINT64_MAX, the node has met nobody in the age_ms since a run that left only the option event_clock.
- * That run may have gone beyond the other positions. */
+ * life 0: the node has been a member for at most age_ms. Give UINT32_MAX if you have kept the positions of HEARSAY_EVENTS_SKIPPED. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, const char *name, uint64_t life,
                                                                   uint64_t next, uint32_t age_ms);
+/* A run that kept no positions, such as Serf's, had the events up to this Lamport time. The first run after it began age_ms ago; 0 = it is
+ * this one. Call it after life 0 and before the senders, whose positions then only say what the node has had at least. */
+HEARSAY_API void hearsay_restore_clock(struct hearsay_node *node, uint64_t now, uint64_t event_clock, uint32_t age_ms);
 /* An event of the life that was restored last. Members that lack it get it, and so does this node from its `next` on. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_restore_event(struct hearsay_node *node, uint64_t now, uint64_t number, uint64_t ltime,
                                                                  uint32_t age_ms, const char *name, struct hearsay_bytes payload,

@@ -181,6 +181,7 @@ static void ledger_change(struct event_ledger *l, const struct ledger_record *r)
     if (r->kind == LEDGER_JOINED) {
         l->joined_ms = r->at_ms;
         l->started_ms = r->number;
+        l->foreign_clock = r->ltime;
     } else if (r->kind == LEDGER_RELEASE) {
         ledger_release(l, r);
     } else if (r->kind == LEDGER_RUN) {
@@ -189,6 +190,7 @@ static void ledger_change(struct event_ledger *l, const struct ledger_record *r)
         l->boot_ms = r->last_number != 0 ? r->last_number : l->boot_ms;
     } else if (r->kind == LEDGER_FOREIGN && l->has_runs && r->ltime > l->clock) {
         ledger_on_foreign_run(l);
+        l->foreign_clock = r->ltime;
     }
     for (struct ledger_entry *e = r->kind == LEDGER_RENAME && r->life != LEDGER_CLUSTER ? l->waiting.first : NULL; e != NULL; e = e->next) {
         e->record.reader = e->record.reader == r->reader ? r->life : e->record.reader;
@@ -260,10 +262,16 @@ void event_ledger_on_sent(struct event_ledger *l, const struct hearsay_event *ev
     event_ledger_keep(l, LEDGER_CLUSTER, event, out);
 }
 
+static struct ledger_record ledger_joined(const struct event_ledger *l, uint64_t at_ms)
+{
+    return (struct ledger_record){.kind = LEDGER_JOINED, .at_ms = at_ms, .number = l->started_ms, .ltime = l->foreign_clock};
+}
+
 void event_ledger_on_handled(struct event_ledger *l, const struct hearsay_event *event, struct text *out)
 {
     if (event->type == HEARSAY_MEMBER_JOIN && !event->member.is_self && l->joined_ms == 0) {
-        event_ledger_note(l, &(struct ledger_record){.kind = LEDGER_JOINED, .at_ms = l->now_ms}, out);
+        struct ledger_record joined = ledger_joined(l, l->now_ms);
+        event_ledger_note(l, &joined, out);
     }
     if (event->type == HEARSAY_LARGE_EVENT) { /* older members send and pass on large events without numbers */
         event_ledger_note(
@@ -291,8 +299,9 @@ void event_ledger_restore(const struct event_ledger *l,
     const struct ledger_entry *own[2] = {l->own[0].first, l->own[1].first};
     if (l->joined_ms != 0) {
         restore(context, NULL, &(struct ledger_record){0}, l->horizon_ms);
-    } else if (l->started_ms != 0) {
-        restore(context, NULL, &(struct ledger_record){.number = UINT64_MAX}, event_ledger_age_ms(l, l->started_ms));
+    }
+    if (l->foreign_clock != 0) {
+        restore(context, NULL, &(struct ledger_record){.kind = LEDGER_FOREIGN, .ltime = l->foreign_clock}, l->foreign_age_ms);
     }
     for (const struct ledger_entry *e = l->positions.first; e != NULL; e = e->next) {
         const struct ledger_record *r = &e->record;
@@ -350,6 +359,20 @@ static uint64_t ledger_add_downtime(const struct event_ledger *l, uint64_t age_m
     return age_ms + (downtime_ms < room_ms ? downtime_ms : room_ms);
 }
 
+/* A foreign run that seems older than it is only causes repeats and reports, so the wall clock counts here. After a day it no longer matters. */
+static void ledger_date_foreign_run(struct event_ledger *l, const struct event_ledger *then, uint64_t downtime_ms)
+{
+    bool is_first = l->started_ms == 0 && l->joined_ms == 0;
+    uint64_t age_ms = l->started_ms == 0 ? 0 : 1 + event_ledger_age_ms(then, l->started_ms) + downtime_ms;
+    if (is_first && l->positions.count == 0) {
+        l->foreign_clock = l->snapshot_clock;
+    } else if (age_ms > LEDGER_DAY_MS) {
+        l->foreign_clock = 0;
+    }
+    l->foreign_age_ms = l->foreign_clock == 0 ? 0 : (uint32_t)age_ms;
+    l->started_ms = l->now_ms - l->foreign_age_ms;
+}
+
 bool event_ledger_read(struct event_ledger *l, struct hearsay_bytes content, uint64_t wall_ms)
 {
     struct ledger_list *lists[] = {&l->positions, &l->own[0], &l->own[1], &l->waiting};
@@ -377,7 +400,7 @@ bool event_ledger_read(struct event_ledger *l, struct hearsay_bytes content, uin
         uint32_t member_ms = event_ledger_age_ms(&then, l->joined_ms);
         l->horizon_ms = member_ms < LEDGER_DAY_MS ? member_ms : LEDGER_DAY_MS;
     }
-    l->started_ms = l->now_ms - (l->started_ms == 0 ? 0 : event_ledger_age_ms(&then, l->started_ms) + downtime_ms);
+    ledger_date_foreign_run(l, &then, wall_ms > then.now_ms + downtime_ms ? wall_ms - then.now_ms : downtime_ms);
     l->joined_ms = l->joined_ms > l->now_ms ? l->now_ms : l->joined_ms;
     return true;
 }
@@ -400,10 +423,11 @@ static void ledger_forget_senders(struct event_ledger *l)
 void event_ledger_write(struct event_ledger *l, uint64_t own_ms, struct text *out)
 {
     const struct ledger_list *lists[] = {&l->positions, &l->own[0], &l->own[1], &l->waiting};
+    struct ledger_record joined = ledger_joined(l, l->joined_ms);
     ledger_forget_senders(l);
     ledger_trim_own(l, own_ms);
     text_puts(out, LEDGER_HEAD);
-    ledger_encode(&(struct ledger_record){.kind = LEDGER_JOINED, .at_ms = l->joined_ms, .number = l->started_ms}, out);
+    ledger_encode(&joined, out);
     struct ledger_record run = {
         .kind = LEDGER_RUN, .at_ms = l->now_ms, .number = l->forgotten_ms, .last_number = l->boot_ms, .ltime = l->clock};
     ledger_encode(&run, out);

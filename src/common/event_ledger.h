@@ -19,7 +19,7 @@
 #define LEDGER_MEMBER 3  /* the reader in a position that stands for a member of which handlers know: from, and its line as payload */
 
 enum ledger_kind {
-    LEDGER_JOINED = 1,   /* the node has been a member since at_ms. If that is 0, it has tried since the time in `number` */
+    LEDGER_JOINED = 1,   /* the node has been a member since at_ms. Unless ltime is 0, it began at `number` with that clock of a foreign run */
     LEDGER_POSITION = 2, /* the node has passed this life's events below `number`. Reader LEDGER_CLUSTER marks our own lives */
     LEDGER_KEEP = 3,     /* the event waits for its reader. Unless it is missed, last_number - number were coalesced into it */
     LEDGER_RELEASE = 4,  /* the reader is done with this life and number */
@@ -49,16 +49,19 @@ struct ledger_list {
     size_t bytes, count;
 };
 
-/* Set the first four fields, then read. Afterwards add the time that passes to now_ms. */
+/* Set the first five fields, then read. Afterwards add the time that passes to now_ms. */
 struct event_ledger {
     const char *self;
     uint64_t own_bytes; /* of our own events, and as much of our large ones */
     uint64_t history_ms;
     uint64_t uptime_ms; /* the monotonic clock at the start */
+    uint64_t snapshot_clock; /* the option event_clock */
     uint64_t now_ms;
     uint64_t boot_ms;      /* when that clock began; 0 = unknown */
     uint64_t joined_ms;    /* 0 = not yet */
     uint64_t started_ms;   /* of the first run with this journal since a foreign one */
+    uint64_t foreign_clock;
+    uint32_t foreign_age_ms; /* when the file was read */
     uint64_t forgotten_ms; /* 0 = no sender was forgotten */
     uint32_t horizon_ms;   /* when the file was read: unknown senders that were younger than this concerned the node */
     uint64_t clock;        /* the highest Lamport time of the events that were noted */
@@ -86,7 +89,8 @@ void event_ledger_on_sent(struct event_ledger *l, const struct hearsay_event *ev
 /* The host has had this event, which may be of any type. */
 void event_ledger_on_handled(struct event_ledger *l, const struct hearsay_event *event, struct text *out);
 
-/* Gives the arguments for hearsay_restore_event if the record is of the kind LEDGER_KEEP, and else for hearsay_restore_sender. */
+/* Gives the arguments for hearsay_restore_event if the record is of the kind LEDGER_KEEP, for hearsay_restore_clock if it is
+ * of the kind LEDGER_FOREIGN, and else for hearsay_restore_sender. */
 void event_ledger_restore(const struct event_ledger *l,
                           void (*restore)(void *context, const char *name, const struct ledger_record *record, uint32_t age_ms),
                           void *context);

@@ -316,6 +316,14 @@ def a_stored_lock_and_snapshot_tell_what_has_run(stage: Stage) -> None:
     assert got.read_text().split() == ["large"]
 
 
+def a_stored_journal_with_a_foreign_clock_opens(stage: Stage) -> None:
+    shutil.copytree(Path(__file__).parent / "samples/events-3", stage.work / "n1")
+    a = member(stage, 1)
+    send(a, ["two"])
+    within("the new event runs", lambda: names(a, "two"))
+    assert [line[4] for line in handled(a)] == ["two"]
+
+
 def a_rollback_repeats_no_event_of_a_sender_that_was_down(stage: Stage) -> None:
     """n2 keeps its positions, and n3 has only its clock. Both start long enough after the events to tell them by their age."""
     a, b, c = member(stage, 1), member(stage, 2), member(stage, 3)
@@ -330,7 +338,12 @@ def a_rollback_repeats_no_event_of_a_sender_that_was_down(stage: Stage) -> None:
         snapshot.write_text(snapshot.read_text().replace("# journaled\n", "") + "event-clock: 50\n")
     (stage.work / "n3/events.journal").unlink()
     within("the events are 2 s old", lambda: time.monotonic() > stopped + 2)
-    for x in b, c, a:
+    for x in b, c:
+        x.start()
+    within("n2 and n3 have met", lambda: all(x.run("members").count("alive") == 2 for x in (b, c)))
+    for x in b, c:  # their journals must remember that run
+        x.stop(signal.SIGTERM)
+    for x in a, b, c:
         x.start()
     within("all know each other", lambda: all(x.run("members").count("alive") == 3 for x in (a, b, c)))
     send(a, ["new"])
@@ -348,6 +361,7 @@ TESTS = [
     a_stored_journal_opens_and_a_foreign_file_is_named,
     a_stored_journal_with_runs_and_members_opens,
     a_stored_lock_and_snapshot_tell_what_has_run,
+    a_stored_journal_with_a_foreign_clock_opens,
     a_rollback_repeats_no_event_of_a_sender_that_was_down,
     a_stream_resumes_after_a_restart,
     a_reload_keeps_the_events_that_wait,

@@ -232,17 +232,21 @@ hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, cons
     }
     struct turn *turn = node_begin(node, now);
     struct repair_position position = {(uint8_t)h->kind, life, next, age_ms, bytes_of_string(name != NULL ? name : members_name(m, m->self))};
-    if (life == 0 && next == UINT64_MAX) {
-        node->serf.started_at = turn->host_now - turn_ms(age_ms);
-    } else if (life == 0) {
+    if (life == 0) {
         user_state_restore(&node->serf, (int64_t)turn->host_now - (int64_t)age_ms * 1000);
     }
     node->serf.restored_life = life;
     node->serf.restored_events += name == NULL && h->kind == HISTORY_EVENTS ? next - 1 : 0;
-    bool is_exact = name == NULL || node->serf.is_restored || turn->options->event_clock == 0;
+    bool is_exact = name == NULL || node->serf.histories[HISTORY_EVENTS].former_clock == 0;
     bool is_done = life == 0 || history_restore(h, turn, &position, name == NULL, is_exact);
     node_end(node);
     return is_done ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;
+}
+
+void hearsay_restore_clock(struct hearsay_node *node, uint64_t now, uint64_t event_clock, uint32_t age_ms)
+{
+    user_state_restore_clock(&node->serf, node_begin(node, now), event_clock, age_ms);
+    node_end(node);
 }
 
 hearsay_err hearsay_restore_event(struct hearsay_node *node, uint64_t now, uint64_t number, uint64_t ltime, uint32_t age_ms,

@@ -249,8 +249,20 @@ static bool has_former_clock(const struct serf *s, const struct turn *turn)
     return turn->options->event_clock > (s->is_restored ? 0 : s->restored_events);
 }
 
-/* A node with only a clock takes the events of its downtime from its first state, as Serf does. If that comes late, it has too few of them
- * and they would overtake others, so the node asks for all that the members keep. */
+/* Every Lamport time had an event. */
+static bool shows_all_since(struct serf_state state, uint64_t clock)
+{
+    struct serf_state_event_walk walk = {0};
+    struct serf_user_event event;
+    uint64_t shown = clock + 1;
+    for (uint64_t last = 0; serf_state_next_event(&state, &walk, &event); last = event.ltime) {
+        shown += event.ltime != last && event.ltime > clock;
+    }
+    return shown >= state.event_ltime;
+}
+
+/* A node with only a clock takes the events of its downtime from its first state, as Serf does. If that comes late or lacks some, they would
+ * overtake others, so the node asks for all that the members keep. */
 void user_state_on_company(struct serf *s, const struct turn *turn)
 {
     struct history *h = &s->histories[HISTORY_EVENTS];
@@ -276,7 +288,10 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     witness(&s->events.clock, state.event_ltime);
     witness(&s->queries.clock, state.query_ltime);
     bool is_first = !s->has_merged && !s->is_restored;
-    const struct history *h = &s->histories[HISTORY_EVENTS];
+    struct history *h = &s->histories[HISTORY_EVENTS];
+    if (is_first && h->former_clock != 0 && !shows_all_since(state, h->former_clock)) {
+        h->look_back_us = STATE_ALL_KEPT_US;
+    }
     bool is_late = h->look_back_us == STATE_ALL_KEPT_US;
     bool is_new = is_first && !is_late && history_age_ms(turn, h->joined_at) <= (h->former_clock != 0 ? STATE_LATE_US / 1000 : 0);
     bool has_clock = has_former_clock(s, turn);
@@ -296,12 +311,14 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     }
     struct reader senders = reader_of(state.senders);
     struct repair_position position;
-    uint64_t skipped_at = s->histories[HISTORY_EVENTS].skipped_at;
+    uint64_t skipped_at = h->skipped_at;
     while (features_repair(turn->options) && repair_message_next_position(&senders, &position)) {
         history_hear_position(&s->histories[position.history], turn, &position, MEMBERS_NONE,
                               is_new || (ignores_old && past == USER_STATE_IGNORE && !s->is_restored));
     }
-    s->histories[HISTORY_EVENTS].skipped_at = skipped_at; /* this state shows the events that it has made us skip */
+    if (is_first || ignores_old) {
+        h->skipped_at = skipped_at; /* this state shows the events that it has made us skip, or `least` excludes them */
+    }
     /* A newcomer starts behind these events, so it gets them from the state or never. */
     bool takes_all = is_first && !is_late;
     struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = takes_all || !features_repair(turn->options),
@@ -315,6 +332,16 @@ void user_state_restore(struct serf *s, int64_t joined_at)
     s->is_restored = true;
     history_join(&s->histories[HISTORY_EVENTS], joined_at);
     history_join(&s->histories[HISTORY_LARGE], joined_at);
+}
+
+void user_state_restore_clock(struct serf *s, const struct turn *turn, uint64_t clock, uint32_t age_ms)
+{
+    struct history *h = &s->histories[HISTORY_EVENTS];
+    h->former_clock = clock;
+    if (age_ms > 0) {
+        h->joined_at = (int64_t)turn->host_now - (int64_t)age_ms * 1000;
+        h->look_back_us = STATE_ALL_KEPT_US;
+    }
 }
 
 void user_state_on_lost_time(struct serf *s, uint64_t ms)

@@ -44,6 +44,8 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
 void user_state_on_company(struct serf *s, const struct turn *turn);
 /* A former run became a member at this host time. */
 void user_state_restore(struct serf *s, int64_t joined_at);
+/* See hearsay_restore_clock. */
+void user_state_restore_clock(struct serf *s, const struct turn *turn, uint64_t clock, uint32_t age_ms);
 /* So much time may have passed that the host's clock has not counted. */
 void user_state_on_lost_time(struct serf *s, uint64_t ms);
 

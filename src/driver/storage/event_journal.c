@@ -335,8 +335,10 @@ void event_journal_resume(struct event_journal *j, void (*visit)(void *context, 
 
 static void event_journal_restore_one(void *door, const char *name, const struct ledger_record *r, uint32_t age_ms)
 {
-    struct input input = {
-        .kind = r->kind == LEDGER_KEEP ? INPUT_RESTORE_EVENT : INPUT_RESTORE_SENDER, .number = r->number, .flag = r->coalesce};
+    struct input input = {.kind = INPUT_RESTORE_SENDER, .number = r->number, .flag = r->coalesce};
+    if (r->kind == LEDGER_KEEP || r->kind == LEDGER_FOREIGN) {
+        input.kind = r->kind == LEDGER_KEEP ? INPUT_RESTORE_EVENT : INPUT_RESTORE_CLOCK;
+    }
     input.former = (struct former_event){name, r->payload, r->life, r->ltime, age_ms};
     (void)door_apply(door, &input, NULL); /* the node reports what it then lacks as missed */
 }
@@ -392,7 +394,8 @@ struct event_journal *event_journal_open(struct door *door, const char *folder, 
                                 .ledger = {.self = j->self,
                                            .own_bytes = (uint64_t)node->event_history_mib << 20,
                                            .history_ms = node->event_history_s * UINT64_C(1000),
-                                           .uptime_ms = door_now() / 1000},
+                                           .uptime_ms = door_now() / 1000,
+                                           .snapshot_clock = node->event_clock},
                                 .write = {.task = {.run = event_journal_run, .finish = event_journal_on_run}, .journal = j, .fd = -1}};
     snprintf(j->self, sizeof j->self, "%s", node->name == NULL ? "" : node->name);
     text_printf(&j->write.path, "%s/events.journal", folder);
