@@ -17,6 +17,7 @@
 #define MEMORY_BASE_BYTES (768u << 10)  /* besides its members: queues, streams, recorder */
 #define MEMORY_MEMBER_BYTES 2048u
 #define MEMORY_EVENT_BYTES 320u         /* short ones, in the history and among those of the last event_buffer Lamport times */
+#define MEMORY_LARGE_BYTES 3200u        /* the large events of the search */
 #define MEMORY_STREAM_BYTES (64u << 10) /* lists and recent events that are still arriving: on slow links many do at a time */
 #define QUIET_NEVER UINT64_MAX
 #define HARSH_LOSS 0.05 /* more, and nothing is promised while it lasts */
@@ -294,7 +295,8 @@ static void check_memory(struct checkers *checkers, const struct seat *seat)
     hearsay_get_stats(seat->host->node, &stats);
     hearsay_get_store_stats(seat->host->node, &store);
     size_t limit = MEMORY_BASE_BYTES + (size_t)MEMORY_MEMBER_BYTES * stats.members + (size_t)MEMORY_STREAM_BYTES * stats.streams +
-                   (size_t)store.memory + MEMORY_EVENT_BYTES * (size_t)hearsay_counters(seat->host->node)->events_in;
+                   (size_t)store.memory + MEMORY_EVENT_BYTES * (size_t)hearsay_counters(seat->host->node)->events_in +
+                   MEMORY_LARGE_BYTES * (size_t)hearsay_counters(seat->host->node)->large_events_in;
     if (seat->bytes > limit) {
         checkers_blame(checkers, "memory has limits: %s with %u members holds %zu bytes, more than %zu", seat->host->name, stats.members,
                        seat->bytes, limit);
