@@ -682,6 +682,29 @@ static void what_came_late_is_no_deleted_value(void **state)
     }
 }
 
+/* After a crash, the disk must not say that the members had the value. */
+static void a_late_value_goes_to_the_disk_with_the_rows_that_it_lowers(void **state)
+{
+    struct cluster c;
+    struct hearsay_persist persist;
+    struct node *n = &c.nodes[0];
+    (void)state;
+    begin(&c, 1);
+    live(&c, 60, false);
+    n->options.store_durable = 1;
+    assert_true(replica_next_batch(n->replica, &n->turn, &persist) && persist.meeting_count >= NODES - 1);
+    assert_true(replica_on_persisted(n->replica, &n->turn, persist.batch, true));
+    struct hearsay_entry late = {.key = bytes_of_string("late"), .version = {hlc_of_ms(NOON + 20000), 7}};
+    (void)replica_receive(n->replica, &n->turn, replica_expect(n->replica, late.key), &late, 0);
+    assert_true(replica_next_batch(n->replica, &n->turn, &persist));
+    assert_int_equal(persist.count, 1);
+    assert_int_equal(persist.meeting_count, NODES - 1);
+    for (size_t i = 0; i < persist.meeting_count; i++) {
+        assert_true(persist.meetings[i].epoch < merkle_epoch_of(late.version.hlc));
+    }
+    end(&c);
+}
+
 /* What others remember of us was true before something came late here. */
 static void what_came_late_is_not_in_what_others_remember(void **state)
 {
@@ -1035,6 +1058,7 @@ int main(void)
         cmocka_unit_test(who_was_away_at_the_start_is_waited_for),
         cmocka_unit_test(a_delete_against_a_write_of_the_other_side),
         cmocka_unit_test(what_came_late_is_no_deleted_value),
+        cmocka_unit_test(a_late_value_goes_to_the_disk_with_the_rows_that_it_lowers),
         cmocka_unit_test(what_came_late_is_not_in_what_others_remember),
         cmocka_unit_test(brief_members_delay_the_purge_only_for_a_while),
         cmocka_unit_test(a_brief_member_is_waited_for_with_what_is_deleted_after_it_came),

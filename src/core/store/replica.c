@@ -275,6 +275,14 @@ void replica_report(struct turn *turn, uint32_t ticket, const struct hearsay_ent
                                                         .text = text});
 }
 
+static void note_if_late(struct replica *s, uint64_t value_hlc)
+{
+    uint32_t epoch = merkle_epoch_for(&s->store.merkle, value_hlc);
+    if (epoch <= s->store.merkle.horizon) {
+        tombstones_on_late_value(&s->tombstones, epoch);
+    }
+}
+
 /* The entry counts from now on. */
 static void commit(struct replica *s, struct turn *turn, struct pending *write)
 {
@@ -293,11 +301,10 @@ static void commit(struct replica *s, struct turn *turn, struct pending *write)
         return;
     }
     if (verdict == STORE_NEWER) {
-        uint32_t epoch = merkle_epoch_for(&s->store.merkle, write->version.hlc);
         dated_ahead_note(&s->dated_ahead, write->version.hlc);
-        tombstones_note(&s->tombstones, epoch);
-        if (epoch <= s->store.merkle.horizon && entry_is_live(write->entry)) {
-            tombstones_on_late_value(&s->tombstones, epoch);
+        tombstones_note(&s->tombstones, merkle_epoch_for(&s->store.merkle, write->version.hlc));
+        if (entry_is_live(write->entry)) {
+            note_if_late(s, write->version.hlc);
         }
         tell_change(s, turn);
     }
@@ -655,6 +662,11 @@ bool replica_next_batch(struct replica *s, struct turn *turn, struct hearsay_per
                                         .entries = s->batches.views,
                                         .count = s->batches.out,
                                         .hlc_mark = hlc_now(&s->hlc, turn->host_now)};
+    for (uint32_t i = 0; i < persist->count; i++) { /* or the disk would say after a crash that the members had these values */
+        if (!persist->entries[i].is_tombstone) {
+            note_if_late(s, persist->entries[i].version.hlc);
+        }
+    }
     sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, turn, forgotten_on_disk(s, turn), persist);
     return true;
 }

@@ -24,7 +24,7 @@ void sync_points_on_birth(struct sync_points *m, uint64_t self, uint32_t epoch, 
 
 bool sync_points_are_due(const struct sync_points *m, const struct tombstones *t, uint64_t host_now)
 {
-    return m->failed_until <= host_now && (m->failed_until != 0 || t->has_purged || m->surplus_count > 0 ||
+    return m->failed_until <= host_now && (m->failed_until != 0 || t->has_purged || t->is_disk_ahead || m->surplus_count > 0 ||
                                            (t->has_news && m->rest_until <= host_now));
 }
 
@@ -47,7 +47,7 @@ static void reserve(struct sync_points *m, struct turn *turn, uint32_t count)
 void sync_points_start(struct sync_points *m, struct tombstones *t, const struct hlc *h, struct turn *turn, uint64_t forgotten_hlc,
                        struct hearsay_persist *persist)
 {
-    bool are_due = sync_points_are_due(m, t, turn->host_now);
+    bool are_due = t->is_disk_ahead || sync_points_are_due(m, t, turn->host_now);
     uint32_t forgotten = forgotten_hlc == 0 ? 0 : merkle_epoch_of(forgotten_hlc - 1) + 1;
     uint32_t surplus = m->surplus_count < SURPLUS_AT_ONCE ? m->surplus_count : SURPLUS_AT_ONCE;
     m->count = 0;

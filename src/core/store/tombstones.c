@@ -108,7 +108,7 @@ bool tombstones_recall(struct tombstones *t, uint64_t member, uint32_t met, uint
     if (row == NULL && (row = add(t, member)) != NULL) {
         row->kept = met;
         row->floor = met < t->late_least ? met : t->late_least - 1;
-        t->has_news |= row->floor != met; /* or the next start would believe the disk again */
+        t->is_disk_ahead |= row->floor != met; /* or the next start would believe the disk again */
         row->alive_at = alive_at;
         note_met(t, row, row->floor);
     }
@@ -189,6 +189,7 @@ void tombstones_on_late_value(struct tombstones *t, uint32_t epoch)
         if (t->rows[i].met >= epoch) {
             t->rows[i].met = epoch - 1;
             t->has_news = true;
+            t->is_disk_ahead |= t->rows[i].kept >= epoch;
         }
     }
 }
@@ -329,7 +330,7 @@ void tombstones_on_saving_rows(struct tombstones *t, uint32_t rows)
     for (uint32_t i = 0; i < rows; i++) {
         t->rows[i].kept = t->rows[i].met;
     }
-    t->has_news = false;
+    t->has_news = t->is_disk_ahead = false;
 }
 
 bool tombstones_on_saving_line(struct tombstones *t)
@@ -344,6 +345,6 @@ void tombstones_on_unsaved(struct tombstones *t, bool had_rows, bool had_purged)
     for (uint32_t i = 0; i < t->count && had_rows; i++) {
         t->rows[i].kept = t->rows[i].met == 0; /* so that every row is written again, also one that is to go */
     }
-    t->has_news = t->has_news || had_rows;
+    t->is_disk_ahead = t->is_disk_ahead || had_rows;
     t->has_purged = t->has_purged || had_purged;
 }

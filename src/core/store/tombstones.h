@@ -58,6 +58,7 @@ struct tombstones {
     uint32_t newest;      /* epoch of the newest entry or expiry */
     bool has_purged;      /* tombstones went or the line went back, and the disk does not know the line yet */
     bool has_news;        /* somebody was found to have the newest entry, which no disk knows yet */
+    bool is_disk_ahead;   /* it has rows that a late value has lowered since */
 };
 
 /* What bounds patience; host time. */
