@@ -359,7 +359,7 @@ static uint64_t ledger_add_downtime(const struct event_ledger *l, uint64_t age_m
     return age_ms + (downtime_ms < room_ms ? downtime_ms : room_ms);
 }
 
-/* A foreign run that seems older than it is only causes repeats and reports, so the wall clock counts here. After a day it no longer matters. */
+/* A foreign run that seems too old only causes repeats and reports, so the wall clock counts here. It matters for a day. */
 static void ledger_date_foreign_run(struct event_ledger *l, const struct event_ledger *then, uint64_t downtime_ms)
 {
     bool is_first = l->started_ms == 0 && l->joined_ms == 0;

@@ -19,7 +19,7 @@
 #define LEDGER_MEMBER 3  /* the reader in a position that stands for a member of which handlers know: from, and its line as payload */
 
 enum ledger_kind {
-    LEDGER_JOINED = 1,   /* the node has been a member since at_ms. Unless ltime is 0, it began at `number` with that clock of a foreign run */
+    LEDGER_JOINED = 1,   /* the node has been a member since at_ms. It began at `number` with a foreign run's clock, if ltime has one */
     LEDGER_POSITION = 2, /* the node has passed this life's events below `number`. Reader LEDGER_CLUSTER marks our own lives */
     LEDGER_KEEP = 3,     /* the event waits for its reader. Unless it is missed, last_number - number were coalesced into it */
     LEDGER_RELEASE = 4,  /* the reader is done with this life and number */
@@ -54,18 +54,18 @@ struct event_ledger {
     const char *self;
     uint64_t own_bytes; /* of our own events, and as much of our large ones */
     uint64_t history_ms;
-    uint64_t uptime_ms; /* the monotonic clock at the start */
+    uint64_t uptime_ms;      /* the monotonic clock at the start */
     uint64_t snapshot_clock; /* the option event_clock */
     uint64_t now_ms;
-    uint64_t boot_ms;      /* when that clock began; 0 = unknown */
-    uint64_t joined_ms;    /* 0 = not yet */
-    uint64_t started_ms;   /* of the first run with this journal since a foreign one */
+    uint64_t boot_ms;    /* when that clock began; 0 = unknown */
+    uint64_t joined_ms;  /* 0 = not yet */
+    uint64_t started_ms; /* of the first run with this journal since a foreign one */
     uint64_t foreign_clock;
     uint32_t foreign_age_ms; /* when the file was read */
-    uint64_t forgotten_ms; /* 0 = no sender was forgotten */
-    uint32_t horizon_ms;   /* when the file was read: unknown senders that were younger than this concerned the node */
-    uint64_t clock;        /* the highest Lamport time of the events that were noted */
-    bool has_runs;         /* the file was not written by 0.3.0, so it has the positions of skipped events */
+    uint64_t forgotten_ms;   /* 0 = no sender was forgotten */
+    uint32_t horizon_ms;     /* when the file was read: unknown senders that were younger than this concerned the node */
+    uint64_t clock;          /* the highest Lamport time of the events that were noted */
+    bool has_runs;           /* the file was not written by 0.3.0, so it has the positions of skipped events */
     bool is_damaged;
     struct ledger_list positions, own[2], waiting; /* own: by the last bit of the life */
     void *positions_by_life;

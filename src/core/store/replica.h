@@ -67,6 +67,9 @@ void replica_destroy(struct replica *s, const struct hearsay_allocator *memory);
 
 void replica_set_wall_clock(struct replica *s, struct turn *turn, uint64_t unix_ms);
 void replica_on_resumed(struct replica *s, struct turn *turn, uint64_t suspended_ms);
+hearsay_err replica_check_size(struct turn *turn, const struct hearsay_entry *entry);
+/* Are its version, expiry and value possible? */
+bool replica_is_sound(const struct hearsay_entry *entry);
 hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hearsay_entry *entry);
 /* After the entries and the first wall clock. */
 hearsay_err replica_load_meeting(struct replica *s, struct turn *turn, const struct hearsay_meeting *meeting);

@@ -10,8 +10,8 @@
 
 #define HEAL_PAUSE_TICKS 3 /* gossip intervals between the two exchanges: time for accusations to be refuted */
 
-/* The other side may have forgotten us, so the first exchange is a join. By the second, the address may have changed hands. A member refuses
- * an exchange whose list lacks it, so the second is a join too if its denial has not arrived. */
+/* The other side may have forgotten us, so the first exchange is a join. By the second, the address may have changed hands. A member
+ * refuses an exchange whose list lacks it, so the second is a join too if its denial has not arrived. */
 static void on_heal_connected(struct streams *s, struct turn *turn, struct conversation *c)
 {
     uint32_t slot = members_find(&s->membership->members, pool_name(c->target));

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Fills a replica from its disk at the start. replica.h declares these functions.
+ */
+#include "core/store/replica.h"
+
+#include "core/store/wrong_clock.h"
+
+static hearsay_err load(struct replica *s, struct turn *turn, const struct hearsay_entry *entry)
+{
+    hearsay_err err = replica_check_size(turn, entry);
+    if (err != HEARSAY_OK) {
+        return err;
+    }
+    if (!replica_is_sound(entry)) {
+        return HEARSAY_ERR_ENTRY_KEY;
+    }
+    uint64_t place = entry_place(&s->store.keys, entry->key);
+    struct entry *packed = entry_create(turn->memory, &s->store.keys, place, entry);
+    if (packed == NULL) {
+        return HEARSAY_ERR_NO_MEMORY;
+    }
+    uint64_t moment = entry_moment(packed), due = entry_due(packed);
+    s->is_new = false;
+    s->born = 0;
+    if (purged_keys_absorb(&s->store.purged_keys, packed)) {
+        memory_free(turn->memory, packed);
+        return HEARSAY_OK;
+    }
+    if (due != 0 && due <= s->tombstones.purge_hlc) { /* purged */
+        purged_keys_add(&s->store.purged_keys, place, packed->hlc);
+        memory_free(turn->memory, packed);
+        return HEARSAY_OK;
+    }
+    uint32_t epoch = merkle_epoch_of(moment) == 0 ? 1 : merkle_epoch_of(moment); /* as the tree counts it */
+    if (epoch > s->passed_epoch) {                                               /* what was on the disk is settled */
+        s->passed_epoch = epoch;
+        merkle_start_at(&s->store.merkle, s->passed_epoch);
+    }
+    hlc_on_loaded(&s->hlc, moment);
+    dated_ahead_note(&s->dated_ahead, packed->hlc);
+    tombstones_note(&s->tombstones, merkle_epoch_of(packed->hlc));
+    return store_commit(&s->store, place, packed) == STORE_NO_MEMORY ? HEARSAY_ERR_NO_MEMORY : HEARSAY_OK;
+}
+
+hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hearsay_entry *entry)
+{
+    if (entry->version.hlc <= UINT64_MAX / 2) {
+        return load(s, turn, entry);
+    }
+    struct hearsay_entry mended = wrong_clock_unwrap(entry, turn->options->store_hlc_mark);
+    hearsay_err err = load(s, turn, &mended);
+    tombstones_on_late_value(&s->tombstones, 1); /* no member had it with this date */
+    if (err == HEARSAY_OK && turn->options->store_durable) {
+        struct pending write = {.place = entry_place(&s->store.keys, mended.key), .is_committed = true};
+        write.entry = entry_create(turn->memory, &s->store.keys, write.place, &mended);
+        if (write.entry == NULL || !batches_add(&s->batches, &write)) {
+            memory_free(turn->memory, write.entry); /* the next start does it again */
+        }
+    }
+    return err;
+}
+
+hearsay_err replica_load_meeting(struct replica *s, struct turn *turn, const struct hearsay_meeting *meeting)
+{
+    hearsay_err err = HEARSAY_OK;
+    wrong_clock_follow(s, turn);
+    if (meeting->member == s->origin) {
+        s->born = meeting->epoch;
+    } else if (meeting->member == SYNC_POINTS_FORGOTTEN) {
+        s->sync_points.forgotten_kept = meeting->epoch;
+        purged_keys_on_forgotten(&s->store.purged_keys, hlc_of_ms((uint64_t)meeting->epoch * MERKLE_EPOCH_MS));
+    } else {
+        err = sync_points_load(&s->sync_points, &s->tombstones, &s->hlc, turn, meeting);
+    }
+    s->is_new = s->born != 0 && s->tombstones.met_most <= s->born;
+    return err;
+}
