@@ -77,6 +77,7 @@ struct http {
     struct link waiting, woken; /* streams included */
     struct link deferred;       /* they came after the slice was over */
     struct slice slice;
+    uint64_t asked_ns;          /* of it, in the routes */
     uv_prepare_t turn;          /* renews the slice */
     struct link idle;           /* the seat that has been idle longest is first */
     unsigned connections, peak; /* the most since memory was last given back */

@@ -207,7 +207,9 @@ static bool ask(struct http_talk *c, bool is_last_try)
 {
     struct http_request request = request_of(c, is_last_try);
     c->answer = (struct http_answer){.status = 500};
+    uint64_t begun_ns = uv_hrtime();
     c->http->host.answer(c->http->host.context, &request, &c->answer);
+    c->http->asked_ns += uv_hrtime() - begun_ns;
     c->has_answer = c->answer.wait_ms == 0;
     hold(&c->http->held_out, &c->held_out, c->answer.body == NULL ? 0 : c->answer.size + c->answer.kept);
     c->is_crowded_out = c->held_out > request.room;
@@ -311,7 +313,7 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *connection, 
     if (c->body_size > HTTP_BODY_MAX) {
         return refuse(c, 413, "the body is larger than 1 MiB");
     }
-    if (!c->was_asked && slice_is_over(&c->http->slice)) {
+    if (!c->was_asked && slice_is_over(&c->http->slice) && c->http->asked_ns > SLICE_NS / 3) { /* cheap ones cost less than to defer */
         return defer(c) ? MHD_YES : MHD_NO;
     }
     if (!c->has_answer && !c->is_crowded_out) {
@@ -433,7 +435,9 @@ static void on_timer(uv_timer_t *timer)
 
 static void on_turn(uv_prepare_t *turn)
 {
-    slice_renew(&((struct http *)turn->data)->slice);
+    struct http *http = turn->data;
+    slice_renew(&http->slice);
+    http->asked_ns = http->slice.ends_ns == 0 ? 0 : http->asked_ns;
 }
 
 static void on_events(uv_poll_t *poll, int status, int events)
