@@ -51,7 +51,7 @@ if mhd_dep.found()
   staged_store = executable('agent_staged_store', 'staged_store.c', dependencies : agent_dep, export_dynamic : true,
     link_args : '-Wl,--wrap=hearsay_store_completeness')
   test('agent operations', files('operations.py'), args : program, depends : [program, http_module, staged_store], timeout : 300, suite : 'agent')
-  test('agent readers', files('readers.py'), args : program, depends : [program, http_module], timeout : 900, suite : 'agent')
+  test('agent readers', files('readers.py'), args : program, depends : [program, http_module], timeout : 1800, suite : 'agent')
   test('agent ui', files('ui.py'), args : program, depends : [program, http_module], timeout : 600, priority : 20, suite : 'agent')
   foreach name : ['http', 'http_kv', 'http_services', 'isolated', 'reload', 'spread', 'tls']
     test('agent ' + name + (name == 'spread' ? ' of an event' : ''), files(name + '.sh'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')

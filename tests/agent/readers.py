@@ -10,7 +10,9 @@ import random
 import re
 import select
 import socket
+import ssl
 import struct
+import subprocess
 import threading
 import time
 from contextlib import ExitStack, closing, suppress
@@ -194,7 +196,8 @@ def the_services_of_many_nodes_hold_nobody_up(stage: Stage) -> None:
     assert json.loads(ask(CONSUL, "GET", "/v1/catalog/services?node-meta=no:body")[1]) == {}
     blocked = send(stage, CONSUL, get(f"/v1/catalog/services?index={index}&wait=5m"))
     nodes[1].run("service deregister", "i1")
-    assert b'"s1-1"' not in read_until(blocked, b'"web"')
+    assert b'"s1-1"' not in read_until(blocked, b'"web"') or IS_LONG  # there any change ends the wait
+    within("it is gone", lambda: not a.get("/v1/services/s1-1")["services"])
     documents = call(rpc("documents", Name="services"))
     assert documents.count(b'"node":"a"') == each and documents.count(b'"node":"n0"') == each - 1
 
@@ -304,6 +307,20 @@ def lists_over_rpc_grow_only_as_fast_as_clients_read(stage: Stage) -> None:
     assert read_until(last, b"").count(b'"id":') == 4000  # when the others have been cut
 
 
+def handshakes_of_tls_hold_nobody_up(stage: Stage) -> None:
+    key, certificate, context = str(stage.work / "key"), str(stage.work / "certificate"), ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    subprocess.run([*"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=a -keyout".split(), key, "-out", certificate], check=True,
+                   capture_output=True)
+    a, hello = agent(stage, "--http-tls-cert", certificate, "--http-tls-key", key).start(), ssl.MemoryBIO()
+    with suppress(ssl.SSLWantReadError):
+        context.wrap_bio(ssl.MemoryBIO(), hello, server_hostname="a").do_handshake()
+    request, clients = hello.read(), [send(stage, OWN, b"") for _ in range(READERS)]
+    for client in clients:
+        client.sendall(request)
+    report(a, "handshakes", worst_ping_ms(a, clients))
+    assert send(stage, OWN, request).recv(1) == b"\x16"
+
+
 def slow_readers_leave_room_only_for_small_answers(stage: Stage) -> None:
     def read_slowly() -> bytes:
         reader = stage.enter_context(socket.socket())
@@ -396,4 +413,4 @@ play([long_lists_come_whole_and_hold_nobody_up, a_long_catalog_comes_in_slices, 
       a_long_list_of_members_comes_in_slices, how_an_event_spread_comes_in_slices, streams_of_events_hold_nobody_up,
       a_large_event_for_many_streams_holds_nobody_up, a_list_of_items_holds_nobody_up, slow_readers_leave_room_only_for_small_answers,
       an_endless_answer_to_a_check_is_given_up, many_endless_answers_to_checks_hold_nobody_up,
-      *([lists_over_rpc_grow_only_as_fast_as_clients_read] if IS_LONG else [])])
+      *([lists_over_rpc_grow_only_as_fast_as_clients_read, handshakes_of_tls_hold_nobody_up] if IS_LONG else [])])

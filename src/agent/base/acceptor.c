@@ -17,7 +17,7 @@
 struct acceptor {
     uv_poll_t poll;
     uv_timer_t pause;
-    int fd;
+    int fd, at_once;
     unsigned handles;
     acceptor_take take;
     void *user;
@@ -30,7 +30,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     if (status < 0) { /* libuv has stopped polling */
         acceptor_pause(a);
     }
-    for (int i = 0; i < ACCEPTS_AT_ONCE && uv_is_active((uv_handle_t *)poll); i++) {
+    for (int i = 0; i < a->at_once && uv_is_active((uv_handle_t *)poll); i++) {
         struct sockaddr_storage from;
         socklen_t size = sizeof from;
         int fd = accept4(a->fd, (struct sockaddr *)&from, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -93,10 +93,17 @@ struct acceptor *acceptor_open(uv_loop_t *loop, struct sockaddr_storage *place, 
     uv_timer_init(loop, &a->pause);
     a->poll.data = a->pause.data = a;
     a->fd = fd;
+    a->at_once = ACCEPTS_AT_ONCE;
     a->handles = 2;
     a->take = take;
     a->user = user;
     return a;
+}
+
+void acceptor_pace(struct acceptor *a)
+{
+    a->at_once = 2;
+    (void)setsockopt(a->fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &(int){3}, sizeof(int));
 }
 
 static void on_closed(uv_handle_t *handle)

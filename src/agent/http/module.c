@@ -571,6 +571,9 @@ static struct http *http_open(const struct http_host *host, int *port, char *err
     uv_prepare_init(host->loop, &http->turn);
     uv_prepare_start(&http->turn, on_turn);
     uv_timer_init(host->loop, &http->timer);
+    if (pair != NULL) {
+        acceptor_pace(http->acceptor);
+    }
     acceptor_resume(http->acceptor);
     return http;
 }
