@@ -57,7 +57,7 @@ struct web_talk {
     bool is_caught_up;     /* none of the keys that it watches has changed up to web->change */
     struct watch watch;    /* where a stream is; a blocking read has only digest and number of its client's result */
     bool is_strange;       /* a blocking read came with the index of another agent */
-    struct web_list list;
+    struct web_list *list;   /* NULL = it has none */
     struct web_later *later; /* of an operation; NULL = it has none */
     /* Of a stream: appends the next chunk to web->chunk. */
     enum http_next (*next_chunk)(struct web *web, struct web_talk *talk);

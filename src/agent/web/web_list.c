@@ -17,10 +17,10 @@ static void put_slice(struct call *call, struct web_list *list)
 
 void web_list_put(struct web *web, struct web_talk *talk)
 {
-    struct call call = {.agent = web->agent, .name = talk->list.name, .body = web->chunk};
+    struct call call = {.agent = web->agent, .name = talk->list->name, .body = web->chunk};
     bool is_begun = call.body.size > 0;
-    text_put(&call.body, &talk->list.last, !is_begun); /* stands for what was sent, so that json_next knows */
-    put_slice(&call, &talk->list);
+    text_put(&call.body, &talk->list->last, !is_begun); /* stands for what was sent, so that json_next knows */
+    put_slice(&call, talk->list);
     if (!is_begun) {
         call.body.data[0] = ' ';
     }
@@ -29,7 +29,7 @@ void web_list_put(struct web *web, struct web_talk *talk)
 
 static enum http_next next_slice(struct web *web, struct web_talk *talk)
 {
-    if (listing_is_over(&talk->list.rows)) {
+    if (listing_is_over(&talk->list->rows)) {
         return HTTP_END;
     }
     web_list_put(web, talk);
@@ -48,8 +48,8 @@ void web_list_give(struct call *call, struct web_list *list)
         return;
     }
     struct web_talk *talk = web_talk(call, ABOUT_NOTHING, bytes_of(NULL, 0));
-    talk->list = *list;
-    talk->list.name = call->name;
+    talk->list = memcpy(must(malloc(sizeof *list)), list, sizeof *list);
+    talk->list->name = call->name;
     talk->next_chunk = next_slice;
     call->answer->is_stream = true;
     call->answer->kept = list->rows.marks.size;

@@ -33,7 +33,7 @@ static uint64_t digest_result(struct call *call, const void *query)
 /* A long result takes several chunks. */
 static enum http_next next_result(struct web *web, struct web_talk *talk)
 {
-    struct listing *rows = &talk->list.rows;
+    struct listing *rows = &talk->list->rows;
     size_t begun = 0;
     if (listing_is_over(rows)) {
         listing_deinit(rows);
@@ -63,6 +63,7 @@ void web_services(struct call *call)
     if (is_stream) {
         struct web_talk *talk = web_follow(call, ABOUT_SERVICE, query.name, next_result);
         if (talk != NULL) {
+            talk->list = must(calloc(1, sizeof *talk->list));
             ops_watch_services(&talk->watch, &query);
         }
     } else if (!web_read_waits(call, &read)) {

@@ -118,7 +118,10 @@ void web_talk_free(struct web *web, struct web_talk *talk)
     LINKED_REMOVE(web->topics[talk->topic % TOPICS], talk);
     web->waiting -= talk->is_counted;
     ops_watch_deinit(&talk->watch);
-    listing_deinit(&talk->list.rows);
+    if (talk->list != NULL) {
+        listing_deinit(&talk->list->rows);
+    }
+    free(talk->list);
     free(talk);
 }
 
