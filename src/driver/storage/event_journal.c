@@ -74,10 +74,8 @@ static bool event_journal_put(int fd, const struct text *content)
 /* The file gets room in advance, so that it takes records for a while when the disk is full. */
 static bool event_journal_replace(struct event_journal_write *w)
 {
-    bool is_first = access(w->path.data, F_OK) != 0; /* then a sync protects nothing, and a crash during it would lose the join */
     int fd = open(w->next_path.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    bool is_done =
-        fd >= 0 && event_journal_put(fd, &w->whole) && (is_first || fdatasync(fd) == 0) && rename(w->next_path.data, w->path.data) == 0;
+    bool is_done = fd >= 0 && event_journal_put(fd, &w->whole) && fdatasync(fd) == 0 && rename(w->next_path.data, w->path.data) == 0;
     int unused = is_done ? w->fd : fd;
     w->err = is_done ? 0 : errno;
     if (unused >= 0) {
