@@ -366,6 +366,7 @@ static void ledger_date_foreign_run(struct event_ledger *l, const struct event_l
     uint64_t age_ms = l->started_ms == 0 ? 0 : 1 + event_ledger_age_ms(then, l->started_ms) + downtime_ms;
     if (is_first && l->positions.count == 0) {
         l->foreign_clock = l->snapshot_clock;
+        l->clock = l->snapshot_clock > l->clock ? l->snapshot_clock : l->clock; /* after a crash the snapshot may still be that run's */
     } else if (age_ms > LEDGER_DAY_MS) {
         l->foreign_clock = 0;
     }

@@ -324,6 +324,23 @@ def a_stored_journal_with_a_foreign_clock_opens(stage: Stage) -> None:
     assert [line[4] for line in handled(a)] == ["two"]
 
 
+def a_crash_just_after_an_upgrade_repeats_nothing(stage: Stage) -> None:
+    """The crash comes before the new run has written its snapshot."""
+    a, snapshot = member(stage, 1), stage.work / "n2/snapshot"
+    send(a, ["old-1", "old-2"])
+    snapshot.parent.mkdir()
+    snapshot.write_text("event-clock: 1\n")
+    b = member(stage, 2)
+    within("n2 has the event of its downtime", lambda: handled(b))
+    b.stop(signal.SIGTERM)
+    snapshot.write_text("event-clock: 1\n")
+    b.start()
+    within("n2 is back", lambda: b.run("members").count("alive") == 2)
+    send(a, ["new"])
+    within("n2 has the new event", lambda: handled(b)[-1][-1] == "new")
+    assert [line[-1] for line in handled(b)] == ["old-2", "new"]
+
+
 def a_rollback_repeats_no_event_of_a_sender_that_was_down(stage: Stage) -> None:
     """n2 keeps its positions, and n3 has only its clock. Both start long enough after the events to tell them by their age."""
     a, b, c = member(stage, 1), member(stage, 2), member(stage, 3)
@@ -362,6 +379,7 @@ TESTS = [
     a_stored_journal_with_runs_and_members_opens,
     a_stored_lock_and_snapshot_tell_what_has_run,
     a_stored_journal_with_a_foreign_clock_opens,
+    a_crash_just_after_an_upgrade_repeats_nothing,
     a_rollback_repeats_no_event_of_a_sender_that_was_down,
     a_stream_resumes_after_a_restart,
     a_reload_keeps_the_events_that_wait,
