@@ -15,6 +15,7 @@
 #define PIECE_BYTES ((size_t)64 << 10) /* of one write; a larger buffer is freed when it is empty */
 #define RETRY_MS 200
 #define PATIENCE_NS 2000000000u
+#define CATCH_UP_NS 500000000u
 
 struct batch {
     char *data;
@@ -27,8 +28,10 @@ struct appender {
     uv_cond_t changed;
     struct batch filling;
     size_t waiting;
+    uint64_t written;
     int error;
     bool is_closed;
+    bool is_hung; /* somebody has waited in vain since the last write */
 };
 
 static void destroy(struct appender *a)
@@ -54,6 +57,8 @@ static bool write_batch(struct appender *a, const struct batch *batch)
         uv_mutex_lock(&a->lock);
         done += (size_t)put;
         a->waiting -= (size_t)put;
+        a->written += (size_t)put;
+        a->is_hung = false;
         a->error = error;
         uv_cond_broadcast(&a->changed);
         if (error != 0 && a->is_closed) {
@@ -150,6 +155,17 @@ int appender_error(struct appender *a)
     int error = a->error;
     uv_mutex_unlock(&a->lock);
     return error;
+}
+
+void appender_catch_up(struct appender *a)
+{
+    uv_mutex_lock(&a->lock);
+    uint64_t until = uv_hrtime() + CATCH_UP_NS;
+    for (uint64_t end = a->written + a->waiting; a->written < end && a->error == 0 && !a->is_hung;) {
+        uint64_t now = uv_hrtime();
+        a->is_hung = now >= until || uv_cond_timedwait(&a->changed, &a->lock, until - now) != 0;
+    }
+    uv_mutex_unlock(&a->lock);
 }
 
 void appender_finish(struct appender *a)

@@ -19,6 +19,8 @@ bool appender_put(struct appender *a, const void *data, size_t size);
 size_t appender_waiting(struct appender *a);
 /* The errno of the last write, or 0. */
 int appender_error(struct appender *a);
+/* For other threads: waits up to half a second until the bytes so far are written. A file that hangs costs that time only once. */
+void appender_catch_up(struct appender *a);
 /* Waits until all is written, a write fails, or the file takes nothing for two seconds. */
 void appender_finish(struct appender *a);
 /* Does not wait. The thread ends when all is written or a write fails. */

@@ -198,6 +198,19 @@ def a_reload_overtakes_writes_that_hang(stage: Stage) -> None:
     assert {"last": "unsaved", "new": "2"} in [member["tags"] for member in patient.start().get("/v1/members")]
 
 
+def a_crash_leaves_no_event_handled_but_not_logged(stage: Stage) -> None:
+    patient = Patient(stage)
+    log = patient.folder / "events"
+    with patient.traced("-f", "-P", str(log), "--trace=write", "--inject=write:delay_enter=150ms"):
+        began = time.monotonic()
+        patient.run("event", "deploy")
+        patient.process.kill()
+        may_have_hung = time.monotonic() - began >= 0.5  # the journal waits no longer
+    patient.process.wait()
+    patient.start()
+    within("the log has the event", lambda: may_have_hung or '"name":"deploy"' in log.read_text())
+
+
 def the_loop_touches_no_file(stage: Stage) -> None:
     patient = Patient(stage)
     patient.stop()
@@ -236,4 +249,4 @@ def connections_have_keepalive(stage: Stage) -> None:
 
 play([each_kind_of_call_fails_or_hangs, receiving_fails_without_a_spin, a_script_check_that_cannot_start_keeps_its_state,
       a_script_check_gets_its_time_again_after_a_pause, a_reload_overtakes_writes_that_hang, the_loop_touches_no_file, syslog_may_start_later,
-      connections_have_keepalive])
+      a_crash_leaves_no_event_handled_but_not_logged, connections_have_keepalive])

@@ -552,6 +552,7 @@ static int run_process(struct process *p)
     start(p);
     log_detach();
     sink_detach(&p->logging.events.sink);
+    event_journal_follow(p->agent.journal, p->logging.events.sink.appender);
     run_loop(p);
     free_parts(p);
     log_put(LOG_INFO, "agent: shutdown complete");

@@ -25,6 +25,7 @@ struct event_journal {
     void *context;
     uv_timer_t timer;
     struct worker worker;
+    struct appender *log;
     struct text fresh; /* records for the next write */
     size_t room;       /* bytes that may still be appended; 0 = the next write replaces the file */
     uint64_t replaced_at;
@@ -37,6 +38,7 @@ struct event_journal {
         struct worker_task task; /* first */
         struct event_journal *journal;
         struct text path, next_path, content, whole; /* whole replaces the file, if it is not empty */
+        struct appender *log;
         uint64_t mark, began_at;
         bool may_append; /* content has all records that the file lacks */
         int fd, err;
@@ -93,6 +95,9 @@ static bool event_journal_replace(struct event_journal_write *w)
 static void event_journal_run(void *task)
 {
     struct event_journal_write *w = task;
+    if (w->log != NULL) {
+        appender_catch_up(w->log);
+    }
     if (w->whole.size > 0 && (event_journal_replace(w) || !w->may_append || w->err != ENOSPC)) {
         return;
     }
@@ -118,6 +123,7 @@ static void event_journal_write(struct event_journal *j)
         event_ledger_write(event_journal_ledger(j), (uint64_t)(now_ms - j->needed_from_ms), &w->whole);
         j->room = w->whole.size + EVENT_JOURNAL_SLACK;
     }
+    w->log = j->log;
     w->mark = j->noted;
     w->began_at = door_now();
     j->worker.loop = j->door->loop;
@@ -421,6 +427,13 @@ void event_journal_watch(struct event_journal *j, void (*on_written)(void *conte
     if (j != NULL) {
         j->on_written = on_written;
         j->context = context;
+    }
+}
+
+void event_journal_follow(struct event_journal *j, struct appender *log)
+{
+    if (j != NULL) {
+        j->log = log;
     }
 }
 

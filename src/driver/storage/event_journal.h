@@ -8,6 +8,7 @@
 #ifndef HEARSAY_DRIVER_STORAGE_EVENT_JOURNAL_H
 #define HEARSAY_DRIVER_STORAGE_EVENT_JOURNAL_H
 
+#include "driver/appender.h"
 #include "driver/door.h"
 
 #define EVENT_JOURNAL_READER_FIRST 2 /* the host chooses the numbers of its readers from here on */
@@ -28,6 +29,8 @@ void event_journal_stop(struct event_journal *j);
 void event_journal_free(struct event_journal *j);
 /* on_written is called after each write; error is NULL if it worked. A failed write is repeated. */
 void event_journal_watch(struct event_journal *j, void (*on_written)(void *context, const char *error, bool was_failing), void *context);
+/* Each write first waits for this log of the host's, so a crash cannot leave an event handled but not logged. log may be NULL. */
+void event_journal_follow(struct event_journal *j, struct appender *log);
 
 /* The node has just accepted this event. Without a life it is the one of hearsay_last_event. */
 void event_journal_on_sent(struct event_journal *j, struct hearsay_event event);
