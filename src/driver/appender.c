@@ -160,10 +160,10 @@ int appender_error(struct appender *a)
 void appender_catch_up(struct appender *a)
 {
     uv_mutex_lock(&a->lock);
-    uint64_t until = uv_hrtime() + CATCH_UP_NS;
-    for (uint64_t end = a->written + a->waiting; a->written < end && a->error == 0 && !a->is_hung;) {
-        uint64_t now = uv_hrtime();
-        a->is_hung = now >= until || uv_cond_timedwait(&a->changed, &a->lock, until - now) != 0;
+    uint64_t until = uv_hrtime() + CATCH_UP_NS, end = a->written + a->waiting;
+    while (a->written < end && a->error == 0 && !a->is_hung) {
+        (void)uv_cond_timedwait(&a->changed, &a->lock, CATCH_UP_NS / 10); /* under libfaketime it returns at once */
+        a->is_hung = a->written < end && uv_hrtime() >= until;
     }
     uv_mutex_unlock(&a->lock);
 }
