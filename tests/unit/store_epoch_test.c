@@ -9,6 +9,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
+#include "core/store/loading.h"
 #include "core/store/purge.h"
 #include "core/turn/outbox.h"
 #include "core/store/replica.h"
@@ -347,7 +348,7 @@ static void a_write_follows_a_delete_that_a_former_life_has_forgotten(void **sta
     assert_true(replica_next_batch(n.replica, &n.turn, &persist));
     begin(&next, "a", 5000);
     for (size_t i = 0; i < persist.meeting_count; i++) {
-        assert_int_equal(replica_load_meeting(next.replica, &next.turn, &persist.meetings[i]), HEARSAY_OK);
+        assert_int_equal(loading_meeting(next.replica, &next.turn, &persist.meetings[i]), HEARSAY_OK);
     }
     assert_true(put(&next, "k", "v").version.hlc > tombstone.version.hlc);
     end(&n);
@@ -365,7 +366,7 @@ static void surplus_meetings_are_deleted(void **state)
     n.options.store_durable = 1;
     for (uint64_t i = 1; i <= ROWS; i++) {
         struct hearsay_meeting meeting = {i, (uint32_t)(EPOCH - 400000 - i), NOON - (400000 + i) * 1000};
-        assert_int_equal(replica_load_meeting(n.replica, &n.turn, &meeting), HEARSAY_OK);
+        assert_int_equal(loading_meeting(n.replica, &n.turn, &meeting), HEARSAY_OK);
     }
     while (replica_next_batch(n.replica, &n.turn, &persist)) {
         for (size_t i = 0; i < persist.meeting_count; i++) {

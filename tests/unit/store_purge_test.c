@@ -12,6 +12,7 @@
 
 #include "../lib/merkle_diff.h"
 #include "core/turn/outbox.h"
+#include "core/store/loading.h"
 #include "core/store/purge.h"
 
 #include <stdio.h>
@@ -413,11 +414,11 @@ static void restart(struct node *n, bool keeps_meetings)
     assert_non_null(n->replica);
     while (index_next(&old->store.index, &at, &rank, &item)) {
         struct hearsay_entry view = entry_view(item.entry);
-        assert_int_equal(replica_load(n->replica, &n->turn, &view), HEARSAY_OK);
+        assert_int_equal(loading_entry(n->replica, &n->turn, &view), HEARSAY_OK);
     }
     replica_set_wall_clock(n->replica, &n->turn, NOON + n->turn.host_now / 1000);
     for (size_t i = 0; i < persist.meeting_count && keeps_meetings; i++) {
-        assert_int_equal(replica_load_meeting(n->replica, &n->turn, &persist.meetings[i]), HEARSAY_OK);
+        assert_int_equal(loading_meeting(n->replica, &n->turn, &persist.meetings[i]), HEARSAY_OK);
     }
     replica_destroy(old, &memory_system);
 }
@@ -439,7 +440,7 @@ static struct replica *copy_disk(struct node *n)
     assert_non_null(copy);
     while (index_next(&running->store.index, &at, &rank, &item)) {
         struct hearsay_entry view = entry_view(item.entry);
-        assert_int_equal(replica_load(copy, &backup.turn, &view), HEARSAY_OK);
+        assert_int_equal(loading_entry(copy, &backup.turn, &view), HEARSAY_OK);
     }
     return copy;
 }

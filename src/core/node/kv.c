@@ -5,6 +5,7 @@
 #include "core/abi/inside.h"
 #include "core/node/node.h"
 
+#include "core/store/loading.h"
 #include "core/store/owned.h"
 
 /* ---- inputs ------------------------------------------------------------------------------------------------------------ */
@@ -25,7 +26,7 @@ void hearsay_set_wall_clock(struct hearsay_node *node, uint64_t now, uint64_t un
 
 hearsay_err hearsay_store_load(struct hearsay_node *node, const struct hearsay_entry *entry)
 {
-    return node->replica == NULL ? HEARSAY_ERR_STORE_OFF : replica_load(node->replica, &node->turn, entry);
+    return node->replica == NULL ? HEARSAY_ERR_STORE_OFF : loading_entry(node->replica, &node->turn, entry);
 }
 
 hearsay_err hearsay_store_load_meeting(struct hearsay_node *node, uint64_t now, const struct hearsay_meeting *meeting)
@@ -33,7 +34,7 @@ hearsay_err hearsay_store_load_meeting(struct hearsay_node *node, uint64_t now, 
     if (node->replica == NULL) {
         return HEARSAY_ERR_STORE_OFF;
     }
-    hearsay_err err = replica_load_meeting(node->replica, node_begin(node, now), meeting);
+    hearsay_err err = loading_meeting(node->replica, node_begin(node, now), meeting);
     node_end(node);
     return err;
 }

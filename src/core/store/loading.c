@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Fills a replica from its disk at the start. replica.h declares these functions.
+ * See loading.h.
  */
-#include "core/store/replica.h"
+#include "core/store/loading.h"
 
 #include "core/store/wrong_clock.h"
 
@@ -43,7 +43,7 @@ static hearsay_err load(struct replica *s, struct turn *turn, const struct hears
     return store_commit(&s->store, place, packed) == STORE_NO_MEMORY ? HEARSAY_ERR_NO_MEMORY : HEARSAY_OK;
 }
 
-hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hearsay_entry *entry)
+hearsay_err loading_entry(struct replica *s, struct turn *turn, const struct hearsay_entry *entry)
 {
     if (entry->version.hlc <= UINT64_MAX / 2) {
         return load(s, turn, entry);
@@ -61,7 +61,7 @@ hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hear
     return err;
 }
 
-hearsay_err replica_load_meeting(struct replica *s, struct turn *turn, const struct hearsay_meeting *meeting)
+hearsay_err loading_meeting(struct replica *s, struct turn *turn, const struct hearsay_meeting *meeting)
 {
     hearsay_err err = HEARSAY_OK;
     wrong_clock_follow(s, turn);

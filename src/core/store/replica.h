@@ -70,9 +70,6 @@ void replica_on_resumed(struct replica *s, struct turn *turn, uint64_t suspended
 hearsay_err replica_check_size(struct turn *turn, const struct hearsay_entry *entry);
 /* Are its version, expiry and value possible? */
 bool replica_is_sound(const struct hearsay_entry *entry);
-hearsay_err replica_load(struct replica *s, struct turn *turn, const struct hearsay_entry *entry);
-/* After the entries and the first wall clock. */
-hearsay_err replica_load_meeting(struct replica *s, struct turn *turn, const struct hearsay_meeting *meeting);
 /* Our own write: version and expiry are filled in. */
 hearsay_err replica_put(struct replica *s, struct turn *turn, struct hearsay_entry *entry, uint64_t ttl_ms, uint32_t copies, uint32_t *ticket);
 
