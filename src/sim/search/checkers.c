@@ -157,7 +157,8 @@ static void check_life(struct checkers *checkers, const struct seat *observer, c
     if ((status != HEARSAY_ALIVE && status != HEARSAY_SUSPECT) || sight->left_life != life || life == 0) {
         return;
     }
-    if (member->incarnation <= sight->left_incarnation && !(observer->plays_serf && may_be_forgotten(checkers, observer, sight))) {
+    bool is_as_in_serf = observer->plays_serf && (subject->is_moved || may_be_forgotten(checkers, observer, sight));
+    if (member->incarnation <= sight->left_incarnation && !is_as_in_serf) {
         checkers_blame(checkers, "who left does not come back by itself: %s shows %s as %s again", observer->host->name,
                        subject->host->name, hearsay_status_text(status));
     }

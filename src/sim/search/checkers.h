@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * Checkers: the promises of the protocol, watched while a cluster runs, at every notification and at every look. What memberlist itself does
- * not promise is excused, and only that: an incarnation goes back only after gossip_to_the_dead_ms by the
- * observer's clock, when a member may start again at 1, and only then may a member of Serf revive one that left; nobody is buried in quiet
- * times where packets arrive or a stream is tried when they do not. Without, a wrong suspicion is frequent, and a refutation, told some 8
- * times by each of 100, misses one node in 3000 (e^-8), which buries at the end of its timer. But whoever can be reached is never held for
- * dead longer than the bound, anywhere.
+ * Checkers: the promises of the protocol, watched while a cluster runs, at every notification and at every look. What memberlist itself
+ * does not promise is excused, and only that: an incarnation goes back only after gossip_to_the_dead_ms by the observer's clock, when a
+ * member may start again at 1, and a member of Serf revives one that left only then, or at another address; nobody is buried in quiet times
+ * where packets arrive or a stream is tried when they do not. Without, a wrong suspicion is frequent, and a refutation, told some 8 times
+ * by each of 100, misses one node in 3000 (e^-8), which buries at the end of its timer. But whoever can be reached is never held for dead
+ * longer than the bound, anywhere.
  * Counters of impossible things stay zero, memory stays within limits. Whether all agree in the end is asked by search.c.
  */
 #ifndef HEARSAY_SIM_CHECKERS_H
