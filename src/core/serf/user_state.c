@@ -312,11 +312,13 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     struct reader senders = reader_of(state.senders);
     struct repair_position position;
     uint64_t skipped_at = h->skipped_at;
+    bool is_clock_behind = false; /* a newcomer may learn positions before it learns the clock */
     while (features_repair(turn->options) && repair_message_next_position(&senders, &position)) {
+        is_clock_behind |= position.history == HISTORY_EVENTS && position.end > state.event_ltime;
         history_hear_position(&s->histories[position.history], turn, &position, MEMBERS_NONE,
                               is_new || (ignores_old && past == USER_STATE_IGNORE && !s->is_restored));
     }
-    if (is_first || ignores_old) {
+    if ((is_first || ignores_old) && !is_clock_behind) {
         h->skipped_at = skipped_at; /* this state shows the events that it has made us skip, or `least` excludes them */
     }
     /* A newcomer starts behind these events, so it gets them from the state or never. */
