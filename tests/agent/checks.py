@@ -11,6 +11,7 @@ import shutil
 import signal
 import socket
 import ssl
+import struct
 import subprocess
 import threading
 import time
@@ -142,6 +143,24 @@ def many_https_checks_keep_their_connections(stage: Stage) -> None:
     well.shutdown()
     well.socket.close()
     within("a server that accepts no connection fails, although it serves the old ones", lambda: not healthy())
+
+
+def a_reset_behind_unread_data_ends_the_check(stage: Stage) -> None:
+    """The agent needs several turns for these headers, and the sockets have their errors before it begins."""
+    server = stage.enter_context(socket.create_server((f"{NET}.8", 0)))
+    a = Agent(stage, "a", 1).start()
+    check = {"http": f"http://{NET}.8:{server.getsockname()[1]}", "interval": "1h", "timeout": "10m"}
+    a.register(*({"name": "web", "id": f"s{i}", "check": check} for i in range(16)))
+    connections = [stage.enter_context(server.accept()[0]) for _ in range(16)]
+    assert all(connection.recv(4096).startswith(b"GET") for connection in connections)
+    a.process.send_signal(signal.SIGSTOP)
+    os.waitpid(a.process.pid, os.WUNTRACED)
+    for connection in connections:
+        connection.sendall(b"HTTP/1.1 100 Continue\r\n" + b"X:y\r\n" * 6000)
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        connection.close()
+    a.process.send_signal(signal.SIGCONT)
+    within("all have a result", lambda: all("no result yet" not in one["output"] for one in a.get("/v1/services/web")["services"]))
 
 
 def a_lack_of_descriptors_blames_no_service(stage: Stage) -> None:
@@ -283,7 +302,8 @@ def the_stored_sample_opens(stage: Stage) -> None:
 if not FAKETIME or not all(map(shutil.which, ["dig", "openssl"])):
     print("skipped: dig, faketime or openssl is not installed")
     raise SystemExit(77)
-play([requests_are_as_defined, many_https_checks_keep_their_connections, a_lack_of_descriptors_blames_no_service, a_script_that_does_not_die_fails,
+play([requests_are_as_defined, many_https_checks_keep_their_connections, a_reset_behind_unread_data_ends_the_check,
+      a_lack_of_descriptors_blames_no_service, a_script_that_does_not_die_fails,
       health_spreads_while_the_disk_fails, health_spreads_while_the_clock_is_wrong, hung_scripts_delay_no_other_check,
       health_spreads_while_the_store_is_full, checks_that_run_late_are_a_problem,
       a_new_reason_shows_but_floods_nobody, addresses_mean_the_same_to_everybody, an_agent_that_has_not_joined_denies_no_node,

@@ -58,7 +58,8 @@ struct check_http {
 struct check_socket {
     uv_poll_t poll; /* first */
     struct check_socket *previous, *next;
-    int fd, flags; /* 0 unless it is ready */
+    int fd, events;
+    int flags; /* 0 unless it is ready */
 };
 
 static _Thread_local struct slice *reading; /* NULL outside libcurl */
@@ -219,10 +220,13 @@ static void go_on(uv_loop_t *loop)
     }
 }
 
-/* After an error of the socket libuv polls no longer, and libcurl finds the error when it reads. */
+/* libuv stops polling after an error. But libcurl finds the error only behind all data, and that may take several turns. */
 static void on_ready(uv_poll_t *poll, int status, int events)
 {
     struct check_socket *watched = (struct check_socket *)poll;
+    if (status < 0) {
+        uv_poll_start(poll, watched->events, on_ready);
+    }
     if (watched->flags == 0) {
         LINKED_APPEND(curl.ready, watched);
     }
@@ -252,7 +256,8 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *s
     }
     curl.multi_assign(curl.multi, fd, watched);
     if (watched != NULL) {
-        uv_poll_start(&watched->poll, (what & CURL_POLL_IN ? UV_READABLE : 0) | (what & CURL_POLL_OUT ? UV_WRITABLE : 0), on_ready);
+        watched->events = (what & CURL_POLL_IN ? UV_READABLE : 0) | (what & CURL_POLL_OUT ? UV_WRITABLE : 0);
+        uv_poll_start(&watched->poll, watched->events, on_ready);
     }
     return 0;
 }
