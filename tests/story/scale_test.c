@@ -15,10 +15,10 @@ static void start_calm(struct story *c, amend_options *amend)
     advance(c, seconds(70));
 }
 
-static uint64_t packets_of_all(struct story *c)
+static uint64_t packets_of(struct story *c, unsigned members)
 {
     uint64_t sum = 0;
-    for (unsigned i = 1; i <= MEMBERS; i++) {
+    for (unsigned i = 1; i <= members; i++) {
         sum += counters_of(c, n(i))->packets_out;
     }
     return sum;
@@ -40,6 +40,21 @@ STORY(half_of_the_machines_fall_silent_and_all_know_as_soon_as_of_one)
     switch_off(c, from_to(31, 60));
     expect_agree_within(c, seconds(11), from_to(1, 30));
     expect_never_told(c, from_to(1, 30), HEARSAY_MEMBER_FAILED, from_to(1, 30));
+}
+
+STORY(in_a_small_cluster_the_first_suspicion_of_a_mass_failure_starts_the_sweep)
+{
+    start(c, 9);
+    advance(c, seconds(20));
+    switch_off(c, from_to(6, 9));
+    uint64_t before = 0;
+    while (times_told(c, everyone, HEARSAY_MEMBER_SUSPECT, nobody) == 0) {
+        before = packets_of(c, 5);
+        advance(c, ms(0.5));
+    }
+    uint64_t sent = packets_of(c, 5) - before;
+    expect(c, sent >= 3 * 8, "the accuser pings all others on each ring, but it has sent %llu packets", (unsigned long long)sent);
+    expect_sees_within(c, ms(2100), from_to(1, 5), from_to(6, 9), SUSPECT);
 }
 
 STORY(halves_look_for_each_other_as_soon_as_they_have_parted)
@@ -103,14 +118,14 @@ STORY(a_sweep_does_not_feed_itself_under_heavy_loss)
 STORY(a_change_costs_each_member_three_copies)
 {
     start_calm(c, NULL);
-    uint64_t before = packets_of_all(c);
+    uint64_t before = packets_of(c, MEMBERS);
     advance(c, seconds(2));
-    uint64_t idle = packets_of_all(c) - before;
-    before = packets_of_all(c);
+    uint64_t idle = packets_of(c, MEMBERS) - before;
+    before = packets_of(c, MEMBERS);
     set_tag(c, n7, "role", "db");
     span took = expect_tag_within(c, ms(50), everyone, n7, "role", "db");
     advance(c, seconds(2) - took);
-    uint64_t cost = packets_of_all(c) - before - idle;
+    uint64_t cost = packets_of(c, MEMBERS) - before - idle;
     expect(c, cost <= 3 * MEMBERS + 40, "three packets for each, and the gossip of n7, but they are %llu", (unsigned long long)cost);
 }
 

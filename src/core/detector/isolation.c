@@ -213,6 +213,12 @@ bool isolation_is_alone(const struct isolation *i)
     return i->misses > 0 ? i->is_alone : is_open(i) && i->answered == 0;
 }
 
+uint32_t isolation_silent_controls(const struct isolation *i, const struct turn *turn, uint64_t fresh_us)
+{
+    uint64_t age = turn->now - i->asked_at;
+    return age >= CONTROLS_FRESH_US && age <= fresh_us ? i->asked - detection_count_bits(i->answered) : 0;
+}
+
 /* Did others answer when a member was pinged at this time? */
 static bool is_excluded(const struct detector *d, const struct turn *turn, uint64_t pinged_at)
 {

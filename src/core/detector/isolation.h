@@ -35,6 +35,8 @@ bool isolation_on_ack(struct detector *d, struct turn *turn, uint32_t sequence);
 void isolation_on_round(struct detector *d, struct turn *turn);
 /* Did nobody at all answer the last controls? */
 bool isolation_is_alone(const struct isolation *isolation);
+/* How many of the last controls have not answered; 0 if they were pinged just now, or longer ago than fresh_us. */
+uint32_t isolation_silent_controls(const struct isolation *isolation, const struct turn *turn, uint64_t fresh_us);
 /* A member was pinged at this time. May its silence make it a suspect, or be its end? */
 bool isolation_allows_blame(const struct detector *d, const struct turn *turn, uint64_t pinged_at);
 bool isolation_allows_verdict(const struct detector *d, const struct turn *turn, uint64_t pinged_at);

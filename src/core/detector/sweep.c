@@ -40,10 +40,14 @@ static uint64_t apart_us(const struct turn *turn)
     return SWEEP_APART_PROBES * turn_ms(turn->options->probe_interval_ms);
 }
 
-/* A small cluster sweeps sooner and further: that costs little there, and its rings often give a member the same accusers. */
-static uint32_t suspicions_needed(const struct turn *turn)
+/* A small cluster sweeps sooner and further: that costs little there, and its rings often give a member the same accusers. Its few
+ * survivors may need seconds for a second suspicion, so silent controls stand in for it. */
+static uint32_t suspicions_needed(const struct detector *d, const struct turn *turn)
 {
-    return turn->population > RUMORS_SMALL_CLUSTER ? 3 : 2;
+    if (turn->population > RUMORS_SMALL_CLUSTER) {
+        return 3;
+    }
+    return isolation_silent_controls(&d->isolation, turn, apart_us(turn)) >= 2 ? 1 : 2;
 }
 
 static uint32_t answers_needed(const struct turn *turn)
@@ -55,13 +59,13 @@ static uint32_t answers_needed(const struct turn *turn)
 /* Do enough suspicions stand that began lately, and after the last sweep began? */
 static bool is_called_for(const struct detector *d, const struct turn *turn)
 {
-    uint32_t count = 0;
+    uint32_t count = 0, needed = suspicions_needed(d, turn);
     const struct suspicion *s = d->membership->suspicions.first;
-    for (; s != NULL && count < suspicions_needed(turn) && s->started_at > d->sweep.began_at && turn->now - s->started_at <= apart_us(turn);
+    for (; s != NULL && count < needed && s->started_at > d->sweep.began_at && turn->now - s->started_at <= apart_us(turn);
          s = s->next) {
         count += !s->is_goodbye && s->declarer == SUSPICION_UNDECLARED;
     }
-    return count == suspicions_needed(turn) && d->isolation.since == 0 && !d->members->is_leaving;
+    return count == needed && d->isolation.since == 0 && !d->members->is_leaving;
 }
 
 void sweep_on_suspicion(struct detector *d, struct turn *turn)
