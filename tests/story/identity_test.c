@@ -271,6 +271,29 @@ STORY(who_is_alone_keeps_its_name_when_another_comes_with_it)
 }
 
 /* The hardest case: another cluster's member has the very name, too. */
+static void exchange_often(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->push_pull_interval_ms = 200;
+}
+
+STORY(a_node_that_awaits_the_answer_to_its_join_counts_its_new_cluster_not_as_foreign)
+{
+    start_apart_with(c, 3, exchange_often);
+    join(c, n2, n1);
+    expect_joined_within(c, seconds(1), n2);
+    latency(c, ms(50), 0);
+    join(c, n3, n1);
+    while (times_told(c, n1, HEARSAY_MEMBER_JOIN, n3) == 0) {
+        advance(c, ms(1));
+    }
+    cut_one_way(c, n1, n3);
+    advance(c, seconds(3));
+    expect(c, counters_of(c, n3)->drop_foreign == 0, "n3 has counted no foreign cluster");
+    mend(c);
+    expect_converged_within(c, seconds(15));
+}
+
 STORY(a_foreign_cluster_is_recognised_even_under_a_known_name)
 {
     two_clusters_of_three(c);

@@ -37,7 +37,7 @@ bool cluster_check_is_welcome(struct streams *s, struct turn *turn, const struct
     if (!is_joining && is_expected && push_pull_is_kin(s->membership, &theirs, name)) {
         return true;
     }
-    turn->counters->drop_foreign++;
+    turn->counters->drop_foreign += !is_joining || !is_expected; /* the new cluster may be quicker than the answer to the join */
     answers_send_error(turn, c->timer.number, CLUSTER_CHECK_OTHER);
     return false;
 }
