@@ -238,6 +238,18 @@ def a_long_list_of_members_comes_in_slices(stage: Stage) -> None:
     hold_nobody_up(a, RPC, rpc("documents", Name="status"), rpc("spread", Name="file", Items=True), waits_s=2.5)
 
 
+def questions_to_all_members_wait_for_their_turn(stage: Stage) -> None:
+    """The agent awaits the answers to 60 of these requests at a time."""
+    a = agent(stage, "--set", "probe_interval_ms=600000", "--items-dir", str(stage.work / "items")).start()
+    (stage.work / "file").write_text("content")
+    a.run("send", str(stage.work / "file"), "--no-wait")
+    gossip(a, (alive(f"m{i:04}", 1) for i in range(1000)))
+    requests = [rpc("item-retry", Name="file")] * 62 + [rpc("spread", Name="file", Items=True)]
+    clients = [send(stage, RPC, HANDSHAKE + request + pack(Command="end", Seq=2)) for request in requests]
+    clients.pop(-2).close()
+    assert all(read_until(client, b"").count(b"silent") == 1001 for client in clients)
+
+
 def how_an_event_spread_comes_in_slices(stage: Stage) -> None:
     """The test answers for all members but the agent."""
     a = agent(stage, "--set", "probe_interval_ms=600000", "--disable-compression").start()
@@ -410,7 +422,8 @@ def many_endless_answers_to_checks_hold_nobody_up(stage: Stage) -> None:
 
 
 play([long_lists_come_whole_and_hold_nobody_up, a_long_catalog_comes_in_slices, the_services_of_many_nodes_hold_nobody_up,
-      a_long_list_of_members_comes_in_slices, how_an_event_spread_comes_in_slices, streams_of_events_hold_nobody_up,
+      a_long_list_of_members_comes_in_slices, questions_to_all_members_wait_for_their_turn,
+      how_an_event_spread_comes_in_slices, streams_of_events_hold_nobody_up,
       a_large_event_for_many_streams_holds_nobody_up, a_list_of_items_holds_nobody_up, slow_readers_leave_room_only_for_small_answers,
       an_endless_answer_to_a_check_is_given_up, many_endless_answers_to_checks_hold_nobody_up,
       *([lists_over_rpc_grow_only_as_fast_as_clients_read, handshakes_of_tls_hold_nobody_up] if IS_LONG else [])])

@@ -67,6 +67,7 @@ static void expect_to_survive_odd_answers(const char *command, const struct fiel
     small_world_pass(&world, 10000);
     assert_false(session->is_busy);
     assert_null(agent->queries);
+    session_resume(session);
     expect_output(outcome);
 }
 

@@ -7,6 +7,7 @@
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
 #include "agent/peers/documents.h"
+#include "agent/services/leftovers.h"
 
 static void on_joined(void *op, size_t contacted, const char *error)
 {
@@ -35,6 +36,22 @@ void ops_leave(struct op *op)
 void ops_left(struct agent *agent)
 {
     op_finish_all(agent, OP_AWAITS_LEAVE, OP_SUCCESS(NULL));
+}
+
+void ops_force_leave(const char *name, bool is_pruning, struct op *op)
+{
+    struct agent *agent = op->agent;
+    log_put(LOG_INFO, "agent: Force leaving node: %s%s", name, is_pruning ? " (prune)" : "");
+    hearsay_err err = hearsay_uv_force_leave(agent->uv, name, is_pruning);
+    if (err == HEARSAY_ERR_UNKNOWN_MEMBER && is_pruning) {
+        (void)leftovers_prune(agent, name);
+    }
+    if (err == HEARSAY_ERR_UNKNOWN_MEMBER) {
+        log_put(LOG_WARN, "agent: force leave: no member is called %s; the others were informed anyway", name);
+        err = HEARSAY_OK;
+    }
+    op_finish(op, err == HEARSAY_OK ? OP_SUCCESS(NULL) : OP_ERROR(OP_INVALID, hearsay_err_text(err)));
+    agent_flush(agent);
 }
 
 void ops_reload(struct op *op)

@@ -39,7 +39,9 @@ enum op_wait {
     OP_AWAITS_SENDING,
     OP_AWAITS_LEAVE,
     OP_AWAITS_RELOAD,
-    OP_AWAITS_SPREAD
+    OP_AWAITS_SPREAD,
+    OP_AWAITS_TURN,
+    OP_AWAITS_ANSWERS
 };
 
 /* It must not begin or finish another request. */
@@ -55,6 +57,7 @@ struct op {
     const char *too_late; /* the text of OP_TIMEOUT */
     /* The rest belongs to the operation. */
     enum op_wait awaits;
+    void (*begin)(struct op *op); /* when its turn has come */
     uint64_t key, mark;
     struct text text, after;
 };

@@ -11,6 +11,7 @@
 #include "agent/peers/cache.h"
 #include "agent/peers/spread.h"
 
+#include <hearsay/items_uv.h>
 #include <hearsay/services.h>
 
 /* ---- control.c ---- */
@@ -24,6 +25,7 @@ void ops_join(const struct words *peers, bool replay, struct op *op);
 void ops_leave(struct op *op);
 /* The leave is done. */
 void ops_left(struct agent *agent);
+void ops_force_leave(const char *name, bool is_pruning, struct op *op);
 /* The value is a sentence about what waits for a restart, or ""; NULL if no reload took place. */
 void ops_reload(struct op *op);
 /* It ends when the tags are on disk. */
@@ -84,6 +86,7 @@ struct write_request {
 void ops_write(const struct write_request *request, struct op *op);
 /* Deletes page by page, and leaves services alone. Each page has timeout_ms. */
 void ops_delete_prefix(struct hearsay_bytes prefix, uint64_t timeout_ms, struct op *op);
+struct op_result ops_tune_store(struct agent *agent, const struct agent_store *wish);
 /* member NULL = any. The value is the node's HEARSAY_REPAIR_DONE. */
 void ops_repair(const char *member, uint64_t timeout_ms, struct op *op);
 void ops_on_store_report(void *agent, const struct hearsay_event *event);
@@ -179,6 +182,59 @@ void ops_send_event(const struct event_request *request, struct op *op);
 void ops_send_large_event(const struct event_request *request, struct op *op);
 /* Ends the requests whose events are on their way. part is the agent. */
 void ops_settle_events(void *part);
+
+/* ---- queries.c ---- */
+
+/* hear gets NULL when the query has begun, and then each ack and answer. OP_INVALID means that it has not begun. */
+void ops_query(const struct hearsay_question *question, void (*hear)(const struct op *op, const struct hearsay_event *event),
+               struct op *op);
+/* query NULL = the client knows of none. */
+void ops_respond(const uint64_t *query, struct hearsay_bytes payload, struct op *op);
+/* Calls begin when the agent can afford one more question to all members. Requests wait for that in their order. */
+void ops_poll(void (*begin)(struct op *op), struct op *op);
+
+/* ---- keys.c ---- */
+
+#define KEYS_KNOWN 64 /* different keys counted; a keyring has at most 16 */
+
+struct key_round {
+    struct query query; /* first */
+    struct op *op;
+    bool is_list;
+    struct words messages; /* pairs of a member and what it said */
+    struct words unkept;   /* those who lose a changed keyring with their process */
+    uint32_t answers, errors, members, key_count;
+    struct key_count {
+        struct hearsay_key key;
+        uint32_t count;
+    } keys[KEYS_KNOWN];
+};
+
+/* The value is a struct key_round, also after an error. */
+void ops_ask_keys(enum hearsay_key_wish wish, struct hearsay_bytes base64, struct op *op);
+
+/* ---- items.c ---- */
+
+struct item_poll {
+    struct poll poll; /* first */
+    struct op *op;
+    char id[HEARSAY_ITEM_ID_DIGITS + 1], name[256], from[256], tags[256];
+    bool is_withdrawal;
+    struct words acks;
+    uint64_t size, sent_ms;
+    struct text answers; /* a map in MessagePack for each */
+    size_t count;
+};
+
+struct op_result ops_check_items(const struct agent *agent);
+/* By its name or the beginning of its id. An empty name finds the newest. */
+bool ops_find_item(const struct agent *agent, struct hearsay_bytes name, struct hearsay_item *item);
+/* Would a version that expires replace one that is kept? */
+bool ops_ends_keeping(const struct agent *agent, const char *name, const char *tags);
+struct op_result ops_withdraw_item(struct agent *agent, const char *name, char id[HEARSAY_ITEM_ID_DIGITS + 1]);
+/* The value is a struct item_poll. */
+void ops_poll_item(struct hearsay_bytes name, bool retries, struct op *op);
+const char *ops_state_without_answer(const struct item_poll *p, const struct hearsay_member *m);
 
 /* ---- spreads.c ---- */
 

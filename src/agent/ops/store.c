@@ -186,6 +186,22 @@ void ops_delete_prefix(struct hearsay_bytes prefix, uint64_t timeout_ms, struct 
     delete_page(op);
 }
 
+struct op_result ops_tune_store(struct agent *agent, const struct agent_store *wish)
+{
+    hearsay_err err = wish->is_eager == agent->store.is_eager ? HEARSAY_OK : hearsay_uv_store_set_eager(agent->uv, wish->is_eager);
+    if (err == HEARSAY_OK) {
+        agent->store.is_eager = wish->is_eager;
+        err = hearsay_uv_store_tune(agent->uv, (enum hearsay_store_mode)wish->mode, wish->fanout, wish->interval_ms);
+    }
+    if (err == HEARSAY_OK) {
+        agent->store = *wish;
+        return OP_SUCCESS(NULL);
+    }
+    struct op_result off = ops_check_store(agent, NEED_NOTHING);
+    const char *why = err == HEARSAY_ERR_OPTION ? hearsay_last_error(agent->node, err) : hearsay_err_text(err);
+    return off.code != OP_OK ? off : OP_ERROR(OP_INVALID, why);
+}
+
 void ops_repair(const char *member, uint64_t timeout_ms, struct op *op)
 {
     uint32_t ticket = 0;

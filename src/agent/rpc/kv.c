@@ -125,26 +125,14 @@ bool kv_repair(struct session *session, uint64_t seq, struct hearsay_bytes body)
 
 bool kv_tune(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
-    struct agent *s = session->agent;
-    struct agent_store store = s->store; /* what is not given stays */
+    struct agent_store store = session->agent->store; /* what is not given stays */
     if (!BODY_READ(body, INTO("Mode", &store.mode), INTO("Fanout", &store.fanout), INTO("Interval", &store.interval_ms),
                    INTO("Eager", &store.is_eager))) {
         return false;
     }
-    enum hearsay_store_mode mode = (enum hearsay_store_mode)store.mode;
-    hearsay_err err = store.is_eager == s->store.is_eager ? HEARSAY_OK : hearsay_uv_store_set_eager(s->uv, store.is_eager);
-    if (err == HEARSAY_OK) {
-        s->store.is_eager = store.is_eager;
-        err = hearsay_uv_store_tune(s->uv, mode, store.fanout, store.interval_ms);
-    }
-    if (err == HEARSAY_OK) {
-        s->store.mode = store.mode;
-        s->store.fanout = store.fanout;
-        s->store.interval_ms = store.interval_ms;
+    if (!session_refuses(session, seq, ops_tune_store(session->agent, &store))) {
         session_answer(session, seq, FIELDS(field_uint("Mode", store.mode), field_uint("Fanout", store.fanout),
                                             field_uint("Interval", store.interval_ms), field_bool("Eager", store.is_eager)));
-    } else if (!is_off(session, seq)) {
-        session_reply(session, seq, err == HEARSAY_ERR_OPTION ? hearsay_last_error(s->node, err) : hearsay_err_text(err));
     }
     return true;
 }

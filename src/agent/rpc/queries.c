@@ -1,22 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
  * Queries through RPC: those of a client, with a record for every ack and answer; and those of others, which clients that stream them
- * may answer. Queries are numbered per connection, and texts of errors are Serf's.
+ * may answer. Queries are numbered per connection.
  */
 #include "agent/rpc/requests.h"
 
-#include "agent/peers/query.h"
-#include "agent/base/fields.h"
-#include "core/wire/msgpack.h"
-
 #define OFFERS_MAX 1024 /* queries that one connection may still answer */
 #define FILTERS_MAX 256
-
-/* A query of a client that is under way. */
-struct client_query {
-    struct query query; /* first */
-    struct op *op;
-};
 
 /* A query that was shown to a client. */
 struct offer {
@@ -29,7 +19,7 @@ struct offer {
 static void put_record(const struct op *op, const char *type, const char *from, struct hearsay_bytes payload)
 {
     struct session *session = op->client;
-    if (op->done != NULL && session->is_trusted && !session->is_closing) {
+    if (session->is_trusted && !session->is_closing) {
         session_answer(session, op->seq, FIELDS(field_str("From", from), field_payload("Payload", payload), field_str("Type", type)));
         session_wake(session);
     }
@@ -40,59 +30,20 @@ static void end_query(const struct op *op, struct op_result result)
     ((struct session *)op->client)->queries--;
     if (result.code == OP_OK) {
         put_record(op, "done", "", bytes_of(NULL, 0));
+    } else if (result.code == OP_INVALID) {
+        session_reply(op->client, op->seq, result.text);
     }
 }
 
-static void abandon_query(struct query *query)
+static void hear(const struct op *op, const struct hearsay_event *event)
 {
-    op_finish(((struct client_query *)query)->op, OP_ERROR(OP_UNAVAILABLE, "the agent is stopping"));
-    free(query);
-}
-
-static void hear(struct agent *agent, struct query *query, const struct hearsay_event *event)
-{
-    struct op *op = ((struct client_query *)query)->op;
-    (void)agent;
-    if (event->type == HEARSAY_QUERY_DONE) {
-        op_finish(op, OP_SUCCESS(NULL));
-        free(query);
+    if (event == NULL) {
+        session_reply(op->client, op->seq, "");
     } else if (event->type == HEARSAY_ANSWER_TOO_LARGE) {
         put_record(op, "too-large", event->from, bytes_of(NULL, 0));
     } else {
         put_record(op, event->type == HEARSAY_QUERY_ACK ? "ack" : "response", event->from, event->payload);
     }
-}
-
-static const char *query_error(hearsay_err err, uint32_t limit, char room[100])
-{
-    if (err == HEARSAY_ERR_RESERVED) {
-        return "Queries cannot contain the '_serf_' prefix";
-    }
-    if (err == HEARSAY_ERR_TOO_LARGE) {
-        snprintf(room, 100, "query exceeds limit of %u bytes", limit);
-        return room;
-    }
-    return err == HEARSAY_OK ? "" : hearsay_err_text(err);
-}
-
-static void ask(struct session *session, uint64_t seq, const struct hearsay_question *question)
-{
-    struct agent *agent = session->agent;
-    uint32_t ticket = 0;
-    char room[100];
-    log_put(LOG_DEBUG, "agent: Requesting query send: %s", question->name);
-    hearsay_err err = hearsay_uv_query(agent->uv, question, &ticket);
-    const char *error = query_error(err, agent->query_bytes_max, room);
-    session_reply(session, seq, error);
-    if (err != HEARSAY_OK) {
-        log_put(LOG_WARN, "agent: failed to start user query: %s", error);
-        return;
-    }
-    struct client_query *q = must(malloc(sizeof *q));
-    *q = (struct client_query){{.ticket = ticket, .hear = hear, .free = abandon_query}, op_begin(agent, end_query, session, seq)};
-    session->queries++;
-    query_add(agent, &q->query);
-    agent_flush(agent);
 }
 
 bool session_query(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -114,7 +65,8 @@ bool session_query(struct session *session, uint64_t seq, struct hearsay_bytes b
         q.node_count = nodes.count;
         q.tags = tags.at;
         q.tag_count = tags.count;
-        ask(session, seq, &q);
+        session->queries++;
+        ops_query(&q, hear, op_begin(session->agent, end_query, session, seq));
     }
     lists_free_words(&nodes);
     lists_free_tags(&tags);
@@ -149,43 +101,19 @@ uint64_t session_offer(struct session *session, const struct hearsay_event *even
     return offer->number;
 }
 
-static const char *respond(struct session *session, uint64_t number, struct hearsay_bytes payload, char room[100])
-{
-    struct agent *agent = session->agent;
-    forget_old(session, hearsay_uv_now(agent->uv));
-    const struct offer *offer = session->offers;
-    while (offer != NULL && offer->number != number) {
-        offer = offer->next;
-    }
-    hearsay_err err = HEARSAY_ERR_UNKNOWN_QUERY;
-    if (offer != NULL) {
-        err = hearsay_uv_respond(agent->uv, offer->query, payload.data, payload.size);
-    }
-    switch (err) {
-    case HEARSAY_OK:
-        return "";
-    case HEARSAY_ERR_UNKNOWN_QUERY:
-        return "No pending queries matching ID";
-    case HEARSAY_ERR_ANSWERED:
-        return "failed to respond to key query: response already sent";
-    case HEARSAY_ERR_TOO_LARGE:
-        snprintf(room, 100, "failed to respond to key query: response exceeds limit of %u bytes", agent->response_bytes_max);
-        return room;
-    default:
-        return hearsay_err_text(err);
-    }
-}
-
 bool session_respond(struct session *session, uint64_t seq, struct hearsay_bytes body)
 {
     uint64_t number = 0;
     struct hearsay_bytes payload = {NULL, 0};
-    char room[100];
     if (!BODY_READ(body, INTO("ID", &number), INTO("Payload", &payload))) {
         return false;
     }
-    session_reply(session, seq, respond(session, number, payload, room));
-    agent_flush(session->agent);
+    forget_old(session, hearsay_uv_now(session->agent->uv));
+    const struct offer *offer = session->offers;
+    while (offer != NULL && offer->number != number) {
+        offer = offer->next;
+    }
+    ops_respond(offer == NULL ? NULL : &offer->query, payload, session_op(session, seq, session_end_with_fields));
     return true;
 }
 

@@ -5,8 +5,6 @@
 #include "agent/base/turn_clock.h"
 #include "agent/rpc/session.h"
 
-#define AWAITED_MAX 60000 /* answers of members; a question ends with work for each of them */
-
 void session_reply(struct session *session, uint64_t seq, const char *error)
 {
     fields_put(&session->output, FIELDS(field_text("Error", bytes_of(error, strnlen(error, 900))), field_uint("Seq", seq)));
@@ -31,17 +29,6 @@ void session_wake(struct session *session)
     if (session->wake != NULL) {
         session->wake(session);
     }
-}
-
-bool session_refuses_poll(struct session *session, uint64_t seq)
-{
-    uint64_t open = 0;
-    for (const struct query *query = session->agent->queries; query != NULL; query = query->next) {
-        open++;
-    }
-    return open > 0 && open * poll_population(session->agent) >= AWAITED_MAX &&
-           session_refuses(session, seq,
-                           OP_ERROR(OP_UNAVAILABLE, "the agent awaits too many answers of members: try again in some seconds"));
 }
 
 struct session_list *session_list(struct session *session, uint64_t seq, session_list_end *answer)
@@ -72,6 +59,7 @@ static void drop_list(struct session *session, struct session_list *list)
     }
     listing_deinit(&list->rows);
     text_deinit(&list->body);
+    text_deinit(&list->others);
     free(list);
 }
 
@@ -104,6 +92,12 @@ struct op *session_op(struct session *session, uint64_t seq, op_done *done)
     return op_begin(session->agent, done, session, seq);
 }
 
+void session_go_on(struct session *session)
+{
+    session->is_busy = false;
+    session_wake(session);
+}
+
 void session_end(const struct op *op, const char *error, const struct field *body)
 {
     struct session *session = op->client;
@@ -111,8 +105,7 @@ void session_end(const struct op *op, const char *error, const struct field *bod
     if (body != NULL) {
         fields_put(&session->output, body);
     }
-    session->is_busy = false;
-    session_wake(session);
+    session_go_on(session);
 }
 
 void session_end_with_fields(const struct op *op, struct op_result result)

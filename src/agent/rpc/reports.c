@@ -22,12 +22,11 @@ static void answer_content(struct session *session, struct session_list *list)
     }
 }
 
-/* The context of the list is the name. */
-static void begin_own(struct session *session, uint64_t seq, struct hearsay_bytes name, session_list_end *answer)
+static struct session_list *begin_own(struct session *session, uint64_t seq, struct hearsay_bytes name, session_list_end *answer)
 {
     struct session_list *list = session_list(session, seq, answer);
-    text_put(&list->rows.context, name.data, name.size);
     list->error = documents_begin(session->agent, name, &list->rows, &list->body) ? NULL : "it has no such document";
+    return list;
 }
 
 bool reports_document(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -41,8 +40,13 @@ bool reports_document(struct session *session, uint64_t seq, struct hearsay_byte
                         session_op(session, seq, session_end_with_fields));
         return true;
     }
-    begin_own(session, seq, name, answer_content);
+    (void)begin_own(session, seq, name, answer_content);
     return true;
+}
+
+static void put_document(struct text *out, const char *member, struct hearsay_bytes content, const char *error)
+{
+    fields_put(out, FIELDS(field_str("Node", member), field_bin("Content", content), field_str("Error", error == NULL ? "" : error)));
 }
 
 /* op->text has the documents so far, and op->mark their number. */
@@ -50,21 +54,35 @@ static void collect_document(void *user, const char *member, struct hearsay_byte
 {
     struct op *op = user;
     if (member == NULL) {
-        op_finish(op, OP_SUCCESS(FIELDS(field_array("Documents", (size_t)op->mark, text_bytes(&op->text)))));
+        op_finish(op, op->agent->state == AGENT_IS_STOPPING ? OP_ERROR(OP_UNAVAILABLE, "this agent is stopping") : OP_SUCCESS(NULL));
     } else {
-        fields_put(&op->text,
-                   FIELDS(field_str("Node", member), field_bin("Content", content), field_str("Error", error == NULL ? "" : error)));
+        put_document(&op->text, member, content, error);
         op->mark++;
     }
 }
 
-static void fetch_others(struct session *session, struct session_list *own)
+static void fetch_others(struct op *op)
 {
-    if (!session_refuses_poll(session, own->seq)) {
-        struct op *op = session_op(session, own->seq, session_end_with_fields);
-        collect_document(op, session->agent->name, text_bytes(&own->body), own->error);
-        documents_fetch_all(session->agent, own->rows.context.data, collect_document, op);
+    documents_fetch_all(op->agent, op->after.data, collect_document, op);
+}
+
+static void answer_documents(struct session *session, struct session_list *own)
+{
+    session_answer(session, own->seq, FIELDS(field_array("Documents", own->other_count + 1, bytes_of("", 0))));
+    put_document(&session->output, session->agent->name, text_bytes(&own->body), own->error);
+    text_put(&session->output, own->others.data, own->others.size);
+}
+
+/* It is built last, so that a request holds no memory while it waits for its turn. */
+static void add_own_document(const struct op *op, struct op_result result)
+{
+    struct session *session = op->client;
+    if (!session_refuses(session, op->seq, result)) {
+        struct session_list *own = begin_own(session, op->seq, text_bytes(&op->after), answer_documents);
+        text_put(&own->others, op->text.data, op->text.size);
+        own->other_count = (size_t)op->mark;
     }
+    session_go_on(session);
 }
 
 bool reports_documents(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -73,9 +91,9 @@ bool reports_documents(struct session *session, uint64_t seq, struct hearsay_byt
     if (!BODY_READ(body, INTO("Name", &name))) {
         return false;
     }
-    if (!session_refuses_poll(session, seq)) {
-        begin_own(session, seq, name, fetch_others);
-    }
+    struct op *op = session_op(session, seq, add_own_document);
+    text_put(&op->after, name.data, name.size);
+    ops_poll(fetch_others, op);
     return true;
 }
 
@@ -95,15 +113,11 @@ bool reports_problems(struct session *session, uint64_t seq, struct hearsay_byte
 
 static void end_spread(const struct op *op, struct op_result result)
 {
-    struct session *session = op->client;
-    if (result.code != OP_OK) {
-        session_end(op, result.text, NULL);
-        return;
+    if (!session_refuses(op->client, op->seq, result)) {
+        struct session_list *list = session_list(op->client, op->seq, session_answer_rows);
+        view_spread(result.value, &list->rows, &list->body);
     }
-    struct session_list *list = session_list(session, op->seq, session_answer_rows);
-    view_spread(result.value, &list->rows, &list->body);
-    session->is_busy = false;
-    session_wake(session);
+    session_go_on(op->client);
 }
 
 bool reports_spread(struct session *session, uint64_t seq, struct hearsay_bytes body)

@@ -6,9 +6,9 @@
 
 #include "agent/config/secret.h"
 #include "agent/config/tags.h"
-#include "agent/base/fields.h"
 #include "agent/items/spool.h"
-#include "agent/services/leftovers.h"
+
+#include <jansson.h>
 
 #define JOIN_PEERS 1024
 
@@ -56,19 +56,7 @@ static bool force_leave(struct session *session, uint64_t seq, struct hearsay_by
     if (!BODY_READ(body, INTO("Node", &name), INTO("Prune", &is_pruning))) {
         return false;
     }
-    struct agent *agent = session->agent;
-    const char *text = session_string(session, name);
-    log_put(LOG_INFO, "agent: Force leaving node: %s%s", text, is_pruning ? " (prune)" : "");
-    hearsay_err err = hearsay_uv_force_leave(agent->uv, text, is_pruning);
-    if (err == HEARSAY_ERR_UNKNOWN_MEMBER && is_pruning) {
-        (void)leftovers_prune(agent, text);
-    }
-    if (err == HEARSAY_ERR_UNKNOWN_MEMBER) {
-        log_put(LOG_WARN, "agent: force leave: no member is called %s; the others were informed anyway", text);
-        err = HEARSAY_OK;
-    }
-    session_reply(session, seq, err == HEARSAY_OK ? "" : hearsay_err_text(err));
-    agent_flush(agent);
+    ops_force_leave(session_string(session, name), is_pruning, session_op(session, seq, session_end_with_fields));
     return true;
 }
 

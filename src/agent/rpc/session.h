@@ -57,6 +57,8 @@ struct session_list {
     struct text body;
     struct record *record; /* instead of rows: one that is large, or comes behind a list */
     const char *error;     /* for answer */
+    struct text others;    /* for answer: the documents of so many other members */
+    size_t other_count;
     bool may_grow;
 };
 
@@ -131,16 +133,15 @@ static inline bool session_list_waits(const struct session *session)
 {
     return session->slice != NULL && session->lists != NULL && session->lists->body.size > SESSION_LIST_BYTES && !session->lists->may_grow;
 }
-/* The same as session_refuses, if the agent awaits too many answers to ask all members once more. */
-bool session_refuses_poll(struct session *session, uint64_t seq);
 /* Was this the last request? */
 static inline bool session_has_asked(const struct session *session, const char *command)
 {
     return strcmp(session->command, command) == 0;
 }
 
-/* Begins a request, during which the session begins no other. op->client is the session. done must call session_end. */
+/* Begins a request, during which the session begins no other. op->client is the session. done must call one of the next two. */
 struct op *session_op(struct session *session, uint64_t seq, op_done *done);
+void session_go_on(struct session *session);
 /* Answers with the header, and with body unless that is NULL. */
 void session_end(const struct op *op, const char *error, const struct field *body);
 /* A done for results whose value is a list of fields, or NULL. */

@@ -61,8 +61,7 @@ static bool is_called_for(const struct detector *d, const struct turn *turn)
 {
     uint32_t count = 0, needed = suspicions_needed(d, turn);
     const struct suspicion *s = d->membership->suspicions.first;
-    for (; s != NULL && count < needed && s->started_at > d->sweep.began_at && turn->now - s->started_at <= apart_us(turn);
-         s = s->next) {
+    for (; s != NULL && count < needed && s->started_at > d->sweep.began_at && turn->now - s->started_at <= apart_us(turn); s = s->next) {
         count += !s->is_goodbye && s->declarer == SUSPICION_UNDECLARED;
     }
     return count == needed && d->isolation.since == 0 && !d->members->is_leaving;
