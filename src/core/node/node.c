@@ -212,7 +212,8 @@ static void on_timer(struct hearsay_node *node, struct turn *turn, const struct 
         queries_on_timer(&node->serf.queries, turn, timer->number);
         break;
     case TIMER_HISTORY:
-        catch_up_on_timer(&node->serf, b, turn, (enum history_kind)timer->number, node->detector.isolation.since != 0);
+        catch_up_on_timer(&node->serf, b, turn, (enum history_kind)timer->number,
+                          node->detector.isolation.since != 0 ? turn->now : node->detector.isolation.over_at);
         break;
     case TIMER_EVENTS:
     case TIMER_EVENTS_REPEAT:

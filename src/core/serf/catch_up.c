@@ -125,8 +125,28 @@ static uint64_t doubt_us(struct events *e, const struct members *m, const struct
     return us < DOUBT_MOST_US ? us : DOUBT_MOST_US;
 }
 
-void catch_up_on_timer(struct serf *serf, const struct membership *b, struct turn *turn, enum history_kind kind, bool is_isolated)
+/* Has an isolation left us with members of Serf only? Then the senders that we buried meanwhile may live, and keep the numbers. */
+static bool is_cut_off_from_numbers(const struct members *m, const struct turn *turn, uint64_t isolated_until)
 {
+    bool has_buried = false;
+    for (uint32_t slot = 0; slot < m->used && isolated_until != 0; slot++) {
+        const struct member *member = members_at(m, slot);
+        if (slot == m->self || member->identity == NULL || (abilities_of(member) & HEARSAY_CAN_REPAIR) == 0) {
+            continue;
+        }
+        if (members_lives(member)) {
+            return false;
+        }
+        uint64_t age_us = members_state_age_ms(member, turn) * UINT64_C(1000);
+        has_buried |= member->status == MEMBERS_STATUS_FAILED && age_us >= turn->now - isolated_until &&
+                      age_us < turn->options->event_history_s * UINT64_C(1000000);
+    }
+    return has_buried;
+}
+
+void catch_up_on_timer(struct serf *serf, const struct membership *b, struct turn *turn, enum history_kind kind, uint64_t isolated_until)
+{
+    bool is_isolated = isolated_until == turn->now;
     struct history *h = &serf->histories[kind];
     bool is_searching = is_isolated;
     for (uint32_t i = 0, asked = 0; i < h->count; i++) {
@@ -148,6 +168,7 @@ void catch_up_on_timer(struct serf *serf, const struct membership *b, struct tur
         history_review(h, turn, longest_absence_ms(&b->members, turn, is_isolated));
     }
     if (kind == HISTORY_EVENTS && serf->events.has_doubts) {
+        is_searching = is_searching || is_cut_off_from_numbers(&b->members, turn, isolated_until);
         bool has_skipped = h->skipped_at != 0 && turn->now - h->skipped_at < 2 * (uint64_t)DOUBT_MOST_US;
         events_settle_doubts(&serf->events, turn, is_searching ? UINT64_MAX : doubt_us(&serf->events, &b->members, turn), !has_skipped);
     }

@@ -9,7 +9,8 @@
 #include "core/serf/user_state.h"
 #include "core/wire/repair_message.h"
 
-void catch_up_on_timer(struct serf *serf, const struct membership *b, struct turn *turn, enum history_kind kind, bool is_isolated);
+/* isolated_until: the end of our last isolation; now while it lasts, 0 = there was none. */
+void catch_up_on_timer(struct serf *serf, const struct membership *b, struct turn *turn, enum history_kind kind, uint64_t isolated_until);
 /* Tells our successors how far our own lives have got. */
 void catch_up_tell_own(const struct serf *serf, struct membership *b, struct turn *turn);
 /* REPAIR_POSITIONS, REPAIR_ASK or REPAIR_RESENT from the member in slot. */
