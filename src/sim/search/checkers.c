@@ -185,6 +185,15 @@ static bool is_well(const struct host *host)
            !is_harsh(host->link != NULL ? host->link : &host->world->options.link);
 }
 
+/* Without datagrams a node needs pings over streams. A member of Serf returns only by a stream, which takes two round trips. */
+static bool has_path(const struct checkers *checkers, const struct seat *subject, const struct host *from, const struct host *to)
+{
+    const struct hearsay_options *options = &checkers->cluster->options.node;
+    uint64_t latency_us = (from->link != NULL ? from->link : &from->world->options.link)->latency_us;
+    return !network_is_barred(from, to) && (options->stream_ping || !network_is_cut(from, to)) &&
+           (!subject->plays_serf || 4 * latency_us < options->stream_timeout_ms * UINT64_C(1000));
+}
+
 /* Whoever runs, reaches the observer and is reached by it does not stay buried there. */
 static void check_grave(struct checkers *checkers, const struct seat *observer, const struct seat *subject, struct sight *sight,
                         enum hearsay_status status)
@@ -193,7 +202,7 @@ static void check_grave(struct checkers *checkers, const struct seat *observer, 
     const struct host *one = observer->host, *other = subject->host;
     bool is_buried = status == HEARSAY_FAILED || status == HEARSAY_LEFT;
     if (!is_buried || subject->has_left || observer->has_left || sight->life != other->life || !is_well(one) || !is_well(other) ||
-        network_is_barred(one, other) || network_is_barred(other, one)) {
+        !has_path(checkers, subject, one, other) || !has_path(checkers, subject, other, one)) {
         sight->fine_at = now;
         sight->life = other->life;
     } else if (now - sight->fine_at > checkers->bound_us) {

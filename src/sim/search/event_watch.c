@@ -37,6 +37,7 @@ struct observer {
     uint32_t former[2]; /* as in struct sender, for its next lives; by their last bit */
     bool is_restored;
     bool has_only_clock; /* of its snapshot: it takes the events of its downtime as Serf does */
+    uint32_t unnumbered; /* events that it had from members of Serf, and whose numbers it may learn later */
     uint64_t accepted;   /* events of its own that it has not heard yet */
     struct event_ledger *ledger;
     struct text journal;
@@ -211,7 +212,7 @@ static bool is_running(const struct event_watch *w, const struct seat *seat)
     return seat->host->node != NULL && !seat->has_left && has_numbers(w, seat);
 }
 
-/* Members of Serf may be the only ones that still have an event. Then nobody can give it its number. */
+/* Members of Serf may be the only ones that still have an event and can answer. Then nobody can give it its number. */
 static bool has_known_number(struct event_watch *w, const struct hearsay_event *event)
 {
     if (strcmp(event->name, "watched") != 0) {
@@ -220,7 +221,9 @@ static bool has_known_number(struct event_watch *w, const struct hearsay_event *
     uint32_t index = bytes_get_u32(event->payload.data);
     for (uint32_t at = 0; at < w->sender_count; at++) {
         for (uint32_t i = 0; i < w->cluster->count && w->senders[at].life == w->sent[index].life; i++) {
-            if (is_running(w, w->cluster->seats[i]) && observer_of(w, w->cluster->seats[i])->next[at] > w->sent[index].number) {
+            const struct seat *holder = w->cluster->seats[i];
+            bool can_answer = is_running(w, holder) && holder->host->state == HOST_RUNNING && !holder->host->is_blocked;
+            if (can_answer && observer_of(w, holder)->next[at] > w->sent[index].number) {
                 return true;
             }
         }
@@ -240,11 +243,18 @@ void event_watch_on_event(struct event_watch *w, struct seat *seat, const struct
     if (o->ledger != NULL) {
         event_ledger_on_handled(ledger_of(o, seat), event, &o->journal);
     }
+    for (uint32_t i = 0; i < w->sender_count && event->type == HEARSAY_EVENTS_SKIPPED && o->unnumbered > 0; i++) {
+        if (w->senders[i].life == event->life && o->next[i] == event->last_number && event->number == event->last_number) {
+            o->next[i]++;
+            o->unnumbered--;
+        }
+    }
     bool is_user = event->type == HEARSAY_USER_EVENT || event->type == HEARSAY_LARGE_EVENT;
     if ((!is_user && event->type != HEARSAY_EVENTS_MISSED) || !has_numbers(w, seat)) {
         return;
     }
     if (event->life == 0) {
+        o->unnumbered += is_user && strcmp(event->name, "watched") == 0;
         if (!o->has_only_clock && (!w->is_mixed || has_known_number(w, event))) {
             checkers_blame(w->checkers, "every event has a number: %s hears one without", seat->host->name);
         }
