@@ -20,6 +20,7 @@
 #define EVENT_NUMBERED 0x80 /* in `how` */
 #define EVENT_IN_DOUBT 0x40
 #define EVENT_SPENT 0x20 /* it has a number, but the host has had it from a state */
+#define EVENT_DROPPED 0x10 /* it stays in doubt, so that only a copy from elsewhere reaches the host */
 #define DOUBT_ROUND_US 1000000u
 #define EVENT_BYTES_MAX (HEARSAY_EVENT_HARD_MAX + HEARSAY_NAME_MAX + 160)
 #define EVENT_HEAD (EVENT_HEARD + 10)
@@ -82,7 +83,7 @@ bool events_next(const struct events *e, uint64_t *position, struct hearsay_hear
         }
         const uint8_t *head = slot->events.data + begin;
         *hearing = (struct hearsay_hearing){.name = event.name, .payload = event.payload, .ltime = event.ltime, .at_us = bytes_get_u64(head),
-                                            .how = (enum hearsay_heard)(head[8] & ~(EVENT_NUMBERED | EVENT_IN_DOUBT | EVENT_SPENT)),
+                                            .how = (enum hearsay_heard)(head[8] & (EVENT_DROPPED - 1)),
                                             .from = {.size = head[9], .port = bytes_get_u16(head + 10)}};
         bytes_copy(hearing->from.bytes, head + 12, head[9]);
         *position = (uint64_t)at << 32 | offset;
@@ -260,13 +261,18 @@ void events_settle_doubts(struct events *e, struct turn *turn, uint64_t after_us
         const struct event_slot *slot = &e->slots[(e->clock.time + i) % e->slot_count];
         for (size_t at = 0, next = 0; events_next_in_slot(slot, &next, &event); at = next) {
             uint8_t *head = slot->events.data + at;
-            bool is_due = (head[8] & EVENT_IN_DOUBT) != 0 && turn->host_now - bytes_get_u64(head) >= after_us;
-            head[8] &= is_due ? (uint8_t)~EVENT_IN_DOUBT : UINT8_MAX;
-            e->has_doubts |= (head[8] & EVENT_IN_DOUBT) != 0;
-            if (is_due && delivers) {
-                deliver(turn, &event);
+            if ((head[8] & (EVENT_IN_DOUBT | EVENT_DROPPED)) != EVENT_IN_DOUBT) {
+                continue;
             }
-            turn->counters->drop_event_old += is_due && !delivers;
+            if (turn->host_now - bytes_get_u64(head) < after_us) {
+                e->has_doubts = true;
+            } else if (delivers) {
+                head[8] &= (uint8_t)~EVENT_IN_DOUBT;
+                deliver(turn, &event);
+            } else {
+                head[8] |= EVENT_DROPPED;
+                turn->counters->drop_event_old++;
+            }
         }
     }
     if (e->has_doubts) {
