@@ -213,7 +213,7 @@ static void send_standing(struct standing *s, struct turn *turn, uint32_t peer, 
 void standing_greet(struct standing *s, struct talk *t)
 {
     struct standing_peer *p = &s->peers->list[t->peer].standing;
-    p->is_heard = p->was_equal = false;
+    p->is_heard = p->was_equal = p->is_untimely = false;
     p->greeted_at = t->turn->now;
     add_standing(s, t, true);
 }
@@ -312,7 +312,7 @@ static void hear_sealed_keys(struct standing *s, const struct turn *turn, struct
     }
     p->sealed_keys = m->beacon.count;
     p->is_heard = true;
-    if (p->told.since_ms == 0 && root.count == m->beacon.count && root.sum.lo == m->beacon.digest) {
+    if (p->told.since_ms == 0 && !p->is_untimely && root.count == m->beacon.count && root.sum.lo == m->beacon.digest) {
         confirm_equal(s, turn, p); /* an older version has nothing better to offer */
     }
 }
@@ -349,6 +349,19 @@ static void hear_standing(struct standing *s, struct turn *turn, uint32_t peer, 
     }
 }
 
+/* Its dates mean nothing here, but its entries count. */
+static void hear_untimely(struct standing *s, const struct turn *turn, struct standing_peer *p, const struct store_message *m)
+{
+    if (p->told.since_ms == 0 && !p->is_untimely) {
+        p->is_untimely = true;
+        p->was_equal = false;
+        p->told_epoch = merkle_epoch_of(m->head.hlc);
+    }
+    if (p->told.since_ms == 0 && m->standing.keys == keys_held(s) && m->standing.digest == s->replica->store.digest) {
+        confirm_equal(s, turn, p);
+    }
+}
+
 void standing_on_message(struct standing *s, struct turn *turn, uint32_t peer, const struct store_message *m)
 {
     struct peer *p = &s->peers->list[peer];
@@ -358,6 +371,8 @@ void standing_on_message(struct standing *s, struct turn *turn, uint32_t peer, c
     }
     if (m->has_standing && is_timely(s, turn, m)) {
         hear_standing(s, turn, peer, m);
+    } else if (m->has_standing) {
+        hear_untimely(s, turn, &p->standing, m);
     }
     if (m->has_beacon) {
         hear_sealed_keys(s, turn, &p->standing, m);

@@ -43,6 +43,7 @@ struct standing_peer {
     uint64_t doubt_at;                  /* when we began to doubt that we have its entries, or last received one by repair */
     uint64_t greeted_at;
     bool is_heard, was_equal;
+    bool is_untimely; /* it has told its standing, but by a clock that is far from ours */
 };
 
 void standing_init(struct standing *s, struct exchange *exchange, struct handover *handover, const struct reconcile *repair);
