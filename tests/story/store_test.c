@@ -1548,6 +1548,35 @@ STORY(a_write_beats_a_delete_that_the_disk_has_just_forgotten)
     expect(c, hearsay_get(at(c, n1), text("token0"), &entry) && entry.version.hlc > written_hlc, "the write is dated after the delete");
 }
 
+static void delete_until_purged(struct story *c, const char *prefix)
+{
+    write_until_shown(c, n1, prefix, 1, false);
+    write_until_shown(c, n1, prefix, 1, true);
+    for (unsigned i = 0; i < 60; i++) {
+        put(c, n1, "busy", "v");
+        advance(c, seconds(1));
+    }
+}
+
+STORY(writes_are_dated_rightly_again_after_all_clocks_were_ahead_during_a_purge)
+{
+    struct hearsay_entry entry;
+    start_with(c, 2, with_quick_purge);
+    delete_until_purged(c, "old");
+    for (unsigned boots = 0; boots < 2; boots++) { /* after the second, the clocks do not look as if they had leapt */
+        boot_with_clock(c, n1, 100 * DAY_MS);
+        boot_with_clock(c, n2, 100 * DAY_MS);
+        join(c, n2, n1);
+        delete_until_purged(c, "new");
+    }
+    expect(c, disk_find(&host_of(c, n1)->disk, text("old0")) == NULL, "the disk has dropped the old note");
+    boot_with_clock(c, n1, 0);
+    boot_with_clock(c, n2, 0);
+    put_until_shown(c, n1, "other", "v");
+    expect(c, hearsay_get(at(c, n1), text("other"), &entry) && entry.version.hlc >> 16 <= host_wall_ms(host_of(c, n1)),
+           "the write is not dated ahead");
+}
+
 STORY(a_node_stops_following_wrong_clocks_when_their_members_are_gone)
 {
     start_with(c, 3, with_store);

@@ -84,9 +84,27 @@ static uint64_t middle(const struct purged_keys_bucket *y)
     return sum;
 }
 
+static void note_if_searched(struct purged_keys *g, uint64_t hlc)
+{
+    if (hlc <= g->searched_hlc && hlc > g->found_hlc) {
+        g->found_hlc = hlc;
+    }
+}
+
+void purged_keys_search(struct purged_keys *g, uint64_t hlc)
+{
+    g->searched_hlc = hlc;
+    g->found_hlc = 0;
+    for (const struct purged_keys_bucket *y = g->yards; y < g->yards + PURGED_KEYS_BUCKETS; y++) {
+        for (uint32_t i = 0; i < y->capacity; i++) {
+            note_if_searched(g, y->list[i].hlc);
+        }
+    }
+}
+
 void purged_keys_add(struct purged_keys *g, uint64_t place, uint64_t hlc)
 {
-    g->newest_hlc = hlc > g->newest_hlc ? hlc : g->newest_hlc;
+    note_if_searched(g, hlc);
     struct purged_keys_bucket *y = yard_of(g, place);
     if (y->count >= g->most) {
         move(g, y, y->capacity, middle(y));

@@ -29,7 +29,8 @@ struct purged_keys {
     uint64_t count;
     uint64_t digest;        /* the sum over all notes */
     uint64_t forgotten_hlc; /* of the newest note that has expired or found no room */
-    uint64_t newest_hlc;    /* of all notes, ever */
+    uint64_t searched_hlc;  /* of the last purged_keys_search */
+    uint64_t found_hlc;     /* the newest note up to there, also of those that came since */
     uint32_t most;          /* in one yard */
     uint32_t tidied;        /* yards, ever */
 };
@@ -43,6 +44,8 @@ static inline void purged_keys_on_forgotten(struct purged_keys *g, uint64_t hlc)
 {
     g->forgotten_hlc = hlc > g->forgotten_hlc ? hlc : g->forgotten_hlc;
 }
+/* Walks all notes, and sets found_hlc. */
+void purged_keys_search(struct purged_keys *g, uint64_t hlc);
 /* The newest delete at this place; 0 = none is known. */
 uint64_t purged_keys_find(const struct purged_keys *g, uint64_t place);
 /* Forgets what is not newer than hlc in one yard, the next one each time. */

@@ -573,18 +573,11 @@ enum replica_verdict replica_receive(struct replica *s, struct turn *turn, uint6
 
 /* ---- the disk -------------------------------------------------------------------------------------------------------------------- */
 
-/* The disk drops notes as soon as it learns the line, and memory does so later. No note that it drops is newer than this. */
-static uint64_t forgotten_on_disk(const struct replica *s, const struct turn *turn)
-{
-    const struct purged_keys *notes = &s->store.purged_keys;
-    uint64_t newest = s->tombstones.purging != 0 ? UINT64_MAX : notes->newest_hlc;
-    return later(notes->forgotten_hlc, earlier(notes_floor(s, turn), newest));
-}
-
 bool replica_next_batch(struct replica *s, struct turn *turn, struct hearsay_persist *persist)
 {
     bool is_due = turn->options->store_durable && sync_points_are_due(&s->sync_points, &s->tombstones, turn->host_now);
-    if (!batches_start(&s->batches, is_due)) {
+    uint64_t forgotten_hlc;
+    if (!notes_dropped_by_disk(s, turn, &forgotten_hlc) || !batches_start(&s->batches, is_due)) {
         return false;
     }
     *persist = (struct hearsay_persist){.batch = s->batches.batch,
@@ -596,7 +589,7 @@ bool replica_next_batch(struct replica *s, struct turn *turn, struct hearsay_per
             note_if_late(s, persist->entries[i].version.hlc);
         }
     }
-    sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, turn, forgotten_on_disk(s, turn), persist);
+    sync_points_start(&s->sync_points, &s->tombstones, &s->hlc, turn, forgotten_hlc, persist);
     return true;
 }
 
