@@ -221,7 +221,7 @@ static bool is_clock_in_doubt(struct replica *s, const struct turn *turn)
     uint64_t mark_ms = hlc_ms(turn->options->store_hlc_mark), began_ms = mark_ms != 0 ? mark_ms : (uint64_t)s->born * MERKLE_EPOCH_MS;
     if (hlc_ms(hlc_now(&s->hlc, turn->host_now)) <= began_ms + up_ms + patience_ms) {
         s->steady_up_ms = up_ms;
-        return false;
+        return hlc_is_astray(&s->hlc); /* the mark may stem from the same wrong time that the node follows now */
     }
     return up_ms - s->steady_up_ms < patience_ms;
 }
