@@ -11,23 +11,11 @@ handler='query:load=echo "$SERF_SELF_NAME $(cat) "' # what a member answers
 theirs s1 1 -tag role=db -event-handler "$handler"
 ours h2 2 --tag role=web --tag b=2 --event-handler "$handler"
 h2=$pid
-theirs s3 3
-s3=$pid
-for number in 1 2 3; do
-    answers $number
-done
+answers 1
+answers 2
 calls 1 2
-calls 1 3
-for number in 1 2; do
-    for name in s1 h2 s3; do
-        within "$number sees $name" sees $number $name alive
-    done
-done
-kill -9 $s3
-wait $s3 2>/dev/null
-for number in 1 2; do
-    within "$number sees s3 failed" sees $number s3 failed
-done
+within "1 sees h2" sees 1 h2 alive
+within "2 sees s1" sees 2 s1 alive
 
 # Blanks at the end of a line are serf's whim. Members come in no order from Serf's agent, and tags in none from its command; and figures of the runtime move.
 steady() {
@@ -66,28 +54,8 @@ is_same() {
     diff "$work/wanted" "$work/got" >"$work/difference.log"
 }
 
-same members
-same members -detailed
-same members -format=json
-same members -status=failed
-same members -status failed -format json
-same members -status=left
-same members -name='.2' -tag role=w.b
-same members -tag role=nothing
-same members -name='('
-same info
-same info -format=json
-same tags -set extra=1
-same tags -delete extra
-same event hello world
-same event -coalesce=False hello
-same join "$net.1" "$net.2"
-same join -replay "$net.1"
-same join "$net.99"
-same force-leave nobody
-same force-leave s3
-
 # ---- queries ---------------------------------------------------------------------------------------------------------------------
+# They come first: Serf sends a query only twice, and both copies may go to a member that has just failed.
 same query -timeout=1s load
 same query -timeout=1s load 'much to do'
 same query -timeout=1s -format=json load
@@ -99,10 +67,6 @@ same query -timeout=1s -tag role=d. -relay-factor 1 load
 same query -timeout=1s _serf_list-keys
 same query -timeout=1s _serf_ping
 same query -timeout=1s load "$(head -c 1100 /dev/zero | tr '\0' x)"
-same rtt s1
-same rtt s1 h2
-same rtt nobody
-same rtt s1 nobody
 
 # sour COMMAND FLAGS…: the same, when it fails with lines on standard output; serf prints its error there too.
 sour() {
@@ -128,6 +92,45 @@ same reachability
 same reachability -verbose
 sour keys -list
 sour keys -install HtkMFm5yzXnIqFdAe1Q1Hg==
+
+# ---- members -------------------------------------------------------------------------------------------------------------------
+theirs s3 3
+s3=$pid
+answers 3
+calls 1 3
+for number in 1 2; do
+    within "$number sees s3" sees $number s3 alive
+done
+kill -9 $s3
+wait $s3 2>/dev/null
+for number in 1 2; do
+    within "$number sees s3 failed" sees $number s3 failed
+done
+same members
+same members -detailed
+same members -format=json
+same members -status=failed
+same members -status failed -format json
+same members -status=left
+same members -name='.2' -tag role=w.b
+same members -tag role=nothing
+same members -name='('
+same info
+same info -format=json
+same tags -set extra=1
+same tags -delete extra
+same event hello world
+same event -coalesce=False hello
+same join "$net.1" "$net.2"
+same join -replay "$net.1"
+same join "$net.99"
+same force-leave nobody
+same force-leave s3
+
+same rtt s1
+same rtt s1 h2
+same rtt nobody
+same rtt s1 nobody
 
 # ---- keys ----------------------------------------------------------------------------------------------------------------------------
 old=cg8StVXbQJ0gPvMd9o7yrg==
