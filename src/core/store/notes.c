@@ -4,24 +4,6 @@
  */
 #include "core/store/notes.h"
 
-#define SEARCH_SHARE 64 /* of forget_after_ms: the notes are searched so far beyond the floor, which is then seldom needed */
-
-/* The floor itself would not do: a wrong clock may put it far ahead, and all later writes would follow it. */
-bool notes_dropped_by_disk(struct replica *s, const struct turn *turn, uint64_t *hlc)
-{
-    struct purged_keys *notes = &s->store.purged_keys;
-    uint64_t floor = notes_floor(s, turn), beyond = floor + hlc_of_ms(turn->options->forget_after_ms / SEARCH_SHARE);
-    if (turn->options->store_durable && (floor > notes->searched_hlc || beyond < notes->searched_hlc)) {
-        if (s->tombstones.purging != 0) {
-            return false;
-        }
-        purged_keys_search(notes, beyond);
-    }
-    uint64_t dropped = notes->found_hlc < floor ? notes->found_hlc : floor;
-    *hlc = dropped > notes->forgotten_hlc ? dropped : notes->forgotten_hlc;
-    return true;
-}
-
 static const struct entry *entry_of_note(const struct replica *s, const struct purged_key *note)
 {
     struct index_item item;

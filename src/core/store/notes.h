@@ -16,9 +16,6 @@ static inline uint64_t notes_floor(const struct replica *s, const struct turn *t
     return line > kept ? line - kept : 0;
 }
 
-/* The disk drops notes as soon as it learns the line, and memory does so later. No note that it drops is newer than *hlc. False while that
- * is not known, because a long purge has yet to turn tombstones into notes. */
-bool notes_dropped_by_disk(struct replica *s, const struct turn *turn, uint64_t *hlc);
 /* False if the key has a value here. That happens when it had expired too early. */
 bool notes_may_tell(const struct replica *s, const struct purged_key *note);
 /* Takes over a peer's note, and deletes an older value of its key. Returns false if there is no room now. */

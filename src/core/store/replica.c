@@ -573,11 +573,30 @@ enum replica_verdict replica_receive(struct replica *s, struct turn *turn, uint6
 
 /* ---- the disk -------------------------------------------------------------------------------------------------------------------- */
 
+#define NOTES_SEARCH_SHARE 64 /* of forget_after_ms: the notes are searched so far beyond their floor, and therefore seldom */
+
+/* The disk drops notes as soon as it learns the line, and memory does so later. No note that it drops is newer than *hlc. Their floor would
+ * not do: a wrong clock may put it far ahead, and all later writes would follow. False while a purge has yet to turn tombstones into notes. */
+static bool find_dropped_by_disk(struct replica *s, const struct turn *turn, uint64_t *hlc)
+{
+    struct purged_keys *notes = &s->store.purged_keys;
+    uint64_t floor = notes_floor(s, turn), beyond = floor + hlc_of_ms(turn->options->forget_after_ms / NOTES_SEARCH_SHARE);
+    if (turn->options->store_durable && (floor > notes->searched_hlc || beyond < notes->searched_hlc)) {
+        if (s->tombstones.purging != 0) {
+            return false;
+        }
+        purged_keys_search(notes, beyond);
+    }
+    uint64_t dropped = notes->found_hlc < floor ? notes->found_hlc : floor;
+    *hlc = dropped > notes->forgotten_hlc ? dropped : notes->forgotten_hlc;
+    return true;
+}
+
 bool replica_next_batch(struct replica *s, struct turn *turn, struct hearsay_persist *persist)
 {
     bool is_due = turn->options->store_durable && sync_points_are_due(&s->sync_points, &s->tombstones, turn->host_now);
     uint64_t forgotten_hlc;
-    if (!notes_dropped_by_disk(s, turn, &forgotten_hlc) || !batches_start(&s->batches, is_due)) {
+    if (!find_dropped_by_disk(s, turn, &forgotten_hlc) || !batches_start(&s->batches, is_due)) {
         return false;
     }
     *persist = (struct hearsay_persist){.batch = s->batches.batch,
