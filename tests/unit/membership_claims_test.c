@@ -168,6 +168,24 @@ static void old_news_revives_nobody_who_moved_and_left(void **state)
     assert_int_equal(parts_member(p, "x")->state, ALIVE);
 }
 
+static void old_news_revives_nobody_who_moved_and_failed(void **state)
+{
+    struct parts *p = *state;
+    struct claim_source source = {0};
+    struct message_alive elsewhere = {.incarnation = 1, .node = bytes_of_string("x"),
+                                      .address = {.bytes = {127, 0, 0, 3}, .size = 4, .port = 7946}};
+    p->options.dead_reclaim_ms = 1000;
+    bring_to(p, SUSPECT);
+    claims_convict(&p->membership, &p->turn, members_find(&p->membership.members, elsewhere.node));
+    p->turn.now += 2000000;
+    p->turn.host_now += 2000000;
+    claims_alive(&p->membership, &p->turn, &elsewhere, &source);
+    assert_int_equal(parts_member(p, "x")->state, DEAD);
+    elsewhere.incarnation = 6; /* it is back, and denies its death */
+    claims_alive(&p->membership, &p->turn, &elsewhere, &source);
+    assert_int_equal(parts_member(p, "x")->state, ALIVE);
+}
+
 static void a_newer_claim_from_elsewhere_makes_the_old_address_suspect(void **state)
 {
     struct parts *p = *state;
@@ -242,6 +260,7 @@ int main(void)
         TEST(incarnation_0_brings_nobody_to_life),
         TEST(only_plain_names_are_taken_where_that_is_wished),
         TEST(old_news_revives_nobody_who_moved_and_left),
+        TEST(old_news_revives_nobody_who_moved_and_failed),
         TEST(a_newer_claim_from_elsewhere_makes_the_old_address_suspect),
         TEST(a_refutation_ends_the_suspicion),
         TEST(a_push_pull_that_calls_a_member_dead_only_accuses_it),

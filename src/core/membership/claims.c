@@ -208,19 +208,20 @@ static void note_move(struct membership *b, uint32_t slot, const struct hearsay_
 
 /* 3. The name is known elsewhere. True when the newcomer may have it.
  *
- * Differs: memberlist takes any claim to the name of a member that left. It may be an old one, from before the goodbye, of a member that had
- * moved. Who is really back denies the goodbye with a newer incarnation. */
-static bool alive_may_reclaim(struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim)
+ * Differs: memberlist takes any claim to a free name. It may be an old one, from before the member moved and went. A member that is really
+ * back denies its end with a newer incarnation. */
+static bool alive_may_reclaim(struct membership *b, struct turn *turn, uint32_t slot, const struct message_alive *claim, bool is_first_hand)
 {
     const struct member *member = members_at(&b->members, slot);
     uint32_t reclaim = turn->options->dead_reclaim_ms;
-    if (features_correct_claims(turn->options) && member->state == MESSAGE_STATE_LEFT && claim->incarnation <= member->incarnation) {
+    bool is_free = member->state == MESSAGE_STATE_LEFT ||
+                   (member->state == MESSAGE_STATE_DEAD && reclaim > 0 && members_state_age_ms(member, turn) > reclaim);
+    bool needs_denial = member->state == MESSAGE_STATE_LEFT || (is_free && !is_first_hand);
+    if (features_correct_claims(turn->options) && needs_denial && claim->incarnation <= member->incarnation) {
         note_move(b, slot, &claim->address); /* its denial will come from there */
         deaths_tell(b, turn, slot, &claim->address);
         return false;
     }
-    bool is_free = member->state == MESSAGE_STATE_LEFT ||
-                   (member->state == MESSAGE_STATE_DEAD && reclaim > 0 && members_state_age_ms(member, turn) > reclaim);
     note_move(b, slot, is_free ? members_address(&b->members, slot) : &claim->address);
     if (!is_free) {
         turn->counters->conflicts++;
@@ -361,7 +362,7 @@ void claims_alive(struct membership *b, struct turn *turn, const struct message_
         }
     } else if (!(features_correct_claims(turn->options) ? address_same_place : address_equal)(members_address(m, slot), &claim.address)) {
         /* Differs: memberlist takes the 4 and the 16 bytes of one IPv4 address for two addresses. */
-        is_reclaim = alive_may_reclaim(b, turn, slot, &claim);
+        is_reclaim = alive_may_reclaim(b, turn, slot, &claim, source->is_first_hand);
         if (!is_reclaim) {
             return;
         }
