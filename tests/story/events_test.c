@@ -459,6 +459,62 @@ STORY(a_node_with_only_a_clock_does_not_repeat_what_a_returning_sender_has_kept)
     expect_heard_times(c, n3, "old", 0);
 }
 
+static void has_had_ten(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    (void)c, (void)number;
+    options->event_clock = 10;
+}
+
+/* The former run of n4 has had ten events. Meanwhile n1 was cut off, and gave the same Lamport times to its own. */
+static void expect_missed_behind_a_cut(struct story *c, span joins_after)
+{
+    partition(c, n1, except(n1));
+    send_events(c, n2, "had", 1, 10, 0);
+    advance(c, seconds(20));
+    send_events(c, n1, "apart", 1, 3, 0);
+    advance(c, seconds(20));
+    start_apart_with(c, 1, has_had_ten);
+    advance(c, joins_after);
+    partition(c, n1, except(n1));
+    join(c, n4, n3);
+    advance(c, seconds(10));
+    mend(c);
+    advance(c, seconds(150));
+    expect(c, counters_of(c, n4)->events_lost == 3, "n4 cannot tell whether it has had them, and reports them as missed");
+    expect_heard_times(c, n4, "had 1", 0);
+    expect_heard_times(c, n4, "had 10", 0);
+}
+
+STORY(a_node_with_only_a_clock_is_told_of_older_times_from_a_sender_that_was_cut_off)
+{
+    start(c, 3);
+    expect_missed_behind_a_cut(c, 0);
+}
+
+STORY(a_node_with_only_a_clock_is_told_of_them_too_if_it_meets_its_cluster_late)
+{
+    start(c, 3);
+    expect_missed_behind_a_cut(c, seconds(5));
+}
+
+STORY(a_node_with_only_a_clock_misses_nothing_because_its_seed_was_cut_off)
+{
+    start(c, 3);
+    partition(c, n1, except(n1));
+    send_events(c, n2, "had", 1, 10, 0);
+    send_events(c, n1, "apart", 1, 3, 0);
+    advance(c, seconds(20));
+    start_apart_with(c, 1, has_had_ten);
+    mend(c);
+    partition(c, n1 | n4, n2 | n3);
+    join(c, n4, n1);
+    expect_joined_within(c, seconds(1), n4);
+    mend(c);
+    advance(c, seconds(150));
+    expect(c, counters_of(c, n4)->events_lost == 0, "nothing is reported as missed");
+    expect_heard_times(c, n4, "had 1", 0);
+}
+
 STORY(a_node_with_only_a_clock_that_meets_its_cluster_late_keeps_the_order)
 {
     start(c, 3);

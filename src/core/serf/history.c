@@ -397,6 +397,9 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
                                        .coalesce = past.coalesce,
                                        .change = past.is_large ? e->id : 0,
                                        .member.is_self = past.is_large && s->life == h->life};
+    } else if (e->is_unseen) {
+        event.type = HEARSAY_EVENTS_MISSED;
+        turn->counters->events_lost++;
     }
     return notify(turn, s, event, e->number + 1, e->sent_at);
 }

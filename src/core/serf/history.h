@@ -28,6 +28,7 @@ struct history_entry {
     int64_t sent_at, came_at; /* host times; the first at the latest */
     uint32_t size;
     bool is_spent;    /* the host has had it without its number */
+    bool is_unseen;   /* our first state showed other events of its Lamport time, so a former run may have missed it */
     bool is_withheld; /* no judge has approved it, so nobody gets it from us */
     uint8_t bytes[];  /* a type byte, then the user message with its stamp, or the large event */
 };

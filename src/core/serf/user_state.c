@@ -287,7 +287,7 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     witness(&s->presence.clock, state.ltime);
     witness(&s->events.clock, state.event_ltime);
     witness(&s->queries.clock, state.query_ltime);
-    bool is_first = !s->has_merged && !s->is_restored;
+    bool is_first = !s->has_merged && !s->is_restored, keeps_old = !s->has_merged && features_repair(turn->options);
     struct history *h = &s->histories[HISTORY_EVENTS];
     if (is_first && h->former_clock != 0 && !shows_all_since(state, h->former_clock)) {
         h->look_back_us = STATE_ALL_KEPT_US;
@@ -299,6 +299,7 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     bool ignores_old = !replays && (s->has_merged ? past == USER_STATE_IGNORE && !(s->is_restored && has_clock) : !has_clock);
     if (!s->has_merged) {
         s->join_query_time = s->queries.clock.time;
+        s->events.knows_old = state.event_ltime >= s->events.least;
     }
     s->has_merged = true;
     failures_merge(&s->presence, b, turn, &state);
@@ -324,8 +325,12 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     /* A newcomer starts behind these events, so it gets them from the state or never. */
     bool takes_all = is_first && !is_late;
     struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = takes_all || !features_repair(turn->options),
-                                  .keeps_old = takes_all && features_repair(turn->options)};
+                                  .keeps_old = keeps_old};
     merge_events(&s->events, turn, &state, source);
+    if (takes_all && h->former_clock != 0) { /* a sender that is cut off may hold earlier events that nobody else has had */
+        s->events.shown_until = state.event_ltime;
+        h->look_back_us = STATE_ALL_KEPT_US;
+    }
     return true;
 }
 
