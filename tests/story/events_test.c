@@ -401,6 +401,26 @@ STORY(the_events_of_a_new_life_wait_for_those_of_the_former_ones)
     expect_heard_in_order(c, everyone, "deploy", 3);
 }
 
+STORY(a_copy_of_a_disk_passes_on_the_lives_of_its_origin_in_order)
+{
+    start(c, 2);
+    advance(c, seconds(20));
+    crash(c, n1);
+    restart(c, n1);
+    struct host *host = host_of(c, n1);
+    for (unsigned i = 1; i <= 3; i++) { /* the later lives are lower, so they are asked for first */
+        char name[16];
+        uint32_t age_ms = 4000 - 1000 * i;
+        snprintf(name, sizeof name, "deploy %u", i);
+        expect(c, hearsay_restore_sender(host->node, host_now(host), "origin", 9 - 2 * i, 2, age_ms) == HEARSAY_OK, "its life is restored");
+        hearsay_err err = hearsay_restore_event(host->node, host_now(host), 1, i, age_ms, name, (struct hearsay_bytes){NULL, 0}, false);
+        expect(c, err == HEARSAY_OK, "its event is restored");
+    }
+    join(c, n1, n2);
+    advance(c, seconds(10));
+    expect_heard_in_order(c, n2, "deploy", 3);
+}
+
 static void has_sent_two(struct story *c, struct hearsay_options *options, unsigned number)
 {
     (void)c, (void)number;

@@ -540,6 +540,17 @@ bool history_restore(struct history *h, struct turn *turn, const struct repair_p
     return s != NULL;
 }
 
+uint64_t history_restored_before(const struct history *h, const struct history_sender *s)
+{
+    const struct history_sender *former = NULL;
+    for (uint32_t i = 0; i < h->count && s->life != h->restored[0]; i++) {
+        const struct history_sender *other = h->senders[i];
+        bool is_earlier = other != s && other->last_at <= s->last_at && bytes_equal(bytes_of_string(other->name), bytes_of_string(s->name));
+        former = is_earlier && (former == NULL || other->last_at > former->last_at) ? other : former;
+    }
+    return s->life == h->restored[0] ? h->restored[1] : former != NULL ? former->life : 0;
+}
+
 /* ---- forgetting ---- */
 
 bool history_wants_review(const struct history *h, const struct turn *turn)

@@ -117,6 +117,8 @@ void history_put_position(const struct history *h, const struct turn *turn, cons
 /* The position that a former run had reached. Our own lives come oldest first. Unless is_exact, a run without a journal
  * may have gone further. False without memory. */
 bool history_restore(struct history *h, struct turn *turn, const struct repair_position *position, bool is_own, bool is_exact);
+/* The life that came before a restored one under its name, or 0. A copy of a disk has such lives of another member. */
+uint64_t history_restored_before(const struct history *h, const struct history_sender *s);
 
 struct history_sender *history_find(const struct history *h, uint64_t life);
 /* NULL if no kept message has this id. */
