@@ -98,6 +98,26 @@ static void events_from_before_a_former_life_ended_are_not_delivered_again(void 
     events_deinit(&events, &p->memory);
 }
 
+static void a_late_state_brings_no_event_that_may_have_been_skipped(void **state)
+{
+    struct parts *p = *state;
+    struct serf_user_event missed = {.ltime = 3, .name = bytes_of_string("missed")}, later = {.ltime = 9, .name = bytes_of_string("later")};
+    struct event_source exchange = {.how = HEARSAY_HEARD_EXCHANGE, .from = &sender};
+    history_init(&history, HISTORY_EVENTS, NULL);
+    begin(p);
+    assert_true(hear(p, 5, "deploy", ""));
+    history.skipped_at = ++p->turn.host_now;
+    p->turn.host_now += UINT64_C(3600000000);
+    assert_true(events_receive(&events, &p->turn, &missed, exchange));
+    assert_true(events_receive(&events, &p->turn, &later, exchange));
+    events_settle_doubts(&events, &p->turn, 0);
+    assert_int_equal(p->counters.drop_event_old, 1);
+    assert_int_equal(p->counters.events_in, 2);
+    timers_cancel(p->turn.timers, &history.timer);
+    events_deinit(&events, &p->memory);
+    history = (struct history){0};
+}
+
 static void an_event_too_large_is_refused_and_takes_no_time(void **state)
 {
     struct parts *p = *state;
@@ -202,6 +222,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_clock_that_hears_a_time_goes_beyond_it_and_never_back),
         TEST(an_event_is_new_once),
+        TEST(a_late_state_brings_no_event_that_may_have_been_skipped),
         TEST(an_event_older_than_the_ring_is_dropped),
         TEST(a_slot_taken_over_by_a_later_time_forgets_the_earlier),
         TEST(events_from_before_a_former_life_ended_are_not_delivered_again),

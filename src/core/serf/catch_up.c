@@ -169,8 +169,7 @@ void catch_up_on_timer(struct serf *serf, const struct membership *b, struct tur
     }
     if (kind == HISTORY_EVENTS && serf->events.has_doubts) {
         is_searching = is_searching || is_cut_off_from_numbers(&b->members, turn, isolated_until);
-        bool has_skipped = h->skipped_at != 0 && turn->now - h->skipped_at < 2 * (uint64_t)DOUBT_MOST_US;
-        events_settle_doubts(&serf->events, turn, is_searching ? UINT64_MAX : doubt_us(&serf->events, &b->members, turn), !has_skipped);
+        events_settle_doubts(&serf->events, turn, is_searching ? UINT64_MAX : doubt_us(&serf->events, &b->members, turn));
     }
     history_tidy(h, turn);
 }

@@ -22,6 +22,7 @@
 #define EVENT_SPENT 0x20 /* it has a number, but the host has had it from a state */
 #define EVENT_DROPPED 0x10 /* it stays in doubt, so that only a copy from elsewhere reaches the host */
 #define DOUBT_ROUND_US 1000000u
+#define SKIPPED_HEARD_US 240000000u /* so long after a skip, we have heard of the Lamport times of its events */
 #define EVENT_BYTES_MAX (HEARSAY_EVENT_HARD_MAX + HEARSAY_NAME_MAX + 160)
 #define EVENT_HEAD (EVENT_HEARD + 10)
 
@@ -254,9 +255,22 @@ bool events_receive(struct events *e, struct turn *turn, const struct serf_user_
     return verdict == RING_NEW;
 }
 
-void events_settle_doubts(struct events *e, struct turn *turn, uint64_t after_us, bool delivers)
+/* The highest Lamport time that a skipped event may have. Members of Serf can bring its copy at any time. */
+static uint64_t skipped_ltime(const struct events *e)
+{
+    uint64_t ltime = 0;
+    for (uint32_t i = 0; i < e->slot_count && e->history->skipped_at != 0; i++) {
+        const struct event_slot *slot = &e->slots[i];
+        bool is_early = slot->count > 0 && bytes_get_u64(slot->events.data) < e->history->skipped_at + SKIPPED_HEARD_US;
+        ltime = is_early && slot->ltime > ltime ? slot->ltime : ltime;
+    }
+    return ltime;
+}
+
+void events_settle_doubts(struct events *e, struct turn *turn, uint64_t after_us)
 {
     struct serf_user_event event;
+    uint64_t skipped = skipped_ltime(e);
     e->has_doubts = false;
     for (uint32_t i = 0; i < e->slot_count; i++) {
         const struct event_slot *slot = &e->slots[(e->clock.time + i) % e->slot_count];
@@ -267,7 +281,7 @@ void events_settle_doubts(struct events *e, struct turn *turn, uint64_t after_us
             }
             if (turn->host_now - bytes_get_u64(head) < after_us) {
                 e->has_doubts = true;
-            } else if (delivers) {
+            } else if (slot->ltime > skipped) {
                 head[8] &= (uint8_t)~EVENT_IN_DOUBT;
                 deliver(turn, &event);
             } else {

@@ -63,8 +63,8 @@ static inline void events_on_cleared(struct events *e, uint32_t slot)
         e->cleared[slot / 64] |= UINT64_C(1) << slot % 64;
     }
 }
-/* Ends the doubts that have lasted for so long. The events are delivered, or else dropped. */
-void events_settle_doubts(struct events *e, struct turn *turn, uint64_t after_us, bool delivers);
+/* Ends the doubts that have lasted for so long. An event is dropped if it may be one whose number we have skipped. */
+void events_settle_doubts(struct events *e, struct turn *turn, uint64_t after_us);
 /* Asks for offered events that we lack, or sends those that a reply asks for. Answers go only to the address of a member. */
 void events_on_offer(struct events *e, struct membership *b, struct turn *turn, const struct event_offer *offer);
 /* Of the messages in one packet, events come in the order of their times: Serf packs the newest first. */

@@ -479,7 +479,7 @@ void history_skip(struct history *h, struct turn *turn, struct history_sender *s
         }
         turn->counters->events_lost += is_silent ? 0 : to - s->next;
         s->is_anchored |= !is_silent;
-        h->skipped_at = turn->now;
+        h->skipped_at = turn->host_now;
     }
     if (to > s->next) {
         s->gone_at = gone_at > s->gone_at ? gone_at : s->gone_at;

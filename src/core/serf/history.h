@@ -71,7 +71,7 @@ struct history {
      * were sent at most look_back_us before joined_at. */
     uint64_t former_clock;
     int64_t look_back_us;
-    uint64_t skipped_at;                 /* when we last passed numbers whose events we have not seen; 0 = never */
+    uint64_t skipped_at;                 /* host time when we last passed numbers whose events we have not seen; 0 = never */
     int64_t needed_from[2], reviewed_at; /* host times: the last two results of history_review, and when it ran */
     struct timer timer;                  /* number: kind */
 };
