@@ -7,6 +7,7 @@
 #include "common/event_ledger.h"
 #include "core/base/bytes.h"
 #include "core/base/check.h"
+#include "sim/world/network.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -213,7 +214,7 @@ static bool is_running(const struct event_watch *w, const struct seat *seat)
 }
 
 /* Members of Serf may be the only ones that still have an event and can answer. Then nobody can give it its number. */
-static bool has_known_number(struct event_watch *w, const struct hearsay_event *event)
+static bool has_known_number(struct event_watch *w, const struct seat *seat, const struct hearsay_event *event)
 {
     if (strcmp(event->name, "watched") != 0) {
         return event->type == HEARSAY_LARGE_EVENT;
@@ -222,7 +223,8 @@ static bool has_known_number(struct event_watch *w, const struct hearsay_event *
     for (uint32_t at = 0; at < w->sender_count; at++) {
         for (uint32_t i = 0; i < w->cluster->count && w->senders[at].life == w->sent[index].life; i++) {
             const struct seat *holder = w->cluster->seats[i];
-            bool can_answer = is_running(w, holder) && holder->host->state == HOST_RUNNING && !holder->host->is_blocked;
+            bool can_answer = is_running(w, holder) && holder->host->state == HOST_RUNNING && !holder->host->is_blocked &&
+                              !network_is_cut(seat->host, holder->host) && !network_is_cut(holder->host, seat->host);
             if (can_answer && observer_of(w, holder)->next[at] > w->sent[index].number) {
                 return true;
             }
@@ -255,7 +257,7 @@ void event_watch_on_event(struct event_watch *w, struct seat *seat, const struct
     }
     if (event->life == 0) {
         o->unnumbered += is_user && strcmp(event->name, "watched") == 0;
-        if (!o->has_only_clock && (!w->is_mixed || has_known_number(w, event))) {
+        if (!o->has_only_clock && (!w->is_mixed || has_known_number(w, seat, event))) {
             checkers_blame(w->checkers, "every event has a number: %s hears one without", seat->host->name);
         }
         return;
