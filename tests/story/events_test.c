@@ -547,6 +547,23 @@ STORY(a_node_with_only_a_clock_that_meets_its_cluster_late_keeps_the_order)
     expect_heard_in_order(c, everyone, "burst", 700);
 }
 
+STORY(a_node_with_only_a_clock_asks_on_when_a_newcomer_lacks_its_events)
+{
+    start(c, 2);
+    send_events(c, n1, "before", 1, 2, 0);
+    advance(c, seconds(200));
+    send_events(c, n1, "downtime", 1, 3, 0);
+    advance(c, seconds(5));
+    start_apart(c, 6);
+    start_apart_with(c, 1, has_sent_two);
+    join(c, from_to(3, 8), n1);
+    advance(c, seconds(5));
+    join(c, n(9), n3);
+    advance(c, seconds(10));
+    expect_heard_in_order(c, n(9), "downtime", 3);
+    expect(c, counters_of(c, n(9))->events_lost == 0, "those of its former run are not reported as missed");
+}
+
 STORY(a_gap_behind_old_events_is_not_taken_for_old)
 {
     start(c, 2);

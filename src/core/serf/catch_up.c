@@ -92,7 +92,8 @@ static bool give_up(struct history *h, const struct members *m, struct turn *tur
         return false;
     }
     uint64_t next = s->next;
-    history_skip(h, turn, s, search->denials > 0 ? search->kept_from : s->end, s->last_at, false);
+    bool is_dated = search->denials > 0 && h->former_clock != 0; /* the date tells whether a former run has had them */
+    history_skip(h, turn, s, search->denials > 0 ? search->kept_from : s->end, is_dated ? search->gone_at : s->last_at, false);
     return s->next != next;
 }
 
@@ -268,13 +269,14 @@ static void on_resent(struct history *h, const struct membership *b, struct turn
         return;
     }
     struct history_search *search = &s->search;
-    if (first == s->next && kept > first && !history_concerns_us(h, turn, s, gone_at)) {
+    if (first == s->next && kept > first && history_age_ms(turn, gone_at) > history_horizon_ms(h, turn, s)) {
         history_skip(h, turn, s, kept, gone_at, true);
     } else if (first == s->next && kept != first) { /* else its answer was lost on the way */
         search->answers++;
         search->has_sender_answered |= slot == slot_of_sender(&b->members, s);
-        if (kept > first) {
-            search->kept_from = search->denials++ == 0 || kept < search->kept_from ? kept : search->kept_from;
+        if (kept > first && (search->denials++ == 0 || kept < search->kept_from)) {
+            search->kept_from = kept;
+            search->gone_at = gone_at;
         }
         if (!give_up(h, &b->members, turn, s) && kept > first && search->asks < 2 * DENIALS_ENOUGH) {
             ask(h, b, turn, s);

@@ -48,6 +48,7 @@ struct history_sender {
     struct history_search {
         uint64_t ask_at, since; /* ask_at 0 = nothing is missing */
         uint64_t kept_from;     /* the lowest number that one of the deniers still has */
+        int64_t gone_at;        /* host time: the one before that was sent by then */
         uint32_t teller;        /* slot of a member that may have it */
         uint32_t asks, answers, denials, cursor;
         bool has_sender_answered;
