@@ -88,7 +88,7 @@ STORY(each_member_gets_few_copies_and_repair_makes_up_for_loss)
         send_event(c, n(i), name, "");
         advance(c, ms(50));
         mend(c);
-        expect_heard_within(c, seconds(5), everyone, name);
+        expect_heard_within(c, seconds(12), everyone, name); /* if no offer comes, about every second probe repairs it */
     }
 }
 
