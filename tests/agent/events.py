@@ -341,6 +341,21 @@ def a_crash_just_after_an_upgrade_repeats_nothing(stage: Stage) -> None:
     assert [line[-1] for line in handled(b)] == ["old-2", "new"]
 
 
+def an_upgraded_agent_reports_what_a_cut_off_sender_sent_in_its_downtime(stage: Stage) -> None:
+    a, c, snapshot = member(stage, 1), member(stage, 3), stage.work / "n2/snapshot"
+    meet(a, c)
+    snapshot.parent.mkdir()
+    snapshot.write_text("event-clock: 50\n")
+    cut(c)
+    send(c, ["apart"])
+    sent = time.monotonic()
+    within("the event is 2 s old", lambda: time.monotonic() > sent + 2)
+    b = member(stage, 2)
+    within("n2 has joined", lambda: "n1 " in b.run("members"))
+    mend()
+    within("n2 reports the event", lambda: missed(b, "n3") == 1)
+
+
 def a_rollback_repeats_no_event_of_a_sender_that_was_down(stage: Stage) -> None:
     """n2 keeps its positions, and n3 has only its clock. Both start long enough after the events to tell them by their age."""
     a, b, c = member(stage, 1), member(stage, 2), member(stage, 3)
@@ -350,11 +365,11 @@ def a_rollback_repeats_no_event_of_a_sender_that_was_down(stage: Stage) -> None:
     for x in a, b, c:
         x.stop(signal.SIGTERM)
     stopped = time.monotonic()
+    within("the events are 2 s old", lambda: time.monotonic() > stopped + 2)
     for x in b, c:  # as a program without a journal leaves it
         snapshot = stage.work / x.name / "snapshot"
         snapshot.write_text(snapshot.read_text().replace("# journaled\n", "") + "event-clock: 50\n")
     (stage.work / "n3/events.journal").unlink()
-    within("the events are 2 s old", lambda: time.monotonic() > stopped + 2)
     for x in b, c:
         x.start()
     within("n2 and n3 have met", lambda: all(x.run("members").count("alive") == 2 for x in (b, c)))
@@ -380,6 +395,7 @@ TESTS = [
     a_stored_lock_and_snapshot_tell_what_has_run,
     a_stored_journal_with_a_foreign_clock_opens,
     a_crash_just_after_an_upgrade_repeats_nothing,
+    an_upgraded_agent_reports_what_a_cut_off_sender_sent_in_its_downtime,
     a_rollback_repeats_no_event_of_a_sender_that_was_down,
     a_stream_resumes_after_a_restart,
     a_reload_keeps_the_events_that_wait,

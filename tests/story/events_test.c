@@ -490,17 +490,19 @@ static void expect_missed_behind_a_cut(struct story *c, span joins_after)
 {
     partition(c, n1, except(n1));
     send_events(c, n2, "had", 1, 10, 0);
+    send_events(c, n1, "earlier", 1, 2, 0);
     advance(c, seconds(20));
     send_events(c, n1, "apart", 1, 3, 0);
     advance(c, seconds(20));
     start_apart_with(c, 1, has_had_ten);
+    hearsay_restore_clock(host_of(c, n4)->node, host_now(host_of(c, n4)), 0, 30000);
     advance(c, joins_after);
     partition(c, n1, except(n1));
     join(c, n4, n3);
     advance(c, seconds(10));
     mend(c);
     advance(c, seconds(150));
-    expect(c, counters_of(c, n4)->events_lost == 3, "n4 cannot tell whether it has had them, and reports them as missed");
+    expect(c, counters_of(c, n4)->events_lost == 3, "n4 reports those of its downtime as missed");
     expect_heard_times(c, n4, "had 1", 0);
     expect_heard_times(c, n4, "had 10", 0);
 }
@@ -515,24 +517,6 @@ STORY(a_node_with_only_a_clock_is_told_of_them_too_if_it_meets_its_cluster_late)
 {
     start(c, 3);
     expect_missed_behind_a_cut(c, seconds(5));
-}
-
-STORY(a_node_with_only_a_clock_misses_nothing_because_its_seed_was_cut_off)
-{
-    start(c, 3);
-    partition(c, n1, except(n1));
-    send_events(c, n2, "had", 1, 10, 0);
-    send_events(c, n1, "apart", 1, 3, 0);
-    advance(c, seconds(20));
-    start_apart_with(c, 1, has_had_ten);
-    mend(c);
-    partition(c, n1 | n4, n2 | n3);
-    join(c, n4, n1);
-    expect_joined_within(c, seconds(1), n4);
-    mend(c);
-    advance(c, seconds(150));
-    expect(c, counters_of(c, n4)->events_lost == 0, "nothing is reported as missed");
-    expect_heard_times(c, n4, "had 1", 0);
 }
 
 STORY(a_node_with_only_a_clock_that_meets_its_cluster_late_keeps_the_order)

@@ -483,6 +483,7 @@ static void report_takeover(const struct process *p)
 static void start(struct process *p)
 {
     struct agent *agent = &p->agent;
+    event_journal_restore_downtime(seek_event_journal(agent->uv), p->config.snapshot_path);
     say_ready(p);
     report_takeover(p);
     exposure_sift(&p->config);

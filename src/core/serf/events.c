@@ -191,8 +191,7 @@ static bool is_behind_ring(const struct events *e, uint64_t ltime)
     return e->clock.time > e->slot_count && ltime < e->clock.time - e->slot_count;
 }
 
-/* RING_DELIVERED: known, and delivered without its number. RING_UNSEEN: old, but only other events are known of its time. */
-enum ring_verdict { RING_NEW, RING_KNOWN, RING_DELIVERED, RING_OLD, RING_UNSEEN, RING_FULL };
+enum ring_verdict { RING_NEW, RING_KNOWN, RING_DELIVERED /* known, and delivered without its number */, RING_OLD, RING_FULL };
 
 static enum ring_verdict add_to_ring(struct events *e, struct turn *turn, const struct serf_user_event *event, struct event_source source)
 {
@@ -215,7 +214,7 @@ static enum ring_verdict add_to_ring(struct events *e, struct turn *turn, const 
     uint8_t *known = find_in_slot(slot, event);
     if (known != NULL && (known[8] & EVENT_IN_DOUBT) != 0 && !is_in_doubt(event, source)) {
         known[8] = (uint8_t)((known[8] & ~EVENT_IN_DOUBT) | (event->is_numbered ? EVENT_NUMBERED : 0));
-        return event->is_numbered ? RING_KNOWN : is_old ? RING_OLD : RING_NEW;
+        return event->is_numbered ? RING_KNOWN : RING_NEW;
     }
     if (known != NULL) {
         bool is_claimed = source.how != HEARSAY_HEARD_EXCHANGE && event->is_numbered && (known[8] & (EVENT_NUMBERED | EVENT_SPENT)) != EVENT_NUMBERED;
@@ -224,7 +223,7 @@ static enum ring_verdict add_to_ring(struct events *e, struct turn *turn, const 
     }
     if (is_old) {
         (void)(source.keeps_old && slot->count < SLOT_EVENTS_MAX && remember(slot, turn, event, source));
-        return e->knows_old && slot->count > 0 && source.how != HEARSAY_HEARD_EXCHANGE && event->is_numbered ? RING_UNSEEN : RING_OLD;
+        return RING_OLD;
     }
     turn->counters->drop_queue_full += slot->count >= SLOT_EVENTS_MAX;
     return slot->count < SLOT_EVENTS_MAX && remember(slot, turn, event, source) ? RING_NEW : RING_FULL;
@@ -276,7 +275,7 @@ void events_settle_doubts(struct events *e, struct turn *turn, uint64_t after_us
         const struct event_slot *slot = &e->slots[(e->clock.time + i) % e->slot_count];
         for (size_t at = 0, next = 0; events_next_in_slot(slot, &next, &event); at = next) {
             uint8_t *head = slot->events.data + at;
-            if ((head[8] & (EVENT_IN_DOUBT | EVENT_DROPPED)) != EVENT_IN_DOUBT || slot->ltime < e->least) {
+            if ((head[8] & (EVENT_IN_DOUBT | EVENT_DROPPED)) != EVENT_IN_DOUBT) {
                 continue;
             }
             if (turn->host_now - bytes_get_u64(head) < after_us) {
@@ -312,9 +311,8 @@ static void hear_numbered(struct events *e, struct turn *turn, const struct serf
     }
     event.is_numbered = true;
     enum ring_verdict verdict = add_to_ring(e, turn, &event, source);
-    bool was_shown = verdict == RING_OLD && event.ltime < e->shown_until && entry->sent_at < e->history->joined_at;
+    bool was_shown = verdict == RING_OLD && event.ltime >= e->least && event.ltime < e->shown_until && entry->sent_at < e->history->joined_at;
     entry->is_spent = verdict == RING_DELIVERED || was_shown;
-    entry->is_unseen = verdict == RING_UNSEEN;
     events_charge(e, turn, entry->size);
     if (!source.is_repair) {
         event_flow_add(&e->flow, turn, &event, bytes_of(entry->bytes, entry->size), source.from, m->stamp.life);

@@ -27,7 +27,7 @@ struct event_source {
     uint32_t teller;                    /* slot, or MEMBERS_NONE */
     bool is_repair;                     /* we asked for it, so it is not passed on */
     bool ignores_numbers;               /* a numbered event in a state is delivered like one without */
-    bool keeps_old;                     /* it shows which of those before `least` a former run has had */
+    bool keeps_old;                     /* a former run has had those before `least`, so their numbered copies are repeats */
 };
 
 #define EVENTS_CLEARED_MAX 256
@@ -40,7 +40,6 @@ struct events {
     uint64_t full_at;         /* the bucket of event_bytes_per_second */
     uint64_t least;           /* events before this Lamport time are not delivered */
     uint64_t shown_until;     /* the host has had the events of its downtime from a state, up to this Lamport time */
-    bool knows_old;           /* our first state came from a member whose clock was not behind that of our former run */
     struct event_slot *slots; /* event_buffer of them; NULL until the first event */
     uint32_t slot_count;
     struct event_flow flow;   /* what is told on */

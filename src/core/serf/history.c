@@ -54,6 +54,7 @@ void history_init(struct history *h, enum history_kind kind, struct sketch *sket
 {
     *h = (struct history){.kind = kind, .sketch = sketch, .joined_at = INT64_MAX, .timer = {.kind = TIMER_HISTORY, .number = kind}};
     h->needed_from[0] = h->needed_from[1] = INT64_MIN / 2;
+    h->away_since = INT64_MAX;
 }
 
 void history_deinit(struct history *h, const struct hearsay_allocator *memory)
@@ -397,7 +398,7 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
                                        .coalesce = past.coalesce,
                                        .change = past.is_large ? e->id : 0,
                                        .member.is_self = past.is_large && s->life == h->life};
-    } else if (e->is_unseen) {
+    } else if (h->former_clock != 0 && !e->is_spent && e->sent_at > h->away_since) { /* its sender was cut off, or our clock errs */
         event.type = HEARSAY_EVENTS_MISSED;
         turn->counters->events_lost++;
     }

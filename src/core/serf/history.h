@@ -28,7 +28,6 @@ struct history_entry {
     int64_t sent_at, came_at; /* host times; the first at the latest */
     uint32_t size;
     bool is_spent;    /* the host has had it without its number */
-    bool is_unseen;   /* our first state showed other events of its Lamport time, so a former run may have missed it */
     bool is_withheld; /* no judge has approved it, so nobody gets it from us */
     uint8_t bytes[];  /* a type byte, then the user message with its stamp, or the large event */
 };
@@ -72,7 +71,8 @@ struct history {
      * were sent at most look_back_us before joined_at. */
     uint64_t former_clock;
     int64_t look_back_us;
-    uint64_t skipped_at;                 /* host time when we last passed numbers whose events we have not seen; 0 = never */
+    int64_t away_since;  /* host time, by a clock that may be wrong: that run has had nothing that was sent later. INT64_MAX = unknown */
+    uint64_t skipped_at; /* host time when we last passed numbers whose events we have not seen; 0 = never */
     int64_t needed_from[2], reviewed_at; /* host times: the last two results of history_review, and when it ran */
     struct timer timer;                  /* number: kind */
 };

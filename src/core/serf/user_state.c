@@ -287,7 +287,7 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     witness(&s->presence.clock, state.ltime);
     witness(&s->events.clock, state.event_ltime);
     witness(&s->queries.clock, state.query_ltime);
-    bool is_first = !s->has_merged && !s->is_restored, keeps_old = !s->has_merged && features_repair(turn->options);
+    bool is_first = !s->has_merged && !s->is_restored;
     struct history *h = &s->histories[HISTORY_EVENTS];
     if (is_first && h->former_clock != 0 && !shows_all_since(state, h->former_clock)) {
         h->look_back_us = STATE_ALL_KEPT_US;
@@ -299,7 +299,6 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     bool ignores_old = !replays && (s->has_merged ? past == USER_STATE_IGNORE && !(s->is_restored && has_clock) : !has_clock);
     if (!s->has_merged) {
         s->join_query_time = s->queries.clock.time;
-        s->events.knows_old = state.event_ltime >= s->events.least;
     }
     s->has_merged = true;
     failures_merge(&s->presence, b, turn, &state);
@@ -325,7 +324,7 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
     /* A newcomer starts behind these events, so it gets them from the state or never. */
     bool takes_all = is_first && !is_late;
     struct event_source source = {.how = HEARSAY_HEARD_EXCHANGE, .from = from, .ignores_numbers = takes_all || !features_repair(turn->options),
-                                  .keeps_old = keeps_old};
+                                  .keeps_old = takes_all && features_repair(turn->options)};
     merge_events(&s->events, turn, &state, source);
     if (takes_all && h->former_clock != 0) { /* a sender that is cut off may hold earlier events that nobody else has had */
         s->events.shown_until = state.event_ltime;
@@ -344,9 +343,14 @@ void user_state_restore(struct serf *s, int64_t joined_at)
 void user_state_restore_clock(struct serf *s, const struct turn *turn, uint64_t clock, uint32_t age_ms)
 {
     struct history *h = &s->histories[HISTORY_EVENTS];
+    int64_t at = (int64_t)turn->host_now - (int64_t)age_ms * 1000;
+    if (clock == 0) {
+        h->away_since = at;
+        return;
+    }
     h->former_clock = clock;
     if (age_ms > 0) {
-        h->joined_at = (int64_t)turn->host_now - (int64_t)age_ms * 1000;
+        h->joined_at = at;
         h->look_back_us = STATE_ALL_KEPT_US;
     }
 }

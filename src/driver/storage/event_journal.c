@@ -356,6 +356,16 @@ void event_journal_restore(const struct event_journal *j)
     }
 }
 
+void event_journal_restore_downtime(const struct event_journal *j, const char *path)
+{
+    struct stat file;
+    if (j != NULL && path != NULL && stat(path, &file) == 0) {
+        struct event_ledger now = {.now_ms = event_journal_wall_ms()};
+        uint32_t age_ms = event_ledger_age_ms(&now, (uint64_t)file.st_mtim.tv_sec * 1000 + (uint64_t)file.st_mtim.tv_nsec / 1000000);
+        event_journal_restore_one(j->door, NULL, &(struct ledger_record){.kind = LEDGER_FOREIGN}, age_ms);
+    }
+}
+
 /* Returns 0 or an errno. */
 static int event_journal_read(const char *path, struct text *content)
 {

@@ -21,6 +21,8 @@ bool event_journal_note_foreign_run(const char *folder, uint64_t event_clock);
 struct event_journal *event_journal_open(struct door *door, const char *folder, struct hearsay_options *node, char *error, size_t size);
 /* Restores the door's new node. */
 void event_journal_restore(const struct event_journal *j);
+/* Before the node meets anybody: the last run wrote this file whenever it had an event. */
+void event_journal_restore_downtime(const struct event_journal *j, const char *path);
 /* True once if the journal was damaged. *event then tells the host that it may have missed events. */
 bool event_journal_take_damage(struct event_journal *j, struct hearsay_event *event);
 void event_journal_start(struct event_journal *j);
