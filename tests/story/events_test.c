@@ -97,6 +97,27 @@ static void the_second_is_go(struct story *c, struct hearsay_options *options, u
     every_other_is_go(c, options, number == 2 ? 2 : 1);
 }
 
+static void only_the_go_member_exchanges(struct story *c, struct hearsay_options *options, unsigned number)
+{
+    the_second_is_go(c, options, number);
+    options->push_pull_interval_ms = number == 2 ? 10000 : 3600000;
+}
+
+STORY(a_go_member_that_alone_holds_a_goodbye_gets_a_new_greeting)
+{
+    start_with(c, 3, only_the_go_member_exchanges);
+    advance(c, seconds(20));
+    partition(c, n2, n1 | n3);
+    force_leave(c, n2, n3);
+    advance(c, ms(400));
+    mend(c);
+    cut(c, n2, n3);
+    expect_sees(c, n2, n3, LEAVING);
+    uint64_t before = stats_of(c, n3).member_time;
+    expect_sees_within(c, seconds(300), n2, n3, ALIVE);
+    expect(c, stats_of(c, n3).member_time > before, "n3 has greeted again, as Serf needs it");
+}
+
 STORY(a_single_go_member_still_gets_repeated_copies)
 {
     start_apart_with(c, 60, the_second_is_go);

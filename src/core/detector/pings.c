@@ -73,7 +73,7 @@ static void tell_the_gone(struct arrival *a, uint32_t slot)
     if (member->state == MESSAGE_STATE_LEFT || member->state == MESSAGE_STATE_DEAD) {
         claims_tell_own_death(a->detector->membership, a->turn, slot);
     } else if (member->status == MEMBERS_STATUS_LEAVING) {
-        presence_tell_leaving(a->detector->membership, a->turn, slot);
+        presence_tell_status(a->detector->membership, a->turn, slot);
     }
 }
 

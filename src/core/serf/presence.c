@@ -279,12 +279,13 @@ void presence_tell_intent(struct presence *p, struct membership *b, struct turn 
     news_tell(b, turn, RUMOR_INTENT, writer_bytes(&w), source);
 }
 
-void presence_tell_leaving(const struct membership *b, struct turn *turn, uint32_t slot)
+void presence_tell_status(const struct membership *b, struct turn *turn, uint32_t slot)
 {
     uint8_t bytes[HEARSAY_NAME_MAX + 64];
     struct writer w = writer_of(bytes, sizeof bytes);
     const struct member *member = members_at(&b->members, slot);
-    struct serf_message m = {.type = SERF_LEAVE, .intent = {.ltime = member->status_ltime, .node = pool_name(member->identity)}};
+    struct serf_message m = {.type = member->status == MEMBERS_STATUS_LEAVING ? SERF_LEAVE : SERF_JOIN,
+                             .intent = {.ltime = member->status_ltime, .node = pool_name(member->identity)}};
     writer_u8(&w, MESSAGE_USER);
     serf_message_encode(&w, &m);
     packing_send(turn, &member->identity->address, writer_bytes(&w), false);

@@ -46,8 +46,8 @@ bool presence_on_intent(struct presence *p, struct membership *b, struct turn *t
 /* Queues an intent of our own about name at the clock's time, which then ticks. notice as rumors.h. */
 void presence_tell_intent(struct presence *p, struct membership *b, struct turn *turn, bool is_leave, struct hearsay_bytes name, bool prune,
                           uint8_t notice);
-/* Tells a member that we show as leaving just that, with our time of it. */
-void presence_tell_leaving(const struct membership *b, struct turn *turn, uint32_t slot);
+/* Tells a member whether we show it as leaving, and our time of that. It greets again if it knows no later time. */
+void presence_tell_status(const struct membership *b, struct turn *turn, uint32_t slot);
 /* Brings the timer forward if this failed member is to be forgotten before it fires. */
 void presence_plan_reap(struct presence *p, const struct member *member, struct turn *turn);
 /* Forgets whoever is gone for too long, and arms the timer again. */

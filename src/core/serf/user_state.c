@@ -12,6 +12,7 @@
 #define STATE_LATE_US 1000000u
 #define STATE_UNDER_WAY_US 250000 /* the first state may lack the events of so long */
 #define STATE_ALL_KEPT_US (INT64_MAX / 4)
+#define STATE_TOLD_MAX 8
 #define STATE_UNKNOWN_LEFT_MAX 64 /* names of strangers that left, looked up one by one */
 
 static uint32_t filled_slots(const struct events *e)
@@ -202,7 +203,12 @@ static void merge_intent(struct serf *s, struct membership *b, struct turn *turn
     bool has_left = slot == MEMBERS_NONE ? is_stranger_that_left(strangers, intent.node) : members_at(m, slot)->is_marked;
     intent.ltime += has_left && intent.ltime < UINT64_MAX;
     if (slot == MEMBERS_NONE || is_news(members_at(m, slot), &intent)) {
-        (void)presence_on_intent(&s->presence, b, turn, has_left, &intent); /* what a merge brings is not told on */
+        bool had_time = slot != MEMBERS_NONE && members_at(m, slot)->status_ltime > 0 && features_correct_claims(turn->options);
+        /* What a merge brings is not told on. But a member of Serf may hold an old goodbye under this time, until a new greeting comes. */
+        if (presence_on_intent(&s->presence, b, turn, has_left, &intent) && had_time && !has_left && members_is_other_living(m, slot, NULL) &&
+            turn->strangers_told++ < STATE_TOLD_MAX) {
+            presence_tell_status(b, turn, slot);
+        }
     }
 }
 
