@@ -118,6 +118,15 @@ STORY(a_go_member_that_alone_holds_a_goodbye_gets_a_new_greeting)
     expect(c, stats_of(c, n3).member_time > before, "n3 has greeted again, as Serf needs it");
 }
 
+STORY(an_isolation_ends_without_final_probes_too)
+{
+    start_with(c, 3, the_second_is_go);
+    partition(c, n2, n1 | n3);
+    expect_told_within(c, seconds(10), n2, HEARSAY_ISOLATED, nobody);
+    mend(c);
+    expect_converged_within(c, seconds(120));
+}
+
 STORY(a_single_go_member_still_gets_repeated_copies)
 {
     start_apart_with(c, 60, the_second_is_go);

@@ -238,7 +238,7 @@ void suspicion_await(struct suspicion *n, uint32_t sequence, uint64_t pinged_at)
 
 void suspicion_recheck(struct suspicion *n, struct turn *turn)
 {
-    n->recheck_at = turn->now;
+    n->recheck_at = detection_has_final_probe(turn->options) ? turn->now : 0; /* without one, there is no pause between rechecks */
     n->rechecks = 0;
     suspicion_arm(n, turn);
 }
