@@ -53,7 +53,7 @@ STORY(in_a_small_cluster_the_first_suspicion_of_a_mass_failure_starts_the_sweep)
         advance(c, ms(0.5));
     }
     uint64_t sent = packets_of(c, 5) - before;
-    expect(c, sent >= 3 * 8, "the accuser pings all others on each ring, but it has sent %llu packets", (unsigned long long)sent);
+    expect(c, sent >= UINT64_C(3) * 8, "the accuser pings all others on each ring, but it has sent %llu packets", (unsigned long long)sent);
     expect_sees_within(c, ms(2100), from_to(1, 5), from_to(6, 9), SUSPECT);
 }
 
