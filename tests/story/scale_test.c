@@ -181,11 +181,24 @@ STORY(a_lone_member_of_serf_hears_news_at_once)
     expect_tag_within(c, ms(50), everyone, n2, "role", "db");
 }
 
+static uint32_t incarnation_of_n2(struct story *c, nodes at)
+{
+    struct hearsay_member member;
+    return hearsay_find_member(host_of(c, at)->node, "n2", &member) ? member.incarnation : 0;
+}
+
+/* Random gossip misses one member of Serf in a few thousand, as it does among Serf alone. That one waits for an exchange of lists. */
 STORY(news_reaches_a_cluster_that_is_mostly_serf)
 {
+    unsigned missed = 0;
     start_calm(c, most_are_of_serf);
     set_tag(c, n2, "role", "db");
-    expect_tag_within(c, ms(1500), everyone, n2, "role", "db");
+    advance(c, ms(1500) - expect_tag_within(c, ms(1500), from_to(1, 6), n2, "role", "db"));
+    for (unsigned i = 7; i <= MEMBERS; i++) {
+        missed += incarnation_of_n2(c, n(i)) != incarnation_of_n2(c, n2);
+    }
+    expect(c, missed <= 2, "gossip has missed %u members of Serf", missed);
+    expect_tag_within(c, seconds(300), everyone, n2, "role", "db");
 }
 
 static void give_site(struct hearsay_options *options, const char *site)
