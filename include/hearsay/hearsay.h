@@ -148,9 +148,10 @@ HEARSAY_API bool hearsay_next_past_event(const struct hearsay_node *node, size_t
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_restore_sender(struct hearsay_node *node, uint64_t now, const char *name, uint64_t life,
                                                                   uint64_t next, uint32_t age_ms);
 /* A run that kept no positions, such as Serf's, had the events up to this Lamport time. The first run after it began age_ms ago; 0 = it is
- * this one. Call it after life 0 and before the senders, whose positions then only say what the node has had at least.
- * event_clock 0: that run had its last event age_ms ago. Later events up to its Lamport time are then reported as missed. */
+ * this one. Call it after life 0 and before the senders, whose positions then only say what the node has had at least. */
 HEARSAY_API void hearsay_restore_clock(struct hearsay_node *node, uint64_t now, uint64_t event_clock, uint32_t age_ms);
+/* That run had its last event age_ms ago. The node reports later events as missed if it cannot deliver them. */
+HEARSAY_API void hearsay_restore_downtime(struct hearsay_node *node, uint64_t now, uint32_t age_ms);
 /* An event of the life that was restored last. Members that lack it get it, and so does this node from its `next` on. */
 HEARSAY_MUST_CHECK HEARSAY_API hearsay_err hearsay_restore_event(struct hearsay_node *node, uint64_t now, uint64_t number, uint64_t ltime,
                                                                  uint32_t age_ms, const char *name, struct hearsay_bytes payload,

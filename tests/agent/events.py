@@ -346,6 +346,7 @@ def an_upgraded_agent_reports_what_a_cut_off_sender_sent_in_its_downtime(stage: 
     meet(a, c)
     snapshot.parent.mkdir()
     snapshot.write_text("event-clock: 50\n")
+    os.utime(snapshot, (time.time() - 1, time.time() - 1))
     cut(c)
     send(c, ["apart"])
     sent = time.monotonic()

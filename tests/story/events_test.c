@@ -525,7 +525,7 @@ static void expect_missed_behind_a_cut(struct story *c, span joins_after)
     send_events(c, n1, "apart", 1, 3, 0);
     advance(c, seconds(20));
     start_apart_with(c, 1, has_had_ten);
-    hearsay_restore_clock(host_of(c, n4)->node, host_now(host_of(c, n4)), 0, 30000);
+    hearsay_restore_downtime(host_of(c, n4)->node, host_now(host_of(c, n4)), 30000);
     advance(c, joins_after);
     partition(c, n1, except(n1));
     join(c, n4, n3);
@@ -547,6 +547,46 @@ STORY(a_node_with_only_a_clock_is_told_of_them_too_if_it_meets_its_cluster_late)
 {
     start(c, 3);
     expect_missed_behind_a_cut(c, seconds(5));
+}
+
+STORY(a_node_with_only_a_clock_is_told_of_them_too_if_their_sender_is_back_before_it)
+{
+    start(c, 3);
+    partition(c, n1, except(n1));
+    send_events(c, n2, "had", 1, 10, 0);
+    send_events(c, n1, "earlier", 1, 2, 0);
+    advance(c, seconds(20));
+    send_events(c, n1, "apart", 1, 3, 0);
+    uint64_t stopped_at = host_now(host_of(c, n3)) - seconds(10);
+    mend(c);
+    expect_heard_within(c, seconds(60), n3, "apart 3");
+    expect_heard_within(c, seconds(60), n1, "had 10");
+    send_events(c, n1, "later", 1, 2, 0);
+    advance(c, seconds(2));
+    start_apart_with(c, 1, has_had_ten);
+    hearsay_restore_downtime(host_of(c, n4)->node, host_now(host_of(c, n4)), (uint32_t)((host_now(host_of(c, n3)) - stopped_at) / 1000));
+    join(c, n4, n3);
+    advance(c, seconds(5));
+    expect(c, counters_of(c, n4)->events_lost == 3, "n4 reports those from behind the cut as missed");
+    expect_heard_in_order(c, n4, "later", 2);
+    expect_heard_times(c, n4, "had 10", 0);
+}
+
+STORY(a_node_with_only_a_clock_is_told_of_events_of_its_downtime_that_nobody_keeps)
+{
+    start(c, 3);
+    send_events(c, n2, "had", 1, 10, 0);
+    advance(c, seconds(10));
+    send_events(c, n1, "gone", 1, 3, 0);
+    advance(c, seconds(200));
+    send_events(c, n2, "burst", 1, 600, 0);
+    advance(c, seconds(20));
+    start_apart_with(c, 1, has_had_ten);
+    hearsay_restore_downtime(host_of(c, n4)->node, host_now(host_of(c, n4)), 225000);
+    join(c, n4, n3);
+    advance(c, seconds(20));
+    expect(c, counters_of(c, n4)->events_lost == 3, "n4 reports the three as missed, and none that it had");
+    expect_heard_in_order(c, n4, "burst", 600);
 }
 
 STORY(a_node_with_only_a_clock_that_meets_its_cluster_late_keeps_the_order)

@@ -249,6 +249,12 @@ void hearsay_restore_clock(struct hearsay_node *node, uint64_t now, uint64_t eve
     node_end(node);
 }
 
+void hearsay_restore_downtime(struct hearsay_node *node, uint64_t now, uint32_t age_ms)
+{
+    node->serf.histories[HISTORY_EVENTS].away_since = (int64_t)node_begin(node, now)->host_now - (int64_t)age_ms * 1000;
+    node_end(node);
+}
+
 hearsay_err hearsay_restore_event(struct hearsay_node *node, uint64_t now, uint64_t number, uint64_t ltime, uint32_t age_ms,
                                   const char *name, struct hearsay_bytes payload, bool coalesce)
 {

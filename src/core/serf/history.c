@@ -16,6 +16,7 @@
 #define LARGE_COST_LEAST 16384
 #define LARGE_FETCH_US 3000000 /* for so long a large event of ours is not displaced by the next ones */
 #define OVERTAKEN_US 20000u    /* a message that was only overtaken comes within this */
+#define DATES_DIFFER_US 100000 /* an event that a former run had may seem so much younger than that run's last file */
 #define TIDY_APART_US 100000u
 #define NOTICES_SHARE 4           /* notices may take this share of event_history_mib, in addition */
 #define FORMER_WAIT_US 900000000u /* longer than any search, so it ends only a circle of lives that wait for each other */
@@ -338,6 +339,12 @@ bool history_concerns_us(const struct history *h, const struct turn *turn, const
     return history_age_ms(turn, sent_at) <= horizon_ms(h, turn, s, 0);
 }
 
+/* Was it sent after a run without positions had ended? Its Lamport time does not tell, because its sender may have been cut off. */
+static bool is_of_downtime(const struct history *h, const struct turn *turn, int64_t sent_at)
+{
+    return h->former_clock != 0 && sent_at - DATES_DIFFER_US - (int64_t)turn->far_us > h->away_since;
+}
+
 bool history_describe(const struct history *h, const struct turn *turn, const struct history_entry *e, struct hearsay_past_event *event)
 {
     struct hearsay_bytes bytes = bytes_of(e->bytes + 1, e->size - 1);
@@ -398,7 +405,7 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
                                        .coalesce = past.coalesce,
                                        .change = past.is_large ? e->id : 0,
                                        .member.is_self = past.is_large && s->life == h->life};
-    } else if (h->former_clock != 0 && !e->is_spent && e->sent_at > h->away_since) { /* its sender was cut off, or our clock errs */
+    } else if (is_of_downtime(h, turn, e->sent_at) && history_describe(h, turn, e, &past) && past.ltime <= h->former_clock) {
         event.type = HEARSAY_EVENTS_MISSED;
         turn->counters->events_lost++;
     }
@@ -471,7 +478,7 @@ bool history_add_own(struct history *h, struct turn *turn, struct hearsay_bytes 
 void history_skip(struct history *h, struct turn *turn, struct history_sender *s, uint64_t to, int64_t gone_at, bool is_silent)
 {
     uint32_t at = history_index(s, s->next);
-    is_silent |= h->former_clock != 0 && !history_concerns_us(h, turn, s, gone_at);
+    is_silent |= h->former_clock != 0 && !history_concerns_us(h, turn, s, gone_at) && !is_of_downtime(h, turn, gone_at);
     to = at < s->first + s->count && s->entries[at]->number < to ? s->entries[at]->number : to < s->end ? to : s->end;
     if (to > s->next && h->kind != HISTORY_NOTICES) {
         if (!notify(turn, s, (struct hearsay_event){.type = is_silent ? HEARSAY_EVENTS_SKIPPED : HEARSAY_EVENTS_MISSED}, to, gone_at)) {
@@ -511,7 +518,7 @@ void history_hear_position(struct history *h, struct turn *turn, const struct re
     if (position->end > s->next && teller != UINT32_MAX && s->search.asks == 0) {
         s->search.teller = teller;
     }
-    if (!s->is_anchored && ((starts_here && h->kind == HISTORY_EVENTS) || is_past)) {
+    if (!s->is_anchored && !is_of_downtime(h, turn, last_at) && ((starts_here && h->kind == HISTORY_EVENTS) || is_past)) {
         history_skip(h, turn, s, position->end, last_at, true);
     } else {
         history_deliver(h, turn, s);

@@ -349,14 +349,9 @@ void user_state_restore(struct serf *s, int64_t joined_at)
 void user_state_restore_clock(struct serf *s, const struct turn *turn, uint64_t clock, uint32_t age_ms)
 {
     struct history *h = &s->histories[HISTORY_EVENTS];
-    int64_t at = (int64_t)turn->host_now - (int64_t)age_ms * 1000;
-    if (clock == 0) {
-        h->away_since = at;
-        return;
-    }
     h->former_clock = clock;
     if (age_ms > 0) {
-        h->joined_at = at;
+        h->joined_at = (int64_t)turn->host_now - (int64_t)age_ms * 1000;
         h->look_back_us = STATE_ALL_KEPT_US;
     }
 }

@@ -362,7 +362,7 @@ void event_journal_restore_downtime(const struct event_journal *j, const char *p
     if (j != NULL && path != NULL && stat(path, &file) == 0) {
         struct event_ledger now = {.now_ms = event_journal_wall_ms()};
         uint32_t age_ms = event_ledger_age_ms(&now, (uint64_t)file.st_mtim.tv_sec * 1000 + (uint64_t)file.st_mtim.tv_nsec / 1000000);
-        event_journal_restore_one(j->door, NULL, &(struct ledger_record){.kind = LEDGER_FOREIGN}, age_ms);
+        (void)door_apply(j->door, &(struct input){.kind = INPUT_RESTORE_DOWNTIME, .former.age_ms = age_ms}, NULL);
     }
 }
 

@@ -31,6 +31,7 @@
       FIELD(former.name), FIELD(former.life), FIELD(number), FIELD(former.age_ms)) \
     X(RESTORE_CLOCK, 82, DONE(hearsay_restore_clock(node, now, in->former.ltime, in->former.age_ms)), FIELD(former.ltime), \
       FIELD(former.age_ms)) \
+    X(RESTORE_DOWNTIME, 112, DONE(hearsay_restore_downtime(node, now, in->former.age_ms)), FIELD(former.age_ms)) \
     X(RESTORE_EVENT, 81, hearsay_restore_event(node, now, in->number, in->former.ltime, in->former.age_ms, in->former.name, \
                                                in->former.payload, in->flag), \
       FIELD(number), FIELD(former.ltime), FIELD(former.age_ms), FIELD(former.name), FIELD(former.payload), FIELD(flag)) \
