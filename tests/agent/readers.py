@@ -9,6 +9,7 @@ import os
 import random
 import re
 import select
+import signal
 import socket
 import ssl
 import struct
@@ -216,6 +217,21 @@ def the_services_of_many_nodes_hold_nobody_up(stage: Stage) -> None:
     hold_nobody_up(a, DNS, *((struct.pack("!H", len(question)) + question) * 10 for question in questions))
 
 
+def pruning_many_services_holds_nobody_up(stage: Stage) -> None:
+    a, each = agent(stage).start(), 4096 if IS_LONG else 2000
+    nodes = [Agent(stage, f"n{i}", 10 + i, "--join", IP).start() for i in range(5 if IS_LONG else 1)]
+    for node in nodes:
+        node.register(*({"name": "web", "id": f"i{i}"} for i in range(each)))
+    within("all are listed", lambda: len(a.get("/v1/services/web")["services"]) == len(nodes) * each)
+    for node in nodes:
+        node.stop(signal.SIGKILL)
+    within("they have failed", lambda: a.run("members").count("failed") == len(nodes))
+    clients = [send(stage, RPC, HANDSHAKE + rpc("service-prune", Node=node.name) + pack(Command="end", Seq=2)) for node in nodes]
+    report(a, "service-prune", worst_ping_ms(a, []))
+    assert all(b"Removed\xcd" + each.to_bytes(2, "big") in read_until(client, b"") for client in clients)
+    assert not a.get("/v1/services/web")["services"]
+
+
 def a_long_list_of_members_comes_in_slices(stage: Stage) -> None:
     a = agent(stage, "--set", "probe_interval_ms=600000", "--items-dir", str(stage.work / "items")).start()
     names = [f"m{i:04}" for i in range(10000 if IS_LONG else 1000)]
@@ -234,7 +250,7 @@ def a_long_list_of_members_comes_in_slices(stage: Stage) -> None:
     hold_nobody_up(a, OWN, *map(get, ("/v1/members?health", "/v1/store", "/v1/problems?all", "/v1/timeline", "/readyz")))
     hold_nobody_up(a, CONSUL, *map(get, ("/v1/agent/members", "/v1/catalog/nodes", "/v1/health/state/any")))
     hold_nobody_up(a, RPC, *(pack(Command=command, Seq=1) for command in ("members", "top", "kv-status")),
-                   rpc("members-filtered", Name="(.?){99}x"), rpc("problems"), rpc("document", Name="members"))
+                   rpc("members-filtered", Name="(.?){99}x"), rpc("problems"), rpc("why"), rpc("document", Name="members"))
     hold_nobody_up(a, RPC, rpc("documents", Name="status"), rpc("spread", Name="file", Items=True), waits_s=2.5)
 
 
@@ -422,7 +438,7 @@ def many_endless_answers_to_checks_hold_nobody_up(stage: Stage) -> None:
 
 
 play([long_lists_come_whole_and_hold_nobody_up, a_long_catalog_comes_in_slices, the_services_of_many_nodes_hold_nobody_up,
-      a_long_list_of_members_comes_in_slices, questions_to_all_members_wait_for_their_turn,
+      pruning_many_services_holds_nobody_up, a_long_list_of_members_comes_in_slices, questions_to_all_members_wait_for_their_turn,
       how_an_event_spread_comes_in_slices, streams_of_events_hold_nobody_up,
       a_large_event_for_many_streams_holds_nobody_up, a_list_of_items_holds_nobody_up, slow_readers_leave_room_only_for_small_answers,
       an_endless_answer_to_a_check_is_given_up, many_endless_answers_to_checks_hold_nobody_up,

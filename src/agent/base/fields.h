@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The maps of RPC (src/common/rpc/fields.h) in the agent's texts, and the lists in requests.
+ * The maps of RPC (src/common/rpc/fields.h) in the agent's texts and long lists, and the lists in requests.
  */
 #ifndef HEARSAY_AGENT_FIELDS_H
 #define HEARSAY_AGENT_FIELDS_H
 
+#include "agent/base/listing.h"
 #include "agent/base/lists.h"
 #include "common/expression.h"
 #include "common/rpc/json.h"
@@ -34,5 +35,24 @@ struct expression *fields_pattern(struct hearsay_bytes text);
 
 /* Appends a map. */
 void fields_put(struct text *out, const struct field *fields);
+
+/* The last field of the map that listing_open appends. The rows are its items. */
+#define LISTING_ROWS(rows, name) ((rows)->is_json ? field_json(name, "[") : field_encoded(name, bytes_of("", 0)))
+
+static inline void listing_open(struct listing *rows, listing_writer *write, struct text *out, const struct field *fields)
+{
+    rows->write = write;
+    rows->end = rows->is_json ? "]}\n" : NULL;
+    (rows->is_json ? json_open : fields_put)(rows->is_json ? out : &rows->head, fields);
+}
+
+static inline void listing_put(struct listing *rows, struct text *out, const struct field *fields)
+{
+    if (rows->is_json) {
+        json_next(out, "\n");
+    }
+    (rows->is_json ? json_put : fields_put)(out, fields);
+    rows->count++;
+}
 
 #endif

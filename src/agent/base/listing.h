@@ -6,9 +6,8 @@
 #ifndef HEARSAY_AGENT_BASE_LISTING_H
 #define HEARSAY_AGENT_BASE_LISTING_H
 
-#include "agent/base/fields.h"
 #include "agent/base/slice.h"
-#include "common/rpc/json.h"
+#include "agent/base/text.h"
 
 #define LISTING_SLICE_ROWS 256
 #define LISTING_SLICE_BYTES ((size_t)64 << 10)
@@ -39,6 +38,11 @@ static inline void listing_mark(struct listing *rows, const char *name, const vo
     rows->added++;
 }
 
+static inline const char *listing_detail(const char *mark)
+{
+    return mark + strlen(mark) + 1 + sizeof(uint16_t);
+}
+
 static inline bool listing_is_over(const struct listing *rows)
 {
     return rows->done == rows->marks.size;
@@ -55,33 +59,14 @@ static inline const char *listing_next(struct listing *rows, const struct text *
         rows->in_slice = 0;
         return NULL;
     }
-    const char *name = rows->marks.data + rows->done, *at = name + strlen(name) + 1;
+    const char *name = rows->marks.data + rows->done, *at = listing_detail(name);
     uint16_t size;
-    memcpy(&size, at, sizeof size);
+    memcpy(&size, at - sizeof size, sizeof size);
     if (detail != NULL) {
-        memcpy(detail, at + sizeof size, size);
+        memcpy(detail, at, size);
     }
-    rows->done = (size_t)(at - rows->marks.data) + sizeof size + size;
+    rows->done = (size_t)(at - rows->marks.data) + size;
     return name;
-}
-
-/* The last field of the map that listing_open appends. The rows are its items. */
-#define LISTING_ROWS(rows, name) ((rows)->is_json ? field_json(name, "[") : field_encoded(name, bytes_of("", 0)))
-
-static inline void listing_open(struct listing *rows, listing_writer *write, struct text *out, const struct field *fields)
-{
-    rows->write = write;
-    rows->end = rows->is_json ? "]}\n" : NULL;
-    (rows->is_json ? json_open : fields_put)(rows->is_json ? out : &rows->head, fields);
-}
-
-static inline void listing_put(struct listing *rows, struct text *out, const struct field *fields)
-{
-    if (rows->is_json) {
-        json_next(out, "\n");
-    }
-    (rows->is_json ? json_put : fields_put)(out, fields);
-    rows->count++;
 }
 
 /* Appends the next slice. After the last one it appends the end, and returns true. */

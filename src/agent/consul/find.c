@@ -18,7 +18,10 @@ struct rows {
     const char *state;   /* only rows with such a check; may be NULL */
     bool has_nodes, is_passing_only, takes_tags;
     row_writer *put;            /* NULL = only the names of services are written */
-    struct hearsay_service *at; /* a node has only its name; rtt is the distance for ?near */
+    struct listing *marks;      /* takes the rows, with the distance from `near` as their rtt; or */
+    struct hearsay_service *at; /* a node has only its name */
+    const char *near;           /* may be NULL */
+    struct hearsay_coordinate from;
     size_t count, capacity, most;
 };
 
@@ -72,6 +75,15 @@ static size_t checks_of(const struct agent *agent, const struct row *row, bool i
     return kept;
 }
 
+static double distance(const struct rows *rows, const char *node)
+{
+    struct hearsay_coordinate to;
+    if (strcmp(node, rows->near) == 0) {
+        return -1;
+    }
+    return hearsay_get_coordinate(rows->call->agent->node, node, &to) ? hearsay_round_trip(&rows->from, &to) : INFINITY;
+}
+
 static bool add_row(void *context, const struct hearsay_service *service)
 {
     struct rows *rows = context;
@@ -85,13 +97,16 @@ static bool add_row(void *context, const struct hearsay_service *service)
     for (size_t position = 0; is_wanted && rows->node == NULL && (value = call_next(rows->call, "node-meta", &position)) != NULL;) {
         is_wanted = hearsay_find_member(rows->call->agent->node, service->node, &member) && has_meta(&member, value);
     }
-    if (is_wanted && rows->count == rows->capacity) {
-        rows->capacity = 2 * rows->capacity + 16;
-        rows->at = must(realloc(rows->at, rows->capacity * sizeof *rows->at));
-    }
-    if (is_wanted) {
-        rows->at[rows->count] = *service;
-        rows->at[rows->count++].rtt = 0;
+    if (is_wanted && rows->marks != NULL) {
+        double rtt = rows->near == NULL ? 0 : distance(rows, service->node);
+        ops_mark_instance(rows->marks,
+                          &(struct hearsay_service){.node = service->node, .id = service->id, .rtt = rtt, .change = service->change});
+    } else if (is_wanted) {
+        if (rows->count == rows->capacity) {
+            rows->capacity = 2 * rows->capacity + 16;
+            rows->at = must(realloc(rows->at, rows->capacity * sizeof *rows->at));
+        }
+        rows->at[rows->count++] = *service;
     }
     return rows->count < rows->most;
 }
@@ -112,47 +127,12 @@ static void gather(struct rows *rows, size_t most)
     }
 }
 
-static struct row row_at(const struct rows *rows, size_t i)
-{
-    struct row row = {.service = rows->at[i]};
-    (void)hearsay_find_member(rows->call->agent->node, row.service.node, &row.member);
-    return row;
-}
-
-/* ---- order ---- */
-
-static int by_place(const void *first, const void *second)
+static int by_name(const void *first, const void *second)
 {
     const struct hearsay_service *a = first, *b = second;
-    int order = a->rtt != b->rtt ? (a->rtt > b->rtt ? 1 : -1) : strcmp(a->node, b->node);
+    int order = instances_compare(a->name, b->name);
+    order = order != 0 ? order : strcmp(a->node, b->node);
     return order != 0 ? order : instances_compare(a->id, b->id);
-}
-
-static int by_service(const void *first, const void *second)
-{
-    int order = instances_compare(((const struct hearsay_service *)first)->name, ((const struct hearsay_service *)second)->name);
-    return order != 0 ? order : by_place(first, second);
-}
-
-static row_writer put_named_service;
-
-/* As in Consul, ?near of an unknown node changes nothing. */
-static void sort(struct rows *rows, int (*compare)(const void *, const void *))
-{
-    const struct agent *agent = rows->call->agent;
-    const char *near = rows->put == NULL || rows->put == put_named_service ? NULL : call_argument(rows->call, "near");
-    struct hearsay_coordinate from, to;
-    near = near != NULL && strcmp(near, "_agent") == 0 ? agent->name : near;
-    bool is_near = near != NULL && hearsay_get_coordinate(agent->node, near, &from);
-    for (size_t i = 0; is_near && i < rows->count; i++) {
-        const char *name = rows->at[i].node;
-        rows->at[i].rtt = strcmp(name, near) == 0                          ? -1
-                          : hearsay_get_coordinate(agent->node, name, &to) ? hearsay_round_trip(&from, &to)
-                                                                           : INFINITY;
-    }
-    if (rows->count > 1) {
-        qsort(rows->at, rows->count, sizeof *rows->at, compare);
-    }
 }
 
 /* ---- writing ---- */
@@ -237,7 +217,9 @@ static void put_names(struct rows *rows, struct text *out)
 {
     struct hearsay_bytes tag;
     json_t *seen = must(json_object());
-    sort(rows, by_service);
+    if (rows->count > 1) {
+        qsort(rows->at, rows->count, sizeof *rows->at, by_name);
+    }
     for (size_t i = 0; i < rows->count; i++) {
         const struct hearsay_service *service = &rows->at[i];
         if (i == 0 || !bytes_equal(service->name, service[-1].name)) {
@@ -305,7 +287,9 @@ static uint64_t digest_result(struct call *call, const void *query)
         text_clear(&call->body);
     }
     for (size_t i = 0; rows.put != NULL && rows.count < DIGEST_ROWS && i < rows.count; i++) { /* in any order */
-        digest += digest_row(&rows, (struct row[]){row_at(&rows, i)});
+        struct row row = {.service = rows.at[i]};
+        (void)hearsay_find_member(call->agent->node, row.service.node, &row.member);
+        digest += digest_row(&rows, &row);
     }
     free(rows.at);
     return digest;
@@ -334,28 +318,30 @@ static void give_names(struct rows *rows)
     web_list_give(call, &list);
 }
 
+/* As in Consul, ?near of an unknown node changes nothing. */
 static void give_rows(struct rows *rows)
 {
     struct call *call = rows->call;
     bool is_of_node = rows->put == put_named_service;
     struct web_list list = {.rows.end = is_of_node ? "}}" : "]", .put = rows->put};
+    const char *near = is_of_node ? NULL : call_argument(call, "near");
+    near = near != NULL && strcmp(near, "_agent") == 0 ? call->agent->name : near;
+    rows->near = near != NULL && hearsay_get_coordinate(call->agent->node, near, &rows->from) ? near : NULL;
+    rows->marks = &list.rows;
     gather(rows, SIZE_MAX);
-    sort(rows, by_place);
+    ops_sort_instances(&list.rows);
+    struct row node;
     if (!is_of_node) {
         text_puts(&call->body, "[");
-    } else if (rows->count == 0) {
+    } else if (!ops_next_row(call->agent, &list.rows, &call->body, &node)) {
         text_puts(&call->body, "null");
         list.rows.end = NULL;
     } else { /* the node is first */
         json_open(&call->body, NULL);
         json_key(&call->body, "Node", "");
-        put_node(call, (struct row[]){row_at(rows, 0)});
+        put_node(call, &node);
         json_key(&call->body, "Services", "{");
     }
-    for (size_t i = is_of_node; i < rows->count; i++) {
-        ops_mark_instance(&list.rows, &rows->at[i]);
-    }
-    free(rows->at);
     web_list_give(call, &list);
 }
 

@@ -5,7 +5,6 @@
 #include "agent/ops/ops.h"
 
 #include "agent/services/own.h"
-#include "core/base/bytes.h"
 
 struct op_result ops_check_catalog(const struct agent *agent)
 {
@@ -91,6 +90,25 @@ uint64_t ops_catalog_index(const struct agent *agent, struct hearsay_bytes name)
     return name.size == 0 ? hearsay_services_update(agent->catalog) : hearsay_services_change(agent->catalog, name);
 }
 
+/* op->text is the node, and op->mark counts the services. */
+static void prune_slice(void *part)
+{
+    struct op *op = part;
+    struct slice slice = {0};
+    const char *error = leftovers_prune(op->agent, op->text.data, &slice, &op->mark);
+    if (error == NULL && slice_is_over(&slice)) {
+        agent_later(op->agent, 1, prune_slice, op);
+    } else {
+        op_finish(op, error == NULL ? OP_SUCCESS(&op->mark) : OP_ERROR(OP_FAILED, error));
+    }
+}
+
+void ops_prune(const char *node, struct op *op)
+{
+    text_put(&op->text, node, strlen(node) + 1);
+    prune_slice(op);
+}
+
 /* op->text is the refusal, if there was one. */
 static void on_kept(void *user, const char *error)
 {
@@ -119,6 +137,8 @@ void ops_change_service(const struct service_request *request, struct op *op)
         text_puts(&op->text, registry_add_check(registry, request->id, request->definition));
     } else if (request->kind == SERVICE_DROP_CHECK) {
         text_puts(&op->text, registry_remove_check(registry, request->id));
+    } else if (request->kind == SERVICE_REPORT) {
+        text_puts(&op->text, registry_report(registry, request->id, request->check, request->state, request->output));
     } else if (!request->may_be_absent || registry_find(registry, request->id) != NULL) {
         text_puts(&op->text, registry_deregister(registry, request->id));
     }

@@ -7,7 +7,6 @@
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
 #include "agent/peers/documents.h"
-#include "agent/services/leftovers.h"
 
 static void on_joined(void *op, size_t contacted, const char *error)
 {
@@ -43,8 +42,8 @@ void ops_force_leave(const char *name, bool is_pruning, struct op *op)
     struct agent *agent = op->agent;
     log_put(LOG_INFO, "agent: Force leaving node: %s%s", name, is_pruning ? " (prune)" : "");
     hearsay_err err = hearsay_uv_force_leave(agent->uv, name, is_pruning);
-    if (err == HEARSAY_ERR_UNKNOWN_MEMBER && is_pruning) {
-        (void)leftovers_prune(agent, name);
+    if (err == HEARSAY_ERR_UNKNOWN_MEMBER && is_pruning && name[0] != '\0') {
+        ops_prune(name, op_begin(agent, NULL, NULL, 0));
     }
     if (err == HEARSAY_ERR_UNKNOWN_MEMBER) {
         log_put(LOG_WARN, "agent: force leave: no member is called %s; the others were informed anyway", name);

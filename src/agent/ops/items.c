@@ -4,6 +4,7 @@
  */
 #include "agent/ops/ops.h"
 
+#include "agent/base/fields.h"
 #include "core/diagnosis/diagnosis.h"
 
 #define ID_DIGITS_LEAST 8

@@ -4,6 +4,7 @@
  */
 #include "agent/ops/ops.h"
 
+#include "agent/base/fields.h"
 #include "agent/log/log.h"
 #include "core/base/base64.h"
 

@@ -7,18 +7,48 @@
 #include "agent/services/own.h"
 
 struct detail {
-    uint64_t change;
     double rtt;
-    char id[HEARSAY_SERVICE_ID_MAX + 1]; /* a mark ends behind its last letter */
+    uint64_t change;
+    char id[HEARSAY_SERVICE_ID_MAX + 1]; /* a mark ends behind its NUL */
 };
 
 void ops_mark_instance(struct listing *rows, const struct hearsay_service *service)
 {
-    struct detail detail = {service->change, service->rtt, ""};
+    struct detail detail = {service->rtt, service->change, ""};
     if (service->id.size < sizeof detail.id) {
         bytes_copy(detail.id, service->id.data, service->id.size);
-        listing_mark(rows, service->node, &detail, service->id.size == 0 ? 0 : offsetof(struct detail, id) + service->id.size);
+        listing_mark(rows, service->node, &detail, offsetof(struct detail, id) + service->id.size + 1);
     }
+}
+
+struct sorted_mark {
+    double rtt;
+    const char *node, *id;
+};
+
+static int by_place(const void *first, const void *second)
+{
+    const struct sorted_mark *a = first, *b = second;
+    int order = a->rtt != b->rtt ? (a->rtt > b->rtt ? 1 : -1) : strcmp(a->node, b->node);
+    return order != 0 ? order : strcmp(a->id, b->id);
+}
+
+void ops_sort_instances(struct listing *rows)
+{
+    struct text unsorted = rows->marks;
+    struct sorted_mark *marks = must(calloc(rows->added + 1, sizeof *marks));
+    for (struct sorted_mark *m = marks; m < marks + rows->added; m++) {
+        m->node = m == marks ? unsorted.data : strchr(m[-1].id, '\0') + 1;
+        m->id = listing_detail(m->node) + offsetof(struct detail, id);
+        memcpy(&m->rtt, listing_detail(m->node), sizeof m->rtt);
+    }
+    qsort(marks, rows->added, sizeof *marks, by_place);
+    rows->marks = (struct text){0};
+    for (const struct sorted_mark *m = marks; m < marks + rows->added; m++) {
+        text_put(&rows->marks, m->node, (size_t)(strchr(m->id, '\0') + 1 - m->node));
+    }
+    free(marks);
+    text_deinit(&unsorted);
 }
 
 void ops_mark_members(struct listing *rows, const struct agent *agent)

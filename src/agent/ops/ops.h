@@ -108,19 +108,30 @@ uint64_t ops_catalog_digest(const struct agent *agent, const struct catalog_quer
 uint64_t ops_catalog_index(const struct agent *agent, struct hearsay_bytes name);
 
 struct service_request {
-    enum { SERVICE_REGISTER, SERVICE_DEREGISTER, SERVICE_MAINTAIN, SERVICE_MERGE, SERVICE_ADD_CHECK, SERVICE_DROP_CHECK } kind;
+    enum {
+        SERVICE_REGISTER,
+        SERVICE_DEREGISTER,
+        SERVICE_MAINTAIN,
+        SERVICE_MERGE,
+        SERVICE_ADD_CHECK,
+        SERVICE_DROP_CHECK,
+        SERVICE_REPORT
+    } kind;
     bool replaces_checks; /* of a merge, which follows Consul's rules */
-    struct hearsay_bytes definition;
-    const char *id;     /* of the service, or of the check to drop; NULL = the maintenance is of the node */
-    const char *reason; /* NULL = the maintenance ends */
+    struct hearsay_bytes definition, output;
+    enum hearsay_service_state state; /* a report gives it to the check, with the output */
+    const char *id, *check;           /* id: of the service, or of the check to drop; NULL = the maintenance is of the node */
+    const char *reason;               /* NULL = the maintenance ends */
     uint64_t timeout_ms;
-    bool has_more;       /* further registrations follow, and only the last one waits for the disk */
+    bool has_more;       /* further changes follow, so this one does not wait for the disk */
     bool may_end_series; /* a refusal waits for the disk too */
     bool may_be_absent;  /* an unknown id counts as deregistered */
 };
 
 /* It ends when the change is on disk. With OP_FAILED and OP_TIMEOUT the change is made, and the text says what is wrong with the disk. */
 void ops_change_service(const struct service_request *request, struct op *op);
+/* Removes the services of a node that does not run, or with an empty name of all that are gone. The value is their number, a uint64_t. */
+void ops_prune(const char *node, struct op *op);
 
 /* ---- listing.c: members and instances as rows of a long list (base/listing.h) ---- */
 
@@ -133,6 +144,8 @@ struct row {
 
 /* With an empty id it marks the node alone. */
 void ops_mark_instance(struct listing *rows, const struct hearsay_service *service);
+/* Sorts such marks by round trip, node and id. */
+void ops_sort_instances(struct listing *rows);
 void ops_mark_members(struct listing *rows, const struct agent *agent);
 /* The services of the registry with this name; NULL = all. */
 void ops_mark_own(struct listing *rows, const struct agent *agent, const char *name);

@@ -10,7 +10,7 @@
 #define HEARSAY_AGENT_DOCUMENTS_H
 
 #include "agent/agent.h"
-#include "agent/base/listing.h"
+#include "agent/base/fields.h"
 #include "core/diagnosis/diagnosis.h"
 
 #define DOCUMENT_NAME_MAX 63

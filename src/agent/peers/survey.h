@@ -7,7 +7,7 @@
 #define HEARSAY_AGENT_SURVEY_H
 
 #include "agent/agent.h"
-#include "agent/base/listing.h"
+#include "agent/base/fields.h"
 
 #define SURVEY_EVERY_MS 5000 /* for those who keep looking */
 

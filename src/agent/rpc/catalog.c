@@ -7,14 +7,6 @@
 #include "agent/services/registry.h"
 #include "agent/views/view.h"
 
-/* ---- changing ---- */
-
-/* Of those who are only part of an agent. */
-static bool has_none(struct session *session, uint64_t seq)
-{
-    return session->agent->registry == NULL && session_refuses(session, seq, OP_ERROR(OP_UNAVAILABLE, "services are not kept here"));
-}
-
 static void end_change(const struct op *op, struct op_result result)
 {
     char error[600];
@@ -48,15 +40,9 @@ bool catalog_report(struct session *session, uint64_t seq, struct hearsay_bytes 
         state > HEARSAY_SERVICE_CRITICAL) {
         return false;
     }
-    if (has_none(session, seq)) {
-        return true;
-    }
-    const char *error = registry_report(session->agent->registry, session_string(session, id), session_string(session, check),
-                                        (enum hearsay_service_state)state, output);
-    session_reply(session, seq, error);
-    if (error[0] == '\0') {
-        fields_put(&session->output, FIELDS(field_none()));
-    }
+    struct service_request request = {SERVICE_REPORT, .id = session_string(session, id), .check = session_string(session, check),
+                                      .state = (enum hearsay_service_state)state, .output = output, .has_more = true};
+    ops_change_service(&request, session_op(session, seq, end_change));
     return true;
 }
 
@@ -95,22 +81,16 @@ bool catalog_list(struct session *session, uint64_t seq, struct hearsay_bytes bo
     return true;
 }
 
-bool catalog_prune(struct session *session, uint64_t seq, struct hearsay_bytes body)
+static void end_prune(const struct op *op, struct op_result result)
 {
-    struct hearsay_bytes name = {NULL, 0};
-    if (!BODY_READ(body, INTO("Node", &name))) {
-        return false;
+    session_end(op, result.text, result.code == OP_OK ? FIELDS(field_uint("Removed", *(const uint64_t *)result.value)) : NULL);
+}
+
+void catalog_prune(struct session *session, uint64_t seq, struct hearsay_bytes name)
+{
+    if (!session_refuses(session, seq, ops_check_catalog(session->agent))) {
+        ops_prune(session_string(session, name), session_op(session, seq, end_prune));
     }
-    struct pruning done = {.error = ops_check_catalog(session->agent).text};
-    if (done.error[0] == '\0') {
-        done = leftovers_prune(session->agent, name.size == 0 ? NULL : session_string(session, name));
-    }
-    if (done.error[0] == '\0') {
-        session_answer(session, seq, FIELDS(field_uint("Removed", done.removed)));
-    } else {
-        session_reply(session, seq, done.error);
-    }
-    return true;
 }
 
 static void write_checks(struct agent *agent, struct listing *rows, struct text *out)
@@ -123,7 +103,9 @@ static void write_checks(struct agent *agent, struct listing *rows, struct text 
 
 void catalog_checks(struct session *session, uint64_t seq)
 {
-    if (!has_none(session, seq)) {
+    if (session->agent->registry == NULL) {
+        session_reply(session, seq, "services are not kept here");
+    } else {
         struct session_list *list = session_list(session, seq, answer_services);
         list->rows = (struct listing){.write = write_checks, .end = "]}"};
         ops_mark_own(&list->rows, session->agent, NULL);

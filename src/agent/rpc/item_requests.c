@@ -33,18 +33,13 @@ bool item_requests_send(struct session *session, uint64_t seq, struct hearsay_by
     return true;
 }
 
-bool item_requests_withdraw(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void item_requests_withdraw(struct session *session, uint64_t seq, struct hearsay_bytes name)
 {
-    struct hearsay_bytes name = {NULL, 0};
     char id[HEARSAY_ITEM_ID_DIGITS + 1] = "";
-    if (!BODY_READ(body, INTO("Name", &name))) {
-        return false;
-    }
     const char *text = session_string(session, name);
     if (!session_refuses(session, seq, ops_withdraw_item(session->agent, strlen(text) == name.size ? text : "", id))) {
         session_answer(session, seq, FIELDS(field_str("Item", id)));
     }
-    return true;
 }
 
 static const char *state_of_item(const struct hearsay_item *item, const struct hearsay_item_details *details)
@@ -134,12 +129,7 @@ bool item_requests_spread(struct session *session, uint64_t seq, struct hearsay_
     return true;
 }
 
-bool item_requests_retry(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void item_requests_retry(struct session *session, uint64_t seq, struct hearsay_bytes name)
 {
-    struct hearsay_bytes name = {NULL, 0};
-    if (!BODY_READ(body, INTO("Name", &name))) {
-        return false;
-    }
     ops_poll_item(name, true, session_op(session, seq, answer_poll));
-    return true;
 }

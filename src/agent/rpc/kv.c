@@ -58,14 +58,10 @@ static bool is_off(struct session *session, uint64_t seq)
     return session_refuses(session, seq, ops_check_store(session->agent, NEED_NOTHING));
 }
 
-bool kv_get(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void kv_get(struct session *session, uint64_t seq, struct hearsay_bytes key)
 {
-    struct hearsay_bytes key = {NULL, 0};
     struct hearsay_entry entry;
     char error[200];
-    if (!BODY_READ(body, INTO("Key", &key))) {
-        return false;
-    }
     struct op_result result = ops_get(session->agent, key, NEED_ALL_ENTRIES, &entry);
     if (result.code == OP_OK) {
         session_reply(session, seq, "");
@@ -76,7 +72,6 @@ bool kv_get(struct session *session, uint64_t seq, struct hearsay_bytes body)
         snprintf(error, sizeof error, KV_INCOMPLETE, result.text);
         session_reply(session, seq, result.code == OP_NOT_KNOWN_YET ? error : result.text);
     }
-    return true;
 }
 
 bool kv_list(struct session *session, uint64_t seq, struct hearsay_bytes body)

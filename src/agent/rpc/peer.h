@@ -7,11 +7,8 @@
 #define HEARSAY_AGENT_PEER_H
 
 #include <stdbool.h>
-#include <sys/types.h>
 
-/* False if the other end is no socket of this machine, or the kernel does not tell. */
-bool peer_user(int fd, uid_t *user);
-/* Is it root or the user that runs this process? */
+/* Is it root or the user that runs this process? False if the other end is no socket of this machine, or the kernel does not tell. */
 bool peer_is_administrator(int fd);
 
 #endif

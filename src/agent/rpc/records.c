@@ -68,14 +68,10 @@ void records_put_lines(struct session *session)
     }
 }
 
-bool records_monitor(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void records_monitor(struct session *session, uint64_t seq, struct hearsay_bytes name)
 {
-    struct hearsay_bytes name = {NULL, 0};
     char word[24], error[64];
     enum log_level least;
-    if (!BODY_READ(body, INTO("LogLevel", &name))) {
-        return false;
-    }
     snprintf(word, sizeof word, "%s", session_string(session, name));
     for (char *p = word; *p != '\0'; p++) {
         *p = (char)toupper((unsigned char)*p);
@@ -92,7 +88,6 @@ bool records_monitor(struct session *session, uint64_t seq, struct hearsay_bytes
         session->is_monitoring = true;
         records_put_lines(session);
     }
-    return true;
 }
 
 bool records_stop(struct session *session, uint64_t seq, struct hearsay_bytes body)

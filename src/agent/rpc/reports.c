@@ -85,16 +85,11 @@ static void add_own_document(const struct op *op, struct op_result result)
     session_go_on(session);
 }
 
-bool reports_documents(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void reports_documents(struct session *session, uint64_t seq, struct hearsay_bytes name)
 {
-    struct hearsay_bytes name = {NULL, 0};
-    if (!BODY_READ(body, INTO("Name", &name))) {
-        return false;
-    }
     struct op *op = session_op(session, seq, add_own_document);
     text_put(&op->after, name.data, name.size);
     ops_poll(fetch_others, op);
-    return true;
 }
 
 bool reports_problems(struct session *session, uint64_t seq, struct hearsay_bytes body)

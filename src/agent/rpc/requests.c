@@ -24,17 +24,12 @@ static bool handshake(struct session *session, uint64_t seq, struct hearsay_byte
     return true;
 }
 
-static bool authenticate(struct session *session, uint64_t seq, struct hearsay_bytes body)
+static void authenticate(struct session *session, uint64_t seq, struct hearsay_bytes token)
 {
-    struct hearsay_bytes token = {NULL, 0};
-    if (!BODY_READ(body, INTO("AuthKey", &token))) {
-        return false;
-    }
     const char *secret = session->agent->rpc_auth;
     bool is_right = secret_equal(secret == NULL ? "" : secret, token); /* without a token only none is right, as in Serf */
     session->is_trusted |= is_right;
     session_reply(session, seq, is_right ? "" : "Invalid authentication token");
-    return true;
 }
 
 static bool event(struct session *session, uint64_t seq, struct hearsay_bytes body)
@@ -127,7 +122,7 @@ static bool tags(struct session *session, uint64_t seq, struct hearsay_bytes bod
 
 static const struct request_kind kinds[] = {
     {"handshake", true, .run = handshake},
-    {"auth", true, .run = authenticate},
+    {"auth", true, .field = "AuthKey", .take = authenticate},
     {"event", true, .run = event},
     {"force-leave", true, .run = force_leave},
     {"join", true, .run = join},
@@ -139,11 +134,11 @@ static const struct request_kind kinds[] = {
     {"members-filtered", true, .run = views_members},
     {"stats", false, .answer = views_stats},
     {"stream", true, .run = records_stream},
-    {"monitor", true, .run = records_monitor},
+    {"monitor", true, .field = "LogLevel", .take = records_monitor},
     {"stop", true, .run = records_stop},
     {"query", true, .run = session_query},
     {"respond", true, .run = session_respond},
-    {"get-coordinate", true, .run = views_coordinate},
+    {"get-coordinate", true, .field = "Node", .take = views_coordinate},
     {"install-key", true, .run = keys_ask, .variant = HEARSAY_KEYS_INSTALL},
     {"use-key", true, .run = keys_ask, .variant = HEARSAY_KEYS_USE},
     {"remove-key", true, .run = keys_ask, .variant = HEARSAY_KEYS_REMOVE},
@@ -151,20 +146,20 @@ static const struct request_kind kinds[] = {
     {"seeds", false, .answer = keys_seeds},
     {"top", false, .answer = overview_answer},
     {"document", true, .run = reports_document},
-    {"documents", true, .run = reports_documents},
+    {"documents", true, .field = "Name", .take = reports_documents},
     {"problems", true, .run = reports_problems},
-    {"why", true, .run = views_why},
+    {"why", true, .field = "Node", .take = views_why},
     {"spread", true, .run = reports_spread},
     {"health", false, .answer = views_health},
     {"event-large", true, .run = kv_event_large},
     {"item-list", false, .answer = item_requests_list},
-    {"item-retry", true, .run = item_requests_retry},
+    {"item-retry", true, .field = "Name", .take = item_requests_retry},
     {"item-send", true, .run = item_requests_send},
     {"item-send-with", true, .run = item_requests_send},
-    {"item-withdraw", true, .run = item_requests_withdraw, .refused = "Item,Tags,Node"},
+    {"item-withdraw", true, .field = "Name", .take = item_requests_withdraw, .refused = "Item,Tags,Node"},
     {"kv-put", true, .run = kv_write, .variant = KV_PUT, .refused = "Prefix,After,Index,CAS"},
     {"kv-delete", true, .run = kv_write, .variant = KV_DELETE, .refused = "Prefix,Recurse,After,Index,CAS,TTL"},
-    {"kv-get", true, .run = kv_get},
+    {"kv-get", true, .field = "Key", .take = kv_get},
     {"kv-list", true, .run = kv_list},
     {"kv-watch", true, .run = watching_keys},
     {"kv-status", false, .answer = kv_status},
@@ -173,7 +168,7 @@ static const struct request_kind kinds[] = {
     {"service-register", true, .run = catalog_change, .variant = SERVICE_REGISTER, .refused = "Node,TTL"},
     {"service-deregister", true, .run = catalog_change, .variant = SERVICE_DEREGISTER, .refused = "Node,WholeNode,Check"},
     {"service-maint", true, .run = catalog_change, .variant = SERVICE_MAINTAIN, .refused = "Node,Check,TTL"},
-    {"service-prune", true, .run = catalog_prune, .refused = "ID,Name,Tag"},
+    {"service-prune", true, .field = "Node", .take = catalog_prune, .refused = "ID,Name,Tag"},
     {"service-report", true, .run = catalog_report, .refused = "Node,WholeNode,TTL"},
     {"service-list", true, .run = catalog_list},
     {"service-watch", true, .run = watching_services},
@@ -192,7 +187,7 @@ const struct request_kind *requests_find(const char *name)
 
 bool requests_follows(const struct request_kind *kind)
 {
-    return kind->run == records_stream || kind->run == records_monitor || kind->run == watching_keys || kind->run == watching_services;
+    return kind->run == records_stream || kind->take == records_monitor || kind->run == watching_keys || kind->run == watching_services;
 }
 
 /* nil, false, 0 and an empty string set nothing. */

@@ -11,14 +11,18 @@
 typedef bool request_handler(struct session *session, uint64_t seq, struct hearsay_bytes body);
 /* The same for a request without a body. */
 typedef void request_answer(struct session *session, uint64_t seq);
+/* The same for a body with one string, which may be missing. */
+typedef void request_taker(struct session *session, uint64_t seq, struct hearsay_bytes text);
 
 struct request_kind {
     const char *name;
     bool has_body;
-    request_handler *run;
-    request_answer *answer; /* if run is NULL */
-    unsigned variant;       /* tells apart the commands that share a handler */
-    const char *refused;    /* of a write: fields that it lacks and that would change its meaning, between commas */
+    request_handler *run; /* or one of the next two */
+    request_answer *answer;
+    request_taker *take;
+    const char *field;   /* the string for take */
+    unsigned variant;    /* tells apart the commands that share a handler */
+    const char *refused; /* of a write: fields that it lacks and that would change its meaning, between commas */
 };
 
 const struct request_kind *requests_find(const char *name);
@@ -34,21 +38,23 @@ void requests_open(struct agent *agent);
 void requests_deinit(struct agent *agent);
 
 request_answer views_stats, views_health, overview_answer, item_requests_list, kv_status, catalog_checks, keys_seeds;
-request_handler views_members, views_coordinate, views_why;
+request_handler views_members;
+request_taker views_coordinate, views_why, reports_documents, records_monitor, kv_get, catalog_prune, item_requests_withdraw,
+    item_requests_retry;
 /* Appends one member as RPC has it. */
 void views_put_member(struct text *out, const struct hearsay_member *member);
 
 request_handler keys_ask;
-request_handler reports_document, reports_documents, reports_problems, reports_spread;
+request_handler reports_document, reports_problems, reports_spread;
 enum { KV_PUT, KV_DELETE };
-request_handler kv_write, kv_get, kv_list, kv_repair, kv_tune, kv_event_large;
+request_handler kv_write, kv_list, kv_repair, kv_tune, kv_event_large;
 
-request_handler catalog_change, catalog_report, catalog_prune, catalog_list;
+request_handler catalog_change, catalog_report, catalog_list;
 /* What service-watch shares with service-list. The second begins a list. */
 bool catalog_read_query(struct hearsay_bytes body, struct catalog_query *query);
 void catalog_show(struct session *session, uint64_t seq, const struct catalog_query *query);
 
-request_handler records_stream, records_monitor, records_stop;
+request_handler records_stream, records_stop;
 /* Answers the request. NULL if error or a limit refuses it. */
 struct subscription *records_subscribe(struct session *session, uint64_t seq, enum subscription_kind kind, const char *error);
 /* An event for streams. Member events are held until records_flush or an event of another type, and told together. */
@@ -68,7 +74,7 @@ void watching_tell(struct session *session);
 /* The same for all sessions. part is the agent. */
 void watching_tell_all(void *part);
 
-request_handler item_requests_send, item_requests_withdraw, item_requests_retry;
+request_handler item_requests_send;
 /* name is an item's name or id, or empty for the newest. False, without an answer, if it means no item or a newer event. */
 bool item_requests_spread(struct session *session, uint64_t seq, struct hearsay_bytes name);
 

@@ -6,7 +6,6 @@
 
 #include "agent/base/turn_clock.h"
 #include "agent/rpc/requests.h"
-#include "core/base/check.h"
 
 void session_init(struct session *session, struct agent *agent)
 {
@@ -98,10 +97,15 @@ static bool run(const struct request_kind *kind, struct session *session, struct
 {
     uint64_t begun = turn_clock();
     session->variant = kind->variant;
+    struct hearsay_bytes text = {NULL, 0};
+    bool is_fine = kind->take == NULL || BODY_READ(body, INTO(kind->field, &text));
     if (kind->answer != NULL) {
         kind->answer(session, session->seq);
+    } else if (kind->run != NULL) {
+        is_fine = kind->run(session, session->seq, body);
+    } else if (is_fine) {
+        kind->take(session, session->seq, text);
     }
-    bool is_fine = kind->run == NULL || kind->run(session, session->seq, body);
     lists_free_words(&session->strings);
     turn_clock_check(begun);
     return is_fine;

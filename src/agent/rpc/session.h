@@ -8,6 +8,7 @@
 
 #include "agent/handlers/filter.h"
 #include "agent/log/log.h"
+#include "agent/base/fields.h"
 #include "agent/ops/ops.h"
 
 #define SESSION_STRANGER_BYTES ((size_t)64 << 10) /* longest request before handshake and authentication */

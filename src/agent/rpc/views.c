@@ -181,28 +181,18 @@ void views_stats(struct session *session, uint64_t seq)
 
 /* ---- why: the flight recorder ---- */
 
-bool views_why(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void views_why(struct session *session, uint64_t seq, struct hearsay_bytes wanted)
 {
-    struct agent *agent = session->agent;
-    struct hearsay_bytes wanted = {NULL, 0};
-    if (!BODY_READ(body, INTO("Node", &wanted))) {
-        return false;
-    }
     struct text items = {0};
-    uint32_t count = view_records(agent, FACE_RPC, wanted, SIZE_MAX, &items);
+    uint32_t count = view_records(session->agent, FACE_RPC, wanted, SIZE_MAX, &items);
     session_answer(session, seq, FIELDS(field_array("Records", count, text_bytes(&items))));
     text_deinit(&items);
-    return true;
 }
 
 /* ---- coordinates ---- */
 
-bool views_coordinate(struct session *session, uint64_t seq, struct hearsay_bytes body)
+void views_coordinate(struct session *session, uint64_t seq, struct hearsay_bytes name)
 {
-    struct hearsay_bytes name = {NULL, 0};
-    if (!BODY_READ(body, INTO("Node", &name))) {
-        return false;
-    }
     struct hearsay_coordinate c = {.error = 0};
     bool is_known = hearsay_get_coordinate(session->agent->node, session_string(session, name), &c);
     uint8_t room[16 * HEARSAY_DIMENSIONS];
@@ -219,7 +209,6 @@ bool views_coordinate(struct session *session, uint64_t seq, struct hearsay_byte
                    FIELDS(field_map("Coord", FIELDS(field_double("Adjustment", c.adjustment), field_double("Error", c.error),
                                                 field_double("Height", c.height), field_encoded("Vec", writer_bytes(&vec)))),
                       field_bool("Ok", is_known)));
-    return true;
 }
 
 /* ---- health ---- */

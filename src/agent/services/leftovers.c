@@ -45,20 +45,20 @@ static struct words gone_nodes(const struct agent *agent)
     return nodes;
 }
 
-static void delete_entries(struct agent *agent, const char *node, struct pruning *done)
+static hearsay_err delete_entries(struct agent *agent, const char *node, struct slice *slice, uint64_t *removed)
 {
     struct text prefix = {0}, key = {0}; /* a delete is an input: keys are not borrowed across it */
     struct hearsay_entry entry;
     struct hearsay_bytes after = {NULL, 0};
+    hearsay_err err = HEARSAY_OK;
     size_t count = 0;
     text_printf(&prefix, "%s%s/", HEARSAY_SERVICE_PREFIX, node);
-    while (hearsay_next_entry(agent->node, text_bytes(&prefix), &after, &entry)) {
+    while (err == HEARSAY_OK && !slice_is_over(slice) && hearsay_next_entry(agent->node, text_bytes(&prefix), &after, &entry)) {
         text_clear(&key);
         text_put(&key, entry.key.data, entry.key.size);
         after = text_bytes(&key);
         if (node_of(after).size == strlen(node)) {
-            hearsay_err err = hearsay_uv_delete(agent->uv, after, 1, NULL);
-            done->error = err == HEARSAY_OK ? done->error : hearsay_err_text(err);
+            err = hearsay_uv_delete(agent->uv, after, 1, NULL);
             count += err == HEARSAY_OK;
         }
     }
@@ -66,27 +66,25 @@ static void delete_entries(struct agent *agent, const char *node, struct pruning
         log_put(LOG_INFO, "agent: removed %zu service%s of %s, which is gone", count, count == 1 ? "" : "s", node);
         agent_flush(agent);
     }
-    done->removed += count;
+    *removed += count;
     text_deinit(&key);
     text_deinit(&prefix);
+    return err;
 }
 
-struct pruning leftovers_prune(struct agent *agent, const char *node)
+const char *leftovers_prune(struct agent *agent, const char *node, struct slice *slice, uint64_t *removed)
 {
-    struct pruning done = {.error = ""};
-    enum hearsay_status status = node == NULL ? HEARSAY_NONE : status_of(agent, node);
+    enum hearsay_status status = status_of(agent, node);
     if (status == HEARSAY_ALIVE || status == HEARSAY_SUSPECT || status == HEARSAY_LEAVING) {
-        done.error = "that node is running: remove its services there, with `hearsay service deregister`";
-    } else if (node != NULL) {
-        delete_entries(agent, node, &done);
-    } else {
-        struct words nodes = gone_nodes(agent);
-        for (size_t i = 0; i < nodes.count; i++) {
-            delete_entries(agent, nodes.at[i], &done);
-        }
-        lists_free_words(&nodes);
+        return "that node is running: remove its services there, with `hearsay service deregister`";
     }
-    return done;
+    struct words nodes = node[0] == '\0' ? gone_nodes(agent) : (struct words){0};
+    hearsay_err err = node[0] == '\0' ? HEARSAY_OK : delete_entries(agent, node, slice, removed);
+    for (size_t i = 0; i < nodes.count && err == HEARSAY_OK; i++) {
+        err = delete_entries(agent, nodes.at[i], slice, removed);
+    }
+    lists_free_words(&nodes);
+    return err == HEARSAY_OK ? NULL : hearsay_err_text(err);
 }
 
 /* ---- by itself ---- */
@@ -115,7 +113,8 @@ static void sweep(void *part)
         return;
     }
     struct words nodes = gone_nodes(l->agent);
-    uint64_t now = uv_now(l->agent->loop), pause = rank(l->agent) * STEP_MS, next = now + l->patience_ms / 100;
+    uint64_t now = uv_now(l->agent->loop), pause = rank(l->agent) * STEP_MS, next = now + l->patience_ms / 100, removed = 0;
+    struct slice slice = {0};
     json_t *known = l->due;
     l->due = must(json_object());
     for (size_t i = 0; i < nodes.count; i++) {
@@ -124,13 +123,14 @@ static void sweep(void *part)
                                      : now + (status_of(l->agent, nodes.at[i]) == HEARSAY_LEFT ? STEP_MS : l->patience_ms);
         set_due(l, nodes.at[i], due);
         if (now >= due + pause) {
-            (void)leftovers_prune(l->agent, nodes.at[i]);
+            (void)delete_entries(l->agent, nodes.at[i], &slice, &removed);
         }
         next = due + pause < next ? due + pause : next;
     }
     json_decref(known);
     lists_free_words(&nodes);
-    agent_later(l->agent, next > now + STEP_MS ? next - now : STEP_MS, sweep, l);
+    uint64_t least_ms = removed > 0 ? 1 : STEP_MS; /* its slice may have ended */
+    agent_later(l->agent, next > now + least_ms ? next - now : least_ms, sweep, l);
 }
 
 static void on_member(void *part, const struct hearsay_event *event)

@@ -7,6 +7,7 @@
 #define HEARSAY_AGENT_LEFTOVERS_H
 
 #include "agent/agent.h"
+#include "agent/base/slice.h"
 
 #include <jansson.h>
 
@@ -18,12 +19,8 @@ struct leftovers {
 
 void leftovers_open(struct leftovers *l, struct agent *agent);
 void leftovers_close(struct leftovers *l);
-
-struct pruning {
-    size_t removed;
-    const char *error; /* "" = none; static */
-};
-/* Deletes the entries of a node that is not running now. NULL: of all nodes that are unknown or have left. */
-struct pruning leftovers_prune(struct agent *agent, const char *node);
+/* Deletes and counts the entries of a node that is not running now, until the slice is over. An empty name stands for all nodes that are
+ * unknown or have left. Returns NULL or a static error. */
+const char *leftovers_prune(struct agent *agent, const char *node, struct slice *slice, uint64_t *removed);
 
 #endif

@@ -7,6 +7,7 @@
 #ifndef HEARSAY_AGENT_VIEW_H
 #define HEARSAY_AGENT_VIEW_H
 
+#include "agent/base/fields.h"
 #include "agent/ops/ops.h"
 
 enum face { FACE_RPC, FACE_HTTP };

@@ -6,6 +6,7 @@
 #ifndef HEARSAY_AGENT_WEB_H
 #define HEARSAY_AGENT_WEB_H
 
+#include "agent/base/fields.h"
 #include "agent/config/config.h"
 #include "agent/ops/ops.h"
 #include "agent/web/backlog.h"
@@ -43,6 +44,7 @@ struct web_list {
     row_writer *put;  /* instead of rows.write */
     const char *name; /* for put */
     char last;        /* of what was sent */
+    bool is_due;      /* a watch has seen another result, whose rows are not marked yet */
 };
 
 typedef void web_route(struct call *call);
