@@ -255,12 +255,12 @@ def a_long_list_of_members_comes_in_slices(stage: Stage) -> None:
 
 
 def questions_to_all_members_wait_for_their_turn(stage: Stage) -> None:
-    """The agent awaits the answers to 60 of these requests at a time."""
+    """The agent awaits the answers to 30 of these requests at a time."""
     a = agent(stage, "--set", "probe_interval_ms=600000", "--items-dir", str(stage.work / "items")).start()
     (stage.work / "file").write_text("content")
     a.run("send", str(stage.work / "file"), "--no-wait")
     gossip(a, (alive(f"m{i:04}", 1) for i in range(1000)))
-    requests = [rpc("item-retry", Name="file")] * 62 + [rpc("spread", Name="file", Items=True)]
+    requests = [rpc("item-retry", Name="file")] * 32 + [rpc("spread", Name="file", Items=True)]
     clients = [send(stage, RPC, HANDSHAKE + request + pack(Command="end", Seq=2)) for request in requests]
     clients.pop(-2).close()
     assert all(read_until(client, b"").count(b"silent") == 1001 for client in clients)

@@ -49,18 +49,18 @@ static bool select_instance(void *context, const struct hearsay_service *s)
     return true;
 }
 
-static void select_instances(const struct agent *agent, struct hearsay_bytes name, struct selection *selection)
+/* Marks the wanted instances. Without rows it returns their digest, which is 0 if there are none. */
+static uint64_t select_instances(const struct agent *agent, const struct catalog_query *q, struct hearsay_bytes name, struct listing *rows)
 {
-    const struct catalog_query *q = selection->query;
+    struct selection selection = {q, rows, 0};
     instances_each(agent, (struct hearsay_services_query){.name = name, .tag = q->tag, .is_healthy_only = q->is_healthy_only},
-                   select_instance, selection);
+                   select_instance, &selection);
+    return selection.digest;
 }
 
 uint64_t ops_catalog_digest(const struct agent *agent, const struct catalog_query *query)
 {
-    struct selection selection = {.query = query};
-    select_instances(agent, query->name, &selection);
-    return selection.digest;
+    return select_instances(agent, query, query->name, NULL);
 }
 
 void ops_mark_services(struct listing *rows, const struct agent *agent, const struct catalog_query *query)
@@ -68,16 +68,18 @@ void ops_mark_services(struct listing *rows, const struct agent *agent, const st
     struct hearsay_services_name name;
     struct words names = {0};
     if (query->name.size > 0) {
-        select_instances(agent, query->name, &(struct selection){query, rows, 0});
+        (void)select_instances(agent, query, query->name, rows);
         return;
     }
     for (size_t position = 0; hearsay_services_next_name(agent->catalog, &position, &name);) {
-        (void)lists_add_bytes(&names, name.name);
+        if (!ops_wants_instances(query) || select_instances(agent, query, name.name, NULL) != 0) {
+            (void)lists_add_bytes(&names, name.name);
+        }
     }
     lists_sort_words(&names);
     for (size_t i = 0; i < names.count; i++) {
         if (ops_wants_instances(query)) {
-            select_instances(agent, bytes_of_string(names.at[i]), &(struct selection){query, rows, 0});
+            (void)select_instances(agent, query, bytes_of_string(names.at[i]), rows);
         } else {
             listing_mark(rows, names.at[i], NULL, 0);
         }

@@ -142,9 +142,8 @@ struct row {
     struct own *own; /* instead of the others: a service of this agent's registry */
 };
 
-/* With an empty id it marks the node alone. */
+/* With an empty id the first marks the node alone. The second sorts such marks by round trip, node and id. */
 void ops_mark_instance(struct listing *rows, const struct hearsay_service *service);
-/* Sorts such marks by round trip, node and id. */
 void ops_sort_instances(struct listing *rows);
 void ops_mark_members(struct listing *rows, const struct agent *agent);
 /* The services of the registry with this name; NULL = all. */

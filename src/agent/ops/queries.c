@@ -6,7 +6,7 @@
 
 #include "agent/log/log.h"
 
-#define AWAITED_MAX 60000 /* answers of members; a poll ends with work for each of them */
+#define AWAITED_MAX 30000 /* answers of members; a poll ends with work for each of them */
 #define ADMIT_MS 20
 
 struct client_query {

@@ -6,9 +6,9 @@
 #ifndef HEARSAY_AGENT_SESSION_H
 #define HEARSAY_AGENT_SESSION_H
 
+#include "agent/base/fields.h"
 #include "agent/handlers/filter.h"
 #include "agent/log/log.h"
-#include "agent/base/fields.h"
 #include "agent/ops/ops.h"
 
 #define SESSION_STRANGER_BYTES ((size_t)64 << 10) /* longest request before handshake and authentication */

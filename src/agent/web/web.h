@@ -8,12 +8,11 @@
 
 #include "agent/base/fields.h"
 #include "agent/config/config.h"
+#include "agent/http/http.h"
 #include "agent/ops/ops.h"
 #include "agent/web/backlog.h"
 #include "agent/web/certificate.h"
 #include "agent/web/timeline.h"
-
-#include "agent/http/http.h"
 #include "common/rpc/switch.h"
 
 #define WEB_TEXT "text/plain; charset=utf-8"
