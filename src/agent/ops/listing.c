@@ -17,7 +17,7 @@ void ops_mark_instance(struct listing *rows, const struct hearsay_service *servi
     struct detail detail = {service->rtt, service->change, ""};
     if (service->id.size < sizeof detail.id) {
         bytes_copy(detail.id, service->id.data, service->id.size);
-        listing_mark(rows, service->node, &detail, offsetof(struct detail, id) + service->id.size + 1);
+        listing_mark(rows, service->node, &detail, offsetof(struct detail, id) + strlen(detail.id) + 1);
     }
 }
 
