@@ -34,9 +34,23 @@ static inline void text_clear(struct text *t)
 {
     t->size = 0;
 }
+/* Moves the text to the caller. */
+static inline struct text text_take(struct text *t)
+{
+    struct text taken = *t;
+    *t = (struct text){0};
+    return taken;
+}
 /* Forgets content; gives memory back when much was held. */
 void text_shrink(struct text *t);
 void text_put(struct text *t, const void *data, size_t size);
+/* Replaces the content, and returns the copy. */
+static inline struct hearsay_bytes text_set(struct text *t, struct hearsay_bytes bytes)
+{
+    text_clear(t);
+    text_put(t, bytes.data, bytes.size);
+    return text_bytes(t);
+}
 /* Makes it so many bytes longer; answers where they are to be written. */
 char *text_extend(struct text *t, size_t size);
 void text_puts(struct text *t, const char *string);

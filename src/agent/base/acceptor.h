@@ -6,6 +6,7 @@
 #ifndef HEARSAY_AGENT_ACCEPTOR_H
 #define HEARSAY_AGENT_ACCEPTOR_H
 
+#include <stdlib.h>
 #include <uv.h>
 
 struct acceptor;
@@ -22,6 +23,11 @@ void acceptor_pace(struct acceptor *a);
 void acceptor_pause(struct acceptor *a);
 /* The loop must run once more. a may be NULL. */
 void acceptor_close(struct acceptor *a);
+/* For uv_close of a connection whose handle points to its memory. */
+static inline void acceptor_free_client(uv_handle_t *handle)
+{
+    free(handle->data);
+}
 /* Raises the limit of open files to wanted, as far as the system allows, and returns it. The usual 1,024 is for programs that use select.
  */
 uint64_t acceptor_allow_files(uint64_t wanted);

@@ -36,8 +36,9 @@ struct expression *fields_pattern(struct hearsay_bytes text);
 /* Appends a map. */
 void fields_put(struct text *out, const struct field *fields);
 
-/* The last field of the map that listing_open appends. The rows are its items. */
-#define LISTING_ROWS(rows, name) ((rows)->is_json ? field_json(name, "[") : field_encoded(name, bytes_of("", 0)))
+/* The last field of a map, whose value follows the map. The second is for listing_open: the rows are its items. */
+#define FIELD_FOLLOWS(name) field_encoded(name, bytes_of("", 0))
+#define LISTING_ROWS(rows, name) ((rows)->is_json ? field_json(name, "[") : FIELD_FOLLOWS(name))
 
 static inline void listing_open(struct listing *rows, listing_writer *write, struct text *out, const struct field *fields)
 {

@@ -76,8 +76,7 @@ static void write_entries(struct agent *agent, struct listing *rows, struct text
             text_json(out, entry.key);
         }
     }
-    text_clear(&rows->marks);
-    text_put(&rows->marks, page.after.data, page.is_more ? page.after.size : 0);
+    text_set(&rows->marks, page.is_more ? page.after : bytes_of(NULL, 0));
 }
 
 static void answer_list(struct call *call)

@@ -5,6 +5,8 @@
  */
 #include "agent/dns/dns.h"
 
+#include "agent/base/acceptor.h"
+
 #include <unistd.h>
 
 #define FRAME 2u /* the length before each message */
@@ -27,11 +29,6 @@ struct sending {
 
 static void settle(struct dns_connection *c);
 
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 static void end(struct dns_connection *c)
 {
     if (c->is_over) {
@@ -40,7 +37,7 @@ static void end(struct dns_connection *c)
     c->is_over = true;
     LINKED_REMOVE(c->dns->connections, c);
     c->dns->count--;
-    uv_close((uv_handle_t *)&c->tcp, on_closed);
+    uv_close((uv_handle_t *)&c->tcp, acceptor_free_client);
 }
 
 static void on_written(uv_write_t *request, int status)
@@ -187,7 +184,7 @@ void dns_on_connection(void *user, int fd, const struct sockaddr_storage *from)
     if (uv_tcp_open(&c->tcp, fd) != 0) {
         close(fd);
         c->is_over = true;
-        uv_close((uv_handle_t *)&c->tcp, on_closed);
+        uv_close((uv_handle_t *)&c->tcp, acceptor_free_client);
         return;
     }
     if (dns->count >= DNS_CONNECTIONS) {

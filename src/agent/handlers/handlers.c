@@ -285,8 +285,7 @@ void handlers_flush(struct handlers *h)
         return;
     }
     struct errand *e = errand_of(h, hearsay_event_text(h->member_type), NULL);
-    e->input = h->members;
-    h->members = (struct text){0};
+    e->input = text_take(&h->members);
     hand_out(h, e, NULL);
 }
 

@@ -5,7 +5,6 @@
 #include "agent/ops/ops.h"
 
 #include "agent/base/fields.h"
-#include "core/diagnosis/diagnosis.h"
 
 #define ID_DIGITS_LEAST 8
 #define POLL_US 2000000

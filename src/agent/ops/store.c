@@ -5,7 +5,6 @@
 #include "agent/ops/ops.h"
 
 #include "agent/log/log.h"
-#include "core/base/bytes.h"
 
 #include <ctype.h>
 
@@ -149,9 +148,7 @@ static void delete_page(void *part)
     uint32_t ticket = 0;
     while (ops_next_entry(op->agent, &page, &entry)) {
         bool has_deleted = op->after.size > 0;
-        text_clear(&op->after);
-        text_put(&op->after, entry.key.data, entry.key.size); /* a delete may move the entry */
-        page.after = text_bytes(&op->after);
+        page.after = text_set(&op->after, entry.key); /* a delete may move the entry */
         hearsay_err err = hearsay_uv_delete(op->agent->uv, page.after, 1, &ticket);
         if (err != HEARSAY_OK) {
             char text[300];

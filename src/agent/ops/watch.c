@@ -15,19 +15,12 @@ void ops_watch_keys(const struct agent *agent, struct watch *watch, struct hears
     text_put(&watch->name, prefix.data, prefix.size);
 }
 
-static struct hearsay_bytes keep_copy(struct text *copy, struct hearsay_bytes bytes)
-{
-    text_clear(copy);
-    text_put(copy, bytes.data, bytes.size);
-    return text_bytes(copy);
-}
-
 void ops_watch_services(struct watch *watch, const struct catalog_query *query)
 {
     *watch = (struct watch){.next = WATCH_RESET, .is_of_services = true, .query = *query};
-    watch->query.name = keep_copy(&watch->name, query->name);
-    watch->query.tag = keep_copy(&watch->tag, query->tag);
-    watch->query.node = keep_copy(&watch->node, query->node);
+    watch->query.name = text_set(&watch->name, query->name);
+    watch->query.tag = text_set(&watch->tag, query->tag);
+    watch->query.node = text_set(&watch->node, query->node);
 }
 
 static enum watch_step next_of_services(const struct agent *agent, struct watch *watch)
@@ -49,7 +42,7 @@ enum watch_step ops_watch_next(const struct agent *agent, struct watch *watch, s
         return next_of_services(agent, watch);
     }
     if (watch->next == WATCH_ENTRY && hearsay_next_entry(agent->node, prefix, &after, entry)) {
-        (void)keep_copy(&watch->after, entry->key);
+        text_set(&watch->after, entry->key);
         return WATCH_ENTRY;
     }
     if (watch->next == WATCH_ENTRY) {

@@ -5,7 +5,6 @@
 #include "agent/peers/documents.h"
 
 #include "agent/log/problems.h"
-#include "core/wire/msgpack.h"
 
 #define DRAFTS 16
 #define DRAFT_US UINT64_C(10000000) /* after the last question */
@@ -106,8 +105,7 @@ static void write_draft(void *part)
     if (draft->content.size == 0) {
         (void)documents_begin(agent, bytes_of_string(draft->document->name), &draft->rows, &draft->content);
     } else if (listing_write(agent, &draft->rows, &draft->content) || draft->content.size >= DOCUMENT_BYTES_MAX) {
-        struct text question = draft->question;
-        draft->question = (struct text){0};
+        struct text question = text_take(&draft->question);
         (void)documents_answer(agent,
                                &(struct hearsay_event){
                                    .type = HEARSAY_QUERY, .name = DOCUMENT_QUERY, .payload = text_bytes(&question), .query = draft->query});
@@ -155,8 +153,7 @@ bool documents_answer(struct agent *agent, const struct hearsay_event *event)
     agent->documents->unwritten = NULL;
     if (draft != NULL) {
         draft->query = event->query;
-        text_clear(&draft->question);
-        text_put(&draft->question, event->payload.data, event->payload.size);
+        text_set(&draft->question, event->payload);
         agent_later(agent, 0, write_draft, agent);
     } else if (is_ours && size > 0 && hearsay_uv_respond(agent->uv, event->query, answer, size) == HEARSAY_OK) {
         agent_flush(agent);

@@ -24,7 +24,6 @@
 #include "agent/log/syslog.h"
 #include "agent/delivery/logging.h"
 #include "agent/peers/documents.h"
-#include "agent/peers/vitals.h"
 #include "agent/keyring/rekey.h"
 #include "agent/reload/reload.h"
 #include "agent/rpc/requests.h"
@@ -33,7 +32,6 @@
 #include "agent/log/problems.h"
 #include "agent/views/view.h"
 #include "agent/web/web.h"
-#include "common/explain/recall.h"
 #include "driver/seek.h"
 
 #include <malloc.h>

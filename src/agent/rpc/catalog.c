@@ -57,10 +57,8 @@ bool catalog_read_query(struct hearsay_bytes body, struct catalog_query *query)
 
 static void answer_services(struct session *session, struct session_list *list)
 {
-    uint8_t head[5] = {0xdb}; /* str 32 */
-    bytes_put_u32(head + 1, (uint32_t)list->body.size);
-    session_answer(session, list->seq, FIELDS(field_encoded("Services", bytes_of(head, sizeof head))));
-    text_put(&session->output, list->body.data, list->body.size);
+    session_answer(session, list->seq, FIELDS(FIELD_FOLLOWS("Services")));
+    session_give_as(session, MSGPACK_STR_32, &list->body);
 }
 
 void catalog_show(struct session *session, uint64_t seq, const struct catalog_query *query)

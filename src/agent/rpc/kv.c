@@ -53,11 +53,6 @@ bool kv_write(struct session *session, uint64_t seq, struct hearsay_bytes body)
 
 /* ---- looking ---- */
 
-static bool is_off(struct session *session, uint64_t seq)
-{
-    return session_refuses(session, seq, ops_check_store(session->agent, NEED_NOTHING));
-}
-
 void kv_get(struct session *session, uint64_t seq, struct hearsay_bytes key)
 {
     struct hearsay_entry entry;
@@ -83,7 +78,7 @@ bool kv_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
     if (!BODY_READ(body, INTO("Prefix", &page.prefix), INTO("After", &page.after), INTO("Values", &page.has_values))) {
         return false;
     }
-    if (is_off(session, seq)) {
+    if (session_refuses(session, seq, ops_check_store(session->agent, NEED_NOTHING))) {
         return true;
     }
     for (uint64_t unix_ms = agent_unix_ms(agent); ops_next_entry(agent, &page, &entry);) {
@@ -99,7 +94,7 @@ bool kv_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
 
 void kv_status(struct session *session, uint64_t seq)
 {
-    if (!is_off(session, seq)) {
+    if (!session_refuses(session, seq, ops_check_store(session->agent, NEED_NOTHING))) {
         struct session_list *list = session_list(session, seq, session_answer_rows);
         view_store(session->agent, &list->rows, &list->body);
     }

@@ -61,8 +61,7 @@ static void answer(struct session *session, struct session_list *list)
 static void list_problems(struct session *session, struct session_list *members)
 {
     struct session_list *list = session_list(session, members->seq, answer);
-    list->rows = (struct listing){.context = members->body, .count = members->rows.count};
-    members->body = (struct text){0};
+    list->rows = (struct listing){.context = text_take(&members->body), .count = members->rows.count};
     health_survey(session->agent, &list->rows, &list->body);
 }
 

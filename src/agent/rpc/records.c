@@ -9,7 +9,6 @@
 #define FILTER_BYTES 1024
 #define RESUMED_BYTES ((size_t)4 << 20) /* of past events for one client */
 #define COPIED_BYTES 16384             /* a longer record is copied when its client has its turn */
-#define MSGPACK_NIL_BYTE 0xc0
 
 struct subscription *records_subscribe(struct session *session, uint64_t seq, enum subscription_kind kind, const char *error)
 {
@@ -260,7 +259,7 @@ static void write_past_events(struct agent *agent, struct listing *rows, struct 
 
 static void send_past_events(struct session *session, struct session_list *list)
 {
-    text_put(&session->output, list->body.data, list->body.size);
+    session_give(session, &list->body);
 }
 
 /* Sends what the agent has passed beyond these positions, and tells of what it cannot send. */
@@ -287,7 +286,7 @@ bool records_stream(struct session *session, uint64_t seq, struct hearsay_bytes 
     if (!BODY_READ(body, INTO("Type", &type), INTO("After", &list))) {
         return false;
     }
-    bool resumes = reader_left(&list) > 0 && *list.at != MSGPACK_NIL_BYTE;
+    bool resumes = reader_left(&list) > 0 && !msgpack_peek_nil(&list);
     size_t count = resumes ? msgpack_get_array(&list) : 0;
     count = count <= body.size ? count : 0;
     struct reached *after = must(calloc(count + 1, sizeof *after));

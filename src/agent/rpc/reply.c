@@ -24,6 +24,23 @@ void session_answer(struct session *session, uint64_t seq, const struct field *f
     fields_put(&session->output, fields);
 }
 
+void session_give(struct session *session, struct text *text)
+{
+    if (text->size > SESSION_ANSWER_BYTES && session->flush != NULL && session->flush(session)) {
+        text_deinit(&session->output);
+        session->output = text_take(text);
+    }
+    text_put(&session->output, text->data, text->size);
+}
+
+void session_give_as(struct session *session, uint8_t type, struct text *text)
+{
+    uint8_t head[5] = {text->data == NULL ? MSGPACK_NIL_BYTE : type};
+    bytes_put_u32(head + 1, (uint32_t)text->size);
+    text_put(&session->output, head, text->data == NULL ? 1 : sizeof head);
+    session_give(session, text);
+}
+
 void session_wake(struct session *session)
 {
     if (session->wake != NULL) {
@@ -47,7 +64,7 @@ void session_answer_rows(struct session *session, struct session_list *list)
     session_reply(session, list->seq, "");
     text_put(&session->output, list->rows.head.data, list->rows.head.size);
     text_put(&session->output, count, w.size);
-    text_put(&session->output, list->body.data, list->body.size);
+    session_give(session, &list->body);
 }
 
 static void drop_list(struct session *session, struct session_list *list)

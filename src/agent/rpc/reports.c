@@ -18,7 +18,8 @@ static void answer_content(struct session *session, struct session_list *list)
     if (list->error != NULL) {
         session_reply(session, list->seq, list->error);
     } else {
-        session_answer(session, list->seq, FIELDS(field_bin("Content", text_bytes(&list->body))));
+        session_answer(session, list->seq, FIELDS(FIELD_FOLLOWS("Content")));
+        session_give_as(session, MSGPACK_BIN_32, &list->body);
     }
 }
 
@@ -44,9 +45,9 @@ bool reports_document(struct session *session, uint64_t seq, struct hearsay_byte
     return true;
 }
 
-static void put_document(struct text *out, const char *member, struct hearsay_bytes content, const char *error)
+static void put_document(struct text *out, const char *member, const char *error, struct field content)
 {
-    fields_put(out, FIELDS(field_str("Node", member), field_bin("Content", content), field_str("Error", error == NULL ? "" : error)));
+    fields_put(out, FIELDS(field_str("Node", member), field_str("Error", error == NULL ? "" : error), content));
 }
 
 /* op->text has the documents so far, and op->mark their number. */
@@ -56,7 +57,7 @@ static void collect_document(void *user, const char *member, struct hearsay_byte
     if (member == NULL) {
         op_finish(op, op->agent->state == AGENT_IS_STOPPING ? OP_ERROR(OP_UNAVAILABLE, "this agent is stopping") : OP_SUCCESS(NULL));
     } else {
-        put_document(&op->text, member, content, error);
+        put_document(&op->text, member, error, field_bin("Content", content));
         op->mark++;
     }
 }
@@ -69,8 +70,9 @@ static void fetch_others(struct op *op)
 static void answer_documents(struct session *session, struct session_list *own)
 {
     session_answer(session, own->seq, FIELDS(field_array("Documents", own->other_count + 1, bytes_of("", 0))));
-    put_document(&session->output, session->agent->name, text_bytes(&own->body), own->error);
-    text_put(&session->output, own->others.data, own->others.size);
+    put_document(&session->output, session->agent->name, own->error, FIELD_FOLLOWS("Content"));
+    session_give_as(session, MSGPACK_BIN_32, &own->body);
+    session_give(session, &own->others);
 }
 
 /* It is built last, so that a request holds no memory while it waits for its turn. */
@@ -79,7 +81,7 @@ static void add_own_document(const struct op *op, struct op_result result)
     struct session *session = op->client;
     if (!session_refuses(session, op->seq, result)) {
         struct session_list *own = begin_own(session, op->seq, text_bytes(&op->after), answer_documents);
-        text_put(&own->others, op->text.data, op->text.size);
+        own->others = text_take((struct text *)(uintptr_t)&op->text);
         own->other_count = (size_t)op->mark;
     }
     session_go_on(session);

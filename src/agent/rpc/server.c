@@ -32,28 +32,14 @@ struct connection {
     bool is_woken; /* it goes on at the next turn */
 };
 
-struct sending {
-    uv_write_t request;
-    char *data;
-};
-
-static void on_closed(uv_handle_t *handle)
-{
-    free(handle->data);
-}
-
 static void on_turn(uv_idle_t *idle);
 
 /* Only noted here: somebody may be reading this session, or a list that it is on. */
-static void wake(struct connection *c)
+static void wake(struct session *session)
 {
+    struct connection *c = session->owner;
     c->is_woken = true;
     uv_idle_start(&c->server->turn, on_turn);
-}
-
-static void on_wake(struct session *session)
-{
-    wake(session->owner);
 }
 
 static void end(struct connection *c)
@@ -65,7 +51,7 @@ static void end(struct connection *c)
     LINKED_REMOVE(c->server->connections, c);
     c->server->count--;
     session_deinit(&c->session);
-    uv_close((uv_handle_t *)&c->tcp, on_closed);
+    uv_close((uv_handle_t *)&c->tcp, acceptor_free_client);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer);
@@ -95,10 +81,9 @@ static void settle(struct connection *c);
 
 static void on_written(uv_write_t *request, int status)
 {
-    struct sending *sending = (struct sending *)request;
     struct connection *c = request->handle->data;
-    free(sending->data);
-    free(sending);
+    free(request->data);
+    free(request);
     if (c->is_over) {
         return;
     }
@@ -109,15 +94,16 @@ static void on_written(uv_write_t *request, int status)
     if (c->session.is_paused && uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp) < QUEUE_PAUSE / 2) {
         c->session.is_paused = false;
         c->session.has_untold = c->session.watch_count > 0;
-        wake(c);
+        wake(&c->session);
     }
     settle(c);
 }
 
 /* Queues the output of the session. False: the connection is broken. */
-static bool send_output(struct connection *c)
+static bool send_output(struct session *session)
 {
-    struct text *output = &c->session.output;
+    struct connection *c = session->owner;
+    struct text *output = &session->output;
     uv_buf_t buffer = uv_buf_init(output->data, (unsigned)output->size);
     int sent = 0;
     if (uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp) == 0) {
@@ -131,13 +117,12 @@ static bool send_output(struct connection *c)
         text_shrink(output);
         return true;
     }
-    struct sending *sending = must(malloc(sizeof *sending));
-    sending->data = output->data;
+    uv_write_t *request = must(malloc(sizeof *request));
     buffer = uv_buf_init(output->data + sent, (unsigned)(output->size - (size_t)sent));
-    *output = (struct text){0};
-    if (uv_write(&sending->request, (uv_stream_t *)&c->tcp, &buffer, 1, on_written) != 0) {
-        free(sending->data);
-        free(sending);
+    request->data = text_take(output).data;
+    if (uv_write(request, (uv_stream_t *)&c->tcp, &buffer, 1, on_written) != 0) {
+        free(request->data);
+        free(request);
         return false;
     }
     return true;
@@ -146,12 +131,6 @@ static bool send_output(struct connection *c)
 static bool is_stranger(const struct connection *c)
 {
     return !c->session.is_shaken || !c->session.is_trusted;
-}
-
-/* Records that nobody can hold back: of events, and of answers to queries. */
-static bool has_records(const struct session *session)
-{
-    return session->subscription_count > 0 || session->queries > 0;
 }
 
 /* There is something to do without the client, when others had their turn. */
@@ -165,7 +144,7 @@ static void plan_turn(struct connection *c)
         c->server->has_waiting_lists = true;
     } else if (session->has_untold || session->lists != NULL || (session->has_more && !session->is_busy) ||
                (session->is_monitoring && session->monitor.next < log_count())) {
-        wake(c);
+        wake(&c->session);
     }
 }
 
@@ -175,12 +154,13 @@ static void settle(struct connection *c)
     if (c->is_over) {
         return;
     }
-    if (c->session.output.size > 0 && !send_output(c)) {
+    if (c->session.output.size > 0 && !send_output(&c->session)) {
         end(c);
         return;
     }
     size_t queue = uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp);
-    if ((queue > QUEUE_CUT && has_records(&c->session)) || c->session.held_bytes > HELD_CUT) {
+    bool has_records = c->session.subscription_count > 0 || c->session.queries > 0; /* nobody can hold back events and answers */
+    if ((queue > QUEUE_CUT && has_records) || c->session.held_bytes > HELD_CUT) {
         end(c);
         return;
     }
@@ -221,7 +201,7 @@ static void on_turn(uv_idle_t *idle)
     for (struct connection *next; c != NULL; c = next) {
         next = c == last ? NULL : c->next;
         if (c->is_woken && slice_is_over(&turn)) {
-            wake(c);
+            wake(&c->session);
             return;
         }
         if (c->is_woken) {
@@ -252,10 +232,10 @@ static void let_list_grow(struct server *server)
     server->has_waiting_lists = oldest != NULL;
     if (oldest != NULL && unsent <= UNSENT_MAX) {
         oldest->session.lists->may_grow = true;
-        wake(oldest);
+        wake(&oldest->session);
     } else if (oldest != NULL && stuck != NULL) {
         end(stuck);
-        wake(oldest);
+        wake(&oldest->session);
     }
 }
 
@@ -272,7 +252,7 @@ static void on_reading(uv_prepare_t *reading)
     server->lines = log_count();
     for (struct connection *c = server->connections; c != NULL; c = c->next) {
         if (c->session.is_monitoring) {
-            wake(c);
+            wake(&c->session);
         }
     }
 }
@@ -352,13 +332,14 @@ static void on_connection(void *user, int fd, const struct sockaddr_storage *fro
     if (others >= SERVER_CONNECTIONS + SERVER_REFUSED || uv_tcp_open(&c->tcp, fd) != 0) {
         close(fd);
         c->is_over = true;
-        uv_close((uv_handle_t *)&c->tcp, on_closed);
+        uv_close((uv_handle_t *)&c->tcp, acceptor_free_client);
         return;
     }
     server->agent->accepted++;
     session_init(&c->session, server->agent);
     c->session.owner = c;
-    c->session.wake = on_wake;
+    c->session.wake = wake;
+    c->session.flush = send_output;
     c->session.slice = &server->slice;
     c->session.may_use_keys = may_use_keys;
     c->session.is_refused = others >= SERVER_CONNECTIONS;

@@ -20,6 +20,8 @@
 #define SESSION_WRITES 1024 /* under way; further requests wait */
 #define SESSION_FOLLOWERS 1536 /* connections that follow something: streams, monitors, watches */
 
+enum { MSGPACK_NIL_BYTE = 0xc0, MSGPACK_BIN_32 = 0xc6, MSGPACK_STR_32 = 0xdb };
+
 struct offer;
 
 /* What a request follows until its client stops it. */
@@ -69,6 +71,7 @@ struct session {
     /* There is output, or something to go on with, outside session_feed. It only notes that: whoever calls it may be reading this session or a list
      * of all. NULL = the owner looks by itself. */
     void (*wake)(struct session *session);
+    bool (*flush)(struct session *session); /* the owner takes the output now; false = the connection is broken. May be NULL */
     bool (*may_use_keys)(const struct session *session); /* NULL = yes */
     struct slice *slice; /* shared with the other sessions; may be NULL */
     struct text input, output;
@@ -116,6 +119,9 @@ void session_reply(struct session *session, uint64_t seq, const char *error);
 bool session_refuses(struct session *session, uint64_t seq, struct op_result result);
 /* The header of a success, and what it brings. */
 void session_answer(struct session *session, uint64_t seq, const struct field *fields);
+/* Appends a text of any length, and may take its memory. The second one makes it a string of this type, or nil without data. */
+void session_give(struct session *session, struct text *text);
+void session_give_as(struct session *session, uint8_t type, struct text *text);
 /* A string of the request under way, with a NUL behind it. It lasts until the handler returns. */
 static inline const char *session_string(struct session *session, struct hearsay_bytes bytes)
 {

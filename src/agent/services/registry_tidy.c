@@ -82,10 +82,8 @@ static void tidy(void *part)
         r->number = agent_store_stats(r->agent).change;
         struct hearsay_bytes after = {NULL, 0};
         while (r->has_listed && hearsay_next_entry(r->agent->node, own, &after, &entry)) {
-            text_clear(&key);
-            text_put(&key, after.data, after.size);
+            after = text_set(&key, after);
             hold_against(r, &entry, prefix.size);
-            after = (struct hearsay_bytes){(const uint8_t *)key.data, key.size};
         }
         for (struct own *service = r->first; service != NULL; service = service->next) {
             publish_if_missing(r, service);

@@ -269,8 +269,7 @@ bool snapshot_begin(struct snapshot *s, struct snapshot_write *write)
         return false;
     }
     if (!write->is_whole) {
-        write->lines = s->pending;
-        s->pending = (struct text){0};
+        write->lines = text_take(&s->pending);
         return true;
     }
     text_shrink(&s->pending);

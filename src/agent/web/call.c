@@ -98,9 +98,8 @@ void call_read_blocking(struct call *call)
 void call_give(struct call *call)
 {
     call->answer->status = 200;
-    call->answer->body = call->body.data;
     call->answer->size = call->body.size;
-    call->body = (struct text){0};
+    call->answer->body = text_take(&call->body).data;
 }
 
 void call_fail(struct call *call, int status, const char *format, ...)
