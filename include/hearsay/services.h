@@ -122,9 +122,12 @@ struct hearsay_services_query {
 typedef bool (*hearsay_services_visit)(void *context, const struct hearsay_service *service);
 HEARSAY_INLINE size_t hearsay_services_find(struct hearsay_services *services, uint64_t now, const struct hearsay_services_query *query,
                                          hearsay_services_visit visit, void *context);
+/* Calls visit for each instance on one node, in no order, until it returns false. */
+HEARSAY_API void hearsay_services_of_node(struct hearsay_services *services, uint64_t now, struct hearsay_bytes node,
+                                          hearsay_services_visit visit, void *context);
 
 struct hearsay_services_name {
-    struct hearsay_bytes name;
+    struct hearsay_bytes name; /* in lower case, with a NUL behind it */
     uint32_t instances, healthy;
     uint64_t change;
 };

@@ -22,7 +22,7 @@ from itertools import cycle
 from pathlib import Path
 from typing import Any
 
-from stage import NET, Agent, Stage, play, within
+from stage import DIRECT, NET, Agent, Stage, play, within
 
 FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")  # its command fails if a killed process once had the same id
 SAMPLES = Path(__file__).parent / "samples"
@@ -204,15 +204,21 @@ def services_go_with_their_node(stage: Stage) -> None:
 
 
 def a_node_that_returns_publishes_again(stage: Stage) -> None:
+    def counted() -> tuple[int, ...]:
+        """Healthy and unhealthy instances."""
+        with DIRECT.open(a.web + "/metrics") as answer:
+            return tuple(int(line.split()[1]) for line in answer if line.startswith(b"hearsay_service_instances"))
+
     a = Agent(stage, "a", 1, "--profile", "local").start()
     b = Agent(stage, "b", 2, "--join", a.ip, "--data-dir", str(stage.work / "b")).start()
     b.register(*({"name": f"s{i}"} for i in range(300)))
     within("a has all", lambda: len(states(a, "b")) == 300)
     b.process.send_signal(signal.SIGSTOP)
-    within("b has failed", lambda: a.call("service prune", "b").stdout == "Removed 300 services.\n")
+    within("a counts them as down", lambda: counted() == (0, 300))
+    assert a.run("service prune", "b") == "Removed 300 services.\n"
     within("they are gone", lambda: not states(a, "b"))
     b.process.send_signal(signal.SIGCONT)
-    within("they are back", lambda: len(states(a, "b")) == 300)
+    within("they are back", lambda: len(states(a, "b")) == 300 and counted() == (300, 0))
 
 
 def an_agent_that_knows_nobody_denies_nothing(stage: Stage) -> None:

@@ -12,6 +12,11 @@
 
 typedef void (*merkle_found)(void *context, const struct index_item *a, const struct index_item *b);
 
+static inline bool digest_equal(struct digest a, struct digest b)
+{
+    return a.lo == b.lo && a.hi == b.hi;
+}
+
 struct diff_side {
     const struct merkle *m;
     uint64_t place;

@@ -12,6 +12,7 @@
 #include "../lib/allocator_counting.h"
 #include "core/base/bytes.h"
 #include "core/base/rng.h"
+#include "core/wire/message.h"
 #include <hearsay/services.h>
 
 #include <stdio.h>
@@ -84,6 +85,17 @@ static unsigned count(struct hearsay_services *services, const char *name, const
     size_t shown = hearsay_services_find(services, now, &q, count_one, &seen);
     assert_int_equal(shown, seen);
     return seen;
+}
+
+static struct hearsay_services_name figures_of(struct hearsay_services *services, const char *wanted)
+{
+    struct hearsay_services_name name;
+    for (size_t position = 0; hearsay_services_next_name(services, &position, &name);) {
+        if (strcmp((const char *)name.name.data, wanted) == 0) {
+            return name;
+        }
+    }
+    return (struct hearsay_services_name){.instances = 0};
 }
 
 /* ---- values ----------------------------------------------------------------------------------------------------------------- */
@@ -211,6 +223,7 @@ static void a_catalog_that_follows_agrees_with_one_made_anew(void **state)
         }
         drain(follows);
         struct hearsay_services *fresh = hearsay_services_create(node, NULL);
+        unsigned total = 0, of_node = 0;
         for (int name = 0; name < 3; name++) {
             unsigned all = 0, healthy = 0, tagged = 0;
             for (int k = 0; k < 40; k++) {
@@ -223,7 +236,13 @@ static void a_catalog_that_follows_agrees_with_one_made_anew(void **state)
             assert_int_equal(count(follows, names[name], "", true), healthy);
             assert_int_equal(count(follows, names[name], "T", false), tagged);
             assert_int_equal(count(fresh, names[name], "", true), healthy);
+            struct hearsay_services_name counted = figures_of(follows, names[name]);
+            assert_true(counted.instances == all && counted.healthy == healthy);
+            total += all;
         }
+        hearsay_services_of_node(follows, now, bytes_of_string("a/b"), count_one, &of_node);
+        hearsay_services_of_node(follows, now, bytes_of_string("a"), count_one, &of_node);
+        assert_int_equal(of_node, total);
         hearsay_services_destroy(fresh);
     }
     hearsay_services_destroy(follows);
@@ -294,6 +313,55 @@ static void turns_begin_at_different_places_and_show_all(void **state)
 }
 
 /* Whatever allocation fails: nothing breaks, nothing is lost, and when there is memory again everything is there. */
+static void meet(const char *name)
+{
+    static const uint8_t versions[] = {1, 5, 2, 2, 5, 5};
+    uint8_t bytes[200];
+    struct writer w = writer_of(bytes, sizeof bytes);
+    struct hearsay_address address = {.bytes = {10, 0, 0, 1}, .size = 4, .port = 7946};
+    struct message m = {.type = MESSAGE_ALIVE};
+    m.alive.incarnation = 1;
+    m.alive.node = bytes_of_string(name);
+    m.alive.address = address;
+    m.alive.versions = bytes_of(versions, sizeof versions);
+    message_encode(&w, &m);
+    hearsay_receive_packet(node, now, &address, bytes, w.size);
+    drain(NULL);
+}
+
+/* context has the place of the former instance. */
+static bool check_order(void *context, const struct hearsay_service *service)
+{
+    char place[32];
+    snprintf(place, sizeof place, "%d %s %.*s", service->rtt != 0, service->node, (int)service->id.size, (const char *)service->id.data);
+    assert_true(strcmp(context, place) < 0);
+    memcpy(context, place, sizeof place);
+    return true;
+}
+
+/* A new catalog learns only with its first answer which node is its own, and then sorts again. */
+static void own_instances_come_first_in_lists_of_any_length(void **state)
+{
+    static const char *const owners[] = {"0", "a/b", "z"};
+    uint8_t key[HEARSAY_KEY_MAX], value[HEARSAY_SERVICE_VALUE_MAX];
+    size_t size = hearsay_service_value(&(struct hearsay_service_definition){.name = "web"}, value);
+    (void)state;
+    meet("0");
+    meet("z");
+    for (unsigned count = 1; count <= 300; count++) {
+        char id[8], former[32] = "";
+        snprintf(id, sizeof id, "%u", count);
+        struct hearsay_entry entry = {.key = bytes_of(key, hearsay_service_key(owners[count % 3], id, key)),
+                                      .value = bytes_of(value, size),
+                                      .version = {.hlc = (uint64_t)count << 16, .origin = 1}};
+        assert_int_equal(hearsay_store_load(node, &entry), HEARSAY_OK);
+        struct hearsay_services *services = hearsay_services_create(node, NULL);
+        struct hearsay_services_query query = {.name = bytes_of_string("web")};
+        assert_int_equal(hearsay_services_find(services, now, &query, check_order, former), count);
+        hearsay_services_destroy(services);
+    }
+}
+
 static void memory_may_run_out_anywhere(void **state)
 {
     (void)state;
@@ -326,6 +394,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_catalog_that_follows_agrees_with_one_made_anew, setup, teardown),
         cmocka_unit_test_setup_teardown(changes_have_growing_numbers_and_names_are_counted, setup, teardown),
         cmocka_unit_test_setup_teardown(turns_begin_at_different_places_and_show_all, setup, teardown),
+        cmocka_unit_test_setup_teardown(own_instances_come_first_in_lists_of_any_length, setup, teardown),
         cmocka_unit_test_setup_teardown(memory_may_run_out_anywhere, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

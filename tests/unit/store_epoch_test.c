@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * When an epoch is sealed, and whose clock is believed: writes on their way never look like damage, whatever their delay below two seconds and
- * though one clock is seconds ahead; a node whose clock is wrong says so instead of writing what nobody takes.
+ * When an epoch is sealed, and whose clock is believed: writes on their way never look like damage, whatever their delay below two seconds
+ * and though one clock is seconds ahead; a node whose clock is wrong says so instead of writing what nobody takes.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,6 +9,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
+#include "../lib/merkle_diff.h"
 #include "core/store/loading.h"
 #include "core/store/purge.h"
 #include "core/turn/outbox.h"
@@ -37,8 +38,13 @@ static void begin(struct node *n, const char *name, uint64_t wall_ms)
     n->options.name = name;
     outbox_init(&n->outbox, &memory_system, &n->counters.drop_no_memory);
     rng_init(&n->rng, 1);
-    n->turn = (struct turn){.options = &n->options, .memory = &memory_system, .counters = &n->counters, .rng = &n->rng,
-                            .timers = &n->timers, .outbox = &n->outbox, .population = 2};
+    n->turn = (struct turn){.options = &n->options,
+                            .memory = &memory_system,
+                            .counters = &n->counters,
+                            .rng = &n->rng,
+                            .timers = &n->timers,
+                            .outbox = &n->outbox,
+                            .population = 2};
     n->replica = replica_create(&n->turn, &n->options);
     assert_non_null(n->replica);
     replica_set_wall_clock(n->replica, &n->turn, wall_ms);
@@ -133,7 +139,8 @@ static void ten_thousand_writes_a_second_on_their_way_never_look_like_damage(voi
         }
         uint32_t a = nodes[0].replica->store.merkle.horizon, b = nodes[1].replica->store.merkle.horizon, both = a < b ? a : b;
         struct merkle_root x, y;
-        if (both > seen && merkle_root_of(&nodes[0].replica->store.merkle, both, &x) && merkle_root_of(&nodes[1].replica->store.merkle, both, &y)) {
+        if (both > seen && merkle_root_of(&nodes[0].replica->store.merkle, both, &x) &&
+            merkle_root_of(&nodes[1].replica->store.merkle, both, &y)) {
             assert_true(digest_equal(x.sum, y.sum) && x.count == y.count);
             compared += x.count > 0;
         }

@@ -36,7 +36,7 @@ struct instance {
 
 struct offer {
     struct instance **list; /* by band, then by key, once sorted_for is the catalog's order */
-    uint32_t count, capacity;
+    uint32_t count, capacity, shown, healthy;
     uint64_t sorted_for, change;
     uint8_t name_size;
     char name[];
@@ -139,32 +139,17 @@ static int compare(const struct instance *a, const struct instance *b)
     return order != 0 ? order : (a->key_size > b->key_size) - (a->key_size < b->key_size);
 }
 
-static void sift(struct instance **heap, uint32_t count, uint32_t at)
-{
-    for (uint32_t child; (child = 2 * at + 1) < count; at = child) {
-        child += child + 1 < count && compare(heap[child + 1], heap[child]) > 0;
-        if (compare(heap[at], heap[child]) >= 0) {
-            return;
-        }
-        struct instance *swapped = heap[at];
-        heap[at] = heap[child];
-        heap[child] = swapped;
-    }
-}
-
+/* Shell's sort with Gonnet's gaps. It is fastest if only a few places have changed their band. */
 static void sort(struct hearsay_services *s, struct offer *offer)
 {
-    if (offer->sorted_for == s->order) {
-        return;
-    }
-    for (uint32_t i = offer->count / 2; i > 0; i--) {
-        sift(offer->list, offer->count, i - 1);
-    }
-    for (uint32_t left = offer->count; left > 1; left--) {
-        struct instance *largest = offer->list[0];
-        offer->list[0] = offer->list[left - 1];
-        offer->list[left - 1] = largest;
-        sift(offer->list, left - 1, 0);
+    for (uint32_t gap = offer->sorted_for == s->order ? 0 : offer->count / 2; gap > 0; gap = gap == 2 ? 1 : gap * 5 / 11) {
+        for (uint32_t i = gap, at; i < offer->count; i++) {
+            struct instance *moved = offer->list[i];
+            for (at = i; at >= gap && compare(offer->list[at - gap], moved) > 0; at -= gap) {
+                offer->list[at] = offer->list[at - gap];
+            }
+            offer->list[at] = moved;
+        }
     }
     offer->sorted_for = s->order;
 }
@@ -249,6 +234,13 @@ static bool is_healthy(const struct instance *instance, const struct place *plac
     return instance->view.state <= HEARSAY_SERVICE_WARNING && is_up(place);
 }
 
+/* Adds the instance to the figures of its offer, or with -1 takes it out. */
+static void tally(const struct instance *instance, const struct place *place, int sign)
+{
+    instance->offer->shown += (uint32_t)(sign * (place->status != HEARSAY_NONE));
+    instance->offer->healthy += (uint32_t)(sign * is_healthy(instance, place));
+}
+
 /* Fills in *seen for the instance at a place, and returns it. NULL if it is not shown there. */
 static const struct hearsay_service *as_shown(const struct instance *instance, const struct place *place, struct hearsay_service *seen)
 {
@@ -295,6 +287,7 @@ static uint64_t next_change(struct hearsay_services *s)
 
 static void touch(struct hearsay_services *s, struct instance *instance)
 {
+    tally(instance, instance->place, 1); /* it is new, or its place has changed */
     instance->view.change = instance->offer->change = next_change(s);
 }
 
@@ -318,6 +311,7 @@ static void look_at(struct hearsay_services *s, struct place *place)
     place->status = status;
     place->address = address;
     for (struct instance *i = place->first; i != NULL; i = i->next) {
+        tally(i, &former, -1);
         touch(s, i);
         tell_observer(s, i, &former, i);
     }
@@ -392,6 +386,7 @@ static size_t instance_bytes(const struct instance *instance)
 static void remove_instance(struct hearsay_services *s, struct instance *instance)
 {
     struct offer *offer = instance->offer;
+    tally(instance, instance->place, -1);
     *instance->here = instance->next;
     if (instance->next != NULL) {
         instance->next->here = instance->here;
@@ -619,6 +614,17 @@ size_t hearsay_inside_services_find(struct hearsay_services *s, uint64_t now, co
     return showing.shown;
 }
 
+void hearsay_services_of_node(struct hearsay_services *s, uint64_t now, struct hearsay_bytes node, hearsay_services_visit visit, void *context)
+{
+    struct showing showing = {&(struct hearsay_services_query){.turn = 0}, visit, context, 0};
+    (void)hearsay_services_update(s);
+    refresh_rtt(s, now);
+    const struct place *place = roll_find(&s->places, node);
+    for (const struct instance *i = place == NULL ? NULL : place->first; i != NULL && show(&showing, i);) {
+        i = i->next;
+    }
+}
+
 uint64_t hearsay_services_change(struct hearsay_services *s, struct hearsay_bytes name)
 {
     (void)hearsay_services_update(s);
@@ -633,11 +639,7 @@ bool hearsay_inside_services_next_name(struct hearsay_services *s, size_t *posit
     }
     while (*position < s->offers.count) {
         const struct offer *offer = s->offers.at[(*position)++];
-        *name = (struct hearsay_services_name){.name = bytes_of(offer->name, offer->name_size), .change = offer->change};
-        for (uint32_t i = 0; i < offer->count; i++) {
-            name->instances += offer->list[i]->place->status != HEARSAY_NONE;
-            name->healthy += is_healthy(offer->list[i], offer->list[i]->place);
-        }
+        *name = (struct hearsay_services_name){bytes_of(offer->name, offer->name_size), offer->shown, offer->healthy, offer->change};
         if (name->instances > 0) {
             return true;
         }

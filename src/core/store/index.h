@@ -51,11 +51,6 @@ static inline struct digest digest_subtract(struct digest a, struct digest b)
     return rest;
 }
 
-static inline bool digest_equal(struct digest a, struct digest b)
-{
-    return a.lo == b.lo && a.hi == b.hi;
-}
-
 /* False when memory is out. */
 bool index_init(struct index *ix, const struct hearsay_allocator *memory,
                 bool (*digest_of)(void *context, const struct index_item *item, struct digest *digest), void *context);
