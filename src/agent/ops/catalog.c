@@ -92,13 +92,12 @@ uint64_t ops_catalog_index(const struct agent *agent, struct hearsay_bytes name)
     return name.size == 0 ? hearsay_services_update(agent->catalog) : hearsay_services_change(agent->catalog, name);
 }
 
-/* op->text is the node, and op->mark counts the services. */
+/* op->text is the node, op->after the cursor, and op->mark counts the services. */
 static void prune_slice(void *part)
 {
     struct op *op = part;
-    struct slice slice = {0};
-    const char *error = leftovers_prune(op->agent, op->text.data, &slice, &op->mark);
-    if (error == NULL && slice_is_over(&slice)) {
+    const char *error = leftovers_prune(op->agent, op->text.data, &op->after, &op->mark);
+    if (error == NULL && op->after.size > 0) {
         agent_later(op->agent, 1, prune_slice, op);
     } else {
         op_finish(op, error == NULL ? OP_SUCCESS(&op->mark) : OP_ERROR(OP_FAILED, error));

@@ -4,6 +4,7 @@
  */
 #include "agent/services/leftovers.h"
 
+#include "agent/base/slice.h"
 #include "agent/log/log.h"
 #include "core/base/bytes.h"
 
@@ -25,65 +26,58 @@ static enum hearsay_status status_of(const struct agent *agent, const char *node
     return hearsay_find_member(agent->node, node, &member) ? member.status : HEARSAY_NONE;
 }
 
-/* The nodes that have entries, and are unknown or have left. */
-static struct words gone_nodes(const struct agent *agent)
+/* Is the node unknown or has it left, and has it had its time to return? Without l it gets no time. */
+static bool is_due(const struct agent *agent, struct leftovers *l, const char *node)
 {
-    struct words nodes = {0};
-    struct hearsay_entry entry;
-    struct hearsay_bytes after = {NULL, 0};
-    char name[HEARSAY_KEY_MAX] = "";
-    while (hearsay_next_entry(agent->node, bytes_of_string(HEARSAY_SERVICE_PREFIX), &after, &entry)) {
-        struct hearsay_bytes node = node_of(entry.key);
-        if (node.size > 0 && !bytes_equal(node, bytes_of_string(name))) {
-            snprintf(name, sizeof name, "%.*s", (int)node.size, (const char *)node.data);
-            enum hearsay_status status = status_of(agent, name);
-            if (status == HEARSAY_NONE || status == HEARSAY_LEFT) {
-                lists_add_word(&nodes, name);
-            }
-        }
+    enum hearsay_status status = status_of(agent, node);
+    bool is_gone = node[0] != '\0' && (status == HEARSAY_NONE || status == HEARSAY_LEFT);
+    if (is_gone && l != NULL && json_object_get(l->due, node) == NULL) {
+        uint64_t due_ms = uv_now(agent->loop) + (status == HEARSAY_LEFT ? STEP_MS : l->patience_ms);
+        json_object_set_new_nocheck(l->due, node, json_integer((json_int_t)due_ms));
     }
-    return nodes;
+    return is_gone && (l == NULL || json_integer_value(json_object_get(l->due, node)) <= l->ripe_ms);
 }
 
-static hearsay_err delete_entries(struct agent *agent, const char *node, struct slice *slice, uint64_t *removed)
+/* One slice of a walk. It deletes the entries of one node, or with an empty name those of all nodes that are due. */
+static hearsay_err walk(struct agent *agent, struct leftovers *l, const char *only, struct text *cursor, uint64_t *removed)
 {
-    struct text prefix = {0}, key = {0}; /* a delete is an input: keys are not borrowed across it */
+    struct slice slice = {0};
     struct hearsay_entry entry;
-    struct hearsay_bytes after = {NULL, 0};
+    struct hearsay_bytes after = text_bytes(cursor);
+    char prefix[HEARSAY_KEY_MAX], name[HEARSAY_KEY_MAX];
     hearsay_err err = HEARSAY_OK;
-    size_t count = 0;
-    text_printf(&prefix, "%s%s/", HEARSAY_SERVICE_PREFIX, node);
-    while (err == HEARSAY_OK && !slice_is_over(slice) && hearsay_next_entry(agent->node, text_bytes(&prefix), &after, &entry)) {
-        text_clear(&key);
-        text_put(&key, entry.key.data, entry.key.size);
-        after = text_bytes(&key);
-        if (node_of(after).size == strlen(node)) {
-            err = hearsay_uv_delete(agent->uv, after, 1, NULL);
-            count += err == HEARSAY_OK;
+    snprintf(prefix, sizeof prefix, "%s%s%s", HEARSAY_SERVICE_PREFIX, only, only[0] == '\0' ? "" : "/");
+    bool has_entry = hearsay_next_entry(agent->node, bytes_of_string(prefix), &after, &entry);
+    while (has_entry && err == HEARSAY_OK && !slice_is_over(&slice)) {
+        snprintf(name, sizeof name, "%.*s", (int)node_of(entry.key).size, (const char *)node_of(entry.key).data);
+        bool deletes = only[0] == '\0' ? is_due(agent, l, name) : strcmp(name, only) == 0;
+        size_t count = 0;
+        do {
+            after = text_set(cursor, entry.key); /* a delete may move the entry */
+            if (deletes && (err = hearsay_uv_delete(agent->uv, after, 1, NULL)) == HEARSAY_OK) {
+                count++;
+            }
+            has_entry = hearsay_next_entry(agent->node, bytes_of_string(prefix), &after, &entry);
+        } while (has_entry && err == HEARSAY_OK && bytes_equal(node_of(entry.key), bytes_of_string(name)) && !slice_is_over(&slice));
+        if (count > 0) {
+            log_put(LOG_INFO, "agent: removed %zu service%s of %s, which is gone", count, count == 1 ? "" : "s", name);
         }
+        *removed += count;
     }
-    if (count > 0) {
-        log_put(LOG_INFO, "agent: removed %zu service%s of %s, which is gone", count, count == 1 ? "" : "s", node);
-        agent_flush(agent);
+    if (!has_entry || err != HEARSAY_OK) {
+        text_clear(cursor);
     }
-    *removed += count;
-    text_deinit(&key);
-    text_deinit(&prefix);
+    agent_flush(agent);
     return err;
 }
 
-const char *leftovers_prune(struct agent *agent, const char *node, struct slice *slice, uint64_t *removed)
+const char *leftovers_prune(struct agent *agent, const char *node, struct text *cursor, uint64_t *removed)
 {
     enum hearsay_status status = status_of(agent, node);
     if (status == HEARSAY_ALIVE || status == HEARSAY_SUSPECT || status == HEARSAY_LEAVING) {
         return "that node is running: remove its services there, with `hearsay service deregister`";
     }
-    struct words nodes = node[0] == '\0' ? gone_nodes(agent) : (struct words){0};
-    hearsay_err err = node[0] == '\0' ? HEARSAY_OK : delete_entries(agent, node, slice, removed);
-    for (size_t i = 0; i < nodes.count && err == HEARSAY_OK; i++) {
-        err = delete_entries(agent, nodes.at[i], slice, removed);
-    }
-    lists_free_words(&nodes);
+    hearsay_err err = walk(agent, NULL, node, cursor, removed);
     return err == HEARSAY_OK ? NULL : hearsay_err_text(err);
 }
 
@@ -101,36 +95,27 @@ static uint64_t rank(const struct agent *agent)
     return before;
 }
 
-static void set_due(struct leftovers *l, const char *node, uint64_t at_ms)
-{
-    json_object_set_new_nocheck(l->due, node, json_integer((json_int_t)at_ms));
-}
-
 static void sweep(void *part)
 {
     struct leftovers *l = part;
     if (l->agent->state != AGENT_IS_RUNNING) {
         return;
     }
-    struct words nodes = gone_nodes(l->agent);
-    uint64_t now = uv_now(l->agent->loop), pause = rank(l->agent) * STEP_MS, next = now + l->patience_ms / 100, removed = 0;
-    struct slice slice = {0};
-    json_t *known = l->due;
-    l->due = must(json_object());
-    for (size_t i = 0; i < nodes.count; i++) {
-        const json_t *noted = json_object_get(known, nodes.at[i]);
-        uint64_t due = noted != NULL ? (uint64_t)json_integer_value(noted)
-                                     : now + (status_of(l->agent, nodes.at[i]) == HEARSAY_LEFT ? STEP_MS : l->patience_ms);
-        set_due(l, nodes.at[i], due);
-        if (now >= due + pause) {
-            (void)delete_entries(l->agent, nodes.at[i], &slice, &removed);
-        }
-        next = due + pause < next ? due + pause : next;
+    if (l->cursor.size == 0) {
+        l->ripe_ms = (int64_t)uv_now(l->agent->loop) - (int64_t)rank(l->agent) * STEP_MS;
     }
-    json_decref(known);
-    lists_free_words(&nodes);
-    uint64_t least_ms = removed > 0 ? 1 : STEP_MS; /* its slice may have ended */
-    agent_later(l->agent, next > now + least_ms ? next - now : least_ms, sweep, l);
+    bool is_whole = walk(l->agent, l, "", &l->cursor, &(uint64_t){0}) == HEARSAY_OK && l->cursor.size == 0;
+    int64_t wait_ms = (int64_t)l->patience_ms / 100;
+    for (void *at = json_object_iter(l->due), *next; at != NULL; at = next) {
+        int64_t left_ms = json_integer_value(json_object_iter_value(at)) - l->ripe_ms;
+        next = json_object_iter_next(l->due, at);
+        if (is_whole && left_ms <= 0) {
+            json_object_del(l->due, json_object_iter_key(at));
+        } else if (left_ms < wait_ms) {
+            wait_ms = left_ms;
+        }
+    }
+    agent_later(l->agent, l->cursor.size > 0 ? 1 : wait_ms > STEP_MS ? (uint64_t)wait_ms : STEP_MS, sweep, l);
 }
 
 static void on_member(void *part, const struct hearsay_event *event)
@@ -139,7 +124,7 @@ static void on_member(void *part, const struct hearsay_event *event)
     if (event->type == HEARSAY_MEMBER_JOIN) {
         json_object_del(l->due, event->member.name);
     } else {
-        set_due(l, event->member.name, uv_now(l->agent->loop) + STEP_MS);
+        json_object_set_new_nocheck(l->due, event->member.name, json_integer((json_int_t)uv_now(l->agent->loop) + STEP_MS));
         agent_later(l->agent, STEP_MS, sweep, l);
     }
 }
@@ -156,4 +141,5 @@ void leftovers_close(struct leftovers *l)
 {
     json_decref(l->due);
     l->due = NULL;
+    text_deinit(&l->cursor);
 }

@@ -7,7 +7,6 @@
 #define HEARSAY_AGENT_LEFTOVERS_H
 
 #include "agent/agent.h"
-#include "agent/base/slice.h"
 
 #include <jansson.h>
 
@@ -15,12 +14,14 @@ struct leftovers {
     struct agent *agent;
     uint64_t patience_ms; /* for unknown nodes; set it before leftovers_open */
     json_t *due;          /* by the name of a node that is gone: when its entries go, on the loop's clock */
+    struct text cursor;   /* of the walk under way */
+    int64_t ripe_ms;      /* that walk deletes what was due by then */
 };
 
 void leftovers_open(struct leftovers *l, struct agent *agent);
 void leftovers_close(struct leftovers *l);
-/* Deletes and counts the entries of a node that is not running now, until the slice is over. An empty name stands for all nodes that are
- * unknown or have left. Returns NULL or a static error. */
-const char *leftovers_prune(struct agent *agent, const char *node, struct slice *slice, uint64_t *removed);
+/* Deletes and counts one slice of the entries of a node that is not running now. An empty name stands for all nodes that are unknown or
+ * have left. The cursor is empty before the first slice and after the last. Returns NULL or a static error. */
+const char *leftovers_prune(struct agent *agent, const char *node, struct text *cursor, uint64_t *removed);
 
 #endif
