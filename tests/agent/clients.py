@@ -42,6 +42,8 @@ def encode(value: object) -> bytes:
         return bytes([value]) if value < 128 else b"\xcf" + value.to_bytes(8, "big")
     if isinstance(value, list):
         return bytes([0x90 + len(value)]) + b"".join(map(encode, value))
+    if isinstance(value, dict):
+        return pack(**value)
     data = value if isinstance(value, bytes) else str(value).encode()
     return (bytes([0xA0 + len(data)]) if len(data) < 32 else b"\xdb" + len(data).to_bytes(4, "big")) + data
 

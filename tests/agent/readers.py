@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # No client and no checked service holds the agent's loop: beside 300 readers of each long answer, a ping waits for at most 50 ms of CPU time.
-# With HEARSAY_LONG it tries all kinds of answers, among 10,000 members and 24,576 instances. readers.py PROGRAM [TEST…]
+# With HEARSAY_LONG it tries all kinds of answers, among 10,000 members and 200,000 instances. readers.py PROGRAM [TEST…]
 import base64
 import json
 import os
@@ -16,6 +16,7 @@ import struct
 import subprocess
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
 from http.client import HTTPConnection
 from pathlib import Path
@@ -23,11 +24,13 @@ from typing import Any, Iterable, Optional
 
 from clients import CONSUL, DNS, HANDSHAKE, IP, OWN, PEER, RPC, agent, ask, dns_question, encode, get, pack, read_until, rpc, send
 from stage import PATIENCE_S, Agent, Stage, play, within
+from store_wire import store_push
 
 IS_LONG = bool(os.environ.get("HEARSAY_LONG"))
 READERS = 300
 WORK_MS = 700 if IS_LONG else 80  # of the agent's CPU time, for which each kind of answer is measured
 SO_TIMESTAMP = 29
+SENDER = 7947  # the port of gossip(); the store hears it only if a member has that address
 
 
 def fill(a: Agent, keys: list[str]) -> None:
@@ -89,9 +92,10 @@ def hold_nobody_up(a: Agent, port: int, *requests: bytes, pinged: Optional[Agent
                     with suppress(OSError):
                         reader.sendall(part)
             what = b" ".join(re.findall(rb"[!-~]{2,}", request.split(b" HTTP")[0][:70])).decode()
-            report(a, f"{port} {what}", worst_ping_ms(pinged or a, readers, waits_s if IS_LONG else 0))
-        if IS_LONG:
-            worst_ping_ms(pinged or a, [])  # so that the next figure is not that of two crowds
+            worst = worst_ping_ms(pinged or a, readers, waits_s if IS_LONG else 0)
+        if IS_LONG:  # they hang up together, and the next figure is not that of two crowds
+            worst = max(worst, worst_ping_ms(pinged or a, []))
+        report(a, f"{port} {what}", worst)
 
 
 def call(requests: bytes) -> bytes:
@@ -105,11 +109,12 @@ def alive(name: str, port: int) -> bytes:
     return b"\4" + pack(Incarnation=1, Node=name, Port=port, Addr=socket.inet_aton(PEER), Vsn=b"\1\5\2\2\5\5")
 
 
-def gossip(a: Agent, messages: Iterable[bytes]) -> None:
+def gossip(a: Agent, messages: Iterable[bytes], at_once: int = 50) -> None:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as udp:
+        udp.bind((PEER, SENDER))
         for i, message in enumerate(messages):
             udp.sendto(message, (IP, 7946))
-            if i % 50 == 49:
+            if i % at_once == at_once - 1:
                 ping_ms(a)  # so that its socket does not overflow
 
 
@@ -195,6 +200,10 @@ def the_services_of_many_nodes_hold_nobody_up(stage: Stage) -> None:
     tags = json.loads(body)
     assert list(tags) == [name["name"] for name in names] == sorted(tags) and tags["s1-599"] == ["t599"] and len(tags["web"]) == each // 2
     assert json.loads(ask(CONSUL, "GET", "/v1/catalog/services?node-meta=no:body")[1]) == {}
+    of_node = [service["name"] for service in a.get("/v1/services?node=n0")["services"]]
+    assert len(of_node) == each and of_node == sorted(of_node)
+    assert [service["id"] for service in a.get("/v1/services?node=n0&tag=t599")["services"]] == ["i599"]
+    assert [check["Node"] for check in json.loads(ask(CONSUL, "GET", "/v1/health/state/any")[1])] == [node.name for node in nodes]
     blocked = send(stage, CONSUL, get(f"/v1/catalog/services?index={index}&wait=5m"))
     nodes[1].run("service deregister", "i1")
     assert b'"s1-1"' not in read_until(blocked, b'"web"') or IS_LONG  # there any change ends the wait
@@ -202,12 +211,73 @@ def the_services_of_many_nodes_hold_nobody_up(stage: Stage) -> None:
     documents = call(rpc("documents", Name="services"))
     assert documents.count(b'"node":"a"') == each and documents.count(b'"node":"n0"') == each - 1
 
-    paths = "catalog/services", "catalog/service/web", "catalog/node/a", "health/service/web?near=_agent", "health/state/any"
-    hold_nobody_up(a, CONSUL, *(get(f"/v1/{path}") for path in paths))
-    hold_nobody_up(a, OWN, *map(get, ("/v1/services", "/v1/services?watch", "/v1/services?node=a", "/v1/services/web?watch", "/metrics")))
-    hold_nobody_up(a, RPC, rpc("service-list"), rpc("service-list", Name="web"), rpc("service-watch", Name="web"),
-                   rpc("document", Name="services"))
     hold_nobody_up(nodes[1], RPC, rpc("document", Node="a", Name="services"), pinged=a)
+    read_the_catalog(stage, a)
+
+
+def a_catalog_of_10000_members_holds_nobody_up(stage: Stage) -> None:
+    """Each member runs web, large and 18 of 5,000 other services, of whose instances every tenth is critical. 100 more nodes are gone."""
+    def entries(node: str) -> bytes:
+        first = int(node[1:5]) * 18
+        services = {f"i{i}": pack(name=f"s{i % 5000}", tags=["v1"], state=2 if i % 10 == i // 5000 % 10 else 0) for i in range(first, first + 18)}
+        services |= {"web": pack(name="web", port=80), "large": pack(name="large", meta={f"k{k}": '"' * 500 for k in range(7)})}
+        return store_push(node, {f"_service/{node}/{name}".encode(): value for name, value in services.items()})
+
+    a = agent(stage, "--dns-addr", f"{IP}:{DNS}", "--dns-domain", "test", "--set", "probe_interval_ms=600000").start()
+    names = [f"m{n:04}" for n in range(10000)]
+    gossip(a, (alive(name, SENDER if name == "m0000" else 1) for name in names))
+    gossip(a, map(entries, names + [f"{name}/gone" for name in names[::100]]), at_once=10)
+    within("it waits for no other store", lambda: ask(CONSUL, "GET", "/v1/catalog/service/s1")[0] == 200)
+    assert sum(name["instances"] for name in a.get("/v1/services")["services"]) == 200000
+    down = [service["name"] for service in a.get("/v1/services?unhealthy")["services"]]
+    assert len(down) == 18000 and down == sorted(down)
+    checks = [(check["Node"], check["ServiceID"]) for check in json.loads(ask(CONSUL, "GET", "/v1/health/state/critical")[1])]
+    assert len(checks) == 18000 and checks == sorted(checks)
+
+    index = a.get("/v1/services")["index"]
+    blocked = [send(stage, OWN, get(f"/v1/services?{which}&index={index}")) for which in ("unhealthy", "node=m0002")]
+    for node in "m0001", "m0002":
+        gossip(a, [store_push(node, {f"_service/{node}/web".encode(): pack(name="web", state=2, output=f"down at {node}")})])
+        answer = read_until(blocked.pop(0), f"down at {node}".encode())
+    assert b"m0001" not in answer
+
+    with ThreadPoolExecutor() as pool:
+        large, worst = pool.submit(call, rpc("service-list", Name="large")), 0.0
+        while not large.done():
+            worst = max(worst, ping_ms(a))
+            time.sleep(0.002)
+    report(a, "a list of 70 MB", worst)
+    assert large.result().count(b'"id":') == 10000 and len(large.result()) > 70000000
+
+    read_the_catalog(stage, a, "m5000")
+    assert a.get("/v1/status")["store"]["entries"] == 202000
+    hold_nobody_up(a, RPC, rpc("service-prune"))
+    within("the services of the nodes that are gone are pruned", lambda: a.get("/v1/status")["store"]["entries"] == 200000)
+
+
+def services_with_many_tags_hold_nobody_up(stage: Stage) -> None:
+    a, count = agent(stage, "--dns-addr", f"{IP}:{DNS}", "--dns-domain", "test").start(), 4000 if IS_LONG else 300
+    tags = {f"i{i:04}": ["all", *(f"{'t' * 40}-{i}-{k}" for k in range(63))] for i in range(count)}
+    a.register(*({"name": "web", "id": name, "port": 80, "tags": own} for name, own in tags.items()))
+    a.register({"name": "WEB", "id": "i0100x", "tags": ["all", "loud"]}, {"name": "plain"})
+    within("all are listed", lambda: sum(name["instances"] for name in a.get("/v1/services")["services"]) == count + 2)
+    names = json.loads(ask(CONSUL, "GET", "/v1/catalog/services")[1], object_pairs_hook=sorted)
+    assert names == [("WEB", ["all", "loud"]), ("plain", []), ("web", ["all", *(tag for own in tags.values() for tag in own[1:])])]
+
+    paths = "catalog/services", "health/service/web", "health/service/web?tag=none", "catalog/node/a"
+    hold_nobody_up(a, CONSUL, *(get(f"/v1/{path}") for path in paths))
+    question = dns_question("none.web.service.test", 1)
+    hold_nobody_up(a, DNS, struct.pack("!H", len(question)) + question)
+
+
+def read_the_catalog(stage: Stage, a: Agent, node: str = "a") -> None:
+    paths = ("catalog/services", "catalog/service/web", f"catalog/node/{node}", "health/service/web?near=_agent", "health/state/any",
+             "health/state/critical?node-meta=no:body", "catalog/services?node-meta=no:body")
+    hold_nobody_up(a, CONSUL, *(get(f"/v1/{path}") for path in paths))
+    paths = "", "?watch", f"?node={node}", "?unhealthy", "?unhealthy&watch", "/web?watch"
+    hold_nobody_up(a, OWN, *(get(f"/v1/services{path}") for path in paths), get("/metrics"))
+    hold_nobody_up(a, RPC, rpc("service-list"), rpc("service-list", Name="web"), rpc("service-watch", Name="web"),
+                   rpc("service-watch", Unhealthy=True), rpc("document", Name="services"))
     crowd = [send(stage, port, request) for port, request in ((CONSUL, get("/v1/health/service/web")), (OWN, get("/v1/services/web")),
                                                               (RPC, HANDSHAKE + rpc("service-list", Name="web"))) * (READERS // 3)]
     report(a, "three APIs at once", worst_ping_ms(a, crowd))
@@ -332,6 +402,7 @@ def lists_over_rpc_grow_only_as_fast_as_clients_read(stage: Stage) -> None:
     last = send(stage, RPC, HANDSHAKE + rpc("service-list", Name="web") + pack(Command="end", Seq=2))
     for reader in readers[:-30]:
         reader.close()
+    report(a, "readers that hang up", worst_ping_ms(a, []))
     assert read_until(last, b"").count(b'"id":') == 4000  # when the others have been cut
 
 
@@ -438,8 +509,10 @@ def many_endless_answers_to_checks_hold_nobody_up(stage: Stage) -> None:
 
 
 play([long_lists_come_whole_and_hold_nobody_up, a_long_catalog_comes_in_slices, the_services_of_many_nodes_hold_nobody_up,
-      pruning_many_services_holds_nobody_up, a_long_list_of_members_comes_in_slices, questions_to_all_members_wait_for_their_turn,
+      services_with_many_tags_hold_nobody_up, pruning_many_services_holds_nobody_up,
+      a_long_list_of_members_comes_in_slices, questions_to_all_members_wait_for_their_turn,
       how_an_event_spread_comes_in_slices, streams_of_events_hold_nobody_up,
       a_large_event_for_many_streams_holds_nobody_up, a_list_of_items_holds_nobody_up, slow_readers_leave_room_only_for_small_answers,
       an_endless_answer_to_a_check_is_given_up, many_endless_answers_to_checks_hold_nobody_up,
-      *([lists_over_rpc_grow_only_as_fast_as_clients_read, handshakes_of_tls_hold_nobody_up] if IS_LONG else [])])
+      *([a_catalog_of_10000_members_holds_nobody_up, lists_over_rpc_grow_only_as_fast_as_clients_read,
+         handshakes_of_tls_hold_nobody_up] if IS_LONG else [])])

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * A long list in an answer or a document. Its beginning only marks the rows. They are written later in slices, between which the loop does
- * other work, so each row shows what is true by then.
+ * other work, so each row shows what is true by then. A list of the whole catalog first marks only groups, such as nodes.
  */
 #ifndef HEARSAY_AGENT_BASE_LISTING_H
 #define HEARSAY_AGENT_BASE_LISTING_H
@@ -19,13 +19,14 @@ struct listing;
 typedef void listing_writer(struct agent *agent, struct listing *rows, struct text *out);
 
 struct listing {
-    listing_writer *write;           /* of the slices; NULL = there are no rows */
-    const char *end;                 /* the text behind the last row; may be NULL */
-    bool is_json;                    /* or MessagePack */
-    struct text marks, context;      /* the second belongs to the writer, which may also keep a cursor as the marks */
-    struct text head;                /* in MessagePack the number of rows follows it, so it waits here */
-    size_t done, slice_end;          /* in the marks; in the output */
-    uint32_t added, count, in_slice; /* rows; count: those that were written */
+    listing_writer *write;                                                        /* of the slices; NULL = there are no rows */
+    void (*expand)(struct agent *agent, struct listing *rows, const char *group); /* marks its rows when their turn comes */
+    const char *end;                                                              /* the text behind the last row; may be NULL */
+    bool is_json;                                                                 /* or MessagePack */
+    struct text marks, groups, context, seen; /* the last two belong to the writer, which may also keep a cursor as the marks */
+    struct text head;                         /* in MessagePack the number of rows follows it, so it waits here */
+    size_t done, groups_done, slice_end;      /* in the marks; in the groups; in the output */
+    uint32_t added, count, in_slice;          /* rows; count: those that were written */
     struct slice slice;
 };
 
@@ -45,10 +46,10 @@ static inline const char *listing_detail(const char *mark)
 
 static inline bool listing_is_over(const struct listing *rows)
 {
-    return rows->done == rows->marks.size;
+    return rows->done == rows->marks.size && rows->groups_done == rows->groups.size;
 }
 
-/* Returns the next name and copies its detail. NULL at the end of each slice. */
+/* Returns the name of the next row or group, and copies its detail. NULL at the end of each slice. */
 static inline const char *listing_next(struct listing *rows, const struct text *out, void *detail)
 {
     if (rows->in_slice++ == 0) {
@@ -59,13 +60,15 @@ static inline const char *listing_next(struct listing *rows, const struct text *
         rows->in_slice = 0;
         return NULL;
     }
-    const char *name = rows->marks.data + rows->done, *at = listing_detail(name);
+    bool is_group = rows->done == rows->marks.size;
+    size_t *done = is_group ? &rows->groups_done : &rows->done;
+    const char *name = (is_group ? rows->groups : rows->marks).data + *done, *at = listing_detail(name);
     uint16_t size;
     memcpy(&size, at - sizeof size, sizeof size);
     if (detail != NULL) {
         memcpy(detail, at, size);
     }
-    rows->done = (size_t)(at - rows->marks.data) + size;
+    *done += (size_t)(at - name) + size;
     return name;
 }
 
@@ -82,6 +85,8 @@ static inline bool listing_write(struct agent *agent, struct listing *rows, stru
 static inline void listing_deinit(struct listing *rows)
 {
     text_deinit(&rows->marks);
+    text_deinit(&rows->groups);
+    text_deinit(&rows->seen);
     text_deinit(&rows->head);
     text_deinit(&rows->context);
     *rows = (struct listing){0};

@@ -9,7 +9,8 @@
 
 #include <math.h>
 
-#define DIGEST_ROWS 5000 /* in a longer list any change counts */
+enum { DIGEST_ROWS = 5000, DIGEST_BYTES = 4 << 20 }; /* in a longer list any change counts; the bytes are of tags and meta */
+enum { SET_PROBES = 16, SET_SLOTS = 65536 };
 
 struct rows {
     struct call *call;
@@ -17,12 +18,12 @@ struct rows {
     const char *node;    /* NULL = any */
     const char *state;   /* only rows with such a check; may be NULL */
     bool has_nodes, is_passing_only, takes_tags;
-    row_writer *put;            /* NULL = only the names of services are written */
-    struct listing *marks;      /* takes the rows, with the distance from `near` as their rtt; or */
-    struct hearsay_service *at; /* a node has only its name */
-    const char *near;           /* may be NULL */
+    row_writer *put;       /* NULL = only the names of services are written */
+    struct listing *marks; /* takes the rows, with the distance from `near` or else the spelling as their rtt; or */
+    struct text found;     /* each a struct hearsay_service; a node has only its name */
+    const char *near;      /* may be NULL */
     struct hearsay_coordinate from;
-    size_t count, capacity, most;
+    size_t count, bytes;
 };
 
 /* ---- gathering ---- */
@@ -78,10 +79,16 @@ static size_t checks_of(const struct agent *agent, const struct row *row, bool i
 static double distance(const struct rows *rows, const char *node)
 {
     struct hearsay_coordinate to;
-    if (strcmp(node, rows->near) == 0) {
+    if (rows->near == NULL || strcmp(node, rows->near) == 0) {
         return -1;
     }
     return hearsay_get_coordinate(rows->call->agent->node, node, &to) ? hearsay_round_trip(&rows->from, &to) : INFINITY;
+}
+
+/* Is never 0. Names that differ only in their case are one service, but Consul lists each. */
+static uint32_t spelling_of(const struct hearsay_service *service)
+{
+    return (uint32_t)bytes_hash(service->name, 0) | 1;
 }
 
 static bool add_row(void *context, const struct hearsay_service *service)
@@ -98,41 +105,28 @@ static bool add_row(void *context, const struct hearsay_service *service)
         is_wanted = hearsay_find_member(rows->call->agent->node, service->node, &member) && has_meta(&member, value);
     }
     if (is_wanted && rows->marks != NULL) {
-        double rtt = rows->near == NULL ? 0 : distance(rows, service->node);
+        double rtt = rows->put == NULL ? spelling_of(service) : distance(rows, service->node);
         ops_mark_instance(rows->marks,
                           &(struct hearsay_service){.node = service->node, .id = service->id, .rtt = rtt, .change = service->change});
     } else if (is_wanted) {
-        if (rows->count == rows->capacity) {
-            rows->capacity = 2 * rows->capacity + 16;
-            rows->at = must(realloc(rows->at, rows->capacity * sizeof *rows->at));
-        }
-        rows->at[rows->count++] = *service;
+        text_put(&rows->found, service, sizeof *service);
+        rows->count++;
+        rows->bytes += service->tags.size + service->meta.size;
     }
-    return rows->count < rows->most;
+    return rows->count < DIGEST_ROWS;
 }
 
-/* It stops soon after `most` rows. */
-static void gather(struct rows *rows, size_t most)
+/* Without marks it stops soon after DIGEST_ROWS. False if it has left out the instances, because they are too many. */
+static bool gather(struct rows *rows)
 {
     const struct agent *agent = rows->call->agent;
     struct hearsay_member m;
-    rows->most = most;
-    for (size_t position = 0; rows->has_nodes && rows->count < most && hearsay_next_member(agent->node, &position, &m);) {
+    for (size_t position = 0; rows->has_nodes && rows->count < DIGEST_ROWS && hearsay_next_member(agent->node, &position, &m);) {
         if (m.status == HEARSAY_ALIVE || m.status == HEARSAY_SUSPECT || m.status == HEARSAY_FAILED) {
             (void)add_row(rows, &(struct hearsay_service){.node = m.name});
         }
     }
-    if (rows->service != NULL) {
-        instances_each(agent, (struct hearsay_services_query){.name = bytes_of_string(rows->service)}, add_row, rows);
-    }
-}
-
-static int by_name(const void *first, const void *second)
-{
-    const struct hearsay_service *a = first, *b = second;
-    int order = instances_compare(a->name, b->name);
-    order = order != 0 ? order : strcmp(a->node, b->node);
-    return order != 0 ? order : instances_compare(a->id, b->id);
+    return rows->service == NULL || instances_each(agent, bytes_of_string(rows->service), bytes_of_string(rows->node), add_row, rows);
 }
 
 /* ---- writing ---- */
@@ -210,43 +204,67 @@ static void put_named_service(struct call *call, const struct row *row)
     put_service(call, row, false);
 }
 
-/* ---- results ---- */
+/* ---- names, each with the tags of all its instances ---- */
 
-/* Each name with the tags of all its instances. */
-static void put_names(struct rows *rows, struct text *out)
+/* False if the set has this hash already. The set is a row of growing tables with linear probing; it has room for 30,000 or more. */
+static bool add_hash(struct text *set, uint64_t hash)
 {
-    struct hearsay_bytes tag;
-    json_t *seen = must(json_object());
-    if (rows->count > 1) {
-        qsort(rows->at, rows->count, sizeof *rows->at, by_name);
-    }
-    for (size_t i = 0; i < rows->count; i++) {
-        const struct hearsay_service *service = &rows->at[i];
-        if (i == 0 || !bytes_equal(service->name, service[-1].name)) {
-            text_puts(out, i == 0 ? "" : "]");
-            put_key(out, service->name, "[");
-            json_object_clear(seen);
+    for (size_t begin = 0, size = SET_PROBES; size <= SET_SLOTS; begin += size, size *= 4) {
+        if (set->size == begin * sizeof hash) {
+            memset(text_extend(set, size * sizeof hash), 0, size * sizeof hash);
         }
-        for (size_t position = 0; hearsay_service_next_tag(service, &position, &tag);) {
-            if (json_object_getn(seen, (const char *)tag.data, tag.size) == NULL) {
-                json_object_setn_new_nocheck(seen, (const char *)tag.data, tag.size, json_true());
-                json_next(out, "");
-                text_json(out, tag);
+        for (size_t i = 0; i < SET_PROBES; i++) {
+            uint64_t *slot = (uint64_t *)(void *)set->data + begin + ((hash + i) & (size - 1)), found = *slot;
+            if (found == 0 || found == hash) {
+                *slot = hash;
+                return found == 0;
             }
         }
     }
-    text_puts(out, rows->count == 0 ? "" : "]");
-    json_decref(seen);
+    return true;
+}
+
+/* Returns the sum of the hashes of its new tags, and writes these unless out is NULL. */
+static uint64_t add_tags(struct text *seen, const struct hearsay_service *service, struct text *out)
+{
+    struct reader tags = reader_of(service->tags);
+    uint64_t sum = 0, seed = bytes_hash(service->name, 0);
+    for (uint32_t left = msgpack_get_array(&tags); left > 0; left--) {
+        struct hearsay_bytes tag = msgpack_get_raw(&tags);
+        uint64_t hash = bytes_hash(tag, seed);
+        bool is_new = add_hash(seen, hash);
+        sum += is_new ? hash : 0;
+        if (is_new && out != NULL) {
+            json_next(out, "");
+            text_json(out, tag);
+        }
+    }
+    return sum;
 }
 
 /* The context is a copy of the request, for its filters. */
-static void write_names(struct agent *agent, struct listing *names, struct text *out)
+static void mark_service(struct agent *agent, struct listing *marks, const char *name)
 {
-    struct call call = {.agent = agent, .request = (const void *)names->context.data};
-    for (struct rows rows = {.call = &call}; (rows.service = listing_next(names, out, NULL)) != NULL; rows = (struct rows){.call = &call}) {
-        gather(&rows, SIZE_MAX);
-        put_names(&rows, out);
-        free(rows.at);
+    struct call call = {.agent = agent, .request = (const void *)marks->context.data};
+    (void)gather(&(struct rows){&call, name, .marks = marks});
+    ops_sort_instances(marks);
+}
+
+/* rows->count is the spelling of the last name that was written. */
+static void write_names(struct agent *agent, struct listing *rows, struct text *out)
+{
+    for (struct row row; ops_next_row(agent, rows, out, &row);) {
+        if (spelling_of(&row.service) != row.service.rtt) { /* it has another name by now */
+            continue;
+        }
+        if (spelling_of(&row.service) != rows->count) {
+            text_puts(out, rows->count == 0 ? "" : "]");
+            put_key(out, row.service.name, "[");
+            text_clear(&rows->seen);
+            rows->count = spelling_of(&row.service);
+            rows->end = "]}";
+        }
+        (void)add_tags(&rows->seen, &row.service, out);
     }
 }
 
@@ -277,45 +295,53 @@ static uint64_t digest_row(const struct rows *rows, const struct row *row)
 static uint64_t digest_result(struct call *call, const void *query)
 {
     struct rows rows = *(const struct rows *)query;
+    struct text seen = {0};
     uint64_t digest = 0;
-    gather(&rows, DIGEST_ROWS);
-    if (rows.count >= DIGEST_ROWS) {
-        digest = WEB_NO_DIGEST;
-    } else if (rows.put == NULL) { /* it shows little of its rows */
-        put_names(&rows, &call->body);
-        digest = bytes_hash(text_bytes(&call->body), 0);
-        text_clear(&call->body);
-    }
-    for (size_t i = 0; rows.put != NULL && rows.count < DIGEST_ROWS && i < rows.count; i++) { /* in any order */
-        struct row row = {.service = rows.at[i]};
+    bool is_short = gather(&rows) && rows.count < DIGEST_ROWS && rows.bytes < DIGEST_BYTES;
+    for (size_t i = 0; is_short && i < rows.count; i++) { /* in any order */
+        struct row row = {.service = ((const struct hearsay_service *)(void *)rows.found.data)[i]};
         (void)hearsay_find_member(call->agent->node, row.service.node, &row.member);
-        digest += digest_row(&rows, &row);
+        if (rows.put != NULL) {
+            digest += digest_row(&rows, &row);
+        } else { /* it shows little of its rows */
+            uint64_t name = bytes_hash(row.service.name, 0);
+            digest += add_tags(&seen, &row.service, NULL) + (add_hash(&seen, name) ? name : 0);
+        }
     }
-    free(rows.at);
-    return digest;
+    text_deinit(&seen);
+    text_deinit(&rows.found);
+    return is_short ? digest : WEB_NO_DIGEST;
 }
 
 /* As its first instance spells it. */
-static bool add_name(void *names, const struct hearsay_service *service)
+static bool mark_name(void *marks, const struct hearsay_service *service)
 {
-    (void)lists_add_bytes(names, service->name);
+    char name[HEARSAY_KEY_MAX];
+    snprintf(name, sizeof name, "%.*s", (int)service->name.size, (const char *)service->name.data);
+    ops_mark_instance(marks, &(struct hearsay_service){.node = name});
     return false;
 }
 
 static void give_names(struct rows *rows)
 {
-    struct call *call = rows->call;
-    struct web_list list = {.rows = {.write = write_names, .end = "}"}};
-    struct words names = {0};
-    text_put(&list.rows.context, call->request, sizeof *call->request);
-    instances_each(call->agent, (struct hearsay_services_query){.turn = 0}, add_name, &names);
-    lists_sort_words(&names);
-    for (size_t i = 0; i < names.count; i++) {
-        listing_mark(&list.rows, names.at[i], NULL, 0);
+    struct web_list list = {.rows = {.write = write_names, .expand = mark_service, .end = "}"}};
+    struct hearsay_services_name name;
+    for (size_t position = 0; hearsay_services_next_name(rows->call->agent->catalog, &position, &name);) {
+        (void)instances_each(rows->call->agent, name.name, bytes_of(NULL, 0), mark_name, &list.rows);
     }
-    lists_free_words(&names);
-    text_puts(&call->body, "{");
-    web_list_give(call, &list);
+    ops_sort_instances(&list.rows);
+    list.rows.groups = text_take(&list.rows.marks);
+    text_put(&list.rows.context, rows->call->request, sizeof *rows->call->request);
+    text_puts(&rows->call->body, "{");
+    web_list_give(rows->call, &list);
+}
+
+static void mark_node(struct agent *agent, struct listing *marks, const char *node)
+{
+    struct rows rows = {.node = node, .put = put_listed_checks, .marks = marks};
+    (void)add_row(&rows, &(struct hearsay_service){.node = node});
+    (void)instances_each(agent, bytes_of(NULL, 0), bytes_of_string(node), add_row, &rows);
+    ops_sort_instances(marks);
 }
 
 /* As in Consul, ?near of an unknown node changes nothing. */
@@ -328,8 +354,15 @@ static void give_rows(struct rows *rows)
     near = near != NULL && strcmp(near, "_agent") == 0 ? call->agent->name : near;
     rows->near = near != NULL && hearsay_get_coordinate(call->agent->node, near, &rows->from) ? near : NULL;
     rows->marks = &list.rows;
-    gather(rows, SIZE_MAX);
+    if (rows->has_nodes && rows->service != NULL && rows->node == NULL) { /* the whole catalog comes node by node */
+        rows->service = NULL;
+        list.rows.expand = mark_node;
+    }
+    (void)gather(rows);
     ops_sort_instances(&list.rows);
+    if (list.rows.expand != NULL) {
+        list.rows.groups = text_take(&list.rows.marks);
+    }
     struct row node;
     if (!is_of_node) {
         text_puts(&call->body, "[");

@@ -4,10 +4,10 @@
  */
 #include "agent/dns/dns.h"
 
-#include "agent/base/places.h"
 #include "agent/base/turn_clock.h"
 #include "agent/ops/ops.h"
 #include "common/address.h"
+#include "core/wire/msgpack.h"
 
 struct showing {
     const struct dns *dns;
@@ -120,9 +120,9 @@ struct tag_search {
 static bool look_at_tags(void *context, const struct hearsay_service *service)
 {
     struct tag_search *search = context;
-    struct hearsay_bytes tag;
-    for (size_t position = 0; !search->is_found && hearsay_service_next_tag(service, &position, &tag);) {
-        search->is_found = ends_with(tag, search->tag);
+    struct reader tags = reader_of(service->tags); /* hearsay_service_next_tag would begin anew for each */
+    for (uint32_t left = msgpack_get_array(&tags); left > 0 && !search->is_found; left--) {
+        search->is_found = ends_with(msgpack_get_raw(&tags), search->tag);
     }
     return !search->is_found;
 }

@@ -15,13 +15,6 @@ struct op_result ops_check_catalog(const struct agent *agent)
                                   " (package: \"store\": true in /etc/hearsay/settings.json)");
 }
 
-/* Applies the filters that the library's catalog lacks. */
-static bool wants_instance(const struct catalog_query *query, const struct hearsay_service *service)
-{
-    return !(query->is_unhealthy_only && service->is_healthy) &&
-           (query->node.size == 0 || bytes_equal(query->node, bytes_of_string(service->node)));
-}
-
 bool ops_wants_instances(const struct catalog_query *query)
 {
     return query->name.size > 0 || query->node.size > 0 || query->is_unhealthy_only;
@@ -36,12 +29,14 @@ struct selection {
 static bool select_instance(void *context, const struct hearsay_service *s)
 {
     struct selection *selection = context;
-    if (!wants_instance(selection->query, s)) {
+    const struct catalog_query *q = selection->query;
+    if ((s->is_healthy ? q->is_unhealthy_only : q->is_healthy_only) || (q->tag.size > 0 && !hearsay_service_has_tag(s, q->tag)) ||
+        (q->node.size > 0 && !bytes_equal(q->node, bytes_of_string(s->node)))) {
         return true;
     }
     if (selection->rows != NULL) {
         ops_mark_instance(selection->rows, s);
-    } else if (ops_wants_instances(selection->query)) {
+    } else if (ops_wants_instances(q)) {
         selection->digest += bytes_hash(s->id, s->change);
     } else { /* all that a list of names shows of it */
         selection->digest += bytes_hash(s->name, s->is_healthy ? 1u + s->state : 0);
@@ -49,42 +44,42 @@ static bool select_instance(void *context, const struct hearsay_service *s)
     return true;
 }
 
-/* Marks the wanted instances. Without rows it returns their digest, which is 0 if there are none. */
-static uint64_t select_instances(const struct agent *agent, const struct catalog_query *q, struct hearsay_bytes name, struct listing *rows)
-{
-    struct selection selection = {q, rows, 0};
-    instances_each(agent, (struct hearsay_services_query){.name = name, .tag = q->tag, .is_healthy_only = q->is_healthy_only},
-                   select_instance, &selection);
-    return selection.digest;
-}
-
 uint64_t ops_catalog_digest(const struct agent *agent, const struct catalog_query *query)
 {
-    return select_instances(agent, query, query->name, NULL);
+    struct selection selection = {query, NULL, 0};
+    bool is_walked = instances_each(agent, query->name, query->node, select_instance, &selection);
+    return is_walked ? selection.digest : ops_catalog_index(agent, query->name);
+}
+
+/* The context is the query, and then its tag and node. */
+static void mark_service(struct agent *agent, struct listing *rows, const char *name)
+{
+    struct catalog_query query = *(const struct catalog_query *)(void *)rows->context.data;
+    query.tag.data = (const uint8_t *)rows->context.data + sizeof query;
+    query.node.data = query.tag.data + query.tag.size;
+    (void)instances_each(agent, bytes_of_string(name), query.node, select_instance, &(struct selection){&query, rows, 0});
 }
 
 void ops_mark_services(struct listing *rows, const struct agent *agent, const struct catalog_query *query)
 {
     struct hearsay_services_name name;
-    struct words names = {0};
     if (query->name.size > 0) {
-        (void)select_instances(agent, query, query->name, rows);
+        (void)instances_each(agent, query->name, query->node, select_instance, &(struct selection){query, rows, 0});
         return;
     }
     for (size_t position = 0; hearsay_services_next_name(agent->catalog, &position, &name);) {
-        if (!ops_wants_instances(query) || select_instances(agent, query, name.name, NULL) != 0) {
-            (void)lists_add_bytes(&names, name.name);
+        if (!query->is_unhealthy_only || name.healthy < name.instances) {
+            ops_mark_instance(rows, &(struct hearsay_service){.node = (const char *)name.name.data});
         }
     }
-    lists_sort_words(&names);
-    for (size_t i = 0; i < names.count; i++) {
-        if (ops_wants_instances(query)) {
-            (void)select_instances(agent, query, bytes_of_string(names.at[i]), rows);
-        } else {
-            listing_mark(rows, names.at[i], NULL, 0);
-        }
+    ops_sort_instances(rows);
+    if (ops_wants_instances(query)) {
+        rows->groups = text_take(&rows->marks);
+        rows->expand = mark_service;
+        text_put(&rows->context, query, sizeof *query);
+        text_put(&rows->context, query->tag.data, query->tag.size);
+        text_put(&rows->context, query->node.data, query->node.size);
     }
-    lists_free_words(&names);
 }
 
 uint64_t ops_catalog_index(const struct agent *agent, struct hearsay_bytes name)

@@ -35,7 +35,7 @@ static int by_place(const void *first, const void *second)
 
 void ops_sort_instances(struct listing *rows)
 {
-    struct text unsorted = rows->marks;
+    struct text unsorted = text_take(&rows->marks);
     struct sorted_mark *marks = must(calloc(rows->added + 1, sizeof *marks));
     for (struct sorted_mark *m = marks; m < marks + rows->added; m++) {
         m->node = m == marks ? unsorted.data : strchr(m[-1].id, '\0') + 1;
@@ -43,7 +43,6 @@ void ops_sort_instances(struct listing *rows)
         memcpy(&m->rtt, listing_detail(m->node), sizeof m->rtt);
     }
     qsort(marks, rows->added, sizeof *marks, by_place);
-    rows->marks = (struct text){0};
     for (const struct sorted_mark *m = marks; m < marks + rows->added; m++) {
         text_put(&rows->marks, m->node, (size_t)(strchr(m->id, '\0') + 1 - m->node));
     }
@@ -95,12 +94,16 @@ static bool read_row(const struct agent *agent, const char *node, const struct d
     return true;
 }
 
-bool ops_next_row(const struct agent *agent, struct listing *rows, const struct text *out, struct row *row)
+bool ops_next_row(struct agent *agent, struct listing *rows, const struct text *out, struct row *row)
 {
     for (;;) {
         struct detail detail = {.id = ""};
+        bool is_group = rows->done == rows->marks.size;
         const char *node = listing_next(rows, out, &detail);
-        if (node == NULL || read_row(agent, node, &detail, row)) {
+        if (node != NULL && is_group) {
+            rows->done = rows->marks.size = rows->added = 0;
+            rows->expand(agent, rows, node);
+        } else if (node == NULL || read_row(agent, node, &detail, row)) {
             return node != NULL;
         }
     }

@@ -102,7 +102,7 @@ struct catalog_query {
 struct op_result ops_check_catalog(const struct agent *agent);
 /* Does it ask for instances, and not for the names? */
 bool ops_wants_instances(const struct catalog_query *query);
-/* Changes when the result does, apart from its distances and order. */
+/* Changes when the result does, apart from its distances and order. For all services of a large catalog, any change counts. */
 uint64_t ops_catalog_digest(const struct agent *agent, const struct catalog_query *query);
 /* Grows with every change of this service, or with an empty name of any. */
 uint64_t ops_catalog_index(const struct agent *agent, struct hearsay_bytes name);
@@ -151,7 +151,7 @@ void ops_mark_own(struct listing *rows, const struct agent *agent, const char *n
 /* The instances that the query wants, or else the names of all services, which listing_next reads. Both are sorted by name. */
 void ops_mark_services(struct listing *rows, const struct agent *agent, const struct catalog_query *query);
 /* Skips the rows that are gone. False at the end of each slice. */
-bool ops_next_row(const struct agent *agent, struct listing *rows, const struct text *out, struct row *row);
+bool ops_next_row(struct agent *agent, struct listing *rows, const struct text *out, struct row *row);
 
 /* ---- watch.c: cursors that move as fast as their clients read, so a slow client costs nothing ---- */
 

@@ -5,26 +5,32 @@
  */
 #include "agent/services/instances.h"
 
-#include "common/rpc/json.h"
-#include "core/base/bytes.h"
 #include "agent/log/eventlog.h"
 
+#define WALKED_MAX 20000
 #define PORTION 128
 #define PORTION_MS 10
 #define WAITING_BYTES ((size_t)16 << 20) /* further events are counted as dropped */
 
-void instances_each(const struct agent *agent, struct hearsay_services_query query, hearsay_services_visit visit, void *context)
+bool instances_each(const struct agent *agent, struct hearsay_bytes name, struct hearsay_bytes node, hearsay_services_visit visit,
+                    void *context)
 {
-    struct hearsay_services_name name;
+    struct hearsay_services_name next;
+    struct hearsay_services_stats stats;
     uint64_t now = hearsay_uv_now(agent->uv);
-    if (query.name.size > 0) {
-        (void)hearsay_services_find(agent->catalog, now, &query, visit, context);
-        return;
+    hearsay_services_get_stats(agent->catalog, &stats);
+    if (name.size > 0) {
+        (void)hearsay_services_find(agent->catalog, now, &(struct hearsay_services_query){.name = name}, visit, context);
+    } else if (node.size > 0) {
+        hearsay_services_of_node(agent->catalog, now, node, visit, context);
+    } else if (stats.instances > WALKED_MAX) {
+        return false;
+    } else {
+        for (size_t position = 0; hearsay_services_next_name(agent->catalog, &position, &next);) { /* the node gets no input meanwhile */
+            (void)instances_each(agent, next.name, node, visit, context);
+        }
     }
-    for (size_t position = 0; hearsay_services_next_name(agent->catalog, &position, &name);) { /* the node gets no input meanwhile */
-        query.name = name.name;
-        (void)hearsay_services_find(agent->catalog, now, &query, visit, context);
-    }
+    return true;
 }
 
 void instances_put_labels(const struct hearsay_service *service, const char *tags, const char *meta, struct text *out)
@@ -43,12 +49,6 @@ void instances_put_labels(const struct hearsay_service *service, const char *tag
         }
         text_puts(out, "}");
     }
-}
-
-int instances_compare(struct hearsay_bytes a, struct hearsay_bytes b)
-{
-    int order = a.size == 0 || b.size == 0 ? 0 : memcmp(a.data, b.data, a.size < b.size ? a.size : b.size);
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
 }
 
 bool instances_entry(const struct agent *agent, const char *node, struct hearsay_bytes id, struct hearsay_entry *entry)

@@ -43,7 +43,6 @@ struct web_list {
     row_writer *put;  /* instead of rows.write */
     const char *name; /* for put */
     char last;        /* of what was sent */
-    bool is_due;      /* a watch has seen another result, whose rows are not marked yet */
 };
 
 typedef void web_route(struct call *call);

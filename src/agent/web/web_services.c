@@ -30,25 +30,21 @@ static uint64_t digest_result(struct call *call, const void *query)
     return ops_catalog_digest(call->agent, query);
 }
 
-/* The digest and the marks may each walk over all instances, so they get a chunk each. */
 static enum http_next next_result(struct web *web, struct web_talk *talk)
 {
     struct listing *rows = &talk->list->rows;
-    if (listing_is_over(rows) && !talk->list->is_due) {
+    size_t head = 0;
+    if (listing_is_over(rows)) {
         listing_deinit(rows);
         if (ops_watch_next(web->agent, &talk->watch, NULL) == WATCH_NOTHING) {
             return HTTP_NOTHING;
         }
         text_printf(&web->chunk, "id: %llu\ndata: ", (unsigned long long)talk->watch.number);
-        talk->list->is_due = true;
-        return HTTP_CHUNK;
-    }
-    if (talk->list->is_due) {
+        head = web->chunk.size;
         view_catalog(web->agent, &talk->watch.query, rows, &web->chunk);
-        talk->list->is_due = false;
     }
     web_list_put(web, talk);
-    for (char *at = web->chunk.data; (at = strchr(at, '\n')) != NULL;) { /* an event's data is one line */
+    for (char *at = web->chunk.data + head; (at = strchr(at, '\n')) != NULL;) { /* an event's data is one line */
         *at = ' ';
     }
     text_puts(&web->chunk, listing_is_over(rows) ? "\n\n" : "");
