@@ -20,7 +20,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
 from http.client import HTTPConnection
 from pathlib import Path
-from typing import Any, Iterable, Optional
+from typing import Any, Callable, Iterable, Optional
 
 from clients import CONSUL, DNS, HANDSHAKE, IP, OWN, PEER, RPC, agent, ask, dns_question, encode, get, pack, read_until, rpc, send
 from stage import PATIENCE_S, Agent, Stage, play, within
@@ -75,6 +75,15 @@ def worst_ping_ms(a: Agent, readers: list[socket.socket], waits_s: float = 0) ->
             time.sleep(0.003)
             rests = rests + 1 if cpu_ms(a) - before < 0.5 else 0
     return worst
+
+
+def worst_ping_during(a: Agent, action: Callable[[], Any]) -> tuple[float, Any]:
+    with ThreadPoolExecutor() as pool:
+        job, worst = pool.submit(action), 0.0
+        while not job.done():
+            worst = max(worst, ping_ms(a))
+            time.sleep(0.002)
+    return worst, job.result()
 
 
 def report(a: Agent, what: object, worst: float) -> None:
@@ -241,13 +250,9 @@ def a_catalog_of_10000_members_holds_nobody_up(stage: Stage) -> None:
         answer = read_until(blocked.pop(0), f"down at {node}".encode())
     assert b"m0001" not in answer
 
-    with ThreadPoolExecutor() as pool:
-        large, worst = pool.submit(call, rpc("service-list", Name="large")), 0.0
-        while not large.done():
-            worst = max(worst, ping_ms(a))
-            time.sleep(0.002)
+    worst, large = worst_ping_during(a, lambda: call(rpc("service-list", Name="large")))
     report(a, "a list of 70 MB", worst)
-    assert large.result().count(b'"id":') == 10000 and len(large.result()) > 70000000
+    assert large.count(b'"id":') == 10000 and len(large) > 70000000
 
     read_the_catalog(stage, a, "m5000")
     assert a.get("/v1/status")["store"]["entries"] == 202000
@@ -322,6 +327,27 @@ def a_long_list_of_members_comes_in_slices(stage: Stage) -> None:
     hold_nobody_up(a, RPC, *(pack(Command=command, Seq=1) for command in ("members", "top", "kv-status")),
                    rpc("members-filtered", Name="(.?){99}x"), rpc("problems"), rpc("why"), rpc("document", Name="members"))
     hold_nobody_up(a, RPC, rpc("documents", Name="status"), rpc("spread", Name="file", Items=True), waits_s=2.5)
+
+
+def a_long_flight_recorder_comes_in_slices(stage: Stage) -> None:
+    """The recorder is full, and gets further records while it is read."""
+    def joins(numbers: range) -> Iterable[bytes]:
+        return (alive(f"m{i:05}", 1) for i in numbers)
+
+    count = 30000 if IS_LONG else 3000
+    a = agent(stage, "--set", "probe_interval_ms=600000", "--set", f"recorder_records={count}").start()
+    gossip(a, joins(range(count)))
+    assert [record["event"] for record in a.get(f"/v1/why/m{count - 1:05}")["records"]] == ["member-join"]
+    assert call(pack(Command="top", Seq=1)).count(b"AtMs") == 256
+    with ThreadPoolExecutor() as pool:
+        more, answers = pool.submit(gossip, a, joins(range(count, count + 2000)), 1), [call(rpc("why"))]
+        while not more.done():
+            answers.append(call(rpc("why")))
+    for answer in answers:
+        numbers = [int(number) for number in re.findall(rb"Name\xa6m(\d+)", answer)]
+        assert len(numbers) >= count - 2000 and numbers[-1] >= count - 1
+        assert numbers[2000:] == list(range(numbers[2000], numbers[-1] + 1)) and numbers == sorted(set(numbers))
+    hold_nobody_up(a, RPC, rpc("why"))
 
 
 def questions_to_all_members_wait_for_their_turn(stage: Stage) -> None:
@@ -510,7 +536,7 @@ def many_endless_answers_to_checks_hold_nobody_up(stage: Stage) -> None:
 
 play([long_lists_come_whole_and_hold_nobody_up, a_long_catalog_comes_in_slices, the_services_of_many_nodes_hold_nobody_up,
       services_with_many_tags_hold_nobody_up, pruning_many_services_holds_nobody_up,
-      a_long_list_of_members_comes_in_slices, questions_to_all_members_wait_for_their_turn,
+      a_long_list_of_members_comes_in_slices, a_long_flight_recorder_comes_in_slices, questions_to_all_members_wait_for_their_turn,
       how_an_event_spread_comes_in_slices, streams_of_events_hold_nobody_up,
       a_large_event_for_many_streams_holds_nobody_up, a_list_of_items_holds_nobody_up, slow_readers_leave_room_only_for_small_answers,
       an_endless_answer_to_a_check_is_given_up, many_endless_answers_to_checks_hold_nobody_up,

@@ -8,8 +8,6 @@
 #include "agent/rpc/requests.h"
 #include "agent/views/view.h"
 
-#define RECORDS 256u /* the newest of the recorder */
-
 static void put_figures(struct text *out, const struct agent *agent)
 {
     const struct hearsay_counters *c = hearsay_counters(agent->node);
@@ -45,17 +43,20 @@ static void answer(struct session *session, struct session_list *list)
         put_spread(&spread, agent, newest);
     }
     bool is_asking = (newest != NULL && newest->cached.is_asking) || vitals_is_asking(agent) || survey_is_asking(agent);
-    uint32_t record_count = view_records(agent, FACE_RPC, bytes_of(NULL, 0), RECORDS, &records);
+    struct listing last = {.is_json = false};
+    view_records(agent, bytes_of(NULL, 0), LISTING_SLICE_ROWS, &last);
+    (void)listing_write(agent, &last, &records);
     put_figures(&figures, agent);
     session_answer(session, list->seq,
                    FIELDS(field_bool("Asking", is_asking), field_encoded("Node", text_bytes(&figures)),
                           field_bin("Problems", text_bytes(&list->body)),
                           field_array("Members", list->rows.count, text_bytes(&list->rows.context)),
-                          field_array("Records", record_count, text_bytes(&records)),
+                          field_array("Records", last.count, text_bytes(&records)),
                           spread.size == 0 ? field_none() : field_encoded("Spread", text_bytes(&spread))));
     text_deinit(&figures);
     text_deinit(&spread);
     text_deinit(&records);
+    listing_deinit(&last);
 }
 
 static void list_problems(struct session *session, struct session_list *members)

@@ -183,10 +183,9 @@ void views_stats(struct session *session, uint64_t seq)
 
 void views_why(struct session *session, uint64_t seq, struct hearsay_bytes wanted)
 {
-    struct text items = {0};
-    uint32_t count = view_records(session->agent, FACE_RPC, wanted, SIZE_MAX, &items);
-    session_answer(session, seq, FIELDS(field_array("Records", count, text_bytes(&items))));
-    text_deinit(&items);
+    struct session_list *list = session_list(session, seq, session_answer_rows);
+    listing_open(&list->rows, NULL, &list->body, FIELDS(LISTING_ROWS(&list->rows, "Records")));
+    view_records(session->agent, wanted, SIZE_MAX, &list->rows);
 }
 
 /* ---- coordinates ---- */

@@ -160,31 +160,50 @@ void view_status(const struct agent *agent, enum face face, struct text *out)
 
 /* ---- the flight recorder ---- */
 
-static void put_record(const struct agent *agent, enum face face, const struct hearsay_record *r, struct text *out)
+static void put_record(const struct agent *agent, struct listing *rows, const struct hearsay_record *r, struct text *out)
 {
+    enum face face = FACE_OF(rows);
     char sentence[EVENTLOG_SENTENCE];
     struct field cause[EVENTLOG_EVIDENCE];
     const char *event = r->type == HEARSAY_EVENT_COUNT ? "note" : hearsay_event_text(r->type);
     uint64_t ago_ms = agent_ago_ms(agent, r->at_us);
-    fields_put(out, FIELDS(field_uint(NAMED("AtMs", "at_ms"), agent_unix_ms(agent) - ago_ms), field_str(NAMED("Event", "event"), event),
-                           FOR_RPC(field_str("Name", r->name)), field_map(NAMED("Cause", "cause"), eventlog_evidence(&r->cause, cause)),
-                           field_str("text", eventlog_sentence(sentence, event, &r->cause)), FOR_RPC(field_uint("Ago", ago_ms)),
-                           FOR_RPC(field_str("Reason", hearsay_reason_text(r->cause.reason))),
-                           FOR_RPC(field_str("Accuser", r->cause.accuser == NULL ? "" : r->cause.accuser))));
+    (rows->is_json ? json_item : fields_put)(
+        out, FIELDS(field_uint(NAMED("AtMs", "at_ms"), agent_unix_ms(agent) - ago_ms), field_str(NAMED("Event", "event"), event),
+                    FOR_RPC(field_str("Name", r->name)), field_map(NAMED("Cause", "cause"), eventlog_evidence(&r->cause, cause)),
+                    field_str("text", eventlog_sentence(sentence, event, &r->cause)), FOR_RPC(field_uint("Ago", ago_ms)),
+                    FOR_RPC(field_str("Reason", hearsay_reason_text(r->cause.reason))),
+                    FOR_RPC(field_str("Accuser", r->cause.accuser == NULL ? "" : r->cause.accuser))));
+    rows->count++;
 }
 
-uint32_t view_records(const struct agent *agent, enum face face, struct hearsay_bytes name, size_t most, struct text *out)
+/* The context is the name, rows->added the position, and the only mark the time of the last record. The recorder drops its oldest records
+ * meanwhile. So a slice first steps back to that time, and does not end between records of one time. */
+static void write_records(struct agent *agent, struct listing *rows, struct text *out)
 {
-    struct hearsay_record record;
-    uint32_t left = 0, count = 0;
-    for (size_t position = 0; hearsay_next_record(agent->node, &position, &record);) {
-        left++;
+    uint64_t *last_us = (void *)rows->marks.data;
+    struct hearsay_record r;
+    while (rows->added > 0 && hearsay_next_record(agent->node, &(size_t){rows->added - 1}, &r) && r.at_us > *last_us) {
+        rows->added--;
     }
-    for (size_t position = 0; hearsay_next_record(agent->node, &position, &record); left--) {
-        if (left <= most && record.name != NULL && (name.size == 0 || bytes_equal(bytes_of_string(record.name), name))) {
-            put_record(agent, face, &record, out);
-            count++;
+    for (size_t end = rows->added + LISTING_SLICE_ROWS; hearsay_next_record(agent->node, &(size_t){rows->added}, &r); rows->added++) {
+        if (rows->added >= end && r.at_us != *last_us) {
+            return;
+        }
+        *last_us = r.at_us;
+        if (rows->context.size == 0 || bytes_equal(bytes_of_string(r.name), text_bytes(&rows->context))) {
+            put_record(agent, rows, &r, out);
         }
     }
-    return count;
+    text_clear(&rows->marks);
+}
+
+void view_records(const struct agent *agent, struct hearsay_bytes name, size_t most, struct listing *rows)
+{
+    struct hearsay_record r;
+    for (size_t position = most; hearsay_next_record(agent->node, &position, &r);) {
+        rows->added++;
+    }
+    rows->write = write_records;
+    text_put(&rows->marks, &(uint64_t){UINT64_MAX}, sizeof(uint64_t));
+    text_set(&rows->context, name);
 }

@@ -21,8 +21,8 @@ enum face { FACE_RPC, FACE_HTTP };
 typedef void view(const struct agent *agent, enum face face, struct text *out);
 view view_status, view_store_figures;
 
-/* Appends the flight recorder's records about this member, or about all if name is empty: the newest `most`. Returns their number. */
-uint32_t view_records(const struct agent *agent, enum face face, struct hearsay_bytes name, size_t most, struct text *out);
+/* Makes rows of the flight recorder's newest `most` records: those about this member, or about all if name is empty. */
+void view_records(const struct agent *agent, struct hearsay_bytes name, size_t most, struct listing *rows);
 /* These begin a long list. The last one is the JSON of GET /v1/problems?all, for RPC too. */
 listing_writer view_members, view_store, health_survey;
 void view_spread(const struct spreading *s, struct listing *rows, struct text *out);

@@ -10,15 +10,6 @@
 
 #define METRICS_BYTES 30000 /* about */
 
-static void put_why(const struct agent *agent, const char *name, const char *diagnosis, struct text *out)
-{
-    struct text records = {0};
-    uint32_t count = view_records(agent, FACE_HTTP, bytes_of_string(name), SIZE_MAX, &records);
-    json_line(out, FIELDS(field_str("name", name), field_str("observer", agent->name), field_str_if_any("diagnosis", diagnosis),
-                          field_array("records", count, text_bytes(&records))));
-    text_deinit(&records);
-}
-
 void web_answer_health(struct call *call)
 {
     json_line(&call->body, FIELDS(field_str("status", "alive"), field_uint("health_score", agent_stats(call->agent).health_score)));
@@ -68,8 +59,12 @@ void web_answer_why(struct call *call)
     }
     const char *diagnosis = is_asking ? verdicts_want(call->agent, name) : NULL;
     if (!is_asking || diagnosis != NULL || call->request->is_last_try) {
-        put_why(call->agent, name, diagnosis, &call->body);
-        call_give(call);
+        struct web_list list = {.rows.is_json = true};
+        listing_open(&list.rows, NULL, &call->body,
+                     FIELDS(field_str("name", name), field_str("observer", call->agent->name), field_str_if_any("diagnosis", diagnosis),
+                            LISTING_ROWS(&list.rows, "records")));
+        view_records(call->agent, bytes_of_string(name), SIZE_MAX, &list.rows);
+        web_list_give(call, &list);
     } else if (web_talk(call, ABOUT_AGENT, bytes_of(NULL, 0)) != NULL) {
         call->answer->wait_ms = 2 * VERDICT_WAIT_MS;
     }
