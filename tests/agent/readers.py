@@ -274,6 +274,10 @@ def services_with_many_tags_hold_nobody_up(stage: Stage) -> None:
     question = dns_question("none.web.service.test", 1)
     hold_nobody_up(a, DNS, struct.pack("!H", len(question)) + question)
 
+    worst, _ = worst_ping_during(a, lambda: ask(CONSUL, "PUT", "/v1/agent/maintenance?enable=true"))
+    assert not any(name["healthy"] for name in a.get("/v1/services")["services"]), "the answer came before all were published"
+    report(a, "the maintenance of their node", worst)
+
 
 def read_the_catalog(stage: Stage, a: Agent, node: str = "a") -> None:
     paths = ("catalog/services", "catalog/service/web", f"catalog/node/{node}", "health/service/web?near=_agent", "health/state/any",
@@ -290,6 +294,25 @@ def read_the_catalog(stage: Stage, a: Agent, node: str = "a") -> None:
         reader.close()
     questions = [dns_question("web.service.test", kind) for kind in (1, 33)]
     hold_nobody_up(a, DNS, *((struct.pack("!H", len(question)) + question) * 10 for question in questions))
+
+
+def reloads_hold_nobody_up(stage: Stage) -> None:
+    def names() -> list[str]:
+        return [service["name"] for service in a.get("/v1/services")["services"]]
+
+    file, count = stage.work / "agent.json", 4096 if IS_LONG else 300
+    file.write_text(json.dumps({"services": [{"name": "web", "id": f"i{i}", "port": 80, "check": {"ttl": "1h"}} for i in range(count)]}))
+    a = agent(stage, "--config-file", str(file)).start()
+    within("all are listed", lambda: len(a.get("/v1/services/web")["services"]) == count)
+    report(a, "reloads", worst_ping_during(a, lambda: call(pack(Command="reload", Seq=1) * 3))[0])
+    check = {"ttl": "1h", "initial": "passing", "deregister_critical_service_after": "1s"}
+    file.write_text(json.dumps({"services": [{"name": "db", "check": check}]}))
+    a.run("reload")
+    within("the new file counts", lambda: names() == ["db"])
+    a.run("service fail", "db")
+    within("it has expired", lambda: names() == [])
+    a.run("reload")
+    within("the same file brings it back", lambda: names() == ["db"])
 
 
 def pruning_many_services_holds_nobody_up(stage: Stage) -> None:
@@ -535,7 +558,7 @@ def many_endless_answers_to_checks_hold_nobody_up(stage: Stage) -> None:
 
 
 play([long_lists_come_whole_and_hold_nobody_up, a_long_catalog_comes_in_slices, the_services_of_many_nodes_hold_nobody_up,
-      services_with_many_tags_hold_nobody_up, pruning_many_services_holds_nobody_up,
+      services_with_many_tags_hold_nobody_up, reloads_hold_nobody_up, pruning_many_services_holds_nobody_up,
       a_long_list_of_members_comes_in_slices, a_long_flight_recorder_comes_in_slices, questions_to_all_members_wait_for_their_turn,
       how_an_event_spread_comes_in_slices, streams_of_events_hold_nobody_up,
       a_large_event_for_many_streams_holds_nobody_up, a_list_of_items_holds_nobody_up, slow_readers_leave_room_only_for_small_answers,

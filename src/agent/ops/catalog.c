@@ -109,10 +109,18 @@ void ops_prune(const char *node, struct op *op)
 static void on_kept(void *user, const char *error)
 {
     struct op *op = user;
-    if (op->text.size > 0) {
-        op_finish(op, OP_ERROR(OP_INVALID, op->text.data));
+    struct op_result kept = error == NULL ? OP_SUCCESS(NULL) : OP_ERROR(OP_FAILED, error);
+    op_finish(op, op->text.size > 0 ? OP_ERROR(OP_INVALID, op->text.data) : kept);
+}
+
+static void publish_and_keep(void *op)
+{
+    struct agent *agent = ((struct op *)op)->agent;
+    registry_publish_all(agent->registry);
+    if (agent->registry->has_more) {
+        agent_later(agent, 1, publish_and_keep, op);
     } else {
-        op_finish(op, error == NULL ? OP_SUCCESS(NULL) : OP_ERROR(OP_FAILED, error));
+        journal_sync(&agent->registry->journal, on_kept, op);
     }
 }
 
@@ -142,6 +150,6 @@ void ops_change_service(const struct service_request *request, struct op *op)
         on_kept(op, NULL);
     } else {
         op_set_timeout(op, request->timeout_ms, "the disk does not answer");
-        registry_sync(registry, on_kept, op);
+        publish_and_keep(op);
     }
 }

@@ -6,7 +6,6 @@
 
 #include "agent/base/slice.h"
 #include "agent/log/log.h"
-#include "core/base/bytes.h"
 
 #include <hearsay/services.h>
 
@@ -56,6 +55,7 @@ static hearsay_err walk(struct agent *agent, struct leftovers *l, const char *on
             after = text_set(cursor, entry.key); /* a delete may move the entry */
             if (deletes && (err = hearsay_uv_delete(agent->uv, after, 1, NULL)) == HEARSAY_OK) {
                 count++;
+                (void)hearsay_services_update(agent->catalog); /* costs more than the delete, so the slice must see it */
             }
             has_entry = hearsay_next_entry(agent->node, bytes_of_string(prefix), &after, &entry);
         } while (has_entry && err == HEARSAY_OK && bytes_equal(node_of(entry.key), bytes_of_string(name)) && !slice_is_over(&slice));

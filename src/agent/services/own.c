@@ -8,11 +8,11 @@
 
 #include "agent/log/log.h"
 #include "common/address.h"
-#include "core/base/bytes.h"
 #include "driver/net/lookup.h"
 
 #include <search.h>
 
+#define CHANGES_AT_ONCE 128 /* of entries that exist. New ones do not wait, or the agent would deny them meanwhile */
 #define RESOLVE_MS 10000
 #define REASON_GAP_MS 2000 /* doubles, because an output may contain the time */
 #define REASON_GAP_MOST_MS 60000
@@ -126,11 +126,18 @@ void registry_publish_all(void *registry)
 {
     struct registry *r = registry;
     bool has_failed = false;
+    r->has_more = false;
     if (!r->has_dirty || r->agent->state != AGENT_IS_RUNNING) {
         return;
     }
     r->has_dirty = false;
+    size_t changes = 0;
     for (struct own *own = r->first; own != NULL; own = own->next) {
+        if (own->is_dirty && own->value != NULL && !has_failed && ++changes > CHANGES_AT_ONCE) {
+            r->has_more = true;
+            registry_publish_later(r, own, 1);
+            continue;
+        }
         hearsay_err err = own->is_dirty ? put(r, own) : HEARSAY_OK;
         if (err != HEARSAY_OK && !has_failed) {
             log_put(LOG_WARN, "agent: service '%s' cannot be published yet: %s", own->d.id, hearsay_err_text(err));
@@ -314,6 +321,9 @@ static void remove_own(struct registry *r, struct own *own)
     (void)tdelete(own, &r->by_id, compare_ids);
     LINKED_REMOVE(r->first, own);
     r->count--;
+    if (own->is_configured) {
+        r->digest = 0; /* the next reload brings it back */
+    }
     bool was_over = r->checks.is_over;
     r->checks.is_over = true; /* or one of its checks that stops would start the next */
     registry_free(own);

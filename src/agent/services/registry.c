@@ -89,11 +89,18 @@ static void take_all(struct registry *r, struct own *list)
     }
 }
 
+/* Any client can ask for a reload, so one that changes nothing must cost little. */
 static bool registry_configure(struct registry *r, const struct words *configured, char *error, size_t size)
 {
-    struct own *list = parse_all(r, configured, agent_store_stats(r->agent).is_on, error, size);
-    if (error[0] == '\0') {
+    uint64_t digest = 1;
+    for (size_t i = 0; i < configured->count; i++) {
+        digest = bytes_hash(bytes_of_string(configured->at[i]), digest);
+    }
+    error[0] = '\0';
+    struct own *list = digest == r->digest ? NULL : parse_all(r, configured, agent_store_stats(r->agent).is_on, error, size);
+    if (digest != r->digest && error[0] == '\0') {
         take_all(r, list);
+        r->digest = digest;
     }
     return error[0] == '\0';
 }
@@ -255,12 +262,6 @@ const char *registry_maintain(struct registry *r, const char *id, const char *re
         r->instances.on_change(r->instances.user, bytes_of("", 0));
     }
     return "";
-}
-
-void registry_sync(struct registry *r, agent_kept kept, void *user)
-{
-    registry_publish_all(r);
-    journal_sync(&r->journal, kept, user);
 }
 
 const char *registry_report(struct registry *r, const char *id, const char *check, enum hearsay_service_state state,

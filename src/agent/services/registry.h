@@ -24,12 +24,12 @@ struct registry {
     void *by_id; /* a tree of tsearch */
     uint32_t count;
     char *maintenance;      /* why the node is in maintenance, or NULL */
-    uint64_t maintenance_changes;
+    uint64_t maintenance_changes, digest; /* the second: of the configured services, while all are in use */
     struct journal journal; /* what survives the process */
     struct leftovers leftovers;
     struct instances instances;
     bool is_restored;           /* the former life is read */
-    bool has_listed, has_dirty; /* the store was compared with all services; a service is_dirty */
+    bool has_listed, has_dirty, has_more; /* the store was compared with all services; a service is_dirty; one waits only for its turn */
     uint32_t ticket;            /* the newest of a put that is done */
     uint64_t number;            /* of the store's changes */
     uint64_t refused;           /* the counter drop_entry_foreign, as it was last seen */
@@ -53,8 +53,6 @@ const char *registry_add_check(struct registry *r, const char *id, struct hearsa
 const char *registry_remove_check(struct registry *r, const char *check_id);
 /* False if no check with a ttl has this id. */
 bool registry_report_by_id(struct registry *r, const char *check_id, enum hearsay_service_state state, struct hearsay_bytes output);
-/* Calls kept, perhaps at once, when all these changes are on disk. */
-void registry_sync(struct registry *r, agent_kept kept, void *user);
 /* check "": the only heartbeat it has. */
 const char *registry_report(struct registry *r, const char *id, const char *check, enum hearsay_service_state state,
                             struct hearsay_bytes output);

@@ -7,7 +7,6 @@
 
 #include "agent/log/log.h"
 #include "agent/log/problems.h"
-#include "core/base/bytes.h"
 
 #define TIDY_MS 200           /* after a change of the store */
 #define REPEAT_MS 5000        /* between two times that all services are published again */
