@@ -28,8 +28,7 @@ static inline void acceptor_free_client(uv_handle_t *handle)
 {
     free(handle->data);
 }
-/* Raises the limit of open files to wanted, as far as the system allows, and returns it. The usual 1,024 is for programs that use select.
- */
+/* Raises the limit of open files as far as the system allows, and returns it. The usual 1,024 is for programs that use select. */
 uint64_t acceptor_allow_files(uint64_t wanted);
 
 #endif

@@ -105,7 +105,7 @@ bool config_set(struct config *config, const struct config_field *field, const c
 uint64_t config_number(const struct config *config, const char *name, uint64_t otherwise);
 /* What from has replaces or extends what into has. */
 void config_merge(struct config *into, const struct config *from);
-/* One file; name is for error lines. */
+/* One file with this name. Without json it reads that file. */
 bool config_parse(struct config *config, const char *json, const char *name, char *error, size_t size);
 /* A file, or every *.json of a folder that is not hidden, in lexical order. */
 bool config_read(struct config *config, const char *path, char *error, size_t size);

@@ -384,13 +384,9 @@ bool config_attach_checks(struct config *config, char *error, size_t size)
 bool config_parse(struct config *config, const char *json, const char *name, char *error, size_t size)
 {
     struct document file;
-    return document_parse(&file, name, json, strlen(json), JSON_REJECT_DUPLICATES, error, size) && take_document(config, &file, name, error, size);
-}
-
-static bool read_file(struct config *config, const char *path, char *error, size_t size)
-{
-    struct document file;
-    return document_read(&file, path, FILE_BYTES_MAX, JSON_REJECT_DUPLICATES, error, size) && take_document(config, &file, path, error, size);
+    bool is_read = json == NULL ? document_read(&file, name, FILE_BYTES_MAX, JSON_REJECT_DUPLICATES, error, size)
+                                : document_parse(&file, name, json, strlen(json), JSON_REJECT_DUPLICATES, error, size);
+    return is_read && take_document(config, &file, name, error, size);
 }
 
 /* Hidden files are locks of editors, companions from macOS, and old copies. */
@@ -428,7 +424,7 @@ static bool read_folder(struct config *config, const char *path, char *error, si
             lists_add_word(&config->unread, file.data);
         } else if (is_set && strcmp(ending, ".json") == 0 && !is_folder(file.data)) {
             is_empty = false;
-            is_set = read_file(config, file.data, error, size);
+            is_set = config_parse(config, NULL, file.data, error, size);
         }
         text_deinit(&file);
         free(entries[i]);
@@ -444,5 +440,5 @@ static bool read_folder(struct config *config, const char *path, char *error, si
 
 bool config_read(struct config *config, const char *path, char *error, size_t size)
 {
-    return is_folder(path) ? read_folder(config, path, error, size) : read_file(config, path, error, size);
+    return is_folder(path) ? read_folder(config, path, error, size) : config_parse(config, NULL, path, error, size);
 }

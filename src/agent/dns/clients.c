@@ -4,7 +4,6 @@
  */
 #include "agent/dns/clients.h"
 
-#include "agent/base/places.h"
 #include "agent/log/problems.h"
 #include "common/address.h"
 #include "core/base/bytes.h"

@@ -4,8 +4,6 @@
  */
 #include "agent/dns/dns.h"
 
-#include "agent/base/acceptor.h"
-#include "agent/base/places.h"
 #include "agent/log/log.h"
 #include "common/address.h"
 

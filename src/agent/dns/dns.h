@@ -8,6 +8,7 @@
 
 #include "agent/agent.h"
 
+#include "agent/base/acceptor.h"
 #include "agent/base/slice.h"
 #include "agent/dns/clients.h"
 #include "agent/dns/responder.h"

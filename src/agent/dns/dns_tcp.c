@@ -5,8 +5,6 @@
  */
 #include "agent/dns/dns.h"
 
-#include "agent/base/acceptor.h"
-
 #include <unistd.h>
 
 #define FRAME 2u /* the length before each message */

@@ -4,8 +4,6 @@
  */
 #include "agent/peers/cache.h"
 
-#include "core/base/bytes.h"
-
 void *cache_find(const struct agent *agent, const struct cache_kind *kind, struct hearsay_bytes key)
 {
     struct cached *entry = agent->cache;

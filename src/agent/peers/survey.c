@@ -7,7 +7,6 @@
 #include "agent/peers/documents.h"
 #include "common/explain/problem_set.h"
 #include "agent/peers/cache.h"
-#include "common/rpc/json.h"
 
 #include <jansson.h>
 

@@ -4,7 +4,6 @@
  */
 #include "agent/peers/verdicts.h"
 
-#include "core/base/bytes.h"
 #include "common/explain/recall.h"
 #include "agent/peers/cache.h"
 

@@ -5,7 +5,6 @@
 #include "agent/rpc/server.h"
 
 #include "agent/base/acceptor.h"
-#include "agent/base/places.h"
 #include "agent/rpc/peer.h"
 #include "agent/rpc/requests.h"
 #include "common/address.h"

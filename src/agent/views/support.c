@@ -7,7 +7,6 @@
 #include "agent/config/config.h"
 #include "agent/log/log.h"
 #include "agent/peers/documents.h"
-#include "common/rpc/json.h"
 
 static void write_status(void *agent, struct text *out)
 {

@@ -7,7 +7,6 @@
 
 #include "agent/base/turn_clock.h"
 #include "agent/config/secret.h"
-#include "core/base/bytes.h"
 
 #include <strings.h>
 

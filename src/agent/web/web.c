@@ -8,8 +8,6 @@
 #include "agent/base/turn_clock.h"
 #include "common/address.h"
 
-#include "core/base/bytes.h"
-
 #include <dlfcn.h>
 #include <unistd.h>
 

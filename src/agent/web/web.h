@@ -184,7 +184,7 @@ enum web_subject {
 };
 uint64_t web_topic(enum web_subject subject, struct hearsay_bytes name);
 void web_wake(struct web *web, uint64_t topic);
-void web_wake_all(struct web *web);
+void web_wake_all(void *part);
 /* Wakes the readers of the keys that have changed since the last call. */
 void web_wake_keys(struct web *web);
 /* Memory for this request, or the one that it has. NULL, and an answer that says so, when too many wait already. */

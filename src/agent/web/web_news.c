@@ -5,7 +5,6 @@
 #include "agent/log/eventlog.h"
 #include "agent/services/registry.h"
 #include "agent/web/web.h"
-#include "core/base/bytes.h"
 
 static void wake(struct web *web, enum web_subject subject)
 {
@@ -54,18 +53,12 @@ static void on_started(void *part)
     web->agent->registry->instances.user = web;
 }
 
-/* Each request shows its token again. */
-static void on_reloaded(void *web)
-{
-    web_wake_all(web);
-}
-
 void web_listen(struct web *web)
 {
     agent_listen(web->agent, EVENTS_NEWS, keep_event, web);
     agent_listen(web->agent, EVENT(HEARSAY_ENTRY_CHANGED), on_entry, web);
     agent_on(web->agent, AGENT_STARTED, on_started, web);
-    agent_on(web->agent, AGENT_RELOADED, on_reloaded, web);
+    agent_on(web->agent, AGENT_RELOADED, web_wake_all, web); /* each request shows its token again */
     agent_on(web->agent, AGENT_NOTED, keep_note, web);
     agent_on(web->agent, AGENT_CHANGED, on_changed, web);
 }

@@ -6,8 +6,6 @@
  */
 #include "agent/web/web.h"
 
-#include "core/base/bytes.h"
-
 #define RESULTS 32768u
 #define WAYS 16u        /* results whose queries share a set; the one that was asked longest ago makes room */
 #define STRANGE_MS 2000 /* the wait with an index that is ahead of ours */

@@ -54,8 +54,9 @@ void web_wake(struct web *web, uint64_t topic)
     }
 }
 
-void web_wake_all(struct web *web)
+void web_wake_all(void *part)
 {
+    struct web *web = part;
     for (size_t i = 0; web->topics != NULL && i < TOPICS; i++) {
         for (struct web_talk *talk = web->topics[i]; talk != NULL; talk = talk->next) {
             wake(web, talk);
