@@ -23,6 +23,17 @@ STORY(all_acknowledge_a_query_and_answer_it)
     expect_never_told(c, except(n7), HEARSAY_QUERY_ACK, nobody);
 }
 
+STORY(a_waiting_query_counts_in_the_queue_of_queries)
+{
+    start(c, 5);
+    advance(c, seconds(10));
+    ask(c, n1, "answer", "abc");
+    struct hearsay_stats stats = stats_of(c, n1);
+    expect(c, stats.query_queue == 1 && stats.event_queue == 0, "one query and no event wait: %u, %u", stats.query_queue, stats.event_queue);
+    advance(c, seconds(10));
+    expect(c, stats_of(c, n1).query_queue == 0 && stats_of(c, n1).event_queue == 0, "both queues are empty");
+}
+
 static void large_queries(struct story *c, struct hearsay_options *options, unsigned number)
 {
     (void)c;

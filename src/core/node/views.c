@@ -111,7 +111,7 @@ void hearsay_inside_get_stats(const struct hearsay_node *node, struct hearsay_st
                                     .member_queue = node->rumors.queues[RUMOR_MEMBER].count,
                                     .intent_queue = node->rumors.queues[RUMOR_INTENT].count,
                                     .event_queue = node->rumors.queues[RUMOR_EVENT].count + events_waiting(&node->serf.events),
-                                    .query_queue = node->rumors.queues[RUMOR_QUERY].count,
+                                    .query_queue = node->rumors.queues[RUMOR_QUERY].count + node->serf.events.flow.queries,
                                     .streams = node->streams.open_in + node->streams.open_out,
                                     .coordinate_resets = node->detector.coordinates.resets,
                                     .sealed = node->keyring.sealed[0],
@@ -130,7 +130,7 @@ void hearsay_inside_get_stats(const struct hearsay_node *node, struct hearsay_st
 
 uint32_t hearsay_rumors_waiting(const struct hearsay_node *node)
 {
-    return rumors_count(&node->rumors) + events_waiting(&node->serf.events);
+    return rumors_count(&node->rumors) + events_waiting(&node->serf.events) + node->serf.events.flow.queries;
 }
 
 bool hearsay_inside_next_record(const struct hearsay_node *node, size_t *position, struct hearsay_record *record)

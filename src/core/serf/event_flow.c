@@ -58,6 +58,7 @@ static void drop(struct event_flow *f, struct turn *turn, struct flowing_event *
     f->unsent = f->unsent == e ? e->next : f->unsent;
     f->repeated = f->repeated == e ? e->next : f->repeated;
     f->count--;
+    f->queries -= e->is_query;
     f->bytes -= sizeof *e + e->size;
     memory_free(turn->memory, e);
 }
@@ -115,6 +116,7 @@ void event_flow_add(struct event_flow *f, struct turn *turn, const struct serf_u
     *(f->last == NULL ? &f->first : &f->last->next) = e;
     f->last = e;
     f->count++;
+    f->queries += e->is_query;
     f->bytes += sizeof *e + e->size;
     if (turn->options->eager) {
         f->unsent = f->unsent == NULL ? e : f->unsent;

@@ -17,10 +17,10 @@
 struct flowing_event;
 
 struct event_flow {
-    struct flowing_event *first, *last; /* in the order in which we heard them */
-    struct flowing_event *unsent;       /* the first that has not left; all before it have */
-    struct flowing_event *repeated;     /* where the next repetition goes on; NULL = at the first */
-    uint32_t count, own_unsent;
+    struct flowing_event *first, *last;  /* in the order in which we heard them */
+    struct flowing_event *unsent;        /* the first that has not left; all before it have */
+    struct flowing_event *repeated;      /* where the next repetition goes on; NULL = at the first */
+    uint32_t count, queries, own_unsent; /* count includes the queries */
     size_t bytes;
     struct timer timer, repeat;
     struct ring_links links; /* those whom we tell first */

@@ -76,7 +76,7 @@ void events_flush(struct events *e, struct membership *b, struct turn *turn);
 /* Events that are still told, or wait for that. */
 static inline uint32_t events_waiting(const struct events *e)
 {
-    return e->flow.count + e->waiting_count;
+    return e->flow.count - e->flow.queries + e->waiting_count;
 }
 /* Walks the events of a slot; start with *offset = 0. */
 bool events_next_in_slot(const struct event_slot *slot, size_t *offset, struct serf_user_event *event);
