@@ -122,9 +122,12 @@ struct hearsay_services_query {
 typedef bool (*hearsay_services_visit)(void *context, const struct hearsay_service *service);
 HEARSAY_INLINE size_t hearsay_services_find(struct hearsay_services *services, uint64_t now, const struct hearsay_services_query *query,
                                          hearsay_services_visit visit, void *context);
-/* Calls visit for each instance on one node, in no order, until it returns false. */
+/* Calls visit for each instance on one node, or with an empty name on all nodes, in no order, until it returns false. */
 HEARSAY_API void hearsay_services_of_node(struct hearsay_services *services, uint64_t now, struct hearsay_bytes node,
                                           hearsay_services_visit visit, void *context);
+/* Calls visit for one instance of the service on each of its nodes, nearest first, until it returns false. */
+HEARSAY_API void hearsay_services_each_node(struct hearsay_services *services, uint64_t now, struct hearsay_bytes name,
+                                            hearsay_services_visit visit, void *context);
 
 struct hearsay_services_name {
     struct hearsay_bytes name; /* in lower case, with a NUL behind it */
@@ -133,6 +136,24 @@ struct hearsay_services_name {
 };
 /* Iterates over the names in no order. Start with *position = 0, and make no other call in between. */
 HEARSAY_INLINE bool hearsay_services_next_name(struct hearsay_services *services, size_t *position, struct hearsay_services_name *name);
+
+/* The next four calls take short steps through a large catalog. They show it as of its last update, and their results last until the
+ * next one. This one returns the first name behind `after`, byte by byte, or NULL. Start with an empty one. Each name comes in lower
+ * case, and in each other spelling that an instance has. */
+HEARSAY_API const char *hearsay_services_name_after(struct hearsay_services *services, struct hearsay_bytes after);
+/* Finds the instance on a node whose id is the first behind `after`. Start with an empty one. An empty name stands for all services. */
+HEARSAY_API bool hearsay_services_instance_after(struct hearsay_services *services, uint64_t now, const char *node,
+                                                 struct hearsay_bytes name, struct hearsay_bytes after, struct hearsay_service *service);
+
+struct hearsay_services_counts {
+    uint32_t instances, healthy, maintenance;
+    uint32_t warning;                /* among the healthy ones */
+    uint32_t names, unhealthy_names; /* with instances; those of them without a healthy one */
+};
+/* Counts the instances of a service, or with an empty name of all. A name whose nodes have left has none. */
+HEARSAY_API struct hearsay_services_counts hearsay_services_count(const struct hearsay_services *services, struct hearsay_bytes name);
+/* Returns the next service, in no order, that has no healthy instance although not all are in maintenance; or NULL. Start with NULL. */
+HEARSAY_API const char *hearsay_services_next_down(const struct hearsay_services *services, const char *previous);
 
 struct hearsay_services_stats {
     uint32_t names, instances, nodes;

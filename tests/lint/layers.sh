@@ -29,7 +29,7 @@ core/detector    core/streams core/serf $members
 core/repair      core/streams core/serf $members
 core/direct      core/streams core/serf $members
 core/abi         core/base hearsay
-core/services    core/abi core/wire core/base hearsay
+core/services    core/store/order.h core/abi core/wire core/base hearsay
 core/problems    core/base core/wire/envelope.h hearsay
 core/diagnosis   core/wire core/base hearsay
 core/inspect     core/abi core/wire core/base hearsay

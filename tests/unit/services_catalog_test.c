@@ -98,6 +98,26 @@ static struct hearsay_services_name figures_of(struct hearsay_services *services
     return (struct hearsay_services_name){.instances = 0};
 }
 
+/* Also checks that the ids ascend. */
+static unsigned count_in_steps(struct hearsay_services *services, const char *owner, const char *name)
+{
+    struct hearsay_service s;
+    unsigned seen = 0;
+    for (struct hearsay_bytes id = {NULL, 0}; hearsay_services_instance_after(services, now, owner, bytes_of_string(name), id, &s); seen++) {
+        assert_true(bytes_compare(id, s.id) < 0);
+        id = s.id;
+    }
+    return seen;
+}
+
+static bool is_down(const struct hearsay_services *services, const char *wanted)
+{
+    const char *name = NULL;
+    while ((name = hearsay_services_next_down(services, name)) != NULL && strcmp(name, wanted) != 0) {
+    }
+    return name != NULL;
+}
+
 /* ---- values ----------------------------------------------------------------------------------------------------------------- */
 
 static bool keep(void *context, const struct hearsay_service *service)
@@ -248,6 +268,52 @@ static void a_catalog_that_follows_agrees_with_one_made_anew(void **state)
     hearsay_services_destroy(follows);
 }
 
+/* Few instances share many names, so names come, go down and vanish all the time. */
+static void short_steps_agree_with_a_model(void **state)
+{
+    enum { NAMES = 6, IDS = 12 };
+    static const char *const names[NAMES] = {"a", "a-b", "aa", "b", "c", "d"};
+    struct hearsay_service_definition model[IDS] = {{.name = NULL}};
+    struct hearsay_services *services = hearsay_services_create(node, NULL);
+    struct rng rng;
+    (void)state;
+    rng_init(&rng, 11);
+    for (int step = 0; step < 3000; step++) {
+        uint64_t i = rng_below(&rng, IDS), drawn = rng_below(&rng, NAMES + 2);
+        char id[] = {(char)('a' + i), '\0'};
+        model[i].name = drawn < NAMES ? names[drawn] : NULL;
+        model[i].state = (enum hearsay_service_state)rng_below(&rng, 4);
+        drawn < NAMES ? publish(&model[i], id) : withdraw(id);
+        drain(services);
+        (void)hearsay_services_update(services);
+        struct hearsay_services_counts total = {0};
+        const char *last = "";
+        for (int n = 0; n < NAMES; n++) {
+            uint32_t in[4] = {0}; /* by state */
+            for (int k = 0; k < IDS; k++) {
+                in[model[k].state] += model[k].name == names[n];
+            }
+            uint32_t healthy = in[0] + in[1], all = healthy + in[2] + in[3];
+            struct hearsay_services_counts wanted = {all, healthy, in[3], in[1], all > 0, all > 0 && healthy == 0};
+            struct hearsay_services_counts counts = hearsay_services_count(services, bytes_of_string(names[n]));
+            assert_memory_equal(&counts, &wanted, sizeof counts);
+            assert_int_equal(count_in_steps(services, "a/b", names[n]), all);
+            assert_int_equal(is_down(services, names[n]), healthy == 0 && in[2] > 0);
+            if (all > 0) {
+                last = hearsay_services_name_after(services, bytes_of_string(last));
+                assert_string_equal(last, names[n]);
+            }
+            total.instances += all;
+            total.unhealthy_names += wanted.unhealthy_names;
+        }
+        assert_null(hearsay_services_name_after(services, bytes_of_string(last)));
+        assert_int_equal(count_in_steps(services, "a/b", "") + count_in_steps(services, "a", ""), total.instances);
+        assert_int_equal(hearsay_services_count(services, bytes_of(NULL, 0)).instances, total.instances);
+        assert_int_equal(hearsay_services_count(services, bytes_of(NULL, 0)).unhealthy_names, total.unhealthy_names);
+    }
+    hearsay_services_destroy(services);
+}
+
 static void changes_have_growing_numbers_and_names_are_counted(void **state)
 {
     struct hearsay_services *services = hearsay_services_create(node, NULL);
@@ -358,6 +424,10 @@ static void own_instances_come_first_in_lists_of_any_length(void **state)
         struct hearsay_services *services = hearsay_services_create(node, NULL);
         struct hearsay_services_query query = {.name = bytes_of_string("web")};
         assert_int_equal(hearsay_services_find(services, now, &query, check_order, former), count);
+        unsigned nodes = 0;
+        hearsay_services_each_node(services, now, query.name, count_one, &nodes);
+        assert_int_equal(nodes, count < 3 ? count : 3);
+        assert_int_equal(count_in_steps(services, "0", "web"), count / 3);
         hearsay_services_destroy(services);
     }
 }
@@ -392,6 +462,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_is_written_is_read, setup, teardown),
         cmocka_unit_test_setup_teardown(what_cannot_be_a_service_is_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(a_catalog_that_follows_agrees_with_one_made_anew, setup, teardown),
+        cmocka_unit_test_setup_teardown(short_steps_agree_with_a_model, setup, teardown),
         cmocka_unit_test_setup_teardown(changes_have_growing_numbers_and_names_are_counted, setup, teardown),
         cmocka_unit_test_setup_teardown(turns_begin_at_different_places_and_show_all, setup, teardown),
         cmocka_unit_test_setup_teardown(own_instances_come_first_in_lists_of_any_length, setup, teardown),

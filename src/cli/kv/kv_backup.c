@@ -145,21 +145,14 @@ struct sweep {
     struct puts puts;
 };
 
-static int compare(struct hearsay_bytes a, struct hearsay_bytes b)
-{
-    size_t size = a.size < b.size ? a.size : b.size;
-    int order = memcmp(a.data, b.data, size);
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 /* A key that the store has now. */
 static bool sweep_one(void *context, const struct kv_item *item)
 {
     struct sweep *s = context;
-    while (s->has_line && compare(s->line.key, item->key) < 0) {
+    while (s->has_line && bytes_compare(s->line.key, item->key) < 0) {
         s->has_line = next_key(s->in, &s->line, &s->object);
     }
-    bool is_kept = line_is_service(item->key) || (s->has_line && compare(s->line.key, item->key) == 0);
+    bool is_kept = line_is_service(item->key) || (s->has_line && bytes_compare(s->line.key, item->key) == 0);
     return is_kept || puts_add(&s->puts, 0, item->key, NULL, 0);
 }
 

@@ -44,6 +44,13 @@ static inline bool bytes_equal(struct hearsay_bytes a, struct hearsay_bytes b)
     return a.size == b.size && bytes_same(a.data, b.data, a.size);
 }
 
+static inline int bytes_compare(struct hearsay_bytes a, struct hearsay_bytes b)
+{
+    size_t common = a.size < b.size ? a.size : b.size;
+    int order = common == 0 ? 0 : memcmp(a.data, b.data, common);
+    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
+}
+
 /* memcpy that takes size 0 with any pointers. */
 static inline void bytes_copy(void *to, const void *from, size_t size)
 {
@@ -74,6 +81,9 @@ static inline struct hearsay_address address_normal(const struct hearsay_address
 
 static inline bool address_same_host(const struct hearsay_address *a, const struct hearsay_address *b)
 {
+    if (a->size == b->size) {
+        return bytes_same(a->bytes, b->bytes, a->size);
+    }
     struct hearsay_address x = address_normal(a), y = address_normal(b);
     return x.size == y.size && bytes_same(x.bytes, y.bytes, x.size);
 }

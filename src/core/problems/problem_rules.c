@@ -397,29 +397,26 @@ static const struct problem_rule rule_service_down = {
     .kind = {"service-down", HEARSAY_CRITICAL, false, "Run `hearsay service list NAME`, and `hearsay service checks` on its hosts."},
     .after_us = 3 * PROBLEM_SECOND};
 
-static bool find_unplanned_outage(void *context, const struct hearsay_service *service)
+static void report_if_down(struct hearsay_problems *list, const struct hearsay_services *services, const char *name)
 {
-    bool *is_found = context;
-    *is_found =
-        service->state != HEARSAY_SERVICE_MAINTENANCE && service->node_status != HEARSAY_LEFT && service->node_status != HEARSAY_LEAVING;
-    return !*is_found;
+    struct hearsay_services_counts counts = hearsay_services_count(services, bytes_of_string(name));
+    if (counts.healthy == 0 && counts.maintenance < counts.instances) {
+        REPORT_PROBLEM(list, &rule_service_down, name, "Service ", name, " has no healthy instance",
+                       problem_list_find(list, "isolated", "") == NULL ? "." : " that this isolated node can reach.");
+    }
 }
 
+/* The search ends when the list is full. Services that are on the list stay there while they are down. */
 static void check_service_health(struct hearsay_problems *list, struct hearsay_services *services)
 {
-    struct hearsay_services_name service;
-    (void)hearsay_services_update(services); /* so that looking changes nothing during the walk */
-    for (size_t position = 0; hearsay_services_next_name(services, &position, &service);) {
-        char name[64] = "";
-        bool is_down = false;
-        if (service.healthy == 0 && service.name.size < sizeof name) {
-            bytes_copy(name, service.name.data, service.name.size);
-            (void)hearsay_services_find(services, list->now, &(struct hearsay_services_query){.name = service.name}, find_unplanned_outage,
-                                        &is_down);
-        }
-        if (is_down) {
-            REPORT_PROBLEM(list, &rule_service_down, name, "Service ", name, " has no healthy instance",
-                           problem_list_find(list, "isolated", "") == NULL ? "." : " that this isolated node can reach.");
+    const char *name = NULL;
+    (void)hearsay_services_update(services);
+    for (size_t i = 0; i <= HEARSAY_PROBLEMS_OF_A_KIND && (name = hearsay_services_next_down(services, name)) != NULL; i++) {
+        report_if_down(list, services, name);
+    }
+    for (const struct problem_entry *entry = list->first; entry != NULL; entry = entry->next) {
+        if (entry->problem.kind == &rule_service_down.kind) {
+            report_if_down(list, services, entry->about);
         }
     }
 }

@@ -4,58 +4,9 @@
  * something), instances by their key, and offers (services by name), whose instances are kept in the order in which they are shown. It asks
  * the node through its public calls only, and catches up when it is asked itself, so an event costs it next to nothing.
  */
-#include "core/abi/inside.h"
-#include "core/services/roll.h"
-#include <hearsay/network.h>
-#include <hearsay/services.h>
+#include "core/services/catalog.h"
 
-#define REFRESH_US 5000000u /* estimated round trips are asked for this often, while somebody looks */
-enum { BAND_UNKNOWN = 254, BAND_NO_PATH = 255, RTT_NO_PATH = -2 };
-
-struct place {
-    struct instance *first;
-    struct hearsay_address address;
-    enum hearsay_status status; /* HEARSAY_NONE: no member, or one that leaves: its services are not shown */
-    double rtt;
-    uint8_t band; /* of rtt: 0 = here, then each is twice the one before */
-    bool is_stale;
-    uint8_t name_size;
-    char name[];
-};
-
-struct instance {
-    struct place *place;
-    struct offer *offer;
-    struct instance *next;       /* of the place */
-    struct instance **here;      /* what points to it in that list */
-    struct hearsay_service view; /* points into data; node, address, status and round trip are filled in when it is shown */
-    bool is_seen;                /* by a listing under way */
-    uint16_t key_size, value_size;
-    uint8_t data[]; /* "NODE/ID", then the value */
-};
-
-struct offer {
-    struct instance **list; /* by band, then by key, once sorted_for is the catalog's order */
-    uint32_t count, capacity, shown, healthy;
-    uint64_t sorted_for, change;
-    uint8_t name_size;
-    char name[];
-};
-
-struct hearsay_services {
-    struct hearsay_allocator memory;
-    const struct hearsay_node *node;
-    struct roll places, instances, offers;
-    uint64_t number;   /* of the store's changes */
-    uint64_t change;   /* our own newest */
-    uint64_t vanished; /* the change with which the last offer went */
-    uint64_t order;    /* grows when a place changes its band */
-    uint64_t refresh_at;
-    uint64_t bytes, skipped;
-    hearsay_services_observer observer;
-    void *observer_context;
-    bool has_listed, has_stale, wants_refresh;
-};
+#include "core/base/prefetch.h"
 
 /* ---- rolls --------------------------------------------------------------------------------------------------------------------- */
 
@@ -115,113 +66,6 @@ static void release(struct hearsay_services *s, void *thing, size_t size)
     memory_free(&s->memory, thing);
 }
 
-/* ---- order: nearest first --------------------------------------------------------------------------------------------------------- */
-
-static uint8_t band_of(double rtt)
-{
-    uint8_t band = 1;
-    if (rtt <= 0) {
-        return rtt <= RTT_NO_PATH ? BAND_NO_PATH : rtt < 0 ? BAND_UNKNOWN : 0;
-    }
-    for (double edge = 0.001; rtt > edge && band < 20; edge *= 2) {
-        band++;
-    }
-    return band;
-}
-
-static int compare(const struct instance *a, const struct instance *b)
-{
-    if (a->place->band != b->place->band) {
-        return a->place->band < b->place->band ? -1 : 1;
-    }
-    size_t shorter = a->key_size < b->key_size ? a->key_size : b->key_size;
-    int order = memcmp(a->data, b->data, shorter);
-    return order != 0 ? order : (a->key_size > b->key_size) - (a->key_size < b->key_size);
-}
-
-/* Shell's sort with Gonnet's gaps. It is fastest if only a few places have changed their band. */
-static void sort(struct hearsay_services *s, struct offer *offer)
-{
-    for (uint32_t gap = offer->sorted_for == s->order ? 0 : offer->count / 2; gap > 0; gap = gap == 2 ? 1 : gap * 5 / 11) {
-        for (uint32_t i = gap, at; i < offer->count; i++) {
-            struct instance *moved = offer->list[i];
-            for (at = i; at >= gap && compare(offer->list[at - gap], moved) > 0; at -= gap) {
-                offer->list[at] = offer->list[at - gap];
-            }
-            offer->list[at] = moved;
-        }
-    }
-    offer->sorted_for = s->order;
-}
-
-/* The first place in the sorted list that is not before the instance. */
-static uint32_t rank_of(const struct offer *offer, const struct instance *instance)
-{
-    uint32_t from = 0, to = offer->count;
-    while (from < to) {
-        uint32_t middle = from + (to - from) / 2;
-        if (compare(offer->list[middle], instance) < 0) {
-            from = middle + 1;
-        } else {
-            to = middle;
-        }
-    }
-    return from;
-}
-
-/* Where the band that begins at `from` ends. */
-static uint32_t band_end(const struct offer *offer, uint32_t from)
-{
-    uint8_t band = offer->list[from]->place->band;
-    uint32_t to = offer->count;
-    for (from++; from < to;) {
-        uint32_t middle = from + (to - from) / 2;
-        if (offer->list[middle]->place->band == band) {
-            from = middle + 1;
-        } else {
-            to = middle;
-        }
-    }
-    return from;
-}
-
-static void set_rtt(struct hearsay_services *s, struct place *place, double rtt)
-{
-    uint8_t band = band_of(rtt);
-    place->rtt = rtt;
-    s->order += band != place->band;
-    place->band = band;
-}
-
-static void put_unreached_last(void *context, const struct hearsay_trouble *trouble)
-{
-    struct hearsay_services *s = context;
-    struct place *place = roll_find(&s->places, bytes_of_string(trouble->name));
-    if (place != NULL && !trouble->is_self && (trouble->kind == HEARSAY_TROUBLE_NO_DIRECT_PATH || trouble->kind == HEARSAY_TROUBLE_ADDRESS)) {
-        set_rtt(s, place, RTT_NO_PATH);
-    }
-}
-
-static void refresh_rtt(struct hearsay_services *s, uint64_t now)
-{
-    struct hearsay_member self;
-    struct hearsay_coordinate own, other;
-    if (now < s->refresh_at && !s->wants_refresh) {
-        return;
-    }
-    s->refresh_at = now + REFRESH_US;
-    s->wants_refresh = false;
-    bool is_known = hearsay_inside_next_member(s->node, &(size_t){0}, &self);
-    bool is_placed = is_known && hearsay_get_coordinate(s->node, self.name, &own);
-    for (uint32_t i = 0; i < s->places.count; i++) {
-        struct place *place = s->places.at[i];
-        bool is_here = is_known && bytes_equal(bytes_of_string(self.name), bytes_of(place->name, place->name_size));
-        bool is_there = !is_here && is_placed && hearsay_get_coordinate(s->node, place->name, &other);
-        set_rtt(s, place, is_here ? 0 : is_there ? hearsay_round_trip(&own, &other) : -1);
-    }
-    hearsay_each_trouble(s->node, put_unreached_last, s);
-}
-
 /* ---- what is shown ----------------------------------------------------------------------------------------------------------------- */
 
 static bool is_up(const struct place *place)
@@ -234,11 +78,36 @@ static bool is_healthy(const struct instance *instance, const struct place *plac
     return instance->view.state <= HEARSAY_SERVICE_WARNING && is_up(place);
 }
 
-/* Adds the instance to the figures of its offer, or with -1 takes it out. */
-static void tally(const struct instance *instance, const struct place *place, int sign)
+static void set_down(struct hearsay_services *s, struct offer *offer, bool is_down)
 {
-    instance->offer->shown += (uint32_t)(sign * (place->status != HEARSAY_NONE));
-    instance->offer->healthy += (uint32_t)(sign * is_healthy(instance, place));
+    if (is_down == (offer->here != NULL)) {
+        return;
+    }
+    if (is_down) {
+        offer->next_down = s->down;
+        s->down = offer;
+    } else {
+        *offer->here = offer->next_down;
+    }
+    if (offer->next_down != NULL) {
+        offer->next_down->here = is_down ? &offer->next_down : offer->here;
+    }
+    offer->here = is_down ? &s->down : NULL;
+}
+
+/* Adds the instance to the figures of its offer and of the catalog, or with -1 takes it out. */
+static void tally(struct hearsay_services *s, const struct instance *instance, const struct place *place, int sign)
+{
+    struct hearsay_services_counts *shown = &instance->offer->shown, before = *shown, *both[] = {shown, &s->total};
+    for (size_t i = 0; i < 2 && place->status != HEARSAY_NONE; i++) {
+        both[i]->instances += (uint32_t)sign;
+        both[i]->healthy += (uint32_t)(sign * is_healthy(instance, place));
+        both[i]->warning += (uint32_t)(sign * (is_up(place) && instance->view.state == HEARSAY_SERVICE_WARNING));
+        both[i]->maintenance += (uint32_t)(sign * (instance->view.state == HEARSAY_SERVICE_MAINTENANCE));
+        both[i]->names += (shown->instances > 0) - before.names;
+        both[i]->unhealthy_names += (shown->instances > 0 && shown->healthy == 0) - before.unhealthy_names;
+    }
+    set_down(s, instance->offer, shown->healthy == 0 && shown->maintenance < shown->instances);
 }
 
 /* Fills in *seen for the instance at a place, and returns it. NULL if it is not shown there. */
@@ -287,7 +156,7 @@ static uint64_t next_change(struct hearsay_services *s)
 
 static void touch(struct hearsay_services *s, struct instance *instance)
 {
-    tally(instance, instance->place, 1); /* it is new, or its place has changed */
+    tally(s, instance, instance->place, 1); /* it is new, or its place has changed */
     instance->view.change = instance->offer->change = next_change(s);
 }
 
@@ -311,7 +180,7 @@ static void look_at(struct hearsay_services *s, struct place *place)
     place->status = status;
     place->address = address;
     for (struct instance *i = place->first; i != NULL; i = i->next) {
-        tally(i, &former, -1);
+        tally(s, i, &former, -1);
         touch(s, i);
         tell_observer(s, i, &former, i);
     }
@@ -336,6 +205,31 @@ static struct place *place_of(struct hearsay_services *s, struct hearsay_bytes n
     return place;
 }
 
+/* False when memory is out. */
+static bool hold_name(struct hearsay_services *s, struct hearsay_bytes name)
+{
+    struct entry *entry = order_find(&s->names, name, false);
+    if (entry == NULL || !bytes_equal(entry_key(entry), name)) {
+        if (!order_reserve(&s->names) || (entry = allocate(s, sizeof *entry + name.size + 1)) == NULL) {
+            return false;
+        }
+        entry->key_size = (uint16_t)name.size;
+        bytes_copy(entry->data, name.data, name.size);
+        order_insert(&s->names, entry);
+    }
+    entry->hlc++;
+    return true;
+}
+
+static void release_name(struct hearsay_services *s, struct hearsay_bytes name)
+{
+    struct entry *entry = order_find(&s->names, name, false);
+    if (--entry->hlc == 0) {
+        order_remove(&s->names, name);
+        release(s, entry, sizeof *entry + name.size + 1);
+    }
+}
+
 static struct offer *find_offer(const struct hearsay_services *s, struct hearsay_bytes name)
 {
     uint8_t folded[ROLL_FOLD_MAX];
@@ -352,7 +246,10 @@ static struct offer *offer_of(struct hearsay_services *s, struct hearsay_bytes n
         return NULL;
     }
     offer->name_size = (uint8_t)name.size;
-    (void)roll_fold(name, (uint8_t *)offer->name);
+    if (!hold_name(s, roll_fold(name, (uint8_t *)offer->name))) {
+        release(s, offer, sizeof *offer + name.size + 1);
+        return NULL;
+    }
     offer->sorted_for = s->order;
     roll_add(&s->offers, offer);
     return offer;
@@ -371,6 +268,7 @@ static void drop_offer(struct hearsay_services *s, struct offer *offer)
     if (offer->count == 0) {
         s->vanished = next_change(s);
         roll_remove(&s->offers, bytes_of(offer->name, offer->name_size));
+        release_name(s, bytes_of(offer->name, offer->name_size));
         release(s, offer->list, offer->capacity * sizeof *offer->list);
         release(s, offer, sizeof *offer + offer->name_size + 1);
     }
@@ -386,18 +284,18 @@ static size_t instance_bytes(const struct instance *instance)
 static void remove_instance(struct hearsay_services *s, struct instance *instance)
 {
     struct offer *offer = instance->offer;
-    tally(instance, instance->place, -1);
+    uint32_t rank = nearest_rank_after(s, offer, instance->place, instance->view.id) - 1;
+    tally(s, instance, instance->place, -1);
     *instance->here = instance->next;
     if (instance->next != NULL) {
         instance->next->here = instance->here;
     }
-    sort(s, offer);
-    uint32_t rank = rank_of(offer, instance);
     offer->count--;
     memmove(offer->list + rank, offer->list + rank + 1, (offer->count - rank) * sizeof *offer->list);
     offer->change = next_change(s);
     roll_remove(&s->instances, bytes_of(instance->data, instance->key_size));
     struct place *place = instance->place;
+    release_name(s, instance->view.name);
     release(s, instance, instance_bytes(instance));
     drop_offer(s, offer);
     drop_place(s, place);
@@ -442,7 +340,8 @@ static bool add_instance(struct hearsay_services *s, struct instance *instance, 
     if (offer != NULL) {
         offer->list = list;
     }
-    if (!has_room || !roll_reserve(s, &s->instances)) {
+    if (!has_room || !reserve(s, &s->spare, offer->count, &s->spare_capacity) || !roll_reserve(s, &s->instances) ||
+        !hold_name(s, instance->view.name)) {
         if (offer != NULL) {
             drop_offer(s, offer);
         }
@@ -459,8 +358,7 @@ static bool add_instance(struct hearsay_services *s, struct instance *instance, 
         instance->next->here = &instance->next;
     }
     place->first = instance;
-    sort(s, offer);
-    uint32_t rank = rank_of(offer, instance);
+    uint32_t rank = nearest_rank_after(s, offer, place, instance->view.id);
     memmove(offer->list + rank + 1, offer->list + rank, (offer->count - rank) * sizeof *offer->list);
     offer->list[rank] = instance;
     offer->count++;
@@ -568,61 +466,120 @@ void hearsay_services_on_event(struct hearsay_services *s, const struct hearsay_
 
 /* ---- answers --------------------------------------------------------------------------------------------------------------------- */
 
-struct showing {
-    const struct hearsay_services_query *query;
-    hearsay_services_visit visit;
-    void *context;
-    size_t shown;
-};
-
 /* False: enough. */
-static bool show(struct showing *showing, const struct instance *instance)
+static bool show(const struct instance *instance, hearsay_services_visit visit, void *context)
 {
-    const struct place *place = instance->place;
-    const struct hearsay_services_query *q = showing->query;
-    bool is_wanted = place->status != HEARSAY_NONE && (!q->is_healthy_only || is_healthy(instance, place)) &&
-                     (q->tag.size == 0 || hearsay_service_has_tag(&instance->view, q->tag));
-    if (!is_wanted) {
-        return true;
-    }
     struct hearsay_service seen;
-    showing->shown++;
-    return showing->visit(showing->context, as_shown(instance, place, &seen));
+    return as_shown(instance, instance->place, &seen) == NULL || visit(context, &seen);
+}
+
+/* NULL if there is none. */
+static const struct offer *find_sorted(struct hearsay_services *s, uint64_t now, struct hearsay_bytes name)
+{
+    (void)hearsay_services_update(s);
+    struct offer *offer = find_offer(s, name);
+    if (offer != NULL) {
+        nearest_refresh(s, now);
+        nearest_sort(s, offer);
+    }
+    return offer;
 }
 
 size_t hearsay_inside_services_find(struct hearsay_services *s, uint64_t now, const struct hearsay_services_query *query,
                              hearsay_services_visit visit, void *context)
 {
-    struct showing showing = {query, visit, context, 0};
-    (void)hearsay_services_update(s);
-    struct offer *offer = find_offer(s, query->name);
-    if (offer == NULL) {
-        return 0;
-    }
-    refresh_rtt(s, now);
-    sort(s, offer);
-    for (uint32_t from = 0, to; from < offer->count; from = to) {
-        to = band_end(offer, from);
+    const struct offer *offer = find_sorted(s, now, query->name);
+    size_t shown = 0;
+    for (uint32_t from = 0, to; offer != NULL && from < offer->count; from = to) {
+        to = nearest_run_end(offer, from, false);
         uint32_t first = query->turn % (to - from);
         for (uint32_t i = from; i < to; i++) {
             uint32_t at = i + first < to ? i + first : i + first - (to - from);
-            if (!show(&showing, offer->list[at])) {
-                return showing.shown;
+            const struct instance *instance = offer->list[at], *ahead = offer->list[at + FETCH_AHEAD < to ? at + FETCH_AHEAD : at];
+            for (size_t byte = 0; byte < sizeof *ahead + 64; byte += 64) { /* and the start of its value */
+                fetch((const void *)((uintptr_t)ahead + byte));
+            }
+            bool is_wanted = instance->place->status != HEARSAY_NONE && (!query->is_healthy_only || is_healthy(instance, instance->place)) &&
+                             (query->tag.size == 0 || hearsay_service_has_tag(&instance->view, query->tag));
+            shown += is_wanted;
+            if (is_wanted && !show(instance, visit, context)) {
+                return shown;
             }
         }
     }
-    return showing.shown;
+    return shown;
+}
+
+void hearsay_services_each_node(struct hearsay_services *s, uint64_t now, struct hearsay_bytes name, hearsay_services_visit visit, void *context)
+{
+    const struct offer *offer = find_sorted(s, now, name);
+    for (uint32_t at = 0; offer != NULL && at < offer->count && show(offer->list[at], visit, context);) {
+        at = nearest_run_end(offer, at, true);
+    }
 }
 
 void hearsay_services_of_node(struct hearsay_services *s, uint64_t now, struct hearsay_bytes node, hearsay_services_visit visit, void *context)
 {
-    struct showing showing = {&(struct hearsay_services_query){.turn = 0}, visit, context, 0};
     (void)hearsay_services_update(s);
-    refresh_rtt(s, now);
+    nearest_refresh(s, now);
     const struct place *place = roll_find(&s->places, node);
-    for (const struct instance *i = place == NULL ? NULL : place->first; i != NULL && show(&showing, i);) {
+    for (const struct instance *i = place == NULL ? NULL : place->first; i != NULL && show(i, visit, context);) {
         i = i->next;
     }
+    for (uint32_t i = 0; node.size == 0 && i < s->instances.count && show(s->instances.at[i], visit, context);) {
+        i++;
+    }
+}
+
+/* The store has the instances of a node in the order of their ids. Those of a node "NODE/X" lie between them. */
+static const struct instance *any_after(const struct hearsay_services *s, const struct place *place, struct hearsay_bytes id)
+{
+    uint8_t key[HEARSAY_KEY_MAX];
+    size_t skipped = sizeof HEARSAY_SERVICE_PREFIX - 1, size = skipped + place->name_size + 1;
+    struct hearsay_bytes after = bytes_of(key, id.size < sizeof key - size ? size + id.size : sizeof key);
+    memcpy(key, HEARSAY_SERVICE_PREFIX, skipped);
+    memcpy(key + skipped, place->first->data, size - skipped);
+    bytes_copy(key + size, id.data, after.size - size);
+    for (struct hearsay_entry entry; hearsay_next_entry(s->node, bytes_of(key, size), &after, &entry);) {
+        const struct instance *found = roll_find(&s->instances, bytes_of(entry.key.data + skipped, entry.key.size - skipped));
+        if (found != NULL && found->place == place) {
+            return found;
+        }
+    }
+    return NULL;
+}
+
+bool hearsay_services_instance_after(struct hearsay_services *s, uint64_t now, const char *node, struct hearsay_bytes name,
+                                     struct hearsay_bytes after, struct hearsay_service *service)
+{
+    const struct place *place = bytes_are_missing(after) ? NULL : roll_find(&s->places, bytes_of_string(node));
+    struct offer *offer = find_offer(s, name);
+    const struct instance *found = place != NULL && name.size == 0 ? any_after(s, place, after) : NULL;
+    nearest_refresh(s, now);
+    if (place != NULL && offer != NULL) {
+        uint32_t rank = nearest_rank_after(s, offer, place, after);
+        found = rank < offer->count ? offer->list[rank] : NULL;
+    }
+    return found != NULL && found->place == place && as_shown(found, place, service) != NULL;
+}
+
+const char *hearsay_services_name_after(struct hearsay_services *s, struct hearsay_bytes after)
+{
+    const struct entry *name = bytes_are_missing(after) ? NULL : order_find(&s->names, after, true);
+    return name == NULL ? NULL : (const char *)name->data;
+}
+
+struct hearsay_services_counts hearsay_services_count(const struct hearsay_services *s, struct hearsay_bytes name)
+{
+    const struct offer *offer = find_offer(s, name);
+    return offer != NULL ? offer->shown : name.size == 0 ? s->total : (struct hearsay_services_counts){0};
+}
+
+const char *hearsay_services_next_down(const struct hearsay_services *s, const char *previous)
+{
+    const struct offer *offer = find_offer(s, bytes_of_string(previous));
+    const struct offer *next = offer == NULL || offer->here == NULL ? s->down : offer->next_down;
+    return next == NULL ? NULL : next->name;
 }
 
 uint64_t hearsay_services_change(struct hearsay_services *s, struct hearsay_bytes name)
@@ -639,7 +596,7 @@ bool hearsay_inside_services_next_name(struct hearsay_services *s, size_t *posit
     }
     while (*position < s->offers.count) {
         const struct offer *offer = s->offers.at[(*position)++];
-        *name = (struct hearsay_services_name){bytes_of(offer->name, offer->name_size), offer->shown, offer->healthy, offer->change};
+        *name = (struct hearsay_services_name){bytes_of(offer->name, offer->name_size), offer->shown.instances, offer->shown.healthy, offer->change};
         if (name->instances > 0) {
             return true;
         }
@@ -653,7 +610,7 @@ void hearsay_inside_services_get_stats(const struct hearsay_services *s, struct 
     *stats = (struct hearsay_services_stats){.names = s->offers.count,
                                              .instances = s->instances.count,
                                              .nodes = s->places.count,
-                                             .memory = sizeof *s + s->bytes + slots * sizeof(uint32_t),
+                                             .memory = sizeof *s + s->bytes + slots * sizeof(uint32_t) + order_memory(&s->names),
                                              .skipped = s->skipped};
 }
 
@@ -672,6 +629,7 @@ struct hearsay_services *hearsay_services_create(const struct hearsay_node *node
     table_init(&s->places.names, &s->memory, 1, place_key, &s->places);
     table_init(&s->instances.names, &s->memory, 2, instance_key, &s->instances);
     table_init(&s->offers.names, &s->memory, 3, offer_key, &s->offers);
+    order_init(&s->names, &s->memory);
     return s;
 }
 
@@ -695,6 +653,11 @@ void hearsay_services_destroy(struct hearsay_services *s)
     free_roll(s, &s->places);
     free_roll(s, &s->instances);
     free_roll(s, &s->offers);
+    for (struct entry *name; (name = order_find(&s->names, bytes_of("", 0), false)) != NULL; memory_free(&s->memory, name)) {
+        order_remove(&s->names, entry_key(name));
+    }
+    order_deinit(&s->names);
+    memory_free(&s->memory, s->spare);
     struct hearsay_allocator memory = s->memory;
     memory_free(&memory, s);
 }

@@ -26,13 +26,6 @@ struct position {
     uint32_t at;
 };
 
-static int compare(struct hearsay_bytes a, struct hearsay_bytes b)
-{
-    size_t common = a.size < b.size ? a.size : b.size;
-    int order = common == 0 ? 0 : memcmp(a.data, b.data, common);
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 static size_t common_bytes(struct hearsay_bytes a, struct hearsay_bytes b)
 {
     size_t most = a.size < b.size ? a.size : b.size, same = 0;
@@ -106,13 +99,13 @@ static struct position find_in(const struct order *o, size_t number, struct hear
     }
     struct hearsay_bytes first = entry_key(chunk->entries[0]);
     if (common_bytes(first, key) < chunk->common) { /* below all of them, or above */
-        p.at = compare(key, first) < 0 ? 0 : chunk->count;
+        p.at = bytes_compare(key, first) < 0 ? 0 : chunk->count;
         return p;
     }
     const uint32_t *heads = heads_of(chunk), head = (uint32_t)head_of(key, chunk->common, 4);
     for (uint32_t end = chunk->count; p.at < end;) {
         uint32_t middle = (p.at + end) / 2;
-        if (heads[middle] < head || (heads[middle] == head && compare(entry_key(chunk->entries[middle]), key) < 0)) {
+        if (heads[middle] < head || (heads[middle] == head && bytes_compare(entry_key(chunk->entries[middle]), key) < 0)) {
             p.at = middle + 1;
         } else {
             end = middle;
@@ -127,7 +120,7 @@ static struct position find(const struct order *o, struct hearsay_bytes key)
     size_t low = 0, high = o->count; /* the last chunk whose first key is not above key */
     while (high - low > 1) {
         size_t middle = (low + high) / 2;
-        if (compare(entry_key(o->chunks[middle]->entries[0]), key) <= 0) {
+        if (bytes_compare(entry_key(o->chunks[middle]->entries[0]), key) <= 0) {
             low = middle;
         } else {
             high = middle;
@@ -138,7 +131,7 @@ static struct position find(const struct order *o, struct hearsay_bytes key)
 
 static bool has_key(const struct order *o, struct position p, struct hearsay_bytes key)
 {
-    return p.chunk < o->count && p.at < o->chunks[p.chunk]->count && compare(entry_key(o->chunks[p.chunk]->entries[p.at]), key) == 0;
+    return p.chunk < o->count && p.at < o->chunks[p.chunk]->count && bytes_compare(entry_key(o->chunks[p.chunk]->entries[p.at]), key) == 0;
 }
 
 static size_t chunk_bytes(uint32_t capacity)
@@ -276,7 +269,7 @@ struct news {
 
 static int compare_keys(const struct sorted *a, const struct sorted *b)
 {
-    return compare(entry_key(a->entry), entry_key(b->entry));
+    return bytes_compare(entry_key(a->entry), entry_key(b->entry));
 }
 
 /* Orders those of one head by their keys: merges runs of one, two, four, … through room. */
@@ -345,7 +338,7 @@ static struct sorted *sort(struct sorted *list, struct sorted *room, uint32_t co
 /* The chunk for this key, at or behind this one. */
 static size_t walk_to(const struct order *o, size_t chunk, struct hearsay_bytes key)
 {
-    while (chunk + 1 < o->count && compare(entry_key(o->chunks[chunk + 1]->entries[0]), key) <= 0) {
+    while (chunk + 1 < o->count && bytes_compare(entry_key(o->chunks[chunk + 1]->entries[0]), key) <= 0) {
         chunk++;
     }
     return chunk;
@@ -353,7 +346,7 @@ static size_t walk_to(const struct order *o, size_t chunk, struct hearsay_bytes 
 
 static bool is_below(const struct sorted *one, uint64_t head, struct hearsay_bytes key)
 {
-    return one->head != head ? one->head < head : compare(entry_key(one->entry), key) < 0;
+    return one->head != head ? one->head < head : bytes_compare(entry_key(one->entry), key) < 0;
 }
 
 /* How many of them, at least the first, belong before key. */
@@ -399,7 +392,7 @@ static void merge(struct order_chunk *chunk, const struct news *news, uint32_t c
         const struct sorted *one = &news->list[--count];
         uint32_t head = head_in(chunk, one, news->common);
         for (; old > 0 && (heads[old - 1] > head || (heads[old - 1] == head &&
-                           compare(entry_key(chunk->entries[old - 1]), entry_key(one->entry)) > 0)); old--) {
+                           bytes_compare(entry_key(chunk->entries[old - 1]), entry_key(one->entry)) > 0)); old--) {
             chunk->entries[--at] = chunk->entries[old - 1];
             heads[at] = heads[old - 1];
         }
@@ -570,7 +563,7 @@ static struct sorted *find_aside(struct order *o, struct hearsay_bytes key)
 {
     uint32_t i = 0;
     (void)settle(o);
-    while (i < o->aside_count && compare(entry_key(o->aside[i].entry), key) != 0) {
+    while (i < o->aside_count && bytes_compare(entry_key(o->aside[i].entry), key) != 0) {
         i++;
     }
     return i == o->aside_count ? NULL : &o->aside[i];
@@ -618,7 +611,7 @@ void order_replace(struct order *o, struct entry *entry)
 /* The lower of two keys, whose first may be none. */
 static struct entry *lower(struct entry *a, struct entry *b)
 {
-    return a == NULL || compare(entry_key(b), entry_key(a)) < 0 ? b : a;
+    return a == NULL || bytes_compare(entry_key(b), entry_key(a)) < 0 ? b : a;
 }
 
 struct entry *order_find(struct order *o, struct hearsay_bytes key, bool is_after)
@@ -631,7 +624,7 @@ struct entry *order_find(struct order *o, struct hearsay_bytes key, bool is_afte
     }
     struct entry *found = p.chunk < o->count ? o->chunks[p.chunk]->entries[p.at] : NULL;
     for (uint32_t i = 0; i < o->aside_count; i++) { /* memory is out */
-        int order = compare(entry_key(o->aside[i].entry), key);
+        int order = bytes_compare(entry_key(o->aside[i].entry), key);
         found = order > 0 || (order == 0 && !is_after) ? lower(found, o->aside[i].entry) : found;
     }
     return found;

@@ -55,20 +55,13 @@ void disk_deinit(struct disk *d)
     disk_wipe(d);
 }
 
-static int compare(struct hearsay_bytes a, struct hearsay_bytes b)
-{
-    size_t size = a.size < b.size ? a.size : b.size;
-    int order = size == 0 ? 0 : memcmp(a.data, b.data, size);
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 /* The first row that is not below key. */
 static uint32_t lower(const struct disk *d, struct hearsay_bytes key)
 {
     uint32_t low = 0, high = d->count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (compare(d->rows[middle].entry.key, key) < 0) {
+        if (bytes_compare(d->rows[middle].entry.key, key) < 0) {
             low = middle + 1;
         } else {
             high = middle;
