@@ -10,6 +10,7 @@
 #include "common/address.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <unistd.h>
 
 #define READ_BYTES ((size_t)16384)
@@ -29,6 +30,7 @@ struct connection {
     uint64_t since_ms, used_ms, paused_ms;
     bool is_reading, is_ending, is_over;
     bool is_woken; /* it goes on at the next turn */
+    bool is_ahead; /* the first byte of the next answer is sent */
 };
 
 static void on_turn(uv_idle_t *idle);
@@ -103,7 +105,11 @@ static bool send_output(struct session *session)
 {
     struct connection *c = session->owner;
     struct text *output = &session->output;
-    uv_buf_t buffer = uv_buf_init(output->data, (unsigned)output->size);
+    if (output->size == 0) {
+        return true;
+    }
+    uv_buf_t buffer = uv_buf_init(output->data + c->is_ahead, (unsigned)output->size - c->is_ahead);
+    c->is_ahead = false;
     int sent = 0;
     if (uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp) == 0) {
         sent = uv_try_write((uv_stream_t *)&c->tcp, &buffer, 1);
@@ -112,12 +118,12 @@ static bool send_output(struct session *session)
     if (sent < 0) {
         return false;
     }
-    if ((size_t)sent == output->size) {
+    if ((size_t)sent == buffer.len) {
         text_shrink(output);
         return true;
     }
     uv_write_t *request = must(malloc(sizeof *request));
-    buffer = uv_buf_init(output->data + sent, (unsigned)(output->size - (size_t)sent));
+    buffer = uv_buf_init(buffer.base + sent, (unsigned)(buffer.len - (size_t)sent));
     request->data = text_take(output).data;
     if (uv_write(request, (uv_stream_t *)&c->tcp, &buffer, 1, on_written) != 0) {
         free(request->data);
@@ -153,7 +159,7 @@ static void settle(struct connection *c)
     if (c->is_over) {
         return;
     }
-    if (c->session.output.size > 0 && !send_output(&c->session)) {
+    if (!send_output(&c->session)) {
         end(c);
         return;
     }
@@ -176,9 +182,23 @@ static void settle(struct connection *c)
     set_reading(c);
 }
 
+/* A client that has ended its side may still read. Only a write shows that, so it gets the byte with which each answer begins. */
+static bool has_hung_up(struct connection *c)
+{
+    struct pollfd socket = {.events = POLLRDHUP};
+    if (uv_fileno((uv_handle_t *)&c->tcp, &socket.fd) == 0 && poll(&socket, 1, 0) > 0 && !c->is_ahead && c->session.output.size == 0) {
+        c->is_ahead = uv_try_write((uv_stream_t *)&c->tcp, &(uv_buf_t){(char[]){(char)MSGPACK_MAP_OF_2}, 1}, 1) == 1;
+    }
+    return (socket.revents & (POLLHUP | POLLERR)) != 0;
+}
+
 static void go_on(struct connection *c)
 {
     c->is_woken = false;
+    if (c->session.lists != NULL && c->session.lists->may_grow && has_hung_up(c)) {
+        end(c);
+        return;
+    }
     if (!c->is_ending && !c->session.is_paused) {
         records_put_lines(&c->session);
         session_resume(&c->session);

@@ -20,7 +20,7 @@
 #define SESSION_WRITES 1024 /* under way; further requests wait */
 #define SESSION_FOLLOWERS 1536 /* connections that follow something: streams, monitors, watches */
 
-enum { MSGPACK_NIL_BYTE = 0xc0, MSGPACK_BIN_32 = 0xc6, MSGPACK_STR_32 = 0xdb };
+enum { MSGPACK_MAP_OF_2 = 0x82, MSGPACK_NIL_BYTE = 0xc0, MSGPACK_BIN_32 = 0xc6, MSGPACK_STR_32 = 0xdb };
 
 struct offer;
 
