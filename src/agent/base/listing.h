@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: MIT
  *
  * A long list in an answer or a document. Its beginning only marks the rows. They are written later in slices, between which the loop does
- * other work, so each row shows what is true by then. A list of the whole catalog first marks only groups, such as nodes.
+ * other work, so each row shows what is true by then. A list of instances marks only their nodes, and has a cursor.
  */
 #ifndef HEARSAY_AGENT_BASE_LISTING_H
 #define HEARSAY_AGENT_BASE_LISTING_H
 
 #include "agent/base/slice.h"
 #include "agent/base/text.h"
+#include "core/base/bytes.h"
 
-#define LISTING_SLICE_ROWS 256
+#define LISTING_SLICE_ROWS 256 /* of the flight recorder */
 #define LISTING_SLICE_BYTES ((size_t)64 << 10)
 
 struct agent;
@@ -19,14 +20,14 @@ struct listing;
 typedef void listing_writer(struct agent *agent, struct listing *rows, struct text *out);
 
 struct listing {
-    listing_writer *write;                                                        /* of the slices; NULL = there are no rows */
-    void (*expand)(struct agent *agent, struct listing *rows, const char *group); /* marks its rows when their turn comes */
-    const char *end;                                                              /* the text behind the last row; may be NULL */
-    bool is_json;                                                                 /* or MessagePack */
-    struct text marks, groups, context, seen; /* the last two belong to the writer, which may also keep a cursor as the marks */
-    struct text head;                         /* in MessagePack the number of rows follows it, so it waits here */
-    size_t done, groups_done, slice_end;      /* in the marks; in the groups; in the output */
-    uint32_t added, count, in_slice;          /* rows; count: those that were written */
+    listing_writer *write;            /* of the slices; NULL = there are no rows */
+    const char *end;                  /* the text behind the last row; may be NULL */
+    bool is_json, is_of_registry;     /* or MessagePack; the marks are ids of this agent's services, or else members */
+    struct text marks, context, seen; /* the last two belong to the writer, which may also keep a cursor as the marks */
+    struct text head;                 /* in MessagePack the number of rows follows it, so it waits here */
+    struct catalog_cursor *cursor;    /* NULL = no instances follow */
+    size_t done, slice_end;           /* in the marks; in the output */
+    uint32_t added, count;            /* rows that are expected; those that were written */
     struct slice slice;
 };
 
@@ -39,37 +40,38 @@ static inline void listing_mark(struct listing *rows, const char *name, const vo
     rows->added++;
 }
 
-static inline const char *listing_detail(const char *mark)
-{
-    return mark + strlen(mark) + 1 + sizeof(uint16_t);
-}
-
 static inline bool listing_is_over(const struct listing *rows)
 {
-    return rows->done == rows->marks.size && rows->groups_done == rows->groups.size;
+    return rows->done == rows->marks.size && rows->cursor == NULL;
 }
 
-/* Returns the name of the next row or group, and copies its detail. NULL at the end of each slice. */
-static inline const char *listing_next(struct listing *rows, const struct text *out, void *detail)
+/* False at the end of each slice. */
+static inline bool listing_goes_on(struct listing *rows, const struct text *out)
 {
-    if (rows->in_slice++ == 0) {
+    if (rows->slice.ends_ns == 0) {
         rows->slice_end = out->size + LISTING_SLICE_BYTES;
+    }
+    if (listing_is_over(rows) || out->size >= rows->slice_end || slice_is_over(&rows->slice)) {
         rows->slice = (struct slice){0};
     }
-    if (listing_is_over(rows) || rows->in_slice > LISTING_SLICE_ROWS || out->size >= rows->slice_end || slice_is_over(&rows->slice)) {
-        rows->in_slice = 0;
-        return NULL;
-    }
-    bool is_group = rows->done == rows->marks.size;
-    size_t *done = is_group ? &rows->groups_done : &rows->done;
-    const char *name = (is_group ? rows->groups : rows->marks).data + *done, *at = listing_detail(name);
+    return rows->slice.ends_ns != 0;
+}
+
+/* Returns the name of the next mark, and copies its detail. */
+static inline const char *listing_take(struct listing *rows, void *detail)
+{
     uint16_t size;
+    const char *name = rows->marks.data + rows->done, *at = name + strlen(name) + 1 + sizeof size;
     memcpy(&size, at - sizeof size, sizeof size);
-    if (detail != NULL) {
-        memcpy(detail, at, size);
-    }
-    *done += (size_t)(at - name) + size;
+    bytes_copy(detail, at, detail == NULL ? 0 : size);
+    rows->done += (size_t)(at - name) + size;
     return name;
+}
+
+/* The same, but NULL at the end of each slice. */
+static inline const char *listing_next(struct listing *rows, const struct text *out, void *detail)
+{
+    return listing_goes_on(rows, out) ? listing_take(rows, detail) : NULL;
 }
 
 /* Appends the next slice. After the last one it appends the end, and returns true. */
@@ -85,7 +87,7 @@ static inline bool listing_write(struct agent *agent, struct listing *rows, stru
 static inline void listing_deinit(struct listing *rows)
 {
     text_deinit(&rows->marks);
-    text_deinit(&rows->groups);
+    free(rows->cursor);
     text_deinit(&rows->seen);
     text_deinit(&rows->head);
     text_deinit(&rows->context);

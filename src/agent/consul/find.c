@@ -7,9 +7,7 @@
 
 #include "agent/services/registry.h"
 
-#include <math.h>
-
-enum { DIGEST_ROWS = 5000, DIGEST_BYTES = 4 << 20 }; /* in a longer list any change counts; the bytes are of tags and meta */
+enum { DIGEST_ROWS = 5000 }; /* in a longer list any change counts */
 enum { SET_PROBES = 16, SET_SLOTS = 65536 };
 
 struct rows {
@@ -18,12 +16,10 @@ struct rows {
     const char *node;    /* NULL = any */
     const char *state;   /* only rows with such a check; may be NULL */
     bool has_nodes, is_passing_only, takes_tags;
-    row_writer *put;       /* NULL = only the names of services are written */
-    struct listing *marks; /* takes the rows, with the distance from `near` or else the spelling as their rtt; or */
-    struct text found;     /* each a struct hearsay_service; a node has only its name */
-    const char *near;      /* may be NULL */
-    struct hearsay_coordinate from;
-    size_t count, bytes;
+    row_writer *put;             /* NULL = only the names of services are written */
+    struct http_request request; /* a copy for its filters, since a list outlives the call */
+    struct text found;           /* for a digest: each a struct hearsay_service; a node has only its name and status */
+    size_t count, bytes;         /* the rows found, and the bytes read for them */
 };
 
 /* ---- gathering ---- */
@@ -76,57 +72,59 @@ static size_t checks_of(const struct agent *agent, const struct row *row, bool i
     return kept;
 }
 
-static double distance(const struct rows *rows, const char *node)
+static bool is_in_catalog(enum hearsay_status status)
 {
-    struct hearsay_coordinate to;
-    if (rows->near == NULL || strcmp(node, rows->near) == 0) {
-        return -1;
-    }
-    return hearsay_get_coordinate(rows->call->agent->node, node, &to) ? hearsay_round_trip(&rows->from, &to) : INFINITY;
+    return status == HEARSAY_ALIVE || status == HEARSAY_SUSPECT || status == HEARSAY_FAILED;
 }
 
-/* Is never 0. Names that differ only in their case are one service, but Consul lists each. */
-static uint32_t spelling_of(const struct hearsay_service *service)
+static bool is_selected(const struct agent *agent, void *context, const struct hearsay_service *service)
 {
-    return (uint32_t)bytes_hash(service->name, 0) | 1;
+    struct rows *rows = context;
+    const struct call call = {.request = &rows->request};
+    struct hearsay_member member = {.name = NULL};
+    const char *value;
+    bool is_wanted = is_in_catalog(service->node_status) &&
+                     (!rows->is_passing_only || (service->is_healthy && service->state == HEARSAY_SERVICE_PASSING));
+    for (size_t position = 0; is_wanted && rows->takes_tags && (value = call_next(&call, "tag", &position)) != NULL;) {
+        is_wanted = value[0] == '\0' || hearsay_service_has_tag(service, bytes_of_string(value));
+        rows->bytes += DIGEST_ROW_BYTES / 4 + service->tags.size;
+    }
+    for (size_t position = 0; is_wanted && rows->node == NULL && (value = call_next(&call, "node-meta", &position)) != NULL;) {
+        is_wanted = hearsay_find_member(agent->node, service->node, &member) && has_meta(&member, value);
+        rows->bytes += DIGEST_ROW_BYTES / 2 + member.meta.size;
+    }
+    return is_wanted;
+}
+
+static bool is_short(const struct rows *rows)
+{
+    return rows->count < DIGEST_ROWS && rows->bytes <= DIGEST_BYTES;
 }
 
 static bool add_row(void *context, const struct hearsay_service *service)
 {
     struct rows *rows = context;
-    struct hearsay_member member;
-    const char *value;
-    bool is_wanted = (rows->node == NULL || strcmp(rows->node, service->node) == 0) &&
-                     (!rows->is_passing_only || (service->is_healthy && service->state == HEARSAY_SERVICE_PASSING));
-    for (size_t position = 0; is_wanted && rows->takes_tags && (value = call_next(rows->call, "tag", &position)) != NULL;) {
-        is_wanted = value[0] == '\0' || hearsay_service_has_tag(service, bytes_of_string(value));
-    }
-    for (size_t position = 0; is_wanted && rows->node == NULL && (value = call_next(rows->call, "node-meta", &position)) != NULL;) {
-        is_wanted = hearsay_find_member(rows->call->agent->node, service->node, &member) && has_meta(&member, value);
-    }
-    if (is_wanted && rows->marks != NULL) {
-        double rtt = rows->put == NULL ? spelling_of(service) : distance(rows, service->node);
-        ops_mark_instance(rows->marks,
-                          &(struct hearsay_service){.node = service->node, .id = service->id, .rtt = rtt, .change = service->change});
-    } else if (is_wanted) {
+    rows->bytes += DIGEST_ROW_BYTES;
+    if (is_selected(rows->call->agent, rows, service)) {
         text_put(&rows->found, service, sizeof *service);
         rows->count++;
         rows->bytes += service->tags.size + service->meta.size;
     }
-    return rows->count < DIGEST_ROWS;
+    return is_short(rows);
 }
 
-/* Without marks it stops soon after DIGEST_ROWS. False if it has left out the instances, because they are too many. */
-static bool gather(struct rows *rows)
+static void gather(struct rows *rows)
 {
     const struct agent *agent = rows->call->agent;
     struct hearsay_member m;
-    for (size_t position = 0; rows->has_nodes && rows->count < DIGEST_ROWS && hearsay_next_member(agent->node, &position, &m);) {
-        if (m.status == HEARSAY_ALIVE || m.status == HEARSAY_SUSPECT || m.status == HEARSAY_FAILED) {
-            (void)add_row(rows, &(struct hearsay_service){.node = m.name});
+    for (size_t position = 0; rows->has_nodes && is_short(rows) && hearsay_next_member(agent->node, &position, &m);) {
+        if (rows->node == NULL || strcmp(rows->node, m.name) == 0) {
+            (void)add_row(rows, &(struct hearsay_service){.node = m.name, .node_status = m.status});
         }
     }
-    return rows->service == NULL || instances_each(agent, bytes_of_string(rows->service), bytes_of_string(rows->node), add_row, rows);
+    if (rows->service != NULL) {
+        instances_each(agent, bytes_of_string(rows->service), bytes_of_string(rows->node), add_row, rows);
+    }
 }
 
 /* ---- writing ---- */
@@ -200,8 +198,10 @@ static void put_key(struct text *out, struct hearsay_bytes key, const char *star
 
 static void put_named_service(struct call *call, const struct row *row)
 {
-    put_key(&call->body, row->service.id, "");
-    put_service(call, row, false);
+    if (row->service.name.size > 0) { /* the head has the node */
+        put_key(&call->body, row->service.id, "");
+        put_service(call, row, false);
+    }
 }
 
 /* ---- names, each with the tags of all its instances ---- */
@@ -242,26 +242,14 @@ static uint64_t add_tags(struct text *seen, const struct hearsay_service *servic
     return sum;
 }
 
-/* The context is a copy of the request, for its filters. */
-static void mark_service(struct agent *agent, struct listing *marks, const char *name)
-{
-    struct call call = {.agent = agent, .request = (const void *)marks->context.data};
-    (void)gather(&(struct rows){&call, name, .marks = marks});
-    ops_sort_instances(marks);
-}
-
-/* rows->count is the spelling of the last name that was written. */
+/* rows->head is the last name that was written. */
 static void write_names(struct agent *agent, struct listing *rows, struct text *out)
 {
     for (struct row row; ops_next_row(agent, rows, out, &row);) {
-        if (spelling_of(&row.service) != row.service.rtt) { /* it has another name by now */
-            continue;
-        }
-        if (spelling_of(&row.service) != rows->count) {
-            text_puts(out, rows->count == 0 ? "" : "]");
-            put_key(out, row.service.name, "[");
+        if (!bytes_equal(row.service.name, text_bytes(&rows->head))) {
+            text_puts(out, rows->head.size == 0 ? "" : "]");
+            put_key(out, text_set(&rows->head, row.service.name), "[");
             text_clear(&rows->seen);
-            rows->count = spelling_of(&row.service);
             rows->end = "]}";
         }
         (void)add_tags(&rows->seen, &row.service, out);
@@ -297,8 +285,8 @@ static uint64_t digest_result(struct call *call, const void *query)
     struct rows rows = *(const struct rows *)query;
     struct text seen = {0};
     uint64_t digest = 0;
-    bool is_short = gather(&rows) && rows.count < DIGEST_ROWS && rows.bytes < DIGEST_BYTES;
-    for (size_t i = 0; is_short && i < rows.count; i++) { /* in any order */
+    gather(&rows);
+    for (size_t i = 0; is_short(&rows) && i < rows.count; i++) { /* in any order */
         struct row row = {.service = ((const struct hearsay_service *)(void *)rows.found.data)[i]};
         (void)hearsay_find_member(call->agent->node, row.service.node, &row.member);
         if (rows.put != NULL) {
@@ -310,71 +298,39 @@ static uint64_t digest_result(struct call *call, const void *query)
     }
     text_deinit(&seen);
     text_deinit(&rows.found);
-    return is_short ? digest : WEB_NO_DIGEST;
+    return is_short(&rows) ? digest : WEB_NO_DIGEST;
 }
 
-/* As its first instance spells it. */
-static bool mark_name(void *marks, const struct hearsay_service *service)
-{
-    char name[HEARSAY_KEY_MAX];
-    snprintf(name, sizeof name, "%.*s", (int)service->name.size, (const char *)service->name.data);
-    ops_mark_instance(marks, &(struct hearsay_service){.node = name});
-    return false;
-}
-
-static void give_names(struct rows *rows)
-{
-    struct web_list list = {.rows = {.write = write_names, .expand = mark_service, .end = "}"}};
-    struct hearsay_services_name name;
-    for (size_t position = 0; hearsay_services_next_name(rows->call->agent->catalog, &position, &name);) {
-        (void)instances_each(rows->call->agent, name.name, bytes_of(NULL, 0), mark_name, &list.rows);
-    }
-    ops_sort_instances(&list.rows);
-    list.rows.groups = text_take(&list.rows.marks);
-    text_put(&list.rows.context, rows->call->request, sizeof *rows->call->request);
-    text_puts(&rows->call->body, "{");
-    web_list_give(rows->call, &list);
-}
-
-static void mark_node(struct agent *agent, struct listing *marks, const char *node)
-{
-    struct rows rows = {.node = node, .put = put_listed_checks, .marks = marks};
-    (void)add_row(&rows, &(struct hearsay_service){.node = node});
-    (void)instances_each(agent, bytes_of(NULL, 0), bytes_of_string(node), add_row, &rows);
-    ops_sort_instances(marks);
-}
-
-/* As in Consul, ?near of an unknown node changes nothing. */
-static void give_rows(struct rows *rows)
+static void give_rows(const struct rows *rows)
 {
     struct call *call = rows->call;
-    bool is_of_node = rows->put == put_named_service;
-    struct web_list list = {.rows.end = is_of_node ? "}}" : "]", .put = rows->put};
-    const char *near = is_of_node ? NULL : call_argument(call, "near");
-    near = near != NULL && strcmp(near, "_agent") == 0 ? call->agent->name : near;
-    rows->near = near != NULL && hearsay_get_coordinate(call->agent->node, near, &rows->from) ? near : NULL;
-    rows->marks = &list.rows;
-    if (rows->has_nodes && rows->service != NULL && rows->node == NULL) { /* the whole catalog comes node by node */
-        rows->service = NULL;
-        list.rows.expand = mark_node;
-    }
-    (void)gather(rows);
-    ops_sort_instances(&list.rows);
-    if (list.rows.expand != NULL) {
-        list.rows.groups = text_take(&list.rows.marks);
-    }
+    const char *near = call_argument(call, "near");
+    struct web_list list = {.rows.end = "]", .put = rows->put};
+    struct catalog_walk walk = {WALK_INSTANCES, bytes_of_string(rows->service), rows->node, .selects = is_selected};
     struct row node;
-    if (!is_of_node) {
+    if (rows->has_nodes) {
+        walk.kind = rows->service == NULL ? WALK_MEMBERS : WALK_BOTH;
+    }
+    if (rows->put == NULL) {
+        walk.kind = WALK_SPELLINGS;
+        list.rows =
+            (struct listing){.write = write_names, .end = "}", .added = hearsay_services_count(call->agent->catalog, walk.name).names};
+        text_puts(&call->body, "{");
+    } else if (rows->put != put_named_service) {
+        walk.near = near != NULL && strcmp(near, "_agent") == 0 ? call->agent->name : near;
         text_puts(&call->body, "[");
-    } else if (!ops_next_row(call->agent, &list.rows, &call->body, &node)) {
-        text_puts(&call->body, "null");
-        list.rows.end = NULL;
-    } else { /* the node is first */
+    } else if (hearsay_find_member(call->agent->node, rows->node, &node.member) && is_in_catalog(node.member.status)) {
+        list.rows.end = "}}";
         json_open(&call->body, NULL);
         json_key(&call->body, "Node", "");
         put_node(call, &node);
         json_key(&call->body, "Services", "{");
+    } else {
+        list.rows.end = NULL;
+        text_puts(&call->body, "null");
     }
+    text_put(&list.rows.context, rows, sizeof *rows);
+    ops_walk_catalog(&list.rows, call->agent, walk);
     web_list_give(call, &list);
 }
 
@@ -384,13 +340,14 @@ static void answer(struct rows rows)
     struct call *call = rows.call;
     struct web_read read = {.subject = ABOUT_SERVICE, .name = bytes_of_string(rows.service), .digest = digest_result, .context = &rows};
     const char *gap = ops_gap(call->agent, NEED_SERVICES);
+    rows.request = *call->request;
     if (gap != NULL) {
         (void)call_refuses(call, OP_ERROR(OP_NOT_KNOWN_YET, gap));
     } else if (rows.service == NULL || !call_refuses(call, ops_check_store(call->agent, NEED_NOTHING))) {
         read.index = ((struct consul *)call->listener)->member_changes + call->agent->registry->maintenance_changes +
                      ops_catalog_index(call->agent, read.name);
         if (!web_read_waits(call, &read)) {
-            (rows.put == NULL ? give_names : give_rows)(&rows);
+            give_rows(&rows);
         }
     }
 }

@@ -16,6 +16,8 @@ static void reply_changed(struct call *call, struct op_result result)
 {
     if (result.code == OP_FAILED || result.code == OP_TIMEOUT) {
         call_fail(call, 500, "done, but it may not survive a restart: %s", result.text);
+    } else if (result.code == OP_NOT_FOUND) { /* clients register again when they read this */
+        call_fail(call, 500, "CheckID \"%s\" does not have associated TTL", result.text);
     } else if (!call_refuses(call, result)) {
         call->answer->status = 200;
         call->answer->type = WEB_TEXT;
@@ -100,8 +102,8 @@ void register_remove_check(struct call *call)
     const char *id = strncmp(call->name, prefix, sizeof prefix - 1) == 0 ? call->name + sizeof prefix - 1 : NULL;
     if (id == NULL ? strcmp(call->name, "_node_maintenance") == 0 : registry_find(call->agent->registry, id) != NULL) {
         change(call, (struct service_request){SERVICE_MAINTAIN, .id = id});
-    } else {
-        change(call, (struct service_request){SERVICE_DROP_CHECK, .id = call->name});
+    } else if (!call_refuses(call, ops_check_store(call->agent, NEED_NOTHING))) {
+        ops_change_check(call->name, REGISTRY_DROP, "", KEEP_MS, call_op(call, reply_changed));
     }
 }
 
@@ -116,10 +118,8 @@ void register_report(struct call *call)
     note = verb[0] == 'u' ? text_of(update, "Output", "") : note == NULL ? "" : note;
     if (!definition_state(status, &state)) {
         call_fail(call, 400, "Invalid check status: '%.60s'; send a JSON object whose Status is passing, warning or critical", status);
-    } else if (registry_report_by_id(call->agent->registry, call->name, state, bytes_of_string(note))) {
-        reply_changed(call, OP_SUCCESS(NULL));
-    } else { /* clients register again when they read this */
-        call_fail(call, 500, "CheckID \"%s\" does not have associated TTL", call->name);
+    } else {
+        ops_change_check(call->name, state, note, 0, call_op(call, reply_changed));
     }
     json_decref(update);
 }

@@ -53,6 +53,9 @@ static bool on_instance(void *user, const struct dns_instance *instance)
         return true;
     }
     struct dns_instance *next = &r->chosen[r->chosen_count];
+    if (c->type != DNS_SRV && r->chosen_count > 0 && address_same_host(&next[-1].address, &instance->address)) {
+        return true; /* sooner than choice_add would tell */
+    }
     *next = *instance;
     next->address = address_normal(&instance->address);
     if (next->address.size > 0 && is_wanted(c->type, &next->address) &&

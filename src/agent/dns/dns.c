@@ -32,14 +32,10 @@ static void on_member(void *part, const struct hearsay_event *event)
 
 static bool has_unknown_nodes(struct hearsay_services *catalog)
 {
-    struct hearsay_services_name name;
     struct hearsay_services_stats stats;
-    uint32_t shown = 0;
-    for (size_t position = 0; hearsay_services_next_name(catalog, &position, &name);) {
-        shown += name.instances;
-    }
+    (void)hearsay_services_update(catalog);
     hearsay_services_get_stats(catalog, &stats);
-    return shown < stats.instances;
+    return hearsay_services_count(catalog, bytes_of(NULL, 0)).instances < stats.instances;
 }
 
 static void hold(struct dns *dns)

@@ -66,7 +66,7 @@ static void on_turn(uv_idle_t *again)
 {
     struct dns *dns = again->data;
     uv_idle_stop(again);
-    dns->slice = (struct slice){0};
+    slice_renew(&dns->slice);
     for (struct dns_connection *c = dns->connections, *next; c != NULL; c = next) {
         next = c->next;
         if (c->is_waiting && !slice_is_over(&dns->slice)) { /* it becomes the last, so that everybody comes first in turn */

@@ -13,26 +13,29 @@ struct showing {
     const struct dns *dns;
     dns_visit visit;
     void *user;
+    const char *node; /* of the last instance; those of one node come together */
+    struct hearsay_member member;
 };
 
 static bool on_service(void *context, const struct hearsay_service *service)
 {
     struct showing *showing = context;
-    struct hearsay_member member;
-    bool is_at_node =
-        hearsay_find_member(showing->dns->agent->node, service->node, &member) && address_same_host(&member.address, &service->address);
+    if (showing->node != service->node && !hearsay_find_member(showing->dns->agent->node, service->node, &showing->member)) {
+        showing->member.address.size = 0;
+    }
+    showing->node = service->node;
     struct dns_instance instance = {.node = service->node,
                                     .address = service->address,
                                     .rtt = service->rtt,
                                     .is_healthy = service->is_healthy,
-                                    .is_elsewhere = !is_at_node};
+                                    .is_elsewhere = !address_same_host(&showing->member.address, &service->address)};
     return showing->visit(showing->user, &instance);
 }
 
 static void show_service(void *context, struct hearsay_bytes name, struct hearsay_bytes tag, dns_visit visit, void *user)
 {
     struct dns *dns = context;
-    struct showing showing = {dns, visit, user};
+    struct showing showing = {dns, visit, .user = user};
     struct hearsay_services_query query = {.name = name, .tag = tag, .turn = dns->turn++};
     if (dns->agent->catalog != NULL) {
         hearsay_services_find(dns->agent->catalog, hearsay_uv_now(dns->agent->uv), &query, on_service, &showing);
@@ -114,6 +117,7 @@ static bool has_node_below(void *context, struct hearsay_bytes name)
 
 struct tag_search {
     struct hearsay_bytes tag;
+    size_t bytes;
     bool is_found;
 };
 
@@ -121,6 +125,8 @@ static bool look_at_tags(void *context, const struct hearsay_service *service)
 {
     struct tag_search *search = context;
     struct reader tags = reader_of(service->tags); /* hearsay_service_next_tag would begin anew for each */
+    search->bytes += DIGEST_ROW_BYTES + service->tags.size;
+    search->is_found = search->bytes > DIGEST_BYTES; /* perhaps */
     for (uint32_t left = msgpack_get_array(&tags); left > 0 && !search->is_found; left--) {
         search->is_found = ends_with(msgpack_get_raw(&tags), search->tag);
     }

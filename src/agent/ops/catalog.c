@@ -20,66 +20,48 @@ bool ops_wants_instances(const struct catalog_query *query)
     return query->name.size > 0 || query->node.size > 0 || query->is_unhealthy_only;
 }
 
-struct selection {
-    const struct catalog_query *query;
-    struct listing *rows; /* or */
-    uint64_t digest;      /* a sum, so the order does not count */
+static bool is_selected(const struct agent *agent, void *query, const struct hearsay_service *s)
+{
+    const struct catalog_query *q = query;
+    (void)agent;
+    return !(s->is_healthy ? q->is_unhealthy_only : q->is_healthy_only) && (q->tag.size == 0 || hearsay_service_has_tag(s, q->tag)) &&
+           (q->node.size == 0 || bytes_equal(q->node, bytes_of_string(s->node)));
+}
+
+struct digesting {
+    struct catalog_query query;
+    uint64_t sum, bytes; /* the order does not count */
 };
 
-static bool select_instance(void *context, const struct hearsay_service *s)
+/* A list of names shows only the name and the state of an instance. */
+static bool add_to_digest(void *context, const struct hearsay_service *s)
 {
-    struct selection *selection = context;
-    const struct catalog_query *q = selection->query;
-    if ((s->is_healthy ? q->is_unhealthy_only : q->is_healthy_only) || (q->tag.size > 0 && !hearsay_service_has_tag(s, q->tag)) ||
-        (q->node.size > 0 && !bytes_equal(q->node, bytes_of_string(s->node)))) {
-        return true;
+    struct digesting *d = context;
+    if (is_selected(NULL, &d->query, s)) {
+        d->sum += ops_wants_instances(&d->query) ? bytes_hash(s->id, s->change) : bytes_hash(s->name, s->is_healthy ? 1u + s->state : 0);
     }
-    if (selection->rows != NULL) {
-        ops_mark_instance(selection->rows, s);
-    } else if (ops_wants_instances(q)) {
-        selection->digest += bytes_hash(s->id, s->change);
-    } else { /* all that a list of names shows of it */
-        selection->digest += bytes_hash(s->name, s->is_healthy ? 1u + s->state : 0);
-    }
-    return true;
+    d->bytes += DIGEST_ROW_BYTES + (d->query.tag.size > 0 ? s->tags.size : 0);
+    return d->bytes <= DIGEST_BYTES;
 }
 
 uint64_t ops_catalog_digest(const struct agent *agent, const struct catalog_query *query)
 {
-    struct selection selection = {query, NULL, 0};
-    bool is_walked = instances_each(agent, query->name, query->node, select_instance, &selection);
-    return is_walked ? selection.digest : ops_catalog_index(agent, query->name);
+    struct digesting d = {.query = *query};
+    instances_each(agent, query->name, query->node, add_to_digest, &d);
+    return d.bytes <= DIGEST_BYTES ? d.sum : ops_catalog_index(agent, query->name);
 }
 
 /* The context is the query, and then its tag and node. */
-static void mark_service(struct agent *agent, struct listing *rows, const char *name)
+void ops_list_instances(struct listing *rows, const struct agent *agent, const struct catalog_query *query)
 {
-    struct catalog_query query = *(const struct catalog_query *)(void *)rows->context.data;
-    query.tag.data = (const uint8_t *)rows->context.data + sizeof query;
-    query.node.data = query.tag.data + query.tag.size;
-    (void)instances_each(agent, bytes_of_string(name), query.node, select_instance, &(struct selection){&query, rows, 0});
-}
-
-void ops_mark_services(struct listing *rows, const struct agent *agent, const struct catalog_query *query)
-{
-    struct hearsay_services_name name;
-    if (query->name.size > 0) {
-        (void)instances_each(agent, query->name, query->node, select_instance, &(struct selection){query, rows, 0});
-        return;
-    }
-    for (size_t position = 0; hearsay_services_next_name(agent->catalog, &position, &name);) {
-        if (!query->is_unhealthy_only || name.healthy < name.instances) {
-            ops_mark_instance(rows, &(struct hearsay_service){.node = (const char *)name.name.data});
-        }
-    }
-    ops_sort_instances(rows);
-    if (ops_wants_instances(query)) {
-        rows->groups = text_take(&rows->marks);
-        rows->expand = mark_service;
-        text_put(&rows->context, query, sizeof *query);
-        text_put(&rows->context, query->tag.data, query->tag.size);
-        text_put(&rows->context, query->node.data, query->node.size);
-    }
+    text_put(&rows->context, query, sizeof *query);
+    text_put(&rows->context, query->tag.data, query->tag.size);
+    text_put(&rows->context, query->node.data, query->node.size);
+    struct catalog_query *q = (void *)rows->context.data;
+    q->tag.data = (const uint8_t *)(q + 1);
+    q->node.data = q->tag.data + q->tag.size;
+    const char *node = q->node.size > 0 ? (const char *)q->node.data : NULL;
+    ops_walk_catalog(rows, agent, (struct catalog_walk){WALK_NEAREST, q->name, node, NULL, q->is_unhealthy_only, is_selected});
 }
 
 uint64_t ops_catalog_index(const struct agent *agent, struct hearsay_bytes name)
@@ -124,6 +106,40 @@ static void publish_and_keep(void *op)
     }
 }
 
+/* op->after has the check, its output and the ids of its services. op->mark is the position there, and op->key the state. */
+static void change_check_slice(void *part)
+{
+    struct op *op = part;
+    struct slice slice = {0};
+    const char *check = op->after.data, *output = strchr(check, '\0') + 1;
+    for (; op->mark < op->after.size && op->text.size == 0; op->mark += strlen(check + op->mark) + 1) {
+        if (slice_is_over(&slice)) {
+            agent_later(op->agent, 1, change_check_slice, op);
+            return;
+        }
+        text_puts(&op->text, registry_change_check(op->agent->registry, check + op->mark, check, (unsigned)op->key, output));
+    }
+    if (op->key == REGISTRY_DROP && op->text.size == 0) {
+        publish_and_keep(op);
+    } else {
+        on_kept(op, NULL);
+    }
+}
+
+void ops_change_check(const char *check, unsigned state, const char *output, uint64_t timeout_ms, struct op *op)
+{
+    text_printf(&op->after, "%s%c%s%c", check, '\0', output, '\0');
+    op->mark = op->after.size;
+    op->key = state;
+    registry_find_check(op->agent->registry, check, state != REGISTRY_DROP, &op->after);
+    if (op->mark == op->after.size && state != REGISTRY_DROP) {
+        op_finish(op, OP_ERROR(OP_NOT_FOUND, check));
+    } else {
+        op_set_timeout(op, timeout_ms, "the disk does not answer");
+        change_check_slice(op);
+    }
+}
+
 void ops_change_service(const struct service_request *request, struct op *op)
 {
     struct registry *registry = op->agent->registry;
@@ -139,8 +155,6 @@ void ops_change_service(const struct service_request *request, struct op *op)
         text_puts(&op->text, registry_merge(registry, request->definition, request->replaces_checks));
     } else if (request->kind == SERVICE_ADD_CHECK) {
         text_puts(&op->text, registry_add_check(registry, request->id, request->definition));
-    } else if (request->kind == SERVICE_DROP_CHECK) {
-        text_puts(&op->text, registry_remove_check(registry, request->id));
     } else if (request->kind == SERVICE_REPORT) {
         text_puts(&op->text, registry_report(registry, request->id, request->check, request->state, request->output));
     } else if (!request->may_be_absent || registry_find(registry, request->id) != NULL) {

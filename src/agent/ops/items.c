@@ -17,7 +17,8 @@ struct op_result ops_check_items(const struct agent *agent)
 
 static struct op_result lack_of_item(const struct agent *agent)
 {
-    return agent->items_bytes_max > 0 ? OP_ERROR(OP_NOT_FOUND, "the agent knows no such item: see `hearsay items`") : ops_check_items(agent);
+    return agent->items_bytes_max > 0 ? OP_ERROR(OP_NOT_FOUND, "the agent knows no such item: see `hearsay items`")
+                                      : ops_check_items(agent);
 }
 
 bool ops_find_item(const struct agent *agent, struct hearsay_bytes name, struct hearsay_item *item)

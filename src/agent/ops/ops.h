@@ -98,29 +98,26 @@ struct catalog_query {
     bool is_healthy_only, is_unhealthy_only;
 };
 
+/* A digest reads at most so many bytes. Each instance or member counts as DIGEST_ROW_BYTES, and tags count each time they are read. */
+enum { DIGEST_BYTES = 4000000, DIGEST_ROW_BYTES = 200 };
+
 /* OP_STORE_OFF or OP_OK. */
 struct op_result ops_check_catalog(const struct agent *agent);
 /* Does it ask for instances, and not for the names? */
 bool ops_wants_instances(const struct catalog_query *query);
-/* Changes when the result does, apart from its distances and order. For all services of a large catalog, any change counts. */
+/* Changes when the result does, apart from its distances and order. If it would take too long, any change counts. */
 uint64_t ops_catalog_digest(const struct agent *agent, const struct catalog_query *query);
 /* Grows with every change of this service, or with an empty name of any. */
 uint64_t ops_catalog_index(const struct agent *agent, struct hearsay_bytes name);
+/* Begins a list of the instances that the query wants. */
+void ops_list_instances(struct listing *rows, const struct agent *agent, const struct catalog_query *query);
 
 struct service_request {
-    enum {
-        SERVICE_REGISTER,
-        SERVICE_DEREGISTER,
-        SERVICE_MAINTAIN,
-        SERVICE_MERGE,
-        SERVICE_ADD_CHECK,
-        SERVICE_DROP_CHECK,
-        SERVICE_REPORT
-    } kind;
+    enum { SERVICE_REGISTER, SERVICE_DEREGISTER, SERVICE_MAINTAIN, SERVICE_MERGE, SERVICE_ADD_CHECK, SERVICE_REPORT } kind;
     bool replaces_checks; /* of a merge, which follows Consul's rules */
     struct hearsay_bytes definition, output;
     enum hearsay_service_state state; /* a report gives it to the check, with the output */
-    const char *id, *check;           /* id: of the service, or of the check to drop; NULL = the maintenance is of the node */
+    const char *id, *check;           /* id NULL = the maintenance is of the node */
     const char *reason;               /* NULL = the maintenance ends */
     uint64_t timeout_ms;
     bool has_more;       /* further changes follow, so this one does not wait for the disk */
@@ -130,6 +127,8 @@ struct service_request {
 
 /* It ends when the change is on disk. With OP_FAILED and OP_TIMEOUT the change is made, and the text says what is wrong with the disk. */
 void ops_change_service(const struct service_request *request, struct op *op);
+/* registry_change_check for all services with this check. Only a removal waits for the disk. The text of OP_NOT_FOUND is the check. */
+void ops_change_check(const char *check, unsigned state, const char *output, uint64_t timeout_ms, struct op *op);
 /* Removes the services of a node that does not run, or with an empty name of all that are gone. The value is their number, a uint64_t. */
 void ops_prune(const char *node, struct op *op);
 
@@ -142,14 +141,30 @@ struct row {
     struct own *own; /* instead of the others: a service of this agent's registry */
 };
 
-/* With an empty id the first marks the node alone. The second sorts such marks by round trip, node and id. */
-void ops_mark_instance(struct listing *rows, const struct hearsay_service *service);
-void ops_sort_instances(struct listing *rows);
+struct catalog_walk {
+    enum {
+        WALK_NEAREST, /* instances by name, and then the nearest first. The others are sorted by node and id */
+        WALK_INSTANCES,
+        WALK_SPELLINGS, /* the same, but names that differ in their case come apart */
+        WALK_MEMBERS,
+        WALK_BOTH, /* each member, and then its instances of all names */
+    } kind;
+    struct hearsay_bytes name; /* empty = all */
+    const char *node, *near;   /* may be NULL. The nodes that are nearest to the second come first */
+    bool skips_healthy_names;
+    bool (*selects)(const struct agent *agent, void *context, const struct hearsay_service *service); /* it gets rows->context */
+};
+
+static inline bool ops_is_lower_case(const char *name)
+{
+    return strpbrk(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == NULL;
+}
+
+/* No step of this list grows with the number of names or instances. */
+void ops_walk_catalog(struct listing *rows, const struct agent *agent, struct catalog_walk walk);
 void ops_mark_members(struct listing *rows, const struct agent *agent);
 /* The services of the registry with this name; NULL = all. */
 void ops_mark_own(struct listing *rows, const struct agent *agent, const char *name);
-/* The instances that the query wants, or else the names of all services, which listing_next reads. Both are sorted by name. */
-void ops_mark_services(struct listing *rows, const struct agent *agent, const struct catalog_query *query);
 /* Skips the rows that are gone. False at the end of each slice. */
 bool ops_next_row(struct agent *agent, struct listing *rows, const struct text *out, struct row *row);
 

@@ -9,7 +9,7 @@
 #include <math.h>
 
 #define SPREADS_KEPT 4
-#define SPREADS_WAIT_MS 4000u /* for answers */
+#define SPREADS_WAIT_MS 4000u  /* for answers */
 #define FRESH_MS 2000u         /* who asks again within this gets the same */
 #define FRESH_WHOLE_MS 60000u  /* when all have answered that they heard it, nothing can be new */
 #define GLANCE_AGE_MS 1000u    /* by then an event has usually reached all */
@@ -103,7 +103,8 @@ void ops_spread(struct hearsay_bytes name, uint64_t ltime, struct op *op)
     struct agent *agent = op->agent;
     struct hearsay_hearing h;
     if (!hearing_find(agent->node, name, ltime, &h)) {
-        op_finish(op, OP_ERROR(OP_NOT_FOUND, "this node remembers no such event; it keeps only recent ones, and cannot trace large events"));
+        op_finish(op,
+                  OP_ERROR(OP_NOT_FOUND, "this node remembers no such event; it keeps only recent ones, and cannot trace large events"));
         return;
     }
     struct hearsay_bytes key = key_of(&h, (uint8_t[QUESTION_BYTES]){0});

@@ -11,6 +11,7 @@
 #include "agent/log/notify.h"
 #include "agent/log/problems.h"
 #include "agent/reload/preflight.h"
+#include "agent/services/registry.h"
 #include "agent/storage/persist_keyring.h"
 #include "core/base/check.h"
 
@@ -183,6 +184,7 @@ static bool read_files(struct disk_job *job)
     agent_notify(r->agent, AGENT_READING);
     bool is_read = setup_gather(r->flags, &r->fresh, r->error, sizeof r->error) && tags_load(&r->fresh, &r->tags, r->error, sizeof r->error);
     r->can_start = is_read && preflight_all(&r->fresh, r->error, sizeof r->error);
+    r->can_apply = is_read && registry_check(&r->fresh.services, r->has_store, r->services_error, sizeof r->services_error);
     r->has_runtime_tags = tags_have_runtime_file(r->agent->config);
     exposure_sift(&r->fresh);
     log_collect(NULL);
@@ -211,29 +213,50 @@ static void use_files(struct reload *r)
     agent->reloaded = &r->fresh;
     agent_notify(agent, AGENT_RELOADED);
     agent->reloaded = NULL;
+    r->unapplied = r->fresh.services;
+    r->is_applying = r->can_apply;
+    if (!r->is_applying) {
+        log_put(LOG_ERR, "agent: services stay as they were: %s", r->services_error);
+    }
     say_waiting(agent, &r->fresh, r->can_start, r->error);
 }
 
 static void start_reading(struct reload *r);
 
-static void on_files_read(struct disk_job *job)
+/* Applies the services in slices, and then ends the reload. */
+static void finish(void *part)
 {
-    struct reload *r = (struct reload *)job;
+    struct reload *r = part;
     bool is_running = r->agent->state == AGENT_IS_RUNNING;
-    bool is_stale = r->tag_changes != r->agent->tag_changes; /* the files would undo that change */
-    log_replay(&r->lines);
-    if (is_running && !is_stale) {
-        use_files(r);
+    if (r->is_reading) { /* the agent stops, and the worker still has the files */
+        return;
+    }
+    r->is_applying = r->is_applying && is_running && !registry_configure(r->agent->registry, &r->unapplied, &(struct slice){0});
+    if (r->is_applying) {
+        agent_later(r->agent, 1, finish, r);
+        return;
     }
     config_deinit(&r->fresh);
     lists_free_tags(&r->tags);
-    r->is_reading = false;
-    if (is_running && (is_stale || r->is_due_again)) {
+    if (is_running && r->is_due_again) {
         start_reading(r);
     } else if (is_running) {
         notify_send("READY=1");
         agent_notify(r->agent, AGENT_RELOAD_DONE);
     }
+}
+
+static void on_files_read(struct disk_job *job)
+{
+    struct reload *r = (struct reload *)job;
+    log_replay(&r->lines);
+    if (r->tag_changes != r->agent->tag_changes) { /* the files would undo that change */
+        r->is_due_again = true;
+    } else if (r->agent->state == AGENT_IS_RUNNING) {
+        use_files(r);
+    }
+    r->is_reading = false;
+    finish(r);
 }
 
 static void say_if_hung(void *part)
@@ -254,6 +277,7 @@ static void start_reading(struct reload *r)
                          .flags = r->flags,
                          .queue = r->queue,
                          .is_reading = true,
+                         .has_store = agent_store_stats(r->agent).is_on,
                          .has_unsaved_tags = tags_are_unsaved(r->agent->disk, r->agent->config),
                          .begun_ms = uv_now(r->agent->loop),
                          .tag_changes = r->agent->tag_changes};
@@ -268,8 +292,8 @@ static void start(void *part)
     snprintf(state, sizeof state, "RELOADING=1\nMONOTONIC_USEC=%llu", (unsigned long long)(uv_hrtime() / 1000));
     notify_send(state);
     log_put(LOG_INFO, "agent: Reloading configuration...");
-    r->is_due_again = r->is_reading;
-    if (!r->is_reading) {
+    r->is_due_again = r->is_reading || r->is_applying;
+    if (!r->is_due_again) {
         start_reading(r);
     }
 }
@@ -278,4 +302,5 @@ void reload_open(struct reload *r, struct agent *agent, const struct config *fla
 {
     *r = (struct reload){.agent = agent, .flags = flags, .queue = queue};
     agent_on(agent, AGENT_RELOAD_WANTED, start, r);
+    agent_on(agent, AGENT_STOPPING, finish, r);
 }

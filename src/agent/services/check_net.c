@@ -223,8 +223,8 @@ static void on_begin(uv_timer_t *timer)
         end(n, HEARSAY_SERVICE_CRITICAL, missing);
         return;
     }
-    uv_update_time(timer->loop); /* loading took time */
-    set_clock(n, n->check->timeout_ms);
+    /* Loading took time. After uv_update_time, libuv would run the timers that became due meanwhile, and never get to the sockets. */
+    set_clock(n, n->check->timeout_ms + uv_hrtime() / 1000000 - uv_now(timer->loop));
     connect_to(n, n->check->target);
 }
 

@@ -340,6 +340,14 @@ static void on_due(uv_timer_t *timer)
 {
     struct check *check = timer->data;
     uint64_t now = uv_now(timer->loop), due = check->due_ms;
+    if (check->checks->turn_ms != now) {
+        check->checks->turn_ms = now;
+        check->checks->slice = (struct slice){0};
+    }
+    if (slice_is_over(&check->checks->slice)) {
+        uv_timer_start(timer, on_due, 1 + rng_below(&check->checks->rng, TOGETHER_MS), 0);
+        return;
+    }
     check->due_ms = now;
     if (check->definition->kind == CHECK_TTL && due != 0 && now > due + PAUSE_MS) { /* a heartbeat may be waiting in a socket */
         uv_timer_start(timer, on_due, PAUSE_MS, 0);

@@ -8,6 +8,7 @@
 #ifndef HEARSAY_AGENT_CHECKS_H
 #define HEARSAY_AGENT_CHECKS_H
 
+#include "agent/base/slice.h"
 #include "agent/config/definition.h"
 #include "core/base/rng.h"
 
@@ -29,7 +30,8 @@ struct checks {
         struct check *oldest;
         uint32_t running, most;
     } scripts, looks, slow_scripts, slow_looks;
-    uint64_t runs;
+    struct slice slice; /* of the checks that are due in the turn of the loop at turn_ms */
+    uint64_t runs, turn_ms;
     uint32_t http_count, https_count; /* the first includes the second, and gRPC */
     void (*on_result)(void *user, struct check *check); /* of any check, when it changes nothing; may be NULL */
     bool is_over; /* the agent leaves or stops: none begins any more */

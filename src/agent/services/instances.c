@@ -7,30 +7,19 @@
 
 #include "agent/log/eventlog.h"
 
-#define WALKED_MAX 20000
 #define PORTION 128
 #define PORTION_MS 10
 #define WAITING_BYTES ((size_t)16 << 20) /* further events are counted as dropped */
 
-bool instances_each(const struct agent *agent, struct hearsay_bytes name, struct hearsay_bytes node, hearsay_services_visit visit,
+void instances_each(const struct agent *agent, struct hearsay_bytes name, struct hearsay_bytes node, hearsay_services_visit visit,
                     void *context)
 {
-    struct hearsay_services_name next;
-    struct hearsay_services_stats stats;
     uint64_t now = hearsay_uv_now(agent->uv);
-    hearsay_services_get_stats(agent->catalog, &stats);
     if (name.size > 0) {
         (void)hearsay_services_find(agent->catalog, now, &(struct hearsay_services_query){.name = name}, visit, context);
-    } else if (node.size > 0) {
-        hearsay_services_of_node(agent->catalog, now, node, visit, context);
-    } else if (stats.instances > WALKED_MAX) {
-        return false;
     } else {
-        for (size_t position = 0; hearsay_services_next_name(agent->catalog, &position, &next);) { /* the node gets no input meanwhile */
-            (void)instances_each(agent, next.name, node, visit, context);
-        }
+        hearsay_services_of_node(agent->catalog, now, node, visit, context);
     }
-    return true;
 }
 
 void instances_put_labels(const struct hearsay_service *service, const char *tags, const char *meta, struct text *out)

@@ -26,9 +26,8 @@ struct instances {
 void instances_open(struct instances *all, struct agent *agent);
 void instances_close(struct instances *all);
 
-/* Visits the instances of a service, nearest first. Without a name it visits those of a node, and without both all, in no order. It
- * returns false instead of the last if the catalog is too large for one turn of the loop. */
-bool instances_each(const struct agent *agent, struct hearsay_bytes name, struct hearsay_bytes node, hearsay_services_visit visit,
+/* Visits the instances of a service, nearest first. Without a name it visits those of a node, and without both all, in no order. */
+void instances_each(const struct agent *agent, struct hearsay_bytes name, struct hearsay_bytes node, hearsay_services_visit visit,
                     void *context);
 /* Appends tags and meta as members of a JSON object. service and meta may be NULL. */
 void instances_put_labels(const struct hearsay_service *service, const char *tags, const char *meta, struct text *out);

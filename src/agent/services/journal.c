@@ -103,6 +103,18 @@ static bool replace(struct disk_job *job)
 /* ---- on the loop ---- */
 
 static void on_written(struct disk_job *job);
+static void on_due(uv_timer_t *timer);
+
+static void continue_draft(struct journal *j, struct slice *slice)
+{
+    if (j->draft != NULL && j->describe(j->user, &j->draft->content, slice)) {
+        j->file_bytes = j->draft->content.size;
+        disk_queue_put(j->disk, &j->draft->job);
+        j->draft = NULL;
+    } else if (j->draft != NULL) {
+        uv_timer_start(&j->timer, on_due, 1, 0);
+    }
+}
 
 static void start_write(struct journal *j)
 {
@@ -112,23 +124,22 @@ static void start_write(struct journal *j)
     j->bytes += j->lines.size;
     j->lines = (struct text){0};
     j->waiters = NULL;
+    j->writes++;
     if (j->is_behind) {
         text_clear(&w->content);
-        j->describe(j->user, &w->content);
-        j->file_bytes = w->content.size;
         j->bytes = j->settled_ms = 0;
         j->is_behind = false;
+        j->draft = w;
+        continue_draft(j, j->is_closed ? NULL : &(struct slice){0});
+    } else {
+        disk_queue_put(j->disk, &w->job);
     }
-    j->writes++;
-    disk_queue_put(j->disk, &w->job);
 }
-
-static void on_due(uv_timer_t *timer);
 
 static void run_within(struct journal *j, uint64_t ms)
 {
     ms = j->is_failing ? RETRY_MS : ms;
-    if (!uv_is_active((uv_handle_t *)&j->timer) || uv_timer_get_due_in(&j->timer) > ms) {
+    if (!uv_is_active((uv_handle_t *)&j->timer) || (j->draft == NULL && uv_timer_get_due_in(&j->timer) > ms)) {
         uv_timer_start(&j->timer, on_due, ms, 0);
     }
 }
@@ -149,6 +160,7 @@ static void run(struct journal *j)
 
 static void on_due(uv_timer_t *timer)
 {
+    continue_draft(timer->data, &(struct slice){0});
     run(timer->data);
 }
 
@@ -247,11 +259,12 @@ void journal_close(struct journal *j, bool is_saving)
     if (!is_open(j)) {
         return;
     }
+    j->is_closed = true;
+    continue_draft(j, NULL);
     if (is_saving && !is_in_file(j)) {
         j->is_behind = true;
         start_write(j);
     }
-    j->is_closed = true;
     uv_close((uv_handle_t *)&j->timer, NULL);
     release(j);
 }

@@ -8,12 +8,12 @@
 #define HEARSAY_AGENT_JOURNAL_H
 
 #include "agent/base/disk_queue.h"
-
-struct journal_waiter;
+#include "agent/base/slice.h"
 
 struct journal {
     struct worker *disk;
-    void (*describe)(void *user, struct text *file); /* the whole file as it should be now */
+    bool (*describe)(void *user, struct text *file, struct slice *slice); /* appends a part of the file; true after the last */
+    struct journal_write *draft; /* of a new file, or NULL. Lines that come meanwhile go into the next journal */
     void *user;
     char *file_path, *path; /* NULL = nothing is kept */
     uv_timer_t timer;

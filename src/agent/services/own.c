@@ -12,7 +12,6 @@
 
 #include <search.h>
 
-#define CHANGES_AT_ONCE 128 /* of entries that exist. New ones do not wait, or the agent would deny them meanwhile */
 #define RESOLVE_MS 10000
 #define REASON_GAP_MS 2000 /* doubles, because an output may contain the time */
 #define REASON_GAP_MOST_MS 60000
@@ -118,10 +117,12 @@ static hearsay_err put(struct registry *r, struct own *own)
     if (err == HEARSAY_OK) {
         own->value = memcpy(must(realloc(own->value, size)), value, size);
         own->value_size = size;
+        (void)hearsay_services_update(r->agent->catalog); /* costs more than the put, so a slice must see it */
     }
     return err;
 }
 
+/* In slices, except at the start: the agent would deny its own services meanwhile. */
 void registry_publish_all(void *registry)
 {
     struct registry *r = registry;
@@ -131,20 +132,20 @@ void registry_publish_all(void *registry)
         return;
     }
     r->has_dirty = false;
-    size_t changes = 0;
-    for (struct own *own = r->first; own != NULL; own = own->next) {
-        if (own->is_dirty && own->value != NULL && !has_failed && ++changes > CHANGES_AT_ONCE) {
+    struct slice slice = {0};
+    for (struct own *own = r->first; own != NULL && !r->has_more; own = own->next) {
+        if (own->is_dirty && r->has_published && !has_failed && slice_is_over(&slice)) {
             r->has_more = true;
             registry_publish_later(r, own, 1);
-            continue;
         }
-        hearsay_err err = own->is_dirty ? put(r, own) : HEARSAY_OK;
+        hearsay_err err = own->is_dirty && !r->has_more ? put(r, own) : HEARSAY_OK;
         if (err != HEARSAY_OK && !has_failed) {
             log_put(LOG_WARN, "agent: service '%s' cannot be published yet: %s", own->d.id, hearsay_err_text(err));
             registry_publish_later(r, own, REGISTRY_RETRY_MS);
             has_failed = true;
         }
     }
+    r->has_published = true;
     agent_flush(r->agent);
 }
 
@@ -156,24 +157,28 @@ void registry_publish_later(struct registry *r, struct own *own, uint64_t ms)
 
 void registry_publish(struct registry *r, struct own *own)
 {
-    if (put(r, own) == HEARSAY_OK) {
+    if (!r->is_restored) {
+        registry_publish_later(r, own, 0);
+    } else if (put(r, own) == HEARSAY_OK) {
         agent_flush(r->agent);
     } else {
         registry_publish_later(r, own, REGISTRY_RETRY_MS);
     }
 }
 
-void registry_publish_reason(struct own *own)
+bool registry_publish_reason(struct own *own)
 {
     struct check *worst = worst_check(own);
     uint64_t now = uv_now(own->registry->agent->loop), quiet = now - own->reason_ms, gap = own->reason_gap_ms;
-    if (worst != NULL && worst->has_new_reason && quiet >= gap) {
+    bool is_due = worst != NULL && worst->has_new_reason && quiet >= gap;
+    if (is_due) {
         gap = gap == 0 || quiet > 2 * (uint64_t)REASON_GAP_MOST_MS ? REASON_GAP_MS : 2 * gap;
         own->reason_gap_ms = gap < REASON_GAP_MOST_MS ? gap : REASON_GAP_MOST_MS;
         own->reason_ms = now;
         worst->has_new_reason = false;
         registry_publish(own->registry, own);
     }
+    return is_due;
 }
 
 /* ---- host names ---- */
@@ -319,11 +324,11 @@ static struct check *begin_check(struct own *own, size_t at, struct own *old)
 static void remove_own(struct registry *r, struct own *own)
 {
     (void)tdelete(own, &r->by_id, compare_ids);
+    if (r->undescribed == own) { /* the file may have a result twice */
+        r->undescribed = own == r->first ? own->next : own->previous;
+    }
     LINKED_REMOVE(r->first, own);
     r->count--;
-    if (own->is_configured) {
-        r->digest = 0; /* the next reload brings it back */
-    }
     bool was_over = r->checks.is_over;
     r->checks.is_over = true; /* or one of its checks that stops would start the next */
     registry_free(own);

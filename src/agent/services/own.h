@@ -23,7 +23,8 @@ struct own {
     struct words variables; /* of its scripts */
     struct check **checks;
     char *maintenance; /* the reason, or NULL */
-    bool is_configured, is_seen;
+    uint64_t generation; /* of the last configuration that defined it */
+    bool is_configured;
     bool goes_by_ids;  /* as in Consul: a check has the state of the one with its id before, even if it has changed */
     bool is_dirty;     /* what the store has is not what it should have */
     uint32_t ticket;   /* of the last put */
@@ -93,8 +94,8 @@ bool registry_set_reason(struct registry *r, const char *id, const char *reason)
 
 /* Looks up its host name, if it has one and that is due. */
 void registry_resolve(struct own *own);
-/* Publishes a new reason of its failure, if there is one and that is due. */
-void registry_publish_reason(struct own *own);
+/* Publishes a new reason of its failure, if there is one and that is due. Returns whether it did. */
+bool registry_publish_reason(struct own *own);
 
 /* In use from now on, in the place of a predecessor. The caller publishes it. */
 void registry_take(struct registry *r, struct own *own);
@@ -102,7 +103,7 @@ void registry_take(struct registry *r, struct own *own);
 void registry_drop(struct registry *r, struct own *own);
 
 /* registry_file.c: the content of services.json. */
-void registry_describe(void *registry, struct text *json);
+bool registry_describe(void *registry, struct text *json, struct slice *slice);
 /* Reads the file and its journal. False with a line in error. */
 bool registry_restore(struct registry *r, char *error, size_t size);
 /* Each notes one change. */

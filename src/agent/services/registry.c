@@ -28,90 +28,54 @@ const char *registry_say(const char *format, ...)
 
 /* ---- the configuration ---- */
 
-static void free_all(struct own *list)
+/* It was checked with its file. */
+static struct own *parse_configured(struct registry *r, const char *json)
 {
-    for (struct own *next; list != NULL; list = next) {
-        next = list->next;
-        registry_free(list);
-    }
-}
-
-/* All of it is looked at before anything changes. With an error there is no list. */
-static struct own *parse_all(struct registry *r, const struct words *configured, bool has_store, char *error, size_t size)
-{
-    json_t *ids = must(json_object());
-    struct own *list = NULL;
-    snprintf(error, size, "%s", configured->count > 0 && !has_store ? NO_STORE : configured->count > REGISTRY_MOST ? TOO_MANY : "");
-    for (size_t i = 0; i < configured->count && error[0] == '\0'; i++) {
-        struct complaint complaint;
-        struct own *own = must(registry_parse(r, json_loads(configured->at[i], 0, NULL), &complaint)); /* it was checked with its file */
-        own->is_configured = true;
-        own->next = list;
-        list = own;
-        if (json_object_get(ids, own->d.id) != NULL) {
-            snprintf(error, size, "two services have the id '%s': give one of them an 'id' of its own", own->d.id);
-        }
-        json_object_set_new(ids, own->d.id, json_true());
-    }
-    json_decref(ids);
-    free_all(error[0] == '\0' ? NULL : list);
-    return error[0] == '\0' ? list : NULL;
+    struct own *own = must(registry_parse(r, json_loads(json, 0, NULL), &(struct complaint){.text = ""}));
+    own->is_configured = true;
+    return own;
 }
 
 bool registry_check(const struct words *configured, bool has_store, char *error, size_t size)
 {
-    free_all(parse_all(NULL, configured, has_store, error, size));
+    json_t *ids = must(json_object());
+    snprintf(error, size, "%s", configured->count > 0 && !has_store ? NO_STORE : configured->count > REGISTRY_MOST ? TOO_MANY : "");
+    for (size_t i = 0; i < configured->count && error[0] == '\0'; i++) {
+        struct own *own = parse_configured(NULL, configured->at[i]);
+        if (json_object_get(ids, own->d.id) != NULL) {
+            snprintf(error, size, "two services have the id '%s': give one of them an 'id' of its own", own->d.id);
+        }
+        json_object_set_new(ids, own->d.id, json_true());
+        registry_free(own);
+    }
+    json_decref(ids);
     return error[0] == '\0';
 }
 
-static void take_all(struct registry *r, struct own *list)
+/* New services are published before old ones go, so a name that gets other ids is never without instances. */
+bool registry_configure(struct registry *r, struct words *configured, struct slice *slice)
 {
-    for (struct own *own = r->first; own != NULL; own = own->next) {
-        own->is_seen = !own->is_configured;
-    }
-    for (struct own *fresh = list, *next; fresh != NULL; fresh = next) {
-        next = fresh->next;
-        struct own *old = registry_find(r, fresh->d.id);
-        fresh->is_seen = true;
-        if (old != NULL && old->is_configured && strcmp(old->json, fresh->json) == 0) {
-            old->is_seen = true;
-            registry_free(fresh);
+    while (configured->count > 0 && !slice_is_over(slice)) {
+        struct own *own = parse_configured(r, configured->at[--configured->count]), *old = registry_find(r, own->d.id);
+        if (old != NULL && old->is_configured && strcmp(old->json, own->json) == 0) {
+            old->generation = r->generation;
+            registry_free(own);
         } else {
-            registry_take(r, fresh);
-            registry_publish_later(r, fresh, 0);
+            own->generation = r->generation;
+            registry_take(r, own);
+            registry_publish(r, own);
         }
     }
-    for (struct own *own = r->first, *next; own != NULL; own = next) {
+    bool is_done = configured->count == 0;
+    for (struct own *own = r->first, *next; own != NULL && is_done; own = next) {
         next = own->next;
-        if (!own->is_seen) {
+        if (own->is_configured && own->generation != r->generation) {
             registry_drop(r, own);
+            is_done = !slice_is_over(slice);
         }
     }
-}
-
-/* Any client can ask for a reload, so one that changes nothing must cost little. */
-static bool registry_configure(struct registry *r, const struct words *configured, char *error, size_t size)
-{
-    uint64_t digest = 1;
-    for (size_t i = 0; i < configured->count; i++) {
-        digest = bytes_hash(bytes_of_string(configured->at[i]), digest);
-    }
-    error[0] = '\0';
-    struct own *list = digest == r->digest ? NULL : parse_all(r, configured, agent_store_stats(r->agent).is_on, error, size);
-    if (digest != r->digest && error[0] == '\0') {
-        take_all(r, list);
-        r->digest = digest;
-    }
-    return error[0] == '\0';
-}
-
-static void reload(void *part)
-{
-    struct registry *r = part;
-    char error[512];
-    if (!registry_configure(r, &r->agent->reloaded->services, error, sizeof error)) {
-        log_put(LOG_ERR, "agent: services stay as they were: %s", error);
-    }
+    r->generation += is_done;
+    return is_done;
 }
 
 /* Nothing is published before all is read, so nobody sees a state in between. */
@@ -124,7 +88,6 @@ static bool restore(struct registry *r, const char *data_dir, char *error, size_
     }
     for (struct own *own = r->first; own != NULL; own = own->next) {
         registry_resume_entry(own);
-        registry_publish_later(r, own, 0);
     }
     return true;
 }
@@ -138,14 +101,16 @@ bool registry_open(struct registry *r, struct agent *agent, char *error, size_t 
     r->opened_ms = uv_now(agent->loop);
     checks_init(&r->checks, agent->loop);
     r->checks.on_result = registry_refresh_result;
-    agent_on(agent, AGENT_RELOADED, reload, r);
     if (!agent_store_stats(r->agent).is_on && config->services.count == 0) {
         return true;
     }
-    if (!registry_configure(r, &config->services, error, size) || (config->data_dir != NULL && !restore(r, config->data_dir, error, size))) {
+    struct words configured = config->services;
+    if (!registry_check(&configured, agent_store_stats(agent).is_on, error, size) || !registry_configure(r, &configured, NULL) ||
+        (config->data_dir != NULL && !restore(r, config->data_dir, error, size))) {
         return false;
     }
-    r->is_restored = true;
+    r->is_restored = r->has_dirty = true;
+    agent_later(agent, 0, registry_publish_all, r);
     registry_tidy_start(r);
     leftovers_open(&r->leftovers, agent);
     instances_open(&r->instances, agent);

@@ -14,21 +14,22 @@
 #include "agent/services/leftovers.h"
 
 #define REGISTRY_MOST 4096 /* services of one node */
+#define REGISTRY_DROP HEARSAY_SERVICE_STATE_COUNT
 
 struct own;
 
 struct registry {
     struct agent *agent;
     struct checks checks;
-    struct own *first;
+    struct own *first, *undescribed; /* the newest; the oldest whose results the journal's draft lacks, or NULL */
     void *by_id; /* a tree of tsearch */
     uint32_t count;
     char *maintenance;      /* why the node is in maintenance, or NULL */
-    uint64_t maintenance_changes, digest; /* the second: of the configured services, while all are in use */
+    uint64_t maintenance_changes, generation; /* the second counts the configurations that were applied */
     struct journal journal; /* what survives the process */
     struct leftovers leftovers;
     struct instances instances;
-    bool is_restored;           /* the former life is read */
+    bool is_restored, has_published; /* the former life is read; and its services are in the store */
     bool has_listed, has_dirty, has_more; /* the store was compared with all services; a service is_dirty; one waits only for its turn */
     uint32_t ticket;            /* the newest of a put that is done */
     uint64_t number;            /* of the store's changes */
@@ -39,6 +40,8 @@ struct registry {
 /* Each is false with a line in error. The first only looks, on any thread. */
 bool registry_check(const struct words *configured, bool has_store, char *error, size_t size);
 bool registry_open(struct registry *r, struct agent *agent, char *error, size_t size);
+/* Applies checked services for one slice, and takes them off the end of the list without freeing them. True after the last slice. */
+bool registry_configure(struct registry *r, struct words *configured, struct slice *slice);
 /* Before the node stops. */
 void registry_close(struct registry *r);
 
@@ -50,9 +53,10 @@ const char *registry_maintain(struct registry *r, const char *id, const char *re
 /* registry_consul.c: the same for Consul's API. Checks that a registration does not name stay, unless it replaces them. */
 const char *registry_merge(struct registry *r, struct hearsay_bytes json, bool replaces_checks);
 const char *registry_add_check(struct registry *r, const char *id, struct hearsay_bytes json);
-const char *registry_remove_check(struct registry *r, const char *check_id);
-/* False if no check with a ttl has this id. */
-bool registry_report_by_id(struct registry *r, const char *check_id, enum hearsay_service_state state, struct hearsay_bytes output);
+/* Appends the ids of the services that have this check, each with its NUL. */
+void registry_find_check(const struct registry *r, const char *check_id, bool needs_ttl, struct text *ids);
+/* Reports a state, or removes the check with REGISTRY_DROP. A service or check that is gone is no error. */
+const char *registry_change_check(struct registry *r, const char *id, const char *check_id, unsigned state, const char *output);
 /* check "": the only heartbeat it has. */
 const char *registry_report(struct registry *r, const char *id, const char *check, enum hearsay_service_state state,
                             struct hearsay_bytes output);

@@ -133,30 +133,27 @@ const char *registry_add_check(struct registry *r, const char *id, struct hearsa
     return refusal;
 }
 
-const char *registry_remove_check(struct registry *r, const char *check_id)
+void registry_find_check(const struct registry *r, const char *check_id, bool needs_ttl, struct text *ids)
 {
-    const char *refusal = "";
-    for (struct own *own = r->first, *next; own != NULL && refusal[0] == '\0'; own = next) {
-        size_t at = place_of(own, check_id);
-        next = own->next;
-        if (at < own->d.check_count) {
-            json_t *service = definition_of(own);
-            json_array_remove(json_object_get(service, "checks"), at);
-            refusal = admit(r, service, NULL);
-        }
-    }
-    return refusal;
-}
-
-bool registry_report_by_id(struct registry *r, const char *check_id, enum hearsay_service_state state, struct hearsay_bytes output)
-{
-    bool is_found = false;
     for (const struct own *own = r->first; own != NULL; own = own->next) {
         size_t at = place_of(own, check_id);
-        if (at < own->d.check_count && own->d.checks[at].kind == CHECK_TTL) {
-            check_report(own->checks[at], state, output);
-            is_found = true;
+        if (at < own->d.check_count && (!needs_ttl || own->d.checks[at].kind == CHECK_TTL)) {
+            text_put(ids, own->d.id, strlen(own->d.id) + 1);
         }
     }
-    return is_found;
+}
+
+const char *registry_change_check(struct registry *r, const char *id, const char *check_id, unsigned state, const char *output)
+{
+    const struct own *own = registry_find(r, id);
+    size_t at = own == NULL ? 0 : place_of(own, check_id);
+    if (own != NULL && at < own->d.check_count && state == REGISTRY_DROP) {
+        json_t *service = definition_of(own);
+        json_array_remove(json_object_get(service, "checks"), at);
+        return admit(r, service, NULL);
+    }
+    if (own != NULL && at < own->d.check_count && own->d.checks[at].kind == CHECK_TTL) {
+        check_report(own->checks[at], (enum hearsay_service_state)state, bytes_of_string(output));
+    }
+    return "";
 }

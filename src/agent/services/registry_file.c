@@ -19,21 +19,8 @@
 
 #define FILE_BYTES_MAX ((size_t)512 << 20) /* above the most services with the most checks */
 
-static void put_results(const struct registry *r, struct text *json)
+static void put_services(const struct registry *r, struct text *json)
 {
-    for (const struct own *own = r->first; own != NULL; own = own->next) {
-        for (size_t i = 0; i < own->d.check_count; i++) {
-            if (own->checks[i]->has_result) {
-                json_next(json, "\n  ");
-                registry_put_result(own, own->checks[i], json);
-            }
-        }
-    }
-}
-
-void registry_describe(void *registry, struct text *json)
-{
-    const struct registry *r = registry;
     json_open(json, NULL);
     json_key(json, "services", "[");
     for (const struct own *own = r->first; own != NULL; own = own->next) {
@@ -50,8 +37,27 @@ void registry_describe(void *registry, struct text *json)
     }
     text_puts(json, "},\n ");
     json_key(json, "results", "[");
-    put_results(r, json);
-    text_puts(json, "]}\n");
+}
+
+/* The results come in slices, those of the oldest service first. So a service that is replaced meanwhile is still ahead. */
+bool registry_describe(void *registry, struct text *json, struct slice *slice)
+{
+    struct registry *r = registry;
+    if (json->size == 0) {
+        put_services(r, json);
+        r->undescribed = r->first == NULL ? NULL : r->first->previous;
+    }
+    for (const struct own *own; (own = r->undescribed) != NULL && !slice_is_over(slice);) {
+        for (size_t i = 0; i < own->d.check_count; i++) {
+            if (own->checks[i]->has_result) {
+                json_next(json, "\n  ");
+                registry_put_result(own, own->checks[i], json);
+            }
+        }
+        r->undescribed = own == r->first ? NULL : own->previous;
+    }
+    text_puts(json, r->undescribed == NULL ? "]}\n" : "");
+    return r->undescribed == NULL;
 }
 
 static void keep(struct registry *r, const struct field *change)

@@ -117,7 +117,7 @@ static bool has_expired(const struct own *own, const struct check *check)
     return limit > 0 && check->state == HEARSAY_SERVICE_CRITICAL && now - since >= limit && is_confirmed && !may_be_well;
 }
 
-static void expire(struct registry *r, struct own *own)
+static bool expire(struct registry *r, struct own *own)
 {
     for (size_t i = 0; registry_reason(own) == NULL && i < own->d.check_count; i++) {
         if (has_expired(own, own->checks[i])) {
@@ -125,9 +125,10 @@ static void expire(struct registry *r, struct own *own)
                     own->d.id, own->d.checks[i].name, (double)own->d.checks[i].deregister_ms / 1000);
             registry_keep_removal(r, own->d.id);
             registry_drop(r, own);
-            return;
+            return true;
         }
     }
+    return false;
 }
 
 static void report_late(const struct registry *r)
@@ -146,11 +147,14 @@ static void report_late(const struct registry *r)
 static void every_second(void *part)
 {
     struct registry *r = part;
+    struct slice slice = {0};
     for (struct own *own = r->first, *next; own != NULL && r->agent->state == AGENT_IS_RUNNING; own = next) {
         next = own->next;
         registry_resolve(own);
-        registry_publish_reason(own);
-        expire(r, own);
+        if ((expire(r, own) || registry_publish_reason(own)) && slice_is_over(&slice)) {
+            agent_later(r->agent, 1, every_second, r);
+            break;
+        }
     }
     report_late(r);
     if (!r->has_listed) {

@@ -31,23 +31,17 @@ static void write_instances(struct agent *agent, struct listing *rows, struct te
     }
 }
 
-/* Counts the healthy instances by their state. */
-static bool count_healthy(void *counts, const struct hearsay_service *service)
-{
-    ((size_t *)counts)[service->state] += service->is_healthy;
-    return true;
-}
-
+/* The only mark is the last name, with its NUL. */
 static void write_names(struct agent *agent, struct listing *rows, struct text *out)
 {
-    for (const char *name; (name = listing_next(rows, out, NULL)) != NULL;) {
-        struct hearsay_services_query query = {.name = bytes_of_string(name)};
-        size_t healthy[HEARSAY_SERVICE_STATE_COUNT] = {0}, *warning = &healthy[HEARSAY_SERVICE_WARNING];
-        size_t count = hearsay_services_find(agent->catalog, hearsay_uv_now(agent->uv), &query, count_healthy, healthy);
-        if (count > 0) {
+    while (listing_goes_on(rows, out)) {
+        const char *name = hearsay_services_name_after(agent->catalog, text_bytes(&rows->marks));
+        struct hearsay_services_counts counts = hearsay_services_count(agent->catalog, bytes_of_string(name));
+        text_set(&rows->marks, bytes_of(name, name == NULL ? 0 : strlen(name) + 1));
+        if (name != NULL && counts.instances > 0 && ops_is_lower_case(name)) {
             json_next(out, "\n ");
-            json_put(out, FIELDS(field_str("name", name), field_uint("instances", count),
-                                 field_uint("healthy", healthy[HEARSAY_SERVICE_PASSING] + *warning), field_uint("warning", *warning)));
+            json_put(out, FIELDS(field_str("name", name), field_uint("instances", counts.instances), field_uint("healthy", counts.healthy),
+                                 field_uint("warning", counts.warning)));
         }
     }
 }
@@ -59,5 +53,10 @@ void view_catalog(const struct agent *agent, const struct catalog_query *query, 
     listing_open(rows, ops_wants_instances(query) ? write_instances : write_names, out,
                  FIELDS(field_uint("index", ops_catalog_index(agent, query->name)), FIELD_IF(gap != NULL, field_bool("complete", false)),
                         field_str_if_any("warning", gap), LISTING_ROWS(rows, "services")));
-    ops_mark_services(rows, agent, query);
+    if (ops_wants_instances(query)) {
+        ops_list_instances(rows, agent, query);
+    } else {
+        text_put(&rows->marks, "", 1);
+        rows->added = hearsay_services_count(agent->catalog, query->name).names;
+    }
 }

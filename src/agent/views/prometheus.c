@@ -60,18 +60,12 @@ static void put_own(const struct agent *agent, bool is_scraper, struct text *out
 /* Every agent knows the services of all nodes, so each tells the same. */
 static void put_services(struct hearsay_services *catalog, struct text *out)
 {
-    struct hearsay_services_name name;
-    uint64_t instances = 0, healthy = 0, down = 0;
     hearsay_services_update(catalog);
-    for (size_t position = 0; hearsay_services_next_name(catalog, &position, &name);) {
-        instances += name.instances;
-        healthy += name.healthy;
-        down += name.instances > 0 && name.healthy == 0;
-    }
+    struct hearsay_services_counts all = hearsay_services_count(catalog, bytes_of(NULL, 0));
     head(out, "hearsay_service_instances", "gauge", "instances of services in the whole cluster");
-    labelled(out, "hearsay_service_instances", "health", "healthy", healthy);
-    labelled(out, "hearsay_service_instances", "health", "unhealthy", instances - healthy);
-    gauge(out, "hearsay_services_down", "services of which no instance is healthy", down);
+    labelled(out, "hearsay_service_instances", "health", "healthy", all.healthy);
+    labelled(out, "hearsay_service_instances", "health", "unhealthy", all.instances - all.healthy);
+    gauge(out, "hearsay_services_down", "services of which no instance is healthy", all.unhealthy_names);
 }
 
 static void put_dns(const struct dns *dns, struct text *out)

@@ -52,5 +52,5 @@ void web_list_give(struct call *call, struct web_list *list)
     talk->list->name = call->name;
     talk->next_chunk = next_slice;
     call->answer->is_stream = true;
-    call->answer->kept = list->rows.marks.size + list->rows.groups.size;
+    call->answer->kept = list->rows.marks.size;
 }
