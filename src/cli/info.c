@@ -2,6 +2,7 @@
  *
  * hearsay info: the agent's own figures.
  */
+#include "agent/base/lists.h"
 #include "cli/client.h"
 #include "cli/command.h"
 #include "cli/plain.h"
@@ -39,11 +40,6 @@ static json_t *read_stats(struct hearsay_bytes object)
     return root;
 }
 
-static int compare(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Calls print for every key in order. */
 static void sorted(json_t *object, void (*print)(const char *key, json_t *value))
 {
@@ -55,7 +51,7 @@ static void sorted(json_t *object, void (*print)(const char *key, json_t *value)
             keys[count++] = key;
         }
     }
-    qsort(keys, count, sizeof keys[0], compare);
+    qsort(keys, count, sizeof keys[0], lists_compare_names);
     for (size_t i = 0; i < count; i++) {
         print(keys[i], json_object_get(object, keys[i]));
     }

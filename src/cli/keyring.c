@@ -9,18 +9,13 @@
 #include "cli/plain.h"
 #include "common/rpc/fields.h"
 #include "core/wire/msgpack.h"
-#include "common/text.h"
+#include "agent/base/lists.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define NAMES_SHOWN 8
-
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(((const struct keyring_pair *)a)->name, ((const struct keyring_pair *)b)->name);
-}
 
 enum values { NAMES_ONLY, TEXTS, COUNTS };
 
@@ -35,7 +30,7 @@ static bool read_pairs(struct reader r, struct keyring_pair **pairs, size_t *cou
         pair->text = values == TEXTS ? plain_tame_copy(msgpack_get_raw(&r)) : NULL;
         pair->count = values == COUNTS ? (uint32_t)msgpack_get_uint(&r, UINT32_MAX) : 0;
     }
-    qsort(*pairs, *count, sizeof **pairs, by_name);
+    qsort(*pairs, *count, sizeof **pairs, lists_compare_names);
     return !r.is_bad;
 }
 

@@ -8,7 +8,7 @@
 #include "cli/client.h"
 
 struct keyring_pair {
-    char *name; /* of a key, or of a member; both are safe for a terminal */
+    char *name; /* first, for sorting. Of a key, or of a member; both are safe for a terminal */
     char *text; /* a member's message */
     uint32_t count;
 };

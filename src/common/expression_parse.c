@@ -165,11 +165,6 @@ static int32_t take(struct parser *p)
     return rune;
 }
 
-static int digit_of(int c)
-{
-    return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : c >= 'A' && c <= 'F' ? c - 'A' + 10 : 99;
-}
-
 /* ---- classes --------------------------------------------------------------------------------------------------------------------- */
 
 static const struct {
@@ -220,15 +215,15 @@ static int32_t hex_escape(struct parser *p)
     int32_t rune = 0;
     if (peek(p, 0) == '{') {
         unsigned digits = 0;
-        for (p->at++; digit_of(peek(p, 0)) < 16; p->at++, digits++) {
-            rune = rune > RUNE_MAX ? rune : rune * 16 + digit_of(peek(p, 0));
+        for (p->at++; (uint8_t)hex_digit(peek(p, 0)) < 16; p->at++, digits++) {
+            rune = rune > RUNE_MAX ? rune : rune * 16 + (uint8_t)hex_digit(peek(p, 0));
         }
         p->is_bad |= digits == 0 || rune > RUNE_MAX || peek(p, 0) != '}';
         step(p);
         return rune;
     }
     for (int i = 0; i < 2; i++) {
-        int digit = digit_of(peek(p, 0));
+        int digit = (uint8_t)hex_digit(peek(p, 0));
         p->is_bad |= digit > 15;
         rune = rune * 16 + (digit & 15);
         step(p);
@@ -367,7 +362,7 @@ static bool parse_flags(struct parser *p)
 static void parse_name(struct parser *p)
 {
     size_t start = p->at;
-    for (int c = peek(p, 0); c == '_' || digit_of(c) < 10 || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); c = peek(p, 0)) {
+    for (int c = peek(p, 0); c == '_' || (uint8_t)hex_digit(c) < 10 || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); c = peek(p, 0)) {
         p->at++;
     }
     p->is_bad |= p->at == start || !next_is(p, ">");
@@ -443,9 +438,9 @@ static uint32_t parse_atom(struct parser *p)
 static int parse_count(struct parser *p)
 {
     int count = -1;
-    for (; digit_of(peek(p, 0)) < 10; p->at++) {
+    for (; (uint8_t)hex_digit(peek(p, 0)) < 10; p->at++) {
         count = count < 0 ? 0 : count;
-        count = count > REPEAT_MAX ? count : count * 10 + digit_of(peek(p, 0));
+        count = count > REPEAT_MAX ? count : count * 10 + (uint8_t)hex_digit(peek(p, 0));
     }
     return count;
 }

@@ -52,4 +52,11 @@ hearsay_err door_call(struct door *door, const struct input *input, uint32_t *an
 /* Tells the wall clock, if it is time. Does not settle. */
 void door_tell_clock(struct door *door);
 
+static inline uint64_t door_wall_ms(void)
+{
+    uv_timeval64_t now = {0};
+    (void)uv_gettimeofday(&now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_usec / 1000;
+}
+
 #endif

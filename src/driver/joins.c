@@ -8,6 +8,7 @@
 
 #include "common/address.h"
 #include "core/base/join_fault.h"
+#include "core/base/search.h"
 #include "driver/driver.h"
 #include "driver/net/lookup.h"
 #include "driver/net/machine.h"
@@ -93,11 +94,7 @@ static void go_on_at(struct join *join, uint64_t due)
 static void forget(struct join *join)
 {
     struct joins *j = join->owner;
-    struct join **at = &j->first;
-    while (*at != join) {
-        at = &(*at)->next;
-    }
-    *at = join->next;
+    LIST_UNLINK(join, j->first, join, next);
     if (join->kind == JOINS_SEEK) {
         release_memory(j->last_seek);
         j->last_seek = join;

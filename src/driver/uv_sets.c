@@ -4,6 +4,7 @@
  */
 #include "driver/driver.h"
 
+#include "core/base/search.h"
 #include <hearsay/sets_uv.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -331,7 +332,7 @@ void uv_sets_release(struct hearsay_uv_set *set)
 
 static void on_set_released(uv_handle_t *wake)
 {
-    struct hearsay_uv_set *set = wake->data, **place = &set->uv->sets.first;
+    struct hearsay_uv_set *set = wake->data;
     struct door *door = &set->uv->door;
     uv_mutex_lock(&set->mutex);
     struct hearsay_bytes saved = {set->saved.data, set->is_outdated ? 0 : set->saved.size};
@@ -339,10 +340,7 @@ static void on_set_released(uv_handle_t *wake)
     if (set->callbacks.closed != NULL) {
         set->callbacks.closed(saved, set->callbacks.user);
     }
-    while (*place != set) {
-        place = &(*place)->next;
-    }
-    *place = set->next;
+    LIST_UNLINK(hearsay_uv_set, set->uv->sets.first, set, next);
     uv_mutex_lock(&set->mutex);
     set->is_released = true;
     uv_mutex_unlock(&set->mutex);

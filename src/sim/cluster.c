@@ -300,7 +300,6 @@ void cluster_boot(struct seat *seat, bool keeps_disk)
     }
     seat->is_unsought = seat->has_left && !keeps_disk;
     seat->is_met = seat->has_left = seat->is_recounted = false;
-    seat->up_at = seat->cluster->world->now;
     seat->up_at_host = host_now(seat->host);
     bool is_empty = !keeps_disk || !seat->cluster->options.node.store_durable; /* a store in memory ends with its life */
     if (is_empty && seat->down_at != 0) {

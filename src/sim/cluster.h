@@ -24,8 +24,7 @@ struct seat {
     bool plays_serf;         /* this life has no extensions */
     bool is_harmed;          /* some fault was aimed at this host */
     uint64_t sought_at;      /* when somebody last began to join through it */
-    uint64_t up_at;          /* when this life began */
-    uint64_t up_at_host; /* the same by its own clock */
+    uint64_t up_at_host; /* when this life began, by its own clock */
     uint64_t down_at;        /* when its last life ended; 0 = never */
     uint64_t clock, event_clock;      /* what its snapshot says */
     uint32_t *remembered, remembered_count; /* members in it, by number */

@@ -7,6 +7,7 @@
 #include "sim/world/network.h"
 
 #include "core/base/check.h"
+#include "core/base/search.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -71,16 +72,6 @@ static uint32_t *choose(const struct cluster *cluster, const struct crowd *crowd
         list[other] = kept;
     }
     return list;
-}
-
-static bool holds(const uint32_t *list, uint32_t count, uint32_t number)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        if (list[i] == number) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* ---- links between crowds -------------------------------------------------------------------------------------------------------------- */
@@ -422,7 +413,7 @@ static void find_crowds(struct active *active)
     if (is_everybody(&fault->whom) && !is_everybody(&fault->who)) {
         active->whom_count = 0;
         for (uint32_t i = 0; i < cluster->count; i++) {
-            if (!holds(active->who, active->who_count, i)) {
+            if (!is_among(active->who, active->who_count, i)) {
                 active->whom[active->whom_count++] = i;
             }
         }

@@ -8,8 +8,9 @@
 
 #include <hearsay/hearsay_uv.h>
 
-static void write_alive(void *context, struct place *place)
+static void write_alive(void *context, void *item)
 {
+    const struct place *place = item;
     char address[56];
     hearsay_address_text(&place->address, address, sizeof address);
     if (place->is_alive && places_can_write(place->name)) {
@@ -22,8 +23,9 @@ struct comparison {
     size_t count;
 };
 
-static void compare(void *context, struct place *place)
+static void compare(void *context, void *item)
 {
+    const struct place *place = item;
     struct comparison *c = context;
     const struct place *other = places_find(c->other, place->name);
     char one[56], two[56];

@@ -8,11 +8,16 @@
 
 #include <strings.h>
 
-const char *lists_add_bytes(struct words *words, struct hearsay_bytes word)
+const char *lists_take_word(struct words *words, char *word)
 {
     words->at = must(realloc(words->at, (words->count + 2) * sizeof *words->at));
     words->at[words->count + 1] = NULL;
-    return words->at[words->count++] = fields_string(word);
+    return words->at[words->count++] = word;
+}
+
+const char *lists_add_bytes(struct words *words, struct hearsay_bytes word)
+{
+    return lists_take_word(words, fields_string(word));
 }
 
 void lists_add_word(struct words *words, const char *word)

@@ -15,6 +15,7 @@ struct words {
 /* Both add a copy. The second ends it at a NUL, and returns it. */
 void lists_add_word(struct words *words, const char *word);
 const char *lists_add_bytes(struct words *words, struct hearsay_bytes word);
+const char *lists_take_word(struct words *words, char *word); /* without a copy */
 void lists_copy_words(struct words *to, const struct words *from);
 bool lists_has_word(const struct words *words, const char *word);
 /* Is name in this list with commas? An item that begins with '/' stands for all that begins so. */

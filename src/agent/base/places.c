@@ -22,7 +22,7 @@ static struct place *make(const char *name)
     return place;
 }
 
-static struct place *find(const struct places *places, const char *name)
+struct place *places_find(const struct places *places, const char *name)
 {
     struct place *key = make(name);
     struct place **found = tfind(key, &places->tree, by_name);
@@ -30,14 +30,9 @@ static struct place *find(const struct places *places, const char *name)
     return found == NULL ? NULL : *found;
 }
 
-const struct place *places_find(const struct places *places, const char *name)
-{
-    return find(places, name);
-}
-
 void places_set(struct places *places, const char *name, const struct hearsay_address *address, bool is_alive, uint64_t seen_s)
 {
-    struct place *place = find(places, name);
+    struct place *place = places_find(places, name);
     if (place == NULL) {
         place = make(name);
         must(tsearch(place, &places->tree, by_name));
@@ -51,7 +46,7 @@ void places_set(struct places *places, const char *name, const struct hearsay_ad
 
 void places_mark_gone(struct places *places, const char *name)
 {
-    struct place *place = find(places, name);
+    struct place *place = places_find(places, name);
     if (place != NULL && place->is_alive) {
         place->is_alive = false;
         places->alive--;
@@ -60,7 +55,7 @@ void places_mark_gone(struct places *places, const char *name)
 
 void places_remove(struct places *places, const char *name)
 {
-    struct place *place = find(places, name);
+    struct place *place = places_find(places, name);
     if (place != NULL) {
         tdelete(place, &places->tree, by_name);
         places->count--;
@@ -75,23 +70,9 @@ void places_deinit(struct places *places)
     *places = (struct places){0};
 }
 
-struct visit {
-    void (*visit)(void *context, struct place *place);
-    void *context;
-};
-
-static void visit_node(const void *node, VISIT order, void *context)
+void places_visit(const struct places *places, void (*visit)(void *context, void *place), void *context)
 {
-    const struct visit *v = context;
-    if (order == postorder || order == leaf) { /* glibc's "postorder" is between the children */
-        v->visit(v->context, *(struct place *const *)node);
-    }
-}
-
-void places_visit(const struct places *places, void (*visit)(void *context, struct place *place), void *context)
-{
-    struct visit v = {visit, context};
-    tree_walk(places->tree, visit_node, &v);
+    tree_walk(places->tree, visit, context);
 }
 
 bool places_parse(const char *text, struct hearsay_address *address)

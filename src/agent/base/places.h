@@ -24,10 +24,10 @@ struct places {
 void places_set(struct places *places, const char *name, const struct hearsay_address *address, bool is_alive, uint64_t seen_s);
 void places_mark_gone(struct places *places, const char *name); /* not alive, but remembered */
 void places_remove(struct places *places, const char *name);
-const struct place *places_find(const struct places *places, const char *name);
+struct place *places_find(const struct places *places, const char *name);
 void places_deinit(struct places *places);
 /* In order of names. visit must not change the set. */
-void places_visit(const struct places *places, void (*visit)(void *context, struct place *place), void *context);
+void places_visit(const struct places *places, void (*visit)(void *context, void *place), void *context);
 /* The numeric address "1.2.3.4:7946" or "[::1]:7946". */
 bool places_parse(const char *text, struct hearsay_address *address);
 /* Names that fit on a line: no control bytes. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Walks a tree of tsearch() with a context, like glibc's twalk_r(), which musl lacks. Walks may be nested.
+ * Visits the items of a tree of tsearch() in their order, with a context; musl lacks twalk_r(). Walks may be nested.
  */
 #ifndef HEARSAY_AGENT_TREE_WALK_H
 #define HEARSAY_AGENT_TREE_WALK_H
@@ -8,17 +8,19 @@
 #include <search.h>
 
 static _Thread_local struct tree_walker {
-    void (*visit)(const void *node, VISIT order, void *context);
+    void (*visit)(void *context, void *item);
     void *context;
 } tree_walker;
 
 static inline void tree_walk_step(const void *node, VISIT order, int depth)
 {
     (void)depth;
-    tree_walker.visit(node, order, tree_walker.context);
+    if (order == postorder || order == leaf) { /* "postorder" is between the children */
+        tree_walker.visit(tree_walker.context, *(void *const *)node);
+    }
 }
 
-static inline void tree_walk(const void *tree, void (*visit)(const void *node, VISIT order, void *context), void *context)
+static inline void tree_walk(const void *tree, void (*visit)(void *context, void *item), void *context)
 {
     struct tree_walker outer = tree_walker;
     tree_walker = (struct tree_walker){visit, context};

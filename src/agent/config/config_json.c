@@ -33,10 +33,9 @@ static bool refuse(const struct place *at, const char *what)
 
 static bool refuse_type(const struct place *at, const char *key, const char *type)
 {
-    struct text what = {0};
-    text_printf(&what, "'%s' must be %s", key, type);
-    refuse(at, what.data);
-    text_deinit(&what);
+    char *what = text_format("'%s' must be %s", key, type);
+    refuse(at, what);
+    free(what);
     return false;
 }
 
@@ -103,9 +102,7 @@ static bool add_service(struct config *config, const json_t *object, struct plac
         strncat(at.path.text, complaint.path.text, sizeof at.path.text - strlen(at.path.text) - 1);
         return refuse(&at, complaint.text);
     }
-    char *text = must(json_dumps(object, JSON_COMPACT | JSON_SORT_KEYS));
-    lists_add_word(&config->services, text);
-    free(text);
+    lists_take_word(&config->services, must(json_dumps(object, JSON_COMPACT | JSON_SORT_KEYS)));
     return true;
 }
 

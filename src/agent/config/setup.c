@@ -41,9 +41,7 @@ bool setup_gather(const struct config *flags, struct config *config, char *error
         lists_set_tag(&config->tags, "role", config->role);
     }
     if (config->data_dir != NULL && config->snapshot_path == NULL) {
-        struct text path = {0};
-        text_printf(&path, "%s/snapshot", config->data_dir);
-        config->snapshot_path = path.data;
+        config->snapshot_path = text_format("%s/snapshot", config->data_dir);
     }
     return config_attach_checks(config, error, size);
 }

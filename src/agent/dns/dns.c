@@ -42,7 +42,7 @@ static void hold(struct dns *dns)
 {
     dns->is_held = true;
     uv_update_time(dns->idle.loop); /* loading the store took time */
-    uv_timer_start(&dns->idle, on_released, dns->agent->catalog != NULL && has_unknown_nodes(dns->agent->catalog) ? DNS_REJOIN_MS : 0, 0);
+    uv_timer_start(&dns->idle, on_released, has_unknown_nodes(dns->agent->catalog) ? DNS_REJOIN_MS : 0, 0);
 }
 
 /* ---- life ---- */

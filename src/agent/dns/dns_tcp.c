@@ -20,11 +20,6 @@ struct dns_connection {
     bool is_reading, is_over, is_waiting; /* for its turn */
 };
 
-struct sending {
-    uv_write_t request;
-    uint8_t bytes[];
-};
-
 static void settle(struct dns_connection *c);
 
 static void end(struct dns_connection *c)
@@ -51,12 +46,12 @@ static void on_written(uv_write_t *request, int status)
 
 static bool send_answer(struct dns_connection *c, struct hearsay_bytes answer)
 {
-    struct sending *sending = must(malloc(sizeof *sending + FRAME + answer.size));
-    bytes_put_u16(sending->bytes, (uint16_t)answer.size);
-    memcpy(sending->bytes + FRAME, answer.data, answer.size);
-    uv_buf_t buffer = uv_buf_init((char *)sending->bytes, (unsigned)(FRAME + answer.size));
-    if (uv_write(&sending->request, (uv_stream_t *)&c->tcp, &buffer, 1, on_written) != 0) {
-        free(sending);
+    uv_write_t *request = must(malloc(sizeof *request + FRAME + answer.size));
+    uv_buf_t buffer = uv_buf_init((char *)(request + 1), (unsigned)(FRAME + answer.size));
+    bytes_put_u16((uint8_t *)buffer.base, (uint16_t)answer.size);
+    memcpy(buffer.base + FRAME, answer.data, answer.size);
+    if (uv_write(request, (uv_stream_t *)&c->tcp, &buffer, 1, on_written) != 0) {
+        free(request);
         return false;
     }
     return true;

@@ -37,9 +37,7 @@ static void show_service(void *context, struct hearsay_bytes name, struct hearsa
     struct dns *dns = context;
     struct showing showing = {dns, visit, .user = user};
     struct hearsay_services_query query = {.name = name, .tag = tag, .turn = dns->turn++};
-    if (dns->agent->catalog != NULL) {
-        hearsay_services_find(dns->agent->catalog, hearsay_uv_now(dns->agent->uv), &query, on_service, &showing);
-    }
+    hearsay_services_find(dns->agent->catalog, hearsay_uv_now(dns->agent->uv), &query, on_service, &showing);
 }
 
 /* ---- names of nodes ---- */
@@ -68,7 +66,7 @@ static bool find_member(struct dns *dns, const char *name, struct hearsay_member
         return true;
     }
     for (size_t i = 0; i <= strlen(name); i++) {
-        small[i] = name[i] >= 'A' && name[i] <= 'Z' ? (char)(name[i] + ('a' - 'A')) : name[i];
+        small[i] = (char)ascii_lower((uint8_t)name[i]);
     }
     if (hearsay_find_member(node, small, member)) {
         return true;
@@ -138,7 +136,7 @@ static bool has_tag_below(void *context, struct hearsay_bytes name, struct hears
     const struct dns *dns = context;
     struct hearsay_services_query query = {.name = name};
     struct tag_search search = {.tag = tag, .is_found = name.size == 0}; /* to look at all services would take long, and a "perhaps" does no harm */
-    if (dns->agent->catalog != NULL && !search.is_found) {
+    if (!search.is_found) {
         hearsay_services_find(dns->agent->catalog, hearsay_uv_now(dns->agent->uv), &query, look_at_tags, &search);
     }
     return search.is_found;

@@ -131,17 +131,12 @@ static void answer_address(struct reply *reply, const struct hearsay_address *ad
     }
 }
 
-static int hex_of(uint8_t c)
-{
-    return c >= '0' && c <= '9' ? c - '0' : (c | 32) >= 'a' && (c | 32) <= 'f' ? (c | 32) - 'a' + 10 : -1;
-}
-
 static void answer_addr(struct reply *reply, struct hearsay_bytes label)
 {
     struct hearsay_address address = {.size = (uint8_t)(label.size / 2)};
     bool is_fine = label.size == 8 || label.size == 32;
     for (size_t i = 0; is_fine && i < label.size; i++) {
-        int digit = hex_of(label.data[i]);
+        int digit = hex_digit(label.data[i]);
         is_fine = digit >= 0;
         address.bytes[i / 2] = (uint8_t)(address.bytes[i / 2] << 4 | (digit & 15));
     }
@@ -252,8 +247,7 @@ static struct hearsay_bytes behind_first(struct hearsay_bytes label)
 static struct hearsay_bytes lowered(char text[TEXT_MAX], struct hearsay_bytes label)
 {
     for (size_t i = 0; i < label.size; i++) {
-        char c = (char)label.data[i];
-        text[i] = c >= 'A' && c <= 'Z' ? (char)(c + ('a' - 'A')) : c;
+        text[i] = (char)ascii_lower(label.data[i]);
     }
     return bytes_of(text, label.size);
 }
@@ -331,7 +325,7 @@ static bool read_reverse(const struct dns_name *name, struct hearsay_address *ad
     for (int left = is_four ? 4 : 32; left-- > 0;) {
         int part = position >= rest || !dns_name_next(name, &position, &label) ? -1
                    : is_four                                                   ? decimal_of(label)
-                   : label.size == 1                                           ? hex_of(label.data[0])
+                   : label.size == 1                                           ? hex_digit(label.data[0])
                                                                                : -1;
         if (part < 0) {
             return false;

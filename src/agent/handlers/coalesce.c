@@ -54,11 +54,7 @@ static struct kept *get(struct coalesce_pile *pile, const char *name)
 
 static void *copy_of(const void *data, size_t size)
 {
-    void *copy = size == 0 ? NULL : must(malloc(size));
-    if (size > 0) {
-        memcpy(copy, data, size);
-    }
-    return copy;
+    return size == 0 ? NULL : memcpy(must(malloc(size)), data, size);
 }
 
 static void drop_waiting(struct coalesce *c, struct kept *k)
@@ -104,11 +100,11 @@ struct round {
     enum hearsay_event_type type;
 };
 
-static void tell_member(const void *node, VISIT visit, void *context)
+static void tell_member(void *context, void *item)
 {
-    struct kept *k = *(struct kept *const *)node;
+    struct kept *k = item;
     const struct round *round = context;
-    if ((visit != postorder && visit != leaf) || k->count == 0 || k->events[0].type != round->type) {
+    if (k->count == 0 || k->events[0].type != round->type) {
         return;
     }
     const struct hearsay_member *m = &k->events[0].member;

@@ -5,7 +5,6 @@
 #include "agent/handlers/errand.h"
 
 #include <ctype.h>
-#include <stdarg.h>
 
 static void tell_result(const struct handlers *h, const struct errand *e)
 {
@@ -34,18 +33,6 @@ void errand_release(struct errand *e)
         free(e->file_id);
         free(e);
     }
-}
-
-void errand_add_variable(struct errand *e, const char *format, ...)
-{
-    char *line;
-    va_list list;
-    va_start(list, format);
-    int size = vasprintf(&line, format, list);
-    va_end(list);
-    must(size < 0 ? NULL : line);
-    lists_add_word(&e->variables, line);
-    free(line);
 }
 
 /* SERF_TAG_NAME, in capitals, with _ for what a variable cannot be called. */

@@ -30,7 +30,7 @@ struct errand {
 struct errand *errand_of(const struct handlers *h, const char *event, const char *name);
 /* Of a user event, or of events that were missed. */
 struct errand *errand_of_event(const struct handlers *h, const struct hearsay_event *event);
-void errand_add_variable(struct errand *e, const char *format, ...) __attribute__((format(printf, 2, 3)));
+#define errand_add_variable(e, ...) lists_take_word(&(e)->variables, text_format(__VA_ARGS__))
 void errand_add_item(struct errand *e, const struct hearsay_event *event);
 void errand_put_payload(struct errand *e, struct hearsay_bytes payload);
 /* The last owner frees the errand, and reports the result for an item or a judged event. */

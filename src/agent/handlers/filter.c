@@ -4,40 +4,21 @@
  */
 #include "agent/handlers/filter.h"
 
-static const char *const kinds[] = {"member-join", "member-leave", "member-failed", "member-update", "member-reap", "user", "query", "item",
-                                    "events-missed", "*"};
+#define KINDS "member-join,member-leave,member-failed,member-update,member-reap,user,query,item,events-missed,*"
 
 /* A kind, or user, item and query with a name behind a colon. */
 static bool is_word(const char *word, size_t size)
 {
     const char *colon = memchr(word, ':', size);
     size_t length = colon == NULL ? size : (size_t)(colon - word);
-    bool takes_name = (length == 4 && (memcmp(word, "user", 4) == 0 || memcmp(word, "item", 4) == 0)) ||
-                      (length == 5 && memcmp(word, "query", 5) == 0);
-    if (colon != NULL) {
-        return takes_name;
-    }
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        if (strlen(kinds[i]) == size && memcmp(kinds[i], word, size) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void add(struct filter *filter, const char *word, size_t size)
-{
-    /* A name left empty means every name, in Serf too. */
-    char *copy = must(strndup(word, size > 0 && word[size - 1] == ':' ? size - 1 : size));
-    lists_add_word(&filter->words, copy);
-    free(copy);
+    return lists_has_name(colon == NULL ? KINDS : "user,item,query", (struct hearsay_bytes){(const uint8_t *)word, length});
 }
 
 bool filter_parse(struct filter *filter, const char *list, size_t size)
 {
     *filter = (struct filter){0};
     if (size == 0) {
-        add(filter, "*", 1);
+        lists_add_word(&filter->words, "*");
         return true;
     }
     for (const char *end = list + size;;) {
@@ -46,7 +27,8 @@ bool filter_parse(struct filter *filter, const char *list, size_t size)
         if (!is_word(list, length)) {
             return false;
         }
-        add(filter, list, length);
+        /* A name left empty means every name, in Serf too. */
+        lists_take_word(&filter->words, must(strndup(list, length - (list[length - 1] == ':'))));
         if (comma == NULL) {
             return true;
         }

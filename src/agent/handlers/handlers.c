@@ -8,6 +8,7 @@
 #include "agent/handlers/member_line.h"
 #include "agent/handlers/script.h"
 #include "agent/log/log.h"
+#include "core/base/search.h"
 
 #include <unistd.h>
 
@@ -107,11 +108,7 @@ static void on_end(void *user, const struct script_result *result)
         finish(r, e);
     }
     if (r->is_gone) {
-        struct handler **at = &h->gone;
-        while (*at != r) {
-            at = &(*at)->next;
-        }
-        *at = r->next;
+        LIST_UNLINK(handler, h->gone, r, next);
         handler_free(r);
     }
     start_some(h);

@@ -4,10 +4,6 @@
  */
 #include "agent/handlers/member_line.h"
 
-#include "agent/handlers/member_line.h"
-#include "common/address.h"
-#include <string.h>
-
 static void put_clean(struct text *out, struct hearsay_bytes bytes)
 {
     for (size_t i = 0; i < bytes.size; i++) {
@@ -19,7 +15,6 @@ static void put_clean(struct text *out, struct hearsay_bytes bytes)
 /* name, address, role and tags, tabs between. */
 void member_line_put(struct text *out, const struct hearsay_member *member)
 {
-    char ip[46];
     struct hearsay_bytes key, value;
     struct text role = {0}, tags = {0};
     for (size_t position = 0; hearsay_next_tag(member, &position, &key, &value);) {
@@ -31,9 +26,8 @@ void member_line_put(struct text *out, const struct hearsay_member *member)
         text_puts(&tags, "=");
         put_clean(&tags, value);
     }
-    address_host_text(&member->address, ip);
     put_clean(out, (struct hearsay_bytes){(const uint8_t *)member->name, strlen(member->name)});
-    text_printf(out, "\t%s\t", ip);
+    text_printf(out, "\t%s\t", HOST_TEXT(&member->address));
     text_put(out, role.data, role.size);
     text_puts(out, "\t");
     text_put(out, tags.data, tags.size);

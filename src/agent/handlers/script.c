@@ -5,6 +5,8 @@
  */
 #include "agent/handlers/script.h"
 #include "agent/base/text.h"
+#include "core/base/bytes.h"
+#include "core/base/search.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -64,17 +66,6 @@ void script_bury_orphans(void)
     }
 }
 
-static void runs_no_more(const struct script *script)
-{
-    struct script **at = &running;
-    while (*at != NULL && *at != script) {
-        at = &(*at)->next;
-    }
-    if (*at != NULL) {
-        *at = script->next;
-    }
-}
-
 static void on_closed(uv_handle_t *handle)
 {
     struct script *s = handle->data;
@@ -108,7 +99,7 @@ void script_forget(struct script *s)
 {
     hand_over_output(s);
     s->on_end = NULL;
-    runs_no_more(s);
+    LIST_UNLINK(script, running, s, next);
     close_all(s);
 }
 
@@ -228,7 +219,7 @@ static void on_ended(uv_process_t *process, int64_t code, int signal_number)
 {
     struct script *s = process->data;
     char output[SCRIPT_OUTPUT_BYTES], summary[SCRIPT_SUMMARY_BYTES];
-    runs_no_more(s);
+    LIST_UNLINK(script, running, s, next);
     script_bury_orphans(); /* whom it may have hidden */
     if (s->stage >= STAGE_ASKED) {
         kill(-process->pid, SIGKILL); /* what it started may have ignored the request */
@@ -302,13 +293,8 @@ static bool is_replaced(const char *variable, const struct words *added)
 /* systemd means these for the agent. A script that used them would speak in its name. */
 static bool is_for_the_agent(const char *variable)
 {
-    static const char *const names[] = {"NOTIFY_SOCKET=", "WATCHDOG_USEC=", "WATCHDOG_PID=", "LISTEN_FDS=", "LISTEN_PID=", "LISTEN_FDNAMES="};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (strncmp(variable, names[i], strlen(names[i])) == 0) {
-            return true;
-        }
-    }
-    return false;
+    const char *names = "NOTIFY_SOCKET,WATCHDOG_USEC,WATCHDOG_PID,LISTEN_FDS,LISTEN_PID,LISTEN_FDNAMES";
+    return lists_has_name(names, bytes_of(variable, strcspn(variable, "=")));
 }
 
 /* Ours with what is added; strings are borrowed. */

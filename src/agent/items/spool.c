@@ -7,6 +7,7 @@
 #include "agent/base/disk.h"
 #include "agent/base/disk_queue.h"
 #include "agent/config/config.h"
+#include "core/base/search.h"
 #include "driver/items/item_host.h"
 
 #include <errno.h>
@@ -31,11 +32,7 @@ struct spool {
 static void free_spool(struct disk_job *job)
 {
     struct spool *s = (struct spool *)job;
-    struct spool **at = &s->agent->spools;
-    while (*at != s) {
-        at = &(*at)->next;
-    }
-    *at = s->next;
+    LIST_UNLINK(spool, s->agent->spools, s, next);
     text_deinit(&s->path);
     text_deinit(&s->data);
     free(s);

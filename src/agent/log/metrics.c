@@ -142,14 +142,9 @@ static void prepare(struct metrics_sink *sink)
     }
 }
 
-struct piece {
-    uv_write_t request;
-    char data[];
-};
-
 static void on_written(uv_write_t *request, int status)
 {
-    struct metrics_sink *sink = request->data;
+    struct metrics_sink *sink = request->handle->data;
     free(request);
     if (status < 0 && status != UV_ECANCELED) {
         reset(sink);
@@ -158,19 +153,16 @@ static void on_written(uv_write_t *request, int status)
 
 static bool send_piece(struct metrics_sink *sink, const char *data, size_t size)
 {
-    uv_buf_t buffer = uv_buf_init((char *)data, (unsigned)size);
     if (!sink->is_stream) {
         return send_datagram(sink, data, size);
     }
     if (uv_stream_get_write_queue_size((uv_stream_t *)&sink->stream) + size > METRICS_QUEUE_MAX) {
         return false;
     }
-    struct piece *piece = must(malloc(sizeof *piece + size));
-    memcpy(piece->data, data, size);
-    piece->request.data = sink;
-    buffer.base = piece->data;
-    if (uv_write(&piece->request, (uv_stream_t *)&sink->stream, &buffer, 1, on_written) != 0) {
-        free(piece);
+    uv_write_t *request = must(malloc(sizeof *request + size));
+    uv_buf_t buffer = uv_buf_init(memcpy(request + 1, data, size), (unsigned)size);
+    if (uv_write(request, (uv_stream_t *)&sink->stream, &buffer, 1, on_written) != 0) {
+        free(request);
         reset(sink);
         return false;
     }

@@ -56,7 +56,6 @@ const char *ops_disk_fault(const struct agent *agent);
 /* need says when a missing key is OP_NOT_FOUND. */
 struct op_result ops_get(const struct agent *agent, struct hearsay_bytes key, enum ops_need need, struct hearsay_entry *entry);
 uint64_t ops_newest_change(const struct agent *agent);
-bool ops_is_of_service(struct hearsay_bytes key);
 
 #define PAGE_ENTRIES 1000u
 #define PAGE_BYTES ((size_t)256 << 10)

@@ -30,12 +30,6 @@ uint64_t ops_newest_change(const struct agent *agent)
     return agent_store_stats(agent).change;
 }
 
-bool ops_is_of_service(struct hearsay_bytes key)
-{
-    struct hearsay_bytes prefix = bytes_of_string(HEARSAY_SERVICE_PREFIX);
-    return key.size >= prefix.size && memcmp(key.data, prefix.data, prefix.size) == 0;
-}
-
 static bool has_words(struct page *page, struct hearsay_bytes key)
 {
     char lower[HEARSAY_KEY_MAX];
@@ -73,7 +67,7 @@ bool ops_next_entry(const struct agent *agent, struct page *page, struct hearsay
 {
     for (struct hearsay_bytes at = page->after; (page->is_more = hearsay_next_entry(agent->node, page->prefix, &at, entry));
          at = page->after) {
-        if (page->hides_services && ops_is_of_service(entry->key)) {
+        if (page->hides_services && bytes_begin_with(entry->key, HEARSAY_SERVICE_PREFIX)) {
             skip_keys(page, bytes_of_string(HEARSAY_SERVICE_PREFIX));
             continue;
         }
@@ -125,7 +119,7 @@ void ops_write(const struct write_request *request, struct op *op)
 {
     uint32_t ticket = 0;
     hearsay_err err;
-    if (ops_is_of_service(request->key)) {
+    if (bytes_begin_with(request->key, HEARSAY_SERVICE_PREFIX)) {
         err = HEARSAY_ERR_RESERVED;
     } else if (request->is_delete) {
         err = hearsay_uv_delete(op->agent->uv, request->key, request->copies, &ticket);
@@ -171,7 +165,7 @@ static void delete_page(void *part)
 void ops_delete_prefix(struct hearsay_bytes prefix, uint64_t timeout_ms, struct op *op)
 {
     struct op_result result = ops_check_store(op->agent, NEED_MOST_ENTRIES);
-    if (result.code == OP_OK && ops_is_of_service(prefix)) {
+    if (result.code == OP_OK && bytes_begin_with(prefix, HEARSAY_SERVICE_PREFIX)) {
         result = explain_refusal(op->agent, HEARSAY_ERR_RESERVED);
     }
     if (result.code != OP_OK) {

@@ -67,7 +67,8 @@ bool ops_has_changed(const struct agent *agent, struct hearsay_bytes key, bool i
     enum hearsay_change found;
     do {
         found = hearsay_next_change(agent->node, key, &after, &entry);
-    } while (found == HEARSAY_CHANGE_FOUND && (is_prefix ? hides_services && ops_is_of_service(entry.key) : entry.key.size != key.size));
+    } while (found == HEARSAY_CHANGE_FOUND &&
+             (is_prefix ? hides_services && bytes_begin_with(entry.key, HEARSAY_SERVICE_PREFIX) : entry.key.size != key.size));
     return found != HEARSAY_CHANGE_NONE;
 }
 

@@ -3,6 +3,7 @@
  * See query.h.
  */
 #include "agent/peers/query.h"
+#include "core/base/search.h"
 
 #define ANSWER_AFTER_ACK_MS 500
 
@@ -14,13 +15,7 @@ void query_add(struct agent *agent, struct query *query)
 
 void query_drop(struct agent *agent, struct query *query)
 {
-    struct query **at = &agent->queries;
-    while (*at != NULL && *at != query) {
-        at = &(*at)->next;
-    }
-    if (*at != NULL) {
-        *at = query->next;
-    }
+    LIST_UNLINK(query, agent->queries, query, next);
 }
 
 void query_event(void *part, const struct hearsay_event *event)

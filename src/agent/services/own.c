@@ -288,13 +288,6 @@ struct own *registry_parse(struct registry *r, json_t *object, struct complaint 
     return own;
 }
 
-static void add_variable(struct own *own, const char *name, const char *value)
-{
-    char *line = text_format("%s=%s", name, value);
-    lists_add_word(&own->variables, line);
-    free(line);
-}
-
 /* A check whose definition stayed the same moves over from the predecessor, with its results and its schedule. */
 static struct check *begin_check(struct own *own, size_t at, struct own *old)
 {
@@ -339,9 +332,9 @@ static void remove_own(struct registry *r, struct own *own)
 void registry_take(struct registry *r, struct own *own)
 {
     struct own *old = registry_find(r, own->d.id);
-    add_variable(own, "HEARSAY_SERVICE", own->d.name);
-    add_variable(own, "HEARSAY_SERVICE_ID", own->d.id);
-    add_variable(own, "HEARSAY_NODE", r->agent->name);
+    lists_take_word(&own->variables, text_format("HEARSAY_SERVICE=%s", own->d.name));
+    lists_take_word(&own->variables, text_format("HEARSAY_SERVICE_ID=%s", own->d.id));
+    lists_take_word(&own->variables, text_format("HEARSAY_NODE=%s", r->agent->name));
     own->checks = must(calloc(own->d.check_count + 1, sizeof(struct check *)));
     for (size_t i = 0; i < own->d.check_count; i++) {
         own->checks[i] = begin_check(own, i, old);

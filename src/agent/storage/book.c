@@ -68,8 +68,9 @@ struct page {
     const char *own;
 };
 
-static void put_place(void *context, struct place *place)
+static void put_place(void *context, void *item)
 {
+    struct place *place = item;
     struct page *page = context;
     if (place->is_alive) {
         place->seen_s = page->now_s;

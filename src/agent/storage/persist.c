@@ -17,12 +17,11 @@
 #include <sys/stat.h>
 #include <time.h>
 
-static void collect(void *context, struct place *place)
+static void collect(void *context, void *item)
 {
+    struct place *place = item;
     if (place->is_alive) {
-        char *peer = text_format("%s/%s", place->name, ADDRESS_TEXT(&place->address));
-        lists_add_word(context, peer);
-        free(peer);
+        lists_take_word(context, text_format("%s/%s", place->name, ADDRESS_TEXT(&place->address)));
     }
 }
 
@@ -85,8 +84,9 @@ void persist_set_clocks(const struct persist *p, struct hearsay_options *options
     options->query_clock = p->snapshot.clocks.query;
 }
 
-static void remember(void *context, struct place *place)
+static void remember(void *context, void *item)
 {
+    struct place *place = item;
     const struct agent *agent = context;
     if (strcmp(place->name, agent->name) != 0 && hearsay_uv_remember(agent->uv, place->name, &place->address) != HEARSAY_OK) {
         log_put(LOG_DEBUG, "agent: could not remember %s", place->name);

@@ -239,8 +239,9 @@ void snapshot_leave(struct snapshot *s)
     }
 }
 
-static void put_alive(void *context, struct place *place)
+static void put_alive(void *context, void *item)
 {
+    struct place *place = item;
     if (place->is_alive && places_can_write(place->name)) {
         text_printf(context, "alive: %s %s\n", place->name, ADDRESS_TEXT(&place->address));
     }

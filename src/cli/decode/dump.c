@@ -37,11 +37,6 @@ static bool refuse(struct dump *d, unsigned line, const char *what)
     return false;
 }
 
-static int digit(char c)
-{
-    return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 static bool is_blank(char c)
 {
     return c == ' ' || c == '\t' || c == '\r';
@@ -74,7 +69,7 @@ static long read_hex(const char *text, uint8_t *room)
     bool has_prefix = false;
     for (; *text != '\0'; text++) {
         bool is_prefix = high < 0 && (*text == '0' || *text == '\\') && text[1] == 'x';
-        int value = digit(*text);
+        int value = hex_digit(*text);
         if (is_prefix) {
             has_prefix = true;
             text++;
@@ -148,7 +143,7 @@ static bool read_offset(const char *text, struct offset *o)
     *o = (struct offset){.is_marked = text[0] == '0' && text[1] == 'x'};
     text += o->is_marked ? 2 : 0;
     size_t digits = 0;
-    for (int value; (value = digit(text[digits])) >= 0 && digits < 16; digits++) {
+    for (int value; (value = hex_digit(text[digits])) >= 0 && digits < 16; digits++) {
         o->hex = o->hex << 4 | (size_t)value;
         o->octal = value > 7 || o->octal == SIZE_MAX ? SIZE_MAX : o->octal << 3 | (size_t)value;
         o->decimal = value > 9 || o->decimal == SIZE_MAX ? SIZE_MAX : o->decimal * 10 + (size_t)value;
@@ -176,7 +171,7 @@ static size_t read_groups(const struct offset *o, size_t most, uint8_t *room)
             break;
         }
         for (size_t i = 0; i < length && count < most; i += 2) {
-            room[count++] = (uint8_t)(digit(text[i]) * 16 + digit(text[i + 1]));
+            room[count++] = (uint8_t)(hex_digit(text[i]) * 16 + hex_digit(text[i + 1]));
         }
         if (length == 4 && !o->is_marked && count == first + 2) {
             uint8_t second = room[first];

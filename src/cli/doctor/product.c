@@ -56,23 +56,9 @@ struct proto_field {
     struct hearsay_bytes bytes; /* of what has a length */
 };
 
-static uint64_t take_varint(struct reader *r)
-{
-    uint64_t value = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        uint8_t byte = reader_u8(r);
-        value |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80) {
-            return value;
-        }
-    }
-    r->is_bad = true;
-    return 0;
-}
-
 static struct hearsay_bytes take_sized(struct reader *r)
 {
-    uint64_t size = take_varint(r);
+    uint64_t size = reader_varint(r);
     if (size > reader_left(r)) {
         r->is_bad = true;
         return (struct hearsay_bytes){NULL, 0};
@@ -86,11 +72,11 @@ static bool next_field(struct reader *r, struct proto_field *f)
     if (reader_left(r) == 0) {
         return false;
     }
-    uint64_t tag = take_varint(r);
+    uint64_t tag = reader_varint(r);
     *f = (struct proto_field){.number = tag >> 3 <= UINT32_MAX ? (uint32_t)(tag >> 3) : 0};
     switch (tag & 7) {
     case 0:
-        f->value = take_varint(r);
+        f->value = reader_varint(r);
         break;
     case 1:
         (void)reader_take(r, 8);

@@ -152,7 +152,7 @@ static bool sweep_one(void *context, const struct kv_item *item)
     while (s->has_line && bytes_compare(s->line.key, item->key) < 0) {
         s->has_line = next_key(s->in, &s->line, &s->object);
     }
-    bool is_kept = line_is_service(item->key) || (s->has_line && bytes_compare(s->line.key, item->key) == 0);
+    bool is_kept = bytes_begin_with(item->key, HEARSAY_SERVICE_PREFIX) || (s->has_line && bytes_compare(s->line.key, item->key) == 0);
     return is_kept || puts_add(&s->puts, 0, item->key, NULL, 0);
 }
 

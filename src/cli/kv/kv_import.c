@@ -57,7 +57,7 @@ static bool take_line(struct import *im, const char *text, size_t size)
     bool is_fine = wrong == NULL;
     if (!is_fine) {
         snprintf(im->wrong, sizeof im->wrong, "%s", wrong);
-    } else if (line_is_service(line.key)) {
+    } else if (bytes_begin_with(line.key, HEARSAY_SERVICE_PREFIX)) { /* services write these themselves */
         im->services++;
     } else if (line.is_expired) {
         im->expired++;

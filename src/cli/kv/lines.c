@@ -8,16 +8,9 @@
 #include "core/base/base64.h"
 #include "common/input/document.h"
 
-#include <hearsay/services.h>
 #include <string.h>
 
 #define TTL_MOST_S 1e9
-
-bool line_is_service(struct hearsay_bytes key)
-{
-    size_t size = sizeof HEARSAY_SERVICE_PREFIX - 1;
-    return key.size >= size && memcmp(key.data, HEARSAY_SERVICE_PREFIX, size) == 0;
-}
 
 /* A misspelt field would be lost. The last four are what HTTP and kv get say of an entry. */
 static const char *check_fields(const json_t *object)

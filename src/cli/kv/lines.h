@@ -8,6 +8,7 @@
 
 #include "cli/kv/kv.h"
 
+#include <hearsay/services.h>
 #include <jansson.h>
 
 struct line {
@@ -20,7 +21,5 @@ struct line {
 /* The line borrows the object, and its value stays until the next call. Answers what is wrong, or NULL. */
 const char *line_read(struct line *line, const json_t *object);
 void line_write(FILE *out, const struct kv_item *item);
-/* Services write these entries themselves. */
-bool line_is_service(struct hearsay_bytes key);
 
 #endif

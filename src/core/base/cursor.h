@@ -113,4 +113,21 @@ static inline void writer_u64(struct writer *w, uint64_t value)
     writer_u32(w, (uint32_t)value);
 }
 
+static inline uint64_t reader_varint(struct reader *r)
+{
+    uint64_t v = 0;
+    for (unsigned shift = 0; shift < 64; shift += 7) {
+        uint8_t byte = reader_u8(r);
+        v |= (uint64_t)(byte & 0x7f) << shift;
+        if (shift == 63 && byte > 1) {
+            break;
+        }
+        if (byte < 0x80) {
+            return v;
+        }
+    }
+    r->is_bad = true;
+    return 0;
+}
+
 #endif

@@ -3,11 +3,7 @@
  * See rng.h.
  */
 #include "core/base/rng.h"
-
-static uint64_t rotate(uint64_t x, int k)
-{
-    return x << k | x >> (64 - k);
-}
+#include "core/base/bytes.h"
 
 void rng_init(struct rng *rng, uint64_t seed)
 {
@@ -23,14 +19,14 @@ void rng_init(struct rng *rng, uint64_t seed)
 uint64_t rng_next(struct rng *rng)
 {
     uint64_t *s = rng->s;
-    uint64_t result = rotate(s[1] * 5, 7) * 9;
+    uint64_t result = rotate_left(s[1] * 5, 7) * 9;
     uint64_t t = s[1] << 17;
     s[2] ^= s[0];
     s[3] ^= s[1];
     s[1] ^= s[2];
     s[0] ^= s[3];
     s[2] ^= t;
-    s[3] = rotate(s[3], 45);
+    s[3] = rotate_left(s[3], 45);
     return result;
 }
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * Searches in sorted arrays and in singly linked lists.
+ * Searches in arrays and in singly linked lists.
  */
 #ifndef HEARSAY_BASE_SEARCH_H
 #define HEARSAY_BASE_SEARCH_H
 
-#include <stdint.h>
+#include <hearsay/types.h>
 
 /* Moves the variable low to the first index below end for which is_before, an expression with `middle`, is false; or else to end. */
 #define LOWER_BOUND(low, end, is_before)                                                                                                   \
@@ -17,5 +17,24 @@
             high = middle;                                                                                                                 \
         }                                                                                                                                  \
     }
+
+/* Takes an item of this struct out of a list that is linked by the member `link`, if it is there. */
+#define LIST_UNLINK(tag, list, item, link)                                                                                                 \
+    for (struct tag **place_ = &(list); *place_ != NULL; place_ = &(*place_)->link) {                                                      \
+        if (*place_ == (item)) {                                                                                                           \
+            *place_ = (item)->link;                                                                                                        \
+            break;                                                                                                                         \
+        }                                                                                                                                  \
+    }
+
+static inline bool is_among(const uint32_t *list, uint32_t count, uint32_t number)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (list[i] == number) {
+            return true;
+        }
+    }
+    return false;
+}
 
 #endif

@@ -4,23 +4,18 @@
  */
 #include "core/base/siphash.h"
 
-static inline uint64_t rotated(uint64_t x, int bits)
-{
-    return x << bits | x >> (64 - bits);
-}
-
 static inline void mix(uint64_t v[4])
 {
     v[0] += v[1];
-    v[1] = rotated(v[1], 13) ^ v[0];
-    v[0] = rotated(v[0], 32);
+    v[1] = rotate_left(v[1], 13) ^ v[0];
+    v[0] = rotate_left(v[0], 32);
     v[2] += v[3];
-    v[3] = rotated(v[3], 16) ^ v[2];
+    v[3] = rotate_left(v[3], 16) ^ v[2];
     v[0] += v[3];
-    v[3] = rotated(v[3], 21) ^ v[0];
+    v[3] = rotate_left(v[3], 21) ^ v[0];
     v[2] += v[1];
-    v[1] = rotated(v[1], 17) ^ v[2];
-    v[2] = rotated(v[2], 32);
+    v[1] = rotate_left(v[1], 17) ^ v[2];
+    v[2] = rotate_left(v[2], 32);
 }
 
 static inline void absorb(uint64_t v[4], uint64_t word)
@@ -48,15 +43,9 @@ static inline void start(uint64_t v[4], const struct siphash_key *key)
     v[3] = key->k[1] ^ 0x7465646279746573u;
 }
 
-static inline uint64_t load(const uint8_t *p)
-{
-    return (uint64_t)p[0] | (uint64_t)p[1] << 8 | (uint64_t)p[2] << 16 | (uint64_t)p[3] << 24 | (uint64_t)p[4] << 32 |
-           (uint64_t)p[5] << 40 | (uint64_t)p[6] << 48 | (uint64_t)p[7] << 56;
-}
-
 struct siphash_key siphash_key_of(const uint8_t bytes[16])
 {
-    return (struct siphash_key){{load(bytes), load(bytes + 8)}};
+    return (struct siphash_key){{bytes_get_le64(bytes), bytes_get_le64(bytes + 8)}};
 }
 
 void siphash_begin(struct siphash *s, const struct siphash_key *key, bool is_wide)
@@ -84,7 +73,7 @@ void siphash_add(struct siphash *s, const void *data, size_t size)
     uint64_t v[4] = {s->v[0], s->v[1], s->v[2], s->v[3]}, tail = s->tail;
     s->size += size;
     for (; size >= 8; size -= 8, at += 8) {
-        uint64_t word = load(at);
+        uint64_t word = bytes_get_le64(at);
         absorb(v, tail | word << shift);
         tail = shift == 0 ? 0 : word >> (64 - shift);
     }

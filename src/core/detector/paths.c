@@ -4,6 +4,7 @@
  */
 #include "core/detector/paths.h"
 
+#include "core/base/search.h"
 #include "core/turn/recorder.h"
 
 #define RELAYED_FROM 2
@@ -17,15 +18,8 @@ void paths_deinit(struct paths *p, const struct hearsay_allocator *memory)
 
 static uint32_t path_place(const struct paths *p, uint32_t slot)
 {
-    uint32_t low = 0, high = p->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (p->list[middle].slot < slot) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t low = 0;
+    LOWER_BOUND(low, p->count, p->list[middle].slot < slot);
     return low;
 }
 

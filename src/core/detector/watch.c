@@ -107,7 +107,7 @@ static uint64_t hold_nearest(struct watch *w, struct turn *turn, const uint32_t 
     count = count < turn->options->watch_connections ? count : turn->options->watch_connections;
     for (uint32_t i = 0; i < WATCH_HELD_MAX; i++) {
         struct held *h = &w->held[i];
-        if (h->stream != 0 && !h->is_inbound && !members_is_among(slots, count, h->slot)) {
+        if (h->stream != 0 && !h->is_inbound && !is_among(slots, count, h->slot)) {
             let_go(turn, h);
         }
     }

@@ -60,19 +60,12 @@ void hearsay_address_text(const struct hearsay_address *address, char *text, siz
     print_number(&p, normal.port, 10);
 }
 
-/* Returns 16 for a character that is no digit. */
-static unsigned digit_value(char c)
-{
-    int lower = c | 0x20;
-    return c >= '0' && c <= '9' ? c - '0' : lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : 16;
-}
-
 /* Each scanner returns the rest of the text, or NULL if the text does not begin with what it reads. */
 static const char *scan_number(const char *text, unsigned base, size_t digits_max, uint32_t *value)
 {
     size_t digits = 0;
-    for (*value = 0; digits < digits_max && digit_value(text[digits]) < base; digits++) {
-        *value = *value * base + digit_value(text[digits]);
+    for (*value = 0; digits < digits_max && (unsigned)hex_digit(text[digits]) < base; digits++) {
+        *value = *value * base + (unsigned)hex_digit(text[digits]);
     }
     return digits > 0 ? text + digits : NULL;
 }

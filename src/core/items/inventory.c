@@ -4,6 +4,7 @@
  */
 #include "core/items/inventory.h"
 
+#include "core/base/search.h"
 #include "core/turn/outbox.h"
 
 #define HEARD_MAX 1024
@@ -32,15 +33,8 @@ void inventory_deinit(struct inventory *v, const struct hearsay_allocator *memor
 
 static uint32_t index_of_id(const struct inventory *v, const uint8_t *id)
 {
-    uint32_t low = 0, high = v->count;
-    while (low < high) {
-        uint32_t middle = (low + high) / 2;
-        if (memcmp(v->items[middle]->id, id, ITEM_MESSAGE_ID_BYTES) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t low = 0;
+    LOWER_BOUND(low, v->count, memcmp(v->items[middle]->id, id, ITEM_MESSAGE_ID_BYTES) < 0);
     return low;
 }
 

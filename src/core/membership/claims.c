@@ -27,11 +27,6 @@ static const char *name_text(struct name_text *t, struct hearsay_bytes name)
     return t->text;
 }
 
-static bool is_name(struct hearsay_bytes name)
-{
-    return name.size > 0 && name.size <= HEARSAY_NAME_MAX && memchr(name.data, 0, name.size) == NULL;
-}
-
 static void tell(struct membership *b, struct turn *turn, const struct message *message, struct hearsay_bytes subject,
                  const struct claim_source *source, uint8_t notice)
 {
@@ -102,7 +97,7 @@ static bool is_leap(struct turn *turn, const struct member *member, uint32_t inc
 
 static bool alive_is_sound(struct turn *turn, const struct message_alive *claim, bool is_known)
 {
-    if ((!is_known && !is_name(claim->node)) || claim->meta.size > HEARSAY_META_MAX) {
+    if ((!is_known && !bytes_are_name(claim->node)) || claim->meta.size > HEARSAY_META_MAX) {
         turn->counters->drop_malformed++;
         return false;
     }
@@ -481,7 +476,7 @@ void claims_suspect(struct membership *b, struct turn *turn, const struct messag
 {
     struct members *m = &b->members;
     uint32_t slot = members_find(m, claim->node);
-    if (!is_name(claim->from)) {
+    if (!bytes_are_name(claim->from)) {
         turn->counters->drop_malformed++;
         return;
     }
@@ -586,7 +581,7 @@ void claims_dead(struct membership *b, struct turn *turn, const struct message_a
 {
     struct members *m = &b->members;
     uint32_t slot = members_find(m, claim->node);
-    if (!is_name(claim->from)) {
+    if (!bytes_are_name(claim->from)) {
         turn->counters->drop_malformed++;
         return;
     }

@@ -346,16 +346,6 @@ static uint32_t choose_by_shuffle(const struct members *m, struct rng *rng, uint
     return count;
 }
 
-bool members_is_among(const uint32_t *slots, uint32_t count, uint32_t slot)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        if (slots[i] == slot) {
-            return true;
-        }
-    }
-    return false;
-}
-
 uint32_t members_choose(const struct members *m, struct rng *rng, uint32_t k, members_filter passes, const void *context, uint32_t *slots)
 {
     CHECK(k <= CHOOSE_SHUFFLE_MAX / 3);
@@ -366,7 +356,7 @@ uint32_t members_choose(const struct members *m, struct rng *rng, uint32_t k, me
     uint64_t draws = 3 * (uint64_t)m->listed; /* as memberlist: enough to find them, bounded when nearly nobody passes */
     for (uint64_t i = 0; i < draws && count < k; i++) {
         uint32_t slot = m->list[rng_below(rng, m->listed)];
-        if (!members_is_among(slots, count, slot) && passes(m, slot, context)) {
+        if (!is_among(slots, count, slot) && passes(m, slot, context)) {
             slots[count++] = slot;
         }
     }

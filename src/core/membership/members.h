@@ -12,6 +12,7 @@
 #include "core/membership/pool.h"
 #include "core/wire/message.h"
 #include "core/base/sketch.h"
+#include "core/base/search.h"
 
 #define MEMBERS_NONE UINT32_MAX
 #define MEMBERS_PAST_MS (UINT64_C(1) << 32) /* a change can lie this long before the zero of the host's clock */
@@ -244,7 +245,5 @@ static inline void members_begin_leave(struct members *m)
 {
     m->is_leaving = true;
 }
-
-bool members_is_among(const uint32_t *slots, uint32_t count, uint32_t slot);
 
 #endif

@@ -5,6 +5,7 @@
  */
 #include "core/membership/suspicion.h"
 
+#include "core/base/search.h"
 #include "core/membership/detection.h"
 
 #include "core/base/logarithm.h"
@@ -200,11 +201,7 @@ void suspicion_stop(struct suspicions *s, struct turn *turn, uint32_t slot)
     if (n == NULL) {
         return;
     }
-    struct suspicion **at = &s->buckets[slot & (s->bucket_count - 1)];
-    while (*at != n) {
-        at = &(*at)->next_in_bucket;
-    }
-    *at = n->next_in_bucket;
+    LIST_UNLINK(suspicion, s->buckets[slot & (s->bucket_count - 1)], n, next_in_bucket);
     if (n->next != NULL) {
         n->next->previous = n->previous;
     }

@@ -5,6 +5,7 @@
  */
 #include "core/replication/reconcile.h"
 
+#include "core/base/search.h"
 #include "core/turn/outbox.h"
 #include "core/spread/packing.h"
 #include "core/replication/tree_diff.h"
@@ -136,11 +137,7 @@ static void report(const struct session *s, struct turn *turn, const char *text)
 static void finish(struct session *s, struct turn *turn, const char *text)
 {
     struct reconcile *repair = s->repair;
-    struct session **at = &repair->sessions;
-    while (*at != s) {
-        at = &(*at)->next;
-    }
-    *at = s->next;
+    LIST_UNLINK(session, repair->sessions, s, next);
     repair->session_count--;
     timers_cancel(turn->timers, &s->timer);
     if (s->stream != 0) {
@@ -487,11 +484,7 @@ static struct question *find_ask(const struct session *s, uint32_t sequence)
 
 static void settle(struct session *s, struct turn *turn, struct question *a)
 {
-    struct question **at = &s->out;
-    while (*at != a) {
-        at = &(*at)->next;
-    }
-    *at = a->next;
+    LIST_UNLINK(question, s->out, a, next);
     s->out_count--;
     s->asked_bytes -= a->size;
     memory_free(turn->memory, a);

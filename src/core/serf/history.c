@@ -5,6 +5,7 @@
 #include "core/serf/history.h"
 
 #include "core/base/memory.h"
+#include "core/base/search.h"
 #include "core/turn/outbox.h"
 #include "core/wire/message.h"
 
@@ -107,15 +108,8 @@ static void wake_for_entries(struct history *h, struct turn *turn)
 
 static uint32_t sender_index(const struct history *h, uint64_t life)
 {
-    uint32_t low = 0, high = h->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (h->senders[middle]->life < life) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t low = 0;
+    LOWER_BOUND(low, h->count, h->senders[middle]->life < life);
     return low;
 }
 
@@ -194,15 +188,8 @@ static void check_own(struct history *h, const struct history_sender *s, uint64_
 
 uint32_t history_index(const struct history_sender *s, uint64_t number)
 {
-    uint32_t low = s->first, high = s->first + s->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (s->entries[middle]->number < number) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t low = s->first;
+    LOWER_BOUND(low, s->first + s->count, s->entries[middle]->number < number);
     return low;
 }
 

@@ -6,6 +6,7 @@
  */
 #include "core/serf/queries.h"
 
+#include "core/base/search.h"
 #include "core/serf/filters.h"
 #include "core/turn/outbox.h"
 #include "core/spread/packing.h"
@@ -221,11 +222,7 @@ static void tell_end(const struct queries *q, const struct own_query *own, struc
 
 static void drop(struct queries *q, struct turn *turn, struct own_query *own)
 {
-    struct own_query **at = &q->own;
-    while (*at != own) {
-        at = &(*at)->next;
-    }
-    *at = own->next;
+    LIST_UNLINK(own_query, q->own, own, next);
     q->own_count--;
     timers_cancel(turn->timers, &own->timer);
     memory_free(turn->memory, own->seen);

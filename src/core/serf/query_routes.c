@@ -15,8 +15,7 @@
 
 bool query_routes_is_internal(struct hearsay_bytes name)
 {
-    static const size_t size = sizeof SERF_INNER_PREFIX - 1;
-    return name.size >= size && memcmp(name.data, SERF_INNER_PREFIX, size) == 0;
+    return bytes_begin_with(name, SERF_INNER_PREFIX);
 }
 
 /* ---- heard --------------------------------------------------------------------------------------------------------------------- */

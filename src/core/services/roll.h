@@ -22,7 +22,7 @@ static inline struct hearsay_bytes roll_fold(struct hearsay_bytes name, uint8_t 
         return name;
     }
     for (size_t i = 0; i < name.size; i++) {
-        folded[i] = name.data[i] >= 'A' && name.data[i] <= 'Z' ? (uint8_t)(name.data[i] + 32) : name.data[i];
+        folded[i] = ascii_lower(name.data[i]);
     }
     return bytes_of(folded, name.size);
 }

@@ -252,15 +252,10 @@ bool hearsay_service_next_meta(const struct hearsay_service *service, size_t *po
     return next_item(service->meta, position, key, value);
 }
 
-static uint8_t lower(uint8_t c)
-{
-    return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 32) : c;
-}
-
 static bool is_same_word(struct hearsay_bytes a, struct hearsay_bytes b)
 {
     size_t i = 0;
-    while (a.size == b.size && i < a.size && lower(a.data[i]) == lower(b.data[i])) {
+    while (a.size == b.size && i < a.size && ascii_lower(a.data[i]) == ascii_lower(b.data[i])) {
         i++;
     }
     return a.size == b.size && i == a.size;

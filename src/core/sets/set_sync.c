@@ -4,6 +4,7 @@
  */
 #include "core/sets/set_sync.h"
 
+#include "core/base/search.h"
 #include "core/compare/comparison.h"
 #include "core/sets/shipment.h"
 #include "core/spread/links.h"
@@ -75,11 +76,7 @@ bool set_sync_may_bring_old_rows(const struct row_set *set)
 
 static void destroy_sync(struct set_sync *s)
 {
-    struct set_sync **link = &s->set->syncs;
-    while (*link != s) {
-        link = &(*link)->next;
-    }
-    *link = s->next;
+    LIST_UNLINK(set_sync, s->set->syncs, s, next);
     pool_release(s->set->holders.members->pool, s->who);
     hearsay_comparison_destroy(s->comparison);
     shipment_deinit(&s->shipment);

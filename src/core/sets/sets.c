@@ -4,6 +4,7 @@
  */
 #include "core/sets/sets.h"
 
+#include "core/base/search.h"
 #include "core/sets/roots.h"
 #include "core/sets/set_sync.h"
 #include "core/spread/links.h"
@@ -430,11 +431,7 @@ hearsay_err sets_open(struct row_sets *all, struct turn *turn, const struct hear
 
 void sets_close(struct row_set *set, struct turn *turn)
 {
-    struct row_set **place = &set->all->first;
-    while (*place != set) {
-        place = &(*place)->next;
-    }
-    *place = set->next;
+    LIST_UNLINK(row_set, set->all->first, set, next);
     set->all->by_id[set->timer.number % HEARSAY_SETS_MAX] = NULL;
     set->all->count--;
     set_sync_end_all(set, turn);

@@ -6,6 +6,7 @@
  */
 #include "core/spread/rumors.h"
 
+#include "core/base/search.h"
 #include "core/wire/message.h"
 #include "core/wire/serf_message.h"
 
@@ -84,15 +85,8 @@ static bool reserve_list(const struct hearsay_allocator *memory, struct rumor **
 /* Where the rumour stands, or would stand: the order is total. */
 static uint32_t index_of(const struct rumor_queue *q, const struct rumor *rumor)
 {
-    uint32_t low = 0, high = q->count;
-    while (low < high) {
-        uint32_t middle = (low + high) / 2;
-        if (comes_before(q->items[middle], rumor)) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t low = 0;
+    LOWER_BOUND(low, q->count, comes_before(q->items[middle], rumor));
     return low;
 }
 
@@ -118,11 +112,7 @@ static struct rumor **bucket_of(struct rumors *r, struct hearsay_bytes subject)
 
 static void unlink_subject(struct rumors *r, const struct rumor *rumor)
 {
-    struct rumor **at = bucket_of(r, subject_of(rumor));
-    while (*at != rumor) {
-        at = &(*at)->next;
-    }
-    *at = rumor->next;
+    LIST_UNLINK(rumor, *bucket_of(r, subject_of(rumor)), rumor, next);
 }
 
 static void finish(struct turn *turn, struct rumor *rumor)

@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/prefetch.h"
+#include "core/base/search.h"
 
 #define BUCKET_SPLIT 24 /* keys a bucket on average when the directory doubles */
 #define BUCKET_STEP 4   /* items by which a bucket grows */
@@ -78,15 +79,8 @@ static struct bucket *bucket_of(const struct index *ix, uint64_t place)
 /* The first item at or after place. */
 static unsigned position_in(const struct bucket *b, uint64_t place)
 {
-    unsigned low = 0, high = b->count;
-    while (low < high) {
-        unsigned middle = (low + high) / 2;
-        if (b->items[middle].place < place) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    unsigned low = 0;
+    LOWER_BOUND(low, b->count, b->items[middle].place < place);
     return low;
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/prefetch.h"
+#include "core/base/search.h"
 
 #define ASIDE_LEAST 16
 #define FEW 16 /* are put into their places one by one */
@@ -103,30 +104,16 @@ static struct position find_in(const struct order *o, size_t number, struct hear
         return p;
     }
     const uint32_t *heads = heads_of(chunk), head = (uint32_t)head_of(key, chunk->common, 4);
-    for (uint32_t end = chunk->count; p.at < end;) {
-        uint32_t middle = (p.at + end) / 2;
-        if (heads[middle] < head || (heads[middle] == head && bytes_compare(entry_key(chunk->entries[middle]), key) < 0)) {
-            p.at = middle + 1;
-        } else {
-            end = middle;
-        }
-    }
+    LOWER_BOUND(p.at, chunk->count, heads[middle] < head || (heads[middle] == head && bytes_compare(entry_key(chunk->entries[middle]), key) < 0));
     return p;
 }
 
 /* The first entry in its place whose key is not below key; at the end of the last chunk when there is none. */
 static struct position find(const struct order *o, struct hearsay_bytes key)
 {
-    size_t low = 0, high = o->count; /* the last chunk whose first key is not above key */
-    while (high - low > 1) {
-        size_t middle = (low + high) / 2;
-        if (bytes_compare(entry_key(o->chunks[middle]->entries[0]), key) <= 0) {
-            low = middle;
-        } else {
-            high = middle;
-        }
-    }
-    return find_in(o, low, key);
+    uint32_t above = 1; /* the first further chunk that begins above key */
+    LOWER_BOUND(above, (uint32_t)o->count, bytes_compare(entry_key(o->chunks[middle]->entries[0]), key) <= 0);
+    return find_in(o, above - 1, key);
 }
 
 static bool has_key(const struct order *o, struct position p, struct hearsay_bytes key)
@@ -361,11 +348,9 @@ static uint32_t count_before(const struct news *news, struct hearsay_bytes key)
     for (; low + step < count && is_below(&news->list[low + step], head, key); step *= 2) {
         low += step;
     }
-    for (uint32_t high = low + step < count ? low + step : count; high - low > 1;) {
-        uint32_t middle = low + (high - low) / 2;
-        *(is_below(&news->list[middle], head, key) ? &low : &high) = middle;
-    }
-    return low + 1;
+    uint32_t at = low + 1;
+    LOWER_BOUND(at, low + step < count ? low + step : count, is_below(&news->list[middle], head, key));
+    return at;
 }
 
 /* The head in a chunk, from the one in the list if that shows the bytes. */

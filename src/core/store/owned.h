@@ -19,8 +19,7 @@ struct owned {
 
 static inline bool owned_is_key(struct hearsay_bytes key)
 {
-    size_t size = sizeof OWNED_PREFIX - 1;
-    return key.size >= size && memcmp(key.data, OWNED_PREFIX, size) == 0;
+    return bytes_begin_with(key, OWNED_PREFIX);
 }
 
 /* Notes about purged keys have the prefix too, but no node and id. */

@@ -4,6 +4,7 @@
  */
 #include "core/store/tombstones.h"
 
+#include "core/base/search.h"
 #include "core/store/merkle.h"
 
 #include <string.h>
@@ -27,14 +28,7 @@ void tombstones_deinit(struct tombstones *t)
 static uint32_t position_of(const struct tombstones *t, uint64_t member)
 {
     uint32_t low = 0;
-    for (uint32_t high = t->count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        if (t->rows[middle].member < member) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    LOWER_BOUND(low, t->count, t->rows[middle].member < member);
     return low;
 }
 

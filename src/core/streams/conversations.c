@@ -5,6 +5,7 @@
  */
 #include "core/streams/conversations.h"
 
+#include "core/base/search.h"
 #include "core/turn/outbox.h"
 
 #define CROWDED_US 100000u /* too many streams are open: a join waits and tries again */
@@ -72,11 +73,7 @@ static void hang_up(struct streams *s, struct turn *turn, struct conversation *c
 void conversation_drop(struct streams *s, struct turn *turn, struct conversation *c, bool has_stream)
 {
     hang_up(s, turn, c, has_stream);
-    struct conversation **at = &s->first;
-    while (*at != c) {
-        at = &(*at)->next;
-    }
-    *at = c->next;
+    LIST_UNLINK(conversation, s->first, c, next);
     pool_release(s->pool, c->target);
     memory_free(turn->memory, c);
 }

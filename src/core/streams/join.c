@@ -4,6 +4,7 @@
  */
 #include "core/streams/join.h"
 
+#include "core/base/search.h"
 #include "core/turn/outbox.h"
 #include "core/spread/packing.h"
 #include "core/spread/rumors.h"
@@ -88,11 +89,7 @@ static void join_finished(struct streams *s, struct turn *turn, struct join *joi
          * next exchange is brought forward; memberlist leaves it to the usual interval. */
         schedule_soon(s, turn, JOIN_EXCHANGE_US);
     }
-    struct join **at = &s->joins;
-    while (*at != join) {
-        at = &(*at)->next;
-    }
-    *at = join->next;
+    LIST_UNLINK(join, s->joins, join, next);
     free_join(join, s->pool, turn->memory);
 }
 

@@ -29,7 +29,7 @@ void compare_message_put_greeting(struct writer *w, const struct compare_greetin
 
 static struct hearsay_bytes get_counted(struct reader *r, size_t width)
 {
-    uint64_t count = store_message_get_varint(r);
+    uint64_t count = reader_varint(r);
     r->is_bad = r->is_bad || count > COMPARE_MESSAGE_LIST_MAX;
     return reader_take(r, (size_t)count * width);
 }
@@ -71,7 +71,7 @@ bool compare_message_get_item(struct reader *r, uint64_t *previous, struct compa
         return !r->is_bad && detail >= 1 && detail <= 3;
     }
     item->level = (uint8_t)(4 * detail);
-    item->index = *previous ^= store_message_get_varint(r);
+    item->index = *previous ^= reader_varint(r);
     bool is_node = item->level == 64 || (item->level < 64 && item->index >> item->level == 0);
     return is_node && get_node_body(r, item) && !r->is_bad;
 }

@@ -66,12 +66,6 @@ static uint32_t power_of_bytes(size_t bytes)
     return power;
 }
 
-static inline uint64_t load(const uint8_t *at)
-{
-    return (uint64_t)at[0] | (uint64_t)at[1] << 8 | (uint64_t)at[2] << 16 | (uint64_t)at[3] << 24 | (uint64_t)at[4] << 32 |
-           (uint64_t)at[5] << 40 | (uint64_t)at[6] << 48 | (uint64_t)at[7] << 56;
-}
-
 /* Each step waits for the one before: so the pieces are read side by side, eight bytes of each at a time, and joined by what the pieces behind
  * make of those before. */
 static uint32_t crc_of_pieces(const uint8_t *data, size_t piece)
@@ -81,7 +75,7 @@ static uint32_t crc_of_pieces(const uint8_t *data, size_t piece)
     for (size_t i = 0; i < piece; i += 8) {
 #pragma GCC unroll 8
         for (size_t k = 0; k < PIECES; k++) {
-            crc[k] ^= load(data + k * piece + i);
+            crc[k] ^= bytes_get_le64(data + k * piece + i);
         }
 #pragma GCC unroll 8
         for (unsigned byte = 0; byte < 8; byte++) {

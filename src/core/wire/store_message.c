@@ -22,26 +22,9 @@ const char *store_message_kind_text(enum store_message_kind kind)
 
 /* ---- reading --------------------------------------------------------------------------------------------------------------- */
 
-uint64_t store_message_get_varint(struct reader *r)
-{
-    uint64_t v = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        uint8_t byte = reader_u8(r);
-        v |= (uint64_t)(byte & 0x7f) << shift;
-        if (shift == 63 && byte > 1) {
-            break;
-        }
-        if (byte < 0x80) {
-            return v;
-        }
-    }
-    r->is_bad = true;
-    return 0;
-}
-
 static uint32_t get_varint_up_to(struct reader *r, uint64_t most)
 {
-    uint64_t v = store_message_get_varint(r);
+    uint64_t v = reader_varint(r);
     r->is_bad = r->is_bad || v > most;
     return (uint32_t)v;
 }
@@ -181,7 +164,7 @@ static bool get_beacon(struct reader r, struct store_message *out)
 {
     out->has_beacon = true;
     out->beacon.epoch = reader_u32(&r);
-    out->beacon.count = store_message_get_varint(&r);
+    out->beacon.count = reader_varint(&r);
     out->beacon.digest = reader_u64(&r);
     return is_done(&r);
 }
@@ -196,9 +179,9 @@ static bool get_standing(struct reader r, struct store_message *out)
     s->has_early_entries = (flags & 4) != 0;
     s->completeness = reader_u8(&r);
     s->since_ms = reader_u64(&r);
-    s->keys = store_message_get_varint(&r);
+    s->keys = reader_varint(&r);
     s->digest = reader_u64(&r);
-    s->notes = store_message_get_varint(&r);
+    s->notes = reader_varint(&r);
     s->notes_digest = reader_u64(&r);
     return is_done(&r);
 }

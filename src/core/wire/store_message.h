@@ -176,7 +176,6 @@ bool store_message_next_nodes(struct reader *body, uint8_t level, struct store_m
 bool store_message_next_prints(struct reader *body, uint8_t level, struct store_message_prints *group);
 /* Numbers of 8 bytes. */
 bool store_message_next_number(struct reader *body, uint64_t *number);
-uint64_t store_message_get_varint(struct reader *r);
 
 /* Writing: the head, then sections; between begin and end stands the body. Overruns set w->is_full. */
 void store_message_put_head(struct writer *w, const struct store_message_head *head);

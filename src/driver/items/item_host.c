@@ -346,7 +346,7 @@ static void note_found_item(void *context, const struct manifest *m, struct item
         r->stage = facts.has_data ? STAGE_PAUSED : STAGE_DROPPED;
         r->memory = facts.is_published ? MEMORY_PUBLISHED : facts.is_refused ? MEMORY_REFUSED : unpublished;
         r->install = facts.is_pending && !facts.has_data ? INSTALL_MISSED : facts.is_unhandled ? INSTALL_NO_HANDLER : INSTALL_IDLE;
-        r->seen_ms = item_own_ms();
+        r->seen_ms = door_wall_ms();
         r->lone = facts.has_data ? facts.lone : r->lone;
         h->has_unsaved_notices |= facts.is_published && !facts.has_data && !facts.is_listed;
         item_record_set_text(&r->problem, facts.has_data             ? ""
@@ -357,7 +357,7 @@ static void note_found_item(void *context, const struct manifest *m, struct item
 
 static void find_items(struct item_host *h)
 {
-    struct lone_date now = lone_date_now(h->boot, item_own_ms());
+    struct lone_date now = lone_date_now(h->boot, door_wall_ms());
     bool has_changed = false;
     item_files_list(&h->files, note_found_item, h);
     for (size_t i = 0; i < h->list.count; i++) {

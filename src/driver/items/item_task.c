@@ -10,13 +10,6 @@
 #define CLOCK_STEP_MS 100
 #define START_GRACE_MS 1900
 
-uint64_t item_own_ms(void)
-{
-    uv_timeval64_t now = {0};
-    (void)uv_gettimeofday(&now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_usec / 1000;
-}
-
 /* ---- the node and the application ---- */
 
 hearsay_err item_input(struct item_host *h, struct input input)
@@ -38,7 +31,7 @@ void item_tick_soon(struct item_host *h)
 
 void item_tell_clock(struct item_host *h)
 {
-    uint64_t unix_ms = item_own_ms();
+    uint64_t unix_ms = door_wall_ms();
     int64_t offset_ms = (int64_t)(unix_ms - item_steady_ms(h));
     if (llabs(offset_ms - h->clock_offset_ms) > CLOCK_STEP_MS) {
         h->clock_offset_ms = offset_ms;
@@ -50,7 +43,7 @@ uint64_t item_dating_ms(const struct item_host *h, enum hearsay_item_clock *sour
 {
     uint64_t unix_ms;
     *source = hearsay_item_time(h->uv->door.node, hearsay_uv_now(h->uv), &unix_ms);
-    return unix_ms == 0 || *source == HEARSAY_CLOCK_ALONE ? item_own_ms() : unix_ms;
+    return unix_ms == 0 || *source == HEARSAY_CLOCK_ALONE ? door_wall_ms() : unix_ms;
 }
 
 uint64_t item_cluster_ms(const struct item_host *h, enum hearsay_item_clock *source)
@@ -60,19 +53,19 @@ uint64_t item_cluster_ms(const struct item_host *h, enum hearsay_item_clock *sou
     if (source != NULL) {
         *source = found;
     }
-    return found == HEARSAY_CLOCK_AGREED ? unix_ms : item_own_ms();
+    return found == HEARSAY_CLOCK_AGREED ? unix_ms : door_wall_ms();
 }
 
 uint64_t item_lone_age_ms(const struct item_host *h, const struct item_record *r)
 {
-    struct lone_date now = lone_date_now(h->boot, item_own_ms());
+    struct lone_date now = lone_date_now(h->boot, door_wall_ms());
     return lone_date_age_ms(&r->lone, &now);
 }
 
 bool item_is_expired(const struct item_host *h, const struct item_record *r)
 {
     enum hearsay_item_clock source;
-    return item_list_is_expired(&h->list, r, item_own_ms()) && item_list_is_expired(&h->list, r, item_dating_ms(h, &source)) &&
+    return item_list_is_expired(&h->list, r, door_wall_ms()) && item_list_is_expired(&h->list, r, item_dating_ms(h, &source)) &&
            (source == HEARSAY_CLOCK_AGREED || item_steady_ms(h) >= h->started_ms + START_GRACE_MS) &&
            (!r->lone.is_set || item_lone_age_ms(h, r) >= h->list.age_max_ms);
 }

@@ -50,7 +50,6 @@ struct item_task {
     uint8_t bytes[];
 };
 
-uint64_t item_own_ms(void);
 hearsay_err item_input(struct item_host *h, struct input input);
 /* For durations. */
 uint64_t item_steady_ms(const struct item_host *h);

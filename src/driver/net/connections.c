@@ -9,6 +9,7 @@
 #include "driver/net/connections.h"
 
 #include "common/address.h"
+#include "core/base/search.h"
 #include "driver/net/sockets.h"
 
 #include <errno.h>
@@ -57,11 +58,7 @@ static void forget_id(struct connection *c)
     if (c->id == 0) {
         return;
     }
-    struct connection **at = &c->owner->buckets[c->id & (CONNECTIONS_BUCKETS - 1)];
-    while (*at != c) {
-        at = &(*at)->in_bucket;
-    }
-    *at = c->in_bucket;
+    LIST_UNLINK(connection, c->owner->buckets[c->id & (CONNECTIONS_BUCKETS - 1)], c, in_bucket);
     c->id = 0;
 }
 

@@ -5,6 +5,7 @@
 #include "driver/net/dial.h"
 
 #include "common/address.h"
+#include "core/base/search.h"
 #include "driver/net/lookup.h"
 
 #include <errno.h>
@@ -62,11 +63,7 @@ static void on_poll_closed(uv_handle_t *handle)
 /* Answers its socket, which is no longer watched. */
 static int end_attempt(struct attempt *attempt)
 {
-    struct attempt **at = &attempt->dial->attempts;
-    while (*at != attempt) {
-        at = &(*at)->next;
-    }
-    *at = attempt->next;
+    LIST_UNLINK(attempt, attempt->dial->attempts, attempt, next);
     uv_close((uv_handle_t *)&attempt->poll, on_poll_closed);
     return attempt->fd;
 }

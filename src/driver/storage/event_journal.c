@@ -45,13 +45,6 @@ struct event_journal {
     } write;
 };
 
-static uint64_t event_journal_wall_ms(void)
-{
-    uv_timeval64_t wall = {0};
-    (void)uv_gettimeofday(&wall);
-    return (uint64_t)wall.tv_sec * 1000 + (uint64_t)wall.tv_usec / 1000;
-}
-
 /* With its time brought up to date. */
 static struct event_ledger *event_journal_ledger(struct event_journal *j)
 {
@@ -360,7 +353,7 @@ void event_journal_restore_downtime(const struct event_journal *j, const char *p
 {
     struct stat file;
     if (j != NULL && path != NULL && stat(path, &file) == 0) {
-        struct event_ledger now = {.now_ms = event_journal_wall_ms()};
+        struct event_ledger now = {.now_ms = door_wall_ms()};
         uint32_t age_ms = event_ledger_age_ms(&now, (uint64_t)file.st_mtim.tv_sec * 1000 + (uint64_t)file.st_mtim.tv_nsec / 1000000);
         (void)door_apply(j->door, &(struct input){.kind = INPUT_RESTORE_DOWNTIME, .former.age_ms = age_ms}, NULL);
     }
@@ -418,7 +411,7 @@ struct event_journal *event_journal_open(struct door *door, const char *folder, 
     text_printf(&j->write.next_path, "%s.new", j->write.path.data);
     (void)mkdir(folder, 0750); /* the first write explains a failure */
     int err = event_journal_read(j->write.path.data, &content);
-    bool is_read = err == 0 && event_ledger_read(&j->ledger, text_bytes(&content), event_journal_wall_ms());
+    bool is_read = err == 0 && event_ledger_read(&j->ledger, text_bytes(&content), door_wall_ms());
     text_deinit(&content);
     if (!is_read) {
         snprintf(error, size, "cannot read %s: %s; move it away to start without the events of the downtime", j->write.path.data,

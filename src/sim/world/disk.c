@@ -6,6 +6,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/check.h"
+#include "core/base/search.h"
 
 #include <stdlib.h>
 
@@ -58,15 +59,8 @@ void disk_deinit(struct disk *d)
 /* The first row that is not below key. */
 static uint32_t lower(const struct disk *d, struct hearsay_bytes key)
 {
-    uint32_t low = 0, high = d->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (bytes_compare(d->rows[middle].entry.key, key) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t low = 0;
+    LOWER_BOUND(low, d->count, bytes_compare(d->rows[middle].entry.key, key) < 0);
     return low;
 }
 
