@@ -52,7 +52,7 @@ if mhd_dep.found()
     link_args : '-Wl,--wrap=hearsay_store_completeness')
   test('agent operations', files('operations.py'), args : program, depends : [program, http_module, staged_store], timeout : 300, suite : 'agent')
   test('agent readers', files('readers.py'), args : program, depends : [program, http_module], timeout : 1800, suite : 'agent')
-  test('agent many services', files('many_services.py'), args : program, depends : [program, http_module], timeout : 1800, suite : 'agent')
+  test('agent many services', files('many_services.py'), args : program, depends : [program, http_module], timeout : 1800, suite : ['agent', 'long'])
   test('agent ui', files('ui.py'), args : program, depends : [program, http_module], timeout : 600, priority : 20, suite : 'agent')
   foreach name : ['http', 'http_kv', 'http_services', 'isolated', 'reload', 'spread', 'tls']
     test('agent ' + name + (name == 'spread' ? ' of an event' : ''), files(name + '.sh'), args : program, depends : [program, http_module], timeout : 300, suite : 'agent')
