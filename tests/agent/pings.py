@@ -10,6 +10,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, suppress
+from functools import cache
 from pathlib import Path
 from typing import Any, Callable, Iterable, Optional
 
@@ -27,8 +28,17 @@ def cpu_ms(a: Agent) -> float:
     return int(Path(f"/proc/{a.process.pid}/schedstat").read_text().split()[0]) / 1e6
 
 
+@cache
+def pin(pid: int) -> None:
+    """A process that unmaps memory spins until each CPU that ran it answers. A hypervisor may pause one, and the wait counts as CPU time."""
+    for thread in os.listdir(f"/proc/{pid}/task"):
+        with suppress(ProcessLookupError):
+            os.sched_setaffinity(int(thread), {max(os.sched_getaffinity(0))})
+
+
 def ping_ms(a: Agent) -> float:
     """Bounds the CPU time that the agent spends before it answers a ping. The kernel dates the ack, since this process may wake late."""
+    pin(a.process.pid)
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as udp:
         udp.settimeout(PATIENCE_S)
         udp.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMP, 1)
