@@ -534,10 +534,9 @@ void hearsay_services_of_node(struct hearsay_services *s, uint64_t now, struct h
 /* The store has the instances of a node in the order of their ids. Those of a node "NODE/X" lie between them. */
 static const struct instance *any_after(const struct hearsay_services *s, const struct place *place, struct hearsay_bytes id)
 {
-    uint8_t key[HEARSAY_KEY_MAX];
+    uint8_t key[HEARSAY_KEY_MAX] = HEARSAY_SERVICE_PREFIX;
     size_t skipped = sizeof HEARSAY_SERVICE_PREFIX - 1, size = skipped + place->name_size + 1;
     struct hearsay_bytes after = bytes_of(key, id.size < sizeof key - size ? size + id.size : sizeof key);
-    memcpy(key, HEARSAY_SERVICE_PREFIX, skipped);
     memcpy(key + skipped, place->first->data, size - skipped);
     bytes_copy(key + size, id.data, after.size - size);
     for (struct hearsay_entry entry; hearsay_next_entry(s->node, bytes_of(key, size), &after, &entry);) {
