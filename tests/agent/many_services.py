@@ -141,7 +141,9 @@ def a_reload_changes_all_services(stage: Stage) -> None:
                          ("replaces", services("c", OWN_SERVICES, check=check)), ("removes", [])):
         file.write_text(json.dumps({"services": wanted}))
         worst, _ = worst_ping_during(a, lambda: a.run("reload"))
-        assert counts(a) == {service["name"]: (OWN_SERVICES, OWN_SERVICES) for service in wanted}, "the answer came before the change"
+        published = {name: instances for name, (instances, _) in counts(a).items()}
+        assert published == {service["name"]: OWN_SERVICES for service in wanted}, "the answer came before the change"
+        within("their host name is resolved", lambda: all(healthy == OWN_SERVICES for _, healthy in counts(a).values()))
         report(a, f"a reload that {verb} all services", max(worst, worst_ping_ms(a, [], 3 * IS_LONG)))
     file.write_text(json.dumps({"services": services("d")}))
     send(stage, RPC, HANDSHAKE + pack(Command="reload", Seq=1))
