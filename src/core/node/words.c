@@ -144,5 +144,5 @@ const char *hearsay_path_text(enum hearsay_path path)
 
 const char *hearsay_version(void)
 {
-    return "0.4.0";
+    return "0.5.0";
 }
