@@ -62,7 +62,8 @@ STORY(a_node_learns_of_lives_that_began_and_ended_while_it_was_cut_off)
     expect_sees_within(c, seconds(4), n2, n6, LEFT);
     advance(c, seconds(2));
     mend(c);
-    expect_sees_within(c, seconds(6), n4, n5, DEAD);
+    advance(c, seconds(6)); /* one limit for both: an old list may tell it of n5 before repair tells it of n6 */
+    expect_sees_within(c, 0, n4, n5, DEAD);
     expect_sees_within(c, seconds(1), n4, n6, LEFT);
 }
 
