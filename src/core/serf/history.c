@@ -52,6 +52,11 @@ uint32_t history_age_ms(const struct turn *turn, int64_t at)
     return ms < 0 ? 0 : ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
 }
 
+bool history_has_expired(const struct history *h, const struct turn *turn, int64_t sent_at)
+{
+    return host_time(turn, 0) - sent_at >= entry_us(h, turn);
+}
+
 void history_init(struct history *h, enum history_kind kind, struct sketch *sketch)
 {
     *h = (struct history){.kind = kind, .sketch = sketch, .joined_at = INT64_MAX, .timer = {.kind = TIMER_HISTORY, .number = kind}};
@@ -293,7 +298,7 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
     } else {
         check_own(h, s, e->number + 1);
     }
-    s->search.teller = s->search.ask_at == 0 ? origin.teller : s->search.teller;
+    s->search.source = s->search.ask_at == 0 ? origin.teller : s->search.source;
     raise_end(h, turn, s, e->number + 1, e->sent_at);
     wake_for_entries(h, turn);
     if (e->number == 1 && stamp->former.life != 0 && h->kind != HISTORY_NOTICES) {
@@ -303,6 +308,10 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
         s->former_life = former.life;
         s->former_end = former.end;
         history_hear_position(h, turn, &former, origin.teller, false);
+        struct history_sender *awaited = history_find(h, former.life);
+        if (awaited != NULL) {
+            awaited->has_successor = true;
+        }
     }
     return e;
 }
@@ -407,7 +416,7 @@ static bool awaits_former(const struct history *h, const struct turn *turn, cons
 
 static void restart_search(struct history_sender *s)
 {
-    s->search = (struct history_search){.teller = s->search.teller};
+    s->search = (struct gap){.source = s->search.source};
 }
 
 void history_deliver(struct history *h, struct turn *turn, struct history_sender *s)
@@ -503,7 +512,7 @@ void history_hear_position(struct history *h, struct turn *turn, const struct re
         update_fact(h, turn, s);
     }
     if (position->end > s->next && teller != UINT32_MAX && s->search.asks == 0) {
-        s->search.teller = teller;
+        s->search.source = teller;
     }
     if (!s->is_anchored && !is_of_downtime(h, turn, last_at) && ((starts_here && h->kind == HISTORY_EVENTS) || is_past)) {
         history_skip(h, turn, s, position->end, last_at, true);
@@ -568,7 +577,7 @@ int64_t history_needed_from(const struct history *h)
 static bool is_expired(const struct history *h, const struct turn *turn, const struct history_entry *e)
 {
     int64_t now = host_time(turn, 0);
-    return now - e->sent_at >= entry_us(h, turn) || (now - e->came_at >= MINUTE_US && e->sent_at < history_needed_from(h));
+    return history_has_expired(h, turn, e->sent_at) || (now - e->came_at >= MINUTE_US && e->sent_at < history_needed_from(h));
 }
 
 /* Senders that have not changed since this host time are forgotten. If there are too many, that is the oldest eighth of their time. */

@@ -14,6 +14,7 @@
 #include "core/turn/turn.h"
 #include "core/wire/repair_message.h"
 #include "core/wire/serf_message.h"
+#include "core/serf/gap.h"
 
 #include <hearsay/hearsay.h>
 
@@ -42,16 +43,9 @@ struct history_sender {
     uint32_t first, count, capacity;
     uint64_t former_life, former_end; /* our number 1 waits for that life's numbers below former_end */
     bool is_anchored;                 /* we have had one of its messages, so all later ones concern us */
+    bool has_successor;               /* a later life of the sender waits for this one */
     bool is_age_restored;             /* last_at may leave out our downtime */
-    /* The search for the number `next`, while next < end. It starts anew with each progress. */
-    struct history_search {
-        uint64_t ask_at, since; /* ask_at 0 = nothing is missing */
-        uint64_t kept_from;     /* the lowest number that one of the deniers still has */
-        int64_t gone_at;        /* host time: the one before that was sent by then */
-        uint32_t teller;        /* slot of a member that may have it */
-        uint32_t asks, answers, denials, cursor;
-        bool has_sender_answered;
-    } search;
+    struct gap search;                /* for the number `next`, while next < end */
     uint8_t name_size;
     char name[]; /* as we first heard it. A sender that restarts under another name puts the new one into its stamps */
 };
@@ -131,6 +125,8 @@ bool history_describe(const struct history *h, const struct turn *turn, const st
 /* The index in s->entries of the first kept message from this number on; first + count if there is none. */
 uint32_t history_index(const struct history_sender *s, uint64_t number);
 uint32_t history_age_ms(const struct turn *turn, int64_t at);
+/* Is a message that was sent at this host time too old to be kept? */
+bool history_has_expired(const struct history *h, const struct turn *turn, int64_t sent_at);
 /* The age beyond which no message of this sender can concern us; UINT32_MAX = all do. */
 uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s);
 /* Events are kept for a minute, and beyond that only while a member is away. Call history_review whenever this returns true. */

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The search for the first missing message of one sender, and the rule that ends it. The node asks each member until that one says that
+ * it lacks the message. In a large cluster it asks a sample of GAP_SAMPLE members.
+ */
+#ifndef HEARSAY_SERF_GAP_H
+#define HEARSAY_SERF_GAP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define GAP_SAMPLE 128
+
+/* It starts anew with each progress. */
+struct gap {
+    uint64_t ask_at;                   /* 0 = nothing is missing */
+    uint64_t since;                    /* its start, or the last answer that offered the message */
+    uint64_t kept_from;                /* of the members that have dropped it, the lowest number that one still has; 0 = none has */
+    int64_t gone_at;                   /* host time: the number before that was sent by then */
+    uint64_t lacking[GAP_SAMPLE / 64]; /* members that have answered without it, by slot modulo GAP_SAMPLE */
+    uint32_t source;                   /* slot of a member that may have it */
+    uint32_t asks, answers;
+    bool has_sender_answered;
+};
+
+enum gap_sender {
+    GAP_SENDER_LACKS,  /* it has said so, or keeps no numbers */
+    GAP_SENDER_SILENT, /* it counts as alive, and has not answered */
+    GAP_SENDER_FAILED, /* it may return with its journal */
+    GAP_SENDER_GONE    /* it has left, or we do not know it */
+};
+
+enum gap_members {
+    GAP_NONE_ANSWERED,
+    GAP_SOME_SILENT,
+    GAP_ALL_LACK,   /* none of them has ever had it */
+    GAP_ALL_DROPPED /* none has it, and some have had it */
+};
+
+#define GAP_FOREVER UINT64_MAX
+
+/* For how long the node searches before it reports the message as missed. can_wait: nothing waits behind the gap, and the sender's history
+ * has not expired. */
+uint64_t gap_patience_us(enum gap_sender sender, enum gap_members members, bool can_wait);
+
+static inline bool gap_has_answered(const struct gap *gap, uint32_t slot)
+{
+    return (gap->lacking[slot % GAP_SAMPLE / 64] >> slot % 64 & 1) != 0;
+}
+
+/* Returns false if that answer is known. */
+bool gap_note_answer(struct gap *gap, uint32_t slot);
+
+#endif
