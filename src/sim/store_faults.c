@@ -112,6 +112,7 @@ static void set_clock(struct store_watch *w, struct seat *seat, int64_t error_ms
         cluster_crash(seat, false);
     }
     host_set_clock_error(seat->host, error_ms);
+    store_watch_note_clocks(w);
     if (boots) {
         boot(seat);
     }

@@ -60,11 +60,14 @@ struct store_watch {
     struct checkers *checkers;
     struct rng rng;
     bool is_writing;
-    uint64_t gap_us; /* between two writes, at most */
+    bool has_leapt;      /* a clock was wrong by more than half of forget_after_ms */
+    bool is_probe_saved; /* the last key with a TTL was acknowledged */
+    uint64_t gap_us;     /* between two writes, at most */
     struct watched keys[KEYS];
     struct ticket tickets[TICKETS];
     uint32_t ticket_next;
     bool is_patient;    /* nodes wait for others longer than a run lasts */
+    uint64_t skewed_at; /* when a clock was last seen to be wrong */
     uint64_t wiped_at;  /* when a disk was lost last */
     uint64_t latest_ms; /* the most that a clock has shown at a delete */
     struct backup {
@@ -92,5 +95,6 @@ void store_faults_begin(struct store_watch *w);
 /* What the faults need of the oracle. */
 void store_watch_write_once(struct store_watch *w, struct seat *seat);
 void store_watch_note_survivors(struct store_watch *w);
+void store_watch_note_clocks(struct store_watch *w);
 
 #endif

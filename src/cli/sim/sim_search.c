@@ -40,7 +40,7 @@ static const struct flag flags[] = {
     {"first-failure", FLAG_SWITCH, &stops_at_first, NULL, "stop at the first seed that fails, and do not shrink it"},
     COMMAND_FORMAT_FLAG("json: one object per line, for hearsay sim merge"),
     {"trace", FLAG_SWITCH, &is_traced, NULL, "with --seed: print each event about a member to standard error"},
-    {"verbose", FLAG_SWITCH, &verbose, NULL, "a line for every seed, not only for those that fail"},
+    {"verbose", FLAG_SWITCH, &verbose, NULL, "a line for every seed, and how often each promise was checked and exempted"},
     {0}};
 
 struct search {
@@ -50,6 +50,7 @@ struct search {
     pthread_mutex_t lock;
     struct search_result *results; /* by index of seed */
     bool *is_done;
+    struct tally tally;
     uint64_t count, next, told, failed, inputs, deletes;
 };
 
@@ -130,6 +131,7 @@ static void tell_done(struct search *search)
         const struct search_result *r = &search->results[search->told];
         search->failed += r->claim[0] != 0;
         search->inputs += r->inputs;
+        tally_add(&search->tally, &r->tally);
         search->deletes += r->store.deletes;
         if (search->is_terminal) {
             fprintf(stderr, "\r\033[K");
@@ -200,6 +202,9 @@ static int run_all(struct search *search, unsigned thread_count)
     free(search->results);
     free(search->is_done);
     if (!command_is_json) {
+        if (verbose) {
+            tally_print(&search->tally, stdout);
+        }
         printf("%" PRIu64 " seeds, %" PRIu64 " failed, %" PRIu64 " inputs", search->count, search->failed, search->inputs);
         printf(with_store ? ", %" PRIu64 " deletes\n" : "\n", search->deletes);
     }

@@ -4,10 +4,11 @@
  */
 #include "sim/search/checkers.h"
 
-#include "sim/faults.h"
+#include "sim/search/reach.h"
 #include "sim/world/network.h"
 
 #include "core/base/check.h"
+#include "core/base/bytes.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -19,6 +20,9 @@
 #define MEMORY_EVENT_BYTES 320u         /* short ones, in the history and among those of the last event_buffer Lamport times */
 #define MEMORY_LARGE_BYTES 3200u        /* the large events of the search */
 #define MEMORY_STREAM_BYTES (64u << 10) /* lists and recent events that are still arriving: on slow links many do at a time */
+#define MEMORY_STORE_BYTES (384u << 10) /* the few hundred keys of the search, with indexes and tree */
+#define EVENTS_KEPT_US 150000000u
+#define SETTLED_US 30000000u /* connections that began before all agreed have ended */
 #define QUIET_NEVER UINT64_MAX
 #define HARSH_LOSS 0.05 /* more, and nothing is promised while it lasts */
 
@@ -31,13 +35,26 @@ struct sight {
     uint64_t fine_at;   /* when it last did not wrong a node that it could reach */
     uint32_t life;      /* of the subject, then */
     bool was_alive;     /* else the observer has only been told of its failure */
+    uint64_t alive_since; /* it has shown it as living at this address since then; 0 = it does not */
+    struct hearsay_address address;
+};
+
+/* What is known of one process. */
+struct row {
+    struct sight *sights; /* by subject */
+    uint32_t width, life;
+    uint64_t drop_foreign, drop_address;              /* at the last look */
+    uint64_t event_bytes, stale_bytes; /* what its events could cost when the cluster became whole, and how much of that must be free */
 };
 
 struct checkers {
     struct cluster *cluster;
-    struct sight **rows;  /* by observer; each row by subject */
-    uint32_t *widths, *lives;
-    uint32_t count, founders; /* rows; how many nodes there were at the first look */
+    struct row *rows; /* by observer */
+    uint32_t count;
+    uint64_t starts, whole_since; /* all hosts have run and agreed since then, after so many starts */
+    bool has_new_process, has_new_address; /* since the cluster was last settled */
+    struct reach reach;
+    struct tally tally;
     uint64_t bound_us, quiet_from, blamed_at;
     char claim[CHECKERS_CLAIM_BYTES];
 };
@@ -47,6 +64,7 @@ struct checkers *checkers_create(struct cluster *cluster, uint64_t bound_us)
     struct checkers *checkers = calloc(1, sizeof *checkers);
     CHECK(checkers != NULL);
     checkers->cluster = cluster;
+    checkers->reach.cluster = cluster;
     checkers->bound_us = bound_us;
     checkers->quiet_from = QUIET_NEVER;
     return checkers;
@@ -58,11 +76,10 @@ void checkers_destroy(struct checkers *checkers)
         return;
     }
     for (uint32_t i = 0; i < checkers->count; i++) {
-        free(checkers->rows[i]);
+        free(checkers->rows[i].sights);
     }
     free(checkers->rows);
-    free(checkers->widths);
-    free(checkers->lives);
+    reach_deinit(&checkers->reach);
     free(checkers);
 }
 
@@ -89,35 +106,74 @@ void checkers_expect_quiet(struct checkers *checkers, uint64_t from)
     checkers->quiet_from = from;
 }
 
-static void make_rows(struct checkers *checkers, uint32_t count)
+bool checkers_breaks(struct checkers *checkers, enum promise promise, bool holds)
 {
-    checkers->rows = world_resize(checkers->rows, count * sizeof *checkers->rows);
-    checkers->widths = world_resize(checkers->widths, count * sizeof *checkers->widths);
-    checkers->lives = world_resize(checkers->lives, count * sizeof *checkers->lives);
-    for (; checkers->count < count; checkers->count++) {
-        checkers->rows[checkers->count] = NULL;
-        checkers->widths[checkers->count] = checkers->lives[checkers->count] = 0;
+    checkers->tally.checked[promise]++;
+    return !holds;
+}
+
+bool checkers_exempt(struct checkers *checkers, enum exemption exemption, bool applies)
+{
+    checkers->tally.exempted[exemption] += applies;
+    return applies;
+}
+
+const struct tally *checkers_tally(const struct checkers *checkers)
+{
+    return &checkers->tally;
+}
+
+void checkers_on_fault(void *checkers, const struct fault *fault, bool begins)
+{
+    struct reach *reach = &((struct checkers *)checkers)->reach;
+    (void)begins;
+    if (fault->kind == FAULT_PARTITION || fault_is_about_pairs(fault->kind)) {
+        reach_update_paths(reach);
+    } else {
+        reach_update_hosts(reach);
     }
 }
 
 /* A new life of the observer has seen nothing yet. */
+static struct row *row_of(struct checkers *checkers, const struct seat *observer)
+{
+    uint32_t count = checkers->cluster->count;
+    for (; checkers->count < count; checkers->count++) {
+        checkers->rows = world_resize(checkers->rows, count * sizeof *checkers->rows);
+        checkers->rows[checkers->count] = (struct row){0};
+    }
+    struct row *row = &checkers->rows[observer->number];
+    if (row->life != observer->host->life) {
+        *row = (struct row){.sights = row->sights, .life = observer->host->life};
+    }
+    if (row->width < count) {
+        row->sights = world_resize(row->sights, count * sizeof *row->sights);
+        memset(row->sights + row->width, 0, (count - row->width) * sizeof *row->sights);
+        row->width = count;
+    }
+    return row;
+}
+
 static struct sight *sight_of(struct checkers *checkers, const struct seat *observer, const struct seat *subject)
 {
-    uint32_t number = observer->number, other = subject->number, life = observer->host->life;
-    if (number >= checkers->count) {
-        make_rows(checkers, checkers->cluster->count);
-    }
-    uint32_t width = checkers->widths[number];
-    if (other >= width) {
-        checkers->widths[number] = checkers->cluster->count;
-        checkers->rows[number] = world_resize(checkers->rows[number], checkers->cluster->count * sizeof **checkers->rows);
-        memset(checkers->rows[number] + width, 0, (checkers->cluster->count - width) * sizeof **checkers->rows);
-    }
-    if (checkers->lives[number] != life) {
-        checkers->lives[number] = life;
-        memset(checkers->rows[number], 0, checkers->widths[number] * sizeof **checkers->rows);
-    }
-    return &checkers->rows[number][other];
+    return &row_of(checkers, observer)->sights[subject->number];
+}
+
+static bool lives_at(const struct seat *seat, const struct hearsay_address *address)
+{
+    return world_find(seat->cluster->world, address) == seat->host;
+}
+
+static bool has_listed(struct checkers *checkers, const struct seat *observer, const struct seat *subject)
+{
+    const struct sight *sight = sight_of(checkers, observer, subject);
+    return sight->alive_since != 0 && checkers->cluster->world->now - sight->alive_since >= REACH_SETTLED_US &&
+           lives_at(subject, &sight->address);
+}
+
+bool checkers_are_in_touch(struct checkers *checkers, const struct seat *a, const struct seat *b)
+{
+    return reach_is_settled(&checkers->reach, a, b) && has_listed(checkers, a, b) && has_listed(checkers, b, a);
 }
 
 /* After gossip_to_the_dead_ms, by its own clock, a node believes a member that joins through it, whatever its incarnation. */
@@ -131,12 +187,21 @@ static void check_incarnation(struct checkers *checkers, const struct seat *obse
                               const struct hearsay_member *member)
 {
     bool is_dead = member->status == HEARSAY_FAILED || member->status == HEARSAY_LEFT;
-    if (member->incarnation < sight->incarnation && subject != observer && !subject->is_moved && !may_be_forgotten(checkers, observer, sight)) {
+    bool has_moved = !address_same_place(&member->address, &sight->address);
+    if (checkers_breaks(checkers, PROMISE_INCARNATIONS, member->incarnation >= sight->incarnation) &&
+        !checkers_exempt(checkers, EXEMPT_NEW_ADDRESS, has_moved) &&
+        !checkers_exempt(checkers, EXEMPT_FORGOTTEN, may_be_forgotten(checkers, observer, sight))) {
         checkers_blame(checkers, "incarnations never go back: %s showed %s at %u, now at %u", observer->host->name, subject->host->name,
                        sight->incarnation, member->incarnation);
     }
     sight->incarnation = member->incarnation;
     sight->was_alive |= !is_dead;
+    sight->address = member->address;
+    if (is_dead) {
+        sight->alive_since = 0;
+    } else if (sight->alive_since == 0 || has_moved) {
+        sight->alive_since = checkers->cluster->world->now;
+    }
     sight->dead_at = !is_dead ? 0 : sight->dead_at == 0 ? host_now(observer->host) : sight->dead_at;
 }
 
@@ -154,23 +219,32 @@ static void check_life(struct checkers *checkers, const struct seat *observer, c
 {
     enum hearsay_status status = member->status;
     uint32_t life = subject->host->life;
-    if ((status != HEARSAY_ALIVE && status != HEARSAY_SUSPECT) || sight->left_life != life || life == 0) {
+    if (sight->left_life != life || life == 0 ||
+        !checkers_breaks(checkers, PROMISE_LEAVERS, status != HEARSAY_ALIVE && status != HEARSAY_SUSPECT)) {
         return;
     }
     bool is_as_in_serf = observer->plays_serf && (subject->is_moved || may_be_forgotten(checkers, observer, sight));
-    if (member->incarnation <= sight->left_incarnation && !is_as_in_serf) {
+    if (member->incarnation <= sight->left_incarnation && !checkers_exempt(checkers, EXEMPT_SERF_REVIVES, is_as_in_serf)) {
         checkers_blame(checkers, "who left does not come back by itself: %s shows %s as %s again", observer->host->name,
                        subject->host->name, hearsay_status_text(status));
     }
     sight->left_life = 0;
 }
 
-static void check_burial(struct checkers *checkers, const struct seat *observer, const struct seat *subject)
+static void check_verdict(struct checkers *checkers, const struct seat *observer, const struct seat *subject,
+                          const struct hearsay_member *member)
 {
-    const struct host *host = subject->host;
-    if (checkers->cluster->world->now >= checkers->quiet_from && host->node != NULL && host->state == HOST_RUNNING && !subject->has_left) {
-        checkers_blame(checkers, "nobody who runs is declared dead in quiet times: %s buries %s", observer->host->name, host->name);
+    const struct cluster_options *o = &checkers->cluster->options;
+    bool is_quiet = checkers->cluster->world->now >= checkers->quiet_from, is_lossy = o->world.link.loss > 0;
+    if (!checkers_breaks(checkers, PROMISE_VERDICTS, subject->host->node == NULL || subject->has_left) ||
+        checkers_exempt(checkers, EXEMPT_OLD_ADDRESS, !lives_at(subject, &member->address)) ||
+        checkers_exempt(checkers, EXEMPT_OUT_OF_REACH, !reach_is_settled(&checkers->reach, observer, subject)) ||
+        checkers_exempt(checkers, EXEMPT_NO_FINAL_PROBE, !o->node.final_probe && !is_quiet) ||
+        checkers_exempt(checkers, EXEMPT_LOSS_WITHOUT_TCP, is_lossy && !o->node.stream_ping) ||
+        checkers_exempt(checkers, EXEMPT_LOST_FINAL_PROBE, is_lossy && !is_quiet)) {
+        return;
     }
+    checkers_blame(checkers, "%s: %s does that to %s", promise_text(PROMISE_VERDICTS), observer->host->name, subject->host->name);
 }
 
 /* Late, doubled or overtaken is no reason to be held for dead. */
@@ -186,12 +260,12 @@ static bool is_well(const struct host *host)
 }
 
 /* Without datagrams a node needs pings over streams. A member of Serf returns only by a stream, which takes two round trips. */
-static bool has_path(const struct checkers *checkers, const struct seat *subject, const struct host *from, const struct host *to)
+static bool has_path(struct checkers *checkers, const struct seat *subject, const struct host *from, const struct host *to)
 {
     const struct hearsay_options *options = &checkers->cluster->options.node;
     uint64_t latency_us = (from->link != NULL ? from->link : &from->world->options.link)->latency_us;
-    return !network_is_barred(from, to) && (options->stream_ping || !network_is_cut(from, to)) &&
-           (!subject->plays_serf || 4 * latency_us < options->stream_timeout_ms * UINT64_C(1000));
+    return !checkers_exempt(checkers, EXEMPT_NO_PATH, network_is_barred(from, to) || (!options->stream_ping && network_is_cut(from, to))) &&
+           !checkers_exempt(checkers, EXEMPT_SERF_TOO_FAR, subject->plays_serf && 4 * latency_us >= options->stream_timeout_ms * UINT64_C(1000));
 }
 
 /* Whoever runs, reaches the observer and is reached by it does not stay buried there. */
@@ -201,7 +275,9 @@ static void check_grave(struct checkers *checkers, const struct seat *observer, 
     uint64_t now = checkers->cluster->world->now;
     const struct host *one = observer->host, *other = subject->host;
     bool is_buried = status == HEARSAY_FAILED || status == HEARSAY_LEFT;
-    if (!is_buried || subject->has_left || observer->has_left || sight->life != other->life || !is_well(one) || !is_well(other) ||
+    bool is_gone = other->node == NULL || subject->has_left || observer->has_left || sight->life != other->life;
+    if (!checkers_breaks(checkers, PROMISE_RETURNS, !is_buried || is_gone) ||
+        checkers_exempt(checkers, EXEMPT_HOST_UNWELL, !is_well(one) || !is_well(other)) ||
         !has_path(checkers, subject, one, other) || !has_path(checkers, subject, other, one)) {
         sight->fine_at = now;
         sight->life = other->life;
@@ -220,7 +296,7 @@ static bool is_about_members(enum hearsay_event_type type)
 static void check_name(struct checkers *checkers, const struct seat *seat, const char *name)
 {
     const struct cluster *others = seat->cluster == checkers->cluster ? checkers->cluster->strangers : checkers->cluster;
-    if (others != NULL && cluster_find(others, name) != NULL) {
+    if (others != NULL && checkers_breaks(checkers, PROMISE_SEPARATION, cluster_find(others, name) == NULL)) {
         checkers_blame(checkers, "two clusters never merge: %s lists %s", seat->host->name, name);
     }
 }
@@ -241,9 +317,20 @@ void checkers_on_event_of_strangers(struct checkers *checkers, struct seat *seat
     check_origin(checkers, seat, event);
 }
 
+static void check_conflict(struct checkers *checkers, const struct seat *seat, const char *name)
+{
+    const struct seat *subject = cluster_find(checkers->cluster, name);
+    if (!checkers_exempt(checkers, EXEMPT_MOVED_NAME, subject != NULL && subject->is_moved)) {
+        checkers_blame(checkers, "impossible things do not happen: %s hears of a second %s", seat->host->name, name);
+    }
+}
+
 void checkers_on_event(struct checkers *checkers, struct seat *seat, const struct hearsay_event *event)
 {
     check_origin(checkers, seat, event);
+    if (event->type == HEARSAY_CONFLICT) {
+        check_conflict(checkers, seat, event->member.name);
+    }
     const struct seat *subject =
         is_about_members(event->type) && event->member.name != NULL ? cluster_find(checkers->cluster, event->member.name) : NULL;
     if (subject == NULL) {
@@ -258,27 +345,38 @@ void checkers_on_event(struct checkers *checkers, struct seat *seat, const struc
     note_goodbye(subject, sight, event);
     check_incarnation(checkers, seat, subject, sight, &event->member);
     if (event->type == HEARSAY_MEMBER_FAILED) {
-        check_burial(checkers, seat, subject);
+        check_verdict(checkers, seat, subject, &event->member);
     }
 }
 
-/* Who came back behind a partition and met hardly anybody there, or none but newcomers, may have nobody in common with those who look for it:
- * then they take it for a foreign cluster. That all agree in the end is still asked. */
-static bool may_be_strange(const struct checkers *checkers)
+static void note_wholeness(struct checkers *checkers)
 {
     const struct cluster *cluster = checkers->cluster;
-    bool has_returned = false;
-    for (uint32_t i = 0; i < cluster->count && !has_returned; i++) {
-        has_returned = cluster->seats[i]->host->life > 1;
+    uint64_t starts = 0, now = cluster->world->now;
+    for (uint32_t i = 0; i < cluster->count; i++) {
+        starts += cluster->seats[i]->host->life + cluster->seats[i]->is_moved;
+        checkers->has_new_address |= cluster->seats[i]->is_moved;
     }
-    return has_returned || cluster->has_moved || cluster->count > checkers->founders;
+    if (starts != checkers->starts || cluster_running(cluster) < cluster->count || !cluster_agrees(cluster)) {
+        checkers->whole_since = now;
+    }
+    checkers->has_new_process |= starts != checkers->starts;
+    checkers->has_new_process &= now - checkers->whole_since < SETTLED_US;
+    checkers->has_new_address &= checkers->has_new_process;
+    checkers->starts = starts;
 }
 
-/* Nobody in this world sends such things; but who moved disputes its name with its former self. */
+/* Nobody in this world sends such things. */
 static void check_counters(struct checkers *checkers, const struct seat *seat)
 {
     const struct hearsay_counters *c = hearsay_counters(seat->host->node);
-    bool has_moved = checkers->cluster->has_moved;
+    struct row *row = row_of(checkers, seat);
+    if (c->drop_foreign > row->drop_foreign && checkers_exempt(checkers, EXEMPT_UNSETTLED, checkers->has_new_process)) {
+        row->drop_foreign = c->drop_foreign;
+    }
+    if (c->drop_address > row->drop_address && checkers_exempt(checkers, EXEMPT_MOVED_ASKER, checkers->has_new_address)) {
+        row->drop_address = c->drop_address;
+    }
     const struct {
         const char *name;
         uint64_t count;
@@ -287,11 +385,10 @@ static void check_counters(struct checkers *checkers, const struct seat *seat)
         {"drop_crc", c->drop_crc},             {"drop_lzw", c->drop_lzw},                   {"drop_nested", c->drop_nested},
         {"drop_truncated", c->drop_truncated}, {"drop_unknown_type", c->drop_unknown_type}, {"drop_malformed", c->drop_malformed},
         {"drop_versions", c->drop_versions},   {"drop_members_full", c->drop_members_full},
-        {"conflicts", has_moved ? 0 : c->conflicts}, {"drop_address", has_moved ? 0 : c->drop_address},
-        {"drop_foreign", c->drop_foreign == 0 || may_be_strange(checkers) ? 0 : c->drop_foreign},
+        {"drop_address", c->drop_address - row->drop_address},     {"drop_foreign", c->drop_foreign - row->drop_foreign},
     };
     for (size_t i = 0; i < sizeof impossible / sizeof impossible[0]; i++) {
-        if (impossible[i].count > 0) {
+        if (checkers_breaks(checkers, PROMISE_COUNTERS, impossible[i].count == 0)) {
             checkers_blame(checkers, "impossible things do not happen: %s counts %llu of %s", seat->host->name,
                            (unsigned long long)impossible[i].count, impossible[i].name);
         }
@@ -301,13 +398,20 @@ static void check_counters(struct checkers *checkers, const struct seat *seat)
 static void check_memory(struct checkers *checkers, const struct seat *seat)
 {
     struct hearsay_stats stats;
-    struct hearsay_store_stats store;
+    const struct hearsay_counters *c = hearsay_counters(seat->host->node);
+    struct row *row = row_of(checkers, seat);
+    uint64_t event_bytes = MEMORY_EVENT_BYTES * c->events_in + MEMORY_LARGE_BYTES * c->large_events_in;
+    uint64_t whole_us = checkers->cluster->world->now - checkers->whole_since;
+    if (whole_us == 0) {
+        row->event_bytes = event_bytes;
+    } else if (whole_us >= EVENTS_KEPT_US) {
+        row->stale_bytes = row->event_bytes;
+    }
     hearsay_get_stats(seat->host->node, &stats);
-    hearsay_get_store_stats(seat->host->node, &store);
     size_t limit = MEMORY_BASE_BYTES + (size_t)MEMORY_MEMBER_BYTES * stats.members + (size_t)MEMORY_STREAM_BYTES * stats.streams +
-                   (size_t)store.memory + MEMORY_EVENT_BYTES * (size_t)hearsay_counters(seat->host->node)->events_in +
-                   MEMORY_LARGE_BYTES * (size_t)hearsay_counters(seat->host->node)->large_events_in;
-    if (seat->bytes > limit) {
+                   (checkers->cluster->options.node.store ? MEMORY_STORE_BYTES : 0);
+    if (checkers_breaks(checkers, PROMISE_MEMORY, seat->bytes <= limit) &&
+        !checkers_exempt(checkers, EXEMPT_KEPT_EVENTS, seat->bytes <= limit + event_bytes - row->stale_bytes)) {
         checkers_blame(checkers, "memory has limits: %s with %u members holds %zu bytes, more than %zu", seat->host->name, stats.members,
                        seat->bytes, limit);
     }
@@ -341,7 +445,8 @@ static void look_at_stranger(struct checkers *checkers, const struct seat *seat)
 void checkers_look(struct checkers *checkers)
 {
     const struct cluster *strangers = checkers->cluster->strangers;
-    checkers->founders = checkers->founders == 0 ? checkers->cluster->count : checkers->founders;
+    reach_update_paths(&checkers->reach);
+    note_wholeness(checkers);
     for (uint32_t i = 0; i < checkers->cluster->count; i++) {
         const struct seat *seat = checkers->cluster->seats[i];
         if (seat->host->node != NULL) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Sends user events while faults happen, and watches their promise: every member gets each accepted event once and in its sender's
- * order, or is told that it will never get it. Each node has the driver's journal. It restarts from that or from an older
+ * order, or is told that it will never get it. Most nodes have the driver's journal. They restart from that or from an older
  * copy, and with any wall clock. In some seeds a few members know no numbers, as Serf's do.
  */
 #ifndef HEARSAY_SIM_SEARCH_EVENT_WATCH_H
@@ -11,9 +11,9 @@
 
 struct event_watch;
 
-/* Some seeds keep events so briefly that members miss them. */
-void event_watch_draw(uint64_t seed, struct hearsay_options *options);
-struct event_watch *event_watch_create(struct cluster *cluster, struct checkers *checkers, uint64_t seed, bool is_mixed);
+/* Every snapshot_every-th host keeps a snapshot but no journal; 0 = none does. */
+struct event_watch *event_watch_create(struct cluster *cluster, struct checkers *checkers, uint64_t seed, bool is_mixed,
+                                       uint32_t snapshot_every);
 void event_watch_destroy(struct event_watch *w);
 /* Random members send bursts until this instant. Clocks will jump by jumps_us in all, and events then seem older by as much. */
 void event_watch_send_until(struct event_watch *w, uint64_t until, uint64_t jumps_us);

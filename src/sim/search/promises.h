@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The promises that the search checks, and the situations in which it does not hold a node to one. Each exemption has a name and a
+ * reason. A run counts both, so that a check that never runs or an exemption that swallows it shows in `sim search --verbose`.
+ */
+#ifndef HEARSAY_SIM_SEARCH_PROMISES_H
+#define HEARSAY_SIM_SEARCH_PROMISES_H
+
+#include <stdint.h>
+#include <stdio.h>
+
+/* clang-format off */
+#define PROMISES(X) \
+    X(INCARNATIONS, "incarnations never go back") \
+    X(LEAVERS, "a member that left stays away") \
+    X(VERDICTS, "no reachable member is declared failed") \
+    X(RETURNS, "no reachable member stays failed") \
+    X(SEPARATION, "two clusters never merge") \
+    X(COUNTERS, "nodes refuse nothing without a cause") \
+    X(MEMORY, "memory has limits") \
+    X(AGREEMENT, "all agree after the faults") \
+    X(DEPARTURES, "members show as left or failed, as they went") \
+    X(QUERIES, "all hear and acknowledge a query") \
+    X(DEADLINES, "cuts heal and mass failures are known in time") \
+    X(EVENT_ORDER, "events come once and in order") \
+    X(EVENT_NUMBERS, "every event has a number") \
+    X(EVENT_CONTENT, "events keep their name and payload") \
+    X(EVENT_REPORTS, "only lost events are reported as missed") \
+    X(WRITES_TAKEN, "the store takes writes") \
+    X(WRITES_KEPT, "acknowledged writes survive") \
+    X(DATES, "a write is dated by its node's clock") \
+    X(COPIES, "confirmed copies exist") \
+    X(EXPIRY, "keys with a TTL live until their time") \
+    X(PURGE, "tombstones are purged") \
+    X(ROOTS, "equal roots mean equal contents") \
+    X(COMPLETENESS, "a complete store lacks nothing")
+
+#define EXEMPTIONS(X) \
+    X(NEW_ADDRESS, INCARNATIONS, "a member at a new address counts from 1") \
+    X(FORGOTTEN, INCARNATIONS, "the observer has forgotten the member, or never saw it alive") \
+    X(SERF_REVIVES, LEAVERS, "Serf believes old news about a member that moved or is forgotten") \
+    X(OUT_OF_REACH, VERDICTS, "a fault or a restart has touched the pair within 10 s") \
+    X(OLD_ADDRESS, VERDICTS, "the verdict is about an address that the member has left") \
+    X(NO_FINAL_PROBE, VERDICTS, "without a final probe, a node believes those who cannot reach the member") \
+    X(LOST_FINAL_PROBE, VERDICTS, "loss can swallow the answer to a faulty node's accusation") \
+    X(LOSS_WITHOUT_TCP, VERDICTS, "packets are lost, and pings over TCP are off") \
+    X(HOST_UNWELL, RETURNS, "a host is paused, starved or on a harsh link") \
+    X(NO_PATH, RETURNS, "TCP is blocked, or UDP is and pings over TCP are off") \
+    X(SERF_TOO_FAR, RETURNS, "a member of Serf returns only by TCP, which times out on this link") \
+    X(SERF_BRIDGES, SEPARATION, "Serf joins whoever has a member's address, so this run has no Serf") \
+    X(MOVED_NAME, COUNTERS, "a member that moved disputes its name with its former address") \
+    X(MOVED_ASKER, COUNTERS, "until all agree after a move, the vote on a name comes from an unlisted address") \
+    X(UNSETTLED, COUNTERS, "until all agree after a start, two lists may have nobody in common") \
+    X(KEPT_EVENTS, MEMORY, "events stay until all members have been back for 150 s") \
+    X(LOSSY_VIEWS, AGREEMENT, "under loss refutations never cease, so each view must be exact once") \
+    X(LOSSY_QUERY, QUERIES, "a lost acknowledgement is not repeated") \
+    X(SERF_QUERY, QUERIES, "Serf does not repair a missed query") \
+    X(SERF_DEADLINES, DEADLINES, "Serf repairs only by its periodic state sync") \
+    X(NO_SWEEP, DEADLINES, "the sweep needs nine members") \
+    X(PLAIN_SWIM, DEADLINES, "without a final probe, a wrong suspicion lasts until gossip refutes it") \
+    X(STORE_RUN, DEADLINES, "runs without a store try the mass failure at less cost") \
+    X(BEFORE_JOIN, EVENT_ORDER, "the event precedes a join, or follows it within 2 s plus the clock jumps") \
+    X(HAD_UNNUMBERED, EVENT_ORDER, "the node skips the number of an event that it had without one") \
+    X(SERF_EVENT, EVENT_NUMBERS, "members of Serf neither send nor read numbers") \
+    X(SNAPSHOT_ONLY, EVENT_NUMBERS, "a node with a snapshot and no journal takes its downtime as Serf does") \
+    X(NO_NUMBER_HOLDER, EVENT_NUMBERS, "only members of Serf can still tell the event") \
+    X(HOLDER_OUT_OF_REACH, EVENT_REPORTS, "no holder has been a reachable member with the event for 10 s") \
+    X(BELOW_SNAPSHOT_CLOCK, EVENT_REPORTS, "a node without a journal cannot tell whether it had the event") \
+    X(WRONG_CLOCK, WRITES_TAKEN, "a clock is wrong, or was within two minutes") \
+    X(NO_MEMORY, WRITES_TAKEN, "the run makes allocations fail") \
+    X(ALL_HOLDERS_WIPED, WRITES_KEPT, "all disks that had the write are lost") \
+    X(DELETE_FORGOTTEN, WRITES_KEPT, "a short forget_after_ms lets a deleted key return") \
+    X(FOLLOWS_LATER_DATE, DATES, "the date follows an earlier write or a peer's clock") \
+    X(COPY_NOT_ON_DISK, COPIES, "it is a delete, the store is in memory, or a disk was wiped since") \
+    X(DATED_AHEAD, PURGE, "the key expired only lately, or a wrong clock dated its delete in the future") \
+    X(CLOCK_LEAP, PURGE, "after a clock has leapt by days, the purge waits for half of forget_after_ms") \
+    X(OTHER_EPOCH, ROOTS, "epochs, purge lines or numbers of tombstones differ") \
+    X(NO_WITNESS, COMPLETENESS, "the node knows no complete survivor with an exact clock")
+
+#define PROMISE_ID(id, text) PROMISE_##id,
+#define EXEMPTION_ID(id, promise, reason) EXEMPT_##id,
+enum promise { PROMISES(PROMISE_ID) PROMISE_COUNT };
+enum exemption { EXEMPTIONS(EXEMPTION_ID) EXEMPTION_COUNT };
+/* clang-format on */
+
+struct tally {
+    uint64_t checked[PROMISE_COUNT], exempted[EXEMPTION_COUNT];
+};
+
+const char *promise_text(enum promise promise);
+void tally_add(struct tally *sum, const struct tally *more);
+/* One line for each promise, and below it one for each of its exemptions. */
+void tally_print(const struct tally *tally, FILE *out);
+
+#endif
