@@ -3,21 +3,20 @@
  * AES-GCM by nettle for the node's cipher. Expanding a key costs more than sealing a packet, so the last few stay expanded. It knows
  * nothing of keyrings or envelopes.
  *
- * Nonces come straight from getrandom: a buffer of them would be used twice by a process that forks, and a repeated nonce gives
+ * Nonces come straight from the system: a buffer of them would be used twice by a process that forks, and a repeated nonce gives
  * AES-GCM's key away. Random nonces are good for 2^32 packets per key; rotate keys long before.
  */
 #include "common/nettle_digest.h"
 #include "driver/cipher_bulk.h"
+#include "driver/system.h"
 
 #include <hearsay/hearsay_uv.h>
 
-#include <errno.h>
 #include <nettle/gcm.h>
 #include <nettle/memops.h>
 #include <nettle/sha2.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #define KEYS_EXPANDED 4
 
@@ -39,7 +38,7 @@ struct cipher_nettle {
 
 static void expand(struct expanded *e, struct hearsay_bytes key)
 {
-    explicit_bzero(e, sizeof *e);
+    system_wipe(e, sizeof *e);
     memcpy(e->key, key.data, key.size);
     e->size = key.size;
     switch (key.size) {
@@ -142,10 +141,8 @@ static bool open_sealed(void *context, struct hearsay_bytes key, const uint8_t n
 static void draw_nonce(void *context, uint8_t out[12])
 {
     (void)context;
-    while (getrandom(out, 12, 0) != 12) {
-        if (errno != EINTR) { /* without chance there is no secrecy left to keep */
-            abort();
-        }
+    if (!system_random(out, 12)) { /* without chance there is no secrecy left to keep */
+        abort();
     }
 }
 
@@ -164,7 +161,7 @@ void hearsay_cipher_nettle_free(struct hearsay_cipher *cipher)
     struct cipher_nettle *c = cipher->context;
     for (size_t i = 0; c != NULL && i < KEYS_EXPANDED; i++) {
         if (c->keys[i] != NULL) {
-            explicit_bzero(c->keys[i], sizeof *c->keys[i]);
+            system_wipe(c->keys[i], sizeof *c->keys[i]);
             free(c->keys[i]);
         }
     }
@@ -180,7 +177,7 @@ bool hearsay_uv_store_secret(const char *text, uint8_t secret[16])
     sha256_update(&hash, strlen(text), (const uint8_t *)text);
     WHOLE_DIGEST(sha256, &hash, sizeof whole, whole);
     memcpy(secret, whole, 16);
-    explicit_bzero(whole, sizeof whole);
-    explicit_bzero(&hash, sizeof hash);
+    system_wipe(whole, sizeof whole);
+    system_wipe(&hash, sizeof hash);
     return strlen(text) >= 16;
 }

@@ -5,9 +5,9 @@
 #include "driver/items/lone_date.h"
 
 #include "core/base/bytes.h"
+#include "driver/system.h"
 
 #include <fcntl.h>
-#include <time.h>
 #include <unistd.h>
 
 uint64_t lone_date_boot(void)
@@ -24,10 +24,7 @@ uint64_t lone_date_boot(void)
 
 struct lone_date lone_date_now(uint64_t boot, uint64_t own_ms)
 {
-    struct timespec up = {0};
-    (void)clock_gettime(CLOCK_BOOTTIME, &up);
-    return (struct lone_date){
-        .is_set = true, .own_ms = own_ms, .boot = boot, .uptime_ms = (uint64_t)up.tv_sec * 1000 + (uint64_t)up.tv_nsec / 1000000};
+    return (struct lone_date){.is_set = true, .own_ms = own_ms, .boot = boot, .uptime_ms = system_uptime_ms()};
 }
 
 uint64_t lone_date_age_ms(const struct lone_date *then, const struct lone_date *now)

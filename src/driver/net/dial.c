@@ -7,6 +7,7 @@
 #include "common/address.h"
 #include "core/base/search.h"
 #include "driver/net/lookup.h"
+#include "driver/system.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -128,7 +129,7 @@ static bool try_address(struct dial *d, const struct hearsay_address *address)
     struct sockaddr_storage system;
     int family = address_family(address);
     socklen_t size = address_to_system(address, family, &system);
-    int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = system_socket(family, SOCK_STREAM);
     bool is_going = fd >= 0 && (connect(fd, (const struct sockaddr *)&system, size) == 0 || errno == EINPROGRESS);
     struct attempt *attempt = is_going ? calloc(1, sizeof *attempt) : NULL;
     int error = attempt == NULL ? errno : -uv_poll_init(d->timer.loop, &attempt->poll, fd);

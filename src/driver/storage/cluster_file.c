@@ -6,6 +6,7 @@
 
 #include "common/nettle_digest.h"
 #include "core/base/bytes.h"
+#include "driver/system.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -26,7 +27,7 @@ static uint64_t cluster_digest(const char *text, const void *more, size_t size)
     sha256_update(&context, strlen(text) + 1, (const uint8_t *)text);
     sha256_update(&context, size, more);
     WHOLE_DIGEST(sha256, &context, sizeof digest, digest);
-    explicit_bzero(&context, sizeof context);
+    system_wipe(&context, sizeof context);
     return (uint64_t)bytes_get_u32(digest) << 32 | bytes_get_u32(digest + 4);
 }
 
@@ -73,8 +74,8 @@ static bool cluster_write(const char *path, const char *content, size_t size)
         return false;
     }
     int fd = openat(folder, "cluster.new", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
-    bool is_written = fd >= 0 && write(fd, content, size) == (ssize_t)size && fsync(fd) == 0 &&
-                      renameat(folder, "cluster.new", folder, "cluster") == 0 && fsync(folder) == 0;
+    bool is_written = fd >= 0 && write(fd, content, size) == (ssize_t)size && system_sync(fd) == 0 &&
+                      renameat(folder, "cluster.new", folder, "cluster") == 0 && system_sync(folder) == 0;
     if (fd >= 0) {
         close(fd);
     }
@@ -210,7 +211,7 @@ void cluster_file_settle(struct cluster_file *f, enum hearsay_belonging step)
         f->is_writing = true;
         worker_put(&f->worker, &f->task);
     }
-    explicit_bzero(&key, sizeof key);
+    system_wipe(&key, sizeof key);
 }
 
 void cluster_file_free(struct cluster_file *f)
@@ -219,5 +220,5 @@ void cluster_file_free(struct cluster_file *f)
         text_deinit(&f->folders[i]);
     }
     text_deinit(&f->on_trial);
-    explicit_bzero(&f->key, sizeof f->key);
+    system_wipe(&f->key, sizeof f->key);
 }

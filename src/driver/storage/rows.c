@@ -7,8 +7,7 @@
 #include "common/text.h"
 #include "core/base/bytes.h"
 #include "core/base/prefetch.h"
-
-#include <sys/random.h>
+#include "driver/system.h"
 
 struct rows_slot {
     uint32_t hash, row; /* row 0 = empty */
@@ -25,7 +24,7 @@ void rows_init(struct rows *rows)
 {
     *rows = (struct rows){.capacity = 64};
     rows->slots = make_slots(rows->capacity);
-    (void)!getrandom(&rows->seed, sizeof rows->seed, 0); /* so that nobody can choose keys that coincide */
+    (void)system_random(&rows->seed, sizeof rows->seed); /* so that nobody can choose keys that coincide */
 }
 
 void rows_deinit(struct rows *rows)
