@@ -104,7 +104,7 @@ static void print_nodes(const struct spread *s)
         }
         snprintf(after, sizeof after, "%9.1f ms", ms(h->after_us));
         snprintf(from, sizeof from, "%s%s", is_ours ? "sent here" : h->from[0] == '\0' ? "a former member" : h->from,
-                 strcmp(h->how, "exchange") == 0 ? " (push/pull exchange)" : "");
+                 strcmp(h->how, "exchange") == 0 ? " (state sync)" : "");
         COLUMNS_ADD(&table, h->name, after, hops, from);
     }
     columns_print(&table);

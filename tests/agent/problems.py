@@ -188,7 +188,7 @@ def blocked_udp_is_reported_and_all_stay_ready(stage: Stage) -> None:
     a, b, _ = agent(stage, 1), join(stage, 2), join(stage, 3)
     drop("udp dport 7946")
     shows_everywhere(a, "udp-blocked", b)
-    within("why names it", lambda: "Datagrams to n1 are lost while streams are answered" in b.run("why", "n1"))
+    within("why names it", lambda: "n1 answers over TCP, but not over UDP" in b.run("why", "n1"))
 
 
 def a_cut_pair_is_named_and_commands_work(stage: Stage) -> None:

@@ -24,7 +24,7 @@ within "all met" has '^members 3: 3 alive'
 within "the head" has '^t1  hearsay [0-9.]+  (healthy|score [1-9]|.* cpu-starved)' # a busy member may miss a round of questions
 grep -Eq '^NAME +STATUS +HEALTH +RTT +SINCE +ADDRESS +LAST EVENT +TAGS$' "$work/out" || fail "the columns: $(cat "$work/out")"
 grep -Eq "^t1 +alive +(ok|[1-9]) +self +[0-9]+[sm] +$net.1:7946 .*role=web\$" "$work/out" || fail "a row: $(cat "$work/out")"
-grep -Eq '^t2 +alive .* (joined|denied the suspicion) [0-9]+[sm] ago ' "$work/out" || fail "a last event: $(cat "$work/out")"
+grep -Eq '^t2 +alive .* (joined|refuted the suspicion) [0-9]+[sm] ago ' "$work/out" || fail "a last event: $(cat "$work/out")"
 grep -q "$(printf '\033')" "$work/out" && fail "a tag steers the terminal"
 within "a round trip" has '^t2 +alive +[-o0-9k]+ +[0-9.]+ ms '
 within "the health of others" has '^t2 +alive +ok '

@@ -46,7 +46,7 @@ expect 2 'this agent cannot tell its addresses' --rpc-addr "$net.1"
 
 # on the way from here
 drop ip saddr 127.0.0.1 ip daddr "$net.3" udp dport 7946
-finds udp-blocked '^problem +h3 serves streams but answers no ping: UDP' "$net.1"
+finds udp-blocked '^problem +h3 answers over TCP, but not over UDP: UDP' "$net.1"
 mend
 nft add chain ip broken out '{ type filter hook output priority 0; }'
 nft add rule ip broken out ip saddr 127.0.0.1 ip daddr "$net.3" udp dport 7946 drop
@@ -54,7 +54,7 @@ finds send-refused "^problem +this host's system refuses to send pings to h3: Op
 "$HEARSAY" inspect "$net.3" | grep -q "^this host's system refuses to send pings" || fail "inspect blames the network"
 nft flush chain ip broken out
 nft add rule ip broken in ip saddr 127.0.0.1 ip daddr "$net.3" tcp dport 7946 reject with tcp reset
-finds tcp-blocked '^problem +h3 answers pings but no stream: TCP' "$net.1"
+finds tcp-blocked '^problem +h3 answers over UDP, but not over TCP: TCP' "$net.1"
 mend
 drop ip saddr 127.0.0.1 ip daddr "$net.3" udp dport 7946 numgen inc mod 3 == 0
 finds packet-loss '^warning +1 of 3 pings to h3 were lost' "$net.1"

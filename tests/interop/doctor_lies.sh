@@ -130,7 +130,7 @@ printf 'liar %s:7946 alive 1\nold %s:7946 alive 1 versions=1.5.2.2.3.3\nnew %s:7
 lies serve 38 "$work/view"
 clashes() {
     "$HEARSAY" inspect --timeout 1000 "$net.38" >"$work/out" 2>&1
-    grep -Eq "^versions clash: new demands version 4 of the delegate's protocol, old speaks at most 3; exchanges and joins" "$work/out"
+    grep -Eq "^versions clash: new demands version 4 of the delegate's protocol, old speaks at most 3; state syncs and joins" "$work/out"
 }
 within "a clash of versions is explained" clashes
 finds version-clash "^problem +versions clash: new demands version 4 of the delegate's protocol, old speaks at most 3" "$net.38"
@@ -163,7 +163,7 @@ within "a flood" expect_of 34 "not memberlist's protocol|did not answer in time"
 within "drops" expect_of 35 'did not answer in time'
 within "noise" expect_of 36 "not memberlist's protocol"
 finds not-memberlist "^problem +what answers at $net.36:7946 is not memberlist's protocol" "$net.21" "$net.36"
-within "who answers by drops is found busy" says 1 "^warning +$net.35:7946 answers pings but did not answer an exchange in time" "$net.21" "$net.35"
+within "who answers by drops is found busy" says 1 "^warning +$net.35:7946 answers pings but did not answer a state sync in time" "$net.21" "$net.35"
 
 # ---- thousands who are not there
 seq 1 2100 | while read -r each; do

@@ -62,7 +62,7 @@ kill -CONT "$h5"
 
 # pings are answered, streams are taken and then nothing comes
 drop ip saddr "$net.5" tcp sport 7946 'tcp flags & psh == psh'
-finds busy '^warning +h5 at .* answers pings but did not answer an exchange in time' "$net.1"
+finds busy '^warning +h5 at .* answers pings but did not answer a state sync in time' "$net.1"
 mend
 
 # it changed its tags again and again: so do nodes that deny accusations

@@ -50,8 +50,8 @@ kill -STOP "$h3"
 within "somebody suspects h3" why 0 'suspected by us' h3
 kill -CONT "$h3"
 within "h3 tells of its pause" why 0 '^h3 was frozen for [0-9]+ s: it answered nobody, and its own timers fired [0-9]+[.][0-9] s late' h3
-expect 0 '  h3 +note +this node was not running for [0-9]+ ms' h3
-expect 0 '  h3 +note +we were accused by h[0-9] and denied it with incarnation [0-9]+' h3
+expect 0 '  h3 +note +this node was paused for [0-9]+ ms' h3
+expect 0 '  h3 +note +we were suspected by h[0-9] and refuted that with incarnation [0-9]+' h3
 # and again: the diagnosis is about the last time
 for number in 1 2 4 5 6; do
     within "h$number takes h3 for well again" is_well $number h3
@@ -71,7 +71,7 @@ within "its end is explained" why 0 '^The host of h4 answered, but refused conne
 # datagrams only: UDP to h5 is lost, streams get through
 drop ip daddr "$net.5" udp dport 7946
 # A busy machine may add a pause or a silent probe, which the diagnosis names first.
-within "UDP is blamed" why 0 'Datagrams to h5 are lost while streams are answered' h5
+within "UDP is blamed" why 0 'h5 answers over TCP, but not over UDP' h5
 mend
 
 # cut off altogether
@@ -79,22 +79,22 @@ drop ip daddr "$net.6" ip saddr != "$net.6"
 drop ip saddr "$net.6" ip daddr != "$net.6"
 within "h6 fails" sees 1 h6 failed
 expect 0 '^h6 was silent on every path to [0-9]+ nodes?' h6
-# the causes: which paths were tried, what the relays said, how long it had to deny it
+# the causes: which paths were tried, what the relays said, how long it had to refute
 expect 0 'suspected by us: no direct answer, [0-9]+ relays? asked \([0-9]+ got no answer either\)' h6
-expect 0 'failed: .*; it had [0-9.]+ s to deny it \([0-9]+ of [0-9]+ wanted confirmations came\)' h6
-expect 0 '(, stream|connection) refused' h4 # by a probe, or by the check for crashed processes
+expect 0 'failed: .*; it had [0-9.]+ s to refute \([0-9]+ of [0-9]+ wanted confirmations came\)' h6
+expect 0 '(, TCP|connection) refused' h4 # by a probe, or by the check for crashed processes
 mend
 within "h6 is back" sees 1 h6 alive
 expect 0 'declared it failed; it is back' h6
 
 # what all say is one line, unless all lines are wanted
-within "all tell that h6 joined" why 0 'joined: .* \[[0-9] others? too, within [0-9]+ ms\]$' h6
+within "all tell that h6 joined" why 0 'joined: .* \(also h[0-9](, h[0-9]){0,2}( and [0-9] more)?\)$' h6
 folded=$(wc -l <"$work/out")
 unfolds() { # an answer may be late, and the diagnosis may be about a later pause
     why 0 'member-failed +failed: ' --all h6 && [ "$(wc -l <"$work/out")" -gt "$folded" ]
 }
 within "more lines with --all" unfolds
-grep -Eq 'others? too, within' "$work/out" && fail "--all gathers: $(cat "$work/out")"
+grep -Eq '\(also h' "$work/out" && fail "--all gathers: $(cat "$work/out")"
 
 # intended
 "$HEARSAY" leave -rpc-addr="$net.2:7373" >/dev/null || fail leave
@@ -113,7 +113,7 @@ kill -STOP "$pid"
 serf force-leave -rpc-addr="$net.1:7373" h8 >/dev/null || fail "force-leave of a living member"
 kill -KILL "$pid"
 within "h8 goes" sees 1 h8 left
-within "no goodbye" why 0 '^h8 counts as left, but nobody heard its goodbye: it ended while it was leaving, or force-leave removed it' h8
+within "no goodbye" why 0 '^h8 counts as left, but nobody got its leave message: it ended while it was leaving, or force-leave removed it' h8
 
 theirs s7 7
 answers 7
@@ -121,7 +121,7 @@ calls 1 7
 within "h3 sees s7" sees 3 s7 alive
 # through a Serf agent of the same cluster it works as well, and Serf complains of nothing
 through_serf() { # a busy machine may have added a later trouble, which the diagnosis is then about
-    "$HEARSAY" why -rpc-addr="$net.7:7373" --timeout 1s h3 >"$work/out" 2>&1 && grep -Eq 'h3 .* this node was not running' "$work/out"
+    "$HEARSAY" why -rpc-addr="$net.7:7373" --timeout 1s h3 >"$work/out" 2>&1 && grep -Eq 'h3 .* this node was paused' "$work/out"
 }
 within "through Serf" through_serf
 complaints s7 && fail "Serf complains"

@@ -139,5 +139,5 @@ kill -STOP "$h52"
 within "h52 is suspected" suspects
 kill -CONT "$h52"
 within "the suspicion was denied" why 51 'and its own timers fired [0-9]+[.][0-9] s late.* It refuted the suspicion in time: nobody declared it failed' h52
-within "the denial is recorded" why 51 '  h51 +member-alive +(denied the suspicion|answered us before the verdict)' h52
+within "the denial is recorded" why 51 '  h51 +member-alive +(refuted the suspicion|answered us before the verdict)' h52
 exit 0

@@ -56,7 +56,7 @@ part_roll() {
     has_value hearsay-0 || fail 'the rollout lost the store'
     must page diagnose
     tar -tzf $work/hearsay-debug.tar.gz | grep -q hearsay-2/log.txt || fail 'the archive lacks a member'
-    ! said 'accused by hearsay-2' || fail 'a pod accuses itself'
+    ! said 'were suspected by hearsay-2' || fail 'a pod accuses itself'
     says 'Wrote .* /dev/shm/' at hearsay-0 debug || fail 'debug finds no place on a read-only root'
 }
 

@@ -96,7 +96,7 @@ static void a_member_event_has_member_and_cause(void **state)
     assert_int_equal(number_at(probe, "waited_ms"), 1000);
     assert_int_equal(number_at(cause, "timer_max_ms"), 24000);
     assert_string_equal(text_at(object, "text"),
-                        "suspected by us: no direct answer, 3 relays asked (2 got no answer either), stream refused; waited 1000 ms");
+                        "suspected by us: no direct answer, 3 relays asked (2 got no answer either), TCP refused; waited 1000 ms");
     /* what does not apply is left out */
     assert_int_equal(json_object_size(probe), 5);
     assert_null(json_object_get(cause, "confirmations"));

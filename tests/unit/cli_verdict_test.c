@@ -183,7 +183,7 @@ static void a_goodbye_from_before_a_restart_is_no_accusation(void **state)
     SAYS("n3 is well");
     strcpy(own->accuser, "n1");
     story_sentence(own, verdict, sizeof verdict);
-    assert_non_null(strstr(verdict, "we were accused by n1"));
+    assert_non_null(strstr(verdict, "we were suspected by n1"));
 }
 
 static void a_leave_intent_names_no_author(void **state)

@@ -48,7 +48,7 @@ static void compare_ranges(const struct census *c, struct findings *f)
     }
     if (versions_clash(&versions, clash, sizeof clash)) {
         findings_add(f, FINDING_PROBLEM, "version-clash",
-                     "upgrade the older, or keep them apart: the two refuse exchanges and joins with each other",
+                     "upgrade the older, or keep them apart: the two refuse state syncs and joins with each other",
                      "versions clash: %s", clash);
     }
 }
@@ -87,7 +87,7 @@ static void compare_states(const struct census *c, struct findings *f)
         }
         if (one == NULL) {
             one = findings_add(f, FINDING_WARNING, "state-differs",
-                               "right after a change this is normal; if it outlasts a push/pull interval (1 min), exchanges between them fail: "
+                               "right after a change this is normal; if it outlasts a push/pull interval (1 min), state syncs between them fail: "
                                "check their logs, and TCP in both directions",
                                "members agree on who is there, but not on %s", p->kind == PRODUCT_ALERTMANAGER ? "silences" : "which keys exist");
             product_describe(other, text, sizeof text);

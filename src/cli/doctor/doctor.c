@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * hearsay doctor: looks at every member that the seeds know, compares what they believe, and prints findings, worst first. It joins nothing
- * and costs each member one exchange and three pings. census.c gathers, diagnosis_*.c judge, findings.c prints.
+ * and costs each member one state sync and three pings. census.c gathers, diagnosis_*.c judge, findings.c prints.
  */
 #include "cli/command.h"
 #include "cli/doctor/diagnosis.h"
@@ -147,7 +147,7 @@ const struct command command_doctor = {
     .summary = "check all members of a cluster and report problems",
     .usage = "doctor [flags] [SEED...]",
     .text = "  Asks the members that the seeds know for their views, compares these and prints findings, worst first, each with its evidence and\n"
-            "  what to do next. It does not join the cluster. Each member answers one exchange and three pings. In a cluster of more than 100\n"
+            "  what to do next. It does not join the cluster. Each member answers one state sync and three pings. In a cluster of more than 100\n"
             "  members, some are asked for their view and the others are pinged. Exit code 0: healthy, 1: findings, 2: no member could be asked.\n"
             "  Without seeds it asks the local agent for its addresses, keys and label.\n\n"
             "    hearsay doctor\n"

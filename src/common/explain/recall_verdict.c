@@ -240,7 +240,7 @@ static bool say_departure(struct line *line, const struct evidence *e)
     } else if (e->was_removed) {
         line_say(line, "%s was removed with force-leave.", e->name);
     } else {
-        line_say(line, "%s counts as left, but nobody heard its goodbye: it ended while it was leaving, or force-leave removed it.", e->name);
+        line_say(line, "%s counts as left, but nobody got its leave message: it ended while it was leaving, or force-leave removed it.", e->name);
     }
     return true;
 }
@@ -253,7 +253,7 @@ static void say_trouble(struct line *line, const struct evidence *e)
                   "machine or lack of CPU.",
             e->name, (double)e->pause_ms / 1000, (double)e->pause_ms / 1000);
     } else if (!e->is_gone && is(e->last_stream, "answered") && e->streams_answered > e->silent + e->refused) {
-        line_say(line, "Datagrams to %s are lost while streams are answered, on the way from %zu node%s%s%s.", e->name, e->accusers,
+        line_say(line, "%s answers over TCP, but not over UDP, as seen from %zu node%s%s%s.", e->name, e->accusers,
             e->accusers == 1 ? "" : "s", e->accusers == 1 ? ", " : "", e->accusers == 1 ? e->lone_accuser : "");
     } else if (e->is_gone || (is(e->last_stream, "refused") && e->refused >= e->silent)) {
         line_say(line, "The host of %s answered, but refused connections: its process was gone.", e->name);
@@ -282,7 +282,7 @@ static void say_trouble(struct line *line, const struct evidence *e)
 static void say_problem(struct line *line, const struct evidence *e)
 {
     if (is(e->problem->record.reason, "udp-blocked")) {
-        line_say(line, "Datagrams to %s are lost while streams are answered", e->name);
+        line_say(line, "%s answers over TCP, but not over UDP", e->name);
     } else {
         line_say(line, "%s has the problem %s", e->name, e->problem->record.reason);
     }

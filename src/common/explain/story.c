@@ -34,11 +34,11 @@ static void say_probe(struct line *line, const struct story_record *r, char befo
         line_say(line, ", no relay to ask");
     }
     if (is(r->stream, "refused")) {
-        line_say(line, ", stream refused");
+        line_say(line, ", TCP refused");
     } else if (is(r->stream, "answered")) {
-        line_say(line, ", but a stream was answered");
+        line_say(line, ", but it answered over TCP");
     } else if (is(r->stream, "silent")) {
-        line_say(line, ", stream silent");
+        line_say(line, ", no answer over TCP");
     }
     if (r->waited_ms > 0) {
         line_say(line, "; waited %llu ms", (unsigned long long)r->waited_ms);
@@ -48,7 +48,7 @@ static void say_probe(struct line *line, const struct story_record *r, char befo
 static void say_timer(struct line *line, const struct story_record *r)
 {
     if (r->timer_max_ms > 0) {
-        line_say(line, "; it had %.1f s to deny it (%llu of %llu wanted confirmations came)", (double)r->timer_ran_ms / 1000,
+        line_say(line, "; it had %.1f s to refute (%llu of %llu wanted confirmations came)", (double)r->timer_ran_ms / 1000,
             (unsigned long long)r->confirmations, (unsigned long long)r->confirmations_wanted);
     }
 }
@@ -59,7 +59,7 @@ static void say_own_state(struct line *line, const struct story_record *r)
         line_say(line, "; our own health was %llu (0 is well)", (unsigned long long)r->own_health);
     }
     if (r->own_pause_ms > 0) {
-        line_say(line, "; we ourselves had just been away for %llu ms", (unsigned long long)r->own_pause_ms);
+        line_say(line, "; this node had just been paused for %llu ms", (unsigned long long)r->own_pause_ms);
     }
 }
 
@@ -71,7 +71,7 @@ static const char *by(const struct story_record *r)
 static void say_note(struct line *line, const struct story_record *r)
 {
     if (is(r->reason, "probe-failed")) {
-        line_say(line, is(r->stream, "answered") ? "datagrams to it are lost" : "our probe failed");
+        line_say(line, is(r->stream, "answered") ? "UDP to it fails" : "our probe failed");
         say_probe(line, r, ':');
     } else if (is(r->reason, "relayed")) {
         line_say(line, "answers only through relays: our pings get no direct answer, but indirect pings do");
@@ -81,12 +81,12 @@ static void say_note(struct line *line, const struct story_record *r)
         line_say(line, "%s suspects it too (confirmation %llu of %llu)", by(r), (unsigned long long)r->confirmations,
             (unsigned long long)r->confirmations_wanted);
     } else if (is(r->reason, "refuted") && is(r->accuser, r->name)) { /* a goodbye and a list's "dead" both name no other accuser */
-        line_say(line, "others listed us as failed or left; we denied it with incarnation %llu", (unsigned long long)r->incarnation);
+        line_say(line, "others listed us as failed or left; we refuted that with incarnation %llu", (unsigned long long)r->incarnation);
     } else if (is(r->reason, "refuted")) {
-        line_say(line, "we were accused%s%s and denied it with incarnation %llu", r->accuser[0] == 0 ? "" : " by ", r->accuser,
+        line_say(line, "we were suspected%s%s and refuted that with incarnation %llu", r->accuser[0] == 0 ? "" : " by ", r->accuser,
             (unsigned long long)r->incarnation);
     } else if (is(r->reason, "paused")) {
-        line_say(line, "this node was not running for %llu ms; that time is held against nobody", (unsigned long long)r->own_pause_ms);
+        line_say(line, "this node was paused for %llu ms; its timeouts do not count that time", (unsigned long long)r->own_pause_ms);
         return;
     } else if (is(r->reason, "leave-intent")) {
         line_say(line, "leave announced: by force-leave or by the member");
@@ -101,13 +101,13 @@ static void say_joined(struct line *line, const struct story_record *r)
     if (is(r->reason, "self")) {
         line_say(line, "started here");
     } else if (is(r->reason, "push-pull")) {
-        line_say(line, "joined: it stood in a member list we exchanged%s%s", r->accuser[0] == 0 ? "" : " with ", r->accuser);
+        line_say(line, "joined: learned by state sync%s%s", r->accuser[0] == 0 ? "" : " with ", r->accuser);
     } else if (is(r->reason, "address-book")) {
         line_say(line, "joined again: the address book found it");
     } else if (is(r->reason, "name-reclaimed")) {
         line_say(line, "came back under its name from another address");
     } else {
-        line_say(line, "joined: its alive message arrived");
+        line_say(line, "joined: learned by gossip");
     }
     if (r->incarnation > 0) {
         line_say(line, " (incarnation %llu)", (unsigned long long)r->incarnation);
@@ -119,11 +119,11 @@ static void say_suspected(struct line *line, const struct story_record *r)
     if (is(r->reason, "probe-failed")) {
         line_say(line, "suspected by us");
     } else if (is(r->reason, "declared-dead")) {
-        line_say(line, "suspected: %s calls it dead, so we ask it", by(r));
+        line_say(line, "suspected: %s declared it dead, so we probe it", by(r));
     } else if (is(r->reason, "name-reclaimed")) {
-        line_say(line, "suspected: its name is claimed from another address, so we ask at the old one");
+        line_say(line, "suspected: its name is claimed from another address, so we probe the old one");
     } else {
-        line_say(line, "suspected: %s accuses it", by(r));
+        line_say(line, "suspected: reported by %s", by(r));
     }
 }
 
@@ -147,13 +147,13 @@ static void say_failed(struct line *line, const struct story_record *r)
         return;
     }
     if (is(r->reason, "push-pull") && r->accuser[0] == 0) {
-        line_say(line, "failed: so says the list of another member");
+        line_say(line, "failed: learned by state sync");
     } else if (is(r->reason, "declared-dead")) {
         line_say(line, "failed: %s declared it dead", by(r));
     } else if (is(r->reason, "name-reclaimed")) {
         line_say(line, "failed: nobody answers at its address, and its name is claimed from another");
     } else {
-        line_say(line, "failed: nobody heard it deny the suspicion");
+        line_say(line, "failed: it did not refute the suspicion in time");
     }
     say_timer(line, r);
     say_probe(line, r, ';');
@@ -173,11 +173,11 @@ void story_sentence(const struct story_record *r, char *out, size_t size)
         say_own_state(&line, r);
     } else if (is(r->event, "member-alive")) {
         line_say(&line, is(r->reason, "answered") ? "answered us before the verdict: alive with incarnation %llu"
-                                                  : "denied the suspicion: alive with incarnation %llu", (unsigned long long)r->incarnation);
+                                                  : "refuted the suspicion: alive with incarnation %llu", (unsigned long long)r->incarnation);
     } else if (is(r->event, "member-failed")) {
         say_failed(&line, r);
     } else if (is(r->event, "member-leave")) {
-        line_say(&line, is(r->reason, "goodbye")        ? "left: it said goodbye"
+        line_say(&line, is(r->reason, "goodbye")        ? "left: it announced its leave"
                         : is(r->reason, "leave-intent") ? "left: it was removed after it had failed"
                                                         : "left: it was declared gone (%s)", r->reason);
     } else if (is(r->event, "member-update")) {
@@ -227,7 +227,7 @@ static void diagnose_failure(struct line *line, const struct story_record *recor
     } else if (failed->own_pause_ms > 0 || failed->own_health > 1) {
         line_say(line, "; this node was not well itself at the time (health %llu), so ask another one too", (unsigned long long)failed->own_health);
     } else {
-        line_say(line, ": it was silent and nobody else vouched for it");
+        line_say(line, ": it did not answer, and no other member reported it alive");
     }
     line_say(line, ".");
 }
@@ -265,7 +265,7 @@ void story_diagnosis(const struct story_record *records, size_t count, char *out
     } else if (is(last->event, "member-learned")) {
         line_say(&line, "%s had failed before this agent met it. Agents that have run longer may know why.", last->name);
     } else if (is(last->event, "member-suspect")) {
-        line_say(&line, "%s is suspected and may still deny it.", last->name);
+        line_say(&line, "%s is suspected and may still refute that.", last->name);
     } else if (is(last->event, "member-leave")) {
         line_say(&line, is(last->reason, "leave-intent") ? "%s was removed with force-leave." : "%s left; that was intended.", last->name);
     } else if (refuted > 1) {

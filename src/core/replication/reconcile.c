@@ -302,7 +302,7 @@ static void advance(struct session *s, struct turn *turn)
     if (s->waiting == NULL && s->out == NULL) {
         finish(s, turn, NULL);
     } else if (s->out == NULL && s->is_over_packets_only && !s->is_connected && !must_wait(s, turn)) {
-        finish(s, turn, "no stream to the other side");
+        finish(s, turn, "no TCP connection to the other side");
     } else {
         arm(s, turn);
     }

@@ -8,7 +8,7 @@ import { read } from "./ask.js";
 import { age, at, clock, loaded, make, milliseconds, svg } from "./draw.js";
 
 const CURVE = 170, BAND = 46, LEFT = 56, RIGHT = 60;
-const WAYS = { ours: "sent here", rumour: "gossip", exchange: "push/pull exchange" };
+const WAYS = { ours: "sent here", rumour: "gossip", exchange: "state sync" };
 const TRIES = 3, CROWD = 40; // so many dots have no names
 let width = 900, chosen = null, shown = null, drawn = null, tries = 0, isAsking = false, events = [];
 
@@ -26,7 +26,7 @@ function showEvents() {
     button.setAttribute("aria-pressed", String(Boolean(isShown)));
     button.addEventListener("click", () => go({ event: event.name, ltime: event.ltime }));
     const row = make("tr", "", make("td", "name", button), make("td", "number", String(event.ltime)), make("td", "number", `${age(event.heard_ms)} ago`),
-      make("td", "", event.how === "ours" ? "sent here" : `${event.from ?? "unknown"}${event.how === "exchange" ? " (push/pull)" : ""}`));
+      make("td", "", event.how === "ours" ? "sent here" : `${event.from ?? "unknown"}${event.how === "exchange" ? " (state sync)" : ""}`));
     row.setAttribute("aria-selected", String(Boolean(isShown)));
     return row;
   });
