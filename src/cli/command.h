@@ -52,9 +52,10 @@ struct command {
     int (*run_bare)(void);              /* instead of run, for a command without arguments */
     int (*run_one)(char *argument);     /* instead of run, for a command with exactly one; it needs no least and most */
     int (*talk)(struct client *client); /* with client_run as run_bare */
+    int (*main)(int argc, char **argv); /* instead of flags and run, for the agent and for groups such as kv, which read their own line */
 };
 
-/* One per line and sorted, as in main.c. */
+/* One per line and sorted. */
 extern const struct command command_completion;
 extern const struct command command_debug;
 extern const struct command command_decode;
@@ -83,11 +84,18 @@ extern const struct command command_spread;
 extern const struct command command_status;
 extern const struct command command_tags;
 extern const struct command command_top;
+extern const struct command command_validate;
 extern const struct command command_version;
 extern const struct command command_why;
 
-/* What may stand behind "hearsay", but for the agent and the groups kv and sim; ends with NULL. */
-extern const struct command *const command_all[];
+/* A heading of `hearsay --help`. */
+struct command_topic {
+    const char *title;
+    const struct command *const *commands; /* ends with NULL */
+};
+
+/* All that may stand behind "hearsay"; ends with title NULL. */
+extern const struct command_topic command_topics[];
 
 /* Reads flags and arguments, then runs. Answers the exit code. */
 int command_run(const struct command *command, int argc, char **argv);
@@ -97,6 +105,8 @@ int command_read_flags(const struct command *command, int argc, char **argv);
 int command_run_group(const struct command *const *commands, const char *about, const char *example, int argc, char **argv);
 /* Is it --help, -help, -h or help? */
 bool command_is_help(const char *word);
+/* Turns "help NAME" behind argv[0] into "NAME --help". */
+void command_move_help(int argc, char **argv);
 /* One line on stderr: "hearsay COMMAND: …". Answers EXIT_FAILED. */
 int command_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* The same for wrong usage: whatever the command answers, the program's exit code is then EXIT_USAGE. Answers false. */

@@ -9,18 +9,14 @@
 static const struct {
     const char *group, *word, *command;
 } synonyms[] = {
-    {"", "agent", "agent"},
     {"", "start", "agent"},
     {"", "run", "agent"},
     {"", "stop", "leave"},
-    {"", "kv", "kv"},
     {"", "store", "kv"},
     {"", "get", "kv get"},
     {"", "put", "kv put"},
     {"", "backup", "kv backup"},
-    {"", "sim", "sim"},
     {"", "simulate", "sim"},
-    {"", "service", "service"},
     {"", "services", "service list"},
     {"", "catalog", "service list"},
     {"", "log", "monitor"},
@@ -31,6 +27,14 @@ static const struct {
     {"", "list", "members"},
     {"", "nodes", "members"},
     {"", "keyring", "keys"},
+    {"", "peers", "members"},
+    {"", "set", "kv put"},
+    {"", "restore", "kv restore"},
+    {"", "register", "service register"},
+    {"", "check", "validate"},
+    {"", "config", "validate"},
+    {"", "configtest", "validate"},
+    {"kv", "push", "kv put"},
     {"kv", "ls", "kv list"},
     {"kv", "keys", "kv list"},
     {"kv", "set", "kv put"},
@@ -45,33 +49,29 @@ static const struct {
     {"service", "delete", "service deregister"},
 };
 
-const char *suggest_command(const char *group, const struct command *const *commands, const char *word)
+void suggest_commands(struct suggestion *s, const char *group, const struct command *const *commands)
 {
-    const char *nearest = NULL;
-    uint32_t best = 2 + (uint32_t)strlen(word) / 3;
     for (; *commands != NULL; commands++) {
-        if (text_is_nearer(word, (*commands)->name + strlen(group) + (group[0] != '\0'), &best)) {
-            nearest = (*commands)->name;
-        }
+        suggestion_offer(s, (*commands)->name + strlen(group) + (group[0] != '\0'), (*commands)->name);
     }
     for (size_t i = 0; i < sizeof synonyms / sizeof synonyms[0]; i++) {
-        if (strcmp(synonyms[i].group, group) == 0 && text_is_nearer(word, synonyms[i].word, &best)) {
-            nearest = synonyms[i].command;
+        if (strcmp(synonyms[i].group, group) == 0) {
+            suggestion_offer_synonym(s, synonyms[i].word, synonyms[i].command);
         }
     }
-    return nearest;
 }
 
-const char *suggest_flag(const struct command *command, const char *token, uint32_t distance_max)
+struct suggestion suggest_flag(const struct command *command, const char *token)
 {
-    char word[64];
-    const char *name = token + strspn(token, "-"), *nearest = NULL;
-    uint32_t best = distance_max + 1;
-    snprintf(word, sizeof word, "%.*s", (int)strcspn(name, "="), name);
+    struct suggestion s = suggestion_for(token + strspn(token, "-"));
     for (const struct flag *flag = command->flags; flag->name != NULL; flag++) {
-        if (text_is_nearer(word, flag->name, &best)) {
-            nearest = flag->name;
+        char shown[SUGGESTION_SIZE];
+        snprintf(shown, sizeof shown, "--%s", flag->name);
+        suggestion_offer(&s, flag->name, shown);
+        if (strcmp(flag->name, "format") == 0 && strstr(flag->argument, "json") != NULL) {
+            suggestion_offer_synonym(&s, "json", "--format json");
         }
     }
-    return nearest;
+    suggestion_offer(&s, "help", "--help");
+    return s;
 }

@@ -5,11 +5,12 @@
 #ifndef HEARSAY_CLI_SUGGEST_H
 #define HEARSAY_CLI_SUGGEST_H
 
+#include "agent/base/suggestion.h"
 #include "cli/command.h"
 
-/* group is "kv" or the like, or "" for the commands right behind "hearsay". Returns NULL if no command is near. */
-const char *suggest_command(const char *group, const struct command *const *commands, const char *word);
-/* token is "--name" or "-name=value". Returns NULL if no flag is within so many changed letters. */
-const char *suggest_flag(const struct command *command, const char *token, uint32_t distance_max);
+/* Offers these commands and the synonyms of the group, which is "kv" or the like, or "" for the commands right behind "hearsay". */
+void suggest_commands(struct suggestion *s, const char *group, const struct command *const *commands);
+/* token is "--name" or "-name=value". */
+struct suggestion suggest_flag(const struct command *command, const char *token);
 
 #endif

@@ -15,7 +15,7 @@ says() { # CODE TEXT ARGUMENTS…
     grep -qF -- "$text" "$work/out" || fail "$*: does not say $text"
 }
 
-start web-1 1 --store
+start web-1 1 --store --set store_mode=pull
 started web-1
 act 'the agent takes a key' hearsay kv put app/mode fast
 hearsay kv put 'odd:a;b' x >/dev/null || fail 'put'
@@ -29,6 +29,22 @@ says 2 'did you mean kv list?' kv ls
 says 2 'no flag --formt; did you mean --format?' members --formt json
 says 2 'no flag --coalese; did you mean --coalesce?' event deploy --coalese=false
 says 0 'deploy' event deploy -x
+says 0 'deploy' event deploy -coal
+says 2 "no command 'test'; see" test
+says 2 'no flag --force; see' members --force
+says 2 'did you mean --format json?' members --json
+says 0 'Usage: hearsay members' help members
+says 0 'Usage: hearsay kv put' help kv put -- a b
+says 0 'Usage: hearsay sim spread' sim help spread
+says 0 'Common flags:' help agent
+says 0 'Common commands:' help help
+says 2 'did you mean members?' help membres
+says 0 'pull with fan-out 2' kv tune --fanout 2
+echo '{"store_mode": "push", "event_handlers": ["true"]}' >"$work/a.json"
+says 0 'is valid' validate "$work/a.json"
+echo '{"log_level": "loud"}' >"$work/b.json"
+says 1 "log_level 'loud'" validate --config-dir "$work"
+says 2 'name the files' validate
 says 2 '--status faild: give alive' members --status faild
 says 2 '--detailed maybe: give true or false' members --detailed=maybe
 says 1 "--tag: '(' is not a regular expression" query --tag 'role=(' load

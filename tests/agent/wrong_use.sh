@@ -27,7 +27,7 @@ wrong 2 'unknown flag --bogus' --bogus
 wrong 2 'unknown flag --rejoi; did you mean --rejoin' --rejoi
 wrong 2 'flag --node needs a value' --node
 wrong 2 "must be KEY=VALUE, not 'foo'" --tag foo
-wrong 2 "no number called 'gossip_node'; did you mean 'gossip_nodes'" --set gossip_node=1
+wrong 2 "unknown option 'gossip_node'; did you mean 'gossip_nodes'" --set gossip_node=1
 wrong 2 'unexpected argument' surplus
 wrong 1 "2.json:2: unknown key 'node_nam'; did you mean 'node_name'" --config-dir "$work/conf"
 wrong 1 'cannot read /nonexistent: No such file' --config-file /nonexistent

@@ -54,6 +54,7 @@ try() { # WANTED WORDS…: a word that completing the last of them must offer
     esac
 }
 try members hearsay mem
+try members hearsay help mem
 try --status hearsay members --st
 try json hearsay members --format j
 try put hearsay kv p

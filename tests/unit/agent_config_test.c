@@ -94,7 +94,7 @@ static void unknown_keys_are_refused_with_file_line_and_likely_key(void **state)
     refuses("{\n \"bind\": \"127.0.0.1\",\n \"node_nam\": \"x\"\n}", "x.json:3: unknown key 'node_nam'; did you mean 'node_name'?");
     refuses("{\n \"tags\": {\"a\":\"zzzzzzzzzz\"},\n\n \"zzzzzzzzzz\": 1}", "x.json:4: unknown key 'zzzzzzzzzz'");
     refuses("{\"numbers\":\n{\"probe_intervall_ms\":1}}",
-            "x.json:2: there is no number called 'probe_intervall_ms'; did you mean 'probe_interval_ms'?");
+            "x.json:2: unknown option 'probe_intervall_ms'; did you mean 'probe_interval_ms'?");
 }
 
 static void wrong_types_and_values_are_refused(void **state)
@@ -269,8 +269,58 @@ static void wrong_flags_are_named(void **state)
     flags_refuse("--tag must be KEY=VALUE, not 'role'", "--tag", "role");
     flags_refuse("unexpected argument 'extra': the agent takes flags only", "extra", "--rejoin");
     flags_refuse("rejoin: 'maybe' is no switch (true or false)", "--rejoin=maybe", NULL);
-    flags_refuse("there is no number called 'gossip_node'; did you mean 'gossip_nodes'?", "--set", "gossip_node=1");
+    flags_refuse("unknown option 'gossip_node'; did you mean 'gossip_nodes'?", "--set", "gossip_node=1");
     flags_refuse("retry-max: '-1' is no whole number", "--retry-max", "-1");
+}
+
+static void suggestions_are_related_or_missing(void **state)
+{
+    (void)state;
+    flags_refuse("unknown flag --config; did you mean --config-file or --config-dir?", "--config", "x");
+    flags_refuse("unknown flag --node_name; did you mean --node?", "--node_name", "x");
+    flags_refuse("unknown flag --bnid; did you mean --bind?", "--bnid=secret", NULL);
+    flags_refuse("unknown flag --store-mode; did you mean --set store_mode=VALUE?", "--store-mode", "push");
+    flags_refuse("unknown flag --server", "--server", NULL);
+    flags_refuse("unknown flag --all", "--all", NULL);
+    flags_refuse("unknown option 'fanout'; did you mean 'gossip_nodes' or 'store_fanout'?", "--set", "fanout=x");
+    flags_refuse("unknown option 'speed'; `hearsay agent --set help` lists all", "--set", "speed=1");
+    refuses("{\"join\": []}", "x.json:1: unknown key 'join'; did you mean 'start_join'?");
+    refuses("{\"probe_interval\": 1}", "x.json:1: unknown key 'probe_interval'; did you mean 'probe_interval_ms'?");
+    refuses("{\"store_size\": 1}", "x.json:1: unknown key 'store_size'");
+    refuses("{\"\": 1}", "x.json:1: unknown key ''");
+}
+
+static void each_option_is_a_key(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < hearsay_number_count(); i++) {
+        const struct hearsay_number *option = hearsay_number_at(i);
+        struct config config;
+        char json[128];
+        config_init(&config);
+        snprintf(json, sizeof json, strcmp(option->unit, "switch") == 0 ? "{\"%s\": true}" : "{\"%s\": %u}", option->name, option->most);
+        parse(&config, json);
+        bool is_own_key = config.is_storing == 1 || config.is_replaying == 1;
+        assert_true(is_own_key || config_number(&config, option->name, 0) == option->most);
+        config_deinit(&config);
+    }
+}
+
+static void options_take_words(void **state)
+{
+    struct config config;
+    (void)state;
+    config_init(&config);
+    parse(&config, "{\"store_mode\": \"push\"}");
+    assert_int_equal(number_of(&config, "store_mode")->value, 1);
+    parse(&config, "{\"numbers\": {\"store_mode\": \"pull\"}, \"store_mode\": null}");
+    assert_int_equal(number_of(&config, "store_mode")->value, 2);
+    parse(&config, "{\"numbers\": {\"store_mode\": 1}, \"Store_Mode\": \"push-pull\"}");
+    assert_int_equal(number_of(&config, "store_mode")->value, 3);
+    config_deinit(&config);
+    flags_refuse("store_mode must be push, pull or push-pull, not 'fast'", "--set", "store_mode=fast");
+    refuses("{\n\"eager\": \"maybe\"}", "x.json:2: eager must be true or false, not 'maybe'");
+    refuses("{\"indirect_checks\": 1.5}", "x.json:1: indirect_checks must be a whole number from 0 to 255 (members), not '1.5'");
 }
 
 static void secrets_vanish_from_argv_but_names_of_files_stay(void **state)
@@ -428,6 +478,9 @@ int main(void)
         cmocka_unit_test(what_serf_takes_is_taken),
         cmocka_unit_test(both_spellings_of_flags_are_taken),
         cmocka_unit_test(wrong_flags_are_named),
+        cmocka_unit_test(suggestions_are_related_or_missing),
+        cmocka_unit_test(each_option_is_a_key),
+        cmocka_unit_test(options_take_words),
         cmocka_unit_test(secrets_vanish_from_argv_but_names_of_files_stay),
         cmocka_unit_test(folders_are_read_in_lexical_order_and_flags_win),
         cmocka_unit_test(keys_and_tokens_come_from_files),

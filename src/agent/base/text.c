@@ -28,8 +28,7 @@ const char *text_address(const struct hearsay_address *address, bool has_port, c
     return room;
 }
 
-/* Levenshtein's distance; words longer than 63 are compared by their first 63 letters. */
-static uint32_t distance(const char *a, const char *b)
+uint32_t text_distance(const char *a, const char *b)
 {
     uint32_t row[64];
     size_t n = strlen(b) < 63 ? strlen(b) : 63;
@@ -47,14 +46,4 @@ static uint32_t distance(const char *a, const char *b)
         }
     }
     return row[n];
-}
-
-bool text_is_nearer(const char *word, const char *candidate, uint32_t *best)
-{
-    uint32_t d = distance(word, candidate);
-    if (d >= *best || d > 1 + strlen(word) / 2) {
-        return false;
-    }
-    *best = d;
-    return true;
 }

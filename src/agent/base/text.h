@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * The agent's texts and their escapes, and the search for the word that a user may have meant.
+ * The agent's texts and their escapes.
  */
 #ifndef HEARSAY_AGENT_TEXT_H
 #define HEARSAY_AGENT_TEXT_H
 
 #include "common/escape.h"
 
-/* Is candidate more similar to word than all before it, and similar at all? *best keeps the score; start with UINT32_MAX. */
-bool text_is_nearer(const char *word, const char *candidate, uint32_t *best);
+/* Levenshtein's distance; words longer than 63 are compared by their first 63 letters. */
+uint32_t text_distance(const char *a, const char *b);
 
 /* A new string, to be freed. */
 char *text_format(const char *format, ...) __attribute__((format(printf, 1, 2)));

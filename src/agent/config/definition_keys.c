@@ -3,6 +3,7 @@
  * The keys of services and checks. Case and underscores do not count, so Consul's files (tls_skip_verify) and requests (TLSSkipVerify) both
  * work. Unknown keys are refused, because a check that is silently left out is found at the worst moment.
  */
+#include "agent/base/suggestion.h"
 #include "agent/config/definition.h"
 
 #include "agent/config/config.h"
@@ -134,13 +135,14 @@ static bool is_unset(const json_t *value, const struct key *key)
 
 static bool refuse_unknown(const char *given, const struct key *keys, struct complaint *c)
 {
-    const char *nearest = NULL, *what = keys == check_keys ? "check" : "service";
-    uint32_t best = UINT32_MAX;
+    struct suggestion s = suggestion_for(given);
+    const char *what = keys == check_keys ? "check" : "service";
     for (; keys->name != NULL && keys->use <= SPAN; keys++) {
-        nearest = text_is_nearer(given, keys->name, &best) ? keys->name : nearest;
+        char shown[SUGGESTION_SIZE];
+        snprintf(shown, sizeof shown, "'%s'", keys->name);
+        suggestion_offer(&s, keys->name, shown);
     }
-    return nearest == NULL ? definition_complain(c, given, "unknown key '%s' of a %s", given, what)
-                           : definition_complain(c, given, "unknown key '%s' of a %s; did you mean '%s'?", given, what, nearest);
+    return definition_complain(c, given, "unknown key '%s' of a %s%s", given, what, suggestion_text(&s));
 }
 
 static bool take(json_t *ours, const char *given, json_t *value, const struct key *keys, struct text *ignored, struct complaint *c)

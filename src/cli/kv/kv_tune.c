@@ -4,6 +4,7 @@
  */
 #include "cli/kv/kv.h"
 
+#include "agent/config/setup.h"
 #include "cli/value.h"
 #include "common/rpc/fields.h"
 
@@ -11,12 +12,11 @@
 #include <string.h>
 
 static const char *mode, *fanout, *interval, *eager;
-static const char *const words[] = {"push", "pull", "push-pull"}; /* 1, 2, 3 of the option store_mode */
 
 static bool read_mode(uint64_t *number)
 {
     for (uint32_t i = 0; i < 3; i++) {
-        if (strcmp(mode, words[i]) == 0) {
+        if (strcmp(mode, config_store_modes[i]) == 0) {
             *number = i + 1;
             return true;
         }
@@ -51,7 +51,7 @@ static int show_settings(struct hearsay_bytes answer)
     if (!ANSWER_READ(answer, INTO("Mode", &modes), INTO("Fanout", &members), INTO("Interval", &ms), INTO("Eager", &is_eager)) || modes - 1 > 2) {
         return eager == NULL ? EXIT_DONE : command_fail("this agent is too old for --eager; upgrade it, or start it with --set eager=0");
     }
-    printf("%s with fan-out %llu every %llu ms, eager copies %s\n", words[modes - 1], (unsigned long long)members, (unsigned long long)ms,
+    printf("%s with fan-out %llu every %llu ms, eager copies %s\n", config_store_modes[modes - 1], (unsigned long long)members, (unsigned long long)ms,
            is_eager ? "on" : "off");
     if (is_eager && eager == NULL) {
         puts("Eager copies push new entries at once, whatever the rounds do. Add --eager off on every agent to leave them to the rounds.");
@@ -87,7 +87,8 @@ const struct command command_kv_tune = {
     .name = "kv tune",
     .summary = "change how new entries spread, until the agent restarts",
     .usage = "kv tune [flags]",
-    .text = "  Changes how this agent spreads new entries, until it restarts. The permanent settings are --set store_mode and its neighbours.\n"
+    .text = "  Changes how this agent spreads new entries, until it restarts. To keep a change, set the options store_mode,\n"
+            "  store_fanout, store_interval_ms and store_eager in the configuration.\n"
             "  By default, eager copies bring a write to nearly all agents within milliseconds, and rounds only fill the gaps. With\n"
             "  --eager off, mode, fan-out and interval alone decide.\n\n"
             "    hearsay kv tune --mode push --fanout 2 --interval 500ms --eager off\n",
