@@ -14,8 +14,10 @@ headers=$({
     find include/hearsay -name '*.h' ! -name compat.h | sed 's|.*/||' | sort
 } | awk '!seen[$0]++')
 
+calls=$(grep -ohE 'hearsay_[a-z0-9_]*\(' include/hearsay/*.h | tr -d '\n')
+
 # shellcheck disable=SC2086 # a list of files
-(cd include/hearsay && awk '
+(cd include/hearsay && awk -v calls="($calls" '
     function escape(text) {
         gsub(/[*<]/, "\\\\&", text)
         gsub(/ _/, " \\_", text)
@@ -31,14 +33,28 @@ headers=$({
         sub(/\n+$/, "", text)
         body = body "\n" text "\n"
     }
-    function end_group() {
+    function link(name) {
+        return "[" name "](#" name ")"
+    }
+    # A call of the driver points to the call of the core that it makes. Other calls that share a comment point to each other.
+    function put_call(n, core, others, i) {
+        put("#### " call[n])
+        put("```c\n" declaration[n] "```")
+        put(comment)
+        core = call[n]
+        if (count > 1 && sub(/^hearsay_uv_/, "hearsay_", core) && index(calls, "(" core "(")) {
+            put(link(core) " describes this call.")
+        } else if (count > 1) {
+            for (i = 1; i <= count; i++) if (i != n) others = others ", " link(call[i])
+            put("This text also covers " substr(others, 3) ".")
+        }
+    }
+    function end_group(n) {
         if (count > 0) {
-            if (comment == "") print FILENAME ": no comment describes " names >"/dev/stderr"
+            if (comment == "") print FILENAME ": no comment describes " call[1] >"/dev/stderr"
             is_bad = is_bad || comment == ""
             if (section != "") put("### " section)
-            put("#### " (count > 3 ? first " and " count - 1 " more" : names))
-            put("```c\n" code "```")
-            put(comment)
+            for (n = 1; n <= count; n++) put_call(n)
             section = ""
         } else if (match(code, /(^|\n)(struct|enum|typedef enum) hearsay_[a-z_]+ \{/)) {
             names = substr(code, RSTART, RLENGTH - 2)
@@ -54,10 +70,10 @@ headers=$({
         comment = code = names = ""
         count = 0
     }
-    function add_code(line, name) {
+    function add_code(line) {
         if (line ~ /HEARSAY_(API|INLINE) / && match(line, /hearsay_[a-z0-9_]*\(/)) {
-            name = substr(line, RSTART, RLENGTH - 1)
-            names = count++ == 0 ? first = name : names ", " name
+            call[++count] = substr(line, RSTART, RLENGTH - 1)
+            declaration[count] = count == 1 ? code : ""
             functions[FILENAME]++
             cut = length(line)
             gsub(/HEARSAY_(API|INLINE|MUST_CHECK) /, "", line)
@@ -66,6 +82,7 @@ headers=$({
             line = substr(line, cut + 1)
         }
         code = code line "\n"
+        if (count > 0) declaration[count] = declaration[count] line "\n"
     }
     FNR == 1 {
         end_group()
