@@ -51,8 +51,8 @@ static int show_settings(struct hearsay_bytes answer)
     if (!ANSWER_READ(answer, INTO("Mode", &modes), INTO("Fanout", &members), INTO("Interval", &ms), INTO("Eager", &is_eager)) || modes - 1 > 2) {
         return eager == NULL ? EXIT_DONE : command_fail("this agent is too old for --eager; upgrade it, or start it with --set eager=0");
     }
-    printf("%s with fan-out %llu every %llu ms, eager copies %s\n", config_store_modes[modes - 1], (unsigned long long)members, (unsigned long long)ms,
-           is_eager ? "on" : "off");
+    printf("%s with fan-out %llu every %llu ms, eager copies %s\n", config_store_modes[modes - 1], (unsigned long long)members,
+           (unsigned long long)ms, is_eager ? "on" : "off");
     if (is_eager && eager == NULL) {
         puts("Eager copies push new entries at once, whatever the rounds do. Add --eager off on every agent to leave them to the rounds.");
     }

@@ -253,8 +253,8 @@ static void say_trouble(struct line *line, const struct evidence *e)
                   "machine or lack of CPU.",
             e->name, (double)e->pause_ms / 1000, (double)e->pause_ms / 1000);
     } else if (!e->is_gone && is(e->last_stream, "answered") && e->streams_answered > e->silent + e->refused) {
-        line_say(line, "%s answers over TCP, but not over UDP, as seen from %zu node%s%s%s.", e->name, e->accusers,
-            e->accusers == 1 ? "" : "s", e->accusers == 1 ? ", " : "", e->accusers == 1 ? e->lone_accuser : "");
+        line_say(line, "%s answers over TCP, but not over UDP. %zu node%s saw this%s%s.", e->name, e->accusers,
+            e->accusers == 1 ? "" : "s", e->accusers == 1 ? ": " : "", e->accusers == 1 ? e->lone_accuser : "");
     } else if (e->is_gone || (is(e->last_stream, "refused") && e->refused >= e->silent)) {
         line_say(line, "The host of %s answered, but refused connections: its process was gone.", e->name);
         doubt = " A firewall that rejects connections looks the same.";
