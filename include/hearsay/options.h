@@ -18,7 +18,7 @@ extern "C" {
     X(probe_interval_ms, 1000, 0, 3600000, "ms", "time between probes of this node; 0 = do not probe") \
     X(probe_timeout_ms, 500, 1, 3600000, "ms", "wait for a direct answer before relays are asked") \
     X(indirect_checks, 3, 0, 255, "members", "relays asked after a silent direct probe") \
-    X(stream_ping, 1, 0, 1, "switch", "also try a stream when a direct probe is silent") \
+    X(stream_ping, 1, 0, 1, "switch", "also ping over TCP when a ping over UDP gets no answer") \
     X(nacks, 1, 0, 1, "switch", "ask relays to say so when the target is silent (Lifeguard)") \
     X(suspicion, 1, 0, 1, "switch", "suspect members before declaring them dead; 0 = plain SWIM, section 3") \
     X(suspicion_mult, 4, 1, 1000, "factor", "least suspicion time in probe intervals, times log10(n)") \
@@ -31,14 +31,14 @@ extern "C" {
     X(gossip_nodes, 3, 0, 255, "members", "members that each gossip tick contacts (fan-out)") \
     X(gossip_to_the_dead_ms, 30000, 0, 86400000, "ms", "how long dead members stay in the list and still get gossip") \
     X(retransmit_mult, 4, 1, 1000, "factor", "a node sends each rumour this factor times ceil(log10(n+1)) times") \
-    X(push_pull_interval_ms, 30000, 0, 86400000, "ms", "time between full exchanges for up to 32 members; 0 = none") \
-    X(stream_timeout_ms, 10000, 10, 3600000, "ms", "whole time one stream may take per phase") \
+    X(push_pull_interval_ms, 30000, 0, 86400000, "ms", "time between state syncs for up to 32 members; 0 = none") \
+    X(stream_timeout_ms, 10000, 10, 3600000, "ms", "longest time for each phase of a TCP connection") \
     X(dead_reclaim_ms, 0, 0, 86400000, "ms", "after this, a dead member's name may come from another address; 0 = never") \
     X(packet_bytes_max, 1400, 256, 65000, "bytes", "largest datagram that gossip fills") \
     X(queue_max, 4096, 16, 1000000, "rumours", "rumours kept per queue; those sent most often are dropped first") \
     X(members_max, 100000, 2, 1000000, "members", "members kept in memory") \
-    X(streams_max, 160, 4, 100000, "streams", "streams open at once, both directions") \
-    X(push_pulls_max, 128, 1, 100000, "streams", "inbound streams at once; an eighth of the places are kept for known members") \
+    X(streams_max, 160, 4, 100000, "streams", "TCP connections open at once, both directions") \
+    X(push_pulls_max, 128, 1, 100000, "streams", "inbound TCP connections at once; an eighth is reserved for known members") \
     X(recorder_records, 256, 0, 1000000, "records", "length of the flight recorder") \
     X(compression, 1, 0, 1, "switch", "compress what we send (LZW)") \
     X(encryption_version, 1, 0, 1, "version", "envelope of what we encrypt: 1, or 0 with padding for very old peers") \
