@@ -3,7 +3,7 @@
 #
 # Follows doc/kubernetes.md under a real kubelet: run.sh BUILD [--old BUILD] [PART...]. The chart is installed first, and all
 # parts run by default. --old names the build of an earlier release, as an absolute path; `upgrade` starts from its program.
-# Parts: roll scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade tls site, and those of history.sh: history releases
+# Parts: roll scale rotate cold settings crash sidecar cut second alertmanager jobs upgrade tls site spread, and those of history.sh: history releases
 set -eu
 if [ "$1" != --on-node ]; then
     build=$(realpath "$1")
@@ -292,7 +292,44 @@ part_upgrade() {
     no_alarms 'problem wrong-label'
 }
 
-[ $# -gt 0 ] || set -- roll settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade tls site history releases
+# A node that is only an object: it gets pods, and runs none. Another pod has taken so many of its four CPUs.
+paper_node() { # NAME CPUS
+    cat >$work/node.yaml <<END
+---
+{apiVersion: v1, kind: Node, metadata: {name: $1, labels: {kubernetes.io/hostname: $1, pool: paper}},
+ status: {capacity: {cpu: 4, memory: 16Gi, pods: 110}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: $1}, spec: {nodeName: $1, tolerations: [{operator: Exists}],
+ containers: [{name: other, image: other, resources: {requests: {cpu: $2, memory: $(($2 * 4))Gi}}}]}}
+END
+    must kubectl create -f $work/node.yaml
+}
+
+replicas_land_on() { # RELEASE NODES
+    must helm install "$1" $chart --set "fullnameOverride=$1,store.enabled=false,nodeSelector.pool=paper,tolerations[0].operator=Exists"
+    within 'the replicas get nodes' says '^\w+ \w+ \w+$' kubectl get pods -l "app=$1" -o 'jsonpath={.items[*].spec.nodeName}'
+    [ "$(xargs -n 1 <$work/out | sort | xargs)" = "$2" ] || fail "the replicas are not on $2"
+    must helm uninstall "$1"
+}
+
+part_spread() {
+    in_namespace spread
+    within 'the namespace has its account' try kubectl get serviceaccount default
+    paper_node a1 0
+    paper_node b1 3
+    paper_node c1 3
+    replicas_land_on bare 'a1 b1 c1'
+    paper_node a2 1
+    for name in a1 a2 b1 c1; do
+        must kubectl label node $name "topology.kubernetes.io/zone=${name%?}"
+    done
+    replicas_land_on zoned 'a1 b1 c1'
+    must kubectl delete nodes -l pool=paper
+    must kubectl delete pods --all --force
+    must kubectl config set-context --current --namespace gossip
+}
+
+[ $# -gt 0 ] || set -- roll settings crash sidecar cut second scale rotate cold alertmanager jobs upgrade tls site spread history releases
 for part; do
     command -v "part_$part" >/dev/null || { echo "kubernetes: there is no part '$part'" && exit 2; }
 done

@@ -66,7 +66,7 @@ starts() { # VALUES PATTERN...
 
 for helm in "$tools/conda/bin/helm" "$tools/helm3/bin/helm"; do
     renders '{}' 'app.kubernetes.io/version: "' 'app.kubernetes.io/managed-by: Helm' 'helm.sh/chart: hearsay-'
-    ! grep -E 'site|8600|8500' out || fail 'something is on by default'
+    ! grep -E 'site|8600|8500|sessionAffinity' out || fail 'something is on by default'
     starts 'config:'
     starts 'config: {tags: , Log_Level: DEBUG, services: , dns_ttl: 0, consul_datacenter: 1, role: 2, numbers: {healing: false, packet_bytes_max: 1200}}'
     starts 'config: {tags: {rack: 7, canary: yes, build: 20261226, none: }}' '"rack": "7"' '"canary": "true"' '"build": "20261226"'
@@ -75,6 +75,9 @@ for helm in "$tools/conda/bin/helm" "$tools/helm3/bin/helm"; do
     starts '{kind: DaemonSet, dns: {enabled: true}, consul: {enabled: true}, networkPolicy: {enabled: true}, serviceMonitor: {enabled: true}}' \
         'name: hearsay-dns' 'port: 8600, protocol: UDP' 'port: 8500, protocol: TCP'
     starts '{resources: , podLabels: , nodeSelector: , tolerations: , site: , dns: , extraEnv: , extraVolumes: , podSecurityContext: }' 'defaultMode: 292'
+    renders 'consul: {enabled: true}' 'sessionAffinity: ClientIP'
+    renders '{spreadOver: [rack], affinity: {nodeAffinity: {}}}' 'topologyKey: rack' nodeAffinity podAntiAffinity
+    renders 'affinity: {podAntiAffinity: {}}' 'podAntiAffinity: \{\}'
     renders 'site: {name: 7}' '"site_tag": "site"' '"site": "7"'
     renders 'site: {fromZone: true, tag: zone}' '"site_tag": "zone"' 'tag=zone=..POD_ZONE'
     renders 'config: {label: production}' 'label.json: .*production'

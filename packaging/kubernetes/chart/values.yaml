@@ -52,10 +52,10 @@ resources:
     cpu: 20m
     memory: 32Mi
 
-spreadOver: [kubernetes.io/hostname, topology.kubernetes.io/zone] # where possible
+spreadOver: [] # labels for topologySpreadConstraints; they work only on nodes that have all of them
 nodeSelector: {}
 tolerations: []
-affinity: {}
+affinity: {} # without a podAntiAffinity of yours, replicas avoid each other's nodes and zones
 priorityClassName: ""
 podLabels: {}
 podAnnotations: {}

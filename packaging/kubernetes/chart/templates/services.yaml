@@ -35,6 +35,11 @@ metadata:
 spec:
   {{- if eq .Values.kind "DaemonSet" }}
   internalTrafficPolicy: Local
+  {{- else if (.Values.consul).enabled }}
+  sessionAffinity: ClientIP # a registration belongs to one agent
+  sessionAffinityConfig:
+    clientIP:
+      timeoutSeconds: 86400 # the most that Kubernetes allows
   {{- end }}
   selector:
     {{- include "hearsay.selector" . | nindent 4 }}
