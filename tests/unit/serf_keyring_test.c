@@ -183,6 +183,25 @@ static void wear_is_told_at_the_mark_and_at_every_doubling(void **state)
     assert_true(told[0] == 1000 && told[1] == 2000 && told[2] == 4000);
 }
 
+static void by_default_wear_is_urgent_only_when_a_nonce_may_repeat(void **state)
+{
+    struct parts *p = *state;
+    struct hearsay_output output;
+    const uint64_t counts[] = {p->options.key_messages_max, KEYRING_RISKY_MESSAGES - 1, KEYRING_RISKY_MESSAGES};
+    begin(1);
+    p->turn.population = 1;
+    while (outbox_next(&p->outbox, &output)) {
+    }
+    for (size_t i = 0; i < 3; i++) {
+        ring.sealed[0] = counts[i];
+        keyring_look(&ring, &p->turn);
+        keyring_look(&ring, &p->turn);
+        assert_true(outbox_next(&p->outbox, &output));
+        assert_int_equal(output.event.is_ok, i < 2);
+        assert_false(outbox_next(&p->outbox, &output));
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, parts_setup, parts_teardown)
 
 int main(void)
@@ -192,6 +211,7 @@ int main(void)
                                        TEST(a_key_that_is_given_twice_is_there_once),
                                        TEST(a_list_tells_whether_the_host_keeps_the_ring),
                                        TEST(a_list_too_long_says_how_much_of_it_is_there),
+                                       TEST(by_default_wear_is_urgent_only_when_a_nonce_may_repeat),
                                        TEST(wear_is_told_at_the_mark_and_at_every_doubling)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -77,6 +77,12 @@ static void say_event(const struct hearsay_event *event)
                     (unsigned long long)event->bytes, event->is_ok ? "" : "; unfinished: ", event->is_ok ? "" : event->text);
         }
         break;
+    case HEARSAY_KEY_WORN:
+        log_put(LOG_WARN,
+                "agent: the cluster has encrypted about %llu messages with the current key (key_messages_max); plan to replace it: "
+                "on Kubernetes change the Secret, elsewhere run `hearsay keys rotate`",
+                (unsigned long long)event->messages);
+        break;
     case HEARSAY_ISOLATION_OVER:
         log_put(LOG_INFO, "agent: no longer isolated: %u of %u other members answer", event->answers, event->members);
         break;

@@ -103,6 +103,8 @@ size_t metrics_print(const struct hearsay_node *node, const struct hearsay_probl
     put_metric(p, "health_score", "Lifeguard's score of this node itself; 0 is healthy", s.health_score);
     put_metric(p, "streams", "streams open now", s.streams);
     put_metric(p, "encrypted", "1 when packets are encrypted", s.is_encrypted);
+    put_metric(p, "key_messages", "estimate of the messages that the cluster has encrypted with the current key",
+               s.sealed * (s.alive + s.suspect));
     put_metric(p, "isolated", "1 while almost no other member answers this node", s.isolated_ms > 0);
     put_metric(p, "leaving", "1 while this node leaves", s.is_leaving);
     put_numbers(p, "clock", "Lamport clocks", (const char *[]){"{of=\"members\"}", "{of=\"events\"}", "{of=\"queries\"}", NULL},
