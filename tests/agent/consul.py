@@ -354,6 +354,28 @@ def consuls_files_load_as_they_are(stage: Stage) -> None:
     assert list(json.loads(ask(a.ip, "GET", "/v1/catalog/services")[1])) == ["Web_Shop", "by_command", "db"]
 
 
+def what_consul_validates_loads(stage: Stage) -> None:
+    web = {"http": f"http://{NET}.1:1/", "interval": "1h", "header": [{"X!": ["y"], "None": None}]}
+    files = {
+        "lists": {"service": [{"name": "a", "meta": [{"team": "shop"}], "check": [web], "weights": [{"passing": 1}], "connect": [{}]}]},
+        "capitals": {"Service": {"Name": "b", "Kind": "typical"}, "SERVICES": [{"NAME": "c"}], "Check": [{"Name": "apart", "ServiceID": "c", "TTL": "1h"}]},
+        "nulls": {"service": None, "services": None, "check": None, "checks": None},
+        "empty": {"service": [], "check": []},
+    }
+    folder, base = stage.work / "consul.d", stage.work / "base.json"
+    folder.mkdir()
+    base.write_text(json.dumps({"data_dir": str(stage.work), "bind_addr": "127.0.0.1"}))
+    by_command = start(stage, "a", 1)
+    for name, content in files.items():
+        (folder / f"{name}.json").write_text(json.dumps(content))
+        by_command.run("service register", "--file", str(folder / f"{name}.json"))
+    subprocess.run([PEERS / "bin/consul", "validate", "-quiet", base, folder], check=True)
+    for agent in by_command, start(stage, "b", 2, "--config-dir", str(folder)):
+        services, checks = (json.loads(ask(agent.ip, "GET", "/v1/agent/" + what)[1]) for what in ("services", "checks"))
+        assert {name: service["Meta"] for name, service in services.items()} == {"a": {"team": "shop"}, "b": {}, "c": {}}
+        assert {name: check["ServiceID"] for name, check in checks.items()} == {"service:a": "a", "apart": "c"}
+
+
 def clients_follow_a_service_on_another_agent(stage: Stage) -> None:
     class Page(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
@@ -409,5 +431,5 @@ if not (CLIENTS / "node_modules/consul").exists():
     raise SystemExit(77)
 play([answers_equal_consuls, what_cannot_work_is_refused_with_the_reason, tokens_apply_and_an_agent_that_does_not_know_says_so,
       consuls_files_load_as_they_are, clients_follow_a_service_on_another_agent, checks_of_the_network_agree_with_consuls,
-      maintenance_and_checks_reach_others_and_survive_a_crash, the_stored_sample_opens,
+      maintenance_and_checks_reach_others_and_survive_a_crash, the_stored_sample_opens, what_consul_validates_loads,
       *([a_sealed_vault_is_critical, a_nomad_job_with_a_service_deploys] if os.environ.get("HEARSAY_LONG") else [])])

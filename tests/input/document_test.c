@@ -147,10 +147,28 @@ static void frequent_mistakes_are_explained(struct rng *rng)
           error);
 }
 
+static void values_are_counted_whatever_strings_hold(struct rng *rng)
+{
+    static const char *const items[] = {"0", "\",[{\"", "\"\\\",\"", "\"\\\\\""};
+    static char text[8 * DOCUMENT_VALUES_MAX];
+    if (rng_below(rng, 100) != 0) { /* a round costs as much as a hundred others */
+        return;
+    }
+    size_t count = DOCUMENT_VALUES_MAX + rng_below(rng, 2), size = 0;
+    for (size_t i = 0; i < count; i++) {
+        size += (size_t)sprintf(text + size, "%c%s", i == 0 ? '[' : ',', items[rng_below(rng, 4)]);
+    }
+    text[size++] = ']';
+    json_t *list = document_load_request(text, size, 0, NULL);
+    HOLDS((list != NULL) == (count <= DOCUMENT_VALUES_MAX), "%zu values", count);
+    json_decref(list);
+}
+
 int main(int argc, char **argv)
 {
     static const struct property properties[] = {{"every value has its line", every_value_has_its_line},
                                                  {"damage is refused with its line", damage_is_refused_with_its_line},
+                                                 {"values are counted whatever strings hold", values_are_counted_whatever_strings_hold},
                                                  {"frequent mistakes are explained", frequent_mistakes_are_explained}};
     return property_main(argc, argv, properties, sizeof properties / sizeof properties[0]);
 }

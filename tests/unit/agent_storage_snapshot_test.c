@@ -79,7 +79,7 @@ static void an_edited_file_is_read_and_written_anew(void **state)
         struct places places = {0};
         struct snapshot s;
         size_t length;
-        assert_true(disk_replace(path, files[i].text, files[i].size, 0644, false, error, sizeof error));
+        assert_true(disk_replace(path, files[i].text, files[i].size, 0644, error, sizeof error));
         assert_true(snapshot_open(&s, path, false, &places, error, sizeof error));
         assert_int_equal(s.skipped.count, 0);
         assert_int_equal(places_find(&places, "n1")->address.port, 5);
@@ -364,7 +364,7 @@ static void the_book_remembers_those_seen_lately(void **state)
     places_set(&places, "self", &one, true, 100);
     struct text page = {0};
     book_write(&page, 2 * BOOK_SECONDS, &places, "self");
-    assert_true(disk_replace(path, page.data, page.size, 0644, false, error, sizeof error));
+    assert_true(disk_replace(path, page.data, page.size, 0644, error, sizeof error));
     text_deinit(&page);
     assert_true(book_read(path, 2 * BOOK_SECONDS + 5, &again, &skipped, error, sizeof error));
     assert_int_equal(skipped.count, 0);

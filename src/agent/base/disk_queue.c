@@ -48,8 +48,7 @@ struct replacement {
 static bool replace(struct disk_job *job)
 {
     const struct replacement *r = (struct replacement *)job;
-    return disk_replace(r->path, r->file.content.data, r->file.content.size, r->file.mode, r->file.is_durable, job->error,
-                        sizeof job->error);
+    return disk_replace(r->path, r->file.content.data, r->file.content.size, r->file.mode, job->error, sizeof job->error);
 }
 
 static void on_replaced(struct disk_job *job)
@@ -86,7 +85,7 @@ bool disk_queue_replaces(const struct worker *queue, const char *path)
 /* While a disk hangs, a file that is saved again and again waits only once. */
 static struct replacement *find_outdated(const struct worker *queue, const struct disk_file *file, disk_told told, const void *user)
 {
-    struct replacement *r = file->is_durable ? NULL : find_replacement(queue->first, file->path);
+    struct replacement *r = file->may_merge ? find_replacement(queue->first, file->path) : NULL;
     while (r != NULL && (r->told != told || r->user != user)) {
         r = find_replacement(r->job.task.next, file->path);
     }

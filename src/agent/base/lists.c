@@ -10,7 +10,9 @@
 
 const char *lists_take_word(struct words *words, char *word)
 {
-    words->at = must(realloc(words->at, (words->count + 2) * sizeof *words->at));
+    if ((words->count & (words->count - 1)) == 0) { /* the room doubles at each power of two */
+        words->at = must(realloc(words->at, (2 * words->count + 2) * sizeof *words->at));
+    }
     words->at[words->count + 1] = NULL;
     return words->at[words->count++] = word;
 }
@@ -93,13 +95,17 @@ bool lists_is_name(struct hearsay_bytes name, const char *word)
 /* Where key stands or would stand. */
 static size_t place_of(const struct taglist *tags, const char *key, bool *is_there)
 {
-    size_t i = 0;
-    int order = 1;
-    while (i < tags->count && (order = strcmp(tags->at[i].key, key)) < 0) {
-        i++;
+    size_t low = 0, high = tags->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (strcmp(tags->at[middle].key, key) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
     }
-    *is_there = i < tags->count && order == 0;
-    return i;
+    *is_there = low < tags->count && strcmp(tags->at[low].key, key) == 0;
+    return low;
 }
 
 static void free_tag(struct hearsay_tag *tag)

@@ -110,13 +110,13 @@ static bool read_args(json_t *object, struct complaint *c)
     {
         is_fine = is_fine && json_is_string(word);
         text_puts(&script, i == 0 ? "exec '" : " '");
-        for (const char *at = is_fine ? json_string_value(word) : ""; *at != '\0'; at++) {
+        for (const char *at = is_fine ? json_string_value(word) : ""; *at != '\0' && script.size <= COMMAND_BYTES_MAX; at++) {
             text_put(&script, *at == '\'' ? "'\\''" : at, *at == '\'' ? 4 : 1);
         }
         text_puts(&script, "'");
     }
     if (is_fine) {
-        json_object_set_new(object, "script", json_string(script.data));
+        json_object_set_new(object, "script", json_string_nocheck(script.data));
     }
     text_deinit(&script);
     return args == NULL || is_fine || definition_complain(c, "args", "'args' must be an array of strings, and stands in the place of 'script'");
@@ -126,7 +126,8 @@ static bool add_header(struct check_definition *check, const char *name, const j
 {
     const char *text = json_string_value(value);
     struct text line = {0};
-    if (text == NULL || !is_word(name) || strpbrk(text, "\r\n") != NULL) {
+    bool is_token = name[0] != '\0' && name[strspn(name, WORD "!#$%&'*+^`|~")] == '\0';
+    if (text == NULL || !is_token || strpbrk(text, "\r\n") != NULL) {
         return false;
     }
     text_printf(&line, text[0] == '\0' ? "%s;%s" : "%s: %s", name, text); /* as libcurl wants them */
@@ -149,8 +150,11 @@ static bool read_request(struct check_definition *check, const json_t *object, s
     bool is_fine = headers == NULL || json_is_object(headers);
     json_object_foreach(headers, name, values)
     {
-        is_fine = is_fine && (json_is_array(values) || add_header(check, name, values, &bytes));
-        for (size_t i = 0; i < json_array_size(values); i++) {
+        if (bytes > REQUEST_BYTES_MAX) {
+            break;
+        }
+        is_fine = is_fine && (json_is_array(values) || json_is_null(values) || add_header(check, name, values, &bytes));
+        for (size_t i = 0; i < json_array_size(values) && bytes <= REQUEST_BYTES_MAX; i++) {
             is_fine = is_fine && add_header(check, name, json_array_get(values, i), &bytes);
         }
     }
@@ -327,6 +331,9 @@ static bool read_lists(struct definition *d, const json_t *object, struct compla
     if ((tags != NULL && !json_is_array(tags)) || (meta != NULL && !json_is_object(meta))) {
         return definition_complain(c, tags != NULL && !json_is_array(tags) ? "tags" : "meta",
                         "'tags' must be an array of strings, 'meta' an object of strings");
+    }
+    if (json_object_size(meta) > HEARSAY_SERVICE_TAGS_MAX) {
+        return definition_complain(c, "meta", "'meta' may have at most %d keys", HEARSAY_SERVICE_TAGS_MAX);
     }
     json_array_foreach((json_t *)tags, i, value)
     {

@@ -13,6 +13,8 @@
 
 #include <hearsay/services.h>
 
+#define DEFINITION_SERVICES_MAX 4096 /* of one agent */
+#define DEFINITION_TOO_MANY "there are more than 4096 services"
 #define DEFINITION_CHECKS_MAX 16
 #define DEFINITION_ID_SIZE (HEARSAY_SERVICE_ID_MAX + 300) /* of a check */
 
@@ -75,6 +77,8 @@ json_t *definition_keys(const json_t *object, bool is_check, struct text *ignore
 json_t *definition_spell_out(json_t *given, struct complaint *c);
 /* The same of a check that is defined apart from its service. Its name is its default id. */
 json_t *definition_lone_check(const json_t *given, struct complaint *c);
+/* Adds such checks to apart, which has an array for each service_id. False with a complaint. */
+bool definition_gather_checks(json_t *apart, const json_t *blocks, struct complaint *c);
 /* The id that Consul gives to a check within its service. Returns id. */
 const char *definition_default_id(char id[DEFINITION_ID_SIZE], struct hearsay_bytes service, size_t at, size_t count);
 /* Sets a member that is missing, and takes value over. Returns the member. */
@@ -87,6 +91,15 @@ static inline const char *definition_text(const json_t *object, const char *key)
 static inline const char *definition_id(const json_t *service)
 {
     return definition_text(service, json_object_get(service, "id") != NULL ? "id" : "name");
+}
+/* A file has its services and checks as an array, as one object, or as null. */
+static inline size_t definition_block_count(const json_t *blocks)
+{
+    return json_is_array(blocks) ? json_array_size(blocks) : !json_is_null(blocks);
+}
+static inline json_t *definition_block_at(const json_t *blocks, size_t index)
+{
+    return json_is_array(blocks) ? json_array_get(blocks, index) : (json_t *)blocks;
 }
 /* A text such as "10s", or nanoseconds as Go writes them. False for less than a millisecond of those, which was meant as seconds. */
 bool definition_span(const json_t *value, int64_t *ms);

@@ -130,7 +130,7 @@ static bool is_unset(const json_t *value, const struct key *key)
     }
     return is_so || json_is_null(value) || json_is_false(value) || (json_is_number(value) && json_number_value(value) == 0) ||
            (json_is_array(value) && json_array_size(value) == 0) || is_text(value, "") || is_text(value, "0s") ||
-           (key->use == REFUSED && is_text(value, "default"));
+           (key->use == REFUSED && (is_text(value, "default") || is_text(value, "typical")));
 }
 
 static bool refuse_unknown(const char *given, const struct key *keys, struct complaint *c)
@@ -143,6 +143,14 @@ static bool refuse_unknown(const char *given, const struct key *keys, struct com
         suggestion_offer(&s, keys->name, shown);
     }
     return definition_complain(c, given, "unknown key '%s' of a %s%s", given, what, suggestion_text(&s));
+}
+
+/* Converters from HCL write each block as a list with one object. */
+static json_t *unwrap_block(json_t *value, const char *key)
+{
+    json_t *first = json_array_get(value, 0);
+    bool is_block = is_spelling(key, "check,meta,header,weights,connect,proxy,tagged_addresses,locality");
+    return is_block && json_array_size(value) == 1 && json_is_object(first) ? first : value;
 }
 
 static bool take(json_t *ours, const char *given, json_t *value, const struct key *keys, struct text *ignored, struct complaint *c)
@@ -180,7 +188,7 @@ json_t *definition_keys(const json_t *object, bool is_check, struct text *ignore
     json_t *value, *ours = must(json_object());
     json_object_foreach((json_t *)object, given, value)
     {
-        if (!take(ours, given, value, is_check ? check_keys : service_keys, ignored, c)) {
+        if (!take(ours, given, unwrap_block(value, given), is_check ? check_keys : service_keys, ignored, c)) {
             json_decref(ours);
             return NULL;
         }
@@ -228,4 +236,24 @@ json_t *definition_lone_check(const json_t *given, struct complaint *c)
     json_t *check = definition_keys(given, true, NULL, c);
     (void)definition_fill(check, "id", json_incref(json_object_get(check, "name")));
     return check;
+}
+
+bool definition_gather_checks(json_t *apart, const json_t *blocks, struct complaint *c)
+{
+    for (size_t i = 0; i < definition_block_count(blocks); i++) {
+        json_t *check = definition_lone_check(definition_block_at(blocks, i), c);
+        if (check == NULL) {
+            return false;
+        }
+        const char *id = definition_text(check, "service_id");
+        json_t *checks = definition_fill(apart, id, json_array());
+        json_array_append_new(checks, check);
+        if (id[0] == '\0') {
+            return definition_complain(c, "", "a check outside a service needs a 'service_id': hearsay has no checks of nodes");
+        }
+        if (json_array_size(checks) > DEFINITION_CHECKS_MAX) {
+            return definition_complain(c, "", "the service '%.127s' may have at most %d checks", id, DEFINITION_CHECKS_MAX);
+        }
+    }
+    return true;
 }

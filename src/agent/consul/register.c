@@ -81,16 +81,19 @@ static const char *text_of(json_t *object, const char *name, const char *otherwi
 
 void register_check(struct call *call)
 {
-    json_t *check = json_loadb((const char *)call->request->body.data, call->request->body.size, 0, NULL);
+    json_error_t problem;
+    json_t *check = document_load_request(call->request->body.data, call->request->body.size, 0, &problem);
     const char *id = text_of(check, "ServiceID", text_of(check, "service_id", ""));
-    if (!json_is_object(check)) {
+    if (check == NULL) {
+        call_fail(call, 400, "Request decode failed: %s", problem.text);
+    } else if (!json_is_object(check)) {
         call_fail(call, 400, "Request decode failed: send a JSON object");
     } else if (id[0] == '\0') {
         call_fail(call, 501, "checks of a node are not supported: give the check a ServiceID");
     } else if (registry_find(call->agent->registry, id) == NULL) {
         call_fail(call, 500, "ServiceID \"%.200s\" does not exist", id);
     } else {
-        change(call, (struct service_request){SERVICE_ADD_CHECK, .definition = call->request->body, .id = id});
+        change(call, (struct service_request){SERVICE_ADD_CHECK, .new_check = check, .id = id});
     }
     json_decref(check);
 }
@@ -112,7 +115,7 @@ void register_report(struct call *call)
 {
     const char *verb = call->request->path + strlen("/v1/agent/check/"), *note = call_argument(call, "note");
     const char *status = verb[0] == 'p' ? "passing" : verb[0] == 'w' ? "warning" : "critical";
-    json_t *update = json_loadb((const char *)call->request->body.data, call->request->body.size, JSON_ALLOW_NUL, NULL);
+    json_t *update = document_load_request(call->request->body.data, call->request->body.size, JSON_ALLOW_NUL, NULL);
     enum hearsay_service_state state;
     status = verb[0] == 'u' ? text_of(update, "Status", "") : status;
     note = verb[0] == 'u' ? text_of(update, "Output", "") : note == NULL ? "" : note;

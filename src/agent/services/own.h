@@ -109,7 +109,10 @@ bool registry_restore(struct registry *r, char *error, size_t size);
 /* Each notes one change. */
 void registry_keep_service(struct registry *r, const struct own *own);
 void registry_keep_removal(struct registry *r, const char *id);
-void registry_keep_maintenance(struct registry *r, const char *id, const char *reason);
+void registry_keep_maintenance(struct registry *r, const struct own *own);
+/* Of a new service, if the node is in maintenance. */
+void registry_keep_inherited_maintenance(struct registry *r, const struct own *own);
+void registry_keep_node_maintenance(struct registry *r);
 
 /* registry_tidy.c */
 void registry_tidy_start(struct registry *r);

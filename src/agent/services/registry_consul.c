@@ -107,7 +107,7 @@ const char *registry_merge(struct registry *r, struct hearsay_bytes json, bool r
 {
     struct complaint c;
     json_error_t problem;
-    json_t *given = json_loadb((const char *)json.data, json.size, 0, &problem);
+    json_t *given = document_load_request(json.data, json.size, 0, &problem);
     json_t *service = given == NULL ? NULL : definition_spell_out(given, &c);
     if (service == NULL) {
         return registry_say("%s", json.size == 0 ? "the body is empty" : given == NULL ? problem.text : c.text);
@@ -121,15 +121,14 @@ const char *registry_merge(struct registry *r, struct hearsay_bytes json, bool r
     return refusal;
 }
 
-const char *registry_add_check(struct registry *r, const char *id, struct hearsay_bytes json)
+const char *registry_add_check(struct registry *r, const char *id, const json_t *given)
 {
     struct complaint c = {.text = "Missing check name"};
-    json_t *given = json_loadb((const char *)json.data, json.size, 0, NULL), *check = definition_lone_check(given, &c);
+    json_t *check = definition_lone_check(given, &c);
     json_t *fresh = json_array();
     bool has_name = json_array_append_new(fresh, check) == 0 && definition_text(check, "name")[0] != '\0';
     const char *refusal = has_name ? admit(r, definition_of(registry_find(r, id)), fresh) : registry_say("%s", c.text);
     json_decref(fresh);
-    json_decref(given);
     return refusal;
 }
 

@@ -16,6 +16,13 @@ struct document {
     size_t length;
 };
 
+/* Parsing a megabyte of tiny values would take longer than gossip can wait, so they are counted first. A request may have so many
+ * values. So may each item of a file's lists, such as a service, and each of these lists may have so many items. */
+#define DOCUMENT_VALUES_MAX 16384
+#define DOCUMENT_UNCOUNTED ((size_t)1 << 30) /* a flag for files that the agent wrote */
+
+/* As json_loadb, within the limit. problem may be NULL. */
+json_t *document_load_request(const void *text, size_t length, size_t flags, json_error_t *problem);
 /* flags are jansson's. False with a line in error. */
 bool document_read(struct document *d, const char *path, size_t most, size_t flags, char *error, size_t size);
 /* The same for text that is there already and has a NUL beyond length; name is for error lines. */
