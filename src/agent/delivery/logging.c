@@ -79,7 +79,7 @@ static void say_event(const struct hearsay_event *event)
         break;
     case HEARSAY_KEY_WORN:
         log_put(LOG_WARN,
-                "agent: the cluster has encrypted about %llu messages with the current key (key_messages_max); plan to replace it: "
+                "agent: in this cluster, the current key has encrypted about %llu messages (key_messages_max); plan to replace it: "
                 "on Kubernetes change the Secret, elsewhere run `hearsay keys rotate`",
                 (unsigned long long)event->messages);
         break;
