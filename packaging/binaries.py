@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: MIT
+"""Packs a build for hosts without a compiler: binaries.py wheel|tar BUILD FOLDER. ./dev package calls it.
+
+Both files bring copies of this system's libraries, with their licences. They leave out glibc, and GnuTLS, whose security updates
+should come from the host. The copies get names of their own, so that they cannot clash with other versions in the same process.
+"""
+
+from __future__ import annotations
+
+import platform
+import re
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[1]
+sys.path.insert(0, str(ROOT / "bindings/python"))
+import build_backend
+
+FROM_HOST = re.compile(r"(ld[-.0-9]|lib(c|m|dl|rt|pthread|gnutls)\.)")
+INSIDE_PROGRAM = ("libuv1-dev", "nettle-dev", "libjansson-dev", "zlib1g-dev")
+
+
+def run(*command: str | Path) -> str:
+    try:
+        return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
+    except (OSError, subprocess.CalledProcessError) as error:
+        sys.exit(f"package: {error}. Packing needs Debian or Ubuntu, with patchelf and the system's own libraries")
+
+
+def add_licence(package: str, folder: Path) -> None:
+    text = run("cat", f"/usr/share/doc/{package}/copyright")
+    source = run("dpkg-query", "-W", "-f", "${source:Package} ${source:Version}\n", package).splitlines()[0]
+    (folder / "licences" / source.split()[0]).write_text(f"From the source package {source}.\n\n{text}")
+    for common in Path("/usr/share/common-licenses").iterdir():
+        if str(common) in text:
+            shutil.copy(common, folder / "licences")
+
+
+def add_binary(original: Path, copy: Path) -> None:
+    """Copies a program or library, and beside it the libraries that it needs."""
+    run("strip", "-o", copy, original)
+    places = dict(re.findall(r"(\S+) => (/\S+)", run("ldd", original)))
+    for name in run("patchelf", "--print-needed", copy).split():
+        if FROM_HOST.match(name):
+            continue
+        library, own = Path(places[name]).resolve(), copy.with_name(name.replace(".so", "-hearsay.so"))
+        add_binary(library, own)
+        add_licence(run("dpkg-query", "-S", f"*/{library.parent.name}/{library.name}").split(":")[0], copy.parent)
+        run("patchelf", "--set-soname", own.name, own)
+        run("patchelf", "--replace-needed", name, own.name, copy)
+        run("patchelf", "--set-rpath", "$ORIGIN", copy)
+
+
+def needed_glibc(folder: Path) -> int:
+    """The minor version of the oldest glibc that has all symbols."""
+    versions = run("readelf", "--version-info", *(file for file in folder.iterdir() if file.is_file()))
+    return max(int(minor) for minor in re.findall(r"GLIBC_2\.(\d+)", versions))
+
+
+def pack_wheel(build: Path, folder: Path, out: Path) -> str:
+    add_binary(build / f"src/driver/libhearsay.so.{build_backend.version()}", folder / "libhearsay.so")
+    files = {str(file.relative_to(folder)): file.read_bytes() for file in sorted(folder.rglob("*")) if file.is_file()}
+    return build_backend.write_wheel(str(out), files, f"manylinux_2_{needed_glibc(folder)}_{platform.machine()}")
+
+
+def owned_by_root(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+    entry.uid = entry.gid = 0
+    entry.uname = entry.gname = "root"
+    entry.mode = 0o755 if entry.mode & 0o100 else 0o644
+    return entry
+
+
+def pack_tar(build: Path, folder: Path, out: Path) -> str:
+    module = build / "src/agent/http/hearsay-http.so"
+    if not module.exists():
+        sys.exit(f"package: the tar file needs the HTTP module. Install libmicrohttpd-dev and libgnutls28-dev, and remove {build}")
+    add_binary(build / "hearsay", folder / "hearsay")
+    add_binary(module, folder / module.name)
+    for package in INSIDE_PROGRAM:
+        add_licence(package, folder)
+    stem = f"hearsay-{build_backend.version()}"
+    name = f"{stem}-linux-{platform.machine()}-glibc2.{needed_glibc(folder)}.tar.gz"
+    with tarfile.open(out / name, "w:gz") as archive:
+        archive.add(folder, stem, filter=owned_by_root)
+        for page in sorted([*ROOT.glob("*.md"), *ROOT.glob("doc/*.md"), *ROOT.glob("doc/*.png")]):
+            archive.add(page, f"{stem}/{page.relative_to(ROOT)}", filter=owned_by_root)
+    return name
+
+
+def main(form: str, build: Path, out: Path) -> None:
+    out.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory() as work:
+        folder = Path(work)
+        (folder / "licences").mkdir()
+        shutil.copy(ROOT / "LICENSE", folder / "licences/hearsay")
+        print(out / {"wheel": pack_wheel, "tar": pack_tar}[form](build, folder, out))
+
+
+if __name__ == "__main__":
+    main(sys.argv[1], Path(sys.argv[2]), Path(sys.argv[3]))
