@@ -1,8 +1,12 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 #
-# Sums up the last run of tests: summary.sh BUILD. It lists the tests that failed, and those that were skipped with what they need.
+# Sums up the last run of tests: summary.sh BUILD. It lists the tests that failed, and those that were skipped or left out with what they need.
 set -eu
+if [ -s "$1/left-out" ]; then
+    awk -F '\t' '{ print "left out: " $1 ": needs " $2 }
+        END { print "./dev test --all installs what these " NR " tests need, and runs all tests." }' "$1/left-out"
+fi
 is_confined=0
 unshare -m -n true 2>/dev/null || is_confined=1
 awk -v is_confined=$is_confined '
@@ -10,7 +14,7 @@ awk -v is_confined=$is_confined '
         text = substr($0, index($0, "\"" key "\": \"") + length(key) + 5)
         return substr(text, 1, index(text, "\"") - 1)
     }
-    { result = field("result"); name = field("name"); sub(/.* \/ /, "", name) }
+    { result = field("result"); name = field("name"); sub(/.* \/ |.*:/, "", name) }
     result == "OK" { passed++; next }
     result != "SKIP" { failed++; printf "failed: ./dev test \"%s\"\n", name; next }
     {

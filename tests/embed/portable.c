@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Prints a digest of everything that the nodes sent in some simulated runs with faults. portable_test.sh compares the lines of several
- * processors.
+ * Prints a digest of everything that the nodes sent in some simulated runs with faults. portable_lib.sh compares the lines of several
+ * platforms.
  */
 #include "sim/search/search.h"
 
