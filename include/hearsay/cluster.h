@@ -36,10 +36,18 @@ struct hearsay_cluster {
     const char *evicted_by; /* NULL, or the member that has removed this node */
 };
 
-/* Sets the id before the first join, and each step of a trial. The node ends the trial itself. `data` names the data on trial in messages;
+/* Sets the id before the first join. With hearsay_add_seeds the node takes the steps of a trial itself; a host that only calls
+ * hearsay_join sets each. The node ends the trial itself. `data` names the data on trial in messages;
  * with NULL there is none, and the node takes the id of another cluster. */
 HEARSAY_API void hearsay_set_cluster(struct hearsay_node *node, struct hearsay_cluster_id id, enum hearsay_belonging belonging,
                                      const char *data);
+enum hearsay_data {
+    HEARSAY_DATA_HELD = 0,   /* the default: the node may hold entries, items or events */
+    HEARSAY_DATA_NONE = 1,   /* the node is fresh: it says so until its group holds any */
+    HEARSAY_DATA_REKEYED = 2 /* it is on trial, but only its key has changed. It may join fresh nodes and the members of its snapshot */
+};
+/* Says more about the node's data, after hearsay_set_cluster. `label` is the one that the data was stored under, or NULL. */
+HEARSAY_API void hearsay_describe_data(struct hearsay_node *node, enum hearsay_data data, const char *label);
 /* Returns the present state. Store the id when it changes. */
 HEARSAY_API struct hearsay_cluster hearsay_get_cluster(const struct hearsay_node *node);
 

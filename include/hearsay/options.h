@@ -33,7 +33,7 @@ extern "C" {
     X(retransmit_mult, 4, 1, 1000, "factor", "a node sends each rumour this factor times ceil(log10(n+1)) times") \
     X(push_pull_interval_ms, 30000, 0, 86400000, "ms", "time between state syncs for up to 32 members; 0 = none") \
     X(stream_timeout_ms, 10000, 10, 3600000, "ms", "longest time for each phase of a TCP connection") \
-    X(dead_reclaim_ms, 0, 0, 86400000, "ms", "after this, a dead member's name may come from another address; 0 = never") \
+    X(dead_reclaim_ms, 1000, 0, 86400000, "ms", "after this, a dead member's name may come from another address; 0 = never") \
     X(packet_bytes_max, 1400, 256, 65000, "bytes", "largest datagram that gossip fills") \
     X(queue_max, 4096, 16, 1000000, "rumours", "rumours kept per queue; those sent most often are dropped first") \
     X(members_max, 100000, 2, 1000000, "members", "members kept in memory") \

@@ -170,7 +170,8 @@ within "reloaded for the last time" sh -c "serf info -rpc-addr=$net.3:7373 | gre
 say go
 kill -INT "$h1" "$h3"
 exits "$h1" 0
-exits "$h3" 0
+kill -0 "$h3" || fail "the agent has not waited for its script"
 echo >"$work/pipe"
-within "a script outlives its agent" test -s "$work/over"
+exits "$h3" 0
+test -s "$work/over" || fail "the script has not finished"
 exit 0

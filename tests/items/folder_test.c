@@ -144,7 +144,8 @@ static void items_expire_and_other_files_stay(void **state)
     tear_down(a);
     HOLDS_IN_SHELL("cmp small a/app && touch a/.hearsay/spool-1");
     start_with(w, 0, "items_max_age_s", 1);
-    world_until(w, system("[ \"$(find a -type f ! -name remembered ! -name cluster)\" = a/notes ] && grep -q mine a/notes") == 0);
+    world_until(w, system("[ \"$(find a -type f ! -name remembered ! -name cluster ! -name seeds)\" = a/notes ] && grep -q mine a/notes") ==
+                       0);
     assert_int_equal(a->events[HEARSAY_ITEM_FAILED], 0);
 }
 

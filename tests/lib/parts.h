@@ -12,6 +12,7 @@
 #include "core/spread/rumors.h"
 #include "core/membership/claims.h"
 #include "core/detector/detector.h"
+#include "core/lifecycle/lifecycle.h"
 
 #define PARTS_CHANGES_MAX 64
 
@@ -26,6 +27,7 @@ struct parts {
     struct outbox outbox;
     struct recorder recorder;
     struct rumors rumors;
+    struct lifecycle lifecycle;
     struct buffer scratch[2];
     struct turn turn;
     struct hearsay_pool *pool;

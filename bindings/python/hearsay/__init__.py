@@ -3,7 +3,7 @@
 
 from .compare import Difference, Sums, fingerprint
 from .errors import Busy, Closed, Error, Incomplete
-from .events import Event, EventType, Reason, Status
+from .events import Event, EventType, Reason, State, Status
 from .messages import Delivery
 from .node import Member, Node, Problem
 from .sets import Change, ReplicatedSet, SetStats, Table
@@ -12,4 +12,4 @@ from .watch import Update, Watch
 
 __all__ = ["Closed", "Completeness", "Error", "Event", "EventType", "Incomplete", "Member", "Node", "Reason", "Status", "Store"]
 __all__ += ["Change", "Difference", "ReplicatedSet", "SetStats", "Sums", "Table", "fingerprint"]
-__all__ += ["Busy", "Delivery", "Problem", "Update", "Watch"]
+__all__ += ["Busy", "Delivery", "Problem", "State", "Update", "Watch"]

@@ -5,6 +5,8 @@
 #include "agent/config/credentials.h"
 
 #include "common/input/secret.h"
+#include <sys/stat.h>
+#include <limits.h>
 
 static bool is_filled(const char *path)
 {
@@ -62,4 +64,13 @@ void credentials_name_originals(char *text, size_t size)
     text_printf(&out, "%s", rest);
     snprintf(text, size, "%s", out.data);
     text_deinit(&out);
+}
+
+int64_t credentials_written_at(const char *path)
+{
+    char original[PATH_MAX];
+    struct stat facts;
+    snprintf(original, sizeof original, "%s", path);
+    credentials_name_originals(original, sizeof original);
+    return stat(original, &facts) == 0 ? facts.st_mtime : 0;
 }

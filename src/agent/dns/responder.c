@@ -147,9 +147,22 @@ static void answer_addr(struct reply *reply, struct hearsay_bytes label)
     }
 }
 
+static bool fails_as_stale(struct reply *reply)
+{
+    const struct dns_zone *zone = &reply->r->zone;
+    if (zone->is_stale == NULL || !zone->is_stale(zone->context)) {
+        return false;
+    }
+    reply->code = DNS_SERVFAIL;
+    return true;
+}
+
 static void answer_node(struct reply *reply, struct hearsay_bytes name)
 {
     struct hearsay_address address;
+    if (fails_as_stale(reply)) {
+        return;
+    }
     enum dns_presence presence = reply->r->zone.node(reply->r->zone.context, name, &address);
     if (presence == DNS_THERE) {
         address = address_normal(&address);
@@ -189,6 +202,9 @@ static void answer_service(struct reply *reply, struct hearsay_bytes name, struc
     bool is_srv = type == DNS_SRV;
     size_t put_count = 0,
            most = (reply->out.out.capacity - reply->out.out.size) / (is_srv ? 20 : 16) + 1; /* one more shows that it is cut */
+    if (fails_as_stale(reply)) {
+        return;
+    }
     if (!choice_make(r, name, tag, type, most)) {
         bool is_unsure = r->zone.is_incomplete != NULL && r->zone.is_incomplete(r->zone.context); /* the resolver asks another server */
         reply->code = is_unsure ? DNS_SERVFAIL : has_tag_below(r, name, tag) ? DNS_NOERROR : DNS_NXDOMAIN;
@@ -346,6 +362,9 @@ static void answer_reverse(struct reply *reply)
     reply->code = DNS_REFUSED;
     for (size_t position = 0; is_reverse && !reply->is_cut && (node = zone->node_at(zone->context, &address, &position)) != NULL;) {
         struct dns_record record = {.name = &reply->question.name, .target = &target, .type = DNS_PTR};
+        if (fails_as_stale(reply)) {
+            return;
+        }
         reply->code = DNS_NOERROR;
         reply->out.header.flags |= DNS_AA;
         if ((reply->question.type == DNS_PTR || reply->question.type == DNS_ANY) &&

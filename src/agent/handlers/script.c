@@ -242,10 +242,15 @@ static void on_ended(uv_process_t *process, int64_t code, int signal_number)
 
 static void on_clock(uv_timer_t *timer);
 
+void script_terminate(const struct script *s)
+{
+    kill(-s->process.pid, SIGTERM);
+}
+
 static void ask_to_end(struct script *s)
 {
     s->stage = STAGE_ASKED;
-    kill(-s->process.pid, SIGTERM);
+    script_terminate(s);
     uv_timer_start(&s->clock, on_clock, MERCY_MS, 0);
 }
 

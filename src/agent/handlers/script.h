@@ -39,6 +39,8 @@ struct script;
 struct script *script_start(uv_loop_t *loop, const struct script_order *order, char *error, size_t size);
 /* Its end is of no interest any more, and it is asked to end, then killed, with all that it started. on_end is not called. */
 void script_stop(struct script *script);
+/* Sends SIGTERM to it and to all that it started. */
+void script_terminate(const struct script *script);
 /* The agent ends: its handles are closed, it runs on by itself. on_end is not called. */
 void script_forget(struct script *script);
 /* As process 1: buries the dead, but for scripts, whose ends somebody waits for. */

@@ -16,17 +16,27 @@
 #define DELAY_MS 2000 /* peers that have the newer key get their chance first */
 #define PAUSE_MS 20000
 
-static void end_trial(struct hearsay_uv *uv, size_t contacted, const char *error, void *user)
+/* The peer may be a host that the rotation was meant to shut out. It could list our keys. */
+static void forget_other_keys(struct agent *agent)
+{
+    struct hearsay_key key;
+    while (hearsay_key_at(agent->node, 1, &key) && seek_change_key(agent->uv, HEARSAY_KEYS_REMOVE, &key) == HEARSAY_OK) {
+    }
+    explicit_bzero(&key, sizeof key);
+}
+
+static void end_trial(void *user, const struct seek_round *round)
 {
     struct given_key *given = user;
     struct agent *agent = given->agent;
-    (void)error;
+    struct hearsay_uv *uv = agent->uv;
     given->is_on_trial = false;
     given->not_before_ms = uv_now(agent->loop) + PAUSE_MS;
     if (agent->state != AGENT_IS_RUNNING) {
         return;
     }
-    if (contacted > 0) {
+    if (round->contacted > 0) {
+        forget_other_keys(agent);
         log_put(LOG_WARN, "agent: %s uses the given key, which a rotation had replaced; this agent now uses it again", given->peer);
         persist_keyring_save(agent, 0);
     } else if (seek_change_key(uv, HEARSAY_KEYS_USE, &given->primary) == HEARSAY_OK) {
@@ -42,7 +52,8 @@ static void begin_trial(void *part)
                          seek_change_key(agent->uv, HEARSAY_KEYS_INSTALL, &given->key) == HEARSAY_OK &&
                          seek_change_key(agent->uv, HEARSAY_KEYS_USE, &given->key) == HEARSAY_OK;
     if (given->is_on_trial) {
-        seek_company(agent->uv, (const char *const[]){given->peer}, 1, agent->config->is_replaying != 0, end_trial, given);
+        seek_seeds(agent->uv, HEARSAY_SEEDS_ONCE, (const char *const[]){given->peer}, 1, agent->config->is_replaying != 0, end_trial,
+                   given);
     }
 }
 
@@ -63,7 +74,7 @@ static void on_join_result(void *part, const struct hearsay_event *event)
     hearsay_address_text(&event->other_address, given->peer, sizeof given->peer);
     if (given->is_stale) {
         log_put(LOG_WARN,
-                "agent: %s has another key. A rotation replaced the key in this agent's key file; if the cluster uses that key"
+                "agent: %s has another key. A rotation replaced the key in this agent's files; if the cluster uses that key"
                 " again, touch the file and restart the agent",
                 given->peer);
         given->is_candidate = false;

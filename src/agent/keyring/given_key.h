@@ -2,7 +2,8 @@
  *
  * A rotation replaces the key that the agent was given, and the saved keyring then wins. But the cluster may have returned to the given key
  * while this agent was down. So an agent that stays alone because a peer has another key tries the given one for one join. It keeps that
- * key only if the join succeeds. A key file that is older than the keyring is never tried: nobody has given that key again.
+ * key only if the join succeeds, and then forgets the others. A key from a file that is older than the keyring is never tried: nobody has
+ * given that key again.
  */
 #ifndef HEARSAY_AGENT_GIVEN_KEY_H
 #define HEARSAY_AGENT_GIVEN_KEY_H

@@ -35,10 +35,11 @@ static enum watch_step next_of_services(const struct agent *agent, struct watch 
     return is_first || watch->digest != known ? WATCH_SERVICES : WATCH_NOTHING;
 }
 
-enum watch_step ops_watch_next(const struct agent *agent, struct watch *watch, struct hearsay_entry *entry)
+enum watch_step ops_watch_next(struct agent *agent, struct watch *watch, struct hearsay_entry *entry)
 {
     struct hearsay_bytes prefix = text_bytes(&watch->name), after = text_bytes(&watch->after);
     if (watch->is_of_services) {
+        ops_follow_gap(agent);
         return next_of_services(agent, watch);
     }
     if (watch->next == WATCH_ENTRY && hearsay_next_entry(agent->node, prefix, &after, entry)) {

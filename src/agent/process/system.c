@@ -33,15 +33,12 @@ struct errand {
     void *user;
 };
 
-static void on_joined(struct hearsay_uv *uv, size_t contacted, const char *error, void *user)
+static void on_joined(void *user, const struct seek_round *round)
 {
     struct errand errand = *(struct errand *)user;
     free(user);
-    if (seek_found_self(uv)) { /* as in Serf, an agent may join itself */
-        contacted++;
-        error = NULL;
-    }
-    errand.done(errand.user, contacted, error);
+    errand.done(errand.user, round->contacted + round->found_self,
+                round->found_self ? NULL : round->error); /* as in Serf, it may join itself */
 }
 
 void agent_join(struct agent *agent, const char *const *peers, size_t count, bool replay, agent_joined done, void *user)
@@ -52,5 +49,5 @@ void agent_join(struct agent *agent, const char *const *peers, size_t count, boo
     }
     struct errand *errand = must(malloc(sizeof *errand));
     *errand = (struct errand){done, user};
-    hearsay_uv_join(agent->uv, peers, count, replay, on_joined, errand);
+    seek_seeds(agent->uv, HEARSAY_SEEDS_ONCE, peers, count, replay, on_joined, errand);
 }

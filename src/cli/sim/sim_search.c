@@ -8,6 +8,7 @@
 
 #include "sim/search/search.h"
 #include "common/rpc/json.h"
+#include "sim/operators/episodes.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -21,9 +22,9 @@
 #define SEEDS_MAX 10000000u
 #define SECONDS_MAX 10000000u
 
-static const char *seeds = "1..20", *shard, *nodes = "30..100", *duration = "600", *bound = "180", *failures = "0", *writes = "5",
+static const char *seeds = "1..20", *shard, *nodes, *duration = "600", *bound = "180", *failures = "0", *writes = "5",
                   *threads, *keep, *seed;
-static bool verbose, is_traced, stops_at_first, with_store;
+static bool verbose, is_traced, stops_at_first, with_store, with_operators;
 
 static const struct flag flags[] = {
     {"seeds", FLAG_TEXT, &seeds, "A..B", "the seeds to run (default 1..20)"},
@@ -35,6 +36,7 @@ static const struct flag flags[] = {
     {"bound", FLAG_TEXT, &bound, "SPAN", "after the faults, all agree within this (default 180)"},
     {"allocation-failures", FLAG_TEXT, &failures, "P", "chance of each allocation to fail while there are faults (default 0)"},
     {"store", FLAG_SWITCH, &with_store, NULL, "all hold the shared store too: writes, deletes and lost disks are watched"},
+    {"operators", FLAG_SWITCH, &with_operators, NULL, "two clusters of 4..10 nodes in all, whose hosts get new keys, labels, addresses and disks"},
     {"writes", FLAG_TEXT, &writes, "N", "to that store, about so many a second (default 5)"},
     {"threads", FLAG_TEXT, &threads, "N", "default: one per processor"},
     {"first-failure", FLAG_SWITCH, &stops_at_first, NULL, "stop at the first seed that fails, and do not shrink it"},
@@ -121,7 +123,7 @@ static void tell_text(const struct search *search, const struct search_result *r
             printf(" %s %s", texts[2 * i], texts[2 * i + 1]);
         }
     }
-    printf(with_store ? " --store\n" : "\n");
+    printf("%s%s\n", with_store ? " --store" : "", with_operators ? " --operators" : "");
 }
 
 /* In the order of seeds; the lock is held. */
@@ -261,6 +263,9 @@ static bool read_flags(struct search *search)
     char *end;
     struct search_options *options = &search->options;
     *options = search_options_default();
+    if (nodes == NULL) {
+        nodes = with_operators ? "4..10" : "30..100";
+    }
     if (!read_range(seed != NULL ? seed : seeds, seed != NULL ? "seed" : "seeds", &search->first, &search->last) ||
         !read_range(nodes, "nodes", &least, &most) || !value_span_within("duration", duration, 30, SECONDS_MAX, &duration_ms) ||
         !value_span_within("bound", bound, 1, SECONDS_MAX, &bound_ms) || !read_kept(&search->kept) || !read_shard(search)) {
@@ -271,12 +276,16 @@ static bool read_flags(struct search *search)
     if (least < 2 || most > 10000) {
         return command_misused("--nodes %s: expected 2 to 10000", nodes);
     }
+    if (with_operators && most > EPISODES_NODES_MAX) {
+        return command_misused("--nodes %s: --operators takes at most %d", nodes, EPISODES_NODES_MAX);
+    }
     if (is_traced && seed == NULL) {
         return command_misused("--trace follows one run; choose it with --seed");
     }
     stops_at_first |= is_traced; /* shrinking would trace other runs */
     options->is_traced = is_traced;
     options->store = with_store;
+    options->has_operators = with_operators;
     options->least_nodes = (uint32_t)least;
     options->most_nodes = (uint32_t)most;
     uint64_t per_second;

@@ -88,6 +88,11 @@ static inline bool address_same_host(const struct hearsay_address *a, const stru
     return x.size == y.size && bytes_same(x.bytes, y.bytes, x.size);
 }
 
+static inline bool address_is_complete(const struct hearsay_address *a)
+{
+    return (a->size == 4 || a->size == 16) && a->port != 0;
+}
+
 static inline bool address_same_place(const struct hearsay_address *a, const struct hearsay_address *b)
 {
     return a->port == b->port && address_same_host(a, b);

@@ -156,6 +156,11 @@ struct inventory_item *swarm_find(const struct swarm *s, const char *text)
     return s != NULL && inventory_parse_id(text, id) ? inventory_find(&s->inventory, id) : NULL;
 }
 
+bool swarm_has_items(const struct swarm *s)
+{
+    return s != NULL && s->inventory.count > 0;
+}
+
 hearsay_err swarm_why_not_found(const struct swarm *s)
 {
     return s == NULL ? HEARSAY_ERR_ITEMS_OFF : HEARSAY_ERR_UNKNOWN_ITEM;

@@ -33,5 +33,7 @@ hearsay_err swarm_drop(struct swarm *s, struct turn *turn, const char *id, enum 
 hearsay_err swarm_piece_done(struct swarm *s, struct turn *turn, uint32_t ticket, bool is_ok, struct hearsay_bytes bytes);
 struct inventory_item *swarm_find(const struct swarm *s, const char *text);
 hearsay_err swarm_why_not_found(const struct swarm *s);
+/* s may be NULL. */
+bool swarm_has_items(const struct swarm *s);
 
 #endif

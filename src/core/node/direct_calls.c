@@ -37,6 +37,7 @@ static hearsay_err send_to_member(struct hearsay_node *node, uint64_t now, const
     const struct members *all = &node->membership.members;
     struct direct_message m = {.from = bytes_of_string(members_name(all, all->self)), .to = bytes_of_string(member), .bytes = bytes};
     uint32_t slot = members_find(all, m.to);
+    NODE_REQUIRE(node, HEARSAY_ACTION_SEND);
     if (bytes_are_missing(bytes) || slot == MEMBERS_NONE || !members_is_living(all, slot)) {
         return bytes_are_missing(bytes) ? HEARSAY_ERR_NULL : HEARSAY_ERR_UNKNOWN_MEMBER;
     }

@@ -43,6 +43,8 @@ const char *hearsay_err_text(hearsay_err err)
         [HEARSAY_ERR_NOT_ASKED] = "no request waits for this answer: answer each request once",
         [HEARSAY_ERR_UNKNOWN_SET] = "no open set has this id",
         [HEARSAY_ERR_TOO_FEW] = "too few members are here: wait for them, or lower min_members",
+        [HEARSAY_ERR_JOINING] = "this node has not joined its cluster yet: wait until it is ready",
+        [HEARSAY_ERR_OTHER_CLUSTER] = "this node's data is from another cluster: see its problem other-cluster",
         [HEARSAY_ERR_CALLBACKS] = "a set needs list, read and merge, and settled needs the option replicas",
     };
     return WORD(words, err);
@@ -86,6 +88,10 @@ const char *hearsay_event_text(enum hearsay_event_type type)
         [HEARSAY_SET_SLOW] = "set-slow",
         [HEARSAY_EVENTS_MISSED] = "events-missed",
         [HEARSAY_EVENTS_SKIPPED] = "events-skipped",
+        [HEARSAY_STATE_CHANGED] = "state-changed",
+        [HEARSAY_RESOLVE_SEED] = "resolve-seed",
+        [HEARSAY_ROUND_DONE] = "round-done",
+        [HEARSAY_SEEDS_DROPPED] = "seeds-dropped",
         [HEARSAY_ANSWER_TOO_LARGE] = "answer-too-large",
         [HEARSAY_MEMBER_RESTART] = "member-restart",
         [HEARSAY_DIRECT_MESSAGE] = "direct-message",

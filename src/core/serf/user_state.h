@@ -24,7 +24,6 @@ struct serf {
     uint64_t started_at;      /* host time */
     bool is_restored; /* the positions of a former run are known */
     bool has_merged; /* the state of another node, in this life */
-    char evicted_by[HEARSAY_NAME_MAX + 1]; /* empty, or the member that has asked this node to leave */
     uint64_t join_query_time; /* the query clock after the first merge */
 };
 
@@ -33,7 +32,6 @@ bool user_state_write(const struct serf *s, const struct membership *b, const st
 /* What a merge does with the events from before it. */
 enum user_state_past {
     USER_STATE_USUAL,  /* a newcomer skips them; a member gets what it has missed */
-    USER_STATE_IGNORE, /* we join another cluster */
     USER_STATE_REPLAY
 };
 

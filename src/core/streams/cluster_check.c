@@ -22,7 +22,7 @@ bool cluster_check_is_welcome(struct streams *s, struct turn *turn, const struct
     const struct members *m = &s->membership->members;
     struct push_pull theirs;
     const char *refusal =
-        push_pull_is_own(s->membership, request) ? CLUSTER_CHECK_OWN : belonging_judge_request(&s->belonging, turn, &c->address, request);
+        push_pull_is_own(s->membership, request) ? CLUSTER_CHECK_OWN : belonging_judge_request(turn, &c->address, request);
     if (refusal != NULL) {
         answers_send_error(turn, c->timer.number, refusal);
         return false;
@@ -113,7 +113,7 @@ void cluster_check_look_or_join(struct streams *s, struct turn *turn, struct con
         c->patience_us = turn->host_now - c->began_at;
     }
     c->began_at = turn->host_now;
-    c->is_looking = (c->target != NULL || belonging_is_on_trial(&s->belonging)) && turn->host_now >= c->trusted_until;
+    c->is_looking = (c->target != NULL || belonging_is_on_trial(&turn->lifecycle->belonging)) && turn->host_now >= c->trusted_until;
     answers_open_exchange(s, turn, c, c->is_looking ? ANSWERS_LOOK : ANSWERS_JOIN);
 }
 

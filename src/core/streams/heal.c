@@ -57,7 +57,7 @@ static void on_heal_list(struct streams *s, struct turn *turn, struct conversati
 void heal_begin(struct streams *s, struct turn *turn, const struct identity *target)
 {
     static const struct purpose healing = {.on_connected = on_heal_connected, .on_list = on_heal_list};
-    if (!belonging_is_closed(&s->belonging)) {
+    if (!lifecycle_is_closed(turn->lifecycle)) {
         (void)conversation_start(s, turn, &healing, target);
     }
 }

@@ -96,8 +96,8 @@ void streams_on_connected(struct streams *s, struct turn *turn, uint32_t id)
     if (c == NULL || c->stage != STAGE_CONNECTING) {
         return;
     }
-    if (s->belonging.is_out || !turn_allows(turn, &c->address)) {
-        failed(s, turn, c, s->belonging.is_out ? BELONGING_EVICTED : BELONGING_NETWORK);
+    if (turn->lifecycle->phase == PHASE_EVICTED || !turn_allows(turn, &c->address)) {
+        failed(s, turn, c, turn->lifecycle->phase == PHASE_EVICTED ? BELONGING_EVICTED : BELONGING_NETWORK);
         return;
     }
     c->stage = STAGE_TALKING;
@@ -158,7 +158,7 @@ static void hear_bytes(struct streams *s, struct turn *turn, uint32_t id, struct
     if (c == NULL || c->stage != STAGE_TALKING) {
         return;
     }
-    if (s->belonging.is_out && c->has_frames) {
+    if (turn->lifecycle->phase == PHASE_EVICTED && c->has_frames) {
         failed(s, turn, c, BELONGING_EVICTED);
         return;
     }
@@ -174,7 +174,7 @@ static void hear_bytes(struct streams *s, struct turn *turn, uint32_t id, struct
     case STREAM_MORE:
         return;
     case STREAM_FRAMES:
-        if (c->is_inbound && s->listener_count > 0 && !belonging_is_closed(&s->belonging) && turn_allows(turn, &c->address)) {
+        if (c->is_inbound && s->listener_count > 0 && !lifecycle_is_closed(turn->lifecycle) && turn_allows(turn, &c->address)) {
             link_streams_accept(s, turn, c);
         } else {
             turn->counters->drop_store_stranger++;

@@ -169,7 +169,10 @@ hearsay_err item_host_send(struct hearsay_uv *uv, const char *name, const char *
     if (path == NULL || !hearsay_item_name_is_valid(name)) {
         return path == NULL ? HEARSAY_ERR_NULL : HEARSAY_ERR_ITEM_NAME;
     }
-    hearsay_err err = tags == NULL ? HEARSAY_OK : item_tags_check(tags);
+    hearsay_err err = hearsay_check_action(uv->door.node, HEARSAY_ACTION_SEND);
+    if (err == HEARSAY_OK && tags != NULL) {
+        err = item_tags_check(tags);
+    }
     struct item_task *t = err == HEARSAY_OK ? item_task_create(h, NULL, strlen(path) + 1, run_import, on_imported) : NULL;
     if (t == NULL) {
         return err != HEARSAY_OK ? err : HEARSAY_ERR_NO_MEMORY;
@@ -221,6 +224,10 @@ hearsay_err hearsay_uv_withdraw_item(struct hearsay_uv *uv, const char *name, ch
 {
     struct item_host *h = uv->items;
     door_check_thread(&uv->door, false);
+    hearsay_err refusal = hearsay_check_action(uv->door.node, HEARSAY_ACTION_SEND);
+    if (refusal != HEARSAY_OK) {
+        return refusal;
+    }
     if (h == NULL || name == NULL || item_list_last_ms(&h->list, name, item_cluster_ms(h, NULL)) == 0) {
         return h == NULL ? HEARSAY_ERR_ITEMS_OFF : HEARSAY_ERR_UNKNOWN_ITEM;
     }

@@ -6,6 +6,7 @@
 
 #include "common/nettle_digest.h"
 #include "core/base/bytes.h"
+#include "driver/storage/known_seeds.h"
 #include "driver/system.h"
 
 #include <dirent.h>
@@ -14,6 +15,7 @@
 #include <nettle/sha2.h>
 #include <time.h>
 #include <unistd.h>
+#include <hearsay/services.h>
 
 #define CLUSTER_FILE_BYTES 1024
 #define CLUSTER_FILE_RETRY_US 10000000u
@@ -67,7 +69,7 @@ static bool cluster_read(int folder, struct cluster_record *r)
     return size == (ssize_t)cluster_print(r, again) && strcmp(content, again) == 0 && r->id.number != 0;
 }
 
-static bool cluster_write(const char *path, const char *content, size_t size)
+static bool cluster_write(const char *path, const char *name, const char *content, size_t size)
 {
     int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (folder < 0) {
@@ -75,7 +77,7 @@ static bool cluster_write(const char *path, const char *content, size_t size)
     }
     int fd = openat(folder, "cluster.new", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
     bool is_written = fd >= 0 && write(fd, content, size) == (ssize_t)size && system_sync(fd) == 0 &&
-                      renameat(folder, "cluster.new", folder, "cluster") == 0 && system_sync(folder) == 0;
+                      renameat(folder, "cluster.new", folder, name) == 0 && system_sync(folder) == 0;
     if (fd >= 0) {
         close(fd);
     }
@@ -90,7 +92,9 @@ static void cluster_write_all(void *task)
     size_t size = cluster_print(&f->record, content);
     f->has_failed = false;
     for (size_t i = 0; i < f->count; i++) {
-        f->has_failed |= !cluster_write(f->folders[i].data, content, size);
+        const char *path = f->folders[i].path.data;
+        f->has_failed |= !cluster_write(path, "cluster", content, size);
+        f->has_failed |= f->written_seeds.data != NULL && !cluster_write(path, "seeds", f->written_seeds.data, f->written_seeds.size);
     }
 }
 
@@ -98,65 +102,109 @@ static void cluster_on_written(void *task)
 {
     struct cluster_file *f = task;
     f->is_writing = false;
-    f->due_us = f->has_failed ? door_now() + CLUSTER_FILE_RETRY_US : UINT64_MAX;
-    cluster_file_settle(f, HEARSAY_CLUSTER_KNOWN); /* the id or the key may have changed meanwhile */
+    if (f->has_failed) {
+        f->due_us = door_now() + CLUSTER_FILE_RETRY_US;
+    }
+    cluster_file_settle(f); /* the id, the key or the seeds may have changed meanwhile */
 }
 
-static bool cluster_has_data(DIR *folder, const struct hearsay_node *node)
+static bool has_user_entries(const struct hearsay_node *node)
 {
-    struct hearsay_store_stats store;
-    hearsay_get_store_stats(node, &store);
-    for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
-        const char *name = entry->d_name;
-        if (strcmp(name, "events.journal") == 0 || strncmp(name, "services.", strlen("services.")) == 0 ||
-            strstr(name, ".manifest") != NULL || (strcmp(name, "store.db") == 0 && store.entries + store.tombstones > 0)) {
+    struct hearsay_bytes all = {NULL, 0}, after = all;
+    struct hearsay_entry entry;
+    while (hearsay_next_entry(node, all, &after, &entry)) {
+        if (!bytes_begin_with(entry.key, HEARSAY_SERVICE_PREFIX)) {
             return true;
         }
     }
     return false;
 }
 
-/* What a folder says about the id. A stronger claim replaces a weaker one. */
-enum cluster_claim { CLUSTER_UNKNOWN, CLUSTER_CHANGED_EMPTY, CLUSTER_UNCHANGED, CLUSTER_CHANGED };
-
-static void cluster_add_folder(struct cluster_file *f, const char *path, const char *inner, enum cluster_claim *best)
+/* The agent's services.json also has the results of services from the configuration. Its list of registered services comes first. */
+static bool has_registered_services(int folder, const char *name)
 {
-    struct cluster_record r;
-    struct text *name = &f->folders[f->count++];
-    text_printf(name, "%s%s", path, inner);
-    DIR *folder = opendir(name->data);
-    bool is_read = folder != NULL && cluster_read(dirfd(folder), &r);
-    if (!is_read || r.settings != f->record.settings || strcmp(r.node, f->record.node) != 0 ||
-        (*best != CLUSTER_UNKNOWN && r.id.number != f->record.id.number)) {
-        f->due_us = 0;
+    char head[CLUSTER_FILE_BYTES] = "";
+    int fd = openat(folder, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0) {
+        return true;
     }
-    if (is_read) {
-        enum cluster_claim claim = r.settings == f->record.settings                 ? CLUSTER_UNCHANGED
-                                   : cluster_has_data(folder, f->worker.door->node) ? CLUSTER_CHANGED
-                                                                                    : CLUSTER_CHANGED_EMPTY;
-        if (claim > *best) {
-            *best = claim;
-            f->record.id = r.id;
-        } else if (claim == CLUSTER_CHANGED && r.id.number != f->record.id.number) {
-            f->record.id.number = bytes_mix(f->record.id.number, r.id.number) | 1; /* data of two clusters belongs to neither */
-        }
-        if (claim == CLUSTER_CHANGED) {
-            text_printf(&f->on_trial, "%s%s (%s%s)", f->on_trial.size > 0 ? " and " : "", path, r.label[0] ? "label " : "no label",
-                        r.label);
-        }
-        if (strcmp(r.node, f->record.node) != 0 && inner[0] == '\0') {
-            cluster_copy_line(f->former_node, r.node);
-        }
-    }
-    if (folder != NULL) {
-        closedir(folder);
-    }
+    bool is_read = read(fd, head, sizeof head - 1) >= 0;
+    close(fd);
+    const char *list = cluster_value(head, "\"services\"");
+    return !is_read || list[strcspn(list, "{]")] == '{' || strstr(head, "\"register\"") != NULL;
 }
 
-static void cluster_tell(struct cluster_file *f, enum hearsay_belonging belonging)
+static enum folder_content content_of_folder(DIR *folder, const struct hearsay_node *node)
 {
-    struct input input = {.kind = INPUT_CLUSTER, .number = belonging, .cluster = {f->record.id, f->on_trial.data}};
-    (void)door_apply(f->worker.door, &input, NULL);
+    enum folder_content content = FOLDER_EMPTY;
+    struct hearsay_store_stats store;
+    hearsay_get_store_stats(node, &store);
+    for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
+        const char *name = entry->d_name;
+        bool is_store = strcmp(name, "store.db") == 0, is_registry = strncmp(name, "services.", strlen("services.")) == 0;
+        if (strstr(name, ".manifest") != NULL || (is_store && has_user_entries(node))) {
+            return FOLDER_DATA;
+        }
+        if (strcmp(name, "events.journal") == 0 || (is_store && store.tombstones > 0) ||
+            (is_registry && has_registered_services(dirfd(folder), name))) {
+            content = FOLDER_TRACES;
+        }
+    }
+    return content;
+}
+
+static void cluster_add_folder(struct cluster_file *f, const char *path, const char *inner)
+{
+    struct folder_facts *facts = &f->facts[f->count];
+    struct cluster_folder *folder = &f->folders[f->count++];
+    const struct cluster_record *r = &folder->record;
+    text_printf(&folder->path, "%s%s", path, inner);
+    folder->named = strlen(path);
+    DIR *dir = opendir(folder->path.data);
+    if (dir == NULL) {
+        return;
+    }
+    facts->content = content_of_folder(dir, f->worker.door->node);
+    if (cluster_read(dirfd(dir), &folder->record)) {
+        facts->id = r->id;
+        facts->has_seeds = known_seeds_read(dirfd(dir), &folder->seeds);
+        if (r->settings != f->record.settings) {
+            facts->change = strcmp(r->label, f->record.label) == 0 ? FOLDER_NEW_KEY : FOLDER_NEW_LABEL;
+        }
+        if (strcmp(r->node, f->record.node) != 0 && inner[0] == '\0') {
+            cluster_copy_line(f->former_node, r->node);
+        }
+    }
+    closedir(dir);
+}
+
+/* Tells the node what its folders claim, and plans to write those that differ. */
+static void cluster_judge(struct cluster_file *f)
+{
+    struct folder_claim claim = folder_claim_of(f->facts, f->count, f->record.id);
+    struct text on_trial = {0};
+    const char *label = NULL;
+    f->record.id = claim.id;
+    for (size_t i = 0; i < f->count; i++) {
+        const struct cluster_folder *folder = &f->folders[i];
+        const struct cluster_record *r = &folder->record;
+        f->keeps_seeds |= !f->facts[i].has_seeds;
+        if (!f->facts[i].has_seeds || r->id.number != claim.id.number || r->settings != f->record.settings ||
+            strcmp(r->node, f->record.node) != 0) {
+            f->due_us = 0;
+        }
+        if (f->facts[i].change == FOLDER_NEW_LABEL) {
+            label = r->label;
+        }
+        if (folder_is_on_trial(&f->facts[i])) {
+            text_printf(&on_trial, "%s%.*s (%s%s)", on_trial.size > 0 ? " and " : "", (int)folder->named, folder->path.data,
+                        r->label[0] ? "label " : "no label", r->label);
+        }
+    }
+    (void)door_apply(f->worker.door,
+                     &(struct input){.kind = INPUT_CLUSTER, .number = claim.belonging, .cluster = {claim.id, on_trial.data}}, NULL);
+    (void)door_apply(f->worker.door, &(struct input){.kind = INPUT_DATA, .number = claim.data, .text = label}, NULL);
+    text_deinit(&on_trial);
 }
 
 static void cluster_take_key(struct cluster_file *f, const struct hearsay_key *key)
@@ -167,39 +215,71 @@ static void cluster_take_key(struct cluster_file *f, const struct hearsay_key *k
 
 void cluster_file_open(struct cluster_file *f, struct door *door, const struct hearsay_uv_options *options)
 {
-    enum cluster_claim best = CLUSTER_UNKNOWN;
-    uint64_t now_s = (uint64_t)time(NULL), random = 0;
+    struct timespec now = {0};
+    uint64_t random = 0;
+    (void)clock_gettime(CLOCK_REALTIME, &now);
     *f = (struct cluster_file){.task = {.run = cluster_write_all, .finish = cluster_on_written},
                                .worker = {.loop = door->loop, .door = door},
                                .due_us = UINT64_MAX};
     (void)uv_random(NULL, NULL, &random, sizeof random, 0, NULL);
-    f->record.id.founded_ms = now_s < CLUSTER_FILE_EARLIEST_S ? INT64_MAX : now_s * 1000;
+    f->record.id.founded_ms =
+        now.tv_sec < CLUSTER_FILE_EARLIEST_S ? INT64_MAX : (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
     f->record.id.number = random | UINT64_C(1) << 63;
     cluster_copy_line(f->record.label, options->node.label);
     cluster_copy_line(f->record.node, options->node.name);
     cluster_take_key(f, options->node.key_count > 0 ? &options->node.keys[0] : &f->key);
     if (options->data_dir != NULL) {
-        cluster_add_folder(f, options->data_dir, "", &best);
+        cluster_add_folder(f, options->data_dir, "");
     }
     if (options->events_dir != NULL && (options->data_dir == NULL || strcmp(options->events_dir, options->data_dir) != 0)) {
-        cluster_add_folder(f, options->events_dir, "", &best);
+        cluster_add_folder(f, options->events_dir, "");
     }
     if (options->items_dir != NULL) {
-        cluster_add_folder(f, options->items_dir, "/.hearsay", &best);
+        cluster_add_folder(f, options->items_dir, "/.hearsay");
     }
-    cluster_tell(f, best == CLUSTER_UNKNOWN     ? HEARSAY_CLUSTER_NEW
-                    : best == CLUSTER_UNCHANGED ? HEARSAY_CLUSTER_KNOWN
-                                                : HEARSAY_TRIAL_LOOKING);
+    cluster_judge(f);
 }
 
-void cluster_file_settle(struct cluster_file *f, enum hearsay_belonging step)
+void cluster_file_trust_key(struct cluster_file *f)
+{
+    if (f->is_writing || f->count == 0 || f->facts[0].change != FOLDER_NEW_KEY) {
+        return;
+    }
+    for (size_t i = 0; i < f->count; i++) {
+        if (f->folders[i].record.settings == f->folders[0].record.settings) {
+            f->facts[i].change = FOLDER_UNCHANGED;
+        }
+    }
+    cluster_judge(f);
+}
+
+bool cluster_file_note_seed(struct cluster_file *f, const char *seed)
+{
+    bool is_new = false;
+    if (f->count > 0 && known_seeds_add(&f->seeds, seed) && f->keeps_seeds) {
+        f->due_us = 0;
+    }
+    for (size_t i = 0; i < f->count; i++) {
+        is_new |= folder_is_on_trial(&f->facts[i]) && !known_seeds_have(&f->folders[i].seeds, seed);
+    }
+    return is_new;
+}
+
+void cluster_file_on_seed_answered(struct cluster_file *f)
+{
+    for (size_t i = 0; i < f->count && !f->keeps_seeds; i++) {
+        if (!bytes_equal(text_bytes(&f->seeds), text_bytes(&f->folders[i].seeds))) {
+            f->due_us = 0;
+        }
+    }
+    f->keeps_seeds = true;
+}
+
+void cluster_file_settle(struct cluster_file *f)
 {
     const struct hearsay_node *node = f->worker.door->node;
     struct hearsay_cluster cluster = hearsay_get_cluster(node);
     struct hearsay_key key = {.size = 0};
-    if (cluster.belonging >= HEARSAY_TRIAL_LOOKING && cluster.belonging != step) {
-        cluster_tell(f, step);
-    }
     if (cluster.belonging >= HEARSAY_TRIAL_LOOKING || f->count == 0 || f->is_writing) {
         return;
     }
@@ -209,6 +289,11 @@ void cluster_file_settle(struct cluster_file *f, enum hearsay_belonging step)
         cluster_take_key(f, &key);
         f->record.id = cluster.id;
         f->is_writing = true;
+        f->due_us = UINT64_MAX;
+        if (f->keeps_seeds) {
+            text_clear(&f->written_seeds);
+            text_printf(&f->written_seeds, "%s", f->seeds.size > 0 ? f->seeds.data : "\n");
+        }
         worker_put(&f->worker, &f->task);
     }
     system_wipe(&key, sizeof key);
@@ -217,8 +302,10 @@ void cluster_file_settle(struct cluster_file *f, enum hearsay_belonging step)
 void cluster_file_free(struct cluster_file *f)
 {
     for (size_t i = 0; i < f->count; i++) {
-        text_deinit(&f->folders[i]);
+        text_deinit(&f->folders[i].path);
+        text_deinit(&f->folders[i].seeds);
     }
-    text_deinit(&f->on_trial);
+    text_deinit(&f->seeds);
+    text_deinit(&f->written_seeds);
     system_wipe(&f->key, sizeof f->key);
 }

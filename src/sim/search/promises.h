@@ -33,7 +33,12 @@
     X(EXPIRY, "keys with a TTL live until their time") \
     X(PURGE, "tombstones are purged") \
     X(ROOTS, "equal roots mean equal contents") \
-    X(COMPLETENESS, "a complete store lacks nothing")
+    X(COMPLETENESS, "a complete store lacks nothing") \
+    X(FOREIGN_DATA, "no rightful host holds foreign data") \
+    X(ONE_CLUSTER, "rightful hosts form one cluster with all confirmed writes") \
+    X(READINESS, "a node is ready and denies keys only when it has joined") \
+    X(PERMISSIONS, "calls obey the node's state") \
+    X(GENTLE_STOPS, "leaves and quick restarts cause no verdict")
 
 #define EXEMPTIONS(X) \
     X(NEW_ADDRESS, INCARNATIONS, "a member at a new address counts from 1") \
@@ -59,7 +64,7 @@
     X(NO_SWEEP, DEADLINES, "the sweep needs nine members") \
     X(PLAIN_SWIM, DEADLINES, "without a final probe, a wrong suspicion lasts until gossip refutes it") \
     X(STORE_RUN, DEADLINES, "runs without a store try the mass failure at less cost") \
-    X(BEFORE_JOIN, EVENT_ORDER, "the event precedes a join, or follows it within 2 s plus the clock jumps") \
+    X(BEFORE_JOIN, EVENT_ORDER, "the event precedes the first join, or follows it within 2 s plus the clock jumps") \
     X(HAD_UNNUMBERED, EVENT_ORDER, "the node skips the number of an event that it had without one") \
     X(SERF_EVENT, EVENT_NUMBERS, "members of Serf neither send nor read numbers") \
     X(SNAPSHOT_ONLY, EVENT_NUMBERS, "a node with a snapshot and no journal takes its downtime as Serf does") \
@@ -75,7 +80,13 @@
     X(DATED_AHEAD, PURGE, "the key expired only lately, or a wrong clock dated its delete in the future") \
     X(CLOCK_LEAP, PURGE, "after a clock has leapt by days, the purge waits for half of forget_after_ms") \
     X(OTHER_EPOCH, ROOTS, "epochs, purge lines or numbers of tombstones differ") \
-    X(NO_WITNESS, COMPLETENESS, "the node knows no complete survivor with an exact clock")
+    X(NO_WITNESS, COMPLETENESS, "the node knows no complete survivor with an exact clock") \
+    X(SAME_KEY_AND_LABEL, FOREIGN_DATA, "two clusters with one key and label look like islands") \
+    X(ONLY_OLDER_SEEDS, FOREIGN_DATA, "a moved host that reaches only older seeds looks like a restored one") \
+    X(LOOKS_REKEYED, FOREIGN_DATA, "a move with the same label and seeds looks like a new key while no seed with data answers") \
+    X(BUSY_NEWCOMERS, ONE_CLUSTER, "after a new key, empty hosts have taken writes or met an older host, so they look like another cluster") \
+    X(NEW_SEEDS, ONE_CLUSTER, "a new label, or a new key and new seeds, looks like a move if a seed has no data") \
+    X(MISSED_MERGE, ONE_CLUSTER, "a host that has missed a merge and a rotation looks like a moved one")
 
 #define PROMISE_ID(id, text) PROMISE_##id,
 #define EXEMPTION_ID(id, promise, reason) EXEMPT_##id,

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See seed_report.h.
+ */
+#include "core/lifecycle/seed_report.h"
+
+#define SEED_PATIENCE_US 5000000U
+#define NAME_CACHED_US 30000000U   /* a name may list former addresses until caches have forgotten them */
+#define NAME_PATIENCE_US 45000000U /* a name may be unknown or outdated while its hosts start, and caches keep that */
+
+/* A host with both address families counts once, by the family that this node uses. */
+static void count_hosts(const struct rounds *r, const struct seed *seed, struct hearsay_seed_report *report)
+{
+    uint8_t family = address_normal(members_address(r->members, r->members->self)).size;
+    bool has_family = seed->has_own;
+    for (uint32_t i = 0; i < seed->count; i++) {
+        has_family |= address_normal(&seed->addresses[i]).size == family;
+    }
+    report->hosts += seed->has_own;
+    for (uint32_t i = 0; i < seed->count; i++) {
+        if (has_family && address_normal(&seed->addresses[i]).size != family) {
+            continue;
+        }
+        report->hosts++;
+        bool is_silent = i < seed->wanted && !seed_choice_is_known(r->choice, r->members, &seed->addresses[i]);
+        if (is_silent && report->silent++ < HEARSAY_SILENT_NAMED) {
+            report->silent_addresses[report->silent - 1] = seed->addresses[i];
+        }
+    }
+}
+
+bool seed_report_count_silent(const struct rounds *r, const struct seed_list *list, struct hearsay_seed_report *report)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        count_hosts(r, &list->seeds[i], report);
+    }
+    return report->silent > 0 && 2 * report->silent >= report->hosts;
+}
+
+static const char *why_overdue(const struct rounds *r, const struct lifecycle *life, uint64_t joining_us)
+{
+    const char *why = NULL;
+    if (life->phase == PHASE_DISPLACED && joining_us >= NAME_PATIENCE_US) {
+        return phase_why_unready(life->phase);
+    }
+    for (const struct seed_list *list = r->lists; list != NULL && life->phase == PHASE_JOINING; list = list->next) {
+        bool is_configured = list->kind == HEARSAY_SEEDS_REPEATED || list->kind == HEARSAY_SEEDS_REQUIRED;
+        if (!is_configured || !list->is_awaited) {
+            continue;
+        }
+        if (joining_us < (list->has_names && list->kind == HEARSAY_SEEDS_REPEATED ? NAME_PATIENCE_US : SEED_PATIENCE_US)) {
+            return NULL;
+        }
+        if (why == NULL || list->error[0] != '\0') {
+            why = list->error[0] != '\0' ? list->error : "nobody has answered";
+        }
+    }
+    return why;
+}
+
+struct hearsay_seed_report seed_report_of(const struct rounds *r, const struct lifecycle *life, uint64_t host_now)
+{
+    bool has_company = life->phase == PHASE_MEMBER && members_count_others(r->members) > 0;
+    for (const struct seed_list *list = r->lists; list != NULL && has_company; list = list->next) {
+        struct hearsay_seed_report report = {0};
+        uint64_t patience_us = SEED_PATIENCE_US + (list->has_names ? NAME_CACHED_US : 0);
+        if (list->silent_since != 0 && host_now >= list->silent_since + patience_us && seed_report_count_silent(r, list, &report)) {
+            return report;
+        }
+    }
+    return (struct hearsay_seed_report){.is_first = r->is_first && life->phase == PHASE_ALONE,
+                                        .overdue = why_overdue(r, life, host_now > life->since ? host_now - life->since : 0)};
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * What the join rounds (rounds.h) have to tell an operator: that the node is the first, that it has not joined, or that seeds stay silent.
+ */
+#ifndef HEARSAY_LIFECYCLE_SEED_REPORT_H
+#define HEARSAY_LIFECYCLE_SEED_REPORT_H
+
+#include "core/lifecycle/rounds.h"
+
+/* Have at least half of the list's hosts never answered? Adds them to the report. */
+bool seed_report_count_silent(const struct rounds *r, const struct seed_list *list, struct hearsay_seed_report *report);
+struct hearsay_seed_report seed_report_of(const struct rounds *r, const struct lifecycle *life, uint64_t host_now);
+
+#endif

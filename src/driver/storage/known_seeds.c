@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See known_seeds.h.
+ */
+#include "driver/storage/known_seeds.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+bool known_seeds_read(int folder, struct text *seeds)
+{
+    char piece[4096];
+    ssize_t size = -1;
+    int fd = openat(folder, "seeds", O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0) {
+        return false;
+    }
+    while (seeds->size <= KNOWN_SEEDS_BYTES && (size = read(fd, piece, sizeof piece)) > 0) {
+        text_put(seeds, piece, (size_t)size);
+    }
+    close(fd);
+    return size == 0;
+}
+
+bool known_seeds_have(const struct text *seeds, const char *seed)
+{
+    size_t size = strlen(seed);
+    for (const char *at = seeds->data; seeds->size > 0 && size > 0 && (at = strstr(at, seed)) != NULL; at++) {
+        if ((at == seeds->data || at[-1] == '\n') && strchr("\r\n", at[size]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool known_seeds_add(struct text *seeds, const char *seed)
+{
+    bool fits = seed[0] != '\0' && strpbrk(seed, "\r\n") == NULL && seeds->size + strlen(seed) < KNOWN_SEEDS_BYTES;
+    if (!fits || known_seeds_have(seeds, seed)) {
+        return false;
+    }
+    text_printf(seeds, "%s\n", seed);
+    return true;
+}
