@@ -50,13 +50,22 @@ static void on_answer(struct agent *agent, struct poll *poll, const struct hears
 
 static const struct cache_kind spreads;
 
-/* One at a time, since each answer lists all members. op->text is the key. */
+struct spread_wait {
+    size_t key_size;
+    uint8_t key[]; /* in the cache */
+};
+
+/* One at a time, since each answer lists all members. */
 static void tell_waiting(void *part)
 {
     struct agent *agent = part;
     for (struct op *op = agent->ops; op != NULL; op = op->next) {
-        const struct spreading *s = cache_find(agent, &spreads, text_bytes(&op->text));
-        if (op->awaits == OP_AWAITS_SPREAD && (s == NULL || !s->cached.is_asking)) {
+        if (op->awaits != OP_AWAITS_SPREAD) {
+            continue;
+        }
+        const struct spread_wait *wait = op->state;
+        const struct spreading *s = cache_find(agent, &spreads, bytes_of(wait->key, wait->key_size));
+        if (s == NULL || !s->cached.is_asking) {
             op_finish(op, s != NULL && s->cached.error == HEARSAY_OK ? OP_SUCCESS(s) : OP_ERROR(OP_UNAVAILABLE, TOO_MANY));
             agent_later(agent, 0, tell_waiting, agent);
             return;
@@ -116,7 +125,9 @@ void ops_spread(struct hearsay_bytes name, uint64_t ltime, struct op *op)
         op_finish(op, OP_ERROR(OP_UNAVAILABLE, hearsay_err_text(s->cached.error)));
     } else if (s->cached.is_asking) {
         op->awaits = OP_AWAITS_SPREAD;
-        text_put(&op->text, key.data, key.size);
+        struct spread_wait *wait = op_create_state(op, sizeof *wait + key.size, NULL);
+        wait->key_size = key.size;
+        bytes_copy(wait->key, key.data, key.size);
     } else {
         op_finish(op, OP_SUCCESS(s));
     }
