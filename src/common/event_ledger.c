@@ -4,66 +4,14 @@
  */
 #include "common/event_ledger.h"
 
-#include "core/base/cursor.h"
+#include "core/base/bytes.h"
 #include <search.h>
 
 #define LEDGER_HEAD "hearsay events 1\n"
-#define LEDGER_FRAME 12
-#define LEDGER_FIXED 50
-#define LEDGER_NEW_KIND 16
 #define LEDGER_DAY_MS (UINT64_C(24) * 3600 * 1000)
 #define LEDGER_SENDERS_FEW 4096 /* more are forgotten after a day; the node itself remembers fewer */
 #define LEDGER_SENDERS_MAX 131072
 #define LEDGER_LARGE_MS 180000u /* members offer a large event for a minute after they got it */
-
-static void ledger_encode(const struct ledger_record *r, struct text *out)
-{
-    const char *from = r->from == NULL ? "" : r->from, *name = r->name == NULL ? "" : r->name;
-    const uint64_t numbers[] = {r->reader, r->at_ms, r->life, r->number, r->last_number, r->ltime};
-    size_t size = LEDGER_FIXED + strlen(from) + 1 + strlen(name) + 1 + r->payload.size;
-    uint8_t *frame = (uint8_t *)text_extend(out, LEDGER_FRAME + size);
-    struct writer w = writer_of(frame + LEDGER_FRAME, size);
-    bool is_new = r->kind >= LEDGER_POSITION && r->kind <= LEDGER_RELEASE && r->life % 2 == 0 &&
-                  (r->kind != LEDGER_POSITION || r->reader != LEDGER_LARGE);
-    writer_u8(&w, (uint8_t)(r->kind + (is_new ? LEDGER_NEW_KIND : 0)));
-    writer_u8(&w, (uint8_t)((r->coalesce ? 1 : 0) | (r->is_missed ? 2 : 0) | (r->is_large ? 4 : 0)));
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-        writer_u64(&w, numbers[i]);
-    }
-    writer_put(&w, from, strlen(from) + 1);
-    writer_put(&w, name, strlen(name) + 1);
-    writer_put(&w, r->payload.data, r->payload.size);
-    bytes_put_u32(frame, (uint32_t)size);
-    bytes_put_u64(frame + 4, bytes_hash(writer_bytes(&w), 0));
-}
-
-static const char *ledger_take_text(struct reader *in)
-{
-    const char *text = (const char *)reader_take(in, 1).data;
-    for (uint8_t last = text == NULL ? 0 : (uint8_t)text[0]; last != 0 && !in->is_bad;) {
-        last = reader_u8(in);
-    }
-    return text;
-}
-
-static bool ledger_decode(struct ledger_entry *e)
-{
-    struct ledger_record *r = &e->record;
-    struct reader in = reader_of(bytes_of(e->bytes + LEDGER_FRAME, e->size - LEDGER_FRAME));
-    uint64_t *numbers[] = {&r->reader, &r->at_ms, &r->life, &r->number, &r->last_number, &r->ltime};
-    r->kind = (enum ledger_kind)(reader_u8(&in) % LEDGER_NEW_KIND);
-    uint8_t flags = reader_u8(&in);
-    r->coalesce = (flags & 1) != 0;
-    r->is_missed = (flags & 2) != 0;
-    r->is_large = (flags & 4) != 0;
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-        *numbers[i] = reader_u64(&in);
-    }
-    r->from = ledger_take_text(&in);
-    r->name = ledger_take_text(&in);
-    r->payload = reader_take(&in, reader_left(&in));
-    return !in.is_bad;
-}
 
 /* ---- lists ---- */
 
@@ -77,16 +25,16 @@ static void ledger_insert(struct ledger_list *list, struct ledger_entry *e, stru
     list->count++;
 }
 
-static int ledger_by_life(const void *a, const void *b)
+static int ledger_by_key(const void *a, const void *b)
 {
-    uint64_t one = ((const struct ledger_record *)a)->life, other = ((const struct ledger_record *)b)->life;
+    uint64_t one = *(const uint64_t *)a, other = *(const uint64_t *)b;
     return (one > other) - (one < other);
 }
 
 static void ledger_remove(struct event_ledger *l, struct ledger_list *list, struct ledger_entry *e)
 {
     if (list == &l->positions) {
-        tdelete(e, &l->positions_by_life, ledger_by_life);
+        tdelete(e, &l->positions_by_key, ledger_by_key);
     }
     *(e == list->first ? &list->first : &e->previous->next) = e->next;
     *(e == list->last ? &list->last : &e->next->previous) = e->previous;
@@ -105,47 +53,71 @@ void event_ledger_deinit(struct event_ledger *l)
     }
 }
 
-static struct ledger_entry *ledger_find_position(const struct event_ledger *l, uint64_t life)
+static struct ledger_entry *ledger_find(const struct event_ledger *l, uint64_t key)
 {
-    struct ledger_entry *const *found = tfind(&(struct ledger_record){.life = life}, &l->positions_by_life, ledger_by_life);
+    struct ledger_entry *const *found = tfind(&key, &l->positions_by_key, ledger_by_key);
     return found == NULL ? NULL : *found;
 }
 
-const struct ledger_record *event_ledger_position(const struct event_ledger *l, uint64_t life)
+const struct ledger_position *event_ledger_position(const struct event_ledger *l, uint64_t life)
 {
-    return (const struct ledger_record *)ledger_find_position(l, life);
+    const struct ledger_entry *e = ledger_find(l, life);
+    return e != NULL && e->record.kind == LEDGER_POSITION ? &e->record.position : NULL;
+}
+
+bool event_ledger_has_large(const struct event_ledger *l, uint64_t id)
+{
+    const struct ledger_entry *e = ledger_find(l, id);
+    return e != NULL && e->record.kind == LEDGER_LARGE;
 }
 
 /* ---- records ---- */
 
 /* The positions that changed last come last, but our own lives stay in their order. */
-static void ledger_set_position(struct event_ledger *l, struct ledger_entry *e)
+static void ledger_set_position(struct event_ledger *l, struct ledger_entry *e, uint64_t key)
 {
-    struct ledger_entry *old = ledger_find_position(l, e->record.life);
-    ledger_insert(&l->positions, e, old == NULL || e->record.reader != LEDGER_CLUSTER ? l->positions.last : old);
+    struct ledger_entry *old = ledger_find(l, key);
+    bool is_own = e->record.kind == LEDGER_POSITION && e->record.position.is_own;
+    e->key = key;
+    ledger_insert(&l->positions, e, old != NULL && is_own ? old : l->positions.last);
     if (old != NULL) {
         ledger_remove(l, &l->positions, old);
     }
-    must(tsearch(e, &l->positions_by_life, ledger_by_life));
+    must(tsearch(e, &l->positions_by_key, ledger_by_key));
 }
 
-static bool ledger_is_same(const struct ledger_record *a, const struct ledger_record *b)
+static void ledger_forget_member(struct event_ledger *l, uint64_t id)
 {
-    return a->reader == b->reader && a->life == b->life && a->number == b->number;
+    struct ledger_entry *e = ledger_find(l, id);
+    if (e != NULL && e->record.kind == LEDGER_MEMBER) {
+        ledger_remove(l, &l->positions, e);
+    }
+}
+
+static bool ledger_matches(const struct ledger_entry *e, const struct ledger_release *r)
+{
+    return e->record.keep.reader == r->reader && e->record.keep.life == r->life && e->record.keep.number == r->number;
 }
 
 /* A slow reader releases the oldest entry and a quick one the newest, so the search comes from both ends. */
-static void ledger_release(struct event_ledger *l, const struct ledger_record *r)
+static void ledger_release(struct event_ledger *l, const struct ledger_release *r)
 {
-    struct ledger_entry *member = ledger_find_position(l, r->life);
-    if (member != NULL && member->record.reader == LEDGER_MEMBER) {
-        ledger_remove(l, &l->positions, member);
+    for (struct ledger_entry *a = l->waiting.first, *z = l->waiting.last; a != NULL; a = a->next, z = z->previous) {
+        if (ledger_matches(a, r) || ledger_matches(z, r)) {
+            ledger_remove(l, &l->waiting, ledger_matches(a, r) ? a : z);
+            return;
+        }
+    }
+}
+
+static void ledger_rename(struct event_ledger *l, const struct ledger_rename *r)
+{
+    if (r->next_reader == LEDGER_CLUSTER) {
         return;
     }
-    for (struct ledger_entry *a = l->waiting.first, *z = l->waiting.last; a != NULL; a = a->next, z = z->previous) {
-        if (ledger_is_same(&a->record, r) || ledger_is_same(&z->record, r)) {
-            ledger_remove(l, &l->waiting, ledger_is_same(&a->record, r) ? a : z);
-            return;
+    for (struct ledger_entry *e = l->waiting.first; e != NULL; e = e->next) {
+        if (e->record.keep.reader == r->reader) {
+            e->record.keep.reader = r->next_reader;
         }
     }
 }
@@ -169,57 +141,93 @@ static void ledger_trim_own(struct event_ledger *l, uint64_t own_ms)
 static void ledger_on_foreign_run(struct event_ledger *l)
 {
     for (struct ledger_entry *e = l->waiting.first; e != NULL; e = e->next) {
-        e->record.last_number = e->record.is_missed ? e->record.last_number : e->record.number;
-        e->record.is_missed = true;
+        e->record.keep.type = HEARSAY_EVENTS_MISSED;
+        e->record.keep.copies = 0;
     }
     l->joined_ms = l->started_ms = 0;
     l->has_runs = false; /* so the time of that run counts for the ages of our own events, which others have had meanwhile */
 }
 
-static void ledger_change(struct event_ledger *l, const struct ledger_record *r)
+static void ledger_witness(struct event_ledger *l, uint64_t ltime)
 {
-    if (r->kind == LEDGER_JOINED) {
+    if (ltime > l->clock) {
+        l->clock = ltime;
+    }
+}
+
+static void ledger_keep(struct event_ledger *l, struct ledger_entry *e)
+{
+    struct ledger_list *list = e->record.keep.reader == LEDGER_CLUSTER ? &l->own[e->record.keep.life % 2] : &l->waiting;
+    ledger_insert(list, e, list->last);
+    ledger_trim_own(l, UINT64_MAX);
+}
+
+/* Puts the entry into a list, or applies and frees it. */
+static void ledger_take(struct event_ledger *l, struct ledger_entry *e)
+{
+    const struct ledger_record *r = &e->record;
+    switch (r->kind) {
+    case LEDGER_POSITION:
+        ledger_witness(l, r->position.ltime);
+        ledger_set_position(l, e, r->position.life);
+        return;
+    case LEDGER_LARGE:
+        ledger_set_position(l, e, r->large.id);
+        return;
+    case LEDGER_MEMBER:
+        ledger_set_position(l, e, r->member.id);
+        return;
+    case LEDGER_KEEP:
+        ledger_keep(l, e);
+        return;
+    case LEDGER_JOINED:
         l->joined_ms = r->at_ms;
-        l->started_ms = r->number;
-        l->foreign_clock = r->ltime;
-    } else if (r->kind == LEDGER_RELEASE) {
-        ledger_release(l, r);
-    } else if (r->kind == LEDGER_RUN) {
+        l->started_ms = r->joined.started_ms;
+        l->foreign_clock = r->joined.foreign_clock;
+        break;
+    case LEDGER_MEMBER_GONE:
+        ledger_forget_member(l, r->member.id);
+        break;
+    case LEDGER_RELEASE:
+        ledger_release(l, &r->release);
+        break;
+    case LEDGER_RENAME:
+        ledger_rename(l, &r->rename);
+        break;
+    case LEDGER_RUN:
         l->has_runs = true;
-        l->forgotten_ms = r->number;
-        l->boot_ms = r->last_number != 0 ? r->last_number : l->boot_ms;
-    } else if (r->kind == LEDGER_FOREIGN && l->has_runs && r->ltime > l->clock) {
-        ledger_on_foreign_run(l);
-        l->foreign_clock = r->ltime;
+        l->forgotten_ms = r->run.forgotten_ms;
+        if (r->run.boot_ms != 0) {
+            l->boot_ms = r->run.boot_ms;
+        }
+        ledger_witness(l, r->run.clock);
+        break;
+    case LEDGER_FOREIGN:
+        if (l->has_runs && r->foreign.clock > l->clock) {
+            ledger_on_foreign_run(l);
+            l->foreign_clock = r->foreign.clock;
+        }
+        ledger_witness(l, r->foreign.clock);
+        break;
+    case LEDGER_UNKNOWN:
+        break;
     }
-    for (struct ledger_entry *e = r->kind == LEDGER_RENAME && r->life != LEDGER_CLUSTER ? l->waiting.first : NULL; e != NULL; e = e->next) {
-        e->record.reader = e->record.reader == r->reader ? r->life : e->record.reader;
-    }
+    free(e);
 }
 
 static bool ledger_apply(struct event_ledger *l, struct hearsay_bytes frame)
 {
     struct ledger_entry *e = must(malloc(sizeof *e + frame.size));
-    const struct ledger_record *r = &e->record;
     e->size = frame.size;
     memcpy(e->bytes, frame.data, frame.size);
-    if (!ledger_decode(e)) {
+    if (!ledger_record_decode(bytes_of(e->bytes + LEDGER_FRAME, e->size - LEDGER_FRAME), &e->record)) {
         free(e);
         return false;
     }
-    l->now_ms = r->at_ms > l->now_ms ? r->at_ms : l->now_ms;
-    uint64_t clock = r->kind == LEDGER_POSITION || r->kind == LEDGER_RUN || r->kind == LEDGER_FOREIGN ? r->ltime : 0;
-    if (r->kind == LEDGER_POSITION) {
-        ledger_set_position(l, e);
-    } else if (r->kind == LEDGER_KEEP) {
-        struct ledger_list *list = r->reader == LEDGER_CLUSTER ? &l->own[r->life % 2] : &l->waiting;
-        ledger_insert(list, e, list->last);
-        ledger_trim_own(l, UINT64_MAX);
-    } else {
-        ledger_change(l, r);
-        free(e);
+    if (e->record.at_ms > l->now_ms) {
+        l->now_ms = e->record.at_ms;
     }
-    l->clock = clock > l->clock ? clock : l->clock;
+    ledger_take(l, e);
     return true;
 }
 
@@ -228,7 +236,7 @@ static bool ledger_apply(struct event_ledger *l, struct hearsay_bytes frame)
 void event_ledger_note(struct event_ledger *l, const struct ledger_record *record, struct text *out)
 {
     size_t begin = out->size;
-    ledger_encode(record, out);
+    ledger_record_encode(record, out);
     (void)ledger_apply(l, bytes_of(out->data + begin, out->size - begin));
 }
 
@@ -239,23 +247,25 @@ static uint64_t ledger_sent_ms(const struct event_ledger *l, const struct hearsa
 
 void event_ledger_keep(struct event_ledger *l, uint64_t reader, const struct hearsay_event *event, struct text *out)
 {
-    bool is_missed = event->type == HEARSAY_EVENTS_MISSED;
-    event_ledger_note(l,
-                      &(struct ledger_record){LEDGER_KEEP, event->coalesce, is_missed, event->type == HEARSAY_LARGE_EVENT, reader,
-                                              ledger_sent_ms(l, event), event->life, event->number,
-                                              is_missed ? event->last_number : event->number + event->copies, event->ltime, event->from,
-                                              event->name, event->payload},
-                      out);
+    struct ledger_keep keep = {.type = event->type,
+                               .reader = reader,
+                               .life = event->life,
+                               .number = event->number,
+                               .last_number = event->last_number,
+                               .ltime = event->ltime,
+                               .copies = event->copies,
+                               .coalesce = event->coalesce,
+                               .from = event->from,
+                               .name = event->name,
+                               .payload = event->payload};
+    event_ledger_note(l, &(struct ledger_record){.kind = LEDGER_KEEP, .at_ms = ledger_sent_ms(l, event), .keep = keep}, out);
 }
 
 void event_ledger_on_sent(struct event_ledger *l, const struct hearsay_event *event, struct text *out)
 {
     struct ledger_record position = {.kind = LEDGER_POSITION,
-                                     .reader = LEDGER_CLUSTER,
                                      .at_ms = l->now_ms,
-                                     .life = event->life,
-                                     .number = event->number,
-                                     .from = l->self};
+                                     .position = {.life = event->life, .next_number = event->number, .from = l->self, .is_own = true}};
     if (event_ledger_position(l, event->life) == NULL) {
         event_ledger_note(l, &position, out);
     }
@@ -264,7 +274,7 @@ void event_ledger_on_sent(struct event_ledger *l, const struct hearsay_event *ev
 
 static struct ledger_record ledger_joined(const struct event_ledger *l, uint64_t at_ms)
 {
-    return (struct ledger_record){.kind = LEDGER_JOINED, .at_ms = at_ms, .number = l->started_ms, .ltime = l->foreign_clock};
+    return (struct ledger_record){.kind = LEDGER_JOINED, .at_ms = at_ms, .joined = {l->started_ms, l->foreign_clock}};
 }
 
 void event_ledger_on_handled(struct event_ledger *l, const struct hearsay_event *event, struct text *out)
@@ -274,19 +284,16 @@ void event_ledger_on_handled(struct event_ledger *l, const struct hearsay_event 
         event_ledger_note(l, &joined, out);
     }
     if (event->type == HEARSAY_LARGE_EVENT) { /* older members send and pass on large events without numbers */
-        event_ledger_note(
-            l, &(struct ledger_record){.kind = LEDGER_POSITION, .reader = LEDGER_LARGE, .at_ms = l->now_ms, .life = event->change}, out);
+        event_ledger_note(l, &(struct ledger_record){.kind = LEDGER_LARGE, .at_ms = l->now_ms, .large.id = event->change}, out);
     }
     if (event->life != 0 && event->number != 0) {
-        const struct ledger_record *old = event_ledger_position(l, event->life);
-        event_ledger_note(l,
-                          &(struct ledger_record){.kind = LEDGER_POSITION,
-                                                  .reader = old == NULL ? 0 : old->reader,
-                                                  .at_ms = ledger_sent_ms(l, event),
-                                                  .life = event->life,
-                                                  .number = event->last_number + 1,
-                                                  .ltime = event->ltime,
-                                                  .from = event->from},
+        const struct ledger_position *old = event_ledger_position(l, event->life);
+        struct ledger_position position = {.life = event->life,
+                                           .next_number = event->last_number + 1,
+                                           .ltime = event->ltime,
+                                           .from = event->from,
+                                           .is_own = old != NULL && old->is_own};
+        event_ledger_note(l, &(struct ledger_record){.kind = LEDGER_POSITION, .at_ms = ledger_sent_ms(l, event), .position = position},
                           out);
     }
 }
@@ -298,22 +305,23 @@ void event_ledger_restore(const struct event_ledger *l,
 {
     const struct ledger_entry *own[2] = {l->own[0].first, l->own[1].first};
     if (l->joined_ms != 0) {
-        restore(context, NULL, &(struct ledger_record){0}, l->horizon_ms);
+        restore(context, NULL, &(struct ledger_record){.kind = LEDGER_POSITION, .position.life = 0}, l->horizon_ms);
     }
     if (l->foreign_clock != 0) {
-        restore(context, NULL, &(struct ledger_record){.kind = LEDGER_FOREIGN, .ltime = l->foreign_clock}, l->foreign_age_ms);
+        restore(context, NULL, &(struct ledger_record){.kind = LEDGER_FOREIGN, .foreign.clock = l->foreign_clock}, l->foreign_age_ms);
     }
     for (const struct ledger_entry *e = l->positions.first; e != NULL; e = e->next) {
-        const struct ledger_record *r = &e->record;
-        bool is_own = r->reader == LEDGER_CLUSTER && (r->from[0] == '\0' || strcmp(r->from, l->self) == 0); /* or the folder is a copy */
-        if (r->reader <= LEDGER_CLUSTER) {
-            restore(context, is_own ? NULL : r->from, r, event_ledger_age_ms(l, r->at_ms));
+        if (e->record.kind != LEDGER_POSITION) {
+            continue;
         }
-        for (const struct ledger_entry **at = &own[r->life % 2]; *at != NULL; *at = (*at)->next) {
+        const struct ledger_position *p = &e->record.position;
+        bool is_own = p->is_own && (p->from[0] == '\0' || strcmp(p->from, l->self) == 0); /* or the folder is a copy */
+        restore(context, is_own ? NULL : p->from, &e->record, event_ledger_age_ms(l, e->record.at_ms));
+        for (const struct ledger_entry **at = &own[p->life % 2]; *at != NULL; *at = (*at)->next) {
             const struct ledger_record *event = &(*at)->record;
-            if (event->life == r->life) {
-                restore(context, event->name, event, event_ledger_age_ms(l, event->at_ms));
-            } else if (event_ledger_position(l, event->life) != NULL) {
+            if (event->keep.life == p->life) {
+                restore(context, event->keep.name, event, event_ledger_age_ms(l, event->at_ms));
+            } else if (event_ledger_position(l, event->keep.life) != NULL) {
                 break;
             }
         }
@@ -328,8 +336,8 @@ static void ledger_read_records(struct event_ledger *l, struct hearsay_bytes lef
     bool is_lost = false;
     for (size_t effort = 4 * left.size; left.size >= LEDGER_FRAME + LEDGER_FIXED;) {
         size_t size = bytes_get_u32(left.data);
-        bool may_fit = size >= LEDGER_FIXED && size <= left.size - LEDGER_FRAME && size <= effort && left.data[LEDGER_FRAME] != 0 &&
-                       left.data[LEDGER_FRAME] < 2 * LEDGER_NEW_KIND && (!is_lost || left.data[LEDGER_FRAME + 1] < 8);
+        bool may_fit = size >= LEDGER_FIXED && size <= left.size - LEDGER_FRAME && size <= effort &&
+                       ledger_record_is_plausible(left.data + LEDGER_FRAME, is_lost);
         bool is_whole = may_fit && bytes_hash(bytes_of(left.data + LEDGER_FRAME, size), 0) == bytes_get_u64(left.data + 4) &&
                         ledger_apply(l, bytes_of(left.data, LEDGER_FRAME + size));
         l->is_damaged |= is_whole ? is_lost : !is_lost && size >= LEDGER_FIXED && size <= left.size - LEDGER_FRAME;
@@ -411,11 +419,12 @@ static void ledger_forget_senders(struct event_ledger *l)
     for (struct ledger_entry *e = l->positions.first, *next; e != NULL; e = next) {
         const struct ledger_record *r = &e->record;
         uint32_t age_ms = event_ledger_age_ms(l, r->at_ms);
-        bool is_surplus = l->positions.count > (age_ms > LEDGER_DAY_MS ? LEDGER_SENDERS_FEW : LEDGER_SENDERS_MAX) &&
-                          (r->reader == 0 || (r->reader == LEDGER_CLUSTER && age_ms > LEDGER_DAY_MS));
+        bool is_old = age_ms > LEDGER_DAY_MS;
+        bool may_go = r->kind == LEDGER_POSITION && (is_old || !r->position.is_own);
+        bool is_surplus = may_go && l->positions.count > (is_old ? LEDGER_SENDERS_FEW : LEDGER_SENDERS_MAX);
         next = e->next;
         l->forgotten_ms = is_surplus && r->at_ms > l->forgotten_ms ? r->at_ms : l->forgotten_ms;
-        if (is_surplus || (r->reader == LEDGER_LARGE && age_ms > LEDGER_LARGE_MS)) {
+        if (is_surplus || (r->kind == LEDGER_LARGE && age_ms > LEDGER_LARGE_MS)) {
             ledger_remove(l, &l->positions, e);
         }
     }
@@ -428,13 +437,12 @@ void event_ledger_write(struct event_ledger *l, uint64_t own_ms, struct text *ou
     ledger_forget_senders(l);
     ledger_trim_own(l, own_ms);
     text_puts(out, LEDGER_HEAD);
-    ledger_encode(&joined, out);
-    struct ledger_record run = {
-        .kind = LEDGER_RUN, .at_ms = l->now_ms, .number = l->forgotten_ms, .last_number = l->boot_ms, .ltime = l->clock};
-    ledger_encode(&run, out);
+    ledger_record_encode(&joined, out);
+    struct ledger_record run = {.kind = LEDGER_RUN, .at_ms = l->now_ms, .run = {l->forgotten_ms, l->boot_ms, l->clock}};
+    ledger_record_encode(&run, out);
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         for (const struct ledger_entry *e = lists[i]->first; e != NULL; e = e->next) {
-            ledger_encode(&e->record, out);
+            ledger_record_encode(&e->record, out);
         }
     }
 }

@@ -4,41 +4,16 @@
  * runs it too. Positions decide which events a node has had. Ages only count time that a monotonic clock confirms, so no wall clock
  * can make a record expire.
  *
- * The format is the line "hearsay events 1", then records. Numbers are big-endian, and texts end with a NUL:
- *     size 4 | checksum 8 | kind 1 | flags 1 | reader 8 | time 8 | life 8 | number 8 | last number 8 | ltime 8 | from | name | payload
- * The size and the checksum are those of what follows them. The time is in ms since 1970, by the clock at the start of the run that wrote
- * the file. The kinds 2 to 4 have 16 added for an even life, so that 0.3.0 skips them as it skips the kinds from 5 on.
+ * The format is the line "hearsay events 1", then records (ledger_record.h).
  */
 #ifndef HEARSAY_COMMON_EVENT_LEDGER_H
 #define HEARSAY_COMMON_EVENT_LEDGER_H
 
-#include "common/text.h"
-
-#define LEDGER_CLUSTER 1 /* the reader of this node's own events */
-#define LEDGER_LARGE 2   /* the reader in a position whose life is the id of a large event */
-#define LEDGER_MEMBER 3  /* the reader in a position that stands for a member of which handlers know: from, and its line as payload */
-
-enum ledger_kind {
-    LEDGER_JOINED = 1,   /* the node has been a member since at_ms. It began at `number` with a foreign run's clock, if ltime has one */
-    LEDGER_POSITION = 2, /* the node has passed this life's events below `number`. Reader LEDGER_CLUSTER marks our own lives */
-    LEDGER_KEEP = 3,     /* the event waits for its reader. Unless it is missed, last_number - number were coalesced into it */
-    LEDGER_RELEASE = 4,  /* the reader is done with this life and number */
-    LEDGER_RUN = 5,      /* the node ran until at_ms, and had events up to ltime. It has forgotten senders up to the time in `number`.
-                          * Its monotonic clock began at last_number, unless that is 0 */
-    LEDGER_RENAME = 6,   /* the events of this reader wait for the reader in `life` */
-    LEDGER_FOREIGN = 7   /* a program that may keep no journal has had the events up to ltime */
-};
-
-struct ledger_record {
-    enum ledger_kind kind;
-    bool coalesce, is_missed, is_large; /* flags 1, 2 and 4 */
-    uint64_t reader, at_ms, life, number, last_number, ltime;
-    const char *from, *name;
-    struct hearsay_bytes payload;
-};
+#include "common/ledger_record.h"
 
 struct ledger_entry {
-    struct ledger_record record; /* first; it points into bytes */
+    uint64_t key;                /* first; in positions_by_key */
+    struct ledger_record record; /* it points into bytes */
     struct ledger_entry *next, *previous;
     size_t size;
     uint8_t bytes[];
@@ -68,7 +43,7 @@ struct event_ledger {
     bool has_runs;           /* the file was not written by 0.3.0, so it has the positions of skipped events */
     bool is_damaged;
     struct ledger_list positions, own[2], waiting; /* own: by the last bit of the life */
-    void *positions_by_life;
+    void *positions_by_key; /* senders by their lives; large events and members, which are in that list too, by their ids */
 };
 
 void event_ledger_deinit(struct event_ledger *l);
@@ -77,7 +52,8 @@ bool event_ledger_read(struct event_ledger *l, struct hearsay_bytes content, uin
 /* Forgets what is beyond the limits, and our events that are older than own_ms. Appends a whole file to out. */
 void event_ledger_write(struct event_ledger *l, uint64_t own_ms, struct text *out);
 /* NULL if there is none. */
-const struct ledger_record *event_ledger_position(const struct event_ledger *l, uint64_t life);
+const struct ledger_position *event_ledger_position(const struct event_ledger *l, uint64_t life);
+bool event_ledger_has_large(const struct event_ledger *l, uint64_t id);
 uint32_t event_ledger_age_ms(const struct event_ledger *l, uint64_t at_ms);
 
 /* These apply records, and append them to out. */
@@ -90,7 +66,7 @@ void event_ledger_on_sent(struct event_ledger *l, const struct hearsay_event *ev
 void event_ledger_on_handled(struct event_ledger *l, const struct hearsay_event *event, struct text *out);
 
 /* Gives the arguments for hearsay_restore_event if the record is of the kind LEDGER_KEEP, for hearsay_restore_clock if it is
- * of the kind LEDGER_FOREIGN, and else for hearsay_restore_sender. */
+ * of the kind LEDGER_FOREIGN, and for hearsay_restore_sender if it is a LEDGER_POSITION. */
 void event_ledger_restore(const struct event_ledger *l,
                           void (*restore)(void *context, const char *name, const struct ledger_record *record, uint32_t age_ms),
                           void *context);
