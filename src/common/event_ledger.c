@@ -99,12 +99,26 @@ static bool ledger_matches(const struct ledger_entry *e, const struct ledger_rel
     return e->record.keep.reader == r->reader && e->record.keep.life == r->life && e->record.keep.number == r->number;
 }
 
+/* A gap that grows is kept anew before its former record is released, so a torn write cannot lose both. */
+static struct ledger_entry *ledger_older_of_gap(struct ledger_entry *found, const struct ledger_release *r)
+{
+    if (found->record.keep.type != HEARSAY_EVENTS_MISSED) {
+        return found;
+    }
+    for (struct ledger_entry *e = found->previous; e != NULL; e = e->previous) {
+        if (ledger_matches(e, r)) {
+            return e;
+        }
+    }
+    return found;
+}
+
 /* A slow reader releases the oldest entry and a quick one the newest, so the search comes from both ends. */
 static void ledger_release(struct event_ledger *l, const struct ledger_release *r)
 {
     for (struct ledger_entry *a = l->waiting.first, *z = l->waiting.last; a != NULL; a = a->next, z = z->previous) {
         if (ledger_matches(a, r) || ledger_matches(z, r)) {
-            ledger_remove(l, &l->waiting, ledger_matches(a, r) ? a : z);
+            ledger_remove(l, &l->waiting, ledger_matches(a, r) ? a : ledger_older_of_gap(z, r));
             return;
         }
     }

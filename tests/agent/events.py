@@ -385,6 +385,23 @@ def a_rollback_repeats_no_event_of_a_sender_that_was_down(stage: Stage) -> None:
         assert [line[4] for line in handled(x) if line[1] == "n1"] == ["hello", "n1-0", "old-1", "old-2", "new"], handled(x)
 
 
+def a_handler_hears_of_its_gap_after_a_crash(stage: Stage) -> None:
+    go = stage.work / "go"
+    a = member(stage, 1, before=f"while [ -d {stage.work} ] && [ ! -e {go} ]; do sleep 0.1; done; ")
+    payload = b"\xc6" + struct.pack(">I", 1_000_000) + bytes(1_000_000)
+    for i in range(22):  # one runs, and 16 fit into the queue
+        request(a, [pack(Command="event-large", Seq=1) + pack(Name=f"big-{i}", Payload=payload)]).close()
+    send(a, ["small-0", "small-1", "small-2"])  # a second gap, since small events have their own numbers
+    a.stop(signal.SIGKILL)
+    a.start()
+    go.touch()
+    within("each event is handled or reported", lambda: len(names(a, "")) + missed(a, "n1") == 25)
+    a.stop()
+    send(a.start(), ["last"])
+    within("it goes on", lambda: names(a, "last"))
+    assert [line[0] for line in handled(a)].count("events-missed") == 2, handled(a)
+
+
 TESTS = [
     the_promise_holds_under_kills_cuts_and_bursts,
     a_senders_order_holds_over_its_crashes,
@@ -405,6 +422,7 @@ TESTS = [
     damage_to_the_journal_is_reported,
     catching_up_coalesces_only_what_was_sent_together,
     a_stalled_member_gets_large_events_in_order,
+    a_handler_hears_of_its_gap_after_a_crash,
 ]
 
 if os.environ.get("HEARSAY_OWN_NET"):
