@@ -6,24 +6,35 @@
 {{- $forms := .Files.Get "config-forms.yaml" | fromYaml }}
 
 {{- /* Each key exists, and its value has the right form. */}}
+{{- $options := dict }}
 {{- range $key, $value := omit $config "service" }}
 {{- $type := get $known.keys $key }}
-{{- if not $type }}
+{{- if and (not $type) (hasKey $known.numbers $key) }}
+{{- $_ := set $options $key $value }}
+{{- else if not $type }}
 {{- include "hearsay.refuse" (printf "config.%s is no key of the agent: doc/configuration.md lists the keys" $key) }}
-{{- end }}
+{{- else }}
 {{- $form := get $forms.keys $key | default (get $forms.types (regexReplaceAll "^[0-9]+( to |[.][.])[0-9]+$" $type "number")) }}
 {{- $form = $form | default (dict "pattern" (printf "^\"(%s)?\"$" $type) "wanted" (printf "one of %s" $type)) }}
 {{- if not (regexMatch $form.pattern (toRawJson $value)) }}
 {{- include "hearsay.refuse" (printf "config.%s must be %s" $key $form.wanted) }}
 {{- end }}
 {{- end }}
-{{- range $name, $value := $config.numbers }}
+{{- end }}
+
+{{- /* A tuning option is a plain key, or stands under `numbers`. */}}
+{{- range $path, $given := dict "config" $options "config.numbers" $config.numbers }}
+{{- range $name, $value := $given }}
 {{- $range := get $known.numbers $name }}
 {{- if not $range }}
-{{- include "hearsay.refuse" (printf "config.numbers.%s is no option of the agent: doc/configuration.md lists the options" $name) }}
+{{- include "hearsay.refuse" (printf "%s.%s is no option of the agent: doc/configuration.md lists the options" $path $name) }}
+{{- else if eq $name "store_mode" }}
+{{- if not (regexMatch "^\"?([123]|push|pull|push-pull)\"?$|^true$" (toJson $value)) }}
+{{- include "hearsay.refuse" (printf "%s.store_mode must be push, pull or push-pull" $path) }}
 {{- end }}
-{{- if or (not (regexMatch "^([0-9]+|true|false)$" (toJson $value))) (lt (float64 $value) (first $range)) (gt (float64 $value) (last $range)) }}
-{{- include "hearsay.refuse" (printf "config.numbers.%s must be a whole number from %s to %s" $name (first $range | toJson) (last $range | toJson)) }}
+{{- else if or (not (regexMatch "^(\"?[0-9]+\"?|true|false)$" (toJson $value))) (lt (float64 $value) (first $range)) (gt (float64 $value) (last $range)) }}
+{{- include "hearsay.refuse" (printf "%s.%s must be a whole number from %s to %s" $path $name (first $range | toJson) (last $range | toJson)) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
