@@ -3,6 +3,7 @@
 #
 # One agent behind all its APIs: they agree on what it knows, writes ignore nothing, and tokens end. operations.py PROGRAM [TEST…]
 import json
+import select
 import shutil
 import socket
 import subprocess
@@ -10,7 +11,7 @@ import sys
 from pathlib import Path
 
 from clients import CONSUL, DNS, HANDSHAKE, IP, OWN, PEER, RPC, agent, ask, dns_question, get, pack, read_until, rpc, send
-from stage import PATIENCE_S, Stage, play, within
+from stage import PATIENCE_S, Agent, Stage, play, within
 
 # ---- what the agent knows ----
 
@@ -46,10 +47,15 @@ def by_dns(name: str) -> str:
         return {2: UNSURE, 3: NONE}[udp.recv(2000)[3] & 15]
 
 
-def all_apis_agree_on_what_is_missing(stage: Stage) -> None:
+def staged_program(stage: Stage) -> str:
     build = Path(sys.argv[1]).resolve().parent
     program = shutil.copy(build / "tests/agent/agent_staged_store", stage.work)
     (stage.work / "src").symlink_to(build / "src")  # for the HTTP module
+    return str(program)
+
+
+def all_apis_agree_on_what_is_missing(stage: Stage) -> None:
+    program = staged_program(stage)
     stage.enter_context(socket.create_server((PEER, 7946)))  # it never answers
     (stage.work / "snapshot").write_text(f"alive: b {PEER}:7946\n")
     flags = {"seeking": ["--retry-join", PEER], "rejoining": ["--snapshot", str(stage.work / "snapshot"), "--set", "stream_timeout_ms=90000"]}
@@ -64,6 +70,62 @@ def all_apis_agree_on_what_is_missing(stage: Stage) -> None:
                 by_dns("c.node.test"), ask(OWN, "GET", "/readyz")[0] == 200)
         assert seen == expected and by_http(OWN, "/v1/why/c") == expected[8], (state, seen)
         a.stop()
+
+
+def watchers_of_keys_hear_when_the_store_is_complete(stage: Stage) -> None:
+    def block(path: str) -> socket.socket:
+        return send(stage, OWN, get(f"{path}&index={index}&wait=10m"))
+
+    complete = stage.work / "complete"
+    a = agent(stage).start(staged_program(stage), COMPLETENESS="3", COMPLETE_IF=str(complete))
+    a.run("kv put", "k", "1")
+    index = a.get("/v1/kv/?keys&partial")["index"]
+    for request, incomplete in (HANDSHAKE + rpc("kv-watch", After=0), b"Incomplete"), (get("/v1/kv/?watch&index=0"), b'"complete":false'):
+        watcher = send(stage, OWN if request.startswith(b"GET") else RPC, request)
+        assert incomplete in read_until(watcher, b"listed")
+        complete.touch()
+        again = read_until(watcher, b"listed")
+        assert b"reset" in again and b"put" in again and incomplete not in again.split(b"reset")[1], again
+        complete.unlink()
+
+    waiting, late, later = (f"/v1/kv/k?keys&partial&limit={limit}" for limit in (1, 2, 3))
+    assert all(a.get(path)["complete"] is False for path in (waiting, late, later))
+    lister, missing, present = block(waiting), block("/v1/kv/none?format=raw"), block("/v1/kv/k?format=raw")
+    a.run("members")
+    assert select.select([lister, missing], [], [], 0)[0] == []
+    complete.touch()
+    read_until(missing, b"404")
+    for reader in lister, block(late):
+        assert b'"complete"' not in read_until(reader, b'"more"')
+    a.run("kv put", "other", "1")
+    assert b'"complete"' not in read_until(block(later), b'"more"')
+    a.run("kv put", "k", "changed")
+    read_until(present, b"changed")  # nothing else has ended its wait
+
+
+def an_evicted_agent_shows_no_entries(stage: Stage) -> None:
+    a = agent(stage).start()
+    b = Agent(stage, "b", 2, "--join", IP).start()
+    a.run("kv put", "k", "1")
+    within("both are complete", lambda: "k" in b.call("kv list").stdout and "complete" not in a.get("/v1/kv/?keys&partial"))
+    waiting = [send(stage, RPC, HANDSHAKE + rpc(command)) for command in ("kv-watch", "service-watch")]
+    waiting.append(send(stage, OWN, get(f"/v1/kv/k?index={a.get('/v1/kv/?keys&partial')['index']}")))
+    streams = [send(stage, OWN, get(path)) for path in ("/v1/kv/?watch&index=0", "/v1/services?watch")]
+    for stream in streams:
+        read_until(stream, b"data:")
+    b.run("evict", "a")
+    for client in waiting:
+        read_until(client, b"evicted")
+    for stream in streams:
+        read_until(stream, b"0\r\n\r\n")
+    for path in "k", "?keys&partial", "?prefix&partial&index=1", "?watch":
+        status, body, _ = ask(OWN, "GET", "/v1/kv/" + path)
+        assert status == 503 and b"evicted" in body, (path, body)
+    assert all(b"evicted" in ask(CONSUL, "GET", "/v1/kv/" + path)[1] for path in ("k", "?recurse"))
+    assert all("evicted" in a.call(command).stderr for command in ("kv watch", "kv list"))
+    for command in "kv status", "members", "info":
+        a.run(command)
+    assert all(ask(OWN, "GET", path)[0] == 200 for path in ("/v1/store", "/v1/problems", "/metrics"))
 
 
 # ---- writes ----
@@ -153,4 +215,5 @@ def a_token_ends_also_if_the_next_start_would_fail(stage: Stage) -> None:
 
 
 play([all_apis_agree_on_what_is_missing, events_above_the_rate_wait_in_both_apis, a_write_refuses_what_would_change_its_meaning,
-      a_token_ends_with_all_that_it_opened, a_token_ends_also_if_the_next_start_would_fail])
+      a_token_ends_with_all_that_it_opened, a_token_ends_also_if_the_next_start_would_fail,
+      watchers_of_keys_hear_when_the_store_is_complete, an_evicted_agent_shows_no_entries])

@@ -2,6 +2,9 @@
  *
  * See ops.h. A watcher of keys that is further behind than the node remembers gets everything again. A watcher of services gets the whole
  * result anew, so it sees only the last of several changes.
+ *
+ * A watcher whose list of keys was incomplete also gets everything again, once the store is complete. Every client must handle a reset,
+ * whereas a new kind of record, or an end of a list without its beginning, could mislead it.
  */
 #include "agent/ops/ops.h"
 
@@ -35,9 +38,25 @@ static enum watch_step next_of_services(const struct agent *agent, struct watch 
     return is_first || watch->digest != known ? WATCH_SERVICES : WATCH_NOTHING;
 }
 
+static bool has_become_complete(struct agent *agent, const struct watch *watch)
+{
+    if (!watch->is_incomplete) {
+        return false;
+    }
+    ops_follow_gap(agent);
+    return ops_gap(agent, NEED_ALL_ENTRIES) == NULL;
+}
+
 enum watch_step ops_watch_next(struct agent *agent, struct watch *watch, struct hearsay_entry *entry)
 {
     struct hearsay_bytes prefix = text_bytes(&watch->name), after = text_bytes(&watch->after);
+    if (watch->next == WATCH_NOTHING) {
+        return WATCH_NOTHING;
+    }
+    if (ops_check_action(agent, HEARSAY_ACTION_READ).code != OP_OK) {
+        watch->next = WATCH_NOTHING;
+        return WATCH_REFUSED;
+    }
     if (watch->is_of_services) {
         ops_follow_gap(agent);
         return next_of_services(agent, watch);
@@ -48,12 +67,16 @@ enum watch_step ops_watch_next(struct agent *agent, struct watch *watch, struct 
     }
     if (watch->next == WATCH_ENTRY) {
         watch->next = WATCH_CHANGE;
+        watch->is_incomplete = ops_gap(agent, NEED_ALL_ENTRIES) != NULL;
         return WATCH_LISTED;
     }
     if (watch->next == WATCH_CHANGE) {
         enum hearsay_change found = hearsay_next_change(agent->node, prefix, &watch->number, entry);
-        if (found != HEARSAY_CHANGE_TOO_OLD) {
-            return found == HEARSAY_CHANGE_FOUND ? WATCH_CHANGE : WATCH_NOTHING;
+        if (found == HEARSAY_CHANGE_FOUND) {
+            return WATCH_CHANGE;
+        }
+        if (found == HEARSAY_CHANGE_NONE && !has_become_complete(agent, watch)) {
+            return WATCH_NOTHING;
         }
     }
     watch->next = WATCH_ENTRY;

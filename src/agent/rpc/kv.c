@@ -78,8 +78,7 @@ bool kv_list(struct session *session, uint64_t seq, struct hearsay_bytes body)
     if (!BODY_READ(body, INTO("Prefix", &page.prefix), INTO("After", &page.after), INTO("Values", &page.has_values))) {
         return false;
     }
-    if (session_refuses(session, seq, ops_check_store(agent, NEED_NOTHING)) ||
-        session_refuses(session, seq, ops_check_action(agent, HEARSAY_ACTION_READ))) {
+    if (session_refuses(session, seq, ops_check_read(agent))) {
         return true;
     }
     for (uint64_t unix_ms = agent_unix_ms(agent); ops_next_entry(agent, &page, &entry);) {
