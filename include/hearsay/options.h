@@ -37,7 +37,7 @@ extern "C" {
     X(packet_bytes_max, 1400, 256, 65000, "bytes", "largest datagram that gossip fills") \
     X(queue_max, 4096, 16, 1000000, "rumours", "rumours kept per queue; those sent most often are dropped first") \
     X(members_max, 100000, 2, 1000000, "members", "members kept in memory") \
-    X(streams_max, 160, 4, 100000, "streams", "TCP connections open at once, both directions") \
+    X(streams_max, 160, 4, 100000, "streams", "TCP connections open at once, both directions, without those for messages") \
     X(push_pulls_max, 128, 1, 100000, "streams", "inbound TCP connections at once; an eighth is reserved for known members") \
     X(recorder_records, 256, 0, 1000000, "records", "length of the flight recorder") \
     X(compression, 1, 0, 1, "switch", "compress what we send (LZW)") \

@@ -206,6 +206,7 @@ static void no_descriptors_left_does_not_spin(void **state)
     hearsay_uv_counters(a->uv, &counters);
     assert_in_range(counters.streams_unaccepted, 1, 20);
     assert_in_range(passes, 1, 100);
+    assert_true(hearsay_counters(hearsay_uv_node(a->uv))->descriptor_shortages > 0);
     assert_int_equal(hearsay_counters(hearsay_uv_node(a->uv))->streams_in, 0);
     world_until(w, hearsay_counters(hearsay_uv_node(a->uv))->streams_in == 1);
     close(fd);

@@ -46,7 +46,8 @@ static struct hearsay_bytes make_message(bool is_frame, uint64_t *offset)
     struct direct_message m = {.offset = *offset};
     m.offset += one_in(20) ? choose(100) : 0;
     m.limit = one_in(4) ? UINT64_MAX : choose(100000);
-    m.is_crowded = one_in(8);
+    m.flags = one_in(8) ? (uint8_t)choose(8) : 0;
+    m.life = one_in(8) ? 9 : 7;
     m.from = bytes_of_string(ONE_OF(names));
     m.to = bytes_of_string(one_in(10) ? "n2" : "n1");
     m.bytes = bytes_of(content, *offset == 0 && one_in(2) ? 0 : ONE_OF(sizes));
@@ -79,6 +80,15 @@ static void step(void)
         break;
     case 4:
         hearsay_hold_messages(world.node, world.now, one_in(3));
+        break;
+    case 6:
+        if (one_in(16)) {
+            hearsay_refuse_messages(world.node, world.now);
+        } else if (one_in(16)) {
+            (void)!hearsay_leave(world.node, world.now);
+        } else if (one_in(4)) {
+            hearsay_descriptors_short(world.node, world.now);
+        }
         break;
     case 5:
         neighbour_says(&world, 2, make_message(false, &(uint64_t){0}));

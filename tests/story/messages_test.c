@@ -12,6 +12,7 @@
 static struct tally {
     size_t bytes;
     unsigned sent, received, arrived, unknown, disordered, damaged;
+    unsigned strange, restarts, restarts_at_message, open_at_leave;
     uint32_t last_from[64];
 } tallies[64];
 static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
@@ -27,10 +28,15 @@ static void count_event(void *context, struct host *host, const struct hearsay_e
         t->damaged += memcmp(event->payload.data + 4, room + 4, event->payload.size - 4) != 0;
         t->bytes += event->payload.size;
         t->received++;
+        struct hearsay_member sender;
+        t->strange += event->from != NULL && (!hearsay_find_member(host->node, event->from, &sender) || sender.status == HEARSAY_FAILED);
+        t->restarts_at_message = t->restarts;
         *last = number;
     } else if (event->type == HEARSAY_MESSAGE_DONE) {
         *(event->is_ok ? &t->arrived : &t->unknown) += 1;
     } else {
+        t->restarts += event->type == HEARSAY_MEMBER_RESTART;
+        t->open_at_leave += event->type == HEARSAY_LEAVE_DONE ? t->sent - t->arrived - t->unknown : 0;
         tell_story(context, host, event);
     }
 }
@@ -85,6 +91,7 @@ static void expect_received(struct story *c, nodes who, unsigned count)
     const struct tally *t = tally(c, who);
     expect(c, t->received == count && t->disordered + t->damaged == 0, "%u messages come whole and in order: %u came, %u out of order",
            count, t->received, t->disordered);
+    expect(c, t->strange == 0, "each sender is a living member");
 }
 
 static void hold(struct story *c, nodes who, bool is_held)
@@ -127,6 +134,7 @@ STORY(messages_of_all_sizes_reach_one_member_in_order_and_no_bystander)
     advance(c, seconds(20));
     expect_received(c, n2, 3002);
     expect_received(c, n3, 0);
+    advance(c, seconds(190));
     expect(c, stats_of(c, n1).streams == 0, "idle links are closed");
 }
 
@@ -136,7 +144,7 @@ STORY(a_slow_receiver_slows_the_sender_and_loses_nothing)
     send_many(c, n1, n2, 1, 4);
     advance(c, ms(100));
     hold(c, n2, true);
-    for (unsigned round = 0; round < 90; round++) {
+    for (unsigned round = 0; round < 25; round++) {
         while (send_to(c, n1, n2, 1000, true) == HEARSAY_OK) {
         }
         advance(c, seconds(1));
@@ -180,7 +188,7 @@ STORY(cuts_in_between_neither_repeat_nor_reorder_messages)
     expect_received(c, n2, tally(c, n2)->received);
 }
 
-STORY(more_members_than_links_all_reach_each_other)
+STORY(links_for_messages_stay_open_beyond_streams_max)
 {
     begin(c, 20, few_streams);
     for (unsigned from = 1; from <= 20; from++) {
@@ -194,6 +202,14 @@ STORY(more_members_than_links_all_reach_each_other)
     for (unsigned i = 1; i <= 20; i++) {
         expect_received(c, n(i), 40);
     }
+    advance(c, seconds(120));
+    expect(c, stats_of(c, n1).streams >= 40, "it has a link to and from each member");
+    hearsay_descriptors_short(host_of(c, n1)->node, host_now(host_of(c, n1)));
+    host_drain(host_of(c, n1));
+    send_many(c, n2, n1, 1, 4);
+    advance(c, seconds(1));
+    expect(c, stats_of(c, n1).streams < 4, "a host that is short of descriptors gets them back");
+    expect_received(c, n1, 41);
 }
 
 STORY(large_messages_of_many_senders_take_turns)
@@ -229,6 +245,96 @@ STORY(a_plain_cluster_carries_both_kinds)
     advance(c, seconds(5));
     expect_received(c, n2, 22);
     expect_received(c, n3, 0);
+}
+
+STORY(a_message_without_progress_ends_as_unknown)
+{
+    begin(c, 3, NULL);
+    hold(c, n2, true);
+    send_many(c, n1, n2, 3, 64);
+    expect_all_done_within(c, seconds(36), n1);
+    hold(c, n2, false);
+    send_many(c, n1, n2, 1, 64);
+    expect_all_done_within(c, seconds(1), n1);
+    expect(c, tally(c, n1)->unknown == 3, "only the held ones are unknown");
+    expect_received(c, n2, 1);
+}
+
+static void begin_leave(struct story *c, nodes who)
+{
+    expect(c, hearsay_leave(host_of(c, who)->node, host_now(host_of(c, who))) == HEARSAY_OK, "it leaves");
+    host_drain(host_of(c, who));
+}
+
+STORY(a_leave_waits_for_accepted_messages_but_not_for_ever)
+{
+    begin(c, 3, NULL);
+    hold(c, n2, true);
+    hold(c, n3, true);
+    send_many(c, n1, n2, 3, MIB);
+    send_many(c, n1, n3, 2, 64);
+    begin_leave(c, n1);
+    advance(c, seconds(6));
+    hold(c, n2, false);
+    advance(c, ms(2500));
+    send_many(c, n1, n2, 1, 64); /* after the goodbye */
+    advance(c, seconds(2));
+    const struct tally *t = tally(c, n1);
+    expect(c, t->arrived == 3 && t->unknown == 3 && t->open_at_leave == 0, "each has its outcome before the leave is done");
+    expect_received(c, n2, 3);
+    expect_never_told(c, everyone, HEARSAY_MEMBER_FAILED, nobody);
+}
+
+static void refuse_and_send(struct story *c, amend_options *amend)
+{
+    begin(c, 3, amend);
+    send_many(c, n1, n2, 1, 4);
+    expect_all_done_within(c, seconds(1), n1);
+    send_many(c, n1, n2, 1, 4);
+    hearsay_refuse_messages(host_of(c, n2)->node, host_now(host_of(c, n2)));
+    send_many(c, n2, n1, 1, 4);
+    send_many(c, n3, n2, 1, 4);
+    advance(c, seconds(1));
+    expect(c, tally(c, n1)->unknown == 1 && tally(c, n3)->unknown == 1, "the senders learn it at once");
+    expect_received(c, n2, 1);
+    expect_received(c, n1, 1);
+}
+
+STORY(a_node_that_refuses_messages_confirms_none_and_still_sends)
+{
+    refuse_and_send(c, NULL);
+}
+
+STORY(a_plain_node_refuses_messages_too)
+{
+    refuse_and_send(c, plain);
+}
+
+STORY(a_restarted_seed_knows_the_sender_before_its_message)
+{
+    begin(c, 4, NULL);
+    advance(c, seconds(10));
+    crash(c, n1);
+    restart(c, n1);
+    send_many(c, n2, n1, 1, 4);
+    expect_all_done_within(c, seconds(10), n2);
+    expect_received(c, n1, 1);
+}
+
+STORY(a_restart_comes_before_the_first_message_of_the_new_process)
+{
+    begin(c, 20, NULL);
+    advance(c, seconds(10));
+    crash(c, n1);
+    restart(c, n1);
+    cut(c, n3, everyone); /* it misses the news */
+    join(c, n1, n2);
+    advance(c, ms(300));
+    mend(c);
+    send_many(c, n1, n3, 1, 4);
+    expect_all_done_within(c, seconds(10), n1);
+    expect_received(c, n3, 1);
+    expect(c, tally(c, n3)->restarts_at_message == 1, "the restart comes first");
 }
 
 static void expect_restarts(struct story *c, unsigned count, nodes whom, unsigned times)

@@ -13,16 +13,19 @@
 #define CHANNELS_BYTES_MAX (128u << 20)
 #define CHANNEL_FRAME_BYTES (32u << 10)
 #define CHANNEL_SMALL_FRAMES 8 /* between two acks; further small messages wait, and share a frame */
-#define CHANNEL_RETRY_US 100000u
-#define CHANNEL_IDLE_US 5000000u
+#define CHANNEL_RETRY_LEAST_US 2000u
+#define CHANNEL_RETRY_MOST_US 100000u
+#define CHANNEL_CHECK_US 5000000u
+#define CHANNEL_KEEPALIVE_US 15000000u /* half of links_patience_us */
+#define CHANNEL_IDLE_US 180000000u
 
 struct channel {
     struct channel *next;
     struct timer timer;  /* number: the member's slot */
     struct buffer queue; /* records; those before `head` are done */
     size_t head;
-    uint64_t head_at, sent, limit; /* offsets on the link */
-    uint64_t used_at;              /* when it began, or finished its last message */
+    uint64_t head_at, acked, sent, limit; /* offsets on the link */
+    uint64_t used_at;                     /* when it last made progress, or got a message while it was idle */
     uint32_t stream, messages, frames, life;
     bool is_ready;
 };
@@ -63,6 +66,13 @@ static void finish_oldest(struct direct *d, struct turn *turn, struct channel *c
     }
 }
 
+/* The pauses double, since each is as long as the wait so far. */
+static uint64_t retry_pause_us(const struct turn *turn, const struct channel *c)
+{
+    uint64_t pause = CHANNEL_RETRY_LEAST_US + turn->now - c->used_at;
+    return pause < CHANNEL_RETRY_MOST_US ? pause : CHANNEL_RETRY_MOST_US;
+}
+
 /* The channel goes on after the delay. */
 static void drop_stream(struct direct *d, struct turn *turn, struct channel *c, uint64_t delay_us)
 {
@@ -70,7 +80,6 @@ static void drop_stream(struct direct *d, struct turn *turn, struct channel *c, 
     if (conversation != NULL) {
         conversation_drop(d->streams, turn, conversation, true);
     }
-    d->links_out -= c->stream != 0;
     c->stream = 0;
     timers_set(turn->timers, &c->timer, turn->now + delay_us);
 }
@@ -108,7 +117,8 @@ static void on_plain_answer(struct streams *s, struct turn *turn, struct convers
     on_plain_end(s, turn, conversation, body.data[0] == MESSAGE_ACK ? NULL : &(struct conversation_failure){.text = "an odd answer came"});
 }
 
-static const struct purpose plain_purpose = {.on_connected = on_plain_connected, .on_answer = on_plain_answer, .on_failure = on_plain_end};
+static const struct purpose plain_purpose = {
+    .on_connected = on_plain_connected, .on_answer = on_plain_answer, .on_failure = on_plain_end, .is_exempt = true};
 
 /* If memory is out, the frame is missing, and the member ends the link at the next one. */
 static void send_bytes(struct direct *d, struct turn *turn, struct channel *c, struct direct_message m)
@@ -140,8 +150,9 @@ static void say_hello(void *context, struct turn *turn, uint32_t stream)
 {
     struct direct *d = context;
     struct channel *c = *find_channel(d, stream, 0);
-    struct hearsay_bytes self = bytes_of_string(members_name(d->members, d->members->self));
-    send_bytes(d, turn, c, (struct direct_message){.from = self, .to = bytes_of_string(members_name(d->members, c->timer.number))});
+    const struct identity *self = members_at(d->members, d->members->self)->identity;
+    struct hearsay_bytes to = bytes_of_string(members_name(d->members, c->timer.number));
+    send_bytes(d, turn, c, (struct direct_message){.from = pool_name(self), .to = to, .life = self->life});
 }
 
 static bool on_direct_frame(void *context, struct turn *turn, uint32_t stream, const struct identity **who,
@@ -161,12 +172,20 @@ static bool on_direct_frame(void *context, struct turn *turn, uint32_t stream, c
     while (c->messages > 0 && c->head_at + oldest_size(c) <= m.offset) {
         finish_oldest(d, turn, c, NULL, true);
     }
+    if ((m.flags & DIRECT_REFUSED) != 0) {
+        end_channel(d, turn, c, ANSWERS_NO_MESSAGES);
+        return true;
+    }
+    if (m.offset > c->acked || (m.flags & DIRECT_IN_LINE) != 0) {
+        c->acked = m.offset;
+        c->used_at = turn->now;
+    }
     c->is_ready = true;
     c->life = m.life;
     c->limit = m.limit;
     c->frames = 0;
     send_queue(d, turn, c);
-    if (c->messages == 0 && (m.is_crowded || d->links_out > DIRECT_LINKS_MANY(turn))) {
+    if (c->messages == 0 && ((m.flags & DIRECT_CLOSE_IF_IDLE) != 0 || turn->now < d->short_until)) {
         end_channel(d, turn, c, NULL);
     }
     return true;
@@ -176,11 +195,11 @@ static void on_direct_closed(void *context, struct turn *turn, uint32_t stream)
 {
     struct channel *c = *find_channel(context, stream, 0);
     if (c == NULL) {
-        inlets_end(context, turn, stream);
+        inlets_on_closed(context, turn, stream);
     } else if (c->is_ready) {
         end_channel(context, turn, c, "the connection broke");
     } else {
-        drop_stream(context, turn, c, CHANNEL_RETRY_US);
+        drop_stream(context, turn, c, retry_pause_us(turn, c));
     }
 }
 
@@ -191,40 +210,67 @@ void channels_init(struct direct *d, struct turn *turn, struct streams *streams)
     links_listen(turn, &(struct link_listener){MESSAGE_DIRECT, d, say_hello, on_direct_frame, NULL, on_direct_closed});
 }
 
-void channels_deinit(struct direct *d, struct turn *turn)
+void channels_end_all(struct direct *d, struct turn *turn, const char *problem)
 {
     while (d->channels != NULL) {
-        end_channel(d, turn, d->channels, "the node ends");
+        end_channel(d, turn, d->channels, problem);
     }
+}
+
+void channels_close_idle(struct direct *d, struct turn *turn)
+{
+    for (struct channel *c = d->channels, *next; c != NULL; c = next) {
+        next = c->next;
+        if (c->messages == 0) {
+            end_channel(d, turn, c, NULL);
+        }
+    }
+}
+
+void channels_deinit(struct direct *d, struct turn *turn)
+{
+    channels_end_all(d, turn, "the node ends");
     for (size_t i = 0; i < DIRECT_TABLES; i++) {
         memory_free(turn->memory, d->tables[i]);
     }
-    inlets_end(d, turn, 0);
+    inlets_end_all(d, turn);
     buffer_deinit(&d->frame);
+}
+
+static void check_link(struct direct *d, struct turn *turn, struct channel *c)
+{
+    if (turn->now - c->used_at >= (c->messages == 0 ? CHANNEL_IDLE_US : links_patience_us(turn))) {
+        end_channel(d, turn, c, "the message made no progress: the member does not read its messages, or is out of reach");
+        return;
+    }
+    send_bytes(d, turn, c, (struct direct_message){0}); /* it and its ack keep the link open */
+    timers_set(turn->timers, &c->timer, turn->now + (c->messages == 0 ? CHANNEL_KEEPALIVE_US : CHANNEL_CHECK_US));
+}
+
+static void connect_channel(struct direct *d, struct turn *turn, struct channel *c)
+{
+    const struct identity *to = members_at(d->members, c->timer.number)->identity;
+    bool is_plain = turn->options->personality != HEARSAY_SERF, is_able = is_plain || to->life != 0;
+    if (c->messages == 0 || turn->now - c->used_at >= turn_ms(turn->options->stream_timeout_ms)) {
+        end_channel(d, turn, c, is_able ? "no connection within stream_timeout_ms" : "the member takes no messages: it needs hearsay 0.4");
+        return;
+    }
+    if (!is_able) {
+        abilities_ask(d->streams->abilities, d->streams->membership, turn, c->timer.number);
+    } else if (c->stream == 0) {
+        c->stream = is_plain ? conversation_start(d->streams, turn, &plain_purpose, to) : links_open(turn, MESSAGE_DIRECT, to);
+    }
+    timers_set(turn->timers, &c->timer, turn->now + (c->stream == 0 ? CHANNEL_RETRY_MOST_US : CHANNEL_CHECK_US));
 }
 
 void channels_on_timer(struct direct *d, struct turn *turn, uint32_t slot)
 {
     struct channel *c = *find_channel(d, 0, slot);
-    const struct identity *to = members_at(d->members, slot)->identity;
-    bool is_plain = turn->options->personality != HEARSAY_SERF, is_able = is_plain || to->life != 0;
-    if (c->messages == 0 && (!c->is_ready || turn->now - c->used_at >= CHANNEL_IDLE_US)) {
-        end_channel(d, turn, c, NULL);
-        return;
+    if (c->is_ready) {
+        check_link(d, turn, c);
+    } else {
+        connect_channel(d, turn, c);
     }
-    if (!c->is_ready && turn->now - c->used_at >= turn_ms(turn->options->stream_timeout_ms)) {
-        end_channel(d, turn, c, is_able ? "no connection within stream_timeout_ms" : "the member takes no messages: it needs hearsay 0.4");
-        return;
-    }
-    if (c->is_ready) { /* the ack shows that a member which makes us wait is still there */
-        send_bytes(d, turn, c, (struct direct_message){0});
-    } else if (!is_able) {
-        abilities_ask(d->streams->abilities, d->streams->membership, turn, slot);
-    } else if (c->stream == 0 && d->links_out < DIRECT_LINKS_MAX(turn)) {
-        c->stream = is_plain ? conversation_start(d->streams, turn, &plain_purpose, to) : links_open(turn, MESSAGE_DIRECT, to);
-        d->links_out += c->stream != 0;
-    }
-    timers_set(turn->timers, &c->timer, turn->now + (c->stream == 0 ? CHANNEL_RETRY_US : CHANNEL_IDLE_US));
 }
 
 hearsay_err channels_send(struct direct *d, struct turn *turn, uint32_t slot, struct hearsay_bytes message, uint32_t *ticket)
@@ -246,7 +292,9 @@ hearsay_err channels_send(struct direct *d, struct turn *turn, uint32_t slot, st
     bytes_put_u64(record, (uint64_t)message.size << 32 | *ticket);
     bytes_copy(record + DIRECT_RECORD_HEAD, message.data, message.size);
     d->queued += DIRECT_RECORD_HEAD + message.size;
-    c->messages++;
+    if (c->messages++ == 0) {
+        c->used_at = turn->now;
+    }
     send_queue(d, turn, c);
     return HEARSAY_OK;
 }

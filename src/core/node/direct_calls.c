@@ -4,6 +4,8 @@
  */
 #include "core/node/node.h"
 
+#define DESCRIPTORS_SHORT_US 60000000U
+
 size_t hearsay_owners(struct hearsay_node *node, struct hearsay_bytes key, const struct hearsay_placement *placement, const char **names,
                       size_t count)
 {
@@ -60,7 +62,30 @@ hearsay_err hearsay_send_reliable(struct hearsay_node *node, uint64_t now, const
     if (size > HEARSAY_MESSAGE_MAX) {
         return turn_too_large(&node->turn, "the message", "HEARSAY_MESSAGE_MAX", HEARSAY_MESSAGE_MAX, "bytes");
     }
+    if (node->leave.stage == LEAVE_DONE && node->options.personality == HEARSAY_SERF) { /* no member would take it */
+        return HEARSAY_ERR_LEFT;
+    }
     return send_to_member(node, now, member, bytes_of(data, size), ticket == NULL ? &(uint32_t){0} : ticket);
+}
+
+void hearsay_refuse_messages(struct hearsay_node *node, uint64_t now)
+{
+    node->streams.refuses_messages = true;
+    inlets_end_all(&node->direct, node_begin(node, now));
+    node_end(node);
+}
+
+void hearsay_descriptors_short(struct hearsay_node *node, uint64_t now)
+{
+    struct turn *turn = node_begin(node, now);
+    bool is_news = turn->now >= node->direct.short_until;
+    node->counters.descriptor_shortages++;
+    node->direct.short_until = turn->now + DESCRIPTORS_SHORT_US;
+    if (is_news) {
+        channels_close_idle(&node->direct, turn);
+        inlets_acknowledge_all(&node->direct, turn);
+    }
+    node_end(node);
 }
 
 void hearsay_hold_messages(struct hearsay_node *node, uint64_t now, bool is_held)

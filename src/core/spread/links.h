@@ -12,6 +12,7 @@
 #include "core/turn/turn.h"
 
 #define LINKS_WINDOW (1u << 20)
+#define LINKS_PATIENCE_LEAST_MS 30000
 
 struct identity;
 
@@ -38,6 +39,13 @@ struct links {
     bool (*has_room)(void *context, uint32_t stream);
     void (*close)(void *context, struct turn *turn, uint32_t stream);
 };
+
+/* A link without progress for this long is closed. */
+static inline uint64_t links_patience_us(const struct turn *turn)
+{
+    uint32_t wanted = turn->options->stream_timeout_ms;
+    return turn_ms(wanted < LINKS_PATIENCE_LEAST_MS ? LINKS_PATIENCE_LEAST_MS : wanted);
+}
 
 /* Copies the listener. */
 static inline void links_listen(struct turn *turn, const struct link_listener *listener)

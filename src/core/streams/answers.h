@@ -10,6 +10,8 @@
 #include "core/membership/push_pull.h"
 #include "core/streams/streams.h"
 
+#define ANSWERS_NO_MESSAGES "the member takes no more messages"
+
 /* At the end of each turn: a list for several newcomers is kept no longer than it serves. */
 void answers_forget_list(struct streams *s, const struct turn *turn);
 void answers_send_ping(struct streams *s, struct turn *turn, uint32_t stream, const struct identity *target, uint32_t sequence,

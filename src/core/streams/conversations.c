@@ -26,11 +26,26 @@ void conversations_deinit(struct streams *s, struct hearsay_pool *pool, const st
 
 struct conversation *conversation_find(struct streams *s, uint32_t id)
 {
-    struct conversation *c = s->first;
+    struct conversation *c = s->buckets[id % STREAMS_BUCKETS];
     while (c != NULL && c->timer.number != id) {
-        c = c->next;
+        c = c->in_bucket;
     }
     return c;
+}
+
+static void assign_stream_id(struct streams *s, struct conversation *c)
+{
+    c->timer.number = s->last_id += 1 + (s->last_id == UINT32_MAX);
+    c->in_bucket = s->buckets[s->last_id % STREAMS_BUCKETS];
+    s->buckets[s->last_id % STREAMS_BUCKETS] = c;
+}
+
+static uint32_t *open_count_of(struct streams *s, const struct conversation *c)
+{
+    if (c->is_exempt) {
+        return &s->open_exempt;
+    }
+    return c->is_inbound ? &s->open_in : &s->open_out;
 }
 
 struct conversation *conversation_add(struct streams *s, struct turn *turn, const struct purpose *purpose,
@@ -41,11 +56,11 @@ struct conversation *conversation_add(struct streams *s, struct turn *turn, cons
         turn->counters->drop_no_memory++;
         return NULL;
     }
-    s->last_id += 1 + (s->last_id == UINT32_MAX);
+    assign_stream_id(s, c);
     c->purpose = purpose;
     c->address = *address;
     c->timer.kind = TIMER_STREAM;
-    c->timer.number = s->last_id;
+    c->is_exempt = purpose != NULL && purpose->is_exempt;
     c->is_inbound = purpose == NULL;
     stream_reader_init(&c->reader, turn->envelope, c->is_inbound);
     c->next = s->first;
@@ -57,12 +72,13 @@ struct conversation *conversation_add(struct streams *s, struct turn *turn, cons
 static void hang_up(struct streams *s, struct turn *turn, struct conversation *c, bool has_stream)
 {
     if (c->is_open) {
-        *(c->is_inbound ? &s->open_in : &s->open_out) -= !c->is_held;
+        *open_count_of(s, c) -= !c->is_held;
         if (has_stream) {
             outbox_close_stream(turn->outbox, c->timer.number);
         }
     }
     c->is_open = false;
+    LIST_UNLINK(conversation, s->buckets[c->timer.number % STREAMS_BUCKETS], c, in_bucket);
     timers_cancel(turn->timers, &c->timer);
     stream_reader_deinit(&c->reader);
     if (c->has_frames) {
@@ -81,8 +97,7 @@ void conversation_drop(struct streams *s, struct turn *turn, struct conversation
 void conversation_again(struct streams *s, struct turn *turn, struct conversation *c, uint64_t delay, bool has_stream)
 {
     hang_up(s, turn, c, has_stream);
-    s->last_id += 1 + (s->last_id == UINT32_MAX);
-    c->timer.number = s->last_id;
+    assign_stream_id(s, c);
     c->stage = STAGE_WAITING;
     stream_reader_init(&c->reader, turn->envelope, false);
     timers_set(turn->timers, &c->timer, turn->now + delay);
@@ -90,7 +105,7 @@ void conversation_again(struct streams *s, struct turn *turn, struct conversatio
 
 void conversation_begin(struct streams *s, struct turn *turn, struct conversation *c)
 {
-    if (s->open_in + s->open_out >= turn->options->streams_max) {
+    if (!c->is_exempt && s->open_in + s->open_out >= turn->options->streams_max) {
         turn->counters->drop_stream_limit++;
         if (c->purpose->waits_for_room) {
             conversation_again(s, turn, c, CROWDED_US, false);
@@ -103,7 +118,7 @@ void conversation_begin(struct streams *s, struct turn *turn, struct conversatio
     c->stage = STAGE_CONNECTING;
     c->began_at = turn->host_now;
     c->is_open = true;
-    s->open_out++;
+    *open_count_of(s, c) += 1;
     turn->counters->streams_out++;
     if (!c->is_ping) {
         timers_set(turn->timers, &c->timer, turn->now + turn_ms(turn->options->stream_timeout_ms) + turn->far_us);
@@ -134,11 +149,18 @@ uint32_t conversation_start(struct streams *s, struct turn *turn, const struct p
     return conversation_ping(s, turn, purpose, target, 0, 0);
 }
 
+void conversation_exempt(struct streams *s, struct conversation *c)
+{
+    *open_count_of(s, c) -= 1;
+    c->is_exempt = true;
+    *open_count_of(s, c) += 1;
+}
+
 void conversation_hold(struct streams *s, struct turn *turn, struct conversation *c, const struct purpose *purpose)
 {
     c->is_held = true;
     c->purpose = purpose;
-    *(c->is_inbound ? &s->open_in : &s->open_out) -= 1;
+    *open_count_of(s, c) -= 1;
     timers_cancel(turn->timers, &c->timer);
     stream_reader_deinit(&c->reader);
     stream_reader_init(&c->reader, turn->envelope, false);

@@ -31,12 +31,13 @@ struct purpose {
     /* NULL = the conversation is dropped. */
     void (*on_failure)(struct streams *s, struct turn *turn, struct conversation *c, const struct conversation_failure *failure);
     bool waits_for_room; /* if too many streams are open */
+    bool is_exempt;      /* see conversation_exempt */
 };
 
 enum stage { STAGE_WAITING, STAGE_CONNECTING, STAGE_TALKING };
 
 struct conversation {
-    struct conversation *next;
+    struct conversation *next, *in_bucket;
     struct timer timer;            /* number: id */
     const struct purpose *purpose; /* NULL = we answer */
     enum stage stage;
@@ -64,6 +65,7 @@ struct conversation {
     bool is_inbound;
     bool is_ping;   /* it has its own deadline, and silence is no fault */
     bool is_held;   /* see conversation_hold */
+    bool is_exempt; /* see conversation_exempt */
     bool is_open;   /* has a stream, so it is counted and must be closed */
     bool is_member; /* ANSWER: a member's host, known since places were short */
 };
@@ -86,5 +88,7 @@ uint32_t conversation_ping(struct streams *s, struct turn *turn, const struct pu
                            uint32_t sequence, uint64_t until);
 /* Keeps the stream open without a deadline. It no longer counts against streams_max. Any bytes go to the purpose's on_answer. */
 void conversation_hold(struct streams *s, struct turn *turn, struct conversation *c, const struct purpose *purpose);
+/* The open stream no longer counts against streams_max. The caller allows one for each living member and direction. */
+void conversation_exempt(struct streams *s, struct conversation *c);
 
 #endif

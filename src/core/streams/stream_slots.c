@@ -67,6 +67,11 @@ static size_t bytes_held(const struct conversation *c)
     return c->reader.raw.size + c->frames.raw.size;
 }
 
+bool stream_slots_holds_bytes(const struct conversation *c)
+{
+    return c != NULL && bytes_held(c) > 0;
+}
+
 struct conversation *stream_slots_over_budget(const struct streams *s)
 {
     struct conversation *largest = s->first;

@@ -12,6 +12,8 @@
 
 /* Is there a place for somebody from this address? May end the conversation with somebody else. */
 bool stream_slots_have_room(struct streams *s, struct turn *turn, const struct hearsay_address *from);
+/* Has it received bytes that are not yet handled? False for NULL. */
+bool stream_slots_holds_bytes(const struct conversation *c);
 /* The conversation that holds most, if all together hold too much; else NULL. */
 struct conversation *stream_slots_over_budget(const struct streams *s);
 

@@ -214,6 +214,9 @@ static void hear_bytes(struct streams *s, struct turn *turn, uint32_t id, struct
 void streams_on_bytes(struct streams *s, struct turn *turn, uint32_t id, struct hearsay_bytes bytes)
 {
     hear_bytes(s, turn, id, bytes);
+    if (!stream_slots_holds_bytes(conversation_find(s, id))) {
+        return; /* the sum has not grown */
+    }
     for (struct conversation *c; (c = stream_slots_over_budget(s)) != NULL;) {
         turn->counters->drop_stream_limit++;
         failed(s, turn, c, "too many large messages arrive at once: try again");

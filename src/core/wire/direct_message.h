@@ -11,17 +11,24 @@
 #define DIRECT_RECORD_HEAD 8
 #define DIRECT_HEAD_MAX (2 * HEARSAY_NAME_MAX + 24) /* of a message without its bytes */
 
+/* Of an ack. */
+enum direct_flag {
+    DIRECT_CLOSE_IF_IDLE = 1, /* the receiver is short of descriptors */
+    DIRECT_REFUSED = 2,       /* it takes nothing beyond the offset */
+    DIRECT_IN_LINE = 4        /* a large message waits for those of other senders */
+};
+
 struct direct_message {
     struct hearsay_bytes from, to, bytes;
     uint64_t offset, limit;
     uint32_t life;
-    bool is_crowded;
+    uint8_t flags;
 };
 
 static inline void direct_message_encode(struct writer *w, bool is_frame, const struct direct_message *m)
 {
     if (is_frame) {
-        writer_put(w, (const uint8_t[]){MESSAGE_DIRECT, m->is_crowded}, 2);
+        writer_put(w, (const uint8_t[]){MESSAGE_DIRECT, m->flags}, 2);
         writer_u64(w, m->offset);
         writer_u64(w, m->limit);
         writer_u32(w, m->life);
@@ -39,7 +46,7 @@ static inline bool direct_message_decode(struct hearsay_bytes in, bool is_frame,
 {
     struct reader r = reader_of(in);
     if (is_frame && reader_u8(&r) == MESSAGE_DIRECT) {
-        m->is_crowded = (reader_u8(&r) & 1) != 0;
+        m->flags = reader_u8(&r);
         m->offset = reader_u64(&r);
         m->limit = reader_u64(&r);
         m->life = reader_u32(&r);

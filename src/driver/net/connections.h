@@ -20,7 +20,8 @@ struct connections {
     struct hearsay_address from; /* connections come from here, any port */
     struct connection *first;
     struct connection *buckets[CONNECTIONS_BUCKETS];
-    uint32_t count, count_max;
+    uint32_t count, known;   /* all, and those that have an id */
+    uint32_t streams_max;
     uint32_t packet_limit;   /* see hearsay_packet_limit */
     size_t queued;           /* bytes in the queues of all connections */
     uint64_t linger_us;      /* for handing over last bytes */
