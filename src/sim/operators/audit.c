@@ -9,13 +9,14 @@
 
 #define STEP_US 100000U
 #define SUSPICIONS_US 60000000U /* the longest suspicion, and an isolation before it */
+#define MESSAGE_GAP_US 1000000U /* a node that leaves sends whenever it is drawn */
 #define KEY_BYTES 16
 
-enum request_kind { REQUEST_WRITE, REQUEST_EVENT, REQUEST_LARGE_EVENT, REQUEST_KINDS };
+enum request_kind { REQUEST_WRITE, REQUEST_EVENT, REQUEST_LARGE_EVENT, REQUEST_MESSAGE };
 enum request_stage {
     REQUEST_REFUSED,
     REQUEST_ACCEPTED,
-    REQUEST_CONFIRMED, /* it lasts as long as its writer's folder */
+    REQUEST_CONFIRMED, /* it lasts as long as its writer's folder; a message has its outcome */
     REQUEST_SPREAD     /* a whole cluster has had it, and the operator always spares one folder */
 };
 
@@ -79,11 +80,36 @@ static void trace(const struct machine *m, const struct hearsay_event *event)
     }
 }
 
+/* The messages of this process that have no outcome yet. */
+static bool is_open_message(const struct request *r, const struct machine *m)
+{
+    return r->kind == REQUEST_MESSAGE && r->stage == REQUEST_ACCEPTED && r->machine == m && r->life == m->seat->host->life;
+}
+
+static void check_outcomes(struct audit *a, const struct machine *m, const struct hearsay_event *event)
+{
+    unsigned found = 0;
+    for (struct request *r = a->requests; r != NULL && r < a->requests + a->request_count; r++) {
+        if (is_open_message(r, m) && (event->type == HEARSAY_LEAVE_DONE || r->ticket == event->ticket)) {
+            r->stage = REQUEST_CONFIRMED;
+            found++;
+        }
+    }
+    if (event->type == HEARSAY_LEAVE_DONE) {
+        expect(a, PROMISE_MESSAGE_OUTCOMES, found == 0, m, "has left while a message has no outcome");
+    } else {
+        expect(a, PROMISE_MESSAGE_OUTCOMES, found == 1, m, "reports an outcome for no open message");
+    }
+}
+
 static void on_event(void *context, struct machine *m, const struct hearsay_event *event)
 {
     struct audit *a = context;
     if (a->is_traced) {
         trace(m, event);
+    }
+    if (event->type == HEARSAY_MESSAGE_DONE || event->type == HEARSAY_LEAVE_DONE) {
+        check_outcomes(a, m, event);
     }
     if (event->type == HEARSAY_USER_EVENT || event->type == HEARSAY_LARGE_EVENT) {
         const struct request *r = &a->requests[bytes_get_u32(event->payload.data)];
@@ -153,15 +179,51 @@ static bool is_right_answer(const struct hearsay_node *node, enum request_kind k
     }
 }
 
+/* NULL if the node lists no living member, not even itself. */
+static const char *draw_receiver(struct audit *a, const struct hearsay_node *node)
+{
+    struct hearsay_member member;
+    const char *name = NULL;
+    for (size_t position = 0, count = 0; hearsay_next_member(node, &position, &member);) {
+        if (member.status == HEARSAY_ALIVE && rng_below(&a->fleet.rng, ++count) == 0) {
+            name = member.name;
+        }
+    }
+    return name;
+}
+
+static struct request *add_request(struct audit *a, const struct machine *m, enum request_kind kind)
+{
+    a->requests = world_resize(a->requests, (a->request_count + 1) * sizeof *a->requests);
+    struct request *r = &a->requests[a->request_count++];
+    *r = (struct request){.kind = kind, .origin = m->origin, .machine = m, .life = m->seat->host->life, .disk = m->disk};
+    return r;
+}
+
+static void send_message(struct audit *a, const struct machine *m)
+{
+    struct host *host = m->seat->host;
+    struct hearsay_member self;
+    const char *receiver = draw_receiver(a, host->node);
+    if (receiver == NULL) {
+        return;
+    }
+    struct request *r = add_request(a, m, REQUEST_MESSAGE);
+    bool has_left = !hearsay_find_member(host->node, host->name, &self) || self.status == HEARSAY_LEFT;
+    hearsay_err err = hearsay_send_reliable(host->node, host_now(host), receiver, "audit", 5, &r->ticket);
+    r->stage = err == HEARSAY_OK ? REQUEST_ACCEPTED : REQUEST_REFUSED;
+    expect(a, PROMISE_PERMISSIONS, has_left ? err == HEARSAY_ERR_LEFT : is_right_answer(host->node, r->kind, err), m,
+           hearsay_err_text(err));
+    host_drain(host);
+}
+
 static void call(struct audit *a, const struct machine *m, enum request_kind kind)
 {
     struct host *host = m->seat->host;
-    uint32_t number = a->request_count++;
+    uint32_t number = a->request_count;
     uint8_t payload[4];
     hearsay_err err;
-    a->requests = world_resize(a->requests, a->request_count * sizeof *a->requests);
-    struct request *r = &a->requests[number];
-    *r = (struct request){.kind = kind, .origin = m->origin, .machine = m, .life = host->life, .disk = m->disk};
+    struct request *r = add_request(a, m, kind);
     bytes_put_u32(payload, number);
     if (kind == REQUEST_WRITE) {
         err = hearsay_put(host->node, host_now(host), key_of(a, number, (char[KEY_BYTES]){0}), bytes_of(payload, 4), 0, 1, &r->ticket);
@@ -194,7 +256,11 @@ void audit_run(struct audit *a, uint64_t span_us)
     for (uint64_t steps = span_us / STEP_US; steps > 0 && !a->is_over; steps--) {
         const struct machine *m = &f->machines[rng_below(&f->rng, f->count)];
         if (rng_below(&f->rng, a->call_gap_us) < STEP_US && m->seat->host->state == HOST_RUNNING && !m->is_legacy) {
-            call(a, m, (enum request_kind)rng_below(&f->rng, REQUEST_KINDS));
+            call(a, m, (enum request_kind)rng_below(&f->rng, REQUEST_MESSAGE));
+        }
+        if (m->seat->host->state == HOST_RUNNING && !m->is_legacy &&
+            (hearsay_get_state(machine_node(m)) == HEARSAY_STATE_LEAVING || rng_below(&f->rng, MESSAGE_GAP_US) < STEP_US)) {
+            send_message(a, m);
         }
         step(a);
     }
