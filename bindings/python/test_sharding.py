@@ -16,6 +16,7 @@ from typing import Any
 
 import hearsay
 from hearsay import EventType
+from hearsay.inbox import Inbox
 from test_hearsay import PATIENCE, next_event, until
 
 NET = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"
@@ -54,6 +55,84 @@ class Cluster(unittest.TestCase):
         self.assertEqual([int(next_event(self.b, EventType.DIRECT_MESSAGE).payload) for _ in range(300)], list(range(300)))
         sender.join()
         self.assertTrue(all(delivery.wait(PATIENCE) for delivery in sent))
+
+    def test_a_closing_node_delivers_its_messages_and_confirms_no_others(self) -> None:
+        self.assertTrue(self.a.send("b", bytes(5 << 20)).wait(PATIENCE))  # it fills the inbox
+        last = self.a.send("b", bytes(1 << 20))
+        closer = threading.Thread(target=self.a.close)
+        closer.start()
+        until(lambda: self.a.state == hearsay.State.LEAVING)
+        refused = self.b.send("a", b"get")
+        self.assertEqual((refused.wait(PATIENCE), refused.reason), (False, "the member takes no more messages"))
+        next_event(self.b, EventType.DIRECT_MESSAGE)
+        closer.join()
+        self.assertTrue(last.arrived)
+
+    def test_floods_drop_no_event_about_a_member_and_starve_no_task(self) -> None:
+        join, inbox = next_event(self.a, EventType.MEMBER_JOIN), Inbox()
+        message = dataclasses.replace(join, type=EventType.DIRECT_MESSAGE, is_ok=True)
+        other = dataclasses.replace(message, is_ok=False)
+        kept = [join] + [message] * 70000 + [join] + [other] * 65536
+        self.assertEqual([inbox.put(event) for event in [other, *kept]].count(False), 1)
+        inbox.end()
+
+        async def take_one() -> None:
+            turn = asyncio.Event()
+            asyncio.get_running_loop().call_soon(turn.set)
+            self.assertIs(await inbox.__anext__(), join)
+            self.assertTrue(turn.is_set())
+
+        asyncio.run(take_one())
+        self.assertTrue(list(inbox) == kept[1:])
+
+    def test_the_recipe_answers_more_than_both_inboxes_hold(self) -> None:
+        page = pathlib.Path(os.environ["PAGES"], "python.md").read_text()
+        recipe: dict[str, Any] = {}
+        exec(re.findall(r"## Request and response.*?```python\n(.*?)```", page, re.DOTALL)[0], recipe)
+
+        async def handle(request: bytes) -> bytes:
+            return request.rjust(1 << 17)
+
+        async def main() -> None:
+            askers = {"b": recipe["Service"](self.a, handle), "a": recipe["Service"](self.b, handle)}
+            loops = [asyncio.create_task(service.run()) for service in askers.values()]
+            answers = await asyncio.gather(*(askers[to].ask(to, b"%d" % i, PATIENCE) for to in askers for i in range(200)))
+            self.assertEqual([int(answer) for answer in answers], 2 * list(range(200)))
+            await asyncio.gather(self.a.aio.close(), self.b.aio.close(), *loops)
+
+        asyncio.run(main())
+
+    def test_a_node_is_joining_until_its_seed_answers(self) -> None:
+        late = self.start("late", 3, store=True, retry_join_ms=100)
+        self.assertEqual(late.state, hearsay.State.ALONE)
+        self.assertRaises(hearsay.Error, late.join, f"{NET}.4")
+        self.assertRaisesRegex(TimeoutError, "met no other member", late.wait_ready, 0.2)
+        self.assertEqual(late.state, hearsay.State.JOINING)
+        self.assertRaises(hearsay.Incomplete, lambda: late.store["key"])
+        self.start("seed", 4, store=True)
+        asyncio.run(late.aio.wait_ready(PATIENCE))
+        self.assertEqual(late.state, hearsay.State.MEMBER)
+        late.store.wait_complete(0)
+
+    def test_the_soft_limit_of_descriptors_rises_and_the_hard_one_is_a_problem(self) -> None:
+        program = f"""if True:
+            import hearsay, os, resource, sys, time
+            resource.setrlimit(resource.RLIMIT_NOFILE, (128, 256))
+            with hearsay.Node('c', bind='{NET}.3', leave_propagate_ms=0) as node:
+                node.join('{NET}.1')
+                for member, used in ('a', 115), ('b', 230):
+                    assert 'hearsay_descriptor_shortages_total 0' in node.metrics()
+                    while os.dup(2) < used:
+                        pass
+                    assert node.send(member, b'').wait()
+                    while resource.getrlimit(resource.RLIMIT_NOFILE)[0] < 256:
+                        os.dup(2), node.join('{NET}.1')  # a closed connection had left a low number
+                while 'few-descriptors' not in [problem.id for problem in node.problems()]:
+                    if 'hearsay_descriptor_shortages_total 0' in node.metrics():
+                        os.dup(2), node.join('{NET}.1')
+                    time.sleep(0.05)
+                assert node.send('a', b'').wait()"""
+        subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE)
 
     def test_owners_agree(self) -> None:
         firsts = [self.a.owners(f"key {i}") for i in range(20)]
