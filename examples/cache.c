@@ -1,22 +1,39 @@
 /* SPDX-License-Identifier: MIT
  *
  * A sharded cache. Each key lives on two members, its owners. On standard input, `KEY VALUE` writes and `KEY` reads. When a member joins,
- * fails or restarts, the others send their entries to the owners again.
+ * fails or restarts, the others send their entries to the owners again. A new owner is empty at first, so a read asks both.
+ *
+ * At SIGTERM or the end of its input, a member gives up its tag, hands its entries over, and answers for a moment more. Then it leaves.
  *
  *     cache NAME ADDRESS[:PORT] [PEER…]
  *
- * The messages are lines: `put KEY VALUE VERSION`, `get KEY` and `is KEY VALUE`.
+ * The messages are lines: `put KEY VALUE VERSION`, `get KEY NUMBER` and `is NUMBER VALUE VERSION`.
  */
 #include <hearsay/hearsay_uv.h>
 #include <stdio.h>
 #include <string.h>
 
-enum { COPIES = 2, ENTRIES = 4096, LINE = 256 };
+enum { COPIES = 2, ENTRIES = 4096, LINE = 256, TICK_MS = 500, READ_RETRY_MS = 2000, DRAIN_TICKS_LEAST = 2, DRAIN_TICKS_MOST = 20 };
 
 static struct entry {
     char key[64], value[64]; /* key "" = free */
     unsigned long long version;
+    bool is_spare; /* other members own it now; it stays until its place is needed */
 } entries[ENTRIES];
+
+/* The read under way. Further commands wait for it. */
+static struct {
+    unsigned number;
+    size_t awaited;
+    struct entry newest; /* key "" = no read */
+    char first_owner[HEARSAY_NAME_MAX + 1], from[HEARSAY_NAME_MAX + 1];
+    uint64_t asked_ms;
+} reading;
+
+static enum { SERVING, DRAINING, LEAVING } stage;
+static unsigned drain_ticks, unconfirmed;
+static uv_poll_t input;
+static uv_timer_t ticker;
 static const char *own_name;
 static bool must_hand_over;
 
@@ -39,13 +56,33 @@ static struct entry *find_entry(const char *key)
     return NULL;
 }
 
-/* Messages of different members overtake each other, so the newer version wins. */
-static void keep(const struct entry *fresh)
+static struct entry *find_place(unsigned long long version)
 {
-    struct entry *known = find_entry(fresh->key), *place = known != NULL ? known : find_entry("");
-    if (known == NULL || known->version < fresh->version) {
-        *(place != NULL ? place : &entries[fresh->version % ENTRIES]) = *fresh;
+    struct entry *place = find_entry("");
+    for (struct entry *e = entries; e < entries + ENTRIES && place == NULL; e++) {
+        place = e->is_spare ? e : NULL;
     }
+    return place != NULL ? place : &entries[version % ENTRIES];
+}
+
+/* Messages of different members overtake each other, so the newer version wins. Returns NULL if this one is not newer. */
+static struct entry *keep(const struct entry *fresh)
+{
+    struct entry *known = find_entry(fresh->key);
+    if (known != NULL && known->version >= fresh->version) {
+        return NULL;
+    }
+    return memcpy(known != NULL ? known : find_place(fresh->version), fresh, sizeof *fresh);
+}
+
+static bool is_owner(struct hearsay_uv *uv, const char *key)
+{
+    const char *owners[COPIES];
+    size_t count = find_owners(uv, key, owners);
+    while (count > 0 && strcmp(owners[count - 1], own_name) != 0) {
+        count--;
+    }
+    return count > 0;
 }
 
 static bool send_line(struct hearsay_uv *uv, const char *member, const char *line)
@@ -54,52 +91,113 @@ static bool send_line(struct hearsay_uv *uv, const char *member, const char *lin
     if (err != HEARSAY_OK) {
         fprintf(stderr, "cannot send to %s: %s\n", member, hearsay_last_error(hearsay_uv_node(uv), err));
     }
+    unconfirmed += err == HEARSAY_OK;
     return err == HEARSAY_OK;
 }
 
-/* Sends the entry to its other owners, and sets *is_ours. Returns false if one of them is busy. */
-static bool send_to_owners(struct hearsay_uv *uv, const struct entry *e, bool *is_ours)
+/* Sends the entry to its other owners. If one of them is busy, the next tick hands over again. */
+static void send_to_owners(struct hearsay_uv *uv, struct entry *e)
 {
     const char *owners[COPIES];
     char line[LINE];
-    bool is_sent = true;
     snprintf(line, sizeof line, "put %s %s %llu", e->key, e->value, e->version);
-    *is_ours = false;
     for (size_t i = 0, count = find_owners(uv, e->key, owners); i < count; i++) {
-        if (strcmp(owners[i], own_name) == 0) {
-            *is_ours = true;
-        } else if (!send_line(uv, owners[i], line)) {
-            is_sent = false;
-        }
+        must_hand_over |= strcmp(owners[i], own_name) != 0 && !send_line(uv, owners[i], line);
     }
-    return is_sent;
+    e->is_spare = !must_hand_over && !is_owner(uv, e->key);
 }
 
 static void hand_over(struct hearsay_uv *uv)
 {
     must_hand_over = false;
-    for (struct entry *e = entries; e < entries + ENTRIES && !must_hand_over; e++) {
-        bool is_ours = true;
-        must_hand_over = e->key[0] != '\0' && !send_to_owners(uv, e, &is_ours);
-        if (!is_ours && !must_hand_over) {
-            e->key[0] = '\0';
+    for (struct entry *e = entries; e < entries + ENTRIES && !must_hand_over && stage != LEAVING; e++) {
+        if (e->key[0] != '\0') {
+            send_to_owners(uv, e);
         }
+    }
+}
+
+static void ask_owners(struct hearsay_uv *uv)
+{
+    const char *owners[COPIES] = {""};
+    char line[LINE];
+    reading.asked_ms = uv_now(uv_default_loop());
+    reading.awaited = find_owners(uv, reading.newest.key, owners);
+    snprintf(reading.first_owner, sizeof reading.first_owner, "%s", owners[0]);
+    snprintf(line, sizeof line, "get %s %u", reading.newest.key, ++reading.number);
+    for (size_t i = 0; i < reading.awaited; i++) {
+        send_line(uv, owners[i], line);
+    }
+}
+
+static void begin_drain(struct hearsay_uv *uv)
+{
+    uv_poll_stop(&input);
+    if (stage == SERVING) {
+        stage = DRAINING;
+        must_hand_over = hearsay_uv_set_tags(uv, NULL, 0) == HEARSAY_OK;
+    }
+}
+
+static void on_command(uv_poll_t *poll, int status, int events)
+{
+    struct hearsay_uv *uv = poll->data;
+    char line[LINE];
+    struct entry e = {0};
+    uv_timeval64_t now;
+    (void)status, (void)events;
+    if (fgets(line, sizeof line, stdin) == NULL) {
+        begin_drain(uv);
+        return;
+    }
+    int words = sscanf(line, "%63s %63s", e.key, e.value);
+    if (words == 2 && uv_gettimeofday(&now) == 0) {
+        e.version = (unsigned long long)now.tv_sec * 1000000 + (unsigned long long)now.tv_usec;
+        send_to_owners(uv, &e);
+        if (!e.is_spare) {
+            keep(&e);
+        }
+    } else if (words == 1) {
+        uv_poll_stop(&input);
+        reading.newest = e;
+        ask_owners(uv);
+    }
+}
+
+static void on_answer(const char *from, const struct entry *e)
+{
+    if (e->version > reading.newest.version || (e->version == reading.newest.version && strcmp(from, reading.first_owner) == 0)) {
+        memcpy(reading.newest.value, e->value, sizeof e->value);
+        reading.newest.version = e->version;
+        snprintf(reading.from, sizeof reading.from, "%s", from);
+    }
+    if (--reading.awaited > 0) {
+        return;
+    }
+    printf("%s: %s (from %s)\n", reading.newest.key, reading.newest.value, reading.from);
+    reading.newest.key[0] = '\0';
+    if (stage == SERVING) {
+        uv_poll_start(&input, UV_READABLE, on_command);
     }
 }
 
 static void on_message(struct hearsay_uv *uv, const char *from, struct hearsay_bytes payload)
 {
     char line[LINE];
-    struct entry e;
+    struct entry e = {0};
+    unsigned number;
     snprintf(line, sizeof line, "%.*s", (int)payload.size, (const char *)payload.data);
     if (sscanf(line, "put %63s %63s %llu", e.key, e.value, &e.version) == 3) {
-        keep(&e);
-    } else if (sscanf(line, "get %63s", e.key) == 1) {
+        struct entry *kept = keep(&e);
+        if (kept != NULL && !is_owner(uv, e.key)) { /* one of us has not heard of a change yet */
+            send_to_owners(uv, kept);
+        }
+    } else if (sscanf(line, "get %63s %u", e.key, &number) == 2) {
         const struct entry *known = find_entry(e.key);
-        snprintf(line, sizeof line, "is %s %s", e.key, known == NULL ? "unknown" : known->value);
+        snprintf(line, sizeof line, "is %u %s %llu", number, known == NULL ? "unknown" : known->value, known == NULL ? 0 : known->version);
         send_line(uv, from, line);
-    } else if (sscanf(line, "is %63s %63s", e.key, e.value) == 2) {
-        printf("%s: %s (from %s)\n", e.key, e.value, from);
+    } else if (sscanf(line, "is %u %63s %llu", &number, e.value, &e.version) == 3 && number == reading.number) {
+        on_answer(from, &e);
     }
 }
 
@@ -119,49 +217,54 @@ static void on_event(struct hearsay_uv *uv, const struct hearsay_event *event, v
         on_message(uv, event->from, event->payload);
         break;
     case HEARSAY_MESSAGE_DONE:
+        unconfirmed--;
         if (!event->is_ok) {
             fprintf(stderr, "a message to %s may be lost: %s\n", event->member.name, event->text);
+            must_hand_over = true;
         }
-        if (must_hand_over) {
-            hand_over(uv);
-        }
+        break;
+    case HEARSAY_LEAVE_DONE: /* also after an eviction */
+        stage = LEAVING;
+        uv_timer_stop(&ticker);
+        uv_poll_stop(&input);
+        hearsay_uv_stop(uv, NULL, NULL); /* nothing else keeps the loop alive, so uv_run returns */
         break;
     default:
         break;
     }
 }
 
-static void on_command(uv_poll_t *input, int status, int events)
+static void on_tick(uv_timer_t *timer)
 {
-    struct hearsay_uv *uv = input->data;
-    const char *owners[COPIES];
-    char line[LINE];
-    struct entry e;
-    uv_timeval64_t now;
-    bool is_ours;
-    (void)status, (void)events;
-    if (fgets(line, sizeof line, stdin) == NULL) {
-        uv_close((uv_handle_t *)input, NULL);
-        hearsay_uv_stop(uv, NULL, NULL); /* with the last handle closed, uv_run returns */
-        return;
+    struct hearsay_uv *uv = timer->data;
+    bool is_reading = reading.newest.key[0] != '\0';
+    if (must_hand_over) {
+        hand_over(uv);
     }
-    int words = sscanf(line, "%63s %63s", e.key, e.value);
-    if (words == 2 && uv_gettimeofday(&now) == 0) {
-        e.version = (unsigned long long)now.tv_sec * 1000000 + (unsigned long long)now.tv_usec;
-        if (send_to_owners(uv, &e, &is_ours) && is_ours) {
-            keep(&e);
+    if (is_reading && uv_now(timer->loop) - reading.asked_ms >= READ_RETRY_MS) { /* an owner may have failed */
+        ask_owners(uv);
+    }
+    drain_ticks += stage == DRAINING;
+    if (drain_ticks > (unconfirmed > 0 || is_reading ? DRAIN_TICKS_MOST : DRAIN_TICKS_LEAST)) {
+        stage = LEAVING;
+        uv_timer_stop(timer);
+        if (hearsay_uv_leave(uv) != HEARSAY_OK) {
+            hearsay_uv_stop(uv, NULL, NULL);
         }
-    } else if (words == 1 && find_owners(uv, e.key, owners) > 0) {
-        snprintf(line, sizeof line, "get %s", e.key);
-        send_line(uv, owners[0], line);
     }
+}
+
+static void on_signal(uv_signal_t *signal, int number)
+{
+    (void)number;
+    begin_drain(signal->data);
 }
 
 int main(int argc, char **argv)
 {
     struct hearsay_uv_options options;
     char error[256];
-    uv_poll_t input;
+    uv_signal_t terminate;
     if (argc < 3) {
         fprintf(stderr, "usage: %s NAME ADDRESS[:PORT] [PEER...]\n", argv[0]);
         return 2;
@@ -183,5 +286,11 @@ int main(int argc, char **argv)
     setvbuf(stdout, NULL, _IOLBF, 0);
     uv_poll_init(uv_default_loop(), &input, 0);
     uv_poll_start(&input, UV_READABLE, on_command);
+    ticker.data = terminate.data = input.data;
+    uv_timer_init(uv_default_loop(), &ticker);
+    uv_timer_start(&ticker, on_tick, TICK_MS, TICK_MS);
+    uv_signal_init(uv_default_loop(), &terminate);
+    uv_signal_start_oneshot(&terminate, on_signal, SIGTERM);
+    uv_unref((uv_handle_t *)&terminate);
     return uv_run(uv_default_loop(), UV_RUN_DEFAULT);
 }
