@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reliable messages of 64 bytes between two encrypting members, beside plain TCP with one write for each message. Sender and receiver have
+ * The CPU that reliable messages cost two encrypting members, beside plain TCP with the same batching and cipher. Sender and receiver have
  * a thread each. And the time to find the owners of a key among 1,000 members, beside hashing 1,000 numbers.
  */
+#include "bench/median.h"
 #include "bench/report.h"
 
 #include "core/wire/message.h"
@@ -12,17 +13,32 @@
 #include <math.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
+#include <time.h>
 #include <unistd.h>
 
-enum { SIZE = 64, MEMBERS = 1000, LOOKUPS = 50000 };
+enum { MEMBERS = 1000, LOOKUPS = 50000, RUNS = 5, LARGE = 1 << 20, FRAME = 32 << 10, NONCE = 12, TAG = 16 };
 
-static const uint8_t message[SIZE];
-static unsigned count, sent, arrived, received;
-static uint64_t began_ns, ended_ns;
+static struct load {
+    const char *name;
+    size_t size;
+    unsigned count;
+    bool is_answered;
+} load;
+static uint8_t message[LARGE];
+static unsigned sent, finished, received;
+static double began_us;
+
+static double cpu_us(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &t);
+    return (double)t.tv_sec * 1e6 + (double)t.tv_nsec / 1e3;
+}
 
 static void send_more(struct hearsay_uv *uv)
 {
-    while (sent < count && hearsay_uv_send_reliable(uv, "receiver", message, SIZE, NULL) == HEARSAY_OK) {
+    while (sent < load.count && (!load.is_answered || sent == finished) &&
+           hearsay_uv_send_reliable(uv, "receiver", message, load.size, NULL) == HEARSAY_OK) {
         sent++;
     }
 }
@@ -31,11 +47,10 @@ static void on_sender_event(struct hearsay_uv *uv, const struct hearsay_event *e
 {
     (void)user;
     if (event->type == HEARSAY_MEMBER_JOIN && !event->member.is_self) {
-        began_ns = uv_hrtime();
+        began_us = cpu_us();
     } else if (event->type == HEARSAY_MESSAGE_DONE && !event->is_ok) {
         report_failure(event->text);
-    } else if (event->type == HEARSAY_MESSAGE_DONE && ++arrived == count) {
-        ended_ns = uv_hrtime();
+    } else if (event->type == (load.is_answered ? HEARSAY_DIRECT_MESSAGE : HEARSAY_MESSAGE_DONE) && ++finished == load.count) {
         hearsay_uv_stop(uv, NULL, NULL);
     }
     send_more(uv);
@@ -43,8 +58,14 @@ static void on_sender_event(struct hearsay_uv *uv, const struct hearsay_event *e
 
 static void on_receiver_event(struct hearsay_uv *uv, const struct hearsay_event *event, void *user)
 {
-    (void)uv, (void)user;
-    received += event->type == HEARSAY_DIRECT_MESSAGE;
+    (void)user;
+    if (event->type != HEARSAY_DIRECT_MESSAGE) {
+        return;
+    }
+    received++;
+    if (load.is_answered && hearsay_uv_send_reliable(uv, event->from, message, load.size, NULL) != HEARSAY_OK) {
+        report_failure("the receiver cannot answer");
+    }
 }
 
 static struct hearsay_uv *start_member(uv_loop_t *loop, const char *name)
@@ -76,8 +97,9 @@ static void stop_member(struct hearsay_uv *uv, void *data)
     hearsay_uv_stop(uv, NULL, NULL);
 }
 
-static double messages_per_second(void)
+static double message_cpu_us(void)
 {
+    sent = finished = received = 0;
     uv_loop_t loops[2];
     uv_thread_t thread;
     struct hearsay_address address;
@@ -88,22 +110,56 @@ static double messages_per_second(void)
     uv_thread_create(&thread, run_loop, &loops[1]);
     hearsay_uv_join(sender, (const char *[]){peer}, 1, false, NULL, NULL);
     run_loop(&loops[0]);
-    if (!hearsay_uv_post(receiver, stop_member, NULL) || uv_thread_join(&thread) != 0 || received != count) {
+    if (!hearsay_uv_post(receiver, stop_member, NULL) || uv_thread_join(&thread) != 0 || received != load.count) {
         report_failure("the receiver did not get each message once");
     }
-    return count * 1e9 / (double)(ended_ns - began_ns);
+    return (cpu_us() - began_us) / load.count;
+}
+
+/* ---- the floor: blocking sockets, frames of a known size, no confirmations ---- */
+
+static void move_frame(int fd, const struct hearsay_cipher *cipher, size_t size, uint8_t *plain, bool is_sent)
+{
+    static const uint8_t secret[32];
+    uint8_t frame[NONCE + FRAME + TAG];
+    struct hearsay_bytes key = {secret, sizeof secret}, none = {secret, 0};
+    size_t whole = NONCE + size + TAG;
+    if (is_sent) {
+        cipher->nonce(cipher->context, frame);
+        cipher->seal(cipher->context, key, frame, none, bytes_of(plain, size), frame + NONCE);
+    }
+    ssize_t moved = is_sent ? send(fd, frame, whole, 0) : recv(fd, frame, whole, MSG_WAITALL);
+    if (moved != (ssize_t)whole ||
+        (!is_sent && !cipher->open(cipher->context, key, frame, none, bytes_of(frame + NONCE, size + TAG), plain))) {
+        report_failure("a frame did not cross loopback");
+    }
+}
+
+static void move_load(int fd, uint8_t *plain, bool is_sender)
+{
+    struct hearsay_cipher cipher;
+    size_t size = load.is_answered ? load.size : FRAME;
+    if (!hearsay_cipher_nettle(&cipher)) {
+        report_failure("out of memory");
+    }
+    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    for (size_t done = 0; done < load.count * load.size; done += size) {
+        move_frame(fd, &cipher, size, plain + done % load.size, is_sender);
+        if (load.is_answered) {
+            move_frame(fd, &cipher, size, plain, !is_sender);
+        }
+    }
+    hearsay_cipher_nettle_free(&cipher);
+    close(fd);
 }
 
 static void read_all(void *listener)
 {
-    static uint8_t buffer[65536];
-    int fd = accept(*(int *)listener, NULL, NULL);
-    while (read(fd, buffer, sizeof buffer) > 0) {
-    }
-    close(fd);
+    static uint8_t plain[LARGE];
+    move_load(accept(*(int *)listener, NULL, NULL), plain, false);
 }
 
-static double writes_per_second(void)
+static double floor_cpu_us(void)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t size = sizeof address;
@@ -113,19 +169,26 @@ static double writes_per_second(void)
         getsockname(listener, (struct sockaddr *)&address, &size) != 0 || connect(fd, (struct sockaddr *)&address, size) != 0) {
         report_failure("cannot connect over loopback");
     }
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    began_us = cpu_us();
     uv_thread_create(&thread, read_all, &listener);
-    uint64_t began = uv_hrtime();
-    for (unsigned i = 0; i < count; i++) {
-        if (write(fd, message, SIZE) != SIZE) {
-            report_failure("cannot write to loopback");
-        }
-    }
-    close(fd);
+    move_load(fd, message, true);
     uv_thread_join(&thread);
     close(listener);
-    return count * 1e9 / (double)(uv_hrtime() - began);
+    return (cpu_us() - began_us) / load.count;
 }
+
+static void compare(struct load wanted)
+{
+    double ours[RUNS], floors[RUNS];
+    load = wanted;
+    for (size_t i = 0; i < RUNS; i++) {
+        ours[i] = message_cpu_us();
+        floors[i] = floor_cpu_us();
+    }
+    report_ratio(load.name, "us", median(ours, RUNS), "TCP with the cipher", median(floors, RUNS), NAN);
+}
+
+/* ---- owners ---- */
 
 static struct hearsay_node *node_with_members(void)
 {
@@ -174,10 +237,11 @@ static double hashing_us(void)
 
 int main(int argc, char **argv)
 {
-    count = report_begin("messages", argc, argv).is_quick ? 200000 : 1000000;
-    double ours = messages_per_second();
-    report_multiple("reliable messages of 64 bytes, encrypted and confirmed", "1/s", ours, "plain TCP", writes_per_second(), NAN);
-    report_limit("time for 50,000 of them", "s", 50000 / ours, 1);
+    unsigned scale = report_begin("messages", argc, argv).is_quick ? 1 : 4;
+    memset(message, 'm', sizeof message);
+    compare((struct load){"CPU for a request of 64 bytes and its answer", 64, 4000 * scale, true});
+    compare((struct load){"CPU for a message of 64 bytes, batched", 64, 131072 * scale, false});
+    compare((struct load){"CPU for a message of 1 MiB", LARGE, 64 * scale, false});
     struct hearsay_node *node = node_with_members();
     struct hearsay_placement placement = {"role", "cache", "zone"};
     report_ratio("the owner of a key among 1,000 members", "us", lookup_us(node, NULL, 1), "1,000 hashes", hashing_us(), NAN);
