@@ -125,6 +125,18 @@ HEARSAY_INLINE size_t hearsay_services_find(struct hearsay_services *services, u
 /* Calls visit for each instance on one node, or with an empty name on all nodes, in no order, until it returns false. */
 HEARSAY_API void hearsay_services_of_node(struct hearsay_services *services, uint64_t now, struct hearsay_bytes node,
                                           hearsay_services_visit visit, void *context);
+/* "Nearest first" means by tier, and then by distance. */
+enum hearsay_tier {
+    HEARSAY_TIER_OWN_SITE = 0, /* all nodes, if there is no site_tag */
+    HEARSAY_TIER_OTHER_SITE = 1,
+    HEARSAY_TIER_SILENT = 2 /* the node is suspected, has failed, or has no direct path */
+};
+struct hearsay_rank {
+    enum hearsay_tier tier;
+    double distance; /* the round trip in seconds to the node, or else to its site; -1 = it counts as near as the nearest of its tier */
+};
+/* Returns the rank of a node in the last list. You may call it from `visit`. */
+HEARSAY_API struct hearsay_rank hearsay_services_rank(const struct hearsay_services *services, const char *node);
 /* Calls visit for one instance of the service on each of its nodes, nearest first, until it returns false. */
 HEARSAY_API void hearsay_services_each_node(struct hearsay_services *services, uint64_t now, struct hearsay_bytes name,
                                             hearsay_services_visit visit, void *context);

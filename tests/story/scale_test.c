@@ -201,6 +201,26 @@ STORY(news_reaches_a_cluster_that_is_mostly_serf)
     expect_tag_within(c, seconds(300), everyone, n2, "role", "db");
 }
 
+static uint32_t least_suspicion_ms_among_240(struct story *c, amend_options *amend)
+{
+    start_with(c, 240, amend);
+    advance(c, seconds(10));
+    switch_off(c, n9);
+    expect_sees_within(c, seconds(30), n2, n9, SUSPECT);
+    return last_cause(c, n2, HEARSAY_MEMBER_SUSPECT, n9).timer_min_ms;
+}
+
+STORY(the_suspicion_stops_growing_at_200_members)
+{
+    expect(c, least_suspicion_ms_among_240(c, NULL) / 100 == 92, "it lasts 9.2 s");
+    expect_sees_within(c, seconds(10), except(n9), n9, DEAD);
+}
+
+STORY(one_member_of_serf_keeps_the_suspicion_long)
+{
+    expect(c, least_suspicion_ms_among_240(c, one_is_of_serf) / 100 == 95, "it lasts 9.5 s");
+}
+
 static void give_site(struct hearsay_options *options, const char *site)
 {
     static struct hearsay_tag tag;

@@ -1622,6 +1622,57 @@ STORY(a_write_without_a_time_to_live_makes_an_entry_permanent)
     expect(c, all_have(c, 1, 2, "k", "v"), "it stays");
 }
 
+static void put_large_values(struct story *c, unsigned count)
+{
+    uint8_t value[4000];
+    uint32_t noise = 1;
+    for (unsigned i = 0; i < count; i++) {
+        char key[24];
+        for (size_t k = 0; k < sizeof value; k++) {
+            noise = noise * 1664525U + 1013904223U;
+            value[k] = (uint8_t)(noise >> 24);
+        }
+        snprintf(key, sizeof key, "large/%u", i);
+        put_ttl(c, n1, key, (struct hearsay_bytes){value, sizeof value}, 0, 1);
+    }
+    advance(c, seconds(90));
+}
+
+static void with_100_kb_of_repair(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    with_store(c, o, number);
+    o->repair_bytes_per_second = 100000;
+}
+
+STORY(the_limit_of_repair_covers_large_values)
+{
+    start_apart_with(c, 2, with_100_kb_of_repair);
+    put_large_values(c, 500);
+    join(c, n2, n1);
+    expect(c, expect_equal_within(c, seconds(40), 1, 2) > seconds(15), "2 MB take about 20 s");
+}
+
+static void with_a_small_second_site(struct story *c, struct hearsay_options *o, unsigned number)
+{
+    static const struct hearsay_tag zones[] = {{"zone", "a"}, {"zone", "b"}};
+    with_store(c, o, number);
+    o->site_tag = "zone";
+    o->tags = &zones[number > 4];
+    o->tag_count = 1;
+}
+
+STORY(a_new_node_fills_its_store_from_its_own_site)
+{
+    start_with(c, 5, with_a_small_second_site);
+    put_large_values(c, 500);
+    uint64_t before = sum_of(c, 1, 4, offsetof(struct hearsay_counters, bytes_to_other_sites));
+    start_apart_with(c, 1, with_a_small_second_site);
+    join(c, n6, n1);
+    expect_equal_within(c, seconds(20), 1, 6);
+    uint64_t crossed = sum_of(c, 1, 4, offsetof(struct hearsay_counters, bytes_to_other_sites)) - before;
+    expect(c, crossed < 200000, "little of the 2 MB crosses, but %llu bytes did", (unsigned long long)crossed);
+}
+
 int main(int argc, char **argv)
 {
     return story_main(argc, argv);

@@ -299,6 +299,7 @@ static void order_is_near_before_far_and_else_by_chance(void **state)
     instance_count = 8;
     for (unsigned i = 0; i < 8; i++) {
         instances[i].rtt = i < 4 ? 0.010 + 0.001 * i : i < 6 ? 0.1 : -1;
+        instances[i].tier = i >= 6;
     }
     for (unsigned round = 0; round < 400; round++) {
         ask("web.service.hearsay.", DNS_A);
@@ -433,15 +434,17 @@ static void strict_resolvers_find_names_with_dots(void **state)
 static void srv_prefers_who_is_near(void **state)
 {
     (void)state;
-    static const double rtt[] = {0.001, 0.0015, 0.01, -1};
-    static const uint16_t priorities[] = {1, 1, 2, 3};
-    instance_count = 4;
-    for (int i = 0; i < 4; i++) {
+    static const double rtt[] = {-1, 0.001, -1, 0.0015, 0.01, 0.001, -1}; /* a new instance ranks with the nearest */
+    static const uint8_t tiers[] = {0, 0, 0, 0, 0, 1, 2};
+    static const uint16_t priorities[] = {1, 1, 1, 1, 2, 3, 4};
+    instance_count = 7;
+    for (int i = 0; i < 7; i++) {
         instances[i].rtt = rtt[i];
+        instances[i].tier = tiers[i];
     }
     ask("web.service.hearsay.", DNS_SRV);
-    assert_int_equal(got.header.counts[DNS_ANSWER], 4);
-    for (int i = 0; i < 4; i++) {
+    assert_int_equal(got.header.counts[DNS_ANSWER], 7);
+    for (int i = 0; i < 7; i++) {
         assert_int_equal(got.records[i].priority, priorities[got.records[i].port - 8000]);
     }
 }

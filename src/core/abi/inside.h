@@ -27,6 +27,8 @@ hearsay_err hearsay_inside_query(struct hearsay_node *node, uint64_t now, const 
 bool hearsay_inside_next_key(const struct hearsay_event *event, size_t *position, struct hearsay_key *key, bool *is_primary);
 bool hearsay_inside_next_member(const struct hearsay_node *node, size_t *position, struct hearsay_member *member);
 bool hearsay_inside_find_member(const struct hearsay_node *node, const char *name, struct hearsay_member *member);
+/* A hash of the member's site; 0 if it has none. */
+uint32_t hearsay_inside_site_of(const struct hearsay_node *node, const char *name);
 void hearsay_inside_get_stats(const struct hearsay_node *node, struct hearsay_stats *stats);
 bool hearsay_inside_next_record(const struct hearsay_node *node, size_t *position, struct hearsay_record *record);
 bool hearsay_inside_next_hearing(const struct hearsay_node *node, uint64_t *position, struct hearsay_hearing *hearing);

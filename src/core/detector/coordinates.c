@@ -9,6 +9,7 @@
 #include "core/wire/msgpack.h"
 
 #define PING_VERSION 1
+#define SHORT_VERSION 0x81 /* then error, adjustment, height and the vector, each as a float of 32 bits */
 #define ERROR_MAX 1.5
 #define ERROR_WEIGHT 0.25 /* Vivaldi's c_e */
 #define FORCE_WEIGHT 0.25 /* and c_c */
@@ -220,13 +221,56 @@ static struct coordinates_entry *entry_of(struct coordinates *c, struct turn *tu
     return &c->entries[number];
 }
 
+union single {
+    float value;
+    uint32_t bits;
+};
+
+static double read_single(struct reader *r)
+{
+    return (union single){.bits = reader_u32(r)}.value;
+}
+
+static void write_single(struct writer *w, double value)
+{
+    writer_u32(w, (union single){.value = (float)value}.bits);
+}
+
+static bool decode_short(struct reader *r, struct hearsay_coordinate *out)
+{
+    out->error = read_single(r);
+    out->adjustment = read_single(r);
+    out->height = read_single(r);
+    for (int i = 0; i < DIMENSIONS; i++) {
+        out->vec[i] = read_single(r);
+    }
+    return !r->is_bad && is_valid(out);
+}
+
+struct hearsay_bytes coordinates_short_payload(const struct coordinates *c, uint8_t room[COORDINATES_WIRE_BYTES])
+{
+    struct writer w = writer_of(room, COORDINATES_WIRE_BYTES);
+    if (!c->is_on) {
+        return bytes_of(NULL, 0);
+    }
+    writer_u8(&w, SHORT_VERSION);
+    write_single(&w, c->own.error);
+    write_single(&w, c->own.adjustment);
+    write_single(&w, c->own.height);
+    for (int i = 0; i < DIMENSIONS; i++) {
+        write_single(&w, c->own.vec[i]);
+    }
+    return writer_bytes(&w);
+}
+
 static bool decode(struct hearsay_bytes payload, struct hearsay_coordinate *out)
 {
     struct reader r = reader_of(payload);
     *out = (struct hearsay_coordinate){.error = 0};
     uint32_t dimensions = 0;
-    if (reader_u8(&r) != PING_VERSION) {
-        return false;
+    uint8_t version = reader_u8(&r);
+    if (version != PING_VERSION) {
+        return version == SHORT_VERSION && decode_short(&r, out);
     }
     for (uint32_t n = msgpack_get_map(&r); n > 0 && !r.is_bad; n--) {
         struct hearsay_bytes key = msgpack_get_raw(&r);

@@ -34,6 +34,8 @@ void coordinates_init(struct coordinates *c, struct turn *turn);
 void coordinates_deinit(struct coordinates *c, const struct hearsay_allocator *memory);
 /* What our acks carry: a version byte and the coordinate; nothing when switched off. */
 struct hearsay_bytes coordinates_payload(const struct coordinates *c, uint8_t room[COORDINATES_WIRE_BYTES]);
+/* The same in a third of the bytes, for members with HEARSAY_SHORT_COORDINATES. Seven digits are 0.1 µs in a second. */
+struct hearsay_bytes coordinates_short_payload(const struct coordinates *c, uint8_t room[COORDINATES_WIRE_BYTES]);
 /* A direct ack of name came after rtt_us with this payload. */
 void coordinates_on_ack(struct coordinates *c, struct turn *turn, struct hearsay_bytes name, uint64_t rtt_us, struct hearsay_bytes payload);
 /* False when nothing is known of name. */

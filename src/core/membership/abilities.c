@@ -4,7 +4,6 @@
  */
 #include "core/membership/abilities.h"
 
-
 uint32_t abilities_own(const struct hearsay_options *options)
 {
     uint32_t own = HEARSAY_WIRE_VERSION | HEARSAY_CAN_FETCH | HEARSAY_CAN_WATCH;
@@ -12,7 +11,7 @@ uint32_t abilities_own(const struct hearsay_options *options)
         own |= HEARSAY_CAN_TUNNEL;
     }
     if (options->personality == HEARSAY_SERF) {
-        own |= HEARSAY_TAKES_OFFERS;
+        own |= HEARSAY_TAKES_OFFERS | HEARSAY_SHORT_COORDINATES;
     }
     if (features_repair(options)) {
         own |= HEARSAY_CAN_REPAIR | HEARSAY_TELLS_LIFE;

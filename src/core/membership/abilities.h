@@ -19,6 +19,7 @@
 #define HEARSAY_KNOWS_SITES 0x1000000u /* orders its rings by site; not kept */
 #define HEARSAY_COMPARES_GONE 0x2000000u /* its probes sum up the members that went lately; not kept */
 #define HEARSAY_TELLS_LIFE 0x4000000u /* its claims have a life, and it takes reliable messages; kept as that life */
+#define HEARSAY_SHORT_COORDINATES 0x10000000u /* reads coordinates of single precision in acks */
 
 /* The detector sends the questions. */
 struct abilities {

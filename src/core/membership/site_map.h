@@ -27,6 +27,13 @@ void site_map_deinit(struct site_map *map, const struct hearsay_allocator *memor
 /* A hash of the member's site. It is 0 if the member has none. */
 uint32_t site_map_site(const struct site_map *map, const struct identity *identity);
 bool site_map_is_near(const struct site_map *map, const struct members *m, uint32_t slot);
+
+/* Is this a living member of another site? The slot may be MEMBERS_NONE. */
+static inline bool site_map_is_remote(const struct site_map *map, const struct members *m, uint32_t slot)
+{
+    return map->tag != 0 && slot != MEMBERS_NONE && members_is_living(m, slot) && !site_map_is_near(map, m, slot);
+}
+
 /* Decides by chance whether a random choice may fall on this member. A small site is always open, so that others watch its members. */
 bool site_map_admits(struct site_map *map, const struct members *m, struct turn *turn, uint32_t slot, enum site_budget budget);
 /* As members_choose, within the budget for gossip. */

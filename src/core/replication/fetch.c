@@ -5,6 +5,7 @@
 #include "core/replication/fetch.h"
 
 #include "core/replication/talk.h"
+#include "core/replication/intake.h"
 
 #define WANTS_MAX 1024
 #define OFFERS_AT_ONCE 16 /* of one input start a fetch each; the others wait for the timer, since each start walks through all wants */
@@ -12,6 +13,7 @@
 #define UPLOADS_OF_ONE 2
 #define BUSY_US 300000u
 #define BUSY_TIMES 40
+#define LINE_DEBT_US 500000u
 
 struct fetch_want {
     uint64_t id;
@@ -127,6 +129,14 @@ static bool is_up(const struct fetch *s, uint32_t slot)
 
 /* ---- fetching ------------------------------------------------------------------------------------------------------------------------ */
 
+/* A value that repair has found waits while repair owes more than this. An open line may run up a debt, so that lines are not dialled for
+ * every value. */
+static uint64_t ready_at(const struct fetch *s, const struct fetch_want *w, uint64_t debt_us)
+{
+    bool is_paced = (w->how & INTAKE_FROM_REPAIR) != 0 && s->exchange->pace.free_at > w->retry_at + debt_us;
+    return is_paced ? s->exchange->pace.free_at - debt_us : w->retry_at;
+}
+
 static struct fetch_want *want_of_line(struct fetch *s, uint32_t number)
 {
     for (uint32_t i = 0; i < s->want_count; i++) {
@@ -142,7 +152,7 @@ static struct fetch_want *next_for(struct fetch *s, const struct turn *turn, uin
 {
     for (uint32_t i = 0; i < s->want_count; i++) {
         struct fetch_want *w = &s->wants[i];
-        for (uint8_t h = 0; h < w->holder_count && w->line == 0 && w->retry_at <= turn->now; h++) {
+        for (uint8_t h = 0; h < w->holder_count && w->line == 0 && ready_at(s, w, LINE_DEBT_US) <= turn->now; h++) {
             if (w->holders[h] == slot && (w->tried >> h & 1) == 0) {
                 return w;
             }
@@ -201,7 +211,7 @@ static void dial(struct fetch *s, struct turn *turn, struct fetch_line *l)
 {
     for (uint32_t i = 0; i < s->want_count; i++) {
         struct fetch_want *w = &s->wants[i];
-        for (uint8_t h = 0; h < w->holder_count && w->line == 0 && w->retry_at <= turn->now; h++) {
+        for (uint8_t h = 0; h < w->holder_count && w->line == 0 && ready_at(s, w, LINE_DEBT_US / 2) <= turn->now; h++) {
             bool has_line = false;
             for (uint32_t k = 0; k < FETCH_LINES; k++) {
                 has_line = has_line || (s->lines[k].stream != 0 && s->lines[k].slot == w->holders[h]);
@@ -240,7 +250,7 @@ static void work(struct fetch *s, struct turn *turn)
         at = l->stream != 0 && l->due < at ? l->due : at;
     }
     for (uint32_t i = 0; i < s->want_count; i++) {
-        uint64_t due = s->wants[i].retry_at > turn->now ? s->wants[i].retry_at : turn->now + BUSY_US;
+        uint64_t ready = ready_at(s, &s->wants[i], LINE_DEBT_US / 2), due = ready > turn->now ? ready : turn->now + BUSY_US;
         at = s->wants[i].line == 0 && due < at ? due : at;
     }
     if (at == UINT64_MAX) {
@@ -326,6 +336,7 @@ static void hear_item(struct fetch *s, struct turn *turn, uint32_t slot, struct 
     }
     while (store_message_next_section(&sections, &type, &body)) {
         if (type == STORE_MESSAGE_ENTRIES && !w.is_event) {
+            pace_charge(&s->exchange->pace, turn, (w.how & INTAKE_FROM_REPAIR) != 0 ? reader_left(&body) : 0, 0);
             hear_entries(s, turn, slot, body, w.how);
         } else if (type == STORE_MESSAGE_STAMP) {
             event.stamp = serf_stamp_decode(body);
@@ -432,12 +443,19 @@ static void upload_event(struct fetch *s, struct turn *turn, uint32_t stream, ui
     buffer_deinit(&bytes);
 }
 
+/* A fetch does not say why it asks. Gossip has finished with the entries of sealed epochs, so only repair asks for those. */
+static bool is_for_repair(const struct fetch *s, const struct entry *entry)
+{
+    return entry != NULL && merkle_epoch_of(entry_moment(entry)) <= s->exchange->replica->store.merkle.horizon;
+}
+
 static void upload_entry(struct fetch *s, struct turn *turn, uint32_t peer, uint32_t stream, const struct entry *entry)
 {
     struct talk t;
     if (talk_begin(&t, s->exchange, turn, peer, stream, STORE_MESSAGE_ITEM, NULL) && talk_make_whole(&t)) {
         talk_entry(&t, entry, 0);
         talk_end(&t, true);
+        pace_charge(&s->exchange->pace, turn, is_for_repair(s, entry) ? t.bytes : 0, 0);
     }
 }
 
@@ -466,7 +484,7 @@ void fetch_on_fetch(struct fetch *s, struct turn *turn, uint32_t peer, uint32_t 
         struct fetch_body event = type == STORE_MESSAGE_IDS ? s->listener->find_event(s->context, turn, id) : (struct fetch_body){.kind = 0};
         if (entry == NULL && event.bytes.size == 0) {
             refuse(s, turn, stream, STORE_MESSAGE_NOT_FOUND);
-        } else if (!may_upload(s, stream, id)) {
+        } else if ((is_for_repair(s, entry) && s->exchange->pace.free_at > turn->now + PACE_DEBT_MAX_US) || !may_upload(s, stream, id)) {
             refuse(s, turn, stream, STORE_MESSAGE_BUSY);
         } else if (entry != NULL) {
             upload_entry(s, turn, peer, stream, entry);

@@ -113,7 +113,8 @@ static void answer_page(struct handover *h, struct turn *turn, uint32_t peer, co
     const struct purged_keys *ours = &h->replica->store.purged_keys;
     struct purged_key notes[HANDOVER_PAGE_NOTES];
     struct talk t;
-    if (!may_handle_page(h, turn) || !talk_begin(&t, h->exchange, turn, peer, 0, STORE_MESSAGE_PUSH, NULL)) {
+    if (h->exchange->pace.free_at > turn->now + PACE_DEBT_MAX_US || !may_handle_page(h, turn) ||
+        !talk_begin(&t, h->exchange, turn, peer, 0, STORE_MESSAGE_PUSH, NULL)) {
         return;
     }
     size_t room = (t.w.capacity - t.w.size - HANDOVER_PAGE_HEAD_BYTES) / sizeof notes[0];
@@ -134,6 +135,7 @@ static void answer_page(struct handover *h, struct turn *turn, uint32_t peer, co
     }
     store_message_end(&t.w, begun);
     talk_end(&t, true);
+    pace_charge(&h->exchange->pace, turn, t.bytes, 0);
 }
 
 static void take_page(struct handover *h, struct turn *turn, uint32_t peer, struct store_message_notes page)

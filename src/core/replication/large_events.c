@@ -480,7 +480,10 @@ bool large_events_on_body(struct large_events *l, struct turn *turn, uint32_t sl
     struct serf_message m;
     if (body->kind == FETCH_KIND_MESSAGE && serf_message_decode(bytes, &m) && m.type == SERF_USER_EVENT && has_numbers(turn) &&
         m.stamp.number != 0 && bytes_mix(m.stamp.life, m.stamp.number) == id) {
-        events_hear(&l->serf->events, turn, &m, bytes, (struct event_source){.how = HEARSAY_HEARD_RUMOUR, .teller = slot, .is_repair = true});
+        const struct membership *b = l->fetch->membership;
+        struct event_source source = {.how = HEARSAY_HEARD_RUMOUR, .from = members_address(&b->members, slot), .teller = slot};
+        source.is_repair = !site_map_is_remote(&b->sites, &b->members, slot); /* else our whole site may lack it */
+        events_hear(&l->serf->events, turn, &m, bytes, source);
         return true;
     }
     bool is_sound = body->kind == FETCH_KIND_EVENT && bytes.size >= HEAD_BYTES + 1u && bytes.data[8] > 0 &&

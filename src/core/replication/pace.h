@@ -8,6 +8,7 @@
 #include "core/store/replica.h"
 
 #define PACE_HOLD_US UINT64_C(2000000)
+#define PACE_DEBT_MAX_US 1000000u /* a node that owes more answers "busy" */
 
 struct pace {
     uint64_t free_at;    /* until then repair has cost more than it may */

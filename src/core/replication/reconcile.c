@@ -33,7 +33,8 @@
 #define PURGING_MS 200
 #define DIALS_MAX 3
 #define RANGE_CHEAPER 4       /* than compared ones, for entries that are only read one after the other */
-#define DEBT_MAX_US 1000000u
+#define NEAR_UNKNOWN_US 2000000u /* members of our site tell within this what they hold */
+#define NEAR_PATIENCE_US 10000000u
 #define ASKED_BYTES_MAX (64u << 20) /* of the open questions of a session */
 
 struct question {
@@ -210,7 +211,7 @@ static void transmit(struct session *s, struct turn *turn, struct question *a)
     s->bytes += a->size;
     peers_count(repair->peers, s->peer, (struct peer_traffic){.bytes_out = a->size});
     turn->counters->repair_bytes_out += a->size;
-    pace_charge(&repair->pace, turn, a->size, 0);
+    pace_charge(&repair->exchange->pace, turn, a->size, 0);
 }
 
 static void dial(struct session *s, struct turn *turn)
@@ -255,7 +256,7 @@ static bool must_wait(const struct session *s, const struct turn *turn)
                       : s->ticket != 0 && (is_filling(s->repair) || intake_is_digesting(s->repair->intake))) {
         return true; /* a wish to compare can wait until there is something to compare */
     }
-    return s->paused_until > turn->now || purge_is_under_way(s->repair->replica) || !pace_may_go_on(&s->repair->pace, turn);
+    return s->paused_until > turn->now || purge_is_under_way(s->repair->replica) || !pace_may_go_on(&s->repair->exchange->pace, turn);
 }
 
 static void send_waiting(struct session *s, struct turn *turn)
@@ -282,7 +283,7 @@ static void arm(struct session *s, struct turn *turn)
         at = a->due < at ? a->due : at;
     }
     if (s->waiting != NULL && must_wait(s, turn)) {
-        uint64_t free_at = s->repair->pace.free_at > s->paused_until ? s->repair->pace.free_at : s->paused_until;
+        uint64_t free_at = s->repair->exchange->pace.free_at > s->paused_until ? s->repair->exchange->pace.free_at : s->paused_until;
         free_at = free_at > turn->now + 1000 ? free_at : turn->now + 5000; /* the disk is behind: look again */
         at = free_at < at ? free_at : at;
     }
@@ -328,7 +329,7 @@ static struct session *create(struct reconcile *repair, struct turn *turn, uint3
     repair->session_count++;
     peers_count(repair->peers, peer, (struct peer_traffic){.sessions = 1});
     turn->counters->repairs++;
-    pace_hold_tree(&repair->pace, repair->replica, turn, PACE_HOLD_US);
+    pace_hold_tree(&repair->exchange->pace, repair->replica, turn, PACE_HOLD_US);
     return s;
 }
 
@@ -413,6 +414,31 @@ static void begin(struct session *s, struct turn *turn, const struct store_messa
     advance(s, turn);
 }
 
+static bool is_near_member(const struct members *m, uint32_t slot, const void *sites)
+{
+    return members_is_other_alive(m, slot, NULL) && site_map_is_near(sites, m, slot);
+}
+
+/* A node fills its store from its own site. It turns to this peer of another site only if nobody here has as much, or delivers it. */
+static bool prefers_own_site(struct reconcile *repair, struct turn *turn, uint32_t peer, uint64_t offered)
+{
+    const struct exchange *e = repair->exchange;
+    if (!exchange_is_remote(e, peer)) {
+        return false;
+    }
+    if (repair->deferred_at == 0) {
+        repair->deferred_at = turn->now;
+    }
+    uint64_t waited_us = turn->now - repair->deferred_at;
+    for (uint32_t i = 0; i < e->peers.count; i++) {
+        if (e->peers.list[i].standing.told.keys >= offered - offered / FILL_RATIO && exchange_is_up(e, i) && !exchange_is_remote(e, i)) {
+            return waited_us < NEAR_PATIENCE_US || is_filling(repair);
+        }
+    }
+    return waited_us < NEAR_UNKNOWN_US &&
+           members_choose(&e->membership->members, turn->rng, 1, is_near_member, &e->membership->sites, &(uint32_t){0}) == 1;
+}
+
 void reconcile_on_difference(struct reconcile *repair, struct turn *turn, uint32_t peer, const struct store_message_beacon *beacon)
 {
     const struct peer *p = &repair->peers->list[peer];
@@ -421,12 +447,15 @@ void reconcile_on_difference(struct reconcile *repair, struct turn *turn, uint32
         return;
     }
     struct session *fill = find_fill(repair, beacon);
+    if ((fill != NULL || reconcile_must_fill(repair, beacon)) && prefers_own_site(repair, turn, peer, beacon->count)) {
+        return;
+    }
     if (fill != NULL && repair->session_count < FILL_PEERS && p->busy_until <= turn->now && find_peer(repair, peer) == NULL) {
         share_fill(fill, turn, peer);
         return;
     }
     if (repair->session_count > 0 || repair->led_until > turn->now || intake_is_digesting(repair->intake) || p->busy_until > turn->now ||
-        !pace_may_go_on(&repair->pace, turn)) {
+        !pace_may_go_on(&repair->exchange->pace, turn)) {
         return;
     }
     if (beacon->count >= FILL_LEAST && ours / FILL_RATIO > beacon->count && !purge_was_away(repair->replica, p->digest)) {
@@ -535,7 +564,7 @@ static void hear_entries(struct session *s, struct turn *turn, const struct stor
             uint32_t count = intake_receive(s->repair->intake, turn, s->peer, body, INTAKE_FROM_REPAIR);
             s->moved_in += count;
             peers_count(s->repair->peers, s->peer, (struct peer_traffic){.entries_in = count});
-            pace_charge(&s->repair->pace, turn, 0, s->is_filling ? 0 : count); /* who has nothing has nothing better to do */
+            pace_charge(&s->repair->exchange->pace, turn, 0, s->is_filling ? 0 : count); /* who has nothing has nothing better to do */
         }
     }
 }
@@ -565,7 +594,7 @@ void reconcile_on_tell(struct reconcile *repair, struct turn *turn, uint32_t pee
     }
     peers_count(repair->peers, peer, (struct peer_traffic){.entries_out = s->tally.moved_out - moved});
     turn->counters->repair_entries_out += s->tally.moved_out - moved;
-    pace_charge(&repair->pace, turn, size, s->tally.work - work);
+    pace_charge(&repair->exchange->pace, turn, size, s->tally.work - work);
     if (is_whole(a)) {
         settle(s, turn, a);
     }
@@ -580,6 +609,10 @@ static bool must_yield(struct reconcile *repair, struct turn *turn, uint32_t pee
 {
     bool is_led = repair->led_until > turn->now;
     if (is_led ? repair->led_by != peer : intake_is_digesting(repair->intake)) {
+        return true;
+    }
+    const struct store_message_beacon *beacon = &repair->peers->list[peer].beacon;
+    if (reconcile_must_fill(repair, beacon) && prefers_own_site(repair, turn, peer, beacon->count)) {
         return true;
     }
     for (struct session *s = repair->sessions, *next; s != NULL; s = next) {
@@ -616,10 +649,10 @@ void reconcile_on_ask(struct reconcile *repair, struct turn *turn, uint32_t peer
         talk_status(&t, STORE_MESSAGE_BUSY, PURGING_MS);
     } else if (!m->has_range && must_yield(repair, turn, peer)) {
         talk_status(&t, STORE_MESSAGE_YIELD, YIELD_MS);
-    } else if (repair->pace.free_at > turn->now + DEBT_MAX_US) {
-        talk_status(&t, STORE_MESSAGE_BUSY, (uint32_t)((repair->pace.free_at - turn->now) / 1000));
+    } else if (repair->exchange->pace.free_at > turn->now + PACE_DEBT_MAX_US) {
+        talk_status(&t, STORE_MESSAGE_BUSY, (uint32_t)((repair->exchange->pace.free_at - turn->now) / 1000));
     } else {
-        pace_hold_tree(&repair->pace, repair->replica, turn, LED_US);
+        pace_hold_tree(&repair->exchange->pace, repair->replica, turn, LED_US);
         while (store_message_next_section(&sections, &type, &body)) {
             if (type == STORE_MESSAGE_ENTRIES) {
                 uint32_t count = intake_receive(repair->intake, turn, peer, body, INTAKE_FROM_REPAIR);
@@ -636,7 +669,7 @@ void reconcile_on_ask(struct reconcile *repair, struct turn *turn, uint32_t peer
     peers_count(repair->peers, peer, (struct peer_traffic){.entries_out = tally.moved_out, .bytes_out = t.bytes});
     turn->counters->repair_entries_out += tally.moved_out;
     turn->counters->repair_bytes_out += t.bytes;
-    pace_charge(&repair->pace, turn, t.bytes, m->has_range ? tally.work / RANGE_CHEAPER : tally.work);
+    pace_charge(&repair->exchange->pace, turn, t.bytes, m->has_range ? tally.work / RANGE_CHEAPER : tally.work);
 }
 
 /* ---- streams -------------------------------------------------------------------------------------------------------------------- */

@@ -20,7 +20,7 @@ struct reconcile {
     struct intake *intake;
     struct session *sessions; /* repairs that we began */
     uint32_t session_count, session_number, sequence;
-    struct pace pace;
+    uint64_t deferred_at; /* when we first passed over another site's offer to fill us; 0 = never */
     uint32_t led_by;    /* the peer whose repair we answer … */
     uint64_t led_until; /* … and how long that counts; meanwhile we take part in no other */
 };

@@ -9,15 +9,17 @@
 #include "core/services/roll.h"
 #include "core/store/order.h"
 
-enum { BAND_UNKNOWN = 254, BAND_NO_PATH = 255, RTT_NO_PATH = -2 };
+enum { BANDS_PER_TIER = 32, BAND_UNKNOWN = 254, RTT_UNKNOWN = -1, RTT_NO_PATH = -2 };
 
 struct place {
     struct instance *first;
     struct hearsay_address address;
     enum hearsay_status status; /* HEARSAY_NONE: no member, or one that leaves: its services are not shown */
     double rtt;
+    struct hearsay_rank rank;
+    uint32_t site;
     uint32_t run_start, run_size; /* of its instances in the list that is being sorted */
-    uint8_t band;                 /* of rtt: 0 = here, then each is twice the one before */
+    uint8_t band;                 /* of rank. Within a tier: 0 = here, then each is twice as far as the one before */
     bool is_stale;
     uint8_t name_size;
     char name[];
