@@ -45,9 +45,9 @@ static struct hearsay_bytes make_message(bool is_frame, uint64_t *offset)
     struct writer w = writer_of(room, sizeof room);
     struct direct_message m = {.offset = *offset};
     m.offset += one_in(20) ? choose(100) : 0;
-    m.limit = one_in(4) ? UINT64_MAX : choose(100000);
+    m.limit = one_in(4) ? UINT64_MAX : choose(one_in(2) ? 100 : 100000);
     m.flags = one_in(8) ? (uint8_t)choose(8) : 0;
-    m.life = one_in(8) ? 9 : 7;
+    m.life = one_in(4) ? session.links[choose(LINKS)].id : 7;
     m.from = bytes_of_string(ONE_OF(names));
     m.to = bytes_of_string(one_in(10) ? "n2" : "n1");
     m.bytes = bytes_of(content, *offset == 0 && one_in(2) ? 0 : ONE_OF(sizes));

@@ -13,6 +13,7 @@ static struct tally {
     size_t bytes;
     unsigned sent, received, arrived, unknown, disordered, damaged;
     unsigned strange, restarts, restarts_at_message, open_at_leave;
+    unsigned answers_left;
     uint32_t last_from[64];
 } tallies[64];
 static void (*tell_story)(void *context, struct host *host, const struct hearsay_event *event);
@@ -28,10 +29,16 @@ static void count_event(void *context, struct host *host, const struct hearsay_e
         t->damaged += memcmp(event->payload.data + 4, room + 4, event->payload.size - 4) != 0;
         t->bytes += event->payload.size;
         t->received++;
-        struct hearsay_member sender;
+        struct hearsay_member sender = {0};
         t->strange += event->from != NULL && (!hearsay_find_member(host->node, event->from, &sender) || sender.status == HEARSAY_FAILED);
         t->restarts_at_message = t->restarts;
         *last = number;
+        if (t->answers_left > 0) {
+            t->answers_left--;
+            number = ++t->sent;
+            memcpy(room, &number, sizeof number);
+            t->damaged += hearsay_send_reliable(host->node, host_now(host), sender.name, room, event->payload.size, NULL) != HEARSAY_OK;
+        }
     } else if (event->type == HEARSAY_MESSAGE_DONE) {
         *(event->is_ok ? &t->arrived : &t->unknown) += 1;
     } else {
@@ -245,6 +252,23 @@ STORY(a_plain_cluster_carries_both_kinds)
     advance(c, seconds(5));
     expect_received(c, n2, 22);
     expect_received(c, n3, 0);
+}
+
+STORY(answers_carry_the_confirmations_through_several_windows)
+{
+    begin(c, 3, NULL);
+    tally(c, n1)->answers_left = tally(c, n2)->answers_left = 1500;
+    send_many(c, n1, n2, 1, 1000);
+    advance(c, seconds(4));
+    expect_received(c, n1, 1500);
+    expect(c, tally(c, n1)->arrived == 1501 && tally(c, n2)->arrived == 1500, "all are confirmed");
+    tally(c, n2)->answers_left = 1;
+    send_many(c, n1, n2, 1, 4);
+    advance(c, 100);
+    hearsay_refuse_messages(host_of(c, n1)->node, host_now(host_of(c, n1)));
+    host_drain(host_of(c, n1));
+    advance(c, ms(100));
+    expect(c, tally(c, n1)->arrived == 1502 && tally(c, n2)->unknown == 1, "a request is confirmed although its answer is refused");
 }
 
 STORY(a_message_without_progress_ends_as_unknown)

@@ -86,6 +86,9 @@ static void drop_stream(struct direct *d, struct turn *turn, struct channel *c, 
 
 static void end_channel(struct direct *d, struct turn *turn, struct channel *c, const char *problem)
 {
+    if (c->sent > c->acked) {
+        inlets_repeat_ack(d, turn, c->timer.number);
+    }
     while (c->messages > 0) {
         finish_oldest(d, turn, c, problem, false);
     }
@@ -142,7 +145,11 @@ static void send_queue(struct direct *d, struct turn *turn, struct channel *c)
         }
         size = size < CHANNEL_FRAME_BYTES ? size : CHANNEL_FRAME_BYTES;
         size = size < c->limit - c->sent ? size : (size_t)(c->limit - c->sent);
-        send_bytes(d, turn, c, (struct direct_message){.bytes = {c->queue.data + from, size}});
+        struct direct_message frame = {.bytes = {c->queue.data + from, size}};
+        if (c->sent == c->acked) { /* an ack must not wait behind other frames */
+            inlets_piggyback(d, turn, c->timer.number, c->life, &frame);
+        }
+        send_bytes(d, turn, c, frame);
     }
 }
 
@@ -152,7 +159,36 @@ static void say_hello(void *context, struct turn *turn, uint32_t stream)
     struct channel *c = *find_channel(d, stream, 0);
     const struct identity *self = members_at(d->members, d->members->self)->identity;
     struct hearsay_bytes to = bytes_of_string(members_name(d->members, c->timer.number));
-    send_bytes(d, turn, c, (struct direct_message){.from = pool_name(self), .to = to, .life = self->life});
+    send_bytes(d, turn, c, (struct direct_message){.from = pool_name(self), .to = to, .limit = stream, .life = self->life});
+}
+
+static void hear_channel_ack(struct direct *d, struct turn *turn, struct channel *c, uint64_t offset, unsigned flags)
+{
+    while (c->messages > 0 && c->head_at + oldest_size(c) <= offset) {
+        finish_oldest(d, turn, c, NULL, true);
+    }
+    if ((flags & DIRECT_REFUSED) != 0) {
+        end_channel(d, turn, c, ANSWERS_NO_MESSAGES);
+        return;
+    }
+    if (offset > c->acked || (offset == c->acked && (flags & DIRECT_IN_LINE) != 0)) {
+        c->acked = offset;
+        c->used_at = turn->now;
+    }
+    c->frames = 0;
+    send_queue(d, turn, c);
+    if (c->messages == 0 && ((flags & DIRECT_CLOSE_IF_IDLE) != 0 || turn->now < d->short_until)) {
+        end_channel(d, turn, c, NULL);
+    }
+}
+
+/* After the hello, a sender's `life` names our link to it, and its `limit` is the offset that has arrived there. */
+static void hear_piggybacked_ack(struct direct *d, struct turn *turn, uint32_t stream, const struct direct_message *frame)
+{
+    struct channel *c = frame->life == 0 ? NULL : *find_channel(d, frame->life, 0);
+    if (c != NULL && c->is_ready && frame->limit <= c->sent && c->timer.number == inlets_sender(d, stream)) {
+        hear_channel_ack(d, turn, c, frame->limit, 0);
+    }
 }
 
 static bool on_direct_frame(void *context, struct turn *turn, uint32_t stream, const struct identity **who,
@@ -167,27 +203,13 @@ static bool on_direct_frame(void *context, struct turn *turn, uint32_t stream, c
         return false;
     }
     if (c == NULL) {
+        hear_piggybacked_ack(d, turn, stream, &m);
         return inlets_on_frame(d, turn, stream, &m);
-    }
-    while (c->messages > 0 && c->head_at + oldest_size(c) <= m.offset) {
-        finish_oldest(d, turn, c, NULL, true);
-    }
-    if ((m.flags & DIRECT_REFUSED) != 0) {
-        end_channel(d, turn, c, ANSWERS_NO_MESSAGES);
-        return true;
-    }
-    if (m.offset > c->acked || (m.flags & DIRECT_IN_LINE) != 0) {
-        c->acked = m.offset;
-        c->used_at = turn->now;
     }
     c->is_ready = true;
     c->life = m.life;
     c->limit = m.limit;
-    c->frames = 0;
-    send_queue(d, turn, c);
-    if (c->messages == 0 && ((m.flags & DIRECT_CLOSE_IF_IDLE) != 0 || turn->now < d->short_until)) {
-        end_channel(d, turn, c, NULL);
-    }
+    hear_channel_ack(d, turn, c, m.offset, m.flags);
     return true;
 }
 
