@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * With the default options, 500 members ask one, and then some ask all. With HEARSAY_LONG all ask all. Each request gets its answer, and
- * after a pause the connections are still there.
+ * With the default options, 500 members ask one, and then some ask all. Each request gets its answer, and
+ * after a pause the connections are still there. messages_test [ASKERS]; with 500, all ask all, which takes minutes.
  */
 #include "core/base/check.h"
 #include "sim/world/warm.h"
@@ -45,10 +45,10 @@ static void ask(struct cluster *cluster, unsigned askers, unsigned asked, unsign
     CHECK(unanswered == 0);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
-    const char *is_long = getenv("HEARSAY_LONG");
-    unsigned askers = is_long != NULL && is_long[0] != '\0' ? NODES : 10;
+    unsigned askers = argc > 1 ? (unsigned)strtoul(argv[1], NULL, 10) : 10;
+    CHECK(askers <= NODES);
     struct cluster_options options = {.world = world_options_quiet(1), .on_event = on_event};
     hearsay_options_lan(&options.node);
     struct cluster *cluster = cluster_create(&options);

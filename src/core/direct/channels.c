@@ -40,6 +40,13 @@ static struct channel **find_channel(struct direct *d, uint32_t stream, uint32_t
     return at;
 }
 
+/* NULL unless a channel has said hello on this stream. It takes no walk through all channels. */
+static struct channel *channel_of(const struct direct *d, uint32_t stream)
+{
+    const struct conversation *conversation = conversation_find(d->streams, stream);
+    return conversation == NULL ? NULL : conversation->channel;
+}
+
 static size_t oldest_size(const struct channel *c)
 {
     return DIRECT_RECORD_HEAD + bytes_get_u32(c->queue.data + c->head);
@@ -157,6 +164,7 @@ static void say_hello(void *context, struct turn *turn, uint32_t stream)
 {
     struct direct *d = context;
     struct channel *c = *find_channel(d, stream, 0);
+    conversation_find(d->streams, stream)->channel = c;
     const struct identity *self = members_at(d->members, d->members->self)->identity;
     struct hearsay_bytes to = bytes_of_string(members_name(d->members, c->timer.number));
     send_bytes(d, turn, c, (struct direct_message){.from = pool_name(self), .to = to, .limit = stream, .life = self->life});
@@ -185,7 +193,7 @@ static void hear_channel_ack(struct direct *d, struct turn *turn, struct channel
 /* After the hello, a sender's `life` names our link to it, and its `limit` is the offset that has arrived there. */
 static void hear_piggybacked_ack(struct direct *d, struct turn *turn, uint32_t stream, const struct direct_message *frame)
 {
-    struct channel *c = frame->life == 0 ? NULL : *find_channel(d, frame->life, 0);
+    struct channel *c = frame->life == 0 ? NULL : channel_of(d, frame->life);
     if (c != NULL && c->is_ready && frame->limit <= c->sent && c->timer.number == inlets_sender(d, stream)) {
         hear_channel_ack(d, turn, c, frame->limit, 0);
     }
@@ -195,9 +203,9 @@ static bool on_direct_frame(void *context, struct turn *turn, uint32_t stream, c
                             const struct hearsay_address *from, struct hearsay_bytes frame)
 {
     struct direct *d = context;
-    struct channel *c = *who == NULL ? NULL : *find_channel(d, stream, 0);
+    struct channel *c = channel_of(d, stream);
     struct direct_message m;
-    (void)from;
+    (void)who, (void)from;
     if (!direct_message_decode(frame, true, &m) || (c != NULL && m.offset > c->sent)) {
         turn->counters->drop_stream_bad++;
         return false;
