@@ -4,7 +4,7 @@
 # Plants known bugs one by one in a copy of the tree, and shows which check catches each: run.sh [NAME…]. Each bug is a patch in this folder.
 # The exit code is 1 if a check fails without a bug, or if a bug does not apply, does not compile or survives.
 #
-# caught.txt names one check for each bug: a test, `story TOPIC --story TITLE`, or `search [--store] SEED`. If a story misses its bug, the
+# caught.txt names one check for each bug: a test, `story TOPIC --story TITLE`, or `search [FLAGS] SEED`. If a story misses its bug, the
 # other stories of its topic are tried. A bug that is named on the command line then also meets all tests in virtual time, and the search.
 # A new check counts only if it passes without the bug, and then goes into caught.txt.
 set -eu

@@ -155,6 +155,7 @@ within 'the script runs' on 2 test -e /var/lib/hearsay/slow
 process=$(process 2)
 on 2 systemctl restart --no-block hearsay
 within 'the agent stops' on 2 sh -c 'systemctl is-active hearsay | grep -q deactivating'
+on 1 hearsay query --node n2 --timeout 2s still-there | grep -q "Ack from 'n2'" || fail 'n2 does not answer while its script finishes'
 on 2 touch /var/lib/hearsay/gate
 within 'the agent is back' on 2 sh -c "systemctl is-active -q hearsay && [ \$(systemctl show -P MainPID hearsay) != $process ]"
 all_see 3

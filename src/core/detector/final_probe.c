@@ -8,10 +8,9 @@
 #include "core/spread/packing.h"
 #include "core/detector/detector.h"
 #include "core/base/check.h"
+#include "core/detector/verdict.h"
 
 #define FRESH_US 1000000u /* an older silence proves nothing */
-#define DOUBT_US 5000000u
-#define DOUBTED_PROBES 6 /* so many must be silent for a verdict that is doubted */
 
 static bool has_been_silent(const struct suspicion *s, const struct turn *turn)
 {
@@ -29,40 +28,31 @@ static void ask(struct detector *d, struct turn *turn, struct suspicion *s)
     isolation_ask_briefly(d, turn, slot);
 }
 
-static bool is_recent(const struct turn *turn, uint64_t at)
+static enum connectivity connectivity_at(const struct detector *d, const struct turn *turn, uint64_t pinged_at)
 {
-    return at != 0 && turn->now - at < DOUBT_US;
-}
-
-/* When a partition ends, each side hears what the other holds against it, and thousands of final probes are under way. Some are lost. */
-static bool is_doubted(const struct detector *d, const struct turn *turn, const struct suspicion *s)
-{
-    const struct membership *b = d->membership;
-    bool is_hastened = s->declarer != SUSPICION_UNDECLARED && suspicion_ran_ms(s, turn) < s->min_ms;
-    return (is_hastened && members_read(d->members, s->declarer)->state != MESSAGE_STATE_ALIVE) || is_recent(turn, b->accused_at) ||
-           is_recent(turn, b->regained_at);
-}
-
-static bool allows_verdict(const struct detector *d, const struct turn *turn, struct suspicion *s)
-{
-    return isolation_allows_verdict(d, turn, s->pinged_at) && (!is_doubted(d, turn, s) || ++s->silences >= DOUBTED_PROBES);
-}
-
-static bool is_silent(struct detector *d, struct turn *turn, struct suspicion *s)
-{
-    if (!detection_has_final_probe(turn->options) || s->is_goodbye) {
-        return true;
+    if (!isolation_allows_verdict(d, turn, pinged_at)) {
+        return CONNECTIVITY_IN_DOUBT;
     }
+    return turn->now < d->membership->healing_until ? CONNECTIVITY_HEALING : CONNECTIVITY_CONNECTED;
+}
+
+static void judge_suspect(struct detector *d, struct turn *turn, struct suspicion *s)
+{
     suspicion_set_distance(s, round_trips_far_us(d, turn, s->timer.number));
-    /* A move explains the silence. If all others have moved, the isolation ends only with these verdicts. */
-    if (s->due_at <= turn->now && has_been_silent(s, turn) && (s->is_replaced || allows_verdict(d, turn, s))) {
-        return true;
+    enum connectivity connectivity = connectivity_at(d, turn, s->pinged_at);
+    bool has_missed_probe = s->due_at <= turn->now && has_been_silent(s, turn);
+    uint16_t silent_probes = has_missed_probe ? (uint16_t)(s->silent_probes + 1) : 0; /* a verdict needs a fresh silence */
+    if (verdict_is_death(s->kind, connectivity, silent_probes)) {
+        claims_convict(d->membership, turn, s->timer.number);
+        return;
+    }
+    if (has_missed_probe && connectivity != CONNECTIVITY_IN_DOUBT) {
+        s->silent_probes = silent_probes;
     }
     if (s->pinged_at == 0 || turn->now - s->pinged_at >= suspicion_silence_us(s, turn)) {
         ask(d, turn, s);
     }
     suspicion_arm(s, turn);
-    return false;
 }
 
 /* Differs: memberlist fills each ack with rumours. After a pause a member answers hundreds of old pings, which would use up all copies of
@@ -83,7 +73,9 @@ void final_probe_on_timer(struct detector *d, struct turn *turn, uint32_t slot)
     if (suspicion_take_recheck(s, turn)) {
         survey_repeat_over_tcp(d, turn, slot, ping_table_send(d, turn, PING_FINAL, slot, 0));
         suspicion_arm(s, turn);
-    } else if (is_silent(d, turn, s)) {
+    } else if (detection_has_final_probe(turn->options)) {
+        judge_suspect(d, turn, s);
+    } else {
         claims_convict(d->membership, turn, slot);
     }
 }
@@ -92,7 +84,7 @@ bool final_probe_on_ack(struct detector *d, struct turn *turn, uint32_t slot, ui
 {
     const struct suspicion *s = suspicion_find(&d->membership->suspicions, slot);
     const struct ping *ping = ping_table_find(&d->pings, sequence);
-    if (s == NULL || s->is_goodbye) {
+    if (s == NULL || s->kind == SUSPICION_LEAVING) {
         return false;
     }
     bool is_recheck = s->rechecks > 0 && ping != NULL && ping->purpose == PING_FINAL && ping->sent_at >= s->started_at;

@@ -41,7 +41,7 @@ hearsay_err hearsay_copy_members(struct hearsay_node *node, uint64_t now, const 
     }
     watch_on_change(&node->detector.watch, turn, m->used - 1, MEMBERS_JOINED, &(struct hearsay_cause){0});
     user_state_restore(&node->serf, (int64_t)turn->host_now); /* from now on, all events concern it */
-    history_join(&node->serf.histories[HISTORY_NOTICES], (int64_t)turn->host_now);
+    history_on_member(&node->serf.histories[HISTORY_NOTICES], turn);
     schedule_anew(&node->streams, turn);
     node_end(node);
     return is_done ? HEARSAY_OK : HEARSAY_ERR_NO_MEMORY;

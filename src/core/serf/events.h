@@ -27,7 +27,7 @@ struct event_source {
     uint32_t teller;                    /* slot, or MEMBERS_NONE */
     bool is_repair;                     /* we asked for it, so it is not passed on */
     bool ignores_numbers;               /* a numbered event in a state is delivered like one without */
-    bool keeps_old;                     /* a former run has had those before `least`, so their numbered copies are repeats */
+    bool keeps_old;                     /* a former run has had those before events_least, so their numbered copies are repeats */
 };
 
 #define EVENTS_CLEARED_MAX 256
@@ -38,8 +38,6 @@ struct events {
     struct lamport clock;
     struct history *history;
     uint64_t full_at;         /* the bucket of event_bytes_per_second */
-    uint64_t least;           /* events before this Lamport time are not delivered */
-    uint64_t shown_until;     /* the host has had the events of its downtime from a state, up to this Lamport time */
     struct event_slot *slots; /* event_buffer of them; NULL until the first event */
     uint32_t slot_count;
     struct event_flow flow;   /* what is told on */
@@ -54,6 +52,11 @@ struct events {
 
 void events_init(struct events *e, struct turn *turn, struct history *history);
 void events_deinit(struct events *e, const struct hearsay_allocator *memory);
+/* Events without numbers are delivered from this Lamport time on. */
+static inline uint64_t events_least(const struct events *e)
+{
+    return event_start_least(&e->history->start);
+}
 /* Delivers a new event to the host. True when it was new, so that it is told on. */
 bool events_receive(struct events *e, struct turn *turn, const struct serf_user_event *event, struct event_source source);
 static inline void events_on_cleared(struct events *e, uint32_t slot)

@@ -9,15 +9,13 @@
 #include "core/turn/outbox.h"
 #include "core/wire/message.h"
 
-#define SENDERS_MAX 65536      /* above it the oldest are forgotten */
-#define SENDERS_FEW 1024       /* so many senders of events are remembered for ever */
-#define AGE_MAX_MS 3456000000u /* 40 days */
+#define SENDERS_MAX 65536 /* above it the oldest are forgotten */
+#define SENDERS_FEW 1024  /* so many senders of events are remembered for ever */
 #define AGES_DIFFER_US 10000000
 #define LARGE_BYTES_MAX ((size_t)64 << 20)
 #define LARGE_COST_LEAST 16384
 #define LARGE_FETCH_US 3000000 /* for so long a large event of ours is not displaced by the next ones */
 #define OVERTAKEN_US 20000u    /* a message that was only overtaken comes within this */
-#define DATES_DIFFER_US 100000 /* an event that a former run had may seem so much younger than that run's last file */
 #define TIDY_APART_US 100000u
 #define NOTICES_SHARE 4           /* notices may take this share of event_history_mib, in addition */
 #define FORMER_WAIT_US 900000000u /* longer than any search, so it ends only a circle of lives that wait for each other */
@@ -59,9 +57,9 @@ bool history_has_expired(const struct history *h, const struct turn *turn, int64
 
 void history_init(struct history *h, enum history_kind kind, struct sketch *sketch)
 {
-    *h = (struct history){.kind = kind, .sketch = sketch, .joined_at = INT64_MAX, .timer = {.kind = TIMER_HISTORY, .number = kind}};
+    *h = (struct history){.kind = kind, .sketch = sketch, .timer = {.kind = TIMER_HISTORY, .number = kind}};
     h->needed_from[0] = h->needed_from[1] = INT64_MIN / 2;
-    h->away_since = INT64_MAX;
+    event_start_init(&h->start, 0, 0);
 }
 
 void history_deinit(struct history *h, const struct hearsay_allocator *memory)
@@ -77,17 +75,24 @@ void history_deinit(struct history *h, const struct hearsay_allocator *memory)
     memory_free(memory, h->senders);
 }
 
-void history_join(struct history *h, int64_t at)
+/* A newcomer gets the large events of the last minute. */
+static int64_t backdated(const struct history *h, int64_t joined_at)
 {
-    at -= h->kind == HISTORY_LARGE ? MINUTE_US : 0; /* a newcomer gets those of the last minute */
-    h->joined_at = at < h->joined_at ? at : h->joined_at;
+    return h->kind == HISTORY_LARGE ? joined_at - MINUTE_US : joined_at;
 }
 
-void history_on_lost_time(struct history *h, uint64_t ms)
+void history_on_member(struct history *h, const struct turn *turn)
 {
-    if (h->joined_at != INT64_MAX && h->joined_at > INT64_MIN / 2) {
-        h->joined_at -= (int64_t)(ms < AGE_MAX_MS ? ms : AGE_MAX_MS) * 1000;
+    uint64_t own_events = 0; /* a node that has only run alone has restored no other senders */
+    for (uint32_t i = 0; event_start_is_alone(&h->start) && i < h->count; i++) {
+        own_events += h->senders[i]->is_age_restored ? h->senders[i]->end - 1 : 0;
     }
+    event_start_on_member(&h->start, backdated(h, host_time(turn, 0)), own_events);
+}
+
+void history_restore_join(struct history *h, int64_t at)
+{
+    event_start_on_journal(&h->start, backdated(h, at));
 }
 
 void history_wake(struct history *h, struct turn *turn, uint64_t at)
@@ -318,27 +323,18 @@ struct history_entry *history_add(struct history *h, struct turn *turn, const st
 
 /* ---- delivering ---- */
 
-static uint32_t horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s, int64_t before_us)
-{
-    uint32_t age_ms = h->joined_at == INT64_MAX ? 0 : history_age_ms(turn, h->joined_at - before_us);
-    uint32_t most = h->kind == HISTORY_NOTICES ? (uint32_t)(sender_us(h) / 1000) : AGE_MAX_MS;
-    return s->is_anchored ? UINT32_MAX : age_ms < most ? age_ms : most;
-}
-
 uint32_t history_horizon_ms(const struct history *h, const struct turn *turn, const struct history_sender *s)
 {
-    return horizon_ms(h, turn, s, h->look_back_us);
+    if (s->is_anchored) {
+        return UINT32_MAX;
+    }
+    uint32_t horizon_ms = event_start_horizon_ms(&h->start, turn), remembered_ms = (uint32_t)(sender_us(h) / 1000);
+    return h->kind == HISTORY_NOTICES && horizon_ms > remembered_ms ? remembered_ms : horizon_ms;
 }
 
 bool history_concerns_us(const struct history *h, const struct turn *turn, const struct history_sender *s, int64_t sent_at)
 {
-    return history_age_ms(turn, sent_at) <= horizon_ms(h, turn, s, 0);
-}
-
-/* Was it sent after a run without positions had ended? Its Lamport time does not tell, because its sender may have been cut off. */
-static bool is_of_downtime(const struct history *h, const struct turn *turn, int64_t sent_at)
-{
-    return h->former_clock != 0 && sent_at - DATES_DIFFER_US - (int64_t)turn->far_us > h->away_since;
+    return history_age_ms(turn, sent_at) <= history_horizon_ms(h, turn, s);
 }
 
 bool history_describe(const struct history *h, const struct turn *turn, const struct history_entry *e, struct hearsay_past_event *event)
@@ -385,12 +381,13 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
     char name[HEARSAY_EVENT_HARD_MAX + 1];
     struct hearsay_past_event past;
     struct hearsay_event event = {.type = HEARSAY_EVENTS_SKIPPED};
-    s->is_anchored |= history_concerns_us(h, turn, s, e->sent_at) ||
-                      (h->former_clock != 0 && history_describe(h, turn, e, &past) && past.ltime > h->former_clock);
     if (h->kind == HISTORY_NOTICES) {
+        s->is_anchored |= history_concerns_us(h, turn, s, e->sent_at);
         return true;
     }
-    if (s->is_anchored && !e->is_spent && history_describe(h, turn, e, &past)) {
+    bool is_readable = history_describe(h, turn, e, &past);
+    s->is_anchored |= event_start_judge(&h->start, turn, e->sent_at, past.ltime) == FATE_DELIVER;
+    if (is_readable && s->is_anchored && !e->is_spent) {
         bytes_copy(name, past.name.data, past.name.size);
         name[past.name.size] = 0;
         *(past.is_large ? &turn->counters->large_events_in : &turn->counters->events_in) += 1;
@@ -401,7 +398,7 @@ static bool deliver_one(struct history *h, struct turn *turn, struct history_sen
                                        .coalesce = past.coalesce,
                                        .change = past.is_large ? e->id : 0,
                                        .member.is_self = past.is_large && s->life == h->life};
-    } else if (is_of_downtime(h, turn, e->sent_at) && history_describe(h, turn, e, &past) && past.ltime <= h->former_clock) {
+    } else if (is_readable && event_start_judge_undelivered(&h->start, turn, e->sent_at, past.ltime) == FATE_REPORT) {
         event.type = HEARSAY_EVENTS_MISSED;
         turn->counters->events_lost++;
     }
@@ -474,7 +471,7 @@ bool history_add_own(struct history *h, struct turn *turn, struct hearsay_bytes 
 void history_skip(struct history *h, struct turn *turn, struct history_sender *s, uint64_t to, int64_t gone_at, bool is_silent)
 {
     uint32_t at = history_index(s, s->next);
-    is_silent |= h->former_clock != 0 && !history_concerns_us(h, turn, s, gone_at) && !is_of_downtime(h, turn, gone_at);
+    is_silent |= !s->is_anchored && event_start_judge(&h->start, turn, gone_at, 0) == FATE_SKIP;
     to = at < s->first + s->count && s->entries[at]->number < to ? s->entries[at]->number : to < s->end ? to : s->end;
     if (to > s->next && h->kind != HISTORY_NOTICES) {
         if (!notify(turn, s, (struct hearsay_event){.type = is_silent ? HEARSAY_EVENTS_SKIPPED : HEARSAY_EVENTS_MISSED}, to, gone_at)) {
@@ -514,7 +511,7 @@ void history_hear_position(struct history *h, struct turn *turn, const struct re
     if (position->end > s->next && teller != UINT32_MAX && s->search.asks == 0) {
         s->search.source = teller;
     }
-    if (!s->is_anchored && !is_of_downtime(h, turn, last_at) && ((starts_here && h->kind == HISTORY_EVENTS) || is_past)) {
+    if (!s->is_anchored && ((starts_here && h->kind == HISTORY_EVENTS) || is_past)) {
         history_skip(h, turn, s, position->end, last_at, true);
     } else {
         history_deliver(h, turn, s);
@@ -595,7 +592,9 @@ static int64_t forgotten_until(const struct history *h, int64_t now)
 static void forget_sender(struct history *h, struct turn *turn, struct history_sender *s)
 {
     int64_t half_age = (host_time(turn, 0) - s->last_at) / 2, until = s->last_at + (half_age < AGES_DIFFER_US ? half_age : AGES_DIFFER_US);
-    h->joined_at = h->kind != HISTORY_NOTICES && until > h->joined_at ? until : h->joined_at;
+    if (h->kind != HISTORY_NOTICES) {
+        event_start_forget_until(&h->start, until);
+    }
     sketch_toggle(h->sketch, s->fact);
     memory_free(turn->memory, s->entries);
     memory_free(turn->memory, s);

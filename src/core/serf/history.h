@@ -15,6 +15,7 @@
 #include "core/wire/repair_message.h"
 #include "core/wire/serf_message.h"
 #include "core/serf/gap.h"
+#include "core/serf/event_start.h"
 
 #include <hearsay/hearsay.h>
 
@@ -60,24 +61,18 @@ struct history {
     uint64_t restored[2];       /* our former lives: the latest, and the one before it */
     struct history_entry *oldest, *newest;
     size_t bytes;
-    int64_t joined_at; /* host time; of unknown senders, what was sent earlier does not concern us. INT64_MAX = we have met nobody */
-    /* A former run without positions has had the events up to this Lamport time; 0 = there was none. Later ones concern us too, if they
-     * were sent at most look_back_us before joined_at. */
-    uint64_t former_clock;
-    int64_t look_back_us;
-    int64_t away_since;  /* host time, by a clock that may be wrong: that run has had nothing that was sent later. INT64_MAX = unknown */
-    uint64_t skipped_at; /* host time when we last passed numbers whose events we have not seen; 0 = never */
+    struct event_start start;
+    uint64_t skipped_at;                 /* host time when we last passed numbers whose events we have not seen; 0 = never */
     int64_t needed_from[2], reviewed_at; /* host times: the last two results of history_review, and when it ran */
     struct timer timer;                  /* number: kind */
 };
 
 void history_init(struct history *h, enum history_kind kind, struct sketch *sketch);
 void history_deinit(struct history *h, const struct hearsay_allocator *memory);
-/* This node is a member since this host time, unless it has been for longer. */
-void history_join(struct history *h, int64_t at);
-
-/* So much time may have passed that our clock has not counted. */
-void history_on_lost_time(struct history *h, uint64_t ms);
+/* Another member is known. */
+void history_on_member(struct history *h, const struct turn *turn);
+/* A former run became a member at this host time. */
+void history_restore_join(struct history *h, int64_t at);
 
 static inline enum history_kind history_kind_of(uint64_t life)
 {
@@ -101,7 +96,7 @@ uint64_t history_own_life(struct history *h, struct turn *turn, struct hearsay_b
 struct serf_stamp history_stamp(const struct history *h, const struct turn *turn, struct serf_stamp stamp, uint64_t former_life);
 /* Delivers the sender's events as far as none is missing. */
 void history_deliver(struct history *h, struct turn *turn, struct history_sender *s);
-/* Was it sent while this node was a member? */
+/* Was this notice sent while the node was a member? */
 bool history_concerns_us(const struct history *h, const struct turn *turn, const struct history_sender *s, int64_t sent_at);
 /* The numbers below `to` will never come; the newest was sent by gone_at. They are reported as missed, unless is_silent. */
 void history_skip(struct history *h, struct turn *turn, struct history_sender *s, uint64_t to, int64_t gone_at, bool is_silent);

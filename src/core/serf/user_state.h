@@ -20,12 +20,13 @@ struct serf {
     uint64_t *seen_messages; /* plain personality: hashes of the last raw messages */
     uint32_t seen_next;
     uint64_t restored_life; /* the last one that the host has restored */
-    uint64_t restored_events; /* so many have our former lives sent */
-    uint64_t started_at;      /* host time */
-    bool is_restored; /* the positions of a former run are known */
-    bool has_merged; /* the state of another node, in this life */
     uint64_t join_query_time; /* the query clock after the first merge */
 };
+
+static inline bool user_state_has_merged(const struct serf *s)
+{
+    return event_start_has_merged(&s->histories[HISTORY_EVENTS].start);
+}
 
 /* Appends our state. False when memory is out. */
 bool user_state_write(const struct serf *s, const struct membership *b, const struct turn *turn, struct buffer *out);
@@ -42,8 +43,6 @@ bool user_state_merge(struct serf *s, struct membership *b, struct turn *turn, s
 void user_state_on_company(struct serf *s, const struct turn *turn);
 /* A former run became a member at this host time. */
 void user_state_restore(struct serf *s, int64_t joined_at);
-/* See hearsay_restore_clock. */
-void user_state_restore_clock(struct serf *s, const struct turn *turn, uint64_t clock, uint32_t age_ms);
 /* So much time may have passed that the host's clock has not counted. */
 void user_state_on_lost_time(struct serf *s, uint64_t ms);
 

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The state of one peer of the store, and what it says about our completeness. Both tables are pure; standing.c feeds them.
+ */
+#ifndef HEARSAY_REPLICATION_PEER_SYNC_H
+#define HEARSAY_REPLICATION_PEER_SYNC_H
+
+#include <hearsay/store.h>
+
+enum peer_sync {
+    PEER_ASKED,   /* it has come up, and has not answered */
+    PEER_UNDATED, /* it has only sent beacons: it runs an old version, or its sync status is under way */
+    PEER_MATCHED, /* the same, and its root was ours. A root leaves out the last seconds */
+    PEER_SKEWED,  /* its clock is so far from ours that its date means nothing */
+    PEER_YOUNGER, /* it has told its date, and we have not been equal since */
+    PEER_SYNCED,
+    PEER_ABSENT, /* it is down, and had nothing that we lack */
+    PEER_OLDER   /* its date precedes ours. This is never stored, because one older peer that syncs with us changes our date */
+};
+
+enum peer_input {
+    PEER_ON_UP,
+    PEER_ON_GONE,
+    PEER_ON_BEACON,     /* of a peer without a date */
+    PEER_ON_SKEW,       /* the same */
+    PEER_ON_SAME_DATE,  /* or an earlier one, which it has taken from another peer */
+    PEER_ON_NEW_DATE,   /* its first, or that of a restart */
+    PEER_ON_EQUAL,      /* its digest or root is ours */
+    PEER_ON_CLOCK_JUMP, /* ours, so its date is not comparable any more */
+    PEER_INPUTS
+};
+
+enum peer_sync peer_sync_after(enum peer_sync state, enum peer_input input);
+
+/* How sure this node is of its own store. */
+enum store_confidence {
+    CONFIDENCE_STARTING, /* it has only just met the others */
+    CONFIDENCE_UNSURE,   /* its clock is wrong, or it is in its first minute and has synced with no complete peer */
+    CONFIDENCE_SURE
+};
+
+/* How many keys the peer has beyond ours. */
+enum peer_surplus { SURPLUS_NONE, SURPLUS_FEW, SURPLUS_MANY };
+
+/* For how long the peer has given no new reason for doubt. */
+enum peer_wait { WAIT_ANSWER_DUE, WAIT_REPAIR_DUE, WAIT_OVER };
+
+enum hearsay_completeness peer_sync_verdict(enum peer_sync state, enum store_confidence confidence, enum peer_surplus surplus,
+                                            enum peer_wait wait);
+
+#endif

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Which events concern a node that has started. A known position of the sender always decides (history.h). Otherwise the state does:
+ *
+ *     state     entered by                      delivers                                      reports as missed
+ *     ALONE     creation                        its own events
+ *     NEWCOMER  the first member                what is sent after the join
+ *     JOURNAL   restoring the former join       what is sent after that join
+ *     SNAPSHOT  a Lamport clock of a run that   Lamport times above the clock, and what is    other events that were sent after
+ *               kept no positions               sent after the start                          that run had stopped
+ *
+ * Only event_start.c reads the fields. Times are host times.
+ */
+#ifndef HEARSAY_SERF_EVENT_START_H
+#define HEARSAY_SERF_EVENT_START_H
+
+#include "core/turn/turn.h"
+
+#define EVENT_START_AGE_MAX_MS 3456000000U /* 40 days */
+
+enum event_start_state { EVENT_START_ALONE, EVENT_START_NEWCOMER, EVENT_START_JOURNAL, EVENT_START_SNAPSHOT };
+
+struct event_start {
+    enum event_start_state state;
+    int64_t since;      /* the start or the join, as in the table */
+    int64_t stopped_at; /* of the former run, by a clock that may be wrong; INT64_MAX = unknown */
+    uint64_t clock;     /* the former run has had the events up to this Lamport time */
+    uint64_t least;     /* events without numbers are delivered from this Lamport time on */
+    bool has_merged;    /* the state of another node */
+};
+
+enum event_fate { FATE_DELIVER, FATE_SKIP, FATE_REPORT };
+
+/* What a state sync does with the events in it. */
+enum event_merge {
+    MERGE_BY_NUMBERS, /* they wait for their numbered copies */
+    MERGE_MARK_OLD,   /* the same, but those below the clock count as delivered */
+    MERGE_TAKE,       /* a newcomer starts behind them, so it gets them from this state or never */
+    MERGE_START_HERE  /* the same, and it starts at the senders' positions in this state */
+};
+
+void event_start_init(struct event_start *start, int64_t now, uint64_t clock);
+/* Another member is known. own_events: so many have the former runs of this node sent. */
+void event_start_on_member(struct event_start *start, int64_t at, uint64_t own_events);
+void event_start_on_journal(struct event_start *start, int64_t joined_at);
+/* See hearsay_restore_clock and hearsay_restore_downtime. */
+void event_start_on_clock(struct event_start *start, const struct turn *turn, uint64_t clock, uint32_t age_ms);
+void event_start_on_downtime(struct event_start *start, int64_t stopped_at);
+/* So much time may have passed that our clock has not counted. */
+void event_start_on_lost_time(struct event_start *start, uint64_t ms);
+/* The node can no longer tell earlier events from repeats. */
+void event_start_forget_until(struct event_start *start, int64_t until);
+/* A state with this event clock has come. */
+enum event_merge event_start_on_state(struct event_start *start, const struct turn *turn, uint64_t clock, bool replays);
+
+/* ltime: 0 if it is unknown. */
+enum event_fate event_start_judge(const struct event_start *start, const struct turn *turn, int64_t sent_at, uint64_t ltime);
+/* The fate of an event that is not delivered. */
+enum event_fate event_start_judge_undelivered(const struct event_start *start, const struct turn *turn, int64_t sent_at, uint64_t ltime);
+/* The node asks for no event that is older. */
+uint32_t event_start_horizon_ms(const struct event_start *start, const struct turn *turn);
+uint64_t event_start_least(const struct event_start *start);
+bool event_start_is_alone(const struct event_start *start);
+bool event_start_has_merged(const struct event_start *start);
+/* False if a run without a journal may have gone beyond the restored positions. */
+bool event_start_has_exact_positions(const struct event_start *start);
+
+#endif
