@@ -10,6 +10,7 @@
 #include "core/spread/packing.h"
 #include "core/replication/tree_diff.h"
 #include "core/store/purge.h"
+#include "core/replication/fill_source.h"
 
 #define WINDOW_PACKETS 8
 #define WINDOW_FRAMES 32
@@ -33,8 +34,6 @@
 #define PURGING_MS 200
 #define DIALS_MAX 3
 #define RANGE_CHEAPER 4       /* than compared ones, for entries that are only read one after the other */
-#define NEAR_UNKNOWN_US 2000000u /* members of our site tell within this what they hold */
-#define NEAR_PATIENCE_US 10000000u
 #define ASKED_BYTES_MAX (64u << 20) /* of the open questions of a session */
 
 struct question {
@@ -414,11 +413,6 @@ static void begin(struct session *s, struct turn *turn, const struct store_messa
     advance(s, turn);
 }
 
-static bool is_near_member(const struct members *m, uint32_t slot, const void *sites)
-{
-    return members_is_other_alive(m, slot, NULL) && site_map_is_near(sites, m, slot);
-}
-
 /* A node fills its store from its own site. It turns to this peer of another site only if nobody here has as much, or delivers it. */
 static bool prefers_own_site(struct reconcile *repair, struct turn *turn, uint32_t peer, uint64_t offered)
 {
@@ -429,14 +423,7 @@ static bool prefers_own_site(struct reconcile *repair, struct turn *turn, uint32
     if (repair->deferred_at == 0) {
         repair->deferred_at = turn->now;
     }
-    uint64_t waited_us = turn->now - repair->deferred_at;
-    for (uint32_t i = 0; i < e->peers.count; i++) {
-        if (e->peers.list[i].standing.told.keys >= offered - offered / FILL_RATIO && exchange_is_up(e, i) && !exchange_is_remote(e, i)) {
-            return waited_us < NEAR_PATIENCE_US || is_filling(repair);
-        }
-    }
-    return waited_us < NEAR_UNKNOWN_US &&
-           members_choose(&e->membership->members, turn->rng, 1, is_near_member, &e->membership->sites, &(uint32_t){0}) == 1;
+    return fill_source_is_near(e, turn, offered - offered / FILL_RATIO, turn->now - repair->deferred_at, is_filling(repair));
 }
 
 void reconcile_on_difference(struct reconcile *repair, struct turn *turn, uint32_t peer, const struct store_message_beacon *beacon)

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * See fill_source.h.
+ */
+#include "core/replication/fill_source.h"
+
+#define NEAR_UNKNOWN_US 2000000U /* members of our site tell within this what they hold */
+#define NEAR_PATIENCE_US 10000000U
+
+static bool is_near_member(const struct members *m, uint32_t slot, const void *sites)
+{
+    return members_is_other_alive(m, slot, NULL) && site_map_is_near(sites, m, slot);
+}
+
+bool fill_source_is_near(const struct exchange *e, struct turn *turn, uint64_t keys, uint64_t waited_us, bool is_under_way)
+{
+    for (uint32_t i = 0; i < e->peers.count; i++) {
+        if (e->peers.list[i].standing.told.keys >= keys && exchange_is_up(e, i) && !exchange_is_remote(e, i)) {
+            return waited_us < NEAR_PATIENCE_US || is_under_way;
+        }
+    }
+    return waited_us < NEAR_UNKNOWN_US &&
+           members_choose(&e->membership->members, turn->rng, 1, is_near_member, &e->membership->sites, &(uint32_t){0}) == 1;
+}
